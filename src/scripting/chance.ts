@@ -1,7 +1,7 @@
 /**
- * The generator behind `math.random` of scripts: C's `drand48`, as Redis has it, so that a seed gives the same numbers.
+ * The generator for `math.random` in scripts. It is `drand48`, as in Redis, so a seed yields the same sequence.
  *
- * 48 bits in three parts, low to high. It goes on from script to function to script, whatever Lua they run in.
+ * The 48-bit state is stored in three 16-bit parts. All scripts and functions of a node share it.
  */
 import { asInt } from './libraries/json-settings.js';
 import type { Lua } from './lua.js';
@@ -22,7 +22,7 @@ export class Chance {
     this.high = (n >>> 16) & 0xffff;
   }
 
-  /** Draws a number in [0, 1]. */
+  /** Returns the next number in [0, 1). */
   draw(): number {
     const [a, b, c] = MULTIPLIER;
     const low = this.low * a + 0xb;
@@ -35,7 +35,7 @@ export class Chance {
   }
 }
 
-/** math.random: a number in [0, 1], or a whole one between two. */
+/** math.random: returns a number in [0, 1), or an integer in the given range. */
 export function random(lua: Lua, state: number, chance: Chance): number {
   const { api } = lua;
   const count = api.lua_gettop(state);

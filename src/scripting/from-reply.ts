@@ -1,12 +1,12 @@
 /**
- * Turns the reply to a command into a value of Lua. The bytes are read where they were written.
+ * Converts a command's RESP reply to a Lua value, reading directly from the reply buffer.
  *
  *   $5 hello   "hello"          :7      7              $-1  *-1   false         _     nil
  *   +OK        {ok='OK'}        -ERR x  {err='ERR x'}  *2 …       {…, …}        #t    true
  *   ,3.5       {double=3.5}     %1 …    {map={…}}      ~1 …       {set={…=true}}
  *   (12        {big_number='12'}                       =7 txt:a   {verbatim_string={string='a',format='txt'}}
  *
- * The types of the last two lines, `_` and `#` come only after `redis.setresp(3)`.
+ * The types in the last two rows, `_` and `#` occur only after `redis.setresp(3)`.
  */
 import { parseDouble, parseInteger } from '../base/numbers.js';
 import type { Lua } from './lua.js';
@@ -17,11 +17,11 @@ const DOLLAR = 36;
 const COLON = 58;
 const PLUS = 43;
 const MINUS = 45;
-/** Bytes of a line end. */
+/** Length of CRLF. */
 const END = 2;
-/** Bytes of the format in a verbatim string: `txt:` */
+/** Length of a verbatim string's format, such as `txt`. */
 const FORMAT = 3;
-/** An array in an array needs three places of Lua's stack; commands nest a few levels deep. */
+/** Lua stack slots to reserve for each nesting level of a reply. */
 const ROOM = 4;
 
 export class FromReply {
@@ -53,7 +53,7 @@ export class FromReply {
     else this.pushOther(state, from, end);
   }
 
-  /** Apart from the frequent ones, because a function with closures in it costs an object at each call. */
+  /** Handles the less common types. It is separate because a function with closures allocates on every call. */
   private pushOther(state: number, from: number, end: number): void {
     const { lua } = this;
     const { api } = lua;
@@ -84,11 +84,11 @@ export class FromReply {
       case '=':
         return this.pushVerbatim(state, parseInteger(this.buf, from, end - from));
       default:
-        throw new Error(`a command answered with '${type}'`);
+        throw new Error(`unexpected RESP type '${type}' in a command reply`);
     }
   }
 
-  /** Pushes an integer; beyond 2^53 the nearest double, as C converts it. */
+  /** Parses an integer. Above 2^53 the result is the nearest double, as in C. */
   private integer(from: number, end: number): number {
     const n = parseInteger(this.buf, from, end - from);
     return Number.isFinite(n) ? n : Number(this.buf.toString('latin1', from, end));
@@ -111,7 +111,7 @@ export class FromReply {
     }
   }
 
-  /** Pushes a status or an error: a table with the line. */
+  /** Pushes a status or error reply as a table with one field. */
   private pushLine(state: number, name: 'ok' | 'err', from: number, end: number): void {
     const { lua } = this;
     lua.api.lua_checkstack(state, ROOM);
@@ -120,14 +120,14 @@ export class FromReply {
     lua.api.lua_setfield(state, -2, lua.name(name));
   }
 
-  /** Pushes an error with the mark that it is in the statistics already. */
+  /** Pushes an error reply, flagged as already counted in the error statistics. */
   private pushError(state: number, from: number, end: number): void {
     this.pushLine(state, 'err', from, end);
     this.lua.api.lua_pushboolean(state, 1);
     this.lua.api.lua_setfield(state, -2, this.lua.name('ignore_error_stats_update'));
   }
 
-  /** A table with one field. */
+  /** Pushes a table with one field. */
   private pushNamed(state: number, name: string, pushValue: () => void): void {
     const { api } = this.lua;
     api.lua_checkstack(state, ROOM);
@@ -147,7 +147,7 @@ export class FromReply {
     }
   }
 
-  /** Scripts are not told of attributes: the value that one belongs to follows it. */
+  /** Skips a RESP3 attribute, which scripts do not see, and pushes the value that follows it. */
   private skipAttribute(state: number, pairs: number): void {
     for (let i = 0; i < pairs * 2; i++) {
       this.pushNext(state);

@@ -1,22 +1,22 @@
 /**
- * Stock functions of Lua behind a guard: scripts may neither change the tables that they share, nor make C trust in
- * what they say. The function itself stays the one in C, so that its errors are those of Redis to the letter.
+ * Wraps standard Lua functions so that scripts cannot modify shared tables or pass unsafe input to C. Each wrapper
+ * calls the original C function, so error messages match Redis exactly.
  *
- *   script ─▶ guard: is the first argument a table that is only shown? ─▶ refused, or the real one instead
- *                                                                       └▶ the function in C
+ *   script ─▶ guard: is the first argument a read-only proxy? ─┬─ write: raise an error
+ *                                                              └─ read: call the C function with the real table
  */
 import { GLOBALS, type Lua, type Native, SHARED, TYPE } from './lua.js';
 
 const READ_ONLY = 'Attempt to modify a readonly table';
-/** Values that fit on Lua's stack: stock Lua trusts its compiler with an overflow. */
+/** Limit for `unpack`. The size check in standard Lua 5.1 can overflow. */
 const MOST_UNPACKED = 8000;
-/** The first byte of compiled programs, which Lua trusts. */
+/** The first byte of Lua bytecode. Lua does not verify bytecode safely, so it must not be loaded. */
 const BYTECODE = 27;
-/** The words of Lua for functions in C: those that scripts share are none of a script's business either. */
+/** Lua's error for `setfenv` on a C function. It is also raised for the functions that all scripts share. */
 const NOT_YOURS = "'setfenv' cannot change environment of given object";
 
 export class Guards {
-  /** The globals of Lua itself, which all functions have that no script has written. */
+  /** Address of Lua's real globals table, the environment of every function that no script defined. */
   private readonly outside: number;
   private getEnvironment: Native = () => 0;
 
@@ -24,7 +24,9 @@ export class Guards {
     this.outside = lua.api.lua_topointer(lua.state, GLOBALS);
   }
 
-  /** guard(function, real, how): `real` has the real table of each that is shown; `how` is a name below. */
+  /**
+   * guard(function, real, kind) returns a wrapper. `real` maps proxies to real tables, and `kind` selects the guard.
+   */
   readonly make: Native = (state) => {
     const { lua } = this;
     const original = lua.nativeAt(state, 1);
@@ -43,7 +45,7 @@ export class Guards {
     return 1;
   };
 
-  /** Pushes what stands for the first argument, a table or a function, if anything does. */
+  /** If the first argument is a proxy for a table or function, pushes the real value and returns true. */
   private pushReal(state: number): boolean {
     const { api } = this.lua;
     const type = api.lua_type(state, 1);
@@ -60,7 +62,7 @@ export class Guards {
     return original(state);
   }
 
-  /** Raises the error without a line, as Redis does in C. */
+  /** Raises the read-only error without a line number, as Redis does. */
   private refuse(state: number): never {
     this.lua.pushText(state, READ_ONLY);
     return this.lua.api.lua_error(state);
@@ -76,7 +78,7 @@ export class Guards {
     return original(state);
   }
 
-  /** Compiles a text that is no bytecode. In place of real tables this one has the globals of what it compiles. */
+  /** Compiles source code and rejects bytecode. For this guard, `SHARED` is the environment of the compiled chunk. */
   private load(state: number, original: Native): number {
     const { api } = this.lua;
     const at = this.lua.stringArgument(state, 1);
@@ -93,8 +95,8 @@ export class Guards {
   }
 
   /**
-   * Metatables of shared tables are not shown: in one of them a script could leave something for the next. Nor are
-   * those of `newproxy`: Lua runs their `__gc` where nothing can stop it.
+   * Hides the metatables of shared tables, where a script could store state for the next script. Also hides those of
+   * `newproxy` values, because Lua runs `__gc` where it cannot be interrupted.
    */
   private metatable(state: number, original: Native): number {
     const { api } = this.lua;
@@ -106,7 +108,7 @@ export class Guards {
     return 1;
   }
 
-  /** Pushes the globals of a function, or of a level of the stack; `SHARED` has those that scripts see. */
+  /** getfenv: returns the scripts' globals (`SHARED`) in place of Lua's real globals. */
   private environment(state: number): number {
     const { api } = this.lua;
     this.getEnvironment(state);

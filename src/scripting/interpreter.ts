@@ -1,18 +1,18 @@
 /**
- * Runs scripts in the sandbox, in slices of time.
+ * Runs scripts in the sandbox, in time slices.
  *
- *   compile(text) ─▶ Chunk          a function that Lua keeps
- *   start(chunk, keys, arguments) ─▶ go ─┬─▶ over      its value is at the top of `thread`
- *                                        ├─▶ stopped   its time is over: `go` once more, or `drop`
- *                                        └─▶ failed    an error, with the line that raised it
+ *   compile(source) ─▶ Chunk        a reference to a compiled function
+ *   begin(chunk) ─▶ resume ─┬─▶ finished    the return value is on top of `thread`
+ *                           ├─▶ suspended   the slice is used up: call `resume` again, or `drop`
+ *                           └─▶ failed      an error, with the line that raised it
  *
- * All scripts run in one thread of Lua, apart from the main one, because only such a thread can be stopped and resumed.
- * A thread that ended with an error, or was dropped, cannot be used again: the next script gets a new one.
+ * Scripts run in a Lua thread other than the main one, because the main thread cannot yield. A thread that failed or
+ * was dropped cannot be reused, so the next script gets a new one.
  *
- * A hook looks at the clock after every hundred thousand rounds of Lua's loops. Within C code that calls back
- * (gsub with a function, sort, a metamethod) nothing can be stopped: the script is stopped as soon as it comes back,
- * and fails if it does not within `hardLimitMs`. Whatever it then does in such a place fails at once, so that no
- * pcall around it helps. C code that does not call back is ended as well (lua-loops.ts), and its Lua with it.
+ * A hook checks the clock every 100,000 loop iterations. Lua cannot yield inside a callback from C (gsub, sort, a
+ * metamethod), so there the script is suspended when the C function returns, and fails if that takes more than
+ * `hardLimitMs`. After that, any such callback that overruns its slice fails immediately, so pcall cannot keep it
+ * alive. A C loop without callbacks is also aborted (lua-loops.ts), which destroys the Lua instance.
  */
 import { type Chance, random } from './chance.js';
 import { Guards } from './guards.js';
@@ -21,7 +21,7 @@ import { type Lua, type Native, REGISTRY, TYPE } from './lua.js';
 import { LuaValues } from './lua-values.js';
 import { SANDBOX } from './sandbox.js';
 
-/** A compiled script or function: its place in Lua's registry. */
+/** A compiled script or function, as a reference in Lua's registry. */
 export type Chunk = number;
 
 export type Pass =
@@ -30,11 +30,11 @@ export type Pass =
   | { readonly kind: 'failed'; readonly error: ScriptError };
 
 export interface ScriptError {
-  /** The error with its code: `ERR user_script:1: …`. */
+  /** The error message, including its code: `ERR user_script:1: …`. */
   readonly text: string;
-  /** `, on @user_script:1.`, or '' where no script's line raised it. */
+  /** The source location, such as `, on @user_script:1.`, or '' if no script line raised the error. */
   readonly place: string;
-  /** True if the error was the answer to a command: then it is in the statistics already. */
+  /** True if the error is a command's reply, which the statistics have already counted. */
   readonly isCounted: boolean;
 }
 
@@ -43,24 +43,24 @@ const STOPPED: Pass = { kind: 'stopped' };
 const OUT_OF_MEMORY: ScriptError = { text: 'ERR not enough memory', place: '', isCounted: false };
 
 const YIELD = 1;
-/** Events at which a hook is called: when a function returns, and when its work is done (lua-loops.ts). */
+/** LUA_MASKRET and LUA_MASKCOUNT. The count hook is driven by the work counter of lua-loops.ts. */
 const ON_RETURN = 2;
 const ON_COUNT = 8;
-/** The number of the second one in lua_Debug. */
+/** LUA_HOOKCOUNT, the event number in lua_Debug. */
 const COUNTED = 3;
 const ROUNDS = 100_000;
-/** Offsets in a lua_State of 5.1.5: how many C calls are open, and how many were when the thread was resumed. */
+/** Offsets of `nCcalls` and `baseCcalls` in Lua 5.1.5's lua_State. A thread can yield only if they are equal. */
 const OPEN_CALLS = 52;
 const BASE_CALLS = 54;
-/** lua_Debug: its size, and where in it the source and the line are. */
+/** The size of lua_Debug, and the offsets of its `source` and `currentline` fields. */
 const RECORD_BYTES = 100;
 const SOURCE = 16;
 const LINE = 20;
-/** Sources of what is no script's own: functions in C, and those of the sandbox. */
+/** Source names of stack frames that are not user code. */
 const NO_SCRIPTS: ReadonlySet<string> = new Set(['=[C]', '=(tail call)', '=sandbox']);
 const TOO_LONG = 'script stopped: it was in a C function for too long';
 
-/** Thrown through a loop in C that has no end. */
+/** Thrown to abort a loop in C that has exceeded the time limit. */
 export class EndlessLoop extends Error {
   constructor() {
     super(TOO_LONG);
@@ -74,23 +74,23 @@ export class Interpreter {
   private readonly hook: number;
   private readonly record: number;
   private readonly env: number;
-  /** The place of the globals of scripts on the main thread's stack. */
+  /** Index of the scripts' globals table on the main thread's stack. */
   private readonly globals: number;
   private readonly hide: number;
   private readonly offer: number;
   /** Lua's references to the metatable of `env`, and to the globals that its `__index` normally points to. */
   private readonly envMetatable: number;
   private readonly allNames: number;
-  /** Lua's reference to the names that a library of functions may use while it is loaded; 0 in the Lua of scripts. */
+  /** Reference to the globals that a function library sees while it loads. 0 in the engine for scripts. */
   private offered = 0;
   private startedAt = 0;
-  /** True between `begin` and the first `go`: no time has passed since. */
+  /** True between `begin` and the first `resume`, which can then skip reading the clock. */
   private isFresh = false;
-  /** The line at which the script was stopped last, as errors name it. */
+  /** The source location at which the script was last suspended, formatted for error messages. */
   place = '';
-  /** The moment at which the present slice of time ends. */
+  /** Monotonic time at which the current slice ends. */
   deadline = Number.POSITIVE_INFINITY;
-  /** True if the running script was in C code for too long once. */
+  /** True if the running script has already exceeded the time limit inside a C function. */
   private wasStuck = false;
 
   constructor(
@@ -98,9 +98,9 @@ export class Interpreter {
     private readonly chance: Chance,
     private readonly now: () => number,
     private readonly hardLimitMs: number,
-    /** Whether scripts find the names that `lua-enable-deprecated-api` brings back. */
+    /** The value of `lua-enable-deprecated-api`. */
     hasOldNames: boolean,
-    /** Pushes a table of the tables that scripts know by name: redis, cjson, … */
+    /** Pushes a table of the libraries by global name: redis, cjson, … */
     pushLibraries: (state: number) => void,
   ) {
     const { api, state } = lua;
@@ -126,7 +126,7 @@ export class Interpreter {
     this.allNames = api.luaL_ref(state, REGISTRY);
   }
 
-  /** Functions that the sandbox is given, in its order. */
+  /** Returns the native functions in the order in which the sandbox expects them. */
   private natives(): Native[] {
     const { lua, chance } = this;
     const { api } = lua;
@@ -146,9 +146,9 @@ export class Interpreter {
     ];
   }
 
-  // ── texts ─────────────────────────────────────────────────────────────────
+  // ── compilation ───────────────────────────────────────────────────────────
 
-  /** Compiles a program, or returns the error in Lua's words. `name` begins with `@`: errors name it. */
+  /** Compiles source code, or returns Lua's error message. `name` is the chunk name, which starts with `@`. */
   compile(code: Uint8Array, name: string): Chunk | string {
     const { lua } = this;
     const { api, state } = lua;
@@ -168,7 +168,7 @@ export class Interpreter {
     if (!this.lua.isBroken) this.lua.api.luaL_unref(this.lua.state, REGISTRY, chunk);
   }
 
-  /** Sets the table `redis` that libraries of functions see while they are loaded: `push` pushes it. */
+  /** Sets the `redis` table that function libraries see while they load. `push` pushes that table. */
   offerWhileLoading(push: (state: number) => void): void {
     const { api, state } = this.lua;
     api.lua_rawgeti(state, REGISTRY, this.offer);
@@ -178,8 +178,8 @@ export class Interpreter {
   }
 
   /**
-   * Limits the names that programs see to those for a library that is being loaded, or lifts the limit. It overwrites
-   * an existing field, so it does not allocate.
+   * Restricts the visible globals to those allowed while a library loads, or lifts the restriction. It overwrites an
+   * existing field, so it does not allocate.
    */
   limitNames(isLoading: boolean): void {
     const { api, state } = this.lua;
@@ -189,9 +189,9 @@ export class Interpreter {
     api.lua_settop(state, -2);
   }
 
-  // ── runs ──────────────────────────────────────────────────────────────────
+  // ── execution ─────────────────────────────────────────────────────────────
 
-  /** Sets a global, KEYS or ARGV, to the value at the top of the main thread, and takes it off. */
+  /** Pops the top of the main thread's stack into a global (KEYS or ARGV). */
   setGlobal(name: string): void {
     const { api, state } = this.lua;
     api.lua_setfield(state, this.globals, this.lua.name(name));
@@ -226,9 +226,7 @@ export class Interpreter {
     this.thread = thread;
   }
 
-  /**
-   * Runs the function that `begin` has prepared, or a stopped one, for so long. `args`: how many arguments were pushed.
-   */
+  /** Starts or resumes the prepared function for up to `sliceMs`. `args` is the number of arguments pushed. */
   go(sliceMs: number, args: number): Pass {
     const { thread } = this;
     const { api } = this.lua;
@@ -237,7 +235,7 @@ export class Interpreter {
     this.lua.hookAfter(ROUNDS);
     const code = api.lua_resume(thread, args);
     if (code === 0) {
-      if (this.values.count(thread) !== 1) api.lua_settop(thread, 1); // the first of many, or nil
+      if (this.values.count(thread) !== 1) api.lua_settop(thread, 1); // keep the first result, or nil
       return OVER;
     }
     if (code === YIELD && api.lua_gettop(thread) === 0) return STOPPED;
@@ -249,14 +247,14 @@ export class Interpreter {
     return { kind: 'failed', error };
   }
 
-  /** Ends a stopped script for ever: no pcall of its own can prevent it. */
+  /** Abandons the current thread. The script cannot catch this with pcall. */
   drop(): void {
     if (this.thread === 0) return;
     this.lua.api.luaL_unref(this.lua.state, REGISTRY, this.threadRef);
     this.thread = 0;
   }
 
-  /** The thread of the last run: its value is at the top. */
+  /** The thread of the last run, with its return value on top. */
   get current(): number {
     return this.thread;
   }
@@ -281,7 +279,7 @@ export class Interpreter {
     lua.pushName(thread, 'err');
     api.lua_rawget(thread, -2);
     const isText = api.lua_type(thread, -1) === TYPE.STRING;
-    const text = isText ? lua.text(thread, -1) : 'ERR the error is a table without err';
+    const text = isText ? lua.text(thread, -1) : 'ERR the script raised an error table without an err field';
     api.lua_settop(thread, -2);
     lua.pushName(thread, 'ignore_error_stats_update');
     api.lua_rawget(thread, -2);
@@ -293,10 +291,10 @@ export class Interpreter {
     if (type === TYPE.STRING || type === TYPE.NUMBER) return lua.text(thread, -1);
     if (type === TYPE.NIL || type === TYPE.NONE) return 'nil';
     if (type === TYPE.BOOLEAN) return String(lua.api.lua_toboolean(thread, -1) !== 0);
-    return 'the error is no text';
+    return 'the script raised an error that is not a string';
   }
 
-  /** The line of a script nearest to where the error was raised; a thread that has failed still knows its calls. */
+  /** Returns the location of the innermost user code frame. A failed thread keeps its call stack. */
   private placeOf(thread: number): string {
     const { lua, record } = this;
     for (let level = 0; lua.api.lua_getstack(thread, level, record) !== 0; level++) {
@@ -321,7 +319,7 @@ export class Interpreter {
 
   private look(thread: number, record: number): void {
     const { api, view } = this.lua;
-    // A function returns, perhaps out of C code: at the next instruction the script can be stopped then.
+    // A function returned, possibly from C, so try to suspend at the next instruction.
     if (view.getUint32(record, true) !== COUNTED) return this.hookAt(thread, ON_COUNT, 0);
     const now = this.now();
     if (now < this.deadline) return this.lua.hookAfter(ROUNDS);
@@ -331,7 +329,7 @@ export class Interpreter {
     api.lua_yield(thread, 0);
   }
 
-  /** Stops a script at its next instruction if its time is over: a few commands may have taken all of it. */
+  /** Suspends the script at its next instruction if the slice is over. A few slow commands can use up a slice. */
   timeIs(now: number): void {
     if (now >= this.deadline) this.lua.hookAfter(0);
   }

@@ -1,14 +1,14 @@
 /**
- * Values of Lua, looked at where they lie in its memory: a call into WebAssembly for each costs more than the value.
+ * Reads Lua values directly from Lua's memory, because a WebAssembly call per value would dominate the cost.
  *
- *   lua_State   8 top · 12 base · 20 call         the stack: values from base on, the last one below top
+ *   lua_State   8 top · 12 base · 20 call info    the stack runs from base up to, but excluding, top
  *   value       0 number, boolean or address · 8 type                                                      16 bytes
  *   string      8 hash · 12 length · 16 bytes …
- *   table       7 log₂ of the nodes · 8 metatable · 12 array · 16 nodes · 28 values in the array
- *   node        0 value · 16 key · 28 the next node of the same hash                                       32 bytes
+ *   table       7 log₂ of the node count · 8 metatable · 12 array · 16 nodes · 28 array size
+ *   node        0 value · 16 key · 28 next node in the collision chain                                     32 bytes
  *
- * These are the structures of Lua 5.1.5 with addresses of 32 bits: the module is always the same one, and a test
- * compares all that is read here with what the C API says. An address is good until Lua runs, or its API is called.
+ * These are the offsets in Lua 5.1.5 with 32-bit pointers. The binary is pinned, and lua-values.test.ts checks these
+ * reads against the C API. An address is valid only until Lua runs or its API is called.
  */
 import { type Lua, REGISTRY, TYPE } from './lua.js';
 
@@ -31,7 +31,7 @@ const NODE_BYTES = 32;
 const NODE_KEY = 16;
 const NODE_NEXT = 28;
 
-/** The address of no value: a place that holds nil is one, too. */
+/** The null address, returned for a missing or nil value. */
 export const NOTHING = 0;
 
 export class LuaValues {
@@ -47,7 +47,7 @@ export class LuaValues {
     return (view.getUint32(state + STATE_TOP, true) - view.getUint32(state + STATE_BASE, true)) / VALUE_BYTES;
   }
 
-  /** The value at a place of the stack, from 1 on. */
+  /** Returns the address of the value at the 1-based stack index `i`. */
   argument(state: Address, i: number): Address {
     return this.lua.view.getUint32(state + STATE_BASE, true) + (i - 1) * VALUE_BYTES;
   }
@@ -56,28 +56,29 @@ export class LuaValues {
     return this.lua.view.getUint32(state + STATE_TOP, true) - VALUE_BYTES;
   }
 
-  /** Takes the value at the top off. */
+  /** Pops the top value. */
   drop(state: Address): void {
     this.lua.view.setUint32(state + STATE_TOP, this.top(state), true);
   }
 
-  /** Takes all values off that the running function has. */
+  /** Pops all values of the current stack frame. */
   clear(state: Address): void {
     const { view } = this.lua;
     view.setUint32(state + STATE_TOP, view.getUint32(state + STATE_BASE, true), true);
   }
 
-  /** Pushes a value that lies elsewhere. */
+  /** Pushes a copy of the value at the given address. */
   push(state: Address, value: Address): void {
     const { view } = this.lua;
     const at = view.getUint32(state + STATE_TOP, true);
-    view.setInt32(at, view.getInt32(value, true), true); // in halves: what looks like a NaN may be a pointer
+    // Copy as two integers, because a pointer can look like a NaN, whose bits a float copy may change.
+    view.setInt32(at, view.getInt32(value, true), true);
     view.setInt32(at + HALF, view.getInt32(value + HALF, true), true);
     view.setInt32(at + VALUE_TYPE, view.getInt32(value + VALUE_TYPE, true), true);
     view.setUint32(state + STATE_TOP, at + VALUE_BYTES, true);
   }
 
-  /** Pushes a number. A function of ours has room for twenty values. */
+  /** Pushes a number without a stack check. A native function has 20 free slots (LUA_MINSTACK). */
   pushNumber(state: Address, n: number): void {
     const { view } = this.lua;
     const at = view.getUint32(state + STATE_TOP, true);
@@ -100,7 +101,7 @@ export class LuaValues {
     return this.lua.view.getInt32(value, true) !== 0;
   }
 
-  /** The address of the bytes of a string. */
+  /** Returns the address of a string's bytes. */
   bytes(value: Address): Address {
     return this.lua.view.getUint32(value, true) + STRING_BYTES;
   }
@@ -110,7 +111,7 @@ export class LuaValues {
     return view.getUint32(view.getUint32(value, true) + STRING_LENGTH, true);
   }
 
-  /** A string as latin1. */
+  /** Decodes a string as latin1. */
   text(value: Address): string {
     const at = this.bytes(value);
     return this.lua.u8.toString('latin1', at, at + this.length(value));
@@ -118,7 +119,7 @@ export class LuaValues {
 
   // ── tables ────────────────────────────────────────────────────────────────
 
-  /** The address of a string for `field`: Lua has each string once, and keeps this one. */
+  /** Interns a string for use with `field` and returns its address. A registry reference keeps it alive. */
   name(text: string): Address {
     const { lua } = this;
     const { api, state } = lua;
@@ -128,7 +129,7 @@ export class LuaValues {
     return name;
   }
 
-  /** The value of the field with this name, or NOTHING. */
+  /** Returns the value of a string-keyed field, or NOTHING. */
   field(table: Address, name: Address): Address {
     const { view } = this.lua;
     const t = view.getUint32(table, true);
@@ -141,7 +142,7 @@ export class LuaValues {
     return NOTHING;
   }
 
-  /** The value at an index from 1 on, or NOTHING. */
+  /** Returns the value at the 1-based index `i`, or NOTHING. */
   item(table: Address, i: number): Address {
     const { view } = this.lua;
     const at = i <= this.arrayLength(table) ? this.inArray(table, i) : this.inNodes(table, i);
@@ -160,7 +161,7 @@ export class LuaValues {
     return NOTHING;
   }
 
-  /** Whether a table is an array of this length and nothing else: it has no names, and no metatable. */
+  /** Whether a table has an array part of exactly this size, an empty hash part and no metatable. */
   isPlainList(table: Address, length: number): boolean {
     if (this.arrayLength(table) !== length || this.nodeCount(table) !== 1) return false;
     const { view } = this.lua;
@@ -170,7 +171,7 @@ export class LuaValues {
     );
   }
 
-  /** The places in a table's array, of which any may be nil. */
+  /** Returns the size of a table's array part, which may contain nils. */
   arrayLength(table: Address): number {
     const { view } = this.lua;
     return view.getInt32(view.getUint32(table, true) + TABLE_ARRAY_LENGTH, true);
@@ -181,21 +182,21 @@ export class LuaValues {
     return view.getUint32(view.getUint32(table, true) + TABLE_ARRAY, true) + (i - 1) * VALUE_BYTES;
   }
 
-  /** The nodes of a table, of which any may be empty: its value is nil then. */
+  /** Returns the size of a table's hash part. An empty node has a nil value. */
   nodeCount(table: Address): number {
     const { view } = this.lua;
     return 1 << view.getUint8(view.getUint32(table, true) + TABLE_NODES_LOG);
   }
 
-  /** A node is the value itself; its key lies behind it. */
+  /** Returns the address of a node, which is also the address of its value. */
   node(table: Address, i: number): Address {
     const { view } = this.lua;
     return view.getUint32(view.getUint32(table, true) + TABLE_NODES, true) + i * NODE_BYTES;
   }
 
-  // Elements of a table in the order of Lua's `next`: those of the array come first, then the nodes.
+  // Positions follow the order of Lua's `next`: first the array part, then the hash nodes.
 
-  /** The first place from `i` on that has a value, 0 if none has. */
+  /** Returns the first position at or after `i` that holds a value, or 0 if there is none. */
   nextPlace(table: Address, i: number): number {
     const { view } = this.lua;
     const numbered = this.arrayLength(table);
@@ -214,7 +215,7 @@ export class LuaValues {
     return this.type(value) === TYPE.NIL ? NOTHING : value;
   }
 
-  /** The key at a place; NOTHING in the array, where it is the place itself. */
+  /** Returns the key at a position, or NOTHING in the array part, where the key equals the position. */
   keyAt(table: Address, place: number): Address {
     const numbered = this.arrayLength(table);
     return place <= numbered ? NOTHING : this.node(table, place - numbered - 1) + NODE_KEY;

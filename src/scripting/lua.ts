@@ -1,16 +1,17 @@
 /**
- * A Lua 5.1, as stock C code in WebAssembly: its memory, its C API, and functions of ours that it can call.
+ * An instance of Lua 5.1 in WebAssembly: its memory, its C API, and the JavaScript functions that it can call. The
+ * binary is patched when it is loaded; see wasm/lua-code.ts.
  *
  *   script ──call──▶ closure(number) ──▶ enter ──▶ natives[number](state)     state: address of a lua_State
- *                                                        │ reads arguments and pushes results by `api`
- *                                                        └ raises an error by `raise`, which does not return
+ *                                                        │ reads arguments and pushes results through `api`
+ *                                                        └ raises errors with `raise`, which does not return
  *
- * Bytes go in and out without becoming strings: `u8` is all of Lua's memory. Memory may grow within any call of the
- * API, and then `u8` and its kin are replaced: do not keep them over such a call.
+ * Data is exchanged as bytes through `u8`, a view of all of Lua's memory. Any API call may grow the memory, which
+ * replaces `u8` and `view`, so do not keep them across a call.
  *
- * An error of Lua travels through our frames as a thrown number, so nothing here may catch one. Anything else that is
- * thrown (the stack of the process is used up by C code that calls itself) leaves this Lua half-way: `isBroken` is set,
- * and the caller makes a new Lua.
+ * A Lua error unwinds JavaScript frames as a thrown number, which native functions must not catch. Any other exception,
+ * such as a stack overflow from recursive C code, leaves Lua inconsistent. It sets `isBroken`, and the caller must
+ * create a new instance.
  *
  * Outside of a running script, Lua has no handler for errors. Every API call there that may allocate must run inside
  * `protect`.
@@ -22,7 +23,7 @@ import type { Address, Emscripten, LuaApi } from './wasm/lua-api.js';
 import { COUNTER, LOOKED, WORK } from './wasm/lua-loops.js';
 import { wasmFunction } from './wasm/wasm-function.js';
 
-/** A function that Lua calls: returns the number of results that it has pushed. */
+/** A JavaScript function that Lua can call. It returns the number of results that it pushed. */
 export type Native = (state: Address) => number;
 
 export const TYPE = {
@@ -40,21 +41,21 @@ export const TYPE = {
 
 export const REGISTRY = -10_000;
 export const GLOBALS = -10_002;
-/** The upvalue that all functions of a library share: the second one. */
+/** Pseudo-index of the second upvalue, which holds the value that a library's functions share. */
 export const SHARED = GLOBALS - 2;
-/** Places in the structures of Lua (lua-values.ts has more of them): the call that runs, its function, its upvalues. */
+/** Offsets of lua_State.ci, CallInfo.func and a C closure's upvalues. See also lua-values.ts. */
 const STATE_CALL = 20;
 const CALL_FUNCTION = 4;
 const CLOSURE_UPVALUES = 24;
 
 const PAGE = 65_536;
-/** Strings up to this length are copied in through a buffer that is always there. */
+/** Strings up to this length are copied into Lua through a preallocated buffer. */
 const SCRATCH_BYTES = 64 * 1024;
-/** Strings up to this length are copied by a loop, which is quicker than a view of their bytes. */
+/** Strings up to this length are copied with a loop, which is faster than creating a subarray. */
 const SHORT_BYTES = 128;
-/** Memory grows by a quarter at least: each step needs a new view, and a smaller one would soon need the next. */
+/** Memory grows by at least 25%, because each growth requires new views. */
 const GROWTH = 1.25;
-/** Room for the C strings of `name`. They are constants of this program, about 3 KiB in all. */
+/** Space for the C strings that `name` creates. They are constants of this program, about 3 KiB in total. */
 const STATIC_BYTES = 16 * 1024;
 const GC_COLLECT = 2;
 const GC_COUNT = 3;
@@ -62,10 +63,10 @@ const GC_COUNT = 3;
 const FREE_LIST = 0;
 /** Memory in use must grow by this much, and by a quarter, before `collectGarbage` runs a full collection. */
 const GARBAGE_BYTES = 32 * 1024 * 1024;
-/** Rounds of loops in C between two looks: a fraction of a millisecond. */
+/** Iterations of a C loop between two timeout checks, which take well under a millisecond. */
 const ROUNDS = 100_000;
 
-/** Types of parameters and results of the functions that go into Lua's table: i32 is 127. */
+/** WebAssembly signatures of the callbacks: parameter count and types, then result count and types. 127 is i32. */
 const TAKES_STATE = [1, 127, 1, 127];
 const TAKES_STATE_AND_RECORD = [2, 127, 127, 0];
 
@@ -86,14 +87,14 @@ export class Lua {
   hasRunOutOfMemory = false;
   /** Frees the buffers that libraries keep between calls. */
   releaseBuffers: () => void = () => {};
-  /** Called now and then while C code is in a long loop. An exception ends it, and this Lua is broken then. */
+  /** Called periodically during a long loop in C. Throwing aborts the loop and leaves this instance broken. */
   looked: () => void = () => {};
   private readonly emscripten: Emscripten;
   private readonly natives: Native[] = [];
   private readonly called: ((a: number, b: number) => void)[] = [];
   private readonly enter: number;
   private readonly scratch: Address;
-  /** The address to which Lua writes the length of a string that it is asked for. */
+  /** The address of the out-parameter for string lengths. */
   private readonly lengthAt: Address;
   private readonly names = new Map<string, Address>();
   private staticAt: Address;
@@ -106,7 +107,7 @@ export class Lua {
   private wasFull = false;
   private readonly kept = new Map<string, number>();
 
-  /** `maxBytes`: all the memory that this Lua may take. Beyond it a script gets the error "not enough memory". */
+  /** `maxBytes` limits this instance's memory. A script that exceeds it fails with "not enough memory". */
   constructor(
     module: WasmModule,
     readonly maxBytes: number,
@@ -134,7 +135,7 @@ export class Lua {
     }
   }
 
-  /** Functions that the C code imports: memory, and jumps out of a function. No files, no clock, no system. */
+  /** Builds the module's imports. Only memory and longjmp are provided; file, clock and system calls return -1. */
   private importsOf(module: WasmModule): Record<string, Record<string, unknown>> {
     const imports: Record<string, Record<string, unknown>> = {};
     for (const { module: from, name } of WebAssembly.Module.imports(module)) (imports[from] ??= {})[name] = () => -1;
@@ -156,7 +157,7 @@ export class Lua {
     });
   }
 
-  /** A call that may end in a jump, by the protocol of emscripten's setjmp. */
+  /** Calls a function that may longjmp, following Emscripten's setjmp protocol. */
   private invoke(fn: number, a: number, b: number): void {
     const stack = this.emscripten.stackSave();
     try {
@@ -206,12 +207,12 @@ export class Lua {
     return 0;
   }
 
-  /** Has the hook called after so many rounds of loops, in whichever thread runs then; 0: before each instruction. */
+  /** Schedules the hook after this many loop iterations in any thread. With 0, it runs before every instruction. */
   hookAfter(rounds: number): void {
     this.view.setInt32(WORK, -rounds, true);
   }
 
-  /** Counts work that was done outside of Lua's own loops. */
+  /** Adds work done in JavaScript to the counter that triggers the hook. */
   worked(rounds: number): void {
     this.view.setInt32(WORK, Math.min(0, this.view.getInt32(WORK, true) + rounds), true);
   }
@@ -222,7 +223,7 @@ export class Lua {
     try {
       this.emscripten.memory.grow(Math.ceil((size - this.u8.length) / PAGE));
     } catch {
-      return 0; // the system has no more
+      return 0; // the system is out of memory
     }
     this.followMemory();
     return 1;
@@ -240,7 +241,7 @@ export class Lua {
     return place;
   }
 
-  // ── functions of ours ─────────────────────────────────────────────────────
+  // ── native functions ──────────────────────────────────────────────────────
 
   /** Runs the function whose number is the first upvalue of the closure that Lua has called. */
   private run(state: Address): number {
@@ -250,12 +251,12 @@ export class Lua {
     return this.natives[view.getFloat64(closure + CLOSURE_UPVALUES, true)]!(state);
   }
 
-  /** The number of a function of ours, by which it can become one of Lua's again and again. */
+  /** Registers a native function and returns its number, from which any number of closures can be created. */
   enroll(native: Native): number {
     return this.natives.push(native) - 1;
   }
 
-  /** The function in C at index i, to be called by one of ours that has its arguments. */
+  /** Returns the C function at index `i`, so that a native function can call it with its own arguments. */
   nativeAt(state: Address, i: number): Native {
     return this.emscripten.__indirect_function_table.get(this.api.lua_tocfunction(state, i)) as Native;
   }
@@ -266,7 +267,7 @@ export class Lua {
     this.api.lua_pushcclosure(state, this.enter, 1);
   }
 
-  /** Pushes a function that was enrolled, and that finds the value at index i as `SHARED`. */
+  /** Pushes a closure for a registered function, with the value at index `i` as its `SHARED` upvalue. */
   pushSharing(state: Address, enrolled: number, i: number): void {
     this.api.lua_pushvalue(state, i);
     this.api.lua_pushnumber(state, enrolled);
@@ -274,7 +275,7 @@ export class Lua {
     this.api.lua_pushcclosure(state, this.enter, 2);
   }
 
-  /** Pushes a table of such functions. */
+  /** Pushes a table of native functions. */
   pushNatives(state: Address, natives: Readonly<Record<string, Native>>): void {
     this.api.lua_createtable(state, 0, Object.keys(natives).length);
     for (const [name, native] of Object.entries(natives)) {
@@ -283,12 +284,12 @@ export class Lua {
     }
   }
 
-  /** The place of a function that is called at hooks, with a state and a record of what happens. */
+  /** Registers a debug hook and returns its function pointer. The hook receives a lua_State and a lua_Debug. */
   hookOf(hook: (state: Address, record: Address) => void): number {
     return this.put(wasmFunction(hook, TAKES_STATE_AND_RECORD));
   }
 
-  /** Ends the function that calls it with an error that names its line. */
+  /** Raises a Lua error prefixed with the caller's source location, like `luaL_error`. */
   raise(state: Address, text: string): never {
     this.api.luaL_where(state, 1);
     const where = this.text(state, -1);
@@ -296,7 +297,7 @@ export class Lua {
     return this.api.lua_error(state);
   }
 
-  /** Pushes a name that is pushed again and again: Lua keeps the string. */
+  /** Pushes a frequently used string, which is cached in the registry. */
   pushName(state: Address, text: string): void {
     let ref = this.kept.get(text);
     if (ref === undefined) {
@@ -316,7 +317,7 @@ export class Lua {
     return at;
   }
 
-  /** The address of a name that Lua's C API wants as a C string; made once. */
+  /** Returns the address of a cached C string, for API functions that take a `const char *`. */
   name(text: string): Address {
     let at = this.names.get(text);
     if (at === undefined) {
@@ -328,32 +329,32 @@ export class Lua {
   }
 
   /**
-   * The address of the string at index i; `lastLength` has its length. A number there becomes a string. 0: it is
-   * neither.
+   * Returns the address of the string at index `i` and sets `lastLength`. A number is converted in place. Returns 0 for
+   * any other type.
    */
   stringAt(state: Address, i: number): Address {
     return this.api.lua_tolstring(state, i, this.lengthAt);
   }
 
-  /** The address of an argument that has to be a string: anything else is an error of the script. */
+  /** Returns the address of a string argument, or raises a script error if the argument has another type. */
   stringArgument(state: Address, i: number): Address {
     return this.api.luaL_checklstring(state, i, this.lengthAt);
   }
 
-  /** The length counts as work: its caller is going to read the string. */
+  /** The length of the last string fetched. It is counted as work, because the caller is about to read the string. */
   get lastLength(): number {
     const length = this.view.getUint32(this.lengthAt, true);
     this.worked(length);
     return length;
   }
 
-  /** The string at index i as latin1; '' where there is none. */
+  /** Returns the string at index `i` as latin1, or '' if the value is not a string or number. */
   text(state: Address, i: number): string {
     const at = this.stringAt(state, i);
     return at === 0 ? '' : this.u8.toString('latin1', at, at + this.lastLength);
   }
 
-  /** A C string in Lua's memory. */
+  /** Reads a NUL-terminated string from Lua's memory. */
   cText(at: Address): string {
     return this.u8.toString('latin1', at, this.u8.indexOf(0, at));
   }
@@ -362,7 +363,7 @@ export class Lua {
     this.pushBytes(state, Buffer.from(text, 'latin1'), 0, text.length);
   }
 
-  /** Pushes a string of `length` bytes. Where there is no memory for it, the script gets an error. */
+  /** Pushes a string of `length` bytes. Raises a script error if memory runs out. */
   pushBytes(state: Address, bytes: Uint8Array, offset: number, length: number): void {
     if (length > SCRATCH_BYTES) return this.pushLong(state, bytes, offset, length);
     const { u8, scratch } = this;
@@ -371,7 +372,7 @@ export class Lua {
     this.api.lua_pushlstring(state, scratch, length);
   }
 
-  /** Pushes argument i of a request, whose view lets it be copied by words. */
+  /** Pushes argument `i` of a request, copying several bytes at a time through the request's DataView. */
   pushArgument(state: Address, { buf, view, off, len }: Request, i: number): void {
     const length = len[i]!;
     if (length > SCRATCH_BYTES) return this.pushLong(state, buf, off[i]!, length);
@@ -386,13 +387,13 @@ export class Lua {
     try {
       this.api.lua_pushlstring(state, at, length);
     } finally {
-      this.api.free(at); // also where Lua had no memory for its own copy
+      this.api.free(at); // also if Lua cannot allocate its copy
     }
   }
 
-  // ── the whole ─────────────────────────────────────────────────────────────
+  // ── compilation and memory ────────────────────────────────────────────────
 
-  /** Compiles a text: pushes its function and returns null, or returns the error. Bytecode is refused. */
+  /** Compiles a chunk and pushes its function. Returns null, or the error. Callers must reject bytecode. */
   load(code: Uint8Array, name: string): string | null {
     const { api, state } = this;
     const at = api.malloc(code.length + 1);
@@ -430,12 +431,12 @@ export class Lua {
     this.hasRunOutOfMemory ||= this.wasFull;
   }
 
-  /** Memory that Lua itself uses: INFO used_memory_lua. */
+  /** Memory in use according to Lua's collector, for INFO used_memory_lua. */
   get usedBytes(): number {
     return this.api.lua_gc(this.state, GC_COUNT, 0) * 1024;
   }
 
-  /** Memory that this Lua has taken from the system. It never gives any back. */
+  /** Size of the WebAssembly memory, which never shrinks. */
   get heldBytes(): number {
     return this.u8.length;
   }

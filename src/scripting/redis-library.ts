@@ -1,10 +1,10 @@
 /**
- * The table `redis` of scripts: commands, and settings of the script itself.
+ * The `redis` table that scripts use to call commands and change their settings.
  *
- *   redis.call('get', KEYS[1]) ─▶ a Request that points into Lua's memory ─▶ commands.run ─▶ FromReply ─▶ a value
+ *   redis.call('get', KEYS[1]) ─▶ a Request that points into Lua's memory ─▶ ScriptApi.run ─▶ FromReply ─▶ a value
  *
- * No argument is copied on its way in: strings stay on Lua's stack, and so in their place, until the command is over.
- * `call` raises an error reply, `pcall` gives it back as a table.
+ * Arguments are not copied: they stay on Lua's stack, and therefore at the same address, until the command completes.
+ * `call` raises an error reply, and `pcall` returns it as a table.
  */
 import { formatScore } from '../base/numbers.js';
 import { sha1 } from '../base/sha1.js';
@@ -14,7 +14,7 @@ import { type Lua, type Native, TYPE } from './lua.js';
 import { LuaValues, NOTHING } from './lua-values.js';
 import { cString } from './to-reply.js';
 
-/** The place of the reply to a command. */
+/** The location of a command's RESP reply. */
 export interface Answer {
   readonly buf: Buffer;
   readonly at: number;
@@ -22,19 +22,16 @@ export interface Answer {
 
 /** The part of the node that scripts use. */
 export interface ScriptApi {
-  /**
-   * Runs a command: returns its answer, or why it may not run (with its code). `done` is called when the answer was
-   * read.
-   */
+  /** Runs a command. Returns its reply, or the error if the command is rejected. Call `done` after reading a reply. */
   run(request: Request): Answer | string;
   done(): void;
-  /** `level` as in redis.LOG_…; text is latin1. */
+  /** `level` is one of the redis.LOG_* constants, and `text` is latin1. */
   log(level: number, text: string): void;
   /** redis.setresp. */
   speak(resp: 2 | 3): void;
-  /** redis.set_repl: chooses the readers of the changes that follow. */
+  /** redis.set_repl: selects where subsequent writes are propagated. */
   tell(whom: number): void;
-  /** redis.acl_check_cmd: null where there is no such command. */
+  /** redis.acl_check_cmd. Returns null if the command does not exist. */
   mayRun(request: Request): boolean | null;
 }
 
@@ -45,7 +42,7 @@ const VERSION_TEXT = '7.0.15';
 
 const NO_ARGUMENT = 'ERR Please specify at least one argument for this redis lib call';
 const WRONG_ARGUMENT = 'ERR Lua redis lib command arguments must be strings or integers';
-/** Integers below this print the same in Lua and Redis; beyond, Lua prints fourteen digits and Redis seventeen. */
+/** Lua and Redis format integers below this limit identically. Above it, Lua prints 14 digits and Redis 17. */
 const SHORT = 1e14;
 
 export class RedisLibrary {
@@ -57,7 +54,7 @@ export class RedisLibrary {
   constructor(
     private readonly lua: Lua,
     private readonly door: ScriptApi,
-    /** Called when a command is over. */
+    /** Called after each command. */
     private readonly commandOver: () => void,
   ) {
     this.request = new Request(lua.u8, lua.view);
@@ -72,7 +69,7 @@ export class RedisLibrary {
     this.pushConstants(state, { ...LOG_LEVEL, ...WHOM, ...VERSION });
   }
 
-  /** Pushes the part of the table that a library of functions sees while it is loaded. */
+  /** Pushes the restricted `redis` table that a function library sees while it loads. */
   pushForLoading(state: number, register: Native): void {
     this.lua.pushNatives(state, { register_function: register, log: (thread) => this.log(thread) });
     this.pushConstants(state, LOG_LEVEL);
@@ -129,17 +126,17 @@ export class RedisLibrary {
   private run(state: number): void {
     const { door } = this;
     const answer = door.run(this.request);
-    this.values.clear(state); // thousands of arguments would leave no room on Lua's stack for a nested answer
+    this.values.clear(state); // thousands of arguments would leave no stack space for a nested reply
     if (typeof answer === 'string') return this.pushError(state, answer);
     try {
       this.fromReply.push(state, answer.buf, answer.at);
     } finally {
-      door.done(); // also where Lua has no memory for it
+      door.done(); // also if Lua runs out of memory
     }
     this.commandOver();
   }
 
-  /** Reads the arguments on the stack into a request; returns what is wrong with them, or null. */
+  /** Builds the request from the arguments on the stack. Returns null, or an error for invalid arguments. */
   private read(state: number): string | null {
     const { lua, request, values } = this;
     const count = values.count(state);
@@ -155,14 +152,15 @@ export class RedisLibrary {
       request.push(values.bytes(text), length);
       bytes += length;
     }
-    // They lie anywhere. Where a request begins and ends tells how long it is, and long ones are timed one by one.
+    // The arguments are not contiguous, but the dispatcher derives the request's size from `start` to decide whether to
+    // time it individually.
     request.start = request.off[count - 1]! + request.len[count - 1]! - bytes;
-    request.buf = lua.u8; // Lua may have grown while numbers were written
+    request.buf = lua.u8; // converting numbers may have grown Lua's memory
     request.view = lua.view;
     return null;
   }
 
-  /** Turns a number into its text, with all the digits that Lua would leave out. */
+  /** Converts a number argument to a string with full precision. */
   private writeOut(state: number, i: number): void {
     const n = this.values.number(this.values.argument(state, i));
     if (Number.isInteger(n) && Math.abs(n) < SHORT) {
@@ -173,7 +171,7 @@ export class RedisLibrary {
     this.lua.api.lua_replace(state, i);
   }
 
-  /** Pushes the error of a command that may not run, with the mark that it is in the statistics already. */
+  /** Pushes the error for a rejected command, flagged as already counted in the error statistics. */
   private pushError(state: number, text: string): void {
     this.pushField(state, 'err', text);
     this.lua.api.lua_pushboolean(state, 1);
@@ -194,9 +192,9 @@ export class RedisLibrary {
     this.lua.api.lua_setfield(state, -2, this.lua.name(name));
   }
 
-  // ── the rest ──────────────────────────────────────────────────────────────
+  // ── other functions ───────────────────────────────────────────────────────
 
-  /** Serves error_reply and status_reply: a table with one field. */
+  /** Implements error_reply and status_reply, which return a table with one field. */
   private single(state: number, name: 'ok' | 'err'): number {
     const { lua } = this;
     if (lua.api.lua_gettop(state) !== 1 || lua.api.lua_type(state, 1) !== TYPE.STRING) {
@@ -269,7 +267,7 @@ export class RedisLibrary {
   }
 }
 
-/** An error of one word has no code yet. Line ends around what follows the code are dropped. */
+/** Prefixes a one-word error with `ERR`, and trims line breaks around the message. */
 function withCode(text: string): string {
   const code = text.slice(0, text.indexOf(' ') + 1);
   let [from, to] = [code.length, text.length];

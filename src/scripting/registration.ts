@@ -1,17 +1,16 @@
 /**
- * `redis.register_function`, and all other names that a library of functions sees while it is loaded.
+ * Implements `redis.register_function`.
  *
  *   redis.register_function('name', callback)
  *   redis.register_function{function_name='name', callback=…, flags={'no-writes'}, description='…'}
  *
- * Registered functions are gathered here; the loader of the library takes them, or drops them where something was
- * wrong.
+ * Registered functions are collected here until the library loader takes them. It discards them if loading fails.
  */
 import type { Chunk } from './interpreter.js';
 import { type Lua, REGISTRY, TYPE } from './lua.js';
 import { SCRIPT_FLAG } from './shebang.js';
 
-/** A function as its library has registered it. */
+/** A function that a library has registered. */
 export interface Registered {
   readonly name: string;
   readonly chunk: Chunk;
@@ -28,7 +27,7 @@ const ABOVE_ITEM = -2;
 
 export class Registration {
   private readonly found = new Map<string, Registered>();
-  /** A library is loaded; a function that kept `register` of it may not use it later. */
+  /** True while a library is loading. A function that saved `register_function` cannot call it later. */
   isOpen = false;
 
   constructor(private readonly lua: Lua) {}
@@ -67,8 +66,8 @@ export class Registration {
   }
 
   /**
-   * Registers a function by a table at stack index 1. Its fields are read in its own order, as the first wrong one is
-   * named.
+   * Registers a function from the table at stack index 1. Fields are read in iteration order, so that the same invalid
+   * field is reported as in Redis.
    */
   private registerNamed(state: number): void {
     const { api } = this.lua;

@@ -1,17 +1,16 @@
 /**
- * The world that scripts live in, written in Lua: which globals there are, and that nobody can change them.
+ * The script sandbox, written in Lua. It defines the available globals and makes them read-only.
  *
  *   script ─▶ env ─▶ globals ─▶ string, table, math, coroutine, redis, cjson, cmsgpack, struct, bit
- *             │       each an empty table that looks into the real one and refuses to be written
- *             └ a name that is not there is an error, as in Redis
+ *             │       each library is an empty proxy table that reads from the real one and rejects writes
+ *             └ reading an undefined global is an error, as in Redis
  *
- * A script that runs for long is stopped between two instructions: a hook yields its coroutine, and it goes on later.
- * Lua 5.1 cannot yield through pcall or through a coroutine of the script's own, so both are made of coroutines here,
- * and hand such a yield on to whoever resumed them. It has no value; a yield that the script asked for carries `MARK`.
- * Where C code is in between (a function that gsub or sort calls, a metamethod) nothing can yield, and the script goes
- * on.
+ * A hook suspends a long-running script by yielding its coroutine. Lua 5.1 cannot yield across pcall, and a yield stops
+ * at the script's own coroutines, so the sandbox reimplements both to pass the hook's yield outward. The hook yields no
+ * values; the script's own yields start with `MARK`. Inside a callback from C (gsub, sort, a metamethod) nothing can
+ * yield, and the script keeps running.
  *
- * In Redis 7.0 pcall gives the text of an error table; so it does here.
+ * As in Redis 7.0, pcall returns the message of an error table instead of the table.
  */
 
 export const SANDBOX = `
@@ -21,10 +20,10 @@ local type, error, select, tostring = type, error, select, tostring
 local create, resume, yield, status, running =
   coroutine.create, coroutine.resume, coroutine.yield, coroutine.status, coroutine.running
 
--- ── coroutines that can be stopped from outside ──
+-- ── coroutines that the hook can suspend ──
 
 local MARK, REFUSED = {}, {}
--- Threads that the script did not make: those of pcall (with who called it), and the one it runs in (false).
+-- Threads hidden from the script: those of pcall (mapped to their caller), and the script's own (mapped to false).
 local hidden = setmetatable({}, { __mode = 'k' })
 
 local function go_on(thread, ok, ...)
@@ -34,7 +33,7 @@ local function go_on(thread, ok, ...)
   return go_on(thread, resume(thread))
 end
 
--- The same for pcall: a yield of the script's own may not leave it, as in Lua 5.1.
+-- Like go_on, for pcall. As in Lua 5.1, the script's own yields cannot cross a pcall.
 local function protect_on(thread, ok, ...)
   if not ok or status(thread) == 'dead' then return ok, ... end
   if (...) == MARK then return protect_on(thread, resume(thread, REFUSED)) end
@@ -43,13 +42,13 @@ local function protect_on(thread, ok, ...)
 end
 
 local function protect(f, ...)
-  if not is_lua(f) then return pcall(f, ...) end -- C code cannot be stopped anyway
+  if not is_lua(f) then return pcall(f, ...) end -- C code cannot be suspended anyway
   local thread = create(f)
   hidden[thread] = running()
   return protect_on(thread, resume(thread, ...))
 end
 
--- An error table without a text is followed by what it has in its place: Redis leaves that on the stack.
+-- If the err field is not a string, it is returned after the table, because Redis leaves it on the stack.
 local function unwrap(ok, ...)
   if ok then return ok, ... end
   local e = ...
@@ -59,7 +58,7 @@ local function unwrap(ok, ...)
   return ok, e, text
 end
 
--- A handler is given its own errors as well, as often as Redis' stack of C has room for.
+-- A failing handler is called again with its own error, up to Redis' C stack limit.
 local function handle(handler, ok, ...)
   if ok then return ok, ... end
   local value = ...
@@ -80,7 +79,7 @@ local function results(ok, ...)
   error((...), 0)
 end
 
--- Functions that are written in Lua here and in C there, each with one in C: no thread can be made of them.
+-- Functions that are C functions in Redis. Each maps to a C function, so coroutine.create rejects it.
 local in_c = {}
 local threads = { create = guard(create, in_c, 'read'), status = status }
 function threads.yield(...) return resumed(yield(MARK, ...)) end
@@ -98,7 +97,7 @@ function threads.running()
   if thread and hidden[thread] == nil then return thread end
 end
 
--- ── tables that cannot be changed ──
+-- ── read-only tables ──
 
 local real = setmetatable({}, { __mode = 'k' })
 local function refuse() error('Attempt to modify a readonly table', 2) end
@@ -115,7 +114,7 @@ for _, name in ipairs { 'assert', 'collectgarbage', 'error', 'gcinfo', 'ipairs',
 for name, how in next, { unpack = 'unpack', next = 'read', rawget = 'read', rawset = 'change',
   setmetatable = 'change', getmetatable = 'metatable' } do globals[name] = guard(_G[name], real, how) end
 function globals.pcall(...)
-  if (...) == nil and select('#', ...) == 0 then return pcall(true) end -- Redis calls what was to be its first result
+  if (...) == nil and select('#', ...) == 0 then return pcall(true) end -- Redis ends up calling its own status value
   return unwrap(protect(...))
 end
 function globals.xpcall(...)
@@ -159,7 +158,7 @@ end
 
 math.random, math.randomseed = random, seed
 
--- What changes a table in C does not ask whether it may.
+-- These C functions write to tables directly, bypassing __newindex.
 for _, name in ipairs { 'insert', 'remove', 'sort', 'setn' } do table[name] = guard(table[name], real, 'change') end
 
 globals.string, globals.table, globals.math = freeze(string), freeze(table), freeze(math)
@@ -177,7 +176,7 @@ setmetatable(env, look)
 real[env], real[sealed] = globals, {}
 globals._G = env
 
--- While a library of functions is loaded it finds this table of redis, and nothing else.
+-- While a function library loads, this redis table is its only global.
 local function offer(redis)
   setmetatable(redis, { __index = miss })
   local shown = setmetatable({}, { __index = redis, __newindex = refuse, __metatable = false })

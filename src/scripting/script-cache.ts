@@ -1,8 +1,8 @@
 /**
- * The scripts that this server knows, found by their text or by their digest, without hashing a text twice with SHA-1.
+ * The script cache, indexed by source text and by SHA-1 digest, so that EVAL computes each digest only once.
  *
- *   EVAL text ─▶ a quick keyed hash ─▶ the same text? ───┐
- *   EVALSHA digest ─▶ its first digits ─▶ the same one? ─┴─▶ Script
+ *   EVAL source ─▶ fast keyed hash ─▶ compare the source ────────┐
+ *   EVALSHA digest ─▶ first eight digits ─▶ compare the digest ──┴─▶ Script
  *
  * HOT: `findDigest`. bench: scripts
  */
@@ -13,13 +13,13 @@ import type { Chunk } from './interpreter.js';
 /** The chunk of a script whose Lua was discarded. The script is compiled again when it is next called. */
 export const NOT_COMPILED: Chunk = 0;
 
-/** A program that can be run: a script, or a function of a library. */
+/** A script or a library function. */
 export interface Program {
-  /** The name in errors: the digest of a script, 40 hexadecimal digits in lower case, or a function's own name. */
+  /** The name used in errors: a script's lower-case SHA-1 digest, or a function's name. */
   readonly name: string;
   /** Bits of SCRIPT_FLAG. */
   readonly flags: number;
-  /** Lua's reference to its function. */
+  /** The registry reference to the compiled function. */
   chunk: Chunk;
 }
 
@@ -27,7 +27,7 @@ export interface Script extends Program {
   readonly code: Buffer;
 }
 
-/** A script as it is found by its digest, whose digits are compared four at a time. */
+/** An entry of the digest index. The DataView allows comparing four digits at a time. */
 interface Known {
   readonly script: Script;
   readonly digest: DataView;
@@ -35,11 +35,11 @@ interface Known {
 
 const DIGEST_CHARS = 40;
 const WORD_CHARS = 4;
-/** The bit that makes a capital small, in each byte of a word. Digits have it. */
+/** The ASCII lower-case bit in each byte of a 32-bit word. Decimal digits already have it set. */
 const SMALL = 0x20202020;
 const SMALL_BYTE = 0x20;
 const LETTER_A = 97;
-/** Bytes that a script takes beside its text. */
+/** Estimated memory overhead per script. */
 const SCRIPT_BYTES = 200;
 
 export class ScriptCache {
@@ -48,14 +48,14 @@ export class ScriptCache {
   private count = 0;
   bytes = 0;
 
-  /** Finds a script by its text, the `length` bytes from `offset` on, whose hash is `hash`. */
+  /** Finds a script by its source, which is the `length` bytes at `offset` and has the given hash. */
   findText(buf: Buffer, offset: number, length: number, hash: number): Script | null {
     for (const script of this.byText.get(hash) ?? [])
       if (script.code.length === length && script.code.compare(buf, offset, offset + length) === 0) return script;
     return null;
   }
 
-  /** Finds a script by its digest, whose digits may be capitals. */
+  /** Finds a script by its digest, ignoring case. */
   findDigest(view: DataView, offset: number, length: number): Script | null {
     if (length !== DIGEST_CHARS) return null;
     const alike = this.byDigest.get(headOf(view, offset));
@@ -98,7 +98,7 @@ function put<T>(map: Map<number, T[]>, key: number, found: T): void {
   else same.push(found);
 }
 
-/** A number of the first eight digits, the same for capitals. */
+/** Computes a case-insensitive hash of the first eight digits. */
 function headOf(view: DataView, offset: number): number {
   return Math.imul(view.getInt32(offset) | SMALL, 31) ^ (view.getInt32(offset + WORD_CHARS) | SMALL);
 }
@@ -109,7 +109,7 @@ function isDigest(digest: DataView, view: DataView, offset: number): boolean {
   return true;
 }
 
-/** Compares four digits one by one. A digit of the digest that is a letter may be a capital in the request. */
+/** Compares four digits of a digest, ignoring the case of letters. */
 function isInCapitals(digest: DataView, view: DataView, offset: number, from: number): boolean {
   for (let i = from; i < from + WORD_CHARS; i++) {
     const digit = digest.getUint8(i);

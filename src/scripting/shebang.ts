@@ -1,8 +1,8 @@
 /**
- * The first line of a script, which tells how to run it: `#!lua flags=no-writes,allow-stale`.
+ * Parses a script's shebang line, such as `#!lua flags=no-writes,allow-stale`.
  *
- * The line is taken out of the text, its end is not: lines keep their numbers. A text without it runs as it did before
- * Redis 7.0, when nothing was declared: it may write, and may use any slot that this node serves.
+ * The line is removed but its newline is kept, so line numbers do not change. A script without a shebang behaves as
+ * before Redis 7.0: it may write, and may access any slot that this node serves.
  */
 import { splitArguments } from '../base/quoting.js';
 import { cString } from './to-reply.js';
@@ -16,12 +16,12 @@ export const SCRIPT_FLAG = {
   'allow-cross-slot-keys': 16,
 } as const;
 
-/** The flag of a script without such a line. */
+/** The flag for a script without a shebang. */
 export const UNDECLARED = 32;
 
 export interface Heading {
   readonly flags: number;
-  /** The offset at which the program begins. */
+  /** The offset at which the Lua code starts. */
   readonly from: number;
 }
 
@@ -30,7 +30,7 @@ const MARK = '#!';
 const ENGINE = '#!lua';
 const FLAGS = 'flags=';
 
-/** Reads the first line, or returns what is wrong with it. */
+/** Parses the shebang if there is one. Returns an error message if it is invalid. */
 export function readShebang(code: Uint8Array): Heading | string {
   if (code[0] !== MARK.charCodeAt(0) || code[1] !== MARK.charCodeAt(1)) return { flags: UNDECLARED, from: 0 };
   const end = code.indexOf(LF);

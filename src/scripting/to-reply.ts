@@ -1,26 +1,24 @@
 /**
- * Writes the value that a script returns as a reply. The other way round: from-reply.ts.
+ * Converts a script's return value to a RESP reply. from-reply.ts does the reverse.
  *
  *   "a"  $1 a     3.9  :3     false nil  $-1     true  :1, or #t after redis.setresp(3)
- *   {err=…}  {ok=…}  {double=…}  {big_number=…}  {verbatim_string=…}  {map=…}  {set=…}     looked for in this order
+ *   {err=…}  {ok=…}  {double=…}  {big_number=…}  {verbatim_string=…}  {map=…}  {set=…}     checked in this order
  *   {1, 2, nil, 3}   *2       an array ends at its first nil
  *
- * A reply is written while the script's value is read, so a table of a million elements is never twice in memory.
- * Tables that hold others are open until all in them is written; they lie in `open`, as scripts choose how many:
+ * The reply is written while the value is read, without an intermediate copy. Scripts control the nesting depth, so the
+ * conversion uses an explicit stack (`open`) instead of recursion.
  *
- *   {1, {2, {3}}}    open: the outer one, at 2 of 2 ─▶ the one in it, at 2 of 2 ─▶ the innermost, at 1 of 1
- *
- * HOT. `value` is an address: nothing here lets Lua run, so all of them are good to the end. bench: scripts
+ * HOT. Values are addresses in Lua's memory. They stay valid because Lua does not run meanwhile. bench: scripts
  */
 import type { ReplyWriter } from '../resp/writer.js';
 import { type Lua, TYPE } from './lua.js';
 import { LuaValues, NOTHING } from './lua-values.js';
 
-/** The depth at which Redis gives up: places on Lua's stack, of which each array takes one, and pairs two or three. */
+/** Redis' depth limit, in Lua stack slots. An array takes one slot per level, and a set or map two or three. */
 const DEEPEST = 7995;
 const TOO_DEEP = 'ERR reached lua stack limit';
 
-/** Fields of an open table: its place in Lua's memory, its depth, its kind, and its next and its last element. */
+/** Layout of a frame in `open`: table address, depth, kind, next element, last element. */
 const DEPTH = 1;
 const KIND = 2;
 const NEXT = 3;
@@ -31,17 +29,17 @@ const SET = 1;
 const MAP = 2;
 
 export class ToReply {
-  /** The protocol that the script has chosen by redis.setresp: its own booleans are written for that one. */
+  /** The protocol selected with redis.setresp, which determines how booleans are converted. */
   resp = 2;
   private readonly values: LuaValues;
   private readonly names;
-  /** Open tables, one behind the other, the innermost last. Kept, so that none of it is made for each reply. */
+  /** The stack of tables being written, innermost last. It is reused to avoid allocating per reply. */
   private readonly open: number[] = [];
   private end = 0;
 
   constructor(
     private readonly lua: Lua,
-    /** Puts an error into the statistics: a reply may have many, and each counts. */
+    /** Counts an error in the statistics. One reply can contain several errors. */
     private readonly noteError: (text: string) => void,
   ) {
     const values = (this.values = new LuaValues(lua));
@@ -59,7 +57,7 @@ export class ToReply {
     };
   }
 
-  /** Writes the value at the top of the stack, and takes it off. */
+  /** Pops the top of the stack and writes it as a reply. */
   write(state: number, reply: ReplyWriter): void {
     const { open } = this;
     this.end = 0;
@@ -71,7 +69,7 @@ export class ToReply {
     this.values.drop(state);
   }
 
-  /** Writes a value; of a table with others in it only the header, and the table is open then. */
+  /** Writes a scalar, or writes a container's header and pushes a frame for its elements. */
   private begin(value: number, depth: number, reply: ReplyWriter): void {
     const { values, lua } = this;
     const type = values.type(value);
@@ -89,11 +87,12 @@ export class ToReply {
     else reply.nil();
   }
 
-  /** Writes, or opens, a table that names its own kind; false if it does not. */
+  /** Handles a table with a type field such as `err` or `map`. Returns false if it has none. */
   private writeNamed(table: number, depth: number, reply: ReplyWriter): boolean {
     const { values, names } = this;
     const { STRING, NUMBER, TABLE } = TYPE;
-    if (values.nodeCount(table) === 1 && values.type(values.node(table, 0)) === TYPE.NIL) return false; // has no names
+    // the hash part is empty
+    if (values.nodeCount(table) === 1 && values.type(values.node(table, 0)) === TYPE.NIL) return false;
     let found: number;
     if ((found = this.find(table, names.err, STRING)) !== NOTHING)
       this.writeError(table, cString(values.text(found)), reply);
@@ -107,7 +106,7 @@ export class ToReply {
     return true;
   }
 
-  /** The field of a table if it is of this type, else NOTHING. */
+  /** Returns a table's field if it has the given type, otherwise NOTHING. */
   private find(table: number, name: number, type: number): number {
     const { values } = this;
     const found = values.field(table, name);
@@ -146,7 +145,7 @@ export class ToReply {
     if (count > 0) this.push(table, depth, ARRAY, count);
   }
 
-  /** Opens a table of pairs, of which a set is the keys. Its elements are the places in its array, then its nodes. */
+  /** Starts a map, or a set of the table's keys. Iteration covers the array part and then the hash nodes. */
   private openPairs(table: number, depth: number, kind: number, reply: ReplyWriter): void {
     const places = this.values.arrayLength(table) + this.values.nodeCount(table);
     let count = 0;
@@ -156,7 +155,7 @@ export class ToReply {
     this.push(table, depth, kind, places * 2);
   }
 
-  /** Writes the elements of the innermost open table, up to one that is to be written first. */
+  /** Writes the elements of the innermost array until it ends or a nested table is opened. */
   private writeItems(reply: ReplyWriter): void {
     const { values, open, end } = this;
     const at = end - FIELDS;
@@ -170,7 +169,7 @@ export class ToReply {
     this.end = at;
   }
 
-  /** The same for pairs: of each place first the key, then the value. */
+  /** Like `writeItems` for maps and sets. Each position takes two steps: the key, then the value. */
   private writePairs(reply: ReplyWriter): void {
     const { open, end } = this;
     const at = end - FIELDS;
@@ -196,7 +195,7 @@ export class ToReply {
     else reply.integer(place);
   }
 
-  /** False if the table lacks a text or its format: then it is none. */
+  /** Writes a verbatim string. Returns false if the table lacks the `string` or `format` field. */
   private writeVerbatim(table: number, reply: ReplyWriter): boolean {
     const { values, names } = this;
     if (table === NOTHING) return false;
@@ -208,13 +207,13 @@ export class ToReply {
   }
 }
 
-/** Texts of errors and statuses end at their first NUL, as C reads them. */
+/** Truncates an error or status message at its first NUL, like a C string. */
 export function cString(text: string): string {
   const end = text.indexOf('\0');
   return end < 0 ? text : text.slice(0, end);
 }
 
-/** Writes a double as C converts it to a long long: one that does not fit becomes the lowest integer. */
+/** Writes a double like C's cast to `long long`. An out-of-range value becomes LLONG_MIN. */
 function writeInteger(n: number, reply: ReplyWriter): void {
   const whole = Math.trunc(n);
   if (Number.isSafeInteger(whole)) reply.integer(whole + 0);

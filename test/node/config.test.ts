@@ -173,7 +173,7 @@ describe('CONFIG SET hooks and checks', () => {
 });
 
 describe('startup', () => {
-  const COMMENT = 'Hint: a comment needs a line of its own; what stands behind # here is read as arguments.';
+  const COMMENT = 'Hint: a comment needs its own line; the text after # is parsed as arguments.';
   test.each<[string, string, string[]]>([
     ['a comment after a value', 'protected-mode no # for us', ['at line 1', 'wrong number of arguments', COMMENT]],
     ['a comment after save', 'save 900 1 # often', ['Invalid save parameters', COMMENT]],

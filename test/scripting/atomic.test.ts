@@ -5,7 +5,7 @@ import { playDialogues } from '../support/play-dialogues.js';
 
 playDialogues('script-pushes');
 
-/** Runs for several time slices: each look at the clock takes a millisecond in these tests. */
+/** Runs for several time slices, because each clock read takes 1 ms in these tests. */
 const LOOP = 'for i = 1, 2e7 do end';
 
 function start(...conf: string[]) {

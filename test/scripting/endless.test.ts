@@ -1,11 +1,11 @@
 /**
- * Scripts without an end, in each way that Lua knows. Most are stopped in between, so that others hear BUSY and can end
- * them. Within one call of C code nothing can be stopped: after ten seconds it is ended by itself.
+ * Endless scripts. Most can be suspended, so other clients get BUSY and can kill them. A script inside a single C call
+ * cannot be suspended and is aborted after ten seconds.
  */
 import { describe, expect, test, vi } from 'vitest';
 import { TestNode, type TestConnection } from '../support/test-node.js';
 
-/** `lookMicros`: time that passes with each look at the clock. */
+/** `lookMicros` is the virtual time that each clock read takes. */
 function started(lookMicros = 5000) {
   const server = new TestNode('busy-reply-threshold 500');
   server.host.clockReadMicros = lookMicros;
@@ -27,14 +27,14 @@ const STOPPED: [string, string][] = [
   ['a loop',                         'while true do end'],
   ['a loop under pcall',             'while true do pcall(function() while true do end end) end'],
   ['a coroutine',                    'coroutine.wrap(function() while true do end end)()'],
-  ['gsub with a function, often',    "while true do ('abc'):gsub('.', function() for i = 1, 9999 do end end) end"],
-  ['sort, often',                    'while true do table.sort({3, 1, 2}, function(a, b) for i = 1, 9999 do end return a < b end) end'],
-  ['metamethods, often',             'local t = setmetatable({}, {__index = function() for i = 1, 9999 do end end}) while true do local x = t.x end'],
-  ['commands',                       "while true do redis.call('get', 'x') end"],
+  ['a loop of gsub callbacks',       "while true do ('abc'):gsub('.', function() for i = 1, 9999 do end end) end"],
+  ['a loop of sorts',                'while true do table.sort({3, 1, 2}, function(a, b) for i = 1, 9999 do end return a < b end) end'],
+  ['a loop of metamethods',          'local t = setmetatable({}, {__index = function() for i = 1, 9999 do end end}) while true do local x = t.x end'],
+  ['a loop of commands',             "while true do redis.call('get', 'x') end"],
 ];
 
-describe('others hear BUSY, and end', () => {
-  test.each(STOPPED)('%s', (_, script) => {
+describe('a long script causes BUSY', () => {
+  test.each(STOPPED)('SCRIPT KILL stops %s', (_, script) => {
     const { server, client, other } = started();
     client.run('EVAL', script, '0');
     other.run('GET', 'k');
@@ -44,7 +44,7 @@ describe('others hear BUSY, and end', () => {
     expect(client.run('EVAL', 'return 1', '0')).toBe(':1\r\n');
   });
 
-  test('a few long commands are stopped between two of them', () => {
+  test('a script with a few slow commands is suspended between them', () => {
     const { server, client, other } = started(30_000);
     expect(client.run('EVAL', "for i = 1, 30 do redis.call('keys', '*') end return 'done'", '0')).toBe('');
     other.run('GET', 'k');
@@ -52,7 +52,7 @@ describe('others hear BUSY, and end', () => {
     expect(hear(server, client)).toBe('$4\r\ndone\r\n');
   });
 
-  test('a function', () => {
+  test('FUNCTION KILL stops an endless function', () => {
     const { server, client, other } = started();
     const text = "#!lua name=lib\nredis.register_function('f', function() while true do end end)";
     client.run('FUNCTION', 'LOAD', text);
@@ -66,20 +66,20 @@ describe('others hear BUSY, and end', () => {
 
 // biome-ignore format: a table
 const HEAVY: [string, string][] = [
-  ['strings are joined',      's = s .. i'],
-  ['strings are repeated',    "local r = ('x'):rep(2e5)"],
-  ['strings are compared',    'local r = s < s'],
-  ['a number is read',        'tonumber(s)'],
-  ['a text is compiled',      'loadstring(s)'],
-  ['a list is shifted',       'table.remove(t, 1)'],
-  ['garbage is collected',    'collectgarbage()'],
-  ['a digest is made',        'redis.sha1hex(s)'],
-  ['JSON is read',            'cjson.decode(s)'],
-  ['JSON cannot be written',  'pcall(cjson.encode, {t, type})'],
-  ['a coroutine does it',     'coroutine.wrap(function() return s:upper() end)()'],
+  ['concatenation',           's = s .. i'],
+  ['string.rep',              "local r = ('x'):rep(2e5)"],
+  ['string comparison',       'local r = s < s'],
+  ['tonumber',                'tonumber(s)'],
+  ['loadstring',              'loadstring(s)'],
+  ['table.remove',            'table.remove(t, 1)'],
+  ['collectgarbage',          'collectgarbage()'],
+  ['redis.sha1hex',           'redis.sha1hex(s)'],
+  ['cjson.decode',            'cjson.decode(s)'],
+  ['a failing cjson.encode',  'pcall(cjson.encode, {t, type})'],
+  ['work in a coroutine',     'coroutine.wrap(function() return s:upper() end)()'],
 ];
 
-test.each(HEAVY)('few instructions with much work are stopped in between: %s', (_, round) => {
+test.each(HEAVY)('a script with few but expensive instructions is suspended: %s', (_, round) => {
   const { server, client, other } = started(60_000);
   const made = "local s, t = (' '):rep(2e5) .. 1, {} for i = 1, 11e4 do t[i] = i end";
   const script = `${made} redis.call('set', 'k', 'v') for i = 1, 8 do ${round} redis.log(3, 'round') end return 1`;
@@ -99,21 +99,21 @@ const ENDED: [string, string][] = [
   ['gsub with a function',           "('x'):gsub('.', function() while true do end end)"],
   ['sort with a function',           'table.sort({3, 1, 2}, function() while true do end end)'],
   ['a metamethod',                   'return setmetatable({}, {__index = function() while true do end end}).x'],
-  ['a pattern that explodes',        `${LETTERS} return s:find(('a*'):rep(20) .. 'b')`],
+  ['a backtracking pattern',         `${LETTERS} return s:find(('a*'):rep(20) .. 'b')`],
   ['such a pattern in gsub',         `${LETTERS} return s:gsub(('a*'):rep(20) .. 'b', '')`],
   ['such a pattern under pcall',     `${LETTERS} while true do pcall(s.find, s, ('a*'):rep(20) .. 'b') end`],
-  ['a plain text of many beginnings', "local s = ('a'):rep(5e6) return s:find(('a'):rep(1e5) .. 'b', 1, true)"],
+  ['a quadratic plain search', "local s = ('a'):rep(5e6) return s:find(('a'):rep(1e5) .. 'b', 1, true)"],
 ];
 
-describe('within one call of C code', () => {
-  test.each(ENDED)('%s is ended', (_, script) => {
+describe('inside a single C call', () => {
+  test.each(ENDED)('%s is aborted', (_, script) => {
     const { server, client } = started(1_000_000);
     const reply = client.run('EVAL', script, '0') || hear(server, client);
     expect(reply).toMatch(/^-ERR .*script stopped: it was in a C function for too long/);
     expect(client.run('EVAL', 'return 1', '0')).toBe(':1\r\n');
   });
 
-  test('a library that does so when it is loaded is refused, and the others stay', () => {
+  test('FUNCTION LOAD rejects a library that hangs, and keeps the other libraries', () => {
     const { client } = started(100_000);
     client.run('FUNCTION', 'LOAD', "#!lua name=good\nredis.register_function('f', function() return 7 end)");
     for (const pattern of ["('a*'):rep(20) .. 'b'", "('a?'):rep(300000)"]) {

@@ -1,6 +1,6 @@
 /**
- * A long script when something comes that cannot wait: slots go, the role changes, writes end for a failover. Redis
- * stands still with the script, so these come behind it. Here, too, nothing may come into its middle.
+ * Events that cannot wait for a suspended script: slot loss, a role change, or a write pause for failover. Redis
+ * handles them after the script because it blocks. sextet must also keep the script atomic.
  */
 import { describe, expect, test } from 'vitest';
 import { keySlot } from '../../src/slots/key-slot.js';
@@ -30,10 +30,10 @@ function hear(server: TestNode, client: TestConnection): string {
 
 describe('a script that has written', () => {
   test.each<[string, (server: TestNode) => void, string[], string]>([
-    ['slots go', ({ node }) => node.slotsLost([SLOT_OF_K]), [...WHOLE, 'DEL k'], '$-1\r\n'],
-    ['writes end for a failover', ({ node }) => node.writesPaused(1e9), WHOLE, '$5\r\nwhole\r\n'],
-    ['all keys go', ({ node }) => node.keysOutdated(), WHOLE, '$-1\r\n'],
-  ])('is over before %s', (_, come, stream, value) => {
+    ['a slot is lost', ({ node }) => node.slotsLost([SLOT_OF_K]), [...WHOLE, 'DEL k'], '$-1\r\n'],
+    ['a failover pauses writes', ({ node }) => node.writesPaused(1e9), WHOLE, '$5\r\nwhole\r\n'],
+    ['the dataset is flushed', ({ node }) => node.keysOutdated(), WHOLE, '$-1\r\n'],
+  ])('completes before %s', (_, come, stream, value) => {
     const { server, client, told } = started();
     expect(client.run('EVAL', LONG, '0')).toBe('');
     come(server);
@@ -42,7 +42,7 @@ describe('a script that has written', () => {
     expect(server.connect().run('GET', 'k')).toBe(value);
   });
 
-  test('so it is in EXEC, with all that comes behind it', () => {
+  test('completes with the rest of its transaction before a slot is lost', () => {
     const { server, client, told } = started();
     client.send(Buffer.from(`MULTI\r\nEVAL "${LONG}" 0\r\nEVAL "${LONG}" 0\r\nGET k\r\nEXEC\r\n`));
     client.take();
@@ -52,16 +52,16 @@ describe('a script that has written', () => {
   });
 });
 
-test('a script without an end that has written nothing is ended', () => {
+test('a failover aborts an endless script that has not written', () => {
   const { server, client, told } = started();
   client.run('EVAL', "while true do end redis.call('SET','k','v')", '0');
   server.node.writesPaused(1e9);
-  expect(hear(server, client)).toMatch(/^-ERR .* was ended: it had written nothing script: /);
+  expect(hear(server, client)).toMatch(/^-ERR .* aborted before its first write .* script: /);
   expect(told()).toEqual([]);
   expect(server.connect().run('GET', 'k')).toBe('$-1\r\n');
 });
 
-test('a long script of an older append-only file is run whole, and so are those behind it', () => {
+test('a long EVAL in an old AOF runs to completion, followed by the later commands', () => {
   const first = new TestNode('appendonly yes');
   const client = first.connect();
   client.run('SET', 'a', '1');

@@ -1,4 +1,4 @@
-/** The time limit for loading a library depends on where it comes from. A look at the clock takes 10 ms here. */
+/** The time limit for loading a library depends on its source. Each clock read takes 10 ms in these tests. */
 import { expect, test } from 'vitest';
 import { Libraries } from '../../src/persistence/functions/libraries.js';
 import { TestNode } from '../support/test-node.js';

@@ -1,6 +1,6 @@
 /**
- * Scripts that run for long: they are stopped in between, nobody sees a half of what they do, and others hear BUSY. A
- * look at the clock takes a millisecond here, so that time passes while Lua runs.
+ * Long-running scripts are suspended between slices but stay atomic, and other clients get BUSY. Each clock read takes
+ * 1 ms in these tests, so time passes while Lua runs.
  */
 import { expect, test } from 'vitest';
 import { TestNode, type TestConnection } from '../support/test-node.js';
@@ -14,7 +14,7 @@ function started(...conf: string[]) {
   return { server, client: server.connect(), other: server.connect() };
 }
 
-/** Turns of the event loop, until this client has an answer. */
+/** Runs the event loop until the client receives a reply. */
 function untilAnswered(server: TestNode, client: ReturnType<TestNode['connect']>): string {
   for (let turn = 0; turn < 5000; turn++) {
     const said = client.take();
@@ -24,7 +24,7 @@ function untilAnswered(server: TestNode, client: ReturnType<TestNode['connect']>
   throw new Error('no answer');
 }
 
-test('is over in the end, and was one step for all others', () => {
+test('a long script completes, and other clients do not see its partial writes', () => {
   const { server, client, other } = started();
   expect(client.run('EVAL', LONG, '0')).toBe('');
   expect(other.run('GET', 'k')).toBe('');
@@ -32,7 +32,7 @@ test('is over in the end, and was one step for all others', () => {
   expect(untilAnswered(server, other)).toBe('$5\r\nwhole\r\n');
 });
 
-test('others hear BUSY after busy-reply-threshold, and SCRIPT KILL ends it', () => {
+test('other clients get BUSY after busy-reply-threshold, and SCRIPT KILL stops the script', () => {
   const { server, client, other } = started();
   client.run('EVAL', FOR_EVER, '0');
   other.run('GET', 'k');
@@ -44,7 +44,7 @@ test('others hear BUSY after busy-reply-threshold, and SCRIPT KILL ends it', () 
   expect(other.run('SCRIPT', 'KILL')).toMatch(/^-NOTBUSY/);
 });
 
-test('a server with half of it is not saved and ended', () => {
+test('only SHUTDOWN NOSAVE is accepted while a script is busy', () => {
   const { server, client, other } = started();
   client.run('EVAL', `redis.call('set','k','v') ${FOR_EVER}`, '0');
   other.run('GET', 'k');
@@ -53,7 +53,7 @@ test('a server with half of it is not saved and ended', () => {
   expect(() => other.run('SHUTDOWN', 'NOSAVE')).toThrow('process exit with code 0');
 });
 
-test('one that has written cannot be killed', () => {
+test('SCRIPT KILL fails if the script has written', () => {
   const { server, client, other } = started();
   client.run('EVAL', `redis.call('set','k','v') ${FOR_EVER}`, '0');
   other.run('GET', 'k');
@@ -61,7 +61,7 @@ test('one that has written cannot be killed', () => {
   expect(other.run('SCRIPT', 'KILL')).toMatch(/^-UNKILLABLE/);
 });
 
-test('gossip goes on meanwhile', () => {
+test('the cluster keeps ticking during a long script', () => {
   const { server, client } = started('cluster-enabled yes');
   server.node.join();
   const steps: number[] = [];
@@ -83,7 +83,7 @@ test('gossip goes on meanwhile', () => {
 test.each<[string, (client: TestConnection, other: TestConnection) => void]>([
   ['whose client leaves', (client) => client.close()],
   ['whose client is killed', (client, other) => void other.run('CLIENT', 'KILL', 'ID', String(client.client?.id))],
-])('one %s is run whole, and others are served', (_, leave) => {
+])('a script %s runs to completion, and other clients are then served', (_, leave) => {
   const { server, client, other } = started();
   client.run('EVAL', LONG, '0');
   leave(client, other);
@@ -92,7 +92,7 @@ test.each<[string, (client: TestConnection, other: TestConnection) => void]>([
   expect(other.run('SCRIPT', 'KILL')).toMatch(/^-NOTBUSY/);
 });
 
-test('one whose client wants no replies gives none, and the next one is heard', () => {
+test('a long script under CLIENT REPLY OFF sends no reply, and CLIENT REPLY ON works afterwards', () => {
   const { server, client, other } = started();
   client.run('CLIENT', 'REPLY', 'OFF');
   client.run('EVAL', LONG, '0');
@@ -101,11 +101,11 @@ test('one whose client wants no replies gives none, and the next one is heard', 
   expect(client.run('CLIENT', 'REPLY', 'ON')).toBe('+OK\r\n');
 });
 
-/** As redis-server does, whose EXEC is never stopped in between. */
+/** Matches Redis, which never suspends an EXEC. */
 test.each([
   ['CLIENT REPLY OFF', '*3\r\n+OK\r\n'],
   ['CLIENT KILL TYPE normal SKIPME no', '*3\r\n+OK\r\n:2\r\n'],
-])('in an EXEC, what was answered up to %s is sent', (line, heard) => {
+])('an EXEC with a long script sends the replies produced up to %s', (line, heard) => {
   const { server, client } = started();
   client.cmd('MULTI');
   client.cmd('SET k v');

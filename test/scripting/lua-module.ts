@@ -1,4 +1,4 @@
-/** Stock Lua 5.1, compiled once for all tests of a worker. */
+/** The patched Lua 5.1 module, compiled once per test worker. */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type { WasmModule } from '../../src/base/host.js';

@@ -1,4 +1,4 @@
-/** What is read from Lua's memory is what its C API says, whatever a table looks like inside. */
+/** Direct reads of Lua's memory must agree with the C API for every table layout. */
 import { describe, expect, test } from 'vitest';
 import { Lua, TYPE } from '../../src/scripting/lua.js';
 import { LuaValues, NOTHING } from '../../src/scripting/lua-values.js';
@@ -8,14 +8,14 @@ const lua = new Lua(LUA_MODULE, 64 * 1024 * 1024);
 const { api, state } = lua;
 const values = new LuaValues(lua);
 
-/** Pushes what an expression gives. */
+/** Evaluates a Lua expression and pushes its value. */
 function push(expression: string): number {
   expect(lua.load(Buffer.from(`return ${expression}`, 'latin1'), '=test')).toBeNull();
   api.lua_call(state, 0, 1);
   return values.top(state);
 }
 
-describe('a value', () => {
+describe('type and content match the C API', () => {
   test.each([
     ['nil', TYPE.NIL, null],
     ['true', TYPE.BOOLEAN, true],
@@ -35,7 +35,7 @@ describe('a value', () => {
   });
 });
 
-test('the stack: its length, its places, what is put on and taken off', () => {
+test('push, drop, count and argument agree with the C API', () => {
   const before = api.lua_gettop(state);
   for (const expression of ['-0.1', "'text'", '{}', 'false']) {
     values.push(state, push(expression));
@@ -63,7 +63,7 @@ describe('tables', () => {
     '(function() local t = {} for i = 100, 1, -1 do t[i] = i end return t end)()',
   ];
 
-  test.each(MADE)('indexes and names of %s', (expression) => {
+  test.each(MADE)('item and field match the C API for %s', (expression) => {
     const table = push(expression);
     for (let i = 1; i <= 101; i++) {
       api.lua_rawgeti(state, -1, i);
@@ -81,11 +81,11 @@ describe('tables', () => {
     }
   });
 
-  test.each(MADE)('the order of next in %s', (expression) => {
+  test.each(MADE)('iteration order matches lua_next for %s', (expression) => {
     const table = push(expression);
     const wanted: string[] = [];
     for (api.lua_pushnil(state); api.lua_next(state, -2) !== 0; api.lua_settop(state, -2)) {
-      api.lua_pushvalue(state, -2); // a copy: asking for its text would turn a number into one
+      api.lua_pushvalue(state, -2); // lua_tolstring converts a number in place, so use a copy
       wanted.push(lua.text(state, -1));
       api.lua_settop(state, -2);
     }

@@ -1,10 +1,10 @@
-/** Values in values: how deep a script's answer may be, as redis-server 7.0.15 counts it, and answers of commands. */
+/** Nested replies to and from scripts, including the depth limit of Redis 7.0.15. */
 import { describe, expect, test } from 'vitest';
 import { TestNode } from '../support/test-node.js';
 
 const TOO_DEEP = '-ERR reached lua stack limit\r\n';
 
-describe('a value that has itself in it is written to the depth of Redis', () => {
+describe('a cyclic return value is written to the same depth as in Redis', () => {
   const run = (script: string): string => new TestNode().connect().run('EVAL', script, '0');
 
   test.each([
@@ -18,20 +18,20 @@ describe('a value that has itself in it is written to the depth of Redis', () =>
     expect(reply.split(TOO_DEEP).length - 1).toBe(errors);
   });
 
-  test('what follows a table is written behind all that is in it', () => {
+  test('nested tables are written depth first', () => {
     expect(run("return {1, {2, {3, {}}, {map={x={4}}}, 5}, {ok='y'}, 6}")).toBe(
       '*4\r\n:1\r\n*4\r\n:2\r\n*2\r\n:3\r\n*0\r\n*2\r\n$1\r\nx\r\n*1\r\n:4\r\n:5\r\n+y\r\n:6\r\n',
     );
   });
 });
 
-test('each error in an answer counts', () => {
+test('each error in a reply is counted in errorstats', () => {
   const client = new TestNode().connect();
   client.run('EVAL', "return {redis.error_reply('A x'), {redis.error_reply('B y')}, redis.error_reply('A z')}", '0');
   expect(client.run('INFO', 'errorstats')).toMatch(/errorstat_A:count=2\r\nerrorstat_B:count=1\r\n/);
 });
 
-test('a script whose answer cannot be written is over: the next one is a new one', () => {
+test('the next script runs normally after a reply could not be written', () => {
   const server = new TestNode();
   const client = server.connect();
   const { out } = server.node;
@@ -44,7 +44,7 @@ test('a script whose answer cannot be written is over: the next one is a new one
   expect(client.run('EVAL', 'return 5', '0')).toBe(':5\r\n');
 });
 
-test('a nested answer finds room behind thousands of arguments', () => {
+test('redis.call with thousands of arguments can return a nested reply', () => {
   const ask = (count: number): string => {
     const names = `local a = {} for i = 1, ${count} do a[i] = 'client|kill' end`;
     const script = `${names} redis.setresp(3) return redis.call('command', 'docs', unpack(a))`;
@@ -52,5 +52,5 @@ test('a nested answer finds room behind thousands of arguments', () => {
   };
   const one = ask(1);
   expect(one).toContain('client|kill');
-  expect(ask(7990)).toHaveLength(one.length); // statuses that are keys have no order
+  expect(ask(7990)).toHaveLength(one.length); // the order of table keys is unspecified
 });

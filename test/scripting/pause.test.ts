@@ -1,4 +1,4 @@
-/** CLIENT PAUSE … WRITE, and scripts: those that say that they do not write go on. */
+/** Read-only scripts run during CLIENT PAUSE WRITE, and all others wait. */
 import { expect, test } from 'vitest';
 import { TestNode } from '../support/test-node.js';
 
@@ -20,7 +20,7 @@ test.each([
   ['EVAL_RO', 'return 7'],
   ['FCALL', 'reader'],
   ['FCALL_RO', 'reader'],
-])('%s %s goes on', (command, program) => {
+])('%s %s runs during the pause', (command, program) => {
   expect(paused().connect().run(command, program, '0')).toBe(':7\r\n');
 });
 
@@ -28,7 +28,7 @@ test.each([
   ['EVAL', 'return 7'],
   ['EVAL', '#!lua\nreturn 7'],
   ['FCALL', 'writer'],
-])('%s %s waits', (command, program) => {
+])('%s %s waits for the pause to end', (command, program) => {
   const server = paused();
   const client = server.connect();
   expect(client.run(command, program, '0')).toBe('');
@@ -36,7 +36,7 @@ test.each([
   expect(client.take()).toBe(':7\r\n');
 });
 
-test('EVALSHA and EXEC go by what they run', () => {
+test('EVALSHA and EXEC run during the pause if their script is read-only', () => {
   const server = new TestNode();
   const client = server.connect();
   client.run('CLIENT', 'PAUSE', '1000', 'WRITE');
@@ -47,7 +47,7 @@ test('EVALSHA and EXEC go by what they run', () => {
   expect(client.run('EXEC')).toBe('*1\r\n:7\r\n');
 });
 
-test('what only reads may tell replicas nothing either', () => {
+test('EVAL_RO rejects PUBLISH, which would be replicated', () => {
   const reply = new TestNode().connect().run('EVAL_RO', "return redis.call('publish', 'c', 'm')", '0');
   expect(reply).toMatch(/^-ERR Write commands are not allowed from read-only scripts\. script: /);
 });

@@ -1,4 +1,4 @@
-/** What scripts answer, as redis-server 7.0.15 answered; and what they leave behind, by hand. */
+/** Script replies recorded from Redis 7.0.15, and hand-written tests for side effects and differences. */
 import { describe, expect, test } from 'vitest';
 import { TestNode } from '../support/test-node.js';
 import { playOnNode } from '../support/play-on-node.js';
@@ -11,7 +11,7 @@ playOnNode('script-libraries');
 playOnNode('script-integers');
 
 describe('a script in a transaction', () => {
-  test('runs with it, and an error of its own ends nothing else', () => {
+  test('runs at EXEC, and its error does not abort the other commands', () => {
     const client = new TestNode().connect();
     client.run('MULTI');
     client.run('EVAL', "redis.call('set','a',1) return redis.call('incr','a')", '0');
@@ -21,7 +21,7 @@ describe('a script in a transaction', () => {
   });
 });
 
-test('monitors are told of a script before its commands, and of one that is no program', () => {
+test('MONITOR shows a script before its commands, and also shows a script that fails to compile', () => {
   const server = new TestNode();
   const [monitor, client] = [server.connect(), server.connect()];
   monitor.run('MONITOR');
@@ -35,7 +35,7 @@ test('monitors are told of a script before its commands, and of one that is no p
   ]);
 });
 
-test('a digest is found in capitals, and in nothing else that looks alike', () => {
+test('EVALSHA accepts an upper-case digest, but not other bytes that differ only in the case bit', () => {
   const client = new TestNode().connect();
   const digest = client.run('SCRIPT', 'LOAD', 'return 1').split('\r\n')[1] ?? '';
   const looksAlike = (text: string): string => String.fromCharCode(...Buffer.from(text, 'latin1').map((c) => c & ~32));
@@ -52,14 +52,14 @@ test.each([
   ['cjson', 'nil'],
   ["''", 'table'],
   ['_G', 'table'],
-])('a script leaves nothing for the next one in the metatable of %s', (shared, type) => {
+])('a script cannot store state in the metatable of %s', (shared, type) => {
   const client = new TestNode().connect();
   expect(client.run('EVAL', `return type(getmetatable(${shared}))`, '0')).toContain(`\r\n${type}\r\n`);
   expect(client.run('EVAL', `getmetatable(${shared}).x = 1`, '0')).toMatch(/^-ERR /);
   expect(client.run('EVAL', `rawset(getmetatable(${shared}), 'x', 1)`, '0')).toMatch(/^-ERR /);
 });
 
-test('a script gets the keys and arguments of its own call, whatever the one before made of its tables', () => {
+test('KEYS and ARGV are correct even if the previous script modified them', () => {
   const client = new TestNode().connect();
   const tell =
     'local t = {#KEYS, #ARGV, getmetatable(KEYS) and 1 or 0, KEYS.x or 0} ' +
@@ -87,7 +87,7 @@ test('a script gets the keys and arguments of its own call, whatever the one bef
   expect(ask()).toBe(answer);
 });
 
-test('random numbers go on from script to function, and through a flush', () => {
+test('the math.random sequence continues across scripts, functions and SCRIPT FLUSH', () => {
   const client = new TestNode().connect();
   const draw = 'return {math.random(100),math.random(100)}';
   client.run('FUNCTION', 'LOAD', `#!lua name=l\nredis.register_function('f', function() ${draw} end)`);
@@ -108,7 +108,7 @@ test.each([
   expect(new TestNode().connect().run('EVAL', script, '0')).toContain(answer);
 });
 
-test('the format of a verbatim text has three letters, whatever a script gives', () => {
+test('a verbatim string format is padded or truncated to three characters', () => {
   const client = new TestNode().connect();
   client.cmd('HELLO 3');
   const formats = ["'txt'", "'10'", "'markdown'", "'a\\0b'"];
@@ -118,23 +118,23 @@ test('the format of a verbatim text has three letters, whatever a script gives',
   expect(replies).toEqual(['txt', '10 ', 'mar', 'a  '].map((format) => `=5\r\n${format}:x\r\n`));
 });
 
-test('an error counts unless its table says that it has been', () => {
+test('a returned error is counted unless ignore_error_stats_update is true', () => {
   const client = new TestNode().connect();
   for (const said of ['true', 'false', 'nil'])
     client.run('EVAL', `return {err = 'X y', ignore_error_stats_update = ${said}}`, '0');
   expect(client.cmd('INFO errorstats')).toContain('errorstat_X:count=2');
 });
 
-test('an error of two lines is counted by its first word', () => {
+test('a multi-line error is counted under its first word', () => {
   const client = new TestNode().connect();
   client.run('EVAL', "error({err = 'x\\r\\ny'})", '0');
   expect(client.cmd('INFO errorstats')).toContain('errorstat_x:count=1');
 });
 
-test('quick commands of a script share a look at the clock, a long one has its own', () => {
+test('fast commands in a script share a clock read, and a large command gets its own', () => {
   const server = new TestNode();
   const client = server.connect();
-  server.host.clockReadMicros = 1000; // the clock counts who looks at it
+  server.host.clockReadMicros = 1000; // each clock read advances the time by 1 ms
   const looksAt = (script: string): number => {
     const before = server.host.nowMs;
     expect(client.run('EVAL', script, '1', 'k')).toBe('$-1\r\n');
@@ -145,51 +145,51 @@ test('quick commands of a script share a look at the clock, a long one has its o
   expect(looksAt("redis.call('SET', KEYS[1], ('x'):rep(7e4))")).toBe(none + 1);
 });
 
-describe('what differs', () => {
+describe('differences from Redis', () => {
   const ask = (...words: string[]): string => new TestNode().connect().run(...words);
 
-  test('there is no debugger', () => {
+  test('SCRIPT DEBUG is not supported', () => {
     expect(ask('SCRIPT', 'DEBUG', 'yes')).toBe('-ERR This server has no debugger for scripts\r\n');
   });
 
-  test('a script does not wait for another server', () => {
+  test('MIGRATE is not allowed in a script', () => {
     const reply = ask('EVAL', "return redis.pcall('migrate','127.0.0.1','1','k',0,1000)", '0');
     expect(reply).toBe('-ERR This Redis command is not allowed from script\r\n');
   });
 
-  test.runIf(LONG)('a script that wants too much hears "not enough memory", and the next one runs', () => {
+  test.runIf(LONG)('a script that exceeds the memory limit fails, and the next script runs', () => {
     const client = new TestNode().connect();
     expect(client.run('EVAL', "local s = 'x' while true do s = s .. s end", '0')).toContain('not enough memory');
     expect(client.run('EVAL', 'return 1', '0')).toBe(':1\r\n');
   });
 
-  test('null of JSON has another text', () => {
+  test('tostring(cjson.null) prints a different address format', () => {
     expect(ask('EVAL', 'return tostring(cjson.null)', '0')).toBe('$11\r\nuserdata: 0\r\n');
   });
 
-  test('a NaN that is read, or sent as a double, has no sign', () => {
+  test('a parsed or returned NaN has no sign', () => {
     const script = "return {tostring(tonumber('-nan')), {double = 0/0}}";
     expect(ask('EVAL', script, '0')).toBe('*2\r\n$3\r\nnan\r\n$3\r\nnan\r\n');
   });
 
-  test('what C leaves open to its library and its compiler', () => {
+  test('results that depend on the C library and compiler', () => {
     expect(ask('EVAL', "return tonumber('0x')", '0')).toBe(':0\r\n');
     expect(ask('EVAL', 'return math.fmod()', '0')).toContain('bad argument #1');
   });
 
-  test('a list of two thousand million elements is refused before it is written', () => {
+  test('cjson.encode rejects a sparse array of two billion elements up front', () => {
     const script = 'local c = cjson.new() c.encode_sparse_array(false, 0) return c.encode({[2^31 - 1] = 1})';
     expect(ask('EVAL', script, '0')).toContain('not enough memory');
   });
 
-  test('a text that is too long is refused before it is made', () => {
+  test('string.rep rejects an oversized result up front', () => {
     const client = new TestNode().connect();
     expect(client.run('EVAL', "return string.rep('x', 1e9)", '0')).toContain('not enough memory');
     expect(client.run('EVAL', "return string.rep('1234567890', 2^31 - 1)", '0')).toContain('not enough memory');
     expect(client.run('EVAL', "return #string.rep('x', 1e7)", '0')).toBe(':10000000\r\n');
   });
 
-  test('a script that uses up the stack of the process in C gets an error, and the next one runs', () => {
+  test('a stack overflow in C fails the script, and the next script runs', () => {
     const client = new TestNode().connect();
     const explode = "return string.find(string.rep('a', 300000), string.rep('a?', 300000))";
     expect(client.run('EVAL', explode, '0')).toContain('stack');
@@ -201,7 +201,7 @@ describe('lua-enable-deprecated-api', () => {
   const NOT_YOURS = "'setfenv' cannot change environment of given object";
   const server = new TestNode('lua-enable-deprecated-api yes');
 
-  // As redis-server answered, but for the last two: a proxy shows no metatable, and nobody changes what all share.
+  // The replies match Redis, except for the last two: a proxy hides its metatable, and shared functions are read-only.
   // biome-ignore format: a table
   test.each([
     ['return type(newproxy(true))',                                       '$8\r\nuserdata\r\n'],
@@ -216,14 +216,14 @@ describe('lua-enable-deprecated-api', () => {
     ['load(function() setfenv(2, {}) end)',                               NOT_YOURS],
   ])('%s', (script, answer) => expect(server.connect().run('EVAL', script, '0')).toContain(answer));
 
-  test('without it these names are not there', () => {
+  test('the deprecated functions are undefined by default', () => {
     const client = new TestNode().connect();
     for (const name of ['newproxy', 'getfenv', 'setfenv'])
       expect(client.run('EVAL', `return ${name}`, '0')).toContain(`nonexistent global variable '${name}'`);
   });
 });
 
-test('a script that declares nothing against it is refused where memory is full, as a command is', () => {
+test('a shebang script without allow-oom is rejected above maxmemory', () => {
   const client = new TestNode('maxmemory 1').connect();
   expect(client.run('EVAL', "#!lua\nreturn redis.call('set', 'a', 1)", '0')).toBe(
     "-OOM command not allowed when used memory > 'maxmemory'.\r\n",
@@ -231,7 +231,7 @@ test('a script that declares nothing against it is refused where memory is full,
 });
 
 test.each(['noeviction', 'allkeys-random'])(
-  '%s: memory that runs full amid an EXEC is nothing to its scripts',
+  '%s: exceeding maxmemory during EXEC does not affect its scripts',
   (policy) => {
     const client = new TestNode('maxmemory 8mb', `maxmemory-policy ${policy}`).connect();
     client.run('MULTI');

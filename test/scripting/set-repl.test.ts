@@ -1,6 +1,6 @@
 /**
- * redis.set_repl: what the stream and the append-only file are told, each as a redis-server 7.0.15 wrote it. Both stand
- * in database 0 before, and after each script a SET there shows what they have selected.
+ * What redis.set_repl propagates to replicas and to the AOF, as recorded from Redis 7.0.15. Both start in database 0,
+ * and a SET after each script shows which database each has selected.
  */
 import { expect, test } from 'vitest';
 import { TestNode } from '../support/test-node.js';

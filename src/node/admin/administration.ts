@@ -1,8 +1,6 @@
 /**
- * The server as its administrators see it: what the commands of `commands/server/` ask of a node.
- *
- *   INFO ──▶ info.ts ──▶ info-….ts, section by section
- *   ROLE, TIME ──▶ the node's clock, the membership
+ * Implements `ServerApi`, the node state that the commands in `commands/server/` read and change: INFO, ROLE, TIME,
+ * DEBUG, SHUTDOWN and the statistics.
  */
 import type { Session } from '../../commands/handler.js';
 import type { DebugApi } from '../../commands/server/debug/switches.js';
@@ -24,7 +22,7 @@ import { Shutdown } from './shutdown.js';
 
 const SECOND_MS = 1000;
 
-/** States of a replica, as ROLE names them. */
+/** Maps the states of the link to the primary to the names that ROLE reports. */
 const FEED_STATES: Readonly<Record<FollowState, PrimaryLinkState>> = {
   none: 'none',
   connect: 'connect',
@@ -38,7 +36,7 @@ const FEED_STATES: Readonly<Record<FollowState, PrimaryLinkState>> = {
 
 export class Administration implements ServerApi {
   readonly clock: Clock;
-  /** Wall time of the start, in ms. */
+  /** Unix time in ms at which the node started. */
   readonly startedAt: number;
   readonly rates = {
     commands: new Rate(),
@@ -52,7 +50,7 @@ export class Administration implements ServerApi {
   readonly memory: NodeMemory;
   readonly oomScore: OomScore;
   private errorsBefore = 0;
-  /** Monotonic ms of the last look at the memory in use: it sums over all clients, so it is not free. */
+  /** Monotonic time of the last memory sample. Sampling iterates over all clients, so it runs only once a second. */
   private lookedAt = 0;
 
   constructor(private readonly node: Node) {
@@ -110,7 +108,7 @@ export class Administration implements ServerApi {
     return this.node.host.random();
   }
 
-  /** Ten times a second. */
+  /** Called ten times a second. */
   tick(): void {
     const { dispatcher, host, requestHandler, replyQueue, replication } = this.node;
     const now = host.monotonicMs();
@@ -121,7 +119,7 @@ export class Administration implements ServerApi {
     this.rates.replicationOutput.sample(replication.traffic.sent, now);
     if (now - this.lookedAt >= SECOND_MS) {
       this.lookedAt = now;
-      this.node.memory.usedBytes(); // which remembers the highest
+      this.node.memory.usedBytes(); // updates the peak
     }
     this.shutdown.tick();
   }
@@ -130,13 +128,13 @@ export class Administration implements ServerApi {
     return infoText(this.node, asked);
   }
 
-  /** Number of errors answered. One that a script hands on was counted when its command was answered with it. */
+  /** Total number of error replies. An error that a script forwards is counted once, when the command fails. */
   private get errorsAnswered(): number {
     const { out } = this.node;
     return out.errorCount - out.repeatedErrors;
   }
 
-  /** Errors answered since the statistics were reset. */
+  /** Number of error replies since the last CONFIG RESETSTAT. */
   get errorReplies(): number {
     return this.errorsAnswered - this.errorsBefore;
   }
@@ -169,7 +167,8 @@ export class Administration implements ServerApi {
       return { is: 'replica', ...primary, feed: FEED_STATES[primaryLink.follower.state], offset };
     }
     if (membership?.cluster.role === 'replica') {
-      const address = membership.cluster.node(membership.cluster.shardPrimaryId)?.address; // not met yet
+      // The primary's address is unknown until the handshake with it completes.
+      const address = membership.cluster.node(membership.cluster.shardPrimaryId)?.address;
       return { is: 'replica', host: address?.ip ?? '', port: address?.port ?? 0, feed: 'connect', offset: -1 };
     }
     const fed: ReplicaInfo[] = [];

@@ -1,14 +1,14 @@
 /**
- * INFO server, clients, cpu, cluster, keyspace.
+ * The server, clients, cpu, cluster and keyspace sections of INFO.
  *
- * Fields about the compiler and the event loop tell of ours.
+ * Fields about the compiler and the event loop describe sextet and Node.js, so their values differ from Redis'.
  */
 import { REDIS_VERSION, SEXTET_VERSION } from '../../base/version.js';
 import type { Node } from '../node.js';
 import type { Field } from './info.js';
 
 const DAY_SECONDS = 86_400;
-/** The clock of LRU counts seconds in 24 bits. */
+/** The LRU clock counts seconds in 24 bits. */
 const LRU_CLOCK_MASK = 0xffffff;
 
 export function serverFields(node: Node): readonly Field[] {

@@ -1,7 +1,7 @@
 /**
- * INFO commandstats, errorstats, latencystats: what ran, what failed, and how long it took.
+ * The commandstats, errorstats and latencystats sections of INFO.
  *
- * All of it is counted by the dispatcher, by the dense id of a command (commands/statistics/).
+ * The dispatcher collects these statistics in arrays indexed by command ID (commands/statistics/).
  */
 import type { Node } from '../node.js';
 import type { Field } from './info.js';
@@ -39,7 +39,7 @@ export function latencyFields({ config, dispatcher, table }: Node): readonly Fie
   return fields;
 }
 
-/** A name that clients made must not break the lines. */
+/** Replaces characters that would break the INFO format. A script can return any error code. */
 function safeName(name: string): string {
   let safe = '';
   for (const c of name) safe += c === '#' || c === ':' || c === '\n' || c === '\r' ? '_' : c;

@@ -1,6 +1,6 @@
 /**
- * INFO memory. `allocator_*` are the arena and what else is accounted for; the resident size is that of the process,
- * with Node itself in it.
+ * The memory section of INFO. The `allocator_*` fields cover the arena and all other accounted memory. The RSS is that
+ * of the whole process, including Node.js itself.
  */
 import type { Node } from '../node.js';
 import type { Field } from './info.js';
@@ -53,7 +53,7 @@ export function memoryFields(node: Node): readonly Field[] {
   ];
 }
 
-/** Fields about Lua and the texts that it runs. */
+/** Returns the fields for Lua, cached scripts and function libraries. */
 function scriptFields({ scripting, storage }: Node): readonly Field[] {
   const { lua, scripts, count } = scripting.usage;
   const vm = scripting.functions.usedBytes;

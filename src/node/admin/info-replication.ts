@@ -1,8 +1,8 @@
 /**
- * INFO replication: which node copies which, and how far each one is.
+ * The replication section of INFO.
  *
- * The names speak of master and slave, since clients read them. `master_link_error` is ours: the obstacle between a
- * replica and its primary, a wrong password above all.
+ * The field names use `master` and `slave` because clients parse them. `master_link_error` is a sextet extension that
+ * reports why a replica cannot sync, such as a wrong password.
  */
 import type { PrimaryLinkState } from '../../commands/server/time-role.js';
 import { type ReplicaState, lagSeconds } from '../../replication/primary.js';
@@ -10,7 +10,7 @@ import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 import type { Field } from './info.js';
 
-/** Stages of a replica, as INFO names them. */
+/** Maps replica stages to the state names that INFO reports. */
 const STATES = {
   none: '',
   waiting: 'wait_bgsave',
@@ -20,7 +20,7 @@ const STATES = {
   online: 'online',
 } as const;
 
-/** Offset that redis shows for a replica which could not continue from any. */
+/** The offset that Redis reports for a replica that has no offset to resume from. */
 const NOTHING_APPLIED = 1;
 
 export function replicationFields(node: Node): readonly Field[] {
@@ -116,7 +116,7 @@ function replicaLine({ replication, host }: Node, client: Client): string {
   return `${place},state=${stateOf(replicaState)},offset=${replicaState.ackedOffset},lag=${lag}`;
 }
 
-/** The stage of a replica, as INFO and the log name it. */
+/** Returns a replica's state name, as used in INFO and in the log. */
 export function stateOf({ stage }: ReplicaState): string {
   return STATES[stage];
 }

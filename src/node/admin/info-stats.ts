@@ -1,8 +1,8 @@
 /**
- * INFO persistence and stats.
+ * The persistence and stats sections of INFO.
  *
- * Every row is a field of 7.0.15; those of what this server does not have are zero. Where Redis tells what a fork
- * copied, this is what a snapshot holds: keys that were written before their turn, and wait to be sent.
+ * All fields of Redis 7.0.15 are present; those for features that sextet lacks are zero. The copy-on-write fields
+ * report the memory held by a snapshot: copies of keys that were modified before the snapshot reached them.
  */
 import type { Node } from '../node.js';
 import type { Administration } from './administration.js';
@@ -65,7 +65,7 @@ function logFields({ log, rewriting }: Aof): readonly Field[] {
   ];
 }
 
-/** Fields about a snapshot that is being loaded. */
+/** Returns the progress fields that are present only while a dataset is loading. */
 function loadingFields(loading: Loading, { clock, saving }: Administration): readonly Field[] {
   const { startedAt, totalBytes, loadedBytes } = loading;
   const share = totalBytes === 0 ? 0 : loadedBytes / totalBytes;

@@ -1,10 +1,10 @@
 /**
- * INFO: which sections are meant, and how they are printed.
+ * INFO: selects the requested sections and formats them.
  *
  *   # Clients\r\n
- *   connected_clients:1\r\n          each section opens with its title, and an empty line parts it from the next
+ *   connected_clients:1\r\n          each section starts with its title; an empty line separates sections
  *
- * The names and their order are those of 7.0.15. What this server does not have is zero.
+ * Section names and order match Redis 7.0.15. Fields for features that sextet lacks are zero.
  */
 import type { Node } from '../node.js';
 import { clusterFields, cpuFields, keyspaceFields, serverFields, clientFields } from './info-basics.js';
@@ -40,7 +40,7 @@ const SECTIONS: readonly Section[] = [
   { names: ['keyspace'],               title: 'Keyspace',     usual: true,  fields: keyspaceFields },
 ];
 
-/** `asked` in lower case; none means the usual ones. */
+/** Builds the INFO reply. `requested` holds lower-case section names; an empty list selects the default sections. */
 export function infoText(node: Node, asked: readonly string[]): string {
   const everything = asked.includes('all') || asked.includes('everything');
   const usual = asked.length === 0 || asked.includes('default');

@@ -1,19 +1,17 @@
 /**
- * MEMORY STATS and DOCTOR: the figures of memory-report.ts under Redis' names, and what a doctor makes of them.
+ * MEMORY STATS and MEMORY DOCTOR, both based on memory-report.ts.
  *
- * The names of slaves and of Lua are those that clients read.
+ * The field names match Redis, including `clients.slaves`, because clients parse them.
  */
 import type { MemoryApi, MemoryStat, MemoryStats } from '../../commands/server/memory.js';
 import type { Node } from '../node.js';
 import { type DatabaseOverhead, type MemoryReport, reportMemory } from './memory-report.js';
 
-/** Memory below which the doctor gives no advice. */
+/** MEMORY DOCTOR gives no advice below this memory usage. */
 const TOO_LITTLE = 5 * 1024 * 1024;
-/**
- * Gap that the doctor tolerates, two segments of the arena: one is being filled, and one may just have been emptied.
- */
+/** Fragmentation is not reported up to two arena segments: one is being filled, and one may just have been emptied. */
 const TOLERATED_GAP = 32 * 1024 * 1024;
-/** Memory of Node itself, with some room. */
+/** Allowance for the memory of Node.js itself, with some margin. */
 const TOLERATED_RSS = 100 * 1024 * 1024;
 const MANY_BYTES_PER_CLIENT = 200 * 1024;
 
@@ -26,10 +24,10 @@ export class NodeMemory implements MemoryApi {
 
   diagnosis(): string {
     const report = reportMemory(this.node);
-    if (report.used < TOO_LITTLE) return 'There is hardly any data here yet: too little to judge by.\n';
+    if (report.used < TOO_LITTLE) return 'This server holds too little data for a meaningful memory report.\n';
     const found = SYMPTOMS.filter(({ shows }) => shows(report, this.node)).map(({ words }) => ` * ${words}\n`);
-    if (found.length === 0) return 'Nothing odd about the memory of this server.\n';
-    return `What is odd about the memory of this server:\n\n${found.join('\n')}`;
+    if (found.length === 0) return 'No memory problems found.\n';
+    return `Found the following memory problems:\n\n${found.join('\n')}`;
   }
 }
 
@@ -42,26 +40,26 @@ const SYMPTOMS: readonly Symptom[] = [
   {
     shows: ({ peak, used }) => peak > used * 1.5,
     words:
-      'Peak: once more than one and a half times as much was in use as now. Segments that are not empty stay with the ' +
-      'process until they are, and are filled first when data comes back.',
+      'Peak memory: usage was once more than 150% of its current value. Arena segments are released only when ' +
+      'they are empty. Partly used segments are filled first by new data.',
   },
   {
     shows: ({ active, allocated }) => active > allocated * 1.1 && active - allocated > TOLERATED_GAP,
     words:
-      'Gaps: the arena holds over a tenth more than is used of it, as after many deletions. New keys fill the gaps; ' +
-      'a restart closes them.',
+      'High fragmentation: the arena is over 10% larger than its contents, which is typical after many deletions. ' +
+      'New keys reuse the free space, and a restart releases it.',
   },
   {
     shows: ({ rss, active }) => rss > active * 1.4 && rss - active > TOLERATED_RSS,
     words:
-      'Process: the system counts far more memory for this process than is accounted for. Node itself takes some ' +
-      '50 MB, and the rest are buffers of the garbage collector and of sockets.',
+      'High RSS: the process uses far more memory than the server accounts for. Node.js itself needs about ' +
+      '50 MB. The rest is used by the garbage collector and by socket buffers.',
   },
   {
     shows: ({ clients }, { clients: { size } }) => clients / Math.max(1, size) > MANY_BYTES_PER_CLIENT,
     words:
-      'Clients: on average each holds over 200 KB. Some do not read their replies, or send very long pipelines: ' +
-      'CLIENT LIST tells which, by omem and qbuf.',
+      'Large client buffers: clients use over 200 KB on average. Some do not read their replies or send very long ' +
+      'pipelines. Check omem and qbuf in CLIENT LIST.',
   },
 ];
 

@@ -1,13 +1,12 @@
 /**
- * Reports where memory goes, for INFO memory and MEMORY STATS: our own accounting, beside what the process really
- * takes.
+ * Computes the memory breakdown for INFO memory and MEMORY STATS: sextet's own accounting, and the process's RSS.
  *
- *   used = base + clients, stream, bus, log, scripts, functions + arena
- *          └─────────────────── overhead ───────────────────┘   └─ directories and headers of keys: overhead
- *                                                                  what they hold: dataset
+ *   used = base + clients, replication, bus, AOF, scripts, functions + arena
+ *          └────────────────────── overhead ──────────────────────┘   └─ hash tables and entry headers: overhead
+ *                                                                        keys and values: dataset
  *
- * The stream for replicas is one for all: up to `repl-backlog-size` it is the backlog, and what is beyond it is kept
- * for replicas that lag.
+ * All replicas share one replication buffer. Up to `repl-backlog-size` it counts as backlog, and the rest counts as
+ * replica output buffers.
  */
 import { HEADER_BYTES } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
@@ -18,9 +17,9 @@ const EXPIRE_BYTES = 8;
 
 export interface DatabaseOverhead {
   readonly index: number;
-  /** Memory of slot tables and of the heads of entries. */
+  /** Bytes used by the slot tables and the entry headers. */
   readonly main: number;
-  /** Memory of expiry times, and of their counts per slot. */
+  /** Bytes used by expire times. */
   readonly expires: number;
 }
 
@@ -30,12 +29,12 @@ export interface MemoryReport {
   readonly startup: number;
   readonly clients: number;
   readonly backlog: number;
-  /** Memory of the stream, for replicas that lag. */
+  /** Bytes of the replication buffer that are retained only for lagging replicas. */
   readonly replicas: number;
   readonly busLinks: number;
   readonly appendLog: number;
   readonly scripts: number;
-  /** Libraries of functions. */
+  /** Bytes used by function libraries. */
   readonly libraries: number;
   readonly overhead: number;
   readonly dataset: number;
@@ -44,7 +43,7 @@ export interface MemoryReport {
   readonly keyCount: number;
   readonly databases: readonly DatabaseOverhead[];
   readonly rss: number;
-  /** Memory given to the accounts above, and memory taken from the system for them. */
+  /** `allocated` is the memory in use. `active` also includes the free space in the arena's segments. */
   readonly allocated: number;
   readonly active: number;
 }
@@ -114,7 +113,7 @@ function expireBytes(db: Database): number {
 
 const UNITS = ['K', 'M', 'G', 'T', 'P'] as const;
 
-/** A size as in INFO's `_human` fields: 1.09M. */
+/** Formats a size like INFO's `_human` fields: 1.09M. */
 export function humanBytes(bytes: number): string {
   if (bytes < 1024) return `${bytes}B`;
   let size = bytes / 1024;
@@ -126,7 +125,7 @@ export function humanBytes(bytes: number): string {
   return `${size.toFixed(2)}${UNITS[unit]}`;
 }
 
-/** Ratio of two sizes, as text; 0 if there is nothing to compare with. */
+/** Formats the ratio of two sizes. The ratio is 0 if the divisor is 0. */
 export function ratio(part: number, whole: number): string {
   return (whole === 0 ? 0 : part / whole).toFixed(2);
 }

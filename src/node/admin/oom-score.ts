@@ -1,17 +1,18 @@
 /**
- * Tells the system which processes to end first when memory runs out: `oom-score-adj`, for this node as primary or as
- * replica, and for the process that writes a file for it.
+ * Implements `oom-score-adj`: sets the Linux OOM killer score of this node, depending on its role, and of its child
+ * processes.
  *
- *   what we were started with ─ + or instead of it ─ oom-score-adj-values[primary, replica, child] ─▶ −1000 … 1000
+ *   relative: initial score + oom-score-adj-values[primary, replica, child], clamped to −1000 … 1000
+ *   absolute: the configured value alone, clamped likewise
  *
- * That first score is read when the directive begins to act and comes back when it ends; any score that is written from
- * outside in between is overwritten with the next change of role or directive, as in Redis.
+ * The initial score is read when the directive is enabled and restored when it is disabled. As in Redis, a score set by
+ * another program is overwritten on the next role or configuration change.
  */
 import { messageOf } from '../../base/host.js';
 import type { Node } from '../node.js';
 
 const REFUSED = 'Failed to set current oom_score_adj. Check server logs.';
-/** Highest score that the system takes. */
+/** The highest score that the kernel accepts. */
 const HIGHEST = 1000;
 
 // biome-ignore format: a table
@@ -20,14 +21,14 @@ const PLACES = { primary: 0, replica: 1, child: 2 } as const;
 type Place = keyof typeof PLACES;
 
 export class OomScore {
-  /** The score before the directive acted; null while none of ours is set. */
+  /** The score before the directive was enabled, or null while it is disabled. */
   private before: number | null = null;
 
   constructor(private readonly node: Node) {
     node.config.onAct('oom-score', () => (this.follow() ? null : REFUSED));
   }
 
-  /** Sets our own score, by directive and role. False if the system refuses it: the log says why, if the system did. */
+  /** Sets this process's score from the configuration and the current role. Returns false on failure. */
   follow(): boolean {
     const { config, host, replication } = this.node;
     if (host.oomScores === undefined) return false;
@@ -36,7 +37,7 @@ export class OomScore {
     return score !== null && this.write(host.process.pid, score);
   }
 
-  /** Sets the score of a process that writes a file for us. It began with ours. */
+  /** Sets the score of a child process that writes a file for this node. The child inherits the node's score. */
   writerStarted(pid: number): void {
     const { config, host } = this.node;
     if (host.oomScores === undefined || config.oomScoreAdj === 'no') return;

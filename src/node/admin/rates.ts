@@ -1,9 +1,6 @@
 /**
- * Measures how much happens per second: the mean of the last 16 samples, one each tenth of a second.
- *
- *   total ──▶ │ 812 │ 790 │ 805 │ … │      16 places, the oldest is overwritten
- *
- * INFO instantaneous_ops_per_sec and its kin.
+ * Computes a per-second rate, such as INFO's `instantaneous_ops_per_sec`. The rate is the mean of the last 16 samples,
+ * which are taken every 100 ms and stored in a ring buffer.
  */
 
 const SAMPLES = 16;
@@ -14,7 +11,7 @@ export class Rate {
   private lastTotal = 0;
   private lastMs = 0;
 
-  /** Takes note of a total that only grows, or was set back to zero. */
+  /** Records a sample of a counter. The counter only increases, unless it is reset to zero. */
   sample(total: number, nowMs: number): void {
     const ms = nowMs - this.lastMs;
     const grown = Math.max(0, total - this.lastTotal);

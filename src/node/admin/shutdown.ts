@@ -1,11 +1,11 @@
 /**
- * The end of a node: asked for by SHUTDOWN, or by a signal.
+ * Shuts the node down after SHUTDOWN or a signal.
  *
- *   SIGTERM ─▶ noted ─▶ next tick ─┐
- *   SHUTDOWN ──────────────────────┴─▶ replicas have all? ─▶ save? ─▶ nodes.conf ─▶ files removed ─▶ exit 0
- *                                       shutdown-timeout
+ *   SIGTERM ─▶ next tick ─┐
+ *   SHUTDOWN ─────────────┴─▶ wait for replicas ─▶ save? ─▶ write nodes.conf ─▶ clean up ─▶ exit 0
+ *                             (shutdown-timeout)
  *
- * A signal is not obeyed at once but by the next tick: so SHUTDOWN ABORT can take it back, as in Redis.
+ * As in Redis, a signal is handled on the next tick, so SHUTDOWN ABORT can still cancel it.
  */
 import { ERRORS } from '../../base/errors.js';
 import type { Session } from '../../commands/handler.js';
@@ -28,13 +28,13 @@ const RECEIVED_LOADING = 'Received shutdown signal during loading, scheduling sh
 
 export class Shutdown implements ShutdownApi {
   private wanted: ShutdownSignal | null = null;
-  /** Set while the shutdown waits for replicas, until this monotonic ms. */
+  /** Set while the shutdown waits for replicas to catch up. `deadline` is a monotonic time in ms. */
   private waiting: { readonly order: ShutdownOptions; readonly deadline: number } | null = null;
   private readonly askers: Client[] = [];
 
   constructor(private readonly node: Node) {}
 
-  /** Notes a signal to the process. A second SIGINT exits at once. */
+  /** Schedules a shutdown for a signal. A second SIGINT exits immediately. */
   signal(signal: ShutdownSignal): void {
     const { node } = this;
     if (this.wanted !== null && signal === 'SIGINT') {
@@ -46,7 +46,7 @@ export class Shutdown implements ShutdownApi {
     this.wanted = signal;
   }
 
-  /** Ten times a second. */
+  /** Called ten times a second. */
   tick(): void {
     const { wanted, waiting, node } = this;
     if (waiting !== null) {
@@ -92,7 +92,7 @@ export class Shutdown implements ShutdownApi {
     return 'waits';
   }
 
-  /** Gives the shutdown up, and tells the clients that asked for it. */
+  /** Cancels the shutdown and sends an error to the clients that requested it. */
   private cancel(): void {
     const { node } = this;
     this.wanted = this.waiting = null;
@@ -101,7 +101,7 @@ export class Shutdown implements ShutdownApi {
     node.unpause('shutdown');
   }
 
-  /** Does the last steps. False if the process must not end. */
+  /** Performs the final steps and exits. Returns false if an error prevents the exit. */
   private finish(order: ShutdownOptions): boolean {
     const { node } = this;
     this.logReplicas();
@@ -116,8 +116,8 @@ export class Shutdown implements ShutdownApi {
   }
 
   /**
-   * Abandons snapshots that are being taken. Only the first base of an append-only file may prevent the end: without it
-   * there is no such file.
+   * Aborts running snapshots. Returns false if the initial AOF rewrite is running and FORCE was not given, because the
+   * AOF has no base file until that rewrite completes.
    */
   private leaveSnapshots({ force }: ShutdownOptions): boolean {
     const { node } = this;
@@ -157,15 +157,15 @@ export class Shutdown implements ShutdownApi {
   }
 
   /**
-   * Tells whether to save: as SHUTDOWN asks, or else as the save points say. Data that is only half loaded is never
-   * saved: our own file has all of it, and what a primary sends must not take the place of a whole one.
+   * Decides whether to save: SAVE or NOSAVE if given, otherwise only if save points are configured. A partially loaded
+   * dataset is never saved, because it would replace a complete RDB file.
    */
   private saves({ save }: ShutdownOptions): boolean {
     const { config, replication } = this.node;
     return replication.loading === null && (save ?? config.save.length > 0);
   }
 
-  /** Decides whether to end although the save failed. */
+  /** Decides whether to exit after the save has failed. */
   private mayGoUnsaved({ force }: ShutdownOptions): boolean {
     const { node } = this;
     if (force) {
@@ -177,7 +177,7 @@ export class Shutdown implements ShutdownApi {
   }
 }
 
-/** Order from the words of shutdown-on-sigint and shutdown-on-sigterm. */
+/** Converts the value of shutdown-on-sigint or shutdown-on-sigterm to SHUTDOWN options. */
 function orderOf(words: readonly string[]): ShutdownOptions {
   const save = words.includes('save') ? true : words.includes('nosave') ? false : null;
   return { save, now: words.includes('now'), force: words.includes('force') };

@@ -1,13 +1,13 @@
 /**
- * The clients that wait for each key, in the order in which they came, and the keys that are ready to be looked at.
+ * Tracks the clients that are blocked on each key, in arrival order, and the keys that are ready to serve them.
  *
- *   BLPOP a b ──▶ a: {A}        RPUSH b ──▶ ready: b ──▶ served when the command is over
+ *   BLPOP a b ──▶ a: {A}        RPUSH b ──▶ ready: b ──▶ served after the command completes
  *                 b: {A, C}
  *
- * A key is made ready by being made, as a list, a sorted set or a stream: a list that exists already has nothing for a
- * waiting client, since it was there when the client came. A key that is overwritten is not made (as in Redis: SORT …
- * STORE onto a string wakes no client). A stream may have something new for its readers at each XADD. Those that read
- * as a group also want to know when the group or the stream is gone. Each key is ready once, until it is taken.
+ * A key becomes ready when it is created as a list, a sorted set or a stream. A push to an existing list needs no
+ * signal, because no client blocks on a non-empty list. As in Redis, overwriting a key does not count as creating it:
+ * SORT … STORE onto a string unblocks no client. A stream also becomes ready on each XADD and, for XREADGROUP clients,
+ * when the group or the stream is deleted. A key is in the ready queue at most once.
  */
 import { isAwaitable } from '../../commands/blocking.js';
 import type { Engine } from '../../keyspace/engine.js';
@@ -17,7 +17,7 @@ import { EVENT } from '../../keyspace/events.js';
 /** The type of a key that does not exist. */
 export const NO_TYPE = -1;
 
-/** Events after which a stream that exists already is looked at; `none` is that of a slot that leaves. */
+/** Events that make an existing stream ready. `none` is the event for a key that is deleted because its slot moved. */
 const SIGNALS: ReadonlySet<number> = new Set([EVENT.xadd, EVENT['xgroup-destroy'], EVENT.none]);
 
 export interface AwaitedKey {
@@ -29,14 +29,14 @@ export interface AwaitedKey {
 export class AwaitedKeys<W> {
   private readonly byDatabase = new Map<number, Map<string, Set<W>>>();
   private readonly byWaiter = new Map<W, AwaitedKey[]>();
-  /** The clients that want to know when a stream of theirs is gone. */
+  /** Clients blocked in XREADGROUP, which must be unblocked when their stream is deleted. */
   private readonly ofGroups = new Set<W>();
-  /** Keys that are ready, by number of the database and key, in the order in which they were made. */
+  /** The ready keys in FIFO order, indexed by database number and key name. */
   private readonly ready = new Map<string, AwaitedKey>();
 
   constructor(
     private readonly engine: Engine,
-    /** Called when a key is ready, and none was before. */
+    /** Called when the ready queue becomes non-empty. */
     private readonly wake: () => void,
   ) {}
 
@@ -44,7 +44,7 @@ export class AwaitedKeys<W> {
     return this.byWaiter.size === 0;
   }
 
-  /** Lets a client wait for these keys, behind those that wait for them already. */
+  /** Appends a client to the wait queue of each key. */
   add(waiter: W, database: number, keys: readonly string[]): void {
     let awaited = this.byDatabase.get(database);
     if (awaited === undefined) this.byDatabase.set(database, (awaited = new Map()));
@@ -58,7 +58,7 @@ export class AwaitedKeys<W> {
     this.byWaiter.set(waiter, own);
   }
 
-  /** Lets a client that waits already be woken when one of its keys is no stream any more. */
+  /** Makes an already blocked client wake up when one of its streams is deleted or overwritten. */
   mindLoss(waiter: W): void {
     this.ofGroups.add(waiter);
   }
@@ -79,17 +79,14 @@ export class AwaitedKeys<W> {
     this.byWaiter.delete(waiter);
   }
 
-  /**
-   * The clients that wait for a key, in the order in which they came. One that is served may be removed during the
-   * loop.
-   */
+  /** Returns the clients blocked on a key, in arrival order. Clients may be removed during the iteration. */
   waitersOf({ database, key }: AwaitedKey): Iterable<W> {
     return this.byDatabase.get(database)?.get(key) ?? [];
   }
 
   // ── readiness ─────────────────────────────────────────────────────────────
 
-  /** Called when a key has been made, changed or removed. */
+  /** Called when a key is created, modified or deleted. */
   happened(database: number, bytes: Uint8Array, offset: number, length: number, event: number): void {
     const keys = this.byDatabase.get(database);
     if (keys === undefined) return;
@@ -108,8 +105,8 @@ export class AwaitedKeys<W> {
   }
 
   /**
-   * Called when clients that wait in one database are about to see the keys of another (SWAPDB), or none (null).
-   * Expired keys are removed when they are served.
+   * Called before a database is swapped with `other` (SWAPDB) or flushed (`other` is null). Expired keys are deleted
+   * later, when the ready keys are served.
    */
   replacing(database: number, other: number | null): void {
     this.engine.withExpiredKeys(() => {
@@ -120,7 +117,7 @@ export class AwaitedKeys<W> {
     });
   }
 
-  /** The key that was made ready first and is not taken, or null. */
+  /** Removes and returns the oldest ready key, or null if there is none. */
   takeReady(): AwaitedKey | null {
     const [first] = this.ready;
     if (first === undefined) return null;
@@ -128,7 +125,7 @@ export class AwaitedKeys<W> {
     return first[1];
   }
 
-  /** Type of the value under the key; NO_TYPE if there is none. */
+  /** Returns the type of the key's value, or NO_TYPE if the key does not exist. */
   typeOf({ database, key }: AwaitedKey): number {
     const bytes = Buffer.from(key, 'latin1');
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);

@@ -1,20 +1,18 @@
 /**
- * Clients that wait for something: a key (BLPOP, XREAD and their kin), replicas (WAIT).
+ * Manages clients that are blocked on keys (BLPOP, XREAD, …) or on replicas (WAIT). Corresponds to Redis' `blocked.c`.
  *
- *   session.block ──▶ waiter ─┬─ a key is made ──▶ served behind the command, or the EXEC, that made it
- *                             ├─ its stream is gone ──▶ -UNBLOCKED, for those that read as a group
- *                             ├─ the time is over, CLIENT UNBLOCK ──▶ timedOut, or -UNBLOCKED
- *                             ├─ its slot is no longer ours, the cluster is down ──▶ MOVED, CLUSTERDOWN
- *                             └─ we are a replica now ──▶ -UNBLOCKED, and the end of its connection
+ *   session.block ──▶ waiter ─┬─ a key becomes ready ──▶ served after the command or EXEC that caused it
+ *                             ├─ its stream is deleted ──▶ -UNBLOCKED, for XREADGROUP
+ *                             ├─ timeout, CLIENT UNBLOCK ──▶ timedOut, or -UNBLOCKED
+ *                             ├─ its slot moved, or the cluster is down ──▶ MOVED, CLUSTERDOWN
+ *                             └─ this node became a replica ──▶ -UNBLOCKED, and the connection is closed
  *
- * Many may wait for one key: the client that came first is served first, as long as there is something to take; from a
- * stream nothing is taken, so one XADD may serve them all. Serving may make keys (BLMOVE), and so serve others, before
- * the next command of any client runs. The answer to a waiter is
- * pushed to it, behind the replies that it already has; the requests that it sent while it waited are served when the
- * turn is over.
+ * Clients blocked on one key are served in arrival order until the key is empty. Reading a stream removes nothing, so
+ * one XADD may serve all of them. Serving a client can create another key (BLMOVE), whose clients are also served
+ * before any other command runs. The reply is queued after the client's earlier replies. Requests that the client sent
+ * while blocked are processed at the end of the event-loop iteration.
  *
- * Pause, RESET and QUIT need nothing here: the requests of a waiting client are not looked at, and those of others do
- * not concern it.
+ * CLIENT PAUSE, RESET and QUIT need no handling here, because a blocked client's requests are not processed.
  */
 import { copyOf } from '../../base/bytes.js';
 import { ERRORS } from '../../base/errors.js';
@@ -29,7 +27,7 @@ import type { Node } from '../node.js';
 import { afterSilence } from '../../base/silence.js';
 import { type AwaitedKey, NO_TYPE } from './awaited-keys.js';
 
-/** The longest time that a timer of the system takes. */
+/** The maximum delay that `setTimeout` accepts. */
 const LONGEST_TIMER_MS = 2 ** 31 - 1;
 /** Heap bytes of an awaited key without its name: an `AwaitedKey`, a `Set` and a `Map` entry. */
 const KEY_HEAP_BYTES = 300;
@@ -44,7 +42,7 @@ interface Waiter {
   timer: Timer | null;
 }
 
-/** Decides whether a client may go on waiting at this node for the key in an argument: null, or the error text. */
+/** Checks whether a client may stay blocked on the key in argument `i` at this node. Returns null, or the error. */
 interface Judge {
   refuseToWait(request: Request, i: number, client: Client): string | null;
 }
@@ -68,7 +66,7 @@ export class Blocking {
     return count;
   }
 
-  /** Size of the request that the client waits with. */
+  /** Returns the size of the request that the client is blocked in. */
   bytesOf(client: Client): number {
     return this.waiters.get(client)?.request.buf.length ?? 0;
   }
@@ -98,7 +96,7 @@ export class Blocking {
     });
   }
 
-  /** Forgets a client that is gone, or whose wait is over. */
+  /** Removes the blocking state of a client that has disconnected or is being unblocked. */
   forget(client: Client): void {
     const { node } = this;
     this.waiters.get(client)?.timer?.cancel();
@@ -110,8 +108,8 @@ export class Blocking {
   // ── keys ──────────────────────────────────────────────────────────────────
 
   /**
-   * Called when a key is ready and none was before. The command that made it so is followed by `serveReady`; but a key
-   * may also expire between commands.
+   * Called when the ready queue becomes non-empty. `serveReady` normally runs after the current command, but a key can
+   * also expire between commands.
    */
   keyReady(): void {
     const { dispatcher, checks, host } = this.node;
@@ -123,7 +121,7 @@ export class Blocking {
     if ((this.node.checks.alert & ALERT.ready) !== 0) this.serveReady();
   };
 
-  /** Serves waiting clients, after a command has made keys that they wait for. */
+  /** Serves the clients blocked on ready keys. Corresponds to Redis' `handleClientsBlockedOnKeys`. */
   serveReady(): void {
     const { awaited } = this.node.keyEvents;
     this.node.dispatcher.flushTimings();
@@ -141,10 +139,10 @@ export class Blocking {
       if (!this.waiters.has(client)) type = awaited.typeOf(ready);
     }
     if (type !== TYPE_STREAM && awaited.isLossMinded) this.tellLost(ready);
-    this.node.engine.changes?.endDeletions(); // a key that was dead when it was looked at
+    this.node.engine.changes?.endDeletions(); // the lookup may have deleted an expired key
   }
 
-  /** Answers the clients that wait for a stream and mind that it is gone. */
+  /** Unblocks the XREADGROUP clients of a stream that no longer exists. */
   private tellLost(key: AwaitedKey): void {
     for (const client of this.node.keyEvents.awaited.waitersOf(key)) {
       const waiter = this.waiters.get(client);
@@ -159,7 +157,7 @@ export class Blocking {
     const db = engine.database(database);
     const i = argumentOf(request, keys, key);
     if (keys.isReady?.(request, i, db, db.peek(request, i)) === false) return;
-    const refusal = client.isUnrestricted ? null : access.check(request, client); // its rights may have changed
+    const refusal = client.isUnrestricted ? null : access.check(request, client); // the ACL may have changed
     if (refusal !== null) return this.goOn(waiter, (reply) => reply.error(refusal));
     this.goOn(waiter, (reply) =>
       dispatcher.propagation.serveBlocked(database, request, () =>
@@ -168,7 +166,7 @@ export class Blocking {
     );
   }
 
-  /** Runs the late half of a command, with all that is noted of a command. */
+  /** Completes a blocked command and records it in the command statistics, the slow log and the latency monitor. */
   private goOn({ client, request }: Waiter, write: (reply: ReplyWriter) => void): void {
     const { dispatcher, diagnosis, checks, host } = this.node;
     const began = host.monotonicMs();
@@ -180,9 +178,9 @@ export class Blocking {
     diagnosis.wentOn(request, client, micros);
   }
 
-  // ── other ends of a wait ──────────────────────────────────────────────────
+  // ── other ways to unblock ─────────────────────────────────────────────────
 
-  /** CLIENT UNBLOCK: ends the wait of a client. False if it does not wait, or is not there; a pause is no such wait. */
+  /** CLIENT UNBLOCK. Returns false if the client does not exist or is not blocked. A paused client is not blocked. */
   unblock(id: number, withError: boolean, by: Request): boolean {
     const client = this.node.clients.all.get(id);
     const waiter = client === undefined ? undefined : this.waiters.get(client);
@@ -193,18 +191,18 @@ export class Blocking {
     });
     const { dispatcher, checks } = this.node;
     dispatcher.stats.recordUnblocked(waiter.request.command, 0, true, checks.latencyTracking);
-    // As in Redis, an error is the failure of the command that runs when it is written, whichever client gets it.
+    // As in Redis, the error also counts as a failure of CLIENT UNBLOCK, although another client receives it.
     if (withError) dispatcher.stats.recordUnblocked(by.command, 0, true, false);
     return true;
   }
 
-  /** Ends the wait of a client because what it waited for has happened; the wait itself knows the answer. */
+  /** Unblocks a client whose condition is met, as for WAIT. The `timedOut` callback writes the reply. */
   end(client: Client): void {
     const waiter = this.waiters.get(client);
     if (waiter !== undefined) this.answer(client, (reply) => waiter.wait.timedOut(reply));
   }
 
-  /** Ends all waits, since this node has become a replica: nothing that was waited for will come. */
+  /** Unblocks and closes all blocked clients when this node becomes a replica. */
   endAll(): void {
     for (const client of [...this.waiters.keys()]) {
       this.answer(client, (reply) => reply.error(ERRORS.UNBLOCKED_BY_ROLE));
@@ -212,7 +210,7 @@ export class Blocking {
     }
   }
 
-  /** In cluster mode, ten times a second: redirects clients that wait for keys of a slot which another node serves. */
+  /** Redirects clients blocked on keys whose slot this node no longer serves. Called on each tick in cluster mode. */
   redirect(judge: Judge | null): void {
     if (judge === null) return;
     for (const { client, request, wait } of [...this.waiters.values()]) {
@@ -222,9 +220,9 @@ export class Blocking {
     }
   }
 
-  // ── answers ───────────────────────────────────────────────────────────────
+  // ── replies ───────────────────────────────────────────────────────────────
 
-  /** Ends a wait with an answer, after which the client goes on. True if the answer was an error. */
+  /** Unblocks a client with the reply that `write` produces. Returns true if the reply is an error. */
   answer(client: Client, write: (reply: ReplyWriter) => void): boolean {
     const waiter = this.waiters.get(client);
     if (waiter === undefined) return false;
@@ -250,8 +248,8 @@ export class Blocking {
   };
 
   /**
-   * Serves the requests that these clients sent while they waited. Not to be called in the middle of the replies to
-   * another client.
+   * Processes the requests that these clients sent while blocked. Must not be called while replies to another client
+   * are being written.
    */
   letGoOn(clients: readonly Client[]): void {
     const { node } = this;
@@ -278,7 +276,7 @@ function argumentOf(request: Request, { first, last }: KeyWait, key: string): nu
   return i;
 }
 
-/** Takes all that was written out of the buffer, as copies. */
+/** Drains the reply writer and returns its contents in buffers that the caller owns. */
 function takeAll(reply: ReplyWriter): Buffer[] {
   if (reply.spilledBytes > 0) return reply.takeSpilled();
   if (reply.pos === 0) return [];

@@ -8,16 +8,16 @@ import { IP_FIELD_SIZE } from '../../gossip/bus/packet-layout.js';
 import { isAddressText } from '../../gossip/bus/malformed.js';
 import type { ConfigFields } from './fields.js';
 
-/** Distance of the bus port from the client port. */
+/** The default bus port is the client port plus this offset. */
 const BUS_PORT_STEP = 10_000;
 const PORT_MAX = 65_535;
 
-/** The port for clients that the cluster knows first: with TLS on the bus, that with TLS. */
+/** Returns the main client port announced to the cluster: the TLS port if `tls-cluster` is enabled. */
 export function mainPortOf({ tlsCluster, tlsPort, port }: ConfigFields): number {
   return tlsCluster ? tlsPort : port;
 }
 
-/** The port on which the bus listens after a start with this configuration. */
+/** Returns the port that the cluster bus listens on when the node starts with this configuration. */
 export function busPortOf(config: ConfigFields): number {
   return config.clusterPort || mainPortOf(config) + BUS_PORT_STEP;
 }
@@ -27,7 +27,7 @@ export function isAnnounceable(ip: string): boolean {
   return ip.length <= IP_FIELD_SIZE && isAddressText(ip);
 }
 
-/** Checks a directive that CONFIG SET has changed: null, or why the change is refused. */
+/** Validates a directive that CONFIG SET has changed. Returns null, or the reason for rejecting it. */
 export function checkAnnounced(name: string, config: ConfigFields): string | null {
   if (name === 'cluster-announce-ip') return checkAnnounceIp(config.clusterAnnounceIp);
   const setsBusPort = config.clusterEnabled && ['port', 'tls-port', 'tls-cluster'].includes(name);

@@ -1,7 +1,4 @@
-/**
- * CONFIG as clients reach it: `Config`, with what it does not know itself: the client that asks, the files of the
- * machine, and the log.
- */
+/** Implements the CONFIG commands by connecting `Config` to the calling client, the file system and the log. */
 import type { Files, LogLevel } from '../../base/host.js';
 import type { Session } from '../../commands/handler.js';
 import type { ConfigApi } from '../../commands/server/config.js';
@@ -9,10 +6,10 @@ import type { Config } from './config.js';
 import { rewriteConfigFile } from './rewrite.js';
 import { unservedWarnings } from './unserved.js';
 
-/** The node, as far as its configuration needs it. */
+/** The parts of the node that the CONFIG commands use. */
 export interface ConfigSurroundings {
   readonly files: Files;
-  /** The users of CONFIG REWRITE, a line each. */
+  /** Returns the ACL users for CONFIG REWRITE, one line per user. */
   users(): readonly string[];
   log(level: LogLevel, text: string): void;
   isLocal(session: Session): boolean;

@@ -1,11 +1,11 @@
 /**
- * Reads the arguments of `sextet-server`: a file, options, both or nothing, as redis-server takes them.
+ * Parses the arguments of `sextet-server` as redis-server does. Both the file and the options are optional.
  *
  *   sextet-server /path/redis.conf --port 7001 --bind 127.0.0.1 ::1 --save "" -
- *                 └ the file       └ becomes lines behind the file's own      └ and standard input in between
+ *                 └ the file       └ appended to the file as lines            └ stdin, read between file and options
  *
- * An option is a word that begins with --, unless the option before it still waits for its first value: so `--port
- * --bind` gives port the value "--bind", and fails. Only `--save` may go without one, which means no snapshots.
+ * An argument that starts with `--` is an option name, unless the previous option has no value yet. So `--port --bind`
+ * sets the port to "--bind" and fails. Only `--save` may have no value, which disables snapshots.
  */
 import { byteString } from '../../base/text.js';
 import { Config } from './config.js';
@@ -14,7 +14,7 @@ import { quote, splitArguments } from './setting.js';
 import { trim } from '../../base/quoting.js';
 import type { ConfigEnv } from './env.js';
 
-/** `notes` are warnings for the log, to be written when it is open. */
+/** `notes` holds warnings to write once the log is open. */
 export type CommandLine =
   | { ok: true; run: true; config: Config; notes: readonly string[] }
   | { ok: true; run: false; print: string }
@@ -38,10 +38,10 @@ Examples:
        sextet-server /etc/myredis.conf --loglevel verbose
 `;
 
-/** Modes of redis-server that this server does not have. */
+/** Modes of redis-server that sextet does not support. */
 const NOT_HERE = ['--sentinel', '--test-memory', '--check-system'];
 
-/** `argv` without the program: what the process was given, as JavaScript text. */
+/** Parses the process arguments, excluding the program name. */
 export function parseCommandLine(typed: readonly string[], world: ConfigEnv): CommandLine {
   const config = new Config(world);
   const argv = typed.map((word) => withPlainDashes(word, config));
@@ -62,14 +62,14 @@ export function parseCommandLine(typed: readonly string[], world: ConfigEnv): Co
   return failure === null ? { ok: true, run: true, config, notes } : { ...failure, notes };
 }
 
-/** Replaces the long dash that web pages and word processors make of two: `—port`. No file or value begins so. */
+/** Turns `—port` back into `--port`. Web pages and word processors replace two hyphens with a dash. */
 function withPlainDashes(word: string, config: Config): string {
   const [dashes, name] = /^[\u2010-\u2015\u2212]-?([a-z][\w-]*)/i.exec(word) ?? [];
   if (dashes === undefined || config.find(name!) === undefined) return word;
   return `--${word.slice(dashes.length - name!.length)}`;
 }
 
-/** Options on their way to become the text of a file. */
+/** Converts command-line options to configuration file lines. */
 class OptionLines {
   text = '';
   standardInput = false;
@@ -87,7 +87,7 @@ class OptionLines {
   private addName(word: string, next: string | undefined): void {
     if (this.text !== '') this.text += '\n';
     this.text += `${word.slice(2)} `;
-    this.waitsForValue = splitArguments(word)?.length === 1; // "--port 6380" may be one word
+    this.waitsForValue = splitArguments(word)?.length === 1; // "--port 6380" may be a single argument
     if (!this.waitsForValue || word.toLowerCase() !== '--save') return;
     if (next !== undefined && !next.startsWith('--')) return;
     this.text += '""';
@@ -100,7 +100,7 @@ class OptionLines {
   }
 }
 
-/** Resolves a path as Redis does: blanks around it go, and only `../` at the beginning is worked out. */
+/** Resolves a path like Redis' `getAbsolutePath`: trims whitespace and resolves only leading `../` segments. */
 export function absolutePath(path: string, folder: string): string {
   let relative = trim(path);
   if (/^(\/|\\\\|.:)/.test(relative)) return relative; // on Windows also \\server\share and C:\redis.conf

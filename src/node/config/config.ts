@@ -1,13 +1,12 @@
 /**
- * The configuration of one node: what its file, its command line and CONFIG SET made of the table's defaults.
+ * The configuration of one node: the defaults from table.ts, overridden by the file, the command line and CONFIG SET.
  *
- *   file, argv ──▶ config/load.ts ──┐                       ┌──▶ config.maxmemory …   plain fields, for hot readers
+ *   file, argv ──▶ load.ts ─────────┐                       ┌──▶ config.maxmemory …   plain fields, for hot paths
  *                                   ├──▶ settings by name ──┼──▶ CONFIG GET           show()
- *   CONFIG SET ──▶ change() ────────┘                       └──▶ CONFIG REWRITE       config/rewrite.ts
+ *   CONFIG SET ──▶ change() ────────┘                       └──▶ CONFIG REWRITE       rewrite.ts
  *
- * The fields follow from the table (`ConfigFields`), are kept in step with every change, and are never written from
- * outside. `change` is all or nothing: the new values are put in place, then the node's hooks act on them; whatever is
- * refused, the old values come back.
+ * The fields (`ConfigFields`) are derived from the table, updated on every change and read-only to other modules.
+ * `change` is atomic: it sets the new values, runs the node's hooks, and restores the old values if any step fails.
  */
 import { byteString, decodeText } from '../../base/text.js';
 import { ERRORS } from '../../base/errors.js';
@@ -19,17 +18,17 @@ import type { ConfigEnv } from './env.js';
 import type { Act } from './table.js';
 import type { ConfigFields } from './fields.js';
 
-/** Acts on new values; null, or the reason why that fails. Runs again with the old values if a later hook refuses. */
+/** Applies new values. Returns null, or an error. Runs again with the old values if any hook fails. */
 export type ConfigHook = () => string | null;
 
 export interface ChangeRights {
-  /** True if the client is on this machine, which `enable-protected-configs local` asks. */
+  /** True if the client is on this machine, as `enable-protected-configs local` requires. */
   readonly isLocal: boolean;
-  /** True while a data set is being loaded. */
+  /** True while a dataset is loading. */
   readonly isLoading: boolean;
 }
 
-/** `log`: warnings for the log. `error`: the reply, without the dash. */
+/** The result of CONFIG SET. `log` holds warnings to log, and `error` is the error reply without the leading `-`. */
 export type Change =
   | { ok: true; changed: readonly string[]; log: readonly string[] }
   | { ok: false; error: string; log: readonly string[] };
@@ -37,13 +36,13 @@ export type Change =
 type Pair = { directive: Directive; value: string };
 type Refusal = { ok: false; error: string; log: string[] };
 
-/** Gives the class its fields as a type; the constructor below gives them their values. */
+/** A base class that only declares the field types. The `Config` constructor defines the fields. */
 const Fields = class {} as new () => ConfigFields;
 
 export class Config extends Fields {
-  /** The file that CONFIG REWRITE writes, with its whole path. */
+  /** Absolute path of the file that CONFIG REWRITE writes. */
   file: string | null = null;
-  /** Lines of the file that are no directives of the table, kept for the parts that they concern. */
+  /** Configuration lines that are not in the directive table. Other modules interpret them. */
   readonly users: (readonly string[])[] = [];
   readonly modules: (readonly string[])[] = [];
   readonly moduleSettings: (readonly string[])[] = [];
@@ -62,15 +61,16 @@ export class Config extends Fields {
     const fields: PropertyDescriptorMap = {};
     for (const { field, setting } of this.directives.values())
       fields[field] = { value: setting.field(), writable: true, enumerable: true };
-    Object.defineProperties(this, fields); // in one go: 180 fields added one by one would make this a slow object
+    // Adding 180 fields one by one would put the object in V8's slow dictionary mode.
+    Object.defineProperties(this, fields);
   }
 
-  /** Sets the hook for changes of directives that name `act`. */
+  /** Registers the hook that runs when a directive with this `act` changes. */
   onAct(act: Act, hook: ConfigHook): void {
     this.hooks.set(act, hook);
   }
 
-  /** Adds a listener that gets the names of all values that a CONFIG SET has changed, once it has succeeded. */
+  /** Adds a listener that receives the names of the changed directives after each successful CONFIG SET. */
   onChange(listener: (names: readonly string[]) => void): void {
     this.listeners.push(listener);
   }
@@ -79,29 +79,29 @@ export class Config extends Fields {
     return this.directives.get(name.toLowerCase());
   }
 
-  /** Whether what follows this name must not be shown in a log. */
+  /** Whether the value of this directive must be redacted in logs. */
   isSecret(name: string): boolean {
     return this.find(name)?.secret ?? false;
   }
 
-  /** All names, the old ones too. */
+  /** Returns all directive names, including aliases. */
   names(): Iterable<string> {
     return this.directives.keys();
   }
 
-  /** Every directive under its current name. */
+  /** Yields each directive once, skipping aliases. */
   *all(): Generator<Directive> {
     for (const [name, directive] of this.directives) if (directive.row[0] === name) yield directive;
   }
 
-  /** Takes a value, and keeps the field in step. */
+  /** Sets a directive's value and updates the corresponding field. */
   take(directive: Directive, args: readonly string[], reading: Reading): Taken {
     const taken = directive.setting.take(args, reading);
     Reflect.set(this, directive.field, directive.setting.field());
     return taken;
   }
 
-  /** Names and values for CONFIG GET. A plain name is answered as it was asked. */
+  /** Returns the name-value pairs for CONFIG GET. A name without wildcards is echoed as the client spelled it. */
   show(patterns: readonly string[]): [name: string, value: string][] {
     const found = new Map<string, [string, string]>();
     for (const whole of patterns) {
@@ -175,7 +175,7 @@ export class Config extends Fields {
     for (const { directive } of pairs) Reflect.set(this, directive.field, directive.setting.field());
   }
 
-  /** The directives meant, or the first thing that is wrong with one of them. */
+  /** Resolves and validates the directive names of a CONFIG SET. Returns the pairs, or the first error. */
   private pairsOf(texts: readonly string[], rights: ChangeRights): Pair[] | Refusal {
     const pairs: Pair[] = [];
     for (let i = 0; i < texts.length; i += 2) {
@@ -205,7 +205,7 @@ function failed(name: string, why: string, log: string[]): Refusal {
   return refusal(`ERR CONFIG SET failed (possibly related to argument '${name}') - ${why}`, log);
 }
 
-/** Splits a value at every single space, as CONFIG SET does it: quotes mean nothing here. */
+/** Splits a value at each space, as CONFIG SET does. Quotes have no special meaning. */
 function splitAtSpaces(value: string): string[] {
   return value === '' ? [] : value.split(' ');
 }

@@ -1,8 +1,7 @@
 /**
- * The rows of the table, made into settings: one of each per node, found by name or by its old name.
+ * Creates a node's settings from the rows of the directive table, indexed by name and alias.
  *
- * This file also has the checks of a value beyond its kind: file names without a path, host names of certain letters,
- * templates that expand.
+ * This file also holds the validators that go beyond a value's kind, for file names, host names and the title template.
  */
 import { ALIASES, DIRECTIVES, type DirectiveRow } from './table.js';
 import { NumberSetting, OneOf, SomeOf, Text, YesNo } from './kinds.js';
@@ -48,7 +47,7 @@ function checkName(name: string, directive: string, what: string): string | null
   return isPath(name) ? `${directive} can't be a path, just a ${what}` : null;
 }
 
-/** Only the server's own name is empty while we check, so a title must consist of more than that. */
+/** Validates a title template. The sample `{title}` is empty, so a template must contain more than that variable. */
 function checkTitle(template: string): string | null {
   const sample = expandTitle(template, (name) => SAMPLE_TITLE.get(name) ?? null);
   return sample === null || sample === '' ? 'template format is invalid or contains unknown variables' : null;
@@ -75,7 +74,7 @@ const HZ_MIN = 1n;
 const HZ_MAX = 500n;
 const BACKLOG_MIN = 16_384n;
 
-/** Numbers that are corrected where others are refused. A file may name a smaller backlog, CONFIG SET may not. */
+/** Directives whose values are clamped instead of rejected. The minimum backlog size applies only to CONFIG SET. */
 const CORRECTIONS = new Map<string, Correction>([
   ['hz', (hz) => (hz < HZ_MIN ? HZ_MIN : hz > HZ_MAX ? HZ_MAX : hz)],
   ['repl-backlog-size', (size, { inFile }) => (inFile || size > BACKLOG_MIN ? size : BACKLOG_MIN)],
@@ -150,13 +149,13 @@ function factsOf(row: DirectiveRow): Omit<Directive, 'setting'> {
   };
 }
 
-/** The rows as they are read once for all nodes of a process. */
+/** The parsed rows, shared by all nodes in the process. */
 const READ = DIRECTIVES.map((row) => ({
   facts: factsOf(row),
   oldNames: ALIASES.filter((alias) => alias[1] === row[0]).map((alias) => alias[0]),
 }));
 
-/** Name → directive, in the order of the table; an old name stands right behind the new one. */
+/** Returns the directives by name, in table order. Each alias directly follows its directive. */
 export function makeDirectives(folders: Folders): ReadonlyMap<string, Directive> {
   const found = new Map<string, Directive>();
   for (const { facts, oldNames } of READ) {

@@ -1,28 +1,28 @@
 /**
- * The world, as far as reading a configuration needs it: files, a current folder, and the names of commands. `server/`
- * has the real one; `pagesWorld` is one of texts in memory, for nodes without a file system.
+ * The environment that loading a configuration needs: files, a working directory and the command names. `server/`
+ * provides the real one, and `inMemoryEnv` serves nodes without a file system.
  *
- * Folders and paths are plain JavaScript text here.
+ * Paths in this interface are ordinary JavaScript strings, not byte strings.
  */
 
-/** Content of a file, or the system's error in its own words: 'No such file or directory'. */
+/** The contents of a file, or the system's error message, such as 'No such file or directory'. */
 export type FileRead = { ok: true; bytes: Uint8Array } | { ok: false; error: string };
 
 export interface ConfigEnv {
-  /** The folder where bare file names are looked up. */
+  /** Returns the working directory, against which relative paths are resolved. */
   folder(): string;
-  /** Changes that folder; null, or the error. */
+  /** Changes the working directory. Returns null, or the error. */
   enter(folder: string): string | null;
   read(path: string): FileRead;
-  /** The paths a pattern with *, ? or [ stands for, in order. */
+  /** Returns the paths that match a glob pattern, in order. */
   matching(pattern: string): readonly string[];
-  /** Checks whether a log file can be opened; null, or the error. */
+  /** Checks that a log file can be opened for appending. Returns null, or the error. */
   tryAppend(path: string): string | null;
   standardInput(): Uint8Array;
   knowsCommand(name: string): boolean;
 }
 
-/** A world where `read` is all there is: any folder can be entered, any log opened, no pattern matches. */
+/** Creates an environment backed only by `read`. Every directory and log file is accepted, and no glob matches. */
 export function pagesWorld(read: (path: string) => Uint8Array | null): ConfigEnv {
   let folder = '/';
   return {

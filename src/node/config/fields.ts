@@ -1,27 +1,27 @@
 /**
- * The values of a configuration as the rest of the program reads them: `config.maxmemory`, `config.appendfsync`.
+ * The types of the configuration fields, such as `config.maxmemory` and `config.appendfsync`.
  *
- * Names and types follow from the table: a row ['hz', 'signed', …] makes a field `hz: number`, a row of words a field
- * of just these words. Only the types of special directives are written out here.
+ * Names and types are derived from the directive table: the row ['hz', 'signed', …] yields `hz: number`, and an enum
+ * row yields a union of its values. Only the types of the special directives are written by hand.
  */
 import type { DIRECTIVES } from './table.js';
 
 type Row = (typeof DIRECTIVES)[number];
 
-/** `hash-max-listpack-entries` is `hashMaxListpackEntries`. */
+/** Converts `hash-max-listpack-entries` to `hashMaxListpackEntries`. */
 type Camel<S extends string> = S extends `${infer Head}-${infer Tail}`
   ? `${Head}${Capitalize<Camel<Tail>>}`
   : S extends `${infer Head}_${infer Tail}`
     ? `${Head}${Capitalize<Camel<Tail>>}`
     : S;
 
-/** The first `changes` writes within `seconds` ask for a snapshot. */
+/** A snapshot is due when at least `changes` writes have occurred and `seconds` have passed since the last save. */
 export interface SavePoint {
   readonly seconds: number;
   readonly changes: number;
 }
 
-/** Unread bytes that close a client: above `hard` at once, above `soft` after `softSeconds`. 0 is no limit. */
+/** A client is closed when its pending output exceeds `hard`, or `soft` for `softSeconds`. 0 means no limit. */
 export interface OutputLimit {
   readonly hard: number;
   readonly soft: number;
@@ -35,7 +35,7 @@ export interface SpecialFields {
   readonly 'client-output-buffer-limit': Readonly<Record<ClientClass, OutputLimit>>;
   readonly dir: string;
   readonly 'latency-tracking-info-percentiles': readonly number[];
-  /** Bits as in `NOTIFY_BITS`; 0 = nothing is published. */
+  /** A mask of `NOTIFY_BITS`. 0 disables notifications. */
   readonly 'notify-keyspace-events': number;
   readonly 'oom-score-adj-values': readonly number[];
   readonly replicaof: { readonly host: string; readonly port: number } | null;

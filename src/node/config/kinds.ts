@@ -1,15 +1,15 @@
 /**
- * The plain kinds of values: yes or no, numbers, words, text. The kind of a directive, and its limits, are in its row
- * in `config-table.ts`; what needs more is in `specials.ts`.
+ * The basic setting types: booleans, numbers, enums and strings. A directive's row in table.ts gives its kind and
+ * range. Directives with their own syntax are in specials.ts.
  *
- * Error texts are those of Redis. A number is kept exactly, as a bigint: CONFIG GET must give back all 64 bits. What
- * the program reads, `field()`, is a plain number, exact up to 2^53: beyond anything that is counted here.
+ * The error messages match Redis. Numbers are stored as bigints because CONFIG GET must return all 64 bits. `field()`
+ * returns a JavaScript number, which is exact up to 2^53 and sufficient for any practical limit.
  */
 import type { DirectiveRow, Kind, Range } from './table.js';
 import { memory, octal, roundMemory, wholeNumber } from './numbers.js';
 import { cText, type Line, quote, type Reading, refused, type Setting, type Taken, taken } from './setting.js';
 
-/** Checks a value: null, or the reason why it is refused. */
+/** Validates a value. Returns null, or the reason for rejecting it. */
 export type Check = (value: string) => string | null;
 
 export class YesNo implements Setting {
@@ -63,7 +63,7 @@ const SHAPES = new Map<Kind, NumberShape>([
   ['octal', { unsigned: true, memory: false, percent: false, octal: true }],
 ]);
 
-/** A percentage is kept below zero, as in Redis. */
+/** A numeric setting. As in Redis, a percentage is stored as a negative number. */
 export class NumberSetting implements Setting {
   private value: bigint;
   private readonly initial: bigint;
@@ -95,7 +95,7 @@ export class NumberSetting implements Setting {
     return taken(true);
   }
 
-  /** `text` as C sees it, `whole` with all its bytes. */
+  /** Parses a number. `text` is the argument up to its first zero byte, and `raw` is the complete argument. */
   private read(text: string, whole: string): bigint | null {
     if (this.shape.memory) {
       const bytes = memory(text);
@@ -161,7 +161,7 @@ function wordsOf(row: DirectiveRow): readonly string[] {
 const notAWord = (words: readonly string[]): Taken =>
   refused(`argument(s) must be one of the following: ${words.join(', ')}`);
 
-/** Two words of one meaning: oom-score-adj says `yes` for `relative`. */
+/** Synonyms among enum values: oom-score-adj reports `relative` as `yes`. */
 const MEANS = new Map([['relative', 'yes']]);
 
 export class OneOf implements Setting {
@@ -202,7 +202,7 @@ export class OneOf implements Setting {
   }
 }
 
-/** A setting of words that add up, in the order of the table. The first word means none of the others. */
+/** A set of flags, kept in table order. The first allowed value stands for the empty set. */
 export class SomeOf implements Setting {
   private value: readonly string[] = [];
   private readonly words: readonly string[];

@@ -1,14 +1,13 @@
 /**
- * The configuration file, line by line: text in, a filled `Config` or the reason why not.
+ * Loads a configuration into a `Config`, line by line.
  *
  *    file ──┐
- *    stdin ─┼─▶ one text ──▶ lines ──▶ words ──┬─▶ a directive of the table takes its arguments
- *    argv ──┘                                  ├─▶ include: another text, read in place
- *                                              └─▶ user, loadmodule, rename-command, x.y: kept for others
+ *    stdin ─┼─▶ one text ──▶ lines ──▶ args ──┬─▶ a directive from the table: sets its value
+ *    argv ──┘                                 ├─▶ include: loads another file at this point
+ *                                             └─▶ user, loadmodule, rename-command, x.y: stored for other modules
  *
- * Lines from the command line stand behind the file's last line and are counted on, so an error there has a line number
- * too. The first error ends the reading; its block is that of Redis, with one line of ours below where we can guess the
- * cause.
+ * Command-line options are appended to the file as lines, so their errors also have line numbers. Loading stops at the
+ * first error. The error report matches Redis, followed by a hint if the cause can be guessed.
  */
 import { byteString, decodeText } from '../../base/text.js';
 import { trim } from '../../base/quoting.js';
@@ -20,25 +19,25 @@ import { cText, splitArguments } from './setting.js';
 import { textOf } from './file/text.js';
 import type { ConfigEnv } from './env.js';
 
-/** `stderr` goes there, `log` is a warning for the log; one of them is empty. The process exits with 1. */
+/** Holds a message for either stderr or the log; the other field is empty. The process exits with code 1. */
 export interface LoadFailure {
   readonly ok: false;
   readonly stderr: string;
   readonly log: string;
 }
 
-/** Old directives that are accepted without effect, as long as they have one argument. */
+/** Deprecated directives. They are accepted and ignored if they have exactly one argument. */
 const DEPRECATED = ['list-max-ziplist-entries', 'list-max-ziplist-value', 'lua-replicate-commands'];
 
-/** Redis recurses until its stack ends; a file that includes itself is told so here. */
+/** Detects a file that includes itself. Redis has no such limit and overflows its stack. */
 const INCLUDE_DEPTH_MAX = 100;
 
-const MEANT = 'If it belongs there, put the value in straight quotes.';
+const MEANT = 'If this is intended, put the value in straight quotes.';
 
 type Wrong = string | LoadFailure | null;
 
 export class ConfigLoader {
-  /** Warnings for the log, once it is open. */
+  /** Warnings to write once the log is open. */
   readonly notes: string[] = [];
   private inFile = false;
   private depth = 0;
@@ -54,7 +53,7 @@ export class ConfigLoader {
     this.declarations = new Declarations(config);
   }
 
-  /** `options` is text in the form of a file, from the command line. */
+  /** Loads the file, stdin and `options`, which holds the command-line options as configuration lines. */
   load(file: string | null, withStandardInput: boolean, options: string): LoadFailure | null {
     return this.loadPart(file, withStandardInput, options);
   }
@@ -98,7 +97,8 @@ export class ConfigLoader {
       if (wrong !== null) return wrong;
     }
     const wrong = this.checkWhole();
-    this.inFile = false; // also behind an include: the lines that follow it are read as CONFIG SET reads
+    // As in Redis, an include also clears the flag, so the lines after it follow the rules of CONFIG SET.
+    this.inFile = false;
     return wrong === null ? null : fatal(wrong);
   }
 
@@ -111,9 +111,8 @@ export class ConfigLoader {
   }
 
   /**
-   * Reads a line that may have been typed badly or copied from a web page. Letters that look like others are read as
-   * what they look like, unless the value is free text, which may have them: then only if it cannot be read as it
-   * stands.
+   * Loads a line that may contain look-alike characters, replacing them with ASCII. In a free-text value they may be
+   * intentional, so they are replaced only if the line is otherwise invalid.
    */
   private loadTyped(typed: string): Wrong {
     const whole = cText(typed);
@@ -122,7 +121,7 @@ export class ConfigLoader {
     const line = trim(asMeant(whole, early));
     if (line === '' || line.startsWith('#')) return null;
     if (trim(typed.slice(whole.length).replaceAll('\0', '')) !== '')
-      this.warn('has a zero byte, which hides its rest.');
+      this.warn('has a zero byte; the rest of the line is ignored.');
     const [name = '', value = ''] = splitArguments(line) ?? [];
     const meant = trim(asMeant(whole, letters));
     const isFree = this.config.find(name)?.isFreeText ?? true;
@@ -136,16 +135,16 @@ export class ConfigLoader {
   }
 
   /**
-   * Warns of free text that was taken as it stands, but may not be what was meant. It may be a secret, so it is not
-   * shown.
+   * Warns about a free-text value that was accepted but looks unintended. The value may be a secret, so the warning
+   * does not include it.
    */
   private doubt(name: string, value: string, letters: readonly LookAlike[]): void {
     const [letter] = letters;
     if (letter !== undefined)
-      this.warn(`has ${letter.name} at column ${letter.column}, which is taken as a part of '${name}'. ${MEANT}`);
-    else if (isVariable(value)) this.warn(`gives '${name}' the name of a variable: nobody replaces it in this file.`);
+      this.warn(`has ${letter.name} at column ${letter.column}, which becomes part of '${name}'. ${MEANT}`);
+    else if (isVariable(value)) this.warn(`sets '${name}' to a variable name, but variables are not expanded.`);
     else if (!isUtf8(this.line.text))
-      this.warn(`is not in UTF-8, and '${name}' has its bytes as they are: clients may send others for it.`);
+      this.warn(`is not valid UTF-8; '${name}' keeps the raw bytes, which may differ from what clients send.`);
   }
 
   private checkWhole(): string | null {
@@ -189,7 +188,7 @@ export class ConfigLoader {
   }
 
   private include(path: string): Wrong {
-    if (this.depth === INCLUDE_DEPTH_MAX) return 'include is nested too deeply, does a file include itself?';
+    if (this.depth === INCLUDE_DEPTH_MAX) return 'includes are nested too deeply; check whether a file includes itself';
     this.depth += 1;
     const { line } = this;
     const failure = this.loadPart(path, false, null);

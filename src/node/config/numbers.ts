@@ -1,11 +1,11 @@
 /**
- * Numbers as configuration lines write them, in the five ways Redis reads them. Whole ones come out as bigints, which
- * wrap where C's 64 bits wrap: what `CONFIG SET maxmemory 99999999999gb` means is decided there.
+ * Parses numbers in the five formats that Redis' configuration uses. Integers are returned as bigints and wrap at 64
+ * bits as in C, so that `CONFIG SET maxmemory 99999999999gb` gives the same result.
  *
- *   wholeNumber    "-12"        strict: no blanks, no plus, no leading zero
- *   memory         "64mb"       digits and a unit: k, m, g count in thousands, kb, mb, gb in 1024
- *   octal          "0755"       as strtoll reads it in base 8: leading blanks, a sign, and even nothing at all
- *   looseNumber    " +12"       the same in base 10, cut off at the limits
+ *   wholeNumber    "-12"        strict: no whitespace, plus sign or leading zero
+ *   memory         "64mb"       digits and a unit: k, m, g are powers of 1000; kb, mb, gb are powers of 1024
+ *   octal          "0755"       like strtoll in base 8: allows leading whitespace, a sign and the empty string
+ *   looseNumber    " +12"       like strtoll in base 10, clamped to 64 bits
  *   decimal        "99.9"       a double
  */
 
@@ -53,13 +53,13 @@ export function memory(text: string): bigint | null {
   const digits = countDigits(text, 0, 10);
   const unit = UNITS.get(text.slice(digits).toLowerCase());
   if (unit === undefined || digits > DIGITS_MAX) return null;
-  const count = BigInt(text.slice(0, digits)); // BigInt('') is 0, as strtoull has it
+  const count = BigInt(text.slice(0, digits)); // BigInt('') is 0, like strtoull("")
   return BigInt.asUintN(64, (count > ULLONG_MAX ? ULLONG_MAX : count) * unit);
 }
 
 /**
- * Reads a number that is the whole text, as `*end == '\0'` asks; null if something is left over. Out of range: `cut` to
- * the limit, or null.
+ * Parses like C's `strtoll`, but returns null if any characters remain. An out-of-range value is clamped, and `clamped`
+ * is set.
  */
 function strtoll(text: string, base: 8 | 10): { value: bigint; cut: boolean } | null {
   let at = 0;
@@ -86,8 +86,8 @@ export function looseNumber(text: string): bigint | null {
 }
 
 /**
- * Reads a decimal number: `1`, `.5`, `1e3`, `inf`; nothing around it, not nan. Hexadecimal, which C would take, is left
- * out.
+ * Parses a floating-point number such as `1`, `.5`, `1e3` or `inf`. Rejects surrounding whitespace and NaN. Unlike C,
+ * it also rejects hexadecimal.
  */
 export function decimal(text: string): number | null {
   const sign = text.startsWith('-') ? -1 : 1;
@@ -99,14 +99,14 @@ export function decimal(text: string): number | null {
   return Number.isNaN(value) || size.trim() !== size ? null : sign * value;
 }
 
-/** A number with up to six decimal places, without zeros at the end. */
+/** Formats a number with up to six decimal places and no trailing zeros. */
 export function shortDecimal(value: number): string {
   let text = value.toFixed(6);
   while (text.endsWith('0')) text = text.slice(0, -1);
   return text.endsWith('.') ? text.slice(0, -1) : text;
 }
 
-/** A size as CONFIG REWRITE writes it: with the largest unit that divides it. */
+/** Formats a size for CONFIG REWRITE, using the largest unit that divides it exactly. */
 export function roundMemory(bytes: bigint): string {
   if (bytes === 0n) return '0';
   for (const [unit, name] of ROUND_UNITS) if (bytes % unit === 0n) return `${bytes / unit}${name}`;

@@ -1,5 +1,5 @@
 /**
- * The title of the process in `ps`: a template with variables in braces; `{{` is a brace.
+ * Builds the process title that `ps` shows from a template. Variables are in braces, and `{{` is a literal brace.
  *
  *   {title} {listen-addr} {server-mode}   →   sextet-server 127.0.0.1:7000 [cluster]
  */
@@ -10,7 +10,7 @@ type TitleFields = Pick<
   'port' | 'tlsPort' | 'bind' | 'unixsocket' | 'clusterEnabled' | 'procTitleTemplate'
 > & { readonly file: string | null };
 
-/** Expands the variables of a template. Null if a brace is left open, or `lookUp` does not know the variable. */
+/** Expands the variables in a template. Returns null for an unclosed brace or an unknown variable. */
 export function expandTitle(template: string, lookUp: (name: string) => string | null): string | null {
   let text = '';
   let at = 0;
@@ -39,7 +39,7 @@ function trimBlanks(text: string): string {
   return text.slice(from, to);
 }
 
-/** The title of a server that was started under the name `title`. */
+/** Returns the process title for a server whose program name is `title`. */
 export function procTitle(config: TitleFields, title: string): string {
   const port = config.port || config.tlsPort;
   const values = new Map([

@@ -1,41 +1,38 @@
 /**
- * The abilities of every directive, whatever its kind: take a value, show it, and say how CONFIG REWRITE writes it.
+ * The interface that every directive's value implements.
  *
- * Text in the configuration is a byte string: one character per byte, as in the file, so that a password may hold any
- * byte. `decodeText` makes JavaScript text of it.
+ * Configuration text is a byte string, with one character per byte, so that a password may contain any byte.
+ * `decodeText` converts it to an ordinary string.
  *
- *   arguments ── take() ──▶ value ──┬── text()   what CONFIG GET answers
- *                                   ├── lines()  what CONFIG REWRITE writes
- *                                   └── field()  what the program reads as `config.x`
+ *   arguments ── set() ──▶ value ──┬── text()   the CONFIG GET reply
+ *                                  ├── lines()  the CONFIG REWRITE output
+ *                                  └── field()  the value of `config.x`
  */
 import { quote as quoteBytes, splitArguments as splitBytes } from '../../base/quoting.js';
 import type { Act, DirectiveRow } from './table.js';
 
-/**
- * The result of setting a value. `changed` is false if it had that value already: then the node has nothing to do.
- * `note`: for the log.
- */
+/** The result of setting a value. If `changed` is false, no hook needs to run. `note` is a warning to log. */
 export type Taken = { ok: true; changed: boolean; note?: string } | { ok: false; error: string };
 
-/** A line for the file. `needed`: it is written even where the file did not have the directive. */
+/** A line for CONFIG REWRITE. If `needed` is true, it is written even if the file did not contain the directive. */
 export interface Line {
   readonly text: string;
   readonly needed: boolean;
 }
 
-/** Circumstances on which the meaning of a value depends. */
+/** Where a value comes from, which affects how some directives interpret it. */
 export interface Reading {
-  /** In a file `save` lines add up; CONFIG SET replaces. */
+  /** In a file, `save` lines accumulate. CONFIG SET replaces the save points. */
   readonly inFile: boolean;
 }
 
 export interface Setting {
   take(args: readonly string[], reading: Reading): Taken;
   text(): string;
-  /** Lines for the file; none: the directive leaves the file. */
+  /** Returns the lines for CONFIG REWRITE. An empty list removes the directive from the file. */
   lines(name: string): readonly Line[];
   field(): unknown;
-  /** Returns a function that puts the current value back. */
+  /** Returns a function that restores the current value. */
   remember(): () => void;
 }
 
@@ -52,25 +49,25 @@ export interface Directive {
   readonly busy: boolean;
   readonly hidden: boolean;
   readonly secret: boolean;
-  /** True if the value may have any letter: a password, a path, a title. */
+  /** True if the value may contain any character, as a password, a path or a title may. */
   readonly isFreeText: boolean;
 }
 
 export const taken = (changed: boolean): Taken => ({ ok: true, changed });
 export const refused = (error: string): Taken => ({ ok: false, error });
 
-/** Text as C keeps it: it ends at the first zero byte. */
+/** Truncates at the first zero byte, like a C string. */
 export function cText(bytes: string): string {
   const end = bytes.indexOf('\0');
   return end < 0 ? bytes : bytes.slice(0, end);
 }
 
-/** The arguments of a line; null where quotes are unbalanced. */
+/** Splits a line into arguments. Returns null if its quotes are unbalanced. */
 export function splitArguments(line: string): string[] | null {
   return splitBytes(Buffer.from(line, 'latin1'))?.map((argument) => argument.toString('latin1')) ?? null;
 }
 
-/** Puts text in double quotes, with escapes for whatever could be misread. */
+/** Puts text in double quotes and escapes special characters. */
 export function quote(text: string): string {
   return quoteBytes(Buffer.from(text, 'latin1'));
 }

@@ -1,5 +1,5 @@
 /**
- * Directives that are kinds of their own: several values in one, or with an effect on how others are read.
+ * Directives with their own syntax or side effects, which the basic types in kinds.ts cannot express.
  *
  *   save 900 1 60 100             bind * -::*                    replicaof host port
  *   notify-keyspace-events KEA    oom-score-adj-values 0 200 800   dir path
@@ -13,7 +13,7 @@ import { word, words } from './words.js';
 
 const WRONG_COUNT = 'wrong number of arguments';
 
-/** A value that is replaced as a whole. The kinds below say how it is read and shown. */
+/** Base class for settings whose value is immutable and replaced on each change. Subclasses parse and format it. */
 abstract class Special<Value> implements Setting {
   protected abstract value: Value;
   abstract take(args: readonly string[], reading: Reading): Taken;
@@ -32,7 +32,7 @@ abstract class Special<Value> implements Setting {
   }
 }
 
-/** The directive `save`: the lines of a file add up, and the first of them replaces the defaults. */
+/** The `save` directive. In a file, the first line replaces the defaults and later lines add save points. */
 export class Save extends Special<readonly SavePoint[]> {
   protected value: readonly SavePoint[];
   private defaultsReplaced = false;
@@ -120,7 +120,7 @@ export class OutputLimits extends Special<ExactLimits> {
     return `normal ${one('normal')} slave ${one('replica')} pubsub ${one('pubsub')}`;
   }
 
-  /** A line is written per class, and each of them only where it is needed. */
+  /** Returns one line per client class. A line is required only if it differs from the default. */
   lines(name: string): readonly Line[] {
     const { value, initial } = this;
     return CLASSES.map((of) => ({
@@ -144,7 +144,7 @@ function sameLimit(a: ExactLimit, b: ExactLimit): boolean {
   return a.hard === b.hard && a.soft === b.soft && a.seconds === b.seconds;
 }
 
-/** The new limits, or the beginning of what is wrong. Either all of the classes named are taken or none. */
+/** Returns the new limits, or the start of an error message. An error leaves all classes unchanged. */
 function limits(args: readonly string[], before: ExactLimits): ExactLimits | string {
   if (args.length % 4 !== 0) return 'Wrong number of arguments in';
   const after = { ...before };
@@ -196,11 +196,11 @@ export class OomScores extends Special<readonly number[]> {
   }
 }
 
-/** The classes of events, in the order they are shown. `A` stands for all up to `n` but for `n` itself. */
+/** The event classes in display order. `A` is an alias for all classes listed before `n`. */
 // biome-ignore format: a table
 export const NOTIFY_BITS = [
-  // letter   bit        the events
-  ['g',       1 << 2,    'commands of any type: DEL, EXPIRE, RENAME'],
+  // flag     bit        events
+  ['g',       1 << 2,    'generic commands: DEL, EXPIRE, RENAME'],
   ['$',       1 << 3,    'strings'],
   ['l',       1 << 4,    'lists'],
   ['s',       1 << 5,    'sets'],
@@ -209,11 +209,11 @@ export const NOTIFY_BITS = [
   ['x',       1 << 8,    'keys that expired'],
   ['e',       1 << 9,    'keys that were evicted'],
   ['t',       1 << 10,   'streams'],
-  ['d',       1 << 13,   'types of modules'],
+  ['d',       1 << 13,   'module types'],
   ['n',       1 << 14,   'new keys'],
-  ['K',       1 << 0,    'published by key'],
-  ['E',       1 << 1,    'published by event'],
-  ['m',       1 << 11,   'keys that were missed'],
+  ['K',       1 << 0,    'keyspace channels'],
+  ['E',       1 << 1,    'keyevent channels'],
+  ['m',       1 << 11,   'key misses'],
 ] as const;
 
 const ALL_LETTERS = 'g$lshzxetd';
@@ -236,7 +236,7 @@ export class NotifyEvents extends Special<number> {
     return taken(true);
   }
 
-  /** With `A`, the letter n is not shown, though its events are published: Redis does so too. */
+  /** As in Redis, `n` is omitted when `A` is set, although its events are still published. */
   text(): string {
     const isAll = (this.value & ALL_BITS) === ALL_BITS;
     const shown = NOTIFY_BITS.filter(
@@ -272,7 +272,7 @@ export class Bind extends Special<readonly string[]> {
     return this.value.join(' ');
   }
 
-  /** The default is never written, not even where the file names it. */
+  /** The default value is never written, even if the file contained it. */
   lines(name: string): readonly Line[] {
     if (this.text() === this.initial) return [];
     const text = words(this.value);
@@ -335,13 +335,13 @@ export class Percentiles extends Special<readonly number[]> {
   }
 }
 
-/** Changes of the current folder: null, or the error in the words of the system. */
+/** Access to the working directory. `chdir` returns null, or the system's error message. */
 export interface Folders {
   folder(): string;
   enter(folder: string): string | null;
 }
 
-/** The directive `dir`: its value is the current folder of the process. */
+/** The `dir` directive, whose value is the working directory. */
 export class Dir extends Special<string> {
   protected value: string;
 

@@ -1,16 +1,15 @@
 /**
- * Literal table: every directive of 7.0.15, as a row, in the order CONFIG GET and CONFIG REWRITE name them.
+ * The directive table: one row per directive, in the order that CONFIG GET and CONFIG REWRITE use.
  *
- * A row is all there is to know of a directive: to add one, add a row. The code that reads a kind is in
- * `config/kinds.ts` and `config/specials.ts`; the type of `config.someField` follows from kind and range in
- * `config/fields.ts`.
+ * To add a directive, add a row. kinds.ts and specials.ts parse the values, and fields.ts derives the type of
+ * `config.someField` from the kind and range.
  *
- *   range    lowest and highest number, or the words allowed
- *   change   live: CONFIG SET takes it · start: only the file or the command line does · protected: only where
- *            enable-protected-configs allows · busy: not while loading · secret: never shown in logs
- *            hidden: CONFIG GET wants the exact name · again: setting the same value acts as well
- *            ours: Redis has no such directive; hidden, too
- *   act      the hook that is run after a change (see `Act`), '' where readers simply see the new value
+ *   range    the minimum and maximum, or the allowed values
+ *   change   live: CONFIG SET can change it · start: only the file or the command line can set it
+ *            protected: subject to enable-protected-configs · busy: rejected while loading
+ *            secret: redacted in logs · hidden: CONFIG GET needs the exact name
+ *            again: the hook runs even if the value is unchanged · ours: a sextet extension, also hidden
+ *   act      the hook that runs after a change (see `Act`), or '' if none is needed
  */
 
 const INT_MIN = -2_147_483_648;
@@ -57,13 +56,15 @@ const FSYNCS = ['everysec', 'always', 'no'] as const;
 const CHANNELS = ['allchannels', 'resetchannels'] as const;
 const ASK = ['no', 'yes', 'optional'] as const;
 
-/** Default values of a server without any configuration. */
+/** Default values that are too long for the table. */
 const SAVES = '3600 1 300 100 60 10000';
 const OUTPUT_LIMITS = 'normal 0 0 0 slave 268435456 67108864 60 pubsub 33554432 8388608 60';
 const TITLE = '{title} {listen-addr} {server-mode}';
 
-/** How a value is written. `text` is cut at a zero byte, `bytes` is not; `or none`: the empty value is the absence of
- *  one, and CONFIG REWRITE drops the line. `list`: takes several arguments. */
+/**
+ * The syntax of a value. `text` is truncated at a zero byte and `bytes` is not. With `or none`, an empty value means
+ * unset, and CONFIG REWRITE removes the line. A `list` takes several arguments.
+ */
 export type Kind =
   | 'yes/no'
   | 'signed'
@@ -80,7 +81,7 @@ export type Kind =
   | 'special'
   | 'special list';
 
-/** Steps that a node takes when a value changed. One step may serve several directives; it runs once per CONFIG SET. */
+/** Hooks that apply a changed value. Several directives can share a hook, which runs once per CONFIG SET. */
 export type Act =
   | 'aof-gc'
   | 'appendonly'
@@ -201,7 +202,7 @@ export const DIRECTIVES = [
   ['active-defrag-max-scan-fields',        'signed',            1000,          LONG_FROM_1,  'live',        '',            'Collections with more elements are defragmented incrementally.'],
   ['tracking-table-max-keys',              'unsigned',          1_000_000,     LONG,         'live',        '',            'Maximum number of keys tracked for client-side caching.'],
 
-  // How values are kept
+  // Encodings
   ['hash-max-listpack-entries',            'unsigned',          512,           LONG,         'live',        '',            'Maximum number of fields in a listpack-encoded hash.'],
   ['hash-max-listpack-value',              'unsigned memory',   64,            LONG,         'live',        '',            'Maximum length of a field or value in a listpack-encoded hash.'],
   ['list-max-listpack-size',               'signed',            -2,            INT,          'live',        '',            'Size of a list node: an element count if positive, or -1 to -5 for 4 to 64 KiB.'],
@@ -285,7 +286,7 @@ export const DIRECTIVES = [
   ['key-load-delay',                       'signed',            0,             INT,          'live hidden', '',            'Microseconds to wait per loaded key, for tests.'],
   ['rdb-key-save-delay',                   'signed',            0,             INT,          'live hidden', '',            'Microseconds to wait per saved key, for tests.'],
 
-  // Access, watching, scripts
+  // ACL, monitoring, scripts
   ['aclfile',                              'text',              '',            null,         'start',       '',            'File that defines the ACL users.'],
   ['acllog-max-len',                       'signed',            128,           LONG,         'live',        '',            'Maximum number of ACL LOG entries.'],
   ['acl-pubsub-default',                   'one of',            'resetchannels', CHANNELS,     'live',        '',            'Channel permissions of new users.'],
@@ -321,7 +322,7 @@ export const DIRECTIVES = [
   ['tls-session-cache-timeout',            'signed',            300,           NATURAL,      'live',        'tls',         'Seconds for which a TLS session can be resumed.'],
 ] as const satisfies readonly DirectiveRow[];
 
-/** Old names, which are accepted wherever a name is: CONFIG GET lists them, CONFIG REWRITE replaces them. */
+/** Aliases are accepted wherever a name is. CONFIG GET lists them, and CONFIG REWRITE replaces them. */
 // biome-ignore format: a table
 export const ALIASES = [
   // old name                         name

@@ -1,4 +1,4 @@
-/** Arguments as CONFIG REWRITE writes them where Redis writes them bare: quoted only if they could be misread. */
+/** Formats an argument for CONFIG REWRITE. Redis writes these unquoted, so quotes are added only when needed. */
 import { quote } from './setting.js';
 
 export function word(text: string): string {

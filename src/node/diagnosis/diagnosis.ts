@@ -1,11 +1,11 @@
 /**
- * Helps to find slow commands: the slow log, the latency monitor, and MONITOR.
+ * Connects the dispatcher to the slow log, the latency monitor and MONITOR.
  *
  *   dispatcher ── took ──▶ slow log, latency monitor        settings: slowlog-*, latency-monitor-threshold
  *              └─ ran ───▶ monitors ──▶ reply queue
  *
- * While one of them wants to know of short times, each command is timed by itself (`closely`); otherwise quick ones
- * share a look at the clock, and none of them takes as long as the slow log asks by default.
+ * Each command is timed individually (`timeEach`) only if the latency monitor is on or the slow log threshold is low.
+ * Otherwise fast commands share one clock reading, since they stay far below the default slow log threshold.
  */
 import type { LatencyApi, LatencyEvent } from '../../commands/server/latency.js';
 import type { Stopwatch } from '../../keyspace/engine.js';
@@ -20,7 +20,7 @@ import { LatencyMonitor } from './latency-monitor.js';
 import { Monitors } from './monitors.js';
 import { SlowLog } from './slowlog.js';
 
-/** A slow log that asks for this or less, in µs, wants exact times of quick commands as well. */
+/** At or below this slow log threshold, in µs, fast commands must be timed individually too. */
 const CLOSE_MICROS = 1000;
 
 export class Diagnosis {
@@ -79,7 +79,7 @@ export class Diagnosis {
 
   private readonly noteSpent = (event: string, ms: number): void => this.events.note(event, ms);
 
-  /** Called when a command ran and was timed by itself. One that waits is slow or not when it goes on. */
+  /** Records an individually timed command. A command that blocked is checked for the slow log when it is unblocked. */
   took(request: Request, id: number, client: Client, micros: number): void {
     const command = this.node.table.commands[id];
     if (command === undefined) return;
@@ -88,7 +88,7 @@ export class Diagnosis {
     this.events.took(command, wholeMicros);
   }
 
-  /** Called when a command that held up all clients is done: all of that was its own time. */
+  /** Records a command that suspended all other clients. The whole suspension counts as its execution time. */
   tookLong(request: Request, client: Client, micros: number): void {
     const command = this.node.table.commands[request.command];
     if (command === undefined) return;
@@ -96,14 +96,14 @@ export class Diagnosis {
     this.events.took(command, Math.round(micros));
   }
 
-  /** Called when a command that waited has been served, which took `micros`. */
+  /** Records the time spent serving a command that was blocked. */
   wentOn(request: Request, client: Client, micros: number): void {
     const command = this.node.table.commands[request.command];
     if (command !== undefined) this.slowlog.took(command, request, client, Math.round(micros));
     this.events.note('command-unblocking', micros / 1000);
   }
 
-  /** Called when a command ran while there are monitors. */
+  /** Feeds an executed command to the MONITOR clients. */
   ran(request: Request, client: Client): void {
     const command = this.node.table.commands[request.command];
     if (command !== undefined) this.monitors.tell(command, request, client);

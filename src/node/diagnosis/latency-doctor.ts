@@ -1,12 +1,12 @@
 /**
- * LATENCY DOCTOR: the events that were slow, in figures, and what is likely to help here.
+ * LATENCY DOCTOR: summarises the recorded latency events and gives advice.
  *
- * The line of each event has the form that Redis gives it. The advice is our own: much of what Redis says is about
- * forks, allocators and huge pages, and would not help here.
+ * The line for each event has Redis' format. The advice is specific to sextet, because much of Redis' advice concerns
+ * forks, allocators and huge pages.
  */
 import type { LatencyEvent, LatencySample } from '../../commands/server/latency.js';
 
-/** Facts on which the advice depends. */
+/** The settings and the current time, on which the report depends. */
 export interface Circumstances {
   readonly thresholdMs: number;
   readonly nowSeconds: number;
@@ -17,16 +17,15 @@ export interface Circumstances {
 type Advice = (circumstances: Circumstances) => string;
 
 const LARGE_KEYS =
-  'Large values cost time when they are read or written as a whole, deleted, expired or evicted. Split those that ' +
-  'are handled often; UNLINK and the lazyfree-lazy-* directives free the others in the background.';
+  'Large values are slow to read or write in full, delete, expire or evict. Split the frequently used ones. ' +
+  'UNLINK and the lazyfree-lazy-* directives free values in the background.';
 
 const BUSY_DISK =
-  'The disk did not keep up with the append-only file. See what else writes to it: a snapshot, a rewrite, another ' +
-  'process; no-appendfsync-on-rewrite yes leaves the syncs out while one of ours runs.';
+  'The disk could not keep up with the AOF. Check for competing writes from a snapshot, a rewrite or another ' +
+  'process. "no-appendfsync-on-rewrite yes" skips fsync while this server saves or rewrites.';
 const FSYNC_POLICY =
-  'appendfsync always lets every client wait for the disk: everysec loses two seconds at worst, and is much faster.';
-const SLOW_NAMES =
-  'Looking at a file, or giving it another name, was slow: so is the file system, or it is full of other work.';
+  '"appendfsync always" makes clients wait for the disk. "everysec" is much faster and loses at most two seconds.';
+const SLOW_NAMES = 'A stat or rename call was slow. Check whether the file system is slow or overloaded.';
 
 const ADVICE: ReadonlyMap<string, readonly Advice[]> = new Map([
   ['command', [aboutSlowLog, () => LARGE_KEYS]],
@@ -40,17 +39,17 @@ const ADVICE: ReadonlyMap<string, readonly Advice[]> = new Map([
     'fast-command',
     [
       () =>
-        'Commands of constant cost were slow, so the process did not get to run: look at the load of the machine, at ' +
-        'its swapping, and at what else runs on this core. `redis-cli --intrinsic-latency 100` shows what the machine ' +
-        'costs by itself. Collecting garbage may be a part of it: see the size of the process in INFO memory.',
+        'Constant-time commands were slow, so the process was probably not scheduled. Check the system load, swapping ' +
+        'and other processes on this core. `redis-cli --intrinsic-latency 100` measures the latency of the machine. ' +
+        'Garbage collection can also contribute: check the process size in INFO memory.',
     ],
   ],
   [
     'expire-cycle',
     [
       () =>
-        'Many keys died at once. Spread their times of death by a random share, or lower active-expire-effort: then ' +
-        'keys that nobody asks for stay a little longer.',
+        'Many keys expired at the same time. Add random jitter to their TTLs, or lower active-expire-effort, which ' +
+        'keeps expired keys in memory slightly longer.',
       () => LARGE_KEYS,
     ],
   ],
@@ -60,8 +59,8 @@ const ADVICE: ReadonlyMap<string, readonly Advice[]> = new Map([
     'eviction-cycle',
     [
       () =>
-        'Much had to be evicted at once: after maxmemory was lowered, or since large values arrived. Lower maxmemory ' +
-        'in small steps; maxmemory-eviction-tenacity says how long clients may be kept waiting for room.',
+        'Many keys were evicted at once, because maxmemory was lowered or large values were written. Lower maxmemory ' +
+        'in small steps. maxmemory-eviction-tenacity controls how long eviction may delay clients.',
       () => LARGE_KEYS,
     ],
   ],
@@ -69,24 +68,24 @@ const ADVICE: ReadonlyMap<string, readonly Advice[]> = new Map([
 
 function aboutSlowLog({ slowerThan, thresholdMs }: Circumstances): string {
   const wanted = `CONFIG SET slowlog-log-slower-than ${thresholdMs * 1000}`;
-  if (slowerThan < 0) return `The slow log is off, so the commands are not known. ${wanted} makes it keep them.`;
+  if (slowerThan < 0) return `The slow log is disabled. Run ${wanted} to record the slow commands.`;
   if (slowerThan > thresholdMs * 1000)
-    return `The slow log keeps fewer commands than the latency monitor saw. ${wanted} makes it keep them all.`;
-  return 'SLOWLOG GET names the commands.';
+    return `The slow log threshold is too high to record all of these commands. Run ${wanted} to lower it.`;
+  return 'Run SLOWLOG GET to see the slow commands.';
 }
 
 export function diagnose(events: readonly LatencyEvent[], circumstances: Circumstances): string {
   if (events.length === 0 && circumstances.thresholdMs === 0)
     return 'The latency monitor is off. CONFIG SET latency-monitor-threshold <milliseconds> turns it on.\n';
   if (events.length === 0)
-    return `Nothing has taken ${circumstances.thresholdMs} ms or longer since the latency monitor watches.\n`;
-  let text = 'These events took longer than they should:\n\n';
+    return `No event has taken ${circumstances.thresholdMs} ms or longer since latency monitoring started.\n`;
+  let text = 'Latency spikes were recorded for these events:\n\n';
   const advice = new Set<string>();
   events.forEach((event, i) => {
     text += `${i + 1}. ${describe(event, circumstances.nowSeconds)}\n`;
     for (const advise of ADVICE.get(event.name) ?? []) advice.add(advise(circumstances));
   });
-  if (advice.size > 0) text += '\nWhat may help:\n\n';
+  if (advice.size > 0) text += '\nAdvice:\n\n';
   for (const words of advice) text += `- ${words}\n`;
   return text;
 }

@@ -1,9 +1,9 @@
 /**
- * LATENCY GRAPH: the samples of an event as columns of characters, the oldest on the left, each with its age below.
+ * LATENCY GRAPH: draws an event's samples as ASCII columns, oldest first, with each sample's age below its column.
  *
  *   command - high 500 ms, low 101 ms (all time high 500 ms)
  *   --------------------------------------------------------------------------------
- *     #          four lines of three steps each: _ o #, and | below them
+ *     #          four rows with three levels each (_ o #), filled with | below
  *     |
  *    _|
  *   _||
@@ -16,7 +16,7 @@ import type { LatencyEvent } from '../../commands/server/latency.js';
 
 const COLUMNS = 80;
 const LINES = 4;
-/** Signs for the top of a column, from low to high. */
+/** Characters for the top of a column, from low to high. */
 const TOPS = ['_', 'o', '#'] as const;
 const STEPS = LINES * TOPS.length;
 
@@ -54,7 +54,7 @@ function drawBlock(columns: readonly Column[]): string {
   return text;
 }
 
-/** The sign that a column of this height shows in a line, counted from below. */
+/** Returns the character for a column of height `steps` in the given line. Line 0 is the bottom. */
 function cell(steps: number, line: number): string {
   const left = steps - line * TOPS.length;
   return left < 0 ? ' ' : (TOPS[left] ?? '|');

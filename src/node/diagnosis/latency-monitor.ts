@@ -1,23 +1,26 @@
 /**
- * The latency monitor: events that took longer than `latency-monitor-threshold`, as a few numbers per kind of event.
+ * The latency monitor: records events that reach `latency-monitor-threshold`. For each event it keeps the worst sample
+ * per second, up to 160 samples.
  *
- *   samples of an event   [ 12:00:01 120 ms │ 12:00:07 300 ms │ … ]   one a second, the worst; the last 160 of them
+ *   command, fast-command       executing a command
+ *   expire-cycle                one round of active expiry
+ *   eviction-cycle              one round of eviction
+ *   expire-del, eviction-del    freeing one key
+ *   aof-…                       AOF file operations
  *
- * The kinds are `command` and `fast-command`, the running of a command; `expire-cycle`, a round of active expiry;
- * `eviction-cycle`, making room; `expire-del` and `eviction-del`, the freeing of one key; `aof-…`, the append-only
- * file. Redis has more kinds, of things that do not keep our clients waiting (forks).
+ * Redis has further events, such as `fork`, for operations that do not delay clients in sextet.
  */
 import { FLAG } from '../../commands/row.js';
 import type { LatencyEvent, LatencySample } from '../../commands/server/latency.js';
 import type { Command } from '../../commands/table.js';
 import type { Stopwatch } from '../../keyspace/engine.js';
 
-/** Samples that are kept per event. */
+/** Number of samples kept per event. */
 const SAMPLES = 160;
 
 class Series implements LatencyEvent {
   worstMs = 0;
-  /** The oldest first. */
+  /** Ordered from oldest to newest. */
   readonly samples: LatencySample[] = [];
 
   constructor(readonly name: string) {}
@@ -35,18 +38,18 @@ class Series implements LatencyEvent {
 }
 
 export class LatencyMonitor {
-  /** latency-monitor-threshold in ms; 0 is off. */
+  /** latency-monitor-threshold in ms. 0 disables the monitor. */
   thresholdMs = 0;
   private readonly series = new Map<string, Series>();
 
   constructor(private readonly wallMs: () => number) {}
 
-  /** Called when a command ran, which took `micros`. */
+  /** Records the execution time of a command. */
   took(command: Command, micros: number): void {
     if (this.thresholdMs > 0) this.note((command.flags & FLAG.FAST) !== 0 ? 'fast-command' : 'command', micros / 1000);
   }
 
-  /** Notes that something took `ms` milliseconds, whole or not. */
+  /** Adds a sample if `ms`, rounded down, reaches the threshold. */
   note(name: string, ms: number): void {
     const wholeMs = Math.floor(ms);
     if (this.thresholdMs === 0 || wholeMs < this.thresholdMs) return;
@@ -55,7 +58,7 @@ export class LatencyMonitor {
     series.add(this.nowSeconds(), wholeMs);
   }
 
-  /** Makes a stopwatch that goes by the clock of timeouts. */
+  /** Creates a stopwatch that measures with the monotonic clock and records its result as a sample. */
   stopwatch(monotonicMs: () => number): Stopwatch {
     let startedAt = 0;
     return {
@@ -72,7 +75,7 @@ export class LatencyMonitor {
     return Math.floor(this.wallMs() / 1000);
   }
 
-  /** Names are looked up as they are. */
+  /** Looks up an event by its case-sensitive name. */
   find(name: string): LatencyEvent | null {
     return this.series.get(name) ?? null;
   }
@@ -81,7 +84,7 @@ export class LatencyMonitor {
     return [...this.series.values()];
   }
 
-  /** Forgets an event, its name in any case. Returns how many that were: 0 or 1. */
+  /** Deletes an event by its case-insensitive name. Returns the number of deleted events, 0 or 1. */
   forget(name: string): number {
     return this.series.delete(name.toLowerCase()) ? 1 : 0;
   }

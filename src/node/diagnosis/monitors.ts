@@ -1,14 +1,14 @@
 /**
- * MONITOR: clients that are told of every command that ran, each in a line.
+ * MONITOR: sends one line per executed command to each monitoring client.
  *
  *   +1339518083.107412 [0 127.0.0.1:60866] "keys" "*"
- *     │                 │ │                └ the arguments, quoted, without secrets
- *     │                 │ └ the client, unix:<path of the socket>, or lua: a script
- *     │                 └ its database, after the command
- *     └ wall time of the end of the command
+ *     │                 │ │                └ the quoted arguments, with secrets redacted
+ *     │                 │ └ the client address, unix:<socket path>, or lua for a script
+ *     │                 └ the client's database after the command
+ *     └ Unix time at which the command completed
  *
- * A command is told of when it has run: what a transaction queued therefore stands before its EXEC. A monitor that runs
- * commands itself reads their lines between its own replies, where they belong.
+ * A command is reported after it executes, so the commands of a transaction appear before its EXEC. A monitor that runs
+ * commands itself receives their lines in order with its replies.
  */
 import { tryBuffer } from '../../base/bytes.js';
 import { quote } from '../../base/quoting.js';
@@ -33,9 +33,9 @@ export class Monitors {
     private readonly replyQueue: ReplyQueue,
     private readonly isSecret: IsSecret,
     private readonly wallMicros: () => number,
-    /** Called when the first monitor comes, or the last one has gone. */
+    /** Called when a monitor is added or the last one is removed. */
     private readonly changed: (some: boolean) => void,
-    /** Ends a monitor for which there is no memory: it must not believe that nothing happened. */
+    /** Disconnects a monitor when a line cannot be allocated, so that it does not silently miss a command. */
     private readonly drop: (client: Client) => void,
   ) {}
 
@@ -45,17 +45,17 @@ export class Monitors {
     this.changed(true);
   }
 
-  /** The client is gone, or has become an ordinary one. */
+  /** Removes a client that has disconnected or left MONITOR mode. */
   forget(client: Client): void {
     if (this.clients.delete(client) && this.clients.size === 0) this.changed(false);
   }
 
-  /** Tells monitors of a command that this client ran. */
+  /** Reports an executed command to the monitors. Corresponds to Redis' `replicationFeedMonitors`. */
   tell(command: Command, request: Request, client: Client): void {
     if ((command.flags & UNTOLD) === 0) this.say(command, request, client);
   }
 
-  /** Tells monitors of a script that is about to run: it stands before its commands. */
+  /** Reports a script before it runs, so that it appears before the commands that it calls. */
   tellScript(request: Request, client: Client): void {
     const command = this.clients.size === 0 ? undefined : client.node.table.commands[request.command];
     if (command !== undefined) this.say(command, request, client);
@@ -71,7 +71,7 @@ export class Monitors {
     }
   }
 
-  /** The line for a command, in bytes: a value may be longer than any text. */
+  /** Formats the line for a command. It is a Buffer because an argument may exceed V8's maximum string length. */
   private line(command: Command, request: Request, client: Client): Buffer | null {
     const now = this.wallMicros();
     const micros = `${now % MICROS}`.padStart(6, '0');

@@ -1,13 +1,13 @@
 /**
- * Hides arguments of commands that must not be read, in the slow log or through MONITOR: `(redacted)` stands for them.
+ * Finds the secret arguments that the slow log and MONITOR replace with `(redacted)`.
  *
  *   AUTH ▪▪▪ ▪▪▪     HELLO 3 AUTH ▪▪▪ ▪▪▪ SETNAME x     CONFIG SET requirepass ▪▪▪ port 6379
  *
- * Redis hides them while a command is read, so a HELLO that fails early shows its password. Here it is hidden anyway.
+ * Redis redacts while it parses a command, so a HELLO that fails early exposes its password. sextet redacts it anyway.
  */
 import type { Request } from '../../resp/request.js';
 
-/** Whether the value of a directive of this name is a secret. */
+/** Whether a directive's value is a secret. */
 export type IsSecret = (directive: string) => boolean;
 
 type Hide = (request: Request, isSecret: IsSecret) => number[];
@@ -24,7 +24,7 @@ const HIDERS: ReadonlyMap<string, Hide> = new Map([
   ['migrate', inMigrate],
 ]);
 
-/** The places of the arguments to hide, `name` being that of the command: `config|set`. */
+/** Returns the indexes of the arguments to redact. `name` is the full command name, such as `config|set`. */
 export function hiddenArguments(name: string, request: Request, isSecret: IsSecret): readonly number[] {
   return HIDERS.get(name)?.(request, isSecret) ?? NOTHING;
 }

@@ -1,11 +1,10 @@
 /**
- * The slow log: the last commands that took too long, each with its client and arguments, cut to a size that can be
- * kept.
+ * The slow log: the most recent slow commands, each with its client and truncated arguments.
  *
  *   SET key <300 bytes>            ▸  SET key <128 bytes>... (172 more bytes)
  *   SADD key m1 … m60              ▸  SADD key m1 … m29 ... (31 more arguments)
  *
- * Only the running of a command counts: neither the wait for its turn nor the sending of its reply.
+ * Only execution time counts, not the time spent queued or sending the reply.
  */
 import Denque from 'denque';
 import { FLAG } from '../../commands/row.js';
@@ -22,11 +21,11 @@ const OBJECT_BYTES = 120;
 
 export class SlowLog implements SlowLogApi {
   readonly name = 'slow log';
-  /** slowlog-log-slower-than in µs; below 0 nothing is slow. */
+  /** slowlog-log-slower-than in µs. A negative value disables the slow log. */
   slowerThan = -1;
   private maxLength = 0;
   private nextId = 0;
-  /** The oldest first. */
+  /** Ordered from oldest to newest. */
   private readonly entries = new Denque<SlowEntry>();
 
   constructor(
@@ -34,13 +33,13 @@ export class SlowLog implements SlowLogApi {
     private readonly wallMs: () => number,
   ) {}
 
-  /** slowlog-max-len. */
+  /** Applies slowlog-max-len, dropping the oldest entries. */
   limitTo(maxLength: number): void {
     this.maxLength = maxLength;
     while (this.entries.length > maxLength) this.entries.shift();
   }
 
-  /** Called when a command ran, which took `micros`. */
+  /** Adds an entry if the command's execution time reaches the threshold. */
   took(command: Command, request: Request, client: Client, micros: number): void {
     if (this.slowerThan < 0 || micros < this.slowerThan || (command.flags & FLAG.SKIP_SLOWLOG) !== 0) return;
     this.entries.push({

@@ -1,13 +1,13 @@
 /**
- * Passes changes of keys on to all parts that want to know. The engine has one observer, and this is it.
+ * The engine's only key observer. It forwards key changes to each feature that needs them.
  *
- *   Engine ──▶ KeyEvents ─┬─▶ WatchedKeys        WATCH: EXEC will refuse
- *                         ├─▶ AwaitedKeys        BLPOP, XREAD and their kin: a key that is waited for was made
- *                         ├─▶ Notifications      notify-keyspace-events: a message to the listeners
- *                         ├─▶ OwnMortals         a replica that takes writes: keys that die by its own clock
- *                         └─▶ Tracking           CLIENT TRACKING: clients that keep copies of keys
+ *   Engine ──▶ KeyEvents ─┬─▶ WatchedKeys        WATCH: makes EXEC fail
+ *                         ├─▶ AwaitedKeys        BLPOP, XREAD, …: marks a key as ready
+ *                         ├─▶ Notifications      notify-keyspace-events: publishes a message
+ *                         ├─▶ ReplicaExpiry      writable replicas: tracks keys with a locally set TTL
+ *                         └─▶ Tracking           CLIENT TRACKING: sends invalidation messages
  *
- * While no part wants to know, the observer takes itself away, and a write costs one look at a null.
+ * While no feature needs events, the observer unregisters itself, so a write costs only a null check.
  */
 import type { Engine } from '../../keyspace/engine.js';
 import { EVENT, type KeyObserver, NON_MODIFYING_EVENTS } from '../../keyspace/events.js';
@@ -18,7 +18,7 @@ import { Notifications, type Publisher } from './notifications.js';
 import { OwnMortals } from './own-mortals.js';
 import { WatchedKeys } from './watched-keys.js';
 
-/** The part that tells clients which of their copies are old. It goes by keys alone, whatever the database. */
+/** Receives key changes for client-side caching. As in Redis, tracking ignores the database number. */
 export interface CopyKeeper {
   changed(bytes: Uint8Array, offset: number, length: number): void;
   vanished(bytes: Uint8Array, offset: number, length: number): void;
@@ -29,15 +29,15 @@ export class KeyEvents implements KeyObserver {
   readonly watchedKeys: WatchedKeys<Client>;
   readonly awaited: AwaitedKeys<Client>;
   private readonly notifications: Notifications;
-  /** Keys with an expiry time of their own, at a replica that takes writes; else null. */
+  /** The keys with a locally set TTL on a writable replica. Null on any other node. */
   ownMortals: OwnMortals | null = null;
-  /** Null while no client keeps copies of keys. */
+  /** Null while no client uses tracking. */
   private copies: CopyKeeper | null = null;
 
   constructor(
     private readonly engine: Engine,
     publisher: Publisher,
-    /** Called when clients that wait for a key are to be served. */
+    /** Called when a key with blocked clients becomes ready. */
     keyReady: () => void,
   ) {
     this.awaited = new AwaitedKeys(engine, keyReady);
@@ -45,7 +45,7 @@ export class KeyEvents implements KeyObserver {
     this.notifications = new Notifications(publisher);
   }
 
-  /** The value of notify-keyspace-events. */
+  /** Applies the value of notify-keyspace-events. */
   applyConfig(notify: number): void {
     this.notifications.follow(notify);
     this.review();
@@ -63,7 +63,8 @@ export class KeyEvents implements KeyObserver {
   }
 
   watch(client: Client, request: Request, i: number): void {
-    this.engine.database(client.database).peek(request, i); // if its time has come it is gone now, not later
+    // Delete the key now if it has already expired, so that the deletion does not abort the transaction.
+    this.engine.database(client.database).peek(request, i);
     this.watchedKeys.watch(client, client.database, request.text(i));
     this.review();
   }
@@ -84,7 +85,7 @@ export class KeyEvents implements KeyObserver {
       if (event === EVENT.evicted) this.copies.vanished(bytes, offset, length);
       else this.copies.changed(bytes, offset, length);
     }
-    if (length > MAX_TEXT_BYTES) return; // no client can watch it or wait for it
+    if (length > MAX_TEXT_BYTES) return; // too long to be watched or blocked on
     if (!NON_MODIFYING_EVENTS.has(event)) this.watchedKeys.touched(database, bytes, offset, length);
     if (!this.awaited.isEmpty) this.awaited.happened(database, bytes, offset, length, event);
     if (this.ownMortals !== null) this.ownMortals.happened(database, bytes, offset, length, event);

@@ -1,21 +1,18 @@
 /**
- * A replica that takes writes: the keys to which its own clients gave an expiry time.
+ * Expires keys whose TTL was set by a client of a writable replica. Corresponds to Redis' `expireSlaveKeys`.
  *
- *   client: SET k v PX 50 ──▶ remembered ──▶ a few are looked at per tick ──▶ dead: removed
- *                                                                       └──▶ alive: stays
- *
- * All other keys of a replica wait for the DEL of its primary; for these none will ever come. It does not matter what a
- * remembered key has become since: it is removed if it has expired, and forgotten if it has no expiry time.
+ * A replica normally waits for the primary's DEL, but the primary does not know these keys. Each tick checks a few of
+ * them: a key that has expired is deleted, and a key that no longer has a TTL is no longer tracked.
  */
 import type { Engine } from '../../keyspace/engine.js';
 import { EXTRA, NONE } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import { KeyNumbers } from '../../keyspace/tracking/key-numbers.js';
 
-/** Living keys after which the rest may wait for the next tick: as in Redis. */
+/** As in Redis, a cycle stops after it finds more than this many keys that have not expired. */
 const LIVING_AT_MOST = 3;
 
-/** Events after which a key may have an expiry time. */
+/** Events that can give a key a TTL. */
 const GIVES_TIME: ReadonlySet<number> = new Set([
   EVENT.expire,
   EVENT.rename_to,
@@ -41,11 +38,11 @@ export class OwnMortals {
     if (!GIVES_TIME.has(event) || this.engine.isExpirySuspended) return;
     let keys = this.keys.get(database);
     if (keys === undefined) this.keys.set(database, (keys = new KeyNumbers(this.engine.random)));
-    // Without memory the key is not remembered. It still reads as expired.
+    // If memory runs out, the key is not tracked. Reads still treat it as expired.
     if (keys.selectBytes(bytes, offset, length) === NONE && keys.canStore(0)) keys.put(0);
   }
 
-  /** Forgets the keys of a database that is emptied: new keys of these names may be the primary's. */
+  /** Stops tracking the keys of a flushed database, because the primary may create keys with the same names. */
   forget(database: number): void {
     this.keys.delete(database);
   }
@@ -68,7 +65,7 @@ export class OwnMortals {
     this.engine.changes?.endDeletions();
   }
 
-  /** True if the key is gone, or has no expiry time. */
+  /** Deletes the key if it has expired. Returns true if the key no longer needs tracking. */
   private expireOne(database: number, bytes: Buffer): boolean {
     const db = this.engine.database(database);
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);

@@ -1,11 +1,11 @@
 /**
- * The clients that watch each key, for WATCH: a change of one makes the next EXEC of its watchers refuse.
+ * Tracks the clients that WATCH each key. Modifying a watched key makes the next EXEC of those clients fail.
  *
- * Kept by database and key. The engine asks only while a client watches a key (`Engine.observer`).
+ * The engine reports changes only while it has an observer (`Engine.observer`).
  */
 import type { Engine } from '../../keyspace/engine.js';
 
-/** The client, as far as WATCH needs it. */
+/** The client state that WATCH needs. */
 export interface Watcher {
   isWatchDirty: boolean;
 }
@@ -56,7 +56,7 @@ export class WatchedKeys<W extends Watcher> {
     this.byWatcher.delete(watcher);
   }
 
-  /** Called when a key was changed, removed or has expired. */
+  /** Called when a key is modified or deleted, or expires. */
   touched(database: number, bytes: Uint8Array, offset: number, length: number): void {
     const keys = this.byDatabase.get(database);
     if (keys === undefined) return;
@@ -65,8 +65,8 @@ export class WatchedKeys<W extends Watcher> {
   }
 
   /**
-   * Called when all keys of a database are about to be removed, or exchanged with another's: those that exist are
-   * touched.
+   * Called before a database is flushed or swapped with `other`. Touches each watched key that exists in either
+   * database.
    */
   replacing(database: number, other: number | null): void {
     for (const [key, watchers] of this.byDatabase.get(database) ?? []) {
@@ -75,7 +75,7 @@ export class WatchedKeys<W extends Watcher> {
     }
   }
 
-  /** Looks at all keys of a client, which removes those that have expired: that counts as a touch. */
+  /** Deletes the client's watched keys that have expired, which marks its transaction as dirty. */
   lookAtAll(watcher: W): void {
     for (const { database, key } of this.byWatcher.get(watcher) ?? []) this.exists(database, key);
   }

@@ -1,11 +1,9 @@
 /**
- * KEYS and ARGV: the lists of words that scripts and functions are called with.
+ * Builds the KEYS and ARGV tables of scripts and functions.
  *
- *   the last call  KEYS = {'a', 'b'}      this one, with c and d ─▶ the same table: {'c', 'd'}
- *
- * Nothing of a script outlives it, so the next one can have its tables, if it left them as lists of the same length:
- * making two of them, and cleaning up behind them, takes longer than many a command. Functions can keep theirs, and get
- * new ones.
+ * A script cannot keep references after it returns, so the next script reuses the tables if they are still plain arrays
+ * of the right length. Allocating and collecting two tables costs more than many commands do. Functions can keep
+ * references, so they always get new tables.
  *
  * HOT. bench: scripts
  */
@@ -14,11 +12,11 @@ import type { Interpreter } from '../../scripting/interpreter.js';
 import { type Lua, TYPE } from '../../scripting/lua.js';
 import { LuaValues } from '../../scripting/lua-values.js';
 
-/** A global of scripts that is a list of words. */
+/** The KEYS or ARGV global of scripts. */
 export class ScriptArguments {
   private readonly lua: Lua;
   private readonly values: LuaValues;
-  /** The place of the table on the stack of the main thread. */
+  /** The table's index on the main thread's stack. */
   private readonly place: number;
 
   constructor(
@@ -32,7 +30,7 @@ export class ScriptArguments {
     this.place = lua.api.lua_gettop(lua.state);
   }
 
-  /** Sets the list to the arguments of a request from `from` to before `to`. */
+  /** Fills the table with the request's arguments from `from` up to, but excluding, `to`. */
   set(request: Request, from: number, to: number): void {
     const { lua, place } = this;
     if (!this.isList(to - from)) this.make(to - from);
@@ -54,13 +52,13 @@ export class ScriptArguments {
   }
 }
 
-/** Pushes a new list of the arguments from `from` to before `to`. */
+/** Pushes a new table with the request's arguments from `from` up to, but excluding, `to`. */
 export function pushArguments(lua: Lua, state: number, request: Request, from: number, to: number): void {
   lua.api.lua_createtable(state, to - from, 0);
   fill(lua, state, -2, request, from, to);
 }
 
-/** Fills the table that is at `place` when one value more is on the stack. */
+/** Fills the table at stack `index`. A negative index must allow for the value being pushed. */
 function fill(lua: Lua, state: number, place: number, request: Request, from: number, to: number): void {
   for (let i = from; i < to; i++) {
     lua.pushArgument(state, request, i);

@@ -1,8 +1,10 @@
 /**
- * Commands that a script gives: the reasons why one may not run, in the order and the words of Redis, and its answer.
+ * Executes the commands that a script calls. The checks and their error messages follow Redis' `scriptCall`, in the
+ * same order.
  *
- * They run as those of a client of their own, as EXEC's do: nothing waits, and their changes are one unit. Once a
- * script has written, nothing but its own mistakes ends it: a half of it would be worse than one write too many.
+ * The commands run on a dedicated client and, as in EXEC, never block and are propagated atomically. After a script's
+ * first write, the OOM, disk and replica checks are skipped, because a half-executed script is worse than an extra
+ * write.
  */
 import { diskError, hasGoodReplicas } from '../replication/refusals.js';
 import { ERRORS } from '../../base/errors.js';
@@ -18,10 +20,10 @@ export interface Permit {
   readonly readsOnly: boolean;
   readonly ignoresMemory: boolean;
   readonly crossesSlots: boolean;
-  /** True if memory was full when the script began. */
+  /** True if memory usage exceeded maxmemory when the script started. */
   readonly wasFull: boolean;
   hasWritten: boolean;
-  /** The slot of the keys that it has declared or used, -1 before the first. */
+  /** The slot of the keys that the script has declared or accessed, or -1 before the first key. */
   slot: number;
 }
 
@@ -38,22 +40,22 @@ const NO_LIMIT = (): boolean => true;
 
 export class Calls {
   readonly client: Client;
-  /** Id of MIGRATE, which waits for another server: a script cannot do that. */
+  /** The command ID of MIGRATE. Scripts cannot call it, because it waits for another server. */
   private readonly migrateId: number;
   private mark = 0;
   private taken: Buffer | null = null;
-  /** The last answer; it is the same object each time. */
+  /** The last reply. The object is reused for every call. */
   private readonly answer: { buf: Buffer; at: number } = { buf: Buffer.alloc(0), at: 0 };
-  /** True while a command runs, and forever after one has thrown. */
+  /** True while a command runs. Stays true if the command throws. */
   isRunning = false;
 
   constructor(private readonly node: Node) {
     this.client = new Client(-1, node, NO_CONNECTION, node.host.monotonicMs());
-    this.client.isScript = this.client.inExec = true; // nothing waits
+    this.client.isScript = this.client.inExec = true; // commands never block
     this.migrateId = node.table.byName(Buffer.from('migrate'))?.id ?? -1;
   }
 
-  /** Runs a command; returns its answer, or the error text if it may not run. */
+  /** Runs a command. Returns its reply, or the error message if the command is rejected. */
   run(request: Request, permit: Permit): Answer | string {
     const { node, client } = this;
     const { out, dispatcher, table } = node;
@@ -93,7 +95,7 @@ export class Calls {
     return isComplete;
   }
 
-  /** Forgets the answer once it was read: it belongs to one call alone. */
+  /** Discards the reply after Lua has read it, so that it is not sent to the client. */
   done(): void {
     if (this.taken === null) this.node.out.dropFrom(this.mark);
     this.taken = null;
@@ -111,7 +113,7 @@ export class Calls {
     if (this.isStale && (flags & FLAG.STALE) === 0) return STALE;
     const denied = permit.caller.isUnrestricted ? null : this.node.access.checkInScript(request, permit.caller);
     if (denied !== null) return denied;
-    // Those that only read run in a pause of writes: nothing of them may reach replicas.
+    // Read-only scripts may run during CLIENT PAUSE WRITE, so they must not propagate anything.
     if (permit.readsOnly && (flags & (FLAG.WRITE | FLAG.MAY_REPLICATE)) !== 0) return READS_ONLY;
     if ((flags & FLAG.WRITE) !== 0) {
       const why = permit.hasWritten ? null : this.writeRefusal(permit);
@@ -153,7 +155,7 @@ export class Calls {
   }
 }
 
-/** Error for a key that is not served here: a script cannot be redirected. */
+/** Converts a cluster redirect to a script error, because a script cannot be redirected. */
 function wordsOf(redirect: string): string {
   if (!redirect.startsWith('CLUSTERDOWN The cluster'))
     return 'ERR Script attempted to access a non local key in a cluster node';

@@ -1,7 +1,6 @@
 /**
- * A Lua with all that belongs to it: there is one for scripts and one for functions, each made when it is first needed.
- *
- * The names that scripts find, and which of them a library of functions finds while it is loaded, are told here.
+ * Creates a Lua engine: a Lua instance with its interpreter and libraries. Scripts and functions each have their own
+ * engine, which is created on first use.
  */
 import { EndlessLoop, Interpreter } from '../../scripting/interpreter.js';
 import { pushLibraries } from '../../scripting/libraries/libraries.js';
@@ -10,14 +9,14 @@ import { RedisLibrary, type ScriptApi } from '../../scripting/redis-library.js';
 import { ToReply } from '../../scripting/to-reply.js';
 import type { Node } from '../node.js';
 
-/** Memory that Lua may take; beyond it a script gets the error "not enough memory". */
+/** Lua's memory limit. A script that exceeds it fails with "not enough memory". */
 const LUA_BYTES = 1024 * 1024 * 1024;
-/** Time that one call of C code may take, as it cannot be stopped: less than makes others take this node for dead. */
+/** Time limit for one call into C, which cannot be suspended. It is below the default cluster node timeout. */
 const HARD_LIMIT_MS = 10_000;
-/** Memory held by a Lua that is worth replacing if it uses little of it: Lua never gives memory back. */
+/** WebAssembly memory never shrinks, so an instance of this size is replaced if most of it is unused. */
 const TOO_MUCH_HELD = 64 * 1024 * 1024;
 const USED_SHARE = 4;
-const WORN_OUT = 'ERR the script used up the stack of the process, and was ended';
+const WORN_OUT = 'ERR the script was aborted because it overflowed the process stack';
 
 export interface Engine {
   readonly lua: Lua;
@@ -64,8 +63,8 @@ function assemble(node: Node, door: ScriptApi, whose: 'scripts' | 'functions'): 
 }
 
 /**
- * Returns the error for a script that has broken its Lua: by an endless loop in C, a panic, or recursion in C that is
- * too deep (a RangeError from V8, or a WebAssembly trap). Returns null if the exception is a bug in this program.
+ * Returns the error for a script that left Lua unusable through an endless loop in C, a panic, or too deep recursion in
+ * C (a V8 RangeError or a WebAssembly trap). Returns null if the exception is a bug in this program.
  */
 export function causeOfBreak({ lua }: Engine, thrown: unknown): string | null {
   if (!lua.isBroken) return null;

@@ -1,10 +1,10 @@
 /**
- * The functions of all libraries: compiled and registered when a library comes, called by FCALL.
+ * Compiles function libraries and holds the registered functions for FCALL.
  *
- *   FUNCTION LOAD, files, a primary ─▶ Libraries (the texts) ─▶ make ─▶ run the text once ─▶ what it registers
+ *   FUNCTION LOAD, RDB, primary ─▶ Libraries (source code) ─▶ compile ─▶ run once ─▶ registered functions
  *
- * Libraries come together or not at all: where one is no program, or has a function that another one has, the texts
- * stay as they were. While a text is loaded it finds `redis.register_function` and the log, and no commands.
+ * A batch of libraries loads atomically: if one fails to compile or reuses a function name, nothing changes. While a
+ * library loads, it can call `redis.register_function` and `redis.log`, but no commands.
  *
  * Libraries keep state in their local variables, so this Lua is replaced only if it is broken or has no library left.
  * If Lua cannot be created, libraries from a file or a primary stay pending: they are saved and replicated as usual,
@@ -21,9 +21,9 @@ import { Talk } from './talk.js';
 
 const CHUNK_NAME = '@user_function';
 /**
- * The time that the text of one library may run. A library in a file or from the primary was accepted before, and must
- * not be lost because this machine is slower. The same goes for FUNCTION RESTORE, but a client must not be able to hang
- * the server with it.
+ * Time limits for loading one library. A library from a file or the primary was accepted before and must not be lost
+ * because this machine is slower. The same applies to FUNCTION RESTORE, but a client must not be able to hang the
+ * server with it.
  */
 const LOAD_LIMIT_MS: Readonly<Record<LibrarySource, number>> = {
   'function-load': 500,
@@ -77,7 +77,7 @@ export class Functions implements LibraryCompiler {
     return wrong;
   }
 
-  // ── LibraryMaker ──────────────────────────────────────────────────────────
+  // ── LibraryCompiler ───────────────────────────────────────────────────────
 
   compile(added: readonly Library[], replaced: ReadonlySet<Library>, source: LibrarySource): string | null {
     if (added.length === 0) return null;
@@ -119,7 +119,7 @@ export class Functions implements LibraryCompiler {
     return wrong;
   }
 
-  /** Adds the names of functions to `names`. Returns an error if one is there already, or in a library that stays. */
+  /** Adds the function names to `names`. Returns an error if a name is already there or in a library that is kept. */
   private claimNames(
     functions: readonly NamedFunction[],
     names: Set<string>,
@@ -150,7 +150,7 @@ export class Functions implements LibraryCompiler {
     this.engineOrNone?.lua.expectGarbage();
   }
 
-  /** Runs the text of a library once, and returns its functions, or the error. */
+  /** Runs a library's code once. Returns the functions that it registered, or the error. */
   private run(engine: FunctionEngine, library: Library, limitMs: number): NamedFunction[] | string {
     const { interpreter, registration } = engine;
     const { code } = library;
@@ -172,7 +172,7 @@ export class Functions implements LibraryCompiler {
     return `Error registering functions: ${pass.kind === 'stopped' ? 'ERR FUNCTION LOAD timeout' : pass.error.text}`;
   }
 
-  /** Runs Lua; returns the error of a text that has broken it. */
+  /** Runs Lua. Returns an error message if the library left the instance unusable. */
   private goSafely(engine: Engine, limitMs: number): Pass | string {
     try {
       return engine.interpreter.go(limitMs, 0);
@@ -187,7 +187,7 @@ export class Functions implements LibraryCompiler {
 
   /** Returns the engine for functions, or the reason why it cannot be created. */
   engine(): FunctionEngine | string {
-    this.engineOrNone?.lua.collectGarbage(); // of libraries that were dropped
+    this.engineOrNone?.lua.collectGarbage(); // frees deleted libraries
     if (this.engineOrNone !== null) return this.engineOrNone;
     const api = new Talk(this.node, this.calls, this.permit);
     const engine = makeEngine(this.node, api, 'functions', ({ lua, interpreter, library }) => {

@@ -1,8 +1,8 @@
 /**
- * Decides whether a script may begin at all: what its first line says of it, against what this node is and has.
+ * Decides whether a script may start, by checking its shebang flags against the node's state. Corresponds to Redis'
+ * `scriptPrepareForRun`.
  *
- * A script without such a line is only refused where nothing but INFO is answered either; its commands are judged one
- * by one.
+ * A script without a shebang is rejected only on a stale replica. Its commands are checked individually.
  */
 import { aofWriteError, ERRORS } from '../../base/errors.js';
 import type { ScriptCall } from '../../commands/scripts/api.js';

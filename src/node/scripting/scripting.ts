@@ -1,16 +1,16 @@
 /**
- * Scripts on this node: the Lua that runs them, made at the first one, and the one that is running.
+ * Runs scripts and functions on this node. Lua is created on first use.
  *
- *   EVAL ─▶ may it run? ─▶ go ─┬─ over, failed ─▶ its answer
- *                              └─ stopped ─▶ it stands still as an EXEC does in which MIGRATE waits (suspended-exec.ts)
- *                                    ▲              │ gossip and clocks go on; clients wait, and after
- *                                    └── go again ◀─┘ busy-reply-threshold they hear BUSY
+ *   EVAL ─▶ allowed? ─▶ run ─┬─ finished or failed ─▶ reply
+ *                        ▲    └─ time slice used up ─▶ suspended, like an EXEC in MIGRATE (suspended-exec.ts)
+ *                        │                                │ gossip and timers run; clients wait, and get
+ *                        └──────────── resume ◀───────────┘ BUSY after busy-reply-threshold
  *
- * Redis stands still with a long script. Here the cluster still hears from this node, so ten seconds of Lua cost no
- * failover. No client sees a half of what a script does, and only one runs at a time.
+ * A long script blocks Redis' cluster bus. sextet keeps serving the bus between slices, so a long script does not cause
+ * a failover. Scripts are still atomic: only one runs at a time, and no client sees partial results.
  *
- * Where nothing may come in between, we stand still as well: when slots go or the role changes, which has to find all
- * of what the script writes, and with a script of our primary or of a file, behind which the next command stands.
+ * A script is not suspended when a slot or role change is waiting for its writes, or when it comes from the primary or
+ * the AOF, whose next command must not overtake it.
  */
 import { TARGET } from '../../commands/propagation-targets.js';
 import type { KillCommand, RunningProgram, ScriptCall, ScriptingApi } from '../../commands/scripts/api.js';
@@ -31,25 +31,25 @@ import { Functions } from './functions.js';
 import { refusalOf } from './permits.js';
 import { Talk } from './talk.js';
 
-/** Time that gossip can wait for a script. */
+/** A script is suspended after this time so that the cluster bus can be served. */
 const SLICE_MS = 50;
-/** Time that a script without a write is given when something comes that cannot wait. */
+/** Time limit for a script that has not written yet while a slot or role change is waiting. */
 const HURRIED_MS = 500;
 const CHUNK_NAME = '@user_script';
 const DIGEST_LENGTH = 40;
-/** The argument at which the keys begin. */
+/** Index of the first key argument. */
 const FIRST_KEY = 3;
 
 const NOT_BUSY = 'NOTBUSY No scripts in execution right now.';
 const UNKILLABLE =
   'UNKILLABLE Sorry the script already executed write commands against the dataset. You can either wait the script ' +
   'termination or kill the server in a hard way using the SHUTDOWN NOSAVE command.';
-/** Redis says the same of a function. */
+/** Redis uses the same message for functions. */
 const KILLED = 'ERR Script killed by user with SCRIPT KILL...';
-const TOO_LATE = 'ERR the role or the slots of this node changed, and the script was ended: it had written nothing';
+const TOO_LATE = 'ERR the script was aborted before its first write because the role or the slots of this node changed';
 
 interface Running {
-  /** The request and how to run it. After the first time that the script stands still, the request is a copy. */
+  /** The request and its options. The request is copied when the script is first suspended. */
   call: ScriptCall;
   readonly client: Client;
   readonly permit: Permit;
@@ -79,11 +79,11 @@ export class Scripting implements ScriptingApi {
   }
 
   private readonly permit = (): Permit => {
-    if (this.running === null) throw new Error('a command of a script, and none runs');
+    if (this.running === null) throw new Error('a script command was called while no script is running');
     return this.running.permit;
   };
 
-  // ── texts ─────────────────────────────────────────────────────────────────
+  // ── script cache ──────────────────────────────────────────────────────────
 
   scriptOf(request: Request, i: number): Script | string {
     const { buf, view } = request;
@@ -115,7 +115,7 @@ export class Scripting implements ScriptingApi {
     return this.cache.findDigest(request.view, request.off[i]!, request.len[i]!);
   }
 
-  /** The flags that the program of a call has declared; null if it has none, or if this calls no program. */
+  /** Returns the flags declared by the script or function that a request calls, or null if there are none. */
   declaredBy(request: Request): number | null {
     const program = this.calledBy(request);
     if (program === null || typeof program === 'string') return null;
@@ -143,7 +143,7 @@ export class Scripting implements ScriptingApi {
     this.engine = null;
   }
 
-  // ── runs ──────────────────────────────────────────────────────────────────
+  // ── execution ─────────────────────────────────────────────────────────────
 
   feedMonitors(request: Request, session: Session): void {
     if (this.running === null) this.node.diagnosis.monitors.tellScript(request, session as Client);
@@ -210,8 +210,7 @@ export class Scripting implements ScriptingApi {
     };
   }
 
-  /** Continues a script that was stopped, when its command is called again. If it is not part of an EXEC, the replies
-   *  that it wrote before have waited with its client. */
+  /** Resumes a suspended script when its command is dispatched again. */
   private goOn(running: Running, reply: ReplyWriter): void {
     const { client } = running;
     if (!client.inExec) client.suspension = null;
@@ -245,7 +244,7 @@ export class Scripting implements ScriptingApi {
       pass = this.goSafely(engine, 0);
     }
     if (typeof pass === 'string') return this.replaceBroken(running, pass, reply);
-    this.end(running); // before the answer, for which there may be no memory: the next script is a new one all the same
+    this.end(running); // Clean up first, because writing the reply can run out of memory.
     reply.resp = client.resp;
     if (pass.kind === 'over') this.answer(running, reply);
     else {
@@ -257,7 +256,7 @@ export class Scripting implements ScriptingApi {
     this.reclaim(engine);
   }
 
-  /** Writes a script's value. Each error of a command in it is a failed call, and all others together are one. */
+  /** Writes a script's return value. Each forwarded command error counts as a failed call; other errors count once. */
   private answer({ engine, call }: Running, reply: ReplyWriter): void {
     const { errorCount, repeatedErrors } = reply;
     engine.toReply.resp = this.calls.client.resp;
@@ -268,7 +267,7 @@ export class Scripting implements ScriptingApi {
     this.node.dispatcher.stats.failed[call.request.command]! += failures - 1; // the dispatcher counts one
   }
 
-  /** Runs Lua; returns the error of a script that has broken it. An exception of a command is thrown on. */
+  /** Runs Lua. Returns an error message if the script left the instance unusable. Rethrows a command's exception. */
   private goSafely(engine: Engine, args: number): Pass | string {
     try {
       return engine.interpreter.go(SLICE_MS, args);
@@ -294,7 +293,7 @@ export class Scripting implements ScriptingApi {
     if (running.isBusy) this.node.writeGuard.update();
   }
 
-  // ── long ones ─────────────────────────────────────────────────────────────
+  // ── long-running scripts ──────────────────────────────────────────────────
 
   private stop(running: Running): void {
     const { node } = this;
@@ -322,7 +321,7 @@ export class Scripting implements ScriptingApi {
     this.node.writeGuard.update();
   }
 
-  /** The answer to other clients while a script runs for long, unless they ask to end it; null if none does. */
+  /** The BUSY error for other clients, or null if no script has exceeded busy-reply-threshold. */
   get busyReply(): string | null {
     if (this.running?.isBusy !== true) return null;
     return busyWith(killerOf(this.running));
@@ -379,14 +378,14 @@ export class Scripting implements ScriptingApi {
     else lua.collectGarbage();
   }
 
-  /** Ten times a second. */
+  /** Called ten times a second. */
   tick(): void {
     if (this.running !== null) return;
     if (this.engine !== null && isWorthReplacing(this.engine)) this.discardEngine();
     this.functions.tick();
   }
 
-  /** Figures of INFO memory. */
+  /** Statistics for INFO memory. */
   get usage(): { lua: number; scripts: number; count: number } {
     return { lua: this.engine?.lua.usedBytes ?? 0, scripts: this.cache.bytes, count: this.cache.size };
   }

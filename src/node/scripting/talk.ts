@@ -1,7 +1,7 @@
 /**
- * Does what scripts ask for by `redis.…`: commands, lines of the log, where changes are sent.
+ * Implements the node side of the Lua `redis` library: commands, logging, `setresp`, `set_repl` and ACL checks.
  *
- * The library itself, `src/scripting/redis-library.ts`, knows nothing of a node.
+ * The library itself, `src/scripting/redis-library.ts`, does not depend on the node.
  */
 import type { LogLevel } from '../../base/host.js';
 import type { Request } from '../../resp/request.js';
@@ -9,7 +9,7 @@ import type { Answer, ScriptApi } from '../../scripting/redis-library.js';
 import type { Node } from '../node.js';
 import type { Calls, Permit } from './calls.js';
 
-/** Levels of the log, by the numbers of redis.LOG_…. */
+/** Log levels, indexed by the redis.LOG_* constants. */
 const LEVELS: readonly LogLevel[] = ['debug', 'verbose', 'notice', 'warning'];
 
 export class Talk implements ScriptApi {

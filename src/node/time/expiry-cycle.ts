@@ -1,27 +1,27 @@
 /**
- * The time that active expiry gets: as much as in Redis, a quarter of each tick, but not in one piece.
+ * Schedules active expiry. As in Redis, it may use 25% of each tick, but here that time is split into slices.
  *
  *   Redis   │█████████ 25 ms│ clients …                       │ next tick
- *   here    │█│ clients │█│ clients │█│ …  until 25 ms are used, or few dead keys are left
+ *   sextet  │█│ clients │█│ clients │█│ …  until 25 ms are used or few expired keys remain
  *
- * A slice lasts a millisecond. Behind a long turn of clients it lasts longer, so that no load starves expiry.
+ * A slice normally lasts 1 ms. It is longer after a long event-loop iteration, so that load cannot starve expiry.
  */
 import type { Host } from '../../base/host.js';
 import type { Expiry } from '../../keyspace/maintenance/expiry.js';
 
 const SLICE_MS = 1;
-/** A quarter of the time, and a little more for each step of effort. */
+/** Expiry's share of the time. Each step of active-expire-effort increases it. */
 const SHARE = 0.25;
 const SHARE_PER_EFFORT = 0.02;
 
 export class ExpiryCycle {
-  /** Tells whether the node's regular tasks rest, as while a script stands still in its middle. */
+  /** Returns true while periodic tasks must not run, for example while a script is suspended. */
   mustRest: () => boolean = () => false;
   private leftMs = 0;
-  /** End of the last slice while another one is to follow it, else null. */
+  /** The end time of the last slice if another slice is scheduled, otherwise null. */
   private pausedAt: number | null = null;
 
-  /** `spent` hears how long each slice took. */
+  /** `spent` is called with the duration of each slice. */
   constructor(
     private readonly expiry: Expiry,
     private readonly host: Pick<Host, 'monotonicMs' | 'endOfIteration'>,

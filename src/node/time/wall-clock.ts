@@ -1,19 +1,16 @@
 /**
- * The wall time of this node, one for all its uses: the expiry of keys, TIME, MONITOR, INFO.
+ * The node's wall clock, used for key expiry, TIME, MONITOR and INFO.
  *
- *   the system's     │    ms    │    ms    │    ms    │      whole ms; it may be set, and goes on while we sleep
- *   ours             ──────────────────────────────────▶    the clock that never goes back, and how far off it is
+ * The time is the monotonic clock plus an offset. The system clock has only millisecond resolution and can jump, so it
+ * is read at most once per millisecond, and the offset is adjusted to stay within the millisecond that it reports. This
+ * gives microsecond resolution, avoids a second clock read per client, and still follows system clock changes promptly.
  *
- * The system's clock is looked at once in a millisecond of work, and ours is kept within what it shows. So it has
- * microseconds, costs no second look for each client that is served, and follows changes of the system's clock at once:
- * no command is served with an outdated time.
- *
- * HOT. Asked for each read of each client. bench: all, at P = 1
+ * HOT. Called for every client read. bench: all, at P = 1
  */
 import type { Host } from '../../base/host.js';
 
 const LOOK_EVERY_MS = 1;
-/** Longest time that a clock of whole milliseconds may lag behind. */
+/** The most by which a clock with millisecond resolution lags the true time. */
 const MOST_BEHIND_MS = 0.999;
 
 export class WallClock {
@@ -22,7 +19,7 @@ export class WallClock {
 
   constructor(private readonly host: Pick<Host, 'monotonicMs' | 'wallMs'>) {}
 
-  /** Milliseconds since 1970, with a fraction, where the clock that never goes back shows `nowMs` this moment. */
+  /** Converts the current monotonic time `nowMs` to Unix time in fractional milliseconds. */
   at(nowMs: number): number {
     if (nowMs >= this.lookAtMs) this.look(nowMs);
     return nowMs + this.offsetMs;
@@ -32,7 +29,7 @@ export class WallClock {
     return this.host.wallMs();
   }
 
-  /** Microseconds since 1970. */
+  /** Returns the Unix time in microseconds. */
   wallMicros(): number {
     return Math.floor(this.at(this.host.monotonicMs()) * 1000);
   }

@@ -1,9 +1,8 @@
 /**
- * CLIENT TRACKING BCAST: clients that hear of all changes of keys that begin in a certain way, whoever has read them.
+ * CLIENT TRACKING BCAST: invalidates every modified key that matches a prefix, whether or not the client read it.
  *
- *   user:   │ since change 4711 │ clients │         keys of one turn are told together, in order, once for each prefix
- *
- * Prefixes are latin1 strings, as the names of channels; keys stay bytes.
+ * Keys modified in one event-loop iteration are sent together, in one message per prefix. Prefixes are latin1 strings,
+ * like channel names; keys remain bytes.
  */
 import { sameBytes } from '../../base/bytes.js';
 import { ChangedKeys } from '../../keyspace/tracking/changed-keys.js';
@@ -11,15 +10,15 @@ import type { Client } from '../client.js';
 
 interface Prefix {
   readonly bytes: Buffer;
-  /** Number of changes before it was asked for: these are not told. */
+  /** The change count when the prefix was registered. Earlier changes are not sent. */
   readonly since: number;
   readonly clients: Set<Client>;
 }
 
-/** The way out of here. */
+/** The callbacks that `Broadcasts` needs from its owner. */
 export interface Caller {
   tell(client: Client, keys: readonly Buffer[]): void;
-  /** Tells everybody that all keys may have changed. */
+  /** Sends every tracking client an invalidation for all keys. */
   tellAll(): void;
   haveHeap(bytes: number): boolean;
   endOfIteration(run: () => void): void;
@@ -27,7 +26,7 @@ export interface Caller {
 
 /** Heap bytes for one changed key while its message is built. */
 const KEY_HEAP_BYTES = 400;
-/** This many keys fit into the reserve of the heap. */
+/** Up to this many keys fit in the heap reserve, so they need no heap check. */
 const FEW_KEYS = 1024;
 
 export class Broadcasts {
@@ -71,7 +70,7 @@ export class Broadcasts {
     if (this.prefixes.size === 0) this.changed.clear();
   }
 
-  /** Notes that a key was changed by this client, or by none (0). */
+  /** Records that a key was modified. `by` is the client's ID, or 0 if no client caused the change. */
   note(bytes: Uint8Array, offset: number, length: number, by: number): void {
     if (!this.isMeant(bytes, offset, length)) return;
     if (!this.changed.record(bytes, offset, length, by)) return this.caller.tellAll();
@@ -96,7 +95,7 @@ export class Broadcasts {
     const changed = this.changed.takeAll();
     for (const text of [...this.prefixes.keys()].sort()) {
       const prefix = this.prefixes.get(text);
-      if (prefix === undefined) continue; // its last client was closed, since it does not read
+      if (prefix === undefined) continue; // its last client was closed for exceeding the output buffer limit
       const { bytes, since, clients } = prefix;
       const meant = changed.filter(({ key, at }) => at >= since && bytes.equals(key.subarray(0, bytes.length)));
       const keys = meant.map(({ key }) => key);

@@ -1,9 +1,8 @@
 /**
- * Messages to clients that keep copies of keys: a push in RESP3, or a message on a channel.
+ * Encodes invalidation messages: a push in RESP3, or a Pub/Sub message in RESP2.
  *
- *   RESP3   >2 invalidate           ┌ *1 user:1        keys that have changed
- *   RESP2   *3 message __redis__: ──┤
- *           invalidate              └ $-1 or _         all keys: nothing is left of a database
+ *   RESP3   >2 invalidate                    ─┬─ *1 user:1    the modified keys
+ *   RESP2   *3 message __redis__:invalidate  ─┴─ $-1 or _     all keys, after a flush
  */
 
 const PUSH = Buffer.from('>2\r\n$10\r\ninvalidate\r\n');
@@ -11,7 +10,7 @@ const ON_CHANNEL = Buffer.from('*3\r\n$7\r\nmessage\r\n$20\r\n__redis__:invalida
 
 const ALL_KEYS = [Buffer.from('$-1\r\n'), Buffer.from('_\r\n')] as const;
 
-/** The word for all keys, in the protocol of the client that keeps them: as in Redis, whoever is told. */
+/** Returns the null that means "all keys". As in Redis, it uses the tracking client's protocol, even if redirected. */
 export function allKeys(resp: number): Buffer {
   return ALL_KEYS[resp === 3 ? 1 : 0];
 }
@@ -20,7 +19,7 @@ export function invalidation(what: Buffer, resp: number): Buffer {
   return Buffer.concat([resp === 3 ? PUSH : ON_CHANNEL, what]);
 }
 
-/** Tells a client that another one, which was to hear in its place, is gone. */
+/** Returns the push that reports that a client's REDIRECT target has disconnected. */
 export function brokenRedirect(id: number): Buffer {
   return Buffer.from(`>2\r\n$21\r\ntracking-redir-broken\r\n:${id}\r\n`);
 }

@@ -1,15 +1,14 @@
 /**
- * Client-side caching: who keeps copies of which keys, and is told when they change.
+ * Client-side caching (CLIENT TRACKING): records which clients cache which keys, and sends invalidation messages.
  *
- *   GET a ─▶ TrackingTable a: 7, 12              what clients that track have read
- *   SET a ─▶ 7, 12         invalidate a          at once: behind what they were answered so far
- *         ─▶ Broadcasts    invalidate a b c      clients that hear of all changes, when the turn is over
+ *   GET a ─▶ TrackingTable a: 7, 12              the IDs of the tracking clients that read the key
+ *   SET a ─▶ 7, 12         invalidate a          sent immediately, after any queued replies
+ *         ─▶ Broadcasts    invalidate a b c      sent to BCAST clients at the end of the event-loop iteration
  *
- * What a client's own command has changed it hears behind the reply to that command, to the EXEC or to the script.
- * While nobody tracks, the engine does not tell of changes, and the dispatcher not of reads.
+ * Invalidations caused by a client's own command are sent after the reply to that command, EXEC or script. While no
+ * client uses tracking, the engine does not report changes and the dispatcher does not report reads.
  *
- * The table of read keys is bounded by tracking-table-max-keys: keys beyond are forgotten by chance, and who has read
- * them hears of it as of a change.
+ * tracking-table-max-keys limits the table. Above it, random keys are evicted from the table and invalidated.
  */
 import { copyOf } from '../../base/bytes.js';
 import type { TrackingApi, TrackingOptions } from '../../commands/connection/tracking-api.js';
@@ -27,29 +26,29 @@ import { allKeys, brokenRedirect, invalidation } from './messages.js';
 /** The heap is checked after this many deferred invalidations. */
 const DEFERRED_PER_CHECK = 4096;
 
-/** Keys that are forgotten at a time when there are too many, and as many more each time that this was not enough. */
+/** Keys evicted from the table per attempt. The batch grows by this amount each time the table stays too large. */
 const FORGOTTEN_AT_ONCE = 100;
 
-/** A message that waits for the reply to a client's command. */
+/** An invalidation that is deferred until the current client's command has replied. */
 interface Later {
   readonly speaker: Client;
   readonly reader: Client;
-  /** Null: all keys. */
+  /** Null means all keys. */
   readonly key: Buffer | null;
 }
 
-/** Approximate memory of a prefix, beside its text and its bytes. */
+/** Approximate heap overhead of a prefix, excluding its contents. */
 const PREFIX_BYTES = 300;
 
 export class Tracking implements TrackingApi {
   readonly readKeys: TrackingTable;
   readonly broadcasts: Broadcasts;
   private readonly clients = new Set<Client>();
-  /** Clients that track or have tracked: the table may have them. */
+  /** Clients that use or have used tracking. The table may still contain their IDs. */
   private readonly readers = new Set<Client>();
   private readonly places = new KeyPositions();
   private later: Later[] = [];
-  /** The client that is just being answered after a wait; null while one is served in its turn. */
+  /** The blocked client that is being served, or null during normal command execution. */
   private answered: Client | null = null;
   private triesInVain = 0;
 
@@ -70,7 +69,7 @@ export class Tracking implements TrackingApi {
     return this.clients.size;
   }
 
-  // ── who tracks ────────────────────────────────────────────────────────────
+  // ── enabling and disabling ────────────────────────────────────────────────
 
   isConnected(id: number): boolean {
     return this.node.clients.all.has(id);
@@ -99,7 +98,7 @@ export class Tracking implements TrackingApi {
     this.review();
   }
 
-  /** Forgets a client that is gone. With the last one that has read keys, the table goes as well. */
+  /** Removes a disconnected client. The table is cleared when the last client that used tracking is removed. */
   forget(client: Client): void {
     if (!this.readers.delete(client)) return;
     this.end(client);
@@ -108,13 +107,13 @@ export class Tracking implements TrackingApi {
     this.review();
   }
 
-  /** While a connected client has read keys, or may, the engine tells of changes, and the dispatcher of reads. */
+  /** Enables or disables the reporting of reads and key changes, depending on whether any client needs them. */
   private review(): void {
     this.node.checks.set('tracked', this.clients.size > 0);
     this.node.keyEvents.followTracking(this.readers.size > 0 ? this : null);
   }
 
-  // ── what was read ─────────────────────────────────────────────────────────
+  // ── reads ─────────────────────────────────────────────────────────────────
 
   /**
    * Remembers the keys of a read-only command. For a command in a script, the caller tracks both the keys that the
@@ -142,7 +141,7 @@ export class Tracking implements TrackingApi {
     }
   }
 
-  /** Called when a client's command is over or refused, before others are served. */
+  /** Called after a client's command completes or is rejected, before other clients are served. */
   commandOver(id: number, client: Client): void {
     if (client.suspension !== null) return; // a suspended script or EXEC has not replied yet
     if (this.later.length > 0) this.tellNow(client);
@@ -151,15 +150,15 @@ export class Tracking implements TrackingApi {
     if (this.node.table.commands[id]?.name.startsWith('client|') !== true) tracking.cachingSet = false;
   }
 
-  // ── what has changed ──────────────────────────────────────────────────────
+  // ── key changes ───────────────────────────────────────────────────────────
 
   changed(bytes: Uint8Array, offset: number, length: number): void {
-    const isScript = this.node.scripting.caller !== null; // as in Redis, its changes are not those of its caller
+    const isScript = this.node.scripting.caller !== null; // as in Redis, NOLOOP does not cover a script's writes
     this.broadcasts.note(bytes, offset, length, isScript ? 0 : (this.speaker?.id ?? 0));
     this.readChanged(bytes, offset, length);
   }
 
-  /** A key has expired or was evicted: that is nobody's own change. */
+  /** Called when a key expires or is evicted. In BCAST mode, no client counts as the cause. */
   vanished(bytes: Uint8Array, offset: number, length: number): void {
     this.broadcasts.note(bytes, offset, length, 0);
     this.readChanged(bytes, offset, length);
@@ -181,7 +180,7 @@ export class Tracking implements TrackingApi {
     }
   }
 
-  /** Tells a client of one key, or of all (null): at once, unless its own command is still to be answered. */
+  /** Invalidates one key, or all keys if `key` is null. Deferred if the recipient's own command has not replied yet. */
   private tellReader(reader: Client, key: Buffer | null): void {
     const { speaker } = this;
     if (speaker !== null && (reader === speaker || reader.tracking?.redirect === speaker.id)) {
@@ -200,7 +199,7 @@ export class Tracking implements TrackingApi {
     this.later = collapsed;
   }
 
-  /** All keys of a database are gone: everybody may forget all copies. */
+  /** Called after a flush. Invalidates all keys for every tracking client. */
   flushed(): void {
     for (const client of [...this.clients].sort((a, b) => a.id - b.id)) this.tellReader(client, null);
     this.readKeys.clear();
@@ -208,12 +207,12 @@ export class Tracking implements TrackingApi {
 
   // ── messages ──────────────────────────────────────────────────────────────
 
-  /** The client whose command runs, null if it is none's. */
+  /** The client whose command is executing, or null. */
   private get speaker(): Client | null {
     return this.answered ?? this.node.requestHandler.currentClient;
   }
 
-  /** Answers a client that has waited, by `answer`; what it changes by this it hears behind the answer. */
+  /** Runs `answer` with a blocked client as the current client, so that its invalidations follow the reply. */
   whileAnswering<T>(client: Client, answer: () => T): T {
     this.answered = client;
     const result = answer();
@@ -221,7 +220,7 @@ export class Tracking implements TrackingApi {
     return result;
   }
 
-  /** Tells a client what its command has changed, now that this is answered. */
+  /** Sends the invalidations that were deferred until this client's command replied. */
   tellNow(client: Client): void {
     if (this.later.length === 0) return;
     const due = this.later.filter(({ speaker }) => speaker === client);
@@ -245,7 +244,7 @@ export class Tracking implements TrackingApi {
 
   // ── the limit ─────────────────────────────────────────────────────────────
 
-  /** Forgets keys beyond tracking-table-max-keys. Called before each command, and ten times a second. */
+  /** Enforces tracking-table-max-keys. Called before each command and ten times a second. */
   keepLimit(): void {
     const most = this.node.config.trackingTableMaxKeys;
     if (most === 0 || this.readKeys.count <= most) return void (this.triesInVain = 0);

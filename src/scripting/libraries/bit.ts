@@ -1,11 +1,11 @@
 /**
- * The table `bit`: operations on 32 bits, as Lua BitOp has them in Redis. Results are signed.
+ * The `bit` library (Lua BitOp): bitwise operations on 32-bit integers. Results are signed.
  *
  *   bit.band(0xff, 15)  15     bit.bnot(0)  -1     bit.lshift(1, 33)  2     bit.tohex(255, -4)  "00FF"
  */
 import type { Lua, Native } from '../lua.js';
 
-/** Added to a number it brings the lowest 32 bits of its nearest integer to the end of the double. */
+/** Adding this rounds a double to an integer and leaves its low 32 bits at the end of the mantissa. */
 const TO_THE_END = 2 ** 52 + 2 ** 51;
 const SCRATCH = new DataView(new ArrayBuffer(8));
 const MOST_DIGITS = 8;
@@ -22,7 +22,7 @@ const OF_ONE: Readonly<Record<string, (a: number) => number>> = {
   bswap: (a) => (a >>> 24) | ((a >> 8) & 0xff00) | ((a & 0xff00) << 8) | (a << 24),
 };
 
-/** JavaScript, too, looks at the lowest five bits of `n` alone. */
+/** Like BitOp, JavaScript uses only the low five bits of `n`. */
 const SHIFTS: Readonly<Record<string, (a: number, n: number) => number>> = {
   lshift: (a, n) => a << n,
   rshift: (a, n) => a >>> n,
@@ -59,14 +59,16 @@ export class Bit {
     return 1;
   }
 
-  /** Combines all arguments, from the last one on: of two wrong ones an error names the last. */
+  /**
+   * Combines all arguments. After the first, they are read right to left, so errors name the same argument as BitOp.
+   */
   private fold(state: number, operate: (a: number, b: number) => number): number {
     let result = this.bits(state, 1);
     for (let i = this.lua.api.lua_gettop(state); i > 1; i--) result = operate(result, this.bits(state, i));
     return this.give(state, result);
   }
 
-  /** Gives the last hexadecimal digits of a number, as many as asked for; in capitals if the count is negative. */
+  /** bit.tohex: returns the last `count` hexadecimal digits, in upper case if the count is negative. */
   private toHex(state: number): number {
     const { lua } = this;
     const bits = this.bits(state, 1);

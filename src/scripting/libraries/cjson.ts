@@ -1,9 +1,9 @@
 /**
- * The table `cjson`, as the library of Redis 7.0 has it: JSON in and out, and the settings of both.
+ * The `cjson` library, compatible with Redis 7.0: JSON encoding, decoding and their settings.
  *
  *   cjson.encode({1,'a',cjson.null})  [1,"a",null]         cjson.decode('{"a":[1]}').a[1]  1
  *
- * `cjson.new()` gives a table with settings of its own.
+ * `cjson.new()` returns a copy of the library with independent settings.
  */
 import { type Lua, type Native, SHARED } from '../lua.js';
 import { JsonDecoder } from './json-decoder.js';
@@ -30,7 +30,7 @@ export class Cjson {
     this.functions = Object.entries(this.natives()).map(([name, native]) => [name, lua.enroll(native)]);
   }
 
-  /** Pushes a table with settings of its own. */
+  /** Pushes a new cjson table with its own settings. */
   push(state: number): void {
     const { lua } = this;
     const { api } = lua;
@@ -52,7 +52,7 @@ export class Cjson {
   private natives(): Record<string, Native> {
     const { settings } = this;
     const of = (state: number, which: number): number => this.settingsOf(state) + which;
-    /** A function that sets what its `count` arguments say, and gives what is set then. */
+    /** Builds a settings function that takes `count` optional arguments and returns the resulting values. */
     const sets =
       (count: number, set: (state: number) => void): Native =>
       (state) => {

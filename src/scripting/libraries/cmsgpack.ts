@@ -1,7 +1,7 @@
 /**
- * The table `cmsgpack`, as the library of Redis 7.0 has it: values of Lua as MessagePack, and back.
+ * The `cmsgpack` library, compatible with Redis 7.0: converts between Lua values and MessagePack.
  *
- *   pack(1, 'a')  "\1\xa1a"       unpack("\1\xa1a")  1, 'a'       unpack_one("\1\2\3", 1)  2, 2       where the next is
+ *   pack(1, 'a')  "\1\xa1a"       unpack("\1\xa1a")  1, 'a'       unpack_one("\1\2\3", 1)  2, 2       next offset first
  *                                                                 unpack_limit("\1\2\3", 2)  2, 1, 2
  */
 import type { Lua, Native } from '../lua.js';
@@ -81,8 +81,8 @@ export class Cmsgpack {
   }
 
   /**
-   * Unpacks all values if there is no limit and no offset. Otherwise it first gives the place of the next value, -1 at
-   * the end.
+   * Unpacks all values if `limit` and `offset` are 0. Otherwise the first result is the offset of the next value, or -1
+   * at the end of the input.
    */
   private unpack(state: number, limit: number, offset: number): number {
     const { lua, unpacker } = this;

@@ -1,10 +1,9 @@
 /**
- * cjson.decode: JSON as a value of Lua. null becomes cjson.null, because a table holds no nil; of equal keys the last
- * one counts.
+ * cjson.decode: parses JSON into a Lua value. null becomes cjson.null, because a table cannot hold nil. For duplicate
+ * keys, the last value wins.
  *
- * HOT. It never calls itself: `levels` says for each table that is open what it is, and the tables lie on Lua's stack
- * with the keys whose values are read. Lua may move its memory with each value, and the text stays where it is.
- * bench: scripts
+ * HOT. The parser is iterative: `levels` records the kind of each open table, and the tables and their pending keys are
+ * on Lua's stack. Lua's memory may grow with each value, but the input's address does not change. bench: scripts
  */
 import type { Lua } from '../lua.js';
 import { SETTING } from './json-settings.js';
@@ -12,7 +11,7 @@ import { JsonTokens, TOKEN } from './json-tokens.js';
 import type { Output } from './output.js';
 
 const IS_OBJECT = 0;
-/** Places on Lua's stack that a list needs, and an object: for the table, a value, its key. */
+/** Lua stack slots needed per array (table, value) and per object (table, key, value). */
 const LIST_ROOM = 2;
 const OBJECT_ROOM = 3;
 
@@ -20,7 +19,7 @@ export class JsonDecoder {
   private readonly tokens: JsonTokens;
   private depth = 0;
   private maxDepth = 0;
-  /** 0 for an object; for a list the number of the element that is read. */
+  /** For each nesting level: 0 for an object, or the index of the current element for an array. */
   private readonly levels: number[] = [IS_OBJECT];
 
   constructor(
@@ -30,7 +29,7 @@ export class JsonDecoder {
     this.tokens = new JsonTokens(lua, output);
   }
 
-  /** Pushes the value of the text that is argument 1. */
+  /** Parses argument 1 and pushes the result. */
   decode(state: number, settings: number): void {
     const { lua, tokens } = this;
     const at = lua.stringArgument(state, 1);
@@ -55,7 +54,7 @@ export class JsonDecoder {
     this.expect(state, TOKEN.END, 'the end');
   }
 
-  /** Pushes the value that begins with this token; false for a table with anything in it, whose first token is read. */
+  /** Pushes the value that starts at the current token. Returns false if it opened a non-empty table. */
   private value(state: number): boolean {
     const { tokens, lua } = this;
     const { api } = lua;
@@ -95,7 +94,7 @@ export class JsonDecoder {
     return true;
   }
 
-  /** Puts the value at the top where it belongs; whether another one follows, whose first token is read then. */
+  /** Stores the top value in the open table. Returns true, after reading its first token, if another value follows. */
   private store(state: number): boolean {
     const { tokens, lua, levels, depth } = this;
     const i = levels[depth]!;

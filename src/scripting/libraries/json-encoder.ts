@@ -1,11 +1,11 @@
 /**
- * cjson.encode: a value of Lua as JSON.
+ * cjson.encode: serialises a Lua value as JSON.
  *
  *   {1,2,nil,4}  [1,2,null,4]     {}  {}     {a=1}  {"a":1}     {[3]=1}  [null,null,1]     {[11]=1}  an error
- *   0.1  0.1     2^53  9.007199254741e+15    "a/b"  "a\/b"      bytes from 128 on as they are, UTF-8 or not
+ *   0.1  0.1     2^53  9.007199254741e+15    "a/b"  "a\/b"      bytes above 127 are copied unchanged
  *
- * HOT. Values are read where they lie (lua-values.ts). It never calls itself: `next` and `last` say where it stands in
- * each table that is open, and those tables lie on Lua's stack, which ends at 8000 values. bench: scripts
+ * HOT. Values are read directly from Lua's memory (lua-values.ts). The encoder is iterative: `next` and `last` hold the
+ * position in each open table, and the tables are on Lua's stack, which is limited to 8000 values. bench: scripts
  */
 import { writeDigits } from '../../base/bytes.js';
 import { GLOBALS, type Lua, TYPE } from '../lua.js';
@@ -16,18 +16,18 @@ import type { Output } from './output.js';
 const [QUOTE, COMMA, ZERO, COLON, BACKSLASH, LETTER_U] = [34, 44, 48, 58, 92, 117];
 const [OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] = [91, 93, 123, 125];
 const HEX = Buffer.from('0123456789abcdef');
-/** The only pointer that scripts know. */
+/** cjson.null is the only light userdata that scripts can obtain. */
 const CJSON_NULL = TYPE.LIGHT_USERDATA;
 /** `\u001f` */
 const LONGEST_ESCAPE = 6;
-/** A number of fourteen digits, its sign, dot and exponent. */
+/** Enough for 14 digits, a sign, a decimal point and an exponent. */
 const LONGEST_NUMBER = 24;
-/** Numbers from this one on are printed with an exponent. */
+/** Numbers of this magnitude or larger are printed with an exponent. */
 const TOO_LONG = 1e14;
-/** A table and its key, or a number and its text. */
+/** Lua stack slots for a table and its key, or for a number and its string. */
 const ROOM = 2;
 
-/** The letter behind the backslash for each byte; 0 for bytes that are written as they are. */
+/** The escape character for each byte, or 0 if the byte is written unescaped. */
 const ESCAPES = new Uint8Array(256).fill(LETTER_U, 0, 32);
 ESCAPES[127] = LETTER_U;
 for (const [byte, letter] of Object.entries({
@@ -47,9 +47,9 @@ export class JsonEncoder {
   private readonly values: LuaValues;
   private settings = 0;
   private depth = 0;
-  /** Per open table: the place of its next element. */
+  /** For each open table, the position of its next element. */
   private readonly next: number[] = [0];
-  /** The number of elements of a list; 0 for an object. */
+  /** For each open table, the array length, or 0 for an object. */
   private readonly last: number[] = [0];
 
   constructor(
@@ -59,7 +59,7 @@ export class JsonEncoder {
     this.values = new LuaValues(lua);
   }
 
-  /** Writes argument 1. */
+  /** Encodes argument 1 into the output buffer. */
   encode(state: number, settings: number): void {
     this.settings = settings;
     this.depth = 0;
@@ -75,7 +75,7 @@ export class JsonEncoder {
     return this.lua.view.getInt32(this.settings + which, true);
   }
 
-  /** Writes a value; of a table only the beginning, and it is open then. */
+  /** Writes a scalar, or opens a table by writing its opening bracket. */
   private value(state: number, value: number): void {
     const { values } = this;
     const type = value === NOTHING ? TYPE.NIL : values.type(value);
@@ -91,14 +91,15 @@ export class JsonEncoder {
 
   private open(state: number, table: number): void {
     const { api } = this.lua;
-    if (this.isInObject) this.values.push(state, table); // where Redis has the key: so both come equally deep
+    // Redis has the key here. Using the slot too makes the stack overflow at the same depth.
+    if (this.isInObject) this.values.push(state, table);
     this.values.push(state, table);
     const depth = ++this.depth;
     if (depth > this.setting(SETTING.ENCODE_DEPTH) || api.lua_checkstack(state, ROOM) === 0) {
       this.lua.raise(state, `Cannot serialise, excessive nesting (${depth})`);
     }
     const length = this.listLength(state, this.values.top(state));
-    // An element takes two bytes at least: a list that cannot fit is refused before it is written.
+    // Each element takes at least two bytes, so an array that cannot fit is rejected up front.
     if (length * 2 > this.lua.maxBytes) this.lua.raise(state, 'not enough memory');
     this.next[depth] = 1;
     this.last[depth] = length;
@@ -116,7 +117,7 @@ export class JsonEncoder {
     return this.depth > 0 && this.last[this.depth] === 0;
   }
 
-  /** Writes the next element of the innermost table, a list, or its end. */
+  /** Writes the next element of the innermost array, or closes the array. */
   private element(state: number): void {
     const { depth } = this;
     const i = this.next[depth]!;
@@ -126,7 +127,7 @@ export class JsonEncoder {
     this.value(state, this.values.item(this.values.top(state), i));
   }
 
-  /** The same for an object. */
+  /** Writes the next field of the innermost object, or closes the object. */
   private field(state: number): void {
     const { values, depth, output } = this;
     const table = values.top(state);
@@ -152,8 +153,8 @@ export class JsonEncoder {
   }
 
   /**
-   * The highest index of a table, if all its keys are whole and positive; else 0. Redis counts in ints, and so does
-   * this: an index beyond them is the lowest one.
+   * Returns the highest index if all keys are positive integers, otherwise 0. As in Redis, the index is a C int, so a
+   * larger one becomes INT_MIN.
    */
   private listLength(state: number, table: number): number {
     const { values } = this;
@@ -176,7 +177,7 @@ export class JsonEncoder {
     return true;
   }
 
-  // ── the rest ──────────────────────────────────────────────────────────────
+  // ── scalars ───────────────────────────────────────────────────────────────
 
   private string(state: number, value: number): void {
     const { lua, output, values } = this;
@@ -228,13 +229,13 @@ export class JsonEncoder {
     else this.asText(state, n);
   }
 
-  /** A number as Lua writes it: %.14g. */
+  /** Writes a number in Lua's default format, %.14g. */
   private asText(state: number, n: number): void {
     this.values.pushNumber(state, n);
     this.takeText(state);
   }
 
-  /** A number with fewer digits, by string.format. */
+  /** Writes a number with reduced precision, using string.format. */
   private roundedNumber(state: number, n: number, precision: number): void {
     const { lua } = this;
     lua.api.luaL_checkstack(state, ROOM, lua.name('no room for a number'));

@@ -1,10 +1,10 @@
 /**
- * The settings of one cjson table, each an int in a block of Lua's memory that its functions share: `cjson.new()` makes
- * another one, and Lua frees it with the last of them.
+ * The settings of one cjson table, stored as ints in a userdata block that the table's functions share as an upvalue.
+ * `cjson.new()` creates a new block, and Lua frees a block when its functions are collected.
  */
 import type { Lua } from '../lua.js';
 
-/** The place of each setting; AT_FIRST has their first values. */
+/** Byte offset of each setting. DEFAULTS has the initial values in the same order. */
 export const SETTING = {
   SPARSE_CONVERT: 0,
   SPARSE_RATIO: 4,
@@ -18,41 +18,41 @@ export const SETTING = {
 } as const;
 const AT_FIRST = [0, 2, 10, 1000, 0, 14, 1, 1, 1000];
 
-/** The digits of Lua's own tostring. */
+/** The precision of Lua's `tostring`. */
 export const USUAL_PRECISION = 14;
-/** A setting of invalid numbers that only encode has. */
+/** The `null` option, which only `encode_invalid_numbers` has. */
 export const AS_NULL = 2;
 
 const OFF_ON = ['off', 'on'];
 const OFF_ON_NULL = ['off', 'on', 'null'];
 const INT_MAX = 2 ** 31 - 1;
 
-/** Pushes a new block. */
+/** Pushes a new settings block with the default values. */
 export function pushSettings(lua: Lua, state: number): void {
   const at = lua.api.lua_newuserdata(state, AT_FIRST.length * 4);
   AT_FIRST.forEach((value, i) => void lua.view.setInt32(at + i * 4, value, true));
 }
 
-/** Reads and changes settings for the functions that cjson has for that. */
+/** Implements cjson's functions that get and set settings. */
 export class SettingFunctions {
   private readonly names = new Map<readonly string[], number>();
 
   constructor(private readonly lua: Lua) {}
 
-  /** Sees to it that an argument that was not given is nil. */
+  /** Pads the arguments with nil up to `count`, and rejects extra ones. */
   fill(state: number, count: number): void {
     const { api } = this.lua;
     if (api.lua_gettop(state) > count) api.luaL_argerror(state, count + 1, this.lua.name('found too many arguments'));
     api.lua_settop(state, count);
   }
 
-  /** Sets what argument i says, unless it is nil, and pushes what is set then. */
+  /** Sets an integer setting from argument `i` unless it is nil, then pushes the current value. */
   integer(state: number, i: number, at: number, least: number, most: number): void {
     const { lua } = this;
     const { api } = lua;
     if (api.lua_type(state, i) !== 0) {
       const value = asInt(api.luaL_checknumber(state, i));
-      // Whichever argument it was, Redis names the first.
+      // Redis always reports argument 1, whichever argument is out of range.
       if (value < least || value > most) {
         api.luaL_argerror(state, 1, lua.name(`expected integer between ${least} and ${most}`));
       }
@@ -65,7 +65,7 @@ export class SettingFunctions {
     this.integer(state, i, at, least, INT_MAX);
   }
 
-  /** Sets a switch that argument i gives as `on`, `off` or a boolean, unless it is nil, and pushes its value. */
+  /** Sets a flag from argument `i` (`on`, `off` or a boolean) unless it is nil, then pushes the current value. */
   offOn(state: number, i: number, at: number): void {
     this.choice(state, i, at, OFF_ON);
   }
@@ -85,7 +85,7 @@ export class SettingFunctions {
     else api.lua_pushboolean(state, value);
   }
 
-  /** A C array of C strings, made once. */
+  /** Returns a cached, NULL-terminated array of C strings. */
   private listOf(names: readonly string[]): number {
     let list = this.names.get(names);
     if (list === undefined) {
@@ -98,7 +98,7 @@ export class SettingFunctions {
   }
 }
 
-/** Converts a double to an int as C does, by way of 64 bits: a number that does not fit them becomes 0. */
+/** Converts a double to an int like C does through a 64-bit integer. Values outside the int64 range become 0. */
 export function asInt(n: number): number {
   return Math.abs(n) < 2 ** 63 ? n | 0 : 0;
 }

@@ -1,10 +1,10 @@
 /**
- * The words of a JSON text for cjson.decode, one at a time, as Redis' cjson sees them.
+ * The tokenizer for cjson.decode. It accepts the same input as Redis' cjson.
  *
  *   {"a":  1.5e3 ,…      OBJECT   STRING   COLON   NUMBER   COMMA
  *
- * HOT. The text lies in Lua's memory and ends with a NUL there; a NUL within ends it too. A string without escapes is
- * told by where it lies in the text, any other is written out first. bench: scripts
+ * HOT. The input is in Lua's memory and ends at the first NUL. A string without escapes is returned as a range of the
+ * input; any other string is unescaped into the output buffer. bench: scripts
  */
 import { parseBound } from '../../base/numbers.js';
 import type { Lua } from '../lua.js';
@@ -25,7 +25,7 @@ export const TOKEN = {
   ERROR: 11,
 } as const;
 
-/** Names of the tokens in errors. */
+/** Token names for error messages. */
 const NAMES = ['OBJ_BEGIN', 'OBJ_END', 'ARR_BEGIN', 'ARR_END', 'STRING', 'NUMBER', 'BOOLEAN', 'NULL', 'COLON', 'COMMA'];
 
 const [NUL, SPACE, QUOTE, PLUS, MINUS, DOT, ZERO, BACKSLASH] = [0, 32, 34, 43, 45, 46, 48, 92];
@@ -34,14 +34,14 @@ const LOWER = 32;
 /** `\u` and four digits. */
 const ESCAPE_CHARS = 6;
 
-/** Tokens of one character. */
+/** Maps single characters to their tokens. */
 const SIGNS = new Int8Array(256).fill(-1);
 for (const [i, sign] of [...'{}[]'].entries()) SIGNS[sign.charCodeAt(0)] = i;
 SIGNS[58] = TOKEN.COLON;
 SIGNS[44] = TOKEN.COMMA;
 SIGNS[NUL] = TOKEN.END;
 
-/** The byte that a letter behind a backslash means. */
+/** Maps the character after a backslash to the byte that it represents. */
 const ESCAPED = new Uint8Array(256);
 for (const [letter, byte] of Object.entries({ '"': 34, '\\': 92, '/': 47, b: 8, t: 9, n: 10, f: 12, r: 13 })) {
   ESCAPED[letter.charCodeAt(0)] = byte;
@@ -50,16 +50,16 @@ for (const [letter, byte] of Object.entries({ '"': 34, '\\': 92, '/': 47, b: 8, 
 export class JsonTokens {
   private start = 0;
   private length = 0;
-  /** The place behind the last token. */
+  /** The address after the last token. */
   at = 0;
   private allowsOdd = true;
 
   type: number = TOKEN.END;
-  /** The place where the token begins, or of its error. */
+  /** The address of the token's first byte, or of the error. */
   private from = 0;
   private error = '';
   number = 0;
-  /** A string: where it lies in Lua's memory. */
+  /** For a string token, the address of its bytes in Lua's memory. */
   stringAt = 0;
   stringLength = 0;
 
@@ -68,19 +68,19 @@ export class JsonTokens {
     private readonly output: Output,
   ) {}
 
-  /** `allowsOdd`: numbers that JSON does not know, such as 0x10, 007, inf and nan. */
+  /** `allowsInvalid` accepts numbers that are not valid JSON, such as 0x10, 007, inf and nan. */
   begin(start: number, length: number, allowsOdd: boolean): void {
     this.start = this.at = start;
     this.length = length;
     this.allowsOdd = allowsOdd;
   }
 
-  /** The place behind the last token, from the beginning of the text. */
+  /** The end of the last token, as an offset into the input. */
   get offset(): number {
     return this.at - this.start;
   }
 
-  /** The last token as an error names it, with its place. */
+  /** Describes the last token and its position for an error message. */
   get found(): string {
     const name = this.type === TOKEN.ERROR ? this.error : `T_${NAMES[this.type] ?? 'END'}`;
     return `${name} at character ${this.from - this.start + 1}`;
@@ -107,7 +107,7 @@ export class JsonTokens {
     this.error = error;
   }
 
-  // ── words and numbers ─────────────────────────────────────────────────────
+  // ── literals and numbers ──────────────────────────────────────────────────
 
   private readWord(u8: Buffer): void {
     if (this.is(u8, 'true')) this.endWord(TOKEN.BOOLEAN, 1, 4);
@@ -157,7 +157,7 @@ export class JsonTokens {
     this.at = quote + 1;
   }
 
-  /** Reads a string with escapes. The result is never longer than the text, so there is room for all of it. */
+  /** Reads a string with escapes. The result is never longer than the input, so one reservation is enough. */
   private readEscaped(state: number, from: number, firstEscape: number): void {
     const { lua, output } = this;
     output.restart();
@@ -188,7 +188,7 @@ export class JsonTokens {
   }
 }
 
-/** The character of `\u…` at p, or of a pair of them; -1 where it is none. */
+/** Returns the code point of the `\u…` escape or surrogate pair at `p`, or -1 if it is invalid. */
 function codePointAt(u8: Buffer, p: number): number {
   const code = hexAt(u8, p + 2);
   if (code < 0 || (code & 0xf800) !== 0xd800) return code;
@@ -238,7 +238,7 @@ function hexDigit(byte: number): number {
   return lower >= 97 && lower <= 102 ? lower - 87 : -1;
 }
 
-/** Whether a number begins here that JSON does not know, though strtod may. */
+/** Whether the text at `from` starts a number that is invalid in JSON but that strtod may accept. */
 function isOdd(u8: Buffer, from: number): boolean {
   if (u8[from] === PLUS) return true;
   const p = u8[from] === MINUS ? from + 1 : from;
@@ -246,13 +246,13 @@ function isOdd(u8: Buffer, from: number): boolean {
   return startsWith(u8, p, 'inf') || startsWith(u8, p, 'nan');
 }
 
-/** Whether a word begins at p, in capitals or not. */
+/** Whether `word` occurs at `p`, ignoring case. */
 function startsWith(u8: Buffer, p: number, word: string): boolean {
   for (let i = 0; i < word.length; i++) if ((u8[p + i]! | LOWER) !== word.charCodeAt(i)) return false;
   return true;
 }
 
-/** The end of the number that begins at `from`; `from` itself if none does. */
+/** Returns the end of the number at `from`, or `from` if there is no number. */
 function endOfNumber(u8: Buffer, from: number): number {
   const p = u8[from] === MINUS || u8[from] === PLUS ? from + 1 : from;
   if (startsWith(u8, p, 'infinity')) return p + 8;
@@ -264,7 +264,7 @@ function endOfNumber(u8: Buffer, from: number): number {
   return endOfExponent(u8, end, isHex ? LETTER_P : LETTER_E);
 }
 
-/** `nan(any_word)` is one, too. */
+/** strtod also accepts `nan(chars)`. */
 function endOfNan(u8: Buffer, from: number): number {
   if (u8[from] !== 40) return from;
   let p = from + 1;
@@ -272,7 +272,7 @@ function endOfNan(u8: Buffer, from: number): number {
   return u8[p] === 41 ? p + 1 : from;
 }
 
-/** Digits with a dot or without; 0 if there is none. */
+/** Returns the end of a run of digits with an optional decimal point, or 0 if there are no digits. */
 function endOfDigits(u8: Buffer, from: number, isHex: boolean): number {
   let p = from;
   let dots = 0;

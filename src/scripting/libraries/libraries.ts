@@ -1,8 +1,7 @@
 /**
- * The libraries that scripts find beside `redis`, as Redis 7.0 brings them: cjson, cmsgpack, struct, bit.
+ * The libraries that Redis 7.0 provides besides `redis`: cjson, cmsgpack, struct and bit.
  *
- * They are written on Lua's C API and read and write its memory directly, so that values need no JavaScript string or
- * object of their own.
+ * They use Lua's C API and access its memory directly, so no JavaScript string or object is allocated per value.
  */
 import type { Lua } from '../lua.js';
 import { Bit } from './bit.js';
@@ -13,7 +12,7 @@ import { replaceFormat, replaceRep } from './string-format.js';
 import { Struct } from './struct.js';
 import { replaceToNumber } from './to-number.js';
 
-/** Pushes a table of them by name, and mends what Lua brings itself. */
+/** Pushes a table of the libraries by name, and replaces `tonumber`, `string.rep` and `string.format`. */
 export function pushLibraries(lua: Lua, state: number): void {
   const output = new Output(lua);
   lua.releaseBuffers = () => output.release();

@@ -1,17 +1,17 @@
 /**
- * MessagePack out of values of Lua.
+ * Encodes Lua values as MessagePack.
  *
  *   1  01     -1  ff     300  cd 01 2c     0.5  ca 3f000000     0.1  cb 3fb9…     'ab'  a2 61 62     nil, functions  c0
- *   {1, 2}  92 01 02     {a = 1}  81 a1 61 01     {}  90      a table is a list if its keys are 1, 2, … without a hole
+ *   {1, 2}  92 01 02     {a = 1}  81 a1 61 01     {}  90      a table is an array if its keys are exactly 1 to n
  *
- * HOT. A table within sixteen others is nil, so this may call itself. bench: scripts
+ * HOT. Recursion is safe, because a table nested more than 16 levels deep is encoded as nil. bench: scripts
  */
 import { type Lua, TYPE } from '../lua.js';
 import { HALVES, split, truncated } from './int64.js';
 import type { Output } from './output.js';
 
 const MOST_NESTING = 16;
-/** The mark and eight bytes. */
+/** The longest number encoding: a type byte and eight bytes. */
 const LONGEST = 9;
 const [NIL, FALSE, TRUE, FLOAT, DOUBLE] = [0xc0, 0xc2, 0xc3, 0xca, 0xcb];
 const [UINT8, UINT16, UINT32, UINT64] = [0xcc, 0xcd, 0xce, 0xcf];
@@ -25,7 +25,7 @@ export class MessagePacker {
     private readonly output: Output,
   ) {}
 
-  /** Writes the value at the top of the stack, and takes it off. */
+  /** Pops the top of the stack and encodes it. */
   pack(state: number, level: number): void {
     const { api } = this.lua;
     const { output } = this;
@@ -52,7 +52,7 @@ export class MessagePacker {
 
   // ── tables ────────────────────────────────────────────────────────────────
 
-  /** Keys are counted as ints: beyond them there is no list. */
+  /** Whether the table's keys are exactly 1 to n. Keys must fit in a C int. */
   private isList(state: number): boolean {
     const { lua } = this;
     const { api } = lua;
@@ -100,7 +100,7 @@ export class MessagePacker {
     }
   }
 
-  /** The long form has the mark behind that of the middle one. */
+  /** Writes an array or map header. The type byte of the 32-bit form follows that of the 16-bit form. */
   private header(state: number, length: number, short: number, middle: number): void {
     if (length <= 15) this.output.byte(state, short | length);
     else if (length <= 0xffff) this.marked(state, middle, length, 2);
@@ -120,7 +120,7 @@ export class MessagePacker {
     output.copy(state, at, length);
   }
 
-  /** A number without a fraction is an integer, the shortest that holds it. */
+  /** Writes a number. An integer uses the shortest encoding that holds it. */
   private number(state: number, n: number): void {
     if (truncated(n) !== n) this.fraction(state, n);
     else if (n >= 0) this.natural(state, n);
@@ -149,7 +149,7 @@ export class MessagePacker {
     output.end += isShort ? 4 : 8;
   }
 
-  /** A mark, and the lowest bytes of a number behind it. */
+  /** Writes a type byte followed by the low bytes of `n`, big-endian. */
   private marked(state: number, mark: number, n: number, bytes: number): void {
     const { output } = this;
     output.reserve(state, LONGEST);

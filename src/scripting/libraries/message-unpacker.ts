@@ -1,9 +1,9 @@
 /**
- * MessagePack as values of Lua: the way back from message-packer.ts.
+ * Decodes MessagePack into Lua values.
  *
- * HOT. It never calls itself, however deep the bytes nest: `left` and `index` say where it stands in each table that is
- * open. Those lie on Lua's stack, each with the key of what is read, and the stack ends at 8000 values. The bytes stay
- * where they are when Lua's memory grows. bench: scripts
+ * HOT. The decoder is iterative, so deep nesting cannot overflow the JavaScript stack. `remaining` and `index` hold the
+ * position in each open table. The tables and their pending keys are on Lua's stack, which is limited to 8000 values.
+ * The input's address does not change when Lua's memory grows. bench: scripts
  */
 import type { Lua } from '../lua.js';
 import { join } from './int64.js';
@@ -16,14 +16,14 @@ export class MessageUnpacker {
   private at = 0;
   private end = 0;
   private depth = 0;
-  /** The number of values still to come on each level; in a map each key is one. */
+  /** For each nesting level, the number of values left to read. Map keys count as values. */
   private readonly remaining: number[] = [0];
-  /** The number of the next element; 0 in a map. */
+  /** For each nesting level, the index of the next array element, or 0 for a map. */
   private readonly index: number[] = [MAP];
 
   constructor(private readonly lua: Lua) {}
 
-  /** Reads from here to there, in Lua's memory. */
+  /** Sets the input to a range of Lua's memory. */
   begin(at: number, end: number): void {
     this.at = at;
     this.end = end;
@@ -51,7 +51,7 @@ export class MessageUnpacker {
     }
   }
 
-  /** Puts the value at the top where it belongs; whether another one follows. A key waits for its value. */
+  /** Stores the top value in the open table, unless it is a map key. Returns true if more values follow. */
   private store(state: number): boolean {
     const { depth } = this;
     const remaining = --this.remaining[depth]!;
@@ -59,7 +59,7 @@ export class MessageUnpacker {
     return remaining > 0;
   }
 
-  /** Pushes what begins here; false for a table whose first value is next. */
+  /** Pushes the next value. Returns false if it opened a non-empty table. */
   private value(state: number): boolean {
     const { lua } = this;
     const { api } = lua;
@@ -125,7 +125,7 @@ export class MessageUnpacker {
         return this.number(state, 3, (this.unsigned(state, 2) << 16) >> 16);
       case 0xd2:
         return this.number(state, 5, this.unsigned(state, 4) | 0);
-      case 0xcf: // from 2^63 on it is negative, too
+      case 0xcf: // uint64 is read as signed, so values from 2^63 become negative
       case 0xd3:
         this.need(state, 9);
         return this.number(state, 9, join(view.getInt32(at), view.getUint32(at + 4)));
@@ -138,7 +138,7 @@ export class MessageUnpacker {
     if (this.left < bytes) this.lua.raise(state, 'Missing bytes in input.');
   }
 
-  /** The number behind a mark. */
+  /** Reads the big-endian unsigned integer after the type byte. */
   private unsigned(state: number, bytes: number): number {
     this.need(state, 1 + bytes);
     const { u8 } = this.lua;

@@ -1,28 +1,28 @@
 /**
- * The bytes that a library writes before they become a string of Lua. They lie in Lua's own memory, so its limit holds
- * for them too, and nothing is copied but once.
+ * A growable buffer in which libraries build a Lua string. It is allocated in Lua's memory, so it counts against Lua's
+ * limit and is copied only once.
  *
  *   restart() ─▶ reserve(n) ─▶ lua.u8[out.end++] = … ─▶ push()
  *
- * `reserve` may move them and let Lua's memory grow: `lua.u8` and `end` are read again after it. One is enough for all
- * libraries of a Lua, because none of them calls back.
+ * `reserve` may move the buffer and grow Lua's memory, so read `lua.u8` and `end` again after calling it. All libraries
+ * share one buffer, because none of them calls back into Lua.
  */
 import type { Lua } from '../lua.js';
 
 const SMALLEST = 4096;
-/** Memory beyond this is given back; where an error came in between, with the next use. */
+/** A larger buffer is freed after use or, if an error interrupted that use, before the next one. */
 const KEPT = 1024 * 1024;
 
 export class Output {
   private start = 0;
   private limit = 0;
-  /** The place of the next byte. */
+  /** The address of the next byte to write. */
   end = 0;
 
   constructor(private readonly lua: Lua) {}
 
   restart(): void {
-    this.lua.worked(this.length); // also what an error has left unfinished
+    this.lua.worked(this.length); // also counts output that an error interrupted
     if (this.limit - this.start > KEPT) this.release();
     this.end = this.start;
   }
@@ -36,13 +36,13 @@ export class Output {
     return this.end - this.start;
   }
 
-  /** Makes sure of room for so many more bytes; where there is no memory, that is an error of the script. */
+  /** Ensures capacity for `more` bytes. Raises a script error if memory runs out. */
   reserve(state: number, more: number): void {
     if (this.limit - this.end >= more) return;
     this.grow(state, more);
   }
 
-  /** Doubles the room, so that many small gains cost no more than a few great ones; or takes as much as is left. */
+  /** Doubles the capacity to amortise copying. If that fails, allocates only what is needed. */
   private grow(state: number, more: number): void {
     const { lua, start, length } = this;
     const needed = length + more;
@@ -66,14 +66,14 @@ export class Output {
     this.lua.u8[this.end++] = byte;
   }
 
-  /** Appends bytes that lie in Lua's memory. */
+  /** Appends bytes from Lua's memory. */
   copy(state: number, from: number, length: number): void {
     this.reserve(state, length);
     this.lua.u8.copyWithin(this.end, from, from + length);
     this.end += length;
   }
 
-  /** Pushes all that was written as a string. */
+  /** Pushes the buffer's contents as a Lua string. */
   push(state: number): void {
     this.lua.api.lua_pushlstring(state, this.start, this.length);
     if (this.length > KEPT) this.release();

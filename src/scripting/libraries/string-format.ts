@@ -1,10 +1,10 @@
 /**
- * `string.format` with integers of 64 bits, as on the machines that Redis runs on. Stock Lua takes a C `long` for them,
- * which has 32 bits here: milliseconds since 1970 would come out as another number.
+ * Makes `string.format` handle 64-bit integers, as it does in Redis. Lua uses a C `long`, which has 32 bits in
+ * WebAssembly and would corrupt values such as millisecond timestamps.
  *
- *   ('%05d', 1700000000000) ─▶ ('%s', '1700000000000') ─▶ the function in C
+ *   ('%05d', 1700000000000) ─▶ ('%s', '1700000000000') ─▶ the C function
  *
- * Only an integer that needs it is written here; all else, and each error, is left to C.
+ * Only the affected integers are formatted here. The C function handles everything else, including errors.
  */
 import { asInt } from './json-settings.js';
 import type { Output } from './output.js';
@@ -33,7 +33,7 @@ function format(lua: Lua, state: number, original: Native): number {
   return original(state);
 }
 
-/** Whether C would write another number, be it signed or not. */
+/** Whether a signed or unsigned 32-bit conversion could change the number. */
 function needsMore(n: number): boolean {
   return !(n >= 0 && n < 2 ** 31);
 }
@@ -74,11 +74,11 @@ function withLong(lua: Lua, state: number, original: Native): number {
 interface Shape {
   readonly flags: string;
   readonly width: number;
-  /** The least number of digits; -1 where none is given. */
+  /** The precision (minimum number of digits), or -1 if none is given. */
   readonly digits: number;
 }
 
-/** An integer as printf writes it. */
+/** Formats an integer like printf. */
 function written(n: number, kind: string, { flags, width, digits }: Shape): string {
   const isSigned = kind === 'd' || kind === 'i';
   const whole = isSigned ? signed(n) : BigInt.asUintN(64, n >= 2 ** 63 ? unsigned(n) : signed(n));
@@ -100,20 +100,20 @@ function written(n: number, kind: string, { flags, width, digits }: Shape): stri
   return kind === 'X' ? text.toUpperCase() : text;
 }
 
-/** A double as C makes a long of it: one that does not fit becomes the lowest. */
+/** Converts a double like C's cast to a 64-bit `long`. An out-of-range value becomes LONG_MIN. */
 function signed(n: number): bigint {
   return Math.abs(n) < 2 ** 63 ? BigInt(Math.trunc(n)) : LOWEST;
 }
 
-/** The same for an unsigned one beyond 2^63. */
+/** Converts a double of at least 2^63 like C's cast to `unsigned long`. */
 function unsigned(n: number): bigint {
   return n < 2 ** 64 ? BigInt(n) : 0n;
 }
 
 /**
- * string.rep that a script cannot use to stop the server. Stock Lua appends one copy after the other, for ten seconds
- * where a gigabyte is asked for, and no hook comes meanwhile. This one doubles what it has, and knows at once where
- * there is no memory for the whole.
+ * Replaces `string.rep` with a version that cannot stall the server. Standard Lua appends one copy at a time, which
+ * takes ten seconds for a gigabyte and never calls the hook. This version doubles the buffer, and fails immediately if
+ * the result cannot fit.
  */
 export function replaceRep(lua: Lua, state: number, output: Output): void {
   const { api } = lua;
@@ -128,7 +128,7 @@ function repeat(lua: Lua, state: number, output: Output): number {
   const length = lua.lastLength;
   const count = Math.max(0, asInt(lua.api.luaL_checknumber(state, 2)));
   const total = length * count;
-  // The string is a second copy.
+  // The final Lua string is a second copy of the buffer.
   if (total * 2 > lua.maxBytes) lua.raise(state, 'not enough memory');
   output.restart();
   output.reserve(state, total);

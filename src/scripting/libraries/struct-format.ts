@@ -1,9 +1,9 @@
 /**
- * The formats of `struct`, an option at a time.
+ * Parses `struct` format strings, one option at a time.
  *
- *   <  >  little, big end first        b h l T   8, 16, 64, 64 bits, signed in lower case       s   up to a NUL
- *   !8    aligned to so many bytes     i3        so many bytes, else 4                          c5  so many characters
- *   x     a byte of padding            f d       float, double
+ *   <  >  little-endian, big-endian    b h l T   8, 16, 64, 64 bits; lower case is signed   s   NUL-terminated string
+ *   !n    align to n bytes             in        n-byte integer (default 4)                 cn  n characters
+ *   x     one padding byte             f d       float, double
  */
 import type { Lua } from '../lua.js';
 
@@ -20,12 +20,12 @@ export const OPTION = {
   PADDING: 120,
 } as const;
 
-/** All options of a fixed size. */
+/** Sizes of the fixed-size options. */
 const SIZES = new Uint8Array(128);
 for (const [option, size] of Object.entries({ b: 1, B: 1, h: 2, H: 2, l: 8, L: 8, T: 8, f: 4, d: 8, x: 1 })) {
   SIZES[option.charCodeAt(0)] = size;
 }
-/** Options that have a size, but are no integers. */
+/** Fixed-size options that are not integers. */
 const OTHERS: readonly number[] = [OPTION.FLOAT, OPTION.DOUBLE, OPTION.PADDING];
 const [ZERO, LETTER_I, CAPITAL_I] = [48, 105, 73];
 const LOWER = 32;
@@ -38,13 +38,13 @@ export class StructFormat {
   private at = 0;
   private alignment = 1;
   isLittle = true;
-  /** The last option, and how many bytes it takes. */
+  /** The current option and its size in bytes. */
   option = 0;
   size = 0;
 
   constructor(private readonly lua: Lua) {}
 
-  /** The format is argument 1; it ends at its first NUL. */
+  /** Starts parsing the format in argument 1, which ends at its first NUL. */
   begin(state: number): void {
     this.at = this.lua.stringArgument(state, 1);
     this.alignment = 1;
@@ -98,14 +98,14 @@ export class StructFormat {
     return (lower >= 97 && lower <= 122) || (this.option >= ZERO && this.option <= ZERO + 9);
   }
 
-  /** The number of bytes in front of this option at such a position. */
+  /** Returns the alignment padding that the current option needs at `position`. */
   paddingAt(position: number): number {
     if (this.size === 0 || this.option === OPTION.CHARACTERS) return 0;
     const size = Math.min(this.size, this.alignment);
     return (size - (position & (size - 1))) & (size - 1);
   }
 
-  /** Does what an option says that stands for no value. */
+  /** Applies an option that sets endianness or alignment instead of describing a value. */
   obey(state: number): void {
     const { lua, option } = this;
     if (option === OPTION.LITTLE || option === OPTION.BIG) this.isLittle = option === OPTION.LITTLE;

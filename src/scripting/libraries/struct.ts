@@ -1,5 +1,5 @@
 /**
- * The table `struct`, as the library of Redis 7.0 has it: values as the bytes of a C structure, and back.
+ * The `struct` library, compatible with Redis 7.0: converts between Lua values and C structures.
  *
  *   pack('>hs', 258, 'ab')  "\1\2ab\0"       unpack('>hs', "\1\2ab\0")  258, 'ab', 6       size('!4 b i')  8
  */
@@ -9,7 +9,7 @@ import type { Output } from './output.js';
 import { OPTION, StructFormat } from './struct-format.js';
 
 const TOO_SHORT = 'data string too short';
-/** A result, and the place behind all of them. */
+/** Lua stack slots for one result and the final position. */
 const ROOM = 2;
 
 export class Struct {
@@ -55,7 +55,7 @@ export class Struct {
     const { format, lua, output } = this;
     let argument = 2;
     format.begin(state);
-    lua.api.lua_pushnil(state); // errors of Redis call a missing argument nil
+    lua.api.lua_pushnil(state); // makes errors describe a missing argument as nil, as in Redis
     output.restart();
     while (format.next(state)) {
       for (let n = format.paddingAt(output.length); n > 0; n--) output.byte(state, 0);
@@ -93,13 +93,13 @@ export class Struct {
     output.end += format.size;
   }
 
-  /** `c0` is the whole string, `s` has a NUL behind it. */
+  /** Packs a string. `c0` takes the whole string, and `s` also appends a NUL. */
   private packString(state: number, i: number): void {
     const { format, lua, output } = this;
     const at = lua.stringArgument(state, i);
     const length = lua.lastLength;
     const size = format.size === 0 ? length : format.size;
-    // Redis counts on before it looks.
+    // Redis increments the argument index before this check, so the error names the next argument.
     if (length < size) lua.api.luaL_argerror(state, i + 1, lua.name('string too short'));
     output.copy(state, at, size);
     if (format.option === OPTION.STRING) output.byte(state, 0);
@@ -107,7 +107,7 @@ export class Struct {
 
   // ── bytes to values ───────────────────────────────────────────────────────
 
-  /** A place before the first byte is one far behind the last to Redis, which knows no negative ones. */
+  /** struct.unpack. Redis treats the position as unsigned, so a negative one is past the end of the data. */
   private unpack(state: number): number {
     const { format, lua } = this;
     const { api } = lua;
@@ -133,7 +133,7 @@ export class Struct {
     this.lua.api.luaL_argerror(state, 2, this.lua.name(TOO_SHORT));
   }
 
-  /** Pushes what this option means at `at`, before `left` bytes are over, and tells how many it took. */
+  /** Pushes the value of the current option from `at`, with `left` bytes available. Returns the bytes consumed. */
   private unpackOne(state: number, at: number, left: number): number {
     const { format, lua } = this;
     const { api, view } = lua;
@@ -154,7 +154,7 @@ export class Struct {
     return end - at + 1;
   }
 
-  /** `c0` takes as many as the result before it says, and its place. */
+  /** Unpacks a fixed-length string. `c0` uses the previous result as the length and replaces that result. */
   private unpackCharacters(state: number, at: number, left: number): number {
     const { format, lua } = this;
     const { api } = lua;
@@ -172,7 +172,7 @@ export class Struct {
     return size;
   }
 
-  /** Reads an integer. Of a long one the eight lowest bytes count, and its sign is the bit to which x86 shifts. */
+  /** Reads an integer. Only the low eight bytes count, and the sign bit's position wraps at 64 like an x86 shift. */
   private integerAt(at: number): number {
     const { format, lua } = this;
     const { size, isLittle } = format;

@@ -1,9 +1,10 @@
 /**
- * As much of WebAssembly's binary format as it takes to change the instructions of a program.
+ * A minimal reader and writer for the WebAssembly binary format, just enough for lua-code.ts to patch function bodies.
  *
- *   program = header, sections       code section = count, bodies       body = size, variables, instructions
+ *   module = header, sections       code section = count, bodies       body = size, locals, instructions
  *
- * Jumps name a block and no place, so an instruction can give way to more bytes than its own.
+ * Branches refer to enclosing blocks rather than byte offsets, so a replacement may be longer than the original. The
+ * decoder knows only the opcodes that the pinned Lua binary uses, and would misread others such as SIMD.
  */
 
 // biome-ignore format: a table
@@ -15,7 +16,7 @@ export const OP = {
 const HEADER_BYTES = 8;
 const CODE_SECTION = 10;
 
-/** Reads numbers as WebAssembly writes them, seven bits a byte. */
+/** Reads unsigned LEB128 numbers. */
 class Reader {
   constructor(
     readonly code: Buffer,
@@ -35,14 +36,14 @@ class Reader {
     for (let i = 0; i < numbers; i++) this.number();
   }
 
-  /** The bytes whose count stands in front of them. */
+  /** Reads a length-prefixed byte sequence. */
   sized(): Buffer {
     const length = this.number();
     return this.code.subarray(this.at, (this.at += length));
   }
 }
 
-/** The same program with other bodies of its functions, which are counted from 0 and without those that it imports. */
+/** Returns the module with each function body replaced by `change`. `index` starts at 0 and excludes imports. */
 export function mapBodies(code: Buffer, change: (body: Buffer, index: number) => Buffer): Buffer {
   const program = new Reader(code, HEADER_BYTES);
   while (code[program.at++] !== CODE_SECTION) program.sized();
@@ -52,11 +53,11 @@ export function mapBodies(code: Buffer, change: (body: Buffer, index: number) =>
   return Buffer.concat([before, sized(Buffer.concat([numberOf(bodies.length), ...bodies])), code.subarray(program.at)]);
 }
 
-/** The same body with other bytes for each instruction of one kind; these are counted from 0. */
+/** Returns the body with each `op` instruction replaced by `change`. `index` counts those instructions from 0. */
 export function mapInstructions(body: Buffer, op: number, change: (old: Buffer, index: number) => Buffer): Buffer {
   const parts: Buffer[] = [];
   const reader = new Reader(body, 0);
-  for (let groups = reader.number(); groups > 0; groups--) reader.skip(2); // its variables
+  for (let groups = reader.number(); groups > 0; groups--) reader.skip(2); // local declarations
   let from = 0;
   for (let index = 0; reader.at < body.length; ) {
     const { at } = reader;
@@ -68,10 +69,11 @@ export function mapInstructions(body: Buffer, op: number, change: (old: Buffer, 
   return Buffer.concat([...parts, body.subarray(from)]);
 }
 
-/** The same body with other bytes for some that it has just once. */
+/** Replaces a byte sequence in a body. Throws unless the sequence occurs exactly once. */
 export function exchanged(body: Buffer, old: Buffer, fresh: Buffer): Buffer {
   const at = body.indexOf(old);
-  if (at < 0 || body.includes(old, at + 1)) throw new Error('this is another program than the one we know');
+  if (at < 0 || body.includes(old, at + 1))
+    throw new Error('Cannot patch the Lua binary: unexpected code. Reinstall the pinned version of wasmoon-lua5.1.');
   return Buffer.concat([body.subarray(0, at), fresh, body.subarray(at + old.length)]);
 }
 
@@ -83,7 +85,7 @@ function skipInstruction(reader: Reader): void {
   else reader.skip(numbersBehind(op));
 }
 
-/** How many numbers stand behind an instruction: types of blocks, variables, functions, constants, places in memory. */
+/** Returns the number of LEB128 immediates that follow an opcode. */
 function numbersBehind(op: number): number {
   if (op === 0x11 || (op >= OP.LOAD && op <= 0x3e)) return 2;
   const controls = (op >= OP.BLOCK && op <= OP.IF) || op === 0x0c || op === 0x0d || op === OP.CALL;

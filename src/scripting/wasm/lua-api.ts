@@ -1,12 +1,12 @@
 /**
- * The functions that Lua's WebAssembly exports, as far as they are used.
+ * Types for the exports of the Lua WebAssembly module that sextet uses.
  *
- * A pointer of C is an `Address` here: an offset into the memory of that Lua.
+ * A C pointer is an `Address`: an offset into the instance's memory.
  */
 
 export type Address = number;
 
-/** Functions of Lua's C API. `state` is a lua_State, `i` an index of its stack. */
+/** Lua's C API. `state` is a lua_State pointer, and `i` is a stack index. */
 export interface LuaApi {
   malloc(bytes: number): Address;
   free(at: Address): void;
@@ -75,7 +75,7 @@ export interface LuaApi {
   luaL_checkstack(state: Address, n: number, text: Address): void;
 }
 
-/** Functions that its compiler has added. */
+/** Runtime support that Emscripten adds. */
 export interface Emscripten {
   readonly memory: WebAssembly.Memory;
   readonly __indirect_function_table: WebAssembly.Table;

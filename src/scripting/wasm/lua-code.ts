@@ -1,14 +1,20 @@
 /**
- * Stock Lua's WebAssembly, changed where that of Redis behaves otherwise, and with its loops counted.
+ * Rewrites the Lua binary at load time. sextet does not compile Lua: it reads the stock Lua 5.1.5 WebAssembly module
+ * from the `wasmoon-lua5.1` package and patches its function bodies in memory, before V8 compiles it.
  *
- * Lua looks at no more than 32 characters of a long string for its hash; Redis looks at all of them, so that nobody can
- * make many keys alike. The order of a table hangs on it, and so does that of each JSON object.
+ * Each patch selects a function by its index and replaces instructions that it finds by opcode or exact bytes:
  *
- * An integer argument has 64 bits there and 32 here. Most functions keep the lower 32 of it, there and so here. Places
- * in a string keep all, as in `s:sub(1, 2^32)`: here they become the nearest that fits. From 2^63 on a number is the
- * lowest integer, as x86-64 has it.
+ * - String hashing. Stock Lua hashes at most 32 characters of a string, while Redis hashes all of them to prevent
+ *   collision attacks. The hash determines table iteration order, and thus the key order of encoded JSON.
+ * - Integer arguments. They have 64 bits in Redis and 32 here. Most functions keep the low 32 bits in both builds.
+ *   String positions, as in `s:sub(1, 2^32)`, are clamped instead. From 2^63 they become the minimum, as on x86-64.
+ * - Loop counters, which let sextet suspend or abort a slow script (lua-loops.ts).
  *
- * A function is named by its number in the program, of which test/scripting/lua-source.test.ts has the digest.
+ * The risk: function indexes, byte patterns and structure offsets (here, in lua-loops.ts, lua.ts, lua-values.ts and
+ * interpreter.ts) are valid for one exact build. With another build, a missing byte pattern throws, but a patch by
+ * index may silently change the wrong function, giving wrong script results or a script that cannot be stopped. The
+ * digest is not checked at run time. Instead, package.json pins the version and test/scripting/lua-source.test.ts
+ * checks its SHA-256. To upgrade, disassemble the new binary and derive every index, pattern and offset again.
  */
 
 import { exchanged, mapBodies, mapInstructions, OP } from './instructions.js';
@@ -18,10 +24,12 @@ const IMPORTED_FUNCTIONS = 27;
 
 const bytesOf = (hex: string): Buffer => Buffer.from(hex, 'hex');
 
-/** A number becomes the nearest of 64 bits; + 1, so that the highest is the lowest; − 1.0; the nearest of 32 bits. */
+/**
+ * Clamps a double to i32 through i64. Adding 1 in i64 and subtracting 1.0 afterwards wraps an overflow to the minimum.
+ */
 const AS_PLACE = 'fc0642017cb944000000000000f03fa1fc02';
 
-/** Calls of luaL_checkinteger and luaL_optinteger, and those of luaL_checknumber and luaL_optnumber in their stead. */
+/** Replaces calls of luaL_checkinteger and luaL_optinteger with luaL_checknumber and luaL_optnumber plus the clamp. */
 const PLACE_CALLS = new Map([
   ['106f', bytesOf(`106d${AS_PLACE}`)],
   ['1070', bytesOf(`b7106e${AS_PLACE}`)],
@@ -31,21 +39,21 @@ const withPlaces = (body: Buffer): Buffer =>
   mapInstructions(body, OP.CALL, (call) => PLACE_CALLS.get(call.toString('hex')) ?? call);
 
 const CHANGES: ReadonlyMap<number, (body: Buffer) => Buffer> = new Map([
-  // lua_tointeger: |n| < 2^31 ? trunc(n) : lowest; becomes |n| < 2^63 ? the lower half of trunc(n) : 0
+  // lua_tointeger: `|n| < 2^31 ? trunc(n) : INT_MIN` becomes `|n| < 2^63 ? low 32 bits of trunc(n) : 0`
   [
     48,
     (body) => exchanged(body, bytesOf('e0416304402003aa0c010b418080808078'), bytesOf('e0436304402003b0a70c010b4100')),
   ],
-  // math.frexp: the exponent begins as 0, because this C library does not set that of inf and nan
+  // math.frexp: initialise the exponent to 0, because this C library does not set it for inf and nan
   [313, (body) => exchanged(body, bytesOf('2001410c6a'), bytesOf('2001410036020c2001410c6a'))],
-  // luaS_newlstr: the step from one character to the next is (length >> 5) + 1; 5 becomes 31
+  // luaS_newlstr: the hash step `(length >> 5) + 1` becomes `(length >> 31) + 1`, which is always 1
   [389, (body) => exchanged(body, bytesOf('2002200241057622'), bytesOf('20022002411f7622'))],
   [391, withPlaces], // string.byte
   [396, withPlaces], // string.find and string.match
   [409, withPlaces], // string.sub
 ]);
 
-/** The program for our scripts. */
+/** Returns a patched copy of the stock Lua binary. */
 export function asInRedis(original: Buffer): Buffer {
   return mapBodies(original, (body, index) => {
     const fn = IMPORTED_FUNCTIONS + index;

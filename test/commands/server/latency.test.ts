@@ -158,7 +158,7 @@ describe('LATENCY DOCTOR', () => {
 
   test('reports that monitoring is off, or that there are no spikes', () => {
     expect(doctor(serverOf('latency-monitor-threshold 0').client)).toContain('CONFIG SET latency-monitor-threshold');
-    expect(doctor(serverOf().client)).toContain('Nothing has taken 20 ms');
+    expect(doctor(serverOf().client)).toContain('No event has taken 20 ms');
   });
 
   test('reports spike statistics and gives each piece of advice once', () => {
@@ -171,12 +171,12 @@ describe('LATENCY DOCTOR', () => {
       '1. command: 2 latency spikes (average 200ms, mean deviation 100ms, period 1.00 sec). Worst all time event 300ms.\n',
     );
     expect(text.match(/- Large values/g)).toHaveLength(1);
-    expect(text).toContain('- SLOWLOG GET names the commands.');
+    expect(text).toContain('- Run SLOWLOG GET to see the slow commands.');
   });
 
   test.each([
-    ['-1', 'The slow log is off'],
-    ['30000', 'keeps fewer commands'],
+    ['-1', 'The slow log is disabled'],
+    ['30000', 'threshold is too high'],
   ])('gives slow log advice with slowlog-log-slower-than %s', (slowerThan, expected) => {
     const { client, slow } = serverOf(`slowlog-log-slower-than ${slowerThan}`);
     slow(25, 'KEYS *');

@@ -103,7 +103,7 @@ describe('MEMORY USAGE', () => {
 
 describe('MEMORY DOCTOR', () => {
   test('reports that an empty server has too little data', () => {
-    expect(new TestNode().connect().cmd('MEMORY DOCTOR')).toContain('hardly any data');
+    expect(new TestNode().connect().cmd('MEMORY DOCTOR')).toContain('too little data');
   });
 
   test('reports a past memory peak', () => {

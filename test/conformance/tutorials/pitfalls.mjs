@@ -51,7 +51,7 @@ async function refused(desk, kind) {
   expectSame(code, 1, all);
   expectMatch(all, /\nReading the configuration file, at line 6\n/, 'it');
   expect(all.includes(`>>> '${COMMENTED}'\nwrong number of arguments`), all);
-  if (kind === 'ours') expectMatch(all, /comment needs a line of its own/, 'the hint');
+  if (kind === 'ours') expectMatch(all, /comment needs its own line/, 'the hint');
 }
 
 async function start(desk, ports) {

@@ -1,6 +1,4 @@
-/**
- * Clients that wait for keys, as Redis 7.0.15 serves them: dialogues of several clients, recorded from it.
- */
+/** Replays multi-client sessions with blocking commands, recorded from Redis 7.0.15. */
 import { playDialogues } from '../../support/play-dialogues.js';
 
 playDialogues('blocking');

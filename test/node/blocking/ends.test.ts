@@ -1,7 +1,6 @@
 /**
- * What ends a wait beside the keys and the time: CLIENT UNBLOCK, a slot that goes, a change of role, the end of the
- * connection. And what INFO, CLIENT LIST, the slow log and the latency monitor say of it. The texts and figures are
- * those that 7.0.15 gave to the same steps.
+ * Other ways in which a blocked client is released (CLIENT UNBLOCK, slot loss, role change, disconnect), and how INFO,
+ * CLIENT LIST, the slow log and the latency monitor report blocking. Expected values come from Redis 7.0.15.
  */
 import { describe, expect, test } from 'vitest';
 import { TestNetwork } from '../../support/test-network.js';
@@ -31,10 +30,10 @@ function blocked(...request: readonly string[]) {
 
 describe('CLIENT UNBLOCK', () => {
   test.each<[string, readonly string[], string]>([
-    ['as its time would', [], '*-1\r\n'],
-    ['TIMEOUT says the same', ['TIMEOUT'], '*-1\r\n'],
+    ['as a timeout by default', [], '*-1\r\n'],
+    ['with TIMEOUT', ['TIMEOUT'], '*-1\r\n'],
     ['with an error', ['error'], '-UNBLOCKED client unblocked via CLIENT UNBLOCK\r\n'],
-  ])('ends a wait: %s', (_, how, expected) => {
+  ])('unblocks a client: %s', (_, how, expected) => {
     const { waiter, other, id } = blocked('BLPOP', 'k', '0');
     expect(other.run('CLIENT', 'UNBLOCK', String(id), ...how)).toBe(':1\r\n');
     expect(waiter.take()).toBe(expected);
@@ -44,7 +43,7 @@ describe('CLIENT UNBLOCK', () => {
     expect(field(other, 'commandstats', 'cmdstat_blpop')).toMatch(/^calls=1,.*failed_calls=1$/);
   });
 
-  test('does not end a pause', () => {
+  test('does not release a paused client', () => {
     const server = new TestNode('save ""');
     const [waiter, other] = [server.connect(), server.connect()];
     other.run('CLIENT', 'PAUSE', '1000', 'WRITE');
@@ -54,7 +53,7 @@ describe('CLIENT UNBLOCK', () => {
     expect(waiter.take()).toBe(':1\r\n');
   });
 
-  test('what came behind the wait is served', () => {
+  test('commands sent while blocked run after the unblock', () => {
     const { waiter, other, id } = blocked('BLPOP', 'k', '0');
     expect(waiter.run('PING')).toBe('');
     other.run('CLIENT', 'UNBLOCK', String(id));
@@ -62,14 +61,14 @@ describe('CLIENT UNBLOCK', () => {
   });
 });
 
-describe('times', () => {
+describe('timeouts', () => {
   test.each<[string, number]>([
     ['0.001', 1],
     ['1e-9', 1],
     ['0x.1p-4', 4],
     ['0.25', 250],
     ['1.0000001', 1001],
-  ])('%s seconds are over after %i ms', (timeout, ms) => {
+  ])('a timeout of %s seconds expires after %i ms', (timeout, ms) => {
     const { server, waiter } = blocked('BLPOP', 'k', timeout);
     server.advance(ms - 0.5);
     expect(waiter.take()).toBe('');
@@ -77,7 +76,7 @@ describe('times', () => {
     expect(waiter.take()).toBe('*-1\r\n');
   });
 
-  test('a time that no timer takes is waited for in parts', () => {
+  test('a timeout above the setTimeout limit is split across several timers', () => {
     const server = new TestNode('save ""');
     const timers: { ms: number; run: () => void }[] = [];
     server.host.after = (ms, run) => {
@@ -93,7 +92,7 @@ describe('times', () => {
     expect(waiter.take()).toBe('');
   });
 
-  test('a wait that is over does not end the next one', () => {
+  test('the timer of a served command does not time out the next blocking command', () => {
     const { server, waiter, other } = blocked('BLPOP', 'k', '0.1');
     other.run('RPUSH', 'k', 'a');
     expect(waiter.take()).toBe('*2\r\n$1\r\nk\r\n$1\r\na\r\n');
@@ -103,8 +102,8 @@ describe('times', () => {
   });
 });
 
-describe('what is told', () => {
-  test('INFO counts who waits, and who waits for a time', () => {
+describe('statistics', () => {
+  test('INFO counts blocked clients and clients with a timeout', () => {
     const { waiter, other } = blocked('BLPOP', 'k', '10');
     expect(field(other, 'clients', 'blocked_clients')).toBe('1');
     expect(field(other, 'clients', 'clients_in_timeout_table')).toBe('1');
@@ -114,7 +113,7 @@ describe('what is told', () => {
     expect(field(other, 'clients', 'clients_in_timeout_table')).toBe('0');
   });
 
-  test('CLIENT LIST says b, and CLIENT KILL ends it', () => {
+  test('CLIENT LIST shows the b flag, and CLIENT KILL closes a blocked client', () => {
     const { waiter, other, id } = blocked('BZPOPMIN', 'k', '0');
     expect(flagsOf(other, id)).toBe('b');
     expect(other.run('CLIENT', 'KILL', 'ID', String(id))).toBe(':1\r\n');
@@ -123,7 +122,7 @@ describe('what is told', () => {
     expect(other.run('ZCARD', 'k')).toBe(':1\r\n');
   });
 
-  test('who was served waits no more', () => {
+  test('a served client is no longer reported as blocked', () => {
     const { other, id } = blocked('BLPOP', 'k', '0');
     other.run('RPUSH', 'k', 'a');
     expect(flagsOf(other, id)).toBe('N');
@@ -131,7 +130,7 @@ describe('what is told', () => {
     expect(field(other, 'commandstats', 'cmdstat_blpop')).toMatch(/^calls=1,.*failed_calls=0$/);
   });
 
-  test('a command that waits is slow or not when it is served', () => {
+  test('a blocked command enters the slow log when it is served', () => {
     const { other } = blocked('BLPOP', 'k', '0');
     other.run('CONFIG', 'SET', 'slowlog-log-slower-than', '0');
     other.run('SLOWLOG', 'RESET');
@@ -140,7 +139,7 @@ describe('what is told', () => {
     expect(other.run('SLOWLOG', 'GET', '1')).toContain('*3\r\n$5\r\nBLPOP\r\n$1\r\nk\r\n$1\r\n0\r\n');
   });
 
-  test('the latency monitor has a name for it', () => {
+  test('the latency monitor records the command-unblocking event', () => {
     const { server, other } = blocked('BLPOP', 'k', '0');
     other.run('CONFIG', 'SET', 'latency-monitor-threshold', '1');
     server.host.clockReadMicros = 2000;
@@ -148,7 +147,7 @@ describe('what is told', () => {
     expect(other.run('LATENCY', 'LATEST')).toContain('command-unblocking');
   });
 
-  test('an error on being served is an error of that command', () => {
+  test('an error while serving a blocked command counts against that command', () => {
     const { waiter, other } = blocked('BLMOVE', 's', 'd', 'LEFT', 'LEFT', '0');
     other.run('SET', 'd', 'v');
     other.run('RPUSH', 's', 'a');
@@ -168,7 +167,7 @@ describe('what is told', () => {
     expect(field(other, 'stats', 'total_error_replies')).toBe('1');
   });
 
-  test('LATENCY HISTOGRAM has who was served, and not who waits', () => {
+  test('LATENCY HISTOGRAM counts a served command but not one that timed out', () => {
     const { server, waiter, other } = blocked('BZPOPMIN', 'k', '0.1');
     server.advance(200);
     expect(other.run('LATENCY', 'HISTOGRAM', 'bzpopmin')).toBe('*0\r\n');
@@ -177,14 +176,14 @@ describe('what is told', () => {
     expect(other.run('LATENCY', 'HISTOGRAM', 'bzpopmin')).toContain('$5\r\ncalls\r\n:1\r\n');
   });
 
-  test('what is taken after a wait is a change', () => {
+  test('a pop for a blocked client counts in rdb_changes_since_last_save', () => {
     const { other } = blocked('BLPOP', 'k', '0');
     const before = Number(field(other, 'persistence', 'rdb_changes_since_last_save'));
     other.run('RPUSH', 'k', 'a');
     expect(Number(field(other, 'persistence', 'rdb_changes_since_last_save'))).toBe(before + 2);
   });
 
-  test('while nobody waits the engine has nobody to tell', () => {
+  test('the key observer is removed when no client is blocked', () => {
     const { server, other } = blocked('BLPOP', 'k', '0');
     expect(server.node.engine.observer).not.toBeNull();
     other.run('RPUSH', 'k', 'a');
@@ -194,7 +193,7 @@ describe('what is told', () => {
 });
 
 describe('streams', () => {
-  test('who reads one as a group is told when it expires between two commands', () => {
+  test('XREADGROUP is unblocked when its stream expires between commands', () => {
     const { server, waiter, other } = blocked('BLPOP', 'other', '0.001');
     server.advance(10);
     waiter.take();
@@ -205,7 +204,7 @@ describe('streams', () => {
     expect(waiter.take()).toBe('-UNBLOCKED the stream key no longer exists\r\n');
   });
 
-  test('a replica serves who waits there, too', () => {
+  test('XREAD BLOCK on a replica is served by a replicated XADD', () => {
     const sim = new TestNetwork(2, 1, 'cluster-enabled no', 'repl-diskless-sync-delay 0');
     const [primary, replica] = [sim.node(0), sim.node(1)];
     replica.run('REPLICAOF', '127.0.0.1', String(primary.port));
@@ -218,8 +217,8 @@ describe('streams', () => {
   });
 });
 
-describe('a change of role', () => {
-  test('who waits is told, and its connection ends', () => {
+describe('role change', () => {
+  test('REPLICAOF sends -UNBLOCKED to blocked clients and closes them', () => {
     const sim = new TestNetwork(2, 1, 'cluster-enabled no', 'repl-diskless-sync-delay 0');
     const [primary, other] = [sim.node(0), sim.node(1)];
     const waiter = primary.connect();
@@ -245,7 +244,7 @@ describe('in a cluster', () => {
     return { world: sim, here, there, waiter };
   }
 
-  test('who waits for a slot that is another one’s now is sent there', () => {
+  test('blocked clients get MOVED when their slot is assigned to another node', () => {
     const { world: sim, here, there, waiter } = pair();
     const reader = here.connect();
     expect(reader.run('XREAD', 'BLOCK', '0', 'STREAMS', 'k', '$')).toBe('');
@@ -256,21 +255,21 @@ describe('in a cluster', () => {
     expect(waiter.run('PING')).toBe('+PONG\r\n');
   });
 
-  test('a slot that is on its way is ours until it is not', () => {
+  test('a client stays blocked while its slot is migrating', () => {
     const { world: sim, here, there, waiter } = pair();
     here.run('CLUSTER', 'SETSLOT', SLOT_OF_K, 'MIGRATING', there.text('CLUSTER', 'MYID'));
     sim.advance(1000);
     expect(waiter.take()).toBe('');
   });
 
-  test('a slot that is nobody’s', () => {
+  test('a blocked client gets CLUSTERDOWN when its slot becomes unassigned', () => {
     const { world: sim, here, waiter } = pair('cluster-require-full-coverage no');
     here.run('CLUSTER', 'DELSLOTS', SLOT_OF_K);
     sim.advance(1000);
     expect(waiter.take()).toBe('-CLUSTERDOWN Hash slot not served\r\n');
   });
 
-  test('while the cluster is down', () => {
+  test('a blocked client gets CLUSTERDOWN when the cluster goes down', () => {
     const { world: sim, here, waiter } = pair('cluster-allow-reads-when-down yes');
     here.run('CLUSTER', 'DELSLOTS', '1');
     sim.advance(1000);

@@ -5,12 +5,12 @@ import { TestNode } from '../../support/test-node.js';
 
 test('CONFIG SET warns once about a directive that has no effect yet', () => {
   const server = new TestNode('save ""');
-  const warnings = (): string[] => server.log.filter((line) => line.includes('not yet served'));
+  const warnings = (): string[] => server.log.filter((line) => line.includes('not supported'));
   const client = server.connect();
   expect(client.cmd('CONFIG SET list-compress-depth 1')).toBe('+OK\r\n');
   expect(client.cmd('CONFIG SET maxmemory 1mb list-compress-depth 2')).toBe('+OK\r\n');
   expect(warnings()).toHaveLength(1);
-  expect(warnings()[0]).toContain("'list-compress-depth' is set but not yet served by this version: lists are not");
+  expect(warnings()[0]).toContain("'list-compress-depth' is set but not supported by this version: lists are not");
   expect(client.cmd('CONFIG SET list-compress-depth 0')).toBe('+OK\r\n');
   expect(client.cmd('CONFIG SET io-threads 4')).toMatch(/^-ERR/);
   expect(warnings()).toHaveLength(1);

@@ -21,7 +21,7 @@ const VALUES = [
   ...NUMBERS.flatMap((n) => [`${n} ${n}`, `1 ${n}`, `${n} ${n} ${n}`, `normal ${n} ${n} 1`, `pubsub 1 1 ${n}`]),
 ];
 
-/** The configuration of a file, or the error. */
+/** Loads a configuration file's text. Returns the configuration, or the error. */
 function load(text: string): Config | string {
   const file = Buffer.from(text, 'latin1');
   const line = parseCommandLine(

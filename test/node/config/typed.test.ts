@@ -1,6 +1,4 @@
-/**
- * Configuration files as editors save them, web pages show them and hands type them.
- */
+/** Configuration files with other encodings, look-alike characters from web pages, and typos. */
 import { describe, expect, test } from 'vitest';
 import { parseCommandLine } from '../../../src/node/config/command-line.js';
 import { rewriteConfig } from '../../../src/node/config/rewrite.js';
@@ -21,24 +19,24 @@ function opened(file: string | Uint8Array, ...argv: string[]) {
 
 function errorOf(file: string | Uint8Array): string {
   const line = started(file);
-  if (line.ok) throw new Error('it starts');
+  if (line.ok) throw new Error('expected a configuration error');
   return line.stderr;
 }
 
 const PLAIN = '# a cache\nport 7000\nmaxmemory 5mb\nrequirepass "sécret"\nsave ""\n';
 const utf16 = (text: string): Buffer => Buffer.from(text, 'utf16le');
 
-describe('a file in another form means the same', () => {
+describe('the encoding and line endings do not change the configuration', () => {
   // biome-ignore format: a table
   test.each<[string, string | Uint8Array]>([
     ['with a byte-order mark',         `\ufeff${PLAIN}`],
-    ['with line ends of Windows',      PLAIN.replaceAll('\n', '\r\n')],
-    ['with line ends of old Macs',     PLAIN.replaceAll('\n', '\r')],
+    ['with CRLF line endings',         PLAIN.replaceAll('\n', '\r\n')],
+    ['with CR line endings',           PLAIN.replaceAll('\n', '\r')],
     ['UTF-16',                         utf16(`\ufeff${PLAIN}`)],
-    ['UTF-16, the high byte first',    utf16(`\ufeff${PLAIN}`).swap16()],
-    ['UTF-16 without a mark',          utf16(PLAIN)],
-    ['the same, high byte first',      utf16(PLAIN).swap16()],
-    ['UTF-16 of Windows, and cut off', Buffer.concat([utf16(PLAIN.replaceAll('\n', '\r\n')), Buffer.of(0x0a)])],
+    ['UTF-16BE',                       utf16(`\ufeff${PLAIN}`).swap16()],
+    ['UTF-16 without a BOM',           utf16(PLAIN)],
+    ['UTF-16BE without a BOM',         utf16(PLAIN).swap16()],
+    ['truncated UTF-16 with CRLF', Buffer.concat([utf16(PLAIN.replaceAll('\n', '\r\n')), Buffer.of(0x0a)])],
   ])('%s', (_, file) => {
     const { config, notes } = opened(file);
     expect(config.show(['*'])).toEqual(opened(PLAIN).config.show(['*']));
@@ -46,28 +44,28 @@ describe('a file in another form means the same', () => {
   });
 });
 
-describe('a letter that only looks right', () => {
+describe('look-alike characters', () => {
   // biome-ignore format: a table
   test.each<[string, string, string]>([
-    // what                          line                                      directive and value
+    // case                          line                                      directive and value
     ['a no-break space',             'maxmemory\u00a05mb',                     'maxmemory 5242880'],
-    ['one behind a blank',           'maxmemory \u00a05mb',                    'maxmemory 5242880'],
+    ['one after a space',            'maxmemory \u00a05mb',                    'maxmemory 5242880'],
     ['one at the end',               'maxmemory 5mb\u00a0',                    'maxmemory 5242880'],
-    ['one before all',               '\u00a0 timeout 5',                       'timeout 5'],
+    ['one at the start',             '\u00a0 timeout 5',                       'timeout 5'],
     ['a full-width space',           'timeout\u30005',                         'timeout 5'],
     ['a zero-width space',           'time\u200bout 5\u200b',                  'timeout 5'],
     ['a long dash in a name',        'maxmemory\u2013policy allkeys-lru',      'maxmemory-policy allkeys-lru'],
     ['a long dash in a word',        'maxmemory-policy allkeys\u2014lru',      'maxmemory-policy allkeys-lru'],
-    ['a minus of mathematics',       'oom-score-adj-values \u22125 0 7',       'oom-score-adj-values -5 0 7'],
+    ['a Unicode minus sign',         'oom-score-adj-values \u22125 0 7',       'oom-score-adj-values -5 0 7'],
     ['curly quotes around a word',   'loglevel \u201cwarning\u201d',           'loglevel warning'],
-    ['curly quotes around nothing',  'save \u201c\u201d',                      'save '],
+    ['empty curly quotes',           'save \u201c\u201d',                      'save '],
     ['quotes of Windows-1252',       'loglevel \x93warning\x94',               'loglevel warning'],
     ['a space of Windows-1252',      'timeout\xa07',                           'timeout 7'],
     ['two addresses',                'bind 127.0.0.1\u00a0::1',                'bind 127.0.0.1 ::1'],
-    ['behind the name of free text', 'requirepass\u00a0secret',                'requirepass secret'],
-    ['a text that has no end else',  'requirepass \u201cmy secret\u201d',      'requirepass my secret'],
+    ['before a password', 'requirepass\u00a0secret',                'requirepass secret'],
+    ['curly quotes around a space',  'requirepass \u201cmy secret\u201d',      'requirepass my secret'],
     ['before a comment',             '\u200b# timeout 9',                      'timeout 0'],
-  ])('%s', (_, line, expected) => {
+  ])('are read as ASCII: %s', (_, line, expected) => {
     const isWindows = /[\x80-\xff]/.test(line) && !/[\u0100-\uffff]/.test(line) && _.includes('1252');
     const { config, notes } = opened(Buffer.from(`${line}\n`, isWindows ? 'latin1' : 'utf8'));
     const [name] = expected.split(' ');
@@ -76,10 +74,10 @@ describe('a letter that only looks right', () => {
 
   // biome-ignore format: a table
   test.each<[string, string, string]>([
-    ['requirepass \u201csecret\u201d',        '\u201csecret\u201d',      'has a curly quote (U+201C) at column 13, which is taken as a part of \'requirepass\'.'],
+    ['requirepass \u201csecret\u201d',        '\u201csecret\u201d',      'has a curly quote (U+201C) at column 13, which becomes part of \'requirepass\'.'],
     ['  requirepass secret\u00a0',            'secret\u00a0',            'has a no-break space (U+00A0) at column 21'],
     ['requirepass pass\u2013word',            'pass\u2013word',          'has a long dash (U+2013) at column 17'],
-  ])('is kept in a password, and named: %s', (line, password, note) => {
+  ])('are kept in a password, with a warning: %s', (line, password, note) => {
     const { config, notes } = opened(`timeout 1\n${line}\n`);
     expect(Buffer.from(config.requirepass, 'latin1').toString()).toBe(password);
     expect(notes).toEqual([expect.stringContaining(`WARNING: line 2 of the configuration ${note}`)]);
@@ -94,17 +92,17 @@ describe('a letter that only looks right', () => {
     'requirepass p\u00e0ssw\u00f6rd',
     'requirepass \u5bc6\u7801',
     '# \u201cquoted\u201d',
-  ])('is what was meant: %s', (line) => expect(opened(`${line}\n`).notes).toEqual([]));
+  ])('a correct line causes no warning: %s', (line) => expect(opened(`${line}\n`).notes).toEqual([]));
 
   // biome-ignore format: a table
   test.each<[string, Buffer, string]>([
-    ['a variable',          Buffer.from('requirepass $REDIS_PASSWORD'),   "gives 'requirepass' the name of a variable"],
-    ['not UTF-8',           Buffer.from('masterauth \xfc', 'latin1'),      "is not in UTF-8"],
-  ])('a text that may not be what was meant: %s', (_, line, note) => {
+    ['a variable',          Buffer.from('requirepass $REDIS_PASSWORD'),   "sets 'requirepass' to a variable name"],
+    ['not UTF-8',           Buffer.from('masterauth \xfc', 'latin1'),      "is not valid UTF-8"],
+  ])('a suspicious value causes a warning: %s', (_, line, note) => {
     expect(opened(line).notes).toEqual([expect.stringContaining(`WARNING: line 1 of the configuration ${note}`)]);
   });
 
-  test('is named where the line cannot be read', () => {
+  test('are named in the hint if the line is invalid', () => {
     expect(errorOf('timeout\u00a0five\n')).toContain(
       "\n>>> 'timeout\xc2\xa0five'\nargument couldn't be parsed into an integer\n" +
         'Hint: there is a no-break space (U+00A0) at column 8.',
@@ -112,21 +110,21 @@ describe('a letter that only looks right', () => {
   });
 });
 
-describe('a line that cannot be read', () => {
+describe('an invalid line gets a hint', () => {
   // biome-ignore format: a table
   test.each<[string, string]>([
-    ['maxmemory=5mb',                 "a blank parts 'maxmemory' from its value, without '='."],
-    ['maxmemory = 5mb',               "a blank parts 'maxmemory' from its value, without '='."],
-    ['maxmemory: 5mb',                "a blank parts 'maxmemory' from its value, without ':'."],
+    ['maxmemory=5mb',                 "separate 'maxmemory' from its value with a space, not with '='."],
+    ['maxmemory = 5mb',               "separate 'maxmemory' from its value with a space, not with '='."],
+    ['maxmemory: 5mb',                "separate 'maxmemory' from its value with a space, not with ':'."],
     ['; the port',                    'a comment begins with #.'],
-    ['timeout \x24{TIMEOUT}',         'variables are not replaced in this file.'],
-    ['requirepass my secret',         'a value with blanks needs quotes around it.'],
-    ['\x1b[32m# the port\x1b[0m',     'there is a letter that cannot be seen in this line: type it anew.'],
+    ['timeout \x24{TIMEOUT}',         'environment variables are not expanded in this file.'],
+    ['requirepass my secret',         'a value that contains spaces must be quoted.'],
+    ['\x1b[32m# the port\x1b[0m',     'this line contains an invisible character; retype it.'],
     ['maxmemory 5\u00a0mb',           'there is a no-break space (U+00A0) at column 12.'],
   ])('%s', (line, hint) => expect(errorOf(line)).toContain(`\nHint: ${hint}\n`));
 });
 
-describe('a name that nobody knows', () => {
+describe('an unknown directive', () => {
   // biome-ignore format: a table
   test.each<[string, string]>([
     ['cluster-require-full-coverange no',  "Hint: did you mean 'cluster-require-full-coverage'?"],
@@ -135,23 +133,23 @@ describe('a name that nobody knows', () => {
     ['maxmemory_policy noeviction',        "Hint: did you mean 'maxmemory-policy'?"],
     ['renam-command GET ""',               "Hint: did you mean 'rename-command'?"],
     ['set-max-listpack-entries 128',       "Hint: 'set-max-listpack-entries' is a directive of Redis 7.2 and later"],
-  ])('%s', (line, hint) => expect(errorOf(line)).toContain(`Bad directive or wrong number of arguments\n${hint}`));
+  ])('gets a hint: %s', (line, hint) => expect(errorOf(line)).toContain(`Bad directive or wrong number of arguments\n${hint}`));
 
-  test('has no hint where none is near', () => expect(errorOf('vm-enabled no')).not.toContain('Hint'));
+  test('gets no hint if no name is similar', () => expect(errorOf('vm-enabled no')).not.toContain('Hint'));
 });
 
-test('options of the command line count, whatever the file ends with', () => {
+test('command-line options apply even if the file contains zero bytes', () => {
   const { config, notes } = opened('# x\0\nmaxmemory 5mb\ntimeout 7\0 8\n\0\0', '--maxclients', '77');
   expect([config.maxmemory, config.timeout, config.maxclients]).toEqual([5_242_880, 7, 77]);
-  expect(notes).toEqual(['WARNING: line 3 of the configuration has a zero byte, which hides its rest.']);
+  expect(notes).toEqual(['WARNING: line 3 of the configuration has a zero byte; the rest of the line is ignored.']);
 });
 
-test('an option may have lost its two dashes to one long one', () => {
+test('an option may start with a Unicode dash instead of two hyphens', () => {
   const { config } = opened('timeout 1\n', '\u2014timeout', '5', '\u2013-requirepass', '\u2014x', '\u2014hz 20');
   expect([config.timeout, config.requirepass, config.hz]).toEqual([5, '\xe2\x80\x94x', 20]);
 });
 
-test('CONFIG REWRITE reads the file as the start did', () => {
+test('CONFIG REWRITE decodes the file in the same way as the loader', () => {
   const file = utf16('\ufeff# a\r\nmaxmemory\u00a05mb\r\n\u200btimeout 3\r\n');
   const { config } = opened(file);
   const text = rewriteConfig(textOf(file), config, { users: [], force: false });

@@ -1,6 +1,6 @@
 /**
- * Who is let in, by `requirepass`, by `user` lines and by the file that `aclfile` names. The answers are those of
- * redis-server 7.0.15 with the same file, but where a test says otherwise.
+ * Authentication settings from `requirepass`, `user` directives and `aclfile`. Expected replies come from Redis 7.0.15
+ * with the same configuration, unless a test says otherwise.
  */
 import { describe, expect, test } from 'vitest';
 import { isCommandName } from '../../../src/node/config/command-names.js';
@@ -12,7 +12,7 @@ import { TestNode, TestHost } from '../../support/test-node.js';
 const SECRET = '2bb80d537b1da3e38bd30361aa855686bde0eacd7162fef6a25fe97bf527a25b';
 const ALL = '~* &* +@all';
 
-/** What a new connection hears to PING, AUTH secret, AUTH default secret, PING: the first word of each answer. */
+/** Sends PING, AUTH secret, AUTH default secret and PING on a new connection. Returns the first word of each reply. */
 function heard(server: TestNode): string {
   const client = server.connect();
   const answers = ['PING', 'AUTH secret', 'AUTH default secret', 'PING'].map((line) => client.cmd(line));
@@ -23,33 +23,33 @@ const OPEN = '+PONG -ERR +OK +PONG';
 const LOCKED = '-NOAUTH +OK +OK +PONG';
 const SHUT = '-NOAUTH -WRONGPASS -WRONGPASS -NOAUTH';
 
-describe('the user default', () => {
+describe('the default user', () => {
   // biome-ignore format: a table
   test.each<[string, string[], string]>([
-    // what is special           lines                                                             heard
-    ['nothing said',             [],                                                               OPEN],
-    ['as CONFIG REWRITE has it', [`user default on nopass ${ALL}`],                                OPEN],
+    // case                      lines                                                             replies
+    ['no configuration',         [],                                                               OPEN],
+    ['the rewritten default', [`user default on nopass ${ALL}`],                                OPEN],
     ['requirepass',              ['requirepass secret'],                                           LOCKED],
     ['a password',               [`user default on >secret ${ALL}`],                               LOCKED],
-    ['its digest',               [`user default on #${SECRET} ${ALL}`],                            LOCKED],
-    ['several',                  [`user default on >a >secret <a ${ALL}`],                         LOCKED],
-    ['another case',             ['user default ON >secret ALLKEYS allchannels AllCommands'],      LOCKED],
-    ['nopass, then one',         [`user default on nopass >secret ${ALL}`],                        LOCKED],
-    ['one, then nopass',         [`user default on >secret nopass ${ALL}`],                        OPEN],
-    ['not what requirepass is',  ['requirepass other', `user default on >secret ${ALL}`],          LOCKED],
-    ['taken back by digest',     [`user default on >secret !${SECRET} ${ALL}`],                    SHUT],
-    ['taken back as a whole',    [`user default on >secret resetpass ${ALL}`],                     SHUT],
+    ['a password hash',          [`user default on #${SECRET} ${ALL}`],                            LOCKED],
+    ['several passwords',        [`user default on >a >secret <a ${ALL}`],                         LOCKED],
+    ['mixed-case rules',         ['user default ON >secret ALLKEYS allchannels AllCommands'],      LOCKED],
+    ['nopass, then a password',  [`user default on nopass >secret ${ALL}`],                        LOCKED],
+    ['a password, then nopass',  [`user default on >secret nopass ${ALL}`],                        OPEN],
+    ['a different requirepass',  ['requirepass other', `user default on >secret ${ALL}`],          LOCKED],
+    ['removal by hash',          [`user default on >secret !${SECRET} ${ALL}`],                    SHUT],
+    ['resetpass',                [`user default on >secret resetpass ${ALL}`],                     SHUT],
     ['reset',                    [`user default on >secret reset ${ALL}`],                         SHUT],
     ['off',                      ['user default off'],                                             SHUT],
-    ['never on',                 ['user default >secret'],                                         SHUT],
-    ['off, without password',    ['user default off nopass'],  '-NOAUTH -ERR -WRONGPASS -NOAUTH'],
-    ['another name',             [`user DEFAULT on >secret ${ALL}`],                               OPEN],
-    ['taken and given again',    [`user default on >secret ${ALL} -@dangerous +@dangerous`],       LOCKED],
-    ['keys by what is done',     ['user default on >secret %R~* %W~* &* +@all'],                   LOCKED],
-    ['channels for everybody',   ['user default on >secret ~* +@all', 'acl-pubsub-default allchannels'], LOCKED],
-  ])('%s', (_, lines, expected) => expect(heard(new TestNode(...lines))).toBe(expected));
+    ['no "on" rule',             ['user default >secret'],                                         SHUT],
+    ['off and nopass',           ['user default off nopass'],  '-NOAUTH -ERR -WRONGPASS -NOAUTH'],
+    ['an upper-case name',       [`user DEFAULT on >secret ${ALL}`],                               OPEN],
+    ['a re-added category',      [`user default on >secret ${ALL} -@dangerous +@dangerous`],       LOCKED],
+    ['%R and %W patterns',       ['user default on >secret %R~* %W~* &* +@all'],                   LOCKED],
+    ['default allchannels',      ['user default on >secret ~* +@all', 'acl-pubsub-default allchannels'], LOCKED],
+  ])('authentication with %s', (_, lines, expected) => expect(heard(new TestNode(...lines))).toBe(expected));
 
-  test('requirepass counts where only nopass is against it: Redis would be open', () => {
+  test('requirepass overrides nopass, unlike in Redis', () => {
     const server = new TestNode('requirepass secret', `user default on nopass ${ALL}`);
     expect(heard(server)).toBe(LOCKED);
     expect(server.node.access.startupLog.join()).toContain('requirepass overrides');
@@ -60,7 +60,7 @@ describe('the user default', () => {
     const admin = server.connect();
     admin.cmd('AUTH a');
     expect(admin.run('CONFIG', 'GET', 'requirepass')).toBe('*2\r\n$11\r\nrequirepass\r\n$0\r\n\r\n');
-    expect(admin.run('CONFIG', 'SET', 'requirepass', '')).toBe('+OK\r\n'); // it was '' before: nothing changes
+    expect(admin.run('CONFIG', 'SET', 'requirepass', '')).toBe('+OK\r\n'); // unchanged, so the passwords stay
     expect(heard(server)).toBe(LOCKED);
     admin.cmd('CONFIG SET requirepass new');
     expect(heard(server)).toBe(SHUT);
@@ -68,7 +68,7 @@ describe('the user default', () => {
     expect(heard(server)).toBe(OPEN);
   });
 
-  test('a refused change leaves them alone', () => {
+  test('a failed CONFIG SET keeps its passwords', () => {
     const server = new TestNode(`user default on >secret ${ALL}`);
     server.node.config.onAct('maxclients', () => 'no');
     const admin = server.connect();
@@ -77,7 +77,7 @@ describe('the user default', () => {
     expect(heard(server)).toBe(LOCKED);
   });
 
-  test('who came without a password is asked for the next one; who gave one is not', () => {
+  test('a new requirepass applies to open connections that never authenticated', () => {
     const server = new TestNode('requirepass a');
     const [stranger, friend] = [server.connect(), server.connect()];
     friend.cmd('AUTH a');
@@ -87,7 +87,7 @@ describe('the user default', () => {
     expect([stranger.cmd('PING'), friend.cmd('PING')]).toEqual(['-NOAUTH Authentication required.\r\n', '+PONG\r\n']);
   });
 
-  test('the log tells of users that are off, and of a server that nobody can enter', () => {
+  test('the startup log warns about disabled users and when no client can authenticate', () => {
     const notes = (...lines: string[]) => new TestNode(...lines).node.access.startupLog.map(([, text]) => text);
     expect(notes('user alice on >pw ~* &* +@all', 'user bob')).toEqual([
       expect.stringContaining("The user 'bob' is disabled"),
@@ -97,7 +97,7 @@ describe('the user default', () => {
   });
 });
 
-/** What ends a start with this file: the error of the configuration, or the lines of the log. */
+/** Returns the error that prevents startup with this configuration, or 'none'. */
 function refusalOf(conf: string, aclFile: string | null = null): string {
   const sim = pagesWorld((path) => (path === '/r.conf' ? Buffer.from(conf) : null));
   const line = parseCommandLine(['/r.conf'], sim);
@@ -108,7 +108,7 @@ function refusalOf(conf: string, aclFile: string | null = null): string {
   return new Node(host, line.config).access.startupErrors?.join('\n') ?? 'none';
 }
 
-describe('a start is refused', () => {
+describe('startup fails', () => {
   const place = (line: string, number = 1): string =>
     `Reading the configuration file, at line ${number}\n>>> '${line}'\n`;
 
@@ -125,9 +125,9 @@ describe('a start is refused', () => {
     ['user a on +get|',                   "Error in user declaration 'a': Syntax error"],
     ['user a on +config|get|x',           "Error in user declaration 'a': Allowing first-arg of a subcommand is not supported"],
     ['user alice on (~a',                 "Error in user declaration 'alice': Unknown command or category name in ACL"],
-  ])('%s', (line, error) => expect(refusalOf(line)).toContain(`${place(line)}${error}\n`));
+  ])('on an invalid rule: %s', (line, error) => expect(refusalOf(line)).toContain(`${place(line)}${error}\n`));
 
-  test('a user that is there twice', () => {
+  test('on a duplicate user', () => {
     expect(refusalOf('user a on\nuser a off\n')).toContain(
       "Error in user declaration 'a': Duplicate user found. A user",
     );
@@ -138,11 +138,11 @@ describe('a start is refused', () => {
     ['user a on +@nocat',         "Error in user declaration '+@nocat': Unknown command or category name in ACL"],
     ['user a +xadd -eval|x',      "Error in user declaration '-eval|x': Unknown command or category name in ACL"],
     ['user "a b" on',             "Error in user declaration 'a b': Spaces not allowed in ACL usernames"],
-  ])('where Redis still waits for modules: %s', (line, error) =>
+  ])('on an error that Redis reports only after loading modules: %s', (line, error) =>
     expect(refusalOf(`\n${line}`)).toContain(`${place(line, 2)}${error}\n`),
   );
 
-  test('by a line that acl-pubsub-default makes wrong, further down', () => {
+  test('on a rule that a later acl-pubsub-default makes invalid', () => {
     expect(refusalOf('user a &x\nacl-pubsub-default allchannels\n')).toMatch(
       /^Error loading ACL rule '&x' for the user named 'a': Adding a pattern .*\nCritical error while loading/,
     );
@@ -156,13 +156,13 @@ describe('aclfile', () => {
 
   // biome-ignore format: a table
   test.each<[string, string | null, string]>([
-    ['missing',             null,                             "Error loading ACLs, opening file '/u.acl': No such file or directory"],
-    ['errors add up',       'user a bogus\nuser b +@x\n\nuser a\nuser\n', `/u.acl:1: Syntax error. /u.acl:2: Error in applying operation '+@x': Unknown command or category name in ACL. WARNING: Duplicate user 'a' found on line 4. /u.acl:5 should start with user keyword followed by the username.${END}`],
-    ['two blanks',          'user  default on\n',             `/u.acl:1: Syntax error.${END}`],
+    ['a missing file',      null,                             "Error loading ACLs, opening file '/u.acl': No such file or directory"],
+    ['several errors',      'user a bogus\nuser b +@x\n\nuser a\nuser\n', `/u.acl:1: Syntax error. /u.acl:2: Error in applying operation '+@x': Unknown command or category name in ACL. WARNING: Duplicate user 'a' found on line 4. /u.acl:5 should start with user keyword followed by the username.${END}`],
+    ['two spaces',          'user  default on\n',             `/u.acl:1: Syntax error.${END}`],
     ['a tab in a name',     'user a\ton\n',                   `'/u.acl:1: username 'a\ton' contains invalid characters.${END}`],
-  ])('%s', (_, file, error) => expect(refusalOf('aclfile /u.acl\n', file)).toBe(ABORTED + error));
+  ])('startup fails with %s', (_, file, error) => expect(refusalOf('aclfile /u.acl\n', file)).toBe(ABORTED + error));
 
-  test('and users beside it', () => {
+  test('cannot be combined with user directives', () => {
     expect(refusalOf('aclfile /u.acl\nuser a on\n', '')).toMatch(/^Configuring Redis with users defined in redis.conf/);
   });
 
@@ -182,23 +182,25 @@ describe('aclfile', () => {
   test.each<[string, string, string]>([
     ['a password',              `user default on >secret ${ALL}\r\nuser a on\r\n`,  LOCKED],
     ['off',                     'user default off\n',                               SHUT],
-    ['nobody',                  '',                                                 OPEN],
-    ['others alone',            `user alice on >secret ${ALL}`,                     OPEN],
-  ])('%s', (_, file, expected) => expect(heard(withFile(file))).toBe(expected));
+    ['an empty file',           '',                                                 OPEN],
+    ['only other users',        `user alice on >secret ${ALL}`,                     OPEN],
+  ])('authentication with %s', (_, file, expected) => expect(heard(withFile(file))).toBe(expected));
 
-  test('requirepass counts where the file does not speak of default: Redis would be open', () => {
+  test('requirepass applies if the file does not define the default user, unlike in Redis', () => {
     expect(heard(withFile('', 'requirepass secret'))).toBe(LOCKED);
   });
 });
 
-describe('commands that a configuration may name', () => {
-  test.each(['get', 'config|get', 'eval', 'xadd', 'acl|setuser'])('%s', (name) =>
+describe('isCommandName', () => {
+  test.each(['get', 'config|get', 'eval', 'xadd', 'acl|setuser'])('accepts %s', (name) =>
     expect(isCommandName(name)).toBe(true),
   );
-  test.each(['nonsense', 'config|nonsense', 'GET', ''])('not %j', (name) => expect(isCommandName(name)).toBe(false));
+  test.each(['nonsense', 'config|nonsense', 'GET', ''])('rejects %j', (name) =>
+    expect(isCommandName(name)).toBe(false),
+  );
 });
 
-test('CONFIG REWRITE keeps all users, and digests for passwords', () => {
+test('CONFIG REWRITE writes all users, with hashed passwords', () => {
   const server = new TestNode('user zoe on >secret ~a', `user default on nopass ${ALL}`, 'user al');
   server.node.config.file = '/r.conf';
   expect(server.connect().cmd('CONFIG REWRITE')).toBe('+OK\r\n');

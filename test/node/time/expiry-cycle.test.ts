@@ -1,10 +1,10 @@
-/** Active expiry has the time that it has in Redis, in slices. Here each look at the clock takes a quarter of a ms. */
+/** Active expiry gets the same time budget as in Redis, in slices. Each clock read takes 0.25 ms in these tests. */
 import { expect, test } from 'vitest';
 import { Expiry } from '../../../src/keyspace/maintenance/expiry.js';
 import { ExpiryCycle } from '../../../src/node/time/expiry-cycle.js';
 import { CommandRunner } from '../../support/command-runner.js';
 
-/** A server whose databases have so many dead keys each. */
+/** Creates a server with the given number of expired keys in each database. */
 function withDead(...counts: number[]) {
   const server = new CommandRunner();
   for (const [index, count] of counts.entries()) {
@@ -25,7 +25,7 @@ function withDead(...counts: number[]) {
   return { cycle, expiry, slices, serveInTurnsOf, sizes };
 }
 
-test('a quarter of a tick is used, in short slices, and no database waits for another', () => {
+test('expiry uses a quarter of a tick in short slices, and a large database does not starve a small one', () => {
   const { cycle, expiry, slices, serveInTurnsOf, sizes } = withDead(4000, 30);
   cycle.tick(100);
   serveInTurnsOf(0);
@@ -34,21 +34,21 @@ test('a quarter of a tick is used, in short slices, and no database waits for an
   expect([sizes()[1], expiry.timeCapReached]).toEqual([0, 1]);
 });
 
-test('it ends when all databases are done', () => {
+test('the cycle ends when no database has expired keys', () => {
   const { cycle, expiry, serveInTurnsOf, sizes } = withDead(200, ...Array(15).fill(1));
   cycle.tick(100);
   serveInTurnsOf(0);
   expect([...sizes(), expiry.timeCapReached]).toEqual(Array(17).fill(0));
 });
 
-test('behind long turns of clients its slices are longer', () => {
+test('slices are longer after long event-loop iterations', () => {
   const { cycle, slices, serveInTurnsOf } = withDead(4000);
   cycle.tick(100);
   serveInTurnsOf(30);
   expect(slices).toEqual([1.5, 10.5, 10.5, 3]);
 });
 
-test('no key goes while the node rests; the next tick goes on', () => {
+test('no key expires while periodic tasks are paused, and the next tick resumes expiry', () => {
   const { cycle, serveInTurnsOf, sizes } = withDead(500);
   cycle.tick(100);
   const before = sizes();

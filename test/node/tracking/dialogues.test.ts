@@ -1,6 +1,4 @@
-/**
- * CLIENT TRACKING as several clients of one server hear it, recorded from redis-server 7.0.15.
- */
+/** Replays multi-client CLIENT TRACKING sessions, recorded from Redis 7.0.15. */
 import { playDialogues } from '../../support/play-dialogues.js';
 
 playDialogues('tracking');

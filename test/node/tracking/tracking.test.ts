@@ -1,6 +1,4 @@
-/**
- * Client-side caching within a whole node: what it costs, its limit, and where it is better than 7.0.15.
- */
+/** Client-side caching on a complete node: overhead, the table limit, and improvements over Redis 7.0.15. */
 import { describe, expect, test } from 'vitest';
 import { ALERT } from '../../../src/commands/command-checks.js';
 import { keySlot } from '../../../src/slots/key-slot.js';
@@ -9,7 +7,7 @@ import { TestNode, type TestConnection } from '../../support/test-node.js';
 const invalid = (...keys: readonly string[]): string =>
   `>2\r\n$10\r\ninvalidate\r\n*${keys.length}\r\n${keys.map((key) => `$${key.length}\r\n${key}\r\n`).join('')}`;
 
-/** A client of RESP3 that tracks. */
+/** Connects a RESP3 client with tracking enabled. */
 function reader(server: TestNode, ...options: readonly string[]): TestConnection {
   const client = server.connect();
   client.cmd('HELLO 3');
@@ -22,8 +20,8 @@ function figures(client: TestConnection): number[] {
   return [...info.matchAll(/\r\ntracking_\w+:(\d+)/g)].map(([, figure]) => Number(figure));
 }
 
-describe('what it costs', () => {
-  test('nothing before somebody tracks, and nothing when the last client that has read is gone', () => {
+describe('overhead', () => {
+  test('tracking is inactive before the first client enables it and after the last one disconnects', () => {
     const server = new TestNode('save ""');
     const { engine, checks, tracking } = server.node;
     const other = server.connect();
@@ -45,7 +43,7 @@ describe('what it costs', () => {
     expect(isIdle()).toBe(true);
   });
 
-  test('what is remembered counts as used memory', () => {
+  test('the tracking table counts toward used memory', () => {
     const server = new TestNode('save ""');
     const client = reader(server);
     const before = server.node.memory.usedBytes();
@@ -57,7 +55,7 @@ describe('what it costs', () => {
 });
 
 describe('tracking-table-max-keys', () => {
-  test('keys beyond are told of as if they had changed, before the next reply', () => {
+  test('keys above the limit are invalidated before the next reply', () => {
     const server = new TestNode('save ""', 'tracking-table-max-keys 2');
     const client = reader(server);
     client.cmd('MGET a b c');
@@ -66,7 +64,7 @@ describe('tracking-table-max-keys', () => {
     expect(figures(client)).toEqual([1, 2, 2, 0]);
   });
 
-  test('a lower limit is reached without any command', () => {
+  test('a lowered limit is enforced in the background', () => {
     const server = new TestNode('save ""');
     const client = reader(server);
     client.run('MGET', ...Array.from({ length: 1000 }, (_, i) => `k${i}`));
@@ -77,8 +75,8 @@ describe('tracking-table-max-keys', () => {
   });
 });
 
-describe('keys that go without an order', () => {
-  test('evicted ones are told of in front of the reply to the command that needed room', () => {
+describe('keys that the server deletes', () => {
+  test('an evicted key is invalidated before the reply to the command that caused the eviction', () => {
     const server = new TestNode('save ""', 'maxmemory-policy allkeys-lru');
     const client = reader(server);
     client.run('SET', 'old', 'x'.repeat(100_000));
@@ -88,7 +86,7 @@ describe('keys that go without an order', () => {
     expect(client.run('SET', 'new', 'x'.repeat(100_000))).toBe(`${invalid('old')}+OK\r\n`);
   });
 
-  test('those of a slot that goes to another node', () => {
+  test('the keys of a lost slot are invalidated', () => {
     const server = new TestNode('save ""');
     const client = reader(server);
     client.cmd('SET a 1');
@@ -99,7 +97,7 @@ describe('keys that go without an order', () => {
   });
 });
 
-test('a client that hears for another one hears of its own changes behind the reply, and not within EXEC', () => {
+test('a REDIRECT target gets invalidations for its own writes after the reply, and not inside EXEC', () => {
   const server = new TestNode('save ""');
   const listener = server.connect();
   listener.cmd('HELLO 3');
@@ -110,7 +108,7 @@ test('a client that hears for another one hears of its own changes behind the re
   expect(listener.cmd('EXEC')).toBe(`*2\r\n+OK\r\n+PONG\r\n${invalid('b')}`);
 });
 
-test('a prefix that was asked for in the middle of a turn means what is changed from then on', () => {
+test('BCAST enabled within a pipeline invalidates only later writes', () => {
   const server = new TestNode('save ""');
   const client = server.connect();
   client.cmd('HELLO 3');

@@ -1,16 +1,16 @@
 /**
- * Adds a line below an error of the configuration if its cause can be guessed: the slips of tutorials, web pages and
- * hands. '' where there is nothing to say.
+ * Guesses the cause of a configuration error and returns a hint to print below it. The hints cover typos and mistakes
+ * that come from copying tutorials and web pages.
  */
 import { nearest } from './nearest.js';
 import type { Config } from '../config.js';
 import type { LookAlike } from './look-alikes.js';
 import { cText, splitArguments } from '../setting.js';
 
-/** Lines that are no directives of the table, and yet understood. */
+/** Keywords that the loader accepts although they are not in the directive table. */
 export const OTHER_LINES = ['include', 'rename-command', 'user', 'loadmodule', 'sentinel'];
 
-/** Directives of other versions: people take a redis.conf from the web. */
+/** Directives of other versions and forks, which appear in redis.conf files copied from the web. */
 const ELSEWHERE = new Map([
   ['set-max-listpack-entries', 'Redis 7.2 and later'],
   ['set-max-listpack-value', 'Redis 7.2 and later'],
@@ -24,7 +24,7 @@ const ELSEWHERE = new Map([
   ['multi-master', 'KeyDB'],
 ]);
 
-/** Placeholder for a value that was to be filled in: `${REDIS_PASSWORD}`. */
+/** Matches an unexpanded environment variable, such as `${REDIS_PASSWORD}`. */
 const VARIABLE = /^\$(?:\{\w+\}|[A-Z][A-Z0-9_]*)$/;
 
 export const isVariable = (value: string): boolean => VARIABLE.test(value);
@@ -36,18 +36,18 @@ interface Slip {
   readonly config: Config;
 }
 
-/** Functions that each know one slip, and say what to do; null if it is another one. */
+/** Each function recognises one mistake and returns advice, or null if the mistake does not apply. */
 const GUESSES: readonly ((slip: Slip) => string | null)[] = [
   ({ line }) => (/^(?:;|\/\/)/.test(line) ? 'a comment begins with #.' : null),
   commentBehindValue,
   severalDirectives,
   otherSyntax,
-  ({ args }) => (args.some(isVariable) ? 'variables are not replaced in this file.' : null),
+  ({ args }) => (args.some(isVariable) ? 'environment variables are not expanded in this file.' : null),
   valueWithBlanks,
   controlLetter,
 ];
 
-/** `line` is a byte string, and `letters` are those in it that look like others. */
+/** Returns a hint, or '' if there is none. `line` is a byte string, and `chars` are its look-alike characters. */
 export function hintFor(line: string, letters: readonly LookAlike[], config: Config): string {
   const [first, ...args] = splitArguments(line) ?? line.split(' ');
   const slip = { line, name: cText(first ?? '').toLowerCase(), args, config };
@@ -62,37 +62,38 @@ export function hintFor(line: string, letters: readonly LookAlike[], config: Con
 
 function commentBehindValue({ name, args }: Slip): string | null {
   const isComment = (word: string): boolean => (name === 'user' ? word === '#' : word.startsWith('#'));
-  if (!args.some(isComment)) return null; // a user has passwords that begin so
-  return 'a comment needs a line of its own; what stands behind # here is read as arguments.';
+  if (!args.some(isComment)) return null; // in a user line, # starts a password hash
+  return 'a comment needs its own line; the text after # is parsed as arguments.';
 }
 
 function severalDirectives({ args, config }: Slip): string | null {
   const next = args.slice(1).find((word) => config.find(word) !== undefined);
   if (next === undefined) return null;
-  return `each directive needs a line of its own; '${next}' looks like the beginning of the next one.`;
+  return `each directive needs its own line; '${next}' looks like the start of another directive.`;
 }
 
-/** Recognises the syntax of other files: `maxmemory=5mb` and `maxmemory: 5mb`. */
+/** Recognises the syntax of other file formats: `maxmemory=5mb` and `maxmemory: 5mb`. */
 function otherSyntax({ line, config }: Slip): string | null {
   const [, name, sign] = /^([\w-]+)\s*([=:])/.exec(line) ?? [];
   if (name === undefined || config.find(name) === undefined) return null;
-  return `a blank parts '${name}' from its value, without '${sign}'.`;
+  return `separate '${name}' from its value with a space, not with '${sign}'.`;
 }
 
 function valueWithBlanks({ name, args, config }: Slip): string | null {
-  return args.length > 1 && config.find(name)?.isFreeText ? 'a value with blanks needs quotes around it.' : null;
+  return args.length > 1 && config.find(name)?.isFreeText ? 'a value that contains spaces must be quoted.' : null;
 }
 
-/** Recognises control characters, such as colours of a terminal. */
+/** Recognises control characters, such as terminal colour codes. */
 function controlLetter({ line }: Slip): string | null {
   const at = [...line].findIndex((letter) => (letter < ' ' && letter !== '\t') || letter === '\x7f');
-  return at < 0 ? null : 'there is a letter that cannot be seen in this line: type it anew.';
+  return at < 0 ? null : 'this line contains an invisible character; retype it.';
 }
 
 function misspelt({ name, config }: Slip): string | null {
   if (OTHER_LINES.includes(name) || config.find(name) !== undefined) return null;
   const origin = ELSEWHERE.get(name);
-  if (origin !== undefined) return `'${name}' is a directive of ${origin}; this server has those of Redis 7.0.`;
+  if (origin !== undefined)
+    return `'${name}' is a directive of ${origin}; this server supports the directives of Redis 7.0.`;
   const meant = nearest(name.replaceAll('_', '-'), [...config.names(), ...OTHER_LINES]);
   return meant === null ? null : `did you mean '${meant}'?`;
 }

@@ -1,20 +1,20 @@
 /**
- * Letters of web pages and word processors that look like those a configuration is made of.
+ * Detects Unicode characters from web pages and word processors that look like ASCII configuration syntax.
  *
  *   maxmemory°5mb      requirepass “secret”      maxmemory–policy noeviction       ° is a no-break space
  *
- * Where only a name, a number or a word can stand, they mean what they look like, and are read so. In a password or a
- * path they may be meant: there they stay, as in Redis, and the log names them. Text in straight quotes stays as it was
- * typed.
+ * In a name, a number or a keyword, the loader reads them as the ASCII characters they resemble. In a password or a
+ * path they may be intentional, so the loader keeps them, as Redis does, and logs a warning. Text in straight quotes is
+ * never changed.
  */
 
-/** `column` counts letters of the line, from 1. `at` and `length` are bytes of the byte string. */
+/** `column` counts characters from 1. `at` and `length` are measured in bytes. */
 export interface LookAlike {
   readonly name: string;
   readonly column: number;
   readonly at: number;
   readonly length: number;
-  /** The letter that was meant, or '' for one that cannot be seen. */
+  /** The ASCII replacement, or '' for an invisible character. */
   readonly meant: string;
 }
 
@@ -22,28 +22,28 @@ type Row = readonly [first: number, last: number, meant: string, name: string];
 
 // biome-ignore format: a table
 const ROWS: readonly Row[] = [
-  // letters           meant    what people call it
+  // code points       ASCII    description
   [0x00a0, 0x00a0,     ' ',     'a no-break space'],
   [0x00ad, 0x00ad,     '',      'an invisible hyphen'],
-  [0x2000, 0x200a,     ' ',     'a space of a certain width'],
-  [0x200b, 0x200f,     '',      'an invisible letter'],
+  [0x2000, 0x200a,     ' ',     'a typographic space'],
+  [0x200b, 0x200f,     '',      'an invisible character'],
   [0x2010, 0x2015,     '-',     'a long dash'],
   [0x2018, 0x201b,     "'",     'a curly quote'],
   [0x201c, 0x201f,     '"',     'a curly quote'],
   [0x2028, 0x2029,     ' ',     'a line separator'],
-  [0x202a, 0x202e,     '',      'an invisible letter'],
+  [0x202a, 0x202e,     '',      'an invisible character'],
   [0x202f, 0x202f,     ' ',     'a no-break space'],
-  [0x205f, 0x205f,     ' ',     'a space of a certain width'],
-  [0x2060, 0x2064,     '',      'an invisible letter'],
-  [0x2212, 0x2212,     '-',     'a minus of mathematics'],
+  [0x205f, 0x205f,     ' ',     'a typographic space'],
+  [0x2060, 0x2064,     '',      'an invisible character'],
+  [0x2212, 0x2212,     '-',     'a Unicode minus sign'],
   [0x3000, 0x3000,     ' ',     'a full-width space'],
-  [0xfeff, 0xfeff,     '',      'an invisible letter'],
+  [0xfeff, 0xfeff,     '',      'an invisible character'],
   [0xff02, 0xff02,     '"',     'a full-width quote'],
   [0xff07, 0xff07,     "'",     'a full-width quote'],
   [0xff0d, 0xff0d,     '-',     'a full-width dash'],
 ];
 
-/** Look-alikes as bytes of Windows-1252, for files that are not UTF-8. */
+/** Maps Windows-1252 bytes to the code points of look-alikes, for files that are not UTF-8. */
 const WINDOWS = new Map([
   [0x91, 0x2018],
   [0x92, 0x2019],
@@ -60,7 +60,7 @@ export function isUtf8(line: string): boolean {
   return Buffer.from(bytes.toString('utf8'), 'utf8').equals(bytes);
 }
 
-/** Finds look-alikes outside of straight quotes, in the order of the line, which is a byte string. */
+/** Returns the look-alikes outside straight quotes, from left to right. `line` is a byte string. */
 export function lookAlikes(line: string): LookAlike[] {
   if (!/[\x80-\xff]/.test(line)) return [];
   const text = Buffer.from(line, 'latin1').toString('utf8');
@@ -82,7 +82,7 @@ export function lookAlikes(line: string): LookAlike[] {
 
 const rowOf = (code: number): Row | undefined => ROWS.find(([first, last]) => code >= first && code <= last);
 
-/** Whether a letter stands in quotes, as `splitArguments` reads them. */
+/** Tracks whether the current character is inside quotes, following the rules of `splitArguments`. */
 class Quotes {
   private open = '';
   private escaped = false;
@@ -99,7 +99,7 @@ class Quotes {
   }
 }
 
-/** Replaces these letters of the line by those that were meant. */
+/** Replaces the given look-alikes with their ASCII equivalents. */
 export function asMeant(line: string, letters: readonly LookAlike[]): string {
   let [text, from] = ['', 0];
   for (const { at, length, meant } of letters) {
@@ -109,7 +109,7 @@ export function asMeant(line: string, letters: readonly LookAlike[]): string {
   return text + line.slice(from);
 }
 
-/** Signs that stand for the meant letters in the shape of a line: no byte string has them. */
+/** Placeholders for each kind of look-alike. They are above U+00FF, so they cannot occur in a byte string. */
 const SIGNS = new Map([
   [' ', '␠'],
   ['', '∅'],
@@ -119,8 +119,8 @@ const SIGNS = new Map([
 ]);
 
 /**
- * Look-alikes in front of the value: around the name of the directive, within it, and right behind it. None of them can
- * be meant, as names are plain letters.
+ * Returns the look-alikes before, inside and directly after the directive name. These are never intentional, because
+ * names are ASCII.
  */
 export function beforeValue(line: string, letters: readonly LookAlike[]): readonly LookAlike[] {
   const shape = asMeant(

@@ -1,10 +1,6 @@
-/**
- * The name that was probably meant: the one with the fewest letters wrong.
- *
- *   coverange ─▶ coverage      one letter too many, too few, another one, or two in the wrong order: each counts one
- */
+/** Suggests the closest name for a misspelled one, by edit distance: `coverange` → `coverage`. */
 
-/** Finds the nearest name; null if none is near: a name may have one letter in six wrong, a short one one. */
+/** Returns the closest name, or null. Allows one edit per six characters, and at least one. */
 export function nearest(word: string, names: Iterable<string>): string | null {
   let found: string | null = null;
   let least = Math.max(1, Math.floor(word.length / 6)) + 1;
@@ -17,7 +13,7 @@ export function nearest(word: string, names: Iterable<string>): string | null {
   return found;
 }
 
-/** Counts the slips that turn one word into the other, row by row for their first letters. */
+/** Computes the edit distance. An insertion, a deletion, a substitution and a transposition each count as one. */
 function slipsBetween(a: string, b: string): number {
   let twoAbove: number[] = [];
   let above = Array.from({ length: b.length + 1 }, (_, j) => j);

@@ -1,26 +1,26 @@
 /**
- * The bytes of a configuration file, whatever editor saved them, as lines of byte strings.
+ * Decodes a configuration file into byte strings, whichever editor saved it.
  *
- *   EF BB BF p o r t        a mark at the beginning says how the text is written, and is not part of it
- *   FF FE p 00 o 00 …       UTF-16, with its mark or without: every other byte of plain letters is zero
- *   p o r t \r b i n d      a file without a single line feed has the line ends of old Macs
- *   x 00 …                  to Redis a text ends at a zero byte: so does the line, and the next one is read
+ *   EF BB BF p o r t        a byte order mark (BOM) is removed
+ *   FF FE p 00 o 00 …       UTF-16 is detected by its BOM, or by a zero in every other byte
+ *   p o r t \r b i n d      in a file without any LF, CR ends a line (classic Mac OS)
+ *   x 00 …                  a zero byte hides the rest of its line
  */
 import { trim } from '../../../base/quoting.js';
 import { cText } from '../setting.js';
 
-/** Fewest pairs of bytes by which UTF-16 is recognised: in a shorter text the zeros might be chance. */
+/** Minimum number of code units for detecting UTF-16 without a BOM. In less text, zeros could be a coincidence. */
 const PAIRS_MIN = 4;
 
 type Order = 'low byte first' | 'high byte first';
 
-/** Text of a file as a byte string: one character per byte of UTF-8. */
+/** Returns the file's text as a byte string, with one character per UTF-8 byte. */
 export function textOf(bytes: Uint8Array): string {
   const text = inUtf8(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)).toString('latin1');
   return text.includes('\n') ? text : text.replaceAll('\r', '\n');
 }
 
-/** Lines of a file, without blanks around them, and up to a zero byte. */
+/** Returns the file's lines, each cut at the first zero byte and trimmed. */
 export function linesOf(bytes: Uint8Array): string[] {
   return textOf(bytes)
     .split('\n')
@@ -36,11 +36,11 @@ function inUtf8(bytes: Buffer): Buffer {
 }
 
 function decodeUtf16(bytes: Buffer, order: Order): string {
-  const whole = Buffer.from(bytes.subarray(0, bytes.length & ~1)); // a copy, as it may be turned over
+  const whole = Buffer.from(bytes.subarray(0, bytes.length & ~1)); // a copy, because swap16 works in place
   return (order === 'low byte first' ? whole : whole.swap16()).toString('utf16le');
 }
 
-/** Byte order of a text in UTF-16; null if it is none. */
+/** Returns the byte order of UTF-16 text, or null if the text is not UTF-16. */
 function orderOf(bytes: Buffer): Order | null {
   if (bytes[0] === 0xff && bytes[1] === 0xfe) return 'low byte first';
   if (bytes[0] === 0xfe && bytes[1] === 0xff) return 'high byte first';
