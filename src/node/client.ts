@@ -196,7 +196,7 @@ export class Client extends BaseClient implements Session {
   }
 
   watchesTouched(): boolean {
-    if (!this.isWatchDirty) this.node.watchedKeys.lookAtAll(this);
+    if (!this.isWatchDirty) this.node.watchedKeys.expireWatchedKeys(this);
     return this.isWatchDirty;
   }
 

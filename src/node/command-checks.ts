@@ -54,7 +54,7 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
       this.wasOutOfMemory = !memory.performEvictions();
       if (this.wasOutOfMemory) return false;
     }
-    this.node.tracking.tellNow(client); // invalidate evicted keys before the client reads again
+    this.node.tracking.flushDeferred(client); // invalidate evicted keys before the client reads again
     return memory.canAllocate(bytes) || client.fromPrimary;
   }
 
@@ -69,11 +69,11 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
   }
 
   reportDuration(request: Request, id: number, client: Client, micros: number): void {
-    this.node.diagnosis.took(request, id, client, micros);
+    this.node.diagnosis.recordCommand(request, id, client, micros);
   }
 
   feedMonitors(request: Request, client: Client): void {
-    this.node.diagnosis.ran(request, client);
+    this.node.diagnosis.feedMonitors(request, client);
   }
 
   suspend(request: Request, client: Client, mark: number): void {
@@ -86,8 +86,8 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
   }
 
   limitTracking(client: Client): void {
-    this.node.tracking.keepLimit();
-    this.node.tracking.tellNow(client);
+    this.node.tracking.enforceLimit();
+    this.node.tracking.flushDeferred(client);
   }
 
   afterRequest(id: number, client: Client): void {

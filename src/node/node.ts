@@ -116,7 +116,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     this.server = new Administration(this);
     this.diagnosis = new Diagnosis(this);
     this.memory.usageOf.busLinks = () => this.membership?.linkBytes ?? 0;
-    this.memory.expiryCycle.mustRest = () => this.migration.isExecSuspended || this.loading.progress !== null;
+    this.memory.expiryCycle.isPaused = () => this.migration.isExecSuspended || this.loading.progress !== null;
     this.memory.onCheckChange = (isOn) => this.checks.set('memory', isOn);
     config.onAct('maxmemory', () => this.memory.limitChanged());
     config.onChange(() => this.applyConfig());
@@ -149,7 +149,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     if (this.migration.isExecSuspended) return this.membership?.tick();
     if (this.loading.progress !== null) return this.server.shutdown.tick();
     this.memory.tick(CRON_MS);
-    if (this.memory.expiry.enabled) this.keyEvents.ownMortals?.expire();
+    if (this.memory.expiry.enabled) this.keyEvents.replicaExpiry?.expire();
     this.clientEviction.tick();
     this.server.tick();
     this.storage.tick();
@@ -159,7 +159,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     this.membership?.replicated(this.replication.clusterInfo);
     this.membership?.tick();
     this.blocking.redirect(this.redirector);
-    this.tracking.keepLimit();
+    this.tracking.enforceLimit();
   }
 
   /**
@@ -231,7 +231,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     const waiting = this.checks.endPause(cause);
     this.updateExpiry();
     // Resume them later, because another client's replies may be half written.
-    if (waiting.length > 0) this.host.endOfIteration(() => this.blocking.letGoOn(waiting));
+    if (waiting.length > 0) this.host.endOfIteration(() => this.blocking.resumeClients(waiting));
   }
 
   /**

@@ -22,7 +22,7 @@ const END = 2;
 /** Length of a verbatim string's format, such as `txt`. */
 const FORMAT = 3;
 /** Lua stack slots to reserve for each nesting level of a reply. */
-const ROOM = 4;
+const STACK_SLOTS = 4;
 
 export class FromReply {
   private buf: Buffer = Buffer.alloc(0);
@@ -103,7 +103,7 @@ export class FromReply {
   private pushArray(state: number, count: number): void {
     const { api } = this.lua;
     if (count < 0) return api.lua_pushboolean(state, 0);
-    api.lua_checkstack(state, ROOM);
+    api.lua_checkstack(state, STACK_SLOTS);
     api.lua_createtable(state, count, 0);
     for (let i = 1; i <= count; i++) {
       this.pushNext(state);
@@ -114,7 +114,7 @@ export class FromReply {
   /** Pushes a status or error reply as a table with one field. */
   private pushLine(state: number, name: 'ok' | 'err', from: number, end: number): void {
     const { lua } = this;
-    lua.api.lua_checkstack(state, ROOM);
+    lua.api.lua_checkstack(state, STACK_SLOTS);
     lua.api.lua_createtable(state, 0, 1);
     lua.pushBytes(state, this.buf, from, end - from);
     lua.api.lua_setfield(state, -2, lua.name(name));
@@ -130,7 +130,7 @@ export class FromReply {
   /** Pushes a table with one field. */
   private pushNamed(state: number, name: string, pushValue: () => void): void {
     const { api } = this.lua;
-    api.lua_checkstack(state, ROOM);
+    api.lua_checkstack(state, STACK_SLOTS);
     api.lua_createtable(state, 0, 1);
     pushValue();
     api.lua_setfield(state, -2, this.lua.name(name));

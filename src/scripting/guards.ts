@@ -9,11 +9,11 @@ import { GLOBALS, type Lua, type Native, SHARED, TYPE } from './lua.js';
 
 const READ_ONLY = 'Attempt to modify a readonly table';
 /** Limit for `unpack`. The size check in standard Lua 5.1 can overflow. */
-const MOST_UNPACKED = 8000;
+const MAX_UNPACKED = 8000;
 /** The first byte of Lua bytecode. Lua does not verify bytecode safely, so it must not be loaded. */
 const BYTECODE = 27;
 /** Lua's error for `setfenv` on a C function. It is also raised for the functions that all scripts share. */
-const NOT_YOURS = "'setfenv' cannot change environment of given object";
+const SETFENV_REFUSED = "'setfenv' cannot change environment of given object";
 
 export class Guards {
   /** Address of Lua's real globals table, the environment of every function that no script defined. */
@@ -41,7 +41,7 @@ export class Guards {
       setfenv: (thread) => this.setEnvironment(thread, original),
     };
     if (how === 'getfenv') this.getEnvironment = original;
-    lua.pushSharing(state, lua.enroll(guards[how]!), 2);
+    lua.pushSharing(state, lua.register(guards[how]!), 2);
     return 1;
   };
 
@@ -73,7 +73,7 @@ export class Guards {
     const numberAt = (i: number, otherwise: number): number =>
       api.lua_type(state, i) <= TYPE.NIL ? otherwise : api.lua_tointeger(state, i);
     const isTable = api.lua_type(state, 1) === TYPE.TABLE;
-    if (isTable && numberAt(3, api.lua_objlen(state, 1)) - numberAt(2, 1) > MOST_UNPACKED)
+    if (isTable && numberAt(3, api.lua_objlen(state, 1)) - numberAt(2, 1) > MAX_UNPACKED)
       this.lua.raise(state, 'too many results to unpack');
     return original(state);
   }
@@ -122,7 +122,7 @@ export class Guards {
     const count = api.lua_gettop(state);
     if (api.lua_type(state, 2) === TYPE.TABLE) {
       this.getEnvironment(state);
-      if (api.lua_topointer(state, -1) === this.outside) lua.raise(state, NOT_YOURS);
+      if (api.lua_topointer(state, -1) === this.outside) lua.raise(state, SETFENV_REFUSED);
       api.lua_settop(state, count);
     }
     return original(state);

@@ -14,7 +14,7 @@
  * `hardLimitMs`. After that, any such callback that overruns its slice fails immediately, so pcall cannot keep it
  * alive. A C loop without callbacks is also aborted (lua-loops.ts), which destroys the Lua instance.
  */
-import { type Chance, random } from './chance.js';
+import { type Rand48, random } from './rand48.js';
 import { Guards } from './guards.js';
 import { asInt } from './libraries/json-settings.js';
 import { type Lua, type Native, REGISTRY, TYPE } from './lua.js';
@@ -24,23 +24,23 @@ import { SANDBOX } from './sandbox.js';
 /** A compiled script or function, as a reference in Lua's registry. */
 export type Chunk = number;
 
-export type Pass =
-  | { readonly kind: 'over' }
-  | { readonly kind: 'stopped' }
+export type SliceResult =
+  | { readonly kind: 'finished' }
+  | { readonly kind: 'suspended' }
   | { readonly kind: 'failed'; readonly error: ScriptError };
 
 export interface ScriptError {
   /** The error message, including its code: `ERR user_script:1: …`. */
   readonly text: string;
   /** The source location, such as `, on @user_script:1.`, or '' if no script line raised the error. */
-  readonly place: string;
+  readonly location: string;
   /** True if the error is a command's reply, which the statistics have already counted. */
   readonly isCounted: boolean;
 }
 
-const OVER: Pass = { kind: 'over' };
-const STOPPED: Pass = { kind: 'stopped' };
-const OUT_OF_MEMORY: ScriptError = { text: 'ERR not enough memory', place: '', isCounted: false };
+const FINISHED: SliceResult = { kind: 'finished' };
+const SUSPENDED: SliceResult = { kind: 'suspended' };
+const OUT_OF_MEMORY: ScriptError = { text: 'ERR not enough memory', location: '', isCounted: false };
 
 const YIELD = 1;
 /** LUA_MASKRET and LUA_MASKCOUNT. The count hook is driven by the work counter of lua-loops.ts. */
@@ -87,7 +87,7 @@ export class Interpreter {
   /** True between `begin` and the first `resume`, which can then skip reading the clock. */
   private isFresh = false;
   /** The source location at which the script was last suspended, formatted for error messages. */
-  place = '';
+  location = '';
   /** Monotonic time at which the current slice ends. */
   deadline = Number.POSITIVE_INFINITY;
   /** True if the running script has already exceeded the time limit inside a C function. */
@@ -95,26 +95,26 @@ export class Interpreter {
 
   constructor(
     readonly lua: Lua,
-    private readonly chance: Chance,
+    private readonly rng: Rand48,
     private readonly now: () => number,
     private readonly hardLimitMs: number,
     /** The value of `lua-enable-deprecated-api`. */
-    hasOldNames: boolean,
+    hasDeprecatedApi: boolean,
     /** Pushes a table of the libraries by global name: redis, cjson, … */
     pushLibraries: (state: number) => void,
   ) {
     const { api, state } = lua;
     this.values = new LuaValues(lua);
-    this.hook = lua.hookOf((thread, record) => this.look(thread, record));
-    lua.looked = () => {
+    this.hook = lua.hookOf((thread, record) => this.onHook(thread, record));
+    lua.checkTimeout = () => {
       if (this.isStuck(this.now())) throw new EndlessLoop();
     };
     this.record = api.malloc(RECORD_BYTES);
-    const wrong = lua.load(Buffer.from(SANDBOX, 'latin1'), '=sandbox');
-    if (wrong !== null) throw new Error(wrong);
+    const error = lua.load(Buffer.from(SANDBOX, 'latin1'), '=sandbox');
+    if (error !== null) throw new Error(error);
     pushLibraries(state);
     for (const native of this.natives()) lua.pushNative(state, native);
-    api.lua_pushboolean(state, hasOldNames ? 1 : 0);
+    api.lua_pushboolean(state, hasDeprecatedApi ? 1 : 0);
     if (api.lua_pcall(state, 2 + this.natives().length, 5, 0) !== 0) throw new Error(lua.text(state, -1));
     this.envMetatable = api.luaL_ref(state, REGISTRY);
     this.offer = api.luaL_ref(state, REGISTRY);
@@ -128,19 +128,19 @@ export class Interpreter {
 
   /** Returns the native functions in the order in which the sandbox expects them. */
   private natives(): Native[] {
-    const { lua, chance } = this;
+    const { lua, rng } = this;
     const { api } = lua;
     return [
-      (thread) => this.answerCanYield(thread),
+      (thread) => this.pushCanYield(thread),
       (thread) => {
         const isLua = api.lua_type(thread, 1) === TYPE.FUNCTION && api.lua_iscfunction(thread, 1) === 0;
         api.lua_pushboolean(thread, isLua ? 1 : 0);
         return 1;
       },
       new Guards(lua).make,
-      (thread) => random(lua, thread, chance),
+      (thread) => random(lua, thread, rng),
       (thread) => {
-        chance.seed(asInt(api.luaL_checknumber(thread, 1)));
+        rng.seed(asInt(api.luaL_checknumber(thread, 1)));
         return 0;
       },
     ];
@@ -227,7 +227,7 @@ export class Interpreter {
   }
 
   /** Starts or resumes the prepared function for up to `sliceMs`. `args` is the number of arguments pushed. */
-  go(sliceMs: number, args: number): Pass {
+  resume(sliceMs: number, args: number): SliceResult {
     const { thread } = this;
     const { api } = this.lua;
     this.deadline = (this.isFresh ? this.startedAt : this.now()) + sliceMs;
@@ -236,9 +236,9 @@ export class Interpreter {
     const code = api.lua_resume(thread, args);
     if (code === 0) {
       if (this.values.count(thread) !== 1) api.lua_settop(thread, 1); // keep the first result, or nil
-      return OVER;
+      return FINISHED;
     }
-    if (code === YIELD && api.lua_gettop(thread) === 0) return STOPPED;
+    if (code === YIELD && api.lua_gettop(thread) === 0) return SUSPENDED;
     let error = OUT_OF_MEMORY;
     this.lua.protect(() => {
       error = code === YIELD ? this.yielded(thread) : this.errorOf(thread);
@@ -267,15 +267,15 @@ export class Interpreter {
 
   private yielded(thread: number): ScriptError {
     const text = 'ERR attempt to yield across metamethod/C-call boundary';
-    return { text, place: this.placeOf(thread), isCounted: false };
+    return { text, location: this.locationOf(thread), isCounted: false };
   }
 
   private errorOf(thread: number): ScriptError {
     const { lua } = this;
     const { api } = lua;
-    const place = this.placeOf(thread);
+    const location = this.locationOf(thread);
     const type = api.lua_type(thread, -1);
-    if (type !== TYPE.TABLE) return { text: `ERR ${this.describe(thread, type)}`, place, isCounted: false };
+    if (type !== TYPE.TABLE) return { text: `ERR ${this.describe(thread, type)}`, location, isCounted: false };
     lua.pushName(thread, 'err');
     api.lua_rawget(thread, -2);
     const isText = api.lua_type(thread, -1) === TYPE.STRING;
@@ -283,7 +283,7 @@ export class Interpreter {
     api.lua_settop(thread, -2);
     lua.pushName(thread, 'ignore_error_stats_update');
     api.lua_rawget(thread, -2);
-    return { text, place, isCounted: api.lua_toboolean(thread, -1) !== 0 };
+    return { text, location, isCounted: api.lua_toboolean(thread, -1) !== 0 };
   }
 
   private describe(thread: number, type: number): string {
@@ -295,7 +295,7 @@ export class Interpreter {
   }
 
   /** Returns the location of the innermost user code frame. A failed thread keeps its call stack. */
-  private placeOf(thread: number): string {
+  private locationOf(thread: number): string {
     const { lua, record } = this;
     for (let level = 0; lua.api.lua_getstack(thread, level, record) !== 0; level++) {
       lua.api.lua_getinfo(thread, lua.name('Sl'), record);
@@ -317,7 +317,7 @@ export class Interpreter {
     this.lua.hookAfter(rounds);
   }
 
-  private look(thread: number, record: number): void {
+  private onHook(thread: number, record: number): void {
     const { api, view } = this.lua;
     // A function returned, possibly from C, so try to suspend at the next instruction.
     if (view.getUint32(record, true) !== COUNTED) return this.hookAt(thread, ON_COUNT, 0);
@@ -325,12 +325,12 @@ export class Interpreter {
     if (now < this.deadline) return this.lua.hookAfter(ROUNDS);
     if (!this.canYield(thread)) return this.awaitReturn(thread, now);
     this.hookAt(thread, ON_COUNT, ROUNDS);
-    this.place = this.placeOf(thread);
+    this.location = this.locationOf(thread);
     api.lua_yield(thread, 0);
   }
 
   /** Suspends the script at its next instruction if the slice is over. A few slow commands can use up a slice. */
-  timeIs(now: number): void {
+  suspendIfDue(now: number): void {
     if (now >= this.deadline) this.lua.hookAfter(0);
   }
 
@@ -347,7 +347,7 @@ export class Interpreter {
     return now - this.deadline >= (this.wasStuck ? 0 : this.hardLimitMs);
   }
 
-  private answerCanYield(thread: number): number {
+  private pushCanYield(thread: number): number {
     const can = this.canYield(thread);
     if (!can) this.awaitReturn(thread, this.now());
     this.lua.api.lua_pushboolean(thread, can ? 1 : 0);

@@ -197,27 +197,31 @@ export class LuaValues {
   // Positions follow the order of Lua's `next`: first the array part, then the hash nodes.
 
   /** Returns the first position at or after `i` that holds a value, or 0 if there is none. */
-  nextPlace(table: Address, i: number): number {
+  nextPosition(table: Address, i: number): number {
     const { view } = this.lua;
     const numbered = this.arrayLength(table);
-    let place = i;
-    for (let at = this.inArray(table, i) + VALUE_TYPE; place <= numbered; place++, at += VALUE_BYTES)
-      if (view.getInt32(at, true) !== TYPE.NIL) return place;
-    const places = numbered + this.nodeCount(table);
-    for (let at = this.node(table, place - numbered - 1) + VALUE_TYPE; place <= places; place++, at += NODE_BYTES)
-      if (view.getInt32(at, true) !== TYPE.NIL) return place;
+    let position = i;
+    for (let at = this.inArray(table, i) + VALUE_TYPE; position <= numbered; position++, at += VALUE_BYTES)
+      if (view.getInt32(at, true) !== TYPE.NIL) return position;
+    const positions = numbered + this.nodeCount(table);
+    for (
+      let at = this.node(table, position - numbered - 1) + VALUE_TYPE;
+      position <= positions;
+      position++, at += NODE_BYTES
+    )
+      if (view.getInt32(at, true) !== TYPE.NIL) return position;
     return 0;
   }
 
-  valueAt(table: Address, place: number): Address {
+  valueAt(table: Address, position: number): Address {
     const numbered = this.arrayLength(table);
-    const value = place <= numbered ? this.inArray(table, place) : this.node(table, place - numbered - 1);
+    const value = position <= numbered ? this.inArray(table, position) : this.node(table, position - numbered - 1);
     return this.type(value) === TYPE.NIL ? NOTHING : value;
   }
 
   /** Returns the key at a position, or NOTHING in the array part, where the key equals the position. */
-  keyAt(table: Address, place: number): Address {
+  keyAt(table: Address, position: number): Address {
     const numbered = this.arrayLength(table);
-    return place <= numbered ? NOTHING : this.node(table, place - numbered - 1) + NODE_KEY;
+    return position <= numbered ? NOTHING : this.node(table, position - numbered - 1) + NODE_KEY;
   }
 }

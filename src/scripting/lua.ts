@@ -20,7 +20,7 @@ import { copyBytes, viewOf } from '../base/bytes.js';
 import type { WasmModule } from '../base/host.js';
 import type { Request } from '../resp/request.js';
 import type { Address, Emscripten, LuaApi } from './wasm/lua-api.js';
-import { COUNTER, LOOKED, WORK } from './wasm/lua-loops.js';
+import { COUNTER, TIMEOUT_IMPORT, WORK } from './wasm/lua-loops.js';
 import { wasmFunction } from './wasm/wasm-function.js';
 
 /** A JavaScript function that Lua can call. It returns the number of results that it pushed. */
@@ -88,7 +88,7 @@ export class Lua {
   /** Frees the buffers that libraries keep between calls. */
   releaseBuffers: () => void = () => {};
   /** Called periodically during a long loop in C. Throwing aborts the loop and leaves this instance broken. */
-  looked: () => void = () => {};
+  checkTimeout: () => void = () => {};
   private readonly emscripten: Emscripten;
   private readonly natives: Native[] = [];
   private readonly called: ((a: number, b: number) => void)[] = [];
@@ -115,7 +115,7 @@ export class Lua {
     const { exports } = new WebAssembly.Instance(module, this.importsOf(module));
     this.api = exports as unknown as LuaApi;
     this.emscripten = exports as unknown as Emscripten;
-    this.followMemory();
+    this.refreshViews();
     this.emscripten.emscripten_stack_init();
     this.emscripten.__wasm_call_ctors();
     this.scratch = this.api.malloc(SCRATCH_BYTES);
@@ -152,7 +152,7 @@ export class Lua {
           if (hasGrown === 0) this.hasRunOutOfMemory = true;
           return hasGrown;
         },
-        [LOOKED]: () => this.lookAtLoop(),
+        [TIMEOUT_IMPORT]: () => this.onLoopCheck(),
       },
     });
   }
@@ -201,9 +201,9 @@ export class Lua {
     throw new LuaPanic(message);
   }
 
-  private lookAtLoop(): number {
+  private onLoopCheck(): number {
     this.view.setInt32(COUNTER, ROUNDS, true);
-    this.looked();
+    this.checkTimeout();
     return 0;
   }
 
@@ -213,7 +213,7 @@ export class Lua {
   }
 
   /** Adds work done in JavaScript to the counter that triggers the hook. */
-  worked(rounds: number): void {
+  addWork(rounds: number): void {
     this.view.setInt32(WORK, Math.min(0, this.view.getInt32(WORK, true) + rounds), true);
   }
 
@@ -225,11 +225,11 @@ export class Lua {
     } catch {
       return 0; // the system is out of memory
     }
-    this.followMemory();
+    this.refreshViews();
     return 1;
   }
 
-  private followMemory(): void {
+  private refreshViews(): void {
     this.u8 = Buffer.from(this.emscripten.memory.buffer);
     this.view = new DataView(this.emscripten.memory.buffer);
   }
@@ -252,7 +252,7 @@ export class Lua {
   }
 
   /** Registers a native function and returns its number, from which any number of closures can be created. */
-  enroll(native: Native): number {
+  register(native: Native): number {
     return this.natives.push(native) - 1;
   }
 
@@ -263,14 +263,14 @@ export class Lua {
 
   /** Pushes a function that scripts can call. */
   pushNative(state: Address, native: Native): void {
-    this.api.lua_pushnumber(state, this.enroll(native));
+    this.api.lua_pushnumber(state, this.register(native));
     this.api.lua_pushcclosure(state, this.enter, 1);
   }
 
   /** Pushes a closure for a registered function, with the value at index `i` as its `SHARED` upvalue. */
-  pushSharing(state: Address, enrolled: number, i: number): void {
+  pushSharing(state: Address, registered: number, i: number): void {
     this.api.lua_pushvalue(state, i);
-    this.api.lua_pushnumber(state, enrolled);
+    this.api.lua_pushnumber(state, registered);
     this.api.lua_insert(state, -2);
     this.api.lua_pushcclosure(state, this.enter, 2);
   }
@@ -344,7 +344,7 @@ export class Lua {
   /** The length of the last string fetched. It is counted as work, because the caller is about to read the string. */
   get lastLength(): number {
     const length = this.view.getUint32(this.lengthAt, true);
-    this.worked(length);
+    this.addWork(length);
     return length;
   }
 

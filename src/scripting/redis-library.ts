@@ -15,7 +15,7 @@ import { LuaValues, NOTHING } from './lua-values.js';
 import { cString } from './to-reply.js';
 
 /** The location of a command's RESP reply. */
-export interface Answer {
+export interface CommandReply {
   readonly buf: Buffer;
   readonly at: number;
 }
@@ -23,20 +23,20 @@ export interface Answer {
 /** The part of the node that scripts use. */
 export interface ScriptApi {
   /** Runs a command. Returns its reply, or the error if the command is rejected. Call `done` after reading a reply. */
-  run(request: Request): Answer | string;
+  run(request: Request): CommandReply | string;
   done(): void;
   /** `level` is one of the redis.LOG_* constants, and `text` is latin1. */
   log(level: number, text: string): void;
   /** redis.setresp. */
-  speak(resp: 2 | 3): void;
+  setProtocol(resp: 2 | 3): void;
   /** redis.set_repl: selects where subsequent writes are propagated. */
-  tell(whom: number): void;
+  setPropagation(targets: number): void;
   /** redis.acl_check_cmd. Returns null if the command does not exist. */
   mayRun(request: Request): boolean | null;
 }
 
 export const LOG_LEVEL = { LOG_DEBUG: 0, LOG_VERBOSE: 1, LOG_NOTICE: 2, LOG_WARNING: 3 } as const;
-export const WHOM = { REPL_NONE: 0, REPL_AOF: 1, REPL_SLAVE: 2, REPL_REPLICA: 2, REPL_ALL: 3 } as const;
+export const REPL_FLAGS = { REPL_NONE: 0, REPL_AOF: 1, REPL_SLAVE: 2, REPL_REPLICA: 2, REPL_ALL: 3 } as const;
 const VERSION = { REDIS_VERSION_NUM: 0x0007000f } as const;
 const VERSION_TEXT = '7.0.15';
 
@@ -53,7 +53,7 @@ export class RedisLibrary {
 
   constructor(
     private readonly lua: Lua,
-    private readonly door: ScriptApi,
+    private readonly node: ScriptApi,
     /** Called after each command. */
     private readonly commandOver: () => void,
   ) {
@@ -64,9 +64,9 @@ export class RedisLibrary {
   }
 
   /** Pushes the table, for scripts or for functions. */
-  push(state: number, whose: 'scripts' | 'functions'): void {
-    this.lua.pushNatives(state, { ...this.natives(), ...(whose === 'scripts' ? this.forScripts() : {}) });
-    this.pushConstants(state, { ...LOG_LEVEL, ...WHOM, ...VERSION });
+  push(state: number, kind: 'scripts' | 'functions'): void {
+    this.lua.pushNatives(state, { ...this.natives(), ...(kind === 'scripts' ? this.forScripts() : {}) });
+    this.pushConstants(state, { ...LOG_LEVEL, ...REPL_FLAGS, ...VERSION });
   }
 
   /** Pushes the restricted `redis` table that a function library sees while it loads. */
@@ -117,21 +117,21 @@ export class RedisLibrary {
 
   private call(state: number, raises: boolean): number {
     const { lua } = this;
-    const wrong = this.read(state);
-    if (wrong === null) this.run(state);
-    else this.pushField(state, 'err', wrong);
+    const error = this.read(state);
+    if (error === null) this.run(state);
+    else this.pushField(state, 'err', error);
     return raises && this.isError(state) ? lua.api.lua_error(state) : 1;
   }
 
   private run(state: number): void {
-    const { door } = this;
-    const answer = door.run(this.request);
+    const { node } = this;
+    const reply = node.run(this.request);
     this.values.clear(state); // thousands of arguments would leave no stack space for a nested reply
-    if (typeof answer === 'string') return this.pushError(state, answer);
+    if (typeof reply === 'string') return this.pushError(state, reply);
     try {
-      this.fromReply.push(state, answer.buf, answer.at);
+      this.fromReply.push(state, reply.buf, reply.at);
     } finally {
-      door.done(); // also if Lua runs out of memory
+      node.done(); // also if Lua runs out of memory
     }
     this.commandOver();
   }
@@ -215,7 +215,7 @@ export class RedisLibrary {
   }
 
   private log(state: number): number {
-    const { lua, door } = this;
+    const { lua, node } = this;
     const count = lua.api.lua_gettop(state);
     if (count < 2) return this.fail(state, 'redis.log() requires two arguments or more.');
     if (lua.api.lua_isnumber(state, 1) === 0) return this.fail(state, 'First argument must be a number (log level).');
@@ -224,7 +224,7 @@ export class RedisLibrary {
       return this.fail(state, 'Invalid debug level.');
     const words: string[] = [];
     for (let i = 2; i <= count; i++) words.push(lua.text(state, i));
-    door.log(level, words.join(' '));
+    node.log(level, words.join(' '));
     return 0;
   }
 
@@ -233,25 +233,25 @@ export class RedisLibrary {
     if (api.lua_gettop(state) !== 1) return this.fail(state, 'redis.setresp() requires one argument.');
     const resp = Math.trunc(api.lua_tonumber(state, 1));
     if (resp !== 2 && resp !== 3) return this.fail(state, 'RESP version must be 2 or 3.');
-    this.door.speak(resp);
+    this.node.setProtocol(resp);
     return 0;
   }
 
   private setRepl(state: number): number {
     const { api } = this.lua;
     if (api.lua_gettop(state) !== 1) return this.fail(state, 'redis.set_repl() requires two arguments.');
-    const whom = Math.trunc(api.lua_tonumber(state, 1));
-    if (!(whom >= WHOM.REPL_NONE && whom <= WHOM.REPL_ALL)) {
+    const targets = Math.trunc(api.lua_tonumber(state, 1));
+    if (!(targets >= REPL_FLAGS.REPL_NONE && targets <= REPL_FLAGS.REPL_ALL)) {
       return this.fail(state, 'Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.');
     }
-    this.door.tell(whom);
+    this.node.setPropagation(targets);
     return 0;
   }
 
   private aclCheck(state: number): number {
-    const wrong = this.read(state);
-    if (wrong !== null) return this.failAs(state, wrong);
-    const may = this.door.mayRun(this.request);
+    const error = this.read(state);
+    if (error !== null) return this.failAs(state, error);
+    const may = this.node.mayRun(this.request);
     if (may === null) return this.fail(state, 'Invalid command passed to redis.acl_check_cmd()');
     this.lua.api.lua_pushboolean(state, may ? 1 : 0);
     return 1;

@@ -57,12 +57,12 @@ export class Registration {
     this.keep(state, { name, flags: 0, description: null }, callback);
   }
 
-  private keep(state: number, facts: Omit<Registered, 'chunk'>, callback: number): void {
+  private keep(state: number, info: Omit<Registered, 'chunk'>, callback: number): void {
     const { api } = this.lua;
-    if (!isName(facts.name)) return this.fail(state, BAD_NAME);
-    if (this.found.has(facts.name)) return this.fail(state, 'Function already exists in the library');
+    if (!isName(info.name)) return this.fail(state, BAD_NAME);
+    if (this.found.has(info.name)) return this.fail(state, 'Function already exists in the library');
     api.lua_pushvalue(state, callback);
-    this.found.set(facts.name, { ...facts, chunk: api.luaL_ref(state, REGISTRY) });
+    this.found.set(info.name, { ...info, chunk: api.luaL_ref(state, REGISTRY) });
   }
 
   /**

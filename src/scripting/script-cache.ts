@@ -105,12 +105,12 @@ function headOf(view: DataView, offset: number): number {
 
 function isDigest(digest: DataView, view: DataView, offset: number): boolean {
   for (let i = 0; i < DIGEST_CHARS; i += WORD_CHARS)
-    if (digest.getInt32(i) !== view.getInt32(offset + i) && !isInCapitals(digest, view, offset, i)) return false;
+    if (digest.getInt32(i) !== view.getInt32(offset + i) && !equalsIgnoringCase(digest, view, offset, i)) return false;
   return true;
 }
 
 /** Compares four digits of a digest, ignoring the case of letters. */
-function isInCapitals(digest: DataView, view: DataView, offset: number, from: number): boolean {
+function equalsIgnoringCase(digest: DataView, view: DataView, offset: number, from: number): boolean {
   for (let i = from; i < from + WORD_CHARS; i++) {
     const digit = digest.getUint8(i);
     const given = view.getUint8(offset + i);

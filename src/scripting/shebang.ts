@@ -19,7 +19,7 @@ export const SCRIPT_FLAG = {
 /** The flag for a script without a shebang. */
 export const UNDECLARED = 32;
 
-export interface Heading {
+export interface Shebang {
   readonly flags: number;
   /** The offset at which the Lua code starts. */
   readonly from: number;
@@ -31,7 +31,7 @@ const ENGINE = '#!lua';
 const FLAGS = 'flags=';
 
 /** Parses the shebang if there is one. Returns an error message if it is invalid. */
-export function readShebang(code: Uint8Array): Heading | string {
+export function readShebang(code: Uint8Array): Shebang | string {
   if (code[0] !== MARK.charCodeAt(0) || code[1] !== MARK.charCodeAt(1)) return { flags: UNDECLARED, from: 0 };
   const end = code.indexOf(LF);
   if (end < 0 || code.subarray(0, end).includes(0)) return 'Invalid script shebang';

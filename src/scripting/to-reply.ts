@@ -15,7 +15,7 @@ import { type Lua, TYPE } from './lua.js';
 import { LuaValues, NOTHING } from './lua-values.js';
 
 /** Redis' depth limit, in Lua stack slots. An array takes one slot per level, and a set or map two or three. */
-const DEEPEST = 7995;
+const MAX_DEPTH = 7995;
 const TOO_DEEP = 'ERR reached lua stack limit';
 
 /** Layout of a frame in `open`: table address, depth, kind, next element, last element. */
@@ -73,7 +73,7 @@ export class ToReply {
   private begin(value: number, depth: number, reply: ReplyWriter): void {
     const { values, lua } = this;
     const type = values.type(value);
-    if (depth > DEEPEST) this.fail(TOO_DEEP, reply);
+    if (depth > MAX_DEPTH) this.fail(TOO_DEEP, reply);
     else if (type === TYPE.STRING) reply.bulk(lua.u8, lua.view, values.bytes(value), values.length(value));
     else if (type === TYPE.NUMBER) writeInteger(values.number(value), reply);
     else if (type === TYPE.BOOLEAN) this.writeBoolean(values.boolean(value), reply);
@@ -147,12 +147,12 @@ export class ToReply {
 
   /** Starts a map, or a set of the table's keys. Iteration covers the array part and then the hash nodes. */
   private openPairs(table: number, depth: number, kind: number, reply: ReplyWriter): void {
-    const places = this.values.arrayLength(table) + this.values.nodeCount(table);
+    const positions = this.values.arrayLength(table) + this.values.nodeCount(table);
     let count = 0;
-    for (let i = 1; i <= places; i++) if (this.values.valueAt(table, i) !== NOTHING) count++;
+    for (let i = 1; i <= positions; i++) if (this.values.valueAt(table, i) !== NOTHING) count++;
     if (kind === SET) reply.setHeader(count);
     else reply.mapHeader(count);
-    this.push(table, depth, kind, places * 2);
+    this.push(table, depth, kind, positions * 2);
   }
 
   /** Writes the elements of the innermost array until it ends or a nested table is opened. */
@@ -178,21 +178,21 @@ export class ToReply {
     const depth = open[at + DEPTH]! + 2;
     const last = open[at + LAST]!;
     for (let i = open[at + NEXT]!; i <= last; i++) {
-      const place = (i + 1) >> 1;
-      const value = this.values.valueAt(table, place);
+      const position = (i + 1) >> 1;
+      const value = this.values.valueAt(table, position);
       if (value === NOTHING) continue;
-      if ((i & 1) === 1) this.beginKey(table, place, isMap ? depth + 1 : depth, reply);
+      if ((i & 1) === 1) this.beginKey(table, position, isMap ? depth + 1 : depth, reply);
       else if (isMap) this.begin(value, depth, reply);
       if (this.end !== end) return void (open[at + NEXT] = i + 1);
     }
     this.end = at;
   }
 
-  private beginKey(table: number, place: number, depth: number, reply: ReplyWriter): void {
-    const key = this.values.keyAt(table, place);
+  private beginKey(table: number, position: number, depth: number, reply: ReplyWriter): void {
+    const key = this.values.keyAt(table, position);
     if (key !== NOTHING) this.begin(key, depth, reply);
-    else if (depth > DEEPEST) this.fail(TOO_DEEP, reply);
-    else reply.integer(place);
+    else if (depth > MAX_DEPTH) this.fail(TOO_DEEP, reply);
+    else reply.integer(position);
   }
 
   /** Writes a verbatim string. Returns false if the table lacks the `string` or `format` field. */

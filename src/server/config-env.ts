@@ -11,8 +11,8 @@ import { asFileError } from './file-error.js';
 
 export function realConfigWorld(knowsCommand: (name: string) => boolean): ConfigEnv {
   return {
-    folder: () => process.cwd(),
-    enter: (folder) => wordsOf(() => process.chdir(folder)),
+    cwd: () => process.cwd(),
+    chdir: (folder) => wordsOf(() => process.chdir(folder)),
     read(path) {
       try {
         return { ok: true, bytes: readFileSync(path) };

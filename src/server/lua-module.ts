@@ -8,12 +8,12 @@ import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import type { WasmModule } from '../base/host.js';
-import { asInRedis } from '../scripting/wasm/lua-code.js';
+import { patchLua } from '../scripting/wasm/lua-code.js';
 
 const PACKAGED = 'wasmoon-lua5.1/dist/liblua5.1.wasm';
 
 export function compileLua(): WasmModule {
   const built = fileURLToPath(new URL('lua51.wasm', import.meta.url));
   if (existsSync(built)) return new WebAssembly.Module(readFileSync(built));
-  return new WebAssembly.Module(asInRedis(readFileSync(createRequire(import.meta.url).resolve(PACKAGED))));
+  return new WebAssembly.Module(patchLua(readFileSync(createRequire(import.meta.url).resolve(PACKAGED))));
 }

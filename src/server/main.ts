@@ -19,7 +19,7 @@ import { Syslog } from './log/syslog.js';
 import type { Config } from '../node/config/config.js';
 import { parseCommandLine } from '../node/config/command-line.js';
 import { procTitle } from '../node/config/proc-title.js';
-import { startRefusal, unservedWarnings } from '../node/config/unserved.js';
+import { startRefusal, unsupportedWarnings } from '../node/config/unsupported.js';
 import { openBusPort, openClientPorts } from './net/doors.js';
 import { realConfigWorld } from './config-env.js';
 import { Log } from './logger.js';
@@ -94,12 +94,12 @@ async function start(handSignalsTo: ReturnType<typeof followSignals>): Promise<v
   showTitle(config);
   showLogo(config, log);
   for (const [level, text] of node.access.startupLog) log.log(level, text);
-  for (const warning of unservedWarnings(config)) log.log('warning', warning);
+  for (const warning of unsupportedWarnings(config)) log.log('warning', warning);
   log.log('warning', 'Server initialized');
   node.start(() => {
     for (const line of readyLines(config)) log.log('notice', line);
     supervisor.ready(node.isReplica);
-    node.server.oomScore.follow();
+    node.server.oomScore.apply();
   });
   reclaimMemory(node);
 }

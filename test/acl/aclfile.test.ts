@@ -1,7 +1,7 @@
 /** ACL SAVE and ACL LOAD: atomic loading and the effect on connected clients. */
 import { expect, test } from 'vitest';
 import { parseCommandLine } from '../../src/node/config/command-line.js';
-import { pagesWorld } from '../../src/node/config/env.js';
+import { inMemoryEnv } from '../../src/node/config/env.js';
 import { Node } from '../../src/node/node.js';
 import { TestNode } from '../support/test-node.js';
 
@@ -14,7 +14,7 @@ function withFile(text: string | Buffer, ...lines: string[]): TestNode {
   const conf = Buffer.from(['aclfile /u.acl', ...lines].join('\n'));
   const line = parseCommandLine(
     ['/r.conf'],
-    pagesWorld((path) => (path === '/r.conf' ? conf : null)),
+    inMemoryEnv((path) => (path === '/r.conf' ? conf : null)),
   );
   if (!line.ok || !line.run) throw new Error('it does not start');
   return Object.assign(server, { node: new Node(server.host, line.config) });

@@ -3,13 +3,13 @@ import { describe, expect, test } from 'vitest';
 import { Cluster } from '../../src/gossip/cluster.js';
 import type { Effect } from '../../src/gossip/step.js';
 import { parseCommandLine } from '../../src/node/config/command-line.js';
-import { pagesWorld } from '../../src/node/config/env.js';
+import { inMemoryEnv } from '../../src/node/config/env.js';
 import { Config } from '../../src/node/config/config.js';
 import { defaultOptions, idOf, loneNode } from '../gossip/stage/lone-node.js';
 import { TestNode } from '../support/test-node.js';
 
 describe('configuration', () => {
-  const newConfig = (): Config => new Config(pagesWorld(() => null));
+  const newConfig = (): Config => new Config(inMemoryEnv(() => null));
 
   test('CONFIG GET lists directives in the order of the directive table', () => {
     const names = newConfig()
@@ -30,7 +30,7 @@ describe('configuration', () => {
     const file = Buffer.from('timeout 33\0 x\nmaxclients 77\n');
     const line = parseCommandLine(
       ['/r.conf'],
-      pagesWorld(() => file),
+      inMemoryEnv(() => file),
     );
     if (!line.ok || !line.run) throw new Error('The configuration was rejected.');
     expect([line.config.timeout, line.config.maxclients]).toEqual([33, 77]);

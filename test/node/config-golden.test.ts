@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { parseCommandLine } from '../../src/node/config/command-line.js';
 import { rewriteConfig } from '../../src/node/config/rewrite.js';
 import { byteString } from '../../src/base/text.js';
-import { type ConfigEnv, pagesWorld } from '../../src/node/config/env.js';
+import { type ConfigEnv, inMemoryEnv } from '../../src/node/config/env.js';
 import { Config } from '../../src/node/config/config.js';
 import { CommandCatalog } from '../../src/acl/command-catalog.js';
 import { User } from '../../src/acl/user.js';
@@ -19,7 +19,7 @@ import {
 
 const RIGHTS = { isLocal: true, isLoading: false };
 
-const newConfig = (): Config => new Config(pagesWorld(() => null));
+const newConfig = (): Config => new Config(inMemoryEnv(() => null));
 const valueIn = (config: Config, name: string): string => config.show([name])[0]?.[1] ?? 'no such directive';
 
 describe('CONFIG GET', () => {
@@ -33,18 +33,18 @@ describe('CONFIG GET', () => {
 
 /** An environment in which only `/` is a directory, as on the machine where the replies were recorded. */
 function rootOnly(): ConfigEnv {
-  const enter = (path: string): string | null => {
+  const chdir = (path: string): string | null => {
     if (path === '/') return null;
     return path === '/etc/passwd' ? 'Not a directory' : 'No such file or directory';
   };
-  return { ...pagesWorld(() => null), enter };
+  return { ...inMemoryEnv(() => null), chdir };
 }
 
 function outcomeOf(name: string, value: string): string {
   const config = new Config(rootOnly());
   const directive = config.find(name);
   if (directive === undefined) throw new Error(`no ${name}`);
-  if (directive.protected) config.take(config.find('enable-protected-configs')!, ['yes'], { inFile: true });
+  if (directive.protected) config.set(config.find('enable-protected-configs')!, ['yes'], { inFile: true });
   const change = config.change([name, value], RIGHTS);
   if (change.ok) return `=${valueIn(config, name)}`;
   const frame = `ERR CONFIG SET failed (possibly related to argument '${name}') - `;
@@ -91,7 +91,7 @@ function comparable(text: string, oldLines: number): string[] {
 describe('CONFIG REWRITE', () => {
   test.each(REWRITES)('$name', ({ name, file, sets }) => {
     const text = file.replaceAll('PORT', '17000');
-    const env = pagesWorld((path) => (path === '/x/r.conf' ? Buffer.from(text) : null));
+    const env = inMemoryEnv((path) => (path === '/x/r.conf' ? Buffer.from(text) : null));
     const started = parseCommandLine(['/x/r.conf'], env);
     if (!started.ok || !started.run) throw new Error('does not start');
     const { config } = started;
@@ -123,9 +123,9 @@ describe('startup', () => {
       ...(of.others ?? []).map(([name, text]) => [`/of-the-case/${name}`, text] as const),
     ]);
     const env: ConfigEnv = {
-      ...pagesWorld((path) => (pages.has(path) ? Buffer.from(fill(pages.get(path)!)) : null)),
-      folder: () => '/of-the-case',
-      enter: (path) => (path.startsWith('/nonexistent') ? 'No such file or directory' : null),
+      ...inMemoryEnv((path) => (pages.has(path) ? Buffer.from(fill(pages.get(path)!)) : null)),
+      cwd: () => '/of-the-case',
+      chdir: (path) => (path.startsWith('/nonexistent') ? 'No such file or directory' : null),
       tryAppend: (path) => (path.startsWith('/nonexistent') ? 'No such file or directory' : null),
       matching: (pattern) => [...pages.keys()].filter((name) => name.endsWith(pattern.slice(pattern.indexOf('*') + 1))),
       standardInput: () => Buffer.from(STANDARD_INPUT),

@@ -4,19 +4,19 @@ import { describe, expect, test } from 'vitest';
 import { absolutePath, parseCommandLine } from '../../src/node/config/command-line.js';
 import { expandTitle, procTitle } from '../../src/node/config/proc-title.js';
 import { rewriteConfig } from '../../src/node/config/rewrite.js';
-import { startRefusal, unservedWarnings } from '../../src/node/config/unserved.js';
-import { pagesWorld } from '../../src/node/config/env.js';
+import { startRefusal, unsupportedWarnings } from '../../src/node/config/unsupported.js';
+import { inMemoryEnv } from '../../src/node/config/env.js';
 import { Config } from '../../src/node/config/config.js';
 import { tries } from '../support/tries.js';
 
 const RIGHTS = { isLocal: false, isLoading: false };
-const newConfig = (): Config => new Config(pagesWorld(() => null));
+const newConfig = (): Config => new Config(inMemoryEnv(() => null));
 
 /** Parses a command line with this configuration file and these extra arguments. */
 function started(file: string, ...argv: string[]) {
   return parseCommandLine(
     ['/r.conf', ...argv],
-    pagesWorld((path) => (path === '/r.conf' ? Buffer.from(file) : null)),
+    inMemoryEnv((path) => (path === '/r.conf' ? Buffer.from(file) : null)),
   );
 }
 
@@ -202,7 +202,7 @@ describe('startup', () => {
   ])('the %s option prints a message instead of starting', (_, argv, text) => {
     const line = parseCommandLine(
       argv,
-      pagesWorld(() => null),
+      inMemoryEnv(() => null),
     );
     expect(JSON.stringify(line)).toContain(text);
     expect(line).not.toHaveProperty('config');
@@ -304,7 +304,7 @@ describe('process title', () => {
 describe('unimplemented features', () => {
   test('each unimplemented directive that is set gets one warning', () => {
     const names = (file: string): string[] =>
-      unservedWarnings(configOf(file)).map((line) => line.split("'")[1] ?? line);
+      unsupportedWarnings(configOf(file)).map((line) => line.split("'")[1] ?? line);
     expect(names('save ""\n')).toEqual([]);
     expect(names('')).toEqual([]);
     expect(names('appendonly yes\nsave ""\nio-threads 4\nactivedefrag yes\n')).toEqual(['activedefrag', 'io-threads']);

@@ -101,7 +101,7 @@ describe('score of the server process', () => {
   test('directives from the configuration file apply after loading', () => {
     const one = scored('oom-score-adj absolute', 'oom-score-adj-values 5 6 7');
     expect(own(one)).toBe(ORIGIN);
-    expect(one.server.node.server.oomScore.follow()).toBe(true);
+    expect(one.server.node.server.oomScore.apply()).toBe(true);
     expect(own(one)).toBe(5);
   });
 });

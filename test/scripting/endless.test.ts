@@ -13,10 +13,10 @@ function started(lookMicros = 5000) {
   return { server, client: server.connect(), other: server.connect() };
 }
 
-function hear(server: TestNode, client: TestConnection): string {
+function nextReply(server: TestNode, client: TestConnection): string {
   for (let turn = 0; turn < 1000; turn++) {
-    const said = client.take();
-    if (said !== '') return said;
+    const received = client.take();
+    if (received !== '') return received;
     server.advance(1);
   }
   throw new Error('no answer');
@@ -38,9 +38,9 @@ describe('a long script causes BUSY', () => {
     const { server, client, other } = started();
     client.run('EVAL', script, '0');
     other.run('GET', 'k');
-    expect(hear(server, other)).toMatch(/^-BUSY Redis is busy running a script/);
+    expect(nextReply(server, other)).toMatch(/^-BUSY Redis is busy running a script/);
     expect(other.run('SCRIPT', 'KILL')).toBe('+OK\r\n');
-    expect(hear(server, client)).toMatch(/^-ERR Script killed by user with SCRIPT KILL/);
+    expect(nextReply(server, client)).toMatch(/^-ERR Script killed by user with SCRIPT KILL/);
     expect(client.run('EVAL', 'return 1', '0')).toBe(':1\r\n');
   });
 
@@ -48,8 +48,8 @@ describe('a long script causes BUSY', () => {
     const { server, client, other } = started(30_000);
     expect(client.run('EVAL', "for i = 1, 30 do redis.call('keys', '*') end return 'done'", '0')).toBe('');
     other.run('GET', 'k');
-    expect(hear(server, other)).toMatch(/^-BUSY/);
-    expect(hear(server, client)).toBe('$4\r\ndone\r\n');
+    expect(nextReply(server, other)).toMatch(/^-BUSY/);
+    expect(nextReply(server, client)).toBe('$4\r\ndone\r\n');
   });
 
   test('FUNCTION KILL stops an endless function', () => {
@@ -58,9 +58,9 @@ describe('a long script causes BUSY', () => {
     client.run('FUNCTION', 'LOAD', text);
     client.run('FCALL', 'f', '0');
     other.run('GET', 'k');
-    expect(hear(server, other)).toMatch(/^-BUSY .* FUNCTION KILL or SHUTDOWN NOSAVE/);
+    expect(nextReply(server, other)).toMatch(/^-BUSY .* FUNCTION KILL or SHUTDOWN NOSAVE/);
     expect(other.run('FUNCTION', 'KILL')).toBe('+OK\r\n');
-    expect(hear(server, client)).toMatch(/^-ERR Script killed by user with SCRIPT KILL/);
+    expect(nextReply(server, client)).toMatch(/^-ERR Script killed by user with SCRIPT KILL/);
   });
 });
 
@@ -86,7 +86,7 @@ test.each(HEAVY)('a script with few but expensive instructions is suspended: %s'
   const logged = vi.spyOn(server.node, 'log');
   const stopped = vi.spyOn(server.node.migration, 'resumeExecSoon');
   client.run('EVAL', script, '0');
-  expect(hear(server, client)).toBe(':1\r\n');
+  expect(nextReply(server, client)).toBe(':1\r\n');
   const firstRound = logged.mock.invocationCallOrder[logged.mock.calls.findIndex(([, text]) => text === 'round')]!;
   expect(stopped.mock.invocationCallOrder.filter((at) => at > firstRound).length).toBeGreaterThanOrEqual(6);
   expect(other.run('GET', 'k')).toBe('$1\r\nv\r\n');
@@ -108,7 +108,7 @@ const ENDED: [string, string][] = [
 describe('inside a single C call', () => {
   test.each(ENDED)('%s is aborted', (_, script) => {
     const { server, client } = started(1_000_000);
-    const reply = client.run('EVAL', script, '0') || hear(server, client);
+    const reply = client.run('EVAL', script, '0') || nextReply(server, client);
     expect(reply).toMatch(/^-ERR .*script stopped: it was in a C function for too long/);
     expect(client.run('EVAL', 'return 1', '0')).toBe(':1\r\n');
   });

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { TestNode, type TestConnection } from '../support/test-node.js';
 
 const LONG = "redis.call('set','k','half') for i=1,3e7 do end redis.call('set','k','whole') return 'done'";
-const FOR_EVER = 'while true do end';
+const ENDLESS = 'while true do end';
 
 function started(...conf: string[]) {
   const server = new TestNode('busy-reply-threshold 500', ...conf);
@@ -17,8 +17,8 @@ function started(...conf: string[]) {
 /** Runs the event loop until the client receives a reply. */
 function untilAnswered(server: TestNode, client: ReturnType<TestNode['connect']>): string {
   for (let turn = 0; turn < 5000; turn++) {
-    const said = client.take();
-    if (said !== '') return said;
+    const received = client.take();
+    if (received !== '') return received;
     server.advance(1);
   }
   throw new Error('no answer');
@@ -34,7 +34,7 @@ test('a long script completes, and other clients do not see its partial writes',
 
 test('other clients get BUSY after busy-reply-threshold, and SCRIPT KILL stops the script', () => {
   const { server, client, other } = started();
-  client.run('EVAL', FOR_EVER, '0');
+  client.run('EVAL', ENDLESS, '0');
   other.run('GET', 'k');
   expect(untilAnswered(server, other)).toMatch(/^-BUSY Redis is busy running a script/);
   expect(other.run('SCRIPT', 'KILL')).toBe('+OK\r\n');
@@ -46,7 +46,7 @@ test('other clients get BUSY after busy-reply-threshold, and SCRIPT KILL stops t
 
 test('only SHUTDOWN NOSAVE is accepted while a script is busy', () => {
   const { server, client, other } = started();
-  client.run('EVAL', `redis.call('set','k','v') ${FOR_EVER}`, '0');
+  client.run('EVAL', `redis.call('set','k','v') ${ENDLESS}`, '0');
   other.run('GET', 'k');
   const busy = untilAnswered(server, other);
   for (const how of [[], ['SAVE'], ['NOW']]) expect(other.run('SHUTDOWN', ...how)).toBe(busy);
@@ -55,7 +55,7 @@ test('only SHUTDOWN NOSAVE is accepted while a script is busy', () => {
 
 test('SCRIPT KILL fails if the script has written', () => {
   const { server, client, other } = started();
-  client.run('EVAL', `redis.call('set','k','v') ${FOR_EVER}`, '0');
+  client.run('EVAL', `redis.call('set','k','v') ${ENDLESS}`, '0');
   other.run('GET', 'k');
   untilAnswered(server, other);
   expect(other.run('SCRIPT', 'KILL')).toMatch(/^-UNKILLABLE/);

@@ -90,7 +90,7 @@ describe('tables', () => {
       api.lua_settop(state, -2);
     }
     const found: string[] = [];
-    for (let i = values.nextPlace(table, 1); i !== 0; i = values.nextPlace(table, i + 1)) {
+    for (let i = values.nextPosition(table, 1); i !== 0; i = values.nextPosition(table, i + 1)) {
       const key = values.keyAt(table, i);
       if (key === NOTHING) found.push(String(i));
       else found.push(values.type(key) === TYPE.STRING ? values.text(key) : String(values.number(key)));

@@ -27,8 +27,8 @@ test('MONITOR shows a script before its commands, and also shows a script that f
   monitor.run('MONITOR');
   client.run('EVAL', "return redis.call('ping')", '0');
   client.run('EVAL', 'x', '0');
-  const told = monitor.take().match(/\[0 \w+.*/g);
-  expect(told?.map((line) => line.replace(/\d+\.\S+\]/, 'client]').trim())).toEqual([
+  const propagated = monitor.take().match(/\[0 \w+.*/g);
+  expect(propagated?.map((line) => line.replace(/\d+\.\S+\]/, 'client]').trim())).toEqual([
     '[0 client] "EVAL" "return redis.call(\'ping\')" "0"',
     '[0 lua] "ping"',
     '[0 client] "EVAL" "x" "0"',
@@ -120,8 +120,8 @@ test('a verbatim string format is padded or truncated to three characters', () =
 
 test('a returned error is counted unless ignore_error_stats_update is true', () => {
   const client = new TestNode().connect();
-  for (const said of ['true', 'false', 'nil'])
-    client.run('EVAL', `return {err = 'X y', ignore_error_stats_update = ${said}}`, '0');
+  for (const received of ['true', 'false', 'nil'])
+    client.run('EVAL', `return {err = 'X y', ignore_error_stats_update = ${received}}`, '0');
   expect(client.cmd('INFO errorstats')).toContain('errorstat_X:count=2');
 });
 

@@ -59,12 +59,12 @@ const CASES: [script: string, stream: string, log: string][] = [
 test.each(CASES)('%s', (script, stream, log) => {
   const server = new TestNode();
   const client = server.connect();
-  const told = { stream: sinkFor(server, 'stream'), log: sinkFor(server, 'log') };
+  const propagated = { stream: sinkFor(server, 'stream'), log: sinkFor(server, 'log') };
   client.cmd('SET x 0');
-  told.stream();
-  told.log();
+  propagated.stream();
+  propagated.log();
   const words = script.split(' ').map((word) => WORDS[word]);
   expect(client.run('EVAL', words.join(' '), '0')).toBe('$-1\r\n');
   client.cmd('SET x 1');
-  expect({ stream: told.stream(), log: told.log() }).toEqual({ stream, log });
+  expect({ stream: propagated.stream(), log: propagated.log() }).toEqual({ stream, log });
 });

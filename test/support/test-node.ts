@@ -13,7 +13,7 @@ import type { Client } from '../../src/node/client.js';
 import type { BaseClient, Connection } from '../../src/node/connections/base-client.js';
 import type { RespServer } from '../../src/node/connections/resp-server.js';
 import { parseCommandLine } from '../../src/node/config/command-line.js';
-import { pagesWorld } from '../../src/node/config/env.js';
+import { inMemoryEnv } from '../../src/node/config/env.js';
 import { Node } from '../../src/node/node.js';
 import { encodeRequest } from '../../src/resp/reply-reader.js';
 import { seeded } from '../golden/seeded.mjs';
@@ -205,7 +205,7 @@ export function nodeOn(host: Host, conf: readonly string[]): Node {
   const file = Buffer.from(conf.join('\n'));
   const line = parseCommandLine(
     [CONFIG_PATH],
-    pagesWorld((path) => (path === CONFIG_PATH ? file : null)),
+    inMemoryEnv((path) => (path === CONFIG_PATH ? file : null)),
   );
   if (!line.ok || !line.run) throw new Error(line.ok ? line.print : line.stderr);
   return new Node(host, line.config);

@@ -7,8 +7,8 @@ import type { Server as Listener, Socket } from 'node:net';
 import { displayText } from '../../base/text.js';
 import { parseCommandLine } from '../../node/config/command-line.js';
 import type { Config } from '../../node/config/config.js';
-import { startRefusal } from '../../node/config/unserved.js';
-import { pagesWorld } from '../../node/config/env.js';
+import { startRefusal } from '../../node/config/unsupported.js';
+import { inMemoryEnv } from '../../node/config/env.js';
 import type { Reply } from '../../resp/reply-reader.js';
 import { type BusHost, openBusPort, openClientPorts } from '../../server/net/doors.js';
 import { Tls } from '../../server/tls/tls.js';
@@ -159,7 +159,7 @@ function configOf(conf: string): Config {
   const file = Buffer.from(conf);
   const line = parseCommandLine(
     [CONFIG_PATH],
-    pagesWorld((path) => (path === CONFIG_PATH ? file : null)),
+    inMemoryEnv((path) => (path === CONFIG_PATH ? file : null)),
   );
   if (line.ok && line.run) return line.config;
   throw new TestError(line.ok ? line.print : displayText(line.stderr || line.log).trim());

@@ -23,7 +23,7 @@ import { Shutdown } from './shutdown.js';
 const SECOND_MS = 1000;
 
 /** Maps the states of the link to the primary to the names that ROLE reports. */
-const FEED_STATES: Readonly<Record<FollowState, PrimaryLinkState>> = {
+const LINK_STATES: Readonly<Record<FollowState, PrimaryLinkState>> = {
   none: 'none',
   connect: 'connect',
   connecting: 'connecting',
@@ -51,7 +51,7 @@ export class Administration implements ServerApi {
   readonly oomScore: OomScore;
   private errorsBefore = 0;
   /** Monotonic time of the last memory sample. Sampling iterates over all clients, so it runs only once a second. */
-  private lookedAt = 0;
+  private memorySampledAt = 0;
 
   constructor(private readonly node: Node) {
     const { host } = node;
@@ -117,26 +117,26 @@ export class Administration implements ServerApi {
     this.rates.output.sample(replyQueue.sentBytes + replication.traffic.sent, now);
     this.rates.replicationInput.sample(replication.traffic.received, now);
     this.rates.replicationOutput.sample(replication.traffic.sent, now);
-    if (now - this.lookedAt >= SECOND_MS) {
-      this.lookedAt = now;
+    if (now - this.memorySampledAt >= SECOND_MS) {
+      this.memorySampledAt = now;
       this.node.memory.usedBytes(); // updates the peak
     }
     this.shutdown.tick();
   }
 
-  info(asked: readonly string[]): string {
-    return infoText(this.node, asked);
+  info(requested: readonly string[]): string {
+    return infoText(this.node, requested);
   }
 
   /** Total number of error replies. An error that a script forwards is counted once, when the command fails. */
-  private get errorsAnswered(): number {
+  private get totalErrors(): number {
     const { out } = this.node;
     return out.errorCount - out.repeatedErrors;
   }
 
   /** Number of error replies since the last CONFIG RESETSTAT. */
   get errorReplies(): number {
-    return this.errorsAnswered - this.errorsBefore;
+    return this.totalErrors - this.errorsBefore;
   }
 
   /** CONFIG RESETSTAT. */
@@ -155,7 +155,7 @@ export class Administration implements ServerApi {
       replication,
     ])
       part.resetStatistics();
-    this.errorsBefore = this.errorsAnswered;
+    this.errorsBefore = this.totalErrors;
     for (const rate of Object.values(this.rates)) rate.reset();
   }
 
@@ -164,24 +164,24 @@ export class Administration implements ServerApi {
     const { primary, history, replicas, primaryLink } = replication;
     if (primary !== null) {
       const offset = primaryLink.stream === null ? -1 : history.offset;
-      return { is: 'replica', ...primary, feed: FEED_STATES[primaryLink.follower.state], offset };
+      return { is: 'replica', ...primary, feed: LINK_STATES[primaryLink.follower.state], offset };
     }
     if (membership?.cluster.role === 'replica') {
       // The primary's address is unknown until the handshake with it completes.
       const address = membership.cluster.node(membership.cluster.shardPrimaryId)?.address;
       return { is: 'replica', host: address?.ip ?? '', port: address?.port ?? 0, feed: 'connect', offset: -1 };
     }
-    const fed: ReplicaInfo[] = [];
+    const online: ReplicaInfo[] = [];
     for (const client of replicas.clients)
       if (
         client.replicaState !== null &&
         (client.replicaState.stage === 'online' || client.replicaState.stage === 'sent')
       )
-        fed.push({
+        online.push({
           host: replicas.hostOf(client),
           port: client.replicaState.listeningPort,
           offset: client.replicaState.ackedOffset,
         });
-    return { is: 'primary', offset: history.offset, replicas: fed };
+    return { is: 'primary', offset: history.offset, replicas: online };
   }
 }

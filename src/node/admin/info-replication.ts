@@ -103,8 +103,8 @@ function haltFields({ replication }: Node): readonly Field[] {
 }
 
 function goodReplicas({ config, replication }: Node): readonly Field[] {
-  const isAsked = config.minReplicasToWrite > 0 && config.minReplicasMaxLag > 0;
-  return isAsked ? [['min_slaves_good_slaves', replication.replicas.goodCount]] : [];
+  const isEnabled = config.minReplicasToWrite > 0 && config.minReplicasMaxLag > 0;
+  return isEnabled ? [['min_slaves_good_slaves', replication.replicas.goodCount]] : [];
 }
 
 function replicaLine({ replication, host }: Node, client: Client): string {

@@ -49,12 +49,12 @@ export function persistenceFields({ config, engine, server, storage, replication
     ['aof_last_cow_size', 0],
     ['module_fork_in_progress', 0],
     ['module_fork_last_cow_size', 0],
-    ...(config.appendonly ? logFields(aof) : []),
+    ...(config.appendonly ? aofFields(aof) : []),
     ...(loading === null ? [] : loadingFields(loading, server)),
   ];
 }
 
-function logFields({ log, rewriting }: Aof): readonly Field[] {
+function aofFields({ log, rewriting }: Aof): readonly Field[] {
   return [
     ['aof_current_size', log.totalBytes],
     ['aof_base_size', rewriting.baseBytes],
@@ -116,7 +116,7 @@ export function statsFields(node: Node): readonly Field[] {
     ['latest_fork_usec', 0],
     ['total_forks', engine.snapshotCount],
     ['migrate_cached_sockets', migration.targets.count],
-    ['slave_expires_tracked_keys', node.keyEvents.ownMortals?.size ?? 0],
+    ['slave_expires_tracked_keys', node.keyEvents.replicaExpiry?.size ?? 0],
     ['active_defrag_hits', 0],
     ['active_defrag_misses', 0],
     ['active_defrag_key_hits', 0],

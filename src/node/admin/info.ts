@@ -19,35 +19,36 @@ interface Section {
   readonly names: readonly string[];
   readonly title: string;
   /** True if INFO without arguments shows the section. */
-  readonly usual: boolean;
+  readonly isDefault: boolean;
   readonly fields: (node: Node) => readonly Field[];
 }
 
 // biome-ignore format: a table
 const SECTIONS: readonly Section[] = [
-  { names: ['server'],                 title: 'Server',       usual: true,  fields: serverFields },
-  { names: ['clients'],                title: 'Clients',      usual: true,  fields: clientFields },
-  { names: ['memory'],                 title: 'Memory',       usual: true,  fields: memoryFields },
-  { names: ['persistence'],            title: 'Persistence',  usual: true,  fields: persistenceFields },
-  { names: ['stats'],                  title: 'Stats',        usual: true,  fields: statsFields },
-  { names: ['replication'],            title: 'Replication',  usual: true,  fields: replicationFields },
-  { names: ['cpu'],                    title: 'CPU',          usual: true,  fields: cpuFields },
-  { names: ['module_list', 'modules'], title: 'Modules',      usual: true,  fields: () => [] },
-  { names: ['commandstats'],           title: 'Commandstats', usual: false, fields: commandFields },
-  { names: ['errorstats'],             title: 'Errorstats',   usual: true,  fields: errorFields },
-  { names: ['latencystats'],           title: 'Latencystats', usual: false, fields: latencyFields },
-  { names: ['cluster'],                title: 'Cluster',      usual: true,  fields: clusterFields },
-  { names: ['keyspace'],               title: 'Keyspace',     usual: true,  fields: keyspaceFields },
+  { names: ['server'],                 title: 'Server',       isDefault: true,  fields: serverFields },
+  { names: ['clients'],                title: 'Clients',      isDefault: true,  fields: clientFields },
+  { names: ['memory'],                 title: 'Memory',       isDefault: true,  fields: memoryFields },
+  { names: ['persistence'],            title: 'Persistence',  isDefault: true,  fields: persistenceFields },
+  { names: ['stats'],                  title: 'Stats',        isDefault: true,  fields: statsFields },
+  { names: ['replication'],            title: 'Replication',  isDefault: true,  fields: replicationFields },
+  { names: ['cpu'],                    title: 'CPU',          isDefault: true,  fields: cpuFields },
+  { names: ['module_list', 'modules'], title: 'Modules',      isDefault: true,  fields: () => [] },
+  { names: ['commandstats'],           title: 'Commandstats', isDefault: false, fields: commandFields },
+  { names: ['errorstats'],             title: 'Errorstats',   isDefault: true,  fields: errorFields },
+  { names: ['latencystats'],           title: 'Latencystats', isDefault: false, fields: latencyFields },
+  { names: ['cluster'],                title: 'Cluster',      isDefault: true,  fields: clusterFields },
+  { names: ['keyspace'],               title: 'Keyspace',     isDefault: true,  fields: keyspaceFields },
 ];
 
 /** Builds the INFO reply. `requested` holds lower-case section names; an empty list selects the default sections. */
-export function infoText(node: Node, asked: readonly string[]): string {
-  const everything = asked.includes('all') || asked.includes('everything');
-  const usual = asked.length === 0 || asked.includes('default');
-  const meant = SECTIONS.filter(
-    (section) => everything || (usual && section.usual) || section.names.some((name) => asked.includes(name)),
+export function infoText(node: Node, requested: readonly string[]): string {
+  const everything = requested.includes('all') || requested.includes('everything');
+  const isDefault = requested.length === 0 || requested.includes('default');
+  const selected = SECTIONS.filter(
+    (section) =>
+      everything || (isDefault && section.isDefault) || section.names.some((name) => requested.includes(name)),
   );
-  return meant.map((section) => `# ${section.title}\r\n${printed(section.fields(node))}`).join('\r\n');
+  return selected.map((section) => `# ${section.title}\r\n${formatFields(section.fields(node))}`).join('\r\n');
 }
 
 /** A path, a host name or an address that a replica announced may contain a line break, which would start a field. */
@@ -55,7 +56,7 @@ function oneLine(value: string): string {
   return value.replace(/[\r\n]/g, ' ');
 }
 
-function printed(fields: readonly Field[]): string {
+function formatFields(fields: readonly Field[]): string {
   let text = '';
   for (const [name, value] of fields) text += `${name}:${oneLine(String(value))}\r\n`;
   return text;

@@ -8,12 +8,12 @@ import type { Node } from '../node.js';
 import { type DatabaseOverhead, type MemoryReport, reportMemory } from './memory-report.js';
 
 /** MEMORY DOCTOR gives no advice below this memory usage. */
-const TOO_LITTLE = 5 * 1024 * 1024;
+const MIN_USED_BYTES = 5 * 1024 * 1024;
 /** Fragmentation is not reported up to two arena segments: one is being filled, and one may just have been emptied. */
 const TOLERATED_GAP = 32 * 1024 * 1024;
 /** Allowance for the memory of Node.js itself, with some margin. */
 const TOLERATED_RSS = 100 * 1024 * 1024;
-const MANY_BYTES_PER_CLIENT = 200 * 1024;
+const MAX_BYTES_PER_CLIENT = 200 * 1024;
 
 export class NodeMemory implements MemoryApi {
   constructor(private readonly node: Node) {}
@@ -24,40 +24,40 @@ export class NodeMemory implements MemoryApi {
 
   diagnosis(): string {
     const report = reportMemory(this.node);
-    if (report.used < TOO_LITTLE) return 'This server holds too little data for a meaningful memory report.\n';
-    const found = SYMPTOMS.filter(({ shows }) => shows(report, this.node)).map(({ words }) => ` * ${words}\n`);
+    if (report.used < MIN_USED_BYTES) return 'This server holds too little data for a meaningful memory report.\n';
+    const found = SYMPTOMS.filter(({ applies }) => applies(report, this.node)).map(({ advice }) => ` * ${advice}\n`);
     if (found.length === 0) return 'No memory problems found.\n';
     return `Found the following memory problems:\n\n${found.join('\n')}`;
   }
 }
 
 interface Symptom {
-  readonly shows: (report: MemoryReport, node: Node) => boolean;
-  readonly words: string;
+  readonly applies: (report: MemoryReport, node: Node) => boolean;
+  readonly advice: string;
 }
 
 const SYMPTOMS: readonly Symptom[] = [
   {
-    shows: ({ peak, used }) => peak > used * 1.5,
-    words:
+    applies: ({ peak, used }) => peak > used * 1.5,
+    advice:
       'Peak memory: usage was once more than 150% of its current value. Arena segments are released only when ' +
       'they are empty. Partly used segments are filled first by new data.',
   },
   {
-    shows: ({ active, allocated }) => active > allocated * 1.1 && active - allocated > TOLERATED_GAP,
-    words:
+    applies: ({ active, allocated }) => active > allocated * 1.1 && active - allocated > TOLERATED_GAP,
+    advice:
       'High fragmentation: the arena is over 10% larger than its contents, which is typical after many deletions. ' +
       'New keys reuse the free space, and a restart releases it.',
   },
   {
-    shows: ({ rss, active }) => rss > active * 1.4 && rss - active > TOLERATED_RSS,
-    words:
+    applies: ({ rss, active }) => rss > active * 1.4 && rss - active > TOLERATED_RSS,
+    advice:
       'High RSS: the process uses far more memory than the server accounts for. Node.js itself needs about ' +
       '50 MB. The rest is used by the garbage collector and by socket buffers.',
   },
   {
-    shows: ({ clients }, { clients: { size } }) => clients / Math.max(1, size) > MANY_BYTES_PER_CLIENT,
-    words:
+    applies: ({ clients }, { clients: { size } }) => clients / Math.max(1, size) > MAX_BYTES_PER_CLIENT,
+    advice:
       'Large client buffers: clients use over 200 KB on average. Some do not read their replies or send very long ' +
       'pipelines. Check omem and qbuf in CLIENT LIST.',
   },
@@ -67,8 +67,8 @@ function integer(name: string, value: number): MemoryStat {
   return [name, value, 'integer'];
 }
 
-function ratio(name: string, part: number, whole: number): MemoryStat {
-  return [name, whole === 0 ? 0 : part / whole, 'ratio'];
+function ratio(name: string, part: number, total: number): MemoryStat {
+  return [name, total === 0 ? 0 : part / total, 'ratio'];
 }
 
 function statsOf(report: MemoryReport): MemoryStats {
@@ -84,7 +84,7 @@ function statsOf(report: MemoryReport): MemoryStats {
     integer('aof.buffer', report.appendLog),
     integer('lua.caches', report.scripts),
     integer('functions.caches', report.libraries),
-    ...report.databases.map((each) => [`db.${each.index}`, databaseFigures(each)] as const),
+    ...report.databases.map((each) => [`db.${each.index}`, databaseStats(each)] as const),
     integer('overhead.total', report.overhead),
     integer('keys.count', report.keyCount),
     integer('keys.bytes-per-key', report.keyCount === 0 ? 0 : Math.floor((used - startup) / report.keyCount)),
@@ -105,7 +105,7 @@ function statsOf(report: MemoryReport): MemoryStats {
   ];
 }
 
-function databaseFigures({ main, expires }: DatabaseOverhead): readonly MemoryStat[] {
+function databaseStats({ main, expires }: DatabaseOverhead): readonly MemoryStat[] {
   return [
     integer('overhead.hashtable.main', main),
     integer('overhead.hashtable.expires', expires),

@@ -56,8 +56,8 @@ export function reportMemory(node: Node): MemoryReport {
   const parts = partsOf(node);
   const { backlog, replicas, busLinks, appendLog, scripts, libraries } = parts;
   const databases = overheads(node);
-  const beside = startup + clients + backlog + replicas + busLinks + appendLog + scripts + libraries;
-  const overhead = databases.reduce((sum, { main, expires }) => sum + main + expires, beside);
+  const nonData = startup + clients + backlog + replicas + busLinks + appendLog + scripts + libraries;
+  const overhead = databases.reduce((sum, { main, expires }) => sum + main + expires, nonData);
   const dataset = Math.max(0, used - overhead);
   const net = Math.max(1, used - startup);
   return {
@@ -74,7 +74,7 @@ export function reportMemory(node: Node): MemoryReport {
     databases,
     rss: node.host.process.rssBytes(),
     allocated: used,
-    active: beside + Math.max(engine.arena.reserved, engine.arena.used),
+    active: nonData + Math.max(engine.arena.reserved, engine.arena.used),
   };
 }
 
@@ -126,6 +126,6 @@ export function humanBytes(bytes: number): string {
 }
 
 /** Formats the ratio of two sizes. The ratio is 0 if the divisor is 0. */
-export function ratio(part: number, whole: number): string {
-  return (whole === 0 ? 0 : part / whole).toFixed(2);
+export function ratio(part: number, total: number): string {
+  return (total === 0 ? 0 : part / total).toFixed(2);
 }

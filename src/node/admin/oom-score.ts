@@ -13,26 +13,26 @@ import type { Node } from '../node.js';
 
 const REFUSED = 'Failed to set current oom_score_adj. Check server logs.';
 /** The highest score that the kernel accepts. */
-const HIGHEST = 1000;
+const MAX_SCORE = 1000;
 
 // biome-ignore format: a table
-const PLACES = { primary: 0, replica: 1, child: 2 } as const;
+const ROLE_INDEX = { primary: 0, replica: 1, child: 2 } as const;
 
-type Place = keyof typeof PLACES;
+type ProcessRole = keyof typeof ROLE_INDEX;
 
 export class OomScore {
   /** The score before the directive was enabled, or null while it is disabled. */
   private before: number | null = null;
 
   constructor(private readonly node: Node) {
-    node.config.onAct('oom-score', () => (this.follow() ? null : REFUSED));
+    node.config.onAct('oom-score', () => (this.apply() ? null : REFUSED));
   }
 
   /** Sets this process's score from the configuration and the current role. Returns false on failure. */
-  follow(): boolean {
+  apply(): boolean {
     const { config, host, replication } = this.node;
     if (host.oomScores === undefined) return false;
-    if (config.oomScoreAdj === 'no') return this.giveBack();
+    if (config.oomScoreAdj === 'no') return this.restore();
     const score = this.scoreOf(replication.isReplica ? 'replica' : 'primary');
     return score !== null && this.write(host.process.pid, score);
   }
@@ -45,19 +45,19 @@ export class OomScore {
     if (score !== null) this.write(pid, score);
   }
 
-  private giveBack(): boolean {
+  private restore(): boolean {
     const { before } = this;
     this.before = null;
     return before === null || this.write(this.node.host.process.pid, before);
   }
 
-  private scoreOf(place: Place): number | null {
+  private scoreOf(role: ProcessRole): number | null {
     const { config } = this.node;
     this.before ??= this.read();
     if (this.before === null) return null;
-    const wanted = config.oomScoreAdjValues[PLACES[place]] ?? 0;
+    const wanted = config.oomScoreAdjValues[ROLE_INDEX[role]] ?? 0;
     const score = config.oomScoreAdj === 'absolute' ? wanted : this.before + wanted;
-    return Math.max(-HIGHEST, Math.min(HIGHEST, score));
+    return Math.max(-MAX_SCORE, Math.min(MAX_SCORE, score));
   }
 
   private read(): number | null {

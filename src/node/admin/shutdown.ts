@@ -29,8 +29,8 @@ const RECEIVED_LOADING = 'Received shutdown signal during loading, scheduling sh
 export class Shutdown implements ShutdownApi {
   private wanted: ShutdownSignal | null = null;
   /** Set while the shutdown waits for replicas to catch up. `deadline` is a monotonic time in ms. */
-  private waiting: { readonly order: ShutdownOptions; readonly deadline: number } | null = null;
-  private readonly askers: Client[] = [];
+  private waiting: { readonly options: ShutdownOptions; readonly deadline: number } | null = null;
+  private readonly requesters: Client[] = [];
 
   constructor(private readonly node: Node) {}
 
@@ -51,12 +51,12 @@ export class Shutdown implements ShutdownApi {
     const { wanted, waiting, node } = this;
     if (waiting !== null) {
       if (node.host.monotonicMs() < waiting.deadline && !node.replication.replicas.areCaughtUp) return;
-      if (!this.finish(waiting.order)) this.cancel();
+      if (!this.finish(waiting.options)) this.cancel();
       return;
     }
     if (wanted === null) return;
     const { shutdownOnSigint, shutdownOnSigterm } = node.config;
-    const outcome = this.begin(orderOf(wanted === 'SIGINT' ? shutdownOnSigint : shutdownOnSigterm));
+    const outcome = this.begin(optionsOf(wanted === 'SIGINT' ? shutdownOnSigint : shutdownOnSigterm));
     if (outcome === 'failed') this.wanted = null;
   }
 
@@ -74,18 +74,18 @@ export class Shutdown implements ShutdownApi {
   }
 
   wait(session: Session): void {
-    this.askers.push(session as Client);
+    this.requesters.push(session as Client);
   }
 
-  begin(order: ShutdownOptions): 'ends' | 'waits' | 'failed' {
+  begin(options: ShutdownOptions): 'ends' | 'waits' | 'failed' {
     const { node } = this;
     if (this.waiting !== null) return 'waits';
     node.log('warning', 'User requested shutdown...');
     node.supervisor.notify('STOPPING=1');
     const { shutdownTimeout } = node.config;
-    if (order.now || shutdownTimeout === 0 || node.replication.replicas.areCaughtUp)
-      return this.finish(order) ? 'ends' : 'failed';
-    this.waiting = { order, deadline: node.host.monotonicMs() + shutdownTimeout * SECOND_MS };
+    if (options.now || shutdownTimeout === 0 || node.replication.replicas.areCaughtUp)
+      return this.finish(options) ? 'ends' : 'failed';
+    this.waiting = { options, deadline: node.host.monotonicMs() + shutdownTimeout * SECOND_MS };
     node.replication.sendGetAck();
     node.pause('shutdown', 'writes', Number.POSITIVE_INFINITY);
     node.log('notice', 'Waiting for replicas before shutting down.');
@@ -96,18 +96,18 @@ export class Shutdown implements ShutdownApi {
   private cancel(): void {
     const { node } = this;
     this.wanted = this.waiting = null;
-    for (const client of this.askers.splice(0))
-      node.blocking.answer(client, (reply) => reply.error(ERRORS.SHUTDOWN_FAILED));
+    for (const client of this.requesters.splice(0))
+      node.blocking.unblockWith(client, (reply) => reply.error(ERRORS.SHUTDOWN_FAILED));
     node.unpause('shutdown');
   }
 
   /** Performs the final steps and exits. Returns false if an error prevents the exit. */
-  private finish(order: ShutdownOptions): boolean {
+  private finish(options: ShutdownOptions): boolean {
     const { node } = this;
     this.logReplicas();
-    if (!this.leaveSnapshots(order)) return false;
+    if (!this.abortSnapshots(options)) return false;
     node.storage.aof.finish();
-    if (this.saves(order) && !node.storage.saving.saveForShutdown() && !this.mayGoUnsaved(order)) return false;
+    if (this.saves(options) && !node.storage.saving.saveForShutdown() && !this.mayExitUnsaved(options)) return false;
     node.membership?.finish();
     node.machine.cleanUp();
     node.log('warning', 'Redis is now ready to exit, bye bye...');
@@ -119,7 +119,7 @@ export class Shutdown implements ShutdownApi {
    * Aborts running snapshots. Returns false if the initial AOF rewrite is running and FORCE was not given, because the
    * AOF has no base file until that rewrite completes.
    */
-  private leaveSnapshots({ force }: ShutdownOptions): boolean {
+  private abortSnapshots({ force }: ShutdownOptions): boolean {
     const { node } = this;
     const { aof, saving } = node.storage;
     saving.abandonForShutdown();
@@ -166,7 +166,7 @@ export class Shutdown implements ShutdownApi {
   }
 
   /** Decides whether to exit after the save has failed. */
-  private mayGoUnsaved({ force }: ShutdownOptions): boolean {
+  private mayExitUnsaved({ force }: ShutdownOptions): boolean {
     const { node } = this;
     if (force) {
       node.log('warning', 'Error trying to save the DB. Exit anyway.');
@@ -178,7 +178,7 @@ export class Shutdown implements ShutdownApi {
 }
 
 /** Converts the value of shutdown-on-sigint or shutdown-on-sigterm to SHUTDOWN options. */
-function orderOf(words: readonly string[]): ShutdownOptions {
+function optionsOf(words: readonly string[]): ShutdownOptions {
   const save = words.includes('save') ? true : words.includes('nosave') ? false : null;
   return { save, now: words.includes('now'), force: words.includes('force') };
 }

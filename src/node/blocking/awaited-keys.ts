@@ -30,7 +30,7 @@ export class AwaitedKeys<W> {
   private readonly byDatabase = new Map<number, Map<string, Set<W>>>();
   private readonly byWaiter = new Map<W, AwaitedKey[]>();
   /** Clients blocked in XREADGROUP, which must be unblocked when their stream is deleted. */
-  private readonly ofGroups = new Set<W>();
+  private readonly groupReaders = new Set<W>();
   /** The ready keys in FIFO order, indexed by database number and key name. */
   private readonly ready = new Map<string, AwaitedKey>();
 
@@ -59,16 +59,16 @@ export class AwaitedKeys<W> {
   }
 
   /** Makes an already blocked client wake up when one of its streams is deleted or overwritten. */
-  mindLoss(waiter: W): void {
-    this.ofGroups.add(waiter);
+  unblockOnDelete(waiter: W): void {
+    this.groupReaders.add(waiter);
   }
 
-  get isLossMinded(): boolean {
-    return this.ofGroups.size > 0;
+  get hasGroupReaders(): boolean {
+    return this.groupReaders.size > 0;
   }
 
   forget(waiter: W): void {
-    this.ofGroups.delete(waiter);
+    this.groupReaders.delete(waiter);
     for (const { database, key } of this.byWaiter.get(waiter) ?? []) {
       const keys = this.byDatabase.get(database);
       const waiters = keys?.get(key);
@@ -87,11 +87,11 @@ export class AwaitedKeys<W> {
   // ── readiness ─────────────────────────────────────────────────────────────
 
   /** Called when a key is created, modified or deleted. */
-  happened(database: number, bytes: Uint8Array, offset: number, length: number, event: number): void {
+  onKeyEvent(database: number, bytes: Uint8Array, offset: number, length: number, event: number): void {
     const keys = this.byDatabase.get(database);
     if (keys === undefined) return;
     const isNew = event === EVENT.new && isAwaitable(this.engine.database(database).lastType);
-    if (!isNew && !SIGNALS.has(event) && !this.isLossMinded) return;
+    if (!isNew && !SIGNALS.has(event) && !this.hasGroupReaders) return;
     const key = Buffer.from(bytes.buffer, bytes.byteOffset + offset, length).toString('latin1');
     const waiters = keys.get(key);
     if (waiters === undefined) return;
@@ -100,7 +100,7 @@ export class AwaitedKeys<W> {
   }
 
   private readAsGroup(waiters: ReadonlySet<W>): boolean {
-    if (this.isLossMinded) for (const waiter of waiters) if (this.ofGroups.has(waiter)) return true;
+    if (this.hasGroupReaders) for (const waiter of waiters) if (this.groupReaders.has(waiter)) return true;
     return false;
   }
 

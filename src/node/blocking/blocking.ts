@@ -28,7 +28,7 @@ import { afterSilence } from '../../base/silence.js';
 import { type AwaitedKey, NO_TYPE } from './awaited-keys.js';
 
 /** The maximum delay that `setTimeout` accepts. */
-const LONGEST_TIMER_MS = 2 ** 31 - 1;
+const MAX_TIMER_MS = 2 ** 31 - 1;
 /** Heap bytes of an awaited key without its name: an `AwaitedKey`, a `Set` and a `Map` entry. */
 const KEY_HEAP_BYTES = 300;
 
@@ -43,14 +43,14 @@ interface Waiter {
 }
 
 /** Checks whether a client may stay blocked on the key in argument `i` at this node. Returns null, or the error. */
-interface Judge {
+interface SlotChecker {
   refuseToWait(request: Request, i: number, client: Client): string | null;
 }
 
 export class Blocking {
   private readonly waiters = new Map<Client, Waiter>();
   private released: Client[] = [];
-  private answers: ReplyWriter | null = null;
+  private replyWriter: ReplyWriter | null = null;
 
   constructor(private readonly node: Node) {}
 
@@ -83,16 +83,16 @@ export class Blocking {
     client.waiting = true;
     this.waiters.set(client, waiter);
     if (wait.keys !== null) node.keyEvents.awaitKeys(client, client.database, keysOf(waiter.request, wait.keys));
-    if (wait.keys?.keyLost !== undefined) node.keyEvents.awaited.mindLoss(client);
+    if (wait.keys?.keyLost !== undefined) node.keyEvents.awaited.unblockOnDelete(client);
     if (wait.timeoutMs > 0) this.setTimer(waiter, node.host.monotonicMs() + wait.timeoutMs);
   }
 
   private setTimer(waiter: Waiter, deadline: number): void {
     const { host } = this.node;
     const left = Math.max(0, Math.ceil(deadline - host.monotonicMs()));
-    waiter.timer = afterSilence(host, Math.min(left, LONGEST_TIMER_MS), () => {
+    waiter.timer = afterSilence(host, Math.min(left, MAX_TIMER_MS), () => {
       if (host.monotonicMs() < deadline) return this.setTimer(waiter, deadline);
-      this.answer(waiter.client, (reply) => waiter.wait.timedOut(reply));
+      this.unblockWith(waiter.client, (reply) => waiter.wait.timedOut(reply));
     });
   }
 
@@ -138,16 +138,17 @@ export class Blocking {
       if (waiter?.wait.keys?.type === type) this.serve(waiter, waiter.wait.keys, ready);
       if (!this.waiters.has(client)) type = awaited.typeOf(ready);
     }
-    if (type !== TYPE_STREAM && awaited.isLossMinded) this.tellLost(ready);
+    if (type !== TYPE_STREAM && awaited.hasGroupReaders) this.unblockGroupReaders(ready);
     this.node.engine.changes?.endDeletions(); // the lookup may have deleted an expired key
   }
 
   /** Unblocks the XREADGROUP clients of a stream that no longer exists. */
-  private tellLost(key: AwaitedKey): void {
+  private unblockGroupReaders(key: AwaitedKey): void {
     for (const client of this.node.keyEvents.awaited.waitersOf(key)) {
       const waiter = this.waiters.get(client);
       const keys = waiter?.wait.keys;
-      if (waiter !== undefined && keys?.keyLost !== undefined) this.goOn(waiter, (reply) => keys.keyLost?.(reply));
+      if (waiter !== undefined && keys?.keyLost !== undefined)
+        this.completeCommand(waiter, (reply) => keys.keyLost?.(reply));
     }
   }
 
@@ -158,8 +159,8 @@ export class Blocking {
     const i = argumentOf(request, keys, key);
     if (keys.isReady?.(request, i, db, db.peek(request, i)) === false) return;
     const refusal = client.isUnrestricted ? null : access.check(request, client); // the ACL may have changed
-    if (refusal !== null) return this.goOn(waiter, (reply) => reply.error(refusal));
-    this.goOn(waiter, (reply) =>
+    if (refusal !== null) return this.completeCommand(waiter, (reply) => reply.error(refusal));
+    this.completeCommand(waiter, (reply) =>
       dispatcher.propagation.serveBlocked(database, request, () =>
         keys.take(request, i, reply, db, db.find(request, i)),
       ),
@@ -167,15 +168,15 @@ export class Blocking {
   }
 
   /** Completes a blocked command and records it in the command statistics, the slow log and the latency monitor. */
-  private goOn({ client, request }: Waiter, write: (reply: ReplyWriter) => void): void {
+  private completeCommand({ client, request }: Waiter, write: (reply: ReplyWriter) => void): void {
     const { dispatcher, diagnosis, checks, host } = this.node;
     const began = host.monotonicMs();
-    const hasFailed = this.answer(client, write);
+    const hasFailed = this.unblockWith(client, write);
     const now = host.monotonicMs();
     const micros = (now - began) * 1000;
     dispatcher.stats.recordUnblocked(request.command, micros, hasFailed, checks.latencyTracking);
     dispatcher.begin(now);
-    diagnosis.wentOn(request, client, micros);
+    diagnosis.onUnblocked(request, client, micros);
   }
 
   // ── other ways to unblock ─────────────────────────────────────────────────
@@ -185,7 +186,7 @@ export class Blocking {
     const client = this.node.clients.all.get(id);
     const waiter = client === undefined ? undefined : this.waiters.get(client);
     if (client === undefined || waiter === undefined) return false;
-    this.answer(client, (reply) => {
+    this.unblockWith(client, (reply) => {
       if (withError) reply.error(ERRORS.UNBLOCKED_BY_CLIENT);
       else waiter.wait.timedOut(reply);
     });
@@ -199,59 +200,59 @@ export class Blocking {
   /** Unblocks a client whose condition is met, as for WAIT. The `timedOut` callback writes the reply. */
   end(client: Client): void {
     const waiter = this.waiters.get(client);
-    if (waiter !== undefined) this.answer(client, (reply) => waiter.wait.timedOut(reply));
+    if (waiter !== undefined) this.unblockWith(client, (reply) => waiter.wait.timedOut(reply));
   }
 
   /** Unblocks and closes all blocked clients when this node becomes a replica. */
   endAll(): void {
     for (const client of [...this.waiters.keys()]) {
-      this.answer(client, (reply) => reply.error(ERRORS.UNBLOCKED_BY_ROLE));
+      this.unblockWith(client, (reply) => reply.error(ERRORS.UNBLOCKED_BY_ROLE));
       client.closing = true;
     }
   }
 
   /** Redirects clients blocked on keys whose slot this node no longer serves. Called on each tick in cluster mode. */
-  redirect(judge: Judge | null): void {
-    if (judge === null) return;
+  redirect(checker: SlotChecker | null): void {
+    if (checker === null) return;
     for (const { client, request, wait } of [...this.waiters.values()]) {
       if (wait.keys === null) continue;
-      const refusal = judge.refuseToWait(request, wait.keys.first, client);
-      if (refusal !== null) this.answer(client, (reply) => reply.error(refusal));
+      const refusal = checker.refuseToWait(request, wait.keys.first, client);
+      if (refusal !== null) this.unblockWith(client, (reply) => reply.error(refusal));
     }
   }
 
   // ── replies ───────────────────────────────────────────────────────────────
 
   /** Unblocks a client with the reply that `write` produces. Returns true if the reply is an error. */
-  answer(client: Client, write: (reply: ReplyWriter) => void): boolean {
+  unblockWith(client: Client, write: (reply: ReplyWriter) => void): boolean {
     const waiter = this.waiters.get(client);
     if (waiter === undefined) return false;
     this.forget(client);
     const { node } = this;
-    const reply = (this.answers ??= new ReplyWriter());
+    const reply = (this.replyWriter ??= new ReplyWriter());
     const errors = reply.errorCount;
     reply.resp = client.resp;
-    node.tracking.whileAnswering(client, () => write(reply));
+    node.tracking.whileServing(client, () => write(reply));
     const parts = takeAll(reply);
     if (!waiter.isMute) for (const part of parts) node.replyQueue.push(client, part);
-    node.tracking.tellNow(client);
+    node.tracking.flushDeferred(client);
     const hasFailed = reply.errorCount !== errors;
     if (hasFailed) node.dispatcher.countBlockedError(reply.lastError);
-    if (this.released.push(client) === 1) node.host.endOfIteration(this.letReleasedGoOn);
+    if (this.released.push(client) === 1) node.host.endOfIteration(this.resumeReleased);
     return hasFailed;
   }
 
-  private readonly letReleasedGoOn = (): void => {
+  private readonly resumeReleased = (): void => {
     const { released } = this;
     this.released = [];
-    this.letGoOn(released);
+    this.resumeClients(released);
   };
 
   /**
    * Processes the requests that these clients sent while blocked. Must not be called while replies to another client
    * are being written.
    */
-  letGoOn(clients: readonly Client[]): void {
+  resumeClients(clients: readonly Client[]): void {
     const { node } = this;
     for (const client of clients) {
       if (client.gone) continue;

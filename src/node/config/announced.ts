@@ -9,7 +9,7 @@ import { isAddressText } from '../../gossip/bus/malformed.js';
 import type { ConfigFields } from './fields.js';
 
 /** The default bus port is the client port plus this offset. */
-const BUS_PORT_STEP = 10_000;
+const BUS_PORT_OFFSET = 10_000;
 const PORT_MAX = 65_535;
 
 /** Returns the main client port announced to the cluster: the TLS port if `tls-cluster` is enabled. */
@@ -19,7 +19,7 @@ export function mainPortOf({ tlsCluster, tlsPort, port }: ConfigFields): number 
 
 /** Returns the port that the cluster bus listens on when the node starts with this configuration. */
 export function busPortOf(config: ConfigFields): number {
-  return config.clusterPort || mainPortOf(config) + BUS_PORT_STEP;
+  return config.clusterPort || mainPortOf(config) + BUS_PORT_OFFSET;
 }
 
 /** Whether an address can be written to a packet and to nodes.conf, and read from them again. */
@@ -32,7 +32,7 @@ export function checkAnnounced(name: string, config: ConfigFields): string | nul
   if (name === 'cluster-announce-ip') return checkAnnounceIp(config.clusterAnnounceIp);
   const setsBusPort = config.clusterEnabled && ['port', 'tls-port', 'tls-cluster'].includes(name);
   if (!setsBusPort || busPortOf(config) <= PORT_MAX) return null;
-  return `the port must be ${PORT_MAX - BUS_PORT_STEP} or less in cluster mode, unless cluster-port is set`;
+  return `the port must be ${PORT_MAX - BUS_PORT_OFFSET} or less in cluster mode, unless cluster-port is set`;
 }
 
 /** The messages are those of Redis 8.8, which also refuses `_` and IPv6 zones. Both have always worked here. */

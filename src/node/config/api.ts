@@ -4,10 +4,10 @@ import type { Session } from '../../commands/handler.js';
 import type { ConfigApi } from '../../commands/server/config.js';
 import type { Config } from './config.js';
 import { rewriteConfigFile } from './rewrite.js';
-import { unservedWarnings } from './unserved.js';
+import { unsupportedWarnings } from './unsupported.js';
 
 /** The parts of the node that the CONFIG commands use. */
-export interface ConfigSurroundings {
+export interface ConfigDeps {
   readonly files: Files;
   /** Returns the ACL users for CONFIG REWRITE, one line per user. */
   users(): readonly string[];
@@ -20,7 +20,7 @@ export interface ConfigSurroundings {
 export class NodeConfig implements ConfigApi {
   constructor(
     private readonly config: Config,
-    private readonly around: ConfigSurroundings,
+    private readonly deps: ConfigDeps,
   ) {}
 
   show(patterns: readonly string[]): [name: string, value: string][] {
@@ -28,28 +28,28 @@ export class NodeConfig implements ConfigApi {
   }
 
   change(texts: readonly string[], session: Session): string | null {
-    const rights = { isLocal: this.around.isLocal(session), isLoading: this.around.isLoading() };
-    const warned = new Set(unservedWarnings(this.config));
+    const rights = { isLocal: this.deps.isLocal(session), isLoading: this.deps.isLoading() };
+    const warned = new Set(unsupportedWarnings(this.config));
     const change = this.config.change(texts, rights);
-    for (const line of change.log) this.around.log('warning', line);
-    for (const line of unservedWarnings(this.config)) if (!warned.has(line)) this.around.log('warning', line);
+    for (const line of change.log) this.deps.log('warning', line);
+    for (const line of unsupportedWarnings(this.config)) if (!warned.has(line)) this.deps.log('warning', line);
     return change.ok ? null : change.error;
   }
 
   rewrite(what: 'changed' | 'all'): string | null {
     if (this.config.file === null) return 'ERR The server is running without a config file';
-    const options = { users: this.around.users(), force: what === 'all' };
-    const wrong = rewriteConfigFile(this.around.files, this.config, options);
+    const options = { users: this.deps.users(), force: what === 'all' };
+    const wrong = rewriteConfigFile(this.deps.files, this.config, options);
     if (wrong === null) {
-      this.around.log('warning', 'CONFIG REWRITE executed with success.');
+      this.deps.log('warning', 'CONFIG REWRITE executed with success.');
       return null;
     }
-    this.around.log('warning', `CONFIG REWRITE failed: ${wrong}`);
+    this.deps.log('warning', `CONFIG REWRITE failed: ${wrong}`);
     return `ERR Rewriting config file: ${wrong}`;
   }
 
   resetStatistics(): void {
-    this.around.resetStatistics();
+    this.deps.resetStatistics();
   }
 
   isSecret(name: string): boolean {

@@ -39,21 +39,21 @@ Examples:
 `;
 
 /** Modes of redis-server that sextet does not support. */
-const NOT_HERE = ['--sentinel', '--test-memory', '--check-system'];
+const UNSUPPORTED_MODES = ['--sentinel', '--test-memory', '--check-system'];
 
 /** Parses the process arguments, excluding the program name. */
-export function parseCommandLine(typed: readonly string[], world: ConfigEnv): CommandLine {
-  const config = new Config(world);
+export function parseCommandLine(typed: readonly string[], env: ConfigEnv): CommandLine {
+  const config = new Config(env);
   const argv = typed.map((word) => withPlainDashes(word, config));
   const [first] = argv;
   if (first === '-v' || first === '--version') return { ok: true, run: false, print: VERSION };
   if (first === '-h' || first === '--help') return { ok: false, stderr: USAGE, log: '', notes: [] };
-  const missing = NOT_HERE.find((mode) => argv.includes(mode));
+  const missing = UNSUPPORTED_MODES.find((mode) => argv.includes(mode));
   if (missing !== undefined)
     return { ok: false, stderr: `sextet-server has no ${missing} mode.\n`, log: '', notes: [] };
-  const loader = new ConfigLoader(config, world);
+  const loader = new ConfigLoader(config, env);
   if (first === undefined) return { ok: true, run: true, config, notes: [] };
-  const file = first.startsWith('-') ? null : absolutePath(first, world.folder());
+  const file = first.startsWith('-') ? null : absolutePath(first, env.cwd());
   config.file = file === null ? null : byteString(file);
   const lines = new OptionLines();
   lines.addAll(argv.slice(file === null ? 0 : 1), file === null);
@@ -101,10 +101,10 @@ class OptionLines {
 }
 
 /** Resolves a path like Redis' `getAbsolutePath`: trims whitespace and resolves only leading `../` segments. */
-export function absolutePath(path: string, folder: string): string {
+export function absolutePath(path: string, cwd: string): string {
   let relative = trim(path);
   if (/^(\/|\\\\|.:)/.test(relative)) return relative; // on Windows also \\server\share and C:\redis.conf
-  let base = folder.endsWith('/') ? folder : `${folder}/`;
+  let base = cwd.endsWith('/') ? cwd : `${cwd}/`;
   while (relative.startsWith('../')) {
     relative = relative.slice(3);
     if (base.length > 1) base = base.slice(0, base.lastIndexOf('/', base.length - 2) + 1);

@@ -13,7 +13,7 @@ import { ERRORS } from '../../base/errors.js';
 import { Glob } from '../../base/glob.js';
 import { checkAnnounced } from './announced.js';
 import { makeDirectives } from './directives.js';
-import { cText, type Directive, type Reading, type Taken } from './setting.js';
+import { cText, type Directive, type SetContext, type SetResult } from './setting.js';
 import type { ConfigEnv } from './env.js';
 import type { Act } from './table.js';
 import type { ConfigFields } from './fields.js';
@@ -52,11 +52,11 @@ export class Config extends Fields {
   private readonly hooks = new Map<Act, ConfigHook>();
   private readonly listeners: ((names: readonly string[]) => void)[] = [];
 
-  constructor(world: Pick<ConfigEnv, 'folder' | 'enter'>) {
+  constructor(env: Pick<ConfigEnv, 'cwd' | 'chdir'>) {
     super();
     this.directives = makeDirectives({
-      folder: () => byteString(world.folder()),
-      enter: (folder) => world.enter(decodeText(folder)),
+      cwd: () => byteString(env.cwd()),
+      chdir: (folder) => env.chdir(decodeText(folder)),
     });
     const fields: PropertyDescriptorMap = {};
     for (const { field, setting } of this.directives.values())
@@ -95,8 +95,8 @@ export class Config extends Fields {
   }
 
   /** Sets a directive's value and updates the corresponding field. */
-  take(directive: Directive, args: readonly string[], reading: Reading): Taken {
-    const taken = directive.setting.take(args, reading);
+  set(directive: Directive, args: readonly string[], context: SetContext): SetResult {
+    const taken = directive.setting.set(args, context);
     Reflect.set(this, directive.field, directive.setting.field());
     return taken;
   }
@@ -104,10 +104,10 @@ export class Config extends Fields {
   /** Returns the name-value pairs for CONFIG GET. A name without wildcards is echoed as the client spelled it. */
   show(patterns: readonly string[]): [name: string, value: string][] {
     const found = new Map<string, [string, string]>();
-    for (const whole of patterns) {
-      const pattern = cText(whole);
+    for (const raw of patterns) {
+      const pattern = cText(raw);
       const isPattern = pattern.includes('*') || pattern.includes('?') || pattern.includes('[');
-      const exact = isPattern ? undefined : this.find(whole);
+      const exact = isPattern ? undefined : this.find(raw);
       const key = pattern.toLowerCase();
       if (exact !== undefined && !found.has(key)) found.set(key, [pattern, exact.setting.text()]);
       if (isPattern) this.showMatching(key, found);
@@ -126,13 +126,13 @@ export class Config extends Fields {
     const pairs = this.pairsOf(texts, rights);
     if (!Array.isArray(pairs)) return pairs;
     const log: string[] = [];
-    const before = pairs.map(({ directive }) => directive.setting.remember());
+    const before = pairs.map(({ directive }) => directive.setting.checkpoint());
     const acts = new Map<Act, Directive>();
     const changed: string[] = [];
     for (const { directive, value } of pairs) {
-      const taken = this.take(directive, directive.severalArgs ? splitAtSpaces(value) : [value], { inFile: false });
+      const taken = this.set(directive, directive.severalArgs ? splitAtSpaces(value) : [value], { inFile: false });
       if (!taken.ok) {
-        this.putBack(pairs, before);
+        this.restore(pairs, before);
         return failed(directive.name, taken.error, log);
       }
       if (taken.note !== undefined) log.push(taken.note);
@@ -143,7 +143,7 @@ export class Config extends Fields {
     for (const name of changed) {
       const wrong = checkAnnounced(name, this);
       if (wrong === null) continue;
-      this.putBack(pairs, before);
+      this.restore(pairs, before);
       return failed(name, wrong, log);
     }
     const refusal = this.act(acts, log);
@@ -151,7 +151,7 @@ export class Config extends Fields {
       for (const listener of this.listeners) listener(changed);
       return { ok: true, changed, log };
     }
-    this.putBack(pairs, before);
+    this.restore(pairs, before);
     for (const act of acts.keys()) {
       const wrong = this.hooks.get(act)?.() ?? null;
       if (wrong !== null) log.push(`Failed applying restored failed CONFIG SET command: ${wrong}`);
@@ -170,7 +170,7 @@ export class Config extends Fields {
     return null;
   }
 
-  private putBack(pairs: readonly Pair[], before: readonly (() => void)[]): void {
+  private restore(pairs: readonly Pair[], before: readonly (() => void)[]): void {
     for (const back of before) back();
     for (const { directive } of pairs) Reflect.set(this, directive.field, directive.setting.field());
   }

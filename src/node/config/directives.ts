@@ -6,11 +6,11 @@
 import { ALIASES, DIRECTIVES, type DirectiveRow } from './table.js';
 import { NumberSetting, OneOf, SomeOf, Text, YesNo } from './kinds.js';
 import { expandTitle } from './proc-title.js';
-import type { Directive, Reading, Setting } from './setting.js';
+import type { Directive, SetContext, Setting } from './setting.js';
 import {
   Bind,
   Dir,
-  type Folders,
+  type WorkingDirectory,
   NotifyEvents,
   OomScores,
   OutputLimits,
@@ -68,7 +68,7 @@ function checkShutdown(words: readonly string[]): string | null {
   return both ? "shutdown options SAVE and NOSAVE can't be used simultaneously" : null;
 }
 
-type Correction = (value: bigint, reading: Reading) => bigint;
+type Correction = (value: bigint, context: SetContext) => bigint;
 
 const HZ_MIN = 1n;
 const HZ_MAX = 500n;
@@ -82,14 +82,14 @@ const CORRECTIONS = new Map<string, Correction>([
 
 const noCheck: Check = () => null;
 
-function specialOf(row: DirectiveRow, folders: Folders): Setting {
+function specialOf(row: DirectiveRow, workingDir: WorkingDirectory): Setting {
   switch (row[0]) {
     case 'bind':
       return new Bind(row);
     case 'client-output-buffer-limit':
       return new OutputLimits(row);
     case 'dir':
-      return new Dir(folders);
+      return new Dir(workingDir);
     case 'latency-tracking-info-percentiles':
       return new Percentiles(row);
     case 'notify-keyspace-events':
@@ -105,7 +105,7 @@ function specialOf(row: DirectiveRow, folders: Folders): Setting {
   }
 }
 
-function settingOf(row: DirectiveRow, folders: Folders): Setting {
+function settingOf(row: DirectiveRow, workingDir: WorkingDirectory): Setting {
   const check = CHECKS.get(row[0]) ?? noCheck;
   switch (row[1]) {
     case 'yes/no':
@@ -120,7 +120,7 @@ function settingOf(row: DirectiveRow, folders: Folders): Setting {
       return new Text(row, check);
     case 'special':
     case 'special list':
-      return specialOf(row, folders);
+      return specialOf(row, workingDir);
     default:
       return new NumberSetting(row, CORRECTIONS.get(row[0]) ?? ((value) => value));
   }
@@ -131,7 +131,7 @@ function fieldName(name: string): string {
   return name.replace(/[-_]./g, (gap) => gap[1]!.toUpperCase());
 }
 
-function factsOf(row: DirectiveRow): Omit<Directive, 'setting'> {
+function infoOf(row: DirectiveRow): Omit<Directive, 'setting'> {
   const [name, kind, , , change, act] = row;
   const traits = change.split(' ');
   return {
@@ -151,16 +151,16 @@ function factsOf(row: DirectiveRow): Omit<Directive, 'setting'> {
 
 /** The parsed rows, shared by all nodes in the process. */
 const READ = DIRECTIVES.map((row) => ({
-  facts: factsOf(row),
+  info: infoOf(row),
   oldNames: ALIASES.filter((alias) => alias[1] === row[0]).map((alias) => alias[0]),
 }));
 
 /** Returns the directives by name, in table order. Each alias directly follows its directive. */
-export function makeDirectives(folders: Folders): ReadonlyMap<string, Directive> {
+export function makeDirectives(workingDir: WorkingDirectory): ReadonlyMap<string, Directive> {
   const found = new Map<string, Directive>();
-  for (const { facts, oldNames } of READ) {
-    const directive = { ...facts, setting: settingOf(facts.row, folders) };
-    found.set(facts.name, directive);
+  for (const { info, oldNames } of READ) {
+    const directive = { ...info, setting: settingOf(info.row, workingDir) };
+    found.set(info.name, directive);
     for (const old of oldNames) found.set(old, { ...directive, name: old });
   }
   return found;

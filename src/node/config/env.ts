@@ -10,9 +10,9 @@ export type FileRead = { ok: true; bytes: Uint8Array } | { ok: false; error: str
 
 export interface ConfigEnv {
   /** Returns the working directory, against which relative paths are resolved. */
-  folder(): string;
+  cwd(): string;
   /** Changes the working directory. Returns null, or the error. */
-  enter(folder: string): string | null;
+  chdir(cwd: string): string | null;
   read(path: string): FileRead;
   /** Returns the paths that match a glob pattern, in order. */
   matching(pattern: string): readonly string[];
@@ -23,12 +23,12 @@ export interface ConfigEnv {
 }
 
 /** Creates an environment backed only by `read`. Every directory and log file is accepted, and no glob matches. */
-export function pagesWorld(read: (path: string) => Uint8Array | null): ConfigEnv {
-  let folder = '/';
+export function inMemoryEnv(read: (path: string) => Uint8Array | null): ConfigEnv {
+  let cwd = '/';
   return {
-    folder: () => folder,
-    enter(path) {
-      folder = path.startsWith('/') ? path : `${folder === '/' ? '' : folder}/${path}`;
+    cwd: () => cwd,
+    chdir(path) {
+      cwd = path.startsWith('/') ? path : `${cwd === '/' ? '' : cwd}/${path}`;
       return null;
     },
     read(path) {

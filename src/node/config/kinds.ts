@@ -7,7 +7,7 @@
  */
 import type { DirectiveRow, Kind, Range } from './table.js';
 import { memory, octal, roundMemory, wholeNumber } from './numbers.js';
-import { cText, type Line, quote, type Reading, refused, type Setting, type Taken, taken } from './setting.js';
+import { cText, type Line, quote, type SetContext, refused, type Setting, type SetResult, taken } from './setting.js';
 
 /** Validates a value. Returns null, or the reason for rejecting it. */
 export type Check = (value: string) => string | null;
@@ -19,7 +19,7 @@ export class YesNo implements Setting {
     this.value = initial;
   }
 
-  take(args: readonly string[]): Taken {
+  set(args: readonly string[]): SetResult {
     const word = cText(args[0] ?? '').toLowerCase();
     if (word !== 'yes' && word !== 'no') return refused("argument must be 'yes' or 'no'");
     const before = this.value;
@@ -39,7 +39,7 @@ export class YesNo implements Setting {
     return this.value;
   }
 
-  remember(): () => void {
+  checkpoint(): () => void {
     const { value } = this;
     return () => {
       this.value = value;
@@ -73,7 +73,7 @@ export class NumberSetting implements Setting {
 
   constructor(
     row: DirectiveRow,
-    private readonly correct: (value: bigint, reading: Reading) => bigint,
+    private readonly correct: (value: bigint, context: SetContext) => bigint,
   ) {
     const [name, kind, initial, range] = row;
     const shape = SHAPES.get(kind);
@@ -84,29 +84,29 @@ export class NumberSetting implements Setting {
     this.high = BigInt(range[1]);
   }
 
-  take(args: readonly string[], reading: Reading): Taken {
+  set(args: readonly string[], context: SetContext): SetResult {
     const read = this.read(cText(args[0] ?? ''), args[0] ?? '');
     if (read === null) return refused(this.unreadable());
     const value = this.shape.unsigned ? BigInt.asUintN(64, read) : BigInt.asIntN(64, read);
     const wrong = this.outOfRange(value);
     if (wrong !== null) return refused(wrong);
     if (value === this.value) return taken(false);
-    this.value = this.correct(value, reading);
+    this.value = this.correct(value, context);
     return taken(true);
   }
 
   /** Parses a number. `text` is the argument up to its first zero byte, and `raw` is the complete argument. */
-  private read(text: string, whole: string): bigint | null {
+  private read(text: string, raw: string): bigint | null {
     if (this.shape.memory) {
       const bytes = memory(text);
       if (bytes !== null) return bytes;
     }
-    if (this.shape.percent && whole.length > 1 && whole.endsWith('%')) {
-      const share = wholeNumber(whole.slice(0, -1));
+    if (this.shape.percent && raw.length > 1 && raw.endsWith('%')) {
+      const share = wholeNumber(raw.slice(0, -1));
       if (share !== null && share >= 0n) return -share;
     }
     if (this.shape.octal) return octal(text);
-    return this.shape.memory ? null : wholeNumber(whole);
+    return this.shape.memory ? null : wholeNumber(raw);
   }
 
   private unreadable(): string {
@@ -140,7 +140,7 @@ export class NumberSetting implements Setting {
     return Number(this.value);
   }
 
-  remember(): () => void {
+  checkpoint(): () => void {
     const { value } = this;
     return () => {
       this.value = value;
@@ -152,33 +152,33 @@ function isNumbers(range: Range): range is readonly [number | bigint, number | b
   return range !== null && typeof range[0] !== 'string';
 }
 
-function wordsOf(row: DirectiveRow): readonly string[] {
+function choicesOf(row: DirectiveRow): readonly string[] {
   const range = row[3];
   if (range === null || isNumbers(range)) throw new Error(`bad row ${row[0]}`);
   return range;
 }
 
-const notAWord = (words: readonly string[]): Taken =>
-  refused(`argument(s) must be one of the following: ${words.join(', ')}`);
+const invalidChoice = (choices: readonly string[]): SetResult =>
+  refused(`argument(s) must be one of the following: ${choices.join(', ')}`);
 
 /** Synonyms among enum values: oom-score-adj reports `relative` as `yes`. */
-const MEANS = new Map([['relative', 'yes']]);
+const SYNONYMS = new Map([['relative', 'yes']]);
 
 export class OneOf implements Setting {
   private value: string;
-  private readonly words: readonly string[];
+  private readonly choices: readonly string[];
   private readonly initial: string;
 
   constructor(row: DirectiveRow) {
-    this.words = wordsOf(row);
+    this.choices = choicesOf(row);
     this.initial = this.value = String(row[2]);
   }
 
-  take(args: readonly string[]): Taken {
+  set(args: readonly string[]): SetResult {
     const word = cText(args[0] ?? '').toLowerCase();
-    if (args.length !== 1 || !this.words.includes(word)) return notAWord(this.words);
+    if (args.length !== 1 || !this.choices.includes(word)) return invalidChoice(this.choices);
     const before = this.value;
-    this.value = MEANS.get(word) ?? word;
+    this.value = SYNONYMS.get(word) ?? word;
     return taken(this.value !== before);
   }
 
@@ -194,7 +194,7 @@ export class OneOf implements Setting {
     return this.value;
   }
 
-  remember(): () => void {
+  checkpoint(): () => void {
     const { value } = this;
     return () => {
       this.value = value;
@@ -205,19 +205,19 @@ export class OneOf implements Setting {
 /** A set of flags, kept in table order. The first allowed value stands for the empty set. */
 export class SomeOf implements Setting {
   private value: readonly string[] = [];
-  private readonly words: readonly string[];
+  private readonly choices: readonly string[];
 
   constructor(
     row: DirectiveRow,
-    private readonly check: (words: readonly string[]) => string | null,
+    private readonly check: (choices: readonly string[]) => string | null,
   ) {
-    this.words = wordsOf(row);
+    this.choices = choicesOf(row);
   }
 
-  take(args: readonly string[]): Taken {
+  set(args: readonly string[]): SetResult {
     const given = args.map((word) => cText(word).toLowerCase());
-    if (given.length === 0 || given.some((word) => !this.words.includes(word))) return notAWord(this.words);
-    const value = this.words.slice(1).filter((word) => given.includes(word));
+    if (given.length === 0 || given.some((word) => !this.choices.includes(word))) return invalidChoice(this.choices);
+    const value = this.choices.slice(1).filter((word) => given.includes(word));
     const wrong = this.check(value);
     if (wrong !== null) return refused(wrong);
     const before = this.text();
@@ -226,7 +226,7 @@ export class SomeOf implements Setting {
   }
 
   text(): string {
-    return this.value.length === 0 ? this.words[0]! : this.value.join(' ');
+    return this.value.length === 0 ? this.choices[0]! : this.value.join(' ');
   }
 
   lines(name: string): readonly Line[] {
@@ -237,7 +237,7 @@ export class SomeOf implements Setting {
     return this.value;
   }
 
-  remember(): () => void {
+  checkpoint(): () => void {
     const { value } = this;
     return () => {
       this.value = value;
@@ -262,7 +262,7 @@ export class Text implements Setting {
     this.again = row[4].includes('again');
   }
 
-  take(args: readonly string[], _reading: Reading): Taken {
+  set(args: readonly string[], _reading: SetContext): SetResult {
     const value = this.bytes ? (args[0] ?? '') : cText(args[0] ?? '');
     const wrong = this.check(value);
     if (wrong !== null) return refused(wrong);
@@ -284,7 +284,7 @@ export class Text implements Setting {
     return this.value;
   }
 
-  remember(): () => void {
+  checkpoint(): () => void {
     const { value } = this;
     return () => {
       this.value = value;

@@ -14,7 +14,7 @@ import { trim } from '../../base/quoting.js';
 import { Declarations } from './user-lines.js';
 import type { Config } from './config.js';
 import { hintFor, isVariable } from './file/hints.js';
-import { asMeant, beforeValue, isUtf8, type LookAlike, lookAlikes } from './file/look-alikes.js';
+import { replaceLookAlikes, beforeValue, isUtf8, type LookAlike, lookAlikes } from './file/look-alikes.js';
 import { cText, splitArguments } from './setting.js';
 import { textOf } from './file/text.js';
 import type { ConfigEnv } from './env.js';
@@ -34,7 +34,7 @@ const INCLUDE_DEPTH_MAX = 100;
 
 const MEANT = 'If this is intended, put the value in straight quotes.';
 
-type Wrong = string | LoadFailure | null;
+type LoadError = string | LoadFailure | null;
 
 export class ConfigLoader {
   /** Warnings to write once the log is open. */
@@ -48,7 +48,7 @@ export class ConfigLoader {
 
   constructor(
     private readonly config: Config,
-    private readonly world: ConfigEnv,
+    private readonly env: ConfigEnv,
   ) {
     this.declarations = new Declarations(config);
   }
@@ -67,7 +67,7 @@ export class ConfigLoader {
     }
     if (withStandardInput) {
       this.notes.push('Reading config from stdin');
-      text += textOf(this.world.standardInput());
+      text += textOf(this.env.standardInput());
     }
     return this.loadText(options === null ? text : `${text}\n${options}`);
   }
@@ -75,8 +75,8 @@ export class ConfigLoader {
   private readFile(path: string): string | LoadFailure {
     const isPattern = path.includes('*') || path.includes('?') || path.includes('[');
     let text = '';
-    for (const found of isPattern ? this.world.matching(path) : [path]) {
-      const read = this.world.read(found);
+    for (const found of isPattern ? this.env.matching(path) : [path]) {
+      const read = this.env.read(found);
       if (!read.ok)
         return {
           ok: false,
@@ -93,16 +93,16 @@ export class ConfigLoader {
     for (const [i, line] of text.split('\n').entries()) {
       this.line = { number: i + 1, text: trim(cText(line)) };
       const wrong = this.loadTyped(line);
-      if (typeof wrong === 'string') return fatal(this.place + wrong);
+      if (typeof wrong === 'string') return fatal(this.location + wrong);
       if (wrong !== null) return wrong;
     }
-    const wrong = this.checkWhole();
+    const wrong = this.checkConsistency();
     // As in Redis, an include also clears the flag, so the lines after it follow the rules of CONFIG SET.
     this.inFile = false;
     return wrong === null ? null : fatal(wrong);
   }
 
-  private get place(): string {
+  private get location(): string {
     return `Reading the configuration file, at line ${this.line.number}\n>>> '${this.line.text}'\n`;
   }
 
@@ -114,23 +114,23 @@ export class ConfigLoader {
    * Loads a line that may contain look-alike characters, replacing them with ASCII. In a free-text value they may be
    * intentional, so they are replaced only if the line is otherwise invalid.
    */
-  private loadTyped(typed: string): Wrong {
-    const whole = cText(typed);
-    const letters = lookAlikes(whole);
-    const early = beforeValue(whole, letters);
-    const line = trim(asMeant(whole, early));
+  private loadTyped(typed: string): LoadError {
+    const raw = cText(typed);
+    const chars = lookAlikes(raw);
+    const early = beforeValue(raw, chars);
+    const line = trim(replaceLookAlikes(raw, early));
     if (line === '' || line.startsWith('#')) return null;
-    if (trim(typed.slice(whole.length).replaceAll('\0', '')) !== '')
+    if (trim(typed.slice(raw.length).replaceAll('\0', '')) !== '')
       this.warn('has a zero byte; the rest of the line is ignored.');
     const [name = '', value = ''] = splitArguments(line) ?? [];
-    const meant = trim(asMeant(whole, letters));
+    const meant = trim(replaceLookAlikes(raw, chars));
     const isFree = this.config.find(name)?.isFreeText ?? true;
     const wrong = this.loadLine(isFree ? line : meant);
     if (typeof wrong === 'string')
       return isFree && line !== meant && this.loadLine(meant) === null
         ? null
-        : wrong + hintFor(line, letters, this.config);
-    if (wrong === null && isFree) this.doubt(cText(name), value, letters.slice(early.length));
+        : wrong + hintFor(line, chars, this.config);
+    if (wrong === null && isFree) this.warnIfSuspicious(cText(name), value, chars.slice(early.length));
     return wrong;
   }
 
@@ -138,24 +138,24 @@ export class ConfigLoader {
    * Warns about a free-text value that was accepted but looks unintended. The value may be a secret, so the warning
    * does not include it.
    */
-  private doubt(name: string, value: string, letters: readonly LookAlike[]): void {
-    const [letter] = letters;
-    if (letter !== undefined)
-      this.warn(`has ${letter.name} at column ${letter.column}, which becomes part of '${name}'. ${MEANT}`);
+  private warnIfSuspicious(name: string, value: string, chars: readonly LookAlike[]): void {
+    const [char] = chars;
+    if (char !== undefined)
+      this.warn(`has ${char.name} at column ${char.column}, which becomes part of '${name}'. ${MEANT}`);
     else if (isVariable(value)) this.warn(`sets '${name}' to a variable name, but variables are not expanded.`);
     else if (!isUtf8(this.line.text))
       this.warn(`is not valid UTF-8; '${name}' keeps the raw bytes, which may differ from what clients send.`);
   }
 
-  private checkWhole(): string | null {
+  private checkConsistency(): string | null {
     const { logfile } = this.config;
-    const closed = logfile === '' ? null : this.world.tryAppend(decodeText(logfile));
+    const closed = logfile === '' ? null : this.env.tryAppend(decodeText(logfile));
     if (closed !== null) return `Can't open the log file: ${closed}`;
     const isBoth = this.config.clusterEnabled && this.config.replicaof !== null;
     return isBoth ? 'replicaof directive not allowed in cluster mode' : null;
   }
 
-  private loadLine(line: string): Wrong {
+  private loadLine(line: string): LoadError {
     const words = splitArguments(line);
     if (words === null) return 'Unbalanced quotes in configuration line';
     const [first, ...args] = words;
@@ -165,7 +165,7 @@ export class ConfigLoader {
     if (directive === undefined) return this.loadOther(name, args);
     if (!directive.severalArgs && args.length !== 1) return 'wrong number of arguments';
     const isOneText = directive.severalArgs && args.length === 1 && args[0] !== '';
-    const taken = this.config.take(directive, isOneText ? (splitArguments(args[0]!) ?? []) : args, {
+    const taken = this.config.set(directive, isOneText ? (splitArguments(args[0]!) ?? []) : args, {
       inFile: this.inFile,
     });
     if (!taken.ok) return taken.error;
@@ -173,11 +173,11 @@ export class ConfigLoader {
     return null;
   }
 
-  private loadOther(name: string, args: readonly string[]): Wrong {
+  private loadOther(name: string, args: readonly string[]): LoadError {
     if (DEPRECATED.includes(name) && args.length === 1) return null;
     if (name === 'include' && args.length === 1) return this.include(decodeText(cText(args[0]!)));
     if (name === 'rename-command' && args.length === 2) return this.renameCommand(args[0]!, args[1]!);
-    if (name === 'user' && args.length >= 1) return this.declarations.wrongIn(args) ?? keep(this.config.users, args);
+    if (name === 'user' && args.length >= 1) return this.declarations.validate(args) ?? keep(this.config.users, args);
     if (name === 'loadmodule' && args.length >= 1) return keep(this.config.modules, args);
     if (name.includes('.'))
       return args.length === 0
@@ -187,7 +187,7 @@ export class ConfigLoader {
     return 'Bad directive or wrong number of arguments';
   }
 
-  private include(path: string): Wrong {
+  private include(path: string): LoadError {
     if (this.depth === INCLUDE_DEPTH_MAX) return 'includes are nested too deeply; check whether a file includes itself';
     this.depth += 1;
     const { line } = this;
@@ -197,7 +197,7 @@ export class ConfigLoader {
     return failure;
   }
 
-  private renameCommand(from: string, to: string): Wrong {
+  private renameCommand(from: string, to: string): LoadError {
     const [old, name] = [from.toLowerCase(), to.toLowerCase()];
     if (old.includes('|') || !this.isCommand(old)) return 'No such command in rename-command';
     this.removedCommands.add(old);
@@ -211,7 +211,7 @@ export class ConfigLoader {
   }
 
   private isCommand(name: string): boolean {
-    return this.addedCommands.has(name) || (!this.removedCommands.has(name) && this.world.knowsCommand(name));
+    return this.addedCommands.has(name) || (!this.removedCommands.has(name) && this.env.knowsCommand(name));
   }
 }
 

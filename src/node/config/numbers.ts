@@ -61,24 +61,24 @@ export function memory(text: string): bigint | null {
  * Parses like C's `strtoll`, but returns null if any characters remain. An out-of-range value is clamped, and `clamped`
  * is set.
  */
-function strtoll(text: string, base: 8 | 10): { value: bigint; cut: boolean } | null {
+function strtoll(text: string, base: 8 | 10): { value: bigint; clamped: boolean } | null {
   let at = 0;
   while (at < text.length && ' \t\n\v\f\r'.includes(text[at]!)) at++;
   const negative = text[at] === '-';
   const start = negative || text[at] === '+' ? at + 1 : at;
   const digits = countDigits(text, start, base);
-  if (digits === 0) return text === '' ? { value: 0n, cut: false } : null;
+  if (digits === 0) return text === '' ? { value: 0n, clamped: false } : null;
   if (start + digits !== text.length) return null;
   const size = BigInt(base === 8 ? `0o${text.slice(start)}` : text.slice(start));
   const value = negative ? -size : size;
-  if (value < LLONG_MIN) return { value: LLONG_MIN, cut: true };
-  if (value > LLONG_MAX) return { value: LLONG_MAX, cut: true };
-  return { value, cut: false };
+  if (value < LLONG_MIN) return { value: LLONG_MIN, clamped: true };
+  if (value > LLONG_MAX) return { value: LLONG_MAX, clamped: true };
+  return { value, clamped: false };
 }
 
 export function octal(text: string): bigint | null {
   const read = strtoll(text, 8);
-  return read === null || read.cut ? null : read.value;
+  return read === null || read.clamped ? null : read.value;
 }
 
 export function looseNumber(text: string): bigint | null {

@@ -16,7 +16,7 @@ export function expandTitle(template: string, lookUp: (name: string) => string |
   let at = 0;
   while (at < template.length) {
     const open = template.indexOf('{', at);
-    if (open < 0) return trimBlanks(text + template.slice(at));
+    if (open < 0) return trimSpaces(text + template.slice(at));
     text += template.slice(at, open);
     if (template[open + 1] === '{') {
       text += '{';
@@ -29,10 +29,10 @@ export function expandTitle(template: string, lookUp: (name: string) => string |
     text += value;
     at = close + 1;
   }
-  return trimBlanks(text);
+  return trimSpaces(text);
 }
 
-function trimBlanks(text: string): string {
+function trimSpaces(text: string): string {
   let [from, to] = [0, text.length];
   while (from < to && text[from] === ' ') from++;
   while (to > from && text[to - 1] === ' ') to--;

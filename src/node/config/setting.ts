@@ -12,7 +12,7 @@ import { quote as quoteBytes, splitArguments as splitBytes } from '../../base/qu
 import type { Act, DirectiveRow } from './table.js';
 
 /** The result of setting a value. If `changed` is false, no hook needs to run. `note` is a warning to log. */
-export type Taken = { ok: true; changed: boolean; note?: string } | { ok: false; error: string };
+export type SetResult = { ok: true; changed: boolean; note?: string } | { ok: false; error: string };
 
 /** A line for CONFIG REWRITE. If `needed` is true, it is written even if the file did not contain the directive. */
 export interface Line {
@@ -21,19 +21,19 @@ export interface Line {
 }
 
 /** Where a value comes from, which affects how some directives interpret it. */
-export interface Reading {
+export interface SetContext {
   /** In a file, `save` lines accumulate. CONFIG SET replaces the save points. */
   readonly inFile: boolean;
 }
 
 export interface Setting {
-  take(args: readonly string[], reading: Reading): Taken;
+  set(args: readonly string[], context: SetContext): SetResult;
   text(): string;
   /** Returns the lines for CONFIG REWRITE. An empty list removes the directive from the file. */
   lines(name: string): readonly Line[];
   field(): unknown;
   /** Returns a function that restores the current value. */
-  remember(): () => void;
+  checkpoint(): () => void;
 }
 
 export interface Directive {
@@ -53,8 +53,8 @@ export interface Directive {
   readonly isFreeText: boolean;
 }
 
-export const taken = (changed: boolean): Taken => ({ ok: true, changed });
-export const refused = (error: string): Taken => ({ ok: false, error });
+export const taken = (changed: boolean): SetResult => ({ ok: true, changed });
+export const refused = (error: string): SetResult => ({ ok: false, error });
 
 /** Truncates at the first zero byte, like a C string. */
 export function cText(bytes: string): string {

@@ -8,15 +8,15 @@
 import type { DirectiveRow } from './table.js';
 import type { ClientClass, OutputLimit, SavePoint, SpecialFields } from './fields.js';
 import { decimal, looseNumber, memory, roundMemory, shortDecimal } from './numbers.js';
-import { cText, type Line, quote, type Reading, refused, type Setting, type Taken, taken } from './setting.js';
-import { word, words } from './words.js';
+import { cText, type Line, quote, type SetContext, refused, type Setting, type SetResult, taken } from './setting.js';
+import { formatArgument, formatArguments } from './format-arguments.js';
 
 const WRONG_COUNT = 'wrong number of arguments';
 
 /** Base class for settings whose value is immutable and replaced on each change. Subclasses parse and format it. */
 abstract class Special<Value> implements Setting {
   protected abstract value: Value;
-  abstract take(args: readonly string[], reading: Reading): Taken;
+  abstract set(args: readonly string[], context: SetContext): SetResult;
   abstract text(): string;
   abstract lines(name: string): readonly Line[];
 
@@ -24,7 +24,7 @@ abstract class Special<Value> implements Setting {
     return this.value;
   }
 
-  remember(): () => void {
+  checkpoint(): () => void {
     const { value } = this;
     return () => {
       this.value = value;
@@ -42,13 +42,13 @@ export class Save extends Special<readonly SavePoint[]> {
     this.value = savePoints(String(row[2]).split(' ')) ?? [];
   }
 
-  take(args: readonly string[], reading: Reading): Taken {
+  set(args: readonly string[], context: SetContext): SetResult {
     const isNone = args.length === 1 && cText(args[0]!) === '';
     if (isNone) this.value = [];
     const points = savePoints(isNone ? [] : args);
     if (points === null) return refused('Invalid save parameters');
-    const starts = !reading.inFile || !this.defaultsReplaced;
-    if (reading.inFile) this.defaultsReplaced = true;
+    const starts = !context.inFile || !this.defaultsReplaced;
+    if (context.inFile) this.defaultsReplaced = true;
     this.value = starts ? points : [...this.value, ...points];
     return taken(true);
   }
@@ -108,7 +108,7 @@ export class OutputLimits extends Special<ExactLimits> {
     this.initial = this.value = read;
   }
 
-  take(args: readonly string[]): Taken {
+  set(args: readonly string[]): SetResult {
     const read = limits(args, this.value);
     if (typeof read === 'string') return refused(`${read} buffer limit configuration.`);
     this.value = read;
@@ -171,7 +171,7 @@ export class OomScores extends Special<readonly number[]> {
     this.value = this.initial.split(' ').map(Number);
   }
 
-  take(args: readonly string[]): Taken {
+  set(args: readonly string[]): SetResult {
     if (args.length !== 3) return refused(WRONG_COUNT);
     const scores = args.map((arg) => looseNumber(cText(arg)));
     if (scores.some((score) => score === null || score < -2000n || score > 2000n))
@@ -219,20 +219,19 @@ export const NOTIFY_BITS = [
 const ALL_LETTERS = 'g$lshzxetd';
 const OUTSIDE_ALL = 'KEm';
 
-const bitsOf = (letters: string): number =>
-  NOTIFY_BITS.reduce((bits, [letter, bit]) => (letters.includes(letter) ? bits | bit : bits), 0);
+const bitsOf = (chars: string): number =>
+  NOTIFY_BITS.reduce((bits, [char, bit]) => (chars.includes(char) ? bits | bit : bits), 0);
 const ALL_BITS = bitsOf(ALL_LETTERS);
 
 export class NotifyEvents extends Special<number> {
   protected value = 0;
 
-  take(args: readonly string[]): Taken {
+  set(args: readonly string[]): SetResult {
     if (args.length !== 1) return refused(WRONG_COUNT);
-    const letters = cText(args[0]!);
-    for (const letter of letters)
-      if (letter !== 'A' && bitsOf(letter) === 0)
-        return refused("Invalid event class character. Use 'Ag$lshzxeKEtmdn'.");
-    this.value = bitsOf(letters) | (letters.includes('A') ? ALL_BITS : 0);
+    const chars = cText(args[0]!);
+    for (const char of chars)
+      if (char !== 'A' && bitsOf(char) === 0) return refused("Invalid event class character. Use 'Ag$lshzxeKEtmdn'.");
+    this.value = bitsOf(chars) | (chars.includes('A') ? ALL_BITS : 0);
     return taken(true);
   }
 
@@ -240,9 +239,9 @@ export class NotifyEvents extends Special<number> {
   text(): string {
     const isAll = (this.value & ALL_BITS) === ALL_BITS;
     const shown = NOTIFY_BITS.filter(
-      ([letter, bit]) => (this.value & bit) !== 0 && (!isAll || OUTSIDE_ALL.includes(letter)),
+      ([char, bit]) => (this.value & bit) !== 0 && (!isAll || OUTSIDE_ALL.includes(char)),
     );
-    return (isAll ? 'A' : '') + shown.map(([letter]) => letter).join('');
+    return (isAll ? 'A' : '') + shown.map(([char]) => char).join('');
   }
 
   lines(name: string): readonly Line[] {
@@ -262,7 +261,7 @@ export class Bind extends Special<readonly string[]> {
     this.value = this.initial.split(' ');
   }
 
-  take(args: readonly string[]): Taken {
+  set(args: readonly string[]): SetResult {
     if (args.length > BIND_MAX) return refused('Too many bind addresses specified.');
     this.value = args.length === 1 && args[0] === '' ? [] : args.map(cText);
     return taken(true);
@@ -275,16 +274,16 @@ export class Bind extends Special<readonly string[]> {
   /** The default value is never written, even if the file contained it. */
   lines(name: string): readonly Line[] {
     if (this.text() === this.initial) return [];
-    const text = words(this.value);
+    const text = formatArguments(this.value);
     // The loader splits a single argument once more, so its quotes need quotes.
-    return [{ text: `${name} ${this.value.length > 1 ? text : word(text)}`, needed: true }];
+    return [{ text: `${name} ${this.value.length > 1 ? text : formatArgument(text)}`, needed: true }];
   }
 }
 
 export class ReplicaOf extends Special<SpecialFields['replicaof']> {
   protected value: SpecialFields['replicaof'] = null;
 
-  take(args: readonly string[]): Taken {
+  set(args: readonly string[]): SetResult {
     if (args.length !== 2) return refused(WRONG_COUNT);
     const [host, portText] = [cText(args[0]!), cText(args[1]!)];
     this.value = null;
@@ -300,7 +299,9 @@ export class ReplicaOf extends Special<SpecialFields['replicaof']> {
   }
 
   lines(name: string): readonly Line[] {
-    return this.value === null ? [] : [{ text: `${name} ${word(this.value.host)} ${this.value.port}`, needed: true }];
+    return this.value === null
+      ? []
+      : [{ text: `${name} ${formatArgument(this.value.host)} ${this.value.port}`, needed: true }];
   }
 }
 
@@ -312,7 +313,7 @@ export class Percentiles extends Special<readonly number[]> {
     this.value = String(row[2]).split(' ').map(Number);
   }
 
-  take(args: readonly string[]): Taken {
+  set(args: readonly string[]): SetResult {
     const texts = args.length === 1 && args[0] === '' ? [] : args;
     const found: number[] = [];
     for (const text of texts) {
@@ -336,25 +337,25 @@ export class Percentiles extends Special<readonly number[]> {
 }
 
 /** Access to the working directory. `chdir` returns null, or the system's error message. */
-export interface Folders {
-  folder(): string;
-  enter(folder: string): string | null;
+export interface WorkingDirectory {
+  cwd(): string;
+  chdir(cwd: string): string | null;
 }
 
 /** The `dir` directive, whose value is the working directory. */
 export class Dir extends Special<string> {
   protected value: string;
 
-  constructor(private readonly folders: Folders) {
+  constructor(private readonly workingDir: WorkingDirectory) {
     super();
-    this.value = folders.folder();
+    this.value = workingDir.cwd();
   }
 
-  take(args: readonly string[]): Taken {
+  set(args: readonly string[]): SetResult {
     if (args.length !== 1) return refused(WRONG_COUNT);
-    const wrong = this.folders.enter(cText(args[0]!));
+    const wrong = this.workingDir.chdir(cText(args[0]!));
     if (wrong !== null) return refused(wrong);
-    this.value = this.folders.folder();
+    this.value = this.workingDir.cwd();
     return taken(true);
   }
 
@@ -366,11 +367,11 @@ export class Dir extends Special<string> {
     return [{ text: `${name} ${quote(this.value)}`, needed: true }];
   }
 
-  override remember(): () => void {
+  override checkpoint(): () => void {
     const back = this.value;
     return () => {
-      this.folders.enter(back);
-      this.value = this.folders.folder();
+      this.workingDir.chdir(back);
+      this.value = this.workingDir.cwd();
     };
   }
 }

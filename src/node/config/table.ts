@@ -37,7 +37,7 @@ const LOG_FORMATS = ['text', 'json'] as const;
 const FACILITIES = ['user', 'local0', 'local1', 'local2', 'local3', 'local4', 'local5', 'local6', 'local7'] as const;
 const SHUTDOWN = ['default', 'save', 'nosave', 'now', 'force'] as const;
 const OOM = ['no', 'yes', 'relative', 'absolute'] as const;
-const WHO = ['no', 'yes', 'local'] as const;
+const ACCESS_LEVELS = ['no', 'yes', 'local'] as const;
 const POLICIES = [
   'volatile-lru',
   'volatile-lfu',
@@ -54,7 +54,7 @@ const PROPAGATION = ['ignore', 'panic', 'panic-on-replicas'] as const;
 const SANITIZE = ['no', 'yes', 'clients'] as const;
 const FSYNCS = ['everysec', 'always', 'no'] as const;
 const CHANNELS = ['allchannels', 'resetchannels'] as const;
-const ASK = ['no', 'yes', 'optional'] as const;
+const CLIENT_AUTH = ['no', 'yes', 'optional'] as const;
 
 /** Default values that are too long for the table. */
 const SAVES = '3600 1 300 100 60 10000';
@@ -174,9 +174,9 @@ export const DIRECTIVES = [
   ['oom-score-adj',                        'one of',            'no',          OOM,          'live',        'oom-score',   "How to adjust the process's score for the Linux OOM killer."],
   ['oom-score-adj-values',                 'special list',      '0 200 800',   null,         'live',        'oom-score',   'OOM score adjustments for a primary, a replica and a child process.'],
   ['ignore-warnings',                      'text',              '',            null,         'live',        '',            'Startup warnings to ignore.'],
-  ['enable-protected-configs',             'one of',            'no',          WHO,          'start',       '',            'Which clients may change protected directives.'],
-  ['enable-debug-command',                 'one of',            'no',          WHO,          'start',       '',            'Which clients may run DEBUG.'],
-  ['enable-module-command',                'one of',            'no',          WHO,          'start',       '',            'Which clients may run MODULE.'],
+  ['enable-protected-configs',             'one of',            'no',          ACCESS_LEVELS,          'start',       '',            'Which clients may change protected directives.'],
+  ['enable-debug-command',                 'one of',            'no',          ACCESS_LEVELS,          'start',       '',            'Which clients may run DEBUG.'],
+  ['enable-module-command',                'one of',            'no',          ACCESS_LEVELS,          'start',       '',            'Which clients may run MODULE.'],
 
   // Memory, eviction, expiry
   ['maxmemory',                            'unsigned memory',   0,             ULONG,        'live',        'maxmemory',   'Memory limit in bytes. 0 means no limit.'],
@@ -303,7 +303,7 @@ export const DIRECTIVES = [
   ['tls-port',                             'signed',            0,             PORT,         'live',        'tls-port',    'TLS port for clients. 0 disables it.'],
   ['tls-cluster',                          'yes/no',            'no',          null,         'live',        'tls',         'Use TLS on the cluster bus.'],
   ['tls-replication',                      'yes/no',            'no',          null,         'live',        'tls',         'Use TLS for the link to the primary.'],
-  ['tls-auth-clients',                     'one of',            'yes',         ASK,          'live',        '',            'Require a client certificate.'],
+  ['tls-auth-clients',                     'one of',            'yes',         CLIENT_AUTH,          'live',        '',            'Require a client certificate.'],
   ['tls-cert-file',                        'text or none',      '',            null,         'live again'  , 'tls',         'Server certificate.'],
   ['tls-key-file',                         'text or none',      '',            null,         'live again'  , 'tls',         'Private key of the server certificate.'],
   ['tls-key-file-pass',                    'text or none',      '',            null,         'live',        'tls',         'Passphrase of tls-key-file.'],

@@ -16,7 +16,7 @@ export class Declarations {
   constructor(private readonly config: Config) {}
 
   /** Returns Redis' error message for an invalid line, or null. */
-  wrongIn(args: readonly string[]): string | null {
+  validate(args: readonly string[]): string | null {
     const words = ['user', ...args];
     const wrong = (at: number, why: string): string => `Error in user declaration '${cText(words[at]!)}': ${why}`;
     if (this.config.users.some(([name]) => name === args[0])) return wrong(1, RULE_ERRORS.duplicateUser);

@@ -21,7 +21,7 @@ import { Monitors } from './monitors.js';
 import { SlowLog } from './slowlog.js';
 
 /** At or below this slow log threshold, in µs, fast commands must be timed individually too. */
-const CLOSE_MICROS = 1000;
+const PRECISE_TIMING_MICROS = 1000;
 
 export class Diagnosis {
   readonly slowlog: SlowLog;
@@ -72,40 +72,40 @@ export class Diagnosis {
     this.slowlog.slowerThan = slowerThan;
     this.slowlog.limitTo(config.slowlogMaxLen);
     this.events.thresholdMs = config.latencyMonitorThreshold;
-    memory.onCycle = this.events.isOn ? this.noteSpent : null;
+    memory.onCycle = this.events.isOn ? this.recordCycle : null;
     engine.stopwatch = this.events.isOn ? this.stopwatch : null;
-    checks.set('timeEach', this.events.isOn || (slowerThan >= 0 && slowerThan <= CLOSE_MICROS));
+    checks.set('timeEach', this.events.isOn || (slowerThan >= 0 && slowerThan <= PRECISE_TIMING_MICROS));
   }
 
-  private readonly noteSpent = (event: string, ms: number): void => this.events.note(event, ms);
+  private readonly recordCycle = (event: string, ms: number): void => this.events.addSample(event, ms);
 
   /** Records an individually timed command. A command that blocked is checked for the slow log when it is unblocked. */
-  took(request: Request, id: number, client: Client, micros: number): void {
+  recordCommand(request: Request, id: number, client: Client, micros: number): void {
     const command = this.node.table.commands[id];
     if (command === undefined) return;
     const wholeMicros = Math.round(micros);
-    if (!client.waiting) this.slowlog.took(command, request, client, wholeMicros);
-    this.events.took(command, wholeMicros);
+    if (!client.waiting) this.slowlog.recordCommand(command, request, client, wholeMicros);
+    this.events.recordCommand(command, wholeMicros);
   }
 
   /** Records a command that suspended all other clients. The whole suspension counts as its execution time. */
-  tookLong(request: Request, client: Client, micros: number): void {
+  onSuspendedCommand(request: Request, client: Client, micros: number): void {
     const command = this.node.table.commands[request.command];
     if (command === undefined) return;
-    this.slowlog.took(command, request, client, Math.round(micros));
-    this.events.took(command, Math.round(micros));
+    this.slowlog.recordCommand(command, request, client, Math.round(micros));
+    this.events.recordCommand(command, Math.round(micros));
   }
 
   /** Records the time spent serving a command that was blocked. */
-  wentOn(request: Request, client: Client, micros: number): void {
+  onUnblocked(request: Request, client: Client, micros: number): void {
     const command = this.node.table.commands[request.command];
-    if (command !== undefined) this.slowlog.took(command, request, client, Math.round(micros));
-    this.events.note('command-unblocking', micros / 1000);
+    if (command !== undefined) this.slowlog.recordCommand(command, request, client, Math.round(micros));
+    this.events.addSample('command-unblocking', micros / 1000);
   }
 
   /** Feeds an executed command to the MONITOR clients. */
-  ran(request: Request, client: Client): void {
+  feedMonitors(request: Request, client: Client): void {
     const command = this.node.table.commands[request.command];
-    if (command !== undefined) this.monitors.tell(command, request, client);
+    if (command !== undefined) this.monitors.feed(command, request, client);
   }
 }

@@ -7,14 +7,14 @@
 import type { LatencyEvent, LatencySample } from '../../commands/server/latency.js';
 
 /** The settings and the current time, on which the report depends. */
-export interface Circumstances {
+export interface DoctorContext {
   readonly thresholdMs: number;
   readonly nowSeconds: number;
   /** slowlog-log-slower-than, µs. */
   readonly slowerThan: number;
 }
 
-type Advice = (circumstances: Circumstances) => string;
+type Advice = (context: DoctorContext) => string;
 
 const LARGE_KEYS =
   'Large values are slow to read or write in full, delete, expire or evict. Split the frequently used ones. ' +
@@ -25,7 +25,7 @@ const BUSY_DISK =
   'process. "no-appendfsync-on-rewrite yes" skips fsync while this server saves or rewrites.';
 const FSYNC_POLICY =
   '"appendfsync always" makes clients wait for the disk. "everysec" is much faster and loses at most two seconds.';
-const SLOW_NAMES = 'A stat or rename call was slow. Check whether the file system is slow or overloaded.';
+const SLOW_FILE_SYSTEM = 'A stat or rename call was slow. Check whether the file system is slow or overloaded.';
 
 const ADVICE: ReadonlyMap<string, readonly Advice[]> = new Map([
   ['command', [aboutSlowLog, () => LARGE_KEYS]],
@@ -33,8 +33,8 @@ const ADVICE: ReadonlyMap<string, readonly Advice[]> = new Map([
   ['aof-write-active-child', [() => BUSY_DISK]],
   ['aof-write-alone', [() => BUSY_DISK]],
   ['aof-fsync-always', [() => FSYNC_POLICY, () => BUSY_DISK]],
-  ['aof-fstat', [() => SLOW_NAMES]],
-  ['aof-rename', [() => SLOW_NAMES]],
+  ['aof-fstat', [() => SLOW_FILE_SYSTEM]],
+  ['aof-rename', [() => SLOW_FILE_SYSTEM]],
   [
     'fast-command',
     [
@@ -66,7 +66,7 @@ const ADVICE: ReadonlyMap<string, readonly Advice[]> = new Map([
   ],
 ]);
 
-function aboutSlowLog({ slowerThan, thresholdMs }: Circumstances): string {
+function aboutSlowLog({ slowerThan, thresholdMs }: DoctorContext): string {
   const wanted = `CONFIG SET slowlog-log-slower-than ${thresholdMs * 1000}`;
   if (slowerThan < 0) return `The slow log is disabled. Run ${wanted} to record the slow commands.`;
   if (slowerThan > thresholdMs * 1000)
@@ -74,16 +74,16 @@ function aboutSlowLog({ slowerThan, thresholdMs }: Circumstances): string {
   return 'Run SLOWLOG GET to see the slow commands.';
 }
 
-export function diagnose(events: readonly LatencyEvent[], circumstances: Circumstances): string {
-  if (events.length === 0 && circumstances.thresholdMs === 0)
+export function diagnose(events: readonly LatencyEvent[], context: DoctorContext): string {
+  if (events.length === 0 && context.thresholdMs === 0)
     return 'The latency monitor is off. CONFIG SET latency-monitor-threshold <milliseconds> turns it on.\n';
   if (events.length === 0)
-    return `No event has taken ${circumstances.thresholdMs} ms or longer since latency monitoring started.\n`;
+    return `No event has taken ${context.thresholdMs} ms or longer since latency monitoring started.\n`;
   let text = 'Latency spikes were recorded for these events:\n\n';
   const advice = new Set<string>();
   events.forEach((event, i) => {
-    text += `${i + 1}. ${describe(event, circumstances.nowSeconds)}\n`;
-    for (const advise of ADVICE.get(event.name) ?? []) advice.add(advise(circumstances));
+    text += `${i + 1}. ${describe(event, context.nowSeconds)}\n`;
+    for (const advise of ADVICE.get(event.name) ?? []) advice.add(advise(context));
   });
   if (advice.size > 0) text += '\nAdvice:\n\n';
   for (const words of advice) text += `- ${words}\n`;

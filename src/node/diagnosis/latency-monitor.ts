@@ -45,12 +45,13 @@ export class LatencyMonitor {
   constructor(private readonly wallMs: () => number) {}
 
   /** Records the execution time of a command. */
-  took(command: Command, micros: number): void {
-    if (this.thresholdMs > 0) this.note((command.flags & FLAG.FAST) !== 0 ? 'fast-command' : 'command', micros / 1000);
+  recordCommand(command: Command, micros: number): void {
+    if (this.thresholdMs > 0)
+      this.addSample((command.flags & FLAG.FAST) !== 0 ? 'fast-command' : 'command', micros / 1000);
   }
 
   /** Adds a sample if `ms`, rounded down, reaches the threshold. */
-  note(name: string, ms: number): void {
+  addSample(name: string, ms: number): void {
     const wholeMs = Math.floor(ms);
     if (this.thresholdMs === 0 || wholeMs < this.thresholdMs) return;
     let series = this.series.get(name);
@@ -63,7 +64,7 @@ export class LatencyMonitor {
     let startedAt = 0;
     return {
       start: () => void (startedAt = monotonicMs()),
-      stop: (event) => this.note(event, monotonicMs() - startedAt),
+      stop: (event) => this.addSample(event, monotonicMs() - startedAt),
     };
   }
 

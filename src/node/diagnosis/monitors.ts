@@ -20,10 +20,10 @@ import type { Client } from '../client.js';
 import type { ReplyQueue } from '../connections/reply-queue.js';
 import { hiddenArguments, type IsSecret, REDACTED } from './redaction.js';
 
-const UNTOLD = FLAG.ADMIN | FLAG.SKIP_MONITOR;
+const NOT_MONITORED = FLAG.ADMIN | FLAG.SKIP_MONITOR;
 const MICROS = 1_000_000;
 const SECRET = quote(Buffer.from(REDACTED));
-const BLANK = 32;
+const SPACE = 32;
 
 export class Monitors {
   private readonly clients = new Set<Client>();
@@ -51,17 +51,17 @@ export class Monitors {
   }
 
   /** Reports an executed command to the monitors. Corresponds to Redis' `replicationFeedMonitors`. */
-  tell(command: Command, request: Request, client: Client): void {
-    if ((command.flags & UNTOLD) === 0) this.say(command, request, client);
+  feed(command: Command, request: Request, client: Client): void {
+    if ((command.flags & NOT_MONITORED) === 0) this.send(command, request, client);
   }
 
   /** Reports a script before it runs, so that it appears before the commands that it calls. */
-  tellScript(request: Request, client: Client): void {
+  feedScript(request: Request, client: Client): void {
     const command = this.clients.size === 0 ? undefined : client.node.table.commands[request.command];
-    if (command !== undefined) this.say(command, request, client);
+    if (command !== undefined) this.send(command, request, client);
   }
 
-  private say(command: Command, request: Request, client: Client): void {
+  private send(command: Command, request: Request, client: Client): void {
     const line = this.line(command, request, client);
     for (const monitor of this.clients) {
       if (!monitor.monitor) this.forget(monitor);
@@ -83,7 +83,7 @@ export class Monitors {
     if (line === null) return null;
     let p = line.write(head, 'latin1');
     for (let i = 0; i < request.argc; i++) {
-      line[p++] = BLANK;
+      line[p++] = SPACE;
       p = hidden.includes(i) ? p + line.write(SECRET, p, 'latin1') : request.writeQuoted(i, line, p);
     }
     line.write('\r\n', p, 'latin1');

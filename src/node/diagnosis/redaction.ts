@@ -30,38 +30,38 @@ export function hiddenArguments(name: string, request: Request, isSecret: IsSecr
 }
 
 function from(first: number, end: number): number[] {
-  const places: number[] = [];
-  for (let i = first; i < end; i++) places.push(i);
-  return places;
+  const indexes: number[] = [];
+  for (let i = first; i < end; i++) indexes.push(i);
+  return indexes;
 }
 
 /** HELLO version [AUTH user password] [SETNAME name]. */
 function inHello(request: Request): number[] {
-  const places: number[] = [];
+  const indexes: number[] = [];
   for (let i = 2; i < request.argc; i++) {
     if (request.is(i, 'auth') && i + 2 < request.argc) {
-      places.push(i + 1, i + 2);
+      indexes.push(i + 1, i + 2);
       i += 2;
     } else if (request.is(i, 'setname')) i++;
     else break;
   }
-  return places;
+  return indexes;
 }
 
 function inConfigSet(request: Request, isSecret: IsSecret): number[] {
-  const places: number[] = [];
-  for (let i = 2; i + 1 < request.argc; i += 2) if (isSecret(request.text(i))) places.push(i + 1);
-  return places;
+  const indexes: number[] = [];
+  for (let i = 2; i + 1 < request.argc; i += 2) if (isSecret(request.text(i))) indexes.push(i + 1);
+  return indexes;
 }
 
 /** MIGRATE host port key db timeout [COPY] [REPLACE] [AUTH password | AUTH2 user password] [KEYS key …]. */
 function inMigrate(request: Request): number[] {
-  const places: number[] = [];
+  const indexes: number[] = [];
   for (let i = 6; i < request.argc && !request.is(i, 'keys'); i++) {
     const count = request.is(i, 'auth') ? 1 : request.is(i, 'auth2') ? 2 : 0;
     if (i + count >= request.argc) break;
-    places.push(...from(i + 1, i + 1 + count));
+    indexes.push(...from(i + 1, i + 1 + count));
     i += count;
   }
-  return places;
+  return indexes;
 }

@@ -40,7 +40,7 @@ export class SlowLog implements SlowLogApi {
   }
 
   /** Adds an entry if the command's execution time reaches the threshold. */
-  took(command: Command, request: Request, client: Client, micros: number): void {
+  recordCommand(command: Command, request: Request, client: Client, micros: number): void {
     if (this.slowerThan < 0 || micros < this.slowerThan || (command.flags & FLAG.SKIP_SLOWLOG) !== 0) return;
     this.entries.push({
       id: this.nextId++,
@@ -78,10 +78,10 @@ export class SlowLog implements SlowLogApi {
 
 function shortened(request: Request, hidden: readonly number[]): Buffer[] {
   const { argc } = request;
-  const whole = argc > MAX_ARGUMENTS ? MAX_ARGUMENTS - 1 : argc;
+  const kept = argc > MAX_ARGUMENTS ? MAX_ARGUMENTS - 1 : argc;
   const args: Buffer[] = [];
-  for (let i = 0; i < whole; i++) args.push(hidden.includes(i) ? Buffer.from(REDACTED) : shortArgument(request, i));
-  if (whole < argc) args.push(Buffer.from(`... (${argc - whole} more arguments)`));
+  for (let i = 0; i < kept; i++) args.push(hidden.includes(i) ? Buffer.from(REDACTED) : shortArgument(request, i));
+  if (kept < argc) args.push(Buffer.from(`... (${argc - kept} more arguments)`));
   return args;
 }
 

@@ -15,11 +15,11 @@ import { MAX_TEXT_BYTES, type Request } from '../../resp/request.js';
 import type { Client } from '../client.js';
 import { AwaitedKeys } from '../blocking/awaited-keys.js';
 import { Notifications, type Publisher } from './notifications.js';
-import { OwnMortals } from './own-mortals.js';
+import { ReplicaExpiry } from './replica-expiry.js';
 import { WatchedKeys } from './watched-keys.js';
 
 /** Receives key changes for client-side caching. As in Redis, tracking ignores the database number. */
-export interface CopyKeeper {
+export interface TrackingObserver {
   changed(bytes: Uint8Array, offset: number, length: number): void;
   vanished(bytes: Uint8Array, offset: number, length: number): void;
   flushed(): void;
@@ -30,9 +30,9 @@ export class KeyEvents implements KeyObserver {
   readonly awaited: AwaitedKeys<Client>;
   private readonly notifications: Notifications;
   /** The keys with a locally set TTL on a writable replica. Null on any other node. */
-  ownMortals: OwnMortals | null = null;
+  replicaExpiry: ReplicaExpiry | null = null;
   /** Null while no client uses tracking. */
-  private copies: CopyKeeper | null = null;
+  private tracker: TrackingObserver | null = null;
 
   constructor(
     private readonly engine: Engine,
@@ -47,72 +47,72 @@ export class KeyEvents implements KeyObserver {
 
   /** Applies the value of notify-keyspace-events. */
   applyConfig(notify: number): void {
-    this.notifications.follow(notify);
-    this.review();
+    this.notifications.applyConfig(notify);
+    this.updateObserver();
   }
 
   onRoleChange(takesWritesAsReplica: boolean): void {
-    if (!takesWritesAsReplica) this.ownMortals = null;
-    else this.ownMortals ??= new OwnMortals(this.engine);
-    this.review();
+    if (!takesWritesAsReplica) this.replicaExpiry = null;
+    else this.replicaExpiry ??= new ReplicaExpiry(this.engine);
+    this.updateObserver();
   }
 
-  followTracking(copies: CopyKeeper | null): void {
-    this.copies = copies;
-    this.review();
+  setTracker(tracker: TrackingObserver | null): void {
+    this.tracker = tracker;
+    this.updateObserver();
   }
 
   watch(client: Client, request: Request, i: number): void {
     // Delete the key now if it has already expired, so that the deletion does not abort the transaction.
     this.engine.database(client.database).peek(request, i);
     this.watchedKeys.watch(client, client.database, request.text(i));
-    this.review();
+    this.updateObserver();
   }
 
   awaitKeys(client: Client, database: number, keys: readonly string[]): void {
     this.awaited.add(client, database, keys);
-    this.review();
+    this.updateObserver();
   }
 
-  private review(): void {
+  private updateObserver(): void {
     const isObserved = !this.watchedKeys.isEmpty || !this.awaited.isEmpty;
-    const isAsked = isObserved || this.notifications.isOn || this.ownMortals !== null || this.copies !== null;
-    this.engine.observer = isAsked ? this : null;
+    const isNeeded = isObserved || this.notifications.isOn || this.replicaExpiry !== null || this.tracker !== null;
+    this.engine.observer = isNeeded ? this : null;
   }
 
   keyChanged(database: number, bytes: Uint8Array, offset: number, length: number, event: number): void {
-    if (this.copies !== null && event !== EVENT.new && !NON_MODIFYING_EVENTS.has(event)) {
-      if (event === EVENT.evicted) this.copies.vanished(bytes, offset, length);
-      else this.copies.changed(bytes, offset, length);
+    if (this.tracker !== null && event !== EVENT.new && !NON_MODIFYING_EVENTS.has(event)) {
+      if (event === EVENT.evicted) this.tracker.vanished(bytes, offset, length);
+      else this.tracker.changed(bytes, offset, length);
     }
     if (length > MAX_TEXT_BYTES) return; // too long to be watched or blocked on
     if (!NON_MODIFYING_EVENTS.has(event)) this.watchedKeys.touched(database, bytes, offset, length);
-    if (!this.awaited.isEmpty) this.awaited.happened(database, bytes, offset, length, event);
-    if (this.ownMortals !== null) this.ownMortals.happened(database, bytes, offset, length, event);
-    if (this.notifications.isOn) this.notifications.happened(database, bytes, offset, length, event);
-    else if (this.watchedKeys.isEmpty && this.copies === null) this.review();
+    if (!this.awaited.isEmpty) this.awaited.onKeyEvent(database, bytes, offset, length, event);
+    if (this.replicaExpiry !== null) this.replicaExpiry.onKeyEvent(database, bytes, offset, length, event);
+    if (this.notifications.isOn) this.notifications.onKeyEvent(database, bytes, offset, length, event);
+    else if (this.watchedKeys.isEmpty && this.tracker === null) this.updateObserver();
   }
 
   keyExpired(database: number, bytes: Uint8Array, offset: number, length: number): void {
-    if (this.copies !== null) this.copies.vanished(bytes, offset, length);
+    if (this.tracker !== null) this.tracker.vanished(bytes, offset, length);
     if (length > MAX_TEXT_BYTES) return;
     this.watchedKeys.touched(database, bytes, offset, length);
-    if (!this.awaited.isEmpty) this.awaited.happened(database, bytes, offset, length, EVENT.expired);
-    if (this.notifications.isOn) this.notifications.happened(database, bytes, offset, length, EVENT.expired);
+    if (!this.awaited.isEmpty) this.awaited.onKeyEvent(database, bytes, offset, length, EVENT.expired);
+    if (this.notifications.isOn) this.notifications.onKeyEvent(database, bytes, offset, length, EVENT.expired);
   }
 
   keyMissed(database: number, bytes: Uint8Array, offset: number, length: number): void {
     if (this.notifications.isOn && length <= MAX_TEXT_BYTES)
-      this.notifications.happened(database, bytes, offset, length, EVENT.keymiss);
+      this.notifications.onKeyEvent(database, bytes, offset, length, EVENT.keymiss);
   }
 
   replacing(database: number, other: number | null): void {
     this.watchedKeys.replacing(database, other);
     this.awaited.replacing(database, other);
-    if (other === null) this.ownMortals?.forget(database);
+    if (other === null) this.replicaExpiry?.forget(database);
   }
 
   flushed(): void {
-    this.copies?.flushed();
+    this.tracker?.flushed();
   }
 }

@@ -32,7 +32,7 @@ export class Notifications {
   constructor(private readonly publisher: Publisher) {}
 
   /** Applies the value of notify-keyspace-events. */
-  follow(flags: number): void {
+  applyConfig(flags: number): void {
     this.byKey = (flags & BY_KEY) !== 0;
     this.byEvent = (flags & BY_EVENT) !== 0;
     this.wanted = Uint8Array.from(EVENT_CLASS, (letter) => ((flags & bitOf(letter)) !== 0 ? 1 : 0));
@@ -40,7 +40,7 @@ export class Notifications {
   }
 
   /** Publishes an event if its class is enabled. The key is the `length` bytes at `offset`. */
-  happened(database: number, bytes: Uint8Array, offset: number, length: number, event: number): void {
+  onKeyEvent(database: number, bytes: Uint8Array, offset: number, length: number, event: number): void {
     if (this.wanted[event] !== 1 || !this.publisher.hasSubscribers) return;
     const key = copyOf(bytes, offset, length);
     const name = NAMES[event] as Buffer;

@@ -38,11 +38,11 @@ export class WatchedKeys<W extends Watcher> {
   }
 
   watch(watcher: W, database: number, key: string): void {
-    const keys = getOrMake(this.byDatabase, database, () => new Map<string, Set<W>>());
-    const watchers = getOrMake(keys, key, () => new Set<W>());
+    const keys = getOrCreate(this.byDatabase, database, () => new Map<string, Set<W>>());
+    const watchers = getOrCreate(keys, key, () => new Set<W>());
     if (watchers.has(watcher)) return;
     watchers.add(watcher);
-    getOrMake(this.byWatcher, watcher, () => []).push({ database, key });
+    getOrCreate(this.byWatcher, watcher, () => []).push({ database, key });
   }
 
   unwatch(watcher: W): void {
@@ -76,7 +76,7 @@ export class WatchedKeys<W extends Watcher> {
   }
 
   /** Deletes the client's watched keys that have expired, which marks its transaction as dirty. */
-  lookAtAll(watcher: W): void {
+  expireWatchedKeys(watcher: W): void {
     for (const { database, key } of this.byWatcher.get(watcher) ?? []) this.exists(database, key);
   }
 
@@ -87,7 +87,7 @@ export class WatchedKeys<W extends Watcher> {
   }
 }
 
-function getOrMake<K, V>(map: Map<K, V>, key: K, make: () => V): V {
+function getOrCreate<K, V>(map: Map<K, V>, key: K, make: () => V): V {
   let value = map.get(key);
   if (value === undefined) map.set(key, (value = make()));
   return value;

@@ -132,7 +132,7 @@ export class Migration implements MigrationApi {
   private recordStats(request: Request, client: Client, micros: number, hasFailed: boolean): void {
     const { dispatcher, checks, diagnosis } = this.node;
     dispatcher.stats.recordUnblocked(request.command, micros, hasFailed, checks.latencyTracking);
-    diagnosis.tookLong(request, client, micros);
+    diagnosis.onSuspendedCommand(request, client, micros);
   }
 
   tick(nowMs: number): void {

@@ -63,7 +63,7 @@ export class SuspendedExec {
     if (client.gone) requestHandler.dropReplies();
     else replyQueue.flush(client);
     if (client.suspension === null) this.finish(waiting);
-    else node.host.endOfIteration(() => node.blocking.letGoOn(waiting)); // they are postponed again, in order
+    else node.host.endOfIteration(() => node.blocking.resumeClients(waiting)); // they are postponed again, in order
   }
 
   /**
@@ -74,7 +74,7 @@ export class SuspendedExec {
     const { node, client } = this;
     if (client.gone) node.gone(client); // the EXEC may have subscribed it after it disconnected
     client.waiting = true;
-    node.host.endOfIteration(() => node.blocking.letGoOn([client, ...waiting]));
+    node.host.endOfIteration(() => node.blocking.resumeClients([client, ...waiting]));
     node.replication.primaryLink.stream?.resume();
   }
 }

@@ -176,7 +176,7 @@ export class Replication implements ChangeSink {
       primaryLink.setStreamDatabase(0);
     }
     this.onRoleChange();
-    node.server.oomScore.follow();
+    node.server.oomScore.apply();
     if (this.mayConnect) primaryLink.step({ kind: 'Follow', host, port, isFailover });
   }
 
@@ -210,7 +210,7 @@ export class Replication implements ChangeSink {
     this.replicas.noneSince = this.node.host.monotonicMs();
     this.node.dispatcher.propagation.forceSelect('stream');
     this.onRoleChange();
-    this.node.server.oomScore.follow();
+    this.node.server.oomScore.apply();
     this.node.storage.aof.restart(); // a failed sync may have stopped the AOF
     return true;
   }
@@ -243,7 +243,7 @@ export class Replication implements ChangeSink {
     const { config } = this.node;
     const directive = config.find('replicaof');
     const args = this.primary === null ? ['no', 'one'] : [this.primary.host, String(this.primary.port)];
-    if (directive !== undefined) config.take(directive, args, { inFile: false });
+    if (directive !== undefined) config.set(directive, args, { inFile: false });
   }
 
   // ── history ───────────────────────────────────────────────────────────────
@@ -344,7 +344,7 @@ export class Replication implements ChangeSink {
   acked(): void {
     if (this.waits.size === 0) return;
     for (const { client, replicas } of this.waits.satisfied((offset) => this.replicas.countAcks(offset)))
-      this.node.blocking.answer(client, (reply) => reply.integer(replicas));
+      this.node.blocking.unblockWith(client, (reply) => reply.integer(replicas));
   }
 
   // ── cron ──────────────────────────────────────────────────────────────────

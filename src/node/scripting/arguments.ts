@@ -17,7 +17,7 @@ export class ScriptArguments {
   private readonly lua: Lua;
   private readonly values: LuaValues;
   /** The table's index on the main thread's stack. */
-  private readonly place: number;
+  private readonly index: number;
 
   constructor(
     private readonly interpreter: Interpreter,
@@ -27,19 +27,19 @@ export class ScriptArguments {
     this.lua = lua;
     this.values = new LuaValues(lua);
     lua.api.lua_pushnil(lua.state);
-    this.place = lua.api.lua_gettop(lua.state);
+    this.index = lua.api.lua_gettop(lua.state);
   }
 
   /** Fills the table with the request's arguments from `from` up to, but excluding, `to`. */
   set(request: Request, from: number, to: number): void {
-    const { lua, place } = this;
+    const { lua, index } = this;
     if (!this.isList(to - from)) this.make(to - from);
-    fill(lua, lua.state, place, request, from, to);
+    fill(lua, lua.state, index, request, from, to);
   }
 
   private isList(length: number): boolean {
     const { values, lua } = this;
-    const table = values.argument(lua.state, this.place);
+    const table = values.argument(lua.state, this.index);
     return values.type(table) === TYPE.TABLE && values.isPlainList(table, length);
   }
 
@@ -47,7 +47,7 @@ export class ScriptArguments {
     const { api, state } = this.lua;
     api.lua_createtable(state, length, 0);
     api.lua_pushvalue(state, -1);
-    api.lua_replace(state, this.place);
+    api.lua_replace(state, this.index);
     this.interpreter.setGlobal(this.name);
   }
 }
@@ -59,9 +59,9 @@ export function pushArguments(lua: Lua, state: number, request: Request, from: n
 }
 
 /** Fills the table at stack `index`. A negative index must allow for the value being pushed. */
-function fill(lua: Lua, state: number, place: number, request: Request, from: number, to: number): void {
+function fill(lua: Lua, state: number, index: number, request: Request, from: number, to: number): void {
   for (let i = from; i < to; i++) {
     lua.pushArgument(state, request, i);
-    lua.api.lua_rawseti(state, place, i - from + 1);
+    lua.api.lua_rawseti(state, index, i - from + 1);
   }
 }

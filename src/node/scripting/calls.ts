@@ -10,18 +10,18 @@ import { diskError, hasGoodReplicas } from '../replication/refusals.js';
 import { ERRORS } from '../../base/errors.js';
 import { FLAG } from '../../commands/row.js';
 import type { Request } from '../../resp/request.js';
-import type { Answer } from '../../scripting/redis-library.js';
+import type { CommandReply } from '../../scripting/redis-library.js';
 import { Client, NO_CONNECTION } from '../client.js';
 import type { Node } from '../node.js';
 
 /** Permissions of the running script, and what it has done so far. */
-export interface Permit {
+export interface RunContext {
   readonly caller: Client;
   readonly readsOnly: boolean;
   readonly ignoresMemory: boolean;
   readonly crossesSlots: boolean;
   /** True if memory usage exceeded maxmemory when the script started. */
-  readonly wasFull: boolean;
+  readonly wasOutOfMemory: boolean;
   hasWritten: boolean;
   /** The slot of the keys that the script has declared or accessed, or -1 before the first key. */
   slot: number;
@@ -56,18 +56,18 @@ export class Calls {
   }
 
   /** Runs a command. Returns its reply, or the error message if the command is rejected. */
-  run(request: Request, permit: Permit): Answer | string {
+  run(request: Request, context: RunContext): CommandReply | string {
     const { node, client } = this;
     const { out, dispatcher, table } = node;
     request.command = table.find(request);
-    const refusal = this.refusalOf(request, permit);
+    const refusal = this.refusalOf(request, context);
     if (refusal !== null) {
       if (request.command >= 0) dispatcher.stats.rejected[request.command]!++;
       dispatcher.countBlockedError(refusal);
       out.lastError = refusal; // a replica must see that a script of its primary has skipped a command
       return refusal;
     }
-    if ((table.flags[request.command]! & FLAG.WRITE) !== 0) permit.hasWritten = true;
+    if ((table.flags[request.command]! & FLAG.WRITE) !== 0) context.hasWritten = true;
     this.mark = out.mark();
     out.resp = client.resp;
     if (!this.call(request)) return NO_MEMORY_FOR_REPLY;
@@ -101,7 +101,7 @@ export class Calls {
     this.taken = null;
   }
 
-  private refusalOf(request: Request, permit: Permit): string | null {
+  private refusalOf(request: Request, context: RunContext): string | null {
     const { table } = this.node;
     const id = request.command;
     if (id < 0) return UNKNOWN;
@@ -111,16 +111,16 @@ export class Calls {
     const isMeantForClients = (flags & FLAG.NOSCRIPT) !== 0 && !this.node.server.debug.ignoresNoScript;
     if (isMeantForClients || id === this.migrateId) return NOT_FROM_SCRIPT;
     if (this.isStale && (flags & FLAG.STALE) === 0) return STALE;
-    const denied = permit.caller.isUnrestricted ? null : this.node.access.checkInScript(request, permit.caller);
+    const denied = context.caller.isUnrestricted ? null : this.node.access.checkInScript(request, context.caller);
     if (denied !== null) return denied;
     // Read-only scripts may run during CLIENT PAUSE WRITE, so they must not propagate anything.
-    if (permit.readsOnly && (flags & (FLAG.WRITE | FLAG.MAY_REPLICATE)) !== 0) return READS_ONLY;
+    if (context.readsOnly && (flags & (FLAG.WRITE | FLAG.MAY_REPLICATE)) !== 0) return READS_ONLY;
     if ((flags & FLAG.WRITE) !== 0) {
-      const why = permit.hasWritten ? null : this.writeRefusal(permit);
+      const why = context.hasWritten ? null : this.writeRefusal(context);
       if (why !== null) return why;
     }
-    if (this.isFullFor(flags, permit)) return OUT_OF_MEMORY;
-    return this.slotRefusal(request, permit);
+    if (this.isFullFor(flags, context)) return OUT_OF_MEMORY;
+    return this.slotRefusal(request, context);
   }
 
   private get isStale(): boolean {
@@ -128,35 +128,35 @@ export class Calls {
     return replication.isReplica && !replication.isConnected && !config.replicaServeStaleData;
   }
 
-  private writeRefusal({ caller }: Permit): string | null {
+  private writeRefusal({ caller }: RunContext): string | null {
     const { node } = this;
     if (caller.fromPrimary) return null;
     if (node.replication.isReplica && node.config.replicaReadOnly) return ERRORS.READ_ONLY_REPLICA;
     return diskError(node) ?? (hasGoodReplicas(node) ? null : ERRORS.NO_REPLICAS);
   }
 
-  private isFullFor(flags: number, { ignoresMemory, wasFull, hasWritten, caller }: Permit): boolean {
-    return wasFull && !ignoresMemory && !hasWritten && !caller.fromPrimary && (flags & FLAG.DENYOOM) !== 0;
+  private isFullFor(flags: number, { ignoresMemory, wasOutOfMemory, hasWritten, caller }: RunContext): boolean {
+    return wasOutOfMemory && !ignoresMemory && !hasWritten && !caller.fromPrimary && (flags & FLAG.DENYOOM) !== 0;
   }
 
-  private slotRefusal(request: Request, permit: Permit): string | null {
+  private slotRefusal(request: Request, context: RunContext): string | null {
     const { redirector } = this.node;
-    const { caller } = permit;
+    const { caller } = context;
     if (redirector === null || caller.fromPrimary) return null;
     this.client.readOnly = caller.readOnly;
     this.client.asking = caller.asking;
     const redirect = redirector.redirect(request, request.command, this.client);
-    if (redirect !== null) return wordsOf(redirect);
-    const slot = permit.crossesSlots ? -1 : redirector.slotOf(request, request.command);
+    if (redirect !== null) return scriptErrorOf(redirect);
+    const slot = context.crossesSlots ? -1 : redirector.slotOf(request, request.command);
     if (slot < 0) return null;
-    if (permit.slot >= 0 && permit.slot !== slot) return OTHER_SLOT;
-    permit.slot = slot;
+    if (context.slot >= 0 && context.slot !== slot) return OTHER_SLOT;
+    context.slot = slot;
     return null;
   }
 }
 
 /** Converts a cluster redirect to a script error, because a script cannot be redirected. */
-function wordsOf(redirect: string): string {
+function scriptErrorOf(redirect: string): string {
   if (!redirect.startsWith('CLUSTERDOWN The cluster'))
     return 'ERR Script attempted to access a non local key in a cluster node';
   if (redirect.includes('read commands'))

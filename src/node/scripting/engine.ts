@@ -14,9 +14,9 @@ const LUA_BYTES = 1024 * 1024 * 1024;
 /** Time limit for one call into C, which cannot be suspended. It is below the default cluster node timeout. */
 const HARD_LIMIT_MS = 10_000;
 /** WebAssembly memory never shrinks, so an instance of this size is replaced if most of it is unused. */
-const TOO_MUCH_HELD = 64 * 1024 * 1024;
+const REPLACE_ABOVE_BYTES = 64 * 1024 * 1024;
 const USED_SHARE = 4;
-const WORN_OUT = 'ERR the script was aborted because it overflowed the process stack';
+const STACK_OVERFLOW = 'ERR the script was aborted because it overflowed the process stack';
 
 export interface Engine {
   readonly lua: Lua;
@@ -28,12 +28,12 @@ export interface Engine {
 /** Creates an engine with the parts that `extend` adds. Returns the error text if Lua cannot be created. */
 export function makeEngine<Parts>(
   node: Node,
-  door: ScriptApi,
-  whose: 'scripts' | 'functions',
+  api: ScriptApi,
+  kind: 'scripts' | 'functions',
   extend: (engine: Engine) => Parts,
 ): (Engine & Parts) | string {
   try {
-    const engine = assemble(node, door, whose);
+    const engine = assemble(node, api, kind);
     return { ...engine, ...extend(engine) };
   } catch (error) {
     // V8 reserves about 10 GiB of address space for a WebAssembly memory, and has no WebAssembly with --jitless.
@@ -42,20 +42,20 @@ export function makeEngine<Parts>(
   }
 }
 
-function assemble(node: Node, door: ScriptApi, whose: 'scripts' | 'functions'): Engine {
+function assemble(node: Node, api: ScriptApi, kind: 'scripts' | 'functions'): Engine {
   const lua = new Lua(node.host.luaModule(), LUA_BYTES);
-  const library = new RedisLibrary(lua, door, () => interpreter.timeIs(node.dispatcher.startedMs));
+  const library = new RedisLibrary(lua, api, () => interpreter.suspendIfDue(node.dispatcher.startedMs));
   const now = (): number => node.host.monotonicMs();
   const { luaEnableDeprecatedApi } = node.config;
   const interpreter = new Interpreter(
     lua,
-    node.scripting.chance,
+    node.scripting.random,
     now,
     HARD_LIMIT_MS,
     luaEnableDeprecatedApi,
     (state) => {
       pushLibraries(lua, state);
-      library.push(state, whose);
+      library.push(state, kind);
       lua.api.lua_setfield(state, -2, lua.name('redis'));
     },
   );
@@ -70,9 +70,9 @@ export function causeOfBreak({ lua }: Engine, thrown: unknown): string | null {
   if (!lua.isBroken) return null;
   if (thrown instanceof EndlessLoop || thrown instanceof LuaPanic) return `ERR ${thrown.message}`;
   const isExhaustion = thrown instanceof RangeError || (thrown instanceof Error && thrown.name === 'RuntimeError');
-  return isExhaustion ? WORN_OUT : null;
+  return isExhaustion ? STACK_OVERFLOW : null;
 }
 
 export function isWorthReplacing({ lua }: Engine): boolean {
-  return lua.heldBytes >= TOO_MUCH_HELD && lua.usedBytes * USED_SHARE < lua.heldBytes;
+  return lua.heldBytes >= REPLACE_ABOVE_BYTES && lua.usedBytes * USED_SHARE < lua.heldBytes;
 }

@@ -11,13 +11,13 @@
  * and are run when a command needs their functions.
  */
 import type { Library, LibraryCompiler, LibrarySource } from '../../persistence/functions/library.js';
-import type { Pass } from '../../scripting/interpreter.js';
+import type { SliceResult } from '../../scripting/interpreter.js';
 import { Registration, type Registered } from '../../scripting/registration.js';
 import type { Program } from '../../scripting/script-cache.js';
 import type { Node } from '../node.js';
-import type { Calls, Permit } from './calls.js';
+import type { Calls, RunContext } from './calls.js';
 import { causeOfBreak, type Engine, makeEngine } from './engine.js';
-import { Talk } from './talk.js';
+import { NodeScriptApi } from './script-api.js';
 
 const CHUNK_NAME = '@user_function';
 /**
@@ -51,7 +51,7 @@ export class Functions implements LibraryCompiler {
   constructor(
     private readonly node: Node,
     private readonly calls: Calls,
-    private readonly permit: () => Permit,
+    private readonly context: () => RunContext,
   ) {}
 
   get count(): number {
@@ -72,9 +72,9 @@ export class Functions implements LibraryCompiler {
     if (this.pending.size === 0) return null;
     const engine = this.engine();
     if (typeof engine === 'string') return engine;
-    const wrong = this.loadAll(engine, [...this.pending], new Set(), 'trusted');
-    if (wrong === null) this.pending.clear();
-    return wrong;
+    const error = this.loadAll(engine, [...this.pending], new Set(), 'trusted');
+    if (error === null) this.pending.clear();
+    return error;
   }
 
   // ── LibraryCompiler ───────────────────────────────────────────────────────
@@ -84,9 +84,9 @@ export class Functions implements LibraryCompiler {
     // The functions of pending libraries must be known before a name can be checked against them.
     const engine = this.loadPending() ?? this.engine();
     if (typeof engine !== 'string') {
-      const wrong = this.loadAll(engine, added, replaced, source);
+      const error = this.loadAll(engine, added, replaced, source);
       this.loadPending(); // a library that broke Lua has made the others pending
-      return wrong;
+      return error;
     }
     if (source !== 'trusted') return engine;
     this.node.log('warning', `Function libraries were stored, but cannot be called yet. ${engine}`);
@@ -103,20 +103,20 @@ export class Functions implements LibraryCompiler {
   ): string | null {
     const loaded = new Map<Library, NamedFunction[]>();
     const names = new Set<string>();
-    let wrong: string | null = null;
+    let error: string | null = null;
     for (const library of added) {
       const found = this.run(engine, library, LOAD_LIMIT_MS[source]);
       if (typeof found !== 'string') loaded.set(library, found);
-      wrong = typeof found === 'string' ? found : this.claimNames(found, names, replaced);
-      if (wrong !== null) break;
+      error = typeof found === 'string' ? found : this.claimNames(found, names, replaced);
+      if (error !== null) break;
     }
     for (const [library, functions] of loaded) {
-      if (wrong === null) this.add(library, functions);
+      if (error === null) this.add(library, functions);
       else for (const { chunk } of functions) engine.interpreter.forget(chunk);
     }
     if (engine.lua.isBroken) this.discardEngine();
     else engine.lua.collectGarbage();
-    return wrong;
+    return error;
   }
 
   /** Adds the function names to `names`. Returns an error if a name is already there or in a library that is kept. */
@@ -160,22 +160,22 @@ export class Functions implements LibraryCompiler {
     interpreter.forget(chunk); // the thread's stack refers to it now
     if (failure !== null) return `Error registering functions: ERR ${failure}`;
     registration.isOpen = true;
-    const pass = this.goSafely(engine, limitMs);
+    const pass = this.resumeSafely(engine, limitMs);
     registration.isOpen = false;
     const found = registration.take();
     if (typeof pass === 'string') return `Error registering functions: ${pass}`;
     interpreter.limitNames(false);
-    if (pass.kind === 'over' && found.length > 0) return found.map((each) => ({ ...each, library }));
+    if (pass.kind === 'finished' && found.length > 0) return found.map((each) => ({ ...each, library }));
     for (const each of found) interpreter.forget(each.chunk);
-    if (pass.kind === 'over') return 'No functions registered';
-    if (pass.kind === 'stopped') interpreter.drop();
-    return `Error registering functions: ${pass.kind === 'stopped' ? 'ERR FUNCTION LOAD timeout' : pass.error.text}`;
+    if (pass.kind === 'finished') return 'No functions registered';
+    if (pass.kind === 'suspended') interpreter.drop();
+    return `Error registering functions: ${pass.kind === 'suspended' ? 'ERR FUNCTION LOAD timeout' : pass.error.text}`;
   }
 
   /** Runs Lua. Returns an error message if the library left the instance unusable. */
-  private goSafely(engine: Engine, limitMs: number): Pass | string {
+  private resumeSafely(engine: Engine, limitMs: number): SliceResult | string {
     try {
-      return engine.interpreter.go(limitMs, 0);
+      return engine.interpreter.resume(limitMs, 0);
     } catch (thrown) {
       const cause = causeOfBreak(engine, thrown);
       if (cause === null) throw thrown;
@@ -189,7 +189,7 @@ export class Functions implements LibraryCompiler {
   engine(): FunctionEngine | string {
     this.engineOrNone?.lua.collectGarbage(); // frees deleted libraries
     if (this.engineOrNone !== null) return this.engineOrNone;
-    const api = new Talk(this.node, this.calls, this.permit);
+    const api = new NodeScriptApi(this.node, this.calls, this.context);
     const engine = makeEngine(this.node, api, 'functions', ({ lua, interpreter, library }) => {
       const registration = new Registration(lua);
       interpreter.offerWhileLoading((state) =>

@@ -17,24 +17,24 @@ import type { KillCommand, RunningProgram, ScriptCall, ScriptingApi } from '../.
 import type { Session } from '../../commands/handler.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
-import type { Chunk, Pass } from '../../scripting/interpreter.js';
+import type { Chunk, SliceResult } from '../../scripting/interpreter.js';
 import { cString } from '../../scripting/to-reply.js';
-import { Chance } from '../../scripting/chance.js';
+import { Rand48 } from '../../scripting/rand48.js';
 import { digestOf, NOT_COMPILED, type Program, type Script, ScriptCache } from '../../scripting/script-cache.js';
 import { readShebang, SCRIPT_FLAG, UNDECLARED } from '../../scripting/shebang.js';
 import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 import { pushArguments, ScriptArguments } from './arguments.js';
-import { Calls, type Permit } from './calls.js';
+import { Calls, type RunContext } from './calls.js';
 import { causeOfBreak, type Engine, isWorthReplacing, makeEngine } from './engine.js';
 import { Functions } from './functions.js';
-import { refusalOf } from './permits.js';
-import { Talk } from './talk.js';
+import { refusalOf } from './preconditions.js';
+import { NodeScriptApi } from './script-api.js';
 
 /** A script is suspended after this time so that the cluster bus can be served. */
 const SLICE_MS = 50;
 /** Time limit for a script that has not written yet while a slot or role change is waiting. */
-const HURRIED_MS = 500;
+const GRACE_MS = 500;
 const CHUNK_NAME = '@user_script';
 const DIGEST_LENGTH = 40;
 /** Index of the first key argument. */
@@ -52,21 +52,21 @@ interface Running {
   /** The request and its options. The request is copied when the script is first suspended. */
   call: ScriptCall;
   readonly client: Client;
-  readonly permit: Permit;
+  readonly context: RunContext;
   readonly engine: Engine;
-  hasStopped: boolean;
+  wasSuspended: boolean;
   isBusy: boolean;
   isKilled: boolean;
 }
 
 interface ScriptEngine extends Engine {
   readonly keys: ScriptArguments;
-  readonly others: ScriptArguments;
+  readonly argv: ScriptArguments;
 }
 
 export class Scripting implements ScriptingApi {
   private readonly cache = new ScriptCache();
-  readonly chance = new Chance();
+  readonly random = new Rand48();
   private readonly calls: Calls;
   readonly functions: Functions;
   private engine: ScriptEngine | null = null;
@@ -74,13 +74,13 @@ export class Scripting implements ScriptingApi {
 
   constructor(private readonly node: Node) {
     this.calls = new Calls(node);
-    this.functions = new Functions(node, this.calls, () => this.permit());
+    this.functions = new Functions(node, this.calls, () => this.context());
     node.memory.usageOf.scripts = () => this.cache.bytes;
   }
 
-  private readonly permit = (): Permit => {
+  private readonly context = (): RunContext => {
     if (this.running === null) throw new Error('a script command was called while no script is running');
-    return this.running.permit;
+    return this.running.context;
   };
 
   // ── script cache ──────────────────────────────────────────────────────────
@@ -93,13 +93,13 @@ export class Scripting implements ScriptingApi {
     const known = this.cache.findText(buf, offset, length, hash);
     if (known !== null) return known;
     const code = request.bytes(i);
-    const heading = readShebang(code);
-    if (typeof heading === 'string') return heading;
+    const shebang = readShebang(code);
+    if (typeof shebang === 'string') return shebang;
     const engine = this.start();
     if (typeof engine === 'string') return engine;
-    const chunk = this.compile(engine, code.subarray(heading.from));
+    const chunk = this.compile(engine, code.subarray(shebang.from));
     if (typeof chunk === 'string') return chunk;
-    const script = { name: digestOf(code), code, flags: heading.flags, chunk };
+    const script = { name: digestOf(code), code, flags: shebang.flags, chunk };
     this.cache.add(script, hash);
     return script;
   }
@@ -146,15 +146,15 @@ export class Scripting implements ScriptingApi {
   // ── execution ─────────────────────────────────────────────────────────────
 
   feedMonitors(request: Request, session: Session): void {
-    if (this.running === null) this.node.diagnosis.monitors.tellScript(request, session as Client);
+    if (this.running === null) this.node.diagnosis.monitors.feedScript(request, session as Client);
   }
 
   run(call: ScriptCall, reply: ReplyWriter, session: Session): void {
     const client = session as Client;
     const { node, running } = this;
-    if (running !== null) return this.goOn(running, reply);
-    const permit = this.permitOf(call, client);
-    const refusal = refusalOf(node, call, permit);
+    if (running !== null) return this.resume(running, reply);
+    const context = this.contextOf(call, client);
+    const refusal = refusalOf(node, call, context);
     if (refusal !== null) return reply.error(refusal);
     const isFunction = 'library' in call.program;
     const engine = isFunction ? this.functions.engine() : this.start();
@@ -164,7 +164,7 @@ export class Scripting implements ScriptingApi {
       this.reclaim(engine);
       return reply.error(`ERR ${failure}`);
     }
-    this.running = { call, client, permit, engine, hasStopped: false, isBusy: false, isKilled: false };
+    this.running = { call, client, context, engine, wasSuspended: false, isBusy: false, isKilled: false };
     this.calls.client.database = client.database;
     this.calls.client.fromPrimary = client.fromPrimary;
     this.calls.client.user = client.user;
@@ -177,14 +177,14 @@ export class Scripting implements ScriptingApi {
   private beginScript(engine: ScriptEngine, { program, request, keys }: ScriptCall): string | null {
     const script = program as Script;
     if (script.chunk === NOT_COMPILED) {
-      const heading = readShebang(script.code);
-      const chunk = typeof heading === 'string' ? heading : this.compile(engine, script.code.subarray(heading.from));
+      const shebang = readShebang(script.code);
+      const chunk = typeof shebang === 'string' ? shebang : this.compile(engine, script.code.subarray(shebang.from));
       if (typeof chunk === 'string') return chunk;
       script.chunk = chunk;
     }
     return engine.interpreter.begin(script.chunk, this.node.dispatcher.startedMs, () => {
       engine.keys.set(request, FIRST_KEY, FIRST_KEY + keys);
-      engine.others.set(request, FIRST_KEY + keys, request.argc);
+      engine.argv.set(request, FIRST_KEY + keys, request.argc);
     });
   }
 
@@ -195,7 +195,7 @@ export class Scripting implements ScriptingApi {
     });
   }
 
-  private permitOf({ program, isReadOnly, request }: ScriptCall, caller: Client): Permit {
+  private contextOf({ program, isReadOnly, request }: ScriptCall, caller: Client): RunContext {
     const { flags } = program;
     const isDeclared = (flags & UNDECLARED) === 0;
     const neverWrites = isDeclared && (flags & SCRIPT_FLAG['no-writes']) !== 0;
@@ -204,26 +204,26 @@ export class Scripting implements ScriptingApi {
       readsOnly: isReadOnly || neverWrites,
       ignoresMemory: neverWrites || (flags & SCRIPT_FLAG['allow-oom']) !== 0,
       crossesSlots: !isDeclared || (flags & SCRIPT_FLAG['allow-cross-slot-keys']) !== 0,
-      wasFull: this.node.config.maxmemory > 0 && this.node.checks.wasOutOfMemory,
+      wasOutOfMemory: this.node.config.maxmemory > 0 && this.node.checks.wasOutOfMemory,
       hasWritten: false,
       slot: isDeclared ? (this.node.redirector?.slotOf(request, request.command) ?? -1) : -1,
     };
   }
 
   /** Resumes a suspended script when its command is dispatched again. */
-  private goOn(running: Running, reply: ReplyWriter): void {
+  private resume(running: Running, reply: ReplyWriter): void {
     const { client } = running;
     if (!client.inExec) client.suspension = null;
-    if (running.isKilled) this.giveUp(running, KILLED, reply);
+    if (running.isKilled) this.abort(running, KILLED, reply);
     else this.pass(running, 0, reply);
   }
 
-  private giveUp(running: Running, why: string, reply: ReplyWriter): void {
+  private abort(running: Running, why: string, reply: ReplyWriter): void {
     const { interpreter } = running.engine;
-    const { place } = interpreter;
+    const { location } = interpreter;
     interpreter.drop();
     this.end(running);
-    reply.error(`${why} script: ${running.call.program.name}${place}`);
+    reply.error(`${why} script: ${running.call.program.name}${location}`);
     this.reclaim(running.engine);
   }
 
@@ -233,23 +233,23 @@ export class Scripting implements ScriptingApi {
 
   private pass(running: Running, args: number, reply: ReplyWriter): void {
     const { call, client, engine } = running;
-    let pass = this.goSafely(engine, args);
+    let pass = this.resumeSafely(engine, args);
     for (
-      const until = engine.interpreter.deadline - SLICE_MS + HURRIED_MS;
-      typeof pass !== 'string' && pass.kind === 'stopped';
+      const until = engine.interpreter.deadline - SLICE_MS + GRACE_MS;
+      typeof pass !== 'string' && pass.kind === 'suspended';
     ) {
-      if (!this.mustEnd(client)) return this.stop(running);
-      if (!running.permit.hasWritten && !client.fromPrimary && this.node.host.monotonicMs() > until)
-        return this.giveUp(running, TOO_LATE, reply);
-      pass = this.goSafely(engine, 0);
+      if (!this.mustEnd(client)) return this.suspend(running);
+      if (!running.context.hasWritten && !client.fromPrimary && this.node.host.monotonicMs() > until)
+        return this.abort(running, TOO_LATE, reply);
+      pass = this.resumeSafely(engine, 0);
     }
     if (typeof pass === 'string') return this.replaceBroken(running, pass, reply);
     this.end(running); // Clean up first, because writing the reply can run out of memory.
     reply.resp = client.resp;
-    if (pass.kind === 'over') this.answer(running, reply);
+    if (pass.kind === 'finished') this.answer(running, reply);
     else {
-      const { text, place, isCounted } = pass.error;
-      const whole = place === '' ? cString(text) : `${cString(text)} script: ${call.program.name}${place}`;
+      const { text, location, isCounted } = pass.error;
+      const whole = location === '' ? cString(text) : `${cString(text)} script: ${call.program.name}${location}`;
       if (isCounted) reply.forwardError(whole);
       else reply.error(whole);
     }
@@ -268,9 +268,9 @@ export class Scripting implements ScriptingApi {
   }
 
   /** Runs Lua. Returns an error message if the script left the instance unusable. Rethrows a command's exception. */
-  private goSafely(engine: Engine, args: number): Pass | string {
+  private resumeSafely(engine: Engine, args: number): SliceResult | string {
     try {
-      return engine.interpreter.go(SLICE_MS, args);
+      return engine.interpreter.resume(SLICE_MS, args);
     } catch (thrown) {
       const cause = this.calls.isRunning ? null : causeOfBreak(engine, thrown);
       if (cause === null) throw thrown;
@@ -295,12 +295,12 @@ export class Scripting implements ScriptingApi {
 
   // ── long-running scripts ──────────────────────────────────────────────────
 
-  private stop(running: Running): void {
+  private suspend(running: Running): void {
     const { node } = this;
     const { client, engine } = running;
     const { ranMs } = engine.interpreter;
-    if (!running.hasStopped) running.call = { ...running.call, request: running.call.request.copy() };
-    running.hasStopped = true;
+    if (!running.wasSuspended) running.call = { ...running.call, request: running.call.request.copy() };
+    running.wasSuspended = true;
     const limit = node.config.busyReplyThreshold;
     if (!running.isBusy && limit > 0 && ranMs >= limit) this.becomeBusy(running, ranMs);
     client.waiting = true;
@@ -316,7 +316,7 @@ export class Scripting implements ScriptingApi {
     this.node.log(
       'warning',
       `Slow script detected: still in execution after ${Math.round(ranMs)} milliseconds. You can try killing the script ` +
-        `using the ${killerOf(running)} command. Script name is: ${running.call.program.name}.`,
+        `using the ${killCommandOf(running)} command. Script name is: ${running.call.program.name}.`,
     );
     this.node.writeGuard.update();
   }
@@ -324,14 +324,14 @@ export class Scripting implements ScriptingApi {
   /** The BUSY error for other clients, or null if no script has exceeded busy-reply-threshold. */
   get busyReply(): string | null {
     if (this.running?.isBusy !== true) return null;
-    return busyWith(killerOf(this.running));
+    return busyWith(killCommandOf(this.running));
   }
 
   kill(how: KillCommand): string | null {
     const { running } = this;
     if (running === null) return NOT_BUSY;
-    if (running.permit.hasWritten) return UNKILLABLE;
-    if (how !== killerOf(running)) return busyWith(killerOf(running));
+    if (running.context.hasWritten) return UNKILLABLE;
+    if (how !== killCommandOf(running)) return busyWith(killCommandOf(running));
     running.isKilled = true;
     return null;
   }
@@ -354,11 +354,11 @@ export class Scripting implements ScriptingApi {
     if (this.engine !== null) return this.engine;
     const engine = makeEngine(
       this.node,
-      new Talk(this.node, this.calls, this.permit),
+      new NodeScriptApi(this.node, this.calls, this.context),
       'scripts',
       ({ interpreter }) => ({
         keys: new ScriptArguments(interpreter, 'KEYS'),
-        others: new ScriptArguments(interpreter, 'ARGV'),
+        argv: new ScriptArguments(interpreter, 'ARGV'),
       }),
     );
     if (typeof engine !== 'string') this.engine = engine;
@@ -391,7 +391,7 @@ export class Scripting implements ScriptingApi {
   }
 }
 
-function killerOf({ call }: Running): KillCommand {
+function killCommandOf({ call }: Running): KillCommand {
   return 'library' in call.program ? 'FUNCTION KILL' : 'SCRIPT KILL';
 }
 

@@ -16,7 +16,7 @@ const SHARE_PER_EFFORT = 0.02;
 
 export class ExpiryCycle {
   /** Returns true while periodic tasks must not run, for example while a script is suspended. */
-  mustRest: () => boolean = () => false;
+  isPaused: () => boolean = () => false;
   private leftMs = 0;
   /** The end time of the last slice if another slice is scheduled, otherwise null. */
   private pausedAt: number | null = null;
@@ -42,7 +42,7 @@ export class ExpiryCycle {
     const since = host.monotonicMs();
     const owedMs = ((since - (this.pausedAt ?? since)) * share) / (1 - share);
     this.pausedAt = null;
-    if (this.mustRest()) return;
+    if (this.isPaused()) return;
     const until = since + Math.min(this.leftMs, Math.max(SLICE_MS, owedMs));
     const isDone = expiry.run(() => host.monotonicMs() > until);
     const now = host.monotonicMs();

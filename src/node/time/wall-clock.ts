@@ -9,19 +9,19 @@
  */
 import type { Host } from '../../base/host.js';
 
-const LOOK_EVERY_MS = 1;
+const SYNC_INTERVAL_MS = 1;
 /** The most by which a clock with millisecond resolution lags the true time. */
-const MOST_BEHIND_MS = 0.999;
+const MAX_LAG_MS = 0.999;
 
 export class WallClock {
   private offsetMs = Number.NEGATIVE_INFINITY;
-  private lookAtMs = Number.NEGATIVE_INFINITY;
+  private nextSyncAt = Number.NEGATIVE_INFINITY;
 
   constructor(private readonly host: Pick<Host, 'monotonicMs' | 'wallMs'>) {}
 
   /** Converts the current monotonic time `nowMs` to Unix time in fractional milliseconds. */
   at(nowMs: number): number {
-    if (nowMs >= this.lookAtMs) this.look(nowMs);
+    if (nowMs >= this.nextSyncAt) this.sync(nowMs);
     return nowMs + this.offsetMs;
   }
 
@@ -34,9 +34,9 @@ export class WallClock {
     return Math.floor(this.at(this.host.monotonicMs()) * 1000);
   }
 
-  private look(nowMs: number): void {
+  private sync(nowMs: number): void {
     const leastMs = this.host.wallMs() - nowMs;
-    this.offsetMs = Math.max(leastMs, Math.min(this.offsetMs, leastMs + MOST_BEHIND_MS));
-    this.lookAtMs = nowMs + LOOK_EVERY_MS;
+    this.offsetMs = Math.max(leastMs, Math.min(this.offsetMs, leastMs + MAX_LAG_MS));
+    this.nextSyncAt = nowMs + SYNC_INTERVAL_MS;
   }
 }

@@ -16,10 +16,10 @@ interface Prefix {
 }
 
 /** The callbacks that `Broadcasts` needs from its owner. */
-export interface Caller {
-  tell(client: Client, keys: readonly Buffer[]): void;
+export interface BroadcastHooks {
+  send(client: Client, keys: readonly Buffer[]): void;
   /** Sends every tracking client an invalidation for all keys. */
-  tellAll(): void;
+  invalidateAll(): void;
   haveHeap(bytes: number): boolean;
   endOfIteration(run: () => void): void;
 }
@@ -36,7 +36,7 @@ export class Broadcasts {
 
   constructor(
     random: () => number,
-    private readonly caller: Caller,
+    private readonly hooks: BroadcastHooks,
   ) {
     this.changed = new ChangedKeys(random);
   }
@@ -71,38 +71,38 @@ export class Broadcasts {
   }
 
   /** Records that a key was modified. `by` is the client's ID, or 0 if no client caused the change. */
-  note(bytes: Uint8Array, offset: number, length: number, by: number): void {
-    if (!this.isMeant(bytes, offset, length)) return;
-    if (!this.changed.record(bytes, offset, length, by)) return this.caller.tellAll();
+  record(bytes: Uint8Array, offset: number, length: number, by: number): void {
+    if (!this.matchesPrefix(bytes, offset, length)) return;
+    if (!this.changed.record(bytes, offset, length, by)) return this.hooks.invalidateAll();
     if (this.isDue) return;
     this.isDue = true;
-    this.caller.endOfIteration(this.tell);
+    this.hooks.endOfIteration(this.send);
   }
 
-  private isMeant(bytes: Uint8Array, offset: number, length: number): boolean {
+  private matchesPrefix(bytes: Uint8Array, offset: number, length: number): boolean {
     for (const { bytes: prefix } of this.prefixes.values())
       if (prefix.length <= length && sameBytes(bytes, offset, prefix, 0, prefix.length)) return true;
     return false;
   }
 
-  private readonly tell = (): void => {
+  private readonly send = (): void => {
     this.isDue = false;
     const { count } = this.changed;
-    if (count > FEW_KEYS && !this.caller.haveHeap(count * KEY_HEAP_BYTES)) {
+    if (count > FEW_KEYS && !this.hooks.haveHeap(count * KEY_HEAP_BYTES)) {
       this.changed.clear();
-      return this.caller.tellAll();
+      return this.hooks.invalidateAll();
     }
     const changed = this.changed.takeAll();
     for (const text of [...this.prefixes.keys()].sort()) {
       const prefix = this.prefixes.get(text);
       if (prefix === undefined) continue; // its last client was closed for exceeding the output buffer limit
       const { bytes, since, clients } = prefix;
-      const meant = changed.filter(({ key, at }) => at >= since && bytes.equals(key.subarray(0, bytes.length)));
-      const keys = meant.map(({ key }) => key);
+      const matching = changed.filter(({ key, at }) => at >= since && bytes.equals(key.subarray(0, bytes.length)));
+      const keys = matching.map(({ key }) => key);
       for (const client of clients) {
-        const others = client.tracking?.noLoop === true ? meant.filter(({ by }) => by !== client.id) : null;
-        const told = others === null ? keys : others.map(({ key }) => key);
-        if (told.length > 0) this.caller.tell(client, told);
+        const others = client.tracking?.noLoop === true ? matching.filter(({ by }) => by !== client.id) : null;
+        const toSend = others === null ? keys : others.map(({ key }) => key);
+        if (toSend.length > 0) this.hooks.send(client, toSend);
       }
     }
   };

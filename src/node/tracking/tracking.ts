@@ -27,11 +27,11 @@ import { allKeys, brokenRedirect, invalidation } from './messages.js';
 const DEFERRED_PER_CHECK = 4096;
 
 /** Keys evicted from the table per attempt. The batch grows by this amount each time the table stays too large. */
-const FORGOTTEN_AT_ONCE = 100;
+const EVICTION_BATCH = 100;
 
 /** An invalidation that is deferred until the current client's command has replied. */
-interface Later {
-  readonly speaker: Client;
+interface DeferredInvalidation {
+  readonly currentClient: Client;
   readonly reader: Client;
   /** Null means all keys. */
   readonly key: Buffer | null;
@@ -46,18 +46,18 @@ export class Tracking implements TrackingApi {
   private readonly clients = new Set<Client>();
   /** Clients that use or have used tracking. The table may still contain their IDs. */
   private readonly readers = new Set<Client>();
-  private readonly places = new KeyPositions();
-  private later: Later[] = [];
+  private readonly keyPositions = new KeyPositions();
+  private deferred: DeferredInvalidation[] = [];
   /** The blocked client that is being served, or null during normal command execution. */
-  private answered: Client | null = null;
-  private triesInVain = 0;
+  private unblocking: Client | null = null;
+  private evictionRounds = 0;
 
   constructor(private readonly node: Node) {
     const { engine, host, memory } = node;
     this.readKeys = new TrackingTable(engine.random);
     this.broadcasts = new Broadcasts(engine.random, {
-      tell: (client, keys) => this.tell(client, arrayOf(keys)),
-      tellAll: () => this.flushed(),
+      send: (client, keys) => this.send(client, arrayOf(keys)),
+      invalidateAll: () => this.flushed(),
       haveHeap: (bytes) => node.checks.hasHeap(bytes),
       endOfIteration: (run) => host.endOfIteration(run),
     });
@@ -75,17 +75,17 @@ export class Tracking implements TrackingApi {
     return this.node.clients.all.has(id);
   }
 
-  begin(session: Session, order: TrackingOptions): void {
+  begin(session: Session, options: TrackingOptions): void {
     const client = session as Client;
     const { tracking } = client;
-    const added = order.broadcast && order.prefixes.length === 0 ? [''] : order.prefixes;
+    const added = options.broadcast && options.prefixes.length === 0 ? [''] : options.prefixes;
     const prefixes = [...new Set([...(tracking?.prefixes ?? []), ...added])].sort();
     this.broadcasts.add(client, added);
-    client.tracking = { ...order, prefixes, cachingSet: tracking?.cachingSet ?? false, isRedirectBroken: false };
+    client.tracking = { ...options, prefixes, cachingSet: tracking?.cachingSet ?? false, isRedirectBroken: false };
     client.prefixBytes = prefixes.reduce((sum, { length }) => sum + PREFIX_BYTES + 2 * length, 0);
     this.clients.add(client);
     this.readers.add(client);
-    this.review();
+    this.updateHooks();
   }
 
   end(session: Session): void {
@@ -95,7 +95,7 @@ export class Tracking implements TrackingApi {
     client.tracking = null;
     client.prefixBytes = 0;
     this.clients.delete(client);
-    this.review();
+    this.updateHooks();
   }
 
   /** Removes a disconnected client. The table is cleared when the last client that used tracking is removed. */
@@ -104,13 +104,13 @@ export class Tracking implements TrackingApi {
     this.end(client);
     if (this.readers.size > 0) return;
     this.readKeys.clear();
-    this.review();
+    this.updateHooks();
   }
 
   /** Enables or disables the reporting of reads and key changes, depending on whether any client needs them. */
-  private review(): void {
+  private updateHooks(): void {
     this.node.checks.set('tracked', this.clients.size > 0);
-    this.node.keyEvents.followTracking(this.readers.size > 0 ? this : null);
+    this.node.keyEvents.setTracker(this.readers.size > 0 ? this : null);
   }
 
   // ── reads ─────────────────────────────────────────────────────────────────
@@ -134,17 +134,17 @@ export class Tracking implements TrackingApi {
 
   private rememberKeys(request: Request, reader: Client): void {
     const command = this.node.table.commands[request.command];
-    const count = command === undefined ? 0 : findKeys(command, request, this.places);
+    const count = command === undefined ? 0 : findKeys(command, request, this.keyPositions);
     for (let k = 0; k < count; k++) {
-      const i = this.places.at[k] ?? 0;
-      if (!this.readKeys.remember(request, i, reader.id)) this.tellReader(reader, request.bytes(i));
+      const i = this.keyPositions.at[k] ?? 0;
+      if (!this.readKeys.remember(request, i, reader.id)) this.invalidateFor(reader, request.bytes(i));
     }
   }
 
   /** Called after a client's command completes or is rejected, before other clients are served. */
   commandOver(id: number, client: Client): void {
     if (client.suspension !== null) return; // a suspended script or EXEC has not replied yet
-    if (this.later.length > 0) this.tellNow(client);
+    if (this.deferred.length > 0) this.flushDeferred(client);
     const { tracking } = client;
     if (tracking === null || !tracking.cachingSet || client.transaction !== null) return;
     if (this.node.table.commands[id]?.name.startsWith('client|') !== true) tracking.cachingSet = false;
@@ -154,82 +154,82 @@ export class Tracking implements TrackingApi {
 
   changed(bytes: Uint8Array, offset: number, length: number): void {
     const isScript = this.node.scripting.caller !== null; // as in Redis, NOLOOP does not cover a script's writes
-    this.broadcasts.note(bytes, offset, length, isScript ? 0 : (this.speaker?.id ?? 0));
+    this.broadcasts.record(bytes, offset, length, isScript ? 0 : (this.currentClient?.id ?? 0));
     this.readChanged(bytes, offset, length);
   }
 
   /** Called when a key expires or is evicted. In BCAST mode, no client counts as the cause. */
   vanished(bytes: Uint8Array, offset: number, length: number): void {
-    this.broadcasts.note(bytes, offset, length, 0);
+    this.broadcasts.record(bytes, offset, length, 0);
     this.readChanged(bytes, offset, length);
   }
 
   private readChanged(bytes: Uint8Array, offset: number, length: number): void {
     const readers = this.readKeys.take(bytes, offset, length);
-    if (readers.length > 0) this.tellReaders(readers, copyOf(bytes, offset, length));
+    if (readers.length > 0) this.invalidateReaders(readers, copyOf(bytes, offset, length));
   }
 
-  private tellReaders(ids: readonly number[], key: Buffer): void {
-    const { speaker } = this;
+  private invalidateReaders(ids: readonly number[], key: Buffer): void {
+    const { currentClient } = this;
     for (const id of ids) {
       const reader = this.node.clients.all.get(id);
       const tracking = reader?.tracking ?? null;
       if (reader === undefined || tracking === null || tracking.broadcast) continue;
-      if (tracking.noLoop && reader === speaker) continue;
-      this.tellReader(reader, key);
+      if (tracking.noLoop && reader === currentClient) continue;
+      this.invalidateFor(reader, key);
     }
   }
 
   /** Invalidates one key, or all keys if `key` is null. Deferred if the recipient's own command has not replied yet. */
-  private tellReader(reader: Client, key: Buffer | null): void {
-    const { speaker } = this;
-    if (speaker !== null && (reader === speaker || reader.tracking?.redirect === speaker.id)) {
-      this.later.push({ speaker, reader, key });
-      if (this.later.length % DEFERRED_PER_CHECK === 0 && !this.node.checks.hasHeap(0)) this.collapseDeferred();
+  private invalidateFor(reader: Client, key: Buffer | null): void {
+    const { currentClient } = this;
+    if (currentClient !== null && (reader === currentClient || reader.tracking?.redirect === currentClient.id)) {
+      this.deferred.push({ currentClient, reader, key });
+      if (this.deferred.length % DEFERRED_PER_CHECK === 0 && !this.node.checks.hasHeap(0)) this.collapseDeferred();
       this.node.checks.set('ready', true);
-    } else this.tell(reader, key === null ? allKeys(reader.resp) : arrayOf([key]));
+    } else this.send(reader, key === null ? allKeys(reader.resp) : arrayOf([key]));
   }
 
   /** Frees the heap: the deferred invalidations of each reader become one that invalidates all keys. */
   private collapseDeferred(): void {
-    const collapsed: Later[] = [];
-    for (const { speaker, reader } of this.later)
-      if (!collapsed.some((each) => each.speaker === speaker && each.reader === reader))
-        collapsed.push({ speaker, reader, key: null });
-    this.later = collapsed;
+    const collapsed: DeferredInvalidation[] = [];
+    for (const { currentClient, reader } of this.deferred)
+      if (!collapsed.some((each) => each.currentClient === currentClient && each.reader === reader))
+        collapsed.push({ currentClient, reader, key: null });
+    this.deferred = collapsed;
   }
 
   /** Called after a flush. Invalidates all keys for every tracking client. */
   flushed(): void {
-    for (const client of [...this.clients].sort((a, b) => a.id - b.id)) this.tellReader(client, null);
+    for (const client of [...this.clients].sort((a, b) => a.id - b.id)) this.invalidateFor(client, null);
     this.readKeys.clear();
   }
 
   // ── messages ──────────────────────────────────────────────────────────────
 
   /** The client whose command is executing, or null. */
-  private get speaker(): Client | null {
-    return this.answered ?? this.node.requestHandler.currentClient;
+  private get currentClient(): Client | null {
+    return this.unblocking ?? this.node.requestHandler.currentClient;
   }
 
   /** Runs `answer` with a blocked client as the current client, so that its invalidations follow the reply. */
-  whileAnswering<T>(client: Client, answer: () => T): T {
-    this.answered = client;
+  whileServing<T>(client: Client, answer: () => T): T {
+    this.unblocking = client;
     const result = answer();
-    this.answered = null;
+    this.unblocking = null;
     return result;
   }
 
   /** Sends the invalidations that were deferred until this client's command replied. */
-  tellNow(client: Client): void {
-    if (this.later.length === 0) return;
-    const due = this.later.filter(({ speaker }) => speaker === client);
+  flushDeferred(client: Client): void {
+    if (this.deferred.length === 0) return;
+    const due = this.deferred.filter(({ currentClient }) => currentClient === client);
     if (due.length === 0) return;
-    this.later = this.later.filter(({ speaker }) => speaker !== client);
-    for (const { reader, key } of due) this.tell(reader, key === null ? allKeys(reader.resp) : arrayOf([key]));
+    this.deferred = this.deferred.filter(({ currentClient }) => currentClient !== client);
+    for (const { reader, key } of due) this.send(reader, key === null ? allKeys(reader.resp) : arrayOf([key]));
   }
 
-  private tell(client: Client, what: Buffer): void {
+  private send(client: Client, what: Buffer): void {
     const { tracking } = client;
     if (tracking === null || tracking.redirect === 0) {
       if (client.resp === 3) this.node.deliver(client, invalidation(what, 3));
@@ -245,12 +245,12 @@ export class Tracking implements TrackingApi {
   // ── the limit ─────────────────────────────────────────────────────────────
 
   /** Enforces tracking-table-max-keys. Called before each command and ten times a second. */
-  keepLimit(): void {
-    const most = this.node.config.trackingTableMaxKeys;
-    if (most === 0 || this.readKeys.count <= most) return void (this.triesInVain = 0);
-    for (let left = FORGOTTEN_AT_ONCE * ++this.triesInVain; left > 0 && this.readKeys.count > most; left--) {
+  enforceLimit(): void {
+    const max = this.node.config.trackingTableMaxKeys;
+    if (max === 0 || this.readKeys.count <= max) return void (this.evictionRounds = 0);
+    for (let left = EVICTION_BATCH * ++this.evictionRounds; left > 0 && this.readKeys.count > max; left--) {
       const forgotten = this.readKeys.takeRandom();
-      if (forgotten !== null) this.tellReaders(forgotten.readers, forgotten.key);
+      if (forgotten !== null) this.invalidateReaders(forgotten.readers, forgotten.key);
     }
   }
 }

@@ -6,9 +6,9 @@
 import type { Lua, Native } from '../lua.js';
 
 /** Adding this rounds a double to an integer and leaves its low 32 bits at the end of the mantissa. */
-const TO_THE_END = 2 ** 52 + 2 ** 51;
+const ROUNDING_BIAS = 2 ** 52 + 2 ** 51;
 const SCRATCH = new DataView(new ArrayBuffer(8));
-const MOST_DIGITS = 8;
+const MAX_DIGITS = 8;
 
 const OF_MANY: Readonly<Record<string, (a: number, b: number) => number>> = {
   band: (a, b) => a & b,
@@ -50,7 +50,7 @@ export class Bit {
   }
 
   private bits(state: number, i: number): number {
-    SCRATCH.setFloat64(0, this.lua.api.luaL_checknumber(state, i) + TO_THE_END);
+    SCRATCH.setFloat64(0, this.lua.api.luaL_checknumber(state, i) + ROUNDING_BIAS);
     return SCRATCH.getInt32(4);
   }
 
@@ -72,9 +72,9 @@ export class Bit {
   private toHex(state: number): number {
     const { lua } = this;
     const bits = this.bits(state, 1);
-    const count = lua.api.lua_gettop(state) < 2 ? MOST_DIGITS : this.bits(state, 2);
-    const digits = (bits >>> 0).toString(16).padStart(MOST_DIGITS, '0');
-    const last = digits.slice(MOST_DIGITS - Math.min(MOST_DIGITS, Math.abs(count)));
+    const count = lua.api.lua_gettop(state) < 2 ? MAX_DIGITS : this.bits(state, 2);
+    const digits = (bits >>> 0).toString(16).padStart(MAX_DIGITS, '0');
+    const last = digits.slice(MAX_DIGITS - Math.min(MAX_DIGITS, Math.abs(count)));
     lua.pushText(state, count < 0 ? last.toUpperCase() : last);
     return 1;
   }

@@ -12,7 +12,7 @@ import { pushSettings, SETTING, SettingFunctions } from './json-settings.js';
 import type { Output } from './output.js';
 
 const ONE_ARGUMENT = 'expected 1 argument';
-const MOST_DIGITS = 14;
+const MAX_DIGITS = 14;
 
 export class Cjson {
   private readonly encoder: JsonEncoder;
@@ -27,7 +27,7 @@ export class Cjson {
     this.encoder = new JsonEncoder(lua, output);
     this.decoder = new JsonDecoder(lua, output);
     this.settings = new SettingFunctions(lua);
-    this.functions = Object.entries(this.natives()).map(([name, native]) => [name, lua.enroll(native)]);
+    this.functions = Object.entries(this.natives()).map(([name, native]) => [name, lua.register(native)]);
   }
 
   /** Pushes a new cjson table with its own settings. */
@@ -36,8 +36,8 @@ export class Cjson {
     const { api } = lua;
     api.lua_createtable(state, 0, this.functions.length + 3);
     pushSettings(lua, state);
-    for (const [name, enrolled] of this.functions) {
-      lua.pushSharing(state, enrolled, -1);
+    for (const [name, registered] of this.functions) {
+      lua.pushSharing(state, registered, -1);
       api.lua_setfield(state, -3, lua.name(name));
     }
     api.lua_settop(state, -2);
@@ -71,7 +71,7 @@ export class Cjson {
       encode_max_depth: sets(1, (state) => settings.atMost(state, 1, of(state, SETTING.ENCODE_DEPTH), 1)),
       decode_max_depth: sets(1, (state) => settings.atMost(state, 1, of(state, SETTING.DECODE_DEPTH), 1)),
       encode_number_precision: sets(1, (state) =>
-        settings.integer(state, 1, of(state, SETTING.PRECISION), 1, MOST_DIGITS),
+        settings.integer(state, 1, of(state, SETTING.PRECISION), 1, MAX_DIGITS),
       ),
       encode_keep_buffer: sets(1, (state) => settings.offOn(state, 1, of(state, SETTING.KEEP_BUFFER))),
       encode_invalid_numbers: sets(1, (state) => settings.offOnNull(state, 1, of(state, SETTING.ENCODE_INVALID))),

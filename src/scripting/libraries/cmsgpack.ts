@@ -97,7 +97,7 @@ export class Cmsgpack {
     const isAll = limit === 0 && offset === 0;
     unpacker.begin(at + offset, at + length);
     let count = 0;
-    for (const most = isAll ? INT_MAX : limit; unpacker.left > 0 && count < most; count++) unpacker.unpack(state);
+    for (const max = isAll ? INT_MAX : limit; unpacker.left > 0 && count < max; count++) unpacker.unpack(state);
     if (isAll) return count;
     api.luaL_checkstack(state, 1, lua.name('in function mp_unpack_full'));
     api.lua_pushnumber(state, unpacker.left === 0 ? -1 : length - unpacker.left);

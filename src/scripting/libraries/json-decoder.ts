@@ -12,8 +12,8 @@ import type { Output } from './output.js';
 
 const IS_OBJECT = 0;
 /** Lua stack slots needed per array (table, value) and per object (table, key, value). */
-const LIST_ROOM = 2;
-const OBJECT_ROOM = 3;
+const LIST_SLOTS = 2;
+const OBJECT_SLOTS = 3;
 
 export class JsonDecoder {
   private readonly tokens: JsonTokens;
@@ -41,14 +41,14 @@ export class JsonDecoder {
     this.maxDepth = lua.view.getInt32(settings + SETTING.DECODE_DEPTH, true);
     tokens.begin(at, length, lua.view.getInt32(settings + SETTING.DECODE_INVALID, true) !== 0);
     tokens.next(state);
-    let isWhole = this.value(state);
+    let isComplete = this.value(state);
     while (this.depth > 0) {
-      if (isWhole && !this.store(state)) {
+      if (isComplete && !this.store(state)) {
         this.depth--;
         continue;
       }
       if (this.levels[this.depth] === IS_OBJECT) this.key(state);
-      isWhole = this.value(state);
+      isComplete = this.value(state);
     }
     tokens.next(state);
     this.expect(state, TOKEN.END, 'the end');
@@ -72,18 +72,18 @@ export class JsonDecoder {
         api.lua_pushlightuserdata(state, 0);
         return true;
       case TOKEN.OBJECT:
-        return this.open(state, IS_OBJECT, OBJECT_ROOM, TOKEN.OBJECT_END);
+        return this.open(state, IS_OBJECT, OBJECT_SLOTS, TOKEN.OBJECT_END);
       case TOKEN.LIST:
-        return this.open(state, 1, LIST_ROOM, TOKEN.LIST_END);
+        return this.open(state, 1, LIST_SLOTS, TOKEN.LIST_END);
       default:
         return this.fail(state, 'value');
     }
   }
 
-  private open(state: number, level: number, room: number, end: number): boolean {
+  private open(state: number, level: number, slots: number, end: number): boolean {
     const { tokens, lua } = this;
     const depth = ++this.depth;
-    if (depth > this.maxDepth || lua.api.lua_checkstack(state, room) === 0) {
+    if (depth > this.maxDepth || lua.api.lua_checkstack(state, slots) === 0) {
       lua.raise(state, `Found too many nested data structures (${depth}) at character ${tokens.offset}`);
     }
     lua.api.lua_createtable(state, 0, 0);

@@ -10,7 +10,7 @@
 import { writeDigits } from '../../base/bytes.js';
 import { GLOBALS, type Lua, TYPE } from '../lua.js';
 import { LuaValues, NOTHING } from '../lua-values.js';
-import { AS_NULL, SETTING, USUAL_PRECISION } from './json-settings.js';
+import { AS_NULL, SETTING, DEFAULT_PRECISION } from './json-settings.js';
 import type { Output } from './output.js';
 
 const [QUOTE, COMMA, ZERO, COLON, BACKSLASH, LETTER_U] = [34, 44, 48, 58, 92, 117];
@@ -25,7 +25,7 @@ const LONGEST_NUMBER = 24;
 /** Numbers of this magnitude or larger are printed with an exponent. */
 const TOO_LONG = 1e14;
 /** Lua stack slots for a table and its key, or for a number and its string. */
-const ROOM = 2;
+const STACK_SLOTS = 2;
 
 /** The escape character for each byte, or 0 if the byte is written unescaped. */
 const ESCAPES = new Uint8Array(256).fill(LETTER_U, 0, 32);
@@ -95,7 +95,7 @@ export class JsonEncoder {
     if (this.isInObject) this.values.push(state, table);
     this.values.push(state, table);
     const depth = ++this.depth;
-    if (depth > this.setting(SETTING.ENCODE_DEPTH) || api.lua_checkstack(state, ROOM) === 0) {
+    if (depth > this.setting(SETTING.ENCODE_DEPTH) || api.lua_checkstack(state, STACK_SLOTS) === 0) {
       this.lua.raise(state, `Cannot serialise, excessive nesting (${depth})`);
     }
     const length = this.listLength(state, this.values.top(state));
@@ -131,7 +131,7 @@ export class JsonEncoder {
   private field(state: number): void {
     const { values, depth, output } = this;
     const table = values.top(state);
-    const i = values.nextPlace(table, this.next[depth]!);
+    const i = values.nextPosition(table, this.next[depth]!);
     if (i === 0) return this.close(state, CLOSE_OBJECT);
     const isFirst = this.lua.u8[output.end - 1] === OPEN_OBJECT; // no value ends with this bracket
     if (!isFirst) output.byte(state, COMMA);
@@ -160,7 +160,7 @@ export class JsonEncoder {
     const { values } = this;
     let max = 0;
     let items = 0;
-    for (let i = values.nextPlace(table, 1); i !== 0; i = values.nextPlace(table, i + 1)) {
+    for (let i = values.nextPosition(table, 1); i !== 0; i = values.nextPosition(table, i + 1)) {
       const at = values.keyAt(table, i);
       const key = at === NOTHING ? i : values.type(at) === TYPE.NUMBER ? values.number(at) : 0;
       if (!(key >= 1 && Math.floor(key) === key)) return 0;
@@ -214,7 +214,7 @@ export class JsonEncoder {
     const { lua, output } = this;
     if (!Number.isFinite(n)) return this.invalidNumber(state, n);
     const precision = this.setting(SETTING.PRECISION);
-    if (precision !== USUAL_PRECISION) return this.roundedNumber(state, n, precision);
+    if (precision !== DEFAULT_PRECISION) return this.roundedNumber(state, n, precision);
     if (Number.isInteger(n) && Math.abs(n) < TOO_LONG && !Object.is(n, -0)) {
       output.reserve(state, LONGEST_NUMBER);
       output.end = writeDigits(lua.u8, output.end, n);
@@ -238,7 +238,7 @@ export class JsonEncoder {
   /** Writes a number with reduced precision, using string.format. */
   private roundedNumber(state: number, n: number, precision: number): void {
     const { lua } = this;
-    lua.api.luaL_checkstack(state, ROOM, lua.name('no room for a number'));
+    lua.api.luaL_checkstack(state, STACK_SLOTS, lua.name('no room for a number'));
     lua.api.lua_getfield(state, GLOBALS, lua.name('string'));
     lua.api.lua_getfield(state, -1, lua.name('format'));
     lua.api.lua_replace(state, -2);

@@ -16,10 +16,10 @@ export const SETTING = {
   DECODE_INVALID: 28,
   DECODE_DEPTH: 32,
 } as const;
-const AT_FIRST = [0, 2, 10, 1000, 0, 14, 1, 1, 1000];
+const DEFAULTS = [0, 2, 10, 1000, 0, 14, 1, 1, 1000];
 
 /** The precision of Lua's `tostring`. */
-export const USUAL_PRECISION = 14;
+export const DEFAULT_PRECISION = 14;
 /** The `null` option, which only `encode_invalid_numbers` has. */
 export const AS_NULL = 2;
 
@@ -29,8 +29,8 @@ const INT_MAX = 2 ** 31 - 1;
 
 /** Pushes a new settings block with the default values. */
 export function pushSettings(lua: Lua, state: number): void {
-  const at = lua.api.lua_newuserdata(state, AT_FIRST.length * 4);
-  AT_FIRST.forEach((value, i) => void lua.view.setInt32(at + i * 4, value, true));
+  const at = lua.api.lua_newuserdata(state, DEFAULTS.length * 4);
+  DEFAULTS.forEach((value, i) => void lua.view.setInt32(at + i * 4, value, true));
 }
 
 /** Implements cjson's functions that get and set settings. */
@@ -47,22 +47,22 @@ export class SettingFunctions {
   }
 
   /** Sets an integer setting from argument `i` unless it is nil, then pushes the current value. */
-  integer(state: number, i: number, at: number, least: number, most: number): void {
+  integer(state: number, i: number, at: number, min: number, max: number): void {
     const { lua } = this;
     const { api } = lua;
     if (api.lua_type(state, i) !== 0) {
       const value = asInt(api.luaL_checknumber(state, i));
       // Redis always reports argument 1, whichever argument is out of range.
-      if (value < least || value > most) {
-        api.luaL_argerror(state, 1, lua.name(`expected integer between ${least} and ${most}`));
+      if (value < min || value > max) {
+        api.luaL_argerror(state, 1, lua.name(`expected integer between ${min} and ${max}`));
       }
       lua.view.setInt32(at, value, true);
     }
     api.lua_pushnumber(state, lua.view.getInt32(at, true));
   }
 
-  atMost(state: number, i: number, at: number, least: number): void {
-    this.integer(state, i, at, least, INT_MAX);
+  atMost(state: number, i: number, at: number, min: number): void {
+    this.integer(state, i, at, min, INT_MAX);
   }
 
   /** Sets a flag from argument `i` (`on`, `off` or a boolean) unless it is nil, then pushes the current value. */

@@ -52,7 +52,7 @@ export class JsonTokens {
   private length = 0;
   /** The address after the last token. */
   at = 0;
-  private allowsOdd = true;
+  private allowsInvalid = true;
 
   type: number = TOKEN.END;
   /** The address of the token's first byte, or of the error. */
@@ -69,10 +69,10 @@ export class JsonTokens {
   ) {}
 
   /** `allowsInvalid` accepts numbers that are not valid JSON, such as 0x10, 007, inf and nan. */
-  begin(start: number, length: number, allowsOdd: boolean): void {
+  begin(start: number, length: number, allowsInvalid: boolean): void {
     this.start = this.at = start;
     this.length = length;
-    this.allowsOdd = allowsOdd;
+    this.allowsInvalid = allowsInvalid;
   }
 
   /** The end of the last token, as an offset into the input. */
@@ -113,7 +113,7 @@ export class JsonTokens {
     if (this.is(u8, 'true')) this.endWord(TOKEN.BOOLEAN, 1, 4);
     else if (this.is(u8, 'false')) this.endWord(TOKEN.BOOLEAN, 0, 5);
     else if (this.is(u8, 'null')) this.endWord(TOKEN.NULL, 0, 4);
-    else if (this.allowsOdd && isOdd(u8, this.at)) this.readNumber(u8);
+    else if (this.allowsInvalid && isInvalidNumber(u8, this.at)) this.readNumber(u8);
     else this.fail(this.at, 'invalid token');
   }
 
@@ -129,7 +129,7 @@ export class JsonTokens {
   }
 
   private readNumber(u8: Buffer): void {
-    const end = !this.allowsOdd && isOdd(u8, this.at) ? this.at : endOfNumber(u8, this.at);
+    const end = !this.allowsInvalid && isInvalidNumber(u8, this.at) ? this.at : endOfNumber(u8, this.at);
     if (end === this.at) return this.fail(end, 'invalid number');
     this.type = TOKEN.NUMBER;
     this.number = parseBound(u8, this.at, end - this.at);
@@ -239,7 +239,7 @@ function hexDigit(byte: number): number {
 }
 
 /** Whether the text at `from` starts a number that is invalid in JSON but that strtod may accept. */
-function isOdd(u8: Buffer, from: number): boolean {
+function isInvalidNumber(u8: Buffer, from: number): boolean {
   if (u8[from] === PLUS) return true;
   const p = u8[from] === MINUS ? from + 1 : from;
   if (u8[p] === ZERO) return (u8[p + 1]! | LOWER) === LETTER_X || isDigit(u8[p + 1]!);

@@ -10,7 +10,7 @@ import { type Lua, TYPE } from '../lua.js';
 import { HALVES, split, truncated } from './int64.js';
 import type { Output } from './output.js';
 
-const MOST_NESTING = 16;
+const MAX_NESTING = 16;
 /** The longest number encoding: a type byte and eight bytes. */
 const LONGEST = 9;
 const [NIL, FALSE, TRUE, FLOAT, DOUBLE] = [0xc0, 0xc2, 0xc3, 0xca, 0xcb];
@@ -40,7 +40,7 @@ export class MessagePacker {
         output.byte(state, api.lua_toboolean(state, -1) === 0 ? FALSE : TRUE);
         break;
       case TYPE.TABLE:
-        if (level === MOST_NESTING) output.byte(state, NIL);
+        if (level === MAX_NESTING) output.byte(state, NIL);
         else if (this.isList(state)) this.list(state, level + 1);
         else this.map(state, level + 1);
         break;

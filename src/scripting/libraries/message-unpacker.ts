@@ -36,9 +36,9 @@ export class MessageUnpacker {
   /** Pushes the next value. */
   unpack(state: number): void {
     this.depth = 0;
-    let isWhole = this.value(state);
+    let isComplete = this.value(state);
     while (this.depth > 0) {
-      if (isWhole && !this.store(state)) {
+      if (isComplete && !this.store(state)) {
         this.depth--;
         continue;
       }
@@ -47,7 +47,7 @@ export class MessageUnpacker {
         this.index[this.depth] = i + 1;
         this.lua.api.lua_pushnumber(state, i);
       }
-      isWhole = this.value(state);
+      isComplete = this.value(state);
     }
   }
 

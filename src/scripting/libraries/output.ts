@@ -22,7 +22,7 @@ export class Output {
   constructor(private readonly lua: Lua) {}
 
   restart(): void {
-    this.lua.worked(this.length); // also counts output that an error interrupted
+    this.lua.addWork(this.length); // also counts output that an error interrupted
     if (this.limit - this.start > KEPT) this.release();
     this.end = this.start;
   }

@@ -30,8 +30,8 @@ const OTHERS: readonly number[] = [OPTION.FLOAT, OPTION.DOUBLE, OPTION.PADDING];
 const [ZERO, LETTER_I, CAPITAL_I] = [48, 105, 73];
 const LOWER = 32;
 const INT_BYTES = 4;
-const MOST_INT_BYTES = 32;
-const USUAL_ALIGNMENT = 8;
+const MAX_INT_BYTES = 32;
+const DEFAULT_ALIGNMENT = 8;
 const INT_MAX = 2 ** 31 - 1;
 
 export class StructFormat {
@@ -65,8 +65,8 @@ export class StructFormat {
 
   private intSize(state: number): number {
     const size = this.count(state, INT_BYTES);
-    if (size > MOST_INT_BYTES) {
-      this.lua.raise(state, `integral size ${size} is larger than limit of ${MOST_INT_BYTES}`);
+    if (size > MAX_INT_BYTES) {
+      this.lua.raise(state, `integral size ${size} is larger than limit of ${MAX_INT_BYTES}`);
     }
     return size;
   }
@@ -106,11 +106,11 @@ export class StructFormat {
   }
 
   /** Applies an option that sets endianness or alignment instead of describing a value. */
-  obey(state: number): void {
+  applyControl(state: number): void {
     const { lua, option } = this;
     if (option === OPTION.LITTLE || option === OPTION.BIG) this.isLittle = option === OPTION.LITTLE;
     else if (option === OPTION.ALIGN) {
-      const n = this.count(state, USUAL_ALIGNMENT);
+      const n = this.count(state, DEFAULT_ALIGNMENT);
       if (n === 0 || (n & (n - 1)) !== 0) lua.raise(state, `alignment ${n} is not a power of 2`);
       this.alignment = n;
     } else if (option !== OPTION.SPACE) {

@@ -10,7 +10,7 @@ import { OPTION, StructFormat } from './struct-format.js';
 
 const TOO_SHORT = 'data string too short';
 /** Lua stack slots for one result and the final position. */
-const ROOM = 2;
+const STACK_SLOTS = 2;
 
 export class Struct {
   private readonly format: StructFormat;
@@ -42,7 +42,7 @@ export class Struct {
       if (format.option === OPTION.CHARACTERS && format.size === 0) {
         api.luaL_argerror(state, 1, lua.name("option 'c0' has no fixed size"));
       }
-      if (!format.isLetter) format.obey(state);
+      if (!format.isLetter) format.applyControl(state);
       total += format.size;
     }
     api.lua_pushnumber(state, total);
@@ -64,7 +64,7 @@ export class Struct {
       else if (format.option === OPTION.FLOAT || format.option === OPTION.DOUBLE) this.packFraction(state, argument++);
       else if (format.option === OPTION.CHARACTERS || format.option === OPTION.STRING) {
         this.packString(state, argument++);
-      } else format.obey(state);
+      } else format.applyControl(state);
     }
     output.push(state);
     return 1;
@@ -121,7 +121,7 @@ export class Struct {
     while (format.next(state)) {
       position += format.paddingAt(position);
       this.mustHold(state, position, format.size, length);
-      api.luaL_checkstack(state, ROOM, lua.name('too many results'));
+      api.luaL_checkstack(state, STACK_SLOTS, lua.name('too many results'));
       position += this.unpackOne(state, data + position, length - position);
     }
     api.lua_pushnumber(state, position + 1);
@@ -142,7 +142,7 @@ export class Struct {
     if (format.isInteger) api.lua_pushnumber(state, this.integerAt(at));
     else if (format.option === OPTION.FLOAT) api.lua_pushnumber(state, view.getFloat32(at, format.isLittle));
     else if (format.option === OPTION.DOUBLE) api.lua_pushnumber(state, view.getFloat64(at, format.isLittle));
-    else if (format.option !== OPTION.PADDING) format.obey(state);
+    else if (format.option !== OPTION.PADDING) format.applyControl(state);
     return format.size;
   }
 

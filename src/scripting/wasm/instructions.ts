@@ -50,7 +50,7 @@ export function mapBodies(code: Buffer, change: (body: Buffer, index: number) =>
   const before = code.subarray(0, program.at);
   const section = new Reader(program.sized(), 0);
   const bodies = Array.from({ length: section.number() }, (_, index) => sized(change(section.sized(), index)));
-  return Buffer.concat([before, sized(Buffer.concat([numberOf(bodies.length), ...bodies])), code.subarray(program.at)]);
+  return Buffer.concat([before, sized(Buffer.concat([leb128(bodies.length), ...bodies])), code.subarray(program.at)]);
 }
 
 /** Returns the body with each `op` instruction replaced by `change`. `index` counts those instructions from 0. */
@@ -70,7 +70,7 @@ export function mapInstructions(body: Buffer, op: number, change: (old: Buffer, 
 }
 
 /** Replaces a byte sequence in a body. Throws unless the sequence occurs exactly once. */
-export function exchanged(body: Buffer, old: Buffer, fresh: Buffer): Buffer {
+export function replaceOnce(body: Buffer, old: Buffer, fresh: Buffer): Buffer {
   const at = body.indexOf(old);
   if (at < 0 || body.includes(old, at + 1))
     throw new Error('Cannot patch the Lua binary: unexpected code. Reinstall the pinned version of wasmoon-lua5.1.');
@@ -82,21 +82,21 @@ function skipInstruction(reader: Reader): void {
   if (op === 0x44) reader.at += 8;
   else if (op === 0x43) reader.at += 4;
   else if (op === 0x0e) reader.skip(reader.number() + 1);
-  else reader.skip(numbersBehind(op));
+  else reader.skip(immediateCount(op));
 }
 
 /** Returns the number of LEB128 immediates that follow an opcode. */
-function numbersBehind(op: number): number {
+function immediateCount(op: number): number {
   if (op === 0x11 || (op >= OP.LOAD && op <= 0x3e)) return 2;
   const controls = (op >= OP.BLOCK && op <= OP.IF) || op === 0x0c || op === 0x0d || op === OP.CALL;
   return controls || (op >= OP.LOCAL && op <= 0x24) || (op >= 0x3f && op <= 0x42) || op === 0xfc ? 1 : 0;
 }
 
 function sized(bytes: Buffer): Buffer {
-  return Buffer.concat([numberOf(bytes.length), bytes]);
+  return Buffer.concat([leb128(bytes.length), bytes]);
 }
 
-export function numberOf(n: number): Buffer {
+export function leb128(n: number): Buffer {
   const bytes = [];
   for (; n > 127; n = Math.floor(n / 128)) bytes.push((n & 127) | 128);
   return Buffer.from([...bytes, n]);

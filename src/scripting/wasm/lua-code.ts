@@ -17,7 +17,7 @@
  * checks its SHA-256. To upgrade, disassemble the new binary and derive every index, pattern and offset again.
  */
 
-import { exchanged, mapBodies, mapInstructions, OP } from './instructions.js';
+import { replaceOnce, mapBodies, mapInstructions, OP } from './instructions.js';
 import { countLoops } from './lua-loops.js';
 
 const IMPORTED_FUNCTIONS = 27;
@@ -27,36 +27,36 @@ const bytesOf = (hex: string): Buffer => Buffer.from(hex, 'hex');
 /**
  * Clamps a double to i32 through i64. Adding 1 in i64 and subtracting 1.0 afterwards wraps an overflow to the minimum.
  */
-const AS_PLACE = 'fc0642017cb944000000000000f03fa1fc02';
+const CLAMP_POSITION = 'fc0642017cb944000000000000f03fa1fc02';
 
 /** Replaces calls of luaL_checkinteger and luaL_optinteger with luaL_checknumber and luaL_optnumber plus the clamp. */
-const PLACE_CALLS = new Map([
-  ['106f', bytesOf(`106d${AS_PLACE}`)],
-  ['1070', bytesOf(`b7106e${AS_PLACE}`)],
+const POSITION_CALLS = new Map([
+  ['106f', bytesOf(`106d${CLAMP_POSITION}`)],
+  ['1070', bytesOf(`b7106e${CLAMP_POSITION}`)],
 ]);
 
-const withPlaces = (body: Buffer): Buffer =>
-  mapInstructions(body, OP.CALL, (call) => PLACE_CALLS.get(call.toString('hex')) ?? call);
+const withClampedPositions = (body: Buffer): Buffer =>
+  mapInstructions(body, OP.CALL, (call) => POSITION_CALLS.get(call.toString('hex')) ?? call);
 
-const CHANGES: ReadonlyMap<number, (body: Buffer) => Buffer> = new Map([
+const PATCHES: ReadonlyMap<number, (body: Buffer) => Buffer> = new Map([
   // lua_tointeger: `|n| < 2^31 ? trunc(n) : INT_MIN` becomes `|n| < 2^63 ? low 32 bits of trunc(n) : 0`
   [
     48,
-    (body) => exchanged(body, bytesOf('e0416304402003aa0c010b418080808078'), bytesOf('e0436304402003b0a70c010b4100')),
+    (body) => replaceOnce(body, bytesOf('e0416304402003aa0c010b418080808078'), bytesOf('e0436304402003b0a70c010b4100')),
   ],
   // math.frexp: initialise the exponent to 0, because this C library does not set it for inf and nan
-  [313, (body) => exchanged(body, bytesOf('2001410c6a'), bytesOf('2001410036020c2001410c6a'))],
+  [313, (body) => replaceOnce(body, bytesOf('2001410c6a'), bytesOf('2001410036020c2001410c6a'))],
   // luaS_newlstr: the hash step `(length >> 5) + 1` becomes `(length >> 31) + 1`, which is always 1
-  [389, (body) => exchanged(body, bytesOf('2002200241057622'), bytesOf('20022002411f7622'))],
-  [391, withPlaces], // string.byte
-  [396, withPlaces], // string.find and string.match
-  [409, withPlaces], // string.sub
+  [389, (body) => replaceOnce(body, bytesOf('2002200241057622'), bytesOf('20022002411f7622'))],
+  [391, withClampedPositions], // string.byte
+  [396, withClampedPositions], // string.find and string.match
+  [409, withClampedPositions], // string.sub
 ]);
 
 /** Returns a patched copy of the stock Lua binary. */
-export function asInRedis(original: Buffer): Buffer {
+export function patchLua(original: Buffer): Buffer {
   return mapBodies(original, (body, index) => {
     const fn = IMPORTED_FUNCTIONS + index;
-    return countLoops(CHANGES.get(fn)?.(body) ?? body, fn);
+    return countLoops(PATCHES.get(fn)?.(body) ?? body, fn);
   });
 }

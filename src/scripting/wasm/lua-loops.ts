@@ -15,7 +15,7 @@
  *
  * The function indexes and addresses are valid only for the pinned binary. lua-code.ts describes the risk.
  */
-import { exchanged, mapInstructions, numberOf, OP } from './instructions.js';
+import { replaceOnce, mapInstructions, leb128, OP } from './instructions.js';
 
 // biome-ignore format: a table
 const ENDLESS: ReadonlyMap<number, number> = new Map([
@@ -29,8 +29,8 @@ const ENDLESS: ReadonlyMap<number, number> = new Map([
 ]);
 
 /** The import that is reused for the timeout check. No script can reach its original caller, a clock query. */
-export const LOOKED = '_emscripten_get_now_is_monotonic';
-const LOOKED_NUMBER = 5;
+export const TIMEOUT_IMPORT = '_emscripten_get_now_is_monotonic';
+const TIMEOUT_IMPORT_INDEX = 5;
 /** Addresses of the two counters. */
 export const COUNTER = 512;
 export const WORK = 516;
@@ -49,8 +49,8 @@ const NO_RESULT = 0x40;
 /** Returns the body of function `fn` with loop counters inserted. */
 export function countLoops(body: Buffer, fn: number): Buffer {
   const cost = ENDLESS.get(fn);
-  const head = [...change(WORK, ADD, constant(1)), ...(cost === undefined ? [] : lookOf(cost))];
-  const hooked = fn === INTERPRETER ? exchanged(body, OWN_COUNT, Buffer.from(isNegative(WORK))) : body;
+  const head = [...change(WORK, ADD, constant(1)), ...(cost === undefined ? [] : timeoutCheck(cost))];
+  const hooked = fn === INTERPRETER ? replaceOnce(body, OWN_COUNT, Buffer.from(isNegative(WORK))) : body;
   return mapInstructions(hooked, LOOP, (loop, index) => {
     const countsAtOnce = fn === NEW_STRING && index === 0;
     return Buffer.from(countsAtOnce ? [...change(WORK, ADD, [LOCAL, ITS_LENGTH]), ...loop] : [...loop, ...head]);
@@ -58,16 +58,16 @@ export function countLoops(body: Buffer, fn: number): Buffer {
 }
 
 /** Emits: counter = counter − cost; if (counter < 0) call the timeout check. */
-function lookOf(cost: number): number[] {
-  const look = [IF, NO_RESULT, CALL, LOOKED_NUMBER, DROP, END];
-  return [...change(COUNTER, SUB, constant(cost)), ...isNegative(COUNTER), ...look];
+function timeoutCheck(cost: number): number[] {
+  const onHook = [IF, NO_RESULT, CALL, TIMEOUT_IMPORT_INDEX, DROP, END];
+  return [...change(COUNTER, SUB, constant(cost)), ...isNegative(COUNTER), ...onHook];
 }
 
 function change(address: number, operation: number, by: readonly number[]): number[] {
-  return [CONST, 0, ...load(address), ...by, operation, STORE, 2, ...numberOf(address)];
+  return [CONST, 0, ...load(address), ...by, operation, STORE, 2, ...leb128(address)];
 }
 
 /** Emits `i32.const n` for 0 ≤ n < 8192, as two bytes of signed LEB128. */
 const constant = (n: number): number[] => [CONST, (n & 127) | 128, (n >> 7) & 63];
-const load = (address: number): number[] => [CONST, 0, LOAD, 2, ...numberOf(address)];
+const load = (address: number): number[] => [CONST, 0, LOAD, 2, ...leb128(address)];
 const isNegative = (address: number): number[] => [...load(address), CONST, 0, LESS];

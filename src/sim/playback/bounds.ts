@@ -4,7 +4,7 @@
  */
 import type { Lesson } from '../lessons/lesson.js';
 import { parseCommandLine } from '../../node/config/command-line.js';
-import { pagesWorld } from '../../node/config/env.js';
+import { inMemoryEnv } from '../../node/config/env.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
 import { MAX_CLIENTS, MAX_NODES } from './link.js';
 import type { Deed, Plot } from './terms.js';
@@ -45,7 +45,7 @@ function faultInConf(conf: readonly string[]): string | null {
   const file = Buffer.from(conf.join('\n'));
   const read = parseCommandLine(
     [CONF_PATH],
-    pagesWorld((path) => (path === CONF_PATH ? file : null)),
+    inMemoryEnv((path) => (path === CONF_PATH ? file : null)),
   );
   return read.ok ? null : read.stderr.trim();
 }

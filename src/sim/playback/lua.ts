@@ -3,8 +3,8 @@
  * and must get the same Lua out of them.
  */
 import type { WasmModule } from '../../base/host.js';
-import { asInRedis } from '../../scripting/wasm/lua-code.js';
+import { patchLua } from '../../scripting/wasm/lua-code.js';
 
 export function luaFrom(packaged: ArrayBuffer): WasmModule {
-  return new WebAssembly.Module(asInRedis(Buffer.from(packaged)));
+  return new WebAssembly.Module(patchLua(Buffer.from(packaged)));
 }

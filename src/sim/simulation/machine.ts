@@ -10,7 +10,7 @@
  */
 import { Random } from '../random.js';
 import { parseCommandLine } from '../../node/config/command-line.js';
-import { pagesWorld } from '../../node/config/env.js';
+import { inMemoryEnv } from '../../node/config/env.js';
 import { Node } from '../../node/node.js';
 import { Disk } from './disk.js';
 import { ServerConnection } from './server-connection.js';
@@ -91,7 +91,7 @@ export class Machine implements Site {
     const file = Buffer.from(conf.join('\n'));
     const line = parseCommandLine(
       [CONFIG_PATH],
-      pagesWorld((path) => (path === CONFIG_PATH ? file : null)),
+      inMemoryEnv((path) => (path === CONFIG_PATH ? file : null)),
     );
     if (!line.ok || !line.run) throw new Error(`invalid configuration: ${line.ok ? line.print : line.stderr}`);
     const node = new Node(instance, line.config);

@@ -17,7 +17,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Config } from '../../../src/node/config/config.js';
-import { pagesWorld } from '../../../src/node/config/env.js';
+import { inMemoryEnv } from '../../../src/node/config/env.js';
 import { Client } from '../../support/client.mjs';
 import { freePort } from '../../support/launcher.mjs';
 import { decodeTagged } from '../../support/resp.mjs';
@@ -79,7 +79,7 @@ function hide(text: string, { dir, port }: { dir: string; port: number }): strin
 }
 
 function wouldAccept(name: string, value: string): boolean {
-  return new Config(pagesWorld(() => null)).change([name, value], RIGHTS).ok;
+  return new Config(inMemoryEnv(() => null)).change([name, value], RIGHTS).ok;
 }
 
 async function recordSets(): Promise<void> {

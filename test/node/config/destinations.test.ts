@@ -6,7 +6,7 @@ import type { Config } from '../../../src/node/config/config.js';
 import { DIRECTIVES } from '../../../src/node/config/table.js';
 import { parseCommandLine } from '../../../src/node/config/command-line.js';
 import { rewriteConfig } from '../../../src/node/config/rewrite.js';
-import { pagesWorld } from '../../../src/node/config/env.js';
+import { inMemoryEnv } from '../../../src/node/config/env.js';
 import { Stage } from '../../../src/sim/scenarios/stage.js';
 import { Simulation } from '../../../src/sim/simulation/simulation.js';
 import { TestNode } from '../../support/test-node.js';
@@ -26,7 +26,7 @@ function load(text: string): Config | string {
   const file = Buffer.from(text, 'latin1');
   const line = parseCommandLine(
     ['/r.conf'],
-    pagesWorld(() => file),
+    inMemoryEnv(() => file),
   );
   return line.ok && line.run ? line.config : JSON.stringify(line);
 }
@@ -46,9 +46,9 @@ describe('CONFIG REWRITE writes a file that loads with the same value', () => {
     for (const [name] of DIRECTIVES) {
       const directive = config.find(name)!;
       for (const value of VALUES) {
-        const undo = directive.setting.remember();
+        const undo = directive.setting.checkpoint();
         const args = directive.severalArgs ? value.split(' ') : [value];
-        if (config.take(directive, args, { inFile: false }).ok) {
+        if (config.set(directive, args, { inFile: false }).ok) {
           const lines = directive.setting.lines(name).map(({ text }) => text);
           const again = load(lines.join('\n'));
           const found = typeof again === 'string' ? again : again.find(name)!.setting.text();
@@ -62,7 +62,7 @@ describe('CONFIG REWRITE writes a file that loads with the same value', () => {
 
   test.each(TEXTS)('for the host of REPLICAOF: %j', (host) => {
     const config = loaded('');
-    config.take(config.find('replicaof')!, [host, '7000'], { inFile: false });
+    config.set(config.find('replicaof')!, [host, '7000'], { inFile: false });
     expect(loaded(rewritten(config)).replicaof).toEqual({ host, port: 7000 });
   });
 

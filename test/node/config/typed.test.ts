@@ -3,12 +3,12 @@ import { describe, expect, test } from 'vitest';
 import { parseCommandLine } from '../../../src/node/config/command-line.js';
 import { rewriteConfig } from '../../../src/node/config/rewrite.js';
 import { textOf } from '../../../src/node/config/file/text.js';
-import { pagesWorld } from '../../../src/node/config/env.js';
+import { inMemoryEnv } from '../../../src/node/config/env.js';
 
 const started = (file: string | Uint8Array, ...argv: string[]) =>
   parseCommandLine(
     ['/r.conf', ...argv],
-    pagesWorld((path) => (path === '/r.conf' ? Buffer.from(file) : null)),
+    inMemoryEnv((path) => (path === '/r.conf' ? Buffer.from(file) : null)),
   );
 
 function opened(file: string | Uint8Array, ...argv: string[]) {

@@ -5,7 +5,7 @@
 import { describe, expect, test } from 'vitest';
 import { isCommandName } from '../../../src/node/config/command-names.js';
 import { parseCommandLine } from '../../../src/node/config/command-line.js';
-import { pagesWorld } from '../../../src/node/config/env.js';
+import { inMemoryEnv } from '../../../src/node/config/env.js';
 import { Node } from '../../../src/node/node.js';
 import { TestNode, TestHost } from '../../support/test-node.js';
 
@@ -13,7 +13,7 @@ const SECRET = '2bb80d537b1da3e38bd30361aa855686bde0eacd7162fef6a25fe97bf527a25b
 const ALL = '~* &* +@all';
 
 /** Sends PING, AUTH secret, AUTH default secret and PING on a new connection. Returns the first word of each reply. */
-function heard(server: TestNode): string {
+function authReplies(server: TestNode): string {
   const client = server.connect();
   const answers = ['PING', 'AUTH secret', 'AUTH default secret', 'PING'].map((line) => client.cmd(line));
   return answers.map((answer) => answer.split(/[ \r]/)[0]).join(' ');
@@ -47,11 +47,11 @@ describe('the default user', () => {
     ['a re-added category',      [`user default on >secret ${ALL} -@dangerous +@dangerous`],       LOCKED],
     ['%R and %W patterns',       ['user default on >secret %R~* %W~* &* +@all'],                   LOCKED],
     ['default allchannels',      ['user default on >secret ~* +@all', 'acl-pubsub-default allchannels'], LOCKED],
-  ])('authentication with %s', (_, lines, expected) => expect(heard(new TestNode(...lines))).toBe(expected));
+  ])('authentication with %s', (_, lines, expected) => expect(authReplies(new TestNode(...lines))).toBe(expected));
 
   test('requirepass overrides nopass, unlike in Redis', () => {
     const server = new TestNode('requirepass secret', `user default on nopass ${ALL}`);
-    expect(heard(server)).toBe(LOCKED);
+    expect(authReplies(server)).toBe(LOCKED);
     expect(server.node.access.startupLog.join()).toContain('requirepass overrides');
   });
 
@@ -61,11 +61,11 @@ describe('the default user', () => {
     admin.cmd('AUTH a');
     expect(admin.run('CONFIG', 'GET', 'requirepass')).toBe('*2\r\n$11\r\nrequirepass\r\n$0\r\n\r\n');
     expect(admin.run('CONFIG', 'SET', 'requirepass', '')).toBe('+OK\r\n'); // unchanged, so the passwords stay
-    expect(heard(server)).toBe(LOCKED);
+    expect(authReplies(server)).toBe(LOCKED);
     admin.cmd('CONFIG SET requirepass new');
-    expect(heard(server)).toBe(SHUT);
+    expect(authReplies(server)).toBe(SHUT);
     admin.run('CONFIG', 'SET', 'requirepass', '');
-    expect(heard(server)).toBe(OPEN);
+    expect(authReplies(server)).toBe(OPEN);
   });
 
   test('a failed CONFIG SET keeps its passwords', () => {
@@ -74,17 +74,20 @@ describe('the default user', () => {
     const admin = server.connect();
     admin.cmd('AUTH secret');
     expect(admin.cmd('CONFIG SET requirepass new maxclients 5')).toMatch(/^-ERR CONFIG SET failed/);
-    expect(heard(server)).toBe(LOCKED);
+    expect(authReplies(server)).toBe(LOCKED);
   });
 
   test('a new requirepass applies to open connections that never authenticated', () => {
     const server = new TestNode('requirepass a');
-    const [stranger, friend] = [server.connect(), server.connect()];
-    friend.cmd('AUTH a');
-    friend.run('CONFIG', 'SET', 'requirepass', '');
-    expect(stranger.cmd('PING')).toBe('+PONG\r\n');
-    friend.cmd('CONFIG SET requirepass b');
-    expect([stranger.cmd('PING'), friend.cmd('PING')]).toEqual(['-NOAUTH Authentication required.\r\n', '+PONG\r\n']);
+    const [anonymous, authenticated] = [server.connect(), server.connect()];
+    authenticated.cmd('AUTH a');
+    authenticated.run('CONFIG', 'SET', 'requirepass', '');
+    expect(anonymous.cmd('PING')).toBe('+PONG\r\n');
+    authenticated.cmd('CONFIG SET requirepass b');
+    expect([anonymous.cmd('PING'), authenticated.cmd('PING')]).toEqual([
+      '-NOAUTH Authentication required.\r\n',
+      '+PONG\r\n',
+    ]);
   });
 
   test('the startup log warns about disabled users and when no client can authenticate', () => {
@@ -99,8 +102,8 @@ describe('the default user', () => {
 
 /** Returns the error that prevents startup with this configuration, or 'none'. */
 function refusalOf(conf: string, aclFile: string | null = null): string {
-  const sim = pagesWorld((path) => (path === '/r.conf' ? Buffer.from(conf) : null));
-  const line = parseCommandLine(['/r.conf'], sim);
+  const env = inMemoryEnv((path) => (path === '/r.conf' ? Buffer.from(conf) : null));
+  const line = parseCommandLine(['/r.conf'], env);
   if (!line.ok) return line.stderr;
   if (!line.run) throw new Error(line.print);
   const host = new TestHost();
@@ -172,7 +175,7 @@ describe('aclfile', () => {
     const conf = ['aclfile /u.acl', ...lines].join('\n');
     const line = parseCommandLine(
       ['/r.conf'],
-      pagesWorld((path) => (path === '/r.conf' ? Buffer.from(conf) : null)),
+      inMemoryEnv((path) => (path === '/r.conf' ? Buffer.from(conf) : null)),
     );
     if (!line.ok || !line.run) throw new Error('it does not start');
     return Object.assign(server, { node: new Node(server.host, line.config) });
@@ -184,10 +187,10 @@ describe('aclfile', () => {
     ['off',                     'user default off\n',                               SHUT],
     ['an empty file',           '',                                                 OPEN],
     ['only other users',        `user alice on >secret ${ALL}`,                     OPEN],
-  ])('authentication with %s', (_, file, expected) => expect(heard(withFile(file))).toBe(expected));
+  ])('authentication with %s', (_, file, expected) => expect(authReplies(withFile(file))).toBe(expected));
 
   test('requirepass applies if the file does not define the default user, unlike in Redis', () => {
-    expect(heard(withFile('', 'requirepass secret'))).toBe(LOCKED);
+    expect(authReplies(withFile('', 'requirepass secret'))).toBe(LOCKED);
   });
 });
 

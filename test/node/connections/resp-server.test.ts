@@ -7,7 +7,7 @@ import { ConnectionDispatcher } from '../../../src/commands/dispatch.js';
 import type { ConnectionHandler } from '../../../src/commands/handler.js';
 import type { CommandGroup } from '../../../src/commands/table.js';
 import { Config } from '../../../src/node/config/config.js';
-import { pagesWorld } from '../../../src/node/config/env.js';
+import { inMemoryEnv } from '../../../src/node/config/env.js';
 import { BaseClient, type Connection } from '../../../src/node/connections/base-client.js';
 import { ClientChecks } from '../../../src/node/connections/client-checks.js';
 import { RespServer } from '../../../src/node/connections/resp-server.js';
@@ -54,9 +54,9 @@ class TicketServer extends RespServer<TicketClient> {
 }
 
 function configWith(directives: Record<string, string>): Config {
-  const config = new Config(pagesWorld(() => null));
+  const config = new Config(inMemoryEnv(() => null));
   for (const [name, value] of Object.entries(directives))
-    expect(config.take(config.find(name)!, value.split(' '), { inFile: true }).ok).toBe(true);
+    expect(config.set(config.find(name)!, value.split(' '), { inFile: true }).ok).toBe(true);
   return config;
 }
 

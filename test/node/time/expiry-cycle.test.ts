@@ -5,7 +5,7 @@ import { ExpiryCycle } from '../../../src/node/time/expiry-cycle.js';
 import { CommandRunner } from '../../support/command-runner.js';
 
 /** Creates a server with the given number of expired keys in each database. */
-function withDead(...counts: number[]) {
+function withExpiredKeys(...counts: number[]) {
   const server = new CommandRunner();
   for (const [index, count] of counts.entries()) {
     server.run('SELECT', String(index));
@@ -26,7 +26,7 @@ function withDead(...counts: number[]) {
 }
 
 test('expiry uses a quarter of a tick in short slices, and a large database does not starve a small one', () => {
-  const { cycle, expiry, slices, serveInTurnsOf, sizes } = withDead(4000, 30);
+  const { cycle, expiry, slices, serveInTurnsOf, sizes } = withExpiredKeys(4000, 30);
   cycle.tick(100);
   serveInTurnsOf(0);
   expect(Math.max(...slices)).toBe(1.5);
@@ -35,27 +35,27 @@ test('expiry uses a quarter of a tick in short slices, and a large database does
 });
 
 test('the cycle ends when no database has expired keys', () => {
-  const { cycle, expiry, serveInTurnsOf, sizes } = withDead(200, ...Array(15).fill(1));
+  const { cycle, expiry, serveInTurnsOf, sizes } = withExpiredKeys(200, ...Array(15).fill(1));
   cycle.tick(100);
   serveInTurnsOf(0);
   expect([...sizes(), expiry.timeCapReached]).toEqual(Array(17).fill(0));
 });
 
 test('slices are longer after long event-loop iterations', () => {
-  const { cycle, slices, serveInTurnsOf } = withDead(4000);
+  const { cycle, slices, serveInTurnsOf } = withExpiredKeys(4000);
   cycle.tick(100);
   serveInTurnsOf(30);
   expect(slices).toEqual([1.5, 10.5, 10.5, 3]);
 });
 
 test('no key expires while periodic tasks are paused, and the next tick resumes expiry', () => {
-  const { cycle, serveInTurnsOf, sizes } = withDead(500);
+  const { cycle, serveInTurnsOf, sizes } = withExpiredKeys(500);
   cycle.tick(100);
   const before = sizes();
-  cycle.mustRest = () => true;
+  cycle.isPaused = () => true;
   serveInTurnsOf(0);
   expect(sizes()).toEqual(before);
-  cycle.mustRest = () => false;
+  cycle.isPaused = () => false;
   cycle.tick(100);
   serveInTurnsOf(0);
   expect(sizes()).toEqual([0]);

@@ -15,7 +15,7 @@ function reader(server: TestNode, ...options: readonly string[]): TestConnection
   return client;
 }
 
-function figures(client: TestConnection): number[] {
+function trackingStats(client: TestConnection): number[] {
   const info = client.cmd('INFO everything');
   return [...info.matchAll(/\r\ntracking_\w+:(\d+)/g)].map(([, figure]) => Number(figure));
 }
@@ -31,15 +31,15 @@ describe('overhead', () => {
     const [a, b] = [reader(server), reader(server)];
     a.cmd('MGET a b c');
     b.cmd('GET a');
-    expect(figures(other)).toEqual([2, 3, 4, 0]);
+    expect(trackingStats(other)).toEqual([2, 3, 4, 0]);
     a.cmd('CLIENT TRACKING off');
     b.close();
     server.host.finishIteration();
-    expect(figures(other)).toEqual([0, 3, 4, 0]);
+    expect(trackingStats(other)).toEqual([0, 3, 4, 0]);
     a.close();
     server.host.finishIteration();
     other.cmd('SET a 1');
-    expect(figures(other)).toEqual([0, 0, 0, 0]);
+    expect(trackingStats(other)).toEqual([0, 0, 0, 0]);
     expect(isIdle()).toBe(true);
   });
 
@@ -61,7 +61,7 @@ describe('tracking-table-max-keys', () => {
     client.cmd('MGET a b c');
     const heard = client.cmd('PING');
     expect(['a', 'b', 'c'].map((key) => `${invalid(key)}+PONG\r\n`)).toContain(heard);
-    expect(figures(client)).toEqual([1, 2, 2, 0]);
+    expect(trackingStats(client)).toEqual([1, 2, 2, 0]);
   });
 
   test('a lowered limit is enforced in the background', () => {
@@ -71,7 +71,7 @@ describe('tracking-table-max-keys', () => {
     client.cmd('CONFIG SET tracking-table-max-keys 10');
     server.advance(1500);
     expect(client.take().match(/invalidate/g)?.length).toBe(990);
-    expect(figures(client)).toEqual([1, 10, 10, 0]);
+    expect(trackingStats(client)).toEqual([1, 10, 10, 0]);
   });
 });
 

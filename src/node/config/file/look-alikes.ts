@@ -68,13 +68,13 @@ export function lookAlikes(line: string): LookAlike[] {
   const found: LookAlike[] = [];
   const quotes = new Quotes();
   let [column, at] = [0, 0];
-  for (const letter of isWide ? text : line) {
+  for (const char of isWide ? text : line) {
     column++;
-    const code = letter.codePointAt(0)!;
-    const length = isWide ? Buffer.byteLength(letter) : 1;
+    const code = char.codePointAt(0)!;
+    const length = isWide ? Buffer.byteLength(char) : 1;
     const row = code < 0x80 || quotes.areOpen ? undefined : rowOf(isWide ? code : (WINDOWS.get(code) ?? code));
     if (row !== undefined) found.push({ name: `${row[3]} (${hex(code)})`, column, at, length, meant: row[2] });
-    quotes.read(letter);
+    quotes.read(char);
     at += length;
   }
   return found;
@@ -91,18 +91,18 @@ class Quotes {
     return this.open !== '';
   }
 
-  read(letter: string): void {
+  read(char: string): void {
     if (this.escaped) this.escaped = false;
-    else if (this.open !== '' && letter === '\\') this.escaped = true;
-    else if (letter === this.open) this.open = '';
-    else if (this.open === '' && (letter === '"' || letter === "'")) this.open = letter;
+    else if (this.open !== '' && char === '\\') this.escaped = true;
+    else if (char === this.open) this.open = '';
+    else if (this.open === '' && (char === '"' || char === "'")) this.open = char;
   }
 }
 
 /** Replaces the given look-alikes with their ASCII equivalents. */
-export function asMeant(line: string, letters: readonly LookAlike[]): string {
+export function replaceLookAlikes(line: string, chars: readonly LookAlike[]): string {
   let [text, from] = ['', 0];
-  for (const { at, length, meant } of letters) {
+  for (const { at, length, meant } of chars) {
     text += line.slice(from, at) + meant;
     from = at + length;
   }
@@ -122,11 +122,11 @@ const SIGNS = new Map([
  * Returns the look-alikes before, inside and directly after the directive name. These are never intentional, because
  * names are ASCII.
  */
-export function beforeValue(line: string, letters: readonly LookAlike[]): readonly LookAlike[] {
-  const shape = asMeant(
+export function beforeValue(line: string, chars: readonly LookAlike[]): readonly LookAlike[] {
+  const shape = replaceLookAlikes(
     line,
-    letters.map((letter) => ({ ...letter, meant: SIGNS.get(letter.meant)! })),
+    chars.map((char) => ({ ...char, meant: SIGNS.get(char.meant)! })),
   );
   const [head] = /^[ \t\v\f\r␠∅]*[^ \t\v\f\r␠“"']*[␠∅]*/.exec(shape)!;
-  return letters.slice(0, head.replace(/[^␠∅–]/g, '').length);
+  return chars.slice(0, head.replace(/[^␠∅–]/g, '').length);
 }

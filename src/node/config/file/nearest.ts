@@ -6,15 +6,15 @@ export function nearest(word: string, names: Iterable<string>): string | null {
   let least = Math.max(1, Math.floor(word.length / 6)) + 1;
   for (const name of names) {
     if (Math.abs(name.length - word.length) >= least) continue;
-    const slips = slipsBetween(word, name);
-    if (slips >= least) continue;
-    [found, least] = [name, slips];
+    const distance = editDistance(word, name);
+    if (distance >= least) continue;
+    [found, least] = [name, distance];
   }
   return found;
 }
 
 /** Computes the edit distance. An insertion, a deletion, a substitution and a transposition each count as one. */
-function slipsBetween(a: string, b: string): number {
+function editDistance(a: string, b: string): number {
   let twoAbove: number[] = [];
   let above = Array.from({ length: b.length + 1 }, (_, j) => j);
   for (let i = 1; i <= a.length; i++) {

@@ -27,17 +27,17 @@ export function linesOf(bytes: Uint8Array): string[] {
     .map((line) => trim(cText(line)));
 }
 
-const MARK = Buffer.from([0xef, 0xbb, 0xbf]);
+const BOM = Buffer.from([0xef, 0xbb, 0xbf]);
 
 function inUtf8(bytes: Buffer): Buffer {
   const order = orderOf(bytes);
   const utf8 = order === null ? bytes : Buffer.from(decodeUtf16(bytes, order), 'utf8');
-  return utf8.subarray(0, MARK.length).equals(MARK) ? utf8.subarray(MARK.length) : utf8;
+  return utf8.subarray(0, BOM.length).equals(BOM) ? utf8.subarray(BOM.length) : utf8;
 }
 
 function decodeUtf16(bytes: Buffer, order: Order): string {
-  const whole = Buffer.from(bytes.subarray(0, bytes.length & ~1)); // a copy, because swap16 works in place
-  return (order === 'low byte first' ? whole : whole.swap16()).toString('utf16le');
+  const raw = Buffer.from(bytes.subarray(0, bytes.length & ~1)); // a copy, because swap16 works in place
+  return (order === 'low byte first' ? raw : raw.swap16()).toString('utf16le');
 }
 
 /** Returns the byte order of UTF-16 text, or null if the text is not UTF-16. */

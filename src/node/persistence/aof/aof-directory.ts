@@ -71,7 +71,7 @@ export class AofDirectory {
     } catch (error) {
       why = messageOf(error);
     }
-    node.diagnosis.events.note('aof-fstat', node.host.monotonicMs() - since);
+    node.diagnosis.events.addSample('aof-fstat', node.host.monotonicMs() - since);
     if (size === null) node.log('warning', `Unable to obtain the AOF file ${name} length. stat: ${why}`);
     return size;
   }
@@ -156,7 +156,7 @@ export class AofDirectory {
     } catch (error) {
       return messageOf(error);
     }
-    node.diagnosis.events.note('aof-rename', node.host.monotonicMs() - since);
+    node.diagnosis.events.addSample('aof-rename', node.host.monotonicMs() - since);
     return null;
   }
 

@@ -316,8 +316,8 @@ export class AppendLog {
     const { events } = this.node.diagnosis;
     if (!events.isOn) return;
     const how = this.isSyncing ? 'pending-fsync' : this.isSaving() ? 'active-child' : 'alone';
-    events.note(`aof-write-${how}`, ms);
-    events.note('aof-write', ms);
+    events.addSample(`aof-write-${how}`, ms);
+    events.addSample('aof-write', ms);
   }
 
   // ── fsync ─────────────────────────────────────────────────────────────────
@@ -346,7 +346,7 @@ export class AppendLog {
       node.log('warning', `${what}: ${error.message}. Exiting...`);
       return node.machine.exit(1);
     }
-    node.diagnosis.events.note('aof-fsync-always', node.host.monotonicMs() - since);
+    node.diagnosis.events.addSample('aof-fsync-always', node.host.monotonicMs() - since);
     this.synced();
   }
 

@@ -14,15 +14,19 @@ const LONG = "redis.call('SET','k','half') for i=1,3e7 do end redis.call('SET','
 function started(...conf: string[]) {
   const server = new TestNode(...conf);
   server.host.clockReadMicros = 1000;
-  const told: Buffer[] = [];
+  const propagated: Buffer[] = [];
   const client = server.connect();
   server.node.dispatcher.propagation.setSink('stream', {
-    append: (bytes, from, to) => void told.push(Buffer.from(bytes.subarray(from, to))),
+    append: (bytes, from, to) => void propagated.push(Buffer.from(bytes.subarray(from, to))),
   });
-  return { server, client, told: () => linesOf(Buffer.concat(told), 0).filter((line) => !line.startsWith('SELECT')) };
+  return {
+    server,
+    client,
+    told: () => linesOf(Buffer.concat(propagated), 0).filter((line) => !line.startsWith('SELECT')),
+  };
 }
 
-function hear(server: TestNode, client: TestConnection): string {
+function nextReply(server: TestNode, client: TestConnection): string {
   server.host.finishIteration();
   server.advance(5);
   return client.take();
@@ -34,30 +38,30 @@ describe('a script that has written', () => {
     ['a failover pauses writes', ({ node }) => node.writesPaused(1e9), WHOLE, '$5\r\nwhole\r\n'],
     ['the dataset is flushed', ({ node }) => node.keysOutdated(), WHOLE, '$-1\r\n'],
   ])('completes before %s', (_, come, stream, value) => {
-    const { server, client, told } = started();
+    const { server, client, told: propagated } = started();
     expect(client.run('EVAL', LONG, '0')).toBe('');
     come(server);
-    expect(told()).toEqual(stream);
-    expect(hear(server, client)).toBe('$4\r\ndone\r\n');
+    expect(propagated()).toEqual(stream);
+    expect(nextReply(server, client)).toBe('$4\r\ndone\r\n');
     expect(server.connect().run('GET', 'k')).toBe(value);
   });
 
   test('completes with the rest of its transaction before a slot is lost', () => {
-    const { server, client, told } = started();
+    const { server, client, told: propagated } = started();
     client.send(Buffer.from(`MULTI\r\nEVAL "${LONG}" 0\r\nEVAL "${LONG}" 0\r\nGET k\r\nEXEC\r\n`));
     client.take();
     server.node.slotsLost([SLOT_OF_K]);
-    expect(told()).toEqual(['MULTI', ...WHOLE.slice(1, 3), ...WHOLE.slice(1, 3), 'EXEC', 'DEL k']);
-    expect(hear(server, client)).toBe('*3\r\n$4\r\ndone\r\n$4\r\ndone\r\n$5\r\nwhole\r\n');
+    expect(propagated()).toEqual(['MULTI', ...WHOLE.slice(1, 3), ...WHOLE.slice(1, 3), 'EXEC', 'DEL k']);
+    expect(nextReply(server, client)).toBe('*3\r\n$4\r\ndone\r\n$4\r\ndone\r\n$5\r\nwhole\r\n');
   });
 });
 
 test('a failover aborts an endless script that has not written', () => {
-  const { server, client, told } = started();
+  const { server, client, told: propagated } = started();
   client.run('EVAL', "while true do end redis.call('SET','k','v')", '0');
   server.node.writesPaused(1e9);
-  expect(hear(server, client)).toMatch(/^-ERR .* aborted before its first write .* script: /);
-  expect(told()).toEqual([]);
+  expect(nextReply(server, client)).toMatch(/^-ERR .* aborted before its first write .* script: /);
+  expect(propagated()).toEqual([]);
   expect(server.connect().run('GET', 'k')).toBe('$-1\r\n');
 });
 

@@ -7,7 +7,7 @@ import type { Config } from './config.js';
 type Row = readonly [name: string, isSet: (config: Config) => boolean, effect: string];
 
 // biome-ignore format: a table
-const UNSERVED: readonly Row[] = [
+const UNSUPPORTED: readonly Row[] = [
   ['activedefrag',          (c) => c.activedefrag,               'memory is not defragmented'],
   ['list-compress-depth',   (c) => c.listCompressDepth > 0,      'lists are not compressed'],
   ['io-threads',            (c) => c.ioThreads > 1,              'the server uses one thread'],
@@ -16,8 +16,8 @@ const UNSERVED: readonly Row[] = [
 ];
 
 /** Returns one warning for each unsupported directive that is enabled. */
-export function unservedWarnings(config: Config): string[] {
-  return UNSERVED.filter(([, isSet]) => isSet(config)).map(
+export function unsupportedWarnings(config: Config): string[] {
+  return UNSUPPORTED.filter(([, isSet]) => isSet(config)).map(
     ([name, , effect]) => `WARNING: '${name}' is set but not supported by this version: ${effect}.`,
   );
 }

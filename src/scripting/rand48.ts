@@ -11,7 +11,7 @@ const PART = 0x1_0000;
 const LOWEST = 0x330e;
 const LARGEST = 0x7fff_ffff;
 
-export class Chance {
+export class Rand48 {
   private low = LOWEST;
   private middle = 0xabcd;
   private high = 0x1234;
@@ -36,10 +36,10 @@ export class Chance {
 }
 
 /** math.random: returns a number in [0, 1), or an integer in the given range. */
-export function random(lua: Lua, state: number, chance: Chance): number {
+export function random(lua: Lua, state: number, rng: Rand48): number {
   const { api } = lua;
   const count = api.lua_gettop(state);
-  const drawn = chance.draw();
+  const drawn = rng.draw();
   if (count > 2) return lua.raise(state, 'wrong number of arguments');
   if (count === 0) {
     api.lua_pushnumber(state, drawn);

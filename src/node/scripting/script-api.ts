@@ -5,22 +5,22 @@
  */
 import type { LogLevel } from '../../base/host.js';
 import type { Request } from '../../resp/request.js';
-import type { Answer, ScriptApi } from '../../scripting/redis-library.js';
+import type { CommandReply, ScriptApi } from '../../scripting/redis-library.js';
 import type { Node } from '../node.js';
-import type { Calls, Permit } from './calls.js';
+import type { Calls, RunContext } from './calls.js';
 
 /** Log levels, indexed by the redis.LOG_* constants. */
 const LEVELS: readonly LogLevel[] = ['debug', 'verbose', 'notice', 'warning'];
 
-export class Talk implements ScriptApi {
+export class NodeScriptApi implements ScriptApi {
   constructor(
     private readonly node: Node,
     private readonly calls: Calls,
-    private readonly permit: () => Permit,
+    private readonly context: () => RunContext,
   ) {}
 
-  run(request: Request): Answer | string {
-    return this.calls.run(request, this.permit());
+  run(request: Request): CommandReply | string {
+    return this.calls.run(request, this.context());
   }
 
   done(): void {
@@ -31,16 +31,16 @@ export class Talk implements ScriptApi {
     this.node.log(LEVELS[level] ?? 'notice', text);
   }
 
-  speak(resp: 2 | 3): void {
+  setProtocol(resp: 2 | 3): void {
     this.calls.client.resp = resp;
   }
 
-  tell(whom: number): void {
+  setPropagation(whom: number): void {
     this.node.dispatcher.propagation.setTargets(whom);
   }
 
   mayRun(request: Request): boolean | null {
     const id = this.node.table.find(request);
-    return id < 0 ? null : this.node.access.mayRun(request, id, this.permit().caller);
+    return id < 0 ? null : this.node.access.mayRun(request, id, this.context().caller);
   }
 }

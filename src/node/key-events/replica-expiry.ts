@@ -10,10 +10,10 @@ import { EVENT } from '../../keyspace/events.js';
 import { KeyNumbers } from '../../keyspace/tracking/key-numbers.js';
 
 /** As in Redis, a cycle stops after it finds more than this many keys that have not expired. */
-const LIVING_AT_MOST = 3;
+const MAX_UNEXPIRED = 3;
 
 /** Events that can give a key a TTL. */
-const GIVES_TIME: ReadonlySet<number> = new Set([
+const SETS_TTL: ReadonlySet<number> = new Set([
   EVENT.expire,
   EVENT.rename_to,
   EVENT.move_to,
@@ -21,7 +21,7 @@ const GIVES_TIME: ReadonlySet<number> = new Set([
   EVENT.restore,
 ]);
 
-export class OwnMortals {
+export class ReplicaExpiry {
   /** The keys by database, outside the JavaScript heap. */
   private readonly keys = new Map<number, KeyNumbers>();
   /** Where the scan of each database continues. */
@@ -34,8 +34,8 @@ export class OwnMortals {
     return [...this.keys.values()].reduce((sum, { count }) => sum + count, 0);
   }
 
-  happened(database: number, bytes: Uint8Array, offset: number, length: number, event: number): void {
-    if (!GIVES_TIME.has(event) || this.engine.isExpirySuspended) return;
+  onKeyEvent(database: number, bytes: Uint8Array, offset: number, length: number, event: number): void {
+    if (!SETS_TTL.has(event) || this.engine.isExpirySuspended) return;
     let keys = this.keys.get(database);
     if (keys === undefined) this.keys.set(database, (keys = new KeyNumbers(this.engine.random)));
     // If memory runs out, the key is not tracked. Reads still treat it as expired.
@@ -51,15 +51,15 @@ export class OwnMortals {
   expire(): void {
     for (const [database, keys] of this.keys.entries()) {
       let cursor = this.cursors.get(database) ?? 0;
-      let living = 0;
+      let unexpired = 0;
       do {
         const found: Buffer[] = [];
         cursor = keys.scan(cursor, 1, (e) => found.push(keys.keyOf(e)));
         for (const key of found) {
           if (this.expireOne(database, key)) keys.remove(keys.selectBytes(key, 0, key.length));
-          else living++;
+          else unexpired++;
         }
-      } while (cursor !== 0 && living <= LIVING_AT_MOST);
+      } while (cursor !== 0 && unexpired <= MAX_UNEXPIRED);
       this.cursors.set(database, cursor);
     }
     this.engine.changes?.endDeletions();
