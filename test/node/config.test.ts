@@ -182,7 +182,7 @@ describe('startup', () => {
       'port 7000 cluster-enabled yes',
       ["'cluster-enabled' looks like the beginning of the next one"],
     ],
-    ['a file that includes itself', 'include /r.conf', ['include is nested too deeply']],
+    ['a file that includes itself', 'include /r.conf', ['includes are nested too deeply']],
     ['a missing include file', 'include /x.conf', ["can't open config file '/x.conf': No such file or directory"]],
   ])('the error explains %s', (_, file, parts) => {
     for (const part of parts) expect(failureOf(file)).toContain(part);
