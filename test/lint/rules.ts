@@ -49,7 +49,7 @@ export const knownLayer: Rule = eachFile(({ path }) =>
 export const importsPointDown: Rule = eachFile((file) =>
   importsOf(file).flatMap(({ from, offset }) => {
     const message = from.startsWith('.') ? checkRelativeImport(file.path, from) : checkPackageImport(file.path, from);
-    return message === null ? [] : [{ path: file.path, line: lineOf(file, offset), message: message }];
+    return message === null ? [] : [{ path: file.path, line: lineOf(file, offset), message }];
   }),
 );
 
