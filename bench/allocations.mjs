@@ -33,7 +33,7 @@ const { values: options } = parseArgs({ options: { until: { type: 'string' } } }
 const COMMANDS = 32_000;
 const AT_ONCE = 16;
 const WARM_UP = 3;
-/** Less than any object has. */
+/** Smaller than any heap object. */
 const NOTHING = 8;
 /** From this row on the node has a backlog. */
 const FOR_REPLICAS = 'SET for replicas';
@@ -43,7 +43,7 @@ const any = (i) => (i * 7919) % 20_011;
 
 // biome-ignore format: a table
 const ROWS = [
-  // command            bytes on the heap that are known, and request i
+  // command            expected heap bytes, request i
   ['SET',               0,  (i) => ['SET', `k${any(i)}`, `v${i % 10}`]],
   ['SET EX',            16, (i) => ['SET', `k${any(i)}`, 'v', 'EX', '100']], // the expiry time, boxed once
   ['GET',               0,  (i) => ['GET', `k${any(i)}`]],
@@ -79,10 +79,10 @@ const ROWS = [
 
 const server = new TestNode('save ""');
 const connection = server.connect();
-connection.write = () => {}; // what is heard is not kept
+connection.write = () => {}; // discards the replies
 const { node, host } = server;
 
-/** The bytes of all commands, as so many reads. */
+/** Encodes all commands, split into socket reads. */
 function readsOf(make) {
   const reads = [];
   for (let i = 0; i < COMMANDS; i += AT_ONCE)
@@ -98,7 +98,7 @@ function play(reads) {
   }
 }
 
-/** Bytes a command, the least of three rounds: what V8 compiles meanwhile is none of ours. */
+/** Returns the bytes per command. The minimum of three rounds excludes allocations of the JIT compiler. */
 function bytesOf(make) {
   const reads = readsOf(make);
   for (let round = 0; round < WARM_UP; round++) play(reads);

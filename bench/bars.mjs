@@ -1,13 +1,13 @@
 /**
- * The bars: what the product promises to reach, each with its source, and the list of verdicts of one run.
+ * The performance thresholds (`bars` in the JSON output) and the verdicts of one run.
  *
- * A bar is judged once per figure; a figure without a bar is only shown. `short` means that the figure misses its bar:
- * the run then ends with code 1, so that nobody takes a short one for a pass.
+ * A measurement without a threshold is only printed. `short` means that a threshold was missed, and makes the run exit
+ * with code 1.
  */
 
 // biome-ignore format: a table
 const BARS = [
-  // name                  at least  at most   what it says
+  // name                  at least  at most   unit
   ['P=1 each test',            0.95,    null,  'throughput, ours / redis'],
   ['P=1 geo-mean',             0.98,    null,  'throughput, ours / redis'],
   ['P=1 cpu',                  null,    1.15,  'CPU per request, ours / redis'],
@@ -22,8 +22,8 @@ const BARS = [
   ['types P=16 each test',     0.7,     null,  'throughput, ours / redis'],
   ['types P=16 geo-mean',      1.0,     null,  'throughput, ours / redis'],
   ['fresh p99.9',              null,    2,     'of the first 10,000 requests, ours / redis'],
-  ['visit cpu',                null,    1.2,   'CPU to connect, ask and leave, ours / redis: 35 us where it takes 29'],
-  ['aof',                      1.0,     null,  'share of throughput that the file leaves, ours / redis'],
+  ['visit cpu',                null,    1.2,   'CPU per short connection, ours / redis: 35 us against 29'],
+  ['aof',                      1.0,     null,  'share of throughput retained with AOF, ours / redis'],
   ['tls',                      0.9,     null,  'throughput, ours / redis'],
   ['memory per key',           null,    0.55,  'growth of resident memory, ours / redis'],
   ['memory of a type',         null,    1.0,   'growth of resident memory, ours / redis'],
@@ -36,7 +36,7 @@ const BARS = [
   ['saving speed',             0.7,     null,  'throughput while BGSAVE runs, of the normal one'],
   ['saving time',              null,    1.3,   'of BGSAVE and BGREWRITEAOF under load, ours / redis'],
   ['saving memory',            null,    10,    '% more while BGSAVE runs'],
-  ['load time',                null,    1.3,   'from the start until all keys are there, ours / redis'],
+  ['load time',                null,    1.3,   'from start until all keys are loaded, ours / redis'],
   ['embedded further',         null,    30,    'ms until a server takes clients, after the first one'],
   ['embedded three',           null,    100,   'ms until three primaries agree'],
   ['embedded six',             null,    500,   'ms until six nodes agree, and replicas have their data'],
@@ -44,11 +44,11 @@ const BARS = [
   ['npm start to ok',          null,    3000,  'ms until cluster_state:ok on all six'],
 ];
 
-/** Collects what was measured against its bar. */
+/** Collects measurements and compares them with their thresholds. */
 export class Verdicts {
   rows = [];
 
-  /** @returns 'pass', 'short', or '' where there is no such bar */
+  /** @returns 'pass', 'short', or '' if there is no threshold of that name */
   judge(name, subject, value) {
     const bar = BARS.find(([barName]) => barName === name);
     if (!bar) return '';
@@ -63,7 +63,7 @@ export class Verdicts {
   }
 
   print() {
-    console.log(`\n${this.rows.length - this.short.length} bars met, ${this.short.length} short`);
+    console.log(`\n${this.rows.length - this.short.length} thresholds met, ${this.short.length} missed`);
     for (const { name, subject, value, bar, unit } of this.short) {
       console.log(`  short  ${name}${subject ? `, ${subject}` : ''}: ${value.toFixed(2)}, bar ${bar} (${unit})`);
     }

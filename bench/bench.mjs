@@ -1,18 +1,19 @@
 /**
- * `npm run bench`: ours against Debian's redis-server 7.0.15, side by side on this machine, judged by the bars.
+ * `npm run bench`: compares sextet with Debian's Redis 7.0.15 on this machine and checks the thresholds.
  *
- * Parts: throughput (redis-benchmark, 50 clients, 1,000,000 keys), scripts (the same by EVALSHA), streams, types (bits,
- * HyperLogLog, geo, SORT), single, fresh, visits, aof, tls (latency/pairs.mjs), stalls (of the event loop, with their
- * causes), roles (a full cache, long values, a primary with its replica, PUBLISH in a cluster),
- * start (first PONG), connections (10,000 idle), cluster (npm start, six idle nodes), embedded (inside of a test),
- * memory and saving (4,000,000 keys). Ratios are ours / redis. Ends with code 1 if a bar is missed or redis-server
- * cannot be had: there is no pass by skipping. A busy machine shows in wide ranges.
+ * Parts: throughput (redis-benchmark, 50 clients, 1,000,000 keys), scripts (EVALSHA), streams, types (bitmaps,
+ * HyperLogLog, geo, SORT), single, fresh, visits, aof, tls (see latency/pairs.mjs), stalls (event-loop stalls and their
+ * causes), roles (a full cache, large values, a primary with a replica, cluster PUBLISH), start (first PONG),
+ * connections (10,000 idle), cluster (npm start, six idle nodes), embedded, memory and saving (4,000,000 keys).
  *
- *    --quick            fewer rounds, requests and keys: a smoke test, not a figure
+ * Ratios are sextet / Redis. The exit code is 1 if a threshold is missed or redis-server is missing. Wide ranges
+ * indicate a busy machine.
+ *
+ *    --quick            fewer rounds, requests and keys: a smoke test only
  *    --p 1,16,64        pipeline depths       --only SET,GET     these tests
- *    --rounds 5         an odd number         --parts a,b        these parts (--memory: memory alone)
- *    --keys 4000000     for memory and saving --json             the figures as JSON on the last line
- *    --command "node x.js {port}"             another server in our place
+ *    --rounds 5         an odd number         --parts a,b        these parts (--memory: only memory)
+ *    --keys 4000000     for memory and saving --json             prints the results as JSON on the last line
+ *    --command "node x.js {port}"             benchmarks another server instead of sextet
  */
 import { parseArgs } from 'node:util';
 import { Missing, needPrograms } from '../scripts/apt.mjs';
@@ -43,7 +44,7 @@ const { values: options } = parseArgs({
   },
 });
 
-/** What is measured how long. Quick figures scatter; they only show that everything runs. */
+/** The size of the run. Quick results are noisy and only show that everything works. */
 const size = options.quick
   ? { rounds: 1, scale: 0.2, keys: 400_000, connections: 2_000, starts: 2, idleMs: 3_000 }
   : { rounds: 5, scale: 1, keys: 4_000_000, connections: 10_000, starts: 5, idleMs: 20_000 };
@@ -66,7 +67,7 @@ async function throughput(verdicts) {
   return result;
 }
 
-/** Commands that redis-benchmark has no tests of: a shorter run, at two depths. */
+/** Benchmarks commands that redis-benchmark has no default test for, in a shorter run at two pipeline depths. */
 async function commands(plan, bars, verdicts) {
   const [ours, real] = [await start('ours'), await start('real')];
   const common = { ours, real, depths: [1, 16], tests: Object.keys(plan.calls), rounds, scale: size.scale / 4 };
@@ -103,7 +104,7 @@ async function main() {
   const verdicts = new Verdicts();
   const figures = {};
   for (const part of parts) {
-    if (!PARTS.includes(part)) throw new Missing(`no part ${part}: ${PARTS.join(', ')}`);
+    if (!PARTS.includes(part)) throw new Missing(`unknown part ${part}; use one of ${PARTS.join(', ')}`);
     figures[part] = await measure[part](verdicts);
   }
   verdicts.print();

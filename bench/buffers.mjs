@@ -1,12 +1,12 @@
 /**
- * What long requests, long replies and deaf clients cost: time and resident memory, ours beside redis-server.
+ * Measures the time and resident memory of large requests, large replies and clients that do not read.
  *
  *   node bench/buffers.mjs
  *
- * One value of 512 MiB goes in, comes out, comes out nine times in one reply; then a hundred clients ask for 10 MB each
- * and read nothing. What counts is that memory follows what is really held, and comes back: `after` is some seconds
- * later. The first touch of fresh memory is slow on virtual machines, so times of the first round say little. Ours is
- * started as `npm start` starts it, with glibc told to give buffers back (src/tools/launch.ts).
+ * It writes a 512 MiB value, reads it, and reads it nine times in one reply. Then 100 clients request 10 MB each
+ * without reading. Memory should track the data that is held and be released afterwards; the `after` rows are measured
+ * a few seconds later. First-round times mean little, because the first access to new memory is slow on virtual
+ * machines. sextet runs with the glibc settings of `npm start` (src/tools/launch.ts).
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Client } from '../test/support/client.mjs';
@@ -19,7 +19,7 @@ const VALUE = Buffer.alloc(512 * MIB, 'v');
 const DEAF = 100;
 const SETTLE_MS = 7_000;
 
-/** Milliseconds until the reply has arrived. It is not kept: it may have gigabytes. */
+/** Returns the ms until the reply has arrived. The reply is discarded, because it can be gigabytes. */
 async function time(client, ...command) {
   const begunAt = performance.now();
   client.send(...command);
@@ -33,7 +33,7 @@ function row(what, ms, pid) {
   );
 }
 
-/** What src/tools/launch.ts gives its nodes. */
+/** The environment that src/tools/launch.ts gives its nodes. */
 process.env.MALLOC_ARENA_MAX = '1';
 process.env.MALLOC_MMAP_THRESHOLD_ = '131072';
 
@@ -44,7 +44,7 @@ async function measure(kind) {
   row('started', server.startedMs, pid);
   const client = await server.connect();
   row('SET of 512 MiB', await time(client, 'SET', 'k', VALUE), pid);
-  row('GET of it', await time(client, 'GET', 'k'), pid);
+  row('GET of 512 MiB', await time(client, 'GET', 'k'), pid);
   row('GET again', await time(client, 'GET', 'k'), pid);
   row('MGET, nine times in one reply', await time(client, 'MGET', ...Array(9).fill('k')), pid);
   await sleep(SETTLE_MS);
@@ -53,7 +53,7 @@ async function measure(kind) {
   const deaf = Array.from({ length: DEAF }, () => new Client(port).socket.pause());
   for (const socket of deaf) socket.write('GET k\r\n'.repeat(1000));
   await sleep(3_000);
-  row(`${DEAF} deaf clients, 10 MB each`, 3_000, pid);
+  row(`${DEAF} stalled clients, 10 MB each`, 3_000, pid);
   let slowest = 0;
   for (let i = 0; i < 1000; i++) slowest = Math.max(slowest, await time(client, 'PING'));
   row('slowest of 1,000 PINGs meanwhile', slowest, pid);

@@ -1,8 +1,8 @@
 /**
- * The main job, measured: `sextet up` until all six nodes say `cluster_state:ok`, then what six idle nodes cost.
+ * Measures the time from `sextet up` until all six nodes report `cluster_state:ok`, then their idle CPU and memory.
  *
- * The nodes are found by their ports and asked for their process ids (INFO), so nothing is assumed about how they
- * were started. At the end the front process gets the Ctrl-C a person would press, and all six must be gone.
+ * The pids come from INFO, so the benchmark does not depend on how the nodes are started. Finally it sends Ctrl-C, and
+ * all six nodes must exit.
  */
 import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -16,13 +16,13 @@ import { until } from '../test/support/until.mjs';
 import { fixed } from './numbers.mjs';
 
 const NODES = 6;
-/** Where a row of ports is looked for; the bus is as far above as Redis has it. */
+/** The range in which consecutive free ports are sought. The bus ports use Redis' default offset. */
 const FIRST_PORT = 21_000;
 const LAST_PORT = 22_000;
 const BUS_STEP = 10_000;
 const UP_LIMIT_MS = 30_000;
 const DOWN_LIMIT_MS = 15_000;
-/** Heartbeats and cron settle after the birth of a cluster: its first seconds are not idle. */
+/** A new cluster is not idle during its first seconds. */
 const SETTLE_MS = 5_000;
 
 /** @param {{ idleMs: number }} plan */
@@ -58,7 +58,7 @@ export async function measureCluster({ idleMs }, verdicts) {
   }
 }
 
-/** What Ctrl-C does in a terminal: SIGINT to the whole group. Whoever stays is ended, and named. */
+/** Sends SIGINT to the process group, as Ctrl-C does. Surviving nodes are killed and reported. */
 async function interrupt(front, gone, pids) {
   if (front.exitCode === null && front.signalCode === null) process.kill(-front.pid, 'SIGINT');
   const timer = setTimeout(() => process.kill(-front.pid, 'SIGKILL'), DOWN_LIMIT_MS);
@@ -78,15 +78,17 @@ function isAlive(pid) {
   }
 }
 
-/** Six ports in a row that can be listened on, with their bus ports. Asking the system for one at a time finds no row
- *  while thousands of closed connections still hold theirs. */
+/**
+ * Finds six consecutive free ports with free bus ports. Ephemeral ports are unsuitable, because thousands of closed
+ * connections may still hold theirs.
+ */
 async function freeRange() {
   for (let first = FIRST_PORT; first < LAST_PORT; first += NODES) {
     const ports = Array.from({ length: NODES }, (_, i) => [first + i, first + i + BUS_STEP]).flat();
     const free = await Promise.all(ports.map(isPortFree));
     if (free.every(Boolean)) return first;
   }
-  throw new Error('no six free neighbouring ports');
+  throw new Error('no six consecutive free ports');
 }
 
 function untilOk(port, output) {
@@ -102,7 +104,7 @@ async function processOf(port) {
   return pid;
 }
 
-/** Percent of one core of each process over `idleMs`. */
+/** Returns the CPU usage of each process over `idleMs`, in percent of one core. */
 async function idleShare(pids, idleMs) {
   const before = pids.map(cpuTicks);
   const begunAt = performance.now();
@@ -122,5 +124,5 @@ function report({ upMs, idle, memory, own, idleMs }, verdicts) {
   );
   const sizes = memory.map((size) => fixed(size, 0)).join(' ');
   console.log(`  resident, MB: ${sizes} ${verdicts.judge('idle memory', 'the biggest', worst.memory)}`);
-  console.log(`  of these its own, not pages of Node's program: ${own.map((size) => fixed(size, 0)).join(' ')}`);
+  console.log(`  private memory, MB: ${own.map((size) => fixed(size, 0)).join(' ')}`);
 }

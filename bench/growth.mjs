@@ -1,8 +1,8 @@
 /**
- * Whether time and memory grow faster than the work: what one unit of it costs, at several sizes.
+ * Measures the cost per unit of work at several sizes, to detect superlinear growth in time or memory.
  *
- *   node bench/growth.mjs keys 10000000 40000000     a key is made, read, saved
- *   node bench/growth.mjs nodes 100 500              simulated nodes gossip; a packet tells of a tenth of all nodes
+ *   node bench/growth.mjs keys 10000000 40000000     writes, reads and saves keys
+ *   node bench/growth.mjs nodes 100 500              simulated gossip; each packet describes a tenth of all nodes
  */
 import { tsImport } from 'tsx/esm/api';
 import { callOnce } from '../test/support/client.mjs';
@@ -13,10 +13,10 @@ import { fixed, thousands } from './numbers.mjs';
 import { runBenchmark } from './throughput.mjs';
 
 const READS = 2_000_000;
-/** Virtual time in which all nodes connect, and that which is measured: each hears of each other in it. */
+/** The virtual time for all nodes to connect, and the measured time, in which every pair of nodes exchanges packets. */
 const BIRTH_MS = 1000;
 const GOSSIP_MS = 8000;
-/** Nodes start over the time of one tick, as real ones never tick in step: else all packets are under way at once. */
+/** Node starts are spread over one tick, as in a real cluster. Otherwise all packets would be in flight at once. */
 const TICK_MS = 100;
 
 async function microsOf(work) {
@@ -44,7 +44,7 @@ async function keys(count) {
   console.log(`${thousands(size)} keys: ${fixed(bytes, 1)} bytes each; us a key: ${times}`);
 }
 
-/** The nodes.conf of one of so many primaries that know each other. */
+/** Returns the nodes.conf of one primary in a fully connected cluster. */
 function nodesConf(machines, me) {
   const slotAt = (i) => Math.floor((i * 16_384) / machines.length);
   const lines = machines.map(({ address, port }, i) => {

@@ -1,10 +1,10 @@
 /**
- * Measures what others feel while one huge stream is saved, trimmed, moved and freed: here, and by redis-server.
+ * Measures client stalls while one huge stream is saved, trimmed, migrated and freed, on sextet and Redis.
  *
  *   node bench/huge.mjs 1000000        entries of three fields; ten million take some minutes and 600 MB
  *
- * A stall is the longest PING, without the time for which either side had no CPU: Linux tells it, and a busy machine
- * has much of it. A MIGRATE makes clients wait for its end at either server; the same holds for DEL, COPY and XTRIM.
+ * A stall is the longest PING, minus the time that either side waited for a CPU according to Linux. On both servers
+ * MIGRATE, DEL, COPY and XTRIM block clients until they finish.
  */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -16,7 +16,7 @@ import { until } from '../test/support/until.mjs';
 const AT_ONCE = 20_000;
 const FIELDS = "'sensor', i, 'place', 'hall', 'value', i * 0.5";
 
-/** Milliseconds for which a server, or this program, was ready and had no CPU; 0 where the system does not tell. */
+/** Returns the ms that the server and this process spent waiting for a CPU, or 0 if the system does not report it. */
 function waitedMs(server) {
   const waited = (pid) => Number(readFileSync(`/proc/${pid}/task/${pid}/schedstat`, 'latin1').split(' ')[1]) / 1e6;
   try {
@@ -26,7 +26,7 @@ function waitedMs(server) {
   }
 }
 
-/** Pings a server until `work` is done and for a moment more. @returns the longest stall and the CPU time, in ms */
+/** Pings a server until shortly after `work` is done. Returns the longest stall and the CPU time, in ms. */
 async function during({ pid, port }, work) {
   const client = new Client(port);
   let isOver = false;

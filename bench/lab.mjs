@@ -1,7 +1,7 @@
 /**
- * `node bench/lab.mjs [BROWSER]`: size, first picture, frames a second and memory of the lab, in headless Chromium on
- * Linux. Nine nodes and three clients, in the window of a small laptop. It measures what `npm run build:lab` has built,
- * from a sub-folder of a web server that knows nothing of sextet.
+ * `node bench/lab.mjs [BROWSER]` measures the lab's size, time to first render, frame rate and memory in headless
+ * Chromium on Linux, with nine nodes and three clients in a small laptop window. It serves the output of `npm run
+ * build:lab` from a subdirectory of a static web server.
  */
 import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
@@ -45,10 +45,10 @@ async function tellFirstPicture() {
     times.push(firstMs);
     await page.close();
   }
-  console.log(`first picture: ${fixed(median(times) / 1000)} s, the median of ${VISITS} visits`);
+  console.log(`first render: ${fixed(median(times) / 1000)} s, the median of ${VISITS} page loads`);
 }
 
-/** Runs in the page: the stage is drawn at each frame while time passes. */
+/** Runs in the page. Measures the frame rate and the playback speed. */
 async function watchFrames(forMs) {
   const frame = () => new Promise(requestAnimationFrame);
   const moment = () => document.querySelector('.line input').valueAsNumber;
@@ -66,7 +66,7 @@ async function tellFrames(page, keys) {
   );
 }
 
-/** The largest renderer is that of the tab, with its worker. Files that it shares with other processes do not count. */
+/** The largest renderer process is the tab with its worker. Shared file mappings are not counted. */
 async function tellMemory(when) {
   const session = await browser.newBrowserCDPSession();
   const { processInfo } = await session.send('SystemInfo.getProcessInfo');
@@ -81,13 +81,13 @@ try {
   console.log(`size: ${Math.round(sum([...files.values()].map(({ length }) => length)) / 1024)} KB gzipped`);
   await tellFirstPicture();
   const { page } = await visit();
-  await tellMemory('at the first picture');
+  await tellMemory('at the first render');
   for (const keys of [' ', '+++', '+++']) await tellFrames(page, keys);
   await page
     .getByRole('timer')
     .getByText(/^\d\d:/)
     .waitFor();
-  await tellMemory('after ten minutes of the cluster');
+  await tellMemory('after ten simulated minutes');
   await tellFrames(page, '---');
 } finally {
   await browser.close();

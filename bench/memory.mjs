@@ -1,8 +1,8 @@
 /**
- * What a key and a connection cost: growth of resident memory in fresh servers, ours beside redis-server.
+ * Compares the memory per key and per connection with Redis, as the growth of resident memory in new servers.
  *
- * Keys have 16 bytes and values 32, set one by one in a pipeline as a client would; nothing is taken from a server's
- * own accounting. A connection counts after it has sent one PING, so that whatever is made on first use is there.
+ * Keys have 16 bytes and values 32, written by pipelined SETs. The servers' own accounting is not used. Each connection
+ * sends one PING, so that lazily allocated state is included.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { callOnce, Client } from '../test/support/client.mjs';
@@ -23,14 +23,14 @@ const addLong = (i) => `XADD s * f ${keyOf(i).padEnd(1000, 'v')}\r\n`;
 
 // biome-ignore format: a table
 const SHAPES = [
-  // what                                  share of --keys   bar                 request number i
+  // data                                  share of --keys   threshold           request i
   ['keys of 16 bytes with values of 32',   1,                'memory per key',   setKey],
   ['hashes of three fields',               1 / 4,            'memory of a type', setHash],
   ['entries of three fields in a stream',  1 / 4,            'memory of a type', addEntry],
   ['entries of 1,000 bytes in a stream',   1 / 16,           'memory of a type', addLong],
 ];
 
-/** Bytes per key of both servers, and their ratio; the same for other types. */
+/** Measures the bytes per key on both servers, and their ratio, for each shape of data. */
 export async function measureKeys(setting, verdicts) {
   const found = [];
   for (const shape of SHAPES) found.push(await measureShape(shape, setting, verdicts));
@@ -63,7 +63,7 @@ async function measureShape([what, share, bar, requestOf], setting, verdicts) {
   return { what, keys, bytes, resident, ratio };
 }
 
-/** One connection for all: a batch goes out when the ECHO behind the last one has come back. */
+/** Fills the server over one connection, and waits for each batch to complete. */
 export async function fill(port, keys, requestOf = setKey) {
   const client = await Client.connect(port);
   for (let from = 0; from < keys; from += BATCH) {
@@ -74,7 +74,7 @@ export async function fill(port, keys, requestOf = setKey) {
   client.close();
 }
 
-/** KiB for each of `count` connections that have said PING once and are silent now. */
+/** Measures the KiB per idle connection, after one PING on each. */
 export async function measureConnections({ count, start }, verdicts) {
   const kib = {};
   for (const kind of ['ours', 'real']) {
@@ -104,7 +104,7 @@ async function greet(port) {
   return client;
 }
 
-/** Milliseconds from calling the program to its first PONG: the median of `rounds` starts. */
+/** Measures the median time in ms from process start to the first PONG. */
 export async function measureStart({ rounds, start }, verdicts) {
   const startMs = {};
   for (const kind of ['ours', 'real']) {

@@ -1,7 +1,4 @@
-/**
- * Medians and means over rounds, and how they are printed.
- * Ratios are averaged as logarithms, so that twice as fast and half as fast make 1.
- */
+/** Statistics and number formatting. Ratios use the geometric mean, so twice as fast and half as fast average to 1. */
 
 export function median(values) {
   const sorted = [...values].sort((a, b) => a - b);

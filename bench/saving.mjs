@@ -1,10 +1,9 @@
 /**
- * What a save costs those who are served meanwhile, and how long a start takes: ours beside redis-server.
+ * Compares with Redis how a background save affects clients, and how long loading takes.
  *
- * Fifty clients wait for each answer, half of them writes, over all keys of the server; first as it is, then while
- * BGSAVE runs, then a rewrite. Both servers stay up and take turns; figures are medians of the rounds. Memory is the
- * proportional share of the server and of its saving child together, so that what a fork shares counts once. At the end
- * each server is started again over the file that it has saved.
+ * Fifty clients without pipelining send half reads and half writes over all keys: first normally, then during BGSAVE,
+ * then during an AOF rewrite. The servers alternate, and results are medians of the rounds. Memory is the PSS of the
+ * server and its child, so pages shared after a fork count once. Finally each server restarts from its saved file.
  */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import net from 'node:net';
@@ -27,7 +26,7 @@ const READ = `$32\r\n${VALUE}\r\n`.length;
 const STEP_US = 10;
 const STEPS = 200_000;
 
-/** Clients that ask, wait and ask again, until they are stopped. */
+/** Closed-loop clients that send requests until they are stopped. */
 class Load {
   #counts = new Uint32Array(STEPS);
   #total = 0;
@@ -64,7 +63,7 @@ class Load {
     socket.on('connect', next);
   }
 
-  /** Forgets what was counted so far. */
+  /** Resets the counters. */
   begin() {
     this.#counts.fill(0);
     this.#total = 0;
@@ -88,7 +87,7 @@ class Load {
 
 // biome-ignore format: a table
 const FIGURES = [
-  // what                                 bar              of one round
+  // measurement                          threshold        value for one round
   ['p99.9 during the save, ours / redis', 'saving p99.9',  ({ ours, real }) => ours.during.tailMs / real.during.tailMs],
   ['throughput, during / normal',         'saving speed',  ({ ours }) => ours.during.perSecond / ours.before.perSecond],
   ['the same of redis',                   '',              ({ real }) => real.during.perSecond / real.before.perSecond],
@@ -97,7 +96,7 @@ const FIGURES = [
   ['time of the rewrite, ours / redis',   'saving time',   ({ ours, real }) => ours.rewriteMs / real.rewriteMs],
 ];
 
-/** @returns of each server the figures of its last round and its time of loading; `taken` has all rounds. */
+/** @returns each server's last round and load time; `taken` has all rounds. */
 export async function measureSaving({ keys, rounds, start }, verdicts) {
   const folders = Object.fromEntries(KINDS.map((kind) => [kind, mkdtempSync(join(tmpdir(), 'sextet-saving-'))]));
   const startOver = (kind) => start(kind, {}, folders[kind]);
@@ -168,7 +167,7 @@ async function timeRewrite(port) {
   return performance.now() - begunAt;
 }
 
-/** From the start of the process until all keys are there. */
+/** Returns the time from process start until all keys are loaded. */
 async function measureLoad(start, keys) {
   const server = await start();
   const loaded = await callOnce(server.port, 'DBSIZE');
@@ -182,7 +181,7 @@ async function isSaving(port) {
   return /(rdb_bgsave|aof_rewrite)_in_progress:1/.test(info);
 }
 
-/** What a process and its children hold, each page divided by the number of those who share it. */
+/** Returns the total PSS of a process and its children. */
 function sharedKiB(pid) {
   let sum = 0;
   for (const id of [pid, ...childrenOf(pid)]) {

@@ -1,14 +1,14 @@
 /**
- * What `--parts scripts` measures: scripts as applications have them, each called by EVALSHA with a key of its own.
+ * The scripts of `--parts scripts`: typical application scripts, each called by EVALSHA with its own key.
  *
- *   get        one command                          limiter    at most 100 in a minute, counted
- *   swap       a value is set if it is the old one    json       a value is read, changed and written as JSON
+ *   get        one command          limiter    a rate limit of 100 per minute
+ *   swap       compare-and-set      json       reads, changes and writes a JSON value
  *   loop       ten commands
  */
 import { createHash } from 'node:crypto';
 import { encode } from '../test/support/resp.mjs';
 
-/** [name, text, arguments behind the key] */
+/** [name, source, arguments after the key] */
 const SCRIPTS = [
   ['get', "return redis.call('GET', KEYS[1])", []],
   [
@@ -45,7 +45,7 @@ const SCRIPTS = [
   ],
 ];
 
-/** What is called for each: by the digest, which is the same everywhere. */
+/** Loads the scripts and calls each by its SHA-1. */
 export const SCRIPT_PLAN = {
   prepare: SCRIPTS.map(([, text]) => encode('SCRIPT', 'LOAD', text)),
   calls: Object.fromEntries(

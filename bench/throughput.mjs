@@ -1,9 +1,9 @@
 /**
- * Throughput, CPU per request and p99.9 of redis-benchmark's default tests, ours beside redis-server.
+ * Compares throughput, CPU per request and p99.9 latency with Redis, on redis-benchmark's default tests.
  *
- * Both servers stay up; each test runs on one and then on the other, and the rounds take turns in who goes first. So a
- * machine that is busy for a while hits both, and the median of the rounds' ratios says more than any single value.
- * CPU time is of all threads of a server, ours with its compiler and collector; it holds even on a busy machine.
+ * Each test runs on both servers back to back, and the order alternates between rounds. Temporary load therefore
+ * affects both, and the median of the ratios is more reliable than any single value. CPU time covers all threads,
+ * including V8's compiler and garbage collector, and stays meaningful on a busy machine.
  */
 import { execFile } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
@@ -11,15 +11,15 @@ import { Client } from '../test/support/client.mjs';
 import { cpuTicks } from '../test/support/process-stats.mjs';
 import { fixed, geoMean, median, sum, thousands } from './numbers.mjs';
 
-/** The order is redis-benchmark's own: what pushes comes before what pops. */
+/** In redis-benchmark's order, so that pushes come before pops. */
 export const TESTS = (
   'PING_INLINE PING_MBULK SET GET INCR LPUSH RPUSH LPOP RPOP SADD HSET SPOP ZADD ZPOPMIN ' +
   'LRANGE_100 LRANGE_300 LRANGE_500 LRANGE_600 MSET'
 ).split(' ');
 
 /**
- * 100,000 at depth 1 is what redis-benchmark does by itself. Fifty clients connect and send their first batch while the
- * clock runs: in a short run these are the p99.9, and nothing is learned of the requests behind them.
+ * 100,000 requests at depth 1 is redis-benchmark's default. The clock includes connecting the fifty clients and their
+ * first batch, which would dominate the p99.9 of a shorter run.
  */
 const REQUESTS = { 1: 100_000, 16: 1_600_000, 64: 1_600_000 };
 const SLOWER = { LRANGE_100: 0.15, LRANGE_300: 0.06, LRANGE_500: 0.06, LRANGE_600: 0.06, MSET: 0.3 };
@@ -27,17 +27,17 @@ const CLIENTS = 50;
 const RUN_LIMIT_MS = 300_000;
 
 /**
- * @typedef {{ words: string[], share?: number, before?: Buffer[] }} Call a command in place of redis-benchmark's own
- *   test: `share` of the usual requests are enough, `before` are requests that come before each run
+ * @typedef {{ words: string[], share?: number, before?: Buffer[] }} Call A command to use instead of a default test.
+ *   `share` scales the request count, and `before` runs before each run.
  * @param {{ ours: object, real: object, depths: number[], tests: string[], rounds: number, scale: number,
- *   calls?: Record<string, Call>, prepare?: Buffer[], bars?: string }} plan `prepare` are requests that fill the keys,
- *   `bars` is how the names of the bars begin
+ *   calls?: Record<string, Call>, prepare?: Buffer[], bars?: string }} plan `prepare` creates the keys, and `bars` is
+ *   the prefix of the threshold names.
  * @param {import('./bars.mjs').Verdicts} verdicts
  */
 export async function measureThroughput(plan, verdicts) {
   for (const server of [plan.ours, plan.real]) {
     await tell(server, plan.prepare);
-    for (const test of plan.tests) await runTest(server, test, 16, plan); // warm: the compiler has seen each path
+    for (const test of plan.tests) await runTest(server, test, 16, plan); // warms up the JIT compiler
   }
   const result = {};
   for (const depth of plan.depths) {
@@ -91,7 +91,7 @@ async function runTest(server, test, depth, { scale, calls }) {
   return runBenchmark(server, requests, ['-P', depth, ...call]);
 }
 
-/** One run on one server: requests per second, CPU of the server, and the latency that 99.9 % stay below. */
+/** Runs redis-benchmark once. Returns requests per second, the server's CPU time and the p99.9 latency. */
 export async function runBenchmark(server, requests, call) {
   const before = cpuUs(server.pid);
   const words = ['-p', server.port, '-c', CLIENTS, '-n', requests, '-r', 1_000_000, '--precision', 3];
@@ -106,7 +106,7 @@ export async function runBenchmark(server, requests, call) {
   return { perSecond, tailMs: Math.max(tailMs, 0.001), cpuUs: cpu, requests };
 }
 
-/** Gives a server requests one by one. An error ends the run: nothing would be measured. */
+/** Sends setup requests one by one. Throws on an error reply, which would invalidate the measurement. */
 async function tell({ port }, requests = []) {
   const client = await Client.connect(port);
   for (const request of requests) {

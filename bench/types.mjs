@@ -1,15 +1,15 @@
 /**
- * What `--parts streams,types` measures: the types that redis-benchmark has no tests of.
+ * The commands of `--parts streams,types`, for types that redis-benchmark has no default test for.
  *
- * `prepare` are commands that fill the keys, given anew in each round; `before` comes before each run; `share` is how
- * many of the usual requests are enough. A group is read from its beginning in each run: there are more entries than
- * requests. `__rand_int__` is redis-benchmark's own, twelve digits.
+ * `prepare` creates the keys in each round, `before` runs before each run, and `share` scales the request count. Each
+ * run reads a group from the start, and there are more entries than requests. redis-benchmark replaces `__rand_int__`
+ * with twelve digits.
  */
 import { encode } from '../test/support/resp.mjs';
 
 const RANDOM = '__rand_int__';
 
-/** Does something so often inside of the server. @returns a request */
+/** Returns an EVAL request that runs a command `times` times. */
 const often = (times, ...call) => encode('EVAL', `for i = 1, ${times} do redis.call(${call.join(', ')}) end`, '0');
 
 export const STREAMS = {

@@ -1,11 +1,11 @@
 /**
- * What one at a time costs beside redis-server, where the default tests do not look.
+ * Compares sextet with Redis in cases that redis-benchmark's default tests do not cover.
  *
- *   single   one client that waits for each reply, as a test or a script does
- *   fresh    the first ten thousand requests of a process
- *   visits   clients that connect, ask once and leave
- *   aof      the share of throughput that an append-only file leaves
- *   tls      requests and visits through TLS
+ *   single   one client that waits for each reply, as a test or script does
+ *   fresh    the first 10,000 requests of a process
+ *   visits   clients that connect, send one command and disconnect
+ *   aof      the share of throughput retained with AOF enabled
+ *   tls      requests and short connections over TLS
  */
 import { makeCredentials } from '../../test/conformance/tls.mjs';
 import { freePort } from '../../test/support/launcher.mjs';
@@ -15,10 +15,10 @@ import { runBenchmark } from '../throughput.mjs';
 export const KINDS = ['ours', 'real'];
 const SET = ['-t', 'set'];
 const VISIT = ['-k', 0, '-t', 'ping_mbulk'];
-/** Visits after which the compiler has seen their code. */
+/** The number of connections that warm up the JIT compiler. */
 const WARMING_VISITS = 10_000;
 
-/** Runs `trial` for both kinds in turns, prints the medians, and returns them with the medians of the ratios. */
+/** Runs `trial` alternately on both servers, prints the medians, and returns them with the median ratios. */
 async function inTurns(title, rounds, trial) {
   const taken = { ours: [], real: [] };
   for (let round = 0; round < rounds; round++)
@@ -38,7 +38,7 @@ async function inTurns(title, rounds, trial) {
   return { speed, cpu, tail };
 }
 
-/** The same on two servers that stay, after a run that does not count. */
+/** Benchmarks two running servers after a warm-up run. */
 export async function whenWarm(title, rounds, servers, [requests, ...words]) {
   const trial = (kind) => runBenchmark(servers[kind], Math.round(requests), words);
   for (const kind of KINDS) await trial(kind);
@@ -67,9 +67,9 @@ export async function measureFresh({ rounds, start }, verdicts) {
 export function measureVisits({ rounds, start }, verdicts) {
   return withPair(start, async (servers) => {
     const visit = (kind) => runBenchmark(servers[kind], 1000, VISIT);
-    const first = await inTurns('\nthe first thousand clients that connect, ask once and leave', 1, visit);
+    const first = await inTurns('\nthe first 1,000 clients that connect, send one command and disconnect', 1, visit);
     for (const kind of KINDS) await runBenchmark(servers[kind], WARMING_VISITS, VISIT);
-    const later = await inTurns('a later thousand', rounds, visit);
+    const later = await inTurns('1,000 such clients after warm-up', rounds, visit);
     verdicts.judge('visit cpu', '', later.cpu.ratio);
     return { first, later };
   });

@@ -1,10 +1,11 @@
 /**
- * A node at work, beside redis-server: the default tests know only one that is alone, has room, and gets short values.
+ * Compares sextet with Redis in realistic roles. The default tests use only a standalone server with free memory and
+ * small values.
  *
- *   a cache that is full       each write evicts
- *   a primary of a cluster     with a replica, and a third node: writes go to one, messages to both
+ *   a cache that is full       every write evicts
+ *   a primary of a cluster     with a replica and a third node; writes go to the replica, messages to both
  *
- * CPU is that of the node that is asked.
+ * CPU time is that of the node that receives the requests.
  */
 import { callOnce } from '../../test/support/client.mjs';
 import { until } from '../../test/support/until.mjs';

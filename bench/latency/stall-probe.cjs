@@ -1,8 +1,8 @@
 /**
- * Runs inside of a server (`node --require`), and notes each time that a timer of a millisecond is late.
+ * Runs inside a server (`node --require`) and records every time that a 1 ms timer fires late.
  *
- * With it goes what Linux knows of the thread: how long it ran meanwhile, and how long it waited for a CPU. Times are
- * microseconds of the monotonic clock, as those of V8's profiler. All is written when the process ends.
+ * Each record includes how long the thread ran and how long it waited for a CPU, according to Linux. Times are
+ * monotonic microseconds, as in V8's profiler. The records are written at exit.
  */
 const { openSync, readSync, writeFileSync } = require('node:fs');
 
@@ -14,7 +14,7 @@ const line = Buffer.alloc(128);
 const stalls = [];
 
 function look() {
-  process.cpuUsage(); // brings the kernel's count up to date, which else is that of its last tick
+  process.cpuUsage(); // updates the kernel's counters, which otherwise date from its last tick
   const [ran, queued] = line.toString('latin1', 0, readSync(schedule, line, 0, line.length, 0)).split(' ');
   return { at: Number(process.hrtime.bigint() / 1000n), ran: ran / 1000, queued: queued / 1000 };
 }

@@ -1,10 +1,10 @@
 /**
- * What stops the event loop under load: a histogram for each kind of work, and the cause of each stall above 2 ms.
+ * Measures event-loop stalls under load: a histogram for each workload, and the cause of each stall above 2 ms.
  *
- *   stall-probe.cjs: when a timer was late ─┬─ mostly ready, but not running ─▶ no CPU: the machine's doing
- *                                           └─ else ─▶ the function that V8's profiler saw most in that time
+ *   stall-probe.cjs: a late timer ─┬─ mostly runnable but not running ─▶ no CPU (caused by the machine)
+ *                                  └─ otherwise ─▶ the function with the most profiler samples in that time
  *
- * Four clients with pipelines of 16 keep the server busy; a turn that serves them all takes about 0.1 ms.
+ * Four clients with pipelines of 16 keep the server busy. An iteration that serves all of them takes about 0.1 ms.
  */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -17,7 +17,7 @@ import { runBenchmark } from '../throughput.mjs';
 const SET = `SET key:__rand_int__ ${'v'.repeat(32)}`;
 // biome-ignore format: a table
 const PHASES = [
-  // name               begins with                   load
+  // name               first command                 load
   ['keys grow',         'PING',                       SET],
   ['a hash grows',      'PING',                       'HSET hash __rand_int__ v'],
   ['keys expire',       'PING',                       'SET brief:__rand_int__ v PX 200'],
@@ -26,7 +26,7 @@ const PHASES = [
   ['memory goes back',  'FLUSHALL ASYNC',             'GET key:__rand_int__'],
 ];
 const REQUESTS = 1_500_000;
-/** Where the columns of the histogram begin, in ms. */
+/** The lower bounds of the histogram columns, in ms. */
 const COLUMNS = [1, 2, 5, 10, 20];
 const EXPLAINED_FROM_MS = 2;
 
@@ -65,7 +65,7 @@ async function runPhases(folder, requests) {
     await runBenchmark(server, requests, ['-c', 4, '-P', 16, ...load.split(' ')]);
     phases.push({ name, from, to: nowUs() });
   }
-  await callOnce(server.port, 'CONFIG', 'SET', 'appendonly', 'no'); // a server does not end amid its first rewrite
+  await callOnce(server.port, 'CONFIG', 'SET', 'appendonly', 'no'); // SHUTDOWN fails during the first rewrite
   await server.stop();
   return phases;
 }

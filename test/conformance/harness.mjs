@@ -1,13 +1,12 @@
 /**
- * One run of a program that starts servers or workers, as Tcl of the suite does: its own process group, a limit, and
- * all that it said.
+ * Runs a program that starts its own servers or workers, with a time limit, and captures its output.
  *
- * The group, because what it starts must not outlive it, however it ends, nor us when we are told to go (`endRuns`).
+ * The program gets its own process group, so its children are killed when it exits or when `endRuns` is called.
  */
 import { spawn } from 'node:child_process';
 import { Missing } from '../../scripts/apt.mjs';
 
-/** For what is on its way when a run ends. A server that left the group may hold the pipe for ever. */
+/** The time allowed for remaining output after the exit. A server that left the group could hold the pipe forever. */
 const LAST_WORDS_MS = 2_000;
 
 const groups = new Set();
@@ -16,7 +15,7 @@ export function endRuns() {
   for (const pid of groups) endGroup(pid);
 }
 
-/** @returns {Promise<{ text: string, timedOut: boolean, seconds: number }>} `hear` is told each piece as it comes */
+/** @returns {Promise<{ text: string, timedOut: boolean, seconds: number }>} `hear` also receives each output chunk */
 export function runGroup(program, args, { cwd, env = process.env, limitMs, hear = () => {} }) {
   const begunAt = performance.now();
   return new Promise((resolve) => {
@@ -48,7 +47,7 @@ export function runGroup(program, args, { cwd, env = process.env, limitMs, hear 
   });
 }
 
-/** The end of a run: `main` gives the exit code; what is missing, or breaks it off, is one failure. */
+/** Runs `main`, which returns the exit code. A missing prerequisite or an exception counts as one failure. */
 export async function finish(main, cleanUp = async () => {}) {
   try {
     process.exitCode = await main();
@@ -66,6 +65,6 @@ function endGroup(pid) {
   try {
     process.kill(-pid, 'SIGKILL');
   } catch {
-    // nobody of that group is left
+    // the group has already exited
   }
 }

@@ -1,13 +1,12 @@
 /**
- * Redis' own cluster suite (`./runtest-cluster`): twenty servers that it starts, kills and restarts itself.
+ * Runs Redis' cluster test suite (`./runtest-cluster`), which starts, kills and restarts twenty servers.
  *
  *    node test/conformance/instances.mjs [--unit 02,10] [--server ours|real|alternate] [--update] [--show] [--keep]
  *
- * Without `--unit` it runs what the list names, with `--update` all. Each unit runs alone with twenty fresh servers
- * and a limit, because a failed check makes the harness leave the unit, and a server that was lost would fail all units
- * behind it. A check that has passed once must pass again: the list is
- * `passing-runtest-cluster.txt`, `…-alternate.txt` for a cluster of both kinds. `npm run conformance -- --cluster`
- * calls it. Ends with `N passed, N failed`; ratchet.mjs says what counts as failed.
+ * By default it runs the units on the baseline; `--update` runs all. Each unit gets new servers and a time limit,
+ * because a failed test aborts the unit and a lost server would fail all later units. The baselines are
+ * `passing-runtest-cluster.txt` and, for a mixed cluster, `…-alternate.txt`. `npm run conformance -- --cluster` calls
+ * this runner. baseline.mjs defines what counts as a failure.
  */
 import { existsSync, mkdirSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
@@ -34,10 +33,10 @@ const { values: options } = parseArgs({
   },
 });
 
-/** Unit 03 draws whom it kills: what has a node in its name differs from run to run, and stays out of the lists. */
+/** Unit 03 kills random nodes, so test names with a node number vary and are kept off the baselines. */
 const isDrawn = (unit, name) => unit === 'cluster/03-failover-loop' && name.includes('#');
 
-/** `tests/cluster` becomes a folder of links with a `tmp` of its own. */
+/** Prepares a work directory in which `tests/cluster` consists of symlinks and its own `tmp`. */
 function layInstances(tests, number, kind) {
   const desk = layDesk(tests, number);
   const cluster = join(desk, 'tests/cluster');

@@ -1,12 +1,12 @@
 /**
- * A server that the suite can start itself: `src/redis-server` of a desk hands its arguments to ours or to Debian's.
+ * Lets the official suite start sextet, by replacing `src/redis-server` in its work directory with a wrapper script.
  *
- *    ours        every server is ours
- *    real        every server is Debian's: what must hold of the harness
- *    alternate   those of odd folders (redis_1, redis_3, …) are Debian's: one cluster of both
+ *    ours        every server is sextet
+ *    real        every server is Debian's Redis, to validate the harness
+ *    alternate   servers in odd directories (redis_1, redis_3, …) are Redis, which gives a mixed cluster
  *
- * The wrapper is `exec`, so that the process id the harness compares is the server's own. The program is a copy of what
- * was built, taken when the desk is laid: a build that runs meanwhile changes nothing in a run of ten minutes.
+ * The wrapper uses `exec`, so the harness sees the server's own pid. It runs a copy of the build, so a concurrent
+ * rebuild does not affect the run.
  */
 import { execFileSync } from 'node:child_process';
 import { chmodSync, cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -16,7 +16,7 @@ import { PROJECT } from '../support/programs.mjs';
 
 export const WRAPPERS = ['ours', 'real', 'alternate'];
 
-/** Puts the wrapper into `desk/src`, in place of the link to Debian's redis-server. */
+/** Installs the wrapper in place of the symlink to Debian's redis-server. */
 export function layServer(desk, kind) {
   const product = join(desk, 'product');
   mkdirSync(product, { recursive: true });
@@ -28,7 +28,7 @@ export function layServer(desk, kind) {
   chmodSync(wrapper, 0o755);
 }
 
-/** Makes the certificates of `./runtest --tls` by its own script, which would look for DH parameters for a minute. */
+/** Generates the certificates for `./runtest --tls`. Predefined DH parameters save the suite's script a minute. */
 export function layCertificates(desk, tests) {
   const folder = join(desk, 'tests/tls');
   mkdirSync(folder, { recursive: true });

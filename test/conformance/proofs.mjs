@@ -1,13 +1,13 @@
 /**
- * What the proofs beside real programs have in common when they are called: which of them run, what they need, and the
- * last line `N passed, N failed`, by which .ci/run counts. The exit code is 0 only if none failed.
+ * The command line of runners that consist of named suites of checks. It selects the suites, verifies prerequisites,
+ * prints `N passed, N failed` for .ci/run, and sets the exit code.
  *
- * `--only a,b` leaves out the others, `--server real` puts redis-server in our place: what fails then is wrong in the
- * check. `--tls` has all servers speak TLS with each other. A proof that cannot go on is one failed check, and the
- * others still run; what is missing fails, too.
+ * `--only a,b` selects suites. `--server real` runs against Redis, to validate the checks themselves. `--tls` enables
+ * TLS between servers. A suite that throws counts as one failed check, and the others still run. A missing prerequisite
+ * is a failure.
  *
- * `--cases N --seed S` runs N of the proofs (all that `--only` names), and N rows of each table of pairings within
- * them. The seed also determines the generated traffic.
+ * `--cases N --seed S` runs N of the suites (or all that `--only` names), and N rows of each table of server pairings
+ * in them. The seed also determines the generated traffic.
  */
 import { parseArgs } from 'node:util';
 import { Missing, needPrograms } from '../../scripts/apt.mjs';
@@ -16,7 +16,7 @@ import { Checks } from './cluster/checks.mjs';
 import { printTotals, SLICE_OPTIONS, sliceOf } from './slice.mjs';
 import { encryptAll } from './tls.mjs';
 
-/** @param {Record<string, (checks: Checks, kind: string, slice: object) => Promise<void>>} proofs by name, in their order */
+/** @param {Record<string, (checks: Checks, kind: string, slice: object) => Promise<void>>} suites by name, in order */
 export async function runProofs(title, programs, proofs) {
   endOn(['SIGINT', 'SIGTERM'], stopAll);
   const sum = await runAll(title, programs, proofs, async (chosen, kind, slice) => {
@@ -29,8 +29,8 @@ export async function runProofs(title, programs, proofs) {
 }
 
 /**
- * The same, all at the same time: for proofs that mostly wait. Each is printed as a whole, in their order. `leave` ends
- * what they have started when the run is broken off.
+ * Runs the suites concurrently, for suites that mostly wait. Their output is printed in order. `leave` cleans up when
+ * the run is interrupted.
  */
 export async function runSideBySide(title, programs, proofs, leave) {
   endOn(['SIGINT', 'SIGTERM'], leave);
@@ -64,7 +64,7 @@ async function runAll(title, programs, proofs, run) {
   const chosen = options.only?.split(',') ?? sliceOf(names, options);
   try {
     const unknown = chosen.find((name) => !names.includes(name));
-    if (unknown !== undefined) throw new Missing(`no proof ${unknown}, only ${names.join(', ')}`);
+    if (unknown !== undefined) throw new Missing(`unknown suite ${unknown}; use one of ${names.join(', ')}`);
     needPrograms(...programs);
     if (options.tls) await encryptAll();
     const all = await run(chosen, options.server, options);
@@ -86,7 +86,7 @@ async function attempt(checks, name, prove) {
     await prove();
   } catch (failure) {
     const { message, stack } = failure;
-    await checks.check(`${name} runs to its end`, () => {
+    await checks.check(`${name} completes without an exception`, () => {
       throw new Error(failure instanceof Missing ? message : stack);
     });
   }

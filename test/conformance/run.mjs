@@ -63,7 +63,7 @@ const SLOW_UNITS = new Map([
   ['unit/hyperloglog', 1],
   ['integration/psync2', 1],
 ]);
-/** Desks of spawned mode: each takes 2,000 ports, and the harness wants those 10,000 above them to be there. */
+/** Work directories in spawned mode. Each takes 2,000 ports, and the harness also needs the ports 10,000 above them. */
 const SPAWNED_DESKS = 16;
 const CLUSTERS_LIMIT_MS = 300_000;
 const INSTANCES_LIMIT_MS = 2_400_000;
@@ -100,10 +100,18 @@ const REAL = join(HERE, `real${mode}.txt`);
 /** Set by SIGTERM. */
 let isOver = false;
 
-/** Runs one unit at a desk: a fresh server, the unit, and the end of the server. */
+/** Runs one unit in a work directory, against a new server. */
 async function runFresh(unit, desk, number, skips) {
   if (isOver)
-    return { unit, passed: [], failed: [], skipped: [], ignored: [], ending: 'SIGTERM came before it', seconds: 0 };
+    return {
+      unit,
+      passed: [],
+      failed: [],
+      skipped: [],
+      ignored: [],
+      ending: 'not started because of SIGTERM',
+      seconds: 0,
+    };
   if (options.spawned) return runSpawned(unit, desk, number, skips);
   const folder = join(desk, 'server');
   rmSync(folder, { recursive: true, force: true });
@@ -133,7 +141,7 @@ async function runFresh(unit, desk, number, skips) {
   }
 }
 
-/** The same where the harness starts the servers: each block of tests its own. */
+/** Runs one unit in spawned mode, where the harness starts a server for each block of tests. */
 async function runSpawned(unit, desk, number, skips) {
   const result = await runUnit({
     desk,
@@ -147,7 +155,7 @@ async function runSpawned(unit, desk, number, skips) {
   return { unit, ...result };
 }
 
-/** All results, in the order of the suite. `jobs` desks take the next unit as they become free. */
+/** Runs the units in `--jobs` parallel work directories, and returns the results in suite order. */
 async function runAll(units, skips, lists, tests) {
   const results = new Map();
   const waiting = [...new Set([...SLOW_UNITS.keys(), ...units])].filter((unit) => units.includes(unit));
@@ -175,7 +183,7 @@ async function takeAllSlots(port) {
   await until(async () => (await callOnce(port, 'CLUSTER', 'INFO')).includes('cluster_state:ok'));
 }
 
-/** `./runtest-cluster` twice: all servers ours, and ours and Debian's in one cluster. */
+/** Runs `./runtest-cluster` twice: with sextet only, and with a mix of sextet and Redis. */
 async function runInstances() {
   let [passed, failed] = [0, 0];
   for (const server of ['ours', 'alternate']) {
@@ -191,7 +199,7 @@ async function runInstances() {
 async function main() {
   if (options.cluster) return runInstances();
   if (options.spawned && Number(options.desk) + Number(options.jobs) > SPAWNED_DESKS)
-    throw new Missing(`spawned mode has the desks 0 to ${SPAWNED_DESKS - 1}: each takes 2,000 ports`);
+    throw new Missing(`spawned mode allows --desk 0 to ${SPAWNED_DESKS - 1}, because each takes 2,000 ports`);
   const tests = getSuite();
   const baseline = readList(isOurs ? PASSING : REAL);
   const reference = readList(REAL);
@@ -247,7 +255,7 @@ function reportNewNames(results, baseline, reasons) {
   if (options.update) writeList(isOurs ? PASSING : REAL, grown(baseline, added), [title]);
 }
 
-/** The checks of cluster/run.mjs, in a process of their own; without their closing line they count as one failure. */
+/** Runs cluster/run.mjs in a child process. A missing summary line counts as one failure. */
 function proveClusters() {
   return proveBy([join(HERE, 'cluster/run.mjs')], CLUSTERS_LIMIT_MS);
 }

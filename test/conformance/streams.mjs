@@ -1,10 +1,10 @@
 /**
- * Random streams of bytes to a redis-server and to ours: the same replies, and the same connections closed?
+ * Sends random byte streams to Redis and sextet, and compares the replies and whether the connection is closed.
  *
  *   node test/conformance/streams.mjs [--count 2000] [--seed 1]
  *
- * Streams are made of whole requests, broken ones and single letters, so that most of them go wrong somewhere. What is
- * known to differ (docs/DIFFERENCES.md, connections) is not among the parts. Ends with `N passed, N failed`.
+ * The streams mix valid requests, malformed requests and single characters, so most contain a protocol error. The known
+ * differences in docs/DIFFERENCES.md are avoided.
  */
 import { parseArgs } from 'node:util';
 import { seeded } from '../golden/seeded.mjs';

@@ -1,12 +1,12 @@
 /**
- * Redis' own test suite, fetched when it is needed and never part of this project.
+ * Fetches Redis' official test suite on demand. The suite is not part of this repository.
  *
- *    .suite/redis-7.0.15/tests        as Debian's source package has it, but for HARNESS_CHANGES
- *    .suite/desk-0/tests/…            links to the above, and a `tmp` of its own
- *    .suite/desk-0/src/redis-cli …    links to Debian's binaries
+ *    .suite/redis-7.0.15/tests        from Debian's source package, with HARNESS_CHANGES applied
+ *    .suite/desk-0/tests/…            symlinks to the above, and a private `tmp`
+ *    .suite/desk-0/src/redis-cli …    symlinks to Debian's binaries
  *
- * A desk is a place where one unit runs. Two units may run side by side at two desks: the harness empties its `tmp`
- * at start and end, so they must not share it.
+ * Each `desk-N` is the work directory of one running unit. Parallel units cannot share one, because the harness empties
+ * its `tmp` at start and end.
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -17,13 +17,13 @@ const SUITE = join(PROJECT, '.suite');
 const UPSTREAM = 'redis-7.0.15';
 const BINARIES = ['redis-server', 'redis-cli', 'redis-benchmark', 'redis-check-aof', 'redis-check-rdb'];
 
-/** Tcl that does something if it is called, over however many blocks, by a test. */
+/** Returns Tcl code that runs `action` if a test is anywhere on the call stack. */
 const whereInTest = (action) =>
   '            for {set l [info frame]} {$l > 0} {incr l -1} {\n' +
   `                if {[dict exists [info frame $l] proc] && [dict get [info frame $l] proc] eq {::test}} {${action}}\n` +
   '            }\n';
 
-/** What we change in the harness, never in a test. Each text must be there exactly once. */
+/** Patches to the harness. Tests are never patched. Each `from` must occur exactly once. */
 const HARNESS_CHANGES = [
   {
     file: 'support/server.tcl',
@@ -75,7 +75,7 @@ const HARNESS_CHANGES = [
   },
 ];
 
-/** Fetches and unpacks the suite unless it is there, and returns the folder of its tests. */
+/** Fetches and unpacks the suite if needed, and returns its test directory. */
 export function getSuite() {
   needPrograms('redis-server', 'redis-cli', 'redis-benchmark', 'tclsh');
   const tests = join(SUITE, UPSTREAM, 'tests');
@@ -84,8 +84,7 @@ export function getSuite() {
   if (existsSync(done) && readFileSync(done, 'utf8') === changes) return tests;
   rmSync(join(SUITE, UPSTREAM), { recursive: true, force: true });
   const unpacked = fetchSource('redis', SUITE);
-  if (unpacked !== UPSTREAM)
-    throw new Missing(`the source package is ${unpacked}; the proof is written for ${UPSTREAM}`);
+  if (unpacked !== UPSTREAM) throw new Missing(`the source package is ${unpacked}, but the runner needs ${UPSTREAM}`);
   for (const change of HARNESS_CHANGES) applyChange(tests, change);
   writeFileSync(done, changes);
   return tests;
@@ -98,7 +97,7 @@ export function unitsOf(tests) {
   return list[1].trim().split(/\s+/);
 }
 
-/** Makes desk `number` anew and returns its folder, the working directory of the harness. */
+/** Recreates work directory `number` and returns its path. */
 export function layDesk(tests, number) {
   const desk = join(SUITE, `desk-${number}`);
   rmSync(desk, { recursive: true, force: true });
@@ -117,6 +116,6 @@ export function layDesk(tests, number) {
 function applyChange(tests, { file, from, to }) {
   const path = join(tests, file);
   const parts = readFileSync(path, 'utf8').split(from);
-  if (parts.length !== 2) throw new Error(`${file}: the text to change is there ${parts.length - 1} times`);
+  if (parts.length !== 2) throw new Error(`${file}: the text to patch occurs ${parts.length - 1} times`);
   writeFileSync(path, parts.join(to));
 }

@@ -1,4 +1,4 @@
-/** What a person reads of a run: one line a unit, with the real server's count beside, and the failures by unit. */
+/** Prints the results of the official suite: one line per unit, next to Redis' count, and the failures. */
 
 /** @param {Map<string, number>} real the names that pass with redis-server */
 export function printTable(results, real) {
@@ -33,7 +33,7 @@ export function printFailures(results) {
   }
 }
 
-/** The failures by what they have in common: an unknown command explains many tests at once. */
+/** Groups the failures by cause. One unknown command can explain many of them. */
 export function printCauses(results) {
   const causes = new Map();
   for (const result of results) {

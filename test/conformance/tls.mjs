@@ -1,9 +1,9 @@
 /**
- * `--tls` of the proofs: all servers speak TLS with each other, on the bus, for replication and for MIGRATE. Clients
- * come in without it as well, so that the same checks hold; those at the other port are in `test/e2e/tls`.
+ * The `--tls` option of the runners. Servers use TLS for the cluster bus, replication and MIGRATE. They also accept
+ * plain clients, so the same checks apply. `test/e2e/tls` covers TLS clients.
  *
- *   port          clients, as ever                tls-port    another one, which nodes tell each other
- *   port + 10000  the bus, as redis-cli expects it, though it belongs to the tls-port by itself
+ *   port          plain clients                   tls-port    a second port, which nodes announce to each other
+ *   port + 10000  the bus, where redis-cli expects it (by default it would follow tls-port)
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,10 +11,10 @@ import { join } from 'node:path';
 import { tsImport } from 'tsx/esm/api';
 import { addSharedConfig, freePort } from '../support/launcher.mjs';
 
-/** Options by which redis-cli speaks TLS, once `encryptAll` was called. */
+/** The TLS options for redis-cli. Empty until `encryptAll` is called. */
 export const clientOptions = [];
 
-/** Makes a certificate that goes with this process: the directives of a server that has it, and a client's options. */
+/** Creates a temporary certificate, and returns the server directives and client options for it. */
 export async function makeCredentials() {
   const { certify, makeAuthority } = await tsImport('../../src/tools/tls/certificates.ts', import.meta.url);
   const authority = makeAuthority('proof', Date.now(), 2);
@@ -32,11 +32,11 @@ export async function makeCredentials() {
   };
 }
 
-/** From now on each server has TLS. */
+/** Enables TLS on every server that starts from now on. */
 export async function encryptAll() {
   const { directives, options } = await makeCredentials();
   clientOptions.push(...options);
-  const secondPorts = new Map(); // who comes back is found where it was
+  const secondPorts = new Map(); // a restarted server keeps its TLS port
   addSharedConfig(async (port) => {
     if (!secondPorts.has(port)) secondPorts.set(port, await freePort());
     return {

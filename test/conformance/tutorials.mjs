@@ -1,15 +1,15 @@
 /**
- * Five public tutorials, followed to the letter with the stock redis-cli: `node test/conformance/tutorials.mjs`.
+ * Follows five public tutorials step by step with redis-cli: `node test/conformance/tutorials.mjs`.
  *
- *   scaling     MEET, ADDSLOTS and REPLICATE by hand, a failover, a fourth shard in and out
- *   passwords   requirepass and masterauth, create, a failover, a shard lost, a slave for a chosen master
- *   terminals   six folders, six terminals
- *   guide       a configuration on one line, nodes.conf shared by six, reshard, CLUSTER FAILOVER, questions
- *   pitfalls    a comment behind a value, no masterauth, ioredis, hash tags
+ *   scaling     manual MEET, ADDSLOTS and REPLICATE, a failover, adding and removing a fourth shard
+ *   passwords   requirepass and masterauth, create, a failover, a lost shard, a replica of a chosen primary
+ *   terminals   six directories, six terminals
+ *   guide       a one-line configuration, a shared nodes.conf, reshard, CLUSTER FAILOVER, the FAQ
+ *   pitfalls    an inline comment, a missing masterauth, ioredis, hash tags
  *
- * Each check names the step of its text. Where a text has a trap, the trap is followed first. What cannot be followed
- * is in the table below, with its reason. They run side by side, since they mostly wait for node timeouts.
- * `--only guide` leaves out the others; `--server real` follows them with redis-server.
+ * Each check is named after its step in the tutorial. A faulty step is first run as written. The table below lists the
+ * skipped steps. The tutorials run concurrently, because they mostly wait for node timeouts. `--only guide` selects
+ * one, and `--server real` runs them against Redis.
  */
 import { runSideBySide } from './proofs.mjs';
 import { clearDesks } from './tutorials/desk.mjs';
@@ -21,16 +21,16 @@ import { proveTerminals } from './tutorials/terminals.mjs';
 
 // biome-ignore format: a table
 const NOT_FOLLOWED = [
-  // text        step                                         why not
+  // tutorial    step                                         reason
   ['scaling',   'download the source and compile it',          'there is nothing to compile: npm ci'],
-  ['scaling',   'redis-trib.rb',                               'named only; redis-cli took its place in Redis 5'],
-  ['passwords', 'slot rebalancing, split brain',               'named only; moves.mjs and test/gossip/traces have them'],
+  ['scaling',   'redis-trib.rb',                               'only mentioned; redis-cli replaced it in Redis 5'],
+  ['passwords', 'slot rebalancing, split brain',               'only mentioned; moves.mjs and test/gossip/traces cover them'],
   ['passwords', 'Bloom filters, distributed locks',            'further reading'],
   ['terminals', 'wget, tar xzf, make',                         'there is nothing to compile: npm ci'],
-  ['terminals', 'open both ports in the firewall',             'one machine; sextet doctor knocks at both'],
+  ['terminals', 'open both ports in the firewall',             'one machine; sextet doctor checks both ports'],
   ['terminals', 'Sentinel, RedisJSON',                         'named as alternatives; neither is here'],
   ['guide',     'pip install redis-py-cluster',                'part of redis-py now, which is used instead'],
-  ['guide',     'Redis Cluster Proxy',                         'another program, given up by its authors'],
+  ['guide',     'Redis Cluster Proxy',                         'a separate, abandoned program'],
   ['pitfalls',  'six machines 10.0.0.1 to 10.0.0.6',           'one machine: 127.0.0.1 instead'],
   ['pitfalls',  'ElastiCache, Redis Cloud, Yandex, redis-shake', 'named only'],
 ];

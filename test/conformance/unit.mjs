@@ -1,19 +1,19 @@
 /**
- * Runs one unit of the suite against one server, and reads what the harness says.
+ * Runs one unit of the official suite against one server, and parses the output of the harness.
  *
  *    [ok]: SET and GET an item (1 ms)            passed
- *    [err]: DEL all keys in tests/unit/…         failed; the lines below say why, up to the next bracket
- *    [exception]: Executing test client: …       the unit ended here
- *    [skip]: …   [ignore]: …                     not run: in the skip list, or tagged as not for this mode
+ *    [err]: DEL all keys in tests/unit/…         failed; the details follow, up to the next bracket
+ *    [exception]: Executing test client: …       the unit was aborted
+ *    [skip]: …   [ignore]: …                     not run: on the skip list, or tagged for another mode
  *
- * `--durable` makes an exception inside a test a failure of that test, so that one unknown command does not end the
- * unit. A unit that says nothing more until its time is over is ended with all its processes.
+ * `--durable` turns an exception in a test into a failure of that test, so one unknown command does not abort the unit.
+ * A unit that exceeds its time limit is killed with all its processes.
  */
 import { runGroup } from './harness.mjs';
 
 /**
- * `port` 0: the harness starts its servers itself, from `basePort` on. `skip` are names the harness leaves out, `flags`
- * more words for it.
+ * With `port` 0, the harness starts its own servers from `basePort` on. `skip` lists test names to skip, and `flags`
+ * are extra arguments for the harness.
  * @returns {Promise<{ passed: string[], failed: { name: string, why: string }[], skipped: string[], ignored: string[],
  *   ending: string, seconds: number }>}
  */
@@ -29,7 +29,7 @@ export async function runUnit({ desk, unit, port, basePort, limitMs, skip, flags
   return { ...heard, seconds };
 }
 
-/** What the harness printed, as lists of names. */
+/** Parses the harness output into lists of test names. */
 export function readOutput(text) {
   const heard = { passed: [], failed: [], skipped: [], ignored: [], ending: '', last: 'none' };
   let failure = null;
@@ -37,7 +37,7 @@ export function readOutput(text) {
   for (const line of text.split('\n')) {
     const mark = /^\[(ok|err|skip|ignore|exception|TIMEOUT)\]: (.*)$/.exec(line);
     if (line.includes('The End')) isWhole = true;
-    if (line.startsWith('*** [err]')) break; // the summary repeats what was said
+    if (line.startsWith('*** [err]')) break; // the summary repeats the failures
     if (!mark) {
       if (/^\[[0-9a-z/ ]+\]:/i.test(line) || isWhole) failure = null;
       if (failure) failure.why += `${line}\n`;
@@ -56,7 +56,9 @@ export function readOutput(text) {
   return heard;
 }
 
-/** The same for `./runtest-cluster`: lines `12:01:02> name: OK`. Progress output (dots, W) may precede the OK. */
+/**
+ * Parses the output of `./runtest-cluster`: lines `12:01:02> name: OK`. Progress output (dots, W) may precede the OK.
+ */
 export function readInstances(text) {
   const passed = [];
   const failed = [];
@@ -78,7 +80,7 @@ export function readInstances(text) {
   return { passed, failed };
 }
 
-/** Names hold colons and what a check prints follows its name: the name ends at the last `: ` in front of that. */
+/** Extracts the test name, which ends at the first `: ` after the timestamp. */
 function nameOf(line) {
   const rest = line.slice('12:01:02> '.length).replace(/: OK$/, ': ');
   const at = rest.indexOf(': ');

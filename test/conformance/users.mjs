@@ -1,17 +1,17 @@
 /**
- * `--users` of the proofs: nobody comes in without a name, and each may do only what it is there for.
+ * The `--users` option of the runners: disables the default user and defines ACL users with minimal permissions.
  *
- *   client      writes and reads keys that begin with a hash tag, waits for replicas, asks who serves a slot
- *   replica     copies: what a node is to its primary (`masteruser`)
- *   operator    everything: redis-cli of the proof
+ *   client      reads and writes keys that start with a hash tag, and may use WAIT and CLUSTER SLOTS
+ *   replica     the `masteruser` of replicas
+ *   operator    all permissions, for the runner's redis-cli
  */
 import { randomBytes } from 'node:crypto';
 import { Client } from '../support/client.mjs';
 import { addSharedConfig } from '../support/launcher.mjs';
 
-/** The arguments of AUTH for clients, once `limitAll` was called. */
+/** The AUTH arguments for clients. Empty until `limitAll` is called. */
 const clientLogin = [];
-/** Options by which redis-cli comes in as the operator, once `limitAll` was called. */
+/** The redis-cli options that authenticate as the operator. Empty until `limitAll` is called. */
 export const operatorOptions = [];
 
 /** Opens a connection, logged in as `client` if users are limited. */
@@ -21,7 +21,7 @@ export function connectClient(port) {
   return client;
 }
 
-/** From now on each server knows these users alone. */
+/** Defines these users on every server that starts from now on. */
 export function limitAll() {
   const [client, replica, operator] = Array.from({ length: 3 }, () => randomBytes(16).toString('hex'));
   clientLogin.push('client', client);

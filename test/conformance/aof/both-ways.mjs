@@ -1,13 +1,13 @@
 /**
- * Two servers, one folder: what one wrote, alive and rewritten under commands, the other loads to the same keys.
+ * Checks that sextet and Redis load each other's AOF, including one that was rewritten under load.
  *
  *    npx tsx test/conformance/aof/both-ways.mjs [rounds] [first seed]      ends with "N passed, N failed"
  *
  *    ours ── random commands, BGREWRITEAOF, commands ──▶ appendonlydir ──▶ redis-check-aof ──▶ redis-server
  *    redis-server ── the same ────────────────────────▶ appendonlydir ──────────────────────▶ ours
  *
- * In each round the base is an RDB or commands, timestamps are noted or not, and the server ends by SHUTDOWN or by a
- * kill. DEBUG DIGEST must say the same at both.
+ * Each round randomly picks the RDB preamble, timestamp annotations, and SHUTDOWN or SIGKILL. DEBUG DIGEST must match
+ * on both servers.
  */
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
@@ -55,7 +55,7 @@ async function end({ server, client }, how) {
   await server.stop('SIGKILL');
 }
 
-/** What is wrong, or ''. */
+/** Returns a description of the failure, or '' on success. */
 async function oneWay(from, to, seed) {
   const chance = seeded(seed);
   const folder = mkdtempSync(join(tmpdir(), 'aof-ways-'));
@@ -64,13 +64,13 @@ async function oneWay(from, to, seed) {
     const config = {
       'aof-use-rdb-preamble': chance() < 0.5 ? 'yes' : 'no',
       'aof-timestamp-enabled': chance() < 0.5 ? 'yes' : 'no',
-      'rdb-key-save-delay': '200', // so that commands come while the base is written
+      'rdb-key-save-delay': '200', // lets commands arrive while the base file is written
       appendfsync: chance() < 0.5 ? 'always' : 'everysec',
     };
     const writer = await open(from, folder, config);
     await writer.client.call('DEBUG', 'SET-ACTIVE-EXPIRE', '0');
     await fill(writer.client, chance);
-    // A sorted set that redis-server wrote as commands is not always what it was: its word for it is what it loads.
+    // Redis' command rewrite does not always preserve a sorted set exactly, so the reference is what Redis reloads.
     if (from === 'real') await writer.client.call('DEBUG', 'LOADAOF');
     const written = await writer.client.call('DEBUG', 'DIGEST');
     await end(writer, chance() < 0.5 ? 'kill' : 'shutdown');

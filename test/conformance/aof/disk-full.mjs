@@ -1,10 +1,11 @@
 /**
- * A disk that is full: the files of before stay whole, clients hear why they may not write, and all is well again once
- * there is room. On a tmpfs of 8 MiB, so it needs root on Linux; .ci does not run it.
+ * Checks the behaviour on a full disk: existing files stay intact, clients get an error that explains why writes fail,
+ * and the server recovers when space is freed. It mounts an 8 MiB tmpfs, so it needs root on Linux and CI does not run
+ * it.
  *
  *    node test/conformance/aof/disk-full.mjs [--only rdb,everysec,always] [--server real]
  *
- *    SET, SAVE or BGREWRITEAOF ▸ a filler takes all the room ▸ what fails, in which words ▸ filler away ▸ what works
+ *    write and save ▸ fill the disk ▸ check the errors ▸ free the space ▸ check the recovery
  */
 import { spawnSync } from 'node:child_process';
 import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
@@ -30,7 +31,10 @@ await runProofs('disk-full', ['mount', 'umount'], {
 async function onSmallDisk(checks, kind, config, prove) {
   const disk = mkdtempSync(join(tmpdir(), 'disk-full-'));
   const filler = join(disk, 'filler');
-  expect(spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=8m', 'tmpfs', disk]).status === 0, 'a tmpfs needs root');
+  expect(
+    spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=8m', 'tmpfs', disk]).status === 0,
+    'mounting a tmpfs needs root',
+  );
   const start = () => startServer({ kind, config: { ...config, dir: disk } });
   let server = await start();
   try {
@@ -41,7 +45,7 @@ async function onSmallDisk(checks, kind, config, prove) {
         const client = new Client(server.port);
         const answer = String(await client.callRaw(...line.split(' ')).catch(() => CLOSED));
         client.close();
-        expect(answer.includes(reply), `${line.slice(0, 40)} was answered ${answer.slice(0, 200)}`);
+        expect(answer.includes(reply), `${line.slice(0, 40)} replied ${answer.slice(0, 200)}`);
       },
       untilInfo: async (...fields) => {
         const info = () => callOnce(server.port, 'INFO', 'persistence');
@@ -71,7 +75,7 @@ function fill(path) {
   }
 }
 
-/** Each file's bytes, by its path. */
+/** Returns the contents of each file by name. */
 function filesOf(disk) {
   const entries = readdirSync(disk, { recursive: true, withFileTypes: true });
   const files = entries.filter((entry) => entry.isFile() && entry.name !== 'filler');
@@ -84,19 +88,19 @@ async function proveRdb(checks, { disk, says, untilInfo, fill: fillUp, makeRoom,
   const before = filesOf(disk).get('dump.rdb');
   fillUp();
   await says(`SET big ${BIG}`, '+OK');
-  await checks.check('SAVE fails, dump.rdb stays as it is, and nothing else lies there', async () => {
+  await checks.check('SAVE fails, keeps dump.rdb and leaves no temporary file', async () => {
     await says('SAVE', '-ERR');
     const now = filesOf(disk);
     expect(now.size === 1 && now.get('dump.rdb') === before, [...now.keys()].join(' '));
   });
-  await checks.check('BGSAVE fails, and clients are told MISCONF', async () => {
+  await checks.check('BGSAVE fails, and writes get a MISCONF error', async () => {
     await says('BGSAVE', '+Background saving started');
     await untilInfo('rdb_bgsave_in_progress:0', 'rdb_last_bgsave_status:err');
     await says('SET x 1', '-MISCONF Redis is configured to save RDB snapshots');
-    expect(filesOf(disk).get('dump.rdb') === before, 'dump.rdb is another one');
+    expect(filesOf(disk).get('dump.rdb') === before, 'dump.rdb has changed');
   });
   makeRoom();
-  await checks.check('with room again it works, and a restart has all of it', async () => {
+  await checks.check('after space is freed, saving works and a restart loads all keys', async () => {
     await says('BGSAVE', '+Background saving started');
     await untilInfo('rdb_bgsave_in_progress:0', 'rdb_last_bgsave_status:ok');
     await says('SET x 1', '+OK');
@@ -113,18 +117,18 @@ async function proveEverysec(checks, { disk, says, untilInfo, fill: fillUp, make
   await untilInfo(...REWRITE_DONE);
   const manifest = filesOf(disk).get('appendonly.aof.manifest');
   fillUp();
-  await checks.check('what cannot be written keeps clients from writing more', async () => {
+  await checks.check('after a failed AOF write, further writes get a MISCONF error', async () => {
     await says(`SET big ${BIG}`, '+OK');
     await untilInfo('aof_last_write_status:err');
     await says('SET x 1', `-MISCONF Errors writing to the AOF file: ${NO_ROOM}`);
     await says('GET a', '1');
   });
-  await checks.check('no rewrite begins, and the manifest stays', async () => {
+  await checks.check('BGREWRITEAOF fails and keeps the manifest', async () => {
     await says('BGREWRITEAOF', "-ERR Can't execute an AOF background rewriting");
-    expect(filesOf(disk).get('appendonly.aof.manifest') === manifest, 'the manifest is another one');
+    expect(filesOf(disk).get('appendonly.aof.manifest') === manifest, 'the manifest has changed');
   });
   makeRoom();
-  await checks.check('with room again all is written, and a restart has it', async () => {
+  await checks.check('after space is freed, the AOF buffer is flushed and a restart loads all keys', async () => {
     await untilInfo('aof_last_write_status:ok', 'aof_buffer_length:0');
     await says('SET x 2', '+OK');
     await says('BGREWRITEAOF', '+Background');
@@ -140,11 +144,11 @@ async function proveEverysec(checks, { disk, says, untilInfo, fill: fillUp, make
 async function proveAlways(checks, { says, fill: fillUp, makeRoom, again }) {
   await says('SET a 1', '+OK');
   fillUp();
-  await checks.check('nothing is acknowledged that is not on disk: the server ends', async () => {
+  await checks.check('the server exits instead of acknowledging a write that is not on disk', async () => {
     await says(`SET big ${BIG}`, CLOSED);
   });
   makeRoom();
-  await checks.check('it starts again, with what it had acknowledged', async () => {
+  await checks.check('a restart loads exactly the acknowledged writes', async () => {
     await again();
     await says('GET a', '1');
     await says('STRLEN big', ':0');

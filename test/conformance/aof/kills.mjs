@@ -1,13 +1,13 @@
 /**
- * A server under writers is killed again and again: what was acknowledged is there when it comes back.
+ * Repeatedly kills a server under write load, and checks that acknowledged writes survive the restart.
  *
  *    node test/conformance/aof/kills.mjs [--rounds 20] [--seed 1] [--fsync always|everysec] [--server ours|real]
  *
- *    writers ── RPUSH list n, a few at a time ──▶ server, BGREWRITEAOF now and then ── kill -9 ──▶ start ──▶ each list
+ *    writers ── RPUSH list n ──▶ server (with occasional BGREWRITEAOF) ── SIGKILL ──▶ restart ──▶ check each list
  *
- * Each writer counts upwards in a list of its own. Afterwards a list must be 1, 2, 3 … without a gap, and with `always`
- * as long as was acknowledged, at least. With `everysec` a write waits while a sync runs, so up to two seconds may be
- * missing: the worst is printed. Exit code 0 only if all of it held.
+ * Each writer appends 1, 2, 3 … to its own list, so a list must have no gaps. With `always`, every acknowledged write
+ * must be present. With `everysec`, a write can wait for a running fsync, so up to two seconds may be lost. The largest
+ * loss is printed.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -35,7 +35,7 @@ const { values: options } = parseArgs({
   },
 });
 
-/** Counts upwards until its line ends; remembers when each number was acknowledged. */
+/** Appends increasing numbers until the connection closes, and records when each one was acknowledged. */
 class Writer {
   constructor(port, name) {
     this.line = new Client(port);
@@ -70,7 +70,7 @@ const config = {
 const start = () => startServer({ kind: options.server, dir: folder, config });
 const random = seeded(wholeNumber(options.seed));
 
-/** One life of the server; how long ago, when it was killed, the oldest write that is missing was acknowledged. */
+/** Starts the server, kills it under load, and reports the lost writes and the age of the oldest one. */
 async function round(number) {
   const server = await start();
   const operator = new Client(server.port);
@@ -101,7 +101,7 @@ async function check(writers, killedAt) {
     outcome.lossMs = Math.max(outcome.lossMs, killedAt - acknowledgedAt[found.length + 1]);
   }
   line.close();
-  await server.stop('SIGKILL'); // what it had loaded is there again as well
+  await server.stop('SIGKILL'); // the loaded data is still in the AOF
   return outcome;
 }
 

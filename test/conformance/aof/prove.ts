@@ -1,7 +1,6 @@
 /**
- * Proves the append-only file with the real thing: what redis-server wrote we read and run, what we write it loads, and
- * DEBUG DIGEST says the same on both sides; redis-check-aof approves of every file of ours, and says of damaged ones
- * what `sextet check-aof` says.
+ * Checks the AOF codec against Redis. Each server must load the other's files with the same DEBUG DIGEST,
+ * redis-check-aof must accept sextet's files, and `sextet check-aof` must report corrupt files as redis-check-aof does.
  *
  *   npx tsx test/conformance/aof/prove.ts [rounds] [first seed]        ends with "N passed, N failed"
  */
@@ -74,7 +73,7 @@ async function rewrite(server: RealServer): Promise<void> {
   await until(async () => (await server.ask('INFO', 'persistence')).includes('aof_rewrite_in_progress:0'));
 }
 
-/** Runs the files of a manifest, fed in random pieces. */
+/** Replays the files of a manifest, fed in chunks of random size. */
 function loadFolder(folder: string, chance: Chance): CommandRunner {
   const server = emptyServer();
   const found = parseManifest(readFileSync(join(folder, MANIFEST)));
@@ -90,7 +89,7 @@ function loadFolder(folder: string, chance: Chance): CommandRunner {
 function loadRdb(server: CommandRunner, bytes: Uint8Array): void {
   const loader = new RdbLoader(server.engine, { checksum: true, now: server.now, isPrimary: true });
   const fed = loader.feed(bytes);
-  if (fed.kind !== 'done') throw new Error(fed.kind === 'broken' ? fed.reason : 'the base ended too early');
+  if (fed.kind !== 'done') throw new Error(fed.kind === 'broken' ? fed.reason : 'the base file is truncated');
 }
 
 function runCommands(server: CommandRunner, bytes: Uint8Array, chance: Chance): void {
@@ -100,12 +99,12 @@ function runCommands(server: CommandRunner, bytes: Uint8Array, chance: Chance): 
   run(server, commands);
 }
 
-/** What a transaction queues runs in its turn. */
+/** Skips MULTI and EXEC, so queued commands run directly. */
 function run(server: CommandRunner, commands: readonly Command[]): void {
   for (const command of commands) if (!['MULTI', 'EXEC'].includes(String(command[0]))) server.runBytes(command);
 }
 
-/** A folder as a rewrite of ours leaves it: a base, commands behind it, and a manifest. */
+/** Writes the directory that a sextet rewrite produces: a base file, an incremental file and a manifest. */
 function writeFolder(folder: string, server: CommandRunner, form: 'rdb' | 'aof', later: readonly Command[]): void {
   const manifest = withNewIncr(withNewBase(EMPTY_MANIFEST, NAME, form), NAME);
   const [base, incr] = partsToLoad(manifest).map(({ name }) => join(folder, FOLDER, name)) as [string, string];
@@ -126,12 +125,12 @@ async function inFolder<T>(run: (folder: string) => Promise<T>): Promise<T> {
   }
 }
 
-/** Redis itself does not get -0 back from its commands: ZADD makes 0 of it, as long as the sorted set is small. */
+/** Redis does not preserve -0 through ZADD: a listpack-encoded sorted set stores it as 0. */
 function withoutMinusZero(commands: readonly Command[]): Command[] {
   return commands.map((command) => command.map((word) => (word === '-0' ? '0' : word)));
 }
 
-// ── files that are whole ────────────────────────────────────────────────────
+// ── Valid files ─────────────────────────────────────────────────────────────
 
 async function proveTheirs(seed: number, commands: Command[]): Promise<CommandRunner> {
   const preamble = seed % 2 === 0 ? 'yes' : 'no';
@@ -149,7 +148,7 @@ async function proveTheirs(seed: number, commands: Command[]): Promise<CommandRu
       ...[...AOF_ON, '--aof-use-rdb-preamble', preamble, '--aof-timestamp-enabled', stamps],
     );
     const loaded = loadFolder(folder, seeded(seed));
-    proved(`seed ${seed}: digest of their files`, digestOf(loaded), expected);
+    proved(`seed ${seed}: digest of the files written by Redis`, digestOf(loaded), expected);
     return loaded;
   });
 }
@@ -162,24 +161,26 @@ async function proveOurs(seed: number, server: CommandRunner, form: 'rdb' | 'aof
     const check = spawnSync('redis-check-aof', [join(folder, MANIFEST)], { encoding: 'latin1' });
     proved(`seed ${seed}: redis-check-aof of a base in ${form} form`, '0', `${check.status}`);
     const digest = await withRealServer(folder, async (real) => text(await real.ask('DEBUG', 'DIGEST')), ...AOF_ON);
-    proved(`seed ${seed}: digest of our files, base in ${form} form`, digestOf(server), digest);
-    proved(`seed ${seed}: digest of our files, read here`, digestOf(loadFolder(folder, seeded(seed))), digest);
+    proved(`seed ${seed}: digest of sextet's files in Redis, base in ${form} form`, digestOf(server), digest);
+    proved(`seed ${seed}: digest of sextet's files in sextet`, digestOf(loadFolder(folder, seeded(seed))), digest);
   });
 }
 
-// ── files that are damaged ──────────────────────────────────────────────────
+// ── Corrupt files ───────────────────────────────────────────────────────────
 
-/** What both say, without what check-rdb says of a preamble and without our table. Lines are counted on by redis, and
- *  bytes that do not print go to the terminal as they are. */
+/**
+ * Normalizes the output of both checkers. Drops the RDB preamble report, sextet's table and the line numbers that Redis
+ * accumulates across files, and escapes unprintable bytes.
+ */
 function common(said: string, folder: string, path: string): string {
   const shown = said.replaceAll("got: '\n'", "got: '\\x0a'");
-  const known = shown.replaceAll(/got: 00..$/gm, 'got: 00'); // behind the end of a line it shows what was there before
+  const known = shown.replaceAll(/got: 00..$/gm, 'got: 00'); // Redis prints stale buffer contents here
   const counted = path === MANIFEST ? known.replaceAll(/ok_up_to_line=\d+/g, '') : known;
   const lines = counted.replaceAll(folder, 'FOLDER').split('\n').map(printable);
   return lines.filter((line) => !/^(\[|\s|---|$)/.test(line)).join('\n');
 }
 
-/** Damages that redis-check-aof does not call damages, though redis-server loads no such file. */
+/** Corruption that redis-check-aof misses, although redis-server refuses to load such a file. */
 const OURS_ALONE = ['Expected a command of at least one argument', 'Reached EOF before the end of an annotation'];
 
 async function proveVerdict(seed: number, folder: string, path: string, options: readonly string[]): Promise<void> {

@@ -1,11 +1,11 @@
 /**
- * A cluster built by hand, as the common tutorials do: config files, CLUSTER MEET, ADDSLOTS, REPLICATE, then keys.
+ * Builds a cluster manually, as common tutorials do: config files, CLUSTER MEET, ADDSLOTS and REPLICATE, then keys.
  *
- *   6379 ─▶ 0-5000        6380 ─▶ 5001-10000        6381 ─▶ 10001-16383        (free ports stand for these)
+ *   6379 ─▶ 0-5000        6380 ─▶ 5001-10000        6381 ─▶ 10001-16383        (the test uses free ports)
  *   6479 replica          6480 replica              6481 replica
  *
- * Six config files lie in one folder and are started from there into the background; each names its own nodes.conf,
- * log and dump. Rows follow the order in which a reader of such a tutorial types them.
+ * The six nodes are daemonized from one directory, each with its own nodes.conf, log and RDB file. The checks follow
+ * the order of the tutorials' steps.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -36,7 +36,7 @@ export async function proveByHand(checks, kind) {
   });
 }
 
-/** A node in the background, known by its files only. */
+/** A daemonized node, tracked through its pid file and log. */
 class HandNode {
   id = '';
 
@@ -78,7 +78,7 @@ class HandNode {
     return existsSync(path) ? Number(readFileSync(path, 'utf8')) : 0;
   }
 
-  /** Sends the signal and waits until the process is gone; by force when it does not go. */
+  /** Sends the signal and waits for the exit. Uses SIGKILL if the process does not exit in time. */
   async end(signal) {
     const { pid } = this;
     if (!isAlive(pid)) return;
@@ -97,7 +97,7 @@ function isAlive(pid) {
 }
 
 async function startAll(checks, nodes) {
-  const started = await checks.check('six config files in one folder start six nodes in the background', () =>
+  const started = await checks.check('six config files in one directory start six daemonized nodes', () =>
     Promise.all(nodes.map((node) => node.start())).then(() => {}),
   );
   if (!started) return false;
@@ -107,7 +107,7 @@ async function startAll(checks, nodes) {
       expectMatch(out.trim(), new RegExp(`^\\S+-server 127\\.0\\.0\\.1:${port} \\[cluster\\]$`), 'ps');
     }
   });
-  await checks.check('CLUSTER NODES of a lone node: no address yet, no slots', async () => {
+  await checks.check('CLUSTER NODES of a new node shows no IP address and no slots', async () => {
     for (const node of nodes) {
       const line = await cli(node.port, 'cluster', 'nodes');
       const bus = node.port + 10_000;
@@ -115,17 +115,17 @@ async function startAll(checks, nodes) {
       node.id = line.slice(0, 40);
     }
   });
-  await checks.check('the log says who it is, and that it is ready', () => {
+  await checks.check('the log shows the node ID and that the node is ready', () => {
     for (const node of nodes) {
       expectMatch(node.log(), new RegExp(`^\\d+:M .* \\* No cluster configuration found, I'm ${node.id}$`, 'm'), 'log');
       expectMatch(node.log(), /^\d+:M \d\d \w{3} \d{4} \d\d:\d\d:\d\d\.\d{3} \* Ready to accept connections$/m, 'log');
-      expect(existsSync(join(node.folder, `node-${node.port}.conf`)), 'its cluster-config-file is not there');
+      expect(existsSync(join(node.folder, `node-${node.port}.conf`)), 'the cluster-config-file is missing');
     }
   });
-  await checks.check('addslots with a busy slot among free ones is refused, and takes none', async () => {
+  await checks.check('ADDSLOTS assigns no slot if one of them is busy', async () => {
     const { port } = nodes[3];
     expectSame(await cli(port, 'cluster', 'addslots', '5002'), 'OK', 'addslots 5002');
-    expectSame(await cli(port, 'cluster', 'addslots', '5001', '5002'), 'ERR Slot 5002 is already busy', 'a busy one');
+    expectSame(await cli(port, 'cluster', 'addslots', '5001', '5002'), 'ERR Slot 5002 is already busy', 'a busy slot');
     expectSame((await clusterInfo(port)).cluster_slots_assigned, '1', 'assigned');
     expectSame(await cli(port, 'cluster', 'delslots', '5002'), 'OK', 'delslots 5002');
   });
@@ -135,15 +135,15 @@ async function startAll(checks, nodes) {
 async function meet(checks, nodes) {
   const [first, ...others] = nodes;
   const deadPort = await freePort();
-  await checks.check('MEET: each once, one a second time, one where nobody listens: OK each time', async () => {
+  await checks.check('MEET replies OK, also when repeated and for an unreachable address', async () => {
     for (const port of [...others.map((node) => node.port), others[1].port, deadPort])
       expectSame(await cli(first.port, 'cluster', 'meet', '127.0.0.1', port), 'OK', `meet ${port}`);
   });
-  await checks.check('the dead address is shown as in handshake', async () => {
+  await checks.check('the unreachable address has the handshake flag', async () => {
     const row = (await clusterNodes(first.port)).find(({ address }) => address.includes(`:${deadPort}@`));
     expect(row?.flags.includes('handshake'), row?.line ?? 'there is no such line');
   });
-  await checks.check('all six know all six as primaries, each in its own epoch; the dead one is gone', () =>
+  await checks.check('all nodes see six primaries with distinct epochs, and the handshake entry is gone', () =>
     until(
       async () => {
         const views = await Promise.all(nodes.map(({ port }) => clusterNodes(port)));
@@ -152,7 +152,7 @@ async function meet(checks, nodes) {
       { timeoutMs: WAIT_MS, describe: () => cli(first.port, 'cluster', 'nodes') },
     ),
   );
-  await checks.check('a MEET without a port, and one with a strange one, are refused', async () => {
+  await checks.check('MEET rejects a missing or invalid port', async () => {
     expectSame(
       await cli(first.port, 'cluster', 'meet', '127.0.0.1'),
       "ERR wrong number of arguments for 'cluster|meet' command",
@@ -161,7 +161,7 @@ async function meet(checks, nodes) {
     expectSame(
       await cli(first.port, 'cluster', 'meet', '127.0.0.1', '70000'),
       'ERR Invalid node address specified: 127.0.0.1:70000',
-      'a strange one',
+      'an invalid port',
     );
   });
 }
@@ -174,7 +174,7 @@ function isFullMesh(rows) {
 }
 
 async function assignSlots(checks, nodes) {
-  await checks.check('cluster_state is fail before', async () => {
+  await checks.check('cluster_state is fail until the slots are assigned', async () => {
     expectSame((await clusterInfo(nodes[0].port)).cluster_state, 'fail', 'cluster_state');
     expectSame(await cli(nodes[0].port, 'get', 'name'), 'CLUSTERDOWN Hash slot not served', 'get name');
   });
@@ -183,7 +183,7 @@ async function assignSlots(checks, nodes) {
       const { all } = await run('bash', ['-c', `redis-cli -p ${nodes[i].port} cluster addslots {${range}}`]);
       expectSame(all.trim(), 'OK', 'redis-cli');
     });
-  await checks.check('cluster info: ok, 16384 assigned, 16384 ok, everywhere', () =>
+  await checks.check('CLUSTER INFO on every node reports state ok and 16384 slots', () =>
     until(
       async () => {
         const infos = await Promise.all(nodes.map(({ port }) => clusterInfo(port)));
@@ -195,18 +195,18 @@ async function assignSlots(checks, nodes) {
       { timeoutMs: WAIT_MS, describe: () => cli(nodes[0].port, 'cluster', 'info') },
     ),
   );
-  await checks.check('the slots are shown behind their owners', async () => {
+  await checks.check('CLUSTER NODES lists each slot range with its owner', async () => {
     const rows = await clusterNodes(nodes[5].port);
     for (const [i, range] of RANGES.entries())
       expectSame(rows.find(({ id }) => id === nodes[i].id).slots, [range.replace('..', '-')], nodes[i].port);
   });
-  await checks.check('the log says "Cluster state changed: ok"', () => {
+  await checks.check('the log contains "Cluster state changed: ok"', () => {
     for (const node of nodes) expectMatch(node.log(), /^\d+:M .* # Cluster state changed: ok$/m, String(node.port));
   });
 }
 
 async function makeReplicas(checks, nodes) {
-  await checks.check('cluster replicate: three nodes are replicas, as all see', async () => {
+  await checks.check('after CLUSTER REPLICATE, every node sees three replicas', async () => {
     for (let i = 0; i < 3; i++)
       expectSame(await cli(nodes[i + 3].port, 'cluster', 'replicate', nodes[i].id), 'OK', `at ${nodes[i + 3].port}`);
     await until(
@@ -222,9 +222,9 @@ async function makeReplicas(checks, nodes) {
       { timeoutMs: WAIT_MS, describe: () => cli(nodes[0].port, 'cluster', 'nodes') },
     );
   });
-  await checks.check('a primary with slots is no replica', async () => {
+  await checks.check('CLUSTER REPLICATE is rejected on a primary with slots', async () => {
     const answer = await cli(nodes[0].port, 'cluster', 'replicate', nodes[1].id);
-    expectSame(answer, 'ERR To set a master the node must be empty and without assigned slots.', 'its answer');
+    expectSame(answer, 'ERR To set a master the node must be empty and without assigned slots.', 'the reply');
   });
 }
 
@@ -238,36 +238,36 @@ async function useKeys(checks, nodes) {
     ])
       expectSame(await cli(ports[0], 'cluster', 'keyslot', key), slot, key);
   });
-  await checks.check('redis-cli -c tells where it was sent, and follows', async () => {
+  await checks.check('redis-cli -c prints and follows redirects', async () => {
     const { out } = await typeInto(ports[0], ['set name huey', 'set fruits apple', 'get name', 'get fruits']);
     const sent = (slot, i) => `-> Redirected to slot [${slot}] located at 127.0.0.1:${ports[i]}`;
     expectSame(
       out.trimEnd().split('\n'),
       [sent(5798, 1), 'OK', sent(14943, 2), 'OK', sent(5798, 1), 'huey', sent(14943, 2), 'apple'],
-      'what it printed',
+      'the output',
     );
   });
-  await checks.check('without -c the answer is MOVED', async () => {
+  await checks.check('without -c the reply is MOVED', async () => {
     expectSame(await cli(ports[0], 'get', 'name'), `MOVED 5798 127.0.0.1:${ports[1]}`, 'get name');
   });
-  await checks.check('a replica answers KEYS * itself, and sends a reader on to its primary', async () => {
+  await checks.check('a replica serves KEYS * and redirects GET to its primary', async () => {
     const { out } = await typeInto(ports[4], ['keys *', 'get name']);
     const lines = out.trimEnd().split('\n');
     expectSame(lines.slice(-2), [`-> Redirected to slot [5798] located at 127.0.0.1:${ports[1]}`, 'huey'], 'get name');
     expect(!lines.slice(0, -2).some((line) => line.startsWith('->')), 'KEYS was redirected');
     return `KEYS * said ${JSON.stringify(lines.slice(0, -2).join(' '))}`;
   });
-  await checks.check('a replica refuses to write', async () => {
+  await checks.check('a replica redirects writes to its primary', async () => {
     expectSame(await cli(ports[4], 'set', 'name', 'dewey'), `MOVED 5798 127.0.0.1:${ports[1]}`, 'set name');
   });
 }
 
-/** What the others say when a primary goes; and that it has its place when it is back. */
+/** Kills a primary and checks the logs of the other nodes. */
 async function loseOne(checks, nodes) {
   const lost = nodes[1];
   const others = nodes.filter((node) => node !== lost);
   await lost.end('SIGKILL');
-  await checks.check('a primary is killed: the logs say who failed, and that somebody said so', async () => {
+  await checks.check('after a primary is killed, the other nodes log its failure', async () => {
     const marked = `Marking node ${lost.id} as failing (quorum reached).`;
     const heard = new RegExp(`^\\d+:[MS] .* \\* FAIL message received from [0-9a-f]{40} about ${lost.id}$`, 'm');
     await until(() => others.every((node) => node.log().includes(marked) || heard.test(node.log())), {
@@ -276,7 +276,7 @@ async function loseOne(checks, nodes) {
     });
     expect(
       others.some((node) => heard.test(node.log())),
-      'nobody logged a FAIL message',
+      'no node logged a FAIL message',
     );
     return others.map((node) => (heard.test(node.log()) ? 'heard' : 'marked')).join(' ');
   });

@@ -1,22 +1,22 @@
 /**
- * What a proof is made of: named checks that print `ok` or `failed`.
+ * Named checks that print `ok` or `failed`.
  *
- * A check that fails does not stop the proof, so that one run tells all that is wrong. A step without which nothing
- * after it makes sense (a server does not start) throws, and the proof ends there with one failed check.
+ * A failed check does not stop the run, so one run reports all failures. If a required step fails (for example, a
+ * server does not start), it throws and counts as one failed check.
  */
 import { TimeoutError } from '../../support/until.mjs';
 
-/** Of a longer line only so much is shown: a rebalance draws a `#` for each slot. */
+/** Longer lines are truncated. A rebalance prints one `#` per slot. */
 const LINE_MAX = 300;
 
-/** A check found something else than it should. The message says what. */
+/** An assertion failure in a check. */
 export class Unexpected extends Error {}
 
 export class Checks {
   passed = 0;
   failed = 0;
 
-  /** `say` takes the lines: proofs that run side by side print one after the other. */
+  /** `say` receives the output lines, so that concurrent suites can buffer them. */
   constructor(say = (line) => console.log(line)) {
     this.say = say;
   }
@@ -25,7 +25,7 @@ export class Checks {
     this.say(`\n${text}`);
   }
 
-  /** Runs one check; `run` throws, or returns a text to print behind the name, or nothing. */
+  /** Runs one check. `run` throws on failure, and may return a note to print after the name. */
   async check(name, run) {
     const begunAt = performance.now();
     try {
@@ -44,7 +44,7 @@ export class Checks {
   }
 }
 
-/** @throws unless `holds`; `what` says what was found instead. */
+/** @throws if `holds` is false, with `what` as the message. */
 export function expect(holds, what) {
   if (!holds) throw new Unexpected(what);
 }

@@ -1,8 +1,8 @@
 /**
- * `redis-cli --cluster create` makes one cluster of six nodes with plain config files, and finds it well.
+ * Checks that `redis-cli --cluster create` builds a healthy cluster of three primaries and three replicas.
  *
- * Three primaries and three replicas; then `--cluster check`, `info` and `call` asked of each node, and a thousand keys
- * through redis-cli -c and as many through python3-redis.
+ * Then runs `--cluster check`, `info` and `call` on each node, and writes 1,000 keys each through redis-cli -c and
+ * python3-redis.
  */
 import { until } from '../../support/until.mjs';
 import { cli, clusterNodes, clusterSlots, inFolder, run, startNodes, untilOk } from './nodes.mjs';
@@ -20,7 +20,7 @@ export async function proveCreate(checks, kind) {
     const nodes = await startNodes(Array(6).fill(kind), folder, NODE_TIMEOUT_MS);
     try {
       if (!(await checks.check('create covers all slots', () => create(nodes)))) return;
-      await checks.check('all six nodes say cluster_state:ok', () => untilOk(nodes, AGREE_LIMIT_MS));
+      await checks.check('all six nodes report cluster_state:ok', () => untilOk(nodes, AGREE_LIMIT_MS));
       await checks.check('all six agree on slots and roles', () => agree(nodes));
       await inspect(checks, nodes);
       await writeAndRead(checks, nodes);
@@ -34,14 +34,14 @@ async function create(nodes) {
   const places = nodes.map(({ port }) => `127.0.0.1:${port}`);
   const args = ['--cluster', 'create', ...places, '--cluster-replicas', '1', '--cluster-yes'];
   const { code, all } = await run('redis-cli', args, { limitMs: 120_000 });
-  expectSame(code, 0, `it ended\n${all}`);
+  expectSame(code, 0, `exit code\n${all}`);
   expectMatch(all, /\[OK\] All nodes agree about slots configuration\./, 'agreement');
-  expectSame(all.trimEnd().split('\n').at(-1), '[OK] All 16384 slots covered.', 'its last line');
+  expectSame(all.trimEnd().split('\n').at(-1), '[OK] All 16384 slots covered.', 'the last line');
   expect(!/\[ERR\]|\[WARNING\] (?!.*same host)/i.test(all.replace(/anti-affinity[^\n]*/gi, '')), all);
   return 'it ends with "[OK] All 16384 slots covered."';
 }
 
-/** Roles are told in heartbeats: the last replica may be known as one a second after the slots are served. */
+/** Roles spread by heartbeat, so the last replica may become known a second after all slots are served. */
 function agree(nodes) {
   return until(
     async () => {
@@ -64,20 +64,20 @@ async function inspect(checks, nodes) {
     const place = `127.0.0.1:${port}`;
     await checks.check(`--cluster check ${name} is clean`, async () => {
       const { code, all } = await run('redis-cli', ['--cluster', 'check', place]);
-      expectSame(code, 0, `it ended\n${all}`);
+      expectSame(code, 0, `exit code\n${all}`);
       expectMatch(all, /\[OK\] All nodes agree about slots configuration\./, 'agreement');
       expectMatch(all, /\[OK\] All 16384 slots covered\./, 'coverage');
       expect(!/\[ERR\]|\[WARNING\]/.test(all), all);
     });
     await checks.check(`--cluster info ${name} counts three primaries`, async () => {
       const { code, all } = await run('redis-cli', ['--cluster', 'info', place]);
-      expectSame(code, 0, `it ended\n${all}`);
-      expectMatch(all, /^\[OK\] \d+ keys in 3 masters\.$/m, 'its sum');
+      expectSame(code, 0, `exit code\n${all}`);
+      expectMatch(all, /^\[OK\] \d+ keys in 3 masters\.$/m, 'the total');
       expectSame(all.match(/-> \d+ keys \| 546\d slots \| 1 slaves\.$/gm)?.length, 3, `rows of primaries in\n${all}`);
     });
     await checks.check(`--cluster call ${name} ping is answered by all six`, async () => {
       const { code, all } = await run('redis-cli', ['--cluster', 'call', place, 'ping']);
-      expectSame(code, 0, `it ended\n${all}`);
+      expectSame(code, 0, `exit code\n${all}`);
       expectSame(all.match(/^127\.0\.0\.1:\d+: PONG$/gm)?.length, 6, `PONGs in\n${all}`);
     });
   }
@@ -87,8 +87,8 @@ async function writeAndRead(checks, nodes) {
   const keys = keysOf('cli', KEYS);
   await checks.check(`${KEYS} keys are written through redis-cli -c`, () => writeByCli(nodes[0].port, keys));
   for (const { port, name } of [nodes[0], nodes[2], nodes[5]])
-    await checks.check(`${KEYS} keys are read through redis-cli -c, begun at ${name}`, () => readByCli(port, keys));
-  await checks.check('the keys lie on all three primaries', async () => {
+    await checks.check(`${KEYS} keys are read through redis-cli -c, starting at ${name}`, () => readByCli(port, keys));
+  await checks.check('the keys are spread over all three primaries', async () => {
     const primaries = (await clusterNodes(nodes[0].port)).filter(({ flags }) => flags.includes('master'));
     const ports = primaries.map(({ address }) => /:(\d+)@/.exec(address)[1]);
     const sizes = await Promise.all(ports.map(async (port) => Number(await cli(port, 'dbsize'))));

@@ -1,15 +1,15 @@
 /**
- * Keys written and read back through clients that find their way by themselves.
+ * Writes and reads keys through two cluster-aware clients that need no npm packages.
  *
- * Two of them need nothing of npm: redis-cli -c, which follows each redirection, and Debian's python3-redis, which
- * asks for the map of slots first. Half of the keys have hash tags.
+ * redis-cli -c follows each redirect, and Debian's python3-redis fetches the slot map first. Half of the keys have hash
+ * tags.
  */
 import { join } from 'node:path';
 import { needFile } from '../../../scripts/apt.mjs';
 import { expect, expectSame } from './checks.mjs';
 import { run, typeInto } from './nodes.mjs';
 
-const PYTHON = '/usr/bin/python3'; // Debian's own: it has Debian's packages, one from elsewhere does not
+const PYTHON = '/usr/bin/python3'; // only Debian's interpreter sees Debian's packages
 const PYTHON_LIBRARY = '/usr/lib/python3/dist-packages/redis/cluster.py';
 const PYTHON_PROGRAM = join(import.meta.dirname, 'keys.py');
 
@@ -17,7 +17,7 @@ export function keysOf(prefix, count) {
   return Array.from({ length: count }, (_, i) => (i % 2 === 0 ? `${prefix}:${i}` : `{${prefix}:${i % 100}}:${i}`));
 }
 
-/** Everything goes in at `port`; redis-cli answers each line, and says where it was sent to. */
+/** Sends all writes to `port` and lets redis-cli follow the redirects. */
 export async function writeByCli(port, keys) {
   const lines = await answersOf(
     port,
@@ -38,10 +38,10 @@ export async function readByCli(port, keys) {
   );
 }
 
-/** What it answered, and how often it was sent elsewhere. */
+/** Returns the replies without the redirect notices, and checks that redirects occurred. */
 async function answersOf(port, commands) {
   const { code, out, err } = await typeInto(port, commands);
-  expectSame(code, 0, `redis-cli ended\n${err}`);
+  expectSame(code, 0, `exit code of redis-cli\n${err}`);
   const lines = out.trimEnd().split('\n');
   const redirections = lines.filter((line) => line.startsWith('-> Redirected to slot ['));
   expect(redirections.length > commands.length / 10, `only ${redirections.length} redirections were followed`);
@@ -54,6 +54,6 @@ export function needPython() {
 
 export async function throughPython(port, count) {
   const { code, all } = await run(PYTHON, [PYTHON_PROGRAM, String(port), String(count)]);
-  expectSame(code, 0, `python ended\n${all}`);
+  expectSame(code, 0, `exit code of python\n${all}`);
   return all.trim();
 }

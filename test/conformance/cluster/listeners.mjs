@@ -1,6 +1,6 @@
 /**
- * Connections that listen to channels, and what is proven with them in a cluster of both kinds: messages cross the bus
- * both ways, shard channels keep to their shard, and who listens is sent away when a slot goes to the other kind.
+ * Pub/sub checks for a mixed cluster of sextet and Redis nodes. Messages must cross the bus in both directions, and
+ * shard subscribers must be unsubscribed when their slot moves to another node.
  */
 import { Client } from '../../support/client.mjs';
 import { decode } from '../../support/resp.mjs';
@@ -35,23 +35,23 @@ class Subscriber {
 export async function hearEachOther(checks, nodes) {
   const listeners = await Promise.all(nodes.map((node) => Subscriber.at(node, 'SUBSCRIBE', 'news')));
   for (const [i, { name, port }] of nodes.entries())
-    await checks.check(`what is published at ${name} is heard at all six`, async () => {
-      expectSame(await cli(port, 'publish', 'news', `${i}`), '1', 'who heard it there');
+    await checks.check(`a message published on ${name} reaches subscribers on all six nodes`, async () => {
+      expectSame(await cli(port, 'publish', 'news', `${i}`), '1', 'local receivers');
       const expected = Array.from({ length: i + 1 }, (_, k) => `message news ${k}`);
       await Promise.all(listeners.map((listener) => listener.hears(expected)));
     });
   for (const listener of listeners) listener.leave();
 }
 
-/** `giveSlot` gives the slot of a channel from one node to the other. */
+/** `giveSlot` moves the channel's slot from `from` to `to`. */
 export async function losesItsListeners(checks, from, to, channel, giveSlot) {
-  await checks.check(`who listens to a shard channel at ${from.name} is sent away when its slot goes`, async () => {
+  await checks.check(`a shard subscriber on ${from.name} is unsubscribed when its slot moves`, async () => {
     const listener = await Subscriber.at(from, 'SSUBSCRIBE', channel);
-    expectSame(await cli(from.port, 'spublish', channel, 'm'), '1', 'who heard it');
+    expectSame(await cli(from.port, 'spublish', channel, 'm'), '1', 'receivers');
     await giveSlot();
     await listener.hears([`smessage ${channel} m`, `sunsubscribe ${channel} 0`]);
     const next = await Subscriber.at(to, 'SSUBSCRIBE', channel);
-    expectSame(await cli(to.port, 'spublish', channel, 'n'), '1', 'who heard it at the other node');
+    expectSame(await cli(to.port, 'spublish', channel, 'n'), '1', 'receivers on the new owner');
     await next.hears([`smessage ${channel} n`]);
     for (const one of [listener, next]) one.leave();
   });

@@ -1,6 +1,4 @@
-/**
- * `redis-cli --cluster …` as a person uses it, and what a cluster is looked at for after it: slots, keys, agreement.
- */
+/** Runs `redis-cli --cluster` commands, and verifies slots, keys and agreement afterwards. */
 import { spawn } from 'node:child_process';
 import { until } from '../../support/until.mjs';
 import { expect, expectMatch, expectSame } from './checks.mjs';
@@ -9,23 +7,23 @@ import { cli, clusterNodes, clusterSlots, run, typeInto } from './nodes.mjs';
 
 const AGREE_LIMIT_MS = 20_000;
 const MANAGE_LIMIT_MS = 300_000;
-/** So many keys of each type. */
+/** The number of keys of each type. */
 const KEYS_OF_TYPE = 60;
 
-/** Where the cluster manager finds a node: with TLS at the port that nodes tell each other, as MIGRATE goes there. */
+/** The node's address for redis-cli --cluster. With TLS it uses the announced port, which MIGRATE connects to. */
 export function place({ port, server }) {
   return `127.0.0.1:${server?.peerPort ?? port}`;
 }
 
-/** Runs one command of the cluster manager, and returns all that it printed. */
+/** Runs one `redis-cli --cluster` command and returns its exit code and output. */
 export async function manage(words) {
   const { code, all } = await run('redis-cli', [...clientOptions, '--cluster', ...words], { limitMs: MANAGE_LIMIT_MS });
   return { code, all };
 }
 
 /**
- * The same with somebody at the keyboard: each answer is typed when its question stands there. (redis-cli takes all
- * that it can read for the answer to one question, so that they cannot come from a file.)
+ * Runs an interactive command and sends each answer when its prompt appears. The answers cannot be piped in at once,
+ * because redis-cli consumes all available input for one prompt.
  */
 export function converse(words, dialogue) {
   return new Promise((resolve) => {
@@ -44,14 +42,14 @@ export function converse(words, dialogue) {
       waiting.shift();
       child.stdin.write(`${answer}\n`);
     };
-    child.stdin.on('error', () => {}); // it may end before it has read all
+    child.stdin.on('error', () => {}); // the process may exit before it reads all input
     child.stdout.on('data', hear);
     child.stderr.on('data', hear);
     child.once('close', (code, signal) => resolve({ code: code ?? signal, all, unasked: waiting.length }));
   });
 }
 
-/** The same, where it has to end well. */
+/** Like `manage`, but asserts success. */
 export async function manageWell(words) {
   const { code, all } = await manage(words);
   expectSame(code, 0, `redis-cli --cluster ${words.join(' ')} ended\n${all}`);
@@ -59,11 +57,11 @@ export async function manageWell(words) {
   return all;
 }
 
-/** Everybody tells the same, and `check` finds nothing to say against it. */
+/** Asserts that all nodes agree and that `--cluster check` finds no problem. */
 export async function expectClean(nodes) {
   await untilAgreed(nodes);
   const { code, all } = await manage(['check', place(nodes[0])]);
-  expectSame(code, 0, `check ended\n${all}`);
+  expectSame(code, 0, `exit code of check\n${all}`);
   expectMatch(all, /\[OK\] All nodes agree about slots configuration\./, 'agreement');
   expectMatch(all, /\[OK\] All 16384 slots covered\./, 'coverage');
   expect(!/\[ERR\]|\[WARNING\]/.test(all), all);
@@ -80,7 +78,7 @@ export async function untilAgreed(nodes) {
   );
 }
 
-/** How many slots each node serves, by its id. */
+/** Returns the number of slots of each node, by node ID. */
 export async function slotCounts({ port }) {
   const counts = new Map();
   for (const { id, slots } of await clusterNodes(port)) {
@@ -94,7 +92,7 @@ export async function slotCounts({ port }) {
   return counts;
 }
 
-/** Keys of all types, some with a time of death far away. */
+/** A data set with keys of five types, some with a long TTL. */
 export class Stock {
   constructor(prefix) {
     this.prefix = prefix;
@@ -128,9 +126,10 @@ export class Stock {
     expectSame(this.content.filter((line) => line.startsWith('value-')).length, KEYS_OF_TYPE, 'strings read back');
   }
 
-  /** All is as it was written, asked from any of these nodes. */
+  /** Asserts that the data set reads back unchanged through each of these nodes. */
   async expectWhole(...ports) {
-    for (const port of ports) expectSame(await answersOf(port, this.reads()), this.content, `what ${port} leads to`);
+    for (const port of ports)
+      expectSame(await answersOf(port, this.reads()), this.content, `the data read through ${port}`);
   }
 
   get size() {
@@ -140,14 +139,14 @@ export class Stock {
 
 async function answersOf(port, commands) {
   const { code, out, err } = await typeInto(port, commands);
-  expectSame(code, 0, `redis-cli ended\n${err}`);
+  expectSame(code, 0, `exit code of redis-cli\n${err}`);
   return out
     .trimEnd()
     .split('\n')
     .filter((line) => !line.startsWith('-> Redirected to slot ['));
 }
 
-/** Keys of all nodes together. */
+/** Returns the total number of keys on all nodes. */
 export async function countKeys(nodes) {
   const sizes = await Promise.all(nodes.map(async ({ port }) => Number(await cli(port, 'dbsize'))));
   return sizes.reduce((sum, size) => sum + size, 0);

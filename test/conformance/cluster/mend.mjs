@@ -1,9 +1,9 @@
 /**
- * `redis-cli --cluster fix` after moves that were left half-way, and `import` from a server outside of the cluster.
+ * Checks `redis-cli --cluster fix` after interrupted slot migrations, and `import` from a standalone server.
  *
- *   the source says migrating, the target importing, keys on both sides    fix moves the rest
- *   only one of them says so                                               fix closes the slot, or finishes the move
- *   nobody serves a slot, with and without keys in it                      fix gives it to whoever has the keys
+ *   source migrating, target importing, keys on both    fix moves the remaining keys
+ *   only one side has the slot open                     fix closes the slot or finishes the migration
+ *   an unassigned slot, with or without keys            fix assigns it to the node that has the keys
  */
 import { startServer } from '../../support/launcher.mjs';
 import { expect, expectMatch, expectSame } from './checks.mjs';
@@ -12,13 +12,13 @@ import { cli, inFolder, run, startNodes, untilOk } from './nodes.mjs';
 
 const NODE_TIMEOUT_MS = 2_000;
 const OK_LIMIT_MS = 20_000;
-/** Keys with this tag are in one slot, which the first of three primaries serves. */
+/** Keys with this tag share one slot, which the first of three primaries owns. */
 const TAG = '{mend-9}';
 const KEYS_IN_SLOT = 20;
 const YES = Array(4).fill(["(type 'yes' to accept): ", 'yes']);
 
 export async function proveMend(checks, kind) {
-  checks.heading(`what was left half-way is mended, and keys come from outside: nodes of ${kind}`);
+  checks.heading(`redis-cli --cluster fix and import: ${kind} nodes`);
   await inFolder(async (folder) => {
     const nodes = await startNodes(Array(3).fill(kind), folder, NODE_TIMEOUT_MS);
     try {
@@ -53,15 +53,15 @@ async function ownerOf(slot, nodes) {
 async function someKeysGo(from, to, slot) {
   const keys = (await cli(from.port, 'cluster', 'getkeysinslot', slot, '7')).split('\n');
   const answer = await cli(from.port, 'migrate', '127.0.0.1', String(to.port), '', '0', '2000', 'keys', ...keys);
-  expectSame(answer, 'OK', 'MIGRATE of seven');
+  expectSame(answer, 'OK', 'MIGRATE of seven keys');
 }
 
-/** Whatever was done to the slot: `fix` mends it, and every key is where it should be, once. */
+/** Runs `fix`, then asserts that every key of the slot exists once, on the slot's owner. */
 async function mended({ nodes, slot, stock }) {
   const { all: before } = await manage(['check', place(nodes[1])]);
-  expectMatch(before, /\[(WARNING|ERR)\]/, 'check has nothing to complain of');
+  expectMatch(before, /\[(WARNING|ERR)\]/, 'check found no problem to fix');
   const { code, all } = await converse(['fix', place(nodes[1])], YES);
-  expectSame(code, 0, `fix ended\n${all}`);
+  expectSame(code, 0, `exit code of fix\n${all}`);
   await expectClean(nodes);
   const { owner, holders } = await ownerOf(slot, nodes);
   expect(
@@ -83,13 +83,13 @@ async function openSlots(sim) {
     await someKeysGo(owner, other, slot);
     return mended(sim);
   });
-  await checks.check('while a slot is half moved: here, ASK, TRYAGAIN, MOVED', () => redirections(sim));
-  await checks.check('fix: migrating, and nobody is importing', async () => {
+  await checks.check('a half-migrated slot gives local replies, ASK, TRYAGAIN and MOVED', () => redirections(sim));
+  await checks.check('fix: the slot is migrating, but no node is importing', async () => {
     const { owner: now } = await ownerOf(slot, nodes);
     await setSlot(now, slot, 'migrating', nodes.find((node) => node !== now).id);
     return mended(sim);
   });
-  await checks.check('fix: importing, and nobody is migrating', async () => {
+  await checks.check('fix: the slot is importing, but no node is migrating', async () => {
     const { owner: now } = await ownerOf(slot, nodes);
     await setSlot(
       nodes.find((node) => node !== now),
@@ -99,7 +99,7 @@ async function openSlots(sim) {
     );
     return mended(sim);
   });
-  await checks.check('fix: two are importing, the owner knows of one', async () => {
+  await checks.check('fix: two nodes are importing, and the owner migrates to one', async () => {
     const { owner: now } = await ownerOf(slot, nodes);
     const [to, too] = nodes.filter((node) => node !== now);
     await setSlot(to, slot, 'importing', now.id);
@@ -108,7 +108,7 @@ async function openSlots(sim) {
     await someKeysGo(now, to, slot);
     return mended(sim);
   });
-  await checks.check('fix: all keys were moved, and nobody was told who has the slot', async () => {
+  await checks.check('fix: all keys were moved, but SETSLOT NODE was not sent', async () => {
     const { owner: now } = await ownerOf(slot, nodes);
     const to = now === third ? other : third;
     await setSlot(to, slot, 'importing', now.id);
@@ -118,7 +118,7 @@ async function openSlots(sim) {
   });
 }
 
-/** What a client hears at both ends of a move, compared with the texts of redis-server. */
+/** Compares the replies on both sides of a migration with those of Redis. */
 async function redirections({ nodes, slot }) {
   const { owner } = await ownerOf(slot, nodes);
   const to = nodes.find((node) => node !== owner);
@@ -161,7 +161,7 @@ async function redirections({ nodes, slot }) {
     'NODE',
   );
   const { code, all } = await converse(['fix', place(nodes[0])], YES);
-  expectSame(code, 0, `fix ended\n${all}`);
+  expectSame(code, 0, `exit code of fix\n${all}`);
   await expectClean(nodes);
 }
 
@@ -176,11 +176,11 @@ async function uncoveredSlots(sim) {
   const forgotten = async (number) => {
     for (const { port } of nodes) await cli(port, 'cluster', 'delslots', number);
   };
-  await checks.check('fix: nobody serves a slot that has keys', async () => {
+  await checks.check('fix: an unassigned slot with keys', async () => {
     await forgotten(slot);
     return mended(sim);
   });
-  await checks.check('fix: nobody serves a slot without keys', async () => {
+  await checks.check('fix: an unassigned slot without keys', async () => {
     let empty = 0;
     for (; ; empty++) {
       const counts = nodes.map(({ port }) => cli(port, 'cluster', 'countkeysinslot', String(empty)));
@@ -196,22 +196,25 @@ async function importFrom({ checks, nodes, stock }, kind) {
   const outside = new Stock(`from-${kind}`);
   try {
     const before = await countKeys(nodes);
-    await checks.check(`import --cluster-copy from a lone ${kind} server: its keys are here, and there`, async () => {
-      await outside.fill(server.port);
-      await manageWell(['import', place(nodes[0]), '--cluster-from', place(server), '--cluster-copy']);
-      expectSame(Number(await cli(server.port, 'dbsize')), outside.size, 'keys there');
-      expectSame(await countKeys(nodes), before + outside.size, 'keys here');
-      await outside.expectWhole(nodes[1].port);
-    });
-    await checks.check('import again: keys that are here already are refused', async () => {
+    await checks.check(
+      `import --cluster-copy from a standalone ${kind} server keeps the keys on both sides`,
+      async () => {
+        await outside.fill(server.port);
+        await manageWell(['import', place(nodes[0]), '--cluster-from', place(server), '--cluster-copy']);
+        expectSame(Number(await cli(server.port, 'dbsize')), outside.size, 'keys on the source');
+        expectSame(await countKeys(nodes), before + outside.size, 'keys in the cluster');
+        await outside.expectWhole(nodes[1].port);
+      },
+    );
+    await checks.check('a second import fails with BUSYKEY', async () => {
       const { all } = await manage(['import', place(nodes[0]), '--cluster-from', place(server)]);
-      expectMatch(all, /BUSYKEY Target key name already exists\./, 'its words');
-      expectSame(Number(await cli(server.port, 'dbsize')), outside.size, 'keys there');
+      expectMatch(all, /BUSYKEY Target key name already exists\./, 'the output');
+      expectSame(Number(await cli(server.port, 'dbsize')), outside.size, 'keys on the source');
     });
-    await checks.check('import --cluster-replace: they go, none stays there', async () => {
+    await checks.check('import --cluster-replace moves all keys', async () => {
       await manageWell(['import', place(nodes[0]), '--cluster-from', place(server), '--cluster-replace']);
-      expectSame(await cli(server.port, 'dbsize'), '0', 'keys there');
-      expectSame(await countKeys(nodes), before + outside.size, 'keys here');
+      expectSame(await cli(server.port, 'dbsize'), '0', 'keys on the source');
+      expectSame(await countKeys(nodes), before + outside.size, 'keys in the cluster');
       await outside.expectWhole(nodes[2].port);
       await stock.expectWhole(nodes[2].port);
     });

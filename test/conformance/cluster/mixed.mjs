@@ -1,10 +1,10 @@
 /**
- * Three real redis-server nodes and three of ours, met by hand, are one cluster.
+ * Checks that three Redis nodes and three sextet nodes form one cluster with CLUSTER MEET.
  *
- *   real 0 ──MEET──▶ ours 3 ──MEET──▶ real 1 ──MEET──▶ ours 4        each kind introduces itself to the other,
- *   ours 5 ──MEET──▶ real 2           real 2 ──MEET──▶ ours 3        and the rest is found by gossip
+ *   real 0 ──MEET──▶ ours 3 ──MEET──▶ real 1 ──MEET──▶ ours 4        each kind sends MEET to the other,
+ *   ours 5 ──MEET──▶ real 2           real 2 ──MEET──▶ ours 3        and gossip does the rest
  *
- * Then one of each kind is killed: the others see it fail, and see it come back.
+ * Then one node of each kind is killed and restarted. The others must detect the failure and the recovery.
  */
 import { until } from '../../support/until.mjs';
 import { expect, expectSame } from './checks.mjs';
@@ -23,7 +23,7 @@ const KEYS = 200;
 const MEETS = [[0, 3], [3, 1], [1, 4], [5, 2], [2, 3]];
 
 export async function proveMixed(checks, kind) {
-  checks.heading(`three redis-server nodes and three ${kind} nodes, met by hand`);
+  checks.heading(`a mixed cluster of three redis-server nodes and three ${kind} nodes`);
   await inFolder(async (folder) => {
     const nodes = await startNodes(['real', 'real', 'real', kind, kind, kind], folder, NODE_TIMEOUT_MS);
     try {
@@ -41,18 +41,18 @@ export async function proveMixed(checks, kind) {
 }
 
 async function form(checks, nodes) {
-  await checks.check('each MEET is answered with OK, in both directions', async () => {
+  await checks.check('MEET replies OK in both directions', async () => {
     for (const [from, to] of MEETS)
       expectSame(await cli(nodes[from].port, 'cluster', 'meet', '127.0.0.1', nodes[to].port), 'OK', `at ${from}`);
   });
-  await checks.check('all six know all six, with links up', () => untilAllLinked(nodes));
-  await checks.check('each takes a sixth of the slots', async () => {
+  await checks.check('all six nodes are connected to each other', () => untilAllLinked(nodes));
+  await checks.check('each node gets a sixth of the slots', async () => {
     for (const [i, { port }] of nodes.entries()) {
       const [first, end] = [i, i + 1].map((n) => Math.floor((n * SLOTS) / nodes.length));
       expectSame(await cli(port, 'cluster', 'addslotsrange', first, end - 1), 'OK', `at ${port}`);
     }
   });
-  await checks.check('all six say cluster_state:ok', () => untilOk(nodes, AGREE_LIMIT_MS));
+  await checks.check('all six nodes report cluster_state:ok', () => untilOk(nodes, AGREE_LIMIT_MS));
   await checks.check('all six agree on CLUSTER SLOTS', () => untilAgreed(nodes));
   await checks.check('the config epochs of all six differ, and all six agree on them', () => untilEpochsAgree(nodes));
 }
@@ -84,10 +84,10 @@ async function serveKeys(checks, nodes) {
   const keys = keysOf('mixed', KEYS);
   await checks.check(`${KEYS} keys are written through redis-cli -c`, () => writeByCli(nodes[0].port, keys));
   for (const { port, name } of nodes)
-    await checks.check(`they are read through redis-cli -c, begun at ${name}`, () => readByCli(port, keys));
+    await checks.check(`the keys are read through redis-cli -c, starting at ${name}`, () => readByCli(port, keys));
 }
 
-/** One is killed; the nodes of the other kind, and of its own, mark it; then it comes back with its slots. */
+/** Kills a node, waits until nodes of both kinds flag it as FAIL, and restarts it. */
 async function loseAndRegain(checks, nodes, victim) {
   const others = nodes.filter((node) => node !== victim);
   await victim.kill();
@@ -103,7 +103,7 @@ async function loseAndRegain(checks, nodes, victim) {
       ),
     );
   }
-  await checks.check('without its slots the state is fail, everywhere', () =>
+  await checks.check('cluster_state is fail on every node while its slots are not served', () =>
     until(
       async () => {
         const states = await Promise.all(others.map(async ({ port }) => (await clusterInfo(port)).cluster_state));
@@ -112,28 +112,28 @@ async function loseAndRegain(checks, nodes, victim) {
       { timeoutMs: FAIL_LIMIT_MS },
     ),
   );
-  await checks.check('somebody had seen a majority: "Marking node … as failing (quorum reached)."', () => {
+  await checks.check('a node logs "Marking node … as failing (quorum reached)."', () => {
     const line = `Marking node ${victim.id} as failing (quorum reached).`;
     expect(
       others.some((node) => node.log().includes(line)),
-      'nobody logged it',
+      'no node logged it',
     );
     const heard = others.filter((node) => node.log().includes(`about ${victim.id}`)).map(({ kind }) => kind);
     return `"FAIL message received … about" it: ${heard.join(' ')}`;
   });
   const id = victim.id;
   await victim.start();
-  await checks.check(`${victim.name} comes back with its id, and all is well again`, async () => {
-    expectSame(victim.id, id, 'its id');
+  await checks.check(`${victim.name} restarts with the same ID, and the cluster recovers`, async () => {
+    expectSame(victim.id, id, 'the node ID');
     await untilOk(nodes, FAIL_LIMIT_MS);
     await untilAgreed(nodes);
   });
 }
 
-/** A slot without keys goes from one kind to the other and back, the way redis-cli's reshard does it. */
+/** Moves an empty slot between the two kinds and back, with the commands that redis-cli's reshard uses. */
 async function moveBetweenKinds(checks, nodes) {
-  const slot = '3'; // of the first real node
-  const channel = 'c27898'; // in it
+  const slot = '3'; // owned by the first Redis node
+  const channel = 'c27898'; // hashes to that slot
   for (const [from, to] of [
     [nodes[0], nodes[5]],
     [nodes[5], nodes[0]],
@@ -159,7 +159,7 @@ async function giveSlot(slot, from, to) {
   await ordered(from, 'setslot', slot, 'node', to.id);
 }
 
-/** Keys of all types go from one kind to the other and back: each restores what the other one dumped. */
+/** Migrates keys of all types between the two kinds and back, so each restores the other's DUMP payloads. */
 async function moveKeysBetweenKinds(checks, nodes) {
   const stock = new Stock('mixed');
   const [real, ours] = [nodes[0], nodes[5]];
@@ -168,7 +168,7 @@ async function moveKeysBetweenKinds(checks, nodes) {
     [real, ours],
     [ours, real],
   ])
-    await checks.check(`reshard: 600 slots with their keys go from ${from.name} to ${to.name}`, async () => {
+    await checks.check(`reshard moves 600 slots and their keys from ${from.name} to ${to.name}`, async () => {
       const before = Number(await cli(to.port, 'dbsize'));
       const words = ['--cluster-from', from.id, '--cluster-to', to.id, '--cluster-slots', '600', '--cluster-yes'];
       await manageWell(['reshard', place(to), ...words]);

@@ -1,9 +1,9 @@
 /**
- * Slots on the move, by the stock redis-cli: reshard, rebalance, add-node, del-node, and what else its manager knows.
+ * Checks the subcommands of `redis-cli --cluster`: reshard, rebalance, add-node, del-node and others.
  *
  *   A B C ──reshard──▶ ──add D──▶ rebalance ──add E, a replica──▶ del E, add F ──▶ drain D ──▶ del D F
  *
- * All keys, of all types, are read back after each step, and `--cluster check` has to be content.
+ * After each step all keys are read back, and `--cluster check` must pass.
  */
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -26,7 +26,7 @@ const NODE_TIMEOUT_MS = 2_000;
 const OK_LIMIT_MS = 20_000;
 
 export async function proveMoves(checks, kind) {
-  checks.heading(`slots on the move: nodes of ${kind}`);
+  checks.heading(`resharding with redis-cli: ${kind} nodes`);
   await inFolder(async (folder) => {
     const nodes = await startNodes(Array(6).fill(kind), folder, NODE_TIMEOUT_MS);
     try {
@@ -38,7 +38,7 @@ export async function proveMoves(checks, kind) {
         spare: nodes.slice(4),
         stock: new Stock('m'),
       };
-      if (!(await checks.check('three primaries are a cluster, with keys of all types', () => begin(sim)))) return;
+      if (!(await checks.check('three primaries form a cluster and store keys of all types', () => begin(sim)))) return;
       await reshard(sim);
       await grow(sim);
       await withReplica(sim);
@@ -65,21 +65,21 @@ async function reshard({ checks, trio, stock }) {
   const gives = async (words, dialogue, from, to, slots) => {
     const counts = await slotCounts(a);
     const { code, all, unasked } = await converse(['reshard', ...words], dialogue);
-    expectSame([code, unasked], [0, 0], `how it ended, and what it did not ask\n${all.slice(-400)}`);
+    expectSame([code, unasked], [0, 0], `exit code and unused answers\n${all.slice(-400)}`);
     await expectClean(trio);
     const now = await slotCounts(a);
-    expectSame(now.get(to.id), counts.get(to.id) + slots, `slots of the receiver\n${all.slice(-400)}`);
-    if (from !== null) expectSame(now.get(from.id), counts.get(from.id) - slots, 'slots of the giver');
+    expectSame(now.get(to.id), counts.get(to.id) + slots, `slots of the target\n${all.slice(-400)}`);
+    if (from !== null) expectSame(now.get(from.id), counts.get(from.id) - slots, 'slots of the source');
     await stock.expectWhole(a.port, c.port);
     return `${all.match(/Moving slot \d+ from [^\n]*: *\.*$/gm)?.length ?? 0} lines "Moving slot"`;
   };
-  await checks.check('reshard, by answering its questions: 300 slots from one node', () =>
+  await checks.check('an interactive reshard moves 300 slots from one node', () =>
     gives([place(a)], answers(300, b, [a.id, 'done'], 'yes'), a, b, 300),
   );
-  await checks.check('reshard, answering "all": 120 slots from everybody else', () =>
+  await checks.check('an interactive reshard with "all" moves 120 slots from the other nodes', () =>
     gives([place(b)], answers(120, c, ['all'], 'yes'), null, c, 120),
   );
-  await checks.check('reshard by options: 200 slots back', () => {
+  await checks.check('a reshard with options moves 200 slots back', () => {
     const options = ['--cluster-from', b.id, '--cluster-to', a.id, '--cluster-slots', '200', '--cluster-yes'];
     return gives([place(c), ...options], [], b, a, 200);
   });
@@ -87,15 +87,15 @@ async function reshard({ checks, trio, stock }) {
     const options = ['--cluster-from', 'all', '--cluster-to', b.id, '--cluster-slots', '50', '--cluster-yes'];
     return gives([place(a), ...options, '--cluster-pipeline', '1', '--cluster-timeout', '5000'], [], null, b, 50);
   });
-  await checks.check('no slot was lost or doubled on the way', async () => {
+  await checks.check('no slot or key was lost or duplicated', async () => {
     const sum = (counts) => [...counts.values()].reduce((total, count) => total + count, 0);
     expectSame([sum(before), sum(await slotCounts(b))], [16_384, 16_384], 'slots');
     expectSame(await countKeys(trio), stock.size, 'keys');
   });
-  await checks.check('"no" to its plan changes nothing', async () => {
+  await checks.check('declining the reshard plan changes nothing', async () => {
     const counts = await slotCounts(a);
     const { all } = await converse(['reshard', place(a)], answers(10, b, [a.id, 'done'], 'no'));
-    expectMatch(all, /Resharding plan:/, 'its plan');
+    expectMatch(all, /Resharding plan:/, 'the plan');
     expectSame([...(await slotCounts(a))].sort(), [...counts].sort(), 'slots');
   });
 }
@@ -113,9 +113,9 @@ function answers(slots, to, sources, isFine) {
 
 async function grow({ checks, trio, fourth, stock }) {
   const four = [...trio, fourth];
-  await checks.check('add-node takes in a fourth primary, without slots', async () => {
+  await checks.check('add-node adds a fourth primary without slots', async () => {
     const all = await manageWell(['add-node', place(fourth), place(trio[0])]);
-    expectMatch(all, /\[OK\] New node added correctly\./, 'its last words');
+    expectMatch(all, /\[OK\] New node added correctly\./, 'the output');
     await untilOk(four, OK_LIMIT_MS);
     expectSame((await slotCounts(trio[0])).get(fourth.id), 0, 'slots of the new node');
     return all.match(/>>> .*[Ff]unction.*/g)?.join(' ');
@@ -130,19 +130,16 @@ async function grow({ checks, trio, fourth, stock }) {
     await manageWell(['rebalance', place(trio[0]), '--cluster-use-empty-masters', '--cluster-simulate']);
     expectSame([...(await slotCounts(trio[0]))].sort(), [...before].sort(), 'slots');
   });
-  await checks.check(
-    'rebalance --cluster-use-empty-masters gives it its share: a tenth of what others have',
-    async () => {
-      const weight = ['--cluster-weight', `${fourth.id}=0.1`];
-      const all = await manageWell(['rebalance', place(trio[1]), '--cluster-use-empty-masters', ...weight]);
-      await expectClean(four);
-      const counts = await slotCounts(trio[0]);
-      expect(Math.abs(counts.get(fourth.id) - 16_384 / 31) <= 4, `${[...counts.values()]}\n${all}`);
-      await stock.expectWhole(fourth.port, trio[2].port);
-      return `slots: ${[...counts.values()].join(' ')}, keys: ${await cli(fourth.port, 'dbsize')}`;
-    },
-  );
-  await checks.check('rebalance with weights: one gets more', async () => {
+  await checks.check('rebalance --cluster-use-empty-masters assigns slots to the new node by its weight', async () => {
+    const weight = ['--cluster-weight', `${fourth.id}=0.1`];
+    const all = await manageWell(['rebalance', place(trio[1]), '--cluster-use-empty-masters', ...weight]);
+    await expectClean(four);
+    const counts = await slotCounts(trio[0]);
+    expect(Math.abs(counts.get(fourth.id) - 16_384 / 31) <= 4, `${[...counts.values()]}\n${all}`);
+    await stock.expectWhole(fourth.port, trio[2].port);
+    return `slots: ${[...counts.values()].join(' ')}, keys: ${await cli(fourth.port, 'dbsize')}`;
+  });
+  await checks.check('rebalance gives more slots to a node with a higher weight', async () => {
     const weights = ['--cluster-weight', `${trio[0].id}=1.1`, `${fourth.id}=0.1`, '--cluster-threshold', '1'];
     await manageWell(['rebalance', place(trio[1]), ...weights]);
     await expectClean(four);
@@ -155,24 +152,24 @@ async function grow({ checks, trio, fourth, stock }) {
 
 async function withReplica({ checks, trio, fourth, spare: [fifth, sixth], stock }) {
   const five = [...trio, fourth, fifth];
-  await checks.check('add-node --cluster-slave --cluster-master-id makes a replica of that one', async () => {
+  await checks.check('add-node --cluster-slave --cluster-master-id adds a replica of that primary', async () => {
     const options = ['--cluster-slave', '--cluster-master-id', trio[0].id];
     const all = await manageWell(['add-node', ...options, place(fifth), place(trio[1])]);
-    expectMatch(all, /\[OK\] New node added correctly\./, 'its last words');
+    expectMatch(all, /\[OK\] New node added correctly\./, 'the output');
     await untilOk(five, OK_LIMIT_MS);
     await until(async () => (await primaryOf(fifth, trio[1])) === trio[0].id, { timeoutMs: OK_LIMIT_MS });
   });
-  await checks.check('it is in sync, and has the keys of its primary', () => inSync(fifth, trio[0]));
-  await checks.check('del-node takes the replica away: it has no part in the cluster any more', async () => {
+  await checks.check('the new replica syncs the keys of its primary', () => inSync(fifth, trio[0]));
+  await checks.check('del-node removes the replica from the cluster', async () => {
     await manageWell(['del-node', place(trio[1]), fifth.id]);
     await expectClean([...trio, fourth]);
     expectSame((await clusterNodes(trio[0].port)).length, 4, 'nodes known');
-    expectSame((await clusterNodes(fifth.port)).length, 1, 'nodes known to the one that left');
+    expectSame((await clusterNodes(fifth.port)).length, 1, 'nodes known to the removed node');
   });
-  await checks.check('add-node --cluster-slave finds a primary by itself', async () => {
+  await checks.check('add-node --cluster-slave selects a primary automatically', async () => {
     const all = await manageWell(['add-node', place(sixth), place(fourth), '--cluster-slave']);
-    expectMatch(all, /Automatically selected master 127\.0\.0\.1:\d+/, 'its choice');
-    await untilOk([...trio, fourth, sixth], OK_LIMIT_MS); // the one that left is banned for a minute
+    expectMatch(all, /Automatically selected master 127\.0\.0\.1:\d+/, 'the selected primary');
+    await untilOk([...trio, fourth, sixth], OK_LIMIT_MS); // the removed node is banned for a minute
     await until(async () => /^[0-9a-f]{40}$/.test(await primaryOf(sixth, trio[1])), { timeoutMs: OK_LIMIT_MS });
     const id = await primaryOf(sixth, trio[1]);
     await inSync(
@@ -180,7 +177,7 @@ async function withReplica({ checks, trio, fourth, spare: [fifth, sixth], stock 
       five.find((node) => node.id === id),
     );
   });
-  await checks.check('keys that move reach and leave the replica, too', async () => {
+  await checks.check('a reshard adds and removes the keys on the replica too', async () => {
     const id = await primaryOf(sixth, trio[1]);
     const primary = five.find((node) => node.id === id);
     const other = trio.find((node) => node !== primary);
@@ -217,9 +214,9 @@ async function shrink({ checks, trio, fourth, spare: [, sixth], stock }) {
   await checks.check('del-node refuses a primary that has slots', async () => {
     const { code, all } = await manage(['del-node', place(trio[0]), fourth.id]);
     expect(code !== 0, all);
-    expectMatch(all, /\[ERR\] Node 127\.0\.0\.1:\d+ is not empty! Reshard data away and try again\./, 'its words');
+    expectMatch(all, /\[ERR\] Node 127\.0\.0\.1:\d+ is not empty! Reshard data away and try again\./, 'the output');
   });
-  await checks.check('a reshard of all that it has empties the fourth node', async () => {
+  await checks.check('resharding all of its slots empties the fourth node', async () => {
     const slots = String((await slotCounts(trio[0])).get(fourth.id));
     const options = ['--cluster-from', fourth.id, '--cluster-to', trio[0].id, '--cluster-slots', slots];
     await manageWell(['reshard', place(trio[0]), ...options, '--cluster-yes']);
@@ -228,7 +225,7 @@ async function shrink({ checks, trio, fourth, spare: [, sixth], stock }) {
     await untilEmptyOrReplica(fourth, trio[0]);
     await stock.expectWhole(trio[0].port);
   });
-  await checks.check('del-node takes both newcomers away, and three are left', async () => {
+  await checks.check('del-node removes both added nodes', async () => {
     for (const node of [sixth, fourth]) await manageWell(['del-node', place(trio[0]), node.id]);
     await expectClean(trio);
     expectSame((await clusterNodes(trio[0].port)).length, 3, 'nodes known');
@@ -236,19 +233,19 @@ async function shrink({ checks, trio, fourth, spare: [, sixth], stock }) {
   });
 }
 
-/** A primary whose last slot was taken becomes a replica of whoever took it, and then has all of its keys. */
+/** A primary that loses its last slot can become a replica of the new owner, and then has that node's keys. */
 async function untilEmptyOrReplica(node, taker) {
   const row = (await clusterNodes(node.port)).find(({ flags }) => flags.includes('myself'));
   if (row.flags.includes('slave')) await inSync(node, taker);
-  else expectSame(await cli(node.port, 'dbsize'), '0', 'its keys');
+  else expectSame(await cli(node.port, 'dbsize'), '0', 'the key count');
 }
 
 // ── set-timeout, call, info, backup ─────────────────────────────────────────
 
 async function theRest({ checks, folder, trio, stock }) {
-  await checks.check('set-timeout changes it everywhere, in the files too', async () => {
+  await checks.check('set-timeout changes cluster-node-timeout on every node', async () => {
     const all = await manageWell(['set-timeout', place(trio[0]), '3000']);
-    expectMatch(all, /New node timeout set\. 3 OK, 0 ERR\./, 'its count');
+    expectMatch(all, /New node timeout set\. 3 OK, 0 ERR\./, 'the summary');
     for (const { port } of trio)
       expectSame(await cli(port, 'config', 'get', 'cluster-node-timeout'), 'cluster-node-timeout\n3000', `at ${port}`);
   });
@@ -259,28 +256,28 @@ async function theRest({ checks, folder, trio, stock }) {
   });
   await checks.check('info counts the keys', async () => {
     const all = await manageWell(['info', place(trio[0])]);
-    expectMatch(all, new RegExp(`\\[OK\\] ${stock.size} keys in 3 masters\\.`), 'its sum');
+    expectMatch(all, new RegExp(`\\[OK\\] ${stock.size} keys in 3 masters\\.`), 'the total');
   });
   await checks.check('backup writes a snapshot of each primary', async () => {
     const backup = join(folder, 'backup');
     mkdirSync(backup);
     const all = await manageWell(['backup', place(trio[0]), backup]);
-    expectMatch(all, /\[OK\] Backup created into: /, 'its last words');
+    expectMatch(all, /\[OK\] Backup created into: /, 'the output');
     expect(existsSync(join(backup, 'nodes.json')), 'no nodes.json');
     const files = readdirSync(backup).filter((name) => name.endsWith('.rdb'));
     expectSame(files.length, 3, `${readdirSync(backup)}`);
   });
 }
 
-/** redis-cli -a: each MIGRATE has to log in at the other end. */
+/** With redis-cli -a, each MIGRATE must authenticate with the target. */
 async function withPassword({ checks, trio, stock }) {
   const [a, b] = trio;
   const login = ['-a', 'secret', '--no-auth-warning'];
-  await checks.check('call sets a password everywhere', async () => {
+  await checks.check('call sets a password on every node', async () => {
     await manageWell(['call', place(a), 'config', 'set', 'requirepass', 'secret', 'masterauth', 'secret']);
     expectMatch(await cli(a.port, 'ping'), /NOAUTH/, 'without the password');
   });
-  await checks.check('reshard -a: MIGRATE logs in at the other node', async () => {
+  await checks.check('reshard -a makes MIGRATE authenticate with the target', async () => {
     const options = ['--cluster-from', a.id, '--cluster-to', b.id, '--cluster-slots', '200', '--cluster-yes'];
     await manageWell(['reshard', place(a), ...options, ...login]);
     await manageWell(['check', place(b), ...login]);

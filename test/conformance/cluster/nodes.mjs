@@ -1,8 +1,8 @@
 /**
- * Cluster nodes as processes of their own, and the stock redis-cli to talk to them.
+ * Runs cluster nodes as processes and queries them with redis-cli.
  *
- * Each node has a plain config file in a folder of its own, as a person would write it. Where the same proof is to be
- * shown with redis-server itself (`--server real`), only the program differs: a check that fails there is wrong.
+ * Each node has its own directory and config file. With `--server real` only the program differs, so a check that fails
+ * there is a faulty check.
  */
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -14,22 +14,22 @@ import { operatorOptions } from '../users.mjs';
 
 const CLI_LIMIT_MS = 60_000;
 
-/** A folder that is gone when the proof ends, whatever happens in it. */
+/** Runs the callback with a temporary directory, and removes the directory afterwards. */
 export async function inFolder(run) {
   const folder = mkdtempSync(join(tmpdir(), 'sextet-proof-'));
   try {
     return await run(folder);
   } finally {
-    rmSync(folder, { recursive: true, force: true, maxRetries: 10 }); // a server that goes may write once more
+    rmSync(folder, { recursive: true, force: true, maxRetries: 10 }); // an exiting server may still write
   }
 }
 
-/** One node that can be killed and started again in its place. */
+/** A node that can be killed and restarted with the same port and directory. */
 export class ClusterNode {
   server = null;
 
   constructor(kind, port, folder, nodeTimeoutMs, more = {}) {
-    this.more = more; // directives beside the usual ones
+    this.more = more; // additional directives
     this.kind = kind;
     this.port = port;
     this.folder = folder;
@@ -58,7 +58,7 @@ export class ClusterNode {
     this.id = await cli(this.port, 'cluster', 'myid');
   }
 
-  /** Without a word to anybody, as when a machine dies. */
+  /** Simulates a crash with SIGKILL. */
   async kill() {
     await this.server.stop('SIGKILL');
   }
@@ -68,7 +68,7 @@ export class ClusterNode {
   }
 }
 
-/** Starts one node of each kind given, on free ports, each in a folder of its own below `folder`. */
+/** Starts one node for each given kind, on a free port and in its own subdirectory. */
 export async function startNodes(kinds, folder, nodeTimeoutMs, more = {}) {
   const nodes = [];
   for (const kind of kinds) {
@@ -79,7 +79,7 @@ export async function startNodes(kinds, folder, nodeTimeoutMs, more = {}) {
   return nodes;
 }
 
-/** Runs a program. Never rejects for its exit code: that is part of the answer. */
+/** Runs a program and returns its exit code and output. A nonzero exit code does not reject. */
 export function run(program, args, { input = '', limitMs = CLI_LIMIT_MS, cwd, env } = {}) {
   return new Promise((resolve) => {
     const options = { timeout: limitMs, killSignal: 'SIGKILL', maxBuffer: 64 << 20, cwd, env };
@@ -88,29 +88,29 @@ export function run(program, args, { input = '', limitMs = CLI_LIMIT_MS, cwd, en
       const [out, err] = [plain(stdout), plain(stderr)];
       resolve({ code, out, err, all: out + err });
     });
-    child.stdin.on('error', () => {}); // it may end before it has read all
+    child.stdin.on('error', () => {}); // the process may exit before it reads all input
     child.stdin.end(input);
   });
 }
 
-/** Without the colours that redis-cli gives its reports. */
+/** Removes the ANSI colour codes of redis-cli. */
 function plain(text) {
   const [first, ...rest] = text.split('\u001b[');
   return [first, ...rest.map((part) => part.slice(part.indexOf('m') + 1))].join('');
 }
 
-/** What redis-cli prints for one command, without the last line end. */
+/** Returns the output of redis-cli for one command, without the final newline. */
 export async function cli(port, ...command) {
   const { all } = await run('redis-cli', [...operatorOptions, '-p', String(port), ...command]);
   return all.trimEnd();
 }
 
-/** Lines typed into `redis-cli -c`, and all that it prints. */
+/** Pipes lines into `redis-cli -c` and returns its output. */
 export function typeInto(port, lines) {
   return run('redis-cli', ['-c', '-p', String(port)], { input: `${lines.join('\n')}\n` });
 }
 
-/** `cluster nodes` as rows; the line of the asked node has `myself` among its flags. `ask` may know a password. */
+/** Parses CLUSTER NODES into rows. Pass `ask` to send the command with a password. */
 export async function clusterNodes(port, ask = cli) {
   const text = await ask(port, 'cluster', 'nodes');
   return text
@@ -122,7 +122,7 @@ export async function clusterNodes(port, ask = cli) {
     });
 }
 
-/** `cluster slots` in an order that does not depend on who tells it. */
+/** Returns CLUSTER SLOTS in a normalized order, so that the views of different nodes can be compared. */
 export async function clusterSlots(port) {
   const answer = JSON.parse(await cli(port, '--json', 'cluster', 'slots'));
   return answer
@@ -138,7 +138,7 @@ export async function clusterInfo(port) {
   return Object.fromEntries(rows.map((line) => line.split(':')));
 }
 
-/** All nodes know each other, all links stand, all slots are served. */
+/** Waits until every node knows all others and reports cluster_state:ok. */
 export async function untilOk(nodes, limitMs) {
   await Promise.all(
     nodes.map(({ port }) =>

@@ -1,15 +1,14 @@
 /**
- * The cluster beside the real one: `node test/conformance/cluster/run.mjs`, part of `npm run conformance`.
+ * Cluster checks with redis-cli and Redis: `node test/conformance/cluster/run.mjs`, part of `npm run conformance`.
  *
- *   create     six of ours through `redis-cli --cluster create`
- *   mixed      three of ours and three of redis-server, met by hand
- *   by-hand    a cluster built with MEET, ADDSLOTS and REPLICATE, as the common tutorials do
- *   moves      reshard, rebalance, add-node, del-node and their kin, with keys of all types
- *   mend       fix after moves that were left half-way, and import from outside of the cluster
+ *   create     six sextet nodes, set up by `redis-cli --cluster create`
+ *   mixed      three sextet nodes and three Redis nodes in one cluster
+ *   by-hand    a cluster built with MEET, ADDSLOTS and REPLICATE, as in common tutorials
+ *   moves      reshard, rebalance, add-node, del-node and related commands, with keys of all types
+ *   mend       fix after interrupted migrations, and import from a standalone server
  *
- * Each check prints `ok` or `failed`; the last line is `N passed, N failed`, and the exit code 0 only if none failed.
- * `--only create,mixed` leaves out the others. `--server real` puts redis-server in our place: what fails then is wrong
- * in the check. Needs redis-server, redis-cli and python3-redis; what is missing fails, it is never skipped.
+ * `--only create,mixed` selects suites. `--server real` runs the checks against Redis, to validate the checks
+ * themselves. Needs redis-server, redis-cli and python3-redis; a missing program is a failure, not a skip.
  */
 import { runProofs } from '../proofs.mjs';
 import { proveByHand } from './by-hand.mjs';

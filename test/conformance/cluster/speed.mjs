@@ -1,12 +1,12 @@
 /**
- * How long slots take to move, beside redis-server: `node test/conformance/cluster/speed.mjs [--slots 300] [--keys 0]`.
+ * Compares the speed of slot migration with Redis: `node test/conformance/cluster/speed.mjs [--slots 300] [--keys 0]`.
  *
- *   redis-cli --cluster reshard   A ──300 slots──▶ B, and back       a cluster of ours and one of redis-server in turns
- *   meanwhile, PING after PING:   A, the source                      what a client feels of it
+ *   redis-cli --cluster reshard   A ──300 slots──▶ B, and back       alternating between sextet and Redis
+ *   a PING loop on A, the source                                     measures the latency that clients see
  *
- * `--keys 20` puts so many keys into each of those slots; `--nodes 20` makes bigger clusters on one disk; `--rounds`
- * says how often it goes there and back; `--seed` picks the key names. The ratios are ours to theirs, of medians. On a
- * busy machine the nodes' CPU time says more than the clock. A move passes if all keys arrive; times never fail it.
+ * `--keys` is the number of keys per slot, `--nodes` the cluster size and `--rounds` the number of round trips.
+ * `--seed` picks the key names. Ratios are sextet's median divided by Redis'. On a busy machine, CPU time is more
+ * reliable than wall time. A migration passes if all keys arrive, however long it takes.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
@@ -34,7 +34,7 @@ const OK_LIMIT_MS = 60_000;
 const PING_EVERY_MS = 1;
 const KEYS_AT_ONCE = 5_000;
 
-/** Sends a PING when the last one was answered, and notes how long each took. */
+/** Sends PINGs one at a time and records their latency. */
 class Pinger {
   times = [];
   isRunning = true;
@@ -74,7 +74,7 @@ async function move(nodes, from, to) {
   return { seconds, cpu: (cpuMs() - cpuBefore) / Number(options.slots), ...(await pinger.end()) };
 }
 
-/** A name for each of the first slots: those are what redis-cli moves. */
+/** Finds a hash tag for each of the lowest slots, which are the ones that redis-cli moves. */
 function tagsOf(slotCount) {
   const tags = new Map();
   for (let i = wholeNumber(options.seed) * 1_000_000; tags.size < slotCount; i++) {

@@ -1,15 +1,14 @@
 /**
- * Slots move under live traffic: `node test/conformance/cluster/under-load.mjs [--slots 2000] [--writers 4] [--kills]`.
+ * Reshards under load: `node test/conformance/cluster/under-load.mjs [--slots 2000] [--writers 4] [--kills]`.
  *
- *   4 writers (ioredis, cluster clients)  ──▶  A B C       2,000 slots go from A to B by redis-cli, and back again
- *   each counts up keys of its own             │ │ │       nothing written may be lost, no error may reach a writer
- *                                              a b c       replicas; with --kills a random primary dies every 5 s
+ *   4 writers (ioredis cluster clients)   ──▶  A B C       redis-cli moves 2,000 slots from A to B and back
+ *   each increments its own keys               │ │ │       no write may be lost, and no writer may see an error
+ *                                              a b c       replicas; --kills kills a primary every 5 s
  *
- * Each writer owns its keys (writers.mjs): it alone knows what was acknowledged, and what it reads back must be that,
- * or what was sent behind it and never answered. With `--kills` only what a replica has acknowledged counts, by WAIT,
- * since a failover may lose what the dead primary alone had. A dead primary comes back, empty, when its replica has
- * taken over, and nobody is killed before it is in sync. `--server real` puts redis-server in our place. `--seed` picks
- * the first victim. Each writer counts as a case.
+ * Each writer owns its keys (writers.mjs), so it can verify that they hold the last acknowledged value or a later one.
+ * With `--kills`, only writes confirmed by WAIT count, because a failover can lose the others. A killed primary
+ * restarts empty after its replica has taken over, and the next kill waits until it is in sync. `--server real` runs
+ * against Redis. `--seed` picks the first victim. Each writer counts as a case.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
@@ -34,12 +33,12 @@ const { values: options } = parseArgs({
 
 const OK_LIMIT_MS = 60_000;
 const KILL_EVERY_MS = 5_000;
-/** Whatever fix asks. */
+/** Answers yes to every prompt of `--cluster fix`. */
 const FIX = Array(4).fill(["(type 'yes' to accept): ", 'yes']);
-/** A replica takes over after the node timeout and a second or two; on a busy machine it may take longer. */
+/** A failover takes the node timeout plus a second or two, and longer on a busy machine. */
 const DEAD_LIMIT_MS = 30_000;
 
-/** From one to the other, by redis-cli; the seconds that it took. */
+/** Moves the slots with redis-cli and returns the duration in seconds. */
 async function moveAll(from, to) {
   const begunAt = performance.now();
   const words = ['--cluster-from', from.id, '--cluster-to', to.id, '--cluster-slots', options.slots];
@@ -47,7 +46,7 @@ async function moveAll(from, to) {
   return (performance.now() - begunAt) / 1000;
 }
 
-/** The same while primaries die: from and to whoever serves now. A move that died half-way is mended, and goes on. */
+/** Moves slots between the current primaries while nodes are killed. An interrupted reshard is fixed and resumed. */
 async function moveOn(nodes) {
   const begunAt = performance.now();
   for (let moved = 0; moved < Number(options.slots); ) {
@@ -79,8 +78,8 @@ function anyUp(nodes) {
 }
 
 /**
- * Every few seconds a primary dies that has a replica in sync, and comes back when that has taken over. Who dies with
- * a slot of which its replica had not heard yet comes back as a primary with it, in Redis too.
+ * Every few seconds, kills a primary whose replica is in sync, and restarts it after the failover. A primary that dies
+ * with a slot that its replica has not learned about yet returns as a primary with that slot, as in Redis.
  */
 async function killPrimaries(nodes, goesOn) {
   let kills = 0;
@@ -103,7 +102,9 @@ async function killPrimaries(nodes, goesOn) {
   return kills;
 }
 
-/** Primaries with slots, each with a replica that is in sync; whether all replicas are; and those who have nobody. */
+/**
+ * Classifies the nodes: primaries with a synced replica (`pairs`), without one (`alone`), and without slots (`idle`).
+ */
 async function rolesOf(nodes) {
   const infos = await Promise.all(nodes.map(({ port }) => cli(port, 'info', 'replication')));
   const counts = await slotCounts(nodes[infos.findIndex((info) => info.includes('role:'))]);
@@ -120,13 +121,13 @@ async function rolesOf(nodes) {
   };
 }
 
-/** A primary without slots becomes a replica of one that has none: nobody but an operator does that. */
+/** Makes each primary without slots a replica of a primary that has no replica, as an operator would. */
 async function adopt(nodes) {
   const { alone, idle } = await rolesOf(nodes);
   for (const [i, node] of idle.entries()) if (alone[i]) await cli(node.port, 'cluster', 'replicate', alone[i].id);
 }
 
-/** What is known when something did not happen in time. */
+/** Collects diagnostics for a timeout: CLUSTER NODES and the end of each log. */
 async function storyOf(nodes, what, witness) {
   const logs = nodes.map((node) => `${node.name} ${node.id}\n${node.log().split('\n').slice(-12).join('\n')}`);
   return [what, await cli(witness.port, 'cluster', 'nodes'), ...logs].join('\n');

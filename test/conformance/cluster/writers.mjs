@@ -1,15 +1,15 @@
 /**
- * Clients that write keys of their own, one command at a time, and know what was acknowledged.
+ * Clients that write their own keys, one command at a time, and record what was acknowledged.
  *
- *   Counter         ioredis' cluster client, INCR: a write that is lost or done twice shows in the next answer
- *   WaitingWriter   follows redirections itself, SET and WAIT on one connection: what a replica has is not lost
+ *   Counter         INCR through ioredis' cluster client; a lost or repeated write shows in the next reply
+ *   WaitingWriter   follows redirects itself and sends SET and WAIT; replicated writes must not be lost
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster, Redis } from 'ioredis';
 
-/** Of a command: somebody else may answer better, a little later. */
+/** The delay before a failed command is retried on another node. */
 const LATER_MS = 50;
-/** Longer than any failover that is meant to be. */
+/** Longer than any expected failover. */
 const GIVE_UP_MS = 60_000;
 const WAIT_MS = 1_000;
 
@@ -26,7 +26,7 @@ export class Counter {
       ports.map((port) => ({ host: '127.0.0.1', port })),
       { clusterRetryStrategy: (times) => Math.min(100 * times, 1000), slotsRefreshTimeout: 2000 },
     );
-    this.client.on('error', () => {}); // what matters is what a command hears
+    this.client.on('error', () => {}); // errors also reach the commands
   }
 
   async run(keys) {
@@ -46,7 +46,7 @@ export class Counter {
     }
   }
 
-  /** Keys that are not what was acknowledged. */
+  /** Returns the keys that differ from their last acknowledged value. */
   async lost() {
     const missing = [];
     for (const [key, count] of this.acknowledged) {
@@ -62,16 +62,16 @@ export class Counter {
 }
 
 export class WaitingWriter {
-  /** Key to the highest number that a replica was known to have. */
+  /** The highest value of each key that WAIT confirmed. */
   acknowledged = new Map();
   writes = 0;
   unconfirmed = 0;
   errors = [];
   latencies = [];
   isRunning = true;
-  /** Port to connection. */
+  /** Connections by port. */
   links = new Map();
-  /** Slots are not computed here: who answered for a key last is asked first. */
+  /** The port that last served each key. This client does not compute slots. */
   places = new Map();
 
   constructor(number, ports) {
@@ -83,7 +83,7 @@ export class WaitingWriter {
     const known = this.links.get(port);
     if (known !== undefined && known.status !== 'end') return known;
     const link = new Redis({ port, host: '127.0.0.1', retryStrategy: null, maxRetriesPerRequest: 0 });
-    link.on('error', () => {}); // what matters is what a command hears
+    link.on('error', () => {}); // errors also reach the commands
     this.links.set(port, link);
     return link;
   }
@@ -104,7 +104,7 @@ export class WaitingWriter {
     }
   }
 
-  /** Runs a command that may be run twice. The connection on which it was served; what was answered is in `answer`. */
+  /** Runs an idempotent command with redirects and retries. Returns the connection and stores the reply in `answer`. */
   async follow(key, command) {
     const giveUpAt = performance.now() + GIVE_UP_MS;
     let port = this.places.get(key) ?? this.ports[0];
@@ -129,7 +129,7 @@ export class WaitingWriter {
     }
   }
 
-  /** Keys that are older than what a replica had. */
+  /** Returns the keys that are older than their last confirmed value. */
   async lost() {
     const missing = [];
     for (const [key, number] of this.acknowledged) {

@@ -1,11 +1,11 @@
 /**
- * A redis-server and ours, side by side, for tools that count what is alike: started with the same configuration, ended
- * whatever happens. The last line is `N passed, N failed`, and the exit code is 1 if anything failed.
+ * Starts Redis and sextet with the same configuration for the comparison runners, and always stops them. Prints `N
+ * passed, N failed` and sets the exit code.
  */
 import { startServer, stopAll } from '../../support/launcher.mjs';
 import { printTotals } from '../slice.mjs';
 
-/** Directives that decide when a small collection becomes a big one, and the values that are worth a try. */
+/** The directives that limit compact encodings, with the values to try. */
 // biome-ignore format: a table
 export const LIMITS = {
   'hash-max-listpack-entries': ['512', '4'],
@@ -19,10 +19,10 @@ export const LIMITS = {
   'stream-node-max-bytes':     ['4096', '60', '0'],
 };
 
-/** What both are started with. */
+/** The configuration of both servers. */
 export const CONFIG = { rdbcompression: 'no', 'enable-debug-command': 'yes' };
 
-/** `compare` is given the two servers, redis-server first, and tells how many cases `passed` and `failed`. */
+/** `compare` receives the two servers, Redis first, and returns the `passed` and `failed` counts. */
 export async function besideRedis(config, compare) {
   for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => stopAll().finally(() => process.exit(130)));
   let servers = [];

@@ -1,7 +1,7 @@
-/** Which numbers in a story of several clients may differ because two servers execute it at different times. */
+/** Decides which numbers in a multi-client scenario may differ because two servers execute it at different times. */
 
 const MAX_SKEW_MS = 3000;
-/** Stories use short TTLs, which expire before they are read, and TTLs above this. */
+/** Scenarios use either short TTLs, which expire before they are read, or TTLs above this. */
 const MIN_SPAN = 50_000;
 const MIN_TIMESTAMP_MS = 1e12;
 const MAX_TIMESTAMP_MS = 1e14;

@@ -1,8 +1,8 @@
 /**
- * What the differential run may say: a line a command (grammar.mjs), and the words that stand for arguments.
+ * The commands of the fuzzer: one grammar line per command (see grammar.mjs), and the pools of arguments.
  *
- * Few keys, of which each mostly has one type, so that commands meet. What depends on chance or on the clock is there
- * as far as a reply can be compared nevertheless (replies.mjs): no key dies while a case runs.
+ * There are few keys, each usually of one type, so that commands interact. Random and time-dependent commands are
+ * included where comparator.mjs can check their replies. No key expires during a case.
  */
 
 const bytes = (text) => Buffer.from(text, 'latin1');
@@ -74,7 +74,7 @@ const WORDS = {
 };
 
 const KINDS = { string: 's', list: 'l', hash: 'h', set: 't', zset: 'z', stream: 'x' };
-/** Sorted sets of equal scores: a range of names over mixed ones depends on the chance of a skiplist. */
+/** Sorted sets with equal scores. With mixed scores, a lex range depends on the random skiplist layout. */
 const EQUAL_SCORES = 'y';
 
 function anyKey(random) {
@@ -111,7 +111,7 @@ const TWO_ZSETS = '(1 collection | 2 collection collection | number collection+)
 
 const TRIM_OPTIONS = '(NOMKSTREAM | MAXLEN (= | ~)? count | MINID (= | ~)? id | LIMIT count)';
 
-/** The key of stored distances. Its bytes are not compared: C rounds one sine in a thousand the other way. */
+/** The key for STOREDIST. Its bytes are not compared, because C rounds about one sine in a thousand differently. */
 export const FAR = 'FAR';
 const FIELD = '(GET width place | (SET | INCRBY) width place integer | OVERFLOW (WRAP | SAT | bad))';
 const GEO_OPTIONS = 'WITHCOORD | WITHDIST | WITHHASH | ASC | DESC | COUNT count (ANY)?';

@@ -1,14 +1,14 @@
 /**
- * Scripts without an end, in a redis-server and in ours: what do others hear meanwhile, and how does it end?
+ * Runs endless scripts on Redis and sextet, and checks what other clients see and how each script ends.
  *
  *   node test/conformance/differential/endless.mjs [--only sort] [--cases 13] [--seed 1]
  *
- *   killed    others hear BUSY, and SCRIPT KILL (FUNCTION KILL) ends it
- *   shutdown  the same, but it has written: only SHUTDOWN NOSAVE ends it, and the server
- *   ended     nobody hears anything, until the server ends it after ten seconds
- *   hangs     nobody hears anything for minutes, or ever again: only SIGKILL helps
+ *   killed    other clients get BUSY, and SCRIPT KILL or FUNCTION KILL stops the script
+ *   shutdown  the script has written, so only SHUTDOWN NOSAVE stops it
+ *   ended     the server is unresponsive until it aborts the script after ten seconds
+ *   hangs     the server is unresponsive for minutes or forever, and needs SIGKILL
  *
- * Each kind gets servers of its own. Ends with `N passed, N failed`, where a row fails if it is not as the table says.
+ * Each row uses new servers, and fails if an outcome differs from the table.
  */
 import { parseArgs } from 'node:util';
 import { startServer, stopAll } from '../../support/launcher.mjs';
@@ -22,19 +22,19 @@ const LETTERS = "local s = ('a'):rep(200000) ";
 
 // biome-ignore format: a table
 const KINDS = [
-  // what runs                     redis       ours        script
+  // name                          redis       sextet      script
   ['a loop',                       'killed',   'killed',   'while true do end'],
   ['pcall',                        'killed',   'killed',   'while true do pcall(function() while true do end end) end'],
   ['a coroutine',                  'killed',   'killed',   'coroutine.wrap(function() while true do end end)()'],
   ['a function of a library',      'killed',   'killed',   null],
   ['commands',                     'killed',   'killed',   "while true do redis.call('get', 'x') end"],
   ['long strings',                 'hangs',    'killed',   "while true do local s = ('x'):rep(1e7) end"],
-  ['a loop behind a write',        'shutdown', 'shutdown', "redis.call('set', 'k', 'v') while true do end"],
+  ['a loop after a write',        'shutdown', 'shutdown', "redis.call('set', 'k', 'v') while true do end"],
   ['gsub with a function, often',  'killed',   'killed',   "while true do ('x'):gsub('.', function() for i = 1, 999 do end end) end"],
   ['gsub with a function',         'killed',   'ended',    "('x'):gsub('.', function() while true do end end)"],
   ['sort with a function',         'killed',   'ended',    'table.sort({3, 1, 2}, function() while true do end end)'],
   ['a metamethod',                 'killed',   'ended',    'return setmetatable({}, {__index = function() while true do end end}).x'],
-  ['a pattern that explodes',      'hangs',    'ended',    `${LETTERS} return s:find(('a*'):rep(20) .. 'b')`],
+  ['a backtracking pattern',      'hangs',    'ended',    `${LETTERS} return s:find(('a*'):rep(20) .. 'b')`],
   ['a plain text',                 'hangs',    'ended',    "local s = ('a'):rep(5e7) return s:find(('a'):rep(2e7) .. 'b', 1, true)"],
 ];
 const LIBRARY = "#!lua name=lib\nredis.register_function('f', function() while true do end end)";

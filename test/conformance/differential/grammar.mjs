@@ -1,20 +1,20 @@
 /**
- * Random requests out of a grammar: one line says what a command may look like, and each pass through it is a request.
+ * Generates random requests from a grammar. Each line describes the possible forms of one command.
  *
  *   SET string value (NX | XX | KEEPTTL | EX time)*
- *    │    │             └ one of these, `*`: up to three times, `+`: at least once, `?`: at most once
- *    │    └ lower case: a word of that pool, if there is one
- *    └ all else: itself
+ *    │    │             └ alternatives; `*`: up to three times, `+`: at least once, `?`: at most once
+ *    │    └ lower case: a value from the pool of that name, if there is one
+ *    └ anything else: a literal
  *
- * A few requests are then spoilt: an argument is missing, strange, said twice, or in another case.
+ * Some requests are then mutated: an argument is removed, replaced, inserted, repeated or lowercased.
  */
 import { seeded } from '../../golden/seeded.mjs';
 
-/** One request in so many is spoilt. */
+/** One request in this many is mutated. */
 const SPOILT = 12;
 const MOST_REPEATS = 3;
 const DELICATE = new Set(['WAIT', 'XREAD', 'XREADGROUP', 'XADD']);
-/** SPOP without its count leaves to chance what is there from then on, and what the others list has another order. */
+/** Without its count, SPOP would leave a random state. The other commands would list items in an unspecified order. */
 const MAY_NOT_BE_SPOILT = new Set(['SPOP', 'COMMAND', 'CONFIG', 'SLOWLOG']);
 
 export class Random {
@@ -31,7 +31,7 @@ export class Random {
   }
 }
 
-/** A line as a tree: `all` in order, `one` of them, `some` times, a `pool`, a `word`. */
+/** Parses a line into a tree of sequences (`all`), alternatives (`one`), repetitions (`some`), pools and literals. */
 export function parseLine(line) {
   const tokens = line.match(/[()|]|[^\s()|]+/g);
   let at = 0;
@@ -69,7 +69,7 @@ export function parseLine(line) {
   return choice();
 }
 
-/** Appends what a node stands for; `pools` has a maker for each name. */
+/** Appends a random expansion of the node. `pools` has a generator for each pool name. */
 function expand(node, random, pools, args) {
   if (node.kind === 'word') args.push(Buffer.from(node.word));
   else if (node.kind === 'pool') args.push(pools[node.name]?.(random) ?? Buffer.from(node.name));
@@ -84,7 +84,7 @@ function timesOf(sign, random) {
   return sign === '+' && random.below(40) === 0 ? 150 : least + random.below(MOST_REPEATS + 1 - least);
 }
 
-/** One request: a list of buffers. */
+/** Generates one request as a list of buffers. */
 export function makeRequest(tree, random, pools) {
   const args = [];
   expand(tree, random, pools, args);
@@ -106,8 +106,8 @@ function spoil(args, random, pools) {
 }
 
 /**
- * What waits must not wait for long: its arguments do not become numbers. Nor do those of XADD become `*`, the id of
- * which is the time.
+ * Whether mutations must avoid special values: a number could make a blocking command wait too long, and `*` would give
+ * XADD a time-based ID.
  */
 function isDelicate([name]) {
   return name[0] === 'B'.charCodeAt(0) || DELICATE.has(name.toString());

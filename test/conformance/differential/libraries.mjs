@@ -1,11 +1,11 @@
 /**
- * Random values through cjson, cmsgpack, struct and bit, here and by redis-server: the same bytes and the same errors?
+ * Passes random values through cjson, cmsgpack, struct and bit on Redis and sextet, and compares results and errors.
  *
  *   node test/conformance/differential/libraries.mjs [--cases 5000] [--seed 1]
  *
- * A case is a script out of SCRIPTS and its arguments, sound ones and spoilt ones. What Lua values come out is told by
- * `show`, with all digits of numbers and in the order of the table, because that is the order of their JSON, too. Only
- * where a table is a key its address decides.
+ * A case is one of SCRIPTS with valid or corrupted arguments. The Lua function `show` prints results with full
+ * precision and in table order, because that order also determines the JSON output. Tables with table keys are sorted,
+ * because their order depends on addresses.
  */
 import { parseArgs } from 'node:util';
 import { besideRedis, CONFIG } from './beside.mjs';
@@ -36,7 +36,7 @@ end
 local function value(text) return loadstring('return ' .. text)() end
 `;
 
-/** Each with what makes its arguments. */
+/** Each script with the generator of its arguments. */
 const SCRIPTS = [
   ['return all(pcall(cjson.encode, value(ARGV[1])))', (random) => [luaValue(random, 3)]],
   ['return all(pcall(cmsgpack.pack, value(ARGV[1])))', (random) => [luaValue(random, 3)]],
@@ -54,7 +54,7 @@ const SCRIPTS = [
   ],
 ];
 
-// ── what goes in ─────────────────────────────────────────────────────────────
+// ── Inputs ───────────────────────────────────────────────────────────────────
 
 const NUMBERS =
   '0 1 -1 2 7 10 31 32 127 128 255 256 65535 65536 -32 -33 -128 -129 -32768 -32769 2147483647 2147483648 -2147483648 ' +
@@ -143,7 +143,7 @@ function packedValue(random, depth) {
   return String.fromCharCode((kind === 4 ? 0x90 : 0x80) + length) + values.join('');
 }
 
-/** One text in five has a byte too many, too few, or another one. */
+/** Inserts, deletes or replaces a byte in one input out of five. */
 function spoilt(random, text) {
   if (random.below(5) > 0) return text;
   const at = random.below(text.length + 1);
@@ -195,7 +195,7 @@ function setting(random) {
   return [name, random.pick(values)];
 }
 
-// ── the comparison ───────────────────────────────────────────────────────────
+// ── Comparison ───────────────────────────────────────────────────────────────
 
 await besideRedis(CONFIG, async (servers) => {
   const clients = await Promise.all(servers.map((server) => server.connect()));

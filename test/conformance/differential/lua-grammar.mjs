@@ -1,21 +1,21 @@
 /**
- * Random scripts in Lua, out of templates: each letter behind a `$` is replaced by something of its kind, which may
- * be a template again.
+ * Generates random Lua scripts from templates. Each `$` placeholder is replaced by a value of its kind, which can be
+ * another template.
  *
  *   note(string.find($s, $p, $i)) ─▶ note(string.find(ARGV[1] .. 'ab', '(%a+)', -1))
  *
- * One place in a few dozen gets a value of another kind: errors are compared as well. What a script finds it notes,
- * with all digits of numbers and without the addresses of tables. What would grow for ever is not kept: `keep` and
- * `put` weigh it before. Each statement has lines of its own, so that a script can be made smaller line by line.
+ * A few placeholders get a value of the wrong kind, so that errors are compared too. Scripts record results with
+ * `note`, at full precision and without table addresses. `keep` and `put` limit the size of values. Each statement has
+ * its own lines, so that a failing script can be shrunk line by line.
  */
 import { LINES, POOLS } from './commands.mjs';
 import { makeRequest, parseLine } from './grammar.mjs';
 
 const DEPTH = 3;
-/** One place in so many gets something else than it asks for. */
+/** One placeholder in this many gets a value of a random kind. */
 const SPOILT = 40;
 
-/** Stands in front of each script, in one line. */
+/** The first line of every script. */
 const PRELUDE = `
 local out, a, b, c, d = {}, 7, 'word', {1, 'two', {3}}, false
 local function weigh(v, left)
@@ -68,7 +68,7 @@ end
   .trim()
   .replaceAll(/\n */g, ' ');
 
-/** What stands for a value where nothing may be nested any more. */
+/** Leaf values, used at the maximum nesting depth. */
 // biome-ignore format: a table
 const PLAIN = {
   n: ['0', '1', '-1', '2', '3', '10', '0.5', '-2.75', '1e15', '1e14', '99999999999999', '2^31', '-2^31', '2^32', '2^53',
@@ -145,9 +145,9 @@ const NESTED = {
       'function(x) return redis.call($c) end'],
   r: ['$v', 'function(x) note(x) return $v end', '$t', '$s'],
 };
-/** gmatch would find `^` for ever. */
+/** Patterns for gmatch, which would match an anchored pattern forever. */
 const NOT_ANCHORED = PLAIN.p.filter((pattern) => !pattern.includes('^%s'));
-/** An error that is a table without a text in `err` ends redis-server 7.0.15. */
+/** An error table without a string in `err` crashes Redis 7.0.15. */
 const ERRORS = [
   'text($s)',
   '($n) + 0',
@@ -157,7 +157,7 @@ const ERRORS = [
   'nil',
   'true',
 ];
-/** Handlers of xpcall give no commands: how often one that fails is called again hangs on the depth of C's stack. */
+/** xpcall handlers run no commands, because the number of retries of a failing handler depends on the C stack depth. */
 const HANDLERS = PLAIN.f.filter((handler) => handler !== 'redis.call');
 const WORDS = { ...PLAIN, e: ERRORS, h: HANDLERS, m: NOT_ANCHORED, v: ['$n', '$s', '$t', '$b', '$x', '$s', '$n'] };
 
@@ -225,10 +225,10 @@ const ENDS = [
   'redis.setresp(3)\nreturn {$v, $b, redis.pcall($c)}',
 ];
 
-/** Commands whose reply chance or a clock makes, or which tell of the server itself. */
+/** Commands whose replies are random, depend on the clock or describe the server. */
 const UNLIKE =
   /RAND|SPOP|SCAN|TTL|EXPIRETIME|DUMP|FREQ|TIME x|MEMORY|COMMAND|SLOWLOG|LATENCY|FUNCTION|DEBUG|CLUSTER|RESTORE|WAIT/;
-/** Commands whose reply has the order of a hash table. */
+/** Commands that reply in hash table order. */
 const BAGS = /^(SMEMBERS|SINTER|SUNION|SDIFF|HKEYS|HVALS|HGETALL|KEYS)$/i;
 const COMMANDS = [...LINES.filter((line) => !UNLIKE.test(line)), '(TYPE | PERSIST) key'].map(parseLine);
 const OF_BAGS = ['(SMEMBERS | SINTER | SUNION | SDIFF) set', '(HKEYS | HVALS | HGETALL) hash', 'KEYS pattern'].map(
@@ -243,7 +243,7 @@ export class ScriptMaker {
     this.random = random;
   }
 
-  /** A script: lines, of which the first is the prelude. */
+  /** Generates a script. Its first line is the prelude. */
   script() {
     const lines = Array.from({ length: 1 + this.random.below(7) }, () =>
       this.#fill(this.random.pick(STATEMENTS), DEPTH),

@@ -1,9 +1,9 @@
 /**
- * Each kind of script in each kind of trouble, at a redis-server and at ours: the same refusal, or the same result?
+ * Runs every kind of script in every error state on Redis and sextet, and compares the replies.
  *
  *   node test/conformance/differential/refusals.mjs [--only stale] [--cases 12] [--seed 1]
  *
- *   state of the server × flags of the script × what it does × EVAL, FCALL and their _RO × alone or in MULTI
+ *   server state × script flags × command × EVAL, FCALL and their _RO forms × alone or in MULTI
  *
  * Ends with `N passed, N failed`, where N counts states.
  */
@@ -17,10 +17,10 @@ import { printTotals, SLICE_OPTIONS, sliceOf } from '../slice.mjs';
 
 const ORPHAN = `REPLICAOF 127.0.0.1 ${await freePort()}`;
 const FULL = 'CONFIG SET maxmemory 1';
-/** Slots of the keys b and c, but not that of a. */
+/** Covers the slots of the keys b and c, but not that of a. */
 const SOME_SLOTS = 'CLUSTER ADDSLOTSRANGE 0 10000';
 
-/** Requests that lead to each state; one with an arrow is repeated until its reply has that text. */
+/** The commands that set up each state. A command with an arrow is repeated until its reply contains that text. */
 const STATES = {
   sound: [],
   replica: [ORPHAN],
@@ -66,7 +66,7 @@ const { values: options } = parseArgs({ options: { ...SLICE_OPTIONS, only: { typ
 async function repliesOf(kind, state) {
   const config = { save: '9999 1', 'cluster-enabled': state.startsWith('cluster') ? 'yes' : 'no' };
   const server = await startServer({ kind, config });
-  mkdirSync(join(server.dir, 'dump.rdb')); // no save succeeds
+  mkdirSync(join(server.dir, 'dump.rdb')); // makes every save fail
   const client = await server.connect();
   await client.call('FUNCTION', 'LOAD', ['#!lua name=all', ...LIBRARY].join('\n'));
   for (const [line, awaited = ''] of STATES[state].map((step) => step.split(' -> ')))

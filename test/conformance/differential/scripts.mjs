@@ -1,12 +1,11 @@
 /**
- * Random scripts, run by a redis-server and by ours: the same replies, the same stream to replicas, the same log?
+ * Runs random scripts on Redis and sextet, and compares replies, replication streams and AOFs.
  *
  *   node test/conformance/differential/scripts.mjs [--cases 150] [--length 40] [--seed 1] [--limit 300]
  *
- * A case is a story (tales.mjs) of two clients, one of RESP3, who run `length` scripts in all: by EVAL, EVALSHA, their
- * twins that only read, in transactions, and as functions. What a script may look like is in lua-grammar.mjs. Ends with
- * `N passed, N failed`, where N counts cases; `--cases 2000` are eighty thousand scripts. No case begins after
- * `limit` seconds. Some scripts end redis-server itself, and after a number like 5e-324 its next SORT fails.
+ * A case is a scenario (see compare-scenarios.mjs) in which a RESP2 client and a RESP3 client run `--length` scripts
+ * through EVAL, EVALSHA, EVAL_RO, transactions and functions. lua-grammar.mjs generates the scripts. No case starts
+ * after `--limit` seconds. Some scripts crash Redis itself, and after a number such as 5e-324 its next SORT fails.
  */
 import { createHash } from 'node:crypto';
 import { parseArgs } from 'node:util';
@@ -59,7 +58,7 @@ function callsOf(maker, random) {
   return [words('SCRIPT', 'LOAD', text), words('EVALSHA', digest, count, ...keys, ...args)];
 }
 
-/** One script in thirty lacks a letter, or has one too many; none whose loop could lose its end by that. */
+/** Inserts or deletes characters in one script out of thirty, except where that could make a loop endless. */
 function spoilt(script, random) {
   if (random.below(30) > 0 || /^(while|repeat)/m.test(script)) return script;
   const from = script.indexOf('\n') + 1;

@@ -1,6 +1,6 @@
 /**
- * One of the two servers that hear a story, and all who listen there: what each client is answered, keyspace events, a
- * monitor, the stream of replicas, the append-only file, the figures of INFO, and a digest of what is left.
+ * Runs a scenario on one server and records everything observable: replies, keyspace events, MONITOR output, the
+ * replication stream, the AOF, INFO statistics and the final digest.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -16,7 +16,7 @@ const MARKER = 'settle-marker';
 const POLLING = { intervalMs: 1 };
 /** MONITOR lines of the runner's own commands. */
 const OWN_COMMANDS = /\] "(INFO|DEBUG" "DIGEST"|PING" "flush")/;
-/** Words behind which the number of a client stands. */
+/** Reply fields that are followed by a client ID. */
 const TELLS_ID = new Set(['$id', '$redirect', '$tracking-redir-broken']);
 
 export class Side {
@@ -40,7 +40,7 @@ export class Side {
     return side;
   }
 
-  /** What a list, a sorted set and a string are as DUMP has them. */
+  /** Returns the DUMP payloads of a list, a sorted set and a string. */
   async dumps() {
     const made = [];
     for (const make of ['RPUSH d p q', 'ZADD d 1 p 2 q', 'SET d v']) {
@@ -51,7 +51,7 @@ export class Side {
     return made;
   }
 
-  /** All that was heard while a story was told: step by step, and at its end. */
+  /** Runs a scenario and returns the output of each step and the final state. */
   async tell(story) {
     const { control } = this;
     const clients = await this.#begin(story);
@@ -80,7 +80,7 @@ export class Side {
     return { heard, ...end, changes: story.waits ? 0 : changesIn(info) - before };
   }
 
-  /** Empties the server, connects the clients of the story, and resets the counters while nothing is in flight. */
+  /** Empties the server, connects the scenario's clients, and resets the counters while nothing is in flight. */
   async #begin(story) {
     const { control } = this;
     await control.call('FLUSHALL');
@@ -187,7 +187,7 @@ export class Side {
     return named.replace(/"(\d+)"/g, (all, id) => (this.ids.includes(id) ? '"ID"' : all));
   }
 
-  /** Without the ids of clients, which HELLO and CLIENT TRACKINGINFO tell, and CLIENT repeats. */
+  /** Masks the client IDs in the replies of HELLO, CLIENT TRACKINGINFO and CLIENT errors. */
   #nameless(replies) {
     return replies.map((reply) => {
       if (!Array.isArray(reply)) return reply.replace(/unknown subcommand '\d+'/, 'unknown subcommand ID');
@@ -196,7 +196,7 @@ export class Side {
     });
   }
 
-  /** What replicas were told since the last look. */
+  /** Returns the replication stream since the last call. */
   async #streamed() {
     const mark = ['SET', `mark-${Math.random()}`, 'x'];
     await this.control.call(...mark);

@@ -1,15 +1,14 @@
 /**
- * Random stories of several clients, told to a redis-server and to ours: does everybody hear the same?
+ * Runs random multi-client scenarios on Redis and sextet, and compares everything that clients can observe.
  *
  *   node test/conformance/differential/stories.mjs [--cases 300] [--length 25] [--seed 1] [--theme waiting,time]
  *
- * A story is a row of steps: one of two to four clients sends one to eight requests in one piece, then all is let
- * settle. Compared are the replies and messages of each client, keyspace events, a monitor, the streams of replicas and
- * of the append-only file, figures of INFO and the digest of what is left. A story that differs is told again, and
- * counts if it differs three times; the shortest that still does is shown. Ends with `N passed, N failed`.
+ * In each step, one of two to four clients sends up to eight requests in one write, and the runner waits until the
+ * server is idle. It compares replies and messages, keyspace events, MONITOR output, the replication stream, the AOF,
+ * INFO statistics and the final digest. A scenario fails if it differs in three runs, and is then shrunk.
  *
- * What may be said is in themes.mjs. `time`, `replies` and `copies` are not among the themes of every day: the first
- * takes naps, the others meet what docs/DIFFERENCES.md says of CLIENT REPLY, SUBSCRIBE and CLIENT TRACKING.
+ * themes.mjs has the commands. Three themes are off by default: `time` sleeps, and `replies` and `copies` trigger the
+ * differences in CLIENT REPLY, SUBSCRIBE and CLIENT TRACKING that docs/DIFFERENCES.md lists.
  */
 import { parseArgs } from 'node:util';
 import { makeRequest, parseLine, Random } from './grammar.mjs';

@@ -1,11 +1,9 @@
 /**
- * Stories told to a redis-server and to ours: where do the two tales part, and what is the shortest that still shows
- * it?
+ * Runs scenarios on Redis and sextet, finds the first difference, and shrinks the scenario that causes it.
  *
- *   { seed, config, clients, steps: [{ client, requests }] } ─▶ Side.tell, twice ─▶ the same to each ear?
+ *   { seed, config, clients, steps: [{ client, requests }] } ─▶ Side.tell on both servers ─▶ compare each observer
  *
- * A story that differs is told again, and counts if it differs three times. It is then made shorter: by steps, by
- * requests, and where a request has a script, by its lines.
+ * A scenario fails if it differs in three runs. Shrinking removes steps, then requests, then lines of scripts.
  */
 import { besideRedis, CONFIG, LIMITS } from './beside.mjs';
 import { areClose, spanToleranceOf } from './clocks.mjs';
@@ -25,16 +23,13 @@ const WRITTEN = {
   'repl-ping-replica-period': '3600',
 };
 
-/** Values of configuration of which each story has one. */
+/** Each scenario picks one value for each of these directives. */
 export const CHOICES = {
   ...LIMITS,
   'notify-keyspace-events': ['KEA', 'KEAnm', 'Kg', 'Exe$', 'Klgz', '', 'KEAnm', 'KEt', 'Eh'],
 };
 
-/**
- * Tells as many stories, or as many as there is time for; `makeStory` is given their number, and what DUMP says of a
- * few values.
- */
+/** Runs `cases` scenarios, or as many as fit in `seconds`. `makeStory` receives the index and sample DUMP payloads. */
 export async function compareTales(cases, makeStory, seconds = Number.POSITIVE_INFINITY) {
   const until = Date.now() + seconds * 1000;
   await besideRedis(WRITTEN, async (servers) => {
@@ -44,14 +39,14 @@ export async function compareTales(cases, makeStory, seconds = Number.POSITIVE_I
     for (let i = 0; i < cases && Date.now() < until; i++)
       await runStory(sides, { ...timed(makeStory(i, dumps)), until }, counts);
     const left = cases - counts.passed - counts.failed;
-    if (left > 0) console.log(`\nthe time is over, and ${left} cases were not run`);
+    if (left > 0) console.log(`\ntime limit reached: ${left} cases were not run`);
     return counts;
   });
 }
 
 async function runStory(sides, story, counts) {
   const first = await compare(sides, story).catch((cause) => {
-    throw new Error(`seed ${story.seed} was not told to its end`, { cause });
+    throw new Error(`seed ${story.seed} did not run to its end`, { cause });
   });
   const found = first === null ? null : await surely(sides, story, first.what);
   if (found === null) return void counts.passed++;
@@ -59,7 +54,7 @@ async function runStory(sides, story, counts) {
   if (counts.failed <= SHOWN) report(...(await shorten(sides, story, found)));
 }
 
-/** Whoever may have said how long a key lives is followed by a nap in which it dies. */
+/** Adds a sleep after each step that may set a short TTL, so that the key expires on both servers. */
 function timed(story) {
   let dying = false;
   const says = ({ requests }, test) => requests.some((args) => args.some((arg) => test.test(arg.toString('latin1'))));
@@ -70,7 +65,7 @@ function timed(story) {
   return { ...story, steps, waits: steps.some((step) => says(step, /^B(L|R|Z)[A-Z]+$/i)) };
 }
 
-/** Where two tales part, or null. */
+/** Returns the first difference between two recordings, or null. */
 function parting(story, a, b) {
   const text = story.steps.flatMap(({ requests }) => requests.flat().map((arg) => arg.toString('latin1'))).join(' ');
   const mask = affectsLag(text) ? withoutLag : (reply) => reply;
@@ -112,7 +107,7 @@ async function compare(sides, story) {
   return parting(story, a, b);
 }
 
-/** What differs each time, at the same ear. */
+/** Reruns the scenario and returns the difference if it recurs at the same observer. */
 async function surely(sides, story, what) {
   let found = null;
   for (let i = story.isExact ? 1 : 0; i < TELLINGS; i++) {
@@ -122,7 +117,7 @@ async function surely(sides, story, what) {
   return found;
 }
 
-// ── the shortest that still differs ──────────────────────────────────────────
+// ── Shrinking ────────────────────────────────────────────────────────────────
 
 async function shorten(sides, story, found) {
   let last = found;
@@ -153,7 +148,7 @@ async function shorten(sides, story, found) {
   return [kept, last];
 }
 
-/** Leaves out items, many at once and then one by one, as long as `still` holds. */
+/** Removes items in ever smaller chunks, as long as `still` returns true. */
 async function fewer(items, still) {
   let kept = items;
   for (let size = kept.length; size >= 1; size = Math.floor(size / 2))
@@ -189,7 +184,7 @@ function report(story, { what, theirs, ours }) {
   console.log(`  ours  ${shown(ours)}`);
 }
 
-/** An argument; of a script what stands behind its first line. */
+/** Formats an argument. The prelude of a script is omitted. */
 function wordOf(arg) {
   const lines = arg.toString('latin1').split('\n');
   if (lines.length > 1 && arg.length > 80) return `<…\n      ${lines.slice(1).join('\n      ')}>`;

@@ -1,8 +1,8 @@
 /**
- * What the clients of a story may say (stories.mjs): lines of the grammar (grammar.mjs), by theme.
+ * The commands of multi-client scenarios, as grammar lines (see grammar.mjs) grouped by theme.
  *
- * Few keys that all themes share, so that clients meet. What a hash table orders is not asked for, nor what chance
- * picks. `life` is short: who says it is followed by a nap. `@0` is the id of the first client, `@dump` what DUMP says.
+ * All themes share a few keys, so that clients interact. Replies that are random or in hash table order are avoided.
+ * `life` is a short TTL and is followed by a sleep. `@0` is the ID of the first client, and `@dump` is a DUMP payload.
  */
 const KINDS = { string: 's', list: 'l', hash: 'h', set: 't', zset: 'z' };
 const STREAM = 'x';
@@ -204,7 +204,7 @@ const SERVING = linesOf(`
   ZADD zset score element
 `);
 
-/** Consumers of groups that share streams, and what ends their wait. Nothing here tells how long ago something was. */
+/** Consumer groups on shared streams, and commands that unblock them. No reply here contains an idle time. */
 const GROUPS = linesOf(`
   XREADGROUP GROUP group consumer (COUNT count)? BLOCK 0 (NOACK)? STREAMS (stream > | stream stream > >)
   XREADGROUP GROUP group consumer BLOCK 0 STREAMS stream >
@@ -353,7 +353,7 @@ const COPIES = linesOf(`
 `);
 const UNWATCHED = TRANSACTIONS.filter((line) => !line.includes('WATCH'));
 
-/** Lines stand as many times as they are to weigh. */
+/** Repeating a list gives it more weight. */
 export const THEMES = {
   transactions: [...TRANSACTIONS, ...TRANSACTIONS, ...WRITES, ...DATABASES],
   time: [...DYING, ...DYING, ...DYING, ...UNWATCHED, ...WRITES],

@@ -1,11 +1,11 @@
 /**
- * Each part of a request that may be repeated, 150,000 times: more than a function of JavaScript takes as arguments,
- * and enough for work that grows with the square to take minutes.
+ * Repeats each repeatable part of a request 150,000 times. That exceeds JavaScript's argument limit, and makes
+ * quadratic algorithms take minutes.
  *
  *   node test/conformance/limits/many.mjs [--only XACK] [--times 150000] [--cases 27] [--seed 1]
  *
- * A row is a few requests to a fresh server that writes an append-only file. `[…]` is repeated, with its number in
- * place of `#`. A row passes if all is answered without an error; rows with CLUSTER are said to a cluster of one node.
+ * Each row is a few requests to a new server with AOF enabled. `[…]` is repeated, with a counter in place of `#`. A row
+ * passes if no reply is an error. Rows with CLUSTER run on a one-node cluster.
  */
 import { parseArgs } from 'node:util';
 import { callOnce, Client } from '../../support/client.mjs';
@@ -17,7 +17,7 @@ const PATIENCE_MS = 40_000;
 const STREAM = "EVAL for/i=1,table.getn(ARGV)/do/redis.call('XADD','x',i,'f',i)/end 0 [a]; XGROUP CREATE x g 0";
 const PENDING = `${STREAM}; XREADGROUP GROUP g c STREAMS x >`;
 
-/** A slash is a blank inside of a word. */
+/** A slash stands for a space inside an argument. */
 const ROWS = `
   MSET [k# v]; MGET [k#]; EXISTS [k#]; TOUCH [k#]; DEL [k#]; MSETNX [k# v]; UNLINK [k#]
   SET k v [GET]; GETEX k [PERSIST]; EXPIRE k 100 [NX]; LCS k k [LEN]; COPY k c [REPLACE]; SCAN 0 [COUNT #]
@@ -55,7 +55,7 @@ const { values: options } = parseArgs({
   options: { ...SLICE_OPTIONS, only: { type: 'string', default: '' }, times: { type: 'string', default: '150000' } },
 });
 
-/** The bytes of a request; `@` by itself is the number of repetitions. */
+/** Encodes a request. An argument `@` is the number of repetitions. */
 function bytesOf(line) {
   const repeat = (_, part) => Array.from({ length: options.times }, (_, i) => part.replaceAll('#', i + 1)).join(' ');
   const words = line.replace(/\[(.*?)\]/g, repeat).split(' ');
@@ -63,7 +63,7 @@ function bytesOf(line) {
   return `*${meant.length}\r\n${meant.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`;
 }
 
-/** Resolves with what went wrong, or null. */
+/** Resolves to the error message, or null on success. */
 async function troubleWith(row, port) {
   const client = new Client({ port, timeoutMs: PATIENCE_MS });
   try {

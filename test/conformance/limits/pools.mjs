@@ -1,11 +1,11 @@
 /**
- * What the search for limits may say: the lines of the differential run, and some that make much out of little; now
- * and then a word of any pool is long, very long, or a number that asks for much.
+ * The grammar of the limits fuzzer: the commands of the differential fuzzer, plus commands that amplify their input.
+ * Any argument is occasionally replaced by a very long string or a large number.
  */
 import { LINES, POOLS as SMALL } from '../differential/commands.mjs';
 
 const LENGTHS = [100, 5_000, 70_000, 1 << 20, 5 << 20, 9 << 20, 17 << 20, 40 << 20];
-/** One word in so many is long; the longest are the rarest. */
+/** One argument in this many is long. The longest sizes are the rarest. */
 const LONG = 60;
 const NUMBERS = [
   '536870911',
@@ -17,7 +17,7 @@ const NUMBERS = [
   '20000000',
 ];
 
-/** Made once: a search sends them again and again. */
+/** Caches the long arguments, which are sent many times. */
 const WORDS = new Map();
 
 function longWord(random) {
@@ -72,7 +72,7 @@ const MORE = `
   (FLUSHALL | FLUSHALL ASYNC)
 `;
 
-/** What ends a server by order, changes who may come in, or waits for long. */
+/** Commands that block, or that change the server's role or connections. */
 const LEFT_OUT = /^(BLPOP|BLMOVE|BRPOPLPUSH|BLMPOP|\(BLPOP|\(BZPOP|BZMPOP|CLIENT \(UNBLOCK|\(READONLY)/;
 
 export const HUGE_LINES = [...LINES, ...MORE.split('\n')]

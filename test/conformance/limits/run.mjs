@@ -1,12 +1,11 @@
 /**
- * Nothing that a client sends may end the server: a seeded search for what does.
+ * A seeded fuzzer that looks for client input that crashes the server.
  *
  *   node test/conformance/limits/run.mjs [--seed 1] [--rounds 4] [--requests 4000] [--heap 96] [--room 1600]
  *
- * Each round starts a server with little room (`--heap` MiB for V8, `--room` MiB of addresses in all), and sends what
- * the grammar of the differential run says, with long, many and huge arguments, over several connections, of which one
- * monitors, one listens and one never reads. A refusal is a good answer, and so is a connection that ends; then PING
- * has to be answered by the same process. What is left is looked at: each key can be read, or its type named.
+ * Each round starts a server with little memory (`--heap` MiB for V8, `--room` MiB of address space) and sends random
+ * commands with many or huge arguments over several connections. One connection monitors, one subscribes and one never
+ * reads. Error replies and closed connections are acceptable, but the process must still reply to PING afterwards.
  */
 import { parseArgs } from 'node:util';
 import { Client } from '../../support/client.mjs';
@@ -28,7 +27,7 @@ const { values } = parseArgs({
 });
 
 const PATIENCE_MS = 30_000;
-/** So many requests go out before the answers are waited for. */
+/** The maximum pipeline length. */
 const AT_ONCE = 8;
 const WRITERS = ['writer 1', 'writer 2', 'writer 3'];
 const TREES = HUGE_LINES.map(parseLine);
@@ -86,7 +85,8 @@ async function round(seed, { requests, heap, room }) {
   const probe = new Client({ port: server.port, timeoutMs: PATIENCE_MS });
   const lives = (await probe.callRaw('PING').catch(() => null)) !== null && !server.hasExited();
   for (const client of [...clients.values(), probe]) client.close();
-  if (!lives) console.log(`seed ${seed}: the server ended\n${server.logTail()}\nafter\n  ${last.join('\n  ')}`);
+  if (!lives)
+    console.log(`seed ${seed}: the server crashed or hangs\n${server.logTail()}\nafter\n  ${last.join('\n  ')}`);
   else console.log(`seed ${seed}: ${Math.round((performance.now() - begunAt) / 1000)} s, ${memory} MiB`);
   await server.stop();
   return lives;

@@ -1,6 +1,4 @@
-/**
- * Bee-Queue: short jobs, whose results come by messages.
- */
+/** Checks Bee-Queue, which delivers job results through pub/sub. */
 import { until } from '../../support/until.mjs';
 import { expectSame } from '../cluster/checks.mjs';
 import { loseWorker, lostQueue, ports, prove, workForEver } from './job.mjs';
@@ -15,7 +13,7 @@ function open(name) {
   return new BeeQueue(name, { redis, activateDelayedJobs: true, stallInterval: 500 });
 }
 
-/** A job is lost when its worker has said nothing from one look to the next. */
+/** A job is stalled if its worker sends no heartbeat between two checks. */
 async function anotherWorker() {
   const queue = open('doubles');
   const job = await queue.createJob({ n: 21 }).save();
@@ -53,7 +51,7 @@ async function again() {
 if (lostQueue !== undefined) open(lostQueue).process(workForEver);
 else
   await prove({
-    'Bee-Queue: a job whose worker is killed is done by another': anotherWorker,
-    'Bee-Queue: delayed jobs are done in the order of their times': inTheirOrder,
-    'Bee-Queue: a job that fails is tried again': again,
+    'Bee-Queue: another worker finishes a job whose worker was killed': anotherWorker,
+    'Bee-Queue: delayed jobs run in order of their due times': inTheirOrder,
+    'Bee-Queue: a failed job is retried': again,
   });

@@ -1,6 +1,4 @@
-/**
- * Bull, which BullMQ came from and which many still run: other scripts, and workers that wait in BRPOPLPUSH.
- */
+/** Checks Bull, the predecessor of BullMQ. It uses different scripts, and its workers block in BRPOPLPUSH. */
 import { until } from '../../support/until.mjs';
 import { expectSame } from '../cluster/checks.mjs';
 import { loseWorker, lostQueue, ports, prove, workForEver } from './job.mjs';
@@ -12,7 +10,7 @@ const WAIT_MS = 30_000;
 
 function open(name, settings = {}) {
   const queue = new Bull(name, { redis: { host: '127.0.0.1', port: ports[0] }, settings });
-  queue.on('error', () => {}); // of its connections
+  queue.on('error', () => {}); // connection errors
   return queue;
 }
 
@@ -39,13 +37,13 @@ async function repeated() {
   queue.process(async () => ++ticks);
   await queue.add({}, { repeat: { every: 100, limit: 3 } });
   await until(async () => (await queue.getCompletedCount()) === 3, { timeoutMs: WAIT_MS });
-  expectSame([ticks, await queue.count()], [3, 0], 'what was done, and what is left');
+  expectSame([ticks, await queue.count()], [3, 0], 'completed and remaining jobs');
 }
 
 if (lostQueue !== undefined) open(lostQueue, { lockDuration: 500, stalledInterval: 200 }).process(workForEver);
 else
   await prove({
-    'Bull: a job whose worker is killed is done by another': anotherWorker,
-    'Bull: delayed jobs are done in the order of their times': inTheirOrder,
-    'Bull: a repeated job is done as often as it should, and no more': repeated,
+    'Bull: another worker finishes a job whose worker was killed': anotherWorker,
+    'Bull: delayed jobs run in order of their due times': inTheirOrder,
+    'Bull: a repeated job stops at its limit': repeated,
   });

@@ -1,6 +1,4 @@
-/**
- * BullMQ: nearly all that it does is a script over several keys, and its workers wait in BZPOPMIN.
- */
+/** Checks BullMQ, which relies on multi-key scripts. Its workers block in BZPOPMIN. */
 import { until } from '../../support/until.mjs';
 import { expect, expectSame } from '../cluster/checks.mjs';
 import { connect, failOver, isCluster, loseWorker, lostQueue, prove, workForEver } from './job.mjs';
@@ -11,21 +9,21 @@ const { FlowProducer, Queue, QueueEvents, Worker } = take('bullmq');
 const MANY = 200;
 const WAIT_MS = 30_000;
 
-/** All keys of all queues lie in one slot. */
+/** The prefix puts all keys of all queues in one slot. */
 const place = () => ({ connection: connect({ maxRetriesPerRequest: null }), prefix: '{bullmq}' });
 
-/** Lost jobs are looked for this often, and new ones this soon when the connection was lost. */
+/** Short intervals for the stalled-job check and for retries after a lost connection. */
 const WATCHFUL = { stalledInterval: 200, runRetryDelay: 200 };
 
 function work(queue, run, options = {}) {
   const worker = new Worker(queue, run, { ...place(), ...WATCHFUL, ...options });
-  worker.on('error', () => {}); // of its connection, which comes back
+  worker.on('error', () => {}); // connection errors; the worker reconnects
   return worker;
 }
 
 async function listen(queue) {
   const events = new QueueEvents(queue, place());
-  events.on('error', () => {}); // what waited at a primary is sent away when that becomes a replica
+  events.on('error', () => {}); // blocked clients get an error when their primary becomes a replica
   await events.waitUntilReady();
   return events;
 }
@@ -59,7 +57,7 @@ async function repeated() {
     timeoutMs: WAIT_MS,
   });
   const { active, delayed, waiting } = await queue.getJobCounts();
-  expectSame({ active, delayed, waiting }, { active: 0, delayed: 0, waiting: 0 }, 'what is left');
+  expectSame({ active, delayed, waiting }, { active: 0, delayed: 0, waiting: 0 }, 'remaining jobs');
 }
 
 async function again() {
@@ -72,7 +70,7 @@ async function again() {
   const options = { attempts: 3, backoff: { type: 'exponential', delay: 20 } };
   const lucky = await queue.add('lucky', { failures: 2 }, options);
   const unlucky = await queue.add('unlucky', { failures: 3 }, options);
-  expectSame(await lucky.waitUntilFinished(events), 2, 'failures before it went well');
+  expectSame(await lucky.waitUntilFinished(events), 2, 'failed attempts before success');
   const reason = await unlucky.waitUntilFinished(events).catch(({ message }) => message);
   expectSame([reason, await unlucky.getState()], ['not yet', 'failed'], 'one that fails too often');
 }
@@ -83,10 +81,10 @@ async function flow() {
   work('sum', async (job) => Object.values(await job.getChildrenValues()).reduce((sum, n) => sum + n));
   const children = [1, 2, 3].map((n) => ({ name: 'part', queueName: 'part', data: { n } }));
   const { job } = await new FlowProducer(place()).add({ name: 'sum', queueName: 'sum', children });
-  expectSame(await job.waitUntilFinished(events), 6, 'sum of what the children gave');
+  expectSame(await job.waitUntilFinished(events), 6, 'sum of the child results');
 }
 
-/** In a cluster a replica takes over between them: nothing may be lost by it, nor be done twice. */
+/** In a cluster, a failover happens between the two batches. No job may be lost or run twice. */
 async function eachOnce() {
   const queue = new Queue('many', place());
   const done = [];
@@ -104,10 +102,10 @@ async function eachOnce() {
 if (lostQueue !== undefined) work(lostQueue, workForEver, { lockDuration: 500 });
 else
   await prove({
-    'BullMQ: a job whose worker is killed is done by another': anotherWorker,
-    'BullMQ: delayed jobs are done in the order of their times': inTheirOrder,
-    'BullMQ: a repeated job is done as often as it should, and no more': repeated,
-    'BullMQ: a job that fails is tried again, and rests when it fails too often': again,
+    'BullMQ: another worker finishes a job whose worker was killed': anotherWorker,
+    'BullMQ: delayed jobs run in order of their due times': inTheirOrder,
+    'BullMQ: a repeated job stops at its limit': repeated,
+    'BullMQ: a failed job is retried until its attempts are used up': again,
     'BullMQ: a job waits for its children': flow,
-    [`BullMQ: two workers do each of ${MANY} jobs once`]: eachOnce,
+    [`BullMQ: two workers run each of ${MANY} jobs exactly once`]: eachOnce,
   });

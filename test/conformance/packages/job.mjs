@@ -1,11 +1,11 @@
 /**
- * What the programs here share: clients of the servers that they are given, named checks, and a worker that dies.
+ * Shared code of the package checks: clients for the given servers, named checks, and a worker to kill.
  *
- *   node bullmq.mjs alone 12000                one server, or several that know nothing of each other
+ *   node bullmq.mjs alone 12000                one or more standalone servers
  *   node bullmq.mjs cluster 12000              any node of a cluster
- *   node bullmq.mjs alone 12000 --lost sums    the worker of the queue `sums` that is to be killed
+ *   node bullmq.mjs alone 12000 --lost sums    a worker of the queue `sums` that will be killed
  *
- * What a program starts or leaves open is ended with its process group, by the runner.
+ * The runner kills the program's process group, so the programs need no cleanup.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -17,7 +17,7 @@ import { take } from './shelf.mjs';
 const { Redis } = take('ioredis');
 const HOST = '127.0.0.1';
 const CHECK_LIMIT_MS = 40_000;
-/** A failover by hand is given up after five seconds. */
+/** A manual failover times out after five seconds. */
 const FAILOVER_LIMIT_MS = 5_500;
 const BEGUN = 'begun\n';
 
@@ -26,19 +26,19 @@ const [sim, ...places] = positionals;
 
 export const ports = places.map(Number);
 export const isCluster = sim === 'cluster';
-/** The queue whose worker this process is, until it is killed; undefined in all others. */
+/** The queue name if this process is the worker to be killed, otherwise undefined. */
 export const lostQueue = values.lost;
 
-/** A client of ioredis; `ofCluster` is for that of a cluster alone. */
+/** Creates an ioredis client. `ofCluster` holds options that apply only to a cluster client. */
 export function connect(options = {}, port = ports[0], ofCluster = {}) {
   const client = isCluster
     ? new Redis.Cluster([{ host: HOST, port }], { redisOptions: options, ...ofCluster })
     : new Redis({ host: HOST, port, ...options });
-  client.on('error', () => {}); // its commands fail as well, or are sent again
+  client.on('error', () => {}); // affected commands fail or are resent
   return client;
 }
 
-/** Runs the checks one after the other, and ends the program. */
+/** Runs the checks in sequence, then exits. */
 export async function prove(jobs) {
   const checks = new Checks();
   for (const [name, run] of Object.entries(jobs)) await checks.check(name, () => inTime(run()));
@@ -53,23 +53,23 @@ function inTime(work) {
   return Promise.race([work, late]);
 }
 
-/** Lets another process take a job of this queue, and kills it while it works on it. */
+/** Starts a worker process for the queue, and kills it while it processes a job. */
 export async function loseWorker(queue) {
   const args = [process.argv[1], ...positionals, '--lost', queue];
   const worker = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
   const [said] = await once(worker.stdout, 'data');
   worker.kill('SIGKILL');
   await once(worker, 'exit');
-  expectSame(String(said), BEGUN, 'the worker said');
+  expectSame(String(said), BEGUN, "the worker's output");
 }
 
-/** The work of a worker that is to be killed. */
+/** A job handler that never finishes, for the worker that will be killed. */
 export function workForEver() {
   process.stdout.write(BEGUN);
   return new Promise(() => {});
 }
 
-/** Lets the replica take over from the primary that has this key; asks again where it was too slow. */
+/** Fails over the primary that owns this key, and retries if the failover times out. */
 export async function failOver(key) {
   const node = new Redis(ports[0], HOST);
   const slot = await node.cluster('KEYSLOT', key);

@@ -1,6 +1,4 @@
-/**
- * rate-limiter-flexible: counts in one script, so that no writer gets more than there is.
- */
+/** Checks rate-limiter-flexible, which counts in a script so that concurrent clients cannot exceed the limit. */
 import { until } from '../../support/until.mjs';
 import { expect, expectSame } from '../cluster/checks.mjs';
 import { connect, failOver, isCluster, prove } from './job.mjs';
@@ -9,7 +7,7 @@ import { take } from './shelf.mjs';
 const { RateLimiterRedis } = take('rate-limiter-flexible');
 
 const WRITERS = 8;
-const REQUESTS = 200; // of each writer
+const REQUESTS = 200; // per writer
 const POINTS = 1_000;
 const HOUR = 3_600;
 const WAIT_MS = 30_000;
@@ -18,7 +16,7 @@ function limiter(options) {
   return new RateLimiterRedis({ storeClient: connect(), points: POINTS, duration: HOUR, ...options });
 }
 
-/** @returns whether it was let through; an error of the server is no refusal */
+/** @returns whether the request was allowed. A server error is thrown. */
 async function consume(limit, who) {
   try {
     await limit.consume(who);
@@ -29,7 +27,7 @@ async function consume(limit, who) {
   }
 }
 
-/** In a cluster they go on until a replica has taken over: it counts on from where its primary was. */
+/** In a cluster, the writers continue through a failover, and the promoted replica must keep the exact count. */
 async function exactSum() {
   let [asked, granted, isOver] = [0, 0, !isCluster];
   const write = async () => {
@@ -61,7 +59,7 @@ async function blocked() {
 }
 
 await prove({
-  [`rate-limiter-flexible: ${WRITERS} writers get what there is, to the point`]: exactSum,
-  'rate-limiter-flexible: a window ends': newWindow,
-  'rate-limiter-flexible: who asks too often is kept out for longer': blocked,
+  [`rate-limiter-flexible: ${WRITERS} concurrent writers are granted exactly the limit`]: exactSum,
+  'rate-limiter-flexible: the limit resets after its window': newWindow,
+  'rate-limiter-flexible: exceeding the limit blocks the client for blockDuration': blocked,
 });

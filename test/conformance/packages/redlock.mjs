@@ -1,6 +1,4 @@
-/**
- * Redlock: a lock is had by whom most of three servers give it to. The checks take them away one by one.
- */
+/** Checks Redlock, where a lock needs a majority of three servers. The checks stop the servers one by one. */
 import { expectSame } from '../cluster/checks.mjs';
 import { connect, ports, prove } from './job.mjs';
 import { take } from './shelf.mjs';
@@ -11,12 +9,12 @@ const LOCK_MS = 60_000;
 const WRITERS = 8;
 const ROUNDS = 5;
 
-/** Commands to a server that is gone fail at once. */
+/** Commands to a stopped server fail immediately. */
 const allServers = () => ports.map((port) => connect({ retryStrategy: null }, port));
 
 function locksmith(options = {}) {
   const redlock = new Redlock(allServers(), { retryCount: 0, ...options });
-  redlock.on('clientError', () => {}); // of the server that is gone
+  redlock.on('clientError', () => {}); // errors from the stopped server
   return redlock;
 }
 
@@ -25,10 +23,10 @@ const refused = (lock) => lock.then(() => 'granted').catch(({ name }) => name);
 async function turnOff(port) {
   await connect({ retryStrategy: null }, port)
     .shutdown('NOSAVE')
-    .catch(() => {}); // it goes without an answer
+    .catch(() => {}); // SHUTDOWN does not reply
 }
 
-/** Nothing else keeps them from writing over each other: they read, wait, and write. */
+/** The writers do a read-modify-write, so only the lock prevents lost updates. */
 async function oneAtATime() {
   const client = connect();
   const write = async () => {
@@ -48,21 +46,21 @@ async function oneIsGone() {
   const [one, other] = [locksmith(), locksmith()];
   const before = await one.lock('lock:before', LOCK_MS);
   await turnOff(ports[2]);
-  expectSame(await refused(other.lock('lock:before', LOCK_MS)), 'LockError', 'a lock that was had before');
+  expectSame(await refused(other.lock('lock:before', LOCK_MS)), 'LockError', 'a lock acquired before the shutdown');
   await (await before.extend(LOCK_MS)).unlock();
   const lock = await other.lock('lock:before', LOCK_MS);
-  expectSame(await refused(one.lock('lock:before', LOCK_MS)), 'LockError', 'the same, when another has it');
+  expectSame(await refused(one.lock('lock:before', LOCK_MS)), 'LockError', 'a lock held by another client');
   await lock.unlock();
 }
 
 async function twoAreGone() {
   await turnOff(ports[1]);
-  expectSame(await refused(locksmith().lock('lock:after', LOCK_MS)), 'LockError', 'a lock of one server');
-  expectSame(await connect().exists('lock:after'), 0, 'what is left of it');
+  expectSame(await refused(locksmith().lock('lock:after', LOCK_MS)), 'LockError', 'a lock with one server left');
+  expectSame(await connect().exists('lock:after'), 0, 'the leftover lock key');
 }
 
 await prove({
   [`Redlock: ${WRITERS} writers hold a lock one at a time`]: oneAtATime,
-  'Redlock: with one server of three gone, locks hold and are given': oneIsGone,
-  'Redlock: with two gone, nobody gets a lock': twoAreGone,
+  'Redlock: locks work with one of three servers down': oneIsGone,
+  'Redlock: no lock is granted with two servers down': twoAreGone,
 });

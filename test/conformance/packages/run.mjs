@@ -1,12 +1,12 @@
 /**
- * Packages that live on Redis, in versions of today: `node test/conformance/packages/run.mjs`.
+ * Checks popular packages that depend on Redis: `node test/conformance/packages/run.mjs`.
  *
- * Each program below does what applications do with one package, and what they do seldom: a worker dies over its job, a
- * server of three is gone, a replica takes over. It gets fresh servers; those that know clusters come once more in
- * `cluster`, all on the same six nodes.
+ * Each program exercises one package, including rare events: a worker dies during a job, a server goes down, a replica
+ * takes over. Each program gets new servers. Those that support clusters run again in the `cluster` suite, on six
+ * shared nodes.
  *
- * `--only redlock,cluster` leaves out the others; `--server real` gives them redis-server: what fails then is wrong in
- * the check. The first run fetches the packages from npm and PyPI (`shelf.mjs`). The last line is `N passed, N failed`.
+ * `--only redlock,cluster` selects suites. `--server real` runs against Redis, to validate the checks themselves. The
+ * first run installs the packages from npm and PyPI (`install.mjs`).
  */
 import { startServer, stopAll } from '../../support/launcher.mjs';
 import { manageWell, place } from '../cluster/managed.mjs';
@@ -17,7 +17,7 @@ import { fetchForNode, fetchForPython, PYTHON_SHELF } from './shelf.mjs';
 
 // biome-ignore format: a table
 const PROGRAMS = [
-  // name          program             servers  knows clusters
+  // name          program             servers  cluster support
   ['bullmq',       'bullmq.mjs',       1,       true],
   ['bull',         'bull.mjs',         1,       false],
   ['bee-queue',    'bee-queue.mjs',    1,       false],
@@ -49,7 +49,7 @@ async function proveAll(checks, kind, folder) {
     if (knowsClusters) await runProgram(checks, program, ['cluster', nodes[0].port]);
 }
 
-/** What it printed is passed on, and its last line counts for us. */
+/** Runs a program, forwards its output, and adds its totals to `checks`. */
 async function runProgram(checks, program, sim) {
   const isPython = program.endsWith('.py');
   if (isPython) fetchForPython();

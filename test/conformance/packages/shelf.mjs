@@ -1,5 +1,5 @@
 /**
- * The packages that are tried, with the versions pinned beside this file.
+ * Installs the packages under test, at the versions pinned in this directory.
  *
  *    package.json, package-lock.json   npm ci        build/packages/node/node_modules
  *    requirements.txt                  pip install   build/packages/python
@@ -15,7 +15,7 @@ const NODE_SHELF = join(PROJECT, 'build/packages/node');
 /** Where Python looks for the packages, as PYTHONPATH. */
 export const PYTHON_SHELF = join(PROJECT, 'build/packages/python');
 
-/** Loads a package of the shelf into a program that lies elsewhere. */
+/** A `require` that resolves from the install directory. */
 export const take = createRequire(join(NODE_SHELF, 'package.json'));
 
 const beside = (name) => join(import.meta.dirname, name);

@@ -1,6 +1,6 @@
 /**
- * socket.io over two servers: what one says, clients of the other hear. Once by messages, once by a stream, which also
- * keeps what a client misses while it is away.
+ * Checks that socket.io broadcasts across two servers, with the pub/sub adapter and with the streams adapter. The
+ * streams adapter also replays what a disconnected client missed.
  */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
@@ -16,18 +16,18 @@ const { io } = take('socket.io-client');
 
 const WAIT_MS = 30_000;
 
-/** Messages of a shard are heard only at the nodes of this shard. */
+/** In a cluster, the sharded adapter needs a subscriber on each shard. */
 function byMessages() {
   if (isCluster) return createShardedAdapter(connect(), connect({}, ports[0], { shardedSubscribers: true }));
   return createAdapter(connect(), connect());
 }
 
-/** With channels of its own: both adapters call theirs the same, and do not understand each other. */
+/** Uses its own channel prefix, because both adapters have the same default but incompatible formats. */
 function byStream() {
   return streams.createAdapter(connect(), { channelPrefix: 'beside-the-stream', blockTimeInMs: 500 });
 }
 
-/** A server with one client, which is in the room `all` and notes what it hears. */
+/** Starts a server with one client, which joins the room `all` and records its messages. */
 async function open(adapter) {
   const http = createServer();
   const server = new Server(http, { adapter, connectionStateRecovery: {} });
@@ -41,7 +41,7 @@ async function open(adapter) {
   return { server, client, heard };
 }
 
-/** Says it until it is heard: who has just subscribed may miss the first. */
+/** Repeats the broadcast until it arrives, because a new subscriber can miss the first one. */
 async function heardAcross(from, to) {
   await until(
     () => {
@@ -57,7 +57,7 @@ async function rooms(adapter) {
   await heardAcross(here, there);
   await heardAcross(there, here);
   const sockets = await here.server.in('all').fetchSockets();
-  expectSame(sockets.map(({ id }) => id).sort(), [here.client.id, there.client.id].sort(), 'who is in the room');
+  expectSame(sockets.map(({ id }) => id).sort(), [here.client.id, there.client.id].sort(), 'members of the room');
 }
 
 async function missed() {
@@ -74,7 +74,7 @@ async function missed() {
 }
 
 await prove({
-  'socket.io, messages: servers hear each other, and know who is in a room': () => rooms(byMessages),
-  'socket.io, a stream: the same': () => rooms(byStream),
-  'socket.io, a stream: a client hears what it missed': missed,
+  'socket.io with pub/sub: broadcasts and room membership work across servers': () => rooms(byMessages),
+  'socket.io with streams: broadcasts and room membership work across servers': () => rooms(byStream),
+  'socket.io with streams: a reconnecting client receives what it missed': missed,
 });

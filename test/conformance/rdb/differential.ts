@@ -1,13 +1,13 @@
 /**
- * Forged payloads of RESTORE, for redis-server (sanitize-dump-payload yes) and for us: who accepts what, as a table.
- * What both accept must have the same DEBUG DIGEST-VALUE, and we accept nothing that redis refuses.
+ * Sends mutated RESTORE payloads to Redis (with sanitize-dump-payload yes) and sextet, and tabulates the results.
+ * Payloads that both accept must have the same DEBUG DIGEST-VALUE, and sextet must reject whatever Redis rejects.
  *
  *   npx tsx test/conformance/rdb/differential.ts [payloads] [first seed]
  *
  *   tamper(body) ▸ footer ─┬─▶ redis-server ─▶ OK, digest │ Bad data format
  *                          └─▶ our handlers ─▶ OK, digest │ Bad data format
  *
- * What only redis accepts is counted by our reason to refuse it; ends with 1 where that is none of STRICTER.
+ * Payloads that only Redis accepts are grouped by sextet's reason, which must be listed in STRICTER.
  */
 import { encodeRequest } from '../../../src/resp/reply-reader.js';
 import { seeded } from '../../golden/seeded.mjs';
@@ -20,7 +20,7 @@ const [count = '20000', first = '1'] = process.argv.slice(2);
 const BATCH = 500;
 const SHOWN = 8;
 
-/** As LIMITS of payloads.ts. */
+/** The same limits as LIMITS in payloads.ts. */
 const OPTIONS = [
   ['--sanitize-dump-payload', 'yes'],
   ['--hash-max-listpack-entries', '6'],
@@ -38,7 +38,7 @@ interface Case {
 interface Verdict {
   readonly accepted: boolean;
   readonly digest: string;
-  /** Why we refuse it. */
+  /** sextet's reason for rejecting the payload. */
   readonly reason: string;
 }
 
@@ -53,15 +53,15 @@ interface Row {
 
 type Outcome = Exclude<keyof Row, 'payloads'>;
 
-/** Where we look closer, by the reason that we give, and what redis does. */
+/** The cases in which sextet is stricter: its reason, and what Redis allows. */
 const STRICTER = new Map([
-  ['its footer', 'a value that claims more bytes than it has is read on into version and checksum'],
-  ['Zset listpack integrity check failed.', 'scores of small sorted sets may be in any order, and no numbers'],
-  ['Zset with NAN score detected', 'digits of an old score may be followed by anything'],
+  ['its footer', 'a value that is longer than its data extends into the version and checksum'],
+  ['Zset listpack integrity check failed.', 'listpack scores may be unsorted or not numeric'],
+  ['Zset with NAN score detected', 'an old-format score may have trailing garbage'],
   ['Listpack integrity check failed.', 'a backward length may have more bytes than it needs'],
-  ['Stream listpack integrity check failed.', 'ids of a stream may fall, and flags and counts be anything'],
-  ['Zipmap integrity check failed.', 'bytes may stand behind the end'],
-  ['Invalid length or string.', 'the form of an integer serves as a length; what unpacks to nothing may be broken'],
+  ['Stream listpack integrity check failed.', 'stream IDs may decrease, and flags and counts are not checked'],
+  ['Zipmap integrity check failed.', 'trailing bytes are allowed'],
+  ['Invalid length or string.', 'an integer encoding may be used as a length; empty LZF data is not validated'],
 ]);
 
 const bodies = payloads();
@@ -93,7 +93,7 @@ const commandsOf = (payload: Uint8Array): (string | Uint8Array)[][] => [
   ['DEL', 'k'],
 ];
 
-/** Of each case three replies: one line, a list of one, one line. */
+/** The three replies of a case take four lines: a status, an array of one element, and an integer. */
 const LINES = 4;
 
 async function askReal(server: RealServer, cases: readonly Case[]): Promise<Verdict[]> {
@@ -111,7 +111,7 @@ function askUs(payload: Uint8Array): Verdict {
 }
 
 function verdictOf(reply = '', digest = ''): Verdict {
-  if (reply !== '+OK' && reply !== '-ERR Bad data format') throw new Error(`RESTORE said ${reply}`);
+  if (reply !== '+OK' && reply !== '-ERR Bad data format') throw new Error(`RESTORE replied ${reply}`);
   return { accepted: reply === '+OK', digest, reason: ours.session.node.dumps.reason };
 }
 
@@ -129,7 +129,7 @@ function compare({ seed, form, payload }: Case, us: Verdict, real: Verdict): voi
   differing.push(`${what}: ${form}, seed ${seed}: ${Buffer.from(payload).toString('hex').slice(0, 400)}`);
 }
 
-/** Whether we would accept the same, were the footer part of the value. */
+/** Whether sextet accepts the same value when the footer is treated as part of it. */
 function takesFooter(payload: Uint8Array, real: Verdict): boolean {
   const withFooter = askUs(sealed(payload));
   return withFooter.accepted && withFooter.digest === real.digest;

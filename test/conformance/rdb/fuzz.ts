@@ -1,6 +1,6 @@
 /**
- * Damaged RDB files, damaged nodes.conf, forged payloads of RESTORE: as many as wanted, by seeds. Ends with 1 at the
- * first that crashes something, leaves memory behind or gives other data, and names its seed.
+ * Fuzzes the loaders with corrupt RDB files, corrupt nodes.conf files and mutated RESTORE payloads. Fails at the first
+ * seed that causes a crash, a memory leak or wrong data.
  *
  *   npx tsx test/conformance/rdb/fuzz.ts file|conf|restore [rounds] [first seed]
  */
@@ -25,7 +25,7 @@ function confFiles(): Buffer[] {
 }
 
 const make = KINDS.get(what);
-if (make === undefined) throw new Error(`one of ${[...KINDS.keys()].join(', ')}, not ${what}`);
+if (make === undefined) throw new Error(`expected one of ${[...KINDS.keys()].join(', ')}, not ${what}`);
 const fuzz = make();
 const from = Number(first);
 const to = from + Number(rounds);

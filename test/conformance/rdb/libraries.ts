@@ -1,6 +1,6 @@
 /**
- * Proves with the real thing that libraries of functions are kept: what redis-server says of first lines we say, and
- * what it loads, dumps and lists comes back to it from our files as it was.
+ * Checks function libraries against Redis. Shebang lines must be parsed alike, and libraries must survive a round trip
+ * through sextet's RDB and AOF files.
  *
  *   npx tsx test/conformance/rdb/libraries.ts [first lines] [seed]
  */
@@ -30,13 +30,13 @@ function compare(what: string, ours: string, theirs: string): void {
   console.log(isSame ? `same: ${what}` : `DIFFERS: ${what}\n  ours   ${ours}\n  theirs ${theirs}`);
 }
 
-/** What a reply says: of a library its name, of an error its text. */
+/** Normalizes a reply to `+library name` or `-error text`. */
 const said = (reply: Buffer): string => {
   const [first = '', second = ''] = reply.toString('latin1').split('\r\n');
   return first.startsWith('$') ? `+${second}` : first.replace('-ERR ', '-');
 };
 
-/** Everything that FUNCTION LIST tells: redis has no order of libraries. */
+/** Returns FUNCTION LIST sorted by library, because Redis' order is unspecified. */
 const listed = async (server: RealServer): Promise<string> => {
   const text = (await server.ask('FUNCTION', 'LIST', 'WITHCODE')).toString('latin1');
   return text.split('*8\r\n$12\r\nlibrary_name').sort().join('|');
@@ -53,7 +53,7 @@ async function firstLines(server: RealServer): Promise<void> {
   }
 }
 
-/** A file of a release candidate of 7.0, made by hand. */
+/** Loads a handcrafted file in the format of the 7.0 release candidates. */
 async function oldForm(folder: string): Promise<void> {
   const text = (bytes: string): number[] => [bytes.length, ...Buffer.from(bytes, 'latin1')];
   const code = "redis.register_function('f', function() return 1 end)";
@@ -66,7 +66,7 @@ async function oldForm(folder: string): Promise<void> {
   compare('a library of a release candidate', `${ours}\r\n`, reply.toString('latin1').slice(-ours.length - 2));
 }
 
-/** A node of ours that was given what redis dumped. */
+/** Creates a sextet node and restores a FUNCTION DUMP payload of Redis into it. */
 function nodeWith(payload: Buffer, conf: readonly string[]): ServerOn {
   const node = new ServerOn(new Map(), { conf });
   const client = node.connect();
@@ -97,7 +97,7 @@ async function files(folder: string): Promise<void> {
     logged.pass(10);
     logged.say('BGREWRITEAOF');
     logged.pass(1000);
-    await fromLog(logged, list, `of a log, aof-use-rdb-preamble ${preamble}`);
+    await fromLog(logged, list, `of an AOF, aof-use-rdb-preamble ${preamble}`);
   }
 }
 

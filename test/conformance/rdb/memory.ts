@@ -1,11 +1,10 @@
 /**
- * What a key takes in redis-server, as `sextet rdb` reckons it, and as MEMORY USAGE says: random keys of all types and
- * sizes, loaded from a file by a real server, since that is what people plan.
+ * Compares the memory estimates of `sextet rdb` with Redis' MEMORY USAGE, for random keys of all types and sizes that
+ * Redis has loaded from an RDB file.
  *
  *   npx tsx test/conformance/rdb/memory.ts [keys] [seed]
  *
- * Prints the error by encoding: of the sum, and of the key that is furthest off; then that of all memory together. Ends
- * with 1 where a sum is off by more than one in a hundred.
+ * Prints the total and worst error per encoding, then the overall error. Fails if a total is off by more than 1 %.
  */
 import { join } from 'node:path';
 import { totalRedisMemory, RdbStats } from '../../../src/cli/rdb/rdb-stats.js';
@@ -64,7 +63,7 @@ await withRealServer(folder, async (server) => {
     furthest.set(kind, off);
     row['furthest off'] = `${share(off)}: ${key.redisMemory}, not ${usage}, of ${key.length}`;
   }
-  // Streams take less than their MEMORY USAGE: what all others take together can be compared.
+  // Streams use less than their MEMORY USAGE, so they are excluded from the overall comparison.
   for (const key of keys)
     if (key.type === 'stream')
       await server.askAll([
@@ -87,7 +86,7 @@ process.stdout.write(
 const failed = [...rows.values()].filter((row) => Math.abs(row.reckoned / row.redis - 1) > MOST).length;
 printTotals({ passed: rows.size - failed, failed });
 
-/** With a group, some of whose entries are not confirmed. */
+/** Returns commands that build a stream, in half of the cases with a group that has pending entries. */
 function stream(key: string, entries: number, chance: () => number): string[][] {
   const text = 'x'.repeat(Math.floor(chance() * 100));
   const gap = 10 ** Math.floor(chance() * 5);

@@ -1,6 +1,6 @@
 /**
- * Proves the RDB codec with the real thing: what redis-server writes we load, what we write it loads, and DEBUG DIGEST
- * says the same on both sides. redis-check-rdb looks at every file of ours.
+ * Checks the RDB codec against Redis. Each server must load the other's files with the same DEBUG DIGEST, and
+ * redis-check-rdb must accept sextet's files.
  *
  *   npx tsx test/conformance/rdb/prove.ts [rounds] [first seed]
  */
@@ -25,14 +25,14 @@ function loadFile(bytes: Uint8Array, chance: () => number): CommandRunner {
   let at = 0;
   for (;;) {
     const n = chance() < 0.3 ? 1 + Math.floor(chance() * 10) : 1 + Math.floor(chance() * 50_000);
-    // A copy that is spoilt afterwards: nothing may be looked at later.
+    // The chunk is overwritten afterwards, to detect a loader that keeps a reference to it.
     const piece = Uint8Array.from(bytes.subarray(at, at + n));
     const fed = loader.feed(piece);
     piece.fill(0xaa);
     if (fed.kind === 'broken') throw new Error(fed.reason);
     if (fed.kind === 'done') return server;
     at += n;
-    if (at >= bytes.length) throw new Error('the file ended too early');
+    if (at >= bytes.length) throw new Error('the file is truncated');
   }
 }
 
@@ -87,7 +87,7 @@ for (let seed = firstSeed; seed < firstSeed + rounds; seed++) {
   );
   const theirs = readFileSync(file);
   const loaded = loadFile(theirs, chance);
-  compare('digest of their file', seed, text(loaded.runBytes(['DEBUG', 'DIGEST'])), expected);
+  compare('digest of the file written by Redis', seed, text(loaded.runBytes(['DEBUG', 'DIGEST'])), expected);
 
   const built = new CommandRunner();
   built.engine.observer = null;
@@ -100,7 +100,7 @@ for (let seed = firstSeed; seed < firstSeed + rounds; seed++) {
     writeFileSync(file, ours);
     compare('redis-check-rdb', seed, checkRdb(file), '');
     const digest = await withRealServer(folder, async (real) => text(await real.ask('DEBUG', 'DIGEST')));
-    compare('digest of our file', seed, expected, digest);
+    compare('digest of the file written by sextet', seed, expected, digest);
     console.log(`seed ${seed}: ${theirs.length} bytes of theirs, ${ours.length} of ours, digest ${digest}`);
   }
   dropFolder(folder);

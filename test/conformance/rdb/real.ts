@@ -1,5 +1,5 @@
 /**
- * A real redis-server for the RDB proofs, and random data of every type and encoding to fill it with.
+ * Runs redis-server for the RDB checks, and generates random data of every type and encoding.
  *
  *   random ─▶ commands ─┬─▶ redis-server ─▶ dump.rdb, DEBUG DIGEST
  *                       └─▶ our keyspace  ─▶ dump.rdb, DEBUG DIGEST
@@ -12,12 +12,12 @@ import { withServer } from '../../support/launcher.mjs';
 
 export interface RealServer {
   ask(...args: (string | Uint8Array)[]): Promise<Buffer>;
-  /** Any number of requests at once; all that is replied. */
+  /** Sends any number of encoded requests and returns all replies. */
   askBytes(requests: Uint8Array): Promise<Buffer>;
   askAll(commands: readonly (readonly (string | Uint8Array)[])[]): Promise<void>;
 }
 
-/** Starts a server in a folder of its own (with a dump.rdb of yours, if you put one there), runs, and ends it. */
+/** Starts Redis in the directory, where it loads dump.rdb if present, runs the callback, and stops the server. */
 export async function withRealServer<T>(
   folder: string,
   run: (server: RealServer) => Promise<T>,
@@ -43,13 +43,13 @@ export function dropFolder(folder: string): void {
   rmSync(folder, { recursive: true, force: true });
 }
 
-/** What redis-check-rdb says of a file: '' if it is sound. */
+/** Runs redis-check-rdb. Returns '' for a valid file, otherwise the output. */
 export function checkRdb(path: string): string {
   const { status, stdout } = spawnSync('redis-check-rdb', [path], { encoding: 'utf8' });
   return status === 0 && stdout.includes('RDB looks OK') ? '' : stdout;
 }
 
-// ── random data ─────────────────────────────────────────────────────────────
+// ── Random data ─────────────────────────────────────────────────────────────
 
 type Chance = () => number;
 
@@ -68,7 +68,7 @@ const WIDE = [
 ];
 const ODD = ['', ' ', '00', '-0', '01', '+1', '1.5', '9223372036854775808', '99999999999', '-99999999999'];
 
-/** A text of any kind: integers of all widths, repetitive, random, short and long. */
+/** Returns a random string: an integer of any width, or compressible or random bytes of any length. */
 export function randomText(chance: Chance): Buffer {
   const kind = upTo(chance, 10);
   if (kind < 2) return Buffer.from(pick(chance, [...INTEGERS, ...WIDE]));
@@ -99,12 +99,12 @@ function randomScore(chance: Chance): string {
   return chance() < 0.3 ? pick(chance, SCORES) : String((chance() - 0.5) * 10 ** upTo(chance, 20));
 }
 
-/** How many elements: around every threshold of an encoding. */
+/** Returns an element count, often near an encoding threshold. */
 function randomCount(chance: Chance): number {
   return pick(chance, [1, 2, 5, 20, 100, 127, 128, 129, 130, 300, 511, 512, 513, 514, 1500]);
 }
 
-/** Commands that make one key. */
+/** Returns commands that create one key. */
 function randomKey(chance: Chance, key: Buffer): (string | Buffer)[][] {
   const kind = upTo(chance, 8);
   const count = kind < 2 ? 1 : randomCount(chance);
@@ -124,7 +124,7 @@ function randomKey(chance: Chance, key: Buffer): (string | Buffer)[][] {
   return [['ZADD', key, ...elements.flatMap((member) => [randomScore(chance), member])]];
 }
 
-/** Commands that fill two databases: all types, encodings and times of death. */
+/** Returns commands that fill two databases with keys of all types and encodings, some with a TTL. */
 export function randomCommands(chance: Chance, keys: number, now: number): (string | Buffer)[][] {
   const commands: (string | Buffer)[][] = [];
   for (const database of ['0', '3']) {

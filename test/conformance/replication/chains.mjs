@@ -1,5 +1,5 @@
 /**
- * Three in a row: who copies a replica gets the stream of the first one, byte for byte, whoever made it.
+ * Checks chained replication: a sub-replica must receive the top primary's stream unchanged, for each mix of servers.
  */
 import { expectSame } from '../cluster/checks.mjs';
 import { sliceOf } from '../slice.mjs';
@@ -22,7 +22,7 @@ export async function proveChains(checks, _kind, slice) {
 }
 
 async function proveChain(checks, slice, top, middle, bottom) {
-  await checks.check('both hold what the first one holds', async () => {
+  await checks.check('both replicas sync the data of the top primary', async () => {
     await top.send(commands(dice(seedOf(slice, 11)), 5_000));
     await top.ask('SELECT', '0');
     await middle.follow(top);
@@ -34,18 +34,18 @@ async function proveChain(checks, slice, top, middle, bottom) {
     await same(top, middle);
     return same(top, bottom);
   });
-  await checks.check('the link above breaks: the one below is not disturbed', async () => {
+  await checks.check('a broken upstream link causes no full sync of the sub-replica', async () => {
     const full = await middle.field('sync_full');
     const traffic = writeOn(top, seedOf(slice, 13));
     await middle.ask('CLIENT', 'KILL', 'TYPE', 'master');
     await middle.untilUp();
     await traffic.stop();
     await same(top, middle);
-    expectSame(await middle.field('sync_full'), full, 'full syncs given by the middle one');
+    expectSame(await middle.field('sync_full'), full, 'full syncs served by the middle node');
     return same(top, bottom);
   });
-  await checks.check('the middle one is promoted: top and bottom go on with it', async () => {
-    await top.ask('DEBUG', 'SET-ACTIVE-EXPIRE', '0'); // who tells of a death after the promotion is ahead of it
+  await checks.check('after the middle node is promoted, the other two resync partially', async () => {
+    await top.ask('DEBUG', 'SET-ACTIVE-EXPIRE', '0'); // a later expiry would put it ahead of the new primary
     await same(top, middle);
     const full = await middle.field('sync_full');
     await middle.ask('REPLICAOF', 'NO', 'ONE');
@@ -53,7 +53,7 @@ async function proveChain(checks, slice, top, middle, bottom) {
     await middle.ask('SELECT', '0');
     await top.follow(middle);
     await same(middle, bottom);
-    expectSame(await middle.field('sync_full'), full, 'full syncs given by the middle one');
+    expectSame(await middle.field('sync_full'), full, 'full syncs served by the middle node');
     return same(middle, top);
   });
 }

@@ -1,6 +1,4 @@
-/**
- * What else one asks of a primary and its replicas: acknowledgements, a role to be handed over, a password, a copy.
- */
+/** Checks replication-related commands across server kinds: WAIT, redis-cli --rdb, FAILOVER and masterauth. */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { until } from '../../support/until.mjs';
@@ -30,17 +28,17 @@ export async function proveErrands(checks, _kind, slice) {
 }
 
 async function proveOne(checks, primary, replica) {
-  await checks.check('WAIT is answered by the replica', async () => {
+  await checks.check("WAIT counts the replica's acknowledgement", async () => {
     await primary.ask('SET', 'k', 'v');
     expectSame(await primary.ask('WAIT', '1', '2000'), '1', 'WAIT 1 2000');
     expectSame(await primary.ask('WAIT', '2', '100'), '1', 'WAIT 2 100');
   });
-  await checks.check('redis-cli --rdb makes a file that redis-check-rdb likes', async () => {
+  await checks.check('redis-cli --rdb fetches a file that redis-check-rdb accepts', async () => {
     const file = join(primary.server.dir, 'copy.rdb');
     execFileSync('redis-cli', ['-p', String(primary.port), '--rdb', file], { stdio: 'ignore' });
     expectMatch(execFileSync('redis-check-rdb', [file], { encoding: 'latin1' }), /RDB looks OK/, 'redis-check-rdb');
   });
-  await checks.check('FAILOVER hands the role over', async () => {
+  await checks.check('FAILOVER swaps the roles', async () => {
     expectSame(
       await primary.ask('FAILOVER', 'TO', '127.0.0.1', String(replica.port), 'TIMEOUT', '5000'),
       'OK',
@@ -50,7 +48,7 @@ async function proveOne(checks, primary, replica) {
     await until(async () => (await primary.field('master_link_status')) === 'up', { timeoutMs: LIMIT_MS });
     return same(replica, primary);
   });
-  await checks.check('a wrong password is said, the right one serves', async () => {
+  await checks.check('a wrong masterauth is reported, and the correct one restores the link', async () => {
     await replica.ask('CONFIG', 'SET', 'requirepass', 'secret');
     await replica.ask('AUTH', 'secret');
     await primary.ask('CONFIG', 'SET', 'masterauth', 'wrong');

@@ -1,8 +1,8 @@
 /**
- * Libraries of functions on their way through us: redis-server makes them, we copy and keep them, and redis-server has
- * them again, be it that it follows us, that a node is added to a cluster, or that redis-cli fetches them.
+ * Checks that function libraries pass through sextet unchanged: by replication, by `redis-cli --cluster add-node`, and
+ * by `redis-cli --functions-rdb`.
  *
- *   real ──▶ ours ──▶ real         a full sync of any way, then the stream; at the end ours is promoted
+ *   Redis ──▶ sextet ──▶ Redis         each kind of full sync, then the stream; finally sextet is promoted
  */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
@@ -22,9 +22,13 @@ function library(name, answer = name) {
 
 export async function proveLibraries(checks, _kind, slice) {
   const ways = [
-    ['without a disk', {}, {}],
-    ['by way of files', { 'repl-diskless-sync': 'no' }, { 'repl-diskless-sync': 'no' }],
-    ['into spare databases', {}, { 'repl-diskless-load': 'swapdb', appendonly: 'yes', 'aof-use-rdb-preamble': 'no' }],
+    ['diskless', {}, {}],
+    ['disk-based', { 'repl-diskless-sync': 'no' }, { 'repl-diskless-sync': 'no' }],
+    [
+      'diskless load with swapdb',
+      {},
+      { 'repl-diskless-load': 'swapdb', appendonly: 'yes', 'aof-use-rdb-preamble': 'no' },
+    ],
   ];
   for (const [how, first, config] of sliceOf(ways, slice)) {
     checks.heading(`libraries of functions: real, ours, real; ${how}`);
@@ -48,8 +52,10 @@ async function proveChain(checks, primary, ours, last) {
   await primary.ask('SET', 'k', 'v');
   await ours.follow(primary);
   await last.follow(ours);
-  await checks.check('a full sync brings them, and a second one from there', () => alike(primary, ours, last));
-  await checks.check('the stream makes, replaces and deletes them', async () => {
+  await checks.check('a full sync copies the libraries to the replica and the sub-replica', () =>
+    alike(primary, ours, last),
+  );
+  await checks.check('FUNCTION LOAD, REPLACE and DELETE are replicated', async () => {
     await primary.ask('FUNCTION', 'LOAD', library('c'));
     await primary.ask('FUNCTION', 'LOAD', 'REPLACE', library('a', 'other'));
     await primary.ask('FUNCTION', 'DELETE', 'b');
@@ -57,22 +63,22 @@ async function proveChain(checks, primary, ours, last) {
     await primary.send(Buffer.concat(transaction.map((words) => encode(...words))));
     return alike(primary, ours, last);
   });
-  await checks.check('so does FUNCTION RESTORE', async () => {
+  await checks.check('FUNCTION RESTORE is replicated', async () => {
     const payload = bulk(await primary.send(encode('FUNCTION', 'DUMP')));
     await primary.ask('FUNCTION', 'FLUSH');
     await alike(primary, ours, last);
     await primary.ask('FUNCTION', 'RESTORE', payload);
     return alike(primary, ours, last);
   });
-  await checks.check('redis-cli --functions-rdb fetches them from us', async () => {
+  await checks.check('redis-cli --functions-rdb fetches the libraries from sextet', async () => {
     const file = join(ours.server.dir, 'functions.rdb');
     execFileSync('redis-cli', ['-p', String(ours.port), '--functions-rdb', file], { stdio: 'ignore' });
     expectMatch(execFileSync('redis-check-rdb', [file], { encoding: 'latin1' }), /RDB looks OK/, 'redis-check-rdb');
   });
-  await checks.check('a restart of ours, and its promotion, lose none', async () => {
+  await checks.check('the libraries survive a reload and a promotion of sextet', async () => {
     const before = await codesOf(ours);
     await ours.ask('DEBUG', (await ours.field('aof_enabled')) === '1' ? 'LOADAOF' : 'RELOAD');
-    expectSame(await codesOf(ours), before, 'libraries after it');
+    expectSame(await codesOf(ours), before, 'libraries after the reload');
     await ours.ask('REPLICAOF', 'NO', 'ONE');
     await ours.ask('SET', 'later', 'v');
     await primary.ask('SET', 'lost', 'v');
@@ -95,7 +101,7 @@ async function proveAdding(checks, a, b) {
     await old.ask('FUNCTION', 'RESTORE', payload);
     await old.ask(...SLOTS);
     await until(async () => (await old.ask('CLUSTER', 'INFO')).includes('cluster_state:ok'), { timeoutMs: LIMIT_MS });
-    await checks.check('redis-cli --cluster add-node copies them', async () => {
+    await checks.check('redis-cli --cluster add-node copies the libraries', async () => {
       const args = ['--cluster', 'add-node', `127.0.0.1:${fresh.port}`, `127.0.0.1:${old.port}`];
       expectMatch(execFileSync('redis-cli', args, { encoding: 'latin1' }), /New node added correctly/, 'add-node');
       expectSame(await codesOf(fresh), [library('a')], 'libraries of the new node');
@@ -105,7 +111,7 @@ async function proveAdding(checks, a, b) {
   }
 }
 
-/** All are at the same offset, with the same keys and libraries. */
+/** Asserts that all servers have the same offset, keys and libraries. */
 async function alike(first, ...others) {
   for (const other of others) await same(first, other);
   const codes = await codesOf(first);
@@ -113,14 +119,14 @@ async function alike(first, ...others) {
   return `${codes.length} libraries`;
 }
 
-/** In no order: redis has none. */
+/** Returns the source of each library, sorted because Redis' order is unspecified. */
 async function codesOf(peer) {
   const reply = await peer.send(encode('FUNCTION', 'LIST', 'WITHCODE'));
   const parts = reply.split('$12\r\nlibrary_code\r\n$').slice(1);
   return parts.map((part) => bulk(`$${part}`)).sort();
 }
 
-/** The string that a reply begins with. */
+/** Returns the bulk string at the start of a reply. */
 function bulk(reply) {
   const begin = reply.indexOf('\r\n') + 2;
   return reply.slice(begin, begin + Number(reply.slice(1, begin - 2)));

@@ -1,8 +1,8 @@
 /**
- * Loaded into a server by NODE_OPTIONS: how long its event loop was held, as Node measures it, told on SIGUSR2.
+ * Measures event-loop delay inside a server. Load it with NODE_OPTIONS.
  *
- * Each signal writes what was seen since the last one to the file that LOOP_DELAY_FILE names: `max p99.9 gc cpu` in ms.
- * The last is what the longest turn took of the processor, whoever else was at work on it; Linux alone knows.
+ * Each SIGUSR2 writes `max p99.9 gc cpu`, in ms since the previous signal, to the file named by LOOP_DELAY_FILE. `cpu`
+ * is the CPU time of the longest iteration, which does not depend on other load. It is available only on Linux.
  */
 const { openSync, readSync, writeFileSync } = require('node:fs');
 const { monitorEventLoopDelay, PerformanceObserver } = require('node:perf_hooks');
@@ -11,7 +11,7 @@ const file = process.env.LOOP_DELAY_FILE;
 const RESOLUTION_MS = 1;
 const NS_A_MS = 1e6;
 
-/** CPU ms of this thread so far. */
+/** Returns a function that reads this thread's CPU time in ms. */
 function stopwatch() {
   try {
     const stat = openSync(`/proc/self/task/${process.pid}/schedstat`, 'r');

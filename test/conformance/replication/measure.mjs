@@ -1,9 +1,9 @@
 /**
- * How long a full sync of many keys takes, and what a client feels meanwhile: ours and redis-server in the same run.
+ * Measures the duration of a large full sync and the client latency during it, for sextet and Redis.
  *
  *   node test/conformance/replication/measure.mjs [keys = 2000000]
  *
- * A client asks the primary for keys, one at a time, before and during the sync, and the replica while it loads.
+ * One client sends GETs to the primary before and during the sync, and another pings the replica while it loads.
  */
 import { stopAll } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
@@ -18,7 +18,7 @@ const CONFIG = { 'repl-timeout': '600', save: '""' };
 const PAIRS = [['real', 'real'], ['ours', 'real'], ['real', 'ours'], ['ours', 'ours']];
 
 async function main() {
-  console.log(`${KEYS} keys of ${VALUE_BYTES} bytes; times in ms, of one client that asks without a pause\n`);
+  console.log(`${KEYS} keys of ${VALUE_BYTES} bytes; latencies in ms, of one client without pipelining\n`);
   console.log(
     'primary  replica  sync s   GET at the primary: p50    p99  p99.9    max   before: p99.9    max   PING at the replica: max',
   );
@@ -63,7 +63,7 @@ async function measure(a, b) {
   }
 }
 
-/** How long each question took, in order of length. */
+/** Sends requests one at a time and returns their sorted latencies. */
 async function feel(ask, isOver) {
   const times = [];
   const begunAt = performance.now();

@@ -1,9 +1,9 @@
 /**
- * MIGRATE inside of EXEC: what the client hears, what replicas and the append-only file are told, where the keys are
- * then, and what others see, as between two redis-servers. Ours moves to ours and to redis-server, and the other way.
+ * Checks MIGRATE inside EXEC against a pair of Redis servers: the replies, the replication stream, the AOF, the
+ * location of the keys, and what other clients see. Each mix of source and target is tested.
  *
- * `{move a}` is MIGRATE of a to the other server, `{move a 3}` into that database of it; `{wait here}` is MIGRATE to
- * the server itself, and `{wait deaf}` to one that answers nothing, with little time.
+ * `{move a}` migrates key a to the other server, and `{move a 3}` to its database 3. `{wait here}` migrates to the
+ * server itself and `{wait deaf}` to a server that never replies, both with a short timeout.
  */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -23,7 +23,7 @@ const CONFIG = {
   'aof-use-rdb-preamble': 'no',
   'auto-aof-rewrite-percentage': '0',
 };
-/** What is told to replicas alone ends what was told before. */
+/** A marker that goes to replicas but not to the AOF. It delimits the stream of a case. */
 const MARK = ['PUBLISH', 'mark', ''];
 const PAIRS = [
   ['ours', 'ours'],
@@ -33,27 +33,27 @@ const PAIRS = [
 
 // biome-ignore format: a table
 const STORIES = [
-  // what                              before (there: after |)    what is queued
-  ['the value that the EXEC gave it',  'SET a old',               'SET a new, {move a}, GET a, INCR n'],
-  ['alone in its EXEC',                'SET a 1',                 '{move a}'],
-  ['a key that is not here',           '',                        'INCR n, {move a}, INCR n'],
-  ['several, one of them is there',    'MSET a 1 b 2 | SET b 0',  'INCR n, {move ""} KEYS a b, DBSIZE'],
-  ['to be replaced',                   'SET a 1 | SET a 0',       '{move a} REPLACE, EXISTS a'],
+  // name                              setup (source | target)    queued commands
+  ['a key written in the same EXEC',  'SET a old',               'SET a new, {move a}, GET a, INCR n'],
+  ['the only queued command',                'SET a 1',                 '{move a}'],
+  ['a missing key',           '',                        'INCR n, {move a}, INCR n'],
+  ['one of two keys is on the target',    'MSET a 1 b 2 | SET b 0',  'INCR n, {move ""} KEYS a b, DBSIZE'],
+  ['with REPLACE',                   'SET a 1 | SET a 0',       '{move a} REPLACE, EXISTS a'],
   ['a copy',                           'SET a 1',                 'INCR n, {move a} COPY, EXISTS a'],
-  ['two, and a key comes back',        'MSET a 1 b 2',            '{move a}, SET a 9, {move b}, GET a'],
+  ['a moved key is recreated',        'MSET a 1 b 2',            '{move a}, SET a 9, {move b}, GET a'],
   ['the same key twice',               'SET a 1',                 '{move a}, INCR n, {move a}'],
   ['other databases',                  'SET a 1',                 '{move a 3}, SELECT 2, SET b 2, {move b 4}, SELECT 0'],
-  ['nobody listens there',             'SET a 1',                 'INCR n, MIGRATE 127.0.0.1 1 a 0 1000, INCR n'],
-  ['nobody answers there',             'SET a 1',                 'INCR n, {wait deaf}, INCR n'],
+  ['the connection is refused',             'SET a 1',                 'INCR n, MIGRATE 127.0.0.1 1 a 0 1000, INCR n'],
+  ['the target does not reply',             'SET a 1',                 'INCR n, {wait deaf}, INCR n'],
   ['to itself',                        'SET a 1',                 'INCR n, {wait here}, INCR n'],
-  ['an option that is none',           'SET a 1',                 '{move a} NOW, EXISTS a'],
-  ['a time that is no number',         'SET a 1',                 'MIGRATE 127.0.0.1 {there} a 0 x, EXISTS a'],
-  ['a key that dies',                  'SET a 1 PX 100000',       '{move a}, INCR n'],
-  ['what others wait for',             '',                        'RPUSH q 1 2, RPUSH p 3, {move p}, INCR n'],
-  ['messages of its own',              'SET a 1',                 'SUBSCRIBE c, {move a}, PUBLISH c x, UNSUBSCRIBE'],
+  ['an unknown option',           'SET a 1',                 '{move a} NOW, EXISTS a'],
+  ['an invalid timeout',         'SET a 1',                 'MIGRATE 127.0.0.1 {there} a 0 x, EXISTS a'],
+  ['a key with a TTL',                  'SET a 1 PX 100000',       '{move a}, INCR n'],
+  ['keys with blocked clients',             '',                        'RPUSH q 1 2, RPUSH p 3, {move p}, INCR n'],
+  ['with pub/sub messages',              'SET a 1',                 'SUBSCRIBE c, {move a}, PUBLISH c x, UNSUBSCRIBE'],
   ['a change of protocol',             'SET a 1',                 'HELLO 3, {move a}, HGETALL none, HELLO 2'],
-  ['an error before and behind',       'MSET a 1 s x',            'INCR s, {move a}, INCR s'],
-  ['all goes, and more comes',         'MSET a 1 b 2',            '{move ""} KEYS a b, FLUSHALL, SET c 1'],
+  ['errors before and after',       'MSET a 1 s x',            'INCR s, {move a}, INCR s'],
+  ['followed by FLUSHALL',         'MSET a 1 b 2',            '{move ""} KEYS a b, FLUSHALL, SET c 1'],
 ];
 
 export async function proveMovesInExec(checks, _kind, slice) {
@@ -66,16 +66,16 @@ export async function proveMovesInExec(checks, _kind, slice) {
   }
 }
 
-/** What each story comes to, as a text. */
+/** Runs all cases and returns the result of each as a string. */
 async function tellAll(from, to) {
   const [here, there, deaf] = await Promise.all([Peer.start(from, CONFIG), Peer.start(to, CONFIG), listenDeafly()]);
   const stage = { here, there, deaf, listener: await Listener.attach(here.port), told: new Map() };
   try {
     for (const [name, before, queued] of STORIES) stage.told.set(name, await tell(stage, before, queued));
-    stage.told.set('what others see', await tellOthers(stage));
-    stage.told.set('its client leaves', await tellLeaving(stage));
-    stage.told.set('two servers, each to the other', await tellBoth(stage));
-    stage.told.set('the file of the last story is sound', await tellFile(stage));
+    stage.told.set('other clients during the wait', await tellOthers(stage));
+    stage.told.set('the client disconnects during the wait', await tellLeaving(stage));
+    stage.told.set('two servers migrate to each other', await tellBoth(stage));
+    stage.told.set('the AOF reloads to the same data', await tellFile(stage));
     return stage.told;
   } finally {
     stage.listener.close();
@@ -149,7 +149,7 @@ async function unblock(peer, { client, id }) {
   return reply.toString('latin1');
 }
 
-/** What replicas were told since the last look. */
+/** Returns the replication stream since the last call. */
 async function streamOf({ here, listener }) {
   const marker = await Peer.join(here);
   await marker.ask(...MARK);
@@ -163,7 +163,7 @@ async function keysOf(peer) {
   return `${space.replaceAll(/,avg_ttl=\d+/g, '')} ${await peer.ask('DEBUG', 'DIGEST')}`;
 }
 
-/** Ports and moments are those of the day. */
+/** Masks the ports and client IDs, which vary between runs. */
 function neat({ here, there, deaf }, text) {
   const named = text
     .replaceAll(String(here.port), '{here}')
@@ -172,7 +172,7 @@ function neat({ here, there, deaf }, text) {
   return named.replaceAll('\r\n', ' ').replaceAll(/\$2 id :\d+/g, '$2 id :n');
 }
 
-/** While it waits: a writer, a reader, and somebody who watches what the EXEC has written. */
+/** While MIGRATE waits, other clients write, read, and run a transaction that watches a key of the EXEC. */
 async function tellOthers(stage) {
   const { here, deaf } = stage;
   await empty(stage);
@@ -197,7 +197,7 @@ async function tellOthers(stage) {
   return neat(stage, [heard[0], isBehind, heard[2], heard[3], stream, order[0]].join(' — '));
 }
 
-/** In the middle of it: what stands behind is done all the same. */
+/** The client disconnects while MIGRATE waits. The rest of the transaction must still run. */
 async function tellLeaving(stage) {
   const { here, deaf } = stage;
   await empty(stage);
@@ -215,7 +215,7 @@ async function tellLeaving(stage) {
   return neat(stage, [seen, left, await streamOf(stage)].join(' — '));
 }
 
-/** Neither hears the other while it waits: it ends with their time. */
+/** Neither server serves the other while it waits, so the migrations time out. */
 async function tellBoth(stage) {
   const { here, there } = stage;
   await empty(stage);
@@ -231,11 +231,11 @@ async function tellBoth(stage) {
   ]);
   const alive = await Promise.all([here.ask('GET', 'n'), there.ask('GET', 'n')]);
   await streamOf(stage);
-  // Who begins a moment before the other has what it sends taken.
+  // If one server starts slightly earlier, its MIGRATE succeeds.
   return neat(stage, [...heard, ...alive].join(' — ')).replaceAll(/:1 (\+OK|-IOERR [^:]*) :2/g, ':1 end :2');
 }
 
-/** The file says what the stream said: after DEBUG LOADAOF all is as before. */
+/** The AOF must match the stream: DEBUG LOADAOF leaves the digest unchanged. */
 async function tellFile(stage) {
   const { here } = stage;
   await tell(stage, 'MSET a 1 b 2', 'INCR n, {move a}, INCR n');

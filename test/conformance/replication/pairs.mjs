@@ -1,6 +1,4 @@
-/**
- * Two servers, in every pairing of ours and the real one, through what happens to a primary and its replica.
- */
+/** Checks syncs, broken links and promotions for each pairing of sextet and Redis as primary and replica. */
 import { until } from '../../support/until.mjs';
 import { expect, expectSame } from '../cluster/checks.mjs';
 import { sliceOf } from '../slice.mjs';
@@ -19,11 +17,11 @@ export async function provePairs(checks, _kind, slice) {
   }
 }
 
-/** Ways of sending and loading that are not the usual one. */
+/** Non-default kinds of full sync. */
 const WAYS = {
-  'by way of a file': { 'repl-diskless-sync': 'no' },
-  'into spare databases': { 'repl-diskless-load': 'swapdb' },
-  'straight into empty ones': { 'repl-diskless-load': 'on-empty-db' },
+  'disk-based sync': { 'repl-diskless-sync': 'no' },
+  'diskless load with swapdb': { 'repl-diskless-load': 'swapdb' },
+  'diskless load with on-empty-db': { 'repl-diskless-load': 'on-empty-db' },
   'without checksums and compression': { rdbchecksum: 'no', rdbcompression: 'no' },
 };
 
@@ -32,7 +30,7 @@ async function provePair(checks, slice, a, b) {
   try {
     await primary.send(commands(dice(seedOf(slice, 1)), 20_000));
     await primary.ask('SELECT', '0');
-    await checks.check('a full sync while it writes', async () => {
+    await checks.check('a full sync under write load', async () => {
       const traffic = writeOn(primary, seedOf(slice, 2));
       await replica.follow(primary);
       await replica.untilUp();
@@ -40,19 +38,17 @@ async function provePair(checks, slice, a, b) {
       const count = await traffic.stop();
       return `${count} writes meanwhile, ${await same(primary, replica)}`;
     });
-    await checks.check('the stream', async () => {
+    await checks.check('the replication stream keeps the replica identical', async () => {
       await primary.send(commands(dice(seedOf(slice, 3)), 20_000));
       await primary.ask('SELECT', '0');
       return same(primary, replica);
     });
-    await checks.check('links that break while it writes: nothing but partial syncs', () =>
+    await checks.check('links that break under write load need only partial resyncs', () =>
       breakLinks(primary, replica, slice),
     );
-    await checks.check('the replica is promoted, the old primary goes on with it', () =>
-      promote(replica, primary, slice),
-    );
-    await checks.check('and back again', () => promote(primary, replica, slice));
-    await checks.check('a huge key of each kind', () => hugeKeys(primary, replica));
+    await checks.check('after a promotion, the old primary resyncs partially', () => promote(replica, primary, slice));
+    await checks.check('the roles can be swapped back', () => promote(primary, replica, slice));
+    await checks.check('huge keys of each type are replicated', () => hugeKeys(primary, replica));
   } finally {
     await Promise.all([primary.stop(), replica.stop()]);
   }
@@ -75,7 +71,7 @@ async function breakLinks(primary, replica, slice) {
   return `${partial} partial syncs, ${told}`;
 }
 
-/** Keys that die at the old primary meanwhile would be a history of its own. */
+/** Active expiry is paused, because an expiry on the old primary would make its history diverge. */
 async function promote(fresh, old, slice) {
   await Promise.all([fresh, old].map((peer) => peer.ask('DEBUG', 'SET-ACTIVE-EXPIRE', '0')));
   await same(old, fresh);
@@ -86,13 +82,13 @@ async function promote(fresh, old, slice) {
   await old.follow(fresh);
   const told = await same(fresh, old);
   expectSame(await fresh.field('sync_full'), full, 'full syncs at the new primary');
-  expectSame(await old.field('role'), 'slave', 'the role of the old one');
+  expectSame(await old.field('role'), 'slave', 'the role of the old primary');
   await Promise.all([fresh, old].map((peer) => peer.ask('DEBUG', 'SET-ACTIVE-EXPIRE', '1')));
   return told;
 }
 
 async function hugeKeys(primary, replica) {
-  await primary.ask('FLUSHALL'); // nothing dies meanwhile: a digest of all this takes a while
+  await primary.ask('FLUSHALL'); // removes keys that could expire during the slow digest
   const names = Array.from({ length: 10_000 }, (_, i) => `member ${i}`);
   await primary.ask('SET', 'huge', 'x'.repeat(20_000_000));
   for (let round = 0; round < 10; round++) {

@@ -1,15 +1,13 @@
 /**
- * Replication with the real server: `node test/conformance/replication/run.mjs`.
+ * Replication checks between sextet and Redis: `node test/conformance/replication/run.mjs`.
  *
- *   pairs      ours and redis-server as primary and replica of each other: full sync under traffic, live stream, links
- *              that break, roles that change, equal digests and offsets after each
- *   chains     three in a row of both kinds, and the middle one promoted
+ *   pairs      each as the other's replica: full sync under load, streaming, broken links and promotions
+ *   chains     chained replication of three servers, and promotion of the middle one
  *   errands    WAIT, FAILOVER, passwords, redis-cli --rdb
- *   moves      MIGRATE inside of EXEC: as between two redis-servers
- *   libraries  of functions, which redis-server makes and has again from us
+ *   moves      MIGRATE inside EXEC
+ *   libraries  replication of function libraries
  *
- * `--only pairs` leaves out the others. Each check prints `ok` or `failed`; the last line is `N passed, N failed`, and
- * the exit code 0 only if none failed. Needs redis-server, redis-cli and redis-check-rdb.
+ * `--only pairs` selects suites. Needs redis-server, redis-cli and redis-check-rdb.
  */
 import { runProofs } from '../proofs.mjs';
 import { proveChains } from './chains.mjs';

@@ -1,7 +1,6 @@
 /**
- * Servers that copy each other, and what one asks of them.
- *
- * A server is asked over one connection that stays open; `same` waits until two of them hold the same.
+ * Servers for the replication checks, each with one persistent connection. `expectInSync` waits until two servers have
+ * the same data.
  */
 import { startServer } from '../../support/launcher.mjs';
 import { encode } from '../../support/resp.mjs';
@@ -33,17 +32,17 @@ export class Peer {
     return new Peer(server, await server.connect());
   }
 
-  /** Another connection to the same server. */
+  /** Opens another connection to the same server. */
   static async join({ server }) {
     return new Peer(server, await server.connect());
   }
 
-  /** All replies to these requests, as they came. */
+  /** Sends encoded requests and returns the raw replies. */
   async send(bytes) {
     return (await this.client.exchange(bytes)).toString('latin1');
   }
 
-  /** The reply to one request, without the frame of a simple one. */
+  /** Sends a command and returns its reply without the RESP header. Errors keep their `-`. */
   async ask(...args) {
     const reply = await this.send(encode(...args));
     const body = reply.startsWith('$') ? reply.slice(reply.indexOf('\r\n') + 2) : reply.slice(1);
@@ -77,8 +76,8 @@ export class Peer {
 }
 
 /**
- * Waits until both are at the same offset, and compares what they hold there. Nobody may write meanwhile but time
- * itself: keys die, which moves the offset, so the figures count only if it was the same before and after.
+ * Waits until both servers are at the same offset, and compares their digests. Clients must not write meanwhile. Expiry
+ * still moves the offset, so the digests count only if the offset is the same before and after.
  */
 export async function same(primary, replica) {
   await replica.untilUp();
@@ -99,7 +98,7 @@ function offsetsOf(...peers) {
   return Promise.all(peers.map((peer) => peer.field('master_repl_offset', 'replication')));
 }
 
-/** Both digests, or null where the offset moved. */
+/** Returns both digests, or null if the offsets differ or moved. */
 async function atOneOffset(primary, replica) {
   const [a, b] = await offsetsOf(primary, replica);
   if (a !== b) return null;
@@ -108,7 +107,7 @@ async function atOneOffset(primary, replica) {
   return after[0] === a && after[1] === a ? digests : null;
 }
 
-/** Some of the keys that differ, in any database. */
+/** Describes some of the keys that differ. */
 async function differences(a, b) {
   const found = [];
   for (const database of ['0', '1', '2', '3']) {

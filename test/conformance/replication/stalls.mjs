@@ -1,12 +1,11 @@
 /**
- * How long a full sync holds the event loop of either end, in every way of sending and loading it.
+ * Measures how long each kind of full sync blocks the event loop of the primary and the replica.
  *
  *   node test/conformance/replication/stalls.mjs [keys = 500000]
  *
- * The replica has as many old keys to let go, except where it has to be empty. Both loops are measured from inside
- * (loop-delay.cjs), first while nothing happens: what the machine itself takes away. Figures are in ms. No turn is to
- * take more than 20 ms, in CPU time on a busy machine; that work is cut that small whatever the machine is shown by
- * test/node/replication/slices.test.ts.
+ * The replica starts with the same number of old keys, unless it must be empty. loop-delay.cjs measures both loops in
+ * ms, first while idle as a baseline. The target is at most 20 ms per iteration (CPU time on a busy machine).
+ * test/node/replication/slices.test.ts checks the slicing independently of the machine.
  */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -20,7 +19,7 @@ const KEYS = process.argv[2] ?? '500000';
 const VALUE_BYTES = '32';
 const LIMIT_MS = 120_000;
 const IDLE_MS = 3000;
-/** Old keys are let go, and garbage is collected, for a while after the link is up. */
+/** Freeing old keys and garbage collection continue for a while after the link is up. */
 const AFTER_MS = 2000;
 
 // biome-ignore format: a table
@@ -41,7 +40,7 @@ async function start(name, config) {
   return { peer, file: process.env.LOOP_DELAY_FILE, pid: Number(await peer.field('process_id', 'server')) };
 }
 
-/** What was seen since the last look. */
+/** Returns the measurements since the last call. */
 async function look({ file, pid }) {
   rmSync(file, { force: true });
   process.kill(pid, 'SIGUSR2');

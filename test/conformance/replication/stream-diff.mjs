@@ -1,13 +1,11 @@
 /**
- * Random commands to a redis-server and to ours: the same stream to their replicas?
+ * Sends random commands to Redis and sextet, and compares their replication streams.
  *
  *   node test/conformance/replication/stream-diff.mjs [--cases 100] [--length 300] [--seed 1] [--mortal]
  *
- * What may be said is that of the differential run (../differential). No key dies meanwhile. With `--mortal` many do,
- * between two groups of commands: within one, two clocks would see them die at different places. (Two streams that once
- * differed by a few commands, and were not replayed, did so for that reason: with deaths at any moment, as many cases
- * differ as not; with deaths between groups, none.) Moments in the stream may differ by what a busy machine lets pass.
- * Ends with `N passed, N failed`, where N counts cases; what was too slow to tell counts for neither.
+ * The commands come from the differential fuzzer (../differential). By default no key expires. With `--mortal`, many
+ * keys expire between groups of commands. They must not expire within a group, because the two servers would see that
+ * at different commands. Timestamps may differ by CLOCKS_MS. A case that ran too slowly to compare is not counted.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
@@ -25,12 +23,12 @@ const CLOCKS_MS = 3000;
 const PATIENCE_MS = 20_000;
 const SHOWN = 15;
 const AROUND = 4;
-/** Said before each request, so that the stream tells which one is to blame. */
+/** Published before each request, so that a difference can be traced to its request. */
 const BEFORE = 'before request';
 const CLOCK_TICK_MS = 150;
-/** Behind each piece: a transaction, or another protocol, would hide where the replies end. */
+/** Sent after each group, because MULTI or RESP3 would hide the end marker of the replies. */
 const CLEAN = [encode('DISCARD'), encode('HELLO', '2')];
-/** Of `--mortal`: commands in a group, the life of its keys, and the time in which it must be through. */
+/** For `--mortal`: the commands per group, the TTL of its keys, and the time in which a group must finish. */
 const GROUP = 30;
 const LIFE_MS = 500;
 const IN_TIME_MS = 350;
@@ -52,7 +50,9 @@ const { values: options } = parseArgs({
   },
 });
 
-/** Of `--mortal` not: who meets dead keys by chance, or in the order of a table, and WATCH, which removes them here. */
+/**
+ * Excluded with `--mortal`: commands that find expired keys in random or table order, and WATCH, which deletes them.
+ */
 const UNSTEADY = /^(RANDOMKEY|SCAN|KEYS|WATCH)\b/;
 const STEADY_LINES = options.mortal ? LINES.filter((line) => !UNSTEADY.test(line)) : LINES;
 const trees = [...STEADY_LINES, ...(options.mortal ? [...MORTAL_LINES, ...MORTAL_LINES, ...MORTAL_LINES] : [])].map(
@@ -117,7 +117,7 @@ async function runCase(sides, seed) {
   const place = at < 0 ? theirs.length : at;
   const [, , number] = theirs.slice(0, place).findLast(([name, to]) => name === 'PUBLISH' && to === BEFORE) ?? [];
   const said = made.slice(Math.max(0, number - 1), Number(number) + 1).map((args) => shown(args.map(String)));
-  console.log(`\nseed ${seed}: the streams part at ${said.join(' or ')}`);
+  console.log(`\nseed ${seed}: the streams differ at ${said.join(' or ')}`);
   for (let i = Math.max(0, place - AROUND); i < place; i++) console.log(`        ${shown(theirs[i])}`);
   for (let i = place; i < place + AROUND; i++) {
     console.log(`  redis ${shown(theirs[i])}`);

@@ -1,7 +1,7 @@
 /**
- * Writes of all kinds, drawn from a seed: what replicas have to repeat.
+ * Generates seeded write traffic of all types for the replication checks.
  *
- * Whatever a command gives by chance (SPOP) or by the clock (EXPIRE) is among them: that is what has to be rewritten.
+ * It includes random (SPOP) and time-dependent (EXPIRE) commands, which a primary must rewrite for its replicas.
  */
 import { seeded } from '../../golden/seeded.mjs';
 import { encode } from '../../support/resp.mjs';
@@ -10,7 +10,7 @@ import { wholeNumber } from '../slice.mjs';
 
 const KEYS = 150;
 
-/** Throws of so many sides. */
+/** Returns a seeded function that picks an integer in [0, n). */
 export function dice(seed) {
   const chance = seeded(seed);
   return (n) => Math.floor(chance() * n);
@@ -59,12 +59,12 @@ function words(r, count) {
   return Array.from({ length: count }, () => `w${r(30)}`);
 }
 
-/** Each step of a proof has its own traffic for each seed of the run. */
+/** Derives a distinct traffic seed for each step of a check. */
 export function seedOf(slice, step) {
   return (wholeNumber(slice.seed) - 1) * 100 + step;
 }
 
-/** So many commands in one buffer; some in transactions, some in another database. */
+/** Encodes `count` random commands, including transactions and database switches. */
 export function commands(r, count) {
   const parts = [];
   const one = () => parts.push(encode(...KINDS[r(KINDS.length)](r(KEYS), r)));
@@ -82,7 +82,7 @@ export function commands(r, count) {
   return Buffer.concat(parts);
 }
 
-/** Writes until told to stop; what it has written so far is answered when `stop` returns. */
+/** Writes until `stop` is called. `stop` resolves when all replies have arrived. */
 export function writeOn(peer, seed) {
   const r = dice(seed);
   let goesOn = true;
@@ -96,7 +96,7 @@ export function writeOn(peer, seed) {
     return count;
   })();
   return {
-    /** Waits until so many more commands have been acknowledged. */
+    /** Waits until `more` further commands have been acknowledged. */
     untilWritten(more) {
       const target = count + more;
       return Promise.race([done, until(() => count >= target)]);

@@ -1,10 +1,9 @@
 /**
- * The desk of somebody who follows a tutorial: a folder, a shell in it, and programs by the names that the text uses.
+ * The environment of a tutorial reader: a directory, a shell, and the programs under the names that tutorials use.
  *
- * What is typed runs in bash as it stands in the text. `redis-server` is our server (or Debian's, where `--server real`
- * asks for it) and `redis-cli` the stock one. Ports are those of the text where they are free; else all of them are
- * moved by the same distance, in whatever is typed and expected. All servers listen on 127.0.0.1, wherever a text says
- * more: `bind` is the one line that is added to its config files.
+ * Commands run in bash as written. `redis-server` is sextet (or Redis, with `--server real`), and `redis-cli` is the
+ * real one. If the tutorial's ports are busy, all are shifted by the same offset in both input and expected output. The
+ * only addition to the config files is `bind 127.0.0.1`.
  */
 import { spawn } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -17,16 +16,16 @@ import { converse } from '../cluster/managed.mjs';
 import { cli, clusterNodes, inFolder, run } from '../cluster/nodes.mjs';
 
 const WAIT_MS = 60_000;
-const STEP = 20; // between the ranges that are tried
+const STEP = 20; // the distance between candidate port ranges
 const taken = new Set();
 const desks = new Set();
 
-/** Servers in the background outlive whoever started them, so nobody leaves without this. */
+/** Stops all servers. Daemonized servers would otherwise outlive the runner. */
 export async function clearDesks() {
   await Promise.all([...desks].map((desk) => desk.clear()));
 }
 
-/** A desk for a text that speaks of these ports; all servers that were started at it are ended afterwards. */
+/** Runs `work` in a new workspace for a tutorial that uses these ports, and stops its servers afterwards. */
 export function atDesk(kind, ports, work) {
   return inFolder(async (folder) => {
     const desk = new Desk(kind, folder, await distanceFor(ports), await serverCommand(kind));
@@ -40,7 +39,7 @@ export function atDesk(kind, ports, work) {
   });
 }
 
-/** How far the ports have to be moved. What one text has is no longer free for another that runs beside it. */
+/** Finds an offset at which all ports are free, and reserves them against concurrent tutorials. */
 async function distanceFor(ports) {
   for (let distance = 0; distance < 3_000; distance += STEP) {
     const wanted = ports.flatMap((port) => [port + distance, port + distance + 10_000]);
@@ -49,7 +48,7 @@ async function distanceFor(ports) {
     if ((await Promise.all(wanted.map((port) => isPortFree(port)))).every(Boolean)) return distance;
     for (const port of wanted) taken.delete(port);
   }
-  throw new Error(`the ports ${ports} are not free anywhere`);
+  throw new Error(`no free range for the ports ${ports}`);
 }
 
 class Desk {
@@ -69,12 +68,12 @@ class Desk {
     this.env = { ...process.env, PATH: `${programs}${delimiter}${process.env.PATH}` };
   }
 
-  /** A port of the text, as it is here. */
+  /** Maps a port of the tutorial to the actual port. */
   port(number) {
     return number + this.distance;
   }
 
-  /** A text of the tutorial with the ports of here: `6379`, `127.0.0.1:16379`, `{6379,6380}`. */
+  /** Maps the ports in a line of the tutorial, such as `127.0.0.1:6379` or `{6379,6380}`. */
   here(text) {
     return this.distance === 0 ? text : text.replace(/\b[67]\d{3}\b/g, (digits) => String(this.port(Number(digits))));
   }
@@ -90,13 +89,13 @@ class Desk {
     return existsSync(full) ? readFileSync(full, 'utf8') : '';
   }
 
-  /** One line typed into the shell; what it printed, and its exit code. */
+  /** Runs a shell command and returns its output and exit code. */
   type(line, { input = '', cwd = '.' } = {}) {
     const options = { input: this.here(input), cwd: join(this.folder, cwd), env: this.env, limitMs: 120_000 };
     return run('bash', ['-c', this.here(line)], options);
   }
 
-  /** A line that runs on, as one in a terminal of its own: what it has printed so far, and its end. */
+  /** Starts a long-running command, as in a separate terminal. Returns its live output and a promise of its exit. */
   terminal(line, cwd = '.') {
     const options = { cwd: join(this.folder, cwd), env: this.env, stdio: ['ignore', 'pipe', 'pipe'] };
     const child = spawn('bash', ['-c', `exec ${this.here(line)}`], options);
@@ -106,7 +105,7 @@ class Desk {
     return shown;
   }
 
-  /** One command to one node. */
+  /** Sends one command to one node. */
   ask(number, ...words) {
     const login = this.password === '' ? [] : ['-a', this.password, '--no-auth-warning'];
     return cli(this.port(number), ...login, ...words);
@@ -125,7 +124,7 @@ class Desk {
     return (await this.node(number, number)).id;
   }
 
-  /** The server at that port answers; its process is remembered, so that it is ended with the desk. */
+  /** Waits until the server replies to PING, and records its pid for cleanup. */
   async answers(number) {
     await until(async () => (await this.ask(number, 'ping')) === 'PONG', { timeoutMs: WAIT_MS });
     const pid = /process_id:(\d+)/.exec(await this.ask(number, 'info', 'server'))?.[1];
@@ -136,7 +135,7 @@ class Desk {
     for (const number of numbers) await this.answers(number);
   }
 
-  /** Until these fields of CLUSTER INFO are so, at all of them. */
+  /** Waits until CLUSTER INFO matches the pattern on all these nodes. */
   async info(numbers, pattern) {
     for (const number of numbers)
       await until(async () => pattern.test(await this.ask(number, 'cluster', 'info')), {
@@ -146,7 +145,7 @@ class Desk {
       });
   }
 
-  /** Until the views of all of them satisfy. */
+  /** Waits until CLUSTER NODES satisfies `holds` on all these nodes. */
   views(numbers, holds) {
     return until(async () => (await Promise.all(numbers.map((number) => this.nodes(number)))).every(holds), {
       timeoutMs: WAIT_MS,
@@ -154,7 +153,7 @@ class Desk {
     });
   }
 
-  /** Ends one, as Ctrl-C in its terminal or `kill` does, and waits until it is gone. */
+  /** Sends a signal to a server and waits for its exit. */
   async end(number, signal = 'SIGTERM') {
     const pid = this.started.get(number);
     this.started.delete(number);
@@ -177,7 +176,7 @@ function isAlive(pid) {
   }
 }
 
-/** Every line typed into `redis-cli`, and what came, without line ends. */
+/** Pipes lines into `redis-cli` and returns its non-empty output lines. */
 export async function typed(desk, call, lines) {
   const { out, err } = await desk.type(call, { input: `${lines.join('\n')}\n` });
   const text = out
@@ -187,7 +186,7 @@ export async function typed(desk, call, lines) {
   return { text, err };
 }
 
-/** `redis-cli --cluster create` of these nodes, "yes" to its plan: three primaries, all slots, everybody content. */
+/** Runs `redis-cli --cluster create`, accepts its plan, and asserts that three primaries cover all slots. */
 export async function createCluster(desk, ports) {
   const places = ports.map((port) => `127.0.0.1:${desk.port(port)}`);
   const replicas = ports.length > 3 ? ['--cluster-replicas', '1'] : [];

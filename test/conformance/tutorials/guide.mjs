@@ -1,9 +1,9 @@
 /**
- * "Mastering Redis Clustering: A Comprehensive Guide": a configuration on one line, six servers from one folder, a
- * cluster, its clients, a reshard, a failover by hand, and the questions at its end.
+ * Follows "Mastering Redis Clustering: A Comprehensive Guide": configuration, cluster creation, clients, a reshard, a
+ * manual failover and the FAQ.
  *
- * Two of its steps fail on Redis, too, and are followed to see that they fail in the same words, with a hint: the
- * configuration as it stands (one line), and six servers that all call their file nodes.conf in one folder.
+ * Two steps also fail on Redis, and must fail with the same message plus a hint: the configuration on a single line,
+ * and six servers that share one nodes.conf.
  */
 import { until } from '../../support/until.mjs';
 import { expect, expectMatch, expectSame } from '../cluster/checks.mjs';
@@ -22,7 +22,7 @@ export async function proveGuide(checks, kind) {
   needPython();
   await atDesk(kind, [...SIX, ALONE], async (desk) => {
     await configuring(checks, desk, kind);
-    if (!(await checks.check('Starting: each from a folder of its own, six servers run', () => start(desk)))) return;
+    if (!(await checks.check('Starting: six servers run, each in its own directory', () => start(desk)))) return;
     await checks.check('Creating: --cluster create --cluster-replicas 1', () => create(desk));
     await using(checks, desk);
     await checks.check('Resharding: cluster nodes, then the prompts of reshard', () => reshard(desk));
@@ -41,18 +41,21 @@ async function configuring(checks, desk, kind) {
       'mkdir',
     );
   });
-  await checks.check('Configuring: all on one line, as it stands, is refused with the line and a hint', async () => {
-    desk.file('one-line.conf', [`port 7000 ${LINES.join(' ')}`]);
-    const { code, all } = await desk.type('redis-server ./one-line.conf');
-    expectSame(code, 1, all);
-    expectMatch(
-      all,
-      /\*\*\* FATAL CONFIG FILE ERROR \(Redis 7\.0\.15\) \*\*\*\nReading the configuration file, at line 1\n/,
-      'it',
-    );
-    if (kind === 'ours') expectMatch(all, /line/i, 'the hint');
-  });
-  await checks.check('Starting: two from one folder with one nodes.conf: the second one is told', async () => {
+  await checks.check(
+    'Configuring: the one-line configuration is rejected with its line number and a hint',
+    async () => {
+      desk.file('one-line.conf', [`port 7000 ${LINES.join(' ')}`]);
+      const { code, all } = await desk.type('redis-server ./one-line.conf');
+      expectSame(code, 1, all);
+      expectMatch(
+        all,
+        /\*\*\* FATAL CONFIG FILE ERROR \(Redis 7\.0\.15\) \*\*\*\nReading the configuration file, at line 1\n/,
+        'it',
+      );
+      if (kind === 'ours') expectMatch(all, /line/i, 'the hint');
+    },
+  );
+  await checks.check('Starting: a second server with the same nodes.conf exits with an error', async () => {
     for (const [i, place] of PLACES.entries())
       desk.file(`redis-cluster/${place}/redis.conf`, [`port ${SIX[i]}`, ...LINES]);
     const first = desk.terminal('redis-server ./redis-cluster/master/1/redis.conf');
@@ -69,7 +72,9 @@ async function configuring(checks, desk, kind) {
   });
 }
 
-/** What the text must have meant: nodes.conf is looked for where the server was started. */
+/**
+ * Starts each server in its own directory, as the tutorial intends. nodes.conf is relative to the working directory.
+ */
 async function start(desk) {
   for (const place of PLACES) desk.terminal('redis-server ./redis.conf', `redis-cluster/${place}`);
   await desk.allAnswer(SIX);
@@ -81,7 +86,7 @@ async function create(desk) {
   expectMatch(
     (await desk.type('redis-cli --cluster create --cluster-replicas 1')).all,
     /\[ERR\] Wrong number of arguments/,
-    'as it stands',
+    'the command as written',
   );
   await createCluster(desk, SIX);
 }
@@ -93,7 +98,7 @@ async function using(checks, desk) {
     expectSame((await typed(desk, call, ['set foo "bar"'])).text, [sent, 'OK'], 'set foo');
     expectSame((await typed(desk, call, ['get foo'])).text, [sent, 'bar'], 'get foo');
   });
-  await checks.check('Using Python: a cluster client sets and gets (redis-py, which took redis-py-cluster in)', () =>
+  await checks.check('Using Python: redis-py, which now includes redis-py-cluster, sets and gets keys', () =>
     throughPython(desk.port(7000), 50),
   );
 }
@@ -111,7 +116,7 @@ async function reshard(desk) {
     ['Do you want to proceed with the proposed reshard plan (yes/no)? ', 'yes'],
   ];
   const { code, all, unasked } = await converse(['reshard', `127.0.0.1:${desk.port(7000)}`], answers);
-  expectSame([code, unasked], [0, 0], `how it ended, and what it did not ask\n${all.slice(-600)}`);
+  expectSame([code, unasked], [0, 0], `exit code and unused answers\n${all.slice(-600)}`);
   await desk.views(SIX, (rows) => rows.find(({ id }) => id === from)?.slots.join() === '100-5460');
 }
 
@@ -120,7 +125,7 @@ async function failover(desk) {
   await until(async () => /master_link_status:up/.test(await desk.ask(7003, 'info', 'replication')), {
     timeoutMs: WAIT_MS,
   });
-  expectSame((await typed(desk, 'redis-cli -h 127.0.0.1 -p 7003', ['CLUSTER FAILOVER'])).text, ['OK'], 'its answer');
+  expectSame((await typed(desk, 'redis-cli -h 127.0.0.1 -p 7003', ['CLUSTER FAILOVER'])).text, ['OK'], 'the reply');
   await desk.views(SIX, (rows) => isReplicaOf(replica)(rows.find(({ id }) => id === master)));
   expect((await desk.node(7000, 7003)).flags.includes('master'), 'no master at 7003');
 }
@@ -139,7 +144,7 @@ async function questions(checks, desk) {
     expectSame((await desk.nodes(7000)).length, 6, 'lines of CLUSTER NODES');
     expectMatch(await desk.ask(7000, 'info'), /^cluster_enabled:1\r?$/m, 'INFO');
   });
-  await checks.check('How do I back it up? SAVE and BGSAVE write a dump that redis-check-rdb finds sound', async () => {
+  await checks.check('How do I back it up? SAVE and BGSAVE write a file that redis-check-rdb accepts', async () => {
     for (const port of [7001, 7002]) expectSame(await desk.ask(port, 'save'), 'OK', `SAVE at ${port}`);
     expectSame(await desk.ask(7002, 'bgsave'), 'Background saving started', 'BGSAVE');
     await until(async () => /rdb_bgsave_in_progress:0/.test(await desk.ask(7002, 'info', 'persistence')), {
@@ -151,7 +156,7 @@ async function questions(checks, desk) {
   });
   await checks.check('How does it handle partitions? The side without a majority stops taking writes', async () => {
     await Promise.all([7001, 7002, 7003].map((port) => desk.end(port, 'SIGKILL')));
-    const left = 7004; // a replica; and no primary but those three and what follows them is left
+    const left = 7004; // a replica; all three primaries are down
     await desk.info([left], /cluster_state:fail/);
     expectMatch(await desk.ask(left, 'get', 'foo'), /^CLUSTERDOWN /, 'get foo');
   });

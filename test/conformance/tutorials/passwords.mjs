@@ -1,8 +1,9 @@
 /**
- * "All About Redis Cluster: Architecture, Setup, Operations, and High-Availability": six nodes with a password, made a
- * cluster by redis-cli, one failover, one shard lost as a whole, and a slave added to a chosen master.
+ * Follows "All About Redis Cluster: Architecture, Setup, Operations, and High-Availability": six nodes with a password,
+ * a failover, the loss of a whole shard, and a replica added to a chosen primary.
  *
- * Steps carry the numbers of the text. In 8 it stops behind `--cluster-master-id`: the id that belongs there is put in.
+ * The steps have the tutorial's numbers. Its command in step 8 lacks the ID after `--cluster-master-id`, which is added
+ * here.
  */
 import { until } from '../../support/until.mjs';
 import { expect, expectMatch, expectSame } from '../cluster/checks.mjs';
@@ -16,10 +17,10 @@ export async function provePasswords(checks, kind) {
   checks.heading('"All About Redis Cluster: Architecture, Setup, Operations, and High-Availability"');
   await atDesk(kind, SIX, async (desk) => {
     desk.password = '123456';
-    if (!(await checks.check('4 six folders, six times ./redis-server … &', () => start(desk, SIX)))) return;
-    await checks.check('4 pidfile and logfile are there; without the password nothing is answered', () => files(desk));
+    if (!(await checks.check('4 six servers start with ./redis-server … &', () => start(desk, SIX)))) return;
+    await checks.check('4 pidfile and logfile exist, and commands need the password', () => files(desk));
     await checks.check('5 redis-cli --cluster create … -a 123456', () => createCluster(desk, SIX));
-    await checks.check('5 a slave for each master, with its data', () => linked(desk, SIX));
+    await checks.check('5 each master has a synced slave', () => linked(desk, SIX));
     await checks.check('6 redis-cli -c -a 123456: SET and GET are redirected', () => keys(desk));
     await highAvailability(checks, desk);
     await chosenMaster(checks, desk);
@@ -46,7 +47,7 @@ async function start(desk, ports) {
   await desk.allAnswer(ports);
 }
 
-/** Into the background of a shell that is left: the server lives on. */
+/** Starts a server in the background of a shell that then exits. */
 async function restart(desk, port) {
   const { code, all } = await desk.type(`./redis-server ./cluster-test/${port}/redis.conf > /dev/null 2>&1 &`);
   expectSame(code, 0, all);
@@ -114,7 +115,7 @@ async function highAvailability(checks, desk) {
   });
 }
 
-/** A cluster anew, as the text says: three masters first. */
+/** Creates a new cluster of three primaries first, as the tutorial does. */
 async function chosenMaster(checks, desk) {
   await checks.check('8 three nodes without slaves', async () => {
     await desk.clear();
@@ -128,7 +129,7 @@ async function chosenMaster(checks, desk) {
       `redis-cli --cluster add-node -a 123456 127.0.0.1:7003 127.0.0.1:7001 ${CHOSEN} ${master}`,
     );
     expectSame(code, 0, all);
-    expectMatch(all, /\[OK\] New node added correctly\./, 'its last words');
+    expectMatch(all, /\[OK\] New node added correctly\./, 'the output');
     await desk.views([7000, 7001, 7002, 7003], (rows) => rows.some(isReplicaOf(master)));
     await linked(desk, [7003]);
     expect(/slave/.test(await desk.ask(7001, 'cluster', 'nodes')), 'cluster nodes shows no slave');

@@ -1,10 +1,10 @@
 /**
- * The short text of tables (the "native horizontal scaling" one): a configuration per node, one create, ioredis, a
- * fourth master, hash tags; the addresses 10.0.0.1 to 10.0.0.6 are 127.0.0.1 here.
+ * Follows the "native horizontal scaling" tutorial: one configuration per node, create, ioredis, a fourth primary and
+ * hash tags. Its addresses 10.0.0.1 to 10.0.0.6 become 127.0.0.1.
  *
- * It has two traps. The comment behind `protected-mode no` is a parse error in Redis: the same words, and a hint. And
- * requirepass without masterauth makes a cluster that looks well and whose replicas never get any data: so it must be
- * here, too, loud in the log, named in INFO and by `sextet doctor`, whose cure is then tried.
+ * It has two mistakes. The inline comment after `protected-mode no` must give Redis' parse error plus a hint. And
+ * requirepass without masterauth gives a cluster that looks healthy but never replicates. sextet must behave the same
+ * and report it in the log, in INFO and in `sextet doctor`, whose fix is then applied.
  */
 import { join } from 'node:path';
 import { PROJECT } from '../../support/launcher.mjs';
@@ -30,10 +30,10 @@ export async function provePitfalls(checks, kind) {
   checks.heading('"Redis Cluster — native horizontal scaling for Redis"');
   await atDesk(kind, [...SIX, 7006], async (desk) => {
     desk.password = 'strongpass';
-    await checks.check('redis.conf: the comment behind protected-mode is refused with its line, and a hint', () =>
+    await checks.check('redis.conf: the inline comment is rejected with its line number and a hint', () =>
       refused(desk, kind),
     );
-    if (!(await checks.check('redis.conf without it: six nodes run', () => start(desk, SIX)))) return;
+    if (!(await checks.check('redis.conf without the comment: six nodes start', () => start(desk, SIX)))) return;
     await checks.check('Create cluster CLI: create … -a strongpass', () => createCluster(desk, SIX));
     await checks.check('redis-cli -p 7000 cluster info → cluster_state:ok', () => desk.info(SIX, /cluster_state:ok/));
     await trap(checks, desk, kind);
@@ -65,7 +65,7 @@ async function start(desk, ports) {
 async function trap(checks, desk, kind) {
   const replicas = [7003, 7004, 7005];
   const link = async (port) => /master_link_status:(\w+)/.exec(await desk.ask(port, 'info', 'replication'))?.[1];
-  await checks.check('the trap, no masterauth: replicas never sync, and the log says why', async () => {
+  await checks.check('without masterauth, replicas never sync and the log shows why', async () => {
     await until(async () => (await Promise.all(replicas.map(link))).every((state) => state === 'down'), {
       timeoutMs: WAIT_MS,
     });
@@ -76,31 +76,28 @@ async function trap(checks, desk, kind) {
       });
   });
   if (kind === 'ours') {
-    await checks.check('the trap is named in INFO', async () => {
+    await checks.check('INFO shows the authentication error', async () => {
       for (const port of replicas)
         expectMatch(await desk.ask(port, 'info', 'replication'), /^master_link_error:.*NOAUTH/m, `INFO of ${port}`);
     });
   }
-  await checks.check('sextet doctor names it, with its cure', async () => {
+  await checks.check('sextet doctor reports the missing masterauth and its fix', async () => {
     const { code, out } = await doctor(desk);
     expectSame(code, 1, out);
     expectMatch(out, /has requirepass but no masterauth/, 'it');
     expectMatch(out, /fix: run CONFIG SET masterauth <the same password>, then CONFIG REWRITE/, 'it');
   });
-  await checks.check(
-    'the cure helps: CONFIG SET masterauth, CONFIG REWRITE, and all replicas have their data',
-    async () => {
-      for (const port of SIX) {
-        expectSame(await desk.ask(port, 'config', 'set', 'masterauth', 'strongpass'), 'OK', `CONFIG SET at ${port}`);
-        expectSame(await desk.ask(port, 'config', 'rewrite'), 'OK', `CONFIG REWRITE at ${port}`);
-        expectMatch(desk.read(`${port}/redis.conf`), /^masterauth "?strongpass"?$/m, 'redis.conf');
-      }
-      await until(async () => (await Promise.all(replicas.map(link))).every((state) => state === 'up'), {
-        timeoutMs: WAIT_MS,
-      });
-      await until(async () => (await doctor(desk)).code === 0, { timeoutMs: WAIT_MS });
-    },
-  );
+  await checks.check('after CONFIG SET masterauth and CONFIG REWRITE, all replicas sync', async () => {
+    for (const port of SIX) {
+      expectSame(await desk.ask(port, 'config', 'set', 'masterauth', 'strongpass'), 'OK', `CONFIG SET at ${port}`);
+      expectSame(await desk.ask(port, 'config', 'rewrite'), 'OK', `CONFIG REWRITE at ${port}`);
+      expectMatch(desk.read(`${port}/redis.conf`), /^masterauth "?strongpass"?$/m, 'redis.conf');
+    }
+    await until(async () => (await Promise.all(replicas.map(link))).every((state) => state === 'up'), {
+      timeoutMs: WAIT_MS,
+    });
+    await until(async () => (await doctor(desk)).code === 0, { timeoutMs: WAIT_MS });
+  });
 }
 
 function doctor(desk) {
@@ -108,7 +105,7 @@ function doctor(desk) {
   return run(process.execPath, [join(PROJECT, 'bin/sextet.js'), ...words]);
 }
 
-/** The program of the text, with the ports of here, run where the package is installed. */
+/** Runs the tutorial's program with the actual ports, in the project directory where ioredis is installed. */
 async function throughIoredis(desk) {
   const program = `
     const Redis = require('ioredis');
@@ -123,7 +120,7 @@ async function throughIoredis(desk) {
       cluster.disconnect();
     })();`;
   const { code, all } = await run(process.execPath, ['-e', desk.here(program)], { cwd: PROJECT });
-  expectSame([code, all.trim()], [0, 'value 3'], 'what it printed');
+  expectSame([code, all.trim()], [0, 'value 3'], 'exit code and output');
 }
 
 async function tags(desk) {
@@ -167,9 +164,9 @@ async function grow(checks, desk) {
       ['reshard', `127.0.0.1:${desk.port(7000)}`, '-a', 'strongpass'],
       answers,
     );
-    expectSame([code, unasked], [0, 0], `how it ended, and what it did not ask\n${all.slice(-600)}`);
+    expectSame([code, unasked], [0, 0], `exit code and unused answers\n${all.slice(-600)}`);
     await desk.views(SIX, (rows) => rows.find(({ id }) => id === to)?.slots.length > 0);
     const { text } = await typed(desk, 'redis-cli -c -p 7006 -a strongpass', ['get {user:1}:name']);
-    expectSame(text.at(-1), 'alice', 'a key after it');
+    expectSame(text.at(-1), 'alice', 'a key after the reshard');
   });
 }

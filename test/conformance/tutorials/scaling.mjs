@@ -1,9 +1,9 @@
 /**
- * "Step-by-Step Guide to Building and Scaling a Redis Cluster": six nodes in the background, met and given their slots
- * by hand, a failover, then a fourth shard in and out again. Steps carry the numbers of the text.
+ * Follows "Step-by-Step Guide to Building and Scaling a Redis Cluster": six daemonized nodes, manual MEET and slot
+ * assignment, a failover, then adding and removing a fourth shard. The steps have the tutorial's numbers.
  *
- * Its list of meetings names 6381 twice, 6382 where nobody listens yet, and 6479 and 6481 not at all: typed as it
- * stands, and then what it must have meant. In between it shows all six as masters.
+ * Its MEET list has 6381 twice and the unused 6382, and omits 6479 and 6481. The list is first run as written and then
+ * completed.
  */
 import { until } from '../../support/until.mjs';
 import { expect, expectMatch, expectSame } from '../cluster/checks.mjs';
@@ -66,21 +66,24 @@ async function handshake(checks, desk) {
     const line = new RegExp(`^[0-9a-f]{40} :${port}@${bus} myself,master - 0 0 0 connected$`);
     expectMatch(await desk.ask(6379, 'cluster', 'nodes'), line, 'the line');
   });
-  await checks.check('1.2 CLUSTER MEET as listed, one twice and one where nobody is: OK each time', async () => {
-    const met = [6380, 6381, 6480, 6381, 6382];
-    const { text } = await typed(
-      desk,
-      'redis-cli -p 6379 -c',
-      met.map((port) => `CLUSTER MEET 127.0.0.1 ${port}`),
-    );
-    expectSame(text, Array(5).fill('OK'), 'answers');
-  });
-  await checks.check('1.2 the two that the list forgot; then all six are masters, in epochs of their own', async () => {
+  await checks.check(
+    '1.2 CLUSTER MEET as listed replies OK, also for a duplicate and an unreachable address',
+    async () => {
+      const met = [6380, 6381, 6480, 6381, 6382];
+      const { text } = await typed(
+        desk,
+        'redis-cli -p 6379 -c',
+        met.map((port) => `CLUSTER MEET 127.0.0.1 ${port}`),
+      );
+      expectSame(text, Array(5).fill('OK'), 'answers');
+    },
+  );
+  await checks.check('1.2 after the two missing MEETs, all six nodes are masters with distinct epochs', async () => {
     for (const port of [6479, 6481])
       expectSame((await desk.type(`redis-cli -p 6379 CLUSTER MEET 127.0.0.1 ${port}`)).out.trim(), 'OK', `${port}`);
     const line = /^[0-9a-f]{40} 127\.0\.0\.1:\d+@\d+ (myself,)?master - \d+ \d+ \d+ connected$/;
     await desk.views(SIX, (rows) => {
-      const met = rows.filter(({ flags }) => !flags.includes('handshake')); // 6382, until its time is over
+      const met = rows.filter(({ flags }) => !flags.includes('handshake')); // 6382, until its handshake times out
       const epochs = new Set(met.map(({ epoch }) => epoch));
       return met.length === 6 && epochs.size === 6 && met.every((row) => line.test(row.line));
     });
@@ -118,17 +121,17 @@ async function commands(checks, desk) {
   await checks.check('1.5 set name huey and get fruits are redirected as shown', async () => {
     await desk.type('redis-cli -c -p 6381 set fruits apple');
     const { text } = await typed(desk, 'redis-cli -p 6379 -c', ['set name huey', 'get fruits']);
-    expectSame(text, [sent(5798, 6380), 'OK', sent(14943, 6381), 'apple'], 'what it printed');
+    expectSame(text, [sent(5798, 6380), 'OK', sent(14943, 6381), 'apple'], 'the output');
   });
   await checks.check('1.5 a slave answers KEYS *, and redirects get name to its master', async () => {
     await until(async () => (await desk.ask(6480, 'keys', '*')) === 'name', { timeoutMs: WAIT_MS });
     const { text } = await typed(desk, 'redis-cli -p 6480 -c', ['KEYS *', 'get name']);
-    expectSame(text, ['name', sent(5798, 6380), 'huey'], 'what it printed');
+    expectSame(text, ['name', sent(5798, 6380), 'huey'], 'the output');
   });
 }
 
 async function failover(checks, desk) {
-  await checks.check('1.6 a master goes down: its slave takes over, and the log tells it', async () => {
+  await checks.check('1.6 a master goes down: its slave takes over and logs the recovery', async () => {
     await desk.end(6379, 'SIGKILL');
     const rest = SIX.filter((port) => port !== 6379);
     await until(async () => (await desk.node(6479, 6479))?.flags.includes('master'), { timeoutMs: WAIT_MS });
@@ -155,18 +158,18 @@ async function grow(checks, desk) {
     for (const port of [6382, 6482]) {
       const { code, all } = await desk.type(`redis-cli --cluster add-node 127.0.0.1:${port} 127.0.0.1:6379`);
       expectSame(code, 0, all);
-      expectMatch(all, /\[OK\] New node added correctly\./, 'its last words');
+      expectMatch(all, /\[OK\] New node added correctly\./, 'the output');
       await desk.views(SIX, (rows) => rows.some(({ address }) => address.includes(`:${desk.port(port)}@`)));
     }
   });
-  await checks.check('2 reshard: its questions, 4096 slots, to the new master, from all', async () => {
+  await checks.check('2 an interactive reshard moves 4096 slots from all nodes to the new master', async () => {
     const took = await reshard(desk, 4096, await desk.id(6382), ['all']);
     expectSame(await slotCount(desk, 6382), 4096, 'slots of the new master');
     return took;
   });
   await checks.check('2 cluster replicate at the second new node', async () => {
     const primary = await desk.id(6382);
-    expectSame((await desk.type(`redis-cli -p 6482 cluster replicate ${primary}`)).out.trim(), 'OK', 'its answer');
+    expectSame((await desk.type(`redis-cli -p 6482 cluster replicate ${primary}`)).out.trim(), 'OK', 'the reply');
     await desk.views([...SIX, 6382], (rows) => rows.some(isReplicaOf(primary)));
   });
 }
@@ -179,7 +182,7 @@ async function reshard(desk, count, to, sources) {
     ['Do you want to proceed with the proposed reshard plan (yes/no)? ', 'yes'],
   ];
   const { code, all, unasked } = await converse(['reshard', `127.0.0.1:${desk.port(6479)}`], answers);
-  expectSame([code, unasked], [0, 0], `how it ended, and what it did not ask\n${all.slice(-600)}`);
+  expectSame([code, unasked], [0, 0], `exit code and unused answers\n${all.slice(-600)}`);
   return `${all.match(/^Moving slot \d+ from /gm)?.length} slots`;
 }
 
@@ -195,7 +198,7 @@ async function shrink(checks, desk) {
   await checks.check('2 the slots move away again', async () => {
     const source = await desk.id(6382);
     await reshard(desk, 4096, await desk.id(6380), [source, 'done']);
-    expectSame(await slotCount(desk, 6382), 0, 'slots of the one that goes');
+    expectSame(await slotCount(desk, 6382), 0, 'slots of the node to be removed');
   });
   await checks.check('2 del-node of the slave, then of the emptied master', async () => {
     for (const port of [6482, 6382]) {

@@ -1,8 +1,7 @@
 /**
- * "Creating a Redis Cluster": six folders, six terminals with a server in front in each, and one cluster of them.
+ * Follows "Creating a Redis Cluster": six directories, each with a foreground server in its own terminal.
  *
- * The text's `--cluster create` has lost its addresses, and says so of itself ("the list of addresses of the
- * instances"): typed as it stands first, then with them.
+ * The tutorial's `--cluster create` command lacks the node addresses. It is first run as written and then with them.
  */
 import { until } from '../../support/until.mjs';
 import { expectMatch, expectSame } from '../cluster/checks.mjs';
@@ -20,8 +19,10 @@ export async function proveTerminals(checks, kind) {
       () => start(desk, terminals),
     );
     if (!begun) return;
-    await checks.check('each says that it found no configuration, and its own ID', () => introduced(terminals));
-    await checks.check('Creating the cluster: without addresses redis-cli explains itself', async () => {
+    await checks.check('each node logs that it found no cluster configuration, and its ID', () =>
+      introduced(terminals),
+    );
+    await checks.check('Creating the cluster: without addresses, redis-cli reports a usage error', async () => {
       expectMatch(
         (await desk.type('redis-cli --cluster create --cluster-replicas 1')).all,
         /\[ERR\] Wrong number of arguments/,
@@ -32,10 +33,8 @@ export async function proveTerminals(checks, kind) {
       createCluster(desk, SIX),
     );
     await checks.check('6001, 6002 and 6003 are masters, the others follow them', () => roles(desk));
-    await checks.check('redis-cli -c -p 6001: foo lies on 6003, and can be read from 6002', () => keys(desk));
-    await checks.check('The ID is for ever: nodes that are restarted are who they were, with their keys', () =>
-      again(desk, terminals),
-    );
+    await checks.check('redis-cli -c -p 6001: foo is stored on 6003 and can be read through 6002', () => keys(desk));
+    await checks.check('restarted nodes keep their IDs and keys', () => again(desk, terminals));
     await checks.check('Ctrl-C in each terminal ends its server with exit code 0', async () => {
       for (const port of SIX) await desk.end(port, 'SIGINT');
       expectSame(await Promise.all([...terminals.values()].map(({ ended }) => ended)), Array(6).fill(0), 'exit codes');

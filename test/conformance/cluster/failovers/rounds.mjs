@@ -1,18 +1,17 @@
 /**
- * Many failovers of a cluster of six processes under writers, and what became of each acknowledged write.
+ * Runs many failovers on a cluster of six processes under write load, and checks every acknowledged write.
  *
  *    node test/conformance/cluster/failovers/rounds.mjs [--rounds 200] [--how kill|failover] [--server real]
  *                                                       [--seed 1] [--tls] [--users]
  *
- *    kill       SIGKILL to a primary while each shard has a writer that says SET, then WAIT 1: a write that WAIT
- *               confirmed must be there afterwards. Timed: from the kill until every survivor says `ok` and has a new
- *               owner for the slots. Then the node comes back and must follow, with its data.
- *    failover   CLUSTER FAILOVER to the replica, writers without WAIT: no acknowledged write may be missing at all.
- *               A voter votes once in two node timeouts for replicas of the same primary, and an order that got no
- *               votes is dropped after five seconds: so nobody is replaced again before that time is over.
+ *    kill       Sends SIGKILL to a primary while each shard has a writer that sends SET and WAIT 1. Writes that WAIT
+ *               confirmed must survive. Measures the time until all survivors report `ok` and the new slot owner.
+ *               The node is then restarted and must sync as a replica.
+ *    failover   Sends CLUSTER FAILOVER to the replica, with writers that do not use WAIT. No acknowledged write may
+ *               be lost. Primaries vote once per two node timeouts for replicas of the same primary, so the test
+ *               waits that long before it replaces a node again.
  *
- * The seed picks the shard of each round. Prints the times and the losses. Each round counts as a case, and so does
- * the final check of all writes.
+ * The seed picks the shard of each round. Each round counts as a case, and so does the final check of all writes.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
@@ -27,7 +26,7 @@ import { RETRY_MS, Shards, Way } from './shards.mjs';
 
 const NODE_TIMEOUT_MS = 2000;
 const WAIT_MS = 1000;
-/** Keys asked for at once when the books are checked. */
+/** The number of keys per MGET when the writes are verified. */
 const CHECK_BATCH = 500;
 
 const { values: options } = parseArgs({
@@ -45,12 +44,12 @@ const isKill = options.how === 'kill';
 if (options.tls) await encryptAll();
 if (options.users) limitAll();
 
-/** Writes to one shard without pause, wherever it is served, and keeps the books. */
+/** Writes continuously to one shard, follows failovers, and records the acknowledged writes. */
 class Writer {
   constructor(nodes, tag, slot) {
     Object.assign(this, { way: new Way(nodes, slot), tag, slot, next: 0, isOver: false });
-    this.acknowledged = []; // numbers of writes that were answered with OK
-    this.confirmed = new Set(); // … and that WAIT found on the replica
+    this.acknowledged = []; // writes that got an OK reply
+    this.confirmed = new Set(); // writes that WAIT confirmed on the replica
     this.done = this.work();
   }
 
@@ -88,7 +87,7 @@ class Writer {
     return until(() => count() > before);
   }
 
-  /** What is missing of the writes from number `from` on: [of those that had to stay, of the others]. */
+  /** Counts the lost writes from number `from` on, as [writes that had to survive, other writes]. */
   async missing(port, from) {
     const line = connectClient(port);
     const lost = [0, 0];
@@ -150,7 +149,7 @@ async function main(folder) {
   console.log(`${options.how}, ${options.server}: ${times.length} rounds, node timeout ${options.timeout} ms`);
   console.log(`time to ok: median ${Math.round(quantile(times, 0.5))} ms, p99 ${Math.round(quantile(times, 0.99))} ms`);
   console.log(`writes acknowledged ${sum((w) => w.acknowledged.length)}, confirmed ${sum((w) => w.confirmed.size)}`);
-  console.log(`lost that must not be: ${gone}; lost of the others: ${goneAnyway}`);
+  console.log(`guaranteed writes lost: ${gone}; unconfirmed writes lost: ${goneAnyway}`);
   counts[gone === 0 ? 'passed' : 'failed']++;
   return counts;
 }

@@ -1,10 +1,10 @@
 /**
- * Six nodes in three shards whose primaries go, one after the other, while clients go on.
+ * A cluster of three shards whose primaries are replaced one at a time while clients keep running.
  *
- *    A ◀── a        `takeOver`: A is killed, or gives way when told to; all others say that a has the slots
- *    A ──▶ a        `comeBack`: A is there again, and follows a with its data
+ *    A ◀── a        `takeOver`: A is killed or fails over, and all other nodes see a as the slot owner
+ *    A ──▶ a        `comeBack`: A rejoins and syncs from a
  *
- * Clients find their way by asking nodes who serves a slot, and ask again when a connection has ended (`Way`).
+ * Clients look up the slot owner with CLUSTER SLOTS, and again whenever their connection closes (`SlotConnection`).
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../../../support/until.mjs';
@@ -14,7 +14,7 @@ import { cli, run, startNodes, untilOk } from '../nodes.mjs';
 const OK_LIMIT_MS = 60_000;
 /** The pause before a client retries after an error. */
 export const RETRY_MS = 10;
-/** × node timeout, and a little: so long nobody votes for another replica of the same primary. */
+/** Primaries do not vote twice for replicas of one primary within two node timeouts. Includes a margin. */
 const VOTE_PAUSE = 2.05;
 
 export async function ownerOf(port, slot) {
@@ -30,7 +30,7 @@ export async function ownerOf(port, slot) {
   }
 }
 
-/** Leads to whoever serves a slot. */
+/** A connection to the current owner of a slot. */
 export class Way {
   #line = null;
   #asked = 0;
@@ -39,7 +39,7 @@ export class Way {
     Object.assign(this, { nodes, slot });
   }
 
-  /** The connection there is, or a new one as soon as somebody says who serves the slot. */
+  /** Returns the open connection, or reconnects as soon as a node reports the slot owner. */
   async line() {
     while (this.#line === null || this.#line.isClosed) {
       const port = await ownerOf(this.nodes[this.#asked++ % this.nodes.length].port, this.slot);
@@ -68,14 +68,14 @@ async function sees(port, slot, oldOwner) {
 }
 
 export class Shards {
-  /** When each node was replaced last, by port. */
+  /** The time at which each node was last replaced, by port. */
   #replacedAt = new Map();
 
   constructor(nodes, nodeTimeoutMs) {
     Object.assign(this, { nodes, nodeTimeoutMs });
   }
 
-  /** Six nodes of a kind, made a cluster by redis-cli; each shard has a replica with data. */
+  /** Starts six nodes, creates a cluster with redis-cli, and waits until every replica is in sync. */
   static async start(kind, folder, nodeTimeoutMs) {
     const more = { 'repl-diskless-sync-delay': '0' };
     const nodes = await startNodes(Array(6).fill(kind), folder, nodeTimeoutMs, more);
@@ -101,7 +101,7 @@ export class Shards {
     return info.includes('master_link_status:up') && info.includes(`master_port:${peerPort}`);
   }
 
-  /** So many hash tags for each shard, each with its slot: one of each shard, then the next of each. */
+  /** Finds `count` hash tags per shard, with their slots, interleaved by shard. */
   async tags(count) {
     const found = new Map();
     for (let i = 0; found.size < 3 || [...found.values()].some((tags) => tags.length < count); i++) {
@@ -118,13 +118,13 @@ export class Shards {
     return null;
   }
 
-  /** Voters have forgotten that they voted for a replica of this node. */
+  /** Waits until the primaries may vote for a replica of this node again. */
   async #untilVotersMayVote(port) {
     const mayAt = (this.#replacedAt.get(port) ?? Number.NEGATIVE_INFINITY) + VOTE_PAUSE * this.nodeTimeoutMs;
     await sleep(Math.max(0, mayAt - performance.now()));
   }
 
-  /** Replaces who serves the slot, by SIGKILL or by CLUSTER FAILOVER. `took` are the ms until all others said so. */
+  /** Replaces the slot's owner by SIGKILL or CLUSTER FAILOVER. `took` is the time in ms until all other nodes agree. */
   async takeOver(slot, isKill) {
     const old = await this.ownerOf(slot);
     const node = this.nodes.find(({ port }) => port === old);

@@ -1,16 +1,15 @@
 /**
- * Workers at streams while primaries are killed: what is done stays done, and nothing is left out.
+ * Runs stream consumer groups while primaries are replaced, and checks that no entry is lost or processed twice.
  *
  *    node test/conformance/cluster/failovers/workers.mjs [--seconds 20] [--seed 1] [--how kill|failover] [--server real]
  *
  *    a producer ──XADD──▶ stream ──XREADGROUP──▶ ten consumers of one group ──XACK──▶
  *
- * Two streams in each shard. WAIT 1 stands behind each XADD and each XACK: an entry that the replica had must be there
- * in the end, and worked off; one whose XACK the replica had is done, and must never be delivered again. A consumer
- * whose connection ended asks first for what it has not acknowledged, as a worker does that starts again.
+ * Each shard has two streams, and WAIT 1 follows every XADD and XACK. A replicated entry must survive and be processed.
+ * An entry whose XACK was replicated must never be delivered again. After a reconnect, a consumer first reads its
+ * pending entries, as a restarted worker would.
  *
- * For so many seconds primaries are killed, or replaced by CLUSTER FAILOVER, one after the other, and each comes back.
- * Ends with `N passed, N failed`.
+ * For `--seconds`, primaries are killed or failed over in turn, and each one rejoins. Ends with `N passed, N failed`.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
@@ -28,7 +27,7 @@ const NODE_TIMEOUT_MS = 2000;
 const STREAMS_PER_SHARD = 2;
 const CONSUMERS = 10;
 const GROUP = 'workers';
-/** Entries that a consumer takes at once. */
+/** The COUNT of each XREADGROUP. */
 const BATCH = 10;
 const BLOCK_MS = 1000;
 const WAIT_MS = 1000;
@@ -46,12 +45,12 @@ const { values: options } = parseArgs({
 
 const fieldOf = (reply, name) => reply[reply.indexOf(name) + 1];
 
-/** One stream, and the books of its entries by their ids. */
+/** One stream, with the history of its entries by ID. */
 class Stream {
-  /** Entries that the replica had, with what is in them. */
+  /** The replicated entries and their values. */
   added = new Map();
   delivered = new Set();
-  /** When it was known that the replica had the XACK. */
+  /** The time at which WAIT confirmed each entry's XACK. */
   doneAt = new Map();
   lost = [];
   missed = [];
@@ -63,7 +62,7 @@ class Stream {
 
   async createGroup() {
     await write(await this.way.line(), 'XGROUP', 'CREATE', this.key, GROUP, '$', 'MKSTREAM');
-    this.way.end(); // in the end the stream may be elsewhere
+    this.way.end(); // the slot owner will change
   }
 
   async ask(...words) {
@@ -72,7 +71,7 @@ class Stream {
     return reply;
   }
 
-  /** What was known to be done when a consumer asked must not be in the answer. */
+  /** Records a delivery. An entry that was confirmed as acknowledged before the request must not be delivered. */
   noteDelivered(ids, askedAt) {
     for (const id of ids) {
       this.delivered.add(id);
@@ -80,7 +79,7 @@ class Stream {
     }
   }
 
-  /** All has been delivered, and nobody has anything to do. */
+  /** Whether all entries have been delivered and acknowledged. */
   async isWorkedOff() {
     const [group] = await this.ask('XINFO', 'GROUPS', this.key);
     const stream = await this.ask('XINFO', 'STREAM', this.key);
@@ -88,7 +87,7 @@ class Stream {
     return isAtEnd && fieldOf(group, 'pending') === 0;
   }
 
-  /** Compares the books with what is in the stream. */
+  /** Compares the recorded history with the contents of the stream. */
   async audit() {
     const found = new Map();
     for (let from = '-', size = PAGE; size === PAGE; from = `(${[...found.keys()].at(-1)}`) {
@@ -101,7 +100,7 @@ class Stream {
   }
 }
 
-/** A client that repeats its step, whatever happens to its connection; when told to end, it ends the last one first. */
+/** Repeats a step and reconnects after errors. `end` lets the current step finish. */
 class Worker {
   #isOver = false;
 
@@ -127,7 +126,7 @@ class Worker {
   }
 }
 
-/** Says a write, and WAIT: the reply, and whether the replica has it. */
+/** Sends a write and WAIT. Returns the reply and whether the replica has the write. */
 async function write(line, ...words) {
   const [reply, copies] = await Promise.all([line.tryCall(...words), line.tryCall('WAIT', 1, WAIT_MS)]);
   if (reply instanceof Error) throw reply;
@@ -144,7 +143,7 @@ function produce(stream) {
 }
 
 function consume(stream, name) {
-  /** The connection on which this consumer has heard that it owes nothing. */
+  /** The connection on which this consumer last saw that it has no pending entries. */
   let clear = null;
   return new Worker(stream, async (line) => {
     const from = clear === line ? '>' : '0';
@@ -164,7 +163,7 @@ function consume(stream, name) {
   });
 }
 
-/** Replaces who serves one shard, then the next. The seed picks the first. */
+/** Replaces the primary of each shard in turn. The seed picks the first. */
 async function replacePrimaries(shards, streams) {
   const endAt = performance.now() + wholeNumber(options.seconds) * 1000;
   let count = 0;
@@ -186,9 +185,9 @@ async function prove(checks, folder) {
   const producers = streams.map(produce);
   const consumers = streams.flatMap((stream) => Array.from({ length: CONSUMERS }, (_, i) => consume(stream, `c${i}`)));
   await until(() => streams.every((stream) => stream.doneAt.size > 0));
-  if (!(await checks.check('primaries are replaced, and come back', () => replacePrimaries(shards, streams)))) return;
+  if (!(await checks.check('primaries are replaced and rejoin', () => replacePrimaries(shards, streams)))) return;
   await Promise.all(producers.map((producer) => producer.end()));
-  await checks.check('all streams are worked off in the end', async () => {
+  await checks.check('all entries are eventually processed', async () => {
     for (const stream of streams) await until(() => stream.isWorkedOff(), { timeoutMs: WORKED_OFF_LIMIT_MS });
   });
   await Promise.all(consumers.map((consumer) => consumer.end()));
@@ -200,9 +199,9 @@ async function prove(checks, folder) {
     expect(Math.min(...counts) > 0, `a stream had no work: ${counts}`);
     return `${counts.reduce((a, b) => a + b)} in ${counts.length} streams`;
   };
-  await checks.check('each entry that the replica had is there', expectNone('lost', 'added'));
-  await checks.check('each entry that is there was delivered', expectNone('missed', 'delivered'));
-  await checks.check('none was delivered again whose XACK the replica had', expectNone('repeated', 'doneAt'));
+  await checks.check('every replicated entry survives', expectNone('lost', 'added'));
+  await checks.check('every surviving entry was delivered', expectNone('missed', 'delivered'));
+  await checks.check('no entry is redelivered after its XACK was replicated', expectNone('repeated', 'doneAt'));
 }
 
 endOn(['SIGINT', 'SIGTERM'], stopAll);
