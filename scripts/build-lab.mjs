@@ -14,11 +14,16 @@ const OUT = join(ROOT, 'dist', 'lab');
 const PACKAGES = join(ROOT, 'node_modules');
 
 /** Browser replacements for the Node.js modules that the server code imports. */
+const NODE_SHIMS = join(import.meta.dirname, 'node-shims.cjs');
 const BUFFER = join(PACKAGES, 'buffer', 'index.js');
 const BROWSER_ALIASES = {
   'node:buffer': BUFFER,
   buffer: BUFFER,
+  assert: NODE_SHIMS,
+  string_decoder: NODE_SHIMS,
   'lua51.wasm': join(PACKAGES, 'wasmoon-lua5.1', 'dist', 'liblua5.1.wasm'),
+  // The package's main file reads the Node.js version.
+  'redis-errors': join(PACKAGES, 'redis-errors', 'lib', 'modern.js'),
 };
 
 async function buildLab() {

@@ -1,5 +1,11 @@
-/** Reads RESP2 replies and encodes requests for clients that manage their own transport: tools, simulator and tests. */
-import { type Reply, ReplyParser } from './reply-parser.js';
+/**
+ * Reads RESP2 replies with redis-parser and encodes requests, for clients that manage their own transport: tools,
+ * simulator and tests. Servers use RespConnection, which needs RESP3 and a size limit; redis-parser has neither.
+ *
+ * Returned buffers are views of the input, so the caller must not modify the input afterwards.
+ */
+import RedisParser from 'redis-parser';
+import { type Reply, ReplyError } from './reply-parser.js';
 
 export { type Reply, ReplyError } from './reply-parser.js';
 
@@ -10,29 +16,68 @@ export interface ReplyEvents {
 }
 
 export class ReplyReader {
-  private readonly parser = new ReplyParser({ resp3: false, maxReplyBytes: Number.POSITIVE_INFINITY });
+  private readonly parser: RedisParser;
+  private parsed: Reply[] = [];
   private broken = false;
 
-  constructor(private readonly events: ReplyEvents) {}
+  constructor(private readonly events: ReplyEvents) {
+    this.parser = new RedisParser({
+      returnBuffers: true,
+      stringNumbers: true, // a double cannot hold every 64-bit integer
+      returnReply: (raw) => this.parsed.push(replyOf(raw)),
+      returnError: (error) => this.parsed.push(new ReplyError(error.message)),
+      returnFatalError: (error) => {
+        throw new ProtocolError(error.message);
+      },
+    });
+  }
 
   /** Parses the whole chunk before it delivers anything, so a handler may call `feed` again. */
   feed(bytes: Buffer): void {
-    const replies: Reply[] = [];
-    let failure: string | null = null;
-    for (let at = 0; at < bytes.length && !this.broken; ) {
-      const result = this.parser.parse(bytes, at);
-      if (result.kind === 'incomplete') break;
-      if (result.kind === 'invalid') {
-        this.broken = true;
-        failure = result.reason;
-      } else {
-        replies.push(result.value);
-        at = result.end;
-      }
-    }
+    if (this.broken) return;
+    const reason = this.parse(bytes);
+    const replies = this.parsed;
+    this.parsed = [];
     for (const reply of replies) this.events.onReply(reply);
-    if (failure !== null) this.events.onProtocolError(failure);
+    if (reason !== null) this.events.onProtocolError(reason);
   }
+
+  /** Returns the reason why the bytes are invalid, or null. */
+  private parse(bytes: Buffer): string | null {
+    try {
+      this.parser.execute(bytes);
+      return null;
+    } catch (error) {
+      // A RangeError means an impossible array length or nesting that overflows the stack.
+      if (!(error instanceof ProtocolError || error instanceof RangeError)) throw error;
+      this.broken = true;
+      this.parser.reset();
+      return error.message;
+    }
+  }
+}
+
+class ProtocolError extends Error {}
+
+/** The parser returns integers as decimal strings and all other text as buffers. */
+function replyOf(raw: unknown): Reply {
+  if (Buffer.isBuffer(raw)) return raw;
+  if (typeof raw === 'string') return integerOf(raw);
+  if (Array.isArray(raw)) return raw.map(replyOf);
+  if (raw instanceof Error) return new ReplyError(raw.message);
+  return null;
+}
+
+function integerOf(digits: string): number | bigint {
+  const value = Number(digits);
+  if (Number.isSafeInteger(value) || Number.isNaN(value)) return value;
+  return isInteger(digits) ? BigInt(digits) : value; // the parser does not validate integers
+}
+
+function isInteger(digits: string): boolean {
+  for (let i = digits.startsWith('-') ? 1 : 0; i < digits.length; i++)
+    if (digits.charCodeAt(i) < 48 || digits.charCodeAt(i) > 57) return false;
+  return true;
 }
 
 /** Encodes a request. Byte arrays are sent unchanged and strings as UTF-8. */

@@ -54,6 +54,7 @@ export const CONNECTION_LAYER = {
 
 /** The path that may import each package. Confining a package to one place keeps it replaceable. */
 export const PACKAGE_IMPORTERS: ReadonlyMap<string, string> = new Map([
+  ['redis-parser', 'src/resp/reply-reader.ts'],
   ['commander', 'src/cli/command-line.ts'],
   ['pino', 'src/server/logger.ts'],
   ['denque', 'src/'], // a simple data structure, allowed everywhere
@@ -96,6 +97,7 @@ export const EXEMPT: readonly Exemption[] = [
   },
   { rule: 'noTextEngines', path: /^src\/commands\/(row|docs-syntax)\.ts$/, reason: 'parses static tables at load' },
   { rule: 'noTextEngines', path: /^src\/base\/text\.ts$/, reason: 'converts settings and log lines, never commands' },
+  { rule: 'namedExports', path: /^src\/resp\/redis-parser\.d\.ts$/, reason: 'declares what the package exports' },
   { rule: 'shortLines', path: /^src\/node\/config\/table\.ts$/, reason: ROWS },
   { rule: 'shortLines', path: /^test\/mutation\/(mutations|fault-rows)\.mjs$/, reason: ROWS },
 ];

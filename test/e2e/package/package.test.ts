@@ -38,7 +38,7 @@ test('LICENSES.txt covers every bundled package', () => {
     const text = readFileSync(join(installed, 'dist', name), 'utf8');
     for (const [, one = ''] of text.matchAll(/^\s*\/\/ node_modules\/((?:@[^/]+\/)?[^/\n]+)\//gm)) bundled.add(one);
   }
-  expect([...bundled]).toEqual(expect.arrayContaining(['denque', 'pino']));
+  expect([...bundled]).toEqual(expect.arrayContaining(['denque', 'pino', 'redis-parser']));
   for (const name of [...bundled, 'wasmoon-lua5.1']) expect(licences).toContain(`\n${name} `);
   expect(licences).toContain('Copyright (C) 1994-2012 Lua.org, PUC-Rio.\n\nPermission is hereby granted');
 });
