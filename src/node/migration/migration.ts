@@ -35,7 +35,8 @@ import type { Target, TargetUser } from './target.js';
 import { Targets } from './targets.js';
 
 /**
- * Redis reports a refused connection as a write error, because it treats any finished connection attempt as a success.
+ * Redis reports a refused plain connection as a write error, because it treats any finished connection attempt as a
+ * success. With TLS the handshake fails, which counts as a failure to connect.
  */
 const REFUSED = 'Connection refused';
 const CONNECTING_FAILED = 'IOERR error or timeout connecting to the client';
@@ -267,7 +268,8 @@ class Transfer implements TargetUser {
   /** Retries once if an established connection broke before the first RESTORE reply. A timeout is not retried. */
   onClose({ kind, phase, reason }: ConnectionError): void {
     this.releaseTarget();
-    if (phase === 'connecting') return this.fail(reason === REFUSED ? WRITING_FAILED : CONNECTING_FAILED);
+    if (phase === 'connecting')
+      return this.fail(reason === REFUSED && !this.node.config.tlsCluster ? WRITING_FAILED : CONNECTING_FAILED);
     if (kind !== 'timeout' && this.answered === 0 && this.mayRetry) {
       this.mayRetry = false;
       this.attempt();
