@@ -3,14 +3,14 @@
  * never changes anything on a server. The exit code is 0 if there are no problems, even if there are hints.
  */
 import { diagnose } from '../tools/doctor/diagnose.js';
-import type { Door } from '../tools/doctor/door.js';
+import type { Endpoint } from '../tools/doctor/connect.js';
 import { type Finding, wrong } from '../tools/doctor/finding.js';
-import type { Patient } from '../tools/doctor/patient.js';
-import { visitAll } from '../tools/doctor/visit.js';
-import { ClusterFolder, type Description } from '../tools/folder.js';
+import type { ServerReport } from '../tools/doctor/server-report.js';
+import { inspectAll } from '../tools/doctor/inspect.js';
+import { ClusterDirectory, type ClusterDescription } from '../tools/cluster-directory.js';
 import { LOCALHOST } from '../tools/ports.js';
-import { isRunning, lookAround } from '../tools/running/sightings.js';
-import { counted, UserError } from '../tools/trouble.js';
+import { isRunning, discoverNodes } from '../tools/running/discovery.js';
+import { counted, UserError } from '../tools/user-error.js';
 import { pause } from '../tools/wait.js';
 import { DIR_OPTION, NO_COLOR_OPTION, PORT_RANGE } from './common-options.js';
 import { flagOption, integerOption, type ParsedOptions, type Subcommand, UsageError } from './subcommand.js';
@@ -52,7 +52,7 @@ export const doctorCommand: Subcommand<typeof OPTIONS> = {
 const RECHECK_DELAY_MS = 1_500;
 
 interface Diagnosis {
-  readonly reports: readonly Patient[];
+  readonly reports: readonly ServerReport[];
   readonly findings: readonly Finding[];
 }
 
@@ -66,11 +66,11 @@ async function inspect(options: DoctorOptions, terminal: Terminal, root: string)
   const { endpoints, others, key } = parseEndpoints(options);
   if (others.length > 1) throw new UsageError(`expected one directory, got ${others.join(' and ')}`);
   if (endpoints.length > 0 && others.length === 0) return examine(endpoints, terminal);
-  const clusterDir = new ClusterFolder(others[0] ?? options.dir);
+  const clusterDir = new ClusterDirectory(others[0] ?? options.dir);
   const description = clusterDir.describe();
   if (!description) {
     throw new UserError(
-      `No cluster found in ${clusterDir.shown}. Specify a directory, a port (--port 7000) or an address (10.0.0.1:7000).`,
+      `No cluster found in ${clusterDir.displayPath}. Specify a directory, a port (--port 7000) or an address (10.0.0.1:7000).`,
     );
   }
   const { password, tls } = clusterDir.loginOf(description);
@@ -87,30 +87,34 @@ async function inspect(options: DoctorOptions, terminal: Terminal, root: string)
  * True if no node of the cluster is running. A server on one of the cluster's ports that refuses the connection's
  * credentials cannot be identified, so it counts as running.
  */
-async function isDown(clusterDir: ClusterFolder, description: Description, members: readonly Door[]): Promise<boolean> {
-  const processes = await lookAround(clusterDir, description);
+async function isDown(
+  clusterDir: ClusterDirectory,
+  description: ClusterDescription,
+  members: readonly Endpoint[],
+): Promise<boolean> {
+  const processes = await discoverNodes(clusterDir, description);
   for (const { connection } of processes) connection?.close();
   if (processes.some(isRunning)) return false;
-  const reachable = await visitAll(members);
+  const reachable = await inspectAll(members);
   return reachable.every(({ access }) => access.kind === 'open' || access.kind === 'unreachable');
 }
 
-function clusterDownFinding(clusterDir: ClusterFolder, { members }: Description, root: string): Finding {
+function clusterDownFinding(clusterDir: ClusterDirectory, { members }: ClusterDescription, root: string): Finding {
   const nodes = members.length === 1 ? 'its node is not running' : `none of its ${members.length} nodes is running`;
   const remedy = `run "${formatCommand(currentShell(root), 'up', clusterDir.path)}" to restart it with its data`;
-  return { ...wrong(`the cluster in ${clusterDir.shown} is down: ${nodes}`, remedy), at: [] };
+  return { ...wrong(`the cluster in ${clusterDir.displayPath} is down: ${nodes}`, remedy), at: [] };
 }
 
-async function examine(from: readonly Door[], terminal: Terminal): Promise<Diagnosis> {
+async function examine(from: readonly Endpoint[], terminal: Terminal): Promise<Diagnosis> {
   const progress = terminal.progress();
   try {
     progress.step('querying the nodes');
-    let reports = await visitAll(from);
+    let reports = await inspectAll(from);
     let findings = diagnose(reports);
     if (findings.some(({ rank }) => rank === 'wrong')) {
       progress.step('checking again');
       await pause(RECHECK_DELAY_MS);
-      reports = await visitAll(from);
+      reports = await inspectAll(from);
       findings = diagnose(reports);
     }
     return { reports, findings };
@@ -121,7 +125,7 @@ async function examine(from: readonly Door[], terminal: Terminal): Promise<Diagn
 
 const MARKS = { wrong: ['red', '✗'], hint: ['yellow', '!'] } as const;
 
-function asText(findings: readonly Finding[], reports: readonly Patient[], terminal: Terminal): string {
+function asText(findings: readonly Finding[], reports: readonly ServerReport[], terminal: Terminal): string {
   const lines = findings.flatMap(({ rank, at, what, remedy }) => {
     const [color, mark] = MARKS[rank];
     const subject = at.length === 0 ? '' : `${terminal.paint('bold', printable(listOf(at)))} `;

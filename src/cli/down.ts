@@ -2,10 +2,10 @@
  * `sextet down`: stops the nodes of a cluster directory, regardless of which process started them, and keeps the data.
  * A `sextet up` that runs these nodes in the foreground exits when they have stopped.
  */
-import { ClusterFolder } from '../tools/folder.js';
-import { endOrphans, orphansOf } from '../tools/running/orphans.js';
-import { bringDown, isRunning, lookAround } from '../tools/running/sightings.js';
-import { counted, UserError } from '../tools/trouble.js';
+import { ClusterDirectory } from '../tools/cluster-directory.js';
+import { killOrphans, orphansOf } from '../tools/running/orphans.js';
+import { stopNodes, isRunning, discoverNodes } from '../tools/running/discovery.js';
+import { counted, UserError } from '../tools/user-error.js';
 import { DIR_OPTION, NO_COLOR_OPTION } from './common-options.js';
 import type { ParsedOptions, Subcommand } from './subcommand.js';
 import type { Terminal } from './terminal.js';
@@ -27,23 +27,23 @@ export const downCommand: Subcommand<typeof OPTIONS> = {
 };
 
 async function runDown(options: DownOptions, terminal: Terminal): Promise<number> {
-  const clusterDir = new ClusterFolder(options.dir);
+  const clusterDir = new ClusterDirectory(options.dir);
   const orphans = await orphansOf(clusterDir.path);
-  await endOrphans(orphans);
+  await killOrphans(orphans);
   if (orphans.length > 0) {
     terminal.print(`Stopped ${counted(orphans.length, 'node', 'nodes')} whose directory was removed.`);
   }
   const description = clusterDir.describe();
   if (!description && orphans.length > 0) return 0;
   if (!description)
-    throw new UserError(`No cluster found in ${clusterDir.shown}. Use --dir to specify another directory.`);
-  const processes = await lookAround(clusterDir, description);
+    throw new UserError(`No cluster found in ${clusterDir.displayPath}. Use --dir to specify another directory.`);
+  const processes = await discoverNodes(clusterDir, description);
   const count = processes.filter(isRunning).length;
-  const killed = await bringDown(clusterDir, description, processes);
+  const killed = await stopNodes(clusterDir, description, processes);
   terminal.print(
     count === 0
-      ? `No nodes are running in ${clusterDir.shown}.`
-      : `Stopped ${counted(count, 'node', 'nodes')}. The data is kept in ${clusterDir.shown}.`,
+      ? `No nodes are running in ${clusterDir.displayPath}.`
+      : `Stopped ${counted(count, 'node', 'nodes')}. The data is kept in ${clusterDir.displayPath}.`,
   );
   for (const name of killed) terminal.printError(`${name} did not shut down and was killed. See its log for details.`);
   return killed.length === 0 ? 0 : 1;

@@ -7,7 +7,7 @@
  * Error messages never include an argument that may contain a password.
  */
 import type { ClientAddress } from '../tools/connection.js';
-import type { Door, Key } from '../tools/doctor/door.js';
+import type { Endpoint, Credentials } from '../tools/doctor/connect.js';
 import { LOCALHOST } from '../tools/ports.js';
 import { tlsOf } from '../tools/tls/secure.js';
 import { flagOption, type ParsedOptions, stringOption, UsageError } from './subcommand.js';
@@ -31,9 +31,13 @@ export const CONNECTION_OPTIONS = {
 type EndpointOptions = ParsedOptions<typeof CONNECTION_OPTIONS> & { readonly port: number | null };
 
 /** Splits the positional arguments into server endpoints and other arguments. */
-export function parseEndpoints(options: EndpointOptions): { endpoints: Door[]; others: string[]; key: Key } {
+export function parseEndpoints(options: EndpointOptions): {
+  endpoints: Endpoint[];
+  others: string[];
+  key: Credentials;
+} {
   const key = credentialsOf(options);
-  const endpoints: Door[] = [];
+  const endpoints: Endpoint[] = [];
   const others: string[] = [];
   for (const arg of options.args) {
     const endpoint = parseEndpoint(arg, options, key);
@@ -46,13 +50,13 @@ export function parseEndpoints(options: EndpointOptions): { endpoints: Door[]; o
 }
 
 /** Returns the credentials given by options. Any TLS option implies --tls. */
-function credentialsOf(options: EndpointOptions): Key {
+function credentialsOf(options: EndpointOptions): Credentials {
   const { user, password, tls, insecure, cacert, cert, key } = options;
   const usesTls = tls || insecure || [cacert, cert, key].some((file) => file !== null);
   return { user, password, tls: usesTls ? tlsOf(options) : null };
 }
 
-function parseEndpoint(arg: string, options: EndpointOptions, key: Key): Door | null {
+function parseEndpoint(arg: string, options: EndpointOptions, key: Credentials): Endpoint | null {
   const [, host = LOCALHOST, port] = ADDRESS.exec(arg) ?? [];
   if (port !== undefined) return { address: addressOf(host, port), key };
   const [, scheme, login, name, ownPort = DEFAULT_PORT] = URL.exec(arg) ?? [];
@@ -73,7 +77,7 @@ function addressOf(host: string, digits: string): ClientAddress {
 }
 
 /** Parses the credentials of a URL: `user:password`, `:password` or `password`. */
-function parseUserInfo(login: string | undefined): Partial<Key> {
+function parseUserInfo(login: string | undefined): Partial<Credentials> {
   if (login === undefined) return {};
   const colon = login.indexOf(':');
   return {

@@ -3,7 +3,7 @@
  *
  * An error that the user can fix is printed as a message. Any other error is a bug and keeps its stack trace.
  */
-import { UserError } from '../tools/trouble.js';
+import { UserError } from '../tools/user-error.js';
 import { currentShell, program } from './cluster/shell-command.js';
 import { findSubcommand, parseCommandLine } from './command-line.js';
 import { UsageError } from './subcommand.js';

@@ -2,7 +2,7 @@
  * `sextet sim LINK`: replays a lab link up to its timestamp, and prints the events and the checksum that the lab shows
  * at that time.
  */
-import { UserError } from '../tools/trouble.js';
+import { UserError } from '../tools/user-error.js';
 import { compileLua } from '../server/lua-module.js';
 import { LESSONS } from '../sim/lessons/table.js';
 import { readLink } from '../sim/playback/link.js';

@@ -2,13 +2,13 @@
  * `sextet status`: shows the nodes of a cluster directory, their roles and whether they agree on the topology, as a
  * table or as JSON. The exit code is 0 if the cluster is healthy.
  */
-import { ClusterFolder } from '../tools/folder.js';
+import { ClusterDirectory } from '../tools/cluster-directory.js';
 import { type ManagedNode, verdictOf } from '../tools/manager.js';
 import { LOCALHOST } from '../tools/ports.js';
 import { SLOT_COUNT } from '../tools/plan.js';
 import { orphansOf } from '../tools/running/orphans.js';
-import { lookAround } from '../tools/running/sightings.js';
-import { counted, firstFew, UserError } from '../tools/trouble.js';
+import { discoverNodes } from '../tools/running/discovery.js';
+import { counted, firstFew, UserError } from '../tools/user-error.js';
 import { DIR_OPTION, NO_COLOR_OPTION } from './common-options.js';
 import { flagOption, type ParsedOptions, type Subcommand } from './subcommand.js';
 import { type ShellContext, currentShell, formatCommand } from './cluster/shell-command.js';
@@ -50,7 +50,7 @@ export async function runStatus(
   terminal: Terminal,
   root: string,
 ): Promise<number> {
-  const clusterDir = new ClusterFolder(options.dir);
+  const clusterDir = new ClusterDirectory(options.dir);
   const shell = currentShell(root);
   const getStatus = () => readStatus(clusterDir, shell);
   if (options.watch) {
@@ -69,10 +69,10 @@ function exitCodeOf({ state }: Status): number {
   return state === 'ok' ? 0 : 1;
 }
 
-async function readStatus(clusterDir: ClusterFolder, shell: ShellContext): Promise<Status> {
+async function readStatus(clusterDir: ClusterDirectory, shell: ShellContext): Promise<Status> {
   const description = clusterDir.describe();
   if (!description) throw new UserError(await describeMissingCluster(clusterDir, shell));
-  const processes = await lookAround(clusterDir, description);
+  const processes = await discoverNodes(clusterDir, description);
   const reachable: ManagedNode[] = processes.flatMap(({ member, connection }) =>
     connection ? [{ ...member, connection }] : [],
   );
@@ -84,29 +84,29 @@ async function readStatus(clusterDir: ClusterFolder, shell: ShellContext): Promi
       return { member, pid, line: line ?? null, id: clusterDir.nodeIdOf(member) };
     });
     const absent = nodes.filter(({ line }) => line === null).map(({ member }) => member);
-    const foreignNodes = topology.strangers.filter(({ port }) => !absent.some((member) => member.port === port));
+    const foreignNodes = topology.unqueried.filter(({ port }) => !absent.some((member) => member.port === port));
     const problems = [
       ...absent.map(({ name, port }) => `${name} on port ${port} is not running`),
       ...foreignNodes.map(({ host, port }) => `the node at ${host}:${port} does not belong to this directory`),
       ...open,
     ];
     const state = reachable.length === 0 ? 'down' : problems.length === 0 ? 'ok' : 'degraded';
-    return { dir: clusterDir.shown, state, slotsCovered: topology.slotsCovered, problems, nodes };
+    return { dir: clusterDir.displayPath, state, slotsCovered: topology.slotsCovered, problems, nodes };
   } finally {
     for (const { connection } of reachable) connection.close();
   }
 }
 
-async function describeMissingCluster(clusterDir: ClusterFolder, shell: ShellContext): Promise<string> {
+async function describeMissingCluster(clusterDir: ClusterDirectory, shell: ShellContext): Promise<string> {
   const orphans = await orphansOf(clusterDir.path);
   if (orphans.length === 0) {
-    return `No cluster found in ${clusterDir.shown}. Run "${formatCommand(shell, 'up', clusterDir.path)}" to create one, or use --dir to specify another directory.`;
+    return `No cluster found in ${clusterDir.displayPath}. Run "${formatCommand(shell, 'up', clusterDir.path)}" to create one, or use --dir to specify another directory.`;
   }
   const nodes = counted(orphans.length, 'node is', 'nodes are');
-  return `${clusterDir.shown} was removed, but ${nodes} still running. Run "${formatCommand(shell, 'down', clusterDir.path)}" to clean up.`;
+  return `${clusterDir.displayPath} was removed, but ${nodes} still running. Run "${formatCommand(shell, 'down', clusterDir.path)}" to clean up.`;
 }
 
-function asText(status: Status, terminal: Terminal, shell: ShellContext, clusterDir: ClusterFolder): string {
+function asText(status: Status, terminal: Terminal, shell: ShellContext, clusterDir: ClusterDirectory): string {
   const up = formatCommand(shell, 'up', clusterDir.path);
   if (status.state === 'down') return `The cluster in ${status.dir} is down. Run "${up}" to restart it.`;
   const isHealthy = status.state === 'ok';

@@ -6,17 +6,22 @@
  *    nodes are running detached             ─▶ restart the stopped nodes
  *    no node is running                     ─▶ start the cluster
  */
-import { bringUp, completeDetached, DEFAULT_SHAPE, type RunningCluster } from '../tools/cluster.js';
-import { ClusterFolder } from '../tools/folder.js';
+import { startCluster, completeDetached, DEFAULT_SHAPE, type RunningCluster } from '../tools/cluster.js';
+import { ClusterDirectory } from '../tools/cluster-directory.js';
 import { type ServerCommand, serverCommand } from '../tools/launch.js';
 import type { Progress } from '../tools/manager.js';
 import { PRIMARIES_FOR_FAILOVER } from '../tools/plan.js';
 import { DEFAULT_PORT, startAnywhere } from '../tools/ports.js';
 import { inQuotes, parseSetting, type Setting } from '../tools/redis-conf.js';
-import { askTender, claimFolder, type FolderClaim, type Tender } from '../tools/running/folder-claim.js';
-import { endOrphans, orphansOf } from '../tools/running/orphans.js';
-import { bringDown, isRunning, lookAround } from '../tools/running/sightings.js';
-import { counted, UserError } from '../tools/trouble.js';
+import {
+  askLauncher,
+  claimDirectory,
+  type DirectoryClaim,
+  type LauncherResponse,
+} from '../tools/running/directory-claim.js';
+import { killOrphans, orphansOf } from '../tools/running/orphans.js';
+import { stopNodes, isRunning, discoverNodes } from '../tools/running/discovery.js';
+import { counted, UserError } from '../tools/user-error.js';
 import { pause } from '../tools/wait.js';
 import { DIR_OPTION, MAX_NODES, NO_COLOR_OPTION, PORT_RANGE } from './common-options.js';
 import {
@@ -91,7 +96,7 @@ function parseDirective(text: string): Setting {
 }
 
 async function runUp(options: UpOptions, terminal: Terminal, root: string): Promise<number> {
-  const clusterDir = new ClusterFolder(options.dir);
+  const clusterDir = new ClusterDirectory(options.dir);
   const found = await withProgress(terminal, async (progress) => {
     await clearOrphans(clusterDir, progress);
     return claimOrDelegate(clusterDir, progress);
@@ -112,8 +117,8 @@ async function start(
   options: UpOptions,
   terminal: Terminal,
   root: string,
-  clusterDir: ClusterFolder,
-  claim: FolderClaim,
+  clusterDir: ClusterDirectory,
+  claim: DirectoryClaim,
 ): Promise<number> {
   const startedAt = performance.now();
   const stopRequest = catchStopSignals();
@@ -122,7 +127,7 @@ async function start(
   let cluster: RunningCluster;
   try {
     cluster = await withProgress(terminal, (progress) =>
-      bringUp(
+      startCluster(
         clusterDir,
         { ...options, settings: settingsOf(options), port, server: serverOf(root) },
         progress,
@@ -174,31 +179,34 @@ async function withProgress<T>(terminal: Terminal, work: (progress: Progress) =>
 }
 
 /** Stops nodes whose directory was removed. Users remove it to start over, sometimes while the nodes are running. */
-async function clearOrphans(clusterDir: ClusterFolder, progress: Progress): Promise<void> {
+async function clearOrphans(clusterDir: ClusterDirectory, progress: Progress): Promise<void> {
   const orphans = await orphansOf(clusterDir.path);
   if (orphans.length === 0) return;
   progress.note(
-    `${clusterDir.shown} was removed while its nodes were running. Stopping ${counted(orphans.length, 'node', 'nodes')}.`,
+    `${clusterDir.displayPath} was removed while its nodes were running. Stopping ${counted(orphans.length, 'node', 'nodes')}.`,
   );
-  await endOrphans(orphans);
+  await killOrphans(orphans);
 }
 
 /** How long to wait for another `sextet up` before printing a message about it. */
 const SILENT_WAIT_MS = 300;
 
 /** Claims the directory. If another `sextet up` owns it, asks that process to restart any stopped nodes instead. */
-async function claimOrDelegate(clusterDir: ClusterFolder, progress: Progress): Promise<FolderClaim | Tender> {
+async function claimOrDelegate(
+  clusterDir: ClusterDirectory,
+  progress: Progress,
+): Promise<DirectoryClaim | LauncherResponse> {
   let timer: NodeJS.Timeout | undefined;
   const reportWaiting = (pid: number) => {
     timer ??= setTimeout(() => progress.step(`waiting for another "sextet up" (pid ${pid})`), SILENT_WAIT_MS);
   };
   try {
     for (let attempts = 1; ; attempts++) {
-      const claim = await claimFolder(clusterDir.path);
+      const claim = await claimDirectory(clusterDir.path);
       if (claim !== null) return claim;
       const isEmpty = clusterDir.describe() === null; // not created yet, or removed and its owner is about to exit
       const owner =
-        isEmpty && attempts < MAX_ATTEMPTS_WHILE_EMPTY ? null : await askTender(clusterDir.path, reportWaiting);
+        isEmpty && attempts < MAX_ATTEMPTS_WHILE_EMPTY ? null : await askLauncher(clusterDir.path, reportWaiting);
       if (owner?.trouble) throw new UserError(owner.trouble);
       if (owner?.broughtBack) return owner;
       await pause(RETRY_MS); // the owner has exited, so try to claim the directory again
@@ -217,17 +225,17 @@ const MAX_ATTEMPTS_WHILE_EMPTY = 500;
  * afterwards.
  */
 async function restartDetachedNodes(
-  clusterDir: ClusterFolder,
+  clusterDir: ClusterDirectory,
   server: ServerCommand,
   progress: Progress,
 ): Promise<readonly string[] | null> {
   const description = clusterDir.describe();
   if (description === null) return null;
-  const processes = await lookAround(clusterDir, description);
+  const processes = await discoverNodes(clusterDir, description);
   const wasForeground = clusterDir.running()?.detached === false;
   if (wasForeground || !processes.some(isRunning)) {
     if (processes.some(isRunning)) progress.step('waiting for the nodes of a killed "sextet up" to exit');
-    await bringDown(clusterDir, description, processes);
+    await stopNodes(clusterDir, description, processes);
     return null;
   }
   for (const { connection } of processes) connection?.close();
@@ -243,7 +251,7 @@ async function reportAlreadyRunning(
   broughtBack: readonly string[],
   ownerPid: number | null,
 ): Promise<number> {
-  const clusterDir = new ClusterFolder(options.dir);
+  const clusterDir = new ClusterDirectory(options.dir);
   const down = formatCommand(currentShell(root), 'down', clusterDir.path);
   const printStatus = () => runStatus({ dir: options.dir, watch: false, json: false }, terminal, root);
   if (broughtBack.length > 0) {
@@ -251,7 +259,9 @@ async function reportAlreadyRunning(
     return printStatus();
   }
   const foreground = ownerPid === null ? '' : ` (in the foreground, pid ${ownerPid})`;
-  terminal.printError(`A cluster is already running in ${clusterDir.shown}${foreground}. Run "${down}" to stop it.`);
+  terminal.printError(
+    `A cluster is already running in ${clusterDir.displayPath}${foreground}. Run "${down}" to stop it.`,
+  );
   const code = await printStatus();
   return options.detach ? code : 1; // with --detach, a running cluster is the requested result
 }
@@ -271,7 +281,7 @@ function printCluster(cluster: RunningCluster, tookMs: number, terminal: Termina
     `  ${line}   ${terminal.paint('dim', comment)}`.trimEnd(),
   );
   terminal.print(`\n${examples.join('\n')}`);
-  terminal.print(`\n  Data and logs are in ${cluster.folder.shown}.`);
+  terminal.print(`\n  Data and logs are in ${cluster.dir.displayPath}.`);
   if (primaries < PRIMARIES_FOR_FAILOVER) {
     terminal.printError(
       `Automatic failover needs at least ${PRIMARIES_FOR_FAILOVER} primaries: with fewer, one failure leaves no majority.`,

@@ -4,7 +4,7 @@
  * Operating systems assign ports from 32768 upwards to outgoing connections. Such a port could be taken before the last
  * node of a cluster has started, or while a server restarts.
  */
-import { couldListen } from '../server/net/trial.js';
+import { couldListen } from '../server/net/port-probe.js';
 import { TestError } from './error.js';
 
 export const HOST = '127.0.0.1';

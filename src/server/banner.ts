@@ -9,7 +9,7 @@ import type { Log } from './logger.js';
 export const VERSION = '7.0.15';
 export const TITLE = 'sextet-server';
 
-export function sayHello(argumentCount: number, log: Log): void {
+export function logStartup(argumentCount: number, log: Log): void {
   log.log('warning', 'oO0OoO0OoO0Oo Redis is starting oO0OoO0OoO0Oo');
   log.log(
     'warning',
@@ -27,11 +27,11 @@ export function showLogo(config: Config, log: Log): void {
   const port = config.port || config.tlsPort;
   const mode = config.clusterEnabled ? 'cluster' : 'standalone';
   const onTerminal = config.logfile === '' && !config.syslogEnabled && process.stdout.isTTY;
-  if (config.alwaysShowLogo || onTerminal) log.raw(picture(mode, port));
+  if (config.alwaysShowLogo || onTerminal) log.raw(logo(mode, port));
   else log.log('notice', `Running mode=${mode}, port=${port}.`);
 }
 
-function picture(mode: string, port: number): string {
+function logo(mode: string, port: number): string {
   return `
           o-----------o
          / \\         / \\        sextet, as Redis ${VERSION} (00000000/0) 64 bit

@@ -9,10 +9,10 @@ import { Glob } from '../base/glob.js';
 import type { ConfigEnv } from '../node/config/env.js';
 import { asFileError } from './file-error.js';
 
-export function realConfigWorld(knowsCommand: (name: string) => boolean): ConfigEnv {
+export function realConfigEnv(knowsCommand: (name: string) => boolean): ConfigEnv {
   return {
     cwd: () => process.cwd(),
-    chdir: (folder) => wordsOf(() => process.chdir(folder)),
+    chdir: (dir) => errorOf(() => process.chdir(dir)),
     read(path) {
       try {
         return { ok: true, bytes: readFileSync(path) };
@@ -21,13 +21,13 @@ export function realConfigWorld(knowsCommand: (name: string) => boolean): Config
       }
     },
     matching,
-    tryAppend: (path) => wordsOf(() => appendFileSync(path, '')),
+    tryAppend: (path) => errorOf(() => appendFileSync(path, '')),
     standardInput: () => readFileSync(0),
     knowsCommand,
   };
 }
 
-function wordsOf(action: () => void): string | null {
+function errorOf(action: () => void): string | null {
   try {
     action();
     return null;
@@ -38,13 +38,13 @@ function wordsOf(action: () => void): string | null {
 
 /** Expands a glob in the last path component. Wildcards in directory names are not supported. */
 function matching(pattern: string): string[] {
-  const folder = dirname(pattern);
+  const dir = dirname(pattern);
   const glob = new Glob(Buffer.from(basename(pattern)));
   try {
-    return readdirSync(folder)
+    return readdirSync(dir)
       .filter((name) => glob.matches(Buffer.from(name)))
       .sort()
-      .map((name) => join(folder, name));
+      .map((name) => join(dir, name));
   } catch {
     return [];
   }

@@ -8,7 +8,7 @@ import { byteString } from '../base/text.js';
 import type { Log } from './logger.js';
 
 /** `beforeExit` persists whatever can still be saved. */
-export function reportCrashes(log: Log, lastDeed: () => void): (error: unknown) => never {
+export function reportCrashes(log: Log, beforeExit: () => void): (error: unknown) => never {
   const die = (error: unknown): never => {
     const stack = error instanceof Error ? (error.stack ?? error.message) : String(error);
     log.log('warning', '=== REDIS BUG REPORT START: Cut & paste starting from here ===');
@@ -16,7 +16,7 @@ export function reportCrashes(log: Log, lastDeed: () => void): (error: unknown) 
     log.log('warning', `node ${process.version}, ${process.platform}, up for ${Math.floor(process.uptime())} s`);
     log.log('warning', '=== REDIS BUG REPORT END. Please keep it with what led to it. ===');
     try {
-      lastDeed();
+      beforeExit();
     } catch (further) {
       log.log('warning', `Error while exiting: ${byteString(String(further))}`);
     }

@@ -10,30 +10,30 @@ import { decodeText } from '../base/text.js';
 import type { Config } from '../node/config/config.js';
 import type { Log } from './logger.js';
 
-const MARK = 'SEXTET_IN_BACKGROUND';
+const BACKGROUND_VARIABLE = 'SEXTET_IN_BACKGROUND';
 const DEFAULT_PID_FILE = '/var/run/redis.pid';
 
 /** Returns true if a background process was started, in which case this one must exit. */
-export function wentToBackground(config: Config): boolean {
+export function daemonize(config: Config): boolean {
   if (!config.daemonize || isInBackground()) return false;
   const [, script = '', ...args] = process.argv;
   const child = spawn(process.execPath, [...process.execArgv, script, ...args], {
-    cwd: START_FOLDER,
+    cwd: START_DIR,
     detached: true,
     stdio: 'ignore',
     windowsHide: true,
-    env: { ...process.env, [MARK]: '1' },
+    env: { ...process.env, [BACKGROUND_VARIABLE]: '1' },
   });
   child.unref();
   return true;
 }
 
 function isInBackground(): boolean {
-  return process.env[MARK] === '1';
+  return process.env[BACKGROUND_VARIABLE] === '1';
 }
 
 /** Captured before `dir` changes it, because relative command-line paths are resolved against it. */
-const START_FOLDER = process.cwd();
+const START_DIR = process.cwd();
 
 /** Writes the pid file if `pidfile` is set or the server is daemonized. */
 export function writePidFile(config: Config): void {

@@ -2,7 +2,7 @@
 import { FileError } from '../base/host.js';
 
 /** The errors whose libuv message differs from strerror(). */
-const WORDS_OF_C = new Map([
+const STRERROR = new Map([
   ['EBUSY', 'Device or resource busy'],
   ['EEXIST', 'File exists'],
   ['EIO', 'Input/output error'],
@@ -20,10 +20,10 @@ const WORDS_OF_C = new Map([
  * Errors that mean a file system cannot fsync directories, as with some VM shared folders. Redis checks for the first
  * three. Any other error, notably EIO or ENOSPC, is a real disk failure.
  */
-const UNKNOWN_TO_FOLDERS = new Set(['EBADF', 'EINVAL', 'EISDIR', 'ENOSYS', 'ENOTSUP', 'EOPNOTSUPP']);
+const DIR_FSYNC_UNSUPPORTED = new Set(['EBADF', 'EINVAL', 'EISDIR', 'ENOSYS', 'ENOTSUP', 'EOPNOTSUPP']);
 
-export function isUnknownToFolders(code: string): boolean {
-  return UNKNOWN_TO_FOLDERS.has(code);
+export function isDirFsyncUnsupported(code: string): boolean {
+  return DIR_FSYNC_UNSUPPORTED.has(code);
 }
 
 /** Runs `action` and rethrows any error as a `FileError`. */
@@ -42,7 +42,7 @@ export function codeOf(error: unknown): string {
 /** Converts Node's `ENOENT: no such file or directory, open 'x'` to `No such file or directory`. */
 export function asFileError(error: unknown): FileError {
   const code = codeOf(error);
-  const known = WORDS_OF_C.get(code);
+  const known = STRERROR.get(code);
   if (known !== undefined) return new FileError(code, known);
   const text = error instanceof Error ? error.message : String(error);
   const from = text.indexOf(': ') + 2;

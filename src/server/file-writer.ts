@@ -27,7 +27,7 @@ const NEW_FILE = constants.O_WRONLY | constants.O_CREAT | constants.O_TRUNC | (c
  * discards its page tables: 5 ms at 107 MB and 15 ms at 300 MB, or three times that under load. An empty server uses
  * about 70 MB.
  */
-const FORKS_BELOW = 100 * 1024 * 1024;
+const MAX_RSS_FOR_FORK = 100 * 1024 * 1024;
 
 /**
  * Returns null if `cat` is missing. Windows always uses threads: it may have Git's `cat`, but no SIGUSR1 to stop it.
@@ -35,16 +35,16 @@ const FORKS_BELOW = 100 * 1024 * 1024;
 export function startWriter(
   { nameOf, syncsIncrementally }: WriterOptions,
   ended: (end: WriterResult) => void,
-  forks = process.platform !== 'win32' && process.memoryUsage.rss() < FORKS_BELOW,
+  forks = process.platform !== 'win32' && process.memoryUsage.rss() < MAX_RSS_FOR_FORK,
 ): FileWriter | null {
-  const draft = nameOf(process.pid);
+  const initialPath = nameOf(process.pid);
   let file: number;
   try {
-    file = openSync(draft, NEW_FILE, 0o644);
+    file = openSync(initialPath, NEW_FILE, 0o644);
   } catch (error) {
     throw asFileError(error);
   }
-  if (!forks) return new ThreadWriter({ pid: process.pid, path: draft, file, syncsIncrementally }, ended);
+  if (!forks) return new ThreadWriter({ pid: process.pid, path: initialPath, file, syncsIncrementally }, ended);
   const child = spawn(PROGRAM, [], { stdio: ['pipe', file, 'pipe'] });
   child.on('error', () => {}); // a failed spawn is detected by the missing pid
   if (child.pid === undefined) {
@@ -52,7 +52,7 @@ export function startWriter(
     return null;
   }
   const path = nameOf(child.pid);
-  renameSync(draft, path);
+  renameSync(initialPath, path);
   return new ProcessWriter(child, { pid: child.pid, path, file, syncsIncrementally }, ended);
 }
 
@@ -64,7 +64,7 @@ interface Parts {
 }
 
 /** The syncing and completion logic shared by both writers. */
-abstract class BesideWriter implements FileWriter {
+abstract class BackgroundWriter implements FileWriter {
   readonly pid: number;
   readonly path: string;
   protected readonly file: number;
@@ -112,7 +112,7 @@ abstract class BesideWriter implements FileWriter {
   kill(): void {
     if (this.isOver) return;
     this.stop();
-    this.letGo();
+    this.release();
   }
 
   /** Stops the writing process, if there is one. */
@@ -122,14 +122,14 @@ abstract class BesideWriter implements FileWriter {
   protected abstract close(): void;
 
   /** Closes the file as soon as no sync is in progress. */
-  private letGo(): void {
+  private release(): void {
     this.isOver = true;
     if (!this.isSyncing) this.close();
   }
 
   private synced(error: Error | null): void {
     this.isSyncing = false;
-    if (this.isOver) return this.letGo();
+    if (this.isOver) return this.release();
     if (error !== null) {
       this.stop();
       this.fail('write', error);
@@ -146,7 +146,7 @@ abstract class BesideWriter implements FileWriter {
     this.isSyncing = true;
     fsync(this.file, (error) => {
       this.isSyncing = false;
-      if (this.isOver) return this.letGo();
+      if (this.isOver) return this.release();
       if (error === null) this.leave({ kind: 'done' });
       else this.fail('fsync', error);
     });
@@ -157,13 +157,13 @@ abstract class BesideWriter implements FileWriter {
   }
 
   protected leave(end: WriterResult): void {
-    this.letGo();
+    this.release();
     this.ended(end);
   }
 }
 
-class ProcessWriter extends BesideWriter {
-  private complaint = '';
+class ProcessWriter extends BackgroundWriter {
+  private stderrText = '';
 
   constructor(
     private readonly child: ChildProcess,
@@ -172,14 +172,14 @@ class ProcessWriter extends BesideWriter {
   ) {
     super(child.stdin, parts, ended);
     child.stdin?.on('error', () => {}); // EPIPE; `close` reports the cause
-    child.stderr?.on('data', (text: Buffer) => (this.complaint += text.toString()));
+    child.stderr?.on('data', (text: Buffer) => (this.stderrText += text.toString()));
     child.on('close', (code, signal) => this.closed(code, signal));
   }
 
   private closed(code: number | null, signal: NodeJS.Signals | null): void {
     if (this.isOver) return;
     if (signal !== null) this.leave({ kind: 'killed', signal: system.signals[signal] });
-    else if (code !== 0) this.leave({ kind: 'failed', step: 'write', reason: reasonIn(this.complaint) });
+    else if (code !== 0) this.leave({ kind: 'failed', step: 'write', reason: reasonIn(this.stderrText) });
     else this.written();
   }
 
@@ -192,7 +192,7 @@ class ProcessWriter extends BesideWriter {
   }
 }
 
-class ThreadWriter extends BesideWriter {
+class ThreadWriter extends BackgroundWriter {
   private readonly stream: Writable;
 
   constructor(parts: Parts, ended: (end: WriterResult) => void) {
@@ -212,7 +212,7 @@ class ThreadWriter extends BesideWriter {
 }
 
 /** Extracts the reason from stderr, such as `cat: write error: No space left on device`. */
-function reasonIn(complaint: string): string {
-  const line = complaint.trim();
+function reasonIn(stderrText: string): string {
+  const line = stderrText.trim();
   return line.slice(line.lastIndexOf(': ') + 1).trim() || 'the writer process exited';
 }

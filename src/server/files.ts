@@ -21,7 +21,7 @@ import {
   writeSync,
 } from 'node:fs';
 import type { FileError, Files, AppendFile } from '../base/host.js';
-import { asFileError, attempt, codeOf, isUnknownToFolders } from './file-error.js';
+import { asFileError, attempt, codeOf, isDirFsyncUnsupported } from './file-error.js';
 import { overwriteInPlace } from './in-place.js';
 import { takeLock } from './lock/file-lock.js';
 import { RealLogFile, WindowsLogFile } from './log-file.js';
@@ -39,7 +39,7 @@ const KEEP = constants.O_RDONLY | (constants.O_NONBLOCK ?? 0) | (constants.O_NOF
 const APPEND = constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND | (constants.O_NOFOLLOW ?? 0);
 
 export class RealFiles implements Files {
-  private saidOfFolders = false;
+  private hasWarnedDirFsync = false;
 
   /** `note` receives warnings about file system limitations. */
   constructor(
@@ -112,27 +112,27 @@ export class RealFiles implements Files {
     try {
       this.withFile(path, constants.O_RDONLY, fsyncSync);
     } catch (error) {
-      if (!isUnknownToFolders(codeOf(error))) throw error;
-      this.noteFolder(path, error);
+      if (!isDirFsyncUnsupported(codeOf(error))) throw error;
+      this.warnDirFsync(path, error);
     }
   }
 
-  private noteFolder(path: string, error: unknown): void {
-    if (this.saidOfFolders) return;
-    this.saidOfFolders = true;
+  private warnDirFsync(path: string, error: unknown): void {
+    if (this.hasWarnedDirFsync) return;
+    this.hasWarnedDirFsync = true;
     const what = `The file system of ${path} does not support fsync on directories (${asFileError(error).message})`;
     this.note(`${what}: a power failure may restore an older version of a file`);
   }
 
   syncDirectoryInBackground(path: string, done: (error: FileError | null) => void): void {
     if (this.isWindows) return void setImmediate(done, null);
-    open(systemPath(path), constants.O_RDONLY, (refusal, folder) => {
+    open(systemPath(path), constants.O_RDONLY, (refusal, dir) => {
       if (refusal !== null) return done(asFileError(refusal));
-      fsync(folder, (error) => {
-        close(folder, () => {});
+      fsync(dir, (error) => {
+        close(dir, () => {});
         if (error === null) return done(null);
-        if (!isUnknownToFolders(codeOf(error))) return done(asFileError(error));
-        this.noteFolder(path, error);
+        if (!isDirFsyncUnsupported(codeOf(error))) return done(asFileError(error));
+        this.warnDirFsync(path, error);
         done(null);
       });
     });
@@ -157,9 +157,9 @@ export class RealFiles implements Files {
   }
 
   hasDirectory(path: string): boolean {
-    let isFolder = false;
-    attempt(() => (isFolder = statSync(systemPath(path), { throwIfNoEntry: false })?.isDirectory() ?? false));
-    return isFolder;
+    let isDirectory = false;
+    attempt(() => (isDirectory = statSync(systemPath(path), { throwIfNoEntry: false })?.isDirectory() ?? false));
+    return isDirectory;
   }
 
   makeDirectory(path: string): void {
@@ -173,7 +173,7 @@ export class RealFiles implements Files {
   /** Runs an action that removes or replaces the file at `path`. */
   private unlinking(path: string, action: (path: string) => void): void {
     if (this.isWindows) retryWhileOpen(() => action(path));
-    else letGo(path, () => action(path));
+    else release(path, () => action(path));
   }
 
   private withFile(path: string, flags: number, use: (file: number) => void): void {
@@ -192,7 +192,7 @@ export class RealFiles implements Files {
  * Runs an action that unlinks a file, while holding the file open. Its blocks are then freed by the asynchronous close,
  * off the main thread. Freeing 200 MB took 600 ms.
  */
-function letGo(path: string, action: () => void): void {
+function release(path: string, action: () => void): void {
   let file: number | null = null;
   try {
     file = openSync(path, KEEP);

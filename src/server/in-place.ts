@@ -47,6 +47,6 @@ function lineEnds(count: number): Uint8Array {
   return new Uint8Array(count).fill(LINE_END);
 }
 
-function writeAt(file: number, bytes: Uint8Array, place: number): void {
-  for (let at = 0; at < bytes.length; ) at += writeSync(file, bytes, at, bytes.length - at, place + at);
+function writeAt(file: number, bytes: Uint8Array, position: number): void {
+  for (let at = 0; at < bytes.length; ) at += writeSync(file, bytes, at, bytes.length - at, position + at);
 }

@@ -12,11 +12,11 @@ import type { FileError, AppendFile } from '../base/host.js';
 import { asFileError, attempt } from './file-error.js';
 
 /** Node cannot write 2 GiB in one call, and that much can accumulate while a disk is slow. */
-const MOST_AT_ONCE = 1 << 30;
+const MAX_WRITE_BYTES = 1 << 30;
 
 export class RealLogFile implements AppendFile {
   /** The number of background syncs in progress. */
-  private atWork = 0;
+  private pendingSyncs = 0;
   private isClosed = false;
   private failure: FileError | null = null;
 
@@ -27,7 +27,7 @@ export class RealLogFile implements AppendFile {
     let written = 0;
     try {
       while (written < bytes.length) {
-        const count = Math.min(bytes.length - written, MOST_AT_ONCE);
+        const count = Math.min(bytes.length - written, MAX_WRITE_BYTES);
         written += writeSync(this.file, bytes, written, count, this.endPosition());
       }
     } catch (error) {
@@ -50,9 +50,9 @@ export class RealLogFile implements AppendFile {
   }
 
   syncInBackground(done: (error: FileError | null) => void): void {
-    this.atWork++;
+    this.pendingSyncs++;
     fdatasync(this.file, (error) => {
-      this.atWork--;
+      this.pendingSyncs--;
       if (error !== null) this.failure ??= asFileError(error);
       if (this.isClosed) this.closeIfDone();
       done(this.failure);
@@ -66,7 +66,7 @@ export class RealLogFile implements AppendFile {
   }
 
   private closeIfDone(): void {
-    if (this.atWork === 0) this.closeDescriptor();
+    if (this.pendingSyncs === 0) this.closeDescriptor();
   }
 
   /** The position for the next write, or null if the descriptor has O_APPEND. */

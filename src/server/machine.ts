@@ -26,7 +26,7 @@ export function realMachine(die: (error: unknown) => never, cleanUp: () => void)
 const ENDED_BY_SIGUSR1 = 128 + 10;
 
 /** Closes disconnected terminals at exit. Node resets each open terminal on exit and aborts if one is gone. */
-function forgetLostTerminals(): void {
+function closeLostTerminals(): void {
   const terminals = [0, 1, 2].filter(isatty);
   process.on('exit', () => {
     for (const file of terminals) if (!isatty(file)) closeSync(file);
@@ -34,9 +34,9 @@ function forgetLostTerminals(): void {
 }
 
 /** Installs the signal handlers. Returns a function that sets the receiver of shutdown signals. */
-export function followSignals(): (receive: (signal: ShutdownSignal) => void) => void {
+export function installSignalHandlers(): (receive: (signal: ShutdownSignal) => void) => void {
   let receive: (signal: ShutdownSignal) => void = () => process.exit(0);
-  forgetLostTerminals();
+  closeLostTerminals();
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => receive(signal));
   if (process.platform === 'win32') {
     // Windows has no SIGTERM. It sends SIGHUP when the console closes and kills the process a few seconds later.

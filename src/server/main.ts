@@ -10,20 +10,20 @@ import { decodeText, displayText } from '../base/text.js';
 import type { LogLevel } from '../base/host.js';
 import { isCommandName } from '../node/config/command-names.js';
 import { Node } from '../node/node.js';
-import { sayHello, showLogo, TITLE } from './banner.js';
+import { logStartup, showLogo, TITLE } from './banner.js';
 import { reportCrashes } from './crash.js';
-import { removePidFile, wentToBackground, writePidFile } from './daemon.js';
-import { atHome } from './start/home.js';
+import { removePidFile, daemonize, writePidFile } from './daemon.js';
+import { enterNodeDirectory } from './start/home.js';
 import { followLauncher } from './start/launcher.js';
 import { Syslog } from './log/syslog.js';
 import type { Config } from '../node/config/config.js';
 import { parseCommandLine } from '../node/config/command-line.js';
 import { procTitle } from '../node/config/proc-title.js';
 import { startRefusal, unsupportedWarnings } from '../node/config/unsupported.js';
-import { openBusPort, openClientPorts } from './net/doors.js';
-import { realConfigWorld } from './config-env.js';
+import { openBusPort, openClientPorts } from './net/open-ports.js';
+import { realConfigEnv } from './config-env.js';
 import { Log } from './logger.js';
-import { followSignals, realMachine } from './machine.js';
+import { installSignalHandlers, realMachine } from './machine.js';
 import { RealHost } from './real-host.js';
 import { reclaimMemory } from './memory/reclaim.js';
 import { fitOpenFiles } from './net/open-files.js';
@@ -31,19 +31,19 @@ import { RealSupervisor } from './supervisor.js';
 import { Tls } from './tls/tls.js';
 
 export function main(): void {
-  void start(followSignals());
+  void start(installSignalHandlers());
 }
 
-async function start(handSignalsTo: ReturnType<typeof followSignals>): Promise<void> {
-  const line = parseCommandLine(atHome(process.argv.slice(2)), realConfigWorld(isCommandName));
+async function start(setSignalReceiver: ReturnType<typeof installSignalHandlers>): Promise<void> {
+  const line = parseCommandLine(enterNodeDirectory(process.argv.slice(2)), realConfigEnv(isCommandName));
   if (!line.ok) return refuseConfig(line.stderr, [...line.notes, line.log]);
   if (!line.run) {
-    tell(process.stdout, line.print);
+    print(process.stdout, line.print);
     return;
   }
   const { config, notes } = line;
   const supervisor = new RealSupervisor(config.supervised);
-  if (supervisor.kind === 'no' && wentToBackground(config)) return;
+  if (supervisor.kind === 'no' && daemonize(config)) return;
   let role = (): string => 'C'; // Redis' role character before initialization
   const log = new Log({
     path: decodeText(config.logfile),
@@ -53,18 +53,18 @@ async function start(handSignalsTo: ReturnType<typeof followSignals>): Promise<v
   });
   if (config.syslogEnabled) log.copyTo(new Syslog(decodeText(config.syslogIdent), config.syslogFacility));
   for (const note of notes) log.log('warning', note);
-  supervisor.meet(log);
-  let lastDeed = (): void => {};
-  const die = reportCrashes(log, () => lastDeed());
-  sayHello(process.argv.length - 2, log);
+  supervisor.start(log);
+  let beforeExit = (): void => {};
+  const die = reportCrashes(log, () => beforeExit());
+  logStartup(process.argv.length - 2, log);
   const host = new RealHost(log, config.file ?? '');
   const node = new Node(host, config);
   node.fatal = (reason) => die(new Error(decodeText(reason)));
-  lastDeed = () => node.storage.aof.finish();
-  const doors: Server[] = [];
-  node.machine = realMachine(die, () => tidy(config, log, doors));
+  beforeExit = () => node.storage.aof.finish();
+  const listeners: Server[] = [];
+  node.machine = realMachine(die, () => cleanUp(config, log, listeners));
   node.supervisor = supervisor;
-  handSignalsTo((signal) => node.server.shutdown.signal(signal));
+  setSignalReceiver((signal) => node.server.shutdown.signal(signal));
   followLauncher(
     (line) => log.log('warning', line),
     () => node.server.shutdown.signal('SIGTERM'),
@@ -82,14 +82,14 @@ async function start(handSignalsTo: ReturnType<typeof followSignals>): Promise<v
   const tls = new Tls(config, (line) => log.log('warning', line));
   host.tls = tls;
   if (!tls.begin()) return process.exit(1);
-  const rooms = {
+  const listenerDeps = {
     tls,
     needsSockets: false,
     note: (text: string, level: LogLevel = 'warning') => log.log(level, text),
-    opened: (door: Server) => void doors.push(door),
+    opened: (listener: Server) => void listeners.push(listener),
   };
-  if (!(await openClientPorts(node, rooms))) return process.exit(1);
-  if (!(await openBusPort(node, rooms))) return process.exit(1);
+  if (!(await openClientPorts(node, listenerDeps))) return process.exit(1);
+  if (!(await openBusPort(node, listenerDeps))) return process.exit(1);
   writePidFile(config);
   showTitle(config);
   showLogo(config, log);
@@ -115,9 +115,9 @@ function readyLines({ port, tlsPort, bind, unixsocket }: Config): string[] {
  * Removes the pid file and the Unix socket, and closes the listeners. At exit the OS might otherwise close client
  * connections first, and accept their reconnects.
  */
-function tidy(config: Config, log: Log, doors: readonly Server[]): void {
+function cleanUp(config: Config, log: Log, listeners: readonly Server[]): void {
   removePidFile(config, log);
-  for (const door of doors) door.close();
+  for (const listener of listeners) listener.close();
   if (config.unixsocket === '') return;
   log.log('notice', 'Removing the unix socket file.');
   rmSync(decodeText(config.unixsocket), { force: true });
@@ -141,12 +141,12 @@ function join(node: Node, log: Log): boolean {
 function refuseConfig(stderr: string, lines: readonly string[]): void {
   const log = new Log({ path: '', level: 'notice', format: 'text', role: () => 'C' });
   for (const line of lines) if (line !== '') log.log('warning', line);
-  tell(process.stderr, Buffer.from(stderr, 'latin1'));
+  print(process.stderr, Buffer.from(stderr, 'latin1'));
   process.exitCode = 1;
 }
 
 /** Writes to stdout or stderr, ignoring errors because the reader may have exited. */
-function tell(caller: NodeJS.WriteStream, text: string | Uint8Array): void {
+function print(caller: NodeJS.WriteStream, text: string | Uint8Array): void {
   caller.on('error', () => {});
   caller.write(text);
 }

@@ -8,9 +8,9 @@ import type { Files, Host, LinkEvents, LogSink, OomScores, ProcessInfo, StreamAd
 import type { WasmModule } from '../base/host.js';
 import { asFileError, attempt } from './file-error.js';
 import { RealFiles } from './files.js';
-import { addressRoom } from './memory/address-room.js';
-import { heapWatch } from './memory/heap-room.js';
-import { openLink, openPlainly, type Place, type SocketLink } from './net/bus-links.js';
+import { addressSpaceCheck } from './memory/address-space.js';
+import { heapWatch } from './memory/heap-watch.js';
+import { openLink, openPlaintext, type LinkTarget, type SocketLink } from './net/bus-links.js';
 import { compileLua } from './lua-module.js';
 import { startWriter } from './file-writer.js';
 import type { Tls } from './tls/tls.js';
@@ -32,7 +32,7 @@ export class RealHost implements Host {
     configFile: string,
   ) {
     this.files = new RealFiles((text) => log.log('warning', text));
-    this.process = factsOf(configFile);
+    this.process = processInfo(configFile);
     if (process.platform === 'linux') this.oomScores = OOM_SCORES;
   }
 
@@ -74,7 +74,7 @@ export class RealHost implements Host {
   /** `tls` is used if the address requires encryption. */
   connect(address: StreamAddress, events: LinkEvents, tls: Tls | null = this.tls): SocketLink {
     const isSecure = address.isSecure === true && tls !== null;
-    const open = isSecure ? (place: Place) => tls.connect(place) : openPlainly;
+    const open = isSecure ? (place: LinkTarget) => tls.connect(place) : openPlaintext;
     return openLink({ ...address, host: decodeText(address.host) }, events, open, (from, reason) =>
       this.connectsWithout(from, reason),
     );
@@ -89,7 +89,7 @@ export class RealHost implements Host {
   }
 }
 
-function factsOf(configFile: string): ProcessInfo {
+function processInfo(configFile: string): ProcessInfo {
   return {
     pid: process.pid,
     executable: byteString(process.argv[1] ?? process.execPath),
@@ -98,7 +98,7 @@ function factsOf(configFile: string): ProcessInfo {
     archBits: 64,
     runId: randomBytes(20).toString('hex'),
     rssBytes: () => process.memoryUsage.rss(),
-    canAllocate: addressRoom(),
+    canAllocate: addressSpaceCheck(),
     heap: heapWatch(),
     totalMemoryBytes: totalmem,
     freeMemoryBytes: freemem,

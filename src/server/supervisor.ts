@@ -27,21 +27,21 @@ const NEEDS_ACCESS = `This server notifies systemd through ${PROGRAM}, so its se
 export class RealSupervisor implements Supervisor {
   readonly kind: Kind;
   /** Why the supervisor cannot be notified, or '' if it can. */
-  private readonly trouble: string;
+  private readonly problem: string;
   private log: Log | null = null;
 
   constructor(private readonly wanted: Kind | 'auto') {
     const found = wanted === 'auto' ? detected() : wanted;
-    this.trouble = troubleWith(found);
-    this.kind = this.trouble === '' ? found : 'no';
+    this.problem = problemWith(found);
+    this.kind = this.problem === '' ? found : 'no';
   }
 
   /** Logs the supervision mode. Under upstart, the process stops here until upstart resumes it. */
-  meet(log: Log): void {
+  start(log: Log): void {
     this.log = log;
     const found = this.kind === 'upstart' ? 'Upstart' : 'Systemd';
     if (this.wanted === 'auto' && this.kind !== 'no') log.log('verbose', `${found} supervision detected.`);
-    if (this.trouble !== '') log.log('warning', this.trouble);
+    if (this.problem !== '') log.log('warning', this.problem);
     if (this.kind === 'upstart') {
       log.log('notice', 'supervised by upstart, will stop to signal readiness.');
       process.kill(process.pid, 'SIGSTOP');
@@ -58,15 +58,15 @@ export class RealSupervisor implements Supervisor {
     this.notify(`STATUS=Ready to accept connections${status}`, 'READY=1');
   }
 
-  notify(...words: string[]): void {
+  notify(...args: string[]): void {
     if (this.kind !== 'systemd') return;
-    const child = spawn(PROGRAM, words, { stdio: ['ignore', 'ignore', 'pipe'] });
-    let complaint = '';
-    child.stderr.on('data', (text: Buffer) => (complaint += text.toString()));
-    child.on('error', (error) => (complaint = error.message));
+    const child = spawn(PROGRAM, args, { stdio: ['ignore', 'ignore', 'pipe'] });
+    let stderrText = '';
+    child.stderr.on('data', (text: Buffer) => (stderrText += text.toString()));
+    child.on('error', (error) => (stderrText = error.message));
     child.on('close', (code) => {
-      if (code === 0 || complaint.includes(AFTERWARDS)) return;
-      this.log?.log('warning', `systemd supervision error: ${byteString(complaint.trim())}`);
+      if (code === 0 || stderrText.includes(AFTERWARDS)) return;
+      this.log?.log('warning', `systemd supervision error: ${byteString(stderrText.trim())}`);
     });
   }
 }
@@ -76,7 +76,7 @@ function detected(): Kind {
   return process.env.NOTIFY_SOCKET === undefined ? 'no' : 'systemd';
 }
 
-function troubleWith(kind: Kind): string {
+function problemWith(kind: Kind): string {
   const { UPSTART_JOB: job, NOTIFY_SOCKET: socket } = process.env;
   if (kind === 'upstart' && process.platform === 'win32')
     return 'upstart supervision needs SIGSTOP, which Windows lacks';

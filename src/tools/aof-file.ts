@@ -14,15 +14,15 @@ import { diagnoseFile } from '../node/persistence/file-kinds.js';
 import { type AofError, AofReader, isRdb } from '../persistence/aof/aof-reader.js';
 import { type ParsedManifest, parseManifest } from '../persistence/aof/manifest.js';
 import type { Request } from '../resp/request.js';
-import { withFile } from './trouble.js';
+import { withFile } from './user-error.js';
 
 export type { AofError } from '../persistence/aof/aof-reader.js';
 export { describeManifestError, type Manifest, type ManifestPart } from '../persistence/aof/manifest.js';
 export type { Request } from '../resp/request.js';
 
-const PART_BYTES = 1 << 20;
+const CHUNK_BYTES = 1 << 20;
 /** Only a manifest has this prefix on its first line that is not a comment. */
-const MANIFEST_WORD = 'file';
+const MANIFEST_PREFIX = 'file';
 const HEAD_BYTES = 64 * 1024;
 
 export interface AofListener {
@@ -37,9 +37,9 @@ export class AofFile {
   readonly bytes: number;
   private readonly file: number;
   private readonly reader: AofReader;
-  private readonly part = Buffer.allocUnsafe(PART_BYTES);
+  private readonly chunk = Buffer.allocUnsafe(CHUNK_BYTES);
   private at: number;
-  private isOver = false;
+  private isClosed = false;
 
   /** Starts reading at `offset`, which skips an RDB preamble. */
   constructor(
@@ -60,7 +60,7 @@ export class AofFile {
   }
 
   /** The end offset of the last record outside an open transaction. */
-  get soundUpTo(): number {
+  get validUpTo(): number {
     return this.reader.okUpTo;
   }
 
@@ -71,31 +71,31 @@ export class AofFile {
 
   /** Reads the next chunk. Returns false at the end of the file or after an error. */
   step(): boolean {
-    if (this.isOver) return false;
-    const { reader, part } = this;
-    const most = Math.min(PART_BYTES, this.bytes - this.at);
-    const n = withFile(this.path, () => readSync(this.file, part, 0, most, this.at));
+    if (this.isClosed) return false;
+    const { reader, chunk } = this;
+    const length = Math.min(CHUNK_BYTES, this.bytes - this.at);
+    const n = withFile(this.path, () => readSync(this.file, chunk, 0, length, this.at));
     this.at += n;
-    reader.feed(part.subarray(0, n));
-    this.pass();
+    reader.feed(chunk.subarray(0, n));
+    this.emitCommands();
     if (n === 0) this.damage = reader.end();
     else this.damage = reader.error;
     if (n === 0 || this.damage !== null) this.close();
-    return !this.isOver;
+    return !this.isClosed;
   }
 
-  private pass(): void {
+  private emitCommands(): void {
     const { reader, listener } = this;
     let from = reader.validUpTo;
-    for (let request = reader.next(); request !== null && !this.isOver; request = reader.next()) {
+    for (let request = reader.next(); request !== null && !this.isClosed; request = reader.next()) {
       listener.command(request, reader.validUpTo - from);
       from = reader.validUpTo;
     }
   }
 
   close(): void {
-    if (!this.isOver) closeSync(this.file);
-    this.isOver = true;
+    if (!this.isClosed) closeSync(this.file);
+    this.isClosed = true;
   }
 }
 
@@ -108,7 +108,7 @@ export function kindOfFile(path: string): 'manifest' | 'rdb' | 'commands' {
   const head = headOf(path);
   if (isRdb(head)) return 'rdb';
   const lines = head.toString('latin1').split('\n');
-  return lines.find((line) => !line.startsWith('#'))?.startsWith(MANIFEST_WORD) ? 'manifest' : 'commands';
+  return lines.find((line) => !line.startsWith('#'))?.startsWith(MANIFEST_PREFIX) ? 'manifest' : 'commands';
 }
 
 /** Describes what a file is if it is not an AOF. Returns null if the type is not recognised. */
@@ -121,7 +121,7 @@ export function sizeOf(path: string): number {
 }
 
 /** Truncates a file to `bytes` and fsyncs it. */
-export function cutFile(path: string, bytes: number): void {
+export function truncateFile(path: string, bytes: number): void {
   withFile(path, () => {
     const file = openSync(path, 'r+');
     ftruncateSync(file, bytes);

@@ -6,12 +6,12 @@
  */
 import { connect, type Socket } from 'node:net';
 import { encodeRequest, type Reply, ReplyError, ReplyReader } from '../resp/reply-reader.js';
-import { certificateEndOf, openSecurely, type Tls, TlsObstacle } from './tls/secure.js';
-import { UserError } from './trouble.js';
+import { certificateExpiryOf, openSecurely, type Tls, TlsError } from './tls/secure.js';
+import { UserError } from './user-error.js';
 import { pause } from './wait.js';
 
 /** The retry interval after -LOADING. A replica usually loads its primary's snapshot within milliseconds. */
-const LOADING_LOOK_MS = 20;
+const LOADING_RETRY_MS = 20;
 
 export interface ClientAddress {
   readonly host: string;
@@ -24,7 +24,7 @@ export interface Login {
   readonly tls: Tls | null;
 }
 
-interface Waiting {
+interface PendingRequest {
   resolve(reply: Reply): void;
   reject(error: Error): void;
 }
@@ -33,8 +33,8 @@ type Argument = string | number | Uint8Array;
 
 export class Connection {
   /** The expiry time of the server's certificate, or null without TLS. */
-  readonly certificateEndsAt: number | null;
-  private readonly waiting: Waiting[] = [];
+  readonly certificateExpiresAt: number | null;
+  private readonly pending: PendingRequest[] = [];
   private lost: Error | null = null;
   /** Receives messages that are not replies to a command, such as MONITOR output. */
   onMessage: (message: Reply) => void = () => {};
@@ -45,31 +45,31 @@ export class Connection {
     readonly address: ClientAddress,
     private readonly socket: Socket,
     /** The error to report if the peer closes the connection before its first reply. */
-    private silence: TlsObstacle | null,
+    private earlyCloseError: TlsError | null,
   ) {
-    this.certificateEndsAt = certificateEndOf(socket);
+    this.certificateExpiresAt = certificateExpiryOf(socket);
     const reader = new ReplyReader({
-      onReply: (reply) => this.heard(reply),
-      onProtocolError: (reason) => this.lose(`the reply is not valid RESP (${reason})`),
+      onReply: (reply) => this.handleReply(reply),
+      onProtocolError: (reason) => this.fail(`the reply is not valid RESP (${reason})`),
     });
     socket.setNoDelay(true);
     socket.on('data', (bytes) => {
       this.onBytes(bytes);
       reader.feed(bytes);
     });
-    socket.on('error', (error) => this.lose(error.message, TlsObstacle.of(error) ?? this.silence));
-    socket.on('close', () => this.lose('the connection was closed', this.silence));
+    socket.on('error', (error) => this.fail(error.message, TlsError.of(error) ?? this.earlyCloseError));
+    socket.on('close', () => this.fail('the connection was closed', this.earlyCloseError));
   }
 
   /** Connects without authenticating. Rejects if the connection fails, with a `TlsError` if TLS is the cause. */
   static async reach(address: ClientAddress, tls: Tls | null): Promise<Connection> {
     if (tls === null) return new Connection(address, await connected(address), null);
     // A Node.js server verifies the client certificate after the handshake and closes without sending an alert.
-    const silence = new TlsObstacle(
+    const earlyCloseError = new TlsError(
       'refuses the certificate',
       `${address.host}:${address.port} closed the connection without a reply`,
     );
-    return new Connection(address, await openSecurely(address, tls), tls.hasCertificate ? silence : null);
+    return new Connection(address, await openSecurely(address, tls), tls.hasCertificate ? earlyCloseError : null);
   }
 
   /** Connects and authenticates. Rejects if the connection fails or the password is wrong. */
@@ -77,7 +77,7 @@ export class Connection {
     const connection = await Connection.reach(address, login?.tls ?? null);
     if (login === null || login.password === null) return connection;
     try {
-      await connection.order('AUTH', login.password);
+      await connection.call('AUTH', login.password);
       return connection;
     } catch (error) {
       connection.close();
@@ -89,9 +89,9 @@ export class Connection {
     return this.lost !== null;
   }
 
-  private heard(reply: Reply): void {
-    this.silence = null;
-    const first = this.waiting.shift();
+  private handleReply(reply: Reply): void {
+    this.earlyCloseError = null;
+    const first = this.pending.shift();
     if (first === undefined) this.onMessage(reply);
     else first.resolve(reply);
   }
@@ -104,42 +104,42 @@ export class Connection {
   ask(...args: Argument[]): Promise<Reply> {
     if (this.lost) return Promise.reject(this.lost);
     return new Promise((resolve, reject) => {
-      this.waiting.push({ resolve, reject });
+      this.pending.push({ resolve, reject });
       this.socket.write(encodeRequest(args.map((arg) => (typeof arg === 'number' ? String(arg) : arg))));
     });
   }
 
   /** Sends a command and returns its string reply. */
   async text(...args: Argument[]): Promise<string> {
-    const reply = await this.order(...args);
-    if (!Buffer.isBuffer(reply)) throw new UserError(`${this.place} sent a non-string reply to ${args.join(' ')}`);
+    const reply = await this.call(...args);
+    if (!Buffer.isBuffer(reply)) throw new UserError(`${this.endpoint} sent a non-string reply to ${args.join(' ')}`);
     return reply.toString();
   }
 
   /** Sends a command and retries while the node replies -LOADING. Throws on any other error reply. */
-  async order(...args: Argument[]): Promise<Reply> {
+  async call(...args: Argument[]): Promise<Reply> {
     let reply = await this.ask(...args);
     while (reply instanceof ReplyError && reply.text.startsWith('LOADING ')) {
-      await pause(LOADING_LOOK_MS);
+      await pause(LOADING_RETRY_MS);
       reply = await this.ask(...args);
     }
     if (!(reply instanceof ReplyError)) return reply;
     const what = args[0] === 'AUTH' ? 'AUTH' : args.join(' '); // never print the password
-    throw new UserError(`${this.place} refused ${what}: ${withoutArguments(reply)}`);
+    throw new UserError(`${this.endpoint} refused ${what}: ${withoutArguments(reply)}`);
   }
 
   close(): void {
-    this.lose('the connection was closed');
+    this.fail('the connection was closed');
     this.socket.destroy();
   }
 
-  private get place(): string {
+  private get endpoint(): string {
     return `${this.address.host}:${this.address.port}`;
   }
 
-  private lose(reason: string, obstacle: TlsObstacle | null = null): void {
-    this.lost ??= obstacle ?? new UserError(`${this.place}: ${reason}`);
-    for (const one of this.waiting.splice(0)) one.reject(this.lost);
+  private fail(reason: string, tlsError: TlsError | null = null): void {
+    this.lost ??= tlsError ?? new UserError(`${this.endpoint}: ${reason}`);
+    for (const one of this.pending.splice(0)) one.reject(this.lost);
     this.socket.destroy();
   }
 }

@@ -9,12 +9,12 @@ import { spawn } from 'node:child_process';
 import { closeSync, existsSync, openSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { dirname } from 'node:path';
-import { DETACHED, LENT, NODE_VARIABLE } from '../server/start/terms.js';
+import { DETACHED, LENT, NODE_VARIABLE } from '../server/start/launcher-protocol.js';
 import { Connection, type Login } from './connection.js';
-import { type ClusterFolder, isCode, type Member } from './folder.js';
+import { type ClusterDirectory, isCode, type Member } from './cluster-directory.js';
 import { fieldOf } from './manager.js';
 import { LOCALHOST } from './ports.js';
-import { UserError } from './trouble.js';
+import { UserError } from './user-error.js';
 import { until, within } from './wait.js';
 
 /** The command that starts a server. The path of redis.conf is appended to `args`. */
@@ -23,7 +23,7 @@ export interface ServerCommand {
   readonly args: readonly string[];
 }
 
-export interface Ending {
+export interface ExitStatus {
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
 }
@@ -35,11 +35,11 @@ export interface NodeProcess {
   /** The path of its log file. */
   readonly log: string;
   readonly pid: number;
-  readonly ended: Promise<Ending>;
+  readonly ended: Promise<ExitStatus>;
   /** Null while the process runs. */
-  ending(): Ending | null;
+  exitStatus(): ExitStatus | null;
   /** Returns the last lines that this process logged. */
-  lastWords(lines: number): string;
+  logTail(lines: number): string;
   /** Lets the node keep running after this process exits. */
   detach(): void;
   /** Lets this process exit while the node runs. The node then exits immediately and deletes its directory. */
@@ -47,18 +47,18 @@ export interface NodeProcess {
 }
 
 /** Startup can take seconds on an overloaded machine. */
-const START_PATIENCE = { everyMs: 10, atMostMs: 20_000 };
+const START_POLLING = { everyMs: 10, atMostMs: 20_000 };
 /** Enough lines to show a complete configuration error. */
-export const LAST_WORDS = 10;
+export const LOG_TAIL_LINES = 10;
 /** Leaves a node time to save before it is killed. */
-const STOP_PATIENCE_MS = 10_000;
+const STOP_TIMEOUT_MS = 10_000;
 
 /**
  * Tunes glibc's malloc. Per-thread arenas cost 2.3 MB per node (61.8 instead of 59.5 MB) and have no benefit here.
  * Freed buffers are returned to the OS only if they were mmapped: after 100 clients left 580 MB unread, a node stayed
  * at 629 MB, compared with 59 MB with a fixed mmap threshold.
  */
-const FRUGAL = { MALLOC_ARENA_MAX: '1', MALLOC_MMAP_THRESHOLD_: '131072' };
+const MALLOC_TUNING = { MALLOC_ARENA_MAX: '1', MALLOC_MMAP_THRESHOLD_: '131072' };
 
 /** Returns the command for sextet-server, or for SEXTET_SERVER_BIN, which must accept redis-server's arguments. */
 export function serverCommand(root: string, environment: NodeJS.ProcessEnv): ServerCommand {
@@ -67,24 +67,24 @@ export function serverCommand(root: string, environment: NodeJS.ProcessEnv): Ser
   return { program: process.execPath, args: [`${root}/bin/sextet-server.js`] };
 }
 
-export function startNode(folder: ClusterFolder, member: Member, command: ServerCommand): NodeProcess {
-  const log = folder.logOf(member);
-  const home = folder.folderOf(member);
+export function startNode(dir: ClusterDirectory, member: Member, command: ServerCommand): NodeProcess {
+  const log = dir.logOf(member);
+  const home = dir.dirOf(member);
   const output = openSync(log, 'a');
-  const alreadyThere = statSync(log).size;
+  const logStart = statSync(log).size;
   const child = spawn(command.program, [...command.args, 'redis.conf'], {
     cwd: home,
-    env: { ...FRUGAL, ...process.env, [NODE_VARIABLE]: home },
+    env: { ...MALLOC_TUNING, ...process.env, [NODE_VARIABLE]: home },
     stdio: ['pipe', output, output],
     detached: true, // on Windows, libuv kills every other child when its parent exits
     windowsHide: true,
   });
   closeSync(output);
   child.stdin?.on('error', () => {}); // reported by `exit`
-  let ending: Ending | null = null;
-  const ended = new Promise<Ending>((resolve, reject) => {
+  let exitStatus: ExitStatus | null = null;
+  const ended = new Promise<ExitStatus>((resolve, reject) => {
     child.once('error', (error) => reject(new UserError(`Cannot start ${command.program}: ${error.message}`)));
-    child.once('exit', (code, signal) => resolve((ending = { code, signal })));
+    child.once('exit', (code, signal) => resolve((exitStatus = { code, signal })));
   });
   ended.catch(() => {}); // `whenReady` reports the error
   return {
@@ -93,8 +93,8 @@ export function startNode(folder: ClusterFolder, member: Member, command: Server
     log,
     pid: child.pid ?? 0,
     ended,
-    ending: () => ending,
-    lastWords: (lines) => lastLines(readFileSync(log).subarray(alreadyThere).toString(), lines),
+    exitStatus: () => exitStatus,
+    logTail: (lines) => lastLines(readFileSync(log).subarray(logStart).toString(), lines),
     detach() {
       child.stdin?.end(DETACHED);
       child.unref();
@@ -108,9 +108,9 @@ export function startNode(folder: ClusterFolder, member: Member, command: Server
 }
 
 /** A node exited before it started listening, usually because of an invalid configuration. */
-export class NeverStarted extends UserError {}
+export class StartupError extends UserError {}
 
-export class PortWasTaken extends NeverStarted {
+export class PortInUseError extends StartupError {
   constructor(
     message: string,
     readonly port: number,
@@ -123,14 +123,14 @@ export class PortWasTaken extends NeverStarted {
 export async function whenReady(node: NodeProcess, login: Login | null): Promise<Connection> {
   const { port, name } = node.member;
   const connection = await until(async () => {
-    if (node.pid === 0 || node.ending()) return (await node.ended) && 'ended';
+    if (node.pid === 0 || node.exitStatus()) return (await node.ended) && 'ended';
     return openIfListening(node, login);
-  }, START_PATIENCE);
+  }, START_POLLING);
   if (connection instanceof Connection) return connection;
-  const lastWords = `Last log lines:\n${node.lastWords(LAST_WORDS)}`;
-  if (connection === null) throw new UserError(`${name} on port ${port} is not responding. ${lastWords}`);
-  const text = `${name} on port ${port} exited during startup (${describeEnding(node.ending())}). ${lastWords}`;
-  throw lastWords.includes('Address already in use') ? new PortWasTaken(text, port) : new NeverStarted(text);
+  const logTail = `Last log lines:\n${node.logTail(LOG_TAIL_LINES)}`;
+  if (connection === null) throw new UserError(`${name} on port ${port} is not responding. ${logTail}`);
+  const text = `${name} on port ${port} exited during startup (${describeExit(node.exitStatus())}). ${logTail}`;
+  throw logTail.includes('Address already in use') ? new PortInUseError(text, port) : new StartupError(text);
 }
 
 /**
@@ -147,7 +147,7 @@ async function openIfListening({ ended, member, home }: NodeProcess, login: Logi
     return null;
   } catch (error) {
     if (isCode(error, 'ECONNREFUSED') || isCode(error, 'ECONNRESET')) return null;
-    if ((await within(START_PATIENCE.atMostMs, ended)) !== null) return null;
+    if ((await within(START_POLLING.atMostMs, ended)) !== null) return null;
     throw error;
   }
 }
@@ -156,8 +156,8 @@ function runsFrom(home: string, configFile: string): boolean {
   return existsSync(configFile) && realpathSync(dirname(configFile)) === realpathSync(home);
 }
 
-export function describeEnding(ending: Ending | null): string {
-  return ending?.signal ? `signal ${ending.signal}` : `exit code ${ending?.code}`;
+export function describeExit(exitStatus: ExitStatus | null): string {
+  return exitStatus?.signal ? `signal ${exitStatus.signal}` : `exit code ${exitStatus?.code}`;
 }
 
 /** Identifies a running node, which another process may have started. */
@@ -170,10 +170,10 @@ export interface StopTarget {
 export async function stopNode(target: StopTarget, login: Login | null): Promise<boolean> {
   if (!isAlive(target.pid)) return true;
   await askToStop(target, login);
-  const gone = await until(async () => !isAlive(target.pid) || null, { everyMs: 10, atMostMs: STOP_PATIENCE_MS });
+  const gone = await until(async () => !isAlive(target.pid) || null, { everyMs: 10, atMostMs: STOP_TIMEOUT_MS });
   if (gone) return true;
   sendSignal(target.pid, 'SIGKILL');
-  await until(async () => !isAlive(target.pid) || null, { everyMs: 10, atMostMs: STOP_PATIENCE_MS });
+  await until(async () => !isAlive(target.pid) || null, { everyMs: 10, atMostMs: STOP_TIMEOUT_MS });
   return false;
 }
 
@@ -187,7 +187,7 @@ async function askToStop(target: StopTarget, login: Login | null): Promise<void>
 /** Sends SHUTDOWN. On success the node closes the connection without a reply. */
 export async function shutDown(connection: Connection): Promise<void> {
   const closing = connection.ask('SHUTDOWN').catch(() => null);
-  await within(STOP_PATIENCE_MS, closing);
+  await within(STOP_TIMEOUT_MS, closing);
   connection.close();
 }
 
@@ -204,14 +204,14 @@ export function isAlive(pid: number): boolean {
   if (pid <= 0) return false;
   try {
     process.kill(pid, 0);
-    return !isUnburied(pid);
+    return !isZombie(pid);
   } catch (error) {
     return isCode(error, 'EPERM');
   }
 }
 
 /** True if the process has exited but has not been reaped. In a container, pid 1 often does not reap orphans. */
-function isUnburied(pid: number): boolean {
+function isZombie(pid: number): boolean {
   if (process.platform !== 'linux') return false;
   const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
   return stat.slice(stat.lastIndexOf(')') + 2).startsWith('Z');

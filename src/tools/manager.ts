@@ -24,8 +24,8 @@ import {
   type Topology,
   type View,
 } from './topology.js';
-import { describeRemaining, isDone, isFresh, type Remaining, whatIsLeft } from './remaining.js';
-import { counted, firstFew, UserError } from './trouble.js';
+import { describeRemaining, isDone, isFresh, type Remaining, remainingSteps } from './remaining.js';
+import { counted, firstFew, UserError } from './user-error.js';
 import { until } from './wait.js';
 
 export interface ManagedNode {
@@ -41,15 +41,15 @@ export interface Progress {
   note(text: string): void;
 }
 
-const PATIENCE = { everyMs: 15, atMostMs: 30_000 };
+const POLLING = { everyMs: 15, atMostMs: 30_000 };
 /** A node opens links every 100 ms, so a MEET should have arrived by this time. */
-const NUDGE_AGAIN_MS = 250;
+const MEET_RETRY_MS = 250;
 
 /** Turns the nodes into one healthy cluster, resuming a partial setup if there is one. */
 export async function formCluster(nodes: readonly ManagedNode[], shape: Shape, progress: Progress): Promise<Topology> {
   const views = await viewsOf(nodes);
   const ports = nodes.map(({ port }) => port);
-  const remaining = whatIsLeft(views, ports, shape);
+  const remaining = remainingSteps(views, ports, shape);
   if (!isDone(remaining)) {
     if (!views.every(isFresh)) progress.note(`Completing the existing cluster: ${describeRemaining(remaining)}.`);
     await perform(remaining, nodes, views, progress);
@@ -68,14 +68,14 @@ async function perform(
   views: readonly View[],
   progress: Progress,
 ): Promise<void> {
-  const order = (place: number, ...args: (string | number)[]) => nodes[place]?.connection.order('CLUSTER', ...args);
+  const send = (index: number, ...args: (string | number)[]) => nodes[index]?.connection.call('CLUSTER', ...args);
   progress.step(remaining.slots.length > 0 ? 'assigning slots and connecting the nodes' : 'connecting the nodes');
   await Promise.all([
-    ...remaining.epochs.map(({ node, epoch }) => order(node, 'SET-CONFIG-EPOCH', epoch)),
+    ...remaining.epochs.map(({ node, epoch }) => send(node, 'SET-CONFIG-EPOCH', epoch)),
     ...remaining.slots.map(({ node, ranges }) =>
-      order(node, 'ADDSLOTSRANGE', ...ranges.flatMap(({ from, to }) => [from, to])),
+      send(node, 'ADDSLOTSRANGE', ...ranges.flatMap(({ from, to }) => [from, to])),
     ),
-    ...remaining.meetings.map(({ from, to }) => introduce(nodes[from], nodes[to])),
+    ...remaining.meetings.map(({ from, to }) => meet(nodes[from], nodes[to])),
   ]);
   const { length: replicas } = remaining.follows;
   if (replicas > 0)
@@ -88,45 +88,45 @@ async function perform(
       const primaryId = views[primary]?.viewer;
       if (!follower || !primaryId) return;
       await untilKnown(follower, primaryId, nodes[primary]);
-      await follower.connection.order('CLUSTER', 'REPLICATE', primaryId);
+      await follower.connection.call('CLUSTER', 'REPLICATE', primaryId);
     }),
   );
 }
 
-function introduce(from: ManagedNode | undefined, to: ManagedNode | undefined): Promise<unknown> {
+function meet(from: ManagedNode | undefined, to: ManagedNode | undefined): Promise<unknown> {
   if (!from || !to) return Promise.resolve();
-  return from.connection.order('CLUSTER', 'MEET', LOCALHOST, to.port, to.port + BUS_OFFSET);
+  return from.connection.call('CLUSTER', 'MEET', LOCALHOST, to.port, to.port + BUS_OFFSET);
 }
 
 async function untilKnown(node: ManagedNode, id: string, other: ManagedNode | undefined): Promise<void> {
   const known = await until(async () => {
     const line = parseView(await node.connection.text('CLUSTER', 'NODES')).lines.get(id);
     return line && !line.flags.includes('handshake') ? line : null;
-  }, PATIENCE);
+  }, POLLING);
   if (!known)
-    throw new UserError(`${node.name} cannot complete the handshake with ${other?.name}. ${hintAtBus(other?.port)}`);
+    throw new UserError(`${node.name} cannot complete the handshake with ${other?.name}. ${busPortHint(other?.port)}`);
 }
 
 async function untilAllAgree(nodes: readonly ManagedNode[], primaries: number, progress: Progress): Promise<Topology> {
   let last: Verdict | null = null;
-  const nudge = new Nudges(nodes);
+  const retries = new MeetRetries(nodes);
   const agreed = await until(async () => {
-    last = withIntroductions(await verdictOf(nodes));
-    const { strangers } = last.topology;
-    if (strangers.some((one) => !isReplaced(one, nodes))) throw new UserError(strangerText(last.topology));
-    await forget(strangers, nodes);
+    last = withHandshakes(await verdictOf(nodes));
+    const { unqueried } = last.topology;
+    if (unqueried.some((one) => !isReplaced(one, nodes))) throw new UserError(unknownNodesMessage(last.topology));
+    await forget(unqueried, nodes);
     if (last.open.length === 0) return last.topology;
     progress.step(`waiting for the nodes to agree: ${last.open[0]}`);
-    await nudge.unheard(last.topology.disputes);
+    await retries.resend(last.topology.disputes);
     return null;
-  }, PATIENCE);
+  }, POLLING);
   if (agreed) return agreed;
-  throw new UserError(unfinishedText(nodes.length, primaries, last));
+  throw new UserError(unhealthyMessage(nodes.length, primaries, last));
 }
 
 /** Adds pending handshakes between members to the open problems. Handshakes with other nodes are ignored. */
-function withIntroductions(verdict: Verdict): Verdict {
-  return { ...verdict, open: [...verdict.open, ...verdict.topology.introductions.map(describeDispute)] };
+function withHandshakes(verdict: Verdict): Verdict {
+  return { ...verdict, open: [...verdict.open, ...verdict.topology.handshakes.map(describeDispute)] };
 }
 
 /** True for a node whose directory was deleted: a new node has its port, or it is flagged `noaddr`. */
@@ -135,24 +135,26 @@ function isReplaced({ port, flags }: NodeLine, nodes: readonly ManagedNode[]): b
 }
 
 async function forget(strangers: readonly NodeLine[], nodes: readonly ManagedNode[]): Promise<void> {
-  const orders = strangers.flatMap(({ id }) => nodes.map(({ connection }) => connection.ask('CLUSTER', 'FORGET', id)));
-  await Promise.all(orders); // errors for unknown ids are ignored
+  const requests = strangers.flatMap(({ id }) =>
+    nodes.map(({ connection }) => connection.ask('CLUSTER', 'FORGET', id)),
+  );
+  await Promise.all(requests); // errors for unknown ids are ignored
 }
 
 /** Repeats CLUSTER MEET where a node has a stale view of another node's role or slots, rate-limited per pair. */
-class Nudges {
-  private readonly nudgedAt = new Map<string, number>();
+class MeetRetries {
+  private readonly sentAt = new Map<string, number>();
 
   constructor(private readonly nodes: readonly ManagedNode[]) {}
 
-  async unheard(disputes: readonly Dispute[]): Promise<void> {
+  async resend(disputes: readonly Dispute[]): Promise<void> {
     const now = performance.now();
     const due = disputes.filter((one) => {
       if (one.what !== 'role' && one.what !== 'slots') return false;
-      return now - (this.nudgedAt.get(pairOf(one)) ?? -NUDGE_AGAIN_MS) >= NUDGE_AGAIN_MS;
+      return now - (this.sentAt.get(pairOf(one)) ?? -MEET_RETRY_MS) >= MEET_RETRY_MS;
     });
-    for (const one of due) this.nudgedAt.set(pairOf(one), now);
-    await Promise.all(due.map(({ about, viewer }) => introduce(this.nodeAt(about.port), this.nodeAt(viewer.port))));
+    for (const one of due) this.sentAt.set(pairOf(one), now);
+    await Promise.all(due.map(({ about, viewer }) => meet(this.nodeAt(about.port), this.nodeAt(viewer.port))));
   }
 
   private nodeAt(port: number): ManagedNode | undefined {
@@ -192,18 +194,18 @@ export function fieldOf(text: string, name: string): string {
   return line?.slice(name.length + 1) ?? '';
 }
 
-function strangerText({ strangers }: Topology): string {
-  const places = strangers.map(({ id, host, port }) => `${host}:${port} (${id.slice(0, 8)})`).join(', ');
-  return `The cluster includes nodes that are not in this data directory: ${places}. Restore them, or remove them with CLUSTER FORGET`;
+function unknownNodesMessage({ unqueried }: Topology): string {
+  const addresses = unqueried.map(({ id, host, port }) => `${host}:${port} (${id.slice(0, 8)})`).join(', ');
+  return `The cluster includes nodes that are not in this data directory: ${addresses}. Restore them, or remove them with CLUSTER FORGET`;
 }
 
-function unfinishedText(count: number, primaries: number, last: Verdict | null): string {
+function unhealthyMessage(count: number, primaries: number, last: Verdict | null): string {
   const unlinked = last?.topology.disputes.find(({ what }) => what === 'unlinked' || what === 'unknown');
-  const hint = unlinked ? `\n${hintAtBus(unlinked.about.port)}` : '';
-  return `${count} nodes (${primaries} primaries) are running, but the cluster is not healthy after ${PATIENCE.atMostMs / 1000} s:\n${firstFew(last?.open ?? [])}${hint}`;
+  const hint = unlinked ? `\n${busPortHint(unlinked.about.port)}` : '';
+  return `${count} nodes (${primaries} primaries) are running, but the cluster is not healthy after ${POLLING.atMostMs / 1000} s:\n${firstFew(last?.open ?? [])}${hint}`;
 }
 
-function hintAtBus(port: number | undefined): string {
+function busPortHint(port: number | undefined): string {
   const bus = port === undefined ? '' : ` (here ${port + BUS_OFFSET})`;
   return `The cluster bus uses the client port + ${BUS_OFFSET}${bus}; check that no firewall blocks it`;
 }

@@ -7,7 +7,7 @@
  *                                    node-3   10923-16383  ◀── node-6
  */
 import { bitmapOf, divideSlots, formatRanges, rangesIn, SLOT_COUNT, type SlotRange } from '../slots/slot-set.js';
-import { UserError } from './trouble.js';
+import { UserError } from './user-error.js';
 
 export { divideSlots, formatRanges, SLOT_COUNT, type SlotRange };
 
@@ -29,8 +29,8 @@ export function primaryCountOf(shape: Shape): number {
 }
 
 /** Returns the index of the planned primary for the node at `index`, or null if that node is a primary. */
-export function plannedPrimaryOf(place: number, primaries: number): number | null {
-  return place < primaries ? null : (place - primaries) % primaries;
+export function plannedPrimaryOf(index: number, primaries: number): number | null {
+  return index < primaries ? null : (index - primaries) % primaries;
 }
 
 export function slotsIn(ranges: readonly SlotRange[]): number[] {

@@ -18,13 +18,13 @@ import { within } from './wait.js';
 const LISTENING = '0A';
 const AIRPLAY_PORTS = [5000, 7000];
 /** A local Redis server replies well within this time, so silence indicates another protocol. */
-const ANSWER_MS = 300;
+const REPLY_TIMEOUT_MS = 300;
 
-export async function whoHolds(port: number): Promise<string> {
+export async function describePortOwner(port: number): Promise<string> {
   const byProc = process.platform === 'linux' ? processListeningOn(port) : null;
   if (byProc) return byProc;
-  const byAnswer = await within(ANSWER_MS, redisListeningOn(port));
-  if (byAnswer) return byAnswer;
+  const byInfo = await within(REPLY_TIMEOUT_MS, redisListeningOn(port));
+  if (byInfo) return byInfo;
   const launcher = await launcherAt(port);
   if (launcher !== null) return launcher;
   if (process.platform === 'darwin' && AIRPLAY_PORTS.includes(port)) {
@@ -38,9 +38,9 @@ export async function whoHolds(port: number): Promise<string> {
 function processListeningOn(port: number): string | null {
   const inodes = new Set([...inodesListening('/proc/net/tcp', port), ...inodesListening('/proc/net/tcp6', port)]);
   if (inodes.size === 0) return null;
-  for (const pid of readFolder('/proc')) {
+  for (const pid of readDirectory('/proc')) {
     if (!/^\d+$/.test(pid)) continue;
-    const holds = readFolder(`/proc/${pid}/fd`).some((fd) => inodes.has(readLink(`/proc/${pid}/fd/${fd}`)));
+    const holds = readDirectory(`/proc/${pid}/fd`).some((fd) => inodes.has(readLink(`/proc/${pid}/fd/${fd}`)));
     if (holds) return `${nameOf(pid)} (pid ${pid})`;
   }
   return null;
@@ -68,24 +68,24 @@ function inodesListening(table: string, port: number): string[] {
 function redisListeningOn(port: number): Promise<string | null> {
   return new Promise((resolve) => {
     const socket = connect({ host: LOCALHOST, port });
-    let heard = '';
+    let received = '';
     socket.on('data', (bytes) => {
-      heard += bytes.toString('latin1');
-      const version = /redis_version:(\S+)/.exec(heard)?.[1];
-      const pid = /process_id:(\d+)/.exec(heard)?.[1];
-      const isLocked = heard.startsWith('-NOAUTH');
+      received += bytes.toString('latin1');
+      const version = /redis_version:(\S+)/.exec(received)?.[1];
+      const pid = /process_id:(\d+)/.exec(received)?.[1];
+      const isLocked = received.startsWith('-NOAUTH');
       if (isLocked) resolve('a password-protected Redis server');
       if (version && pid) resolve(`a Redis server ${version} (pid ${pid})`);
       if (isLocked || (version && pid)) socket.destroy();
     });
     socket.on('error', () => resolve(null));
     socket.on('close', () => resolve(null));
-    socket.setTimeout(ANSWER_MS, () => socket.destroy());
+    socket.setTimeout(REPLY_TIMEOUT_MS, () => socket.destroy());
     socket.write('*2\r\n$4\r\nINFO\r\n$6\r\nserver\r\n');
   });
 }
 
-function readFolder(path: string): string[] {
+function readDirectory(path: string): string[] {
   try {
     return readdirSync(path);
   } catch {

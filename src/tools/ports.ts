@@ -7,8 +7,8 @@
  * Ranges are 100 apart, so that the port numbers stay easy to remember.
  */
 import { connect } from 'node:net';
-import { couldListen } from '../server/net/trial.js';
-import { UserError } from './trouble.js';
+import { couldListen } from '../server/net/port-probe.js';
+import { UserError } from './user-error.js';
 
 export const BUS_OFFSET = 10_000;
 const MAX_PORT = 65_535;
@@ -44,9 +44,9 @@ export function rangeStarts(from: number, count: number): number[] {
 }
 
 /** Picks a range from a random number in [0, 1), so that concurrent test runs rarely compete for the same one. */
-export function startAnywhere(chance: number): number {
+export function startAnywhere(random: number): number {
   const ranges = (ANYWHERE.to - ANYWHERE.from) / NEXT_RANGE;
-  return ANYWHERE.from + Math.floor(chance * ranges) * NEXT_RANGE;
+  return ANYWHERE.from + Math.floor(random * ranges) * NEXT_RANGE;
 }
 
 /** Reserves all of the ports or none. Returns the unavailable ones. */
@@ -57,9 +57,9 @@ export async function choosePorts(from: number, count: number, take: TakePorts):
   const taken: number[] = [];
   for (const start of rangeStarts(from, count)) {
     const ports = portsFrom(start, count);
-    const inTheWay = await take(ports);
-    if (inTheWay.length === 0) return { ports, taken };
-    taken.push(...inTheWay);
+    const unavailable = await take(ports);
+    if (unavailable.length === 0) return { ports, taken };
+    taken.push(...unavailable);
   }
   throw new UserError(`Cannot find ${count} consecutive free ports starting at ${from}. Use another --port`);
 }
@@ -79,15 +79,15 @@ export async function takenOf(ports: readonly number[], isFree: (port: number) =
 export async function portIsFree(port: number): Promise<boolean> {
   if (!(await couldListen(port, LOCALHOST))) return false;
   if (!(await couldListen(port, '::1'))) return false;
-  return process.platform !== 'darwin' || !(await answers(port));
+  return process.platform !== 'darwin' || !(await acceptsConnections(port));
 }
 
-export function answers(port: number): Promise<boolean> {
+export function acceptsConnections(port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ host: LOCALHOST, port });
-    const done = (answer: boolean) => {
+    const done = (isAccepted: boolean) => {
       socket.destroy();
-      resolve(answer);
+      resolve(isAccepted);
     };
     socket.once('connect', () => done(true));
     socket.once('error', () => done(false));

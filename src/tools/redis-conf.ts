@@ -7,8 +7,8 @@
  */
 import { textOf } from '../node/config/file/text.js';
 import { splitArguments } from '../node/config/setting.js';
-import { HEAD_OF_OURS } from '../server/start/home.js';
-import { UserError } from './trouble.js';
+import { GENERATED_HEADER } from '../server/start/home.js';
+import { UserError } from './user-error.js';
 
 /** A directive name and the rest of its line, verbatim. */
 export type Setting = readonly [name: string, value: string];
@@ -23,7 +23,7 @@ const LOCAL_CLUSTER: readonly Setting[] = [
 ];
 
 export function newConfig(port: number, settings: readonly Setting[]): string {
-  return withSettings(`${HEAD_OF_OURS}\nport ${port}\n${LOCAL_CLUSTER.map(lineOf).join('')}`, settings);
+  return withSettings(`${GENERATED_HEADER}\nport ${port}\n${LOCAL_CLUSTER.map(lineOf).join('')}`, settings);
 }
 
 /** True if the node uses TLS, in which case it has no plaintext port. */
@@ -44,7 +44,7 @@ export function withPort(config: string, settings: readonly Setting[], port: num
 
 /** Quotes and escapes a value for redis.conf. */
 export function inQuotes(value: string): string {
-  return `"${value.replaceAll(/["\\]/g, (letter) => `\\${letter}`)}"`;
+  return `"${value.replaceAll(/["\\]/g, (char) => `\\${char}`)}"`;
 }
 
 /** Decodes a configuration file, whichever encoding the editor saved it in. */
@@ -58,9 +58,9 @@ export function configText(bytes: Uint8Array): string {
  */
 export function withSettings(config: string, settings: readonly Setting[]): string {
   const replaced = new Set(settings.map(([name]) => name));
-  const isOutdone = (line: string): boolean =>
+  const isReplaced = (line: string): boolean =>
     replaced.has(nameIn(line)) || (replaced.has('requirepass') && isOfDefault(line));
-  const kept = config.split('\n').filter((line) => !isOutdone(line));
+  const kept = config.split('\n').filter((line) => !isReplaced(line));
   while (kept.at(-1) === '') kept.pop();
   return `${kept.join('\n')}\n${settings.map(lineOf).join('')}`;
 }
@@ -78,7 +78,7 @@ const isOfDefault = (line: string): boolean => /^\s*user\s+default(\s|$)/i.test(
 /** Returns a plaintext password from the `user default` line, which takes precedence over `requirepass`. */
 function ownPassword(config: string): string | undefined {
   let passwords: string[] = [];
-  for (const rule of wordsOf(config.split('\n').find(isOfDefault) ?? '')) {
+  for (const rule of argsOf(config.split('\n').find(isOfDefault) ?? '')) {
     if (rule.startsWith('>')) passwords.push(rule.slice(1));
     else if (rule.startsWith('<')) passwords = passwords.filter((one) => one !== rule.slice(1));
     else if (/^(nopass|resetpass|reset)$/i.test(rule)) passwords = [];
@@ -97,14 +97,14 @@ export function valueIn(config: string, name: string): string | null {
     .split('\n')
     .filter((one) => nameIn(one) === name)
     .at(-1);
-  return line === undefined ? null : wordsOf(line).slice(1).join(' ');
+  return line === undefined ? null : argsOf(line).slice(1).join(' ');
 }
 
 /** Splits a line into arguments, removing the quotes and escapes that CONFIG REWRITE adds. */
-function wordsOf(line: string): string[] {
+function argsOf(line: string): string[] {
   const bytes = Buffer.from(line.trim()).toString('latin1');
-  const words = splitArguments(bytes) ?? bytes.split(/\s+/);
-  return words.map((word) => Buffer.from(word, 'latin1').toString());
+  const args = splitArguments(bytes) ?? bytes.split(/\s+/);
+  return args.map((word) => Buffer.from(word, 'latin1').toString());
 }
 
 /** Parses a `--config` argument such as `maxmemory=64mb`. The value goes into redis.conf verbatim, including quotes. */
@@ -114,11 +114,12 @@ export function parseSetting(text: string): Setting {
   if (!/^[a-z][a-z0-9-]*$/.test(name)) throw new UserError(`--config takes name=value, not "${text}"`);
   const value = text.slice(at + 1).trim();
   if (/[\r\n]/.test(value)) throw new UserError(`--config ${name} must not contain a line break`);
-  if (OURS.has(name)) throw new UserError(`--config ${name} is set by "sextet up" itself${OURS.get(name)}`);
+  if (MANAGED_DIRECTIVES.has(name))
+    throw new UserError(`--config ${name} is set by "sextet up" itself${MANAGED_DIRECTIVES.get(name)}`);
   return [name, value];
 }
 
-const OURS = new Map([
+const MANAGED_DIRECTIVES = new Map([
   ['port', ': use --port'],
   ['tls-port', ': use --tls'],
   ['dir', ': use --dir'],

@@ -20,7 +20,7 @@ import {
   type SlotRange,
 } from './plan.js';
 import { mergeViews, type NodeLine, uncoveredSlots, type View } from './topology.js';
-import { counted } from './trouble.js';
+import { counted } from './user-error.js';
 
 export interface Remaining {
   readonly epochs: readonly { readonly node: number; readonly epoch: number }[];
@@ -30,14 +30,14 @@ export interface Remaining {
 }
 
 /** `ports[i]` is the current port of the node with `views[i]`. */
-export function whatIsLeft(views: readonly View[], ports: readonly number[], shape: Shape): Remaining {
+export function remainingSteps(views: readonly View[], ports: readonly number[], shape: Shape): Remaining {
   const selves = views.map(selfOf);
   const free = uncoveredSlots(mergeViews(views));
-  const primaries = placesOfPrimaries(selves, shape, free);
+  const primaries = primaryIndexes(selves, shape, free);
   return {
     epochs: views.flatMap((view, node) => (isFresh(view) ? [{ node, epoch: node + 1 }] : [])),
-    slots: shareOut(free, primaries, primaryCountOf(shape)),
-    meetings: missingIntroductions(views, ports),
+    slots: assignSlots(free, primaries, primaryCountOf(shape)),
+    meetings: missingMeets(views, ports),
     follows: missingReplicas(selves, primaries, primaryCountOf(shape)),
   };
 }
@@ -62,12 +62,12 @@ function selfOf(view: View): NodeLine {
  * Returns the indexes of the primaries: the nodes that own slots and, while slots are unassigned, empty primaries up to
  * the planned count.
  */
-function placesOfPrimaries(selves: readonly NodeLine[], shape: Shape, free: readonly SlotRange[]): number[] {
+function primaryIndexes(selves: readonly NodeLine[], shape: Shape, free: readonly SlotRange[]): number[] {
   const planned = primaryCountOf(shape);
-  const places = selves.map((_, place) => place);
-  const owners = places.filter((place) => ownsSlots(selves[place]));
+  const indexes = selves.map((_, index) => index);
+  const owners = indexes.filter((index) => ownsSlots(selves[index]));
   if (free.length === 0) return owners;
-  const others = places.filter((place) => !owners.includes(place) && selves[place]?.role === 'primary');
+  const others = indexes.filter((index) => !owners.includes(index) && selves[index]?.role === 'primary');
   return [...owners, ...others.slice(0, Math.max(planned - owners.length, 0))].sort((a, b) => a - b);
 }
 
@@ -76,11 +76,11 @@ function ownsSlots(node: NodeLine | undefined): boolean {
 }
 
 /** Assigns free slots to their planned primary, or to the first primary if the planned node is not one. */
-function shareOut(free: readonly SlotRange[], primaries: readonly number[], planned: number): Remaining['slots'] {
+function assignSlots(free: readonly SlotRange[], primaries: readonly number[], planned: number): Remaining['slots'] {
   const shares = divideSlots(planned);
   const given = new Map<number, SlotRange[]>();
-  shares.forEach((share, place) => {
-    const node = primaries.includes(place) ? place : primaries[0];
+  shares.forEach((share, index) => {
+    const node = primaries.includes(index) ? index : primaries[0];
     const mine = free.flatMap((range) => overlap(range, share));
     if (node === undefined || mine.length === 0) return;
     given.set(node, [...(given.get(node) ?? []), ...mine]);
@@ -98,7 +98,7 @@ function overlap(a: SlotRange, b: SlotRange): SlotRange[] {
  * Returns the missing MEETs, one per pair, since the handshake works in both directions. The later node sends it,
  * because later nodes become replicas and must know their primaries first.
  */
-function missingIntroductions(views: readonly View[], ports: readonly number[]): Remaining['meetings'] {
+function missingMeets(views: readonly View[], ports: readonly number[]): Remaining['meetings'] {
   const meetings: { from: number; to: number }[] = [];
   for (let from = 1; from < views.length; from++) {
     for (let to = 0; to < from; to++) {
@@ -124,8 +124,8 @@ function missingReplicas(
   primaries: readonly number[],
   planned: number,
 ): Remaining['follows'] {
-  const replicaCount = new Map(primaries.map((place) => [place, 0]));
-  const add = (place: number) => replicaCount.set(place, (replicaCount.get(place) ?? 0) + 1);
+  const replicaCount = new Map(primaries.map((index) => [index, 0]));
+  const add = (index: number) => replicaCount.set(index, (replicaCount.get(index) ?? 0) + 1);
   for (const node of selves) {
     if (node.role === 'replica') add(selves.findIndex((one) => one.id === node.primaryId));
   }

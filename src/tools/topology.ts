@@ -55,9 +55,9 @@ export interface Topology {
   /** Empty if the cluster is healthy and all views agree. */
   readonly disputes: readonly Dispute[];
   /** Handshakes in progress between members, including members that already know each other. */
-  readonly introductions: readonly Dispute[];
+  readonly handshakes: readonly Dispute[];
   /** Nodes that appear in a view but whose own view is missing. */
-  readonly strangers: readonly NodeLine[];
+  readonly unqueried: readonly NodeLine[];
   readonly slotsCovered: number;
 }
 
@@ -85,18 +85,18 @@ function parseLine(line: string): NodeLine {
     primaryId: primary === '-' ? null : primary,
     configEpoch: Number(epoch),
     linked: link === 'connected',
-    slots: slots.filter((word) => !word.startsWith('[')).map(parseRange),
-    moves: slots.filter((word) => word.startsWith('[')).map(parseMove),
+    slots: slots.filter((token) => !token.startsWith('[')).map(parseRange),
+    moves: slots.filter((token) => token.startsWith('[')).map(parseMove),
   };
 }
 
-function parseMove(word: string): SlotMove {
-  const [slot = '', arrow, peerId = ''] = word.slice(1, -1).split('-');
+function parseMove(token: string): SlotMove {
+  const [slot = '', arrow, peerId = ''] = token.slice(1, -1).split('-');
   return { slot: Number(slot), way: arrow === '>' ? 'to' : 'from', peerId };
 }
 
-function parseRange(word: string): SlotRange {
-  const [from = '', to = from] = word.split('-');
+function parseRange(token: string): SlotRange {
+  const [from = '', to = from] = token.split('-');
   return { from: Number(from), to: Number(to) };
 }
 
@@ -109,16 +109,16 @@ export function mergeViews(views: readonly View[]): Topology {
   }
   const owned = [...members.values()].filter((node) => node.role === 'primary').flatMap((node) => node.slots);
   const disputes = views.flatMap((view) => disputesOf(view, members));
-  const strangers = new Map<string, NodeLine>();
+  const unqueried = new Map<string, NodeLine>();
   for (const line of views.flatMap((view) => [...view.lines.values()])) {
-    if (!members.has(line.id) && !line.flags.includes('handshake')) strangers.set(line.id, line);
+    if (!members.has(line.id) && !line.flags.includes('handshake')) unqueried.set(line.id, line);
   }
-  const introductions = views.flatMap((view) => introductionsOf(view, members));
-  return { members, disputes, introductions, strangers: [...strangers.values()], slotsCovered: countSlots(owned) };
+  const handshakes = views.flatMap((view) => handshakesOf(view, members));
+  return { members, disputes, handshakes, unqueried: [...unqueried.values()], slotsCovered: countSlots(owned) };
 }
 
 /** A node in handshake has a random id, so it is identified by its port. */
-function introductionsOf(view: View, members: ReadonlyMap<string, NodeLine>): Dispute[] {
+function handshakesOf(view: View, members: ReadonlyMap<string, NodeLine>): Dispute[] {
   const viewer = members.get(view.viewer);
   const met = [...view.lines.values()].filter(({ flags }) => flags.includes('handshake'));
   return met.flatMap(({ port }): Dispute[] => {
@@ -149,7 +149,7 @@ function differenceBetween(seen: NodeLine | undefined, self: NodeLine): Differen
 }
 
 // biome-ignore format: a table
-const WORDS: Record<Difference, string> = {
+const DESCRIPTIONS: Record<Difference, string> = {
   unknown:   'does not know',
   handshake: 'is still in a handshake with',
   failed:    'has a FAIL flag for',
@@ -160,7 +160,7 @@ const WORDS: Record<Difference, string> = {
 };
 
 export function describeDispute({ viewer, about, what }: Dispute): string {
-  return `${viewer.port} ${WORDS[what]} ${about.port}`;
+  return `${viewer.port} ${DESCRIPTIONS[what]} ${about.port}`;
 }
 
 function sameRanges(a: readonly SlotRange[], b: readonly SlotRange[]): boolean {

@@ -4,7 +4,7 @@
  * Polling intervals can be short: a poll costs a node a few hundred microseconds, whereas users notice 100 ms. A
  * timeout returns null so that the caller can report it with context.
  */
-export interface Patience {
+export interface PollOptions {
   readonly everyMs: number;
   readonly atMostMs: number;
 }
@@ -14,13 +14,13 @@ export function pause(ms: number): Promise<void> {
 }
 
 /** Calls `poll` until it returns a non-null value. Returns that value, or null on timeout. */
-export async function until<T>(look: () => Promise<T | null>, patience: Patience): Promise<T | null> {
-  const deadline = performance.now() + patience.atMostMs;
+export async function until<T>(poll: () => Promise<T | null>, options: PollOptions): Promise<T | null> {
+  const deadline = performance.now() + options.atMostMs;
   for (;;) {
-    const found = await look();
+    const found = await poll();
     if (found !== null) return found;
-    if (performance.now() + patience.everyMs > deadline) return null;
-    await pause(patience.everyMs);
+    if (performance.now() + options.everyMs > deadline) return null;
+    await pause(options.everyMs);
   }
 }
 

@@ -10,7 +10,7 @@ import { parseOptions } from '../../src/cli/command-line.js';
 import { UsageError } from '../../src/cli/subcommand.js';
 import { Terminal } from '../../src/cli/terminal.js';
 import { AofFile, type Request } from '../../src/tools/aof-file.js';
-import { UserError } from '../../src/tools/trouble.js';
+import { UserError } from '../../src/tools/user-error.js';
 import type { AofErrorReason } from '../../src/persistence/aof/aof-reader.js';
 import { aof } from '../persistence/aof/files.js';
 import { handMade } from '../persistence/files.js';
@@ -119,7 +119,7 @@ describe('a single file', () => {
     };
     const file = new AofFile(path, 0, { command, annotation: () => {} });
     while (file.step());
-    expect([seen, file.bytes, file.soundUpTo, file.damage]).toEqual([
+    expect([seen, file.bytes, file.validUpTo, file.damage]).toEqual([
       ['SELECT', 'SET'],
       VALID.length,
       VALID.length,

@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parseOptions } from '../../src/cli/command-line.js';
 import { doctorCommand, runDoctor } from '../../src/cli/doctor.js';
-import { ClusterFolder } from '../../src/tools/folder.js';
-import { closeServers, serve } from '../tools/little-server.js';
+import { ClusterDirectory } from '../../src/tools/cluster-directory.js';
+import { closeServers, serve } from '../tools/mock-server.js';
 import { Terminal } from '../../src/cli/terminal.js';
 import { FakeStream } from './fake-stream.js';
 
@@ -36,11 +36,11 @@ test.each([
 test('doctor reports a stopped cluster and the command that restarts it', async () => {
   const { port } = await serve(() => null);
   closeServers();
-  const clusterDir = new ClusterFolder(mkdtempSync(join(tmpdir(), 'sextet-down-')));
+  const clusterDir = new ClusterDirectory(mkdtempSync(join(tmpdir(), 'sextet-down-')));
   clusterDir.prepare({ replicas: 0, members: [{ name: 'node-1', port }] }, [['requirepass', 'secret']]);
   const stdout = new FakeStream(false);
   expect(await doctorOn(stdout, {}, clusterDir.path)).toBe(1);
-  expect(stdout.text).toContain(`the cluster in ${clusterDir.shown} is down: its node is not running`);
+  expect(stdout.text).toContain(`the cluster in ${clusterDir.displayPath} is down: its node is not running`);
   expect(stdout.text).toMatch(/fix: run ".* up --dir .*" to restart it with its data/);
   expect(stdout.text).not.toContain('secret');
   rmSync(clusterDir.path, { recursive: true });

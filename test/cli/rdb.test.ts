@@ -10,7 +10,7 @@ import { checkRdbCommand } from '../../src/cli/rdb/check-rdb.js';
 import { scanFile } from '../../src/cli/file-scan.js';
 import { rdbCommand, runRdb } from '../../src/cli/rdb/rdb.js';
 import { Terminal } from '../../src/cli/terminal.js';
-import { UserError } from '../../src/tools/trouble.js';
+import { UserError } from '../../src/tools/user-error.js';
 import { goldenFile, handMade } from '../persistence/files.js';
 import { ClosedPipe, FakeStream } from './fake-stream.js';
 

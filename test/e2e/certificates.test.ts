@@ -20,12 +20,12 @@ const CLIENTS = 100;
 const DAYS = 2;
 const authority = makeAuthority('cluster', Date.now(), DAYS);
 
-let folder = '';
+let dir = '';
 let six: SixProcesses;
 const open: Connection[] = [];
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'sextet-renewed-'));
+  dir = mkdtempSync(join(tmpdir(), 'sextet-renewed-'));
   writeFileSync(file('ca.crt'), authority.certificate);
   layCertificate('first');
   six = await startSixProcesses(
@@ -41,10 +41,10 @@ beforeAll(async () => {
 afterAll(async () => {
   for (const connection of open) connection.close();
   await six.stop();
-  rmSync(folder, { recursive: true });
+  rmSync(dir, { recursive: true });
 });
 
-const file = (name: string): string => join(folder, name);
+const file = (name: string): string => join(dir, name);
 
 /** Writes a new certificate and key under this name and returns the fingerprint. */
 function layCertificate(name: string): string {
@@ -87,7 +87,7 @@ class Counter {
   /** Checks that every request gets a reply and executes exactly once. */
   async countUntil(isOver: () => boolean): Promise<void> {
     do {
-      expect(await this.connection.order('INCR', this.key)).toBe(++this.count);
+      expect(await this.connection.call('INCR', this.key)).toBe(++this.count);
       expect(await this.connection.text('GET', this.key)).toBe(String(this.count));
     } while (!isOver());
   }
@@ -95,7 +95,7 @@ class Counter {
 
 /** Returns a node's outbound bus links created before `beforeMs`, and its sync counters. */
 async function tiesOf(node: Connection, beforeMs: number): Promise<string[]> {
-  const links = (await node.order('CLUSTER', 'LINKS')) as Reply[][];
+  const links = (await node.call('CLUSTER', 'LINKS')) as Reply[][];
   const old = links.filter(([, direction, , , , createdMs]) => `${direction}` === 'to' && Number(createdMs) < beforeMs);
   const stats = await node.text('INFO', 'stats');
   return [...old.map(([, , , id]) => `${id}`).sort(), ...(stats.match(/^sync_.*\d/gm) ?? [])];

@@ -87,25 +87,25 @@ describe('big values', () => {
 describe('clients that misbehave', () => {
   test('100 clients that never read do not block other clients', async () => {
     await connect().call('SET', 'page', 'p'.repeat(60_000));
-    const deaf = Array.from({ length: 100 }, () => connect());
-    for (const client of deaf) client.socket.pause();
-    for (const client of deaf) void client.write('GET page\r\n'.repeat(50));
+    const nonReading = Array.from({ length: 100 }, () => connect());
+    for (const client of nonReading) client.socket.pause();
+    for (const client of nonReading) void client.write('GET page\r\n'.repeat(50));
     const other = connect();
     for (let i = 0; i < 200; i++) expect(await other.call('INCR', 'counter')).toBe(i + 1);
-    for (const client of deaf) client.close();
+    for (const client of nonReading) client.close();
     expect(await isAlive()).toBe(true);
   });
 
   test('a client that disconnects in any state is cleaned up without a crash', async () => {
     // biome-ignore format: a list
-    const moments = [
+    const inputs = [
       '', '*', '*2\r\n$4\r\nECHO\r\n$1000000\r\nabc', 'PING\r\n', 'GET page\r\n'.repeat(300), 'MULTI\r\nSET a b\r\n',
       'WATCH a\r\nMULTI\r\n', 'CLIENT REPLY OFF\r\nPING\r\n', 'MONITOR\r\n', 'QUIT\r\n', 'POST /\r\n', '*x\r\n',
     ];
     for (const ending of ['close', 'reset', 'end'] as const)
-      for (const moment of moments) {
+      for (const input of inputs) {
         const client = connect();
-        if (moment !== '') await client.write(moment);
+        if (input !== '') await client.write(input);
         if (ending === 'reset') client.socket.resetAndDestroy();
         else if (ending === 'end') client.socket.end();
         else client.close();
@@ -147,8 +147,8 @@ describe('listeners and client limits', () => {
     const limited = ['sh', '-c', 'ulimit -n 40; exec "$@"', 'sh', process.execPath, SEXTET_SERVER, '{conf}'];
     const small = await startServer({ command: limited });
     const all = Array.from({ length: 12 }, () => connect({ port: small.port }));
-    const heard = await Promise.all(all.map(async (client) => String(await client.callRaw('PING')).charAt(0)));
-    expect(heard.sort()).toEqual([...Array(8).fill('+'), ...Array(4).fill('-')]);
+    const received = await Promise.all(all.map(async (client) => String(await client.callRaw('PING')).charAt(0)));
+    expect(received.sort()).toEqual([...Array(8).fill('+'), ...Array(4).fill('-')]);
     expect(small.log()).toContain('# Current maximum open files is 40. maxclients has been reduced to 8 to compensate');
     for (const client of all) client.close();
     const last = await until(async () => {

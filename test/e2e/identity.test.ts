@@ -15,21 +15,21 @@ const READY = 'Ready to accept connections';
 const REDIS = 'redis-server';
 const hasRedis = spawnSync(REDIS, ['--version']).status === 0;
 const asRedis = (ownPort: number): string[] =>
-  `--port ${ownPort} --cluster-enabled yes --cluster-port ${busPort} --bind 127.0.0.1 --dir ${folder}`.split(' ');
+  `--port ${ownPort} --cluster-enabled yes --cluster-port ${busPort} --bind 127.0.0.1 --dir ${dir}`.split(' ');
 
-let folder = '';
+let dir = '';
 let port = 0;
 let busPort = 0;
 const running = new Set<ChildProcess>();
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'sextet-identity-'));
+  dir = mkdtempSync(join(tmpdir(), 'sextet-identity-'));
   [port, busPort] = [await freePort(), await freePort()];
 });
 
 afterAll(() => {
   for (const child of running) child.kill('SIGKILL');
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(dir, { recursive: true, force: true });
 });
 
 interface Started {
@@ -41,7 +41,7 @@ interface Started {
 /** Starts a node in the test directory. Resolves when it is ready or has exited. */
 function start(...more: readonly string[]): Promise<Started> {
   const args = ['--port', String(port), '--cluster-enabled', 'yes', '--cluster-port', String(busPort)];
-  const child = spawn(process.execPath, [BIN, ...args, '--bind', '127.0.0.1', '--dir', folder, ...more], {
+  const child = spawn(process.execPath, [BIN, ...args, '--bind', '127.0.0.1', '--dir', dir, ...more], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   running.add(child);
@@ -100,7 +100,7 @@ test('startup fails if the directory of cluster-config-file does not exist', asy
 });
 
 test('a corrupt nodes.conf aborts startup and is not modified', async () => {
-  const path = join(folder, 'nodes.conf');
+  const path = join(dir, 'nodes.conf');
   const damaged = readFileSync(path, 'latin1').slice(0, 50);
   writeFileSync(path, damaged);
   const { code, log } = await start();

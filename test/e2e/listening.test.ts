@@ -14,13 +14,13 @@ const BACKLOG = 511;
 const NOT_OURS = '192.0.2.1';
 
 const open: Server[] = [];
-const folder = mkdtempSync(join(tmpdir(), 'sextet-listening-'));
+const dir = mkdtempSync(join(tmpdir(), 'sextet-listening-'));
 
 afterEach(async () => {
   await Promise.all(open.splice(0).map((server) => new Promise((resolve) => server.close(resolve))));
 });
 
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
 interface Outcome {
   readonly listening: Listening;
@@ -96,26 +96,26 @@ describe.skipIf(process.platform === 'win32')('a Unix socket', () => {
   test('gets the mode of unixsocketperm and leaves the umask unchanged', async () => {
     const before = umask();
     for (const rights of [0o700, 0o660, 0o777]) {
-      const path = join(folder, `s${rights}`);
+      const path = join(dir, `s${rights}`);
       expect((await listenToPath(path, rights)).ok).toBe(true);
       expect([rightsOf(path), umask()]).toEqual([rights, before]);
     }
   });
 
   test('gets the default mode if unixsocketperm is 0', async () => {
-    const path = join(folder, 'usual');
+    const path = join(dir, 'usual');
     await listenToPath(path, 0);
     expect(rightsOf(path)).toBe(0o777 & ~umask());
   });
 
   test('replaces a stale file', async () => {
-    const path = join(folder, 'left');
+    const path = join(dir, 'left');
     writeFileSync(path, '');
     expect((await listenToPath(path, 0)).ok).toBe(true);
   });
 
   test('fails if its directory does not exist', async () => {
-    expect(await listenToPath(join(folder, 'none', 's'), 0)).toEqual({
+    expect(await listenToPath(join(dir, 'none', 's'), 0)).toEqual({
       ok: false,
       line: 'Failed opening Unix socket: bind: No such file or directory',
     });
@@ -124,7 +124,7 @@ describe.skipIf(process.platform === 'win32')('a Unix socket', () => {
   test.runIf(process.platform === 'linux')(
     'rejects a path of 108 bytes or more, which would be truncated',
     async () => {
-      const pathOf = (length: number): string => join(folder, 'p'.repeat(length - folder.length - 1));
+      const pathOf = (length: number): string => join(dir, 'p'.repeat(length - dir.length - 1));
       expect((await listenToPath(pathOf(107), 0o700)).ok).toBe(true);
       expect(await listenToPath(pathOf(108), 0o700)).toEqual({
         ok: false,
@@ -134,7 +134,7 @@ describe.skipIf(process.platform === 'win32')('a Unix socket', () => {
   );
 
   test('does not replace a directory', async () => {
-    const path = join(folder, 'folder');
+    const path = join(dir, 'folder');
     mkdirSync(path);
     expect(await listenToPath(path, 0)).toEqual({
       ok: false,

@@ -34,8 +34,8 @@ test('log lines have the Redis format', async () => {
 test.skipIf(process.platform === 'win32')(
   'a server with only a Unix socket logs only the socket ready message',
   async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'sextet-log-'));
-    const path = join(folder, 's');
+    const dir = mkdtempSync(join(tmpdir(), 'sextet-log-'));
+    const path = join(dir, 's');
     const server = spawn(process.execPath, [BIN, '--port', '0', '--save', '', '--unixsocket', path]);
     let log = '';
     server.stdout.on('data', (bytes: Buffer) => {
@@ -43,37 +43,37 @@ test.skipIf(process.platform === 'win32')(
       if (log.includes(`${path}\n`)) server.kill();
     });
     await once(server, 'close');
-    rmSync(folder, { recursive: true });
+    rmSync(dir, { recursive: true });
     expect(log).toMatch(new RegExp(`^\\d+:M .* \\* The server is now ready to accept connections at ${path}$`, 'm'));
     expect(log).not.toContain(READY);
   },
 );
 
 test.skipIf(process.platform === 'win32')('syslog receives the ident, pid, facility and priority', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'sextet-log-'));
-  writeFileSync(join(folder, 'logger'), `#!/bin/sh\necho "$@" > ${folder}/heard\ncat >> ${folder}/heard\n`, {
+  const dir = mkdtempSync(join(tmpdir(), 'sextet-log-'));
+  writeFileSync(join(dir, 'logger'), `#!/bin/sh\necho "$@" > ${dir}/heard\ncat >> ${dir}/heard\n`, {
     mode: 0o755,
   });
-  const options = ['--port', '0', '--unixsocket', join(folder, 's'), '--save', '', '--syslog-enabled', 'yes'];
-  const env = { ...process.env, PATH: `${folder}:${process.env.PATH}` };
+  const options = ['--port', '0', '--unixsocket', join(dir, 's'), '--save', '', '--syslog-enabled', 'yes'];
+  const env = { ...process.env, PATH: `${dir}:${process.env.PATH}` };
   const server = spawn(process.execPath, [BIN, ...options, '--syslog-ident', 'foo', '--syslog-facility', 'local3'], {
     env,
   });
   server.stdout.on('data', (bytes: Buffer) => void (bytes.includes('now ready') && server.kill()));
   await once(server, 'close');
-  const heard = (): string[] => readFileSync(join(folder, 'heard'), 'utf8').split('\n');
-  await vi.waitFor(() => expect(heard()).toContain('<156>Redis is now ready to exit, bye bye...'));
-  expect(heard()[0]).toBe(`--prio-prefix --tag foo --id=${server.pid}`);
-  expect(heard()).toContain(`<157>The server is now ready to accept connections at ${join(folder, 's')}`);
-  rmSync(folder, { recursive: true });
+  const received = (): string[] => readFileSync(join(dir, 'heard'), 'utf8').split('\n');
+  await vi.waitFor(() => expect(received()).toContain('<156>Redis is now ready to exit, bye bye...'));
+  expect(received()[0]).toBe(`--prio-prefix --tag foo --id=${server.pid}`);
+  expect(received()).toContain(`<157>The server is now ready to accept connections at ${join(dir, 's')}`);
+  rmSync(dir, { recursive: true });
 });
 
 test.skipIf(process.platform !== 'linux')(
   'a long process title is truncated to the space of the original command line',
   async () => {
     const port = await freePort();
-    const folder = mkdtempSync(join(tmpdir(), 'sextet-log-'));
-    const conf = join(folder, 'redis.conf');
+    const dir = mkdtempSync(join(tmpdir(), 'sextet-log-'));
+    const conf = join(dir, 'redis.conf');
     writeFileSync(conf, `port ${port}\nproc-title-template "{title} {port} ${'x'.repeat(300)}"\n`);
     const server = spawn(process.execPath, [BIN, conf, '--save', '']);
     let log = '';
@@ -83,7 +83,7 @@ test.skipIf(process.platform !== 'linux')(
     const shown = readFileSync(`/proc/${server.pid}/cmdline`, 'latin1').replaceAll('\0', '');
     server.kill();
     await once(server, 'close');
-    rmSync(folder, { recursive: true });
+    rmSync(dir, { recursive: true });
     expect(shown).toMatch(new RegExp(`^sextet-server ${port} x{1,299}$`));
   },
 );
@@ -143,22 +143,22 @@ test('an error in a configuration from stdin quotes the line byte for byte', () 
 });
 
 describe('unwritable output', () => {
-  const TOOLBOX = join(import.meta.dirname, '../../bin/sextet.js');
+  const CLI = join(import.meta.dirname, '../../bin/sextet.js');
 
   /** Runs a program with the read end of its stdout already closed. */
   async function unread(...call: string[]): Promise<unknown> {
     const one = spawn(process.execPath, call);
     one.stdout.destroy();
-    let complaint = '';
-    one.stderr.on('data', (bytes: Buffer) => (complaint += bytes.toString()));
+    let errorOutput = '';
+    one.stderr.on('data', (bytes: Buffer) => (errorOutput += bytes.toString()));
     const [code] = await once(one, 'close');
-    return { code, complaint };
+    return { code, complaint: errorOutput };
   }
 
   test.each([
     ['sextet-server --version', [BIN, '--version']],
-    ['sextet --help', [TOOLBOX, '--help']],
-    ['sextet up --help', [TOOLBOX, 'up', '--help']],
+    ['sextet --help', [CLI, '--help']],
+    ['sextet up --help', [CLI, 'up', '--help']],
   ])('%s exits cleanly if stdout is closed', async (_, call) =>
     expect(await unread(...call)).toEqual({ code: 0, complaint: '' }),
   );
@@ -186,9 +186,9 @@ describe('unwritable output', () => {
   const hasScript = process.platform === 'linux' && spawnSync('script', ['--version']).status === 0;
   test.runIf(hasScript)('a server survives the loss of its terminal and later exits with 0', async () => {
     const port = await freePort();
-    const folder = mkdtempSync(join(tmpdir(), 'sextet-log-'));
+    const dir = mkdtempSync(join(tmpdir(), 'sextet-log-'));
     const server = `${process.execPath} ${BIN} --port ${port} --bind 127.0.0.1 --save ''`;
-    const terminal = spawn('script', ['-qc', `trap '' HUP; ${server}; echo $? > ${folder}/code`, '/dev/null']);
+    const terminal = spawn('script', ['-qc', `trap '' HUP; ${server}; echo $? > ${dir}/code`, '/dev/null']);
     const redis = new Redis(port, '127.0.0.1');
     redis.on('error', () => {}); // before startup and after shutdown
     await redis.ping();
@@ -196,8 +196,8 @@ describe('unwritable output', () => {
     await once(terminal, 'close');
     for (let i = 0; i < 3; i++) expect(await redis.replicaof('127.0.0.1', '1')).toContain('OK');
     redis.shutdown('NOSAVE').catch(() => {}); // SHUTDOWN has no reply
-    await vi.waitFor(() => expect(readFileSync(join(folder, 'code'), 'utf8')).toBe('0\n'), 20_000);
+    await vi.waitFor(() => expect(readFileSync(join(dir, 'code'), 'utf8')).toBe('0\n'), 20_000);
     redis.disconnect();
-    rmSync(folder, { recursive: true });
+    rmSync(dir, { recursive: true });
   });
 });

@@ -24,9 +24,9 @@ const ORDERS = seeds(3);
 const KEYS_AT_FIRST = 400;
 /** The number of writes acknowledged before each stop. More are still in flight. */
 const KEYS_EACH_TIME = 100;
-const ON_THEIR_WAY = 20;
+const IN_FLIGHT = 20;
 /** A restarted cluster needs two seconds before it serves requests, and longer under load. */
-const PATIENCE = { everyMs: 20, atMostMs: 30_000 };
+const POLLING = { everyMs: 20, atMostMs: 30_000 };
 
 let six: SixProcesses;
 let running: readonly NodeProcess[] = [];
@@ -52,7 +52,7 @@ afterAll(async () => {
 });
 
 function killAll(): void {
-  for (const { pid, ending } of running) if (pid > 0 && ending() === null) sendSignal(pid, 'SIGKILL');
+  for (const { pid, exitStatus } of running) if (pid > 0 && exitStatus() === null) sendSignal(pid, 'SIGKILL');
 }
 
 /** Opens a cluster client that abandons pending commands when it is closed. */
@@ -65,7 +65,7 @@ function openReader(): Cluster {
 /** Writes until `count` more keys are acknowledged. */
 async function write(writer: Cluster, count: number): Promise<void> {
   const enough = acknowledged.size + count;
-  while (acknowledged.size < enough) await Promise.all(Array.from({ length: ON_THEIR_WAY }, () => writeOne(writer)));
+  while (acknowledged.size < enough) await Promise.all(Array.from({ length: IN_FLIGHT }, () => writeOne(writer)));
 }
 
 async function writeOne(writer: Cluster): Promise<void> {
@@ -74,14 +74,14 @@ async function writeOne(writer: Cluster): Promise<void> {
 }
 
 /** Keeps writing while `end` stops the nodes. */
-async function endAmidWrites(end: () => Promise<void>): Promise<void> {
+async function stopDuringWrites(end: () => Promise<void>): Promise<void> {
   const writer = openReader();
   await write(writer, KEYS_EACH_TIME);
   let goesOn = true;
   const goOn = async (): Promise<void> => {
     while (goesOn) await writeOne(writer);
   };
-  for (let i = 0; i < ON_THEIR_WAY; i++) goOn().catch(() => {}); // unacknowledged; some never settle
+  for (let i = 0; i < IN_FLIGHT; i++) goOn().catch(() => {}); // unacknowledged; some never settle
   await end();
   await Promise.all(running.map(({ ended }) => ended));
   goesOn = false;
@@ -89,12 +89,12 @@ async function endAmidWrites(end: () => Promise<void>): Promise<void> {
 }
 
 /** Starts the nodes one at a time, waiting until each is ready. */
-async function comeBack(order: readonly NodeProcess[]): Promise<ManagedNode[]> {
+async function restart(order: readonly NodeProcess[]): Promise<ManagedNode[]> {
   const server = serverCommand(ROOT, {});
   const nodes: ManagedNode[] = [];
   running = [];
   for (const { member } of order) {
-    const node = startNode(six.cluster.folder, member, server);
+    const node = startNode(six.cluster.dir, member, server);
     running = [...running, node];
     nodes.push({ ...member, connection: await whenReady(node, null) });
   }
@@ -110,7 +110,7 @@ async function settled(nodes: readonly ManagedNode[]): Promise<Topology> {
     const down = links.filter((info) => fieldOf(info, 'master_link_status') === 'down').length;
     open = down > 0 ? [...verdict.open, `${down} replication links are down`] : verdict.open;
     return open.length === 0 ? verdict.topology : null;
-  }, PATIENCE);
+  }, POLLING);
   if (found === null) throw new Error(`The cluster did not recover: ${open.join(', ')}`);
   return found;
 }
@@ -148,12 +148,12 @@ async function missing(): Promise<string[]> {
 }
 
 async function expectAllIsThere(order: readonly NodeProcess[]): Promise<Topology> {
-  const nodes = await comeBack(order);
+  const nodes = await restart(order);
   try {
     const topology = await settled(nodes);
     lastSeen = topology;
     expect(topology.slotsCovered).toBe(16_384);
-    expect(topology.strangers).toEqual([]);
+    expect(topology.unqueried).toEqual([]);
     expect(shardsOf(topology)).toEqual(shardsOf(six.cluster.topology));
     expect(await missing()).toEqual([]);
     return topology;
@@ -174,23 +174,23 @@ async function syncEachWrite(nodes: readonly NodeProcess[]): Promise<void> {
 }
 
 test.each(ORDERS)('SHUTDOWN of all nodes during writes loses no acknowledged key (seed %i)', async (seed) => {
-  const dice = new Random(seed);
-  const order = dice.shuffle(running);
-  await endAmidWrites(async () => {
+  const random = new Random(seed);
+  const order = random.shuffle(running);
+  await stopDuringWrites(async () => {
     await Promise.all((await openAll(order)).map(shutDown));
   });
-  await expectAllIsThere(dice.shuffle(running));
+  await expectAllIsThere(random.shuffle(running));
 });
 
 test.each(ORDERS)(
   'SIGKILL of all nodes during writes loses no acknowledged key and causes no failover (seed %i)',
   async (seed) => {
-    const dice = new Random(seed);
+    const random = new Random(seed);
     const before = rolesOf(lastSeen);
     await syncEachWrite(running);
-    await endAmidWrites(async () => {
-      for (const { pid } of dice.shuffle(running)) sendSignal(pid, 'SIGKILL');
+    await stopDuringWrites(async () => {
+      for (const { pid } of random.shuffle(running)) sendSignal(pid, 'SIGKILL');
     });
-    expect(rolesOf(await expectAllIsThere(dice.shuffle(running)))).toEqual(before);
+    expect(rolesOf(await expectAllIsThere(random.shuffle(running)))).toEqual(before);
   },
 );

@@ -13,7 +13,7 @@ const hasRedis = spawnSync(REDIS, ['--version']).status === 0;
 const CHILDREN = (pid: number): string => `/proc/${pid}/task/${pid}/children`;
 const isLinux = process.platform === 'linux';
 
-const folder = mkdtempSync(join(tmpdir(), 'sextet-saving-'));
+const dir = mkdtempSync(join(tmpdir(), 'sextet-saving-'));
 let server: Server | null = null;
 
 /** Starts a server in the directory shared by these tests. */
@@ -21,7 +21,7 @@ async function begin(kind: 'ours' | 'real' = 'ours'): Promise<Server> {
   server = await startServer({
     kind,
     config: { 'enable-debug-command': 'yes', loglevel: 'notice' },
-    args: ['--dir', folder],
+    args: ['--dir', dir],
   });
   return server;
 }
@@ -32,7 +32,7 @@ async function killed(one: Server): Promise<void> {
 }
 
 /** Sends an inline command and returns the trimmed raw reply. */
-async function say(port: number, line: string): Promise<string> {
+async function send(port: number, line: string): Promise<string> {
   const client = new Client(port);
   const reply = await client.inline(line);
   client.close();
@@ -48,25 +48,25 @@ async function fill(port: number): Promise<string> {
     'SADD s x 1',
     'SET e v EX 1000',
   ])
-    await say(port, line);
-  return say(port, 'DEBUG DIGEST');
+    await send(port, line);
+  return send(port, 'DEBUG DIGEST');
 }
 
 afterAll(async () => {
   await server?.stop();
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(dir, { recursive: true, force: true });
 });
 
 test('SAVE survives a kill and leaves no temporary files', async () => {
   const first = await begin();
   const digest = await fill(first.port);
-  expect(await say(first.port, 'SAVE')).toBe('+OK');
-  await say(first.port, 'SET behind 1');
+  expect(await send(first.port, 'SAVE')).toBe('+OK');
+  await send(first.port, 'SET behind 1');
   await killed(first);
   const second = await begin();
-  expect(await say(second.port, 'DEBUG DIGEST')).toBe(digest);
+  expect(await send(second.port, 'DEBUG DIGEST')).toBe(digest);
   expect(second.log()).toMatch(/Done loading RDB, keys loaded: 1005, keys expired: 0\.\n.*DB loaded from disk: /s);
-  expect(readdirSync(folder)).toEqual(['dump.rdb']);
+  expect(readdirSync(dir)).toEqual(['dump.rdb']);
 });
 
 test.runIf(isLinux)('BGSAVE fails if its child process is killed', async () => {
@@ -74,26 +74,26 @@ test.runIf(isLinux)('BGSAVE fails if its child process is killed', async () => {
   const pid = one.process.pid ?? 0;
   const children = (): string => readFileSync(CHILDREN(pid), 'utf8').trim();
   expect(children()).toBe('');
-  await say(one.port, 'CONFIG SET rdb-key-save-delay 1000000');
-  await say(one.port, 'BGSAVE');
+  await send(one.port, 'CONFIG SET rdb-key-save-delay 1000000');
+  await send(one.port, 'BGSAVE');
   await until(() => children() !== '');
-  expect(readdirSync(folder).sort()).toEqual(['dump.rdb', `temp-${children()}.rdb`]);
+  expect(readdirSync(dir).sort()).toEqual(['dump.rdb', `temp-${children()}.rdb`]);
   process.kill(Number(children()), 'SIGKILL');
-  await until(async () => (await say(one.port, 'INFO persistence')).includes('rdb_last_bgsave_status:err'));
+  await until(async () => (await send(one.port, 'INFO persistence')).includes('rdb_last_bgsave_status:err'));
   expect(children()).toBe('');
-  expect(readdirSync(folder)).toEqual(['dump.rdb']);
+  expect(readdirSync(dir)).toEqual(['dump.rdb']);
   expect(one.log()).toContain('Background saving terminated by signal 9');
 });
 
 test.runIf(isLinux)('the BGSAVE child exits when the server is killed', async () => {
   const one = server ?? (await begin());
   const pid = one.process.pid ?? 0;
-  await say(one.port, 'BGSAVE');
+  await send(one.port, 'BGSAVE');
   await until(() => readFileSync(CHILDREN(pid), 'utf8').trim() !== '');
   const child = Number(readFileSync(CHILDREN(pid), 'utf8'));
   await killed(one);
   await until(() => !isThere(child));
-  for (const name of readdirSync(folder)) if (name.startsWith('temp-')) rmSync(join(folder, name));
+  for (const name of readdirSync(dir)) if (name.startsWith('temp-')) rmSync(join(dir, name));
 });
 
 const hasPendingSignal = (pid: number): boolean => !/^ShdPnd:\s+0+$/m.test(readFileSync(`/proc/${pid}/status`, 'utf8'));
@@ -102,7 +102,7 @@ const hasPendingSignal = (pid: number): boolean => !/^ShdPnd:\s+0+$/m.test(readF
 test.runIf(isLinux)('two SIGINTs during SAVE are handled only after the save completes', async () => {
   const one = await startServer({ config: { 'rdb-key-save-delay': 300_000, loglevel: 'notice' } });
   try {
-    for (const key of ['a', 'b', 'c']) await say(one.port, `SET ${key} 1`);
+    for (const key of ['a', 'b', 'c']) await send(one.port, `SET ${key} 1`);
     const ended = new Promise((resolve) => one.process.once('exit', resolve));
     const client = new Client(one.port);
     await client.write('SAVE\r\n');
@@ -132,19 +132,19 @@ function isThere(pid: number): boolean {
 
 test.runIf(hasRedis)('redis-server and sextet load each other’s RDB files', async () => {
   const ours = server ?? (await begin());
-  await say(ours.port, 'CONFIG SET rdb-key-save-delay 0');
-  await say(ours.port, 'RPUSH more 1 2 3');
-  await say(ours.port, 'BGSAVE');
-  await until(async () => (await say(ours.port, 'INFO persistence')).includes('rdb_bgsave_in_progress:0'));
-  const digest = await say(ours.port, 'DEBUG DIGEST');
+  await send(ours.port, 'CONFIG SET rdb-key-save-delay 0');
+  await send(ours.port, 'RPUSH more 1 2 3');
+  await send(ours.port, 'BGSAVE');
+  await until(async () => (await send(ours.port, 'INFO persistence')).includes('rdb_bgsave_in_progress:0'));
+  const digest = await send(ours.port, 'DEBUG DIGEST');
   await killed(ours);
   const theirs = await begin('real');
   const { port } = theirs;
-  expect(await say(port, 'DEBUG DIGEST')).toBe(digest);
-  await say(port, 'SET theirs 1');
-  await say(port, 'SAVE');
-  const changed = await say(port, 'DEBUG DIGEST');
+  expect(await send(port, 'DEBUG DIGEST')).toBe(digest);
+  await send(port, 'SET theirs 1');
+  await send(port, 'SAVE');
+  const changed = await send(port, 'DEBUG DIGEST');
   await killed(theirs);
   const again = await begin();
-  expect(await say(again.port, 'DEBUG DIGEST')).toBe(changed);
+  expect(await send(again.port, 'DEBUG DIGEST')).toBe(changed);
 });

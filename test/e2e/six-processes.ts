@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { bringUp, type RunningCluster } from '../../src/tools/cluster.js';
-import { ClusterFolder } from '../../src/tools/folder.js';
+import { startCluster, type RunningCluster } from '../../src/tools/cluster.js';
+import { ClusterDirectory } from '../../src/tools/cluster-directory.js';
 import { serverCommand } from '../../src/tools/launch.js';
 import { startAnywhere } from '../../src/tools/ports.js';
 import type { Setting } from '../../src/tools/redis-conf.js';
@@ -21,10 +21,10 @@ export interface SixProcesses {
 /** `settings` are added to the redis.conf that `sextet up` writes. */
 export async function startSixProcesses(...settings: readonly Setting[]): Promise<SixProcesses> {
   const tempDir = mkdtempSync(join(tmpdir(), 'sextet-six-'));
-  const dir = new ClusterFolder(join(tempDir, 'data'));
+  const dir = new ClusterDirectory(join(tempDir, 'data'));
   const server = serverCommand(ROOT, {});
   const options = { nodes: 6, replicas: 1, port: startAnywhere(Math.random()), settings, server };
-  const cluster = await bringUp(dir, options, QUIET, new AbortController().signal);
+  const cluster = await startCluster(dir, options, QUIET, new AbortController().signal);
   return {
     cluster,
     ports: cluster.processes.map(({ member }) => member.port),

@@ -5,21 +5,21 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Arrivals } from '../../src/server/net/arrivals.js';
 import { KeepAlive } from '../../src/server/net/keep-alive.js';
-import type { Reception } from '../../src/server/net/connection.js';
+import type { ConnectionHandlers } from '../../src/server/net/connection.js';
 import { createServer } from '../../src/server/net/sockets.js';
 
 const NO_END_MS = 1e9;
 
 describe('deferred input', () => {
   const shared = Buffer.alloc(64 * 1024);
-  let told: string[];
+  let calls: string[];
 
   beforeEach(() => {
-    told = [];
+    calls = [];
   });
 
   function sender(name: string): { received(length: number): void } {
-    return { received: (length) => told.push(`${name}: ${shared.toString('latin1', 0, length)}`) };
+    return { received: (length) => calls.push(`${name}: ${shared.toString('latin1', 0, length)}`) };
   }
 
   function sends(arrivals: Arrivals, who: { received(length: number): void }, text: string): void {
@@ -29,7 +29,7 @@ describe('deferred input', () => {
   test('input is delivered immediately if no connection was accepted', () => {
     const arrivals = new Arrivals(shared, NO_END_MS);
     sends(arrivals, sender('a'), 'PING');
-    expect(told).toEqual(['a: PING']);
+    expect(calls).toEqual(['a: PING']);
   });
 
   test('input is deferred during a burst and delivered in order after an iteration without an accept', async () => {
@@ -37,82 +37,82 @@ describe('deferred input', () => {
     const a = sender('a');
     const b = sender('b');
     for (const text of ['1', '2', '3']) {
-      arrivals.came();
+      arrivals.add();
       sends(arrivals, a, text);
       sends(arrivals, b, text);
       await turn();
-      expect(told).toEqual([]);
+      expect(calls).toEqual([]);
     }
     await turn();
-    expect(told).toEqual(['a: 1', 'b: 1', 'a: 2', 'b: 2', 'a: 3', 'b: 3']);
+    expect(calls).toEqual(['a: 1', 'b: 1', 'a: 2', 'b: 2', 'a: 3', 'b: 3']);
     sends(arrivals, a, '4');
-    expect(told.at(-1)).toBe('a: 4');
+    expect(calls.at(-1)).toBe('a: 4');
   });
 
   test('input is delivered after the time limit even if connections keep arriving', async () => {
     const arrivals = new Arrivals(shared, -1); // the limit is always exceeded
-    arrivals.came();
+    arrivals.add();
     sends(arrivals, sender('a'), 'PING');
-    arrivals.came();
+    arrivals.add();
     await turn();
-    expect(told).toEqual(['a: PING']);
+    expect(calls).toEqual(['a: PING']);
   });
 
   test('input is delivered once more than 1 MiB is deferred', () => {
     const arrivals = new Arrivals(shared, NO_END_MS);
     const lengths: number[] = [];
-    arrivals.came();
+    arrivals.add();
     for (let i = 0; i < 17; i++) arrivals.received({ received: (length) => lengths.push(length) }, shared.length);
     expect(lengths).toEqual(Array(17).fill(shared.length));
   });
 });
 
 describe('sockets', () => {
-  const VISITORS = 30;
+  const CLIENTS = 30;
   const events: string[] = [];
-  const reception: Reception<{ name: string }> = {
+  const handlers: ConnectionHandlers<{ name: string }> = {
     shared: Buffer.alloc(64 * 1024),
     accept(link) {
       events.push('came');
       return { name: link.remote };
     },
     received(_, length) {
-      events.push(`sent ${reception.shared.toString('latin1', 0, length)}`);
+      events.push(`sent ${handlers.shared.toString('latin1', 0, length)}`);
     },
     ended: () => events.push('ended'),
     gone: () => {},
   };
-  const arrivals = new Arrivals(reception.shared, NO_END_MS);
-  const server = createServer({ reception, arrivals, keepAlive: new KeepAlive(() => 0), unixPath: '' });
+  const arrivals = new Arrivals(handlers.shared, NO_END_MS);
+  const server = createServer({ handlers, arrivals, keepAlive: new KeepAlive(() => 0), unixPath: '' });
 
   afterEach(() => {
     server.close();
   });
 
   test('30 simultaneous connections are all accepted before the first is served', async () => {
-    const visitors = await visit(VISITORS, (visitor, i) => visitor.write(`${i}`));
-    while (count('sent') < VISITORS) await turn();
-    expect(events.slice(0, VISITORS)).toEqual(Array(VISITORS).fill('came'));
-    expect(new Set(events.slice(VISITORS))).toEqual(new Set(visitors.map((_, i) => `sent ${i}`)));
-    for (const visitor of visitors) visitor.destroy();
-    while (count('ended') < VISITORS) await turn();
+    const clients = await visit(CLIENTS, (client, i) => client.write(`${i}`));
+    while (count('sent') < CLIENTS) await turn();
+    expect(events.slice(0, CLIENTS)).toEqual(Array(CLIENTS).fill('came'));
+    expect(new Set(events.slice(CLIENTS))).toEqual(new Set(clients.map((_, i) => `sent ${i}`)));
+    for (const client of clients) client.destroy();
+    while (count('ended') < CLIENTS) await turn();
   });
 
   test('deferred input is delivered before the end event', async () => {
-    const [visitor] = await visit(1, (visitor) => visitor.end('last words'));
+    const [client] = await visit(1, (client) => client.end('last words'));
     while (count('ended') < 1) await turn();
     expect(events).toEqual(['came', 'sent last words', 'ended']);
-    visitor?.destroy();
+    client?.destroy();
   });
 
-  async function visit(n: number, greet: (visitor: Socket, i: number) => void): Promise<Socket[]> {
+  async function visit(n: number, greet: (client: Socket, i: number) => void): Promise<Socket[]> {
     events.length = 0;
     server.listen(0, '127.0.0.1');
     await once(server, 'listening');
     const { port } = server.address() as AddressInfo;
-    const visitors = Array.from({ length: n }, () => connect(port, '127.0.0.1'));
-    visitors.forEach(greet);
-    return visitors;
+    const clients = Array.from({ length: n }, () => connect(port, '127.0.0.1'));
+    clients.forEach(greet);
+    return clients;
   }
 
   function count(kind: string): number {

@@ -23,11 +23,11 @@ function failOnce(): void {
   });
 }
 
-const folder = mkdtempSync(join(tmpdir(), 'sextet-sync-'));
-afterEach(() => rmSync(folder, { recursive: true, force: true }));
+const dir = mkdtempSync(join(tmpdir(), 'sextet-sync-'));
+afterEach(() => rmSync(dir, { recursive: true, force: true }));
 
 test('after one failed sync, every later sync of the file fails', async () => {
-  const log = new RealFiles().openForAppend(join(folder, 'log'), 'new');
+  const log = new RealFiles().openForAppend(join(dir, 'log'), 'new');
   log.append(Buffer.from('what may be lost'));
   failOnce();
   expect(() => log.sync()).toThrow('Input/output error');

@@ -6,10 +6,10 @@ import { afterAll, describe, expect, test } from 'vitest';
 import type { FileWriter, WriterResult } from '../../src/base/host.js';
 import { startWriter } from '../../src/server/file-writer.js';
 
-const folder = mkdtempSync(join(tmpdir(), 'sextet-writer-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const dir = mkdtempSync(join(tmpdir(), 'sextet-writer-'));
+afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
-const nameOf = (pid: number): string => join(folder, `temp-${pid}.rdb`);
+const nameOf = (pid: number): string => join(dir, `temp-${pid}.rdb`);
 const PARTS = Array.from({ length: 100 }, (_, i) => new Uint8Array(i % 2 === 0 ? 30_000 : 100_000).fill(i));
 
 function started(forks: boolean, ended: (end: WriterResult) => void): FileWriter {
@@ -50,8 +50,8 @@ describe.each<[string, boolean]>([
   });
 
   test.skipIf(forks && process.platform === 'win32')('a killed writer reports no result', async () => {
-    const heard: WriterResult[] = [];
-    const writer = started(forks, (end) => heard.push(end));
+    const received: WriterResult[] = [];
+    const writer = started(forks, (end) => received.push(end));
     for (const part of PARTS) writer.write(part);
     writer.kill();
     rmSync(writer.path);
@@ -59,13 +59,13 @@ describe.each<[string, boolean]>([
       const next = started(forks, () => ended());
       next.finish();
     });
-    expect(heard).toEqual([]);
+    expect(received).toEqual([]);
   });
 });
 
 test('startWriter throws the strerror() text if the file cannot be created', () => {
-  writeFileSync(join(folder, 'file'), '');
-  const order = { nameOf: () => join(folder, 'file', 'below'), syncsIncrementally: false };
+  writeFileSync(join(dir, 'file'), '');
+  const order = { nameOf: () => join(dir, 'file', 'below'), syncsIncrementally: false };
   expect(() => startWriter(order, () => {}, false)).toThrow(
     process.platform === 'win32' ? 'No such file or directory' : 'Not a directory',
   );

@@ -56,8 +56,8 @@ test.skipIf(process.platform === 'win32')('append writes 2 GiB, which exceeds th
 
 test.skipIf(process.platform !== 'linux')('a replaced or removed file is freed by an asynchronous close', () => {
   const files = new RealFiles();
-  const folder = mkdtempSync(join(tmpdir(), 'sextet-files-'));
-  const [old, fresh] = [join(folder, 'old'), join(folder, 'fresh')];
+  const dir = mkdtempSync(join(tmpdir(), 'sextet-files-'));
+  const [old, fresh] = [join(dir, 'old'), join(dir, 'fresh')];
   files.write(old, Buffer.from('old'));
   files.write(fresh, Buffer.from('fresh'));
   const closed: string[] = [];
@@ -72,6 +72,6 @@ test.skipIf(process.platform !== 'linux')('a replaced or removed file is freed b
   files.remove(old);
   fs.close = close;
   syncBuiltinESMExports();
-  rmSync(folder, { recursive: true });
+  rmSync(dir, { recursive: true });
   expect([left, ...closed]).toEqual(['fresh', `${old} (deleted)`, `${old} (deleted)`]);
 });

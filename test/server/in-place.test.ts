@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { RealFiles } from '../../src/server/files.js';
 
-const folder = mkdtempSync(join(tmpdir(), 'sextet-in-place-'));
+const dir = mkdtempSync(join(tmpdir(), 'sextet-in-place-'));
 const files = new RealFiles();
 
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
 test.each([
   ['longer', 'a\n', 'one\ntwo\nthree\n'],
@@ -16,7 +16,7 @@ test.each([
   ['the first', '', 'one\n'],
   ['nothing', 'one\n', ''],
 ])('overwrite is visible through a hard link: %s', (name, before, after) => {
-  const path = join(folder, name);
+  const path = join(dir, name);
   writeFileSync(path, before);
   linkSync(path, `${path} too`);
   const file = files.overwrite(path, Buffer.from(after));
@@ -26,9 +26,9 @@ test.each([
 });
 
 test.skipIf(process.platform === 'win32')('overwrite follows a symbolic link and keeps it', () => {
-  const link = join(folder, 'link');
+  const link = join(dir, 'link');
   symlinkSync('volume.conf', link);
   files.overwrite(link, Buffer.from('one\n')).close();
   expect(readlinkSync(link)).toBe('volume.conf');
-  expect(readFileSync(join(folder, 'volume.conf'), 'latin1')).toBe('one\n');
+  expect(readFileSync(join(dir, 'volume.conf'), 'latin1')).toBe('one\n');
 });

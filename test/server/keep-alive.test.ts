@@ -2,26 +2,26 @@
 import { readFileSync } from 'node:fs';
 import { type AddressInfo, connect, type Server, Socket } from 'node:net';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { busEntrance, createBusServer } from '../../src/server/net/bus-links.js';
-import { type Guest, KeepAlive } from '../../src/server/net/keep-alive.js';
+import { busConnectionHandler, createBusServer } from '../../src/server/net/bus-links.js';
+import { type TrackedConnection, KeepAlive } from '../../src/server/net/keep-alive.js';
 
 const knowsNumbers = Socket.prototype.setKeepAlive.length === 4;
 
 describe('client keepalive', () => {
   let seconds: number;
-  let told: string[];
+  let calls: string[];
 
   beforeEach(() => {
     vi.useFakeTimers();
     seconds = 0;
-    told = [];
+    calls = [];
   });
 
   afterEach(() => vi.useRealTimers());
 
-  function guest(): Guest {
-    const setKeepAlive = (...words: unknown[]): void => void told.push(`${seconds}: ${words.join(' ')}`);
-    return { setKeepAlive, heardAt: 0, askAfter: 0 };
+  function connection(): TrackedConnection {
+    const setKeepAlive = (...args: unknown[]): void => void calls.push(`${seconds}: ${args.join(' ')}`);
+    return { setKeepAlive, activeRound: 0, idleSeconds: 0 };
   }
 
   function pass(count: number): void {
@@ -32,33 +32,33 @@ describe('client keepalive', () => {
   }
 
   test.runIf(knowsNumbers)('passes the delay, interval and probe count to the OS if Node supports them', () => {
-    new KeepAlive(() => 300).came(guest());
-    expect(told).toEqual(['0: true 300000 100000 3']);
+    new KeepAlive(() => 300).add(connection());
+    expect(calls).toEqual(['0: true 300000 100000 3']);
   });
 
   test.runIf(!knowsNumbers && process.platform === 'linux')('is enabled in short bursts on older Node versions', () => {
     const rounds = new KeepAlive(() => 30);
-    const one = guest();
-    rounds.came(one);
+    const one = connection();
+    rounds.add(one);
     pass(20);
-    one.heardAt = rounds.round;
+    one.activeRound = rounds.round;
     pass(65);
     const turns = [51, 61, 71, 81].flatMap((at) => [`${at}: true 30000 10000 3`, `${at + 3}: false`]);
-    expect(told).toEqual(turns);
-    rounds.left(one);
+    expect(calls).toEqual(turns);
+    rounds.remove(one);
     pass(60);
-    expect(told).toEqual(turns);
+    expect(calls).toEqual(turns);
   });
 
   test('is disabled by tcp-keepalive 0', () => {
-    new KeepAlive(() => 0).came(guest());
+    new KeepAlive(() => 0).add(connection());
     pass(10_000);
-    expect(told).toEqual([]);
+    expect(calls).toEqual([]);
   });
 });
 
 /** Reads the seconds until the next keepalive probe from /proc/net/tcp. Returns null if keepalive is off. */
-function asksIn(localPort: number, remotePort: number): number | null {
+function secondsUntilProbe(localPort: number, remotePort: number): number | null {
   const hex = (port: number): string => port.toString(16).toUpperCase().padStart(4, '0');
   const rows = readFileSync('/proc/net/tcp', 'latin1').split('\n');
   const row = rows.find((line) => line.includes(`:${hex(localPort)} 0100007F:${hex(remotePort)} `));
@@ -74,14 +74,14 @@ test.runIf(process.platform === 'linux')('an inbound bus link is probed after tw
       resolve();
       return nobody;
     };
-    server = createBusServer(busEntrance(meet, () => 15_000));
+    server = createBusServer(busConnectionHandler(meet, () => 15_000));
   });
   const bus = server as unknown as Server;
   await new Promise<void>((resolve) => bus.listen(0, '127.0.0.1', resolve));
   const { port } = bus.address() as AddressInfo;
   const peer = connect(port, '127.0.0.1');
   await accepted;
-  const inSeconds = asksIn(port, peer.localPort ?? 0);
+  const inSeconds = secondsUntilProbe(port, peer.localPort ?? 0);
   expect(inSeconds).toBeGreaterThan(15);
   expect(inSeconds).toBeLessThanOrEqual(30);
   peer.destroy();

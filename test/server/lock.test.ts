@@ -9,14 +9,14 @@ import { RealFiles } from '../../src/server/files.js';
 import { lockByChild } from '../../src/server/lock/file-lock.js';
 import { hasLivingOwner, takeOwnerFile } from '../../src/server/lock/owner-file.js';
 
-const folder = mkdtempSync(join(tmpdir(), 'sextet-lock-'));
+const dir = mkdtempSync(join(tmpdir(), 'sextet-lock-'));
 const hasFlock = process.platform === 'linux' && spawnSync('flock', ['--version']).status === 0;
 const isFree = (path: string): boolean => spawnSync('flock', ['-n', path, 'true']).status === 0;
 
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
 test.runIf(hasFlock)('lock takes an flock that other processes see, and creates no lock file', () => {
-  const path = join(folder, 'taken');
+  const path = join(dir, 'taken');
   expect(new RealFiles().lock(path)).toBe(true);
   expect(isFree(path)).toBe(false);
   expect(new RealFiles().lock(path)).toBe(false);
@@ -24,7 +24,7 @@ test.runIf(hasFlock)('lock takes an flock that other processes see, and creates 
 });
 
 test.runIf(hasFlock)('the lock is released when its holder is killed', async () => {
-  const path = join(folder, 'inherited');
+  const path = join(dir, 'inherited');
   const holder = spawn('flock', ['-n', path, 'sleep', '30'], { stdio: 'ignore', detached: true });
   while (!existsSync(path) || isFree(path)) await new Promise((resolve) => setTimeout(resolve, 5));
   expect(new RealFiles().lock(path)).toBe(false);
@@ -35,19 +35,19 @@ test.runIf(hasFlock)('the lock is released when its holder is killed', async () 
 
 test.runIf(hasFlock)('lockByChild throws if the flock program times out', () => {
   const { PATH } = process.env;
-  writeFileSync(join(folder, 'flock'), '#!/bin/sh\nexec /bin/sleep 20\n', { mode: 0o755 });
-  process.env.PATH = folder;
+  writeFileSync(join(dir, 'flock'), '#!/bin/sh\nexec /bin/sleep 20\n', { mode: 0o755 });
+  process.env.PATH = dir;
   try {
-    expect(() => lockByChild(join(folder, 'slow'), 50)).toThrow('the flock program did not complete (ETIMEDOUT)');
-    rmSync(join(folder, 'flock'));
-    expect(lockByChild(join(folder, 'slow'), 50)).toBe('unknown here');
+    expect(() => lockByChild(join(dir, 'slow'), 50)).toThrow('the flock program did not complete (ETIMEDOUT)');
+    rmSync(join(dir, 'flock'));
+    expect(lockByChild(join(dir, 'slow'), 50)).toBe('unknown here');
   } finally {
     process.env.PATH = PATH;
   }
 });
 
 test('an owner file blocks the lock only while its owner is running', () => {
-  const path = join(folder, 'named');
+  const path = join(dir, 'named');
   writeFileSync(`${path}.lock`, '999999999 1\n');
   expect(hasLivingOwner(path)).toBe(false);
   expect(takeOwnerFile(path)).toBe(true);
@@ -58,5 +58,5 @@ test('an owner file blocks the lock only while its owner is running', () => {
 });
 
 test('lock throws if the directory does not exist', () => {
-  expect(() => new RealFiles().lock(join(folder, 'none', 'nodes.conf'))).toThrow('No such file or directory');
+  expect(() => new RealFiles().lock(join(dir, 'none', 'nodes.conf'))).toThrow('No such file or directory');
 });

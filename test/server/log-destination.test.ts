@@ -18,10 +18,10 @@ import { Destination } from '../../src/server/log/destination.js';
 
 const FULL = '/dev/full';
 
-let folder = '';
-const at = (name: string): string => join(folder, name);
-beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), 'sextet-log-'))));
-afterEach(() => rmSync(folder, { recursive: true }));
+let dir = '';
+const at = (name: string): string => join(dir, name);
+beforeEach(() => void (dir = mkdtempSync(join(tmpdir(), 'sextet-log-'))));
+afterEach(() => rmSync(dir, { recursive: true }));
 
 test('a new log file is created after the old one is renamed', () => {
   const log = new Destination(at('log'));
@@ -72,12 +72,12 @@ describe.skipIf(process.platform === 'win32')('logging to a FIFO', () => {
   test('a slow reader receives every line in order', async () => {
     const { reader, log } = pipe();
     for (const line of LINES) log.write(line);
-    let heard = '';
+    let received = '';
     await vi.waitFor(() => {
-      heard += readSome(reader);
-      expect(heard.length).toBe(LINES.join('').length);
+      received += readSome(reader);
+      expect(received.length).toBe(LINES.join('').length);
     }, 5000);
-    expect(heard).toBe(LINES.join(''));
+    expect(received).toBe(LINES.join(''));
     closeSync(reader);
   });
 

@@ -15,7 +15,7 @@ import { certify, type Identity, makeAuthority } from '../../src/tools/tls/certi
 import type { Connection } from '../../src/node/connections/base-client.js';
 import { Arrivals } from '../../src/server/net/arrivals.js';
 import { KeepAlive } from '../../src/server/net/keep-alive.js';
-import type { Reception } from '../../src/server/net/connection.js';
+import type { ConnectionHandlers } from '../../src/server/net/connection.js';
 import { admit } from '../../src/server/net/sockets.js';
 
 const HOSTS = ['localhost', '127.0.0.1'];
@@ -24,8 +24,8 @@ const SOON = { timeout: 10_000 };
 const ours = makeAuthority('ours', Date.now(), DAYS);
 const others = makeAuthority('others', Date.now(), DAYS);
 const known = certify(ours, 'known', HOSTS, Date.now(), DAYS);
-const stranger = certify(others, 'stranger', HOSTS, Date.now(), DAYS);
-const outdated = certify(ours, 'outdated', HOSTS, 0, DAYS);
+const untrusted = certify(others, 'stranger', HOSTS, Date.now(), DAYS);
+const expired = certify(ours, 'outdated', HOSTS, 0, DAYS);
 
 /** The 1,536-bit group of RFC 3526. */
 const SHORT_PARAMETERS = `-----BEGIN DH PARAMETERS-----
@@ -37,12 +37,12 @@ Fj+o/STPX4NlXSPco62WHGLzViCFUrue1SkHcJaWbWcMNU5KvJgE8XRsCMojcyf/
 -----END DH PARAMETERS-----
 `;
 
-let folder = '';
+let dir = '';
 const servers: Server[] = [];
 const sockets: TLSSocket[] = [];
 
 beforeAll(() => {
-  folder = mkdtempSync(join(tmpdir(), 'sextet-tls-'));
+  dir = mkdtempSync(join(tmpdir(), 'sextet-tls-'));
   write('node', certify(ours, 'node', HOSTS, Date.now(), DAYS));
   write('new', certify(ours, 'new', HOSTS, Date.now(), DAYS));
   writeFileSync(file('ca.crt'), ours.certificate);
@@ -59,9 +59,9 @@ afterEach(async () => {
   for (const server of servers.splice(0)) await server.close();
 });
 
-afterAll(() => rmSync(folder, { recursive: true }));
+afterAll(() => rmSync(dir, { recursive: true }));
 
-const file = (name: string): string => join(folder, name);
+const file = (name: string): string => join(dir, name);
 
 function write(name: string, { certificate, key }: Identity): void {
   writeFileSync(file(`${name}.crt`), certificate);
@@ -85,7 +85,7 @@ async function start(config: Config = {}): Promise<{ server: Server; port: numbe
 }
 
 /** Sends lines right after the handshake. Returns the first reply, or '' if the connection is rejected. */
-function say(port: number, lines: string, options: ConnectionOptions = {}): Promise<string> {
+function send(port: number, lines: string, options: ConnectionOptions = {}): Promise<string> {
   const socket = connect({ port, host: '127.0.0.1', ca: ours.certificate, ...options });
   sockets.push(socket);
   socket.write(lines);
@@ -96,41 +96,43 @@ function say(port: number, lines: string, options: ConnectionOptions = {}): Prom
   });
 }
 
-const papersOf = ({ certificate, key }: Identity): ConnectionOptions => ({ cert: certificate, key });
+const tlsOptionsOf = ({ certificate, key }: Identity): ConnectionOptions => ({ cert: certificate, key });
 
 test.each([
   ['yes', ['', '+PONG\r\n', '']],
   ['optional', ['+PONG\r\n', '+PONG\r\n', '']],
   ['no', ['+PONG\r\n', '+PONG\r\n', '+PONG\r\n']],
-])('tls-auth-clients %s handles missing, trusted and untrusted client certificates', async (asks, heard) => {
+])('tls-auth-clients %s handles missing, trusted and untrusted client certificates', async (asks, received) => {
   const { port } = await start({ 'tls-auth-clients': asks });
-  const answers = [{}, papersOf(known), papersOf(stranger)].map((papers) => say(port, 'PING\r\n', papers));
-  expect(await Promise.all(answers)).toEqual(heard);
+  const answers = [{}, tlsOptionsOf(known), tlsOptionsOf(untrusted)].map((tlsOptions) =>
+    send(port, 'PING\r\n', tlsOptions),
+  );
+  expect(await Promise.all(answers)).toEqual(received);
 });
 
 test.each([
   ['that is missing causes a TLS alert', {}, ['ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED']],
-  ['from an unknown CA closes the connection without an alert', papersOf(stranger), []],
-  ['that has expired closes the connection without an alert', papersOf(outdated), []],
-])('a client certificate %s', async (_, papers, alerts) => {
+  ['from an unknown CA closes the connection without an alert', tlsOptionsOf(untrusted), []],
+  ['that has expired closes the connection without an alert', tlsOptionsOf(expired), []],
+])('a client certificate %s', async (_, tlsOptions, alerts) => {
   const { port } = await start();
-  const socket = connect({ port, host: '127.0.0.1', ca: ours.certificate, ...papers });
+  const socket = connect({ port, host: '127.0.0.1', ca: ours.certificate, ...tlsOptions });
   sockets.push(socket);
-  const heard: string[] = [];
-  socket.on('error', (error: NodeJS.ErrnoException) => heard.push(error.code ?? ''));
+  const received: string[] = [];
+  socket.on('error', (error: NodeJS.ErrnoException) => received.push(error.code ?? ''));
   await new Promise((resolve) => socket.resume().once('close', resolve));
-  expect(heard.filter((code) => code.includes('ALERT'))).toEqual(alerts);
+  expect(received.filter((code) => code.includes('ALERT'))).toEqual(alerts);
 });
 
 test('a client connects over TLSv1.2, but not if it distrusts the CA', async () => {
   const { port } = await start({ 'tls-auth-clients': 'no' });
-  expect(await say(port, 'PING\r\n', { ca: others.certificate })).toBe('');
-  expect(await say(port, 'PING\r\n', { minVersion: 'TLSv1.2', maxVersion: 'TLSv1.2' })).toBe('+PONG\r\n');
+  expect(await send(port, 'PING\r\n', { ca: others.certificate })).toBe('');
+  expect(await send(port, 'PING\r\n', { minVersion: 'TLSv1.2', maxVersion: 'TLSv1.2' })).toBe('+PONG\r\n');
 });
 
 test('TLS data that the OS has accepted does not count as queued, so PSYNC can follow immediately', async () => {
   const waiting: number[] = [];
-  const reception: Reception<Connection> = {
+  const reception: ConnectionHandlers<Connection> = {
     shared: Buffer.alloc(64 * 1024),
     accept: (link) => link,
     received(link) {
@@ -145,18 +147,18 @@ test('TLS data that the OS has accepted does not count as queued, so PSYNC can f
   const credentials = { cert: readFileSync(file('node.crt')), key: readFileSync(file('node.key')) };
   const server = createServer(credentials, (socket) => admit(socket, entrance));
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  expect(await say((server.address() as AddressInfo).port, 'PING\r\n')).toBe('+OK\r\n');
+  expect(await send((server.address() as AddressInfo).port, 'PING\r\n')).toBe('+OK\r\n');
   expect(waiting).toEqual([0]);
   server.close();
 });
 
 test('CONFIG SET tls-cert-file applies to new connections and keeps existing ones', async () => {
   const { server, port } = await start({ 'tls-auth-clients': 'no' });
-  expect(await say(port, 'SET k 1\r\n')).toBe('+OK\r\n');
+  expect(await send(port, 'SET k 1\r\n')).toBe('+OK\r\n');
   const [first] = sockets;
   const change = ['tls-cert-file', file('new.crt'), 'tls-key-file', file('new.key')];
   expect(await server.command('CONFIG', 'SET', ...change)).toBe('OK');
-  expect(await say(port, 'INCR k\r\n')).toBe(':2\r\n');
+  expect(await send(port, 'INCR k\r\n')).toBe(':2\r\n');
   first!.write('INCR k\r\n');
   expect(String(await once(first!, 'data'))).toBe(':3\r\n');
   expect(sockets.map((socket) => socket.getPeerCertificate().subject.CN)).toEqual(['node', 'new']);
@@ -201,7 +203,7 @@ test.each([
   const wrong = value.includes('.') ? file(value) : value;
   await expect(server.command('CONFIG', 'SET', name, wrong)).rejects.toThrow('Unable to update TLS configuration');
   expect(server.log.join('\n')).toContain(reason);
-  expect(await say(port, 'PING\r\n')).toBe('+PONG\r\n');
+  expect(await send(port, 'PING\r\n')).toBe('+PONG\r\n');
 });
 
 test('a CA added to tls-ca-cert-dir is trusted after the directive is set again', async () => {
@@ -210,9 +212,9 @@ test('a CA added to tls-ca-cert-dir is trusted after the directive is set again'
   writeFileSync(join(authorities, '00000000.0'), others.certificate);
   const { server, port } = await start({ 'tls-ca-cert-file': '', 'tls-ca-cert-dir': authorities });
   writeFileSync(join(authorities, '0a1b2c3d.0'), ours.certificate);
-  expect(await say(port, 'PING\r\n', papersOf(known))).toBe('');
+  expect(await send(port, 'PING\r\n', tlsOptionsOf(known))).toBe('');
   expect(await server.command('CONFIG', 'SET', 'tls-ca-cert-dir', authorities)).toBe('OK');
-  expect(await say(port, 'PING\r\n', papersOf(known))).toBe('+PONG\r\n');
+  expect(await send(port, 'PING\r\n', tlsOptionsOf(known))).toBe('+PONG\r\n');
 });
 
 test.skipIf(process.platform === 'win32')('a dangling link in tls-ca-cert-dir is logged and skipped', async () => {
@@ -223,27 +225,27 @@ test.skipIf(process.platform === 'win32')('a dangling link in tls-ca-cert-dir is
   await expect(start(config)).rejects.toThrow(`run "openssl rehash" on the directory (${authorities})`);
   writeFileSync(join(authorities, '0a1b2c3d.0'), ours.certificate);
   const { server, port } = await start(config);
-  expect(await say(port, 'PING\r\n', papersOf(known))).toBe('+PONG\r\n');
+  expect(await send(port, 'PING\r\n', tlsOptionsOf(known))).toBe('+PONG\r\n');
   expect(server.log.join('\n')).toContain('00000000.0 of tls-ca-cert-dir: No such file or directory');
 });
 
 test.each(['TLSv1.2', 'TLSv1.3'] as const)('an IANA name in tls-ciphers does not break %s', async (maxVersion) => {
   const ciphers = 'TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256:ECDHE-ECDSA-AES256-GCM-SHA384';
   const { port } = await start({ 'tls-ciphers': ciphers });
-  expect(await say(port, 'PING\r\n', { ...papersOf(known), maxVersion })).toBe('+PONG\r\n');
+  expect(await send(port, 'PING\r\n', { ...tlsOptionsOf(known), maxVersion })).toBe('+PONG\r\n');
 });
 
 test('TLSv1.2 needs a cipher for the key type of the certificate', async () => {
   const config = { 'tls-protocols': 'TLSv1.2', 'tls-ciphers': 'ECDHE-RSA-AES256-GCM-SHA384' };
   await expect(start(config)).rejects.toThrow(/node\.crt .* no cipher for its EC key/);
   const { port } = await start({ ...config, 'tls-ciphers': 'ECDHE-ECDSA-AES256-GCM-SHA384' });
-  expect(await say(port, 'PING\r\n', papersOf(known))).toBe('+PONG\r\n');
+  expect(await send(port, 'PING\r\n', tlsOptionsOf(known))).toBe('+PONG\r\n');
 });
 
 test('TLSv1.1 works at security level 0', async () => {
   const ciphers = 'DEFAULT:@SECLEVEL=0';
   const { port } = await start({ 'tls-protocols': 'TLSv1.1', 'tls-ciphers': ciphers });
-  expect(await say(port, 'PING\r\n', { ...papersOf(known), ciphers, minVersion: 'TLSv1.1' })).toBe('+PONG\r\n');
+  expect(await send(port, 'PING\r\n', { ...tlsOptionsOf(known), ciphers, minVersion: 'TLSv1.1' })).toBe('+PONG\r\n');
 });
 
 test('the name and the passphrase of a key may be non-ASCII', async () => {
@@ -253,14 +255,14 @@ test('the name and the passphrase of a key may be non-ASCII', async () => {
     key.export({ type: 'pkcs8', format: 'pem', cipher: 'aes-128-cbc', passphrase: 'clé' }),
   );
   const { port } = await start({ 'tls-key-file': file('clé.key'), 'tls-key-file-pass': 'clé' });
-  expect(await say(port, 'PING\r\n', papersOf(known))).toBe('+PONG\r\n');
+  expect(await send(port, 'PING\r\n', tlsOptionsOf(known))).toBe('+PONG\r\n');
 });
 
 test('a connection over maxclients is closed before its handshake', async () => {
   const { server, port } = await start({ 'tls-auth-clients': 'no', maxclients: 2 });
   expect(await server.command('PING')).toBe('PONG'); // stays connected
-  expect(await say(port, 'PING\r\n')).toBe('+PONG\r\n');
-  expect(await say(port, 'PING\r\n')).toBe('');
+  expect(await send(port, 'PING\r\n')).toBe('+PONG\r\n');
+  expect(await send(port, 'PING\r\n')).toBe('');
   expect(await server.command('INFO', 'stats')).toContain('rejected_connections:1\r\n');
 });
 
@@ -274,10 +276,10 @@ test.each([
 test('CONFIG SET tls-port closes and reopens the TLS port', async () => {
   const { server, port } = await start({ 'tls-auth-clients': 'no' });
   expect(await server.command('CONFIG', 'SET', 'tls-port', 0)).toBe('OK');
-  await expect.poll(() => say(port, 'PING\r\n'), SOON).toBe('');
+  await expect.poll(() => send(port, 'PING\r\n'), SOON).toBe('');
   // A child that is being spawned briefly holds copies of our sockets.
   await expect.poll(() => server.command('CONFIG', 'SET', 'tls-port', port).catch(String), SOON).toBe('OK');
-  await expect.poll(() => say(port, 'PING\r\n'), SOON).toBe('+PONG\r\n');
+  await expect.poll(() => send(port, 'PING\r\n'), SOON).toBe('+PONG\r\n');
 });
 
 test('each client is told the port of its own kind, also once tls-cluster is off', async () => {
@@ -285,7 +287,7 @@ test('each client is told the port of its own kind, also once tls-cluster is off
   for (const value of ['yes', 'no']) {
     expect(await server.command('CONFIG', 'SET', 'tls-cluster', value)).toBe('OK');
     expect(await server.command('CLUSTER', 'NODES')).toContain(`:${server.port}@`);
-    expect(await say(port, 'CLUSTER NODES\r\n')).toContain(`:${port}@`);
+    expect(await send(port, 'CLUSTER NODES\r\n')).toContain(`:${port}@`);
   }
 });
 
@@ -299,6 +301,6 @@ test('a failed CONFIG SET tls-port or bind logs the reason and keeps the listene
   expect(server.log.join('\n')).toContain(`${opening} 127.0.0.1:${taken}: bind: Address already in use`);
   await expect(server.command('CONFIG', 'SET', 'bind', '192.0.2.1')).rejects.toThrow('Failed to bind');
   expect(server.log.join('\n')).toContain(`${opening} 192.0.2.1:${server.port}: bind: Cannot assign requested address`);
-  expect(await say(port, 'PING\r\n')).toBe('+PONG\r\n');
+  expect(await send(port, 'PING\r\n')).toBe('+PONG\r\n');
   other.close();
 });

@@ -2,7 +2,7 @@
 import { afterEach, expect, test } from 'vitest';
 import { Connection } from '../../src/tools/connection.js';
 import { ReplyError } from '../../src/resp/reply-reader.js';
-import { closeServers, serve } from './little-server.js';
+import { closeServers, serve } from './mock-server.js';
 
 afterEach(closeServers);
 
@@ -19,7 +19,7 @@ test('replies come back in the order of the requests', async () => {
 test('ask returns an error reply and call throws it', async () => {
   const connection = await Connection.open(await serve(() => '-ERR Unknown node x\r\n'), null);
   expect(await connection.ask('CLUSTER', 'REPLICATE', 'x')).toEqual(new ReplyError('ERR Unknown node x'));
-  await expect(connection.order('CLUSTER', 'REPLICATE', 'x')).rejects.toThrow(
+  await expect(connection.call('CLUSTER', 'REPLICATE', 'x')).rejects.toThrow(
     'refused CLUSTER REPLICATE x: ERR Unknown node x',
   );
   connection.close();

@@ -10,7 +10,7 @@ const SHAPE = { nodes: 2, replicas: 0 };
 const handshakeWith = (port: number) => `${MADE_UP} 127.0.0.1:${port}@${port + 10000} handshake - 0 0 0 connected\n`;
 
 /** Returns a mock node of a healthy cluster. `extra` adds a CLUSTER NODES line depending on the poll count. */
-function nodeOf(id: string, port: number, extra = (_look: number) => '') {
+function nodeOf(id: string, port: number, extra = (_poll: number) => '') {
   const flagOf = (other: string) => (other === id ? 'myself,master' : 'master');
   const lines = [
     `${A} 127.0.0.1:7000@17000 ${flagOf(A)} - 0 0 1 connected 0-8191\n`,
@@ -30,7 +30,7 @@ async function stepsOf(...nodes: ManagedNode[]) {
 }
 
 test('formCluster waits for a pending handshake between members', async () => {
-  const first = nodeOf(A, 7000, (look) => (look < 5 ? handshakeWith(7001) : ''));
+  const first = nodeOf(A, 7000, (poll) => (poll < 5 ? handshakeWith(7001) : ''));
   expect(await stepsOf(first, nodeOf(B, 7001))).toEqual([
     'waiting for the nodes to agree',
     'waiting for the nodes to agree: 7000 is still in a handshake with 7001',

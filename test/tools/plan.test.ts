@@ -54,6 +54,6 @@ describe('primaries and replicas', () => {
 
   test('replicas are assigned round-robin', () => {
     const places = [0, 1, 2, 3, 4, 5, 6];
-    expect(places.map((place) => plannedPrimaryOf(place, 3))).toEqual([null, null, null, 0, 1, 2, 0]);
+    expect(places.map((index) => plannedPrimaryOf(index, 3))).toEqual([null, null, null, 0, 1, 2, 0]);
   });
 });

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { expect, test } from 'vitest';
-import { whoHolds } from '../../src/tools/port-owner.js';
+import { describePortOwner } from '../../src/tools/port-owner.js';
 import { choosePorts, portIsFree, rangeStarts, startAnywhere, takenOf } from '../../src/tools/ports.js';
 
 const allBut =
@@ -17,9 +17,9 @@ test.each<[string, number[], number, number[]]>([
   ['the port after the range is taken', [7006], 7000, []],
   ['a bus port is taken', [17003], 7100, [17003]],
   ['two ranges in a row', [7001, 7104, 17104], 7200, [7001, 7104, 17104]],
-])('choosePorts picks the first free range: %s', async (_, taken, first, inTheWay) => {
+])('choosePorts picks the first free range: %s', async (_, taken, first, unavailable) => {
   const chosen = await choosePorts(7000, 6, allBut(...taken));
-  expect(chosen).toEqual({ ports: [0, 1, 2, 3, 4, 5].map((i) => first + i), taken: inTheWay });
+  expect(chosen).toEqual({ ports: [0, 1, 2, 3, 4, 5].map((i) => first + i), taken: unavailable });
 });
 
 test('a range is rejected if its bus ports exceed 65535', async () => {
@@ -42,7 +42,7 @@ test.each(['127.0.0.1', '0.0.0.0'])('a listener on %s is detected, with its pid 
   const server = createServer().listen(port, host);
   await once(server, 'listening');
   expect(await portIsFree(port)).toBe(false);
-  if (process.platform === 'linux') expect(await whoHolds(port)).toContain(`(pid ${process.pid})`);
+  if (process.platform === 'linux') expect(await describePortOwner(port)).toContain(`(pid ${process.pid})`);
   server.close();
   // A child that is being spawned briefly holds copies of our sockets.
   await expect.poll(() => portIsFree(port), { timeout: 10_000 }).toBe(true);

@@ -7,7 +7,7 @@ import { blockBytes } from '../../src/tools/rdb/jemalloc.js';
 
 const golden = (name: string): URL => new URL(`../golden/rdb/${name}`, import.meta.url);
 
-async function reckoned(name: string): Promise<Map<string, number>> {
+async function computedUsage(name: string): Promise<Map<string, number>> {
   const found = new Map<string, number>();
   const file = new RdbFile(fileURLToPath(golden(name)), {
     key: ({ database, key, redisMemory }) => found.set(`${database} ${Buffer.from(key)}`, redisMemory),
@@ -18,20 +18,20 @@ async function reckoned(name: string): Promise<Map<string, number>> {
 }
 
 /** Skiplist levels are random, and Redis may still be rehashing a hash with long values. */
-const BY_CHANCE = /zset|hash/;
+const INEXACT = /zset|hash/;
 
 test.each([
   ['seven.rdb', 'memory.txt', 24],
   ['streams.rdb', 'memory-of-streams.txt', 6],
 ])('the computed size of each key in %s matches MEMORY USAGE', async (name, usages, count) => {
-  const found = await reckoned(name);
+  const found = await computedUsage(name);
   const lines = readFileSync(golden(usages), 'utf8').trim().split('\n');
   expect(lines).toHaveLength(count);
   for (const line of lines) {
     const [database, key, usage] = line.split(' ');
     const memory = found.get(`${database} ${key}`) ?? 0;
-    const most = BY_CHANCE.test(key ?? '') ? 0.05 : 0;
-    expect(Math.abs(memory / Number(usage) - 1), `${line}, not ${memory}`).toBeLessThanOrEqual(most);
+    const tolerance = INEXACT.test(key ?? '') ? 0.05 : 0;
+    expect(Math.abs(memory / Number(usage) - 1), `${line}, not ${memory}`).toBeLessThanOrEqual(tolerance);
   }
 });
 

@@ -1,6 +1,6 @@
 /** Tests the remaining setup steps for each state that the nodes can be in. */
 import { describe, expect, test } from 'vitest';
-import { describeRemaining, isDone, type Remaining, whatIsLeft } from '../../src/tools/remaining.js';
+import { describeRemaining, isDone, type Remaining, remainingSteps } from '../../src/tools/remaining.js';
 import { formatRanges } from '../../src/tools/plan.js';
 import { parseView, type View } from '../../src/tools/topology.js';
 
@@ -8,39 +8,39 @@ const SIX = { nodes: 6, replicas: 1 };
 const PORTS = [7000, 7001, 7002, 7003, 7004, 7005];
 const SHARES = ['0-5460', '5461-10922', '10923-16383'];
 
-interface Fact {
+interface NodeSpec {
   slots?: string;
   /** The index of the primary. */
   follows?: number;
   port?: number;
 }
 
-const idOf = (place: number) => String(place + 1).repeat(40);
+const idOf = (index: number) => String(index + 1).repeat(40);
 
 /** Builds the view of each node. `knows` decides which other nodes appear in it. */
-function views(facts: Fact[], knows: (viewer: number, other: number) => boolean = () => true): View[] {
-  return facts.map((_, viewer) => {
-    const lines = facts.flatMap((fact, place) => {
-      if (place !== viewer && !knows(viewer, place)) return [];
-      const port = fact.port ?? PORTS[place] ?? 0;
-      const role = fact.follows === undefined ? 'master -' : `slave ${idOf(fact.follows)}`;
-      const flags = place === viewer ? `myself,${role}` : role;
-      const epoch = fact.slots ? place + 1 : 0;
+function views(specs: NodeSpec[], knows: (viewer: number, other: number) => boolean = () => true): View[] {
+  return specs.map((_, viewer) => {
+    const lines = specs.flatMap((spec, index) => {
+      if (index !== viewer && !knows(viewer, index)) return [];
+      const port = spec.port ?? PORTS[index] ?? 0;
+      const role = spec.follows === undefined ? 'master -' : `slave ${idOf(spec.follows)}`;
+      const flags = index === viewer ? `myself,${role}` : role;
+      const epoch = spec.slots ? index + 1 : 0;
       return [
-        `${idOf(place)} 127.0.0.1:${port}@${port + 10000} ${flags} 0 0 ${epoch} connected ${fact.slots ?? ''}`.trim(),
+        `${idOf(index)} 127.0.0.1:${port}@${port + 10000} ${flags} 0 0 ${epoch} connected ${spec.slots ?? ''}`.trim(),
       ];
     });
     return parseView(`${lines.join('\n')}\n`);
   });
 }
 
-const primary = (slots: string): Fact => ({ slots });
-const replica = (follows: number): Fact => ({ follows });
-const WHOLE = [...SHARES.map(primary), replica(0), replica(1), replica(2)];
-const EMPTY: Fact[] = [{}, {}, {}, {}, {}, {}];
+const primary = (slots: string): NodeSpec => ({ slots });
+const replica = (follows: number): NodeSpec => ({ follows });
+const COMPLETE = [...SHARES.map(primary), replica(0), replica(1), replica(2)];
+const EMPTY: NodeSpec[] = [{}, {}, {}, {}, {}, {}];
 const nobody = () => false;
 
-function inWords(remaining: Remaining): string[] {
+function describeSteps(remaining: Remaining): string[] {
   return [
     ...remaining.epochs.map(({ node, epoch }) => `epoch ${epoch} to ${node}`),
     ...remaining.slots.map(({ node, ranges }) => `${formatRanges(ranges)} to ${node}`),
@@ -49,8 +49,8 @@ function inWords(remaining: Remaining): string[] {
 }
 
 test('fresh nodes need epochs, slots, MEETs and replicas', () => {
-  const remaining = whatIsLeft(views(EMPTY, nobody), PORTS, SIX);
-  expect(inWords(remaining)).toEqual([
+  const remaining = remainingSteps(views(EMPTY, nobody), PORTS, SIX);
+  expect(describeSteps(remaining)).toEqual([
     ...[0, 1, 2, 3, 4, 5].map((node) => `epoch ${node + 1} to ${node}`),
     ...SHARES.map((share, node) => `${share} to ${node}`),
     '3 follows 0',
@@ -69,11 +69,11 @@ test('fresh nodes need epochs, slots, MEETs and replicas', () => {
 });
 
 test('a complete cluster needs no steps', () => {
-  expect(isDone(whatIsLeft(views(WHOLE), PORTS, SIX))).toBe(true);
+  expect(isDone(remainingSteps(views(COMPLETE), PORTS, SIX))).toBe(true);
 });
 
 test('a complete cluster needs no steps after a failover has changed the planned roles', () => {
-  const facts = [
+  const specs = [
     replica(3),
     primary(SHARES[1] ?? ''),
     primary(SHARES[2] ?? ''),
@@ -81,15 +81,15 @@ test('a complete cluster needs no steps after a failover has changed the planned
     replica(1),
     replica(2),
   ];
-  expect(isDone(whatIsLeft(views(facts), PORTS, SIX))).toBe(true);
+  expect(isDone(remainingSteps(views(specs), PORTS, SIX))).toBe(true);
 });
 
 describe('completing a partial cluster', () => {
-  test.each<[string, Fact[], string[]]>([
+  test.each<[string, NodeSpec[], string[]]>([
     ['the replicas are missing', [...SHARES.map(primary), {}, {}, {}], ['3 follows 0', '4 follows 1', '5 follows 2']],
-    ['one replica is missing', WHOLE.with(4, {}), ['4 follows 1']],
-    ['the last slot range is unassigned', WHOLE.with(2, {}), ['10923-16383 to 2']],
-    ['part of a slot range is unassigned', WHOLE.with(0, primary('0-99 200-5460')), ['100-199 to 0']],
+    ['one replica is missing', COMPLETE.with(4, {}), ['4 follows 1']],
+    ['the last slot range is unassigned', COMPLETE.with(2, {}), ['10923-16383 to 2']],
+    ['part of a slot range is unassigned', COMPLETE.with(0, primary('0-99 200-5460')), ['100-199 to 0']],
     [
       'the planned owner of unassigned slots is now a replica',
       [replica(3), primary(SHARES[1] ?? ''), primary(SHARES[2] ?? ''), primary('0-99'), replica(1), replica(2)],
@@ -100,25 +100,25 @@ describe('completing a partial cluster', () => {
       [{}, primary(SHARES[1] ?? ''), primary(SHARES[2] ?? ''), primary(SHARES[0] ?? ''), replica(1), replica(2)],
       ['0 follows 3'],
     ],
-  ])('%s', (_, facts, expected) => {
-    expect(inWords(whatIsLeft(views(facts), PORTS, SIX))).toEqual(expected);
+  ])('%s', (_, specs, expected) => {
+    expect(describeSteps(remainingSteps(views(specs), PORTS, SIX))).toEqual(expected);
   });
 
   test('a node that does not know another gets one MEET', () => {
     const apart = (viewer: number, other: number) => !(viewer === 4 && other === 1);
-    expect(whatIsLeft(views(WHOLE, apart), PORTS, SIX).meetings).toEqual([{ from: 4, to: 1 }]);
+    expect(remainingSteps(views(COMPLETE, apart), PORTS, SIX).meetings).toEqual([{ from: 4, to: 1 }]);
   });
 
   test('a node with a new port meets all others again', () => {
     const moved = PORTS.map((port) => (port === 7005 ? 7105 : port));
-    const remaining = whatIsLeft(views(WHOLE), moved, SIX);
+    const remaining = remainingSteps(views(COMPLETE), moved, SIX);
     expect(remaining.meetings.map(({ from }) => from)).toEqual([5, 5, 5, 5, 5]);
-    expect(inWords(remaining)).toEqual([]);
+    expect(describeSteps(remaining)).toEqual([]);
   });
 });
 
 test('a node that already knows other nodes gets no config epoch', () => {
-  const remaining = whatIsLeft(views(EMPTY), PORTS, SIX); // they know each other
+  const remaining = remainingSteps(views(EMPTY), PORTS, SIX); // they know each other
   expect(remaining.epochs).toEqual([]);
   expect(remaining.slots).toHaveLength(3);
 });

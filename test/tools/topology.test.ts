@@ -60,7 +60,7 @@ test('mergeViews finds no disputes if all views agree', () => {
   const topology = mergeViews([A, B, C].map((self) => parseView(viewOf(self))));
   expect([...topology.members.keys()]).toEqual([A, B, C]);
   expect(topology.disputes).toEqual([]);
-  expect(topology.strangers).toEqual([]);
+  expect(topology.unqueried).toEqual([]);
   expect(topology.slotsCovered).toBe(5461 + 5462 + 1 + 5444);
   expect(formatRanges(uncoveredSlots(topology))).toBe('10923-10929 10931-10939');
 });
@@ -89,7 +89,7 @@ test.each<[string, (line: string) => string, string]>([
 
 test('a known node without a view is listed as unqueried, unless it is in handshake', () => {
   const views = [parseView(viewOf(A)), parseView(viewOf(B))];
-  expect(mergeViews(views).strangers.map(({ id }) => id)).toEqual([C]);
+  expect(mergeViews(views).unqueried.map(({ id }) => id)).toEqual([C]);
   const shaking = (line: string) => line.replace(/^(c+ \S+) slave/, '$1 handshake');
-  expect(mergeViews([parseView(viewOf(A, shaking)), parseView(viewOf(B, shaking))]).strangers).toEqual([]);
+  expect(mergeViews([parseView(viewOf(A, shaking)), parseView(viewOf(B, shaking))]).unqueried).toEqual([]);
 });

@@ -8,7 +8,7 @@ import { basename, dirname, join } from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import {
   AofFile,
-  cutFile,
+  truncateFile,
   describeManifestError,
   kindOfFile,
   type Manifest,
@@ -201,26 +201,26 @@ class AofChecker {
           'corresponding records in manifest file manually. Then re-run redis-check-aof.',
       );
     }
-    cutFile(path, at);
+    truncateFile(path, at);
     return 'truncated-to-timestamp';
   }
 
   private async analyze(part: Part, file: AofFile): Promise<CheckResult> {
-    const { bytes, damage, lineNumber, soundUpTo } = file;
+    const { bytes, damage, lineNumber, validUpTo } = file;
     const message = damage === null ? null : describeCorruption(damage, { ...part, isInMulti: file.isInMulti });
     if (message !== null) this.print(message);
-    const lost = bytes - soundUpTo;
+    const lost = bytes - validUpTo;
     if (lost === 0 && this.until !== null) {
       this.print(`Truncate nothing in AOF ${part.name} to timestamp ${this.until}`);
       return 'valid';
     }
-    const summary = `size=${bytes}, ok_up_to=${soundUpTo}, ok_up_to_line=${lineNumber}, diff=${lost}`;
+    const summary = `size=${bytes}, ok_up_to=${validUpTo}, ok_up_to_line=${lineNumber}, diff=${lost}`;
     this.print(`AOF analyzed: filename=${part.name}, ${summary}`);
     if (lost === 0) return 'valid';
-    const other = soundUpTo === 0 ? otherKindOf(part.path) : null;
+    const other = validUpTo === 0 ? otherKindOf(part.path) : null;
     // --fix would truncate a file of another format to zero bytes.
     if (other !== null) return this.failed(`${other} It cannot be repaired.`);
-    if (this.shouldFix) return this.fix(part, bytes, soundUpTo);
+    if (this.shouldFix) return this.fix(part, bytes, validUpTo);
     return this.failed(`AOF ${part.name} is not valid. Use the --fix option to try fixing it.`);
   }
 
@@ -230,7 +230,7 @@ class AofChecker {
     this.print(`This will shrink the AOF ${name} from ${bytes} bytes, with ${lost} bytes, to ${soundUpTo} bytes`);
     const answer = await this.prompt('Continue? [y/N]: ');
     if (!/^y/i.test(answer)) return this.failed('Aborting...');
-    cutFile(path, soundUpTo);
+    truncateFile(path, soundUpTo);
     return 'truncated';
   }
 

@@ -2,7 +2,7 @@
  * Formats the node table that `up` and `status` print. Primaries are sorted by slot, each followed by its replicas.
  * Unreachable nodes come last.
  */
-import type { Member } from '../../tools/folder.js';
+import type { Member } from '../../tools/cluster-directory.js';
 import { LOCALHOST } from '../../tools/ports.js';
 import { formatRanges } from '../../tools/plan.js';
 import type { NodeLine } from '../../tools/topology.js';

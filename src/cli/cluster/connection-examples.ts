@@ -12,7 +12,7 @@ export type ConnectionExample = readonly [line: string, comment: string];
 
 /** File paths in the examples are relative to `cwd` where possible. */
 export function connectionExamples(
-  { description, folder, login }: RunningCluster,
+  { description, dir, login }: RunningCluster,
   cwd: string,
 ): readonly ConnectionExample[] {
   const port = description.members[0]?.port;
@@ -24,7 +24,7 @@ export function connectionExamples(
       [`new Redis.Cluster([{ host: '127.0.0.1', port: ${port} }]${options})`, '// ioredis'],
     ];
   }
-  const caPath = displayPath(authorityIn(folder.path), cwd);
+  const caPath = displayPath(authorityIn(dir.path), cwd);
   const password = hasPassword ? 'password, ' : '';
   const defaults = `{ ${password}socket: { tls: true, ca } }`;
   return [

@@ -3,10 +3,10 @@
  * when another `sextet up` requests it, and stops all nodes on exit.
  */
 import type { RunningCluster } from '../../tools/cluster.js';
-import type { Member } from '../../tools/folder.js';
-import { describeEnding, LAST_WORDS, type NodeProcess } from '../../tools/launch.js';
-import { type Succession, successionOf } from '../../tools/running/succession.js';
-import { counted } from '../../tools/trouble.js';
+import type { Member } from '../../tools/cluster-directory.js';
+import { describeExit, LOG_TAIL_LINES, type NodeProcess } from '../../tools/launch.js';
+import { type FailoverOutcome, failoverOutcomeOf } from '../../tools/running/failover-outcome.js';
+import { counted } from '../../tools/user-error.js';
 import type { Terminal } from '../terminal.js';
 
 /** Never resolves. The requesting process waits until this one exits, and can then claim the directory. */
@@ -43,7 +43,7 @@ export class ForegroundSupervisor {
   restartStopped(): Promise<readonly string[]> {
     const done = this.restarting.then(async () => {
       if (this.signal.aborted || this.running().length === 0) await UNTIL_EXIT;
-      const restarted = await this.cluster.bringBack({ step: () => {}, note: () => {} });
+      const restarted = await this.cluster.restartStopped({ step: () => {}, note: () => {} });
       for (const node of restarted) void this.watch(node);
       const names = restarted.map(({ member }) => member.name);
       if (names.length > 0) this.terminal.printError(`Restarted ${names.join(', ')}.`);
@@ -54,7 +54,7 @@ export class ForegroundSupervisor {
   }
 
   private running(): readonly Member[] {
-    return this.cluster.processes.filter(({ ending }) => ending() === null).map(({ member }) => member);
+    return this.cluster.processes.filter(({ exitStatus }) => exitStatus() === null).map(({ member }) => member);
   }
 
   private async watch(node: NodeProcess): Promise<void> {
@@ -65,20 +65,20 @@ export class ForegroundSupervisor {
     if (code === 0) this.terminal.printError(`${label} was shut down.`);
     else
       this.terminal.printError(
-        `${label} exited (${describeEnding({ code, signal })}). Run ${this.restartCommand} to restart it.`,
+        `${label} exited (${describeExit({ code, signal })}). Run ${this.restartCommand} to restart it.`,
       );
     // After SIGKILL the log has no reason for the exit; its tail would only show the startup lines.
     if (code !== 0 && signal !== 'SIGKILL')
-      this.terminal.printError(`Last lines of its log:\n${node.lastWords(LAST_WORDS)}`);
+      this.terminal.printError(`Last lines of its log:\n${node.logTail(LOG_TAIL_LINES)}`);
     if (this.running().length === 0) return this.onAllExited();
-    const failover = await successionOf(node.member, () => this.running(), this.cluster.login);
+    const failover = await failoverOutcomeOf(node.member, () => this.running(), this.cluster.login);
     if (failover === null || this.signal.aborted || this.running().length === 0) return;
     if (code === 0 && failover.kind !== 'taken-over') return; // the other nodes may be shutting down too
     this.terminal.printError(describeFailover(node.member, failover));
   }
 }
 
-function describeFailover({ name }: Member, failover: Succession): string {
+function describeFailover({ name }: Member, failover: FailoverOutcome): string {
   switch (failover.kind) {
     case 'taken-over':
       return `${failover.by.name} on port ${failover.by.port} took over slots ${failover.slots} of ${name}.`;

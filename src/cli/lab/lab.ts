@@ -4,8 +4,8 @@
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { whoHolds } from '../../tools/port-owner.js';
-import { UserError } from '../../tools/trouble.js';
+import { describePortOwner } from '../../tools/port-owner.js';
+import { UserError } from '../../tools/user-error.js';
 import { Watch } from '../../tools/watch/watch.js';
 import { readLink } from '../../sim/playback/link.js';
 import { NO_COLOR_OPTION, PORT_RANGE } from '../common-options.js';
@@ -86,7 +86,9 @@ async function listen(server: PageServer, port: number): Promise<string> {
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     if (code !== 'EADDRINUSE') throw new UserError(`Cannot serve the lab on port ${port}: ${message}`);
-    throw new UserError(`Port ${port} is in use by ${await whoHolds(port)}. Omit --page-port to use a free port.`);
+    throw new UserError(
+      `Port ${port} is in use by ${await describePortOwner(port)}. Omit --page-port to use a free port.`,
+    );
   }
 }
 

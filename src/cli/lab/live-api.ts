@@ -10,7 +10,7 @@
  */
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { UserError } from '../../tools/trouble.js';
+import { UserError } from '../../tools/user-error.js';
 import type { Watch } from '../../tools/watch/watch.js';
 import { readDeed } from '../../sim/playback/link.js';
 import type { Question } from '../../sim/playback/terms.js';

@@ -51,7 +51,7 @@ export async function checkRdbFile(path: string, terminal: Terminal): Promise<Rd
   if (damage === null) note(file.endsAt, '\\o/ RDB looks OK! \\o/');
   else printCorruption(damage, terminal);
   if (damage !== null && file.otherKind !== null) terminal.print(`[info] ${printable(file.otherKind)}`);
-  if (file.isPacked) terminal.print('[info] compressed with gzip: offsets refer to the uncompressed data');
+  if (file.isCompressed) terminal.print('[info] compressed with gzip: offsets refer to the uncompressed data');
   terminal.print(`[info] ${stats.keys} keys read`);
   terminal.print(`[info] ${stats.volatileKeys} expires`);
   terminal.print(`[info] ${stats.expired} already expired`);

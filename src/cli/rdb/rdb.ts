@@ -8,7 +8,7 @@
  *
  * A corrupt file is listed up to the corruption, and the exit code is 1.
  */
-import { isNotRead, RdbFile, type RdbKey } from '../../tools/rdb/rdb-file.js';
+import { isHeaderError, RdbFile, type RdbKey } from '../../tools/rdb/rdb-file.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
 import {
   flagOption,
@@ -121,7 +121,8 @@ function exitCodeOf(file: RdbFile, terminal: Terminal): number {
   if (damage === null) return 0;
   const { isForeign, offset, reason } = damage;
   if (otherKind !== null) terminal.printError(printable(otherKind));
-  else if (isNotRead(damage)) terminal.printError('This is not an RDB file: it does not start with REDIS or VALKEY.');
+  else if (isHeaderError(damage))
+    terminal.printError('This is not an RDB file: it does not start with REDIS or VALKEY.');
   else if (isForeign) terminal.printError(`The file has unsupported content at offset ${offset}: ${reason}`);
   else
     terminal.printError(

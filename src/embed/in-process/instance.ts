@@ -10,7 +10,7 @@ import type { Config } from '../../node/config/config.js';
 import { startRefusal } from '../../node/config/unsupported.js';
 import { inMemoryEnv } from '../../node/config/env.js';
 import type { Reply } from '../../resp/reply-reader.js';
-import { type BusHost, openBusPort, openClientPorts } from '../../server/net/doors.js';
+import { type BusHost, openBusPort, openClientPorts } from '../../server/net/open-ports.js';
 import { Tls } from '../../server/tls/tls.js';
 import { TestError } from '../error.js';
 import type { Disturbance } from '../public.js';

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
-import { ClusterFolder } from '../../tools/folder.js';
+import { ClusterDirectory } from '../../tools/cluster-directory.js';
 import { type ServerCommand, startNode } from '../../tools/launch.js';
 import { passwordIn } from '../../tools/redis-conf.js';
 import type { ServerOptions } from '../public.js';
@@ -34,7 +34,7 @@ export class ProcessServer extends TestServer<ProcessInstance> {
     await this.last?.exited;
     this.last?.keepDirectory();
     const dir = this.writeFile('redis.conf', `${conf}\n`);
-    const node = startNode(new ClusterFolder(dirname(dir)), { name: basename(dir), port: this.port }, this.program);
+    const node = startNode(new ClusterDirectory(dirname(dir)), { name: basename(dir), port: this.port }, this.program);
     this.last = new ProcessInstance(node, { password: passwordIn(conf) || null, tls: null });
     return this.last;
   }

@@ -14,7 +14,7 @@ import { FileError } from '../../base/host.js';
 import { asFileError, codeOf } from '../file-error.js';
 import { hasLivingOwner, takeOwnerFile } from './owner-file.js';
 
-type Outcome = 'taken' | 'held by another' | 'unknown here';
+type LockOutcome = 'taken' | 'held by another' | 'unknown here';
 
 /** O_EXLOCK from fcntl.h. Node has no constant for it. */
 const O_EXLOCK = 0x20;
@@ -46,7 +46,7 @@ function lockOnWindows(path: string): boolean {
   }
 }
 
-function lockByOpening(path: string): Outcome {
+function lockByOpening(path: string): LockOutcome {
   try {
     openSync(path, constants.O_RDWR | constants.O_CREAT | constants.O_NONBLOCK | O_EXLOCK, 0o644);
     return 'taken';
@@ -59,7 +59,7 @@ function lockByOpening(path: string): Outcome {
 }
 
 /** Throws if `flock` exists but does not finish. The lock may be held, and two nodes must never share an identity. */
-export function lockByChild(path: string, limitMs: number): Outcome {
+export function lockByChild(path: string, limitMs: number): LockOutcome {
   const file = open(path);
   if (process.platform === 'linux') {
     const { status, stderr, error } = spawnSync('flock', ['-x', '-n', '3'], {

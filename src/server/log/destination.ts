@@ -13,9 +13,9 @@ import { codeOf } from '../file-error.js';
 const STANDARD_OUTPUT = 1;
 /** O_NONBLOCK keeps a FIFO without a reader from blocking the server. */
 const APPEND = constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND | (constants.O_NONBLOCK ?? 0);
-const MOST_WAITING = 1024 * 1024;
+const MAX_BUFFERED_BYTES = 1024 * 1024;
 const RETRY_MS = 50;
-const TRIES_AT_THE_END = 10;
+const RETRIES_AT_EXIT = 10;
 const NOTHING = Buffer.alloc(0);
 
 export class Destination {
@@ -29,7 +29,7 @@ export class Destination {
   write(text: string): void {
     const bytes = Buffer.from(text);
     if (this.waiting.length === 0) return this.put(bytes);
-    if (this.waiting.length + bytes.length <= MOST_WAITING) this.waiting = Buffer.concat([this.waiting, bytes]);
+    if (this.waiting.length + bytes.length <= MAX_BUFFERED_BYTES) this.waiting = Buffer.concat([this.waiting, bytes]);
   }
 
   private put(bytes: Buffer): void {
@@ -66,7 +66,7 @@ export class Destination {
 
   private finish(): void {
     const never = new Int32Array(new SharedArrayBuffer(4));
-    for (let i = 0; i < TRIES_AT_THE_END && this.waiting.length > 0; i++) {
+    for (let i = 0; i < RETRIES_AT_EXIT && this.waiting.length > 0; i++) {
       this.retry();
       if (this.waiting.length > 0) Atomics.wait(never, 0, 0, RETRY_MS);
     }

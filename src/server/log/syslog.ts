@@ -17,8 +17,8 @@ export class Syslog {
   /** `facility` is `user`, or `local0` to `local7`. */
   constructor(ident: string, facility: string) {
     this.facility = facility === 'user' ? USER : LOCAL_0 + Number(facility.slice(-1));
-    const words = ['--prio-prefix', '--tag', ident, `--id=${process.pid}`];
-    this.program = spawn('logger', words, { stdio: ['pipe', 'ignore', 'ignore'] });
+    const args = ['--prio-prefix', '--tag', ident, `--id=${process.pid}`];
+    this.program = spawn('logger', args, { stdio: ['pipe', 'ignore', 'ignore'] });
     this.program.on('error', () => {}); // without `logger`, the regular log still works
     this.program.stdin?.on('error', () => {});
     this.program.unref();

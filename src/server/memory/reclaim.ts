@@ -12,25 +12,25 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import type { Node } from '../../node/node.js';
 
-const LOOK_EVERY_MS = 1000;
+const CHECK_INTERVAL_MS = 1000;
 /** Less garbage than this does not justify a GC pause. */
 const WORTH_BYTES = 64 * 1024 * 1024;
-const MOST_PATIENCE = 60;
+const MAX_CHECKS = 60;
 
 export function reclaimMemory(node: Node): void {
-  let looks = 0; // consecutive checks over the threshold
-  let patience = 2;
+  let checks = 0; // consecutive checks over the threshold
+  let checksNeeded = 2;
   setInterval(() => {
     const garbage = process.memoryUsage().arrayBuffers - node.engine.arena.held - node.memory.clientBytes();
     if (garbage < WORTH_BYTES) {
-      looks = 0;
-      patience = 2;
-    } else if (++looks === patience) {
+      checks = 0;
+      checksNeeded = 2;
+    } else if (++checks === checksNeeded) {
       collect();
-      looks = 0;
-      patience = Math.min(patience * 2, MOST_PATIENCE);
+      checks = 0;
+      checksNeeded = Math.min(checksNeeded * 2, MAX_CHECKS);
     }
-  }, LOOK_EVERY_MS).unref();
+  }, CHECK_INTERVAL_MS).unref();
 }
 
 /**

@@ -17,26 +17,26 @@ interface Sender {
   received(length: number): void;
 }
 
-const MOST_MS = 2;
-const MOST_BYTES = 1024 * 1024;
+const MAX_DEFER_MS = 2;
+const MAX_DEFERRED_BYTES = 1024 * 1024;
 
 export class Arrivals {
   private isOn = false;
   /** True while `check` is scheduled. */
   private armed = false;
-  private someoneCame = false;
+  private hasAccepted = false;
   private since = 0;
   private bytes = 0;
-  private kept: { sender: Sender; bytes: Buffer }[] = [];
+  private deferred: { sender: Sender; bytes: Buffer }[] = [];
 
   constructor(
     private readonly shared: Buffer,
-    private readonly mostMs = MOST_MS,
+    private readonly maxDeferMs = MAX_DEFER_MS,
   ) {}
 
   /** Records an accepted connection and starts deferring input. */
-  came(): void {
-    this.someoneCame = true;
+  add(): void {
+    this.hasAccepted = true;
     if (this.isOn) return;
     this.isOn = true;
     this.since = performance.now();
@@ -46,33 +46,33 @@ export class Arrivals {
   private arm(): void {
     if (this.armed) return;
     this.armed = true;
-    setImmediate(this.look);
+    setImmediate(this.check);
   }
 
   /** Delivers or defers the `length` bytes at the start of the shared buffer. */
   received(sender: Sender, length: number): void {
     if (!this.isOn) return sender.received(length);
-    this.kept.push({ sender, bytes: Buffer.from(this.shared.subarray(0, length)) });
+    this.deferred.push({ sender, bytes: Buffer.from(this.shared.subarray(0, length)) });
     this.bytes += length;
-    if (this.bytes > MOST_BYTES) this.handOn();
+    if (this.bytes > MAX_DEFERRED_BYTES) this.flush();
   }
 
   /** Delivers all deferred input to its connections. */
-  handOn(): void {
+  flush(): void {
     this.isOn = false;
-    const { kept } = this;
-    if (kept.length === 0) return;
-    this.kept = [];
+    const { deferred } = this;
+    if (deferred.length === 0) return;
+    this.deferred = [];
     this.bytes = 0;
-    for (const { sender, bytes } of kept) sender.received(bytes.copy(this.shared));
+    for (const { sender, bytes } of deferred) sender.received(bytes.copy(this.shared));
   }
 
   /** Runs after each event-loop iteration. If it accepted no connection, the accept queue is empty. */
-  private readonly look = (): void => {
+  private readonly check = (): void => {
     this.armed = false;
     if (!this.isOn) return;
-    if (!this.someoneCame || performance.now() - this.since > this.mostMs) return this.handOn();
-    this.someoneCame = false;
+    if (!this.hasAccepted || performance.now() - this.since > this.maxDeferMs) return this.flush();
+    this.hasAccepted = false;
     this.arm();
   };
 }

@@ -15,7 +15,7 @@
  * HOT. bench: throughput at P = 1, visits
  */
 import { type Server, Socket, type SocketConstructorOpts } from 'node:net';
-import { ClientConnection, type End, type Entrance } from './connection.js';
+import { ClientConnection, type SocketAddress, type ListenerContext } from './connection.js';
 
 const NEWEST_TRIED_NODE = 26;
 /** libuv's UV_EOF, the same on all systems. */
@@ -33,10 +33,10 @@ interface Handle {
   /** Writes as much as the OS accepts and queues the rest under `request`. Returns 0 or an error number. */
   writeBuffer(request: WriteRequest, bytes: Buffer): number;
   close(closed: (this: Handle) => void): void;
-  getpeername?(end: End): number;
-  getsockname?(end: End): number;
+  getpeername?(end: SocketAddress): number;
+  getsockname?(end: SocketAddress): number;
   setNoDelay?(isOn: boolean): number;
-  setKeepAlive?(isOn: boolean, delaySeconds: number, everySeconds: number, questions: number): number;
+  setKeepAlive?(isOn: boolean, delaySeconds: number, everySeconds: number, probes: number): number;
 }
 
 interface WriteRequest {
@@ -88,9 +88,9 @@ class BareConnection extends ClientConnection {
   constructor(
     private readonly handle: Handle,
     private readonly writes: Writes,
-    entrance: Entrance,
+    context: ListenerContext,
   ) {
-    super(entrance);
+    super(context);
     handle.connection = this;
   }
 
@@ -159,17 +159,17 @@ class BareConnection extends ClientConnection {
     if (!this.isClosed) this.handle.setNoDelay?.(false);
   }
 
-  setKeepAlive(isOn: boolean, delayMs = 0, everyMs = 0, questions = 0): void {
-    if (!this.isClosed) this.handle.setKeepAlive?.(isOn, delayMs / 1000, everyMs / 1000, questions);
+  setKeepAlive(isOn: boolean, delayMs = 0, everyMs = 0, probes = 0): void {
+    if (!this.isClosed) this.handle.setKeepAlive?.(isOn, delayMs / 1000, everyMs / 1000, probes);
   }
 
-  protected remoteEnd(): End {
+  protected remoteAddress(): SocketAddress {
     const end = {};
     if (!this.isClosed) this.handle.getpeername?.(end);
     return end;
   }
 
-  protected localEnd(): End {
+  protected localAddress(): SocketAddress {
     const end = {};
     if (!this.isClosed) this.handle.getsockname?.(end);
     return end;
@@ -181,7 +181,7 @@ function onClosed(this: Handle): void {
 }
 
 /** Makes a server accept clients as bare handles once it is listening, if this Node version supports it. */
-export function acceptBare(server: Server, entrance: Entrance): Server {
+export function acceptBare(server: Server, context: ListenerContext): Server {
   const binding = streamBinding();
   if (binding === null) return server;
   const { streamBaseState: outcomes, kReadBytesOrError: ofRead } = binding;
@@ -200,9 +200,9 @@ export function acceptBare(server: Server, entrance: Entrance): Server {
       if (error !== 0) return usual.call(listener, error, handle);
       handle.onread = onRead;
       handle.setNoDelay?.(true);
-      const connection = new BareConnection(handle, writes, entrance);
+      const connection = new BareConnection(handle, writes, context);
       if (!connection.enter()) return;
-      handle.useUserBuffer(entrance.reception.shared);
+      handle.useUserBuffer(context.handlers.shared);
       if (handle.readStart() !== 0) connection.close();
     };
   });

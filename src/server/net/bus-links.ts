@@ -6,7 +6,7 @@
  */
 import * as net from 'node:net';
 import type { ByteLink, LinkEvents, StreamAddress } from '../../base/host.js';
-import { whyBroken } from './broken.js';
+import { describeSocketError } from './socket-errors.js';
 import { keepAlive } from './keep-alive.js';
 
 export class SocketLink implements ByteLink {
@@ -18,7 +18,7 @@ export class SocketLink implements ByteLink {
   constructor(
     private socket: net.Socket,
     private readonly events: LinkEvents,
-    private openAnew: ((reason: string) => net.Socket) | null = null,
+    private reconnect: ((reason: string) => net.Socket) | null = null,
   ) {
     this.follow(socket);
   }
@@ -28,24 +28,24 @@ export class SocketLink implements ByteLink {
     if (socket.connecting) socket.once('encrypted' in socket ? 'secureConnect' : 'connect', () => this.up());
     socket.on('data', (bytes: Buffer) => events.onBytes(bytes));
     socket.on('error', (error: NodeJS.ErrnoException) => {
-      this.reason = whyBroken(error, socket);
-      if (error.syscall === 'bind') this.startAnew();
+      this.reason = describeSocketError(error, socket);
+      if (error.syscall === 'bind') this.retryWithoutSource();
     });
     socket.once('close', () => socket === this.socket && events.onDown(this.reason));
   }
 
   private up(): void {
-    this.openAnew = null;
+    this.reconnect = null;
     this.early = [];
     this.events.onUp();
   }
 
-  private startAnew(): void {
-    const { openAnew, early } = this;
-    if (openAnew === null) return;
-    this.openAnew = null;
+  private retryWithoutSource(): void {
+    const { reconnect, early } = this;
+    if (reconnect === null) return;
+    this.reconnect = null;
     this.early = [];
-    this.socket = openAnew(this.reason);
+    this.socket = reconnect(this.reason);
     this.reason = '';
     for (const bytes of early) this.socket.write(bytes);
     this.follow(this.socket);
@@ -59,7 +59,7 @@ export class SocketLink implements ByteLink {
   write(bytes: Uint8Array): void {
     if (this.socket.destroyed) return;
     this.socket.write(bytes);
-    if (this.openAnew !== null) this.early.push(bytes);
+    if (this.reconnect !== null) this.early.push(bytes);
   }
 
   cork(): void {
@@ -103,23 +103,23 @@ export class SocketLink implements ByteLink {
 }
 
 /** The destination of a link and, optionally, its source address. */
-export interface Place {
+export interface LinkTarget {
   readonly host: string;
   readonly port: number;
   readonly localAddress?: string;
 }
 
-type Opener = (place: Place) => net.Socket;
+type Opener = (target: LinkTarget) => net.Socket;
 
 /** The read buffer shared by all outbound plaintext links. By default, Node allocates one per read. */
 const READ_BUFFER = Buffer.allocUnsafeSlow(64 * 1024);
 
-export const openPlainly: Opener = (place) => {
+export const openPlaintext: Opener = (target) => {
   const callback = (length: number): boolean => {
     socket.emit('data', READ_BUFFER.subarray(0, length));
     return !socket.isPaused();
   };
-  const socket = net.connect({ ...place, noDelay: true, onread: { buffer: READ_BUFFER, callback } });
+  const socket = net.connect({ ...target, noDelay: true, onread: { buffer: READ_BUFFER, callback } });
   return socket;
 };
 
@@ -131,12 +131,12 @@ export function openLink(
   withoutSource: (from: string, reason: string) => void,
 ): SocketLink {
   if (from === undefined) return new SocketLink(open({ host, port }), events);
-  const openAnew = (reason: string): net.Socket => {
+  const reconnect = (reason: string): net.Socket => {
     withoutSource(from, reason);
     return open({ host, port });
   };
-  if (net.isIP(from) === 0) return new SocketLink(openAnew('not an IP address'), events);
-  return new SocketLink(open({ host, port, localAddress: from }), events, openAnew);
+  if (net.isIP(from) === 0) return new SocketLink(reconnect('not an IP address'), events);
+  return new SocketLink(open({ host, port, localAddress: from }), events, reconnect);
 }
 
 /** Strips the prefix of an IPv4-mapped address such as `::ffff:10.0.0.1`. */
@@ -149,7 +149,7 @@ function plainAddress(address: string | undefined): string {
  * Returns the handler for inbound bus connections. `meet` receives each link and returns its event listener. TCP
  * keepalive starts after two node timeouts; without it, the link of a peer that lost power would never close.
  */
-export function busEntrance(
+export function busConnectionHandler(
   meet: (link: ByteLink) => LinkEvents,
   nodeTimeoutMs: () => number,
 ): (socket: net.Socket) => void {

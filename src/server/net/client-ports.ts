@@ -9,7 +9,7 @@
  */
 import type { Server } from 'node:net';
 import type { Config } from '../../node/config/config.js';
-import { listenAtOnce, listenOn } from './listeners.js';
+import { listenSync, listenOn } from './listeners.js';
 
 /** One of the two client ports: plaintext or TLS. */
 export interface ClientPort {
@@ -84,9 +84,9 @@ export class ClientPorts {
   private move(port: OpenPort): string | null {
     const { bind, tcpBacklog } = this.config;
     const wanted = port.wanted();
-    const obstacle = wanted === 0 ? null : (port.prepare?.() ?? null);
-    if (obstacle !== null) return obstacle;
-    const servers = wanted === 0 ? [] : listenAtOnce(bind, wanted, tcpBacklog, port.make, this.note);
+    const error = wanted === 0 ? null : (port.prepare?.() ?? null);
+    if (error !== null) return error;
+    const servers = wanted === 0 ? [] : listenSync(bind, wanted, tcpBacklog, port.make, this.note);
     if (servers === null) return 'Unable to listen on this port. Check server logs.';
     close(port);
     port.servers = servers;

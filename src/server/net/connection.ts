@@ -9,39 +9,39 @@
  */
 import type { Connection } from '../../node/connections/base-client.js';
 import type { Arrivals } from './arrivals.js';
-import type { Guest, KeepAlive } from './keep-alive.js';
+import type { TrackedConnection, KeepAlive } from './keep-alive.js';
 
 /** The handlers for connection events. `received` reads from the start of the shared buffer. */
-export interface Reception<Visitor> {
+export interface ConnectionHandlers<Client> {
   readonly shared: Buffer;
-  accept(link: Connection): Visitor | null;
-  received(visitor: Visitor, length: number): void;
-  ended(visitor: Visitor): void;
-  gone(visitor: Visitor): void;
+  accept(link: Connection): Client | null;
+  received(client: Client, length: number): void;
+  ended(client: Client): void;
+  gone(client: Client): void;
 }
 
 /** State shared by all connections of one listener. `unixPath` is '' for TCP. */
-export interface Entrance<Visitor = unknown> {
-  readonly reception: Reception<Visitor>;
+export interface ListenerContext<Visitor = unknown> {
+  readonly handlers: ConnectionHandlers<Visitor>;
   readonly arrivals: Arrivals;
   readonly keepAlive: KeepAlive;
   readonly unixPath: string;
 }
 
 /** The address of one end of a connection. Empty after the connection closes. */
-export interface End {
+export interface SocketAddress {
   readonly address?: string | undefined;
   readonly port?: number | undefined;
 }
 
-export abstract class ClientConnection implements Connection, Guest {
-  heardAt = 0;
-  askAfter = 0;
+export abstract class ClientConnection implements Connection, TrackedConnection {
+  activeRound = 0;
+  idleSeconds = 0;
   private remoteText = '';
   private localText = '';
-  private visitor: unknown = null;
+  private client: unknown = null;
 
-  constructor(private readonly entrance: Entrance) {}
+  constructor(private readonly context: ListenerContext) {}
 
   abstract readonly descriptor: number;
   abstract readonly unsentBytes: number;
@@ -49,58 +49,58 @@ export abstract class ClientConnection implements Connection, Guest {
   abstract queuedBytes(): number;
   abstract end(): void;
   abstract close(): void;
-  abstract setKeepAlive(isOn: boolean, delayMs?: number, everyMs?: number, questions?: number): void;
-  protected abstract remoteEnd(): End;
-  protected abstract localEnd(): End;
+  abstract setKeepAlive(isOn: boolean, delayMs?: number, everyMs?: number, probes?: number): void;
+  protected abstract remoteAddress(): SocketAddress;
+  protected abstract localAddress(): SocketAddress;
 
   /** Registers the connection with the server. Returns false if it was rejected. */
   enter(): boolean {
-    const { arrivals, reception, keepAlive } = this.entrance;
-    arrivals.came();
-    this.visitor = reception.accept(this);
-    if (this.visitor === null) return false;
-    if (this.kind === 'tcp') keepAlive.came(this);
+    const { arrivals, handlers, keepAlive } = this.context;
+    arrivals.add();
+    this.client = handlers.accept(this);
+    if (this.client === null) return false;
+    if (this.kind === 'tcp') keepAlive.add(this);
     return true;
   }
 
   /** Called after `length` bytes were read into the start of the shared buffer. */
   hasRead(length: number): void {
-    this.entrance.arrivals.received(this, length);
+    this.context.arrivals.received(this, length);
   }
 
   received(length: number): void {
-    const { keepAlive, reception } = this.entrance;
-    this.heardAt = keepAlive.round;
-    reception.received(this.visitor, length);
+    const { keepAlive, handlers } = this.context;
+    this.activeRound = keepAlive.round;
+    handlers.received(this.client, length);
   }
 
   ended(): void {
-    this.entrance.arrivals.handOn(); // process deferred requests first
-    this.entrance.reception.ended(this.visitor);
+    this.context.arrivals.flush(); // process deferred requests first
+    this.context.handlers.ended(this.client);
   }
 
   gone(): void {
-    this.entrance.keepAlive.left(this);
-    if (this.visitor !== null) this.entrance.reception.gone(this.visitor);
+    this.context.keepAlive.remove(this);
+    if (this.client !== null) this.context.handlers.gone(this.client);
   }
 
   get kind(): 'tcp' | 'unix' {
-    return this.entrance.unixPath === '' ? 'tcp' : 'unix';
+    return this.context.unixPath === '' ? 'tcp' : 'unix';
   }
 
   /** The peer's address, or `?:0` if it is first read after the connection closed. */
   get remote(): string {
-    if (this.remoteText === '') this.remoteText = this.textOf(this.remoteEnd());
+    if (this.remoteText === '') this.remoteText = this.textOf(this.remoteAddress());
     return this.remoteText;
   }
 
   get local(): string {
-    if (this.localText === '') this.localText = this.textOf(this.localEnd());
+    if (this.localText === '') this.localText = this.textOf(this.localAddress());
     return this.localText;
   }
 
-  private textOf({ address, port }: End): string {
-    if (this.kind === 'unix') return `${this.entrance.unixPath}:0`;
+  private textOf({ address, port }: SocketAddress): string {
+    if (this.kind === 'unix') return `${this.context.unixPath}:0`;
     if (address === undefined) return '?:0';
     return address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`;
   }

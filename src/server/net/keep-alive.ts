@@ -13,68 +13,69 @@
  */
 import { Socket } from 'node:net';
 
-const QUESTIONS = 3;
+const PROBES = 3;
 /** The duration of Node's ten fixed probes. */
-const IN_A_ROW_SECONDS = 10;
+const FIXED_PROBES_SECONDS = 10;
 /** How long keepalive stays enabled: three probes, one second apart. */
-const TURN_MS = 2500;
+const BURST_MS = 2500;
 
 /** A socket with the `setKeepAlive` signature of Node 26. */
 export interface Probed {
-  setKeepAlive(isOn: boolean, delayMs?: number, everyMs?: number, questions?: number): void;
+  setKeepAlive(isOn: boolean, delayMs?: number, everyMs?: number, probes?: number): void;
 }
 
-const knowsNumbers = Socket.prototype.setKeepAlive.length === 4;
+const canConfigureProbes = Socket.prototype.setKeepAlive.length === 4;
 
 /** Enables OS keepalive. Older Node versions ignore the interval and the probe count. */
 export function keepAlive(socket: Probed, seconds: number): void {
-  const everyMs = Math.max(1, Math.floor(seconds / QUESTIONS)) * 1000;
-  socket.setKeepAlive(true, seconds * 1000, everyMs, QUESTIONS);
+  const everyMs = Math.max(1, Math.floor(seconds / PROBES)) * 1000;
+  socket.setKeepAlive(true, seconds * 1000, everyMs, PROBES);
 }
 
 /** A connection whose idle time this process tracks, because Node cannot configure the probes. */
-export interface Guest extends Probed {
+export interface TrackedConnection extends Probed {
   /** The value of `round` when data was last received. */
-  heardAt: number;
+  activeRound: number;
   /** The `tcp-keepalive` value when the connection was accepted. */
-  askAfter: number;
+  idleSeconds: number;
 }
 
 /** Checks all connections once a second and briefly enables keepalive on those that are due. */
 export class KeepAlive {
   round = 0;
-  private readonly guests = new Set<Guest>();
+  private readonly connections = new Set<TrackedConnection>();
   private timer: NodeJS.Timeout | null = null;
 
   constructor(private readonly seconds: () => number) {}
 
-  came(guest: Guest): void {
+  add(connection: TrackedConnection): void {
     const seconds = this.seconds();
     if (seconds === 0) return;
-    if (knowsNumbers || process.platform !== 'linux' || seconds <= IN_A_ROW_SECONDS) return keepAlive(guest, seconds);
-    guest.heardAt = this.round;
-    guest.askAfter = seconds;
-    this.guests.add(guest);
-    this.timer ??= setInterval(() => this.goRound(), 1000).unref();
+    if (canConfigureProbes || process.platform !== 'linux' || seconds <= FIXED_PROBES_SECONDS)
+      return keepAlive(connection, seconds);
+    connection.activeRound = this.round;
+    connection.idleSeconds = seconds;
+    this.connections.add(connection);
+    this.timer ??= setInterval(() => this.tick(), 1000).unref();
   }
 
-  left(guest: Guest): void {
-    this.guests.delete(guest);
-    if (this.guests.size > 0 || this.timer === null) return;
+  remove(connection: TrackedConnection): void {
+    this.connections.delete(connection);
+    if (this.connections.size > 0 || this.timer === null) return;
     clearInterval(this.timer);
     this.timer = null;
   }
 
-  private goRound(): void {
+  private tick(): void {
     this.round++;
-    for (const guest of this.guests) {
-      const beyond = this.round - guest.heardAt - 1 - guest.askAfter; // - 1: the first round is partial
-      if (beyond >= 0 && beyond % Math.ceil(guest.askAfter / QUESTIONS) === 0) giveTurn(guest);
+    for (const connection of this.connections) {
+      const beyond = this.round - connection.activeRound - 1 - connection.idleSeconds; // - 1: the first round is partial
+      if (beyond >= 0 && beyond % Math.ceil(connection.idleSeconds / PROBES) === 0) probeBurst(connection);
     }
   }
 }
 
-function giveTurn(guest: Guest): void {
-  keepAlive(guest, guest.askAfter);
-  setTimeout(() => guest.setKeepAlive(false), TURN_MS).unref();
+function probeBurst(connection: TrackedConnection): void {
+  keepAlive(connection, connection.idleSeconds);
+  setTimeout(() => connection.setKeepAlive(false), BURST_MS).unref();
 }

@@ -16,7 +16,7 @@ import type { Config } from '../../node/config/config.js';
 export type Listening = { ok: true; servers: Server[] } | { ok: false; line: string };
 
 /** An address in `bind`. */
-interface Place {
+interface BindAddress {
   readonly host: string;
   /** True if the address is skipped when this host does not have it. */
   readonly optional: boolean;
@@ -27,7 +27,7 @@ const ALL_ADDRESSES = new Map([
   ['::*', '::'],
 ]);
 
-function placeOf(written: string): Place {
+function parseBindAddress(written: string): BindAddress {
   const optional = written.startsWith('-');
   const address = optional ? written.slice(1) : written;
   return { host: ALL_ADDRESSES.get(address) ?? decodeText(address), optional };
@@ -44,15 +44,15 @@ export async function listenOn(
 ): Promise<Listening> {
   const servers: Server[] = [];
   for (const written of addresses) {
-    const place = placeOf(written);
+    const parsed = parseBindAddress(written);
     const server = make();
-    const error = await listenAt(server, place.host, port, backlog, note);
+    const error = await listenAt(server, parsed.host, port, backlog, note);
     if (error === null) {
       servers.push(server);
       continue;
     }
     note(notListening(written, port, error));
-    if (mayBeMissing(place, error.code)) continue;
+    if (mayBeMissing(parsed, error.code)) continue;
     for (const open of servers) open.close();
     return { ok: false, line: `Failed listening on port ${port} (${kind}), aborting.` };
   }
@@ -63,7 +63,7 @@ export async function listenOn(
 const NO_SUCH_PROTOCOL = new Set(['EAFNOSUPPORT', 'EPROTONOSUPPORT', 'ESOCKTNOSUPPORT', 'EPFNOSUPPORT', 'ENOPROTOOPT']);
 
 /** True if this error skips the address instead of failing the whole port. */
-function mayBeMissing({ optional }: Place, code = ''): boolean {
+function mayBeMissing({ optional }: BindAddress, code = ''): boolean {
   return (optional && code === 'EADDRNOTAVAIL') || NO_SUCH_PROTOCOL.has(code);
 }
 
@@ -82,7 +82,7 @@ const IPV6_ONLY = 1;
  * A synchronous `listenOn` for CONFIG SET, whose client may connect as soon as it has the reply. Node has no public API
  * for this. If a required address fails, closes the others and returns null.
  */
-export function listenAtOnce(
+export function listenSync(
   addresses: readonly string[],
   port: number,
   backlog: number,
@@ -91,8 +91,8 @@ export function listenAtOnce(
 ): Server[] | null {
   const servers: Server[] = [];
   for (const written of addresses) {
-    const place = placeOf(written);
-    const handle = openHandle(place.host, port, backlog);
+    const parsed = parseBindAddress(written);
+    const handle = openHandle(parsed.host, port, backlog);
     if ('listen' in handle) {
       const server = make();
       server.on('error', (error) => note(`Accepting client connection: accept: ${strerror(error)}`));
@@ -100,7 +100,7 @@ export function listenAtOnce(
       continue;
     }
     note(notListening(written, port, handle));
-    if (mayBeMissing(place, handle.code)) continue;
+    if (mayBeMissing(parsed, handle.code)) continue;
     for (const open of servers) open.close();
     return null;
   }
@@ -109,7 +109,7 @@ export function listenAtOnce(
 
 function openHandle(host: string, port: number, backlog: number): Handle | ListenError {
   if (makeHandle === undefined) return { message: 'this Node.js version cannot open a listener synchronously' };
-  const address = isIP(host) > 0 ? host : lookUpAtOnce(host);
+  const address = isIP(host) > 0 ? host : lookupSync(host);
   const family = isIP(address);
   if (family === 0) return { syscall: 'getaddrinfo', message: '' };
   const handle = family === 6 ? makeHandle(address, port, 6, null, IPV6_ONLY) : makeHandle(address, port, 4, null, 0);
@@ -123,7 +123,7 @@ function openHandle(host: string, port: number, backlog: number): Handle | Liste
 const LOOKUP = "require('dns').lookup(process.argv[1], 4, (_, address = '') => process.stdout.write(address));";
 
 /** Resolves a host name, or returns ''. It uses a child process because Node has no synchronous lookup. */
-function lookUpAtOnce(name: string): string {
+function lookupSync(name: string): string {
   return (
     spawnSync(process.execPath, ['-e', LOOKUP, '--', name], { timeout: 5000, encoding: 'utf8', windowsHide: true })
       .stdout ?? ''
@@ -148,27 +148,28 @@ async function listenAt(
  * overlong path is rejected because it would be truncated silently.
  */
 export async function listenOnPath(config: Config, server: Server, note: (line: string) => void): Promise<Listening> {
-  const { unixsocketperm: rights, tcpBacklog: backlog } = config;
+  const { unixsocketperm: mode, tcpBacklog: backlog } = config;
   const path = decodeText(config.unixsocket);
   const length = Buffer.byteLength(path);
-  const most = process.platform === 'linux' ? 108 : 104;
-  if (length >= most && process.platform !== 'win32') {
-    const reason = `unix socket path too long (${length}), must be under ${most}`;
+  const maxLength = process.platform === 'linux' ? 108 : 104;
+  if (length >= maxLength && process.platform !== 'win32') {
+    const reason = `unix socket path too long (${length}), must be under ${maxLength}`;
     return { ok: false, line: `Failed opening Unix socket: ${reason}` };
   }
   removeOld(path);
   const error = await listen(server, note, () => {
-    const before = rights === 0 ? null : process.umask(0o777 & ~rights);
+    const before = mode === 0 ? null : process.umask(0o777 & ~mode);
     server.listen({ path, backlog });
     if (before !== null) process.umask(before);
   });
-  if (error !== null) return { ok: false, line: `Failed opening Unix socket: ${wordsOf(asBindSays(error, path))}` };
-  if (rights !== 0) chmodSync(path, rights);
+  if (error !== null)
+    return { ok: false, line: `Failed opening Unix socket: ${describeError(asBindError(error, path))}` };
+  if (mode !== 0) chmodSync(path, mode);
   return { ok: true, servers: [server] };
 }
 
 /** Node reports a missing directory as EACCES, for consistency with Windows. Restores bind's ENOENT. */
-function asBindSays(error: NodeJS.ErrnoException, path: string): NodeJS.ErrnoException {
+function asBindError(error: NodeJS.ErrnoException, path: string): NodeJS.ErrnoException {
   if (error.code !== 'EACCES' || existsSync(dirname(path))) return error;
   return Object.assign(new Error(error.message), { code: 'ENOENT' });
 }
@@ -205,19 +206,19 @@ type ListenError = Pick<NodeJS.ErrnoException, 'code' | 'syscall' | 'message'>;
 /** Formats the log line for a `bind` address that could not be opened. */
 function notListening(written: string, port: number, error: ListenError): string {
   const address = written.startsWith('-') ? written.slice(1) : written;
-  return `Warning: Could not create server TCP listening socket ${address}:${port}: ${wordsOf(error)}`;
+  return `Warning: Could not create server TCP listening socket ${address}:${port}: ${describeError(error)}`;
 }
 
-function wordsOf(error: ListenError): string {
+function describeError(error: ListenError): string {
   return error.syscall === 'getaddrinfo' ? 'Name or service not known' : `bind: ${strerror(error)}`;
 }
 
 /** Returns the strerror() text for the errors that bind and accept can produce. */
 function strerror(error: ListenError): string {
-  return SAYINGS[error.code ?? ''] ?? byteString(error.message);
+  return STRERROR[error.code ?? ''] ?? byteString(error.message);
 }
 
-const SAYINGS: Readonly<Record<string, string>> = {
+const STRERROR: Readonly<Record<string, string>> = {
   EADDRINUSE: 'Address already in use',
   EADDRNOTAVAIL: 'Cannot assign requested address',
   EACCES: 'Permission denied',

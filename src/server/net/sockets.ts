@@ -9,7 +9,7 @@
  * on the socket.
  */
 import * as net from 'node:net';
-import { ClientConnection, type End, type Entrance } from './connection.js';
+import { ClientConnection, type SocketAddress, type ListenerContext } from './connection.js';
 import type { Probed } from './keep-alive.js';
 
 interface Handle {
@@ -20,11 +20,11 @@ interface Handle {
   _parent?: Handle;
 }
 
-const GUEST = Symbol('guest');
+const CONNECTION = Symbol('guest');
 
 /** A client socket, including the Node internals used here. */
-interface GuestSocket extends net.Socket {
-  [GUEST]: ClientConnection;
+interface ClientSocket extends net.Socket {
+  [CONNECTION]: ClientConnection;
   _handle?: Handle | null;
   /** `writelen` is the size of the write in progress. */
   _writableState?: { readonly writelen?: number };
@@ -36,17 +36,17 @@ const callbackKey = symbols.find((symbol) => symbol.description === 'kBufferCb')
 
 class SocketConnection extends ClientConnection {
   constructor(
-    protected readonly socket: GuestSocket,
-    entrance: Entrance,
+    protected readonly socket: ClientSocket,
+    context: ListenerContext,
   ) {
-    super(entrance);
+    super(context);
   }
 
-  protected remoteEnd(): End {
+  protected remoteAddress(): SocketAddress {
     return { address: this.socket.remoteAddress, port: this.socket.remotePort };
   }
 
-  protected localEnd(): End {
+  protected localAddress(): SocketAddress {
     return { address: this.socket.localAddress, port: this.socket.localPort };
   }
 
@@ -108,14 +108,14 @@ class SecureConnection extends SocketConnection {
 }
 
 /** Registers an accepted socket as a client. */
-export function admit(accepted: net.Socket, entrance: Entrance): void {
-  const socket = accepted as GuestSocket;
-  const { shared } = entrance.reception;
+export function admit(accepted: net.Socket, context: ListenerContext): void {
+  const socket = accepted as ClientSocket;
+  const { shared } = context.handlers;
   socket.on('error', onError);
   const Kind = 'encrypted' in socket ? SecureConnection : SocketConnection;
-  const guest = new Kind(socket, entrance);
-  if (!guest.enter()) return;
-  socket[GUEST] = guest;
+  const connection = new Kind(socket, context);
+  if (!connection.enter()) return;
+  socket[CONNECTION] = connection;
   if (!readInto(socket, shared)) fallback(socket, shared);
   socket.on('close', onClose);
   socket.on('end', onEnd);
@@ -123,34 +123,34 @@ export function admit(accepted: net.Socket, entrance: Entrance): void {
 }
 
 /** Creates a server that is not listening yet. */
-export function createServer(entrance: Entrance): net.Server {
+export function createServer(context: ListenerContext): net.Server {
   // pauseOnConnect: no byte is read before the shared buffer is in place.
   const options = { pauseOnConnect: true, noDelay: true, allowHalfOpen: true };
-  return net.createServer(options, (socket) => admit(socket, entrance));
+  return net.createServer(options, (socket) => admit(socket, context));
 }
 
 /** Creates the server for the TLS port. Sockets start reading at once and allow half-open only after the handshake. */
-export function createTlsServer(greet: (socket: net.Socket) => void): net.Server {
-  return net.createServer({ noDelay: true }, greet);
+export function createTlsServer(accept: (socket: net.Socket) => void): net.Server {
+  return net.createServer({ noDelay: true }, accept);
 }
 
 /** A socket destroys itself on error, and 'close' follows. */
 function onError(): void {}
 
 function onClose(this: net.Socket): void {
-  (this as GuestSocket)[GUEST].gone();
+  (this as ClientSocket)[CONNECTION].gone();
 }
 
 function onEnd(this: net.Socket): void {
-  (this as GuestSocket)[GUEST].ended();
+  (this as ClientSocket)[CONNECTION].ended();
 }
 
-function onRead(this: GuestSocket, length: number): boolean {
-  this[GUEST].hasRead(length);
+function onRead(this: ClientSocket, length: number): boolean {
+  this[CONNECTION].hasRead(length);
   return true;
 }
 
-function readInto(socket: GuestSocket, shared: Buffer): boolean {
+function readInto(socket: ClientSocket, shared: Buffer): boolean {
   const handle = socket._handle;
   if (bufferKey === undefined || callbackKey === undefined || typeof handle?.useUserBuffer !== 'function') return false;
   const internals = socket as unknown as Record<symbol, unknown>;
@@ -160,9 +160,9 @@ function readInto(socket: GuestSocket, shared: Buffer): boolean {
   return true;
 }
 
-function fallback(socket: GuestSocket, shared: Buffer): void {
+function fallback(socket: ClientSocket, shared: Buffer): void {
   socket.on('data', (chunk: Buffer) => {
-    const guest = socket[GUEST];
-    for (let at = 0; at < chunk.length; at += shared.length) guest.hasRead(chunk.copy(shared, 0, at));
+    const connection = socket[CONNECTION];
+    for (let at = 0; at < chunk.length; at += shared.length) connection.hasRead(chunk.copy(shared, 0, at));
   });
 }

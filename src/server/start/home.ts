@@ -11,19 +11,19 @@ import { readFileSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { textOf } from '../../node/config/file/text.js';
 
-export const HEAD_OF_OURS = '# Written by "sextet up" when this cluster was made. Changes made here stay.';
+export const GENERATED_HEADER = '# Written by "sextet up" when this cluster was made. Changes made here stay.';
 
 /** Changes to the directory of a generated redis.conf and returns the arguments with its path adjusted. */
-export function atHome(argv: readonly string[]): readonly string[] {
+export function enterNodeDirectory(argv: readonly string[]): readonly string[] {
   const [file = '-', ...options] = argv;
-  if (file.startsWith('-') || !isOurs(file)) return argv;
+  if (file.startsWith('-') || !isGenerated(file)) return argv;
   process.chdir(dirname(file));
   return [basename(file), ...options];
 }
 
-function isOurs(file: string): boolean {
+function isGenerated(file: string): boolean {
   try {
-    return textOf(readFileSync(file)).startsWith(HEAD_OF_OURS);
+    return textOf(readFileSync(file)).startsWith(GENERATED_HEADER);
   } catch {
     return false; // the configuration parser reports the error
   }

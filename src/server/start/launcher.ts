@@ -7,10 +7,10 @@
 import { fstatSync, rmSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { dirname } from 'node:path';
-import { DETACHED, LENT, NODE_VARIABLE } from './terms.js';
+import { DETACHED, LENT, NODE_VARIABLE } from './launcher-protocol.js';
 
 /** The time allowed for saving. After it the node exits anyway, because it would otherwise run unnoticed. */
-const PATIENCE_MS = 10_000;
+const SHUTDOWN_TIMEOUT_MS = 10_000;
 
 export function followLauncher(log: (line: string) => void, shutDown: () => void): void {
   const home = process.env[NODE_VARIABLE];
@@ -18,17 +18,17 @@ export function followLauncher(log: (line: string) => void, shutDown: () => void
   delete process.env[NODE_VARIABLE]; // children must not inherit it
   if (fstatSync(0).isCharacterDevice()) return; // `daemonize` replaced the pipe
   const line = new Socket({ fd: 0 });
-  let said = '';
-  line.on('data', (word) => {
-    said += word;
+  let received = '';
+  line.on('data', (chunk) => {
+    received += chunk;
   });
   line.on('error', () => {}); // `close` follows
   line.on('close', () => {
-    if (said === DETACHED) return;
-    if (said === LENT) return leave(home);
+    if (received === DETACHED) return;
+    if (received === LENT) return leave(home);
     log('The "sextet up" process that started this node has exited. Shutting down.');
     shutDown();
-    setTimeout(() => process.exit(1), PATIENCE_MS).unref();
+    setTimeout(() => process.exit(1), SHUTDOWN_TIMEOUT_MS).unref();
   });
   line.unref();
 }

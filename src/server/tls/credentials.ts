@@ -23,7 +23,7 @@ export interface Credentials {
 }
 
 /** An invalid TLS configuration. The message is written to the log. */
-export class TlsRefusal extends Error {}
+export class TlsConfigError extends Error {}
 
 type MakeContext = (options: SecureContextOptions) => unknown;
 type Warn = (line: string) => void;
@@ -57,10 +57,11 @@ const AUTHORITY_FILE = /^[0-9a-f]{8}\.\d+$/;
 
 /** Throws a `TlsConfigError` if a setting is missing or invalid, or if no handshake could succeed. */
 export function readCredentials(config: Config, makeContext: MakeContext, warn: Warn): Credentials {
-  if (config.tlsCertFile === '') throw new TlsRefusal('No tls-cert-file configured!');
-  if (config.tlsKeyFile === '') throw new TlsRefusal('No tls-key-file configured!');
+  if (config.tlsCertFile === '') throw new TlsConfigError('No tls-cert-file configured!');
+  if (config.tlsKeyFile === '') throw new TlsConfigError('No tls-key-file configured!');
   const wantsAuthority = config.tlsAuthClients !== 'no' || config.tlsCluster || config.tlsReplication;
-  if (wantsAuthority && config.tlsCaCertFile === '' && config.tlsCaCertDir === '') throw new TlsRefusal(NO_AUTHORITY);
+  if (wantsAuthority && config.tlsCaCertFile === '' && config.tlsCaCertDir === '')
+    throw new TlsConfigError(NO_AUTHORITY);
   const common = {
     ca: authoritiesOf(config, warn),
     ...ciphersOf(config, makeContext),
@@ -139,7 +140,7 @@ function checkCipherFits(config: Config, server: Identity & SecureContextOptions
     () => ({ ciphers }),
   );
   if (isLegacy && !ciphers.includes('@SECLEVEL=0'))
-    throw new TlsRefusal(`${failure}: OpenSSL 3 needs @SECLEVEL=0 in tls-ciphers for versions before TLSv1.2`);
+    throw new TlsConfigError(`${failure}: OpenSSL 3 needs @SECLEVEL=0 in tls-ciphers for versions before TLSv1.2`);
 }
 
 function authoritiesOf(config: Config, warn: Warn): Buffer[] {
@@ -162,7 +163,9 @@ function authoritiesOf(config: Config, warn: Warn): Buffer[] {
     if (AUTHORITY_FILE.test(name)) found.push(...skipping(path, () => [readAuthorities(path)]));
   }
   if (found.length === 0 && (config.tlsAuthClients === 'yes' || config.tlsCluster))
-    throw new TlsRefusal(failure(directory)('no certificate has a hashed name; run "openssl rehash" on the directory'));
+    throw new TlsConfigError(
+      failure(directory)('no certificate has a hashed name; run "openssl rehash" on the directory'),
+    );
   return found;
 }
 
@@ -178,7 +181,7 @@ function readAuthorities(file: string): Buffer {
 function protocolsOf(text: string): SecureContextOptions {
   const wanted = (text || ALLOWED_BY_DEFAULT).toLowerCase().split(' ');
   const allowed = PROTOCOLS.filter(([name]) => wanted.includes(name.toLowerCase()));
-  if (allowed.length !== new Set(wanted).size) throw new TlsRefusal(NO_PROTOCOL);
+  if (allowed.length !== new Set(wanted).size) throw new TlsConfigError(NO_PROTOCOL);
   const forbidden = PROTOCOLS.filter((protocol) => !allowed.includes(protocol));
   return {
     minVersion: allowed[0]![0],
@@ -211,9 +214,9 @@ function readDhParameters(file: string): Buffer {
     () => read(file),
   );
   const [, base64] = DH_PARAMETERS.exec(found.toString('latin1')) ?? [];
-  if (base64 === undefined) throw new TlsRefusal(`${file}: failed to read DH params.`);
+  if (base64 === undefined) throw new TlsConfigError(`${file}: failed to read DH params.`);
   if (isShort(Buffer.from(base64, 'base64')))
-    throw new TlsRefusal(`Failed to load DH params file: ${file}: dh key too small`);
+    throw new TlsConfigError(`Failed to load DH params file: ${file}: dh key too small`);
   return found;
 }
 
@@ -248,7 +251,7 @@ function orRefuse<T>(describe: (reason: string) => string, run: () => T): T {
   try {
     return run();
   } catch (error) {
-    throw new TlsRefusal(describe(reasonOf(error)));
+    throw new TlsConfigError(describe(reasonOf(error)));
   }
 }
 

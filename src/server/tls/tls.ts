@@ -10,12 +10,12 @@
 import type { Socket } from 'node:net';
 import type * as tls from 'node:tls';
 import type { Config } from '../../node/config/config.js';
-import { UNVERIFIED, whyBroken } from '../net/broken.js';
-import type { Place } from '../net/bus-links.js';
-import { type Credentials, readCredentials, TlsRefusal } from './credentials.js';
+import { UNVERIFIED, describeSocketError } from '../net/socket-errors.js';
+import type { LinkTarget } from '../net/bus-links.js';
+import { type Credentials, readCredentials, TlsConfigError } from './credentials.js';
 
 /** Whether the peer must present a certificate, as in `tls-auth-clients`. */
-export type Asking = 'no' | 'yes' | 'optional';
+export type ClientAuth = 'no' | 'yes' | 'optional';
 
 const UNABLE = 'Unable to update TLS configuration. Check server logs.';
 
@@ -59,7 +59,7 @@ export class Tls {
       this.found = found;
       return true;
     } catch (error) {
-      if (!(error instanceof TlsRefusal)) throw error;
+      if (!(error instanceof TlsConfigError)) throw error;
       this.note(error.message);
       return false;
     }
@@ -69,7 +69,7 @@ export class Tls {
    * Opens a TLS connection. The peer's certificate must be signed by a configured CA. Its host name is not checked,
    * because nodes are addressed by IP.
    */
-  connect(place: Place): tls.TLSSocket {
+  connect(place: LinkTarget): tls.TLSSocket {
     const socket = nodeTls().connect({
       ...place,
       ...(this.clientContext === null ? {} : { secureContext: this.clientContext }),
@@ -81,57 +81,57 @@ export class Tls {
 }
 
 /** The handshake policy and callbacks of a TLS listener. */
-export interface Door {
-  asks(): Asking;
+export interface HandshakeOptions {
+  clientAuth(): ClientAuth;
   /** Whether another handshake may start, given the number in progress. If not, the connection is closed. */
-  admits(underWay: number): boolean;
+  admits(inProgress: number): boolean;
   /** The handshake timeout. */
-  readonly patienceMs: number;
+  readonly timeoutMs: number;
   /** Called after a successful handshake. */
-  welcome(socket: tls.TLSSocket): void;
+  onSecure(socket: tls.TLSSocket): void;
   /** Called with the reason after a failed handshake. */
   failed(reason: string): void;
 }
 
 /** Performs the TLS handshake on accepted connections. */
-export class TlsGreeter {
+export class TlsAcceptor {
   private server: tls.Server | null = null;
   private madeOf: Credentials | null = null;
-  private asking: Asking = 'no';
+  private clientAuth: ClientAuth = 'no';
   /** The number of handshakes in progress. */
-  private underWay = 0;
+  private inProgress = 0;
 
   constructor(
     private readonly tls: Pick<Tls, 'credentials'>,
-    private readonly door: Door,
+    private readonly policy: HandshakeOptions,
   ) {}
 
   /** The socket must not allow half-open, or Node would keep waiting for the handshake after the peer has closed. */
-  greet(socket: Socket): void {
-    if (!this.door.admits(this.underWay)) return void socket.destroy();
-    this.underWay++;
-    this.present().emit('connection', socket);
+  accept(socket: Socket): void {
+    if (!this.policy.admits(this.inProgress)) return void socket.destroy();
+    this.inProgress++;
+    this.currentServer().emit('connection', socket);
   }
 
   /** Returns the tls.Server, recreating it if the credentials or the client authentication mode have changed. */
-  private present(): tls.Server {
+  private currentServer(): tls.Server {
     const { credentials } = this.tls;
-    const asking = this.door.asks();
-    if (this.server !== null && credentials === this.madeOf && asking === this.asking) return this.server;
+    const clientAuth = this.policy.clientAuth();
+    if (this.server !== null && credentials === this.madeOf && clientAuth === this.clientAuth) return this.server;
     this.madeOf = credentials;
-    this.asking = asking;
+    this.clientAuth = clientAuth;
     // Node has no mode for optional certificates, so an invalid one is rejected below, after the handshake.
-    const request = { requestCert: asking !== 'no', rejectUnauthorized: asking === 'yes' };
-    const options = { ...credentials?.server, ...request, handshakeTimeout: this.door.patienceMs };
+    const request = { requestCert: clientAuth !== 'no', rejectUnauthorized: clientAuth === 'yes' };
+    const options = { ...credentials?.server, ...request, handshakeTimeout: this.policy.timeoutMs };
     this.server = nodeTls().createServer(options, (secure) => {
-      this.underWay--;
-      if (asking === 'optional' && !secure.authorized && hasCertificate(secure)) this.refuse(secure);
-      else this.door.welcome(secure);
+      this.inProgress--;
+      if (clientAuth === 'optional' && !secure.authorized && hasCertificate(secure)) this.refuse(secure);
+      else this.policy.onSecure(secure);
     });
     this.server.on('tlsClientError', (error, socket) => {
-      this.underWay--;
+      this.inProgress--;
       socket.destroy(); // a timed-out socket would stay open
-      this.door.failed(whyBroken(error, socket));
+      this.policy.failed(describeSocketError(error, socket));
     });
     return this.server;
   }
@@ -139,7 +139,7 @@ export class TlsGreeter {
   private refuse(socket: tls.TLSSocket): void {
     socket.on('error', () => {});
     socket.destroy();
-    this.door.failed(UNVERIFIED);
+    this.policy.failed(UNVERIFIED);
   }
 }
 

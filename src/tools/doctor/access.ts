@@ -2,18 +2,18 @@
  * Checks for inaccessible servers and inconsistent passwords. A wrong or missing `masterauth` is easy to overlook: all
  * slots are served and every node replies, until a primary fails and no replica can take over.
  */
-import type { Obstacle } from '../tls/secure.js';
-import { type Closed, field, isLoopback, type Patient, placeOf, selfOf } from './patient.js';
+import type { TlsErrorKind } from '../tls/secure.js';
+import { type AccessFailure, field, isLoopback, type ServerReport, formatAddress, selfOf } from './server-report.js';
 import {
   type Finding,
-  followed,
+  primaryAddressOf,
   forEach,
   hint,
   isClustered,
   isFailing,
   type Rule,
   some,
-  type Ward,
+  type ClusterReport,
   wrong,
 } from './finding.js';
 
@@ -31,7 +31,7 @@ const REFUSALS: readonly (readonly [start: string, what: string, remedy: string]
   ['NOPERM',    'denies this user the commands that doctor needs',    'authenticate as a user with +info +config|get +cluster'],
 ];
 
-const WITHOUT_TLS: Readonly<Record<Obstacle, readonly [what: string, remedy: string]>> = {
+const WITHOUT_TLS: Readonly<Record<TlsErrorKind, readonly [what: string, remedy: string]>> = {
   'asks for TLS': ['requires TLS', 'pass --tls, or use a rediss://host:port address'],
   'speaks no TLS': [
     'does not use TLS on this port',
@@ -63,17 +63,17 @@ const WITHOUT_TLS: Readonly<Record<Obstacle, readonly [what: string, remedy: str
  * Reports servers that are unreachable or deny access. `members.ts` reports unreachable nodes that the cluster has also
  * flagged as failing.
  */
-export const whoDoesNotTalk: Rule = ({ patients, topology }) =>
-  patients.flatMap(({ address, access }): Finding[] => {
-    const at = [placeOf(address)];
+export const inaccessibleServers: Rule = ({ servers, topology }) =>
+  servers.flatMap(({ address, access }): Finding[] => {
+    const at = [formatAddress(address)];
     if (access.kind === 'open') return [];
-    const isKnown = topology.strangers.some((line) => placeOf(line) === at[0] && isFailing(line));
+    const isKnown = topology.unqueried.some((line) => formatAddress(line) === at[0] && isFailing(line));
     if (access.kind === 'unreachable' && isKnown) return [];
     return [{ ...wrong(...describeAccess(access)), at }];
   });
 
 /** Explains why a server is inaccessible and how to fix it. */
-export function describeAccess(access: Closed): readonly [what: string, remedy: string] {
+export function describeAccess(access: AccessFailure): readonly [what: string, remedy: string] {
   if (access.kind === 'insecure') return WITHOUT_TLS[access.why];
   if (access.kind === 'unreachable') {
     const remedy = 'start it, or check for a firewall or a container-internal address';
@@ -83,9 +83,9 @@ export function describeAccess(access: Closed): readonly [what: string, remedy: 
   return row === undefined ? [`denied access: ${access.text}`, 'check its log'] : [row[1], row[2]];
 }
 
-export const busPort: Rule = forEach((patient) => {
-  if (patient.busAnswers !== false) return null;
-  const port = selfOf(patient)?.busPort;
+export const busPort: Rule = forEach((server) => {
+  if (server.isBusReachable !== false) return null;
+  const port = selfOf(server)?.busPort;
   return wrong(
     `its cluster bus port ${port} is unreachable from this host`,
     `open port ${port} in firewalls and container port mappings; otherwise nodes cannot join or are marked as failed`,
@@ -93,11 +93,11 @@ export const busPort: Rule = forEach((patient) => {
 });
 
 /** Reports `requirepass` without `masterauth`, a mistake that goes unnoticed until the first failover. */
-export const passwordWithoutMasterauth: Rule = forEach((patient, ward) => {
-  const { settings, info } = patient;
-  const isCopied = Number(field(info, 'connected_slaves')) > 0 || field(info, 'role') === 'slave';
+export const passwordWithoutMasterauth: Rule = forEach((server, report) => {
+  const { settings, info } = server;
+  const isReplicated = Number(field(info, 'connected_slaves')) > 0 || field(info, 'role') === 'slave';
   if (field(settings, 'requirepass') === '' || field(settings, 'masterauth') !== '') return null;
-  if (!isClustered(patient) && !isCopied && ward.patients.length === 1) return null;
+  if (!isClustered(server) && !isReplicated && report.servers.length === 1) return null;
   return wrong(
     'has requirepass but no masterauth, so it cannot sync as a replica and failover will not work',
     'run CONFIG SET masterauth <the same password>, then CONFIG REWRITE',
@@ -108,32 +108,36 @@ export const passwordWithoutMasterauth: Rule = forEach((patient, ward) => {
  * Reports a `masterauth` that does not match the password of a possible primary. In a cluster, any other node can
  * become the primary.
  */
-export const passwordsThatDiffer: Rule = (ward) => {
-  const asked = ward.open.filter(({ settings }) => settings.has('requirepass'));
+export const passwordsThatDiffer: Rule = (report) => {
+  const sentAt = report.open.filter(({ settings }) => settings.has('requirepass'));
   const findings: Finding[] = [];
-  for (const patient of asked) {
-    const given = field(patient.settings, 'masterauth');
-    const place = followed(patient);
-    const others = asked.filter((other) => other !== patient && mayLead(other, patient, place));
+  for (const server of sentAt) {
+    const given = field(server.settings, 'masterauth');
+    const location = primaryAddressOf(server);
+    const others = sentAt.filter((other) => other !== server && canBePrimaryOf(other, server, location));
     const locked = others.filter(({ settings }) => ![given, ''].includes(field(settings, 'requirepass')));
     if (given === '' || locked.length === 0) continue;
-    const where = some(locked.map(({ address }) => placeOf(address)));
+    const where = some(locked.map(({ address }) => formatAddress(address)));
     const what = `its masterauth does not match the requirepass of ${where}`;
-    findings.push({ ...wrong(what, SET_PASSWORD), at: [placeOf(patient.address)] });
+    findings.push({ ...wrong(what, SET_PASSWORD), at: [formatAddress(server.address)] });
   }
   return findings;
 };
 
-function mayLead(other: Patient, patient: Patient, place: ReturnType<typeof followed>): boolean {
-  if (isClustered(patient)) return isClustered(other);
-  return place !== null && placeOf(place) === placeOf(other.address);
+function canBePrimaryOf(
+  other: ServerReport,
+  server: ServerReport,
+  location: ReturnType<typeof primaryAddressOf>,
+): boolean {
+  if (isClustered(server)) return isClustered(other);
+  return location !== null && formatAddress(location) === formatAddress(other.address);
 }
 
 /** Reports servers that need no password although the user supplied one. */
-export const whoIsUnlocked: Rule = ({ open }) => {
+export const passwordNotRequired: Rule = ({ open }) => {
   const unlocked = open.filter(({ isUnlocked }) => isUnlocked);
   if (unlocked.length === 0) return [];
-  const at = unlocked.map(({ address }) => placeOf(address));
+  const at = unlocked.map(({ address }) => formatAddress(address));
   const all = unlocked.length === open.length;
   const remedy = all ? 'omit --password' : SET_PASSWORD;
   const what = all ? 'requires no password, but one was given' : 'requires no password, unlike the other servers';
@@ -141,20 +145,20 @@ export const whoIsUnlocked: Rule = ({ open }) => {
 };
 
 /** Reports nodes that announce a loopback address, which redirects remote clients to their own host. */
-export const announcedAsLoopback: Rule = (ward) => {
-  const isRemote = ward.open.some((patient) => !isLoopback(patient.address.host)) || hasRemote(ward);
+export const announcedAsLoopback: Rule = (report) => {
+  const isRemote = report.open.some((server) => !isLoopback(server.address.host)) || hasRemote(report);
   if (!isRemote) return [];
-  return forEach((patient) => {
-    const self = selfOf(patient);
+  return forEach((server) => {
+    const self = selfOf(server);
     if (self === null || !isLoopback(self.host)) return null;
     return wrong(
       `announces the address ${self.host}, which clients and nodes on other hosts cannot reach`,
       'run CONFIG SET cluster-announce-ip <a reachable address> and CONFIG REWRITE, or CLUSTER MEET it at that address',
     );
-  })(ward);
+  })(report);
 };
 
-function hasRemote({ topology }: Ward): boolean {
-  const hosts = [...topology.members.values(), ...topology.strangers].map(({ host }) => host);
+function hasRemote({ topology }: ClusterReport): boolean {
+  const hosts = [...topology.members.values(), ...topology.unqueried].map(({ host }) => host);
   return hosts.some((host) => host !== '' && !isLoopback(host));
 }

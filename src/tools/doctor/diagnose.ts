@@ -8,51 +8,59 @@ import {
   busPort,
   passwordsThatDiffer,
   passwordWithoutMasterauth,
-  whoDoesNotTalk,
-  whoIsUnlocked,
+  inaccessibleServers,
+  passwordNotRequired,
 } from './access.js';
-import { clocks, directives, versions } from './alike.js';
-import { farBehind, keepsNothing, lateAcks, linkDown, sameHost, tooFewForWrites, withoutReplica } from './copies.js';
-import { openToOthers, usersWithoutPassword } from './exposed.js';
-import type { Finding, Rule, Ward } from './finding.js';
+import { clocks, directives, versions } from './consistency.js';
 import {
-  enoughToDecide,
+  farBehind,
+  noPersistence,
+  lateAcks,
+  linkDown,
+  sameHost,
+  tooFewForWrites,
+  withoutReplica,
+} from './replication.js';
+import { openToOthers, usersWithoutPassword } from './exposed.js';
+import type { Finding, Rule, ClusterReport } from './finding.js';
+import {
+  failoverQuorum,
   epochsThatDiffer,
   failedNodes,
   handshakes,
-  notOfTheCluster,
+  notInCluster,
   stateFail,
   viewsThatDiffer,
   withoutAddress,
 } from './members.js';
-import type { Patient } from './patient.js';
-import { openSlots, servesNothing, twoOwners, withoutOwner } from './slots.js';
-import { certificate, failedAppend, failedSave, fullOfClients, loading, memory } from './upkeep.js';
+import type { ServerReport } from './server-report.js';
+import { openSlots, primaryWithoutSlots, twoOwners, withoutOwner } from './slots.js';
+import { certificate, failedAppend, failedSave, rejectedConnections, loading, memory } from './resources.js';
 
 // biome-ignore format: a table
 const RULES: readonly Rule[] = [
-  whoDoesNotTalk, whoIsUnlocked, passwordWithoutMasterauth, passwordsThatDiffer, announcedAsLoopback,
+  inaccessibleServers, passwordNotRequired, passwordWithoutMasterauth, passwordsThatDiffer, announcedAsLoopback,
   openToOthers, usersWithoutPassword,
-  withoutOwner, twoOwners, openSlots, failedNodes, withoutAddress, handshakes, notOfTheCluster, viewsThatDiffer,
+  withoutOwner, twoOwners, openSlots, failedNodes, withoutAddress, handshakes, notInCluster, viewsThatDiffer,
   epochsThatDiffer, stateFail, busPort,
   linkDown, farBehind, lateAcks, tooFewForWrites, withoutReplica, sameHost,
-  certificate, failedSave, failedAppend, memory, loading, fullOfClients,
-  clocks, versions, directives, enoughToDecide, servesNothing, keepsNothing,
+  certificate, failedSave, failedAppend, memory, loading, rejectedConnections,
+  clocks, versions, directives, failoverQuorum, primaryWithoutSlots, noPersistence,
 ];
 
 /** Applies all rules. Findings of rank `wrong` come first, then the hints. */
-export function diagnose(patients: readonly Patient[]): Finding[] {
-  const ward = wardOf(patients);
-  const findings = inOne(RULES.flatMap((rule) => rule(ward)));
+export function diagnose(servers: readonly ServerReport[]): Finding[] {
+  const report = buildReport(servers);
+  const findings = mergeIdentical(RULES.flatMap((rule) => rule(report)));
   return [...findings.filter(({ rank }) => rank === 'wrong'), ...findings.filter(({ rank }) => rank === 'hint')];
 }
 
-function wardOf(patients: readonly Patient[]): Ward {
-  const open = patients.filter(({ access }) => access.kind === 'open');
-  return { patients, open, topology: mergeViews(open.flatMap(({ view }) => (view ? [view] : []))) };
+function buildReport(servers: readonly ServerReport[]): ClusterReport {
+  const open = servers.filter(({ access }) => access.kind === 'open');
+  return { servers, open, topology: mergeViews(open.flatMap(({ view }) => (view ? [view] : []))) };
 }
 
-function inOne(findings: readonly Finding[]): Finding[] {
+function mergeIdentical(findings: readonly Finding[]): Finding[] {
   const merged = new Map<string, Finding>();
   for (const finding of findings) {
     const key = `${finding.rank} ${finding.what} ${finding.remedy}`;

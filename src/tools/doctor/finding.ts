@@ -4,7 +4,7 @@
  */
 import type { ClientAddress } from '../connection.js';
 import type { NodeLine, Topology } from '../topology.js';
-import { count, field, fromHere, type Patient, placeOf, selfOf } from './patient.js';
+import { count, field, resolveLoopback, type ServerReport, formatAddress, selfOf } from './server-report.js';
 
 export interface Finding {
   readonly rank: 'wrong' | 'hint';
@@ -15,21 +15,21 @@ export interface Finding {
 }
 
 /** The reports of all inspected servers, and their merged topology. */
-export interface Ward {
-  readonly patients: readonly Patient[];
+export interface ClusterReport {
+  readonly servers: readonly ServerReport[];
   /** The servers that granted access and reported their state. */
-  readonly open: readonly Patient[];
+  readonly open: readonly ServerReport[];
   readonly topology: Topology;
 }
 
-export type Rule = (ward: Ward) => Finding[];
+export type Rule = (report: ClusterReport) => Finding[];
 
 /** Builds a rule that checks each accessible server. The check returns null if it finds nothing. */
-export function forEach(judge: (patient: Patient, ward: Ward) => Omit<Finding, 'at'> | null): Rule {
-  return (ward) =>
-    ward.open.flatMap((patient) => {
-      const said = judge(patient, ward);
-      return said ? [{ ...said, at: [placeOf(patient.address)] }] : [];
+export function forEach(check: (server: ServerReport, report: ClusterReport) => Omit<Finding, 'at'> | null): Rule {
+  return (report) =>
+    report.open.flatMap((server) => {
+      const finding = check(server, report);
+      return finding ? [{ ...finding, at: [formatAddress(server.address)] }] : [];
     });
 }
 
@@ -37,13 +37,13 @@ export const wrong = (what: string, remedy: string) => ({ rank: 'wrong', what, r
 export const hint = (what: string, remedy: string) => ({ rank: 'hint', what, remedy }) as const;
 
 /** Returns the address at which a node was inspected, or else its address in CLUSTER NODES. */
-export function shownAt(line: NodeLine, { patients }: Ward): string {
-  const visited = patients.find(({ view }) => view?.viewer === line.id);
-  return placeOf(visited?.address ?? line);
+export function shownAt(line: NodeLine, { servers }: ClusterReport): string {
+  const visited = servers.find(({ view }) => view?.viewer === line.id);
+  return formatAddress(visited?.address ?? line);
 }
 
-function patientOf(id: string, { patients }: Ward): Patient | undefined {
-  return patients.find(({ view }) => view?.viewer === id);
+function serverById(id: string, { servers }: ClusterReport): ServerReport | undefined {
+  return servers.find(({ view }) => view?.viewer === id);
 }
 
 /** True if the node is flagged FAIL or PFAIL. */
@@ -52,7 +52,7 @@ export function isFailing({ flags }: NodeLine): boolean {
 }
 
 /** Returns a node's CLUSTER NODES line from every view except its own. */
-export function linesAbout(id: string, { open }: Ward): NodeLine[] {
+export function linesAbout(id: string, { open }: ClusterReport): NodeLine[] {
   return open.flatMap(({ view }) => {
     const line = view && view.viewer !== id ? view.lines.get(id) : undefined;
     return line ? [line] : [];
@@ -60,26 +60,28 @@ export function linesAbout(id: string, { open }: Ward): NodeLine[] {
 }
 
 /** Returns the cluster primaries among the accessible servers. */
-export function primariesOf({ topology }: Ward): NodeLine[] {
+export function primariesOf({ topology }: ClusterReport): NodeLine[] {
   return [...topology.members.values()].filter(({ role }) => role === 'primary');
 }
 
-export function isClustered({ info }: Patient): boolean {
+export function isClustered({ info }: ServerReport): boolean {
   return field(info, 'cluster_enabled') === '1';
 }
 
 /** Returns the report of a replica's primary, if it was inspected. */
-export function primaryOf(patient: Patient, ward: Ward): Patient | undefined {
-  const id = selfOf(patient)?.primaryId;
-  if (id) return patientOf(id, ward);
-  const place = followed(patient);
-  return place === null ? undefined : ward.patients.find(({ address }) => placeOf(address) === placeOf(place));
+export function primaryOf(server: ServerReport, report: ClusterReport): ServerReport | undefined {
+  const id = selfOf(server)?.primaryId;
+  if (id) return serverById(id, report);
+  const location = primaryAddressOf(server);
+  return location === null
+    ? undefined
+    : report.servers.find(({ address }) => formatAddress(address) === formatAddress(location));
 }
 
 /** Returns the address of a replica's primary according to the replica's INFO. */
-export function followed({ info, address }: Patient): ClientAddress | null {
+export function primaryAddressOf({ info, address }: ServerReport): ClientAddress | null {
   if (field(info, 'role') !== 'slave') return null;
-  return fromHere({ host: field(info, 'master_host'), port: count(info, 'master_port') }, address);
+  return resolveLoopback({ host: field(info, 'master_host'), port: count(info, 'master_port') }, address);
 }
 
 const MIB = 1024 * 1024;
@@ -89,7 +91,7 @@ export function mib(bytes: number): string {
 }
 
 /** Abbreviates a list: `a, b, c and 3 more`. */
-export function some(places: readonly string[]): string {
-  const few = places.slice(0, 3).join(', ');
-  return places.length > 3 ? `${few} and ${places.length - 3} more` : few;
+export function some(addresses: readonly string[]): string {
+  const few = addresses.slice(0, 3).join(', ');
+  return addresses.length > 3 ? `${few} and ${addresses.length - 3} more` : few;
 }

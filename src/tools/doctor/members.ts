@@ -4,7 +4,7 @@
  */
 import { PRIMARIES_FOR_FAILOVER, SLOT_COUNT } from '../plan.js';
 import { describeDispute, type Difference, type Dispute } from '../topology.js';
-import { field, isLoopback, placeOf } from './patient.js';
+import { field, isLoopback, formatAddress } from './server-report.js';
 import {
   type Finding,
   forEach,
@@ -15,34 +15,37 @@ import {
   type Rule,
   shownAt,
   some,
-  type Ward,
+  type ClusterReport,
   wrong,
 } from './finding.js';
 
 /** Reports nodes that other nodes flag as FAIL or PFAIL, whether or not they are reachable from this host. */
-export const failedNodes: Rule = (ward) => {
+export const failedNodes: Rule = (report) => {
   const findings: Finding[] = [];
-  const known = new Map([...ward.topology.members, ...ward.topology.strangers.map((line) => [line.id, line] as const)]);
+  const known = new Map([
+    ...report.topology.members,
+    ...report.topology.unqueried.map((line) => [line.id, line] as const),
+  ]);
   for (const line of known.values()) {
-    const seen = linesAbout(line.id, ward);
+    const seen = linesAbout(line.id, report);
     const failed = seen.filter(({ flags }) => flags.includes('fail')).length;
     const suspected = seen.filter(({ flags }) => flags.includes('fail?')).length;
     if (failed + suspected === 0) continue;
-    const belief = failed > 0 ? 'is marked as failed' : 'is marked as possibly failing (PFAIL)';
-    const what = `${belief} by ${failed || suspected} of ${ward.open.length}`;
-    const place = shownAt(line, ward);
-    findings.push({ ...wrong(...remedyOf(what, answersAt(place, ward), line.busPort)), at: [place] });
+    const status = failed > 0 ? 'is marked as failed' : 'is marked as possibly failing (PFAIL)';
+    const what = `${status} by ${failed || suspected} of ${report.open.length}`;
+    const location = shownAt(line, report);
+    findings.push({ ...wrong(...remedyOf(what, isReachableAt(location, report), line.busPort)), at: [location] });
   }
   return findings;
 };
 
 /** True if the server is reachable from this host, even if it denies access. */
-function answersAt(place: string, { patients }: Ward): boolean {
-  return patients.some(({ address, access }) => placeOf(address) === place && access.kind !== 'unreachable');
+function isReachableAt(location: string, { servers }: ClusterReport): boolean {
+  return servers.some(({ address, access }) => formatAddress(address) === location && access.kind !== 'unreachable');
 }
 
-function remedyOf(what: string, answers: boolean, busPort: number): readonly [string, string] {
-  if (answers)
+function remedyOf(what: string, isReachable: boolean, busPort: number): readonly [string, string] {
+  if (isReachable)
     return [
       `${what}, but is reachable from this host`,
       `check that the other nodes can reach its bus port ${busPort}, and that it can reach theirs`,
@@ -66,12 +69,12 @@ export const withoutAddress: Rule = ({ open }) => {
 };
 
 /** Reports handshakes that have not yet received a reply on the cluster bus. */
-export const handshakes: Rule = forEach(({ view }, ward) => {
+export const handshakes: Rule = forEach(({ view }, report) => {
   const met = [...(view?.lines.values() ?? [])].filter(({ flags }) => flags.includes('handshake'));
   if (met.length === 0) return null;
-  const places = some(met.map((line) => `${shownAt(line, ward)} (bus ${line.busPort})`));
+  const addresses = some(met.map((line) => `${shownAt(line, report)} (bus ${line.busPort})`));
   return wrong(
-    `is waiting for a handshake reply from ${places}`,
+    `is waiting for a handshake reply from ${addresses}`,
     'check that a cluster node is running there and that its bus port is open; the handshake expires after the node timeout',
   );
 });
@@ -85,70 +88,72 @@ const DISPUTE_REMEDIES: Partial<Record<Difference, string>> = {
 };
 
 /** Reports disagreements between views, except failures and handshakes, which have their own rules. */
-export const viewsThatDiffer: Rule = (ward) =>
-  ward.topology.disputes.flatMap((dispute) => {
+export const viewsThatDiffer: Rule = (report) =>
+  report.topology.disputes.flatMap((dispute) => {
     const remedy = DISPUTE_REMEDIES[dispute.what];
-    return remedy === undefined ? [] : [{ ...wrong(wordsOf(dispute), remedy), at: [placeOf(dispute.viewer)] }];
+    return remedy === undefined
+      ? []
+      : [{ ...wrong(describeWithoutViewer(dispute), remedy), at: [formatAddress(dispute.viewer)] }];
   });
 
 /** Describes a disagreement without the viewer's port, because the finding already names the viewer. */
-function wordsOf(dispute: Dispute): string {
-  return describeDispute(dispute).replace(/^\d+ /, '').replace(/\d+$/, placeOf(dispute.about));
+function describeWithoutViewer(dispute: Dispute): string {
+  return describeDispute(dispute).replace(/^\d+ /, '').replace(/\d+$/, formatAddress(dispute.about));
 }
 
 /**
  * Reports config epochs that differ between views or are shared by two primaries. The config epoch decides which claim
  * to a slot wins.
  */
-export const epochsThatDiffer: Rule = (ward) => {
-  const findings = primariesOf(ward).flatMap((self): Finding[] => {
-    const others = linesAbout(self.id, ward).filter(({ configEpoch }) => configEpoch !== self.configEpoch);
+export const epochsThatDiffer: Rule = (report) => {
+  const findings = primariesOf(report).flatMap((self): Finding[] => {
+    const others = linesAbout(self.id, report).filter(({ configEpoch }) => configEpoch !== self.configEpoch);
     if (others.length === 0) return [];
     const seen = `${others.length} of the other nodes recorded ${others[0]?.configEpoch}`;
     const what = `has config epoch ${self.configEpoch}, but ${seen}`;
     return [
       {
         ...wrong(what, 'gossip should resolve this within seconds; if not, check CLUSTER LINKS'),
-        at: [shownAt(self, ward)],
+        at: [shownAt(self, report)],
       },
     ];
   });
-  const serving = primariesOf(ward).filter(({ slots }) => slots.length > 0);
+  const serving = primariesOf(report).filter(({ slots }) => slots.length > 0);
   for (const epoch of new Set(serving.map(({ configEpoch }) => configEpoch))) {
     const same = serving.filter(({ configEpoch }) => configEpoch === epoch);
     if (same.length < 2) continue;
     const what = `have the same config epoch ${epoch}, so a slot that both claim has no clear owner`;
     findings.push({
       ...wrong(what, 'run CLUSTER BUMPEPOCH on one of them'),
-      at: same.map((line) => shownAt(line, ward)),
+      at: same.map((line) => shownAt(line, report)),
     });
   }
   return findings;
 };
 
 /** Reports servers that have cluster mode disabled or know no other node. */
-export const notOfTheCluster: Rule = (ward) => {
-  const clustered = ward.open.filter(isClustered);
+export const notInCluster: Rule = (report) => {
+  const clustered = report.open.filter(isClustered);
   if (clustered.length === 0) return [];
-  return forEach((patient) => {
-    if (!isClustered(patient))
+  return forEach((server) => {
+    if (!isClustered(server))
       return wrong('is not in cluster mode', 'set cluster-enabled yes in its redis.conf and restart it');
-    if (patient.view?.lines.size !== 1) return null;
-    const slots = field(patient.cluster, 'cluster_slots_assigned');
+    if (server.view?.lines.size !== 1) return null;
+    const slots = field(server.cluster, 'cluster_slots_assigned');
     return slots === '0' || slots === ''
       ? wrong(
           'is a cluster node with no peers and no slots',
           'create a cluster with redis-cli --cluster create, or join one with CLUSTER MEET',
         )
       : hint('is a single-node cluster, so failover is impossible', 'add nodes with redis-cli --cluster add-node');
-  })(ward);
+  })(report);
 };
 
-export const enoughToDecide: Rule = (ward) => {
-  const serving = primariesOf(ward).filter(({ slots }) => slots.length > 0);
-  const size = ward.topology.members.size;
+export const failoverQuorum: Rule = (report) => {
+  const serving = primariesOf(report).filter(({ slots }) => slots.length > 0);
+  const size = report.topology.members.size;
   if (size < 2 || serving.length === 0) return [];
-  if (serving.length < PRIMARIES_FOR_FAILOVER && ward.topology.strangers.length === 0) {
+  if (serving.length < PRIMARIES_FOR_FAILOVER && report.topology.unqueried.length === 0) {
     const what = `${serving.length} primaries with slots: if one fails, no majority remains for a failover`;
     return [{ ...hint(what, 'use at least three primaries'), at: [] }];
   }
@@ -171,10 +176,10 @@ function groupSizes(names: readonly string[]): Map<string, number> {
  * Reports a node with `cluster_state:fail` although all slots are served. The node is on the minority side of a
  * partition or has just joined.
  */
-export const stateFail: Rule = forEach((patient, ward) => {
-  if (field(patient.cluster, 'cluster_state') !== 'fail') return null;
-  const served = ward.topology.slotsCovered;
-  const owned = Number(field(patient.cluster, 'cluster_slots_assigned'));
+export const stateFail: Rule = forEach((server, report) => {
+  if (field(server.cluster, 'cluster_state') !== 'fail') return null;
+  const served = report.topology.slotsCovered;
+  const owned = Number(field(server.cluster, 'cluster_slots_assigned'));
   if (served < SLOT_COUNT || owned < SLOT_COUNT) return null; // reported by the slot checks
   return wrong(
     'reports cluster_state:fail although all slots are assigned: it cannot reach a majority of the primaries',

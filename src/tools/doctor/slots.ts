@@ -4,7 +4,7 @@
  */
 import { formatRanges, rangesOf, slotsIn } from '../plan.js';
 import { uncoveredSlots } from '../topology.js';
-import { field, placeOf, selfOf } from './patient.js';
+import { field, formatAddress, selfOf } from './server-report.js';
 import {
   type Finding,
   forEach,
@@ -13,24 +13,24 @@ import {
   primariesOf,
   type Rule,
   shownAt,
-  type Ward,
+  type ClusterReport,
   wrong,
 } from './finding.js';
 
 /** Reports slots whose owner has failed, and slots without any owner. */
-export const withoutOwner: Rule = (ward) => {
-  const { topology, open } = ward;
+export const withoutOwner: Rule = (report) => {
+  const { topology, open } = report;
   if (!open.some(isClustered) || topology.slotsCovered === 0) return [];
   const missing = new Set(slotsIn(uncoveredSlots(topology)));
-  const effect = effectOf(ward);
+  const effect = effectOf(report);
   const findings: Finding[] = [];
-  for (const line of topology.strangers.filter(({ role }) => role === 'primary')) {
+  for (const line of topology.unqueried.filter(({ role }) => role === 'primary')) {
     const lost = slotsIn(line.slots).filter((slot) => missing.delete(slot));
     if (lost.length === 0 || !isFailing(line)) continue;
     const what = `has failed with slots ${formatRanges(rangesOf(lost))}, and no replica has taken over${effect}`;
     const remedy =
       'restart it; if its data is lost, run CLUSTER FAILOVER TAKEOVER on its replica, or else redis-cli --cluster fix <any>';
-    findings.push({ ...wrong(what, remedy), at: [shownAt(line, ward)] });
+    findings.push({ ...wrong(what, remedy), at: [shownAt(line, report)] });
   }
   if (missing.size > 0) {
     const what = `slots ${formatRanges(rangesOf(missing))} have no owner${effect}`;
@@ -42,22 +42,22 @@ export const withoutOwner: Rule = (ward) => {
   return findings;
 };
 
-function effectOf({ open }: Ward): string {
+function effectOf({ open }: ClusterReport): string {
   const strict = open.filter(({ settings }) => field(settings, 'cluster-require-full-coverage') !== 'no');
   return strict.length > 0
     ? '; no slots are served (set cluster-require-full-coverage to no to serve the others)'
     : '; the other slots are still served';
 }
 
-export const twoOwners: Rule = (ward) => {
-  const primaries = primariesOf(ward);
+export const twoOwners: Rule = (report) => {
+  const primaries = primariesOf(report);
   const findings: Finding[] = [];
   for (const [i, one] of primaries.entries()) {
     const own = new Set(slotsIn(one.slots));
     for (const other of primaries.slice(i + 1)) {
       const both = slotsIn(other.slots).filter((slot) => own.has(slot));
       if (both.length === 0) continue;
-      const at = [one, other].map((line) => shownAt(line, ward));
+      const at = [one, other].map((line) => shownAt(line, report));
       const epochs = `${one.configEpoch} and ${other.configEpoch}`;
       const remedy = `the higher config epoch (${epochs}) wins once they are connected; otherwise run redis-cli --cluster fix <any>`;
       findings.push({ ...wrong(`both claim slots ${formatRanges(rangesOf(both))}`, remedy), at });
@@ -67,26 +67,26 @@ export const twoOwners: Rule = (ward) => {
 };
 
 /** Reports slots left open by an interrupted resharding. Clients get ASK and TRYAGAIN until it is completed. */
-export const openSlots: Rule = forEach((patient, ward) => {
-  const moves = selfOf(patient)?.moves ?? [];
+export const openSlots: Rule = forEach((server, report) => {
+  const moves = selfOf(server)?.moves ?? [];
   if (moves.length === 0) return null;
   const parts = (['to', 'from'] as const).flatMap((way) => {
     const slots = moves.filter((move) => move.way === way).map(({ slot }) => slot);
     if (slots.length === 0) return [];
     return [`${formatRanges(rangesOf(slots))} ${way === 'to' ? 'migrating' : 'importing'}`];
   });
-  const place = placeOf(ward.open[0]?.address ?? patient.address);
+  const location = formatAddress(report.open[0]?.address ?? server.address);
   return wrong(
     `has open slots: ${parts.join(', ')}`,
-    `if no resharding is in progress, run redis-cli --cluster fix ${place}`,
+    `if no resharding is in progress, run redis-cli --cluster fix ${location}`,
   );
 });
 
 /** Reports a primary without slots, which is harmless but rarely intended. */
-export const servesNothing: Rule = (ward) => {
-  const empty = primariesOf(ward).filter(({ slots }) => slots.length === 0);
-  if (ward.topology.slotsCovered === 0 || empty.length === 0) return [];
+export const primaryWithoutSlots: Rule = (report) => {
+  const empty = primariesOf(report).filter(({ slots }) => slots.length === 0);
+  if (report.topology.slotsCovered === 0 || empty.length === 0) return [];
   const remedy =
     'run redis-cli --cluster rebalance <any> --cluster-use-empty-masters, or make it a replica with CLUSTER REPLICATE';
-  return [{ rank: 'hint', what: 'is a primary without slots', remedy, at: empty.map((line) => shownAt(line, ward)) }];
+  return [{ rank: 'hint', what: 'is a primary without slots', remedy, at: empty.map((line) => shownAt(line, report)) }];
 };

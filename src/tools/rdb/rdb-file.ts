@@ -13,12 +13,12 @@ import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { diagnoseFile, HEAD_BYTES, isGzip } from '../../node/persistence/file-kinds.js';
 import { type FoundKey, RdbInspector, type Visitor } from '../../persistence/inspect/inspector.js';
 import { HEADER_ERRORS, typeInFile } from '../../persistence/versions/rdb-versions.js';
-import { withFile } from '../trouble.js';
+import { withFile } from '../user-error.js';
 import { formName, KeyDescriber, type RdbKey } from './rdb-key.js';
-import { isPackError, type Unpacked, unpack } from './unpack.js';
+import { isZlibError, type Decompressor, decompress } from './gunzip.js';
 
-const PART_BYTES = 1 << 20;
-const NOTHING = new Uint8Array(0);
+const CHUNK_BYTES = 1 << 20;
+const EMPTY = new Uint8Array(0);
 
 export type { RdbKey } from './rdb-key.js';
 
@@ -43,8 +43,8 @@ export interface RdbDamage {
 const UNEXPECTED_END = 'Unexpected EOF reading RDB file';
 
 /** True if the header was rejected: the file is not an RDB file or has an unsupported version. */
-export function isNotRead({ reason }: RdbDamage): boolean {
-  return Object.values(HEADER_ERRORS).some((words) => reason.startsWith(words));
+export function isHeaderError({ reason }: RdbDamage): boolean {
+  return Object.values(HEADER_ERRORS).some((prefix) => reason.startsWith(prefix));
 }
 
 /** Formats a value type as its number in the file and its name in redis-check-rdb. */
@@ -61,13 +61,13 @@ export class RdbFile {
   libraries = 0;
   private readonly file: number;
   private readonly inspector: RdbInspector;
-  private readonly part = Buffer.allocUnsafe(PART_BYTES);
+  private readonly chunk = Buffer.allocUnsafe(CHUNK_BYTES);
   private readBytes = 0;
-  private isOver = false;
+  private isClosed = false;
   /** The first bytes of the file, used to detect its type. */
   private head = new Uint8Array(0);
   /** The decompressed content, or null if the file is not compressed. */
-  private unpacked: Unpacked | null = null;
+  private decompressed: Decompressor | null = null;
 
   constructor(
     private readonly path: string,
@@ -84,47 +84,47 @@ export class RdbFile {
 
   /** Describes what the file is if it is not an RDB file. Null if the type is not recognised. */
   get otherKind(): string | null {
-    return this.isPacked ? null : diagnoseFile(this.path, this.head, 'rdb');
+    return this.isCompressed ? null : diagnoseFile(this.path, this.head, 'rdb');
   }
 
   /** True if the file is compressed with gzip. */
-  get isPacked(): boolean {
-    return this.unpacked !== null;
+  get isCompressed(): boolean {
+    return this.decompressed !== null;
   }
 
   /** Reads the next chunk. Returns false at the end of the file or after an error. */
   step(): boolean | Promise<boolean> {
-    if (this.isOver) return false;
-    if (this.unpacked !== null) return this.stepUnpacked(this.unpacked);
-    const part = this.read();
+    if (this.isClosed) return false;
+    if (this.decompressed !== null) return this.stepDecompressed(this.decompressed);
+    const chunk = this.read();
     if (this.readBytes === 0) {
-      this.head = Uint8Array.from(part.subarray(0, HEAD_BYTES));
-      if (isGzip(part)) return this.stepUnpacked((this.unpacked = unpack(part, () => this.read())));
+      this.head = Uint8Array.from(chunk.subarray(0, HEAD_BYTES));
+      if (isGzip(chunk)) return this.stepDecompressed((this.decompressed = decompress(chunk, () => this.read())));
     }
-    this.take(part);
-    return !this.isOver;
+    this.take(chunk);
+    return !this.isClosed;
   }
 
-  private async stepUnpacked({ parts }: Unpacked): Promise<boolean> {
+  private async stepDecompressed({ parts }: Decompressor): Promise<boolean> {
     try {
       const { value, done } = await parts.next();
-      if (!this.isOver) this.take(done === true ? NOTHING : value);
+      if (!this.isClosed) this.take(done === true ? EMPTY : value);
     } catch (error) {
-      if (!isPackError(error)) throw error;
+      if (!isZlibError(error)) throw error;
       const reason = `The gzip data is corrupt: ${error.message}`;
-      this.end({ reason, offset: this.readBytes, ...this.place() });
+      this.end({ reason, offset: this.readBytes, ...this.errorContext() });
     }
-    return !this.isOver;
+    return !this.isClosed;
   }
 
-  private take(part: Uint8Array): void {
-    this.readBytes += part.length;
-    if (part.length === 0) this.end({ reason: UNEXPECTED_END, offset: this.readBytes, ...this.place() });
-    else this.feed(part);
+  private take(chunk: Uint8Array): void {
+    this.readBytes += chunk.length;
+    if (chunk.length === 0) this.end({ reason: UNEXPECTED_END, offset: this.readBytes, ...this.errorContext() });
+    else this.feed(chunk);
   }
 
   close(): void {
-    if (!this.isOver) this.end(null);
+    if (!this.isClosed) this.end(null);
   }
 
   private feed(bytes: Uint8Array): void {
@@ -132,7 +132,7 @@ export class RdbFile {
     const fed = inspector.feed(bytes);
     if (fed.kind === 'more') return;
     const offset = inspector.bytesLoaded;
-    if (fed.kind === 'broken') return this.end({ reason: wordsOf(fed.reason), offset, ...this.place() });
+    if (fed.kind === 'broken') return this.end({ reason: checkRdbMessage(fed.reason), offset, ...this.errorContext() });
     const { checksumMissing, hasChecksum } = inspector;
     if (hasChecksum)
       listener.note(
@@ -140,28 +140,28 @@ export class RdbFile {
         checksumMissing ? 'RDB file was saved with checksum disabled: no check performed.' : 'Checksum OK',
       );
     // The size of a pipe or of compressed content is unknown.
-    this.trailingBytes = Math.max(fed.rest, this.unpacked === null ? fstatSync(this.file).size - offset : 0);
+    this.trailingBytes = Math.max(fed.rest, this.decompressed === null ? fstatSync(this.file).size - offset : 0);
     this.end(null);
   }
 
-  private place(): Pick<RdbDamage, 'doing' | 'key' | 'isForeign'> {
+  private errorContext(): Pick<RdbDamage, 'doing' | 'key' | 'isForeign'> {
     const { doing, isUnsupported, currentKey } = this.inspector;
     return { doing, key: currentKey, isForeign: isUnsupported };
   }
 
   private end(damage: RdbDamage | null): void {
-    this.isOver = true;
+    this.isClosed = true;
     this.damage = damage;
     closeSync(this.file);
-    this.unpacked?.stop();
+    this.decompressed?.stop();
   }
 
   /** Returns the next chunk, which is empty at EOF and valid until the next call. */
   private read(): Uint8Array {
-    if (this.isOver) return NOTHING;
-    return this.part.subarray(
+    if (this.isClosed) return EMPTY;
+    return this.chunk.subarray(
       0,
-      withFile(this.path, () => readSync(this.file, this.part, 0, PART_BYTES, null)),
+      withFile(this.path, () => readSync(this.file, this.chunk, 0, CHUNK_BYTES, null)),
     );
   }
 
@@ -176,13 +176,13 @@ export class RdbFile {
         listener.note(offset, what === 'module' ? `MODULE AUX for: ${name}` : `FUNCTION LIBRARY ${name}`);
       },
       key: (found, db, e) => listener.key(describer.known(found, db, e)),
-      unsupportedKey: (found, facts) => listener.key(describer.foreign(found, facts)),
+      unsupportedKey: (found, info) => listener.key(describer.foreign(found, info)),
       emptyKey: () => this.emptyKeys++,
     };
   }
 }
 
 /** Replaces the loader's checksum error, which includes both sums, with the shorter text of redis-check-rdb. */
-function wordsOf(reason: string): string {
+function checkRdbMessage(reason: string): string {
   return reason.startsWith('Wrong RDB checksum') ? 'RDB CRC error' : reason;
 }

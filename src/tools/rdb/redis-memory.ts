@@ -41,34 +41,34 @@ const OBJECT = 16;
 const TABLE_ENTRY = 24;
 const POINTER = 8;
 const TABLE = 56;
-const LEAST_BUCKETS = 4;
+const MIN_BUCKETS = 4;
 const LIST_HEAD = 40;
 const LIST_NODE = 40;
 /** The fixed size of a sorted set: the zset, the skiplist and its header node, which has all levels. */
 const SORTED_SET = 16 + 32 + 640;
 /** A skiplist node: member, score and backward pointer, plus 16 bytes per level. A quarter reach the next level. */
-const TOWER = 24;
+const SKIPLIST_NODE = 24;
 const LEVEL = 16;
 const LEVELS = [1, 2, 3, 4, 5, 6, 7, 8];
 const NEXT_LEVEL = 1 / 4;
 
 /** The estimated overhead per string in a value that sextet cannot load. */
-const AROUND_TEXT = 16;
+const STRING_OVERHEAD = 16;
 
 /** Returns the allocation size of an sds string, including its header and terminator. */
-function textBytes(length: number): number {
+function sdsBytes(length: number): number {
   if (length < 1 << 5) return blockBytes(length + 2);
   if (length < 1 << 8) return blockBytes(length + 4);
   return blockBytes(length + (length < 1 << 16 ? 6 : 10));
 }
 
-const AVERAGE_TOWER = LEVELS.reduce(
-  (sum, n) => sum + blockBytes(TOWER + LEVEL * n) * NEXT_LEVEL ** (n - 1) * (1 - NEXT_LEVEL),
+const AVERAGE_SKIPLIST_NODE = LEVELS.reduce(
+  (sum, n) => sum + blockBytes(SKIPLIST_NODE + LEVEL * n) * NEXT_LEVEL ** (n - 1) * (1 - NEXT_LEVEL),
   0,
 );
 
 function tableBytes(count: number): number {
-  return TABLE + POINTER * Math.max(LEAST_BUCKETS, 2 ** Math.ceil(Math.log2(count)));
+  return TABLE + POINTER * Math.max(MIN_BUCKETS, 2 ** Math.ceil(Math.log2(count)));
 }
 
 export class RedisMemory {
@@ -90,12 +90,12 @@ export class RedisMemory {
   };
 
   of(db: Database, e: number): number {
-    return TABLE_ENTRY + textBytes(db.keyLength(e)) + OBJECT + this.valueBytes[db.kind(e)](db, e);
+    return TABLE_ENTRY + sdsBytes(db.keyLength(e)) + OBJECT + this.valueBytes[db.kind(e)](db, e);
   }
 
   /** Estimates the size of a key that sextet cannot load: its content plus an overhead per string. */
   estimate(keyLength: number, { bytes, texts }: Readonly<ContentSize>): number {
-    return TABLE_ENTRY + textBytes(keyLength) + OBJECT + bytes + AROUND_TEXT * texts;
+    return TABLE_ENTRY + sdsBytes(keyLength) + OBJECT + bytes + STRING_OVERHEAD * texts;
   }
 
   private listBytes({ lists }: TypeValues, r: number): number {
@@ -110,14 +110,14 @@ export class RedisMemory {
     const { one, table } = this;
     const count = members.count(r);
     let sum = tableBytes(count) + count * TABLE_ENTRY;
-    if (kind === ZSET_TREE) sum += SORTED_SET + count * AVERAGE_TOWER;
+    if (kind === ZSET_TREE) sum += SORTED_SET + count * AVERAGE_SKIPLIST_NODE;
     members.start(table);
     for (let m = members.next(r, table); m !== 0; m = members.next(r, table)) {
       members.key(m, one);
-      sum += textBytes(one.len);
+      sum += sdsBytes(one.len);
       if (kind !== HASH_TABLE) continue;
       members.value(m, one);
-      sum += textBytes(one.len);
+      sum += sdsBytes(one.len);
     }
     return Math.round(sum);
   }
@@ -128,7 +128,7 @@ function stringBytes(db: Database, e: number): number {
   const encoding = encodingOf(db, e);
   const length = db.valueLength(e);
   if (encoding === 'int') return 0;
-  return encoding === 'embstr' ? blockBytes(OBJECT + length + 4) - OBJECT : textBytes(length);
+  return encoding === 'embstr' ? blockBytes(OBJECT + length + 4) - OBJECT : sdsBytes(length);
 }
 
 function listpackBytes(db: Database, e: number): number {

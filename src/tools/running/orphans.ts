@@ -8,7 +8,7 @@
  */
 import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
-import { NODE_VARIABLE } from '../../server/start/terms.js';
+import { NODE_VARIABLE } from '../../server/start/launcher-protocol.js';
 import { Connection } from '../connection.js';
 import { isAlive, sendSignal } from '../launch.js';
 import { fieldOf } from '../manager.js';
@@ -21,17 +21,17 @@ export interface Orphan {
 }
 
 /** Returns the orphans of a data directory, sorted by name. The path must be absolute. */
-export async function orphansOf(folder: string): Promise<Orphan[]> {
-  const found = existsSync('/proc/self/environ') ? inProc(folder) : await atUsualPorts(folder);
+export async function orphansOf(dir: string): Promise<Orphan[]> {
+  const found = existsSync('/proc/self/environ') ? inProc(dir) : await atUsualPorts(dir);
   return found.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
 }
 
-function inProc(folder: string): Orphan[] {
+function inProc(dir: string): Orphan[] {
   return readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name))
     .flatMap((pid) => {
       const home = homeGivenTo(pid);
-      return home !== null && dirname(home) === folder && worksNowhere(pid)
+      return home !== null && dirname(home) === dir && hasDeletedCwd(pid)
         ? [{ name: basename(home), pid: Number(pid) }]
         : [];
     });
@@ -47,22 +47,24 @@ function homeGivenTo(pid: string): string | null {
 }
 
 /** True if the process's working directory was deleted. Linux then appends " (deleted)" to the link target. */
-function worksNowhere(pid: string): boolean {
+function hasDeletedCwd(pid: string): boolean {
   try {
-    const folder = readlinkSync(`/proc/${pid}/cwd`);
-    return folder.endsWith(' (deleted)') && !existsSync(folder);
+    const dir = readlinkSync(`/proc/${pid}/cwd`);
+    return dir.endsWith(' (deleted)') && !existsSync(dir);
   } catch {
     return false;
   }
 }
 
 const USUAL_COUNT = 6;
-const ANSWER_MS = 500;
+const REPLY_TIMEOUT_MS = 500;
 
-async function atUsualPorts(folder: string): Promise<Orphan[]> {
-  const found = await Promise.all(portsFrom(DEFAULT_PORT, USUAL_COUNT).map((port) => within(ANSWER_MS, askFor(port))));
+async function atUsualPorts(dir: string): Promise<Orphan[]> {
+  const found = await Promise.all(
+    portsFrom(DEFAULT_PORT, USUAL_COUNT).map((port) => within(REPLY_TIMEOUT_MS, askFor(port))),
+  );
   return found.flatMap((one) => {
-    if (!one || dirname(one.home) !== folder || existsSync(one.home) || !isAlive(one.pid)) return [];
+    if (!one || dirname(one.home) !== dir || existsSync(one.home) || !isAlive(one.pid)) return [];
     return [{ name: basename(one.home), pid: one.pid }];
   });
 }
@@ -76,7 +78,7 @@ async function askFor(port: number): Promise<{ home: string; pid: number } | nul
 }
 
 /** Kills orphans. They cannot save without their directory, so they would refuse to shut down. */
-export async function endOrphans(orphans: readonly Orphan[]): Promise<void> {
+export async function killOrphans(orphans: readonly Orphan[]): Promise<void> {
   for (const { pid } of orphans) sendSignal(pid, 'SIGKILL');
   await until(async () => !orphans.some(({ pid }) => isAlive(pid)) || null, { everyMs: 10, atMostMs: 10_000 });
 }

@@ -7,60 +7,60 @@
  * Without the locks, two concurrent launchers could both find the same port free.
  */
 import type { Socket } from 'node:net';
-import { type Hold, hold, knock } from './hold.js';
+import { type NamedLock, acquireLock, connectToHolder } from './named-lock.js';
 import { BUS_OFFSET, portIsFree, takenOf } from '../ports.js';
 import { within } from '../wait.js';
 
-const ANSWER_MS = 300;
+const REPLY_TIMEOUT_MS = 300;
 
 export class PortClaims {
-  private readonly holds: Hold[] = [];
+  private readonly locks: NamedLock[] = [];
 
   /** Reserves all of the ports and their bus ports, or none. Returns the unavailable ones. */
   async take(ports: readonly number[]): Promise<number[]> {
-    const held = await holdAll(ports);
-    if (!Array.isArray(held)) return [held.inTheWay];
+    const held = await lockAll(ports);
+    if (!Array.isArray(held)) return [held.unavailable];
     const taken = await takenOf(ports, portIsFree);
-    if (taken.length === 0) this.holds.push(...held);
+    if (taken.length === 0) this.locks.push(...held);
     else for (const one of held) one.drop();
     return taken;
   }
 
   drop(): void {
-    for (const one of this.holds.splice(0)) one.drop();
+    for (const one of this.locks.splice(0)) one.drop();
   }
 }
 
 /** Locks the ports in ascending order, so that one of two competing launchers gets them all. */
-async function holdAll(ports: readonly number[]): Promise<Hold[] | { inTheWay: number }> {
-  const holds: Hold[] = [];
+async function lockAll(ports: readonly number[]): Promise<NamedLock[] | { unavailable: number }> {
+  const locks: NamedLock[] = [];
   const all = [...ports, ...ports.map((port) => port + BUS_OFFSET)].sort((a, b) => a - b);
   for (const port of all) {
-    const one = await hold(nameOf(port), sayPid);
+    const one = await acquireLock(nameOf(port), sendPid);
     if (one === null) {
-      for (const before of holds) before.drop();
-      return { inTheWay: port };
+      for (const before of locks) before.drop();
+      return { unavailable: port };
     }
-    holds.push(one);
+    locks.push(one);
   }
-  return holds;
+  return locks;
 }
 
 function nameOf(port: number): string {
   return `port ${port}`;
 }
 
-function sayPid(caller: Socket): void {
+function sendPid(caller: Socket): void {
   caller.end(String(process.pid));
 }
 
 /** Describes the launcher that has reserved a port. Returns null if there is none. */
 export async function launcherAt(port: number): Promise<string | null> {
-  const socket = await knock(nameOf(port));
+  const socket = await connectToHolder(nameOf(port));
   if (socket === null) return null;
   let pid = '';
   socket.on('data', (bytes) => (pid += bytes));
-  await within(ANSWER_MS, new Promise((resolve) => socket.once('close', resolve)));
+  await within(REPLY_TIMEOUT_MS, new Promise((resolve) => socket.once('close', resolve)));
   socket.destroy();
   return pid === '' ? 'another "sextet up"' : `another "sextet up" (pid ${pid})`;
 }

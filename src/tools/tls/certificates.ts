@@ -102,23 +102,23 @@ interface Statement {
 }
 
 function signed({ issuer, name, publicKey, signer, nowMs, days, extensions }: Statement): string {
-  const how = der(TAG.sequence, der(TAG.oid, Buffer.from(OID.ecdsaWithSha256, 'hex')));
-  const number = randomBytes(16);
-  number[0] = (number[0]! & 0x7f) | 0x40; // positive, no leading zero
-  const said = der(
+  const algorithm = der(TAG.sequence, der(TAG.oid, Buffer.from(OID.ecdsaWithSha256, 'hex')));
+  const serial = randomBytes(16);
+  serial[0] = (serial[0]! & 0x7f) | 0x40; // positive, no leading zero
+  const tbsCertificate = der(
     TAG.sequence,
     der(part(0), der(TAG.integer, Buffer.from([2]))), // X.509 v3
-    der(TAG.integer, number),
-    how,
+    der(TAG.integer, serial),
+    algorithm,
     distinguishedName(issuer),
     der(TAG.sequence, timeOf(nowMs - DAY_MS), timeOf(nowMs + days * DAY_MS)), // allow for clock skew
     distinguishedName(name),
     publicKey.export({ type: 'spki', format: 'der' }),
     der(part(3), der(TAG.sequence, ...extensions)),
   );
-  const signature = sign('sha256', said, signer);
-  const whole = der(TAG.sequence, said, how, der(TAG.bits, Buffer.from([0]), signature));
-  const lines = whole.toString('base64').match(/.{1,64}/g) ?? [];
+  const signature = sign('sha256', tbsCertificate, signer);
+  const encoded = der(TAG.sequence, tbsCertificate, algorithm, der(TAG.bits, Buffer.from([0]), signature));
+  const lines = encoded.toString('base64').match(/.{1,64}/g) ?? [];
   return ['-----BEGIN CERTIFICATE-----', ...lines, '-----END CERTIFICATE-----', ''].join('\n');
 }
 

@@ -29,23 +29,23 @@ export const WITH_TLS: readonly Setting[] = [
   ['tls-cluster', 'yes'],
 ];
 
-export function authorityIn(clusterFolder: string): string {
-  return join(clusterFolder, 'tls', 'ca.crt');
+export function authorityIn(clusterDir: string): string {
+  return join(clusterDir, 'tls', 'ca.crt');
 }
 
 /** Generates the certificates unless they exist and are valid for another month. */
-export function provideCertificates(clusterFolder: string, nowMs: number): void {
-  const folder = join(clusterFolder, 'tls');
-  const certificate = join(folder, 'node.crt');
-  if (existsSync(certificate) && endOf(certificate) > nowMs + MONTH_MS) return;
-  mkdirSync(folder, { recursive: true });
+export function provideCertificates(clusterDir: string, nowMs: number): void {
+  const dir = join(clusterDir, 'tls');
+  const certificate = join(dir, 'node.crt');
+  if (existsSync(certificate) && expiryOf(certificate) > nowMs + MONTH_MS) return;
+  mkdirSync(dir, { recursive: true });
   const authority = makeAuthority(`sextet on ${hostname()}`, nowMs, DAYS);
   const node = certify(authority, 'sextet node', [...HOSTS, hostname()], nowMs, DAYS);
-  writeFileSync(join(folder, 'ca.crt'), authority.certificate);
-  writeFileSync(join(folder, 'node.key'), node.key, { mode: 0o600 });
+  writeFileSync(join(dir, 'ca.crt'), authority.certificate);
+  writeFileSync(join(dir, 'node.key'), node.key, { mode: 0o600 });
   writeFileSync(certificate, node.certificate);
 }
 
-function endOf(certificate: string): number {
+function expiryOf(certificate: string): number {
   return Date.parse(new X509Certificate(readFileSync(certificate)).validTo);
 }

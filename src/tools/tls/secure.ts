@@ -15,10 +15,10 @@ import {
   TLSSocket,
 } from 'node:tls';
 import type { ClientAddress } from '../connection.js';
-import { UserError, withFile } from '../trouble.js';
+import { UserError, withFile } from '../user-error.js';
 
 /** The TLS options, named as in redis-cli. */
-export interface TlsWishes {
+export interface TlsClientOptions {
   readonly cacert: string | null;
   readonly cert: string | null;
   readonly key: string | null;
@@ -32,7 +32,7 @@ export interface Tls {
   readonly hasCertificate: boolean;
 }
 
-export function tlsOf({ cacert, cert, key, insecure }: TlsWishes): Tls {
+export function tlsOf({ cacert, cert, key, insecure }: TlsClientOptions): Tls {
   const files: SecureContextOptions = { ca: read(cacert), cert: read(cert), key: read(key) };
   try {
     return {
@@ -56,7 +56,7 @@ function reasonOf(error: unknown): string {
   return 'reason' in error && typeof error.reason === 'string' ? error.reason : error.message;
 }
 
-export type Obstacle =
+export type TlsErrorKind =
   | 'asks for TLS'
   | 'speaks no TLS'
   | 'untrusted'
@@ -66,7 +66,7 @@ export type Obstacle =
   | 'refuses the certificate';
 
 // biome-ignore format: a table
-const OBSTACLES: readonly (readonly [code: RegExp, Obstacle])[] = [
+const ERROR_KINDS: readonly (readonly [code: RegExp, TlsErrorKind])[] = [
   [/ALTNAME_INVALID/,                                                     'other name'],
   [/^CERT_(HAS_EXPIRED|NOT_YET_VALID)/,                                   'out of date'],
   [/SELF_SIGNED|^UNABLE_TO_|^CERT_|INVALID_CA/,                           'untrusted'],
@@ -76,24 +76,24 @@ const OBSTACLES: readonly (readonly [code: RegExp, Obstacle])[] = [
 ];
 
 /** The server is reachable, but a TLS connection cannot be established. */
-export class TlsObstacle extends UserError {
+export class TlsError extends UserError {
   constructor(
-    readonly kind: Obstacle,
+    readonly kind: TlsErrorKind,
     reason: string,
   ) {
     super(reason);
   }
 
   /** Classifies a socket error. Returns null if it is unrelated to TLS. */
-  static of(error: Error): TlsObstacle | null {
+  static of(error: Error): TlsError | null {
     const code = 'code' in error ? String(error.code) : '';
-    const row = OBSTACLES.find(([pattern]) => pattern.test(code));
-    return row ? new TlsObstacle(row[1], reasonOf(error)) : null;
+    const row = ERROR_KINDS.find(([pattern]) => pattern.test(code));
+    return row ? new TlsError(row[1], reasonOf(error)) : null;
   }
 }
 
 /** Returns the expiry time of the peer's certificate, or null without TLS. */
-export function certificateEndOf(socket: Socket): number | null {
+export function certificateExpiryOf(socket: Socket): number | null {
   return socket instanceof TLSSocket ? Date.parse(socket.getPeerCertificate().valid_to) : null;
 }
 
@@ -102,7 +102,7 @@ export function openSecurely({ host, port }: ClientAddress, { context, trusts }:
   if (isIP(host) === 0) options.servername = host;
   if (trusts === 'named authority') options.checkServerIdentity = () => undefined;
   return new Promise((resolve, reject) => {
-    const fail = (error: Error) => reject(TlsObstacle.of(error) ?? error);
+    const fail = (error: Error) => reject(TlsError.of(error) ?? error);
     const socket = connect(options, () => {
       socket.off('error', fail);
       resolve(socket);

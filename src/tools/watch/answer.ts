@@ -4,26 +4,26 @@
  */
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import type { Answer, Fact, Question } from '../../sim/playback/terms.js';
-import type { Contact, Told } from './contact.js';
+import type { NodePoller, NodeState } from './node-poller.js';
 import { factsIn } from './explained.js';
 import type { NameOf } from './names.js';
-import { at } from './orders.js';
+import { withConnection } from './commands.js';
 
 export async function answerOf(
-  { door, sight }: Contact,
+  { endpoint, result }: NodePoller,
   question: Question,
   otherId: string | null,
   nameOf: NameOf,
 ): Promise<Answer | null> {
   const subject = question.about === 'slot' ? question.slot : otherId;
-  const reply: Reply = await at(door, (connection) =>
+  const reply: Reply = await withConnection(endpoint, (connection) =>
     subject === null ? connection.ask('CLUSTER', 'EXPLAIN') : connection.ask('CLUSTER', 'EXPLAIN', subject),
   );
   if (!(reply instanceof ReplyError)) return { question, facts: factsIn(reply, nameOf) };
-  return sight.kind === 'told' ? { question, facts: factsOfRedis(sight, subject, nameOf) } : null;
+  return result.kind === 'told' ? { question, facts: factsOfRedis(result, subject, nameOf) } : null;
 }
 
-function factsOfRedis({ view, cluster }: Told, subject: string | number | null, nameOf: NameOf): Fact[] {
+function factsOfRedis({ view, cluster }: NodeState, subject: string | number | null, nameOf: NameOf): Fact[] {
   if (subject === null) return [...cluster].map(([name, value]) => ({ name, value }));
   const lines = [...view.lines.values()];
   if (typeof subject === 'number') {

@@ -7,50 +7,50 @@ import { type Reply, textOf } from '../../resp/reply-reader.js';
 import { Connection } from '../connection.js';
 
 const CHANNEL = '__keyevent@0__:';
-const MOST_IN_A_LOOK = 10;
-const LONGEST_TEXT = 120;
+const MAX_EVENTS_PER_POLL = 10;
+const MAX_TEXT_LENGTH = 120;
 
 export class KeyEvents {
-  private readonly heard: string[] = [];
+  private readonly events: string[] = [];
   private connection: Connection | null = null;
-  private isEntering = false;
+  private isConnecting = false;
   private isWanted = false;
 
   /** `enter` resolves to an authenticated connection. Any other value means failure. */
-  constructor(private readonly enter: () => Promise<unknown>) {}
+  constructor(private readonly connect: () => Promise<unknown>) {}
 
   /** Returns the events since the last call, such as `set user:1`, and subscribes if necessary. */
   take(): string[] {
     this.isWanted = true;
-    if (!this.isEntering && (this.connection?.isLost ?? true)) void this.subscribe();
-    return this.heard.splice(0);
+    if (!this.isConnecting && (this.connection?.isLost ?? true)) void this.subscribe();
+    return this.events.splice(0);
   }
 
   /** Unsubscribes until the next `take`. */
-  rest(): void {
+  unsubscribe(): void {
     this.isWanted = false;
     this.connection?.close();
   }
 
   /** Failures are ignored because polling reports them. If PSUBSCRIBE is denied, the connection stays idle. */
   private async subscribe(): Promise<void> {
-    this.isEntering = true;
-    const entered = await this.enter().catch(() => null);
-    this.isEntering = false;
-    if (!(entered instanceof Connection)) return;
-    if (!this.isWanted) return entered.close();
-    this.connection = entered;
-    entered.onMessage = (message) => this.hear(message);
-    await entered.ask('PSUBSCRIBE', `${CHANNEL}*`).catch(() => null);
+    this.isConnecting = true;
+    const connected = await this.connect().catch(() => null);
+    this.isConnecting = false;
+    if (!(connected instanceof Connection)) return;
+    if (!this.isWanted) return connected.close();
+    this.connection = connected;
+    connected.onMessage = (message) => this.onMessage(message);
+    await connected.ask('PSUBSCRIBE', `${CHANNEL}*`).catch(() => null);
   }
 
-  private hear(message: Reply): void {
+  private onMessage(message: Reply): void {
     if (!this.isWanted || !Array.isArray(message)) return;
-    if (this.heard.length >= MOST_IN_A_LOOK) {
-      this.heard.push('has more events than are shown');
-      return this.rest();
+    if (this.events.length >= MAX_EVENTS_PER_POLL) {
+      this.events.push('has more events than are shown');
+      return this.unsubscribe();
     }
     const [, , channel, key] = message.map((part) => textOf(part));
-    this.heard.push(`${channel?.slice(CHANNEL.length)} ${key}`.slice(0, LONGEST_TEXT));
+    this.events.push(`${channel?.slice(CHANNEL.length)} ${key}`.slice(0, MAX_TEXT_LENGTH));
   }
 }

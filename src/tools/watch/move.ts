@@ -5,12 +5,12 @@
 import type { SlotRange } from '../../sim/playback/terms.js';
 import { type Migration, migrateSlots } from '../../slots/slot-migration.js';
 import type { ClientAddress, Connection } from '../connection.js';
-import type { Door, Key } from '../doctor/door.js';
-import { at, order } from './orders.js';
+import type { Endpoint, Credentials } from '../doctor/connect.js';
+import { withConnection, call } from './commands.js';
 
-export interface Party {
+export interface MigrationNode {
   readonly id: string;
-  readonly door: Door;
+  readonly endpoint: Endpoint;
   /** The address that other nodes use for this node. */
   readonly announced: ClientAddress;
 }
@@ -18,17 +18,17 @@ export interface Party {
 const KEYS_AT_ONCE = 100;
 const MIGRATE_MS = 10_000;
 
-export function moveSlots(from: Party, to: Party, [first, last]: SlotRange): Promise<void> {
+export function moveSlots(from: MigrationNode, to: MigrationNode, [first, last]: SlotRange): Promise<void> {
   const plan = {
     sourceId: from.id,
     targetId: to.id,
     target: to.announced,
     batchSize: KEYS_AT_ONCE,
     timeoutMs: MIGRATE_MS,
-    auth: loginOf(to.door.key),
+    auth: loginOf(to.endpoint.key),
   };
-  return at(from.door, (source) =>
-    at(to.door, async (target) => {
+  return withConnection(from.endpoint, (source) =>
+    withConnection(to.endpoint, async (target) => {
       for (let slot = first; slot <= last; slot++)
         await runMigration(migrateSlots({ ...plan, slots: [slot] }), { source, target });
     }),
@@ -40,14 +40,14 @@ async function runMigration(migration: Migration<Buffer>, nodes: Record<'source'
     const { kind, node, commands } = next.value;
     let keys: Buffer[] | undefined;
     for (const args of commands) {
-      const reply = await order(nodes[node], ...args);
+      const reply = await call(nodes[node], ...args);
       if (kind === 'list-keys') keys = Array.isArray(reply) ? reply.filter((key) => Buffer.isBuffer(key)) : [];
     }
     next = migration.next(keys);
   }
 }
 
-function loginOf({ user, password }: Key): string[] {
+function loginOf({ user, password }: Credentials): string[] {
   if (password === null) return [];
   return user === null ? ['AUTH', password] : ['AUTH2', user, password];
 }

@@ -1,17 +1,21 @@
 /** Chooses short node names: the port if ports are unique, otherwise the host if hosts are unique, otherwise both. */
-import { placeOf } from '../doctor/patient.js';
+import { formatAddress } from '../doctor/server-report.js';
 import type { ClientAddress } from '../connection.js';
 
 /** Maps a node id to its name. An unknown id is returned unchanged. */
 export type NameOf = (id: string) => string;
 
-const WAYS: readonly ((address: ClientAddress) => string)[] = [({ port }) => String(port), ({ host }) => host, placeOf];
+const FORMATS: readonly ((address: ClientAddress) => string)[] = [
+  ({ port }) => String(port),
+  ({ host }) => host,
+  formatAddress,
+];
 
 export function namesFor(addresses: ReadonlyMap<string, ClientAddress>): NameOf {
   const all = [...addresses.values()];
-  const way = WAYS.find((one) => new Set(all.map(one)).size === all.length) ?? placeOf;
+  const format = FORMATS.find((one) => new Set(all.map(one)).size === all.length) ?? formatAddress;
   return (id) => {
     const address = addresses.get(id);
-    return address === undefined ? id : way(address);
+    return address === undefined ? id : format(address);
   };
 }

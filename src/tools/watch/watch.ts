@@ -12,23 +12,23 @@ import type { Answer, Deed, Mark, MarkKind, NodePicture, Question, View } from '
 import { turnsBetween } from '../../sim/playback/film/turns.js';
 import type { ClientAddress } from '../connection.js';
 import { describeAccess } from '../doctor/access.js';
-import type { Door } from '../doctor/door.js';
-import { fromHere, placeOf } from '../doctor/patient.js';
+import type { Endpoint } from '../doctor/connect.js';
+import { resolveLoopback, formatAddress } from '../doctor/server-report.js';
 import type { NodeLine } from '../topology.js';
-import { UserError } from '../trouble.js';
+import { UserError } from '../user-error.js';
 import { pause } from '../wait.js';
 import { answerOf } from './answer.js';
-import { Contact } from './contact.js';
+import { NodePoller } from './node-poller.js';
 import { moveSlots } from './move.js';
 import { type NameOf, namesFor } from './names.js';
-import { at, end, order, type, visit } from './orders.js';
-import { photographed } from './photo.js';
+import { withConnection, shutDownNode, call, runLine, runWithRedirects } from './commands.js';
+import { buildSnapshot } from './snapshot.js';
 
-const CALM_MS = 1_000;
-const BUSY_MS = 250;
+const IDLE_POLL_MS = 1_000;
+const BUSY_POLL_MS = 250;
 /** With the default node timeout, this covers failure detection and the election. */
 const BUSY_FOR_MS = 20_000;
-const MOST_MARKS = 2_000;
+const MAX_MARKS = 2_000;
 /** Matches command lines that may contain a password. They are not echoed. */
 const SECRET = /\b(auth2?|requirepass|masterauth|setuser|\w*-pass)\b/i;
 
@@ -37,22 +37,25 @@ export type Listener = (view: View) => void;
 export class Watch {
   private readonly beganAt = performance.now();
   private readonly listeners = new Set<Listener>();
-  private contacts: Contact[];
+  private pollers: NodePoller[];
   private nodes: readonly NodePicture[] = [];
   private marks: readonly Mark[] = [];
   private nameOf: NameOf = String;
-  private isLooking = false;
+  private isPolling = false;
   private isClosed = false;
 
-  private constructor(doors: readonly Door[]) {
-    this.contacts = doors.map((door) => new Contact(door, null));
+  private constructor(endpoints: readonly Endpoint[]) {
+    this.pollers = endpoints.map((endpoint) => new NodePoller(endpoint, null));
   }
 
   /** Polls once. Rejects unless at least one endpoint is an accessible cluster node. */
-  static async begin(doors: readonly Door[]): Promise<Watch> {
-    const watch = new Watch(doors);
-    await watch.look();
-    const closed = watch.contacts.map(({ door, sight }) => ({ place: placeOf(door.address), sight }));
+  static async begin(endpoints: readonly Endpoint[]): Promise<Watch> {
+    const watch = new Watch(endpoints);
+    await watch.poll();
+    const closed = watch.pollers.map(({ endpoint, result }) => ({
+      place: formatAddress(endpoint.address),
+      sight: result,
+    }));
     if (watch.nodes.length > 0) return watch;
     watch.close();
     const [first] = closed;
@@ -68,14 +71,14 @@ export class Watch {
   listen(listener: Listener): () => void {
     this.listeners.add(listener);
     listener(this.viewWith(this.marks));
-    void this.keepLooking();
+    void this.keepPolling();
     return () => this.listeners.delete(listener);
   }
 
   close(): void {
     this.isClosed = true;
     this.listeners.clear();
-    for (const contact of this.contacts) contact.close();
+    for (const poller of this.pollers) poller.close();
   }
 
   private get now(): number {
@@ -89,66 +92,66 @@ export class Watch {
 
   // ── polling ───────────────────────────────────────────────────────────────
 
-  private async keepLooking(): Promise<void> {
-    if (this.isLooking) return;
-    this.isLooking = true;
+  private async keepPolling(): Promise<void> {
+    if (this.isPolling) return;
+    this.isPolling = true;
     while (this.listeners.size > 0) {
       const happenedAt = this.marks.at(-1)?.atMs ?? Number.NEGATIVE_INFINITY;
-      await pause(this.now - happenedAt < BUSY_FOR_MS ? BUSY_MS : CALM_MS);
-      if (this.listeners.size > 0) await this.look();
+      await pause(this.now - happenedAt < BUSY_FOR_MS ? BUSY_POLL_MS : IDLE_POLL_MS);
+      if (this.listeners.size > 0) await this.poll();
     }
-    for (const { keyEvents } of this.contacts) keyEvents.rest();
-    this.isLooking = false;
+    for (const { keyEvents } of this.pollers) keyEvents.unsubscribe();
+    this.isPolling = false;
   }
 
-  private async look(): Promise<void> {
-    await Promise.all(this.contacts.map((contact) => contact.look()));
+  private async poll(): Promise<void> {
+    await Promise.all(this.pollers.map((poller) => poller.poll()));
     if (this.isClosed) return;
-    if (this.meetOthers()) return this.look();
+    if (this.discoverNodes()) return this.poll();
     this.nameOf = namesFor(this.addresses());
     const before = this.nodes;
-    this.nodes = photographed(this.contacts, before, this.nameOf);
-    this.tell(...this.turnsSince(before), ...this.keyEvents());
+    this.nodes = buildSnapshot(this.pollers, before, this.nameOf);
+    this.publish(...this.turnsSince(before), ...this.keyEvents());
   }
 
   private keyEvents(): Mark[] {
     if (this.listeners.size === 0) return [];
-    return this.contacts.flatMap(({ id, sight, keyEvents }) =>
-      id === null || sight.kind !== 'told'
+    return this.pollers.flatMap(({ id, result, keyEvents }) =>
+      id === null || result.kind !== 'told'
         ? []
         : keyEvents.take().map((text) => this.mark('log', this.nameOf(id), text)),
     );
   }
 
   /** Keeps exactly one poller per known node. Returns true if new nodes were discovered. */
-  private meetOthers(): boolean {
+  private discoverNodes(): boolean {
     const lines = this.lines();
-    const isKnown = ({ id, sight }: Contact) => sight.kind === 'told' || id === null || lines.has(id);
-    const byId = new Map<string | null, Contact>();
-    for (const contact of this.contacts) {
-      if (isKnown(contact) && !(contact.id !== null && byId.has(contact.id))) byId.set(contact.id, contact);
-      else contact.close();
+    const isKnown = ({ id, result }: NodePoller) => result.kind === 'told' || id === null || lines.has(id);
+    const byId = new Map<string | null, NodePoller>();
+    for (const poller of this.pollers) {
+      if (isKnown(poller) && !(poller.id !== null && byId.has(poller.id))) byId.set(poller.id, poller);
+      else poller.close();
     }
     const fresh = [...lines.values()].filter(({ line }) => !byId.has(line.id));
-    this.contacts = [...byId.values(), ...fresh.map(({ line, door }) => new Contact(door, line.id))];
+    this.pollers = [...byId.values(), ...fresh.map(({ line, endpoint }) => new NodePoller(endpoint, line.id))];
     return fresh.length > 0;
   }
 
   /** Returns the nodes in all views, each with the endpoint to use from this host. */
-  private lines(): Map<string, { line: NodeLine; door: Door }> {
-    const found = new Map<string, { line: NodeLine; door: Door }>();
-    for (const { sight, door } of this.contacts) {
-      for (const line of sight.kind === 'told' ? sight.view.lines.values() : []) {
+  private lines(): Map<string, { line: NodeLine; endpoint: Endpoint }> {
+    const found = new Map<string, { line: NodeLine; endpoint: Endpoint }>();
+    for (const { result, endpoint } of this.pollers) {
+      for (const line of result.kind === 'told' ? result.view.lines.values() : []) {
         const isReachable = line.host !== '' && !line.flags.includes('noaddr') && !line.flags.includes('handshake');
-        const address = fromHere(line, door.address);
-        if (isReachable && !found.has(line.id)) found.set(line.id, { line, door: { address, key: door.key } });
+        const address = resolveLoopback(line, endpoint.address);
+        if (isReachable && !found.has(line.id)) found.set(line.id, { line, endpoint: { address, key: endpoint.key } });
       }
     }
     return found;
   }
 
   private addresses(): Map<string, ClientAddress> {
-    return new Map(this.contacts.flatMap(({ id, door }) => (id === null ? [] : [[id, door.address]])));
+    return new Map(this.pollers.flatMap(({ id, endpoint }) => (id === null ? [] : [[id, endpoint.address]])));
   }
 
   private turnsSince(before: readonly NodePicture[]): Mark[] {
@@ -166,65 +169,67 @@ export class Watch {
   }
 
   /** Keyspace events are not retained: they would displace important marks and keep the polling rate high. */
-  private tell(...marks: readonly Mark[]): void {
-    this.marks = [...this.marks, ...marks.filter(({ kind }) => kind !== 'log')].slice(-MOST_MARKS);
+  private publish(...marks: readonly Mark[]): void {
+    this.marks = [...this.marks, ...marks.filter(({ kind }) => kind !== 'log')].slice(-MAX_MARKS);
     for (const listener of this.listeners) listener(this.viewWith(marks));
   }
 
   // ── actions and questions ─────────────────────────────────────────────────
 
   /** Performs an action on the cluster. A rejection becomes a mark, as in the simulator. */
-  async act(deed: Deed): Promise<void> {
-    const who = 'node' in deed ? deed.node : null;
-    const isSecret = 'line' in deed && SECRET.test(deed.line);
-    const shown = isSecret ? { ...deed, line: '…' } : deed;
-    if (shown.kind === 'type') this.tell(this.mark('typed', who, shown.line));
-    else this.tell(this.mark('deed', who, describeDeed(shown)));
+  async act(action: Deed): Promise<void> {
+    const who = 'node' in action ? action.node : null;
+    const isSecret = 'line' in action && SECRET.test(action.line);
+    const shown = isSecret ? { ...action, line: '…' } : action;
+    if (shown.kind === 'type') this.publish(this.mark('typed', who, shown.line));
+    else this.publish(this.mark('deed', who, describeDeed(shown)));
     try {
-      for (const answer of await this.perform(deed)) this.tell(this.mark('answer', who, answer));
+      for (const answer of await this.perform(action)) this.publish(this.mark('answer', who, answer));
     } catch (error) {
       if (!(error instanceof UserError)) throw error;
-      this.tell(this.mark('refusal', who, error.message));
+      this.publish(this.mark('refusal', who, error.message));
     }
   }
 
-  private async perform(deed: Deed): Promise<readonly string[]> {
-    switch (deed.kind) {
+  private async perform(action: Deed): Promise<readonly string[]> {
+    switch (action.kind) {
       case 'kill':
-        await end(this.contact(deed.node).door);
+        await shutDownNode(this.poller(action.node).endpoint);
         return [];
       case 'failover': {
-        const how = deed.how === 'PLAIN' ? [] : [deed.how];
-        await at(this.contact(deed.node).door, (connection) => order(connection, 'CLUSTER', 'FAILOVER', ...how));
+        const how = action.how === 'PLAIN' ? [] : [action.how];
+        await withConnection(this.poller(action.node).endpoint, (connection) =>
+          call(connection, 'CLUSTER', 'FAILOVER', ...how),
+        );
         return [];
       }
       case 'move':
-        await moveSlots(this.party(deed.from), this.party(deed.to), deed.slots);
+        await moveSlots(this.migrationNode(action.from), this.migrationNode(action.to), action.slots);
         return [];
       case 'type':
-        return [await type(this.contact(deed.node).door, deed.line)];
+        return [await runLine(this.poller(action.node).endpoint, action.line)];
       case 'visit':
-        return visit(this.contact(deed.node).door, deed.line);
+        return runWithRedirects(this.poller(action.node).endpoint, action.line);
       default:
         throw new UserError('this action is not available on a live cluster');
     }
   }
 
   async ask(question: Question): Promise<Answer | null> {
-    const otherId = question.about === 'node' ? this.contact(question.other).id : null;
-    return answerOf(this.contact(question.node), question, otherId, this.nameOf);
+    const otherId = question.about === 'node' ? this.poller(question.other).id : null;
+    return answerOf(this.poller(question.node), question, otherId, this.nameOf);
   }
 
-  private contact(name: string): Contact {
-    const found = this.contacts.find(({ id }) => id !== null && this.nameOf(id) === name);
+  private poller(name: string): NodePoller {
+    const found = this.pollers.find(({ id }) => id !== null && this.nameOf(id) === name);
     if (found === undefined) throw new UserError(`there is no node ${name}`);
     return found;
   }
 
-  private party(name: string) {
-    const { id, door } = this.contact(name);
+  private migrationNode(name: string) {
+    const { id, endpoint } = this.poller(name);
     const line = this.lines().get(id ?? '')?.line;
     if (line === undefined) throw new UserError(`${name} is not known to the other nodes`);
-    return { id: line.id, door, announced: line };
+    return { id: line.id, door: endpoint, announced: line };
   }
 }

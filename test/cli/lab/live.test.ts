@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { LiveApi } from '../../../src/cli/lab/live-api.js';
 import { PageServer } from '../../../src/cli/lab/page-server.js';
 import { Watch } from '../../../src/tools/watch/watch.js';
-import { closeServers, serve } from '../../tools/little-server.js';
+import { closeServers, serve } from '../../tools/mock-server.js';
 import { JSON_TYPE, marksUntil, openLive, post } from './live-client.js';
 
 const [ONE, TWO] = ['1'.repeat(40), '2'.repeat(40)];

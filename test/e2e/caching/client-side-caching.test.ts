@@ -61,14 +61,14 @@ test('node-redis: the cluster client serves a key from its cache until the key c
 
 test('ioredis: invalidations are redirected to a second connection', async () => {
   const [reader, listener, writer] = [open(), open(), open()];
-  const heard: string[] = [];
+  const received: string[] = [];
   const id = await listener.client('ID');
   await listener.subscribe(CHANNEL);
-  listener.on('message', (channel, keys) => heard.push(`${channel} ${keys}`));
+  listener.on('message', (channel, keys) => received.push(`${channel} ${keys}`));
   await reader.client('TRACKING', 'ON', 'REDIRECT', id);
   await reader.get(KEY);
   await writer.set(KEY, 'changed');
-  expect(await until(async () => heard[0] ?? null, SOON)).toBe(`${CHANNEL} ${KEY}`);
+  expect(await until(async () => received[0] ?? null, SOON)).toBe(`${CHANNEL} ${KEY}`);
   for (const client of [reader, listener, writer]) client.disconnect();
 });
 
@@ -98,16 +98,16 @@ test('node-redis: a cached stream is invalidated by XADD', async () => {
 
 test('node-redis: cached keys are still invalidated after a failover', async () => {
   const client = await openCaching(new BasicPooledClientSideCache());
-  const heir = open(5);
+  const successor = open(5);
   await client.set(KEY, 'before');
   expect(await client.get(KEY)).toBe('before');
-  expect(await heir.call('CLUSTER', 'FAILOVER')).toBe('OK');
-  const isPrimary = async () => ((await heir.info('replication')).includes('role:master') ? true : null);
+  expect(await successor.call('CLUSTER', 'FAILOVER')).toBe('OK');
+  const isPrimary = async () => ((await successor.info('replication')).includes('role:master') ? true : null);
   expect(await until(isPrimary, SOON)).toBe(true);
   for (const value of ['by the new primary', 'and again']) {
-    await heir.set(KEY, value);
+    await successor.set(KEY, value);
     expect(await until(async () => ((await client.get(KEY)) === value ? true : null), SOON)).toBe(true);
   }
   client.destroy();
-  heir.disconnect();
+  successor.disconnect();
 });

@@ -43,7 +43,7 @@ async function callAll(...args: [string, ...string[]]): Promise<void> {
 }
 
 test('doctor reports a wrong masterauth, and its suggested fix resolves the problem', async () => {
-  const dir = six.cluster.folder.path;
+  const dir = six.cluster.dir.path;
   const broken = await doctor(dir);
   expect(broken.out).toContain('6 servers checked');
   expect(broken.out).toContain('its masterauth does not match the requirepass of');

@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { chromium } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { bringUp, type RunningCluster } from '../../../src/tools/cluster.js';
+import { startCluster, type RunningCluster } from '../../../src/tools/cluster.js';
 import { Connection } from '../../../src/tools/connection.js';
-import { ClusterFolder } from '../../../src/tools/folder.js';
+import { ClusterDirectory } from '../../../src/tools/cluster-directory.js';
 import { serverCommand } from '../../../src/tools/launch.js';
 import { startAnywhere } from '../../../src/tools/ports.js';
 import { until } from '../../../src/tools/wait.js';
@@ -60,7 +60,7 @@ async function endOf(process: ChildProcess, signal: NodeJS.Signals): Promise<num
 }
 
 async function startThree(name: string): Promise<RunningCluster> {
-  const dir = new ClusterFolder(join(tempDir, name));
+  const dir = new ClusterDirectory(join(tempDir, name));
   const settings = [['requirepass', PASSWORD] as const, ['masterauth', PASSWORD] as const];
   const options = {
     nodes: 3,
@@ -69,7 +69,7 @@ async function startThree(name: string): Promise<RunningCluster> {
     settings,
     server: serverCommand(ROOT, {}),
   };
-  return bringUp(dir, options, { step: () => {}, note: () => {} }, new AbortController().signal);
+  return startCluster(dir, options, { step: () => {}, note: () => {} }, new AbortController().signal);
 }
 
 test('the lab moves slots with their keys and kills a node in a sextet cluster', async () => {
@@ -103,9 +103,9 @@ test('the lab moves slots with their keys and kills a node in a sextet cluster',
 /** Sets twenty keys in slot 0 once the lab has subscribed to the node's keyspace events. */
 async function writeOnceWatched(port: number): Promise<void> {
   const client = await Connection.open({ host: '127.0.0.1', port }, { password: PASSWORD, tls: null });
-  await client.order('CONFIG', 'SET', 'notify-keyspace-events', 'EA');
-  await expect.poll(() => client.order('PUBSUB', 'NUMPAT'), { timeout: 60_000 }).toBe(1);
-  await client.order('MSET', ...Array.from({ length: 20 }, (_, i) => [`{06S}${i}`, 'x']).flat());
+  await client.call('CONFIG', 'SET', 'notify-keyspace-events', 'EA');
+  await expect.poll(() => client.call('PUBSUB', 'NUMPAT'), { timeout: 60_000 }).toBe(1);
+  await client.call('MSET', ...Array.from({ length: 20 }, (_, i) => [`{06S}${i}`, 'x']).flat());
   client.close();
 }
 
@@ -150,7 +150,7 @@ test.skipIf(!existsSync(REDIS))('the lab observes a redis-server node and sends 
   try {
     const address = { host: '127.0.0.1', port };
     const connection = await until(() => Connection.open(address, null).catch(() => null), POLLING);
-    await connection?.order('CLUSTER', 'ADDSLOTSRANGE', 0, 16_383);
+    await connection?.call('CLUSTER', 'ADDSLOTSRANGE', 0, 16_383);
     const lab = await startLab(`127.0.0.1:${port}`);
     const { playback, close } = await openLive(lab.live, () => true);
     await marksUntil(playback, ({ text }) => text === 'serves');

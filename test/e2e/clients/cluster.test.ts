@@ -29,15 +29,15 @@ async function askNode<T>(i: number, ask: (node: Redis) => Promise<T>): Promise<
   }
 }
 
-const order = (i: number, ...words: (string | number)[]): Promise<unknown> =>
-  askNode(i, (node) => node.call('CLUSTER', ...words));
+const clusterCommand = (i: number, ...args: (string | number)[]): Promise<unknown> =>
+  askNode(i, (node) => node.call('CLUSTER', ...args));
 
 /** Moves an empty slot with the full SETSLOT sequence, which gives the target the higher config epoch. */
 async function moveSlot(slot: number, from: number, to: number): Promise<void> {
-  const [fromId, toId] = (await Promise.all([order(from, 'MYID'), order(to, 'MYID')])).map(String);
-  await order(to, 'SETSLOT', slot, 'IMPORTING', fromId!);
-  await order(from, 'SETSLOT', slot, 'MIGRATING', toId!);
-  for (const i of [to, from]) await order(i, 'SETSLOT', slot, 'NODE', toId!);
+  const [fromId, toId] = (await Promise.all([clusterCommand(from, 'MYID'), clusterCommand(to, 'MYID')])).map(String);
+  await clusterCommand(to, 'SETSLOT', slot, 'IMPORTING', fromId!);
+  await clusterCommand(from, 'SETSLOT', slot, 'MIGRATING', toId!);
+  for (const i of [to, from]) await clusterCommand(i, 'SETSLOT', slot, 'NODE', toId!);
 }
 
 const keysOf = (prefix: string): string[] => Array.from({ length: COUNT }, (_, i) => `${prefix}:${i}`);

@@ -23,7 +23,7 @@ beforeAll(async () => {
 afterAll(() => six.stop());
 
 /** Collects messages and lets a test wait for a given number of them. */
-class Heard {
+class Inbox {
   readonly texts: string[] = [];
   private check = (): void => {};
 
@@ -44,57 +44,61 @@ class Heard {
  * Publishes repeatedly until every listener has the message, because a bus link can drop messages on an overloaded
  * machine. No listener may receive it more often than it was published.
  */
-async function sayUntilHeard(say: () => Promise<unknown>, text: string, listeners: readonly Heard[]): Promise<void> {
-  let said = 0;
-  const heardBy = (listener: Heard) => listener.texts.filter((one) => one === text).length;
+async function publishUntilReceived(
+  say: () => Promise<unknown>,
+  text: string,
+  listeners: readonly Inbox[],
+): Promise<void> {
+  let published = 0;
+  const countFor = (listener: Inbox) => listener.texts.filter((one) => one === text).length;
   const look = async () => {
-    if (said > 0 && listeners.every((listener) => heardBy(listener) > 0)) return true;
+    if (published > 0 && listeners.every((listener) => countFor(listener) > 0)) return true;
     await say();
-    said++;
+    published++;
     return null;
   };
   expect(await until(look, { everyMs: 100, atMostMs: 50_000 })).toBe(true);
-  for (const listener of listeners) expect(heardBy(listener)).toBeLessThanOrEqual(said);
+  for (const listener of listeners) expect(countFor(listener)).toBeLessThanOrEqual(published);
 }
 
-const order = async (i: number, ...words: (string | number)[]): Promise<unknown> => {
+const clusterCommand = async (i: number, ...args: (string | number)[]): Promise<unknown> => {
   const node = new Redis(six.ports[i] ?? 0, '127.0.0.1', QUIET);
   try {
-    return await node.call('CLUSTER', ...words);
+    return await node.call('CLUSTER', ...args);
   } finally {
     node.disconnect();
   }
 };
 
 async function moveSlot(from: number, to: number): Promise<void> {
-  const [fromId, toId] = (await Promise.all([order(from, 'MYID'), order(to, 'MYID')])).map(String);
-  await order(to, 'SETSLOT', SLOT, 'IMPORTING', fromId ?? '');
-  await order(from, 'SETSLOT', SLOT, 'MIGRATING', toId ?? '');
-  for (const i of [to, from]) await order(i, 'SETSLOT', SLOT, 'NODE', toId ?? '');
+  const [fromId, toId] = (await Promise.all([clusterCommand(from, 'MYID'), clusterCommand(to, 'MYID')])).map(String);
+  await clusterCommand(to, 'SETSLOT', SLOT, 'IMPORTING', fromId ?? '');
+  await clusterCommand(from, 'SETSLOT', SLOT, 'MIGRATING', toId ?? '');
+  for (const i of [to, from]) await clusterCommand(i, 'SETSLOT', SLOT, 'NODE', toId ?? '');
 }
 
 describe('ioredis', () => {
   test('a subscriber on one node receives messages published on every node', async () => {
     const nodes = six.ports.map((port) => new Redis(port, '127.0.0.1', QUIET));
     const [listener, patterns] = [nodes[0]?.duplicate(), nodes[5]?.duplicate()] as [Redis, Redis];
-    const [heard, fitting] = [new Heard(), new Heard()];
-    listener.on('message', (channel, text) => heard.note(`${channel}: ${text}`));
+    const [received, fitting] = [new Inbox(), new Inbox()];
+    listener.on('message', (channel, text) => received.note(`${channel}: ${text}`));
     patterns.on('pmessage', (_, channel, text) => fitting.note(`${channel}: ${text}`));
     await listener.subscribe('news');
     await patterns.psubscribe('n*');
     for (const [i, node] of nodes.entries())
-      await sayUntilHeard(() => node.publish('news', `from ${i}`), `news: from ${i}`, [heard, fitting]);
+      await publishUntilReceived(() => node.publish('news', `from ${i}`), `news: from ${i}`, [received, fitting]);
     const expected = nodes.map((_, i) => `news: from ${i}`);
-    for (const { texts } of [heard, fitting]) expect([...new Set(texts)].sort()).toEqual(expected);
+    for (const { texts } of [received, fitting]) expect([...new Set(texts)].sort()).toEqual(expected);
     for (const node of [...nodes, listener, patterns]) node.disconnect();
   });
 
   test('the cluster client subscribes and publishes', async () => {
     const client = new Cluster([{ host: '127.0.0.1', port: six.ports[0] ?? 0 }]);
-    const heard = new Heard();
-    client.on('message', (channel, text) => heard.note(`${channel} ${text}`));
+    const received = new Inbox();
+    client.on('message', (channel, text) => received.note(`${channel} ${text}`));
     await client.subscribe('sports');
-    await sayUntilHeard(() => client.publish('sports', 'goal'), 'sports goal', [heard]);
+    await publishUntilReceived(() => client.publish('sports', 'goal'), 'sports goal', [received]);
     client.disconnect();
   });
 });
@@ -104,10 +108,10 @@ describe('node-redis', () => {
 
   test('the cluster client subscribes to channels and patterns, and publishes', async () => {
     const client = await open();
-    const [heard, fitting] = [new Heard(), new Heard()];
-    await client.subscribe('weather', heard.note);
+    const [received, fitting] = [new Inbox(), new Inbox()];
+    await client.subscribe('weather', received.note);
     await client.pSubscribe('wea*', fitting.note);
-    await sayUntilHeard(() => client.publish('weather', 'rain'), 'rain', [heard, fitting]);
+    await publishUntilReceived(() => client.publish('weather', 'rain'), 'rain', [received, fitting]);
     await client.unsubscribe('weather');
     await client.pUnsubscribe('wea*');
     client.destroy();
@@ -115,31 +119,31 @@ describe('node-redis', () => {
 
   test('migrating a slot unsubscribes its shard channels, and clients can subscribe on the new owner', async () => {
     const [client, speaker] = [await open(), await open()];
-    const heard = new Heard();
-    await client.sSubscribe(CHANNEL, heard.note);
+    const received = new Inbox();
+    await client.sSubscribe(CHANNEL, received.note);
     expect(await speaker.sPublish(CHANNEL, 'before')).toBe(1);
-    expect(await heard.until(1)).toEqual(['before']);
+    expect(await received.until(1)).toEqual(['before']);
     await moveSlot(2, 0);
     const old = new Redis(six.ports[2] ?? 0, '127.0.0.1', QUIET);
     expect(await old.call('PUBSUB', 'SHARDCHANNELS')).toEqual([]);
     old.disconnect();
     expect(await speaker.sPublish(CHANNEL, 'between')).toBe(0);
     const another = await open();
-    await another.sSubscribe(CHANNEL, heard.note);
+    await another.sSubscribe(CHANNEL, received.note);
     expect(await speaker.sPublish(CHANNEL, 'after')).toBe(1);
-    expect(await heard.until(2)).toEqual(['before', 'after']);
+    expect(await received.until(2)).toEqual(['before', 'after']);
     await moveSlot(0, 2);
     for (const each of [client, speaker, another]) each.destroy();
   });
 
   test('a subscribed RESP3 connection can also run commands', async () => {
     const client = await createClient({ url: `redis://127.0.0.1:${six.ports[2]}`, RESP: 3 }).connect();
-    const heard = new Heard();
-    await client.subscribe('both', heard.note);
+    const received = new Inbox();
+    await client.subscribe('both', received.note);
     await client.set(CHANNEL, '1');
     expect(await client.publish('both', 'x')).toBe(1);
     expect(await client.get(CHANNEL)).toBe('1');
-    expect(await heard.until(1)).toEqual(['x']);
+    expect(await received.until(1)).toEqual(['x']);
     await client.del(CHANNEL);
     client.destroy();
   });

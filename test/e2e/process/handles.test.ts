@@ -12,7 +12,7 @@ const hasHandles = process.platform !== 'win32' && Number.parseInt(process.versi
 
 const BIG = 16 * 1024 * 1024;
 const BIG_REPLY = Buffer.concat([Buffer.from(`$${BIG}\r\n`), Buffer.alloc(BIG - 1), Buffer.from('x\r\n')]);
-const PATIENCE = { timeout: 60_000 };
+const POLLING = { timeout: 60_000 };
 
 describe.each([
   ['with default options', [], !hasHandles],
@@ -32,11 +32,11 @@ describe.each([
     const client = new Client(server.port);
     client.socket.pause();
     await client.write('GET big\r\n');
-    await vi.waitFor(async () => expect(await clients()).toMatch(/omem=[1-9].* cmd=get/), PATIENCE);
+    await vi.waitFor(async () => expect(await clients()).toMatch(/omem=[1-9].* cmd=get/), POLLING);
     return client;
   }
 
-  const untilAlone = () => vi.waitFor(async () => expect((await clients()).match(/^id=/gm)).toHaveLength(1), PATIENCE);
+  const untilAlone = () => vi.waitFor(async () => expect((await clients()).match(/^id=/gm)).toHaveLength(1), POLLING);
 
   beforeAll(async () => {
     server = await startServer({ command: [process.execPath, first(TELLING), ...options, SEXTET_SERVER, '{conf}'] });

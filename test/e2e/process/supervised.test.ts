@@ -9,19 +9,19 @@ import { freePort, type Server, SEXTET_SERVER, startServer } from '../../support
 
 const onPosix = test.skipIf(process.platform === 'win32');
 
-let folder: string;
-let heardPath: string;
+let dir: string;
+let outputPath: string;
 let server: Server | null = null;
 let stopped: ChildProcess | null = null;
 const before = { ...process.env };
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'sextet-supervised-'));
-  heardPath = join(folder, 'heard');
-  const program = join(folder, 'systemd-notify');
-  writeFileSync(program, `#!/bin/sh\nprintf '%s\\n' "$@" >> '${heardPath}'\n`);
+  dir = mkdtempSync(join(tmpdir(), 'sextet-supervised-'));
+  outputPath = join(dir, 'heard');
+  const program = join(dir, 'systemd-notify');
+  writeFileSync(program, `#!/bin/sh\nprintf '%s\\n' "$@" >> '${outputPath}'\n`);
   chmodSync(program, 0o755);
-  process.env.PATH = `${folder}:${before.PATH}`;
+  process.env.PATH = `${dir}:${before.PATH}`;
 });
 
 afterEach(async () => {
@@ -29,19 +29,19 @@ afterEach(async () => {
   await server?.stop();
   stopped?.kill('SIGKILL');
   server = stopped = null;
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(dir, { recursive: true, force: true });
 });
 
-const heard = (): string[] => (existsSync(heardPath) ? readFileSync(heardPath, 'utf8').split('\n') : []);
+const received = (): string[] => (existsSync(outputPath) ? readFileSync(outputPath, 'utf8').split('\n') : []);
 
 onPosix.each(['systemd', 'auto'])('supervised %s notifies systemd of readiness and shutdown', async (who) => {
   process.env.NOTIFY_SOCKET = '@nobody-listens-there';
   server = await startServer({ args: ['--supervised', who, '--daemonize', 'yes'] });
-  await expect.poll(heard).toContain('READY=1');
-  expect(heard()).toContain('STATUS=Ready to accept connections');
+  await expect.poll(received).toContain('READY=1');
+  expect(received()).toContain('STATUS=Ready to accept connections');
   expect(await callOnce(server.port, 'INFO', 'server')).toContain('process_supervised:systemd');
   server.process.kill('SIGTERM');
-  await expect.poll(heard).toContain('STOPPING=1');
+  await expect.poll(received).toContain('STOPPING=1');
 });
 
 onPosix('supervised systemd without NOTIFY_SOCKET logs an error and keeps serving', async () => {
@@ -49,12 +49,12 @@ onPosix('supervised systemd without NOTIFY_SOCKET logs an error and keeps servin
   server = await startServer({ args: ['--supervised', 'systemd'] });
   expect(server.log()).toContain('systemd supervision error: NOTIFY_SOCKET not found!');
   expect(await callOnce(server.port, 'INFO', 'server')).toContain('process_supervised:no');
-  expect(heard()).toEqual([]);
+  expect(received()).toEqual([]);
 });
 
 test.runIf(process.platform === 'linux')('supervised upstart stops the process until SIGCONT', async () => {
   process.env.UPSTART_JOB = 'sextet';
-  const options = ['--port', String(await freePort()), '--dir', folder, '--save', '', '--supervised', 'upstart'];
+  const options = ['--port', String(await freePort()), '--dir', dir, '--save', '', '--supervised', 'upstart'];
   const child = (stopped = spawn(process.execPath, [SEXTET_SERVER, ...options], {
     stdio: ['ignore', 'pipe', 'inherit'],
   }));

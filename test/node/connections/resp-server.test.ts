@@ -11,7 +11,7 @@ import { inMemoryEnv } from '../../../src/node/config/env.js';
 import { BaseClient, type Connection } from '../../../src/node/connections/base-client.js';
 import { ClientChecks } from '../../../src/node/connections/client-checks.js';
 import { RespServer } from '../../../src/node/connections/resp-server.js';
-import { openClientPorts } from '../../../src/server/net/doors.js';
+import { openClientPorts } from '../../../src/server/net/open-ports.js';
 import { RealHost } from '../../../src/server/real-host.js';
 import { Tls } from '../../../src/server/tls/tls.js';
 import { Client } from '../../support/client.mjs';

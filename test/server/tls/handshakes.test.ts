@@ -6,15 +6,15 @@ import { afterEach, expect, test } from 'vitest';
 import { certify, type Identity, makeAuthority } from '../../../src/tools/tls/certificates.js';
 import { SocketLink } from '../../../src/server/net/bus-links.js';
 import { createTlsServer } from '../../../src/server/net/sockets.js';
-import { TlsGreeter } from '../../../src/server/tls/tls.js';
+import { TlsAcceptor } from '../../../src/server/tls/tls.js';
 
 const HOSTS = ['127.0.0.1'];
 const DAYS = 2;
 const ours = makeAuthority('ours', Date.now(), DAYS);
 const others = makeAuthority('others', Date.now(), DAYS);
 const node = certify(ours, 'node', HOSTS, Date.now(), DAYS);
-const known = papersOf(certify(ours, 'known', HOSTS, Date.now(), DAYS));
-const stranger = papersOf(certify(others, 'stranger', HOSTS, Date.now(), DAYS));
+const known = tlsOptionsOf(certify(ours, 'known', HOSTS, Date.now(), DAYS));
+const untrusted = tlsOptionsOf(certify(others, 'stranger', HOSTS, Date.now(), DAYS));
 
 const open: { destroy(): unknown }[] = [];
 const ends: (() => void)[] = [];
@@ -24,11 +24,11 @@ afterEach(() => {
   for (const end of ends.splice(0)) end();
 });
 
-function papersOf({ certificate, key }: Identity): ConnectionOptions {
+function tlsOptionsOf({ certificate, key }: Identity): ConnectionOptions {
   return { cert: certificate, key, ca: ours.certificate };
 }
 
-interface Doorway {
+interface TestListener {
   readonly port: number;
   /** Resolves after the next successful handshake. */
   welcomed(): Promise<void>;
@@ -38,23 +38,23 @@ interface Doorway {
   came(): Promise<unknown>;
 }
 
-async function openDoor(patienceMs: number): Promise<Doorway> {
+async function openListener(timeoutMs: number): Promise<TestListener> {
   const waiting: { welcome: () => void; failed: (reason: string) => void } = { welcome: () => {}, failed: () => {} };
   const credentials = { server: { cert: node.certificate, key: node.key, ca: ours.certificate }, client: {} };
-  const greeter = new TlsGreeter(
+  const greeter = new TlsAcceptor(
     { credentials },
     {
-      asks: () => 'yes',
+      clientAuth: () => 'yes',
       admits: (underWay) => underWay < 1,
-      patienceMs,
-      welcome(socket) {
+      timeoutMs,
+      onSecure(socket) {
         open.push(socket.on('error', () => {}));
         waiting.welcome();
       },
       failed: (reason) => waiting.failed(reason),
     },
   );
-  const server = createTlsServer((socket) => greeter.greet(socket));
+  const server = createTlsServer((socket) => greeter.accept(socket));
   ends.push(() => server.close());
   await once(server.listen(0, '127.0.0.1'), 'listening');
   return {
@@ -84,39 +84,39 @@ test.each<[string, (port: number) => Socket, string]>([
   ['disconnects immediately', (port) => plainly(port).end(), 'unexpected eof while reading'],
   ['speaks no TLS', (port) => plainly(port).end('PING\r\n'), 'wrong version number'],
   ['has no certificate', (port) => securely(port, { ca: ours.certificate }), 'peer did not return a certificate'],
-  ['has an untrusted certificate', (port) => securely(port, { ...stranger }), 'certificate verify failed'],
+  ['has an untrusted certificate', (port) => securely(port, { ...untrusted }), 'certificate verify failed'],
   ['does not trust the server', (port) => securely(port, { ...known, ca: others.certificate }), 'unexpected eof'],
 ])('a client that %s frees exactly one handshake slot', async (_, come, reason) => {
-  const door = await openDoor(LONG_MS);
-  const refused = door.refused();
-  const gone = closed(come(door.port));
+  const listener = await openListener(LONG_MS);
+  const refused = listener.refused();
+  const gone = closed(come(listener.port));
   expect(await refused).toContain(reason);
   await gone;
 
-  const welcomed = door.welcomed();
-  securely(door.port, known);
+  const welcomed = listener.welcomed();
+  securely(listener.port, known);
   await welcomed;
 
-  const came = door.came();
-  plainly(door.port);
+  const came = listener.came();
+  plainly(listener.port);
   await came;
-  await closed(plainly(door.port)); // only one slot is free
+  await closed(plainly(listener.port)); // only one slot is free
 });
 
 test('a silent client is disconnected after the handshake timeout', async () => {
-  const door = await openDoor(1);
-  const refused = door.refused();
-  const gone = closed(plainly(door.port));
+  const listener = await openListener(1);
+  const refused = listener.refused();
+  const gone = closed(plainly(listener.port));
   expect(await refused).toBe('TLS handshake timeout');
   await gone;
 });
 
 test('a reset during the handshake is reported as a failure', async () => {
-  const door = await openDoor(LONG_MS);
-  const came = door.came();
-  const socket = plainly(door.port);
+  const listener = await openListener(LONG_MS);
+  const came = listener.came();
+  const socket = plainly(listener.port);
   await came;
-  const refused = door.refused();
+  const refused = listener.refused();
   socket.resetAndDestroy();
   expect(await refused).toBe('Connection reset by peer');
 });
@@ -130,6 +130,6 @@ test.each<[string, ConnectionOptions, string]>([
   ['the peer is not trusted', { ...known, ca: others.certificate }, 'certificate verify failed'],
   ['the peer requires a certificate', { ca: ours.certificate }, 'tlsv13 alert certificate required'],
 ])('an outbound link reports a one-line reason if %s', async (_, options, reason) => {
-  const { port } = await openDoor(LONG_MS);
+  const { port } = await openListener(LONG_MS);
   expect(await endOf(securely(port, options))).toBe(reason);
 });

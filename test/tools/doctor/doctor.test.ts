@@ -2,16 +2,16 @@
  * Tests the doctor's cluster checks. Each row changes the captured output of six healthy servers and lists the prefixes
  * of the expected findings.
  */
-import { refuses, type Row, testRows, type TextWard } from './ward.js';
+import { refuses, type Row, testRows, type CapturedCluster } from './captured-cluster.js';
 
 const ID_27100 = '297a0841b26ec2ee9b6e286ef079d79cee366650';
 const GHOST = `${'f'.repeat(40)} 127.0.0.1:6382@16382`;
 
 /** Rewrites each node's host in all CLUSTER NODES outputs. */
-function hosts(ward: TextWard, hostOf: (port: number) => string): void {
-  for (const one of ward.all) {
+function hosts(cluster: CapturedCluster, hostOf: (port: number) => string): void {
+  for (const one of cluster.all) {
     one.change('nodes', /127\.0\.0\.1:(\d+)@/g, '%$1@');
-    for (const { port } of ward.all) one.change('nodes', `%${port}@`, `${hostOf(port)}:${port}@`);
+    for (const { port } of cluster.all) one.change('nodes', `%${port}@`, `${hostOf(port)}:${port}@`);
   }
 }
 
@@ -230,7 +230,7 @@ const ROWS: readonly Row[] = [
   ],
   [
     'a closed bus port',
-    (w) => (w.at(27104).rest = { busAnswers: false }),
+    (w) => (w.at(27104).rest = { isBusReachable: false }),
     'wrong 27104: its cluster bus port 37104 is unreachable from this host',
   ],
   [

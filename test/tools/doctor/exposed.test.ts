@@ -2,15 +2,15 @@
  * Tests the doctor's checks for access without a password. Each row changes the ACL LIST output and the bind settings
  * of one of six healthy servers.
  */
-import { type Change, type Row, testRows } from './ward.js';
+import { type Change, type Row, testRows } from './captured-cluster.js';
 
 const OPEN = 'user default on nopass ~* &* +@all';
 const LOCKED = `user default on #${'0'.repeat(64)} ~* &* +@all`;
 const EVERYWHERE = { bind: '* -::*', 'protected-mode': 'no' };
 
 function has(users: readonly string[], settings: Readonly<Record<string, string>>, version = '7.0.15'): Change {
-  return (ward) => {
-    const one = ward.at(27102);
+  return (cluster) => {
+    const one = cluster.at(27102);
     one.rest = { users };
     one.set('info', 'redis_version', version);
     for (const [name, value] of Object.entries(settings)) one.set('settings', name, value);
@@ -18,7 +18,7 @@ function has(users: readonly string[], settings: Readonly<Record<string, string>
 }
 
 const LISTENS = 'wrong 27102: accepts remote clients without a password';
-const ANYBODY = 'wrong 27102: allows full access without a password as ';
+const OPEN_USER = 'wrong 27102: allows full access without a password as ';
 const OLDER = 'hint : servers run different versions';
 
 const ROWS: readonly Row[] = [
@@ -38,11 +38,11 @@ const ROWS: readonly Row[] = [
   ['reports an empty bind before Redis 7.0', has([OPEN], { ...EVERYWHERE, bind: '' }, '6.2.14'), LISTENS, OLDER],
   ['reports nothing without ACL LIST output', has([], {})],
 
-  ['reports another user without a password', has([LOCKED, 'user al on nopass ~* &* +@all'], {}), `${ANYBODY}al`],
+  ['reports another user without a password', has([LOCKED, 'user al on nopass ~* &* +@all'], {}), `${OPEN_USER}al`],
   [
     'reports full access through a selector',
     has([LOCKED, 'user al on nopass resetchannels -@all (~* &* +@all)'], {}),
-    `${ANYBODY}al`,
+    `${OPEN_USER}al`,
   ],
   [
     'accepts permissions split across selectors',

@@ -1,20 +1,20 @@
 /** Tests the doctor's checks of replication, disk, memory and clocks. The rows work as in doctor.test.ts. */
 import { expect, test } from 'vitest';
 import { diagnose } from '../../../src/tools/doctor/diagnose.js';
-import { type Row, says, testRows, TextWard } from './ward.js';
+import { type Row, withValues, testRows, CapturedCluster } from './captured-cluster.js';
 
 const ROWS: readonly Row[] = [
   // replicas
   [
     'reports a replication link that is down, with its error',
-    says(27104, {
+    withValues(27104, {
       info: { master_link_status: 'down', master_link_error: '-NOAUTH Authentication required.' },
     }),
     'wrong 27104: cannot replicate from its primary 127.0.0.1:27102: -NOAUTH Authentication required.',
   ],
   [
     'a replica that cannot apply a write',
-    says(27104, {
+    withValues(27104, {
       info: {
         master_link_status: 'down',
         slave_halted_command: 'hsetex',
@@ -26,19 +26,19 @@ const ROWS: readonly Row[] = [
   ],
   [
     'reports how long a replication link has been down',
-    says(27104, { info: { master_link_status: 'down', master_link_down_since_seconds: '70' } }),
+    withValues(27104, { info: { master_link_status: 'down', master_link_down_since_seconds: '70' } }),
     'wrong 27104: cannot replicate from its primary 127.0.0.1:27102, for 70 s',
   ],
   [
     'hints at a full sync in progress',
-    says(27104, {
+    withValues(27104, {
       info: { master_link_status: 'down', master_sync_in_progress: '1', master_sync_perc: '42.00' },
     }),
     'hint 27104: is doing a full sync from its primary 127.0.0.1:27102 (42.00 %)',
   ],
   [
     'a replica far behind',
-    says(27102, { info: { master_repl_offset: '9000014' } }),
+    withValues(27102, { info: { master_repl_offset: '9000014' } }),
     'wrong 27104: is 8.6 MiB behind its primary 127.0.0.1:27102, whose backlog is 1.0 MiB',
   ],
   [
@@ -48,7 +48,7 @@ const ROWS: readonly Row[] = [
   ],
   [
     'too few replicas for writes',
-    says(27102, { settings: { 'min-replicas-to-write': '2' }, info: { min_slaves_good_slaves: '1' } }),
+    withValues(27102, { settings: { 'min-replicas-to-write': '2' }, info: { min_slaves_good_slaves: '1' } }),
     'wrong 27102: rejects writes (NOREPLICAS): 1 of 2 required replicas are up to date',
   ],
   [
@@ -59,32 +59,36 @@ const ROWS: readonly Row[] = [
     },
     'hint : no primary has a replica',
   ],
-  ['hints at a primary without persistence', says(27102, { settings: { save: '' } }), 'hint 27102: has no persistence'],
+  [
+    'hints at a primary without persistence',
+    withValues(27102, { settings: { save: '' } }),
+    'hint 27102: has no persistence',
+  ],
 
   // a single server
   [
     'a failed save',
-    says(27102, { info: { rdb_last_bgsave_status: 'err' } }),
+    withValues(27102, { info: { rdb_last_bgsave_status: 'err' } }),
     'wrong 27102: the last save failed, so writes are rejected (MISCONF)',
   ],
   [
     'reports a failed save that does not block writes',
-    says(27102, { info: { rdb_last_bgsave_status: 'err' }, settings: { 'stop-writes-on-bgsave-error': 'no' } }),
+    withValues(27102, { info: { rdb_last_bgsave_status: 'err' }, settings: { 'stop-writes-on-bgsave-error': 'no' } }),
     'wrong 27102: the last save failed',
   ],
   [
     'a failed append',
-    says(27102, { info: { aof_enabled: '1', aof_last_write_status: 'err' } }),
+    withValues(27102, { info: { aof_enabled: '1', aof_last_write_status: 'err' } }),
     'wrong 27102: the last AOF write failed, so writes are rejected (MISCONF)',
   ],
   [
     'a failed rewrite',
-    says(27102, { info: { aof_enabled: '1', aof_last_bgrewrite_status: 'err' } }),
+    withValues(27102, { info: { aof_enabled: '1', aof_last_bgrewrite_status: 'err' } }),
     'wrong 27102: the last AOF rewrite failed',
   ],
   [
     'loading',
-    says(27102, { info: { loading: '1', loading_loaded_perc: '12.50' } }),
+    withValues(27102, { info: { loading: '1', loading_loaded_perc: '12.50' } }),
     'hint 27102: is loading its dataset (12.50 %) and replies with LOADING',
   ],
   [
@@ -96,17 +100,17 @@ const ROWS: readonly Row[] = [
   ],
   [
     'reports a server at maxmemory',
-    says(27102, { info: { maxmemory: '1048576' } }),
+    withValues(27102, { info: { maxmemory: '1048576' } }),
     'wrong 27102: has reached maxmemory',
   ],
   [
     'reports a host that is out of memory',
-    says(27102, { info: { used_memory_rss: '25276510208' } }),
+    withValues(27102, { info: { used_memory_rss: '25276510208' } }),
     'wrong 27102: uses 24106 MiB of the 24106 MiB of memory on its host',
   ],
   [
     'hints at rejected connections',
-    says(27102, { info: { rejected_connections: '3' } }),
+    withValues(27102, { info: { rejected_connections: '3' } }),
     'hint 27102: has rejected 3 connections (maxclients 10000',
   ],
 
@@ -122,7 +126,7 @@ const ROWS: readonly Row[] = [
   ],
   [
     'an older version',
-    says(27104, { info: { redis_version: '6.2.14' } }),
+    withValues(27104, { info: { redis_version: '6.2.14' } }),
     'hint : servers run different versions: 7.0.15 (127.0.0.1:27100, 127.0.0.1:27101, 127.0.0.1:27102 and 2 more)',
   ],
   [
@@ -135,7 +139,7 @@ const ROWS: readonly Row[] = [
   ],
   [
     'hints at different node timeouts',
-    says(27104, { settings: { 'cluster-node-timeout': '15000' } }),
+    withValues(27104, { settings: { 'cluster-node-timeout': '15000' } }),
     'hint : cluster-node-timeout differs: 5000',
   ],
 ];
@@ -143,37 +147,37 @@ const ROWS: readonly Row[] = [
 testRows(ROWS);
 
 /** Returns a standalone primary and its replica. */
-function pair(): TextWard {
-  const ward = new TextWard();
-  ward.all.splice(0, 6, ward.at(27102), ward.at(27104));
-  for (const one of ward.all) {
+function pair(): CapturedCluster {
+  const cluster = new CapturedCluster();
+  cluster.all.splice(0, 6, cluster.at(27102), cluster.at(27104));
+  for (const one of cluster.all) {
     one.set('info', 'cluster_enabled', '0');
     one.change('nodes', /.*/s, '');
   }
-  return ward;
+  return cluster;
 }
 
 test('a wrong masterauth is reported for a standalone replica', () => {
-  expect(diagnose(pair().patients)).toEqual([]);
-  const ward = pair();
-  says(27104, { settings: { masterauth: 'wrong' }, info: { master_link_status: 'down' } })(ward);
-  expect(diagnose(ward.patients).map(({ at, what }) => [...at, what])).toEqual([
+  expect(diagnose(pair().reports)).toEqual([]);
+  const cluster = pair();
+  withValues(27104, { settings: { masterauth: 'wrong' }, info: { master_link_status: 'down' } })(cluster);
+  expect(diagnose(cluster.reports).map(({ at, what }) => [...at, what])).toEqual([
     ['127.0.0.1:27104', 'its masterauth does not match the requirepass of 127.0.0.1:27102'],
     ['127.0.0.1:27104', expect.stringMatching(/^cannot replicate from its primary 127.0.0.1:27102/)],
   ]);
 });
 
 test('a remote replica with master_host 127.0.0.1 is matched with the primary on its own host', () => {
-  const ward = pair();
-  for (const one of ward.all) one.rest = { address: { host: '10.0.0.1', port: one.port } };
-  says(27104, { settings: { masterauth: 'wrong' } })(ward);
-  expect(diagnose(ward.patients).map(({ at, what }) => [...at, what])).toEqual([
+  const cluster = pair();
+  for (const one of cluster.all) one.rest = { address: { host: '10.0.0.1', port: one.port } };
+  withValues(27104, { settings: { masterauth: 'wrong' } })(cluster);
+  expect(diagnose(cluster.reports).map(({ at, what }) => [...at, what])).toEqual([
     ['10.0.0.1:27104', 'its masterauth does not match the requirepass of 10.0.0.1:27102'],
   ]);
 });
 
 test('servers without CONFIG GET output produce no false findings', () => {
-  const ward = new TextWard();
-  for (const one of ward.all) one.change('settings', /.*/s, '');
-  expect(diagnose(ward.patients)).toEqual([]);
+  const cluster = new CapturedCluster();
+  for (const one of cluster.all) one.change('settings', /.*/s, '');
+  expect(diagnose(cluster.reports)).toEqual([]);
 });

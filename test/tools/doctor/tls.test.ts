@@ -9,25 +9,25 @@ import { createServer, type Server, type TlsOptions } from 'node:tls';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import type { ClientAddress } from '../../../src/tools/connection.js';
 import { diagnose } from '../../../src/tools/doctor/diagnose.js';
-import type { Access } from '../../../src/tools/doctor/patient.js';
-import { visitAll } from '../../../src/tools/doctor/visit.js';
+import type { Access } from '../../../src/tools/doctor/server-report.js';
+import { inspectAll } from '../../../src/tools/doctor/inspect.js';
 import { certify, makeAuthority } from '../../../src/tools/tls/certificates.js';
-import { type TlsWishes, tlsOf } from '../../../src/tools/tls/secure.js';
-import { closeServers, serve } from '../little-server.js';
+import { type TlsClientOptions, tlsOf } from '../../../src/tools/tls/secure.js';
+import { closeServers, serve } from '../mock-server.js';
 
 const hasOpenssl = spawnSync('openssl', ['version']).status === 0;
 const servers: Server[] = [];
-let folder = '';
+let dir = '';
 
-const file = (name: string) => join(folder, name);
+const file = (name: string) => join(dir, name);
 
 beforeAll(() => {
-  folder = mkdtempSync(join(tmpdir(), 'sextet-tls-'));
+  dir = mkdtempSync(join(tmpdir(), 'sextet-tls-'));
   if (!hasOpenssl) return;
   for (const name of ['ours', 'other']) {
     const made = `req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 2 -subj /CN=${name}`;
-    const place = ['-keyout', file(`${name}.key`), '-out', file(`${name}.crt`)];
-    execFileSync('openssl', [...made.split(' '), ...place], { stdio: 'ignore' });
+    const index = ['-keyout', file(`${name}.key`), '-out', file(`${name}.crt`)];
+    execFileSync('openssl', [...made.split(' '), ...index], { stdio: 'ignore' });
   }
 });
 
@@ -38,7 +38,7 @@ beforeEach((context) => {
 afterAll(() => {
   for (const server of servers) server.close();
   closeServers();
-  rmSync(folder, { recursive: true });
+  rmSync(dir, { recursive: true });
 });
 
 /** Starts a TLS server that replies like a standalone primary. */
@@ -53,10 +53,13 @@ async function serveSecurely(options: TlsOptions): Promise<ClientAddress> {
   return { host: '127.0.0.1', port: (server.address() as AddressInfo).port };
 }
 
-async function accessTo(address: ClientAddress, wishes: Partial<TlsWishes> | null): Promise<Access | undefined> {
-  const tls = wishes && tlsOf({ cacert: null, cert: null, key: null, insecure: false, ...wishes });
-  const [patient] = await visitAll([{ address, key: { user: null, password: null, tls } }]);
-  return patient?.access;
+async function accessTo(
+  address: ClientAddress,
+  options: Partial<TlsClientOptions> | null,
+): Promise<Access | undefined> {
+  const tls = options && tlsOf({ cacert: null, cert: null, key: null, insecure: false, ...options });
+  const [report] = await inspectAll([{ address, key: { user: null, password: null, tls } }]);
+  return report?.access;
 }
 
 test('a TLS server is accessible only with its CA or with --insecure', async () => {
@@ -88,8 +91,8 @@ test('a silent close after the handshake is reported as a rejected client certif
     rejectUnauthorized: true,
     ca: readFileSync(file('ours.crt')),
   });
-  const papers = { cacert: file('ours.crt'), cert: file('other.crt'), key: file('other.key') };
-  expect(await accessTo(address, papers)).toEqual({ kind: 'insecure', why: 'refuses the certificate' });
+  const files = { cacert: file('ours.crt'), cert: file('other.crt'), key: file('other.key') };
+  expect(await accessTo(address, files)).toEqual({ kind: 'insecure', why: 'refuses the certificate' });
 });
 
 const DAY_MS = 86_400_000;
@@ -109,7 +112,7 @@ test.each([
   const shown = certify(authority, 'a server', ['127.0.0.1'], Date.now() + (days - 2) * DAY_MS, 2);
   const address = await serveSecurely({ cert: shown.certificate, key: shown.key });
   const tls = tlsOf({ cacert: null, cert: null, key: null, insecure: true });
-  const findings = diagnose(await visitAll([{ address, key: { user: null, password: null, tls } }]));
+  const findings = diagnose(await inspectAll([{ address, key: { user: null, password: null, tls } }]));
   const at = [`127.0.0.1:${address.port}`];
   expect(findings.filter(({ what }) => what.includes('certificate'))).toEqual(found.map((one) => ({ ...one, at })));
 });
@@ -119,7 +122,7 @@ test('reports an expiring cluster bus certificate even if clients do not use TLS
   const { certificate, key } = certify(authority, 'a node', ['127.0.0.1'], Date.now(), 1);
   const bus = await serveSecurely({ cert: certificate, key, requestCert: true, rejectUnauthorized: true });
   const address = await serve((request) => answerOfNode(request, bus.port));
-  const findings = diagnose(await visitAll([{ address, key: { user: null, password: null, tls: null } }]));
+  const findings = diagnose(await inspectAll([{ address, key: { user: null, password: null, tls: null } }]));
   const [finding] = findings.filter(({ what }) => what.includes('certificate'));
   expect(finding?.what).toBe('has a certificate that expires in 1 day');
   expect(finding?.remedy).toContain('/data/tls/node.crt');
@@ -144,6 +147,6 @@ test('distinguishes a server without TLS from an unreachable one', async () => {
 });
 
 test('tlsOf names both files if the certificate and key do not match', () => {
-  const wishes = { cacert: null, cert: file('ours.crt'), key: file('other.key'), insecure: false };
-  expect(() => tlsOf(wishes)).toThrow(/Cannot load the TLS certificates and key from \S*ours\.crt, \S*other\.key: /);
+  const options = { cacert: null, cert: file('ours.crt'), key: file('other.key'), insecure: false };
+  expect(() => tlsOf(options)).toThrow(/Cannot load the TLS certificates and key from \S*ours\.crt, \S*other\.key: /);
 });

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { diagnose } from '../../../src/tools/doctor/diagnose.js';
-import { fieldsOf, type Patient } from '../../../src/tools/doctor/patient.js';
+import { fieldsOf, type ServerReport } from '../../../src/tools/doctor/server-report.js';
 import { parseView } from '../../../src/tools/topology.js';
 
 const GOLDEN = join(import.meta.dirname, '..', '..', 'golden', 'doctor');
@@ -14,10 +14,10 @@ const PORTS = [27100, 27101, 27102, 27103, 27104, 27105]; // the last three are 
 
 type Section = 'info' | 'nodes' | 'cluster' | 'settings';
 
-export class TextPatient {
+export class CapturedServer {
   private readonly texts = new Map<string, string>();
   /** Overrides for the report fields that do not come from captured text. */
-  rest: Partial<Patient> = {};
+  rest: Partial<ServerReport> = {};
 
   constructor(readonly port: number) {
     const sections = readFileSync(join(GOLDEN, `${port}.txt`), 'utf8').split(/^== /m);
@@ -43,11 +43,11 @@ export class TextPatient {
   set(section: Section, name: string, value: string): void {
     const line = new RegExp(`^${name}:.*$`, 'm');
     const before = this.text(section);
-    const said = `${name}:${value}`;
-    this.texts.set(section, line.test(before) ? before.replace(line, said) : `${before}${said}\n`);
+    const entry = `${name}:${value}`;
+    this.texts.set(section, line.test(before) ? before.replace(line, entry) : `${before}${entry}\n`);
   }
 
-  get patient(): Patient {
+  get report(): ServerReport {
     const fields = (section: Section) => fieldsOf(this.text(section).replaceAll('\n', '\r\n'));
     const nodes = this.text('nodes');
     return {
@@ -61,16 +61,16 @@ export class TextPatient {
       view: nodes === '' ? null : parseView(nodes),
       clock: { aheadMs: 0, errorMs: 1 },
       certificateLeftMs: null,
-      busAnswers: true,
+      isBusReachable: true,
       ...this.rest,
     };
   }
 }
 
-export class TextWard {
-  readonly all = PORTS.map((port) => new TextPatient(port));
+export class CapturedCluster {
+  readonly all = PORTS.map((port) => new CapturedServer(port));
 
-  at(port: number): TextPatient {
+  at(port: number): CapturedServer {
     const found = this.all.find((one) => one.port === port);
     if (!found) throw new Error(`no server on port ${port}`);
     return found;
@@ -90,8 +90,8 @@ export class TextWard {
 
   private readonly silent: number[] = [];
 
-  get patients(): Patient[] {
-    const gone = this.silent.map((port): Patient => {
+  get reports(): ServerReport[] {
+    const gone = this.silent.map((port): ServerReport => {
       const empty = new Map<string, string>();
       return {
         address: { host: '127.0.0.1', port },
@@ -104,40 +104,40 @@ export class TextWard {
         view: null,
         clock: null,
         certificateLeftMs: null,
-        busAnswers: null,
+        isBusReachable: null,
       };
     });
-    return [...this.all.map(({ patient }) => patient), ...gone];
+    return [...this.all.map(({ report }) => report), ...gone];
   }
 }
 
-export type Change = (ward: TextWard) => void;
+export type Change = (cluster: CapturedCluster) => void;
 /** A change and the prefixes of the expected findings, in the form `wrong|hint ports: text`. */
 export type Row = readonly [name: string, change: Change, ...findings: string[]];
 
 /** Overrides fields of one server. */
-export function says(port: number, values: Partial<Record<Section, Readonly<Record<string, string>>>>): Change {
-  return (ward) => {
+export function withValues(port: number, values: Partial<Record<Section, Readonly<Record<string, string>>>>): Change {
+  return (cluster) => {
     for (const section of ['info', 'settings', 'cluster'] as const) {
-      for (const [name, value] of Object.entries(values[section] ?? {})) ward.at(port).set(section, name, value);
+      for (const [name, value] of Object.entries(values[section] ?? {})) cluster.at(port).set(section, name, value);
     }
   };
 }
 
 /** Makes one server deny access with this error. */
 export function refuses(port: number, text: string): Change {
-  return (ward) => {
-    ward.at(port).rest = { access: { kind: 'refused', text }, view: null };
+  return (cluster) => {
+    cluster.at(port).rest = { access: { kind: 'refused', text }, view: null };
   };
 }
 
 export function testRows(rows: readonly Row[]): void {
   const cases = rows.map(([name, change, ...expected]) => ({ name, change, expected }));
   test.each(cases)('$name', ({ change, expected }) => {
-    const ward = new TextWard();
-    change(ward);
-    const found = diagnose(ward.patients).map(({ rank, at, what }) => {
-      const ports = at.map((place) => place.replace('127.0.0.1:', ''));
+    const cluster = new CapturedCluster();
+    change(cluster);
+    const found = diagnose(cluster.reports).map(({ rank, at, what }) => {
+      const ports = at.map((index) => index.replace('127.0.0.1:', ''));
       return `${rank} ${ports.join(' ')}: ${what}`;
     });
     expect(found.map((text, i) => text.slice(0, expected[i]?.length))).toEqual(expected);

@@ -4,14 +4,14 @@ import { createGunzip } from 'node:zlib';
 
 const CHUNK_BYTES = 1 << 20;
 
-export interface Unpacked {
+export interface Decompressor {
   readonly parts: AsyncIterator<Uint8Array>;
   /** Stops decompressing before the end of the file. */
   stop(): void;
 }
 
 /** `first` is the chunk already read. `next` returns the following chunks, and an empty one at EOF. */
-export function unpack(first: Uint8Array, next: () => Uint8Array): Unpacked {
+export function decompress(first: Uint8Array, next: () => Uint8Array): Decompressor {
   const gunzip = createGunzip({ chunkSize: CHUNK_BYTES });
   // Errors surface through the iterator, so the callback ignores them.
   pipeline(Readable.from(parts(first, next), { objectMode: false }), gunzip, () => {});
@@ -19,7 +19,7 @@ export function unpack(first: Uint8Array, next: () => Uint8Array): Unpacked {
 }
 
 /** Recognises zlib errors by their `Z_` code prefix. */
-export function isPackError(error: unknown): error is Error {
+export function isZlibError(error: unknown): error is Error {
   return error instanceof Error && 'code' in error && String(error.code).startsWith('Z_');
 }
 

@@ -11,14 +11,14 @@
 import { createHash } from 'node:crypto';
 import { closeSync, constants, openSync, rmSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
-import { isCode } from '../folder.js';
+import { isCode } from '../cluster-directory.js';
 
-export interface Hold {
+export interface NamedLock {
   drop(): void;
 }
 
 /** Acquires a lock. Returns null if another process holds it. */
-export async function hold(name: string, answer: (caller: Socket) => void): Promise<Hold | null> {
+export async function acquireLock(name: string, onConnection: (caller: Socket) => void): Promise<NamedLock | null> {
   const lock = needsLock() ? openLocked(`${addressOf(name)}.lock`) : null;
   if (needsLock() && lock === null) return null;
   if (lock !== null) rmSync(addressOf(name), { force: true });
@@ -27,7 +27,7 @@ export async function hold(name: string, answer: (caller: Socket) => void): Prom
     callers.add(caller);
     caller.on('error', () => {}); // the peer disconnected early
     caller.on('close', () => callers.delete(caller));
-    answer(caller);
+    onConnection(caller);
   });
   const isOurs = await new Promise<boolean>((resolve, reject) => {
     server.once('error', (error) => (isCode(error, 'EADDRINUSE') ? resolve(false) : reject(error)));
@@ -45,7 +45,7 @@ export async function hold(name: string, answer: (caller: Socket) => void): Prom
 }
 
 /** Connects to the holder of a lock. Returns null if the lock is free. */
-export function knock(name: string): Promise<Socket | null> {
+export function connectToHolder(name: string): Promise<Socket | null> {
   return new Promise((resolve) => {
     const socket = connect(addressOf(name));
     socket.once('connect', () => resolve(socket));

@@ -13,12 +13,12 @@ import type { BaseClient } from '../../node/connections/base-client.js';
 import type { RespServer } from '../../node/connections/resp-server.js';
 import { Arrivals } from './arrivals.js';
 import { acceptBare } from './bare-sockets.js';
-import { busEntrance, createBusServer } from './bus-links.js';
+import { busConnectionHandler, createBusServer } from './bus-links.js';
 import { ClientPorts } from './client-ports.js';
-import type { Entrance } from './connection.js';
+import type { ListenerContext } from './connection.js';
 import { KeepAlive } from './keep-alive.js';
 import { listenOn, listenOnPath } from './listeners.js';
-import { type Tls, TlsGreeter } from '../tls/tls.js';
+import { type Tls, TlsAcceptor } from '../tls/tls.js';
 import { admit, createServer, createTlsServer } from './sockets.js';
 
 const PORT_TOO_HIGH =
@@ -29,19 +29,19 @@ const PORT_TOO_HIGH =
 const HANDSHAKE_MS = 120_000;
 
 /** The dependencies of the listeners. `opened` receives each server before it starts listening. */
-export interface Porter {
+export interface ListenerDeps {
   readonly tls: Tls;
   /** True if each client must be a net.Socket, announced by the server's 'connection' event. */
   readonly needsSockets: boolean;
   note(text: string, level?: LogLevel): void;
-  opened(door: Server): void;
+  opened(listener: Server): void;
 }
 
 /** Opens the client listeners. On failure, logs the reason and returns false. */
-export async function openClientPorts(node: RespServer<BaseClient, unknown>, porter: Porter): Promise<boolean> {
+export async function openClientPorts(node: RespServer<BaseClient, unknown>, deps: ListenerDeps): Promise<boolean> {
   const { config } = node;
-  const note = (text: string): void => porter.note(text);
-  const reception = {
+  const note = (text: string): void => deps.note(text);
+  const handlers = {
     shared: node.requestHandler.readBuffer,
     accept: node.accept.bind(node),
     received: node.received.bind(node),
@@ -49,29 +49,29 @@ export async function openClientPorts(node: RespServer<BaseClient, unknown>, por
     gone: node.gone.bind(node),
   };
   const keepAlive = new KeepAlive(() => config.tcpKeepalive);
-  const arrivals = new Arrivals(reception.shared);
-  const entrance = { reception, arrivals, keepAlive, unixPath: '' };
-  const greeter = new TlsGreeter(porter.tls, {
-    asks: () => config.tlsAuthClients,
-    admits: (underWay) => node.clients.allowsHandshake(underWay),
-    patienceMs: HANDSHAKE_MS,
-    welcome: (socket) => admit(socket, entrance),
+  const arrivals = new Arrivals(handlers.shared);
+  const context = { reception: handlers, arrivals, keepAlive, unixPath: '' };
+  const acceptor = new TlsAcceptor(deps.tls, {
+    clientAuth: () => config.tlsAuthClients,
+    admits: (inProgress) => node.clients.allowsHandshake(inProgress),
+    timeoutMs: HANDSHAKE_MS,
+    onSecure: (socket) => admit(socket, context),
     failed: (reason) => note(`Error accepting a client connection: ${reason}`),
   });
   const ports = new ClientPorts(
     config,
     [
-      { directive: 'port', kind: 'TCP', wanted: () => config.port, make: () => plainDoor(entrance, porter) },
+      { directive: 'port', kind: 'TCP', wanted: () => config.port, make: () => plaintextListener(context, deps) },
       {
         directive: 'tls-port',
         kind: 'TLS',
         wanted: () => config.tlsPort,
         make: () =>
           made(
-            createTlsServer((socket) => greeter.greet(socket)),
-            porter,
+            createTlsServer((socket) => acceptor.accept(socket)),
+            deps,
           ),
-        prepare: () => porter.tls.prepare(),
+        prepare: () => deps.tls.prepare(),
       },
     ],
     note,
@@ -81,20 +81,20 @@ export async function openClientPorts(node: RespServer<BaseClient, unknown>, por
     if (ports.count === 0) note('Configured to not listen anywhere, exiting.');
     return ports.count > 0;
   }
-  const atPath = plainDoor({ ...entrance, unixPath: config.unixsocket }, porter);
+  const atPath = plaintextListener({ ...context, unixPath: config.unixsocket }, deps);
   const listening = await listenOnPath(config, atPath, note);
   if (!listening.ok) note(listening.line);
   return listening.ok;
 }
 
-function plainDoor(entrance: Entrance, porter: Porter): Server {
-  const door = createServer(entrance);
-  return made(porter.needsSockets ? door : acceptBare(door, entrance), porter);
+function plaintextListener(context: ListenerContext, deps: ListenerDeps): Server {
+  const listener = createServer(context);
+  return made(deps.needsSockets ? listener : acceptBare(listener, context), deps);
 }
 
-function made(door: Server, porter: Porter): Server {
-  porter.opened(door);
-  return door;
+function made(listener: Server, deps: ListenerDeps): Server {
+  deps.opened(listener);
+  return listener;
 }
 
 /** The part of a node that accepts bus connections. */
@@ -104,27 +104,27 @@ export interface BusHost {
 }
 
 /** Opens the cluster bus port on the same addresses as the client port. */
-export async function openBusPort({ config, membership }: BusHost, porter: Porter): Promise<boolean> {
+export async function openBusPort({ config, membership }: BusHost, deps: ListenerDeps): Promise<boolean> {
   if (membership === null) return true;
-  const note = (text: string): void => porter.note(text);
+  const note = (text: string): void => deps.note(text);
   const port = busPortOf(config);
   if (port > 65_535) {
     note(PORT_TOO_HIGH);
     return false;
   }
-  const enter = busEntrance(
+  const enter = busConnectionHandler(
     (link) => membership.accept(link),
     () => config.clusterNodeTimeout,
   );
-  const greeter = new TlsGreeter(porter.tls, {
-    asks: () => 'yes',
-    admits: (underWay) => underWay < config.maxclients,
-    patienceMs: HANDSHAKE_MS,
-    welcome: enter,
-    failed: (reason) => porter.note(`Error accepting cluster node connection: ${reason}`, 'verbose'),
+  const acceptor = new TlsAcceptor(deps.tls, {
+    clientAuth: () => 'yes',
+    admits: (inProgress) => inProgress < config.maxclients,
+    timeoutMs: HANDSHAKE_MS,
+    onSecure: enter,
+    failed: (reason) => deps.note(`Error accepting cluster node connection: ${reason}`, 'verbose'),
   });
-  const take = (socket: Socket): void => (config.tlsCluster ? greeter.greet(socket) : enter(socket));
-  const make = (): Server => made(createBusServer(take), porter);
+  const take = (socket: Socket): void => (config.tlsCluster ? acceptor.accept(socket) : enter(socket));
+  const make = (): Server => made(createBusServer(take), deps);
   const listening = await listenOn(config.bind, port, config.tcpBacklog, make, note);
   if (!listening.ok) note(listening.line);
   return listening.ok;

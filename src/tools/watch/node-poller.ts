@@ -8,19 +8,19 @@
  */
 import { type Reply, ReplyError, textOf } from '../../resp/reply-reader.js';
 import { Connection } from '../connection.js';
-import { type Door, logIn, open, whyLost } from '../doctor/door.js';
-import { type Closed, type Fields, fieldsOf } from '../doctor/patient.js';
+import { type Endpoint, logIn, open, whyLost } from '../doctor/connect.js';
+import { type AccessFailure, type Fields, fieldsOf } from '../doctor/server-report.js';
 import { parseView, type View } from '../topology.js';
 import { within } from '../wait.js';
 import { KeyEvents } from './key-events.js';
 
-export type Sight =
-  | Told
+export type PollResult =
+  | NodeState
   | { readonly kind: 'silent' }
-  | { readonly kind: 'gone'; readonly access: Closed }
-  | { readonly kind: 'locked'; readonly access: Closed };
+  | { readonly kind: 'gone'; readonly access: AccessFailure }
+  | { readonly kind: 'locked'; readonly access: AccessFailure };
 
-export interface Told {
+export interface NodeState {
   readonly kind: 'told';
   readonly view: View;
   readonly cluster: Fields;
@@ -32,58 +32,58 @@ export interface Told {
 }
 
 /** A healthy node replies well within this time, even over a WAN. */
-const PATIENCE_MS = 800;
+const POLL_TIMEOUT_MS = 800;
 
-export class Contact {
+export class NodePoller {
   /** The node id, from the node itself or from another node's view. */
   id: string | null;
-  sight: Sight = { kind: 'silent' };
-  readonly keyEvents = new KeyEvents(() => enter(this.door));
+  result: PollResult = { kind: 'silent' };
+  readonly keyEvents = new KeyEvents(() => connect(this.endpoint));
   private connection: Connection | null = null;
-  private looking: Promise<Sight> | null = null;
+  private pendingPoll: Promise<PollResult> | null = null;
   private canExplain = true;
   private isClosed = false;
 
   constructor(
-    readonly door: Door,
+    readonly endpoint: Endpoint,
     id: string | null,
   ) {
     this.id = id;
   }
 
   /** Polls the node. No new request is sent while an earlier one is pending. */
-  async look(): Promise<void> {
+  async poll(): Promise<void> {
     if (this.isClosed) return;
-    this.looking ??= this.examine().finally(() => {
-      this.looking = null;
+    this.pendingPoll ??= this.examine().finally(() => {
+      this.pendingPoll = null;
     });
-    this.sight = (await within(PATIENCE_MS, this.looking)) ?? { kind: 'silent' };
-    if (this.sight.kind === 'told') this.id = this.sight.view.viewer;
+    this.result = (await within(POLL_TIMEOUT_MS, this.pendingPoll)) ?? { kind: 'silent' };
+    if (this.result.kind === 'told') this.id = this.result.view.viewer;
   }
 
   /** Closes the connection permanently, including one that a pending poll is still opening. */
   close(): void {
     this.isClosed = true;
-    this.keyEvents.rest();
+    this.keyEvents.unsubscribe();
     this.connection?.close();
   }
 
-  private async examine(): Promise<Sight> {
+  private async examine(): Promise<PollResult> {
     try {
       if (this.connection === null || this.connection.isLost) {
         this.connection = null;
-        const entered = await enter(this.door);
-        if (!(entered instanceof Connection)) return sightOf(entered);
-        this.connection = entered;
-        if (this.isClosed) entered.close();
+        const connected = await connect(this.endpoint);
+        if (!(connected instanceof Connection)) return failureResult(connected);
+        this.connection = connected;
+        if (this.isClosed) connected.close();
       }
       return await this.question(this.connection);
     } catch (error) {
-      return sightOf(await whyLost(error, this.door.address, this.door.key.tls));
+      return failureResult(await whyLost(error, this.endpoint.address, this.endpoint.key.tls));
     }
   }
 
-  private async question(connection: Connection): Promise<Sight> {
+  private async question(connection: Connection): Promise<PollResult> {
     const asked = Date.now();
     const replies = [connection.ask('CLUSTER', 'NODES'), connection.ask('CLUSTER', 'INFO'), connection.ask('INFO')];
     const [nodes, state, facts] = await Promise.all(replies);
@@ -93,7 +93,7 @@ export class Contact {
     const view = parseView(textOf(nodes) ?? '');
     const [cluster, info] = [fieldsOf(textOf(state) ?? ''), fieldsOf(textOf(facts) ?? '')];
     const aheadMs = Number(info.get('server_time_usec') ?? middle * 1000) / 1000 - middle;
-    const explained = isIll(view, cluster) ? await this.explain(connection) : null;
+    const explained = seesProblem(view, cluster) ? await this.explain(connection) : null;
     return { kind: 'told', view, cluster, info, aheadMs, explained };
   }
 
@@ -105,17 +105,17 @@ export class Contact {
   }
 }
 
-function isIll(view: View, cluster: Fields): boolean {
+function seesProblem(view: View, cluster: Fields): boolean {
   if (cluster.get('cluster_state') !== 'ok') return true;
   return [...view.lines.values()].some(({ flags }) => flags.includes('fail') || flags.includes('fail?'));
 }
 
-function sightOf(access: Closed): Sight {
+function failureResult(access: AccessFailure): PollResult {
   return access.kind === 'unreachable' ? { kind: 'gone', access } : { kind: 'locked', access };
 }
 
 /** Returns an authenticated connection, or the reason for the failure. */
-export async function enter({ address, key }: Door): Promise<Connection | Closed> {
+export async function connect({ address, key }: Endpoint): Promise<Connection | AccessFailure> {
   const opened = await open(address, key.tls);
   if (!(opened instanceof Connection)) return opened;
   const refusal = await logIn((...words) => opened.ask(...words), key);

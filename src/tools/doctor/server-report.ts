@@ -12,7 +12,7 @@
  * A missing field (another version, or a managed service without CONFIG) reads as '' and means "unknown".
  */
 import type { ClientAddress } from '../connection.js';
-import type { Obstacle } from '../tls/secure.js';
+import type { TlsErrorKind } from '../tls/secure.js';
 import type { NodeLine, View } from '../topology.js';
 
 export type Fields = ReadonlyMap<string, string>;
@@ -23,14 +23,14 @@ export type Access =
   /** The connection failed or the server did not reply. */
   | { readonly kind: 'unreachable'; readonly reason: string }
   /** The server is reachable, but TLS failed or only one side uses it. */
-  | { readonly kind: 'insecure'; readonly why: Obstacle }
+  | { readonly kind: 'insecure'; readonly why: TlsErrorKind }
   /** The server denied access with this error reply. */
   | { readonly kind: 'refused'; readonly text: string };
 
 /** The reason why a server is inaccessible. */
-export type Closed = Exclude<Access, { readonly kind: 'open' }>;
+export type AccessFailure = Exclude<Access, { readonly kind: 'open' }>;
 
-export interface Patient {
+export interface ServerReport {
   readonly address: ClientAddress;
   readonly access: Access;
   /** True if a password was supplied but the server requires none. */
@@ -46,7 +46,7 @@ export interface Patient {
   /** The time until its certificate expires; negative if it has expired, null without a certificate. */
   readonly certificateLeftMs: number | null;
   /** Whether its bus port accepts connections from this host; null if not tested. */
-  readonly busAnswers: boolean | null;
+  readonly isBusReachable: boolean | null;
 }
 
 /** Parses the `name:value` lines of INFO and CLUSTER INFO. */
@@ -73,12 +73,12 @@ export function count(fields: Fields, name: string): number {
   return Number(fields.get(name) ?? 0);
 }
 
-export function placeOf({ host, port }: ClientAddress): string {
+export function formatAddress({ host, port }: ClientAddress): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
 /** The server's own line in CLUSTER NODES. */
-export function selfOf({ view }: Patient): NodeLine | null {
+export function selfOf({ view }: ServerReport): NodeLine | null {
   return view?.lines.get(view.viewer) ?? null;
 }
 
@@ -88,8 +88,8 @@ export function replicasOf(info: Fields): Fields[] {
 }
 
 /** Resolves an address reported by a server. A loopback address refers to that server's host, not to this one. */
-export function fromHere(named: ClientAddress, teller: ClientAddress): ClientAddress {
-  return isLoopback(named.host) ? { ...named, host: teller.host } : named;
+export function resolveLoopback(named: ClientAddress, reporter: ClientAddress): ClientAddress {
+  return isLoopback(named.host) ? { ...named, host: reporter.host } : named;
 }
 
 const LOOPBACK = /^(127\.|::1$|localhost$)/;

@@ -36,7 +36,7 @@ import {
   withSettings,
 } from './redis-conf.js';
 import { tlsOf } from './tls/secure.js';
-import { UserError } from './trouble.js';
+import { UserError } from './user-error.js';
 
 export interface Member {
   readonly name: string;
@@ -44,13 +44,13 @@ export interface Member {
 }
 
 /** Content of cluster.json. */
-export interface Description {
+export interface ClusterDescription {
   readonly replicas: number;
   readonly members: readonly Member[];
 }
 
 /** Content of running.json. */
-export interface Running {
+export interface RunningState {
   /** The pid of the `sextet up` process that started the nodes. It may have exited. */
   readonly launcher: number;
   /** True if the nodes are meant to outlive the launcher. Earlier releases did not write this field. */
@@ -58,7 +58,7 @@ export interface Running {
   readonly pids: Readonly<Record<string, number>>;
 }
 
-export class ClusterFolder {
+export class ClusterDirectory {
   readonly path: string;
 
   constructor(path: string) {
@@ -66,33 +66,33 @@ export class ClusterFolder {
   }
 
   /** The path for messages: relative if it is inside the working directory, otherwise absolute. */
-  get shown(): string {
+  get displayPath(): string {
     const fromHere = relative(process.cwd(), this.path);
     return fromHere === '' ? '.' : fromHere.startsWith('..') ? this.path : fromHere;
   }
 
-  folderOf(member: Member): string {
+  dirOf(member: Member): string {
     return join(this.path, member.name);
   }
 
-  hasFolderOf(member: Member): boolean {
-    return isFolder(this.folderOf(member));
+  hasDirOf(member: Member): boolean {
+    return isDirectory(this.dirOf(member));
   }
 
   logOf(member: Member): string {
-    return join(this.folderOf(member), 'node.log');
+    return join(this.dirOf(member), 'node.log');
   }
 
   confOf(member: Member): string {
-    return join(this.folderOf(member), 'redis.conf');
+    return join(this.dirOf(member), 'redis.conf');
   }
 
-  describe(): Description | null {
+  describe(): ClusterDescription | null {
     const found = this.readJson('cluster.json');
     if (found === null) return null;
     if (isDescription(found)) return found;
     throw new UserError(
-      `${join(this.shown, 'cluster.json')} is corrupt. Remove ${this.shown} to start over, or use another --dir`,
+      `${join(this.displayPath, 'cluster.json')} is corrupt. Remove ${this.displayPath} to start over, or use another --dir`,
     );
   }
 
@@ -100,47 +100,47 @@ export class ClusterFolder {
    * Creates missing files and writes the ports and settings, preserving everything else. Returns an undo function, so
    * that a mistyped setting that prevents startup is not kept.
    */
-  prepare(description: Description, settings: readonly Setting[]): () => void {
+  prepare(description: ClusterDescription, settings: readonly Setting[]): () => void {
     const undo = description.members.map((member) => this.prepareMember(member, settings));
     undo.push(changeFile(join(this.path, 'cluster.json'), `${JSON.stringify(description, null, 2)}\n`));
     return () => {
-      for (const takeBack of undo) takeBack();
+      for (const revert of undo) revert();
     };
   }
 
   private prepareMember(member: Member, settings: readonly Setting[]): () => void {
-    const isNew = mkdirSync(this.folderOf(member), { recursive: true }) !== undefined;
+    const isNew = mkdirSync(this.dirOf(member), { recursive: true }) !== undefined;
     const conf = this.confOf(member);
     const before = existsSync(conf)
-      ? this.withoutOldPlace(configText(readFileSync(conf)), member)
+      ? this.withoutStaleDir(configText(readFileSync(conf)), member)
       : newConfig(member.port, []);
     const restoreConf = changeFile(conf, withSettings(before, withPort(before, settings, member.port)));
-    return isNew ? () => rmSync(this.folderOf(member), { recursive: true, force: true }) : restoreConf;
+    return isNew ? () => rmSync(this.dirOf(member), { recursive: true, force: true }) : restoreConf;
   }
 
   /** Removes a `dir` that CONFIG REWRITE recorded before the data directory was moved or copied. */
-  private withoutOldPlace(conf: string, member: Member): string {
-    const place = valueIn(conf, 'dir');
-    const isOld = place !== null && basename(place) === member.name && resolve(place) !== this.folderOf(member);
+  private withoutStaleDir(conf: string, member: Member): string {
+    const dir = valueIn(conf, 'dir');
+    const isOld = dir !== null && basename(dir) === member.name && resolve(dir) !== this.dirOf(member);
     return isOld ? without(conf, 'dir') : conf;
   }
 
   /** Reads the password and TLS files needed to connect to the nodes from the first node's configuration. */
-  loginOf(description: Description): Login {
+  loginOf(description: ClusterDescription): Login {
     const [first] = description.members;
     if (!first || !existsSync(this.confOf(first))) return { password: null, tls: null };
     const conf = configText(readFileSync(this.confOf(first)));
-    const fileOf = (name: string): string => resolve(this.folderOf(first), valueIn(conf, name) ?? '');
+    const fileOf = (name: string): string => resolve(this.dirOf(first), valueIn(conf, name) ?? '');
     const users = valueIn(conf, 'aclfile') && existsSync(fileOf('aclfile')) ? readFileSync(fileOf('aclfile')) : null;
     const password = passwordIn(users === null ? conf : `${conf}\n${configText(users)}`) || null;
     if (!isSecure(conf)) return { password, tls: null };
-    const papers = { cacert: fileOf('tls-ca-cert-file'), cert: fileOf('tls-cert-file'), key: fileOf('tls-key-file') };
-    return { password, tls: tlsOf({ ...papers, insecure: false }) };
+    const files = { cacert: fileOf('tls-ca-cert-file'), cert: fileOf('tls-cert-file'), key: fileOf('tls-key-file') };
+    return { password, tls: tlsOf({ ...files, insecure: false }) };
   }
 
   /** Reads the node id from nodes.conf. Returns null before the node's first start. */
   nodeIdOf(member: Member): string | null {
-    const conf = join(this.folderOf(member), 'nodes.conf');
+    const conf = join(this.dirOf(member), 'nodes.conf');
     if (!existsSync(conf)) return null;
     const me = readFileSync(conf, 'utf8')
       .split('\n')
@@ -148,7 +148,7 @@ export class ClusterFolder {
     return me?.split(' ')[0] ?? null;
   }
 
-  running(): Running | null {
+  running(): RunningState | null {
     const found = this.readJson('running.json');
     return isRunning(found) ? found : null;
   }
@@ -160,16 +160,18 @@ export class ClusterFolder {
     } catch (error) {
       const isForbidden = ['EACCES', 'EPERM', 'EROFS'].some((code) => isCode(error, code));
       const other = isForbidden ? '. Use --dir to choose another' : '';
-      throw new UserError(`Cannot use ${this.shown} as the data directory: ${asFileError(error).message}${other}`);
+      throw new UserError(
+        `Cannot use ${this.displayPath} as the data directory: ${asFileError(error).message}${other}`,
+      );
     }
   }
 
-  noteRunning(running: Running): void {
+  recordRunning(running: RunningState): void {
     replaceFile(join(this.path, 'running.json'), `${JSON.stringify(running, null, 2)}\n`);
   }
 
   /** Removes running.json, and the directory too if it is then empty. */
-  forgetRunning(): void {
+  clearRunning(): void {
     rmSync(join(this.path, 'running.json'), { force: true });
     if (existsSync(this.path) && readdirSync(this.path).length === 0) rmdirSync(this.path);
   }
@@ -180,7 +182,7 @@ export class ClusterFolder {
     } catch (error) {
       if (isCode(error, 'ENOENT') || isCode(error, 'ENOTDIR')) return null;
       if (error instanceof SyntaxError) return undefined;
-      throw new UserError(`Cannot read ${join(this.shown, name)}: ${asFileError(error).message}`);
+      throw new UserError(`Cannot read ${join(this.displayPath, name)}: ${asFileError(error).message}`);
     }
   }
 }
@@ -190,20 +192,20 @@ export class ClusterFolder {
  * parent exists.
  */
 function makeDirectory(path: string): void {
-  if (isFolder(path)) return;
+  if (isDirectory(path)) return;
   if (dirname(path) !== path && !existsSync(dirname(path))) makeDirectory(dirname(path));
   try {
     mkdirSync(path);
   } catch (error) {
-    if (!isFolder(path)) throw error; // another process may have created it
+    if (!isDirectory(path)) throw error; // another process may have created it
   }
 }
 
-function isFolder(path: string): boolean {
+function isDirectory(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
 }
 
-function isDescription(value: unknown): value is Description {
+function isDescription(value: unknown): value is ClusterDescription {
   if (typeof value !== 'object' || value === null) return false;
   if (!('replicas' in value) || !Number.isInteger(value.replicas)) return false;
   return (
@@ -217,7 +219,7 @@ function isMember(value: unknown): value is Member {
   return 'port' in value && Number.isInteger(value.port);
 }
 
-function isRunning(value: unknown): value is Running {
+function isRunning(value: unknown): value is RunningState {
   if (typeof value !== 'object' || value === null) return false;
   return 'launcher' in value && typeof value.launcher === 'number' && 'pids' in value && typeof value.pids === 'object';
 }

@@ -7,50 +7,52 @@
  *    primary without a replica ──▶ the slots are not served
  */
 import { Connection, type Login } from '../connection.js';
-import type { Member } from '../folder.js';
+import type { Member } from '../cluster-directory.js';
 import { LOCALHOST } from '../ports.js';
 import { formatRanges } from '../plan.js';
 import { type NodeLine, parseView, type View } from '../topology.js';
 import { until, within } from '../wait.js';
 
-export type Succession =
+export type FailoverOutcome =
   | { readonly kind: 'was-replica'; readonly primary: Member | null }
   | { readonly kind: 'taken-over'; readonly by: Member; readonly slots: string }
   | { readonly kind: 'no-heir'; readonly slots: string };
 
 /** Long enough for a typical node timeout plus an election. */
-const PATIENCE = { everyMs: 250, atMostMs: 60_000 };
-const ANSWER_MS = 1_000;
+const POLLING = { everyMs: 250, atMostMs: 60_000 };
+const REPLY_TIMEOUT_MS = 1_000;
 
 /**
  * `left` returns the nodes that are currently running. Resolves to null if there is nothing to report or no node
  * responds.
  */
-export async function successionOf(
-  dead: Member,
+export async function failoverOutcomeOf(
+  exited: Member,
   left: () => readonly Member[],
   login: Login | null,
-): Promise<Succession | null> {
+): Promise<FailoverOutcome | null> {
   const before = await viewOf(left(), login);
-  const his = before && lineAt(before, dead.port);
-  if (!before || !his) return null;
+  const other = before && lineAt(before, exited.port);
+  if (!before || !other) return null;
   const all = left();
-  if (his.role === 'replica') {
-    const primaryPort = before.lines.get(his.primaryId ?? '')?.port;
+  if (other.role === 'replica') {
+    const primaryPort = before.lines.get(other.primaryId ?? '')?.port;
     return { kind: 'was-replica', primary: all.find(({ port }) => port === primaryPort) ?? null };
   }
-  const [first] = his.slots;
+  const [first] = other.slots;
   if (!first) return null;
-  const slots = formatRanges(his.slots);
-  const heirs = [...before.lines.values()].filter(({ primaryId, flags }) => primaryId === his.id && !isFailed(flags));
-  if (heirs.length === 0) return { kind: 'no-heir', slots };
+  const slots = formatRanges(other.slots);
+  const candidates = [...before.lines.values()].filter(
+    ({ primaryId, flags }) => primaryId === other.id && !isFailed(flags),
+  );
+  if (candidates.length === 0) return { kind: 'no-heir', slots };
   const outcome = await until(async () => {
-    if (left().length === 0 || left().some(({ name }) => name === dead.name)) return 'settled'; // restarted
+    if (left().length === 0 || left().some(({ name }) => name === exited.name)) return 'settled'; // restarted
     const view = await viewOf(left(), login);
     const owner = [...(view?.lines.values() ?? [])].find((line) => owns(line, first.from));
     const by = all.find(({ port }) => port === owner?.port);
-    return by && owner?.id !== his.id ? ({ kind: 'taken-over', by, slots } as const) : null;
-  }, PATIENCE);
+    return by && owner?.id !== other.id ? ({ kind: 'taken-over', by, slots } as const) : null;
+  }, POLLING);
   return outcome === 'settled' ? null : outcome;
 }
 
@@ -73,7 +75,7 @@ async function viewOf(members: readonly Member[], login: Login | null): Promise<
     const text =
       connection &&
       (await within(
-        ANSWER_MS,
+        REPLY_TIMEOUT_MS,
         connection.text('CLUSTER', 'NODES').catch(() => null),
       ));
     connection?.close();

@@ -2,8 +2,8 @@
  * Checks replication: primaries without replicas, and replicas that cannot sync, lag, or share a host with their
  * primary. These problems go unnoticed until the first failure.
  */
-import { count, field, isLoopback, type Patient, placeOf, replicasOf, selfOf } from './patient.js';
-import { followed, forEach, hint, mib, primariesOf, primaryOf, type Rule, shownAt, wrong } from './finding.js';
+import { count, field, isLoopback, type ServerReport, formatAddress, replicasOf, selfOf } from './server-report.js';
+import { primaryAddressOf, forEach, hint, mib, primariesOf, primaryOf, type Rule, shownAt, wrong } from './finding.js';
 
 /** The ACK lag to report. A healthy replica sends REPLCONF ACK every second. */
 const LATE_ACK_S = 10;
@@ -26,11 +26,11 @@ const LOOK_AT_LINK = 'check that its primary is running and reachable; the repli
  * Reports replicas whose link to the primary is down. sextet gives the reason in `master_link_error`. Redis does not,
  * but `access.ts` checks the passwords, which are a common cause.
  */
-export const linkDown: Rule = forEach((patient) => {
-  const { info } = patient;
-  const place = followed(patient);
-  if (place === null || field(info, 'master_link_status') !== 'down') return null;
-  const primary = placeOf(place);
+export const linkDown: Rule = forEach((server) => {
+  const { info } = server;
+  const location = primaryAddressOf(server);
+  if (location === null || field(info, 'master_link_status') !== 'down') return null;
+  const primary = formatAddress(location);
   const command = field(info, 'slave_halted_command');
   if (command !== '') {
     const where = `stopped replicating from its primary ${primary} at offset ${field(info, 'slave_halted_offset')}`;
@@ -54,14 +54,14 @@ export const linkDown: Rule = forEach((patient) => {
 });
 
 /** Reports replicas that lag by more than the primary's backlog, so that a disconnect would force a full sync. */
-export const farBehind: Rule = forEach((patient, ward) => {
-  const primary = primaryOf(patient, ward);
-  if (!primary || field(patient.info, 'master_link_status') !== 'up') return null;
-  const behind = count(primary.info, 'master_repl_offset') - count(patient.info, 'slave_repl_offset');
+export const farBehind: Rule = forEach((server, report) => {
+  const primary = primaryOf(server, report);
+  if (!primary || field(server.info, 'master_link_status') !== 'up') return null;
+  const behind = count(primary.info, 'master_repl_offset') - count(server.info, 'slave_repl_offset');
   const kept = Math.max(count(primary.info, 'repl_backlog_size'), FAR_BYTES);
   if (behind <= kept) return null;
   return wrong(
-    `is ${mib(behind)} behind its primary ${placeOf(primary.address)}, whose backlog is ${mib(kept)}: a disconnect would force a full sync`,
+    `is ${mib(behind)} behind its primary ${formatAddress(primary.address)}, whose backlog is ${mib(kept)}: a disconnect would force a full sync`,
     'check its CPU, disk and network, or raise repl-backlog-size on the primary',
   );
 });
@@ -87,13 +87,13 @@ export const tooFewForWrites: Rule = forEach(({ info, settings }) => {
 });
 
 /** Reports primaries without a replica. If the cluster has no replicas at all, this may be intended and is a hint. */
-export const withoutReplica: Rule = (ward) => {
-  const serving = primariesOf(ward).filter(({ slots }) => slots.length > 0);
-  const all = [...ward.topology.members.values(), ...ward.topology.strangers];
+export const withoutReplica: Rule = (report) => {
+  const serving = primariesOf(report).filter(({ slots }) => slots.length > 0);
+  const all = [...report.topology.members.values(), ...report.topology.unqueried];
   const healthy = all.filter(({ role, flags }) => role === 'replica' && !flags.includes('fail'));
   const bare = serving.filter(({ id }) => !healthy.some(({ primaryId }) => primaryId === id));
   if (bare.length === 0) return [];
-  const at = bare.map((line) => shownAt(line, ward));
+  const at = bare.map((line) => shownAt(line, report));
   const remedy = 'redis-cli --cluster add-node <new> <any> --cluster-slave --cluster-master-id <its id>';
   return healthy.length === 0
     ? [{ ...hint('no primary has a replica, so the slots of a failed primary become unavailable', remedy), at: [] }]
@@ -104,8 +104,8 @@ export const withoutReplica: Rule = (ward) => {
  * Reports a replica on the same host as its primary, unless the primary has another replica elsewhere. A single-host
  * cluster gets at most a hint.
  */
-export const sameHost: Rule = (ward) => {
-  const lines = [...ward.topology.members.values()];
+export const sameHost: Rule = (report) => {
+  const lines = [...report.topology.members.values()];
   const hosts = new Set(lines.map(({ host }) => host).filter((host) => host !== ''));
   if (hosts.size === 1) {
     const [host = ''] = hosts;
@@ -113,23 +113,24 @@ export const sameHost: Rule = (ward) => {
     const remedy = 'spread the nodes over at least three hosts, so that a majority survives a host failure';
     return isMeantSo ? [] : [{ ...hint(`all nodes are on ${host}, a single point of failure`, remedy), at: [] }];
   }
-  return forEach((patient) => {
-    const self = selfOf(patient);
+  return forEach((server) => {
+    const self = selfOf(server);
     const primary = lines.find(({ id }) => id === self?.primaryId);
     if (!self || !primary || primary.host !== self.host) return null;
     if (lines.some(({ host, primaryId }) => primaryId === primary.id && host !== self.host)) return null;
     return wrong(
-      `is on the same host as its primary ${shownAt(primary, ward)}, which has no replica on another host`,
+      `is on the same host as its primary ${shownAt(primary, report)}, which has no replica on another host`,
       'use CLUSTER REPLICATE to swap primaries with a replica on another host',
     );
-  })(ward);
+  })(report);
 };
 
 /** Warns about a primary without persistence: it restarts empty, and its replicas then sync the empty dataset. */
-export const keepsNothing: Rule = forEach((patient: Patient) => {
-  const { settings, info } = patient;
-  const isKept = !settings.has('save') || field(settings, 'save') !== '' || field(settings, 'appendonly') === 'yes';
-  if (isKept || field(info, 'role') !== 'master' || count(info, 'connected_slaves') === 0) return null;
+export const noPersistence: Rule = forEach((server: ServerReport) => {
+  const { settings, info } = server;
+  const isPersistent =
+    !settings.has('save') || field(settings, 'save') !== '' || field(settings, 'appendonly') === 'yes';
+  if (isPersistent || field(info, 'role') !== 'master' || count(info, 'connected_slaves') === 0) return null;
   return hint(
     'has no persistence (no save, no appendonly): after a quick restart it is empty and its replicas lose their data too',
     'run CONFIG SET appendonly yes or save "3600 1", then CONFIG REWRITE; or disable automatic restarts',

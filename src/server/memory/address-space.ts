@@ -13,28 +13,28 @@ import { collect } from './reclaim.js';
 /** The address space reserved for heap growth and garbage collection. */
 const V8_BYTES = 192 * 1024 * 1024;
 /** The delay after a collection that did not free enough, since each takes several milliseconds. */
-const PATIENCE_MS = 250;
+const BACKOFF_MS = 250;
 
 /** Returns undefined if there is no limit or it cannot be read. */
-export function addressRoom(): ((bytes: number) => boolean) | undefined {
-  const limit = figure('/proc/self/limits', /^Max address space\s+(\d+)/m);
+export function addressSpaceCheck(): ((bytes: number) => boolean) | undefined {
+  const limit = readNumber('/proc/self/limits', /^Max address space\s+(\d+)/m);
   if (limit === null) return undefined;
-  let inVainAt = Number.NEGATIVE_INFINITY;
+  let failedCollectionAt = Number.NEGATIVE_INFINITY;
   const fits = (bytes: number): boolean => {
-    const used = (figure('/proc/self/status', /^VmSize:\s+(\d+)/m) ?? 0) * 1024;
+    const used = (readNumber('/proc/self/status', /^VmSize:\s+(\d+)/m) ?? 0) * 1024;
     return used + bytes + V8_BYTES <= limit;
   };
   return (bytes) => {
     if (fits(bytes)) return true;
-    if (performance.now() - inVainAt < PATIENCE_MS) return false;
+    if (performance.now() - failedCollectionAt < BACKOFF_MS) return false;
     collect();
     const helped = fits(bytes);
-    if (!helped) inVainAt = performance.now();
+    if (!helped) failedCollectionAt = performance.now();
     return helped;
   };
 }
 
-function figure(path: string, pattern: RegExp): number | null {
+function readNumber(path: string, pattern: RegExp): number | null {
   try {
     const [, digits] = pattern.exec(readFileSync(path, 'latin1')) ?? [];
     return digits === undefined ? null : Number(digits);

@@ -3,8 +3,8 @@
  * or disk space rejects writes (OOM, MISCONF) but otherwise looks healthy.
  */
 import { resolve } from 'node:path';
-import { count, field } from './patient.js';
-import { counted } from '../trouble.js';
+import { count, field } from './server-report.js';
+import { counted } from '../user-error.js';
 import { forEach, hint, mib, type Rule, wrong } from './finding.js';
 
 const DAY_MS = 86_400_000;
@@ -45,8 +45,8 @@ export const failedAppend: Rule = forEach(({ info, settings }) => {
 export const certificate: Rule = forEach(({ certificateLeftMs, settings }) => {
   if (certificateLeftMs === null || certificateLeftMs > RENEWAL_DAYS * DAY_MS) return null;
   const file = field(settings, 'tls-cert-file');
-  const place = file === '' ? 'its tls-cert-file' : resolve(field(settings, 'dir'), file);
-  const remedy = `install a new certificate at ${place}, then CONFIG SET tls-cert-file and tls-key-file; clients stay connected`;
+  const location = file === '' ? 'its tls-cert-file' : resolve(field(settings, 'dir'), file);
+  const remedy = `install a new certificate at ${location}, then CONFIG SET tls-cert-file and tls-key-file; clients stay connected`;
   const days = Math.ceil(certificateLeftMs / DAY_MS);
   return days > 0
     ? hint(`has a certificate that expires in ${counted(days, 'day', 'days')}`, remedy)
@@ -65,7 +65,7 @@ export const loading: Rule = forEach(({ info }) => {
 export const memory: Rule = forEach(({ info }) => {
   const [limit, used] = [count(info, 'maxmemory'), count(info, 'used_memory')];
   const policy = field(info, 'maxmemory_policy');
-  const room = count(info, 'total_system_memory');
+  const totalMemory = count(info, 'total_system_memory');
   if (limit > 0 && used >= limit && policy === 'noeviction') {
     return wrong(
       `has reached maxmemory (${mib(used)} of ${mib(limit)}): writes fail with OOM`,
@@ -79,17 +79,17 @@ export const memory: Rule = forEach(({ info }) => {
     );
   }
   const resident = count(info, 'used_memory_rss');
-  if (room === 0 || resident < room * MEMORY_SHARE) return null;
+  if (totalMemory === 0 || resident < totalMemory * MEMORY_SHARE) return null;
   return wrong(
-    `uses ${mib(resident)} of the ${mib(room)} of memory on its host`,
+    `uses ${mib(resident)} of the ${mib(totalMemory)} of memory on its host`,
     'set maxmemory below the memory of the host, or move slots to other nodes',
   );
 });
 
-export const fullOfClients: Rule = forEach(({ info }) => {
-  const [connected, most] = [count(info, 'connected_clients'), count(info, 'maxclients')];
+export const rejectedConnections: Rule = forEach(({ info }) => {
+  const [connected, maxClients] = [count(info, 'connected_clients'), count(info, 'maxclients')];
   const rejected = count(info, 'rejected_connections');
-  if (rejected === 0 || most === 0) return null;
-  const what = `has rejected ${rejected} connections (maxclients ${most}, ${connected} connected)`;
+  if (rejected === 0 || maxClients === 0) return null;
+  const what = `has rejected ${rejected} connections (maxclients ${maxClients}, ${connected} connected)`;
   return hint(what, 'raise maxclients (and ulimit -n), or look for leaked connections with CLIENT LIST');
 });

@@ -3,8 +3,8 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { ClusterFolder } from '../../src/tools/folder.js';
-import { UserError } from '../../src/tools/trouble.js';
+import { ClusterDirectory } from '../../src/tools/cluster-directory.js';
+import { UserError } from '../../src/tools/user-error.js';
 
 const TWO = {
   replicas: 0,
@@ -14,42 +14,42 @@ const TWO = {
   ],
 };
 
-let above = '';
-let folder = new ClusterFolder('.');
+let tempDir = '';
+let folder = new ClusterDirectory('.');
 beforeEach(() => {
-  above = mkdtempSync(join(tmpdir(), 'sextet-folder-'));
-  folder = new ClusterFolder(join(above, 'data'));
+  tempDir = mkdtempSync(join(tmpdir(), 'sextet-folder-'));
+  folder = new ClusterDirectory(join(tempDir, 'data'));
 });
-afterEach(() => rmSync(above, { recursive: true }));
+afterEach(() => rmSync(tempDir, { recursive: true }));
 
 const read = (...names: string[]) => readFileSync(join(folder.path, ...names), 'utf8');
 
 test('clearRunning removes an otherwise empty directory', () => {
   folder.make();
-  folder.noteRunning({ launcher: 1, detached: false, pids: {} });
-  folder.forgetRunning();
+  folder.recordRunning({ launcher: 1, detached: false, pids: {} });
+  folder.clearRunning();
   expect(existsSync(folder.path)).toBe(false);
 });
 
 test.skipIf(process.platform === 'win32')('make throws a UserError if a file is in the way', () => {
-  const file = join(above, 'file');
+  const file = join(tempDir, 'file');
   writeFileSync(file, '');
-  expect(() => new ClusterFolder(file).make()).toThrow(/File exists$/);
-  expect(() => new ClusterFolder(file).make()).toThrow(UserError);
-  const below = new ClusterFolder(join(file, 'data'));
+  expect(() => new ClusterDirectory(file).make()).toThrow(/File exists$/);
+  expect(() => new ClusterDirectory(file).make()).toThrow(UserError);
+  const below = new ClusterDirectory(join(file, 'data'));
   expect(() => below.make()).toThrow(/as the data directory: Not a directory$/);
   expect(below.describe()).toBeNull();
 });
 
 test('make creates parent directories', () => {
-  const deep = new ClusterFolder(join(above, 'a', 'b', 'c'));
+  const deep = new ClusterDirectory(join(tempDir, 'a', 'b', 'c'));
   deep.make();
   deep.make(); // idempotent
   expect(existsSync(deep.path)).toBe(true);
 });
 
 test.runIf(existsSync('/proc/self'))('make fails instead of looping under /proc', () => {
-  expect(() => new ClusterFolder('/proc/sextet/data').make()).toThrow(/No such file or directory$/);
+  expect(() => new ClusterDirectory('/proc/sextet/data').make()).toThrow(/No such file or directory$/);
 });
 
 test('describe returns the description that prepare wrote', () => {
@@ -71,7 +71,7 @@ test.each([
 test('running returns the recorded pids, or null without running.json', () => {
   folder.make();
   expect(folder.running()).toBeNull();
-  folder.noteRunning({ launcher: 1, pids: { 'node-1': 2 } });
+  folder.recordRunning({ launcher: 1, pids: { 'node-1': 2 } });
   expect(folder.running()).toEqual({ launcher: 1, pids: { 'node-1': 2 } });
 });
 
@@ -102,7 +102,7 @@ test('a second prepare changes only the ports and settings', () => {
 test('undoing prepare restores the previous state', () => {
   folder.make();
   folder.prepare(TWO, [])();
-  folder.forgetRunning();
+  folder.clearRunning();
   expect(existsSync(folder.path)).toBe(false);
 
   folder.prepare(TWO, [['requirepass', 'a']]);

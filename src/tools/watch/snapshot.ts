@@ -4,33 +4,33 @@
  * Each node is shown as it reports itself. A node that times out keeps its previous state, and a node that denies
  * access is shown as the other nodes see it.
  */
-import { count, field } from '../doctor/patient.js';
+import { count, field } from '../doctor/server-report.js';
 import type { NodeLine } from '../topology.js';
 import type { NodePicture } from '../../sim/playback/terms.js';
 import { electionIn, reasonIn } from './explained.js';
-import type { Contact, Told } from './contact.js';
+import type { NodePoller, NodeState } from './node-poller.js';
 import type { NameOf } from './names.js';
 
 /** Clock offsets are rounded to this, because network latency makes smaller ones meaningless. */
 const CLOCK_GRAIN_MS = 500;
 
-export function photographed(
-  contacts: readonly Contact[],
+export function buildSnapshot(
+  pollers: readonly NodePoller[],
   before: readonly NodePicture[],
   nameOf: NameOf,
 ): NodePicture[] {
-  return contacts.flatMap(({ id, sight }) => {
+  return pollers.flatMap(({ id, result }) => {
     if (id === null) return [];
-    if (sight.kind === 'told') return [speaking(sight, nameOf)];
+    if (result.kind === 'told') return [fromOwnState(result, nameOf)];
     const earlier = before.find((node) => node.id === id);
-    if (sight.kind === 'gone') return [{ ...NOTHING, id, name: nameOf(id), life: 'dead' } as const];
-    if (sight.kind === 'silent') return [{ ...NOTHING, ...earlier, id, name: nameOf(id), life: 'paused' } as const];
-    const line = contacts.map((other) => lineOf(other, id)).find((one) => one !== null);
-    return line ? [byHearsay(line, nameOf)] : [];
+    if (result.kind === 'gone') return [{ ...EMPTY_NODE, id, name: nameOf(id), life: 'dead' } as const];
+    if (result.kind === 'silent') return [{ ...EMPTY_NODE, ...earlier, id, name: nameOf(id), life: 'paused' } as const];
+    const line = pollers.map((other) => lineOf(other, id)).find((one) => one !== null);
+    return line ? [fromNodeLine(line, nameOf)] : [];
   });
 }
 
-const NOTHING: Omit<NodePicture, 'id' | 'name' | 'life'> = {
+const EMPTY_NODE: Omit<NodePicture, 'id' | 'name' | 'life'> = {
   role: null,
   primary: null,
   state: 'fail',
@@ -48,13 +48,13 @@ const NOTHING: Omit<NodePicture, 'id' | 'name' | 'life'> = {
   diskIsFull: false,
 };
 
-function lineOf({ sight }: Contact, id: string): NodeLine | null {
-  return (sight.kind === 'told' && sight.view.lines.get(id)) || null;
+function lineOf({ result }: NodePoller, id: string): NodeLine | null {
+  return (result.kind === 'told' && result.view.lines.get(id)) || null;
 }
 
-function byHearsay(line: NodeLine, nameOf: NameOf): NodePicture {
+function fromNodeLine(line: NodeLine, nameOf: NameOf): NodePicture {
   return {
-    ...NOTHING,
+    ...EMPTY_NODE,
     id: line.id,
     name: nameOf(line.id),
     life: line.flags.includes('fail') ? 'dead' : 'runs',
@@ -66,13 +66,13 @@ function byHearsay(line: NodeLine, nameOf: NameOf): NodePicture {
   };
 }
 
-function speaking({ view, cluster, info, aheadMs, explained }: Told, nameOf: NameOf): NodePicture {
+function fromOwnState({ view, cluster, info, aheadMs, explained }: NodeState, nameOf: NameOf): NodePicture {
   const others = [...view.lines.values()].filter(({ id }) => id !== view.viewer);
   const named = (flag: string) => others.filter(({ flags }) => flags.includes(flag)).map(({ id }) => nameOf(id));
   const me = view.lines.get(view.viewer) as NodeLine;
   const isServing = field(cluster, 'cluster_state') === 'ok';
   return {
-    ...byHearsay(me, nameOf),
+    ...fromNodeLine(me, nameOf),
     life: 'runs',
     state: isServing ? 'ok' : 'fail',
     why: isServing ? null : (reasonIn(explained, nameOf) ?? reasonOf(cluster)),
@@ -90,7 +90,7 @@ function speaking({ view, cluster, info, aheadMs, explained }: Told, nameOf: Nam
 }
 
 /** Derives the reason for CLUSTERDOWN from CLUSTER INFO, for servers without CLUSTER EXPLAIN. */
-function reasonOf(cluster: Told['cluster']): string {
+function reasonOf(cluster: NodeState['cluster']): string {
   const [assigned, failed] = [count(cluster, 'cluster_slots_assigned'), count(cluster, 'cluster_slots_fail')];
   if (assigned < 16_384) return `${16_384 - assigned} slots have no owner`;
   return failed > 0 ? `the owner of ${failed} slots has failed` : 'it cannot reach a majority or has just restarted';

@@ -1,9 +1,9 @@
 /** Tests the discovery of standalone primaries and replicas through INFO, using in-process mock servers. */
 import { afterEach, expect, test } from 'vitest';
 import type { ClientAddress } from '../../../src/tools/connection.js';
-import { placeOf } from '../../../src/tools/doctor/patient.js';
-import { visitAll } from '../../../src/tools/doctor/visit.js';
-import { closeServers, serve } from '../little-server.js';
+import { formatAddress } from '../../../src/tools/doctor/server-report.js';
+import { inspectAll } from '../../../src/tools/doctor/inspect.js';
+import { closeServers, serve } from '../mock-server.js';
 
 afterEach(closeServers);
 
@@ -21,22 +21,22 @@ function showing(info: () => readonly string[]): Promise<ClientAddress> {
 const NO_KEY = { user: null, password: null, tls: null };
 
 async function foundFrom(address: ClientAddress): Promise<string[]> {
-  const patients = await visitAll([{ address, key: NO_KEY }]);
-  return patients.map(({ address, access }) => `${placeOf(address)} ${access.kind}`);
+  const reports = await inspectAll([{ address, key: NO_KEY }]);
+  return reports.map(({ address, access }) => `${formatAddress(address)} ${access.kind}`);
 }
 
 test('discovers a primary and its replica from either one, without duplicates for loopback aliases', async () => {
   const replica = await showing(() => ['role:slave', 'master_host:localhost', `master_port:${primary.port}`]);
   const slave0 = `slave0:ip=::1,port=${replica.port},state=online`;
   const primary = await showing(() => ['role:master', 'connected_slaves:1', slave0]);
-  const [one, other] = [`${placeOf(primary)} open`, `${placeOf(replica)} open`];
+  const [one, other] = [`${formatAddress(primary)} open`, `${formatAddress(replica)} open`];
   expect(await foundFrom(primary)).toEqual([one, other]);
   expect(await foundFrom(replica)).toEqual([other, one]);
 });
 
 test('distinguishes a server that requires a password from an unreachable one', async () => {
   const server = await serve(() => '-NOAUTH Authentication required.\r\n');
-  expect(await foundFrom(server)).toEqual([`${placeOf(server)} refused`]);
+  expect(await foundFrom(server)).toEqual([`${formatAddress(server)} refused`]);
   closeServers();
-  expect(await foundFrom(server)).toEqual([`${placeOf(server)} unreachable`]);
+  expect(await foundFrom(server)).toEqual([`${formatAddress(server)} unreachable`]);
 });

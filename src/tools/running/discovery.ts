@@ -8,15 +8,15 @@
 import { readlinkSync, realpathSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { Connection, type Login } from '../connection.js';
-import type { ClusterFolder, Description, Member } from '../folder.js';
+import type { ClusterDirectory, ClusterDescription, Member } from '../cluster-directory.js';
 import { isAlive, shutDown, stopNode } from '../launch.js';
 import { fieldOf } from '../manager.js';
 import { LOCALHOST } from '../ports.js';
-import { UserError } from '../trouble.js';
+import { UserError } from '../user-error.js';
 import { within } from '../wait.js';
 
 /** The state of a node as seen from another process. */
-export interface Sighting {
+export interface DiscoveredNode {
   readonly member: Member;
   /** The node's pid, or null if its process cannot be found or identified. */
   readonly pid: number | null;
@@ -25,20 +25,20 @@ export interface Sighting {
 }
 
 /** Keeps a hung node from blocking the command. */
-const ANSWER_MS = 2_000;
+const REPLY_TIMEOUT_MS = 2_000;
 
-export function isRunning({ pid, connection }: Sighting): boolean {
+export function isRunning({ pid, connection }: DiscoveredNode): boolean {
   return pid !== null || connection !== null;
 }
 
 /** Checks whether each node's process exists and whether the node responds on its port. */
-export async function lookAround(folder: ClusterFolder, description: Description): Promise<Sighting[]> {
-  const pids = folder.running()?.pids ?? {};
-  const login = folder.loginOf(description);
+export async function discoverNodes(dir: ClusterDirectory, description: ClusterDescription): Promise<DiscoveredNode[]> {
+  const pids = dir.running()?.pids ?? {};
+  const login = dir.loginOf(description);
   return Promise.all(
     description.members.map(async (member) => {
-      const home = folder.folderOf(member);
-      const seen = await openOwn(member, folder.nodeIdOf(member), home, login);
+      const home = dir.dirOf(member);
+      const seen = await openOwn(member, dir.nodeIdOf(member), home, login);
       const noted = pids[member.name] ?? 0;
       const isOurs = isAlive(noted) && (worksIn(noted, home) ?? seen !== null);
       const byHand = seen && isAlive(seen.pid) && worksIn(seen.pid, home) ? seen.pid : null;
@@ -48,8 +48,8 @@ export async function lookAround(folder: ClusterFolder, description: Description
 }
 
 /** Connects to a running node after verifying its identity. */
-export async function openRunning(folder: ClusterFolder, member: Member, login: Login | null): Promise<Connection> {
-  const seen = await openOwn(member, folder.nodeIdOf(member), folder.folderOf(member), login);
+export async function openRunning(dir: ClusterDirectory, member: Member, login: Login | null): Promise<Connection> {
+  const seen = await openOwn(member, dir.nodeIdOf(member), dir.dirOf(member), login);
   if (seen !== null) return seen.connection;
   throw new UserError(`${member.name} should be running on port ${member.port} but is not responding`);
 }
@@ -63,17 +63,17 @@ interface Seen {
 async function openOwn(member: Member, id: string | null, home: string, login: Login | null): Promise<Seen | null> {
   if (id === null) return null;
   const connection = await within(
-    ANSWER_MS,
+    REPLY_TIMEOUT_MS,
     Connection.open({ host: LOCALHOST, port: member.port }, login).catch(() => null),
   );
   if (connection === null) return null;
-  const answers = await within(
-    ANSWER_MS,
+  const replies = await within(
+    REPLY_TIMEOUT_MS,
     Promise.all([connection.text('CLUSTER', 'MYID'), connection.text('INFO', 'server')]).catch(() => null),
   );
-  const [hisId, server = ''] = answers ?? [];
+  const [reportedId, server = ''] = replies ?? [];
   const pid = Number(fieldOf(server, 'process_id'));
-  if (hisId === id && !(runsElsewhere(fieldOf(server, 'config_file'), home) && !worksIn(pid, home))) {
+  if (reportedId === id && !(runsElsewhere(fieldOf(server, 'config_file'), home) && !worksIn(pid, home))) {
     return { connection, pid };
   }
   connection.close();
@@ -81,15 +81,15 @@ async function openOwn(member: Member, id: string | null, home: string, login: L
 }
 
 function runsElsewhere(configFile: string, home: string): boolean {
-  const his = configFile === '' ? null : realPathOf(dirname(configFile));
-  return his !== null && his !== realPathOf(home);
+  const other = configFile === '' ? null : realPathOf(dirname(configFile));
+  return other !== null && other !== realPathOf(home);
 }
 
 /** Checks whether a process has this working directory. Returns null on systems other than Linux. */
-export function worksIn(pid: number, folder: string): boolean | null {
+export function worksIn(pid: number, dir: string): boolean | null {
   if (process.platform !== 'linux') return null;
   try {
-    return readlinkSync(`/proc/${pid}/cwd`) === realpathSync(folder);
+    return readlinkSync(`/proc/${pid}/cwd`) === realpathSync(dir);
   } catch {
     return false;
   }
@@ -104,20 +104,20 @@ function realPathOf(path: string): string | null {
 }
 
 /** Stops the running nodes of a data directory. Returns the names of those that had to be killed. */
-export async function bringDown(
-  folder: ClusterFolder,
-  description: Description,
-  sightings: readonly Sighting[],
+export async function stopNodes(
+  dir: ClusterDirectory,
+  description: ClusterDescription,
+  nodes: readonly DiscoveredNode[],
 ): Promise<string[]> {
-  const login = folder.loginOf(description);
-  const byForce: string[] = [];
+  const login = dir.loginOf(description);
+  const killed: string[] = [];
   await Promise.all(
-    sightings.map(async ({ member, pid, connection }) => {
+    nodes.map(async ({ member, pid, connection }) => {
       if (pid === null) return connection && shutDown(connection);
       connection?.close();
-      if (!(await stopNode({ pid, port: member.port }, login))) byForce.push(member.name);
+      if (!(await stopNode({ pid, port: member.port }, login))) killed.push(member.name);
     }),
   );
-  folder.forgetRunning();
-  return byForce;
+  dir.clearRunning();
+  return killed;
 }

@@ -2,14 +2,14 @@
  * Compares what should match on all servers: versions, clocks and cluster-wide directives. A difference usually means
  * an unfinished upgrade, or a CONFIG SET that missed some nodes.
  */
-import { field, type Patient, placeOf } from './patient.js';
-import { type Finding, hint, isClustered, type Rule, some, type Ward, wrong } from './finding.js';
+import { field, type ServerReport, formatAddress } from './server-report.js';
+import { type Finding, hint, isClustered, type Rule, some, type ClusterReport, wrong } from './finding.js';
 
 /** The smallest clock skew to report. For that long, a key can be expired on one node but not on another. */
 const CLOCK_MS = 1000;
 
 // biome-ignore format: a table
-const ALIKE: readonly (readonly [directive: string, why: string])[] = [
+const SHARED_DIRECTIVES: readonly (readonly [directive: string, why: string])[] = [
   ['cluster-node-timeout',          'nodes detect failures at different times'],
   ['cluster-require-full-coverage', 'some nodes serve requests while others reject them'],
   ['cluster-allow-reads-when-down', 'some nodes serve reads while others reject them'],
@@ -18,10 +18,10 @@ const ALIKE: readonly (readonly [directive: string, why: string])[] = [
   ['appendonly',                    'a failover changes how writes are persisted'],
 ];
 
-export const versions: Rule = (ward) => [
+export const versions: Rule = (report) => [
   ...differing(
-    ward,
-    (patient) => field(patient.info, 'redis_version'),
+    report,
+    (server) => field(server.info, 'redis_version'),
     (list) =>
       hint(
         `servers run different versions: ${list}`,
@@ -29,17 +29,17 @@ export const versions: Rule = (ward) => [
       ),
   ),
   ...differing(
-    ward,
-    (patient) => field(patient.info, 'sextet_version'),
+    report,
+    (server) => field(server.info, 'sextet_version'),
     (list) => hint(`nodes run different sextet versions: ${list}`, 'expected during an upgrade'),
   ),
 ];
 
-export const directives: Rule = (ward) => {
-  if (!ward.open.some(isClustered) && ward.open.length < 2) return [];
-  return ALIKE.flatMap(([directive, why]) =>
+export const directives: Rule = (report) => {
+  if (!report.open.some(isClustered) && report.open.length < 2) return [];
+  return SHARED_DIRECTIVES.flatMap(([directive, why]) =>
     differing(
-      ward,
+      report,
       ({ settings }) => field(settings, directive),
       (list) =>
         hint(
@@ -52,28 +52,30 @@ export const directives: Rule = (ward) => {
 
 /** Reports a value that differs between servers. Servers without the value are ignored. */
 function differing(
-  ward: Ward,
-  read: (patient: Patient) => string,
-  say: (list: string) => Omit<Finding, 'at'>,
+  report: ClusterReport,
+  read: (server: ServerReport) => string,
+  describe: (list: string) => Omit<Finding, 'at'>,
 ): Finding[] {
-  const places = new Map<string, string[]>();
-  for (const patient of ward.open) {
-    const value = read(patient);
-    if (value !== '') places.set(value, [...(places.get(value) ?? []), placeOf(patient.address)]);
+  const addresses = new Map<string, string[]>();
+  for (const server of report.open) {
+    const value = read(server);
+    if (value !== '') addresses.set(value, [...(addresses.get(value) ?? []), formatAddress(server.address)]);
   }
-  if (places.size < 2) return [];
-  return [{ ...say([...places].map(([value, where]) => `${value} (${some(where)})`).join(', ')), at: [] }];
+  if (addresses.size < 2) return [];
+  return [{ ...describe([...addresses].map(([value, where]) => `${value} (${some(where)})`).join(', ')), at: [] }];
 }
 
 /** Reports clock skew. Each measurement has an uncertainty of half its round-trip time. */
-export const clocks: Rule = (ward) => {
-  const told = ward.open.flatMap(({ address, clock }) => (clock ? [{ place: placeOf(address), ...clock }] : []));
-  told.sort((a, b) => a.aheadMs - b.aheadMs);
-  const [slowest, fastest] = [told[0], told.at(-1)];
+export const clocks: Rule = (report) => {
+  const readings = report.open.flatMap(({ address, clock }) =>
+    clock ? [{ location: formatAddress(address), ...clock }] : [],
+  );
+  readings.sort((a, b) => a.aheadMs - b.aheadMs);
+  const [slowest, fastest] = [readings[0], readings.at(-1)];
   if (!slowest || !fastest) return [];
   const apartMs = fastest.aheadMs - slowest.aheadMs - fastest.errorMs - slowest.errorMs;
   if (apartMs < CLOCK_MS) return [];
   const seconds = (apartMs / 1000).toFixed(1);
-  const what = `its clock is ${seconds} s ahead of ${slowest.place}, so keys expire at different times`;
-  return [{ ...wrong(what, 'synchronize both hosts with NTP (chrony, timesyncd)'), at: [fastest.place] }];
+  const what = `its clock is ${seconds} s ahead of ${slowest.location}, so keys expire at different times`;
+  return [{ ...wrong(what, 'synchronize both hosts with NTP (chrony, timesyncd)'), at: [fastest.location] }];
 };

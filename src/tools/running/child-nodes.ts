@@ -3,20 +3,20 @@
  * because the OS then closes their stdin pipe (`src/server/start/launcher.ts`).
  */
 import type { Login } from '../connection.js';
-import type { ClusterFolder, Member } from '../folder.js';
+import type { ClusterDirectory, Member } from '../cluster-directory.js';
 import { isAlive, type NodeProcess, type ServerCommand, sendSignal, startNode, stopNode } from '../launch.js';
 
-export class Crew {
+export class ChildNodes {
   private readonly nodes = new Map<string, NodeProcess>();
-  private readonly endAll = () => {
+  private readonly killAll = () => {
     for (const { pid } of this.alive) sendSignal(pid, 'SIGKILL');
   };
 
   constructor(
-    private readonly folder: ClusterFolder,
+    private readonly dir: ClusterDirectory,
     private readonly server: ServerCommand,
   ) {
-    process.on('exit', this.endAll);
+    process.on('exit', this.killAll);
   }
 
   /** Processes in the order in which they were first started. */
@@ -25,12 +25,12 @@ export class Crew {
   }
 
   private get alive(): readonly NodeProcess[] {
-    return this.processes.filter(({ pid, ending }) => pid > 0 && ending() === null);
+    return this.processes.filter(({ pid, exitStatus }) => pid > 0 && exitStatus() === null);
   }
 
   start(members: readonly Member[]): readonly NodeProcess[] {
     return members.map((member) => {
-      const node = startNode(this.folder, member, this.server);
+      const node = startNode(this.dir, member, this.server);
       this.nodes.set(member.name, node);
       return node;
     });
@@ -38,27 +38,27 @@ export class Crew {
 
   /** The members whose process has exited. */
   get missing(): readonly Member[] {
-    return this.processes.filter(({ ending }) => ending() !== null).map(({ member }) => member);
+    return this.processes.filter(({ exitStatus }) => exitStatus() !== null).map(({ member }) => member);
   }
 
   /** Stops all nodes. Returns the names of those that had to be killed. */
   async stop(login: Login | null): Promise<string[]> {
-    const byForce: string[] = [];
+    const killed: string[] = [];
     await Promise.all(
       this.alive.map(async ({ pid, member, ended }) => {
-        if (!this.folder.hasFolderOf(member))
+        if (!this.dir.hasDirOf(member))
           sendSignal(pid, 'SIGKILL'); // cannot save, so would ignore SIGTERM
-        else if (!(await stopNode({ pid, port: member.port }, login))) byForce.push(member.name);
+        else if (!(await stopNode({ pid, port: member.port }, login))) killed.push(member.name);
         await ended;
       }),
     );
-    process.off('exit', this.endAll);
-    return byForce;
+    process.off('exit', this.killAll);
+    return killed;
   }
 
   /** Lets the nodes keep running after this process exits. */
   detach(): void {
-    process.off('exit', this.endAll);
+    process.off('exit', this.killAll);
     for (const node of this.processes) node.detach();
   }
 

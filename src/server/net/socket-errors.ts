@@ -4,7 +4,7 @@
  */
 import type { Socket } from 'node:net';
 
-const WORDS_OF_C: ReadonlyMap<string, string> = new Map([
+const STRERROR: ReadonlyMap<string, string> = new Map([
   ['EADDRNOTAVAIL', 'Cannot assign requested address'],
   ['ECONNREFUSED', 'Connection refused'],
   ['ECONNRESET', 'Connection reset by peer'],
@@ -27,10 +27,10 @@ interface BreakError extends NodeJS.ErrnoException {
   readonly reason?: string;
 }
 
-export function whyBroken(error: BreakError, { authorizationError }: BrokenSocket): string {
+export function describeSocketError(error: BreakError, { authorizationError }: BrokenSocket): string {
   const { code = '', syscall, reason, message } = error;
   if (authorizationError) return UNVERIFIED;
   // Node reports EOF during a handshake as ECONNRESET. A real reset also names the system call.
   if (code === 'ECONNRESET' && syscall === undefined) return 'unexpected eof while reading';
-  return WORDS_OF_C.get(code) ?? reason ?? message;
+  return STRERROR.get(code) ?? reason ?? message;
 }

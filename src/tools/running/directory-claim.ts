@@ -13,39 +13,39 @@ import { realpathSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { Socket } from 'node:net';
 import { within } from '../wait.js';
-import { hold, knock } from './hold.js';
+import { acquireLock, connectToHolder } from './named-lock.js';
 
-export interface FolderClaim {
+export interface DirectoryClaim {
   /** Sets the handler for requests from other launchers. Requests wait until it is set. */
-  serve(bringBack: () => Promise<readonly string[]>): void;
+  serve(restartStopped: () => Promise<readonly string[]>): void;
   drop(): void;
 }
 
 /** Claims a data directory. Returns null if another launcher holds it. */
-export async function claimFolder(path: string): Promise<FolderClaim | null> {
-  let serve: (bringBack: () => Promise<readonly string[]>) => void = () => {};
+export async function claimDirectory(path: string): Promise<DirectoryClaim | null> {
+  let serve: (restartStopped: () => Promise<readonly string[]>) => void = () => {};
   const served = new Promise<() => Promise<readonly string[]>>((resolve) => (serve = resolve));
-  const held = await hold(nameOf(path), (caller) => void welcome(caller, served));
+  const held = await acquireLock(nameOf(path), (caller) => void respond(caller, served));
   return held && { serve, drop: () => held.drop() };
 }
 
-async function welcome(caller: Socket, served: Promise<() => Promise<readonly string[]>>): Promise<void> {
-  say(caller, { pid: process.pid });
-  const bringBack = await served;
+async function respond(caller: Socket, served: Promise<() => Promise<readonly string[]>>): Promise<void> {
+  send(caller, { pid: process.pid });
+  const restartStopped = await served;
   try {
-    say(caller, { broughtBack: await bringBack() });
+    send(caller, { broughtBack: await restartStopped() });
   } catch (error) {
-    say(caller, { trouble: error instanceof Error ? error.message : String(error) });
+    send(caller, { trouble: error instanceof Error ? error.message : String(error) });
   }
   caller.end();
 }
 
-function say(caller: Socket, words: object): void {
-  if (!caller.destroyed) caller.write(`${JSON.stringify(words)}\n`);
+function send(caller: Socket, message: object): void {
+  if (!caller.destroyed) caller.write(`${JSON.stringify(message)}\n`);
 }
 
 /** The response of the launcher that holds a data directory. The field names are part of the protocol. */
-export interface Tender {
+export interface LauncherResponse {
   readonly pid: number;
   /** The names of the restarted nodes. Null if the launcher failed or exited before its cluster was up. */
   readonly broughtBack: readonly string[] | null;
@@ -53,38 +53,38 @@ export interface Tender {
 }
 
 /** A launcher sends its pid immediately, even while it is starting nodes. */
-const ANSWER_MS = 10_000;
+const REPLY_TIMEOUT_MS = 10_000;
 const SUSPENDED =
   'Another "sextet up" is using this data directory but is not responding. Was it suspended with Ctrl-Z?';
 
 /** Waits until the other launcher's cluster is up. Returns null if no launcher holds the directory. */
-export async function askTender(path: string, onPid: (pid: number) => void): Promise<Tender | null> {
-  const socket = await knock(nameOf(path));
+export async function askLauncher(path: string, onPid: (pid: number) => void): Promise<LauncherResponse | null> {
+  const socket = await connectToHolder(nameOf(path));
   if (socket === null) return null;
-  let tender: Tender = { pid: 0, broughtBack: null, trouble: null };
-  let heard = '';
+  let response: LauncherResponse = { pid: 0, broughtBack: null, trouble: null };
+  let partialLine = '';
   socket.on('data', (bytes) => {
-    const lines = (heard + bytes).split('\n');
-    heard = lines.pop() ?? '';
-    const isFirst = tender.pid === 0;
-    for (const line of lines) tender = { ...tender, ...saidIn(line) };
-    if (isFirst && tender.pid !== 0) onPid(tender.pid);
+    const lines = (partialLine + bytes).split('\n');
+    partialLine = lines.pop() ?? '';
+    const isFirst = response.pid === 0;
+    for (const line of lines) response = { ...response, ...parseLine(line) };
+    if (isFirst && response.pid !== 0) onPid(response.pid);
   });
   socket.on('error', () => {}); // `close` follows
   const closed = new Promise((resolve) => socket.once('close', resolve));
-  await within(ANSWER_MS, closed);
-  if (tender.pid === 0 && !socket.closed) {
+  await within(REPLY_TIMEOUT_MS, closed);
+  if (response.pid === 0 && !socket.closed) {
     socket.destroy();
-    return { ...tender, trouble: SUSPENDED };
+    return { ...response, trouble: SUSPENDED };
   }
   await closed;
-  return tender;
+  return response;
 }
 
 /** Parses a response line. Lines that are not JSON, perhaps from a later version, are ignored. */
-function saidIn(line: string): Partial<Tender> {
+function parseLine(line: string): Partial<LauncherResponse> {
   try {
-    return JSON.parse(line) as Partial<Tender>;
+    return JSON.parse(line) as Partial<LauncherResponse>;
   } catch (error) {
     if (error instanceof SyntaxError) return {};
     throw error;

@@ -1,0 +1,86 @@
+/**
+ * Runs the lab's commands on live nodes. Each uses a new connection, so that user input cannot affect polling or leave
+ * connection state behind. Error replies become a `UserError`, with echoed arguments removed.
+ */
+import { splitArguments } from '../../base/quoting.js';
+import { type Reply, ReplyError } from '../../resp/reply-reader.js';
+import { CliReader } from '../../sim/playback/hand/cli-reader.js';
+import { type ClientAddress, Connection, withoutArguments } from '../connection.js';
+import { describeAccess } from '../doctor/access.js';
+import { REPLY_TIMEOUT_MS, type Endpoint } from '../doctor/connect.js';
+import { resolveLoopback, formatAddress } from '../doctor/server-report.js';
+import { UserError } from '../user-error.js';
+import { within } from '../wait.js';
+import { connect } from './node-poller.js';
+
+export async function withConnection<T>(endpoint: Endpoint, work: (connection: Connection) => Promise<T>): Promise<T> {
+  const connection = await connect(endpoint);
+  if (!(connection instanceof Connection)) {
+    const [what, remedy] = describeAccess(connection);
+    throw new UserError(`${formatAddress(endpoint.address)} ${what}: ${remedy}`);
+  }
+  try {
+    return await work(connection);
+  } finally {
+    connection.close();
+  }
+}
+
+export async function call(connection: Connection, ...args: (string | number | Uint8Array)[]): Promise<Reply> {
+  const reply = await connection.ask(...args);
+  if (reply instanceof ReplyError) throw new UserError(withoutArguments(reply));
+  return reply;
+}
+
+/** Sends SHUTDOWN NOSAVE. On success the node closes the connection without a reply. */
+export function shutDownNode(endpoint: Endpoint): Promise<void> {
+  return withConnection(endpoint, async (connection) => {
+    const refused = await connection.ask('SHUTDOWN', 'NOSAVE').catch(() => null);
+    if (refused instanceof ReplyError) throw new UserError(refused.text);
+  });
+}
+
+/** Splits a command line into arguments as redis-cli does. */
+function argsOf(line: string): Buffer[] {
+  const args = splitArguments(Buffer.from(line));
+  if (args === null || args.length === 0) throw new UserError('Invalid argument(s)');
+  return args;
+}
+
+/** Runs a command line on a node and returns the reply formatted as in redis-cli. */
+export function runLine(endpoint: Endpoint, line: string): Promise<string> {
+  return withConnection(endpoint, async (connection) => (await send(connection, argsOf(line), false)).shown);
+}
+
+/** Runs a command line and follows redirections. Returns the output of each hop. */
+export async function runWithRedirects(endpoint: Endpoint, line: string): Promise<string[]> {
+  const replies: string[] = [];
+  let [next, isAsking] = [endpoint, false];
+  for (let hops = 0; hops < MAX_REDIRECTS; hops++) {
+    const { reply, shown } = await withConnection(next, (connection) => send(connection, argsOf(line), isAsking));
+    const to = reply instanceof ReplyError ? redirection(reply, next.address) : null;
+    if (to === null) return [...replies, shown];
+    replies.push(`-> Redirected to slot [${to.slot}] located at ${formatAddress(to.address)}`);
+    [next, isAsking] = [{ ...next, address: to.address }, to.isAsking];
+  }
+  return [...replies, '(error) Too many redirections'];
+}
+
+const MAX_REDIRECTS = 16;
+
+function redirection({ text }: ReplyError, sender: ClientAddress) {
+  const [, code, slot, host = '', port] = /^(MOVED|ASK) (\d+) (.*):(\d+)$/.exec(text) ?? [];
+  if (code === undefined) return null;
+  const address = resolveLoopback({ host: host || sender.host, port: Number(port) }, sender);
+  return { address, slot, isAsking: code === 'ASK' };
+}
+
+async function send(connection: Connection, args: readonly Buffer[], isAsking: boolean) {
+  if (isAsking) await call(connection, 'ASKING');
+  const reader = new CliReader();
+  const replies: string[] = [];
+  reader.asked(args.map(String));
+  connection.onBytes = (bytes) => replies.push(...reader.read(bytes));
+  const reply = await within(REPLY_TIMEOUT_MS, connection.ask(...args));
+  return { reply, shown: replies[0] ?? `(no reply within ${REPLY_TIMEOUT_MS / 1000} s)` };
+}
