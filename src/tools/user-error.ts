@@ -6,7 +6,7 @@
 import { asFileError } from '../server/file-error.js';
 
 export class UserError extends Error {
-  override readonly name = 'Trouble';
+  override readonly name = 'UserError';
 }
 
 /** Runs a file operation and converts a failure to a `UserError`, worded as in redis-check-aof. */

@@ -82,7 +82,7 @@ function describeFailover({ name }: Member, failover: FailoverOutcome): string {
   switch (failover.kind) {
     case 'taken-over':
       return `${failover.by.name} on port ${failover.by.port} took over slots ${failover.slots} of ${name}.`;
-    case 'no-heir':
+    case 'no-replica':
       return `${name} had no replica, so no node serves slots ${failover.slots}.`;
     case 'was-replica':
       return `${name} was a replica${failover.primary ? ` of ${failover.primary.name}` : ''}. No slots are affected.`;

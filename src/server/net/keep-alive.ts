@@ -69,7 +69,7 @@ export class KeepAlive {
   private tick(): void {
     this.round++;
     for (const connection of this.connections) {
-      const beyond = this.round - connection.activeRound - 1 - connection.idleSeconds; // - 1: the first round is partial
+      const beyond = this.round - connection.activeRound - 1 - connection.idleSeconds; // round 1 is partial
       if (beyond >= 0 && beyond % Math.ceil(connection.idleSeconds / PROBES) === 0) probeBurst(connection);
     }
   }

@@ -50,7 +50,7 @@ export async function openClientPorts(node: RespServer<BaseClient, unknown>, dep
   };
   const keepAlive = new KeepAlive(() => config.tcpKeepalive);
   const arrivals = new Arrivals(handlers.shared);
-  const context = { reception: handlers, arrivals, keepAlive, unixPath: '' };
+  const context = { handlers, arrivals, keepAlive, unixPath: '' };
   const acceptor = new TlsAcceptor(deps.tls, {
     clientAuth: () => config.tlsAuthClients,
     admits: (inProgress) => node.clients.allowsHandshake(inProgress),

@@ -20,7 +20,7 @@ interface Handle {
   _parent?: Handle;
 }
 
-const CONNECTION = Symbol('guest');
+const CONNECTION = Symbol('connection');
 
 /** A client socket, including the Node internals used here. */
 interface ClientSocket extends net.Socket {

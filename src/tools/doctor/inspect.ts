@@ -160,7 +160,7 @@ function leftUntil(expiresAt: number | null): number | null {
 async function probeBus(
   { settings, certificateLeftMs }: ServerReport,
   bus: ClientAddress,
-): Promise<Pick<ServerReport, 'busAnswers' | 'certificateLeftMs'>> {
+): Promise<Pick<ServerReport, 'isBusReachable' | 'certificateLeftMs'>> {
   const isBusReachable = await canConnect(bus);
   if (!isBusReachable || certificateLeftMs !== null || field(settings, 'tls-cluster') !== 'yes')
     return { isBusReachable, certificateLeftMs };

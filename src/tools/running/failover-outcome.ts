@@ -16,7 +16,7 @@ import { until, within } from '../wait.js';
 export type FailoverOutcome =
   | { readonly kind: 'was-replica'; readonly primary: Member | null }
   | { readonly kind: 'taken-over'; readonly by: Member; readonly slots: string }
-  | { readonly kind: 'no-heir'; readonly slots: string };
+  | { readonly kind: 'no-replica'; readonly slots: string };
 
 /** Long enough for a typical node timeout plus an election. */
 const POLLING = { everyMs: 250, atMostMs: 60_000 };
@@ -45,7 +45,7 @@ export async function failoverOutcomeOf(
   const candidates = [...before.lines.values()].filter(
     ({ primaryId, flags }) => primaryId === other.id && !isFailed(flags),
   );
-  if (candidates.length === 0) return { kind: 'no-heir', slots };
+  if (candidates.length === 0) return { kind: 'no-replica', slots };
   const outcome = await until(async () => {
     if (left().length === 0 || left().some(({ name }) => name === exited.name)) return 'settled'; // restarted
     const view = await viewOf(left(), login);

@@ -230,6 +230,6 @@ export class Watch {
     const { id, endpoint } = this.poller(name);
     const line = this.lines().get(id ?? '')?.line;
     if (line === undefined) throw new UserError(`${name} is not known to the other nodes`);
-    return { id: line.id, door: endpoint, announced: line };
+    return { id: line.id, endpoint, announced: line };
   }
 }
