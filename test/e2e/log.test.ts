@@ -152,7 +152,7 @@ describe('unwritable output', () => {
     let errorOutput = '';
     one.stderr.on('data', (bytes: Buffer) => (errorOutput += bytes.toString()));
     const [code] = await once(one, 'close');
-    return { code, complaint: errorOutput };
+    return { code, errorOutput };
   }
 
   test.each([
@@ -160,7 +160,7 @@ describe('unwritable output', () => {
     ['sextet --help', [CLI, '--help']],
     ['sextet up --help', [CLI, 'up', '--help']],
   ])('%s exits cleanly if stdout is closed', async (_, call) =>
-    expect(await unread(...call)).toEqual({ code: 0, complaint: '' }),
+    expect(await unread(...call)).toEqual({ code: 0, errorOutput: '' }),
   );
 
   const fullDisk = process.platform === 'linux' ? '/dev/full' : '';

@@ -54,13 +54,13 @@ export class Watch {
     await watch.poll();
     const closed = watch.pollers.map(({ endpoint, result }) => ({
       place: formatAddress(endpoint.address),
-      sight: result,
+      result,
     }));
     if (watch.nodes.length > 0) return watch;
     watch.close();
     const [first] = closed;
-    if (first === undefined || !('access' in first.sight)) throw new UserError(`${first?.place} is not responding`);
-    const { access } = first.sight;
+    if (first === undefined || !('access' in first.result)) throw new UserError(`${first?.place} is not responding`);
+    const { access } = first.result;
     const isAlone = access.kind === 'refused' && access.text.includes('cluster support disabled');
     if (isAlone) throw new UserError(`${first.place} is not in cluster mode`);
     const [what, remedy] = describeAccess(access);
