@@ -1,7 +1,6 @@
 /**
  * Writes a file in the background, so that a slow disk does not block the event loop.
  *
- *
  *   node ── pipe ──▶ cat ──▶ temp-<pid>.rdb          cat exits when the pipe closes, even if the node crashed
  *    or ── libuv thread pool ──▶ temp-<own pid>.rdb  for a large process: see `MAX_RSS_FOR_FORK`
  *

@@ -1,7 +1,6 @@
 /**
  * Overwrites a file in place, as Redis does with nodes.conf, which preserves links, bind mounts and locks.
  *
- *
  *    pad with newlines to the longer of the two lengths ─▶ write ─▶ truncate
  *
  * The padding ensures that no partial old line follows the new text, even after a crash. It also detects a full disk

@@ -1,7 +1,6 @@
 /**
  * The entry point of `sextet-server`. Startup order:
  *
- *
  *   command line ▸ working directory ▸ log ▸ nodes.conf ▸ listeners ▸ "Ready to accept connections"
  */
 import { rmSync } from 'node:fs';

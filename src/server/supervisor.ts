@@ -1,7 +1,6 @@
 /**
  * Implements `supervised`: notifies the init system when the server is ready.
  *
- *
  *   upstart   the process stops itself with SIGSTOP, and upstart resumes it
  *   systemd   STATUS=…, READY=1, STOPPING=1 ──▶ systemd-notify ──▶ $NOTIFY_SOCKET
  *

@@ -1,7 +1,6 @@
 /**
  * Reads an append-only file in chunks, without executing its commands.
  *
- *
  *   const file = new AofFile(path, offset, { command: (request, bytes) => …, annotation: (text, at) => … });
  *   while (file.step());                 reads 1 MiB per step
  *   file.damage, file.validUpTo          the first error or null; the end of the valid prefix

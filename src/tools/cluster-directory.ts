@@ -1,7 +1,6 @@
 /**
  * The data directory of `sextet up`. It lets a later start restore the same nodes.
  *
- *
  *    sextet-data/
  *      cluster.json     node names, ports and replica count
  *      running.json     pids; exists only while the cluster runs

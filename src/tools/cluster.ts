@@ -1,7 +1,6 @@
 /**
  * Starts a local cluster of server processes from its data directory.
  *
- *
  *    directory ─▶ ports ─▶ processes ─▶ connections ─▶ formCluster() ─▶ RunningCluster
  *
  * Other processes find a running cluster through `running/discovery.ts`.

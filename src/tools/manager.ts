@@ -2,7 +2,6 @@
  * Forms a cluster from running nodes: reads their state, runs the remaining setup steps (`remaining.ts`) and waits
  * until their views converge.
  *
- *
  *    epochs, slots ──▶ CLUSTER MEET for each pair ──▶ CLUSTER REPLICATE ──▶ repeat MEET where a view is stale
  *
  * Every pair meets directly, because a chain of MEETs would wait for gossip at each hop. MEET is repeated because a

@@ -1,7 +1,6 @@
 /**
  * Identifies the process that uses a port, for messages: "redis-server (pid 4242)".
  *
- *
  *    Linux        /proc/net/tcp  port ─▶ socket inode ─▶ /proc/<pid>/fd/*  ─▶ process name
  *    any OS       INFO on that port returns the version and pid of a Redis server
  *    a launcher   reports its pid for ports that it has reserved

@@ -1,7 +1,6 @@
 /**
  * Finds a range of consecutive free ports for a cluster: a client port and a bus port (+10000) per node.
  *
- *
  *    7000 … 7005 + 17000 … 17005     one is in use ─▶ 7100 … 7105 + 17100 … 17105     and so on
  *
  * Ranges are 100 apart, so that the port numbers stay easy to remember.

@@ -1,7 +1,6 @@
 /**
  * Computes the remaining steps to form a cluster. This is a pure function of the nodes' views.
  *
- *
  *    fresh nodes         everything: epochs, slots, MEETs, replicas
  *    complete cluster    nothing
  *    partial cluster     free slots are assigned as planned, and empty primaries become replicas

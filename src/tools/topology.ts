@@ -1,7 +1,6 @@
 /**
  * Parses the CLUSTER NODES output of several nodes and merges it into one topology.
  *
- *
  *    node-1's view ─┐                    ┌─ members: each node as it reports itself
  *    node-2's view ─┼─▶ mergeViews() ────┤
  *    node-3's view ─┘                    └─ disputes: where another node's view differs

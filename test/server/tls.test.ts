@@ -132,7 +132,7 @@ test('a client connects over TLSv1.2, but not if it distrusts the CA', async () 
 
 test('TLS data that the OS has accepted does not count as queued, so PSYNC can follow immediately', async () => {
   const waiting: number[] = [];
-  const reception: ConnectionHandlers<Connection> = {
+  const handlers: ConnectionHandlers<Connection> = {
     shared: Buffer.alloc(64 * 1024),
     accept: (link) => link,
     received(link) {
@@ -143,9 +143,9 @@ test('TLS data that the OS has accepted does not count as queued, so PSYNC can f
     gone: () => {},
   };
   const keepAlive = new KeepAlive(() => 0);
-  const entrance = { reception, arrivals: new Arrivals(reception.shared), keepAlive, unixPath: '' };
+  const context = { handlers, arrivals: new Arrivals(handlers.shared), keepAlive, unixPath: '' };
   const credentials = { cert: readFileSync(file('node.crt')), key: readFileSync(file('node.key')) };
-  const server = createServer(credentials, (socket) => admit(socket, entrance));
+  const server = createServer(credentials, (socket) => admit(socket, context));
   await once(server.listen(0, '127.0.0.1'), 'listening');
   expect(await send((server.address() as AddressInfo).port, 'PING\r\n')).toBe('+OK\r\n');
   expect(waiting).toEqual([0]);

@@ -2,7 +2,6 @@
  * Locks a file until the process exits. It uses flock(), as redis-server does for nodes.conf, so the two servers
  * respect each other's locks.
  *
- *
  *    macOS, BSD   open() with O_EXLOCK
  *    Linux        the `flock` program locks an inherited descriptor; the lock lasts while this process keeps it open
  *    Windows      a separate lock file, opened without sharing and deleted on close

@@ -1,7 +1,6 @@
 /**
  * Checks whether an allocation fits within the address-space limit (`ulimit -v`).
  *
- *
  *   limit   │ in use │ available │ reserved for V8 │
  *
  * Simply trying is unsafe: after a failed allocation V8 collects garbage, which needs memory too, and aborts if there

@@ -1,7 +1,6 @@
 /**
  * Forces a garbage collection to release unused buffers, even on an idle server.
  *
- *
  *   every second:  garbage = all array buffers − arena − client buffers;  over the threshold twice in a row ▸ collect
  *                  still over: retry after 4 s, 8 s, … 60 s, since the memory may be in use but unaccounted
  *

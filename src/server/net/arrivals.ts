@@ -1,7 +1,6 @@
 /**
  * Speeds up connection bursts by deferring requests until all pending connections are accepted.
  *
- *
  *   libuv accepts ONE connection per event-loop iteration and serves all requests before the next:
  *   1    accept A, serve A          │ here:  1    accept A
  *   2    accept B, serve A B        │        2    accept B, buffer A's request

@@ -1,7 +1,6 @@
 /**
  * Client connections that use libuv handles directly and create a net.Socket only when they need one.
  *
- *
  *   accept ──▶ libuv handle ──▶ reads into the shared buffer
  *                           ◀── a slice of the output buffer
  *                                  └ partial write ──▶ libuv queues the rest, and a net.Socket queues later writes

@@ -1,7 +1,6 @@
 /**
  * Manages the plaintext and TLS client listeners, including changes at run time.
  *
- *
  *   CONFIG SET port 7001 ──▶ open the new port ──▶ close the old one         connections stay open
  *                                  └─ failure ──▶ error reply, nothing changes
  *   CONFIG SET bind ::1  ──▶ close the old addresses to free the port ──▶ open the new ones

@@ -1,7 +1,6 @@
 /**
  * The base class of client connections.
  *
- *
  *   ClientConnection ─┬─ bare-sockets.ts    a bare libuv handle, for a server in its own process
  *                     └─ sockets.ts         a net.Socket, for TLS, embedded servers and as the fallback
  *

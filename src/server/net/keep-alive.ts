@@ -2,7 +2,6 @@
  * Implements `tcp-keepalive` as Redis does: after that many idle seconds, three probes are sent a third of that time
  * apart, and the connection closes if none is acknowledged. Shorter network outages do not close it.
  *
- *
  *   idle seconds         300        400        500        600
  *   Redis, newer Node    ?          ?          ?          close
  *   Node 20 and 22       ??????????close                          fixed at ten probes, one second apart

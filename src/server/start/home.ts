@@ -1,7 +1,6 @@
 /**
  * Makes a `sextet up` node run in the directory of its redis.conf, wherever it is started from.
  *
- *
  *     ~$ sextet-server sextet-data/node-1/redis.conf      starts node-1 with its nodes.conf and its data
  *
  * A generated file has no `dir`, so that its directory can be moved, and is recognised by its first line. With any

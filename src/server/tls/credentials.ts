@@ -1,7 +1,6 @@
 /**
  * Loads and validates the certificates, keys, CAs and ciphers of the `tls-…` directives.
  *
- *
  *   tls-cert-file     /etc/redis/node.crt ─▶ read ─▶ OpenSSL accepts it ─▶ Credentials
  *   tls-key-file      /etc/redis/node.key ─▶ read ─▶ OpenSSL rejects it ─▶ a log line that names the file
  *
@@ -222,7 +221,6 @@ function readDhParameters(file: string): Buffer {
 
 /**
  * Returns true if the prime has fewer than 2,048 bits, judging by the DER headers of the sequence and the prime:
- *
  *
  *    30 82 .. ..   02 82 .. ..   00 …        lengths from 256 take two bytes; the zero is the sign byte
  */

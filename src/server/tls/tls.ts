@@ -1,7 +1,6 @@
 /**
  * A server's TLS state: its current credentials, inbound handshakes and outbound connections.
  *
- *
  *   CONFIG SET tls-cert-file new.crt ─▶ configure() ─▶ validated ─▶ used for new connections;
  *                                                                   existing connections are unaffected
  *

@@ -1,7 +1,6 @@
 /**
  * The data collected from one server. The rules read nothing else, so they can also run on captured output.
  *
- *
  *    INFO ───────────┐
  *    CLUSTER INFO ───┤
  *    CLUSTER NODES ──┼──▶ ServerReport ──▶ rules ──▶ findings

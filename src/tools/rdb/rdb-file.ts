@@ -1,7 +1,6 @@
 /**
  * Reads an RDB file in chunks and passes each key to a listener.
  *
- *
  *   const file = new RdbFile(path, { key: (key) => …, note: (offset, text) => … });
  *   while (await file.step());           reads 1 MiB per step and decompresses gzip
  *   file.damage                          the first error and its offset, or null

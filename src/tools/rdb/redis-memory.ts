@@ -1,7 +1,6 @@
 /**
  * Computes a key's MEMORY USAGE … SAMPLES 0 as reported by 64-bit redis-server 7.0 with jemalloc.
  *
- *
  *   dict entry + key + object │ string: embedded in the object up to 44 bytes, otherwise a separate allocation
  *                             │ listpack, intset: one allocation     list: a header, and nodes with a listpack each
  *                             │ set, hash: a dict, and an entry and strings per member

@@ -3,7 +3,6 @@
  *
  * A second launcher asks the first to restart any stopped nodes:
  *
- *
  *    second            first
  *      │ connects ──────▶ │ {"pid":4711}
  *      │                  │ waits until its cluster is up, then restarts stopped nodes

@@ -1,7 +1,6 @@
 /**
  * Asks the remaining nodes what happens to the slots of a node that has exited.
  *
- *
  *    replica ────────────────────▶ no change
  *    primary with a replica ─────▶ wait for the election ─▶ the new owner
  *    primary without a replica ──▶ the slots are not served

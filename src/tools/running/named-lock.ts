@@ -1,7 +1,6 @@
 /**
  * Machine-wide named locks. The OS releases a lock when its holder exits or is killed, so locks never go stale.
  *
- *
  *    Linux      an abstract socket, scoped to the network namespace as ports are
  *    Windows    a named pipe
  *    macOS      a socket file per user; it survives a kill, so a lock file next to it decides ownership

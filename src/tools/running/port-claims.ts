@@ -1,7 +1,6 @@
 /**
  * Reserves ports for a launcher's nodes, from before they listen until the launcher exits.
  *
- *
  *    lock each port's name ─▶ check that the ports are free ─▶ start the nodes
  *
  * Without the locks, two concurrent launchers could both find the same port free.

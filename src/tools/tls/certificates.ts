@@ -1,7 +1,6 @@
 /**
  * Generates a local CA and the certificates that it signs.
  *
- *
  *   Certificate   SEQUENCE ┬ tbsCertificate: version, serial number, issuer, validity, subject, public key, extensions
  *                          ├ signature algorithm: ECDSA with SHA-256
  *                          └ signature

@@ -1,7 +1,6 @@
 /**
  * Generates the certificates for `sextet up --tls` in the data directory.
  *
- *
  *    sextet-data/tls/   ca.crt               the CA certificate for clients
  *                       node.crt, node.key   shared by all nodes, also to authenticate each other
  *

@@ -16,7 +16,7 @@ export class KeyEvents {
   private isConnecting = false;
   private isWanted = false;
 
-  /** `enter` resolves to an authenticated connection. Any other value means failure. */
+  /** `connect` resolves to an authenticated connection. Any other value means failure. */
   constructor(private readonly connect: () => Promise<unknown>) {}
 
   /** Returns the events since the last call, such as `set user:1`, and subscribes if necessary. */

@@ -1,7 +1,6 @@
 /**
  * Polls one node over a persistent connection with three cheap commands, reconnecting when needed.
  *
- *
  *   CLUSTER NODES ─┐
  *   CLUSTER INFO ──┼──▶ told       timeout ──▶ silent       unreachable ──▶ gone       access denied ──▶ locked
  *   INFO ──────────┘

@@ -1,7 +1,6 @@
 /**
  * Connects the lab to a live cluster: polls the nodes while there are listeners, and performs the user's actions.
  *
- *
  *   seed node ──▶ discovered nodes ──▶ poll each once a second ──▶ a snapshot, and marks for the changes
  *
  * A poll is three commands, plus CLUSTER EXPLAIN if a node sees a problem. The rate rises to four polls a second while
