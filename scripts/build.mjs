@@ -143,9 +143,9 @@ function writeAtomically(path, write) {
 async function buildLua(esbuild) {
   const entryPoints = [join(ROOT, 'src/scripting/wasm/lua-code.ts')];
   const { outputFiles } = await esbuild.build({ entryPoints, bundle: true, write: false, format: 'esm' });
-  const { asInRedis } = await import(`data:text/javascript,${encodeURIComponent(outputFiles[0].text)}`);
+  const { patchLua } = await import(`data:text/javascript,${encodeURIComponent(outputFiles[0].text)}`);
   const wasm = fileURLToPath(import.meta.resolve('wasmoon-lua5.1/dist/liblua5.1.wasm'));
-  writeAtomically(join(DIST, 'lua51.wasm'), (tempPath) => writeFileSync(tempPath, asInRedis(readFileSync(wasm))));
+  writeAtomically(join(DIST, 'lua51.wasm'), (tempPath) => writeFileSync(tempPath, patchLua(readFileSync(wasm))));
 }
 
 async function buildAll(esbuild) {
