@@ -18,7 +18,7 @@
 import { parseArgs } from 'node:util';
 import { Missing, needPrograms } from '../scripts/apt.mjs';
 import { startServer, stopAll } from '../test/support/launcher.mjs';
-import { Verdicts } from './bars.mjs';
+import { Verdicts } from './thresholds.mjs';
 import { measureCluster } from './cluster.mjs';
 import { measureEmbedded } from './embedded/embedded.mjs';
 import { measureAof, measureFresh, measureSingle, measureTls, measureVisits } from './latency/pairs.mjs';

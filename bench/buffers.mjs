@@ -16,7 +16,7 @@ import { fixed, thousands } from './numbers.mjs';
 
 const MIB = 1024 * 1024;
 const VALUE = Buffer.alloc(512 * MIB, 'v');
-const DEAF = 100;
+const STALLED_CLIENTS = 100;
 const SETTLE_MS = 7_000;
 
 /** Returns the ms until the reply has arrived. The reply is discarded, because it can be gigabytes. */
@@ -50,14 +50,14 @@ async function measure(kind) {
   await sleep(SETTLE_MS);
   row('after', SETTLE_MS, pid);
   await client.call('SET', 'k', 'v'.repeat(10_000));
-  const deaf = Array.from({ length: DEAF }, () => new Client(port).socket.pause());
-  for (const socket of deaf) socket.write('GET k\r\n'.repeat(1000));
+  const stalled = Array.from({ length: STALLED_CLIENTS }, () => new Client(port).socket.pause());
+  for (const socket of stalled) socket.write('GET k\r\n'.repeat(1000));
   await sleep(3_000);
-  row(`${DEAF} stalled clients, 10 MB each`, 3_000, pid);
+  row(`${STALLED_CLIENTS} stalled clients, 10 MB each`, 3_000, pid);
   let slowest = 0;
   for (let i = 0; i < 1000; i++) slowest = Math.max(slowest, await time(client, 'PING'));
   row('slowest of 1,000 PINGs meanwhile', slowest, pid);
-  for (const socket of deaf) socket.destroy();
+  for (const socket of stalled) socket.destroy();
   await sleep(SETTLE_MS);
   row('after', SETTLE_MS, pid);
   client.close();

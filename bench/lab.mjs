@@ -11,14 +11,14 @@ import { gzipSync } from 'node:zlib';
 import { chromium } from 'playwright-core';
 import { fixed, median, sum } from './numbers.mjs';
 
-const FOLDER = join(import.meta.dirname, '..', 'dist', 'lab');
+const DIR = join(import.meta.dirname, '..', 'dist', 'lab');
 const TYPES = { '.html': 'text/html', '.js': 'text/javascript', '.css': 'text/css', '.wasm': 'application/wasm' };
 const NINE = 'v1/seed=1/primaries=3/replicasEach=2/clients=3';
 const VISITS = 5;
 const PLAY_MS = 10_000;
 
-const names = readdirSync(FOLDER, { recursive: true }).filter((name) => extname(name) in TYPES);
-const files = new Map(names.map((name) => [`/class/${name}`, gzipSync(readFileSync(join(FOLDER, name)))]));
+const names = readdirSync(DIR, { recursive: true }).filter((name) => extname(name) in TYPES);
+const files = new Map(names.map((name) => [`/class/${name}`, gzipSync(readFileSync(join(DIR, name)))]));
 const server = createServer(({ url }, response) => {
   if (!files.has(url)) return response.writeHead(404).end();
   response.writeHead(200, { 'Content-Type': TYPES[extname(url)], 'Content-Encoding': 'gzip' }).end(files.get(url));
@@ -38,7 +38,7 @@ async function visit() {
   return { page, firstMs: await shown.jsonValue() };
 }
 
-async function tellFirstPicture() {
+async function reportFirstRender() {
   const times = [];
   while (times.length < VISITS) {
     const { page, firstMs } = await visit();
@@ -58,7 +58,7 @@ async function watchFrames(forMs) {
   return { rate: ((times.length - 1) * 1000) / realMs, pace: (moment() - from) / realMs };
 }
 
-async function tellFrames(page, keys) {
+async function reportFrames(page, keys) {
   for (const key of keys) await page.keyboard.press(key);
   const { rate, pace } = await page.evaluate(watchFrames, PLAY_MS);
   console.log(
@@ -67,7 +67,7 @@ async function tellFrames(page, keys) {
 }
 
 /** The largest renderer process is the tab with its worker. Shared file mappings are not counted. */
-async function tellMemory(when) {
+async function reportMemory(when) {
   const session = await browser.newBrowserCDPSession();
   const { processInfo } = await session.send('SystemInfo.getProcessInfo');
   const sizes = processInfo
@@ -79,16 +79,16 @@ async function tellMemory(when) {
 try {
   console.log(`Chromium ${browser.version()}`);
   console.log(`size: ${Math.round(sum([...files.values()].map(({ length }) => length)) / 1024)} KB gzipped`);
-  await tellFirstPicture();
+  await reportFirstRender();
   const { page } = await visit();
-  await tellMemory('at the first render');
-  for (const keys of [' ', '+++', '+++']) await tellFrames(page, keys);
+  await reportMemory('at the first render');
+  for (const keys of [' ', '+++', '+++']) await reportFrames(page, keys);
   await page
     .getByRole('timer')
     .getByText(/^\d\d:/)
     .waitFor();
-  await tellMemory('after ten simulated minutes');
-  await tellFrames(page, '---');
+  await reportMemory('after ten simulated minutes');
+  await reportFrames(page, '---');
 } finally {
   await browser.close();
   server.close();

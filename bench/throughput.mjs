@@ -32,11 +32,11 @@ const RUN_LIMIT_MS = 300_000;
  * @param {{ ours: object, real: object, depths: number[], tests: string[], rounds: number, scale: number,
  *   calls?: Record<string, Call>, prepare?: Buffer[], bars?: string }} plan `prepare` creates the keys, and `bars` is
  *   the prefix of the threshold names.
- * @param {import('./bars.mjs').Verdicts} verdicts
+ * @param {import('./thresholds.mjs').Verdicts} verdicts
  */
 export async function measureThroughput(plan, verdicts) {
   for (const server of [plan.ours, plan.real]) {
-    await tell(server, plan.prepare);
+    await sendAll(server, plan.prepare);
     for (const test of plan.tests) await runTest(server, test, 16, plan); // warms up the JIT compiler
   }
   const result = {};
@@ -52,7 +52,7 @@ async function runRounds(plan, depth) {
   const { ours, real, tests, rounds, prepare = [] } = plan;
   const samples = new Map(tests.map((test) => [test, []]));
   for (let round = 0; round < rounds; round++) {
-    for (const server of [ours, real]) await tell(server, ['FLUSHALL\r\n', ...prepare]);
+    for (const server of [ours, real]) await sendAll(server, ['FLUSHALL\r\n', ...prepare]);
     for (const test of tests) {
       const sample = {};
       for (const server of round % 2 === 0 ? [ours, real] : [real, ours]) {
@@ -87,7 +87,7 @@ function summarize(test, taken) {
 async function runTest(server, test, depth, { scale, calls }) {
   const { words: call = ['-t', test.toLowerCase()], share = SLOWER[test] ?? 1, before: first } = calls?.[test] ?? {};
   const requests = Math.max(2000, Math.round((REQUESTS[depth] ?? 400_000) * share * scale));
-  await tell(server, first);
+  await sendAll(server, first);
   return runBenchmark(server, requests, ['-P', depth, ...call]);
 }
 
@@ -107,7 +107,7 @@ export async function runBenchmark(server, requests, call) {
 }
 
 /** Sends setup requests one by one. Throws on an error reply, which would invalidate the measurement. */
-async function tell({ port }, requests = []) {
+async function sendAll({ port }, requests = []) {
   const client = await Client.connect(port);
   for (const request of requests) {
     client.write(request);

@@ -57,7 +57,7 @@ export const PARTS = [
     ci: [2, 15, '--cases 40', '--cases 20 --cluster'],
     long: ['--cases 2000', '--cases 1000 --cluster'],
   }),
-  part('diff-stories', 'random sessions of several clients', js('differential/stories.mjs'), {
+  part('diff-stories', 'random sessions of several clients', js('differential/scenarios.mjs'), {
     ci: [2, 15, '--cases 100'],
   }),
   part('diff-scripts', 'random Lua scripts', js('differential/scripts.mjs'), {
@@ -73,7 +73,7 @@ export const PARTS = [
   }),
   part('diff-protocol', 'random and malformed RESP streams', js('streams.mjs'), { ci: [2, 10, '--count 200'] }),
 
-  part('rdb-round-trip', 'RDB files to redis-server and back', ts('rdb/prove.ts'), { ci: [2, 10, '1'] }),
+  part('rdb-round-trip', 'RDB files to redis-server and back', ts('rdb/round-trip.ts'), { ci: [2, 10, '1'] }),
   part('rdb-libraries', 'function libraries in RDB files', ts('rdb/libraries.ts'), { ci: [2, 5, ''] }),
   part('rdb-restore', 'forged RESTORE payloads: which server accepts which', ts('rdb/differential.ts'), {
     ci: [2, 5, '1000'],
@@ -84,7 +84,7 @@ export const PARTS = [
   }),
   part('rdb-memory', 'the estimates of `sextet rdb` against MEMORY USAGE', ts('rdb/memory.ts'), { ci: [2, 10, ''] }),
 
-  part('aof-round-trip', 'append-only files to redis-server and back', ts('aof/prove.ts'), { ci: [2, 10, '1'] }),
+  part('aof-round-trip', 'append-only files to redis-server and back', ts('aof/round-trip.ts'), { ci: [2, 10, '1'] }),
   part('aof-both-ways', 'the same between processes, with redis-check-aof', ts('aof/both-ways.mjs'), {
     ci: [2, 10, '1'],
   }),

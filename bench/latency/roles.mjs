@@ -13,7 +13,7 @@ import { whenWarm, withPair } from './pairs.mjs';
 
 const LONG_SETS = [4000, '-d', 100_000, '-r', 1000, '-t', 'set'];
 
-function untilSaid({ port }, request, text) {
+function untilReply({ port }, request, text) {
   const reply = () => callOnce(port, ...request.split(' ')).catch(String);
   return until(async () => (await reply()).includes(text), { describe: reply });
 }
@@ -22,12 +22,12 @@ async function startPrimary(start, kind) {
   const nodes = [];
   while (nodes.length < 3) nodes.push(await start(kind, { 'cluster-enabled': 'yes', 'repl-diskless-sync-delay': 0 }));
   const [primary, replica, third] = nodes;
-  await untilSaid(primary, 'CLUSTER ADDSLOTSRANGE 0 16383', 'OK');
-  for (const node of [replica, third]) await untilSaid(primary, `CLUSTER MEET 127.0.0.1 ${node.port}`, 'OK');
+  await untilReply(primary, 'CLUSTER ADDSLOTSRANGE 0 16383', 'OK');
+  for (const node of [replica, third]) await untilReply(primary, `CLUSTER MEET 127.0.0.1 ${node.port}`, 'OK');
   const id = await callOnce(primary.port, 'CLUSTER', 'MYID');
-  await untilSaid(replica, `CLUSTER REPLICATE ${id}`, 'OK');
-  await untilSaid(replica, 'INFO replication', 'master_link_status:up');
-  for (const node of nodes) await untilSaid(node, 'CLUSTER INFO', 'cluster_state:ok');
+  await untilReply(replica, `CLUSTER REPLICATE ${id}`, 'OK');
+  await untilReply(replica, 'INFO replication', 'master_link_status:up');
+  for (const node of nodes) await untilReply(node, 'CLUSTER INFO', 'cluster_state:ok');
   return { ...primary, stop: () => Promise.all(nodes.map((node) => node.stop())) };
 }
 

@@ -7,7 +7,7 @@ import { spawn } from 'node:child_process';
 import { Missing } from '../../scripts/apt.mjs';
 
 /** The time allowed for remaining output after the exit. A server that left the group could hold the pipe forever. */
-const LAST_WORDS_MS = 2_000;
+const DRAIN_MS = 2_000;
 
 const groups = new Set();
 
@@ -21,10 +21,10 @@ export function runGroup(program, args, { cwd, env = process.env, limitMs, hear 
   return new Promise((resolve) => {
     const child = spawn(program, args, { cwd, env, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
     groups.add(child.pid);
-    const said = [];
+    const chunks = [];
     for (const stream of [child.stdout, child.stderr])
       stream.on('data', (chunk) => {
-        said.push(chunk);
+        chunks.push(chunk);
         hear(chunk);
       });
     let timedOut = false;
@@ -37,11 +37,11 @@ export function runGroup(program, args, { cwd, env = process.env, limitMs, hear 
       const hangUp = () => {
         for (const stream of [child.stdout, child.stderr]) stream.destroy();
       };
-      setTimeout(hangUp, LAST_WORDS_MS).unref();
+      setTimeout(hangUp, DRAIN_MS).unref();
     });
     child.once('close', () => {
       clearTimeout(timer);
-      const text = Buffer.concat(said).toString('utf8');
+      const text = Buffer.concat(chunks).toString('utf8');
       resolve({ text, timedOut, seconds: (performance.now() - begunAt) / 1000 });
     });
   });

@@ -13,9 +13,9 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Missing, needPrograms } from '../../scripts/apt.mjs';
 import { endRuns, finish, runGroup } from './harness.mjs';
-import { layServer, WRAPPERS } from './product.mjs';
-import { countNames, describeProblems, grown, readList, readReasons, runWithRetries, writeList } from './ratchet.mjs';
-import { getSuite, layDesk } from './suite.mjs';
+import { installWrapper, WRAPPERS } from './server-wrapper.mjs';
+import { countNames, describeProblems, grown, readList, readReasons, runWithRetries, writeList } from './baseline.mjs';
+import { getSuite, makeWorkDir } from './suite.mjs';
 import { readInstances } from './unit.mjs';
 
 const HERE = import.meta.dirname;
@@ -38,13 +38,13 @@ const isDrawn = (unit, name) => unit === 'cluster/03-failover-loop' && name.incl
 
 /** Prepares a work directory in which `tests/cluster` consists of symlinks and its own `tmp`. */
 function layInstances(tests, number, kind) {
-  const desk = layDesk(tests, number);
+  const desk = makeWorkDir(tests, number);
   const cluster = join(desk, 'tests/cluster');
   rmSync(cluster, { force: true });
   mkdirSync(join(cluster, 'tmp'), { recursive: true });
   for (const name of readdirSync(join(tests, 'cluster')))
     if (name !== 'tmp') symlinkSync(join(tests, 'cluster', name), join(cluster, name));
-  layServer(desk, kind);
+  installWrapper(desk, kind);
   return desk;
 }
 

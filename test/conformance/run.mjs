@@ -2,7 +2,7 @@
  * `npm run conformance`: runs the official test suite of Redis 7.0.15 against sextet and checks the baselines.
  *
  * By default the suite runs in its external mode, with a new server for each unit. The run fails if a test fails or is
- * missing without a listed reason; ratchet.mjs describes the lists. A full run in external mode also runs
+ * missing without a listed reason; baseline.mjs describes the lists. A full run in external mode also runs
  * cluster/run.mjs. The last line is `N passed, N failed`.
  *
  *    --unit a,b          only these units             --except a,b         all units but these
@@ -29,7 +29,7 @@ import { callOnce } from '../support/client.mjs';
 import { startServer, stopAll } from '../support/launcher.mjs';
 import { until } from '../support/until.mjs';
 import { endRuns, finish } from './harness.mjs';
-import { layCertificates, layServer } from './product.mjs';
+import { generateCertificates, installWrapper } from './server-wrapper.mjs';
 import {
   countNames,
   describeProblems,
@@ -40,8 +40,8 @@ import {
   runWithRetries,
   unitOf,
   writeList,
-} from './ratchet.mjs';
-import { getSuite, layDesk, unitsOf } from './suite.mjs';
+} from './baseline.mjs';
+import { getSuite, makeWorkDir, unitsOf } from './suite.mjs';
 import { printCauses, printFailures, printTable } from './table.mjs';
 import { runUnit } from './unit.mjs';
 
@@ -165,9 +165,9 @@ async function runAll(units, skips, lists, tests) {
   );
   await Promise.all(
     desks.map(async (number) => {
-      const desk = layDesk(tests, number);
-      if (options.spawned) layServer(desk, isOurs ? 'ours' : 'real');
-      if (options.tls) layCertificates(desk, tests);
+      const desk = makeWorkDir(tests, number);
+      if (options.spawned) installWrapper(desk, isOurs ? 'ours' : 'real');
+      if (options.tls) generateCertificates(desk, tests);
       for (let unit = waiting.shift(); unit !== undefined; unit = waiting.shift()) {
         const result = await runWithRetries(lists, () => runFresh(unit, desk, number, skips));
         results.set(unit, result);
@@ -188,7 +188,7 @@ async function runInstances() {
   let [passed, failed] = [0, 0];
   for (const server of ['ours', 'alternate']) {
     const words = [join(HERE, 'instances.mjs'), '--server', server, ...(options.update ? ['--update'] : [])];
-    const result = await proveBy([...words, ...(options.unit ? ['--unit', options.unit] : [])], INSTANCES_LIMIT_MS);
+    const result = await runChild([...words, ...(options.unit ? ['--unit', options.unit] : [])], INSTANCES_LIMIT_MS);
     passed += result.passed;
     failed += result.failed;
   }
@@ -224,7 +224,7 @@ async function main() {
   if (!options.tls) reportNewNames(results, baseline, isOurs ? reasons : []);
 
   const isFullRun = isOurs && !options.unit && !options.except && !options.json && mode === '';
-  const clusters = isFullRun ? await proveClusters() : { passed: 0, failed: 0 };
+  const clusters = isFullRun ? await checkClusters() : { passed: 0, failed: 0 };
   const passed = results.reduce((sum, result) => sum + result.passed.length, clusters.passed);
   const failed = results.reduce((sum, result) => sum + result.problems.length, clusters.failed);
   console.log(`${passed} passed, ${failed} failed`);
@@ -256,11 +256,11 @@ function reportNewNames(results, baseline, reasons) {
 }
 
 /** Runs cluster/run.mjs in a child process. A missing summary line counts as one failure. */
-function proveClusters() {
-  return proveBy([join(HERE, 'cluster/run.mjs')], CLUSTERS_LIMIT_MS);
+function checkClusters() {
+  return runChild([join(HERE, 'cluster/run.mjs')], CLUSTERS_LIMIT_MS);
 }
 
-async function proveBy(words, limitMs) {
+async function runChild(words, limitMs) {
   if (isOver) return { passed: 0, failed: 1 };
   const child = spawn(process.execPath, words, { stdio: ['ignore', 'pipe', 'inherit'] });
   const timer = setTimeout(() => child.kill('SIGTERM'), limitMs);

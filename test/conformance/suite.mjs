@@ -98,7 +98,7 @@ export function unitsOf(tests) {
 }
 
 /** Recreates work directory `number` and returns its path. */
-export function layDesk(tests, number) {
+export function makeWorkDir(tests, number) {
   const desk = join(SUITE, `desk-${number}`);
   rmSync(desk, { recursive: true, force: true });
   mkdirSync(join(desk, 'tests/tmp'), { recursive: true });

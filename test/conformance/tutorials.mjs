@@ -11,13 +11,13 @@
  * skipped steps. The tutorials run concurrently, because they mostly wait for node timeouts. `--only guide` selects
  * one, and `--server real` runs them against Redis.
  */
-import { runSideBySide } from './proofs.mjs';
-import { clearDesks } from './tutorials/desk.mjs';
-import { proveGuide } from './tutorials/guide.mjs';
-import { provePasswords } from './tutorials/passwords.mjs';
-import { provePitfalls } from './tutorials/pitfalls.mjs';
-import { proveScaling } from './tutorials/scaling.mjs';
-import { proveTerminals } from './tutorials/terminals.mjs';
+import { runSideBySide } from './suites.mjs';
+import { stopWorkspaces } from './tutorials/workspace.mjs';
+import { checkGuide } from './tutorials/guide.mjs';
+import { checkPasswords } from './tutorials/passwords.mjs';
+import { checkPitfalls } from './tutorials/pitfalls.mjs';
+import { checkScaling } from './tutorials/scaling.mjs';
+import { checkTerminals } from './tutorials/terminals.mjs';
 
 // biome-ignore format: a table
 const NOT_FOLLOWED = [
@@ -38,12 +38,12 @@ const NOT_FOLLOWED = [
 console.log('Not followed:');
 for (const [text, step, why] of NOT_FOLLOWED) console.log(`  ${text.padEnd(10)} ${step.padEnd(46)} ${why}`);
 
-const PROOFS = {
-  scaling: proveScaling,
-  passwords: provePasswords,
-  terminals: proveTerminals,
-  guide: proveGuide,
-  pitfalls: provePitfalls,
+const SUITES = {
+  scaling: checkScaling,
+  passwords: checkPasswords,
+  terminals: checkTerminals,
+  guide: checkGuide,
+  pitfalls: checkPitfalls,
 };
 
-await runSideBySide('tutorials', ['redis-cli', 'redis-server', 'bash', 'ps'], PROOFS, clearDesks);
+await runSideBySide('tutorials', ['redis-cli', 'redis-server', 'bash', 'ps'], SUITES, stopWorkspaces);

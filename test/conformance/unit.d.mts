@@ -1,6 +1,6 @@
 /** Types of unit.mjs for the tests that are written in TypeScript. */
 
-export interface Heard {
+export interface SuiteOutput {
   passed: string[];
   failed: { name: string; why: string }[];
   skipped: string[];
@@ -8,5 +8,5 @@ export interface Heard {
   ending: string;
   last: string;
 }
-export function readOutput(text: string): Heard;
-export function readInstances(text: string): Pick<Heard, 'passed' | 'failed'>;
+export function readOutput(text: string): SuiteOutput;
+export function readInstances(text: string): Pick<SuiteOutput, 'passed' | 'failed'>;

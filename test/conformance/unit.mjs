@@ -24,36 +24,37 @@ export async function runUnit({ desk, unit, port, basePort, limitMs, skip, flags
   for (const name of skip) args.push('--skiptest', name);
   const env = { ...process.env, TERM: 'dumb', LC_ALL: 'C.UTF-8' };
   const { text, timedOut, seconds } = await runGroup('tclsh', args, { cwd: desk, env, limitMs });
-  const heard = readOutput(text);
-  if (timedOut) heard.ending = `stopped after ${Math.round(limitMs / 1000)} s, last test: ${heard.last}`;
-  return { ...heard, seconds };
+  const parsed = readOutput(text);
+  if (timedOut) parsed.ending = `stopped after ${Math.round(limitMs / 1000)} s, last test: ${parsed.last}`;
+  return { ...parsed, seconds };
 }
 
 /** Parses the harness output into lists of test names. */
 export function readOutput(text) {
-  const heard = { passed: [], failed: [], skipped: [], ignored: [], ending: '', last: 'none' };
+  const parsed = { passed: [], failed: [], skipped: [], ignored: [], ending: '', last: 'none' };
   let failure = null;
-  let isWhole = false;
+  let isComplete = false;
   for (const line of text.split('\n')) {
     const mark = /^\[(ok|err|skip|ignore|exception|TIMEOUT)\]: (.*)$/.exec(line);
-    if (line.includes('The End')) isWhole = true;
+    if (line.includes('The End')) isComplete = true;
     if (line.startsWith('*** [err]')) break; // the summary repeats the failures
     if (!mark) {
-      if (/^\[[0-9a-z/ ]+\]:/i.test(line) || isWhole) failure = null;
+      if (/^\[[0-9a-z/ ]+\]:/i.test(line) || isComplete) failure = null;
       if (failure) failure.why += `${line}\n`;
       continue;
     }
     failure = null;
     const [, kind, rest] = mark;
-    if (kind === 'ok') heard.passed.push((heard.last = rest.replace(/ \(\d+ ms\)$/, '')));
-    else if (kind === 'skip') heard.skipped.push(rest);
-    else if (kind === 'ignore') heard.ignored.push(rest);
-    else if (kind === 'err') heard.failed.push((failure = { name: rest.replace(/ in tests\/\S+\.tcl$/, ''), why: '' }));
-    else heard.ending = failure ? heard.ending : (heard.ending = `${kind}: ${rest}`);
-    if (kind === 'err') heard.last = failure.name;
+    if (kind === 'ok') parsed.passed.push((parsed.last = rest.replace(/ \(\d+ ms\)$/, '')));
+    else if (kind === 'skip') parsed.skipped.push(rest);
+    else if (kind === 'ignore') parsed.ignored.push(rest);
+    else if (kind === 'err')
+      parsed.failed.push((failure = { name: rest.replace(/ in tests\/\S+\.tcl$/, ''), why: '' }));
+    else parsed.ending = failure ? parsed.ending : (parsed.ending = `${kind}: ${rest}`);
+    if (kind === 'err') parsed.last = failure.name;
   }
-  if (!isWhole && heard.ending === '') heard.ending = 'ended without a word';
-  return heard;
+  if (!isComplete && parsed.ending === '') parsed.ending = 'ended without a word';
+  return parsed;
 }
 
 /**

@@ -13,7 +13,7 @@ import {
   reasonFor,
   runWithRetries,
   writeList,
-} from '../conformance/ratchet.mjs';
+} from '../conformance/baseline.mjs';
 import { readInstances, readOutput } from '../conformance/unit.mjs';
 
 const SUITE_OUTPUT = `Starting test server at port 21079
@@ -165,7 +165,7 @@ describe('the checked-in lists', () => {
 });
 
 describe('list files', () => {
-  const dir = mkdtempSync(join(tmpdir(), 'sextet-ratchet-'));
+  const dir = mkdtempSync(join(tmpdir(), 'sextet-baseline-'));
   afterAll(() => rmSync(dir, { recursive: true }));
   const path = join(dir, 'list.txt');
 

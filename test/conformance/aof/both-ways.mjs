@@ -24,17 +24,17 @@ const firstSeed = Number(process.argv[3] ?? 1);
 const AT_ONCE = 200;
 const KEYS = 150;
 
-async function open(kind, folder, config) {
+async function open(kind, dir, config) {
   const server = await startServer({
     kind,
-    dir: folder,
+    dir,
     config: { appendonly: 'yes', 'enable-debug-command': 'yes', ...config },
   });
   return { server, client: await server.connect() };
 }
 
-async function fill(client, chance) {
-  const commands = randomCommands(chance, KEYS, Date.now());
+async function fill(client, random) {
+  const commands = randomCommands(random, KEYS, Date.now());
   const middle = Math.floor(commands.length / 2);
   for (let i = 0; i < commands.length; i += AT_ONCE) {
     if (i <= middle && middle < i + AT_ONCE) await client.call('BGREWRITEAOF');
@@ -57,34 +57,34 @@ async function end({ server, client }, how) {
 
 /** Returns a description of the failure, or '' on success. */
 async function oneWay(from, to, seed) {
-  const chance = seeded(seed);
-  const folder = mkdtempSync(join(tmpdir(), 'aof-ways-'));
+  const random = seeded(seed);
+  const dir = mkdtempSync(join(tmpdir(), 'aof-ways-'));
   const other = mkdtempSync(join(tmpdir(), 'aof-ways-'));
   try {
     const config = {
-      'aof-use-rdb-preamble': chance() < 0.5 ? 'yes' : 'no',
-      'aof-timestamp-enabled': chance() < 0.5 ? 'yes' : 'no',
+      'aof-use-rdb-preamble': random() < 0.5 ? 'yes' : 'no',
+      'aof-timestamp-enabled': random() < 0.5 ? 'yes' : 'no',
       'rdb-key-save-delay': '200', // lets commands arrive while the base file is written
-      appendfsync: chance() < 0.5 ? 'always' : 'everysec',
+      appendfsync: random() < 0.5 ? 'always' : 'everysec',
     };
-    const writer = await open(from, folder, config);
+    const writer = await open(from, dir, config);
     await writer.client.call('DEBUG', 'SET-ACTIVE-EXPIRE', '0');
-    await fill(writer.client, chance);
+    await fill(writer.client, random);
     // Redis' command rewrite does not always preserve a sorted set exactly, so the reference is what Redis reloads.
     if (from === 'real') await writer.client.call('DEBUG', 'LOADAOF');
     const written = await writer.client.call('DEBUG', 'DIGEST');
-    await end(writer, chance() < 0.5 ? 'kill' : 'shutdown');
-    const manifest = join(folder, 'appendonlydir', 'appendonly.aof.manifest');
+    await end(writer, random() < 0.5 ? 'kill' : 'shutdown');
+    const manifest = join(dir, 'appendonlydir', 'appendonly.aof.manifest');
     const check = spawnSync('redis-check-aof', [manifest], { encoding: 'utf8' });
     if (check.status !== 0) return `redis-check-aof: ${check.stdout}${check.stderr}`;
-    cpSync(join(folder, 'appendonlydir'), join(other, 'appendonlydir'), { recursive: true });
+    cpSync(join(dir, 'appendonlydir'), join(other, 'appendonlydir'), { recursive: true });
     const reader = await open(to, other, {});
     const read = await reader.client.call('DEBUG', 'DIGEST');
     const keys = await reader.client.call('DBSIZE');
     await end(reader, 'shutdown');
     return read === written && keys > 0 ? '' : `${keys} keys, ${written} became ${read}`;
   } finally {
-    for (const each of [folder, other]) rmSync(each, { recursive: true, force: true });
+    for (const each of [dir, other]) rmSync(each, { recursive: true, force: true });
   }
 }
 
@@ -97,11 +97,11 @@ try {
       ['real', 'ours'],
       ['ours', 'ours'],
     ]) {
-      const wrong = await oneWay(from, to, seed);
-      if (wrong === '') passed++;
+      const failure = await oneWay(from, to, seed);
+      if (failure === '') passed++;
       else {
         failed++;
-        console.log(`seed ${seed}, ${from} to ${to}: ${wrong}`);
+        console.log(`seed ${seed}, ${from} to ${to}: ${failure}`);
       }
     }
 } finally {

@@ -15,17 +15,17 @@ import { callOnce, Client } from '../../support/client.mjs';
 import { startServer } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
 import { expect } from '../cluster/checks.mjs';
-import { runProofs } from '../proofs.mjs';
+import { runSuites } from '../suites.mjs';
 
-const NO_ROOM = 'No space left on device';
+const NO_SPACE = 'No space left on device';
 const CLOSED = '(connection closed)';
 const REWRITE_DONE = ['aof_rewrite_in_progress:0', 'aof_rewrite_scheduled:0', 'aof_last_bgrewrite_status:ok'];
 const BIG = 'y'.repeat(20_000);
 
-await runProofs('disk-full', ['mount', 'umount'], {
-  rdb: (checks, kind) => onSmallDisk(checks, kind, { save: '3600 1' }, proveRdb),
-  everysec: (checks, kind) => onSmallDisk(checks, kind, { appendonly: 'yes', appendfsync: 'everysec' }, proveEverysec),
-  always: (checks, kind) => onSmallDisk(checks, kind, { appendonly: 'yes', appendfsync: 'always' }, proveAlways),
+await runSuites('disk-full', ['mount', 'umount'], {
+  rdb: (checks, kind) => onSmallDisk(checks, kind, { save: '3600 1' }, checkRdb),
+  everysec: (checks, kind) => onSmallDisk(checks, kind, { appendonly: 'yes', appendfsync: 'everysec' }, checkEverysec),
+  always: (checks, kind) => onSmallDisk(checks, kind, { appendonly: 'yes', appendfsync: 'always' }, checkAlways),
 });
 
 async function onSmallDisk(checks, kind, config, prove) {
@@ -82,7 +82,7 @@ function filesOf(disk) {
   return new Map(files.map(({ parentPath, name }) => [name, readFileSync(join(parentPath, name), 'latin1')]));
 }
 
-async function proveRdb(checks, { disk, says, untilInfo, fill: fillUp, makeRoom, again }) {
+async function checkRdb(checks, { disk, says, untilInfo, fill: fillUp, makeRoom, again }) {
   await says('SET a 1', '+OK');
   await says('SAVE', '+OK');
   const before = filesOf(disk).get('dump.rdb');
@@ -111,7 +111,7 @@ async function proveRdb(checks, { disk, says, untilInfo, fill: fillUp, makeRoom,
   });
 }
 
-async function proveEverysec(checks, { disk, says, untilInfo, fill: fillUp, makeRoom, again }) {
+async function checkEverysec(checks, { disk, says, untilInfo, fill: fillUp, makeRoom, again }) {
   await says('SET a 1', '+OK');
   await says('BGREWRITEAOF', '+Background');
   await untilInfo(...REWRITE_DONE);
@@ -120,7 +120,7 @@ async function proveEverysec(checks, { disk, says, untilInfo, fill: fillUp, make
   await checks.check('after a failed AOF write, further writes get a MISCONF error', async () => {
     await says(`SET big ${BIG}`, '+OK');
     await untilInfo('aof_last_write_status:err');
-    await says('SET x 1', `-MISCONF Errors writing to the AOF file: ${NO_ROOM}`);
+    await says('SET x 1', `-MISCONF Errors writing to the AOF file: ${NO_SPACE}`);
     await says('GET a', '1');
   });
   await checks.check('BGREWRITEAOF fails and keeps the manifest', async () => {
@@ -141,7 +141,7 @@ async function proveEverysec(checks, { disk, says, untilInfo, fill: fillUp, make
   });
 }
 
-async function proveAlways(checks, { says, fill: fillUp, makeRoom, again }) {
+async function checkAlways(checks, { says, fill: fillUp, makeRoom, again }) {
   await says('SET a 1', '+OK');
   fillUp();
   await checks.check('the server exits instead of acknowledging a write that is not on disk', async () => {

@@ -22,8 +22,8 @@ import { printTotals, wholeNumber } from '../slice.mjs';
 
 const WRITERS = 8;
 const IN_FLIGHT = 4;
-const LEAST_MS = 50;
-const MOST_MS = 1500;
+const MIN_LIFETIME_MS = 50;
+const MAX_LIFETIME_MS = 1500;
 const ALLOWED_LOSS_MS = 2000;
 
 const { values: options } = parseArgs({
@@ -59,7 +59,7 @@ class Writer {
   }
 }
 
-const folder = mkdtempSync(join(tmpdir(), 'sextet-kills-'));
+const dir = mkdtempSync(join(tmpdir(), 'sextet-kills-'));
 const config = {
   appendonly: 'yes',
   appendfsync: options.fsync,
@@ -67,7 +67,7 @@ const config = {
   'auto-aof-rewrite-min-size': '200kb',
   loglevel: 'notice',
 };
-const start = () => startServer({ kind: options.server, dir: folder, config });
+const start = () => startServer({ kind: options.server, dir, config });
 const random = seeded(wholeNumber(options.seed));
 
 /** Starts the server, kills it under load, and reports the lost writes and the age of the oldest one. */
@@ -77,7 +77,7 @@ async function round(number) {
   await operator.tryCall('FLUSHALL');
   const writers = Array.from({ length: WRITERS }, (_, i) => new Writer(server.port, `list:${i}`));
   await until(() => writers.every((writer) => writer.acknowledged > 0));
-  const life = LEAST_MS + random() * (MOST_MS - LEAST_MS);
+  const life = MIN_LIFETIME_MS + random() * (MAX_LIFETIME_MS - MIN_LIFETIME_MS);
   if (number % 2 === 0) setTimeout(() => operator.tryCall('BGREWRITEAOF').catch(() => {}), random() * life);
   await sleep(life); // the seed picks the time of the kill
   const killedAt = performance.now();
@@ -120,7 +120,7 @@ try {
   }
 } finally {
   await stopAll();
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(dir, { recursive: true, force: true });
 }
 const { acknowledged, missing, lossMs, gaps } = total;
 console.log(

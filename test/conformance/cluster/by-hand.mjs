@@ -12,17 +12,17 @@ import { join } from 'node:path';
 import { freePort, serverCommand } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
 import { expect, expectMatch, expectSame } from './checks.mjs';
-import { cli, clusterInfo, clusterNodes, inFolder, run, typeInto } from './nodes.mjs';
+import { cli, clusterInfo, clusterNodes, withTempDir, run, typeInto } from './nodes.mjs';
 
 const NODE_TIMEOUT_MS = 3_000;
 const WAIT_MS = 20_000;
 const RANGES = ['0..5000', '5001..10000', '10001..16383'];
 
-export async function proveByHand(checks, kind) {
+export async function checkManualSetup(checks, kind) {
   checks.heading(`a cluster built by hand: six ${kind} nodes`);
-  await inFolder(async (folder) => {
+  await withTempDir(async (folder) => {
     const nodes = [];
-    for (let i = 0; i < 6; i++) nodes.push(new HandNode(kind, folder, await freePort()));
+    for (let i = 0; i < 6; i++) nodes.push(new DaemonNode(kind, folder, await freePort()));
     try {
       if (!(await startAll(checks, nodes))) return;
       await meet(checks, nodes);
@@ -37,7 +37,7 @@ export async function proveByHand(checks, kind) {
 }
 
 /** A daemonized node, tracked through its pid file and log. */
-class HandNode {
+class DaemonNode {
   id = '';
 
   constructor(kind, folder, port) {

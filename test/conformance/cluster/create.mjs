@@ -5,7 +5,7 @@
  * python3-redis.
  */
 import { until } from '../../support/until.mjs';
-import { cli, clusterNodes, clusterSlots, inFolder, run, startNodes, untilOk } from './nodes.mjs';
+import { cli, clusterNodes, clusterSlots, withTempDir, run, startNodes, untilOk } from './nodes.mjs';
 import { expect, expectMatch, expectSame } from './checks.mjs';
 import { keysOf, needPython, readByCli, throughPython, writeByCli } from './keys.mjs';
 
@@ -13,10 +13,10 @@ const NODE_TIMEOUT_MS = 5_000;
 const AGREE_LIMIT_MS = 20_000;
 const KEYS = 1_000;
 
-export async function proveCreate(checks, kind) {
+export async function checkCreate(checks, kind) {
   checks.heading(`redis-cli --cluster create: six nodes, all ${kind}`);
   needPython();
-  await inFolder(async (folder) => {
+  await withTempDir(async (folder) => {
     const nodes = await startNodes(Array(6).fill(kind), folder, NODE_TIMEOUT_MS);
     try {
       if (!(await checks.check('create covers all slots', () => create(nodes)))) return;

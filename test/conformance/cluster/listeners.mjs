@@ -32,7 +32,7 @@ class Subscriber {
   }
 }
 
-export async function hearEachOther(checks, nodes) {
+export async function checkPubSub(checks, nodes) {
   const listeners = await Promise.all(nodes.map((node) => Subscriber.at(node, 'SUBSCRIBE', 'news')));
   for (const [i, { name, port }] of nodes.entries())
     await checks.check(`a message published on ${name} reaches subscribers on all six nodes`, async () => {
@@ -44,7 +44,7 @@ export async function hearEachOther(checks, nodes) {
 }
 
 /** `giveSlot` moves the channel's slot from `from` to `to`. */
-export async function losesItsListeners(checks, from, to, channel, giveSlot) {
+export async function checkShardUnsubscribe(checks, from, to, channel, giveSlot) {
   await checks.check(`a shard subscriber on ${from.name} is unsubscribed when its slot moves`, async () => {
     const listener = await Subscriber.at(from, 'SSUBSCRIBE', channel);
     expectSame(await cli(from.port, 'spublish', channel, 'm'), '1', 'receivers');

@@ -11,7 +11,7 @@ const MANAGE_LIMIT_MS = 300_000;
 const KEYS_OF_TYPE = 60;
 
 /** The node's address for redis-cli --cluster. With TLS it uses the announced port, which MIGRATE connects to. */
-export function place({ port, server }) {
+export function addressOf({ port, server }) {
   return `127.0.0.1:${server?.peerPort ?? port}`;
 }
 
@@ -25,7 +25,7 @@ export async function manage(words) {
  * Runs an interactive command and sends each answer when its prompt appears. The answers cannot be piped in at once,
  * because redis-cli consumes all available input for one prompt.
  */
-export function converse(words, dialogue) {
+export function manageInteractively(words, dialogue) {
   return new Promise((resolve) => {
     const child = spawn('redis-cli', [...clientOptions, '--cluster', ...words], {
       timeout: MANAGE_LIMIT_MS,
@@ -50,7 +50,7 @@ export function converse(words, dialogue) {
 }
 
 /** Like `manage`, but asserts success. */
-export async function manageWell(words) {
+export async function manageOk(words) {
   const { code, all } = await manage(words);
   expectSame(code, 0, `redis-cli --cluster ${words.join(' ')} ended\n${all}`);
   expect(!/\[ERR\]/.test(all), `redis-cli --cluster ${words.join(' ')} complained\n${all}`);
@@ -60,7 +60,7 @@ export async function manageWell(words) {
 /** Asserts that all nodes agree and that `--cluster check` finds no problem. */
 export async function expectClean(nodes) {
   await untilAgreed(nodes);
-  const { code, all } = await manage(['check', place(nodes[0])]);
+  const { code, all } = await manage(['check', addressOf(nodes[0])]);
   expectSame(code, 0, `exit code of check\n${all}`);
   expectMatch(all, /\[OK\] All nodes agree about slots configuration\./, 'agreement');
   expectMatch(all, /\[OK\] All 16384 slots covered\./, 'coverage');
@@ -93,7 +93,7 @@ export async function slotCounts({ port }) {
 }
 
 /** A data set with keys of five types, some with a long TTL. */
-export class Stock {
+export class DataSet {
   constructor(prefix) {
     this.prefix = prefix;
   }
@@ -119,17 +119,17 @@ export class Stock {
   }
 
   async fill(port) {
-    const answers = await answersOf(port, this.writes());
+    const answers = await repliesOf(port, this.writes());
     const refused = answers.filter((line) => /^\(error\)|^[A-Z]{3,} /.test(line));
     expect(refused.length === 0, refused.slice(0, 5).join('\n'));
-    this.content = await answersOf(port, this.reads());
+    this.content = await repliesOf(port, this.reads());
     expectSame(this.content.filter((line) => line.startsWith('value-')).length, KEYS_OF_TYPE, 'strings read back');
   }
 
   /** Asserts that the data set reads back unchanged through each of these nodes. */
   async expectWhole(...ports) {
     for (const port of ports)
-      expectSame(await answersOf(port, this.reads()), this.content, `the data read through ${port}`);
+      expectSame(await repliesOf(port, this.reads()), this.content, `the data read through ${port}`);
   }
 
   get size() {
@@ -137,7 +137,7 @@ export class Stock {
   }
 }
 
-async function answersOf(port, commands) {
+async function repliesOf(port, commands) {
   const { code, out, err } = await typeInto(port, commands);
   expectSame(code, 0, `exit code of redis-cli\n${err}`);
   return out

@@ -8,10 +8,10 @@
  */
 import { until } from '../../support/until.mjs';
 import { expect, expectSame } from './checks.mjs';
-import { manageWell, place, Stock, untilAgreed } from './managed.mjs';
+import { manageOk, addressOf, DataSet, untilAgreed } from './managed.mjs';
 import { keysOf, readByCli, writeByCli } from './keys.mjs';
-import { hearEachOther, losesItsListeners } from './listeners.mjs';
-import { cli, clusterInfo, clusterNodes, clusterSlots, inFolder, startNodes, untilOk } from './nodes.mjs';
+import { checkPubSub, checkShardUnsubscribe } from './listeners.mjs';
+import { cli, clusterInfo, clusterNodes, clusterSlots, withTempDir, startNodes, untilOk } from './nodes.mjs';
 
 const NODE_TIMEOUT_MS = 2_000;
 const AGREE_LIMIT_MS = 30_000;
@@ -22,14 +22,14 @@ const KEYS = 200;
 // biome-ignore format: who meets whom
 const MEETS = [[0, 3], [3, 1], [1, 4], [5, 2], [2, 3]];
 
-export async function proveMixed(checks, kind) {
+export async function checkMixed(checks, kind) {
   checks.heading(`a mixed cluster of three redis-server nodes and three ${kind} nodes`);
-  await inFolder(async (folder) => {
+  await withTempDir(async (folder) => {
     const nodes = await startNodes(['real', 'real', 'real', kind, kind, kind], folder, NODE_TIMEOUT_MS);
     try {
       await form(checks, nodes);
       await serveKeys(checks, nodes);
-      await hearEachOther(checks, nodes);
+      await checkPubSub(checks, nodes);
       await loseAndRegain(checks, nodes, nodes[4]);
       await loseAndRegain(checks, nodes, nodes[1]);
       await moveBetweenKinds(checks, nodes);
@@ -146,22 +146,22 @@ async function moveBetweenKinds(checks, nodes) {
       const owner = (await clusterSlots(nodes[1].port)).find((line) => covers(line, Number(slot)));
       expect(owner.includes(to.id), owner);
     });
-    await losesItsListeners(checks, to, from, channel, () => giveSlot(slot, to, from));
+    await checkShardUnsubscribe(checks, to, from, channel, () => giveSlot(slot, to, from));
     await untilAgreed(nodes);
     await giveSlot(slot, from, to);
   }
 }
 
 async function giveSlot(slot, from, to) {
-  await ordered(to, 'setslot', slot, 'importing', from.id);
-  await ordered(from, 'setslot', slot, 'migrating', to.id);
-  await ordered(to, 'setslot', slot, 'node', to.id);
-  await ordered(from, 'setslot', slot, 'node', to.id);
+  await clusterCommand(to, 'setslot', slot, 'importing', from.id);
+  await clusterCommand(from, 'setslot', slot, 'migrating', to.id);
+  await clusterCommand(to, 'setslot', slot, 'node', to.id);
+  await clusterCommand(from, 'setslot', slot, 'node', to.id);
 }
 
 /** Migrates keys of all types between the two kinds and back, so each restores the other's DUMP payloads. */
 async function moveKeysBetweenKinds(checks, nodes) {
-  const stock = new Stock('mixed');
+  const stock = new DataSet('mixed');
   const [real, ours] = [nodes[0], nodes[5]];
   await checks.check('keys of all types are written to both kinds', () => stock.fill(ours.port));
   for (const [from, to] of [
@@ -171,7 +171,7 @@ async function moveKeysBetweenKinds(checks, nodes) {
     await checks.check(`reshard moves 600 slots and their keys from ${from.name} to ${to.name}`, async () => {
       const before = Number(await cli(to.port, 'dbsize'));
       const words = ['--cluster-from', from.id, '--cluster-to', to.id, '--cluster-slots', '600', '--cluster-yes'];
-      await manageWell(['reshard', place(to), ...words]);
+      await manageOk(['reshard', addressOf(to), ...words]);
       await untilAgreed(nodes);
       await stock.expectWhole(from.port, to.port);
       const keys = Number(await cli(to.port, 'dbsize')) - before;
@@ -185,6 +185,6 @@ function covers(line, slot) {
   return from <= slot && slot <= to;
 }
 
-async function ordered({ port }, ...words) {
+async function clusterCommand({ port }, ...words) {
   expectSame(await cli(port, 'cluster', ...words), 'OK', words.join(' '));
 }

@@ -10,24 +10,24 @@ import { join } from 'node:path';
 import { until } from '../../support/until.mjs';
 import { expect, expectMatch, expectSame } from './checks.mjs';
 import {
-  converse,
+  manageInteractively,
   countKeys,
   expectClean,
   manage,
-  manageWell,
-  place,
+  manageOk,
+  addressOf,
   slotCounts,
-  Stock,
+  DataSet,
   untilAgreed,
 } from './managed.mjs';
-import { cli, clusterNodes, inFolder, startNodes, untilOk } from './nodes.mjs';
+import { cli, clusterNodes, withTempDir, startNodes, untilOk } from './nodes.mjs';
 
 const NODE_TIMEOUT_MS = 2_000;
 const OK_LIMIT_MS = 20_000;
 
-export async function proveMoves(checks, kind) {
+export async function checkResharding(checks, kind) {
   checks.heading(`resharding with redis-cli: ${kind} nodes`);
-  await inFolder(async (folder) => {
+  await withTempDir(async (folder) => {
     const nodes = await startNodes(Array(6).fill(kind), folder, NODE_TIMEOUT_MS);
     try {
       const sim = {
@@ -36,7 +36,7 @@ export async function proveMoves(checks, kind) {
         trio: nodes.slice(0, 3),
         fourth: nodes[3],
         spare: nodes.slice(4),
-        stock: new Stock('m'),
+        stock: new DataSet('m'),
       };
       if (!(await checks.check('three primaries form a cluster and store keys of all types', () => begin(sim)))) return;
       await reshard(sim);
@@ -52,7 +52,7 @@ export async function proveMoves(checks, kind) {
 }
 
 async function begin({ trio, stock }) {
-  await manageWell(['create', ...trio.map(place), '--cluster-yes']);
+  await manageOk(['create', ...trio.map(addressOf), '--cluster-yes']);
   await untilOk(trio, OK_LIMIT_MS);
   await stock.fill(trio[0].port);
 }
@@ -64,7 +64,7 @@ async function reshard({ checks, trio, stock }) {
   const before = await slotCounts(a);
   const gives = async (words, dialogue, from, to, slots) => {
     const counts = await slotCounts(a);
-    const { code, all, unasked } = await converse(['reshard', ...words], dialogue);
+    const { code, all, unasked } = await manageInteractively(['reshard', ...words], dialogue);
     expectSame([code, unasked], [0, 0], `exit code and unused answers\n${all.slice(-400)}`);
     await expectClean(trio);
     const now = await slotCounts(a);
@@ -74,18 +74,18 @@ async function reshard({ checks, trio, stock }) {
     return `${all.match(/Moving slot \d+ from [^\n]*: *\.*$/gm)?.length ?? 0} lines "Moving slot"`;
   };
   await checks.check('an interactive reshard moves 300 slots from one node', () =>
-    gives([place(a)], answers(300, b, [a.id, 'done'], 'yes'), a, b, 300),
+    gives([addressOf(a)], answers(300, b, [a.id, 'done'], 'yes'), a, b, 300),
   );
   await checks.check('an interactive reshard with "all" moves 120 slots from the other nodes', () =>
-    gives([place(b)], answers(120, c, ['all'], 'yes'), null, c, 120),
+    gives([addressOf(b)], answers(120, c, ['all'], 'yes'), null, c, 120),
   );
   await checks.check('a reshard with options moves 200 slots back', () => {
     const options = ['--cluster-from', b.id, '--cluster-to', a.id, '--cluster-slots', '200', '--cluster-yes'];
-    return gives([place(c), ...options], [], b, a, 200);
+    return gives([addressOf(c), ...options], [], b, a, 200);
   });
   await checks.check('reshard from all, one key at a time', () => {
     const options = ['--cluster-from', 'all', '--cluster-to', b.id, '--cluster-slots', '50', '--cluster-yes'];
-    return gives([place(a), ...options, '--cluster-pipeline', '1', '--cluster-timeout', '5000'], [], null, b, 50);
+    return gives([addressOf(a), ...options, '--cluster-pipeline', '1', '--cluster-timeout', '5000'], [], null, b, 50);
   });
   await checks.check('no slot or key was lost or duplicated', async () => {
     const sum = (counts) => [...counts.values()].reduce((total, count) => total + count, 0);
@@ -94,7 +94,7 @@ async function reshard({ checks, trio, stock }) {
   });
   await checks.check('declining the reshard plan changes nothing', async () => {
     const counts = await slotCounts(a);
-    const { all } = await converse(['reshard', place(a)], answers(10, b, [a.id, 'done'], 'no'));
+    const { all } = await manageInteractively(['reshard', addressOf(a)], answers(10, b, [a.id, 'done'], 'no'));
     expectMatch(all, /Resharding plan:/, 'the plan');
     expectSame([...(await slotCounts(a))].sort(), [...counts].sort(), 'slots');
   });
@@ -114,25 +114,25 @@ function answers(slots, to, sources, isFine) {
 async function grow({ checks, trio, fourth, stock }) {
   const four = [...trio, fourth];
   await checks.check('add-node adds a fourth primary without slots', async () => {
-    const all = await manageWell(['add-node', place(fourth), place(trio[0])]);
+    const all = await manageOk(['add-node', addressOf(fourth), addressOf(trio[0])]);
     expectMatch(all, /\[OK\] New node added correctly\./, 'the output');
     await untilOk(four, OK_LIMIT_MS);
     expectSame((await slotCounts(trio[0])).get(fourth.id), 0, 'slots of the new node');
     return all.match(/>>> .*[Ff]unction.*/g)?.join(' ');
   });
   await checks.check('rebalance leaves a node without slots alone', async () => {
-    await manageWell(['rebalance', place(trio[0])]);
+    await manageOk(['rebalance', addressOf(trio[0])]);
     await expectClean(four);
     expectSame((await slotCounts(trio[0])).get(fourth.id), 0, 'slots of the new node');
   });
   await checks.check('rebalance --cluster-simulate moves nothing', async () => {
     const before = await slotCounts(trio[0]);
-    await manageWell(['rebalance', place(trio[0]), '--cluster-use-empty-masters', '--cluster-simulate']);
+    await manageOk(['rebalance', addressOf(trio[0]), '--cluster-use-empty-masters', '--cluster-simulate']);
     expectSame([...(await slotCounts(trio[0]))].sort(), [...before].sort(), 'slots');
   });
   await checks.check('rebalance --cluster-use-empty-masters assigns slots to the new node by its weight', async () => {
     const weight = ['--cluster-weight', `${fourth.id}=0.1`];
-    const all = await manageWell(['rebalance', place(trio[1]), '--cluster-use-empty-masters', ...weight]);
+    const all = await manageOk(['rebalance', addressOf(trio[1]), '--cluster-use-empty-masters', ...weight]);
     await expectClean(four);
     const counts = await slotCounts(trio[0]);
     expect(Math.abs(counts.get(fourth.id) - 16_384 / 31) <= 4, `${[...counts.values()]}\n${all}`);
@@ -141,7 +141,7 @@ async function grow({ checks, trio, fourth, stock }) {
   });
   await checks.check('rebalance gives more slots to a node with a higher weight', async () => {
     const weights = ['--cluster-weight', `${trio[0].id}=1.1`, `${fourth.id}=0.1`, '--cluster-threshold', '1'];
-    await manageWell(['rebalance', place(trio[1]), ...weights]);
+    await manageOk(['rebalance', addressOf(trio[1]), ...weights]);
     await expectClean(four);
     const counts = await slotCounts(trio[1]);
     const share = counts.get(trio[0].id) / counts.get(trio[1].id);
@@ -154,20 +154,20 @@ async function withReplica({ checks, trio, fourth, spare: [fifth, sixth], stock 
   const five = [...trio, fourth, fifth];
   await checks.check('add-node --cluster-slave --cluster-master-id adds a replica of that primary', async () => {
     const options = ['--cluster-slave', '--cluster-master-id', trio[0].id];
-    const all = await manageWell(['add-node', ...options, place(fifth), place(trio[1])]);
+    const all = await manageOk(['add-node', ...options, addressOf(fifth), addressOf(trio[1])]);
     expectMatch(all, /\[OK\] New node added correctly\./, 'the output');
     await untilOk(five, OK_LIMIT_MS);
     await until(async () => (await primaryOf(fifth, trio[1])) === trio[0].id, { timeoutMs: OK_LIMIT_MS });
   });
   await checks.check('the new replica syncs the keys of its primary', () => inSync(fifth, trio[0]));
   await checks.check('del-node removes the replica from the cluster', async () => {
-    await manageWell(['del-node', place(trio[1]), fifth.id]);
+    await manageOk(['del-node', addressOf(trio[1]), fifth.id]);
     await expectClean([...trio, fourth]);
     expectSame((await clusterNodes(trio[0].port)).length, 4, 'nodes known');
     expectSame((await clusterNodes(fifth.port)).length, 1, 'nodes known to the removed node');
   });
   await checks.check('add-node --cluster-slave selects a primary automatically', async () => {
-    const all = await manageWell(['add-node', place(sixth), place(fourth), '--cluster-slave']);
+    const all = await manageOk(['add-node', addressOf(sixth), addressOf(fourth), '--cluster-slave']);
     expectMatch(all, /Automatically selected master 127\.0\.0\.1:\d+/, 'the selected primary');
     await untilOk([...trio, fourth, sixth], OK_LIMIT_MS); // the removed node is banned for a minute
     await until(async () => /^[0-9a-f]{40}$/.test(await primaryOf(sixth, trio[1])), { timeoutMs: OK_LIMIT_MS });
@@ -186,7 +186,7 @@ async function withReplica({ checks, trio, fourth, spare: [fifth, sixth], stock 
       [other, primary],
     ]) {
       const options = ['--cluster-from', from.id, '--cluster-to', to.id, '--cluster-slots', '100', '--cluster-yes'];
-      await manageWell(['reshard', place(trio[0]), ...options]);
+      await manageOk(['reshard', addressOf(trio[0]), ...options]);
       await inSync(sixth, primary);
     }
     await stock.expectWhole(trio[1].port);
@@ -212,21 +212,21 @@ async function inSync(replica, primary) {
 
 async function shrink({ checks, trio, fourth, spare: [, sixth], stock }) {
   await checks.check('del-node refuses a primary that has slots', async () => {
-    const { code, all } = await manage(['del-node', place(trio[0]), fourth.id]);
+    const { code, all } = await manage(['del-node', addressOf(trio[0]), fourth.id]);
     expect(code !== 0, all);
     expectMatch(all, /\[ERR\] Node 127\.0\.0\.1:\d+ is not empty! Reshard data away and try again\./, 'the output');
   });
   await checks.check('resharding all of its slots empties the fourth node', async () => {
     const slots = String((await slotCounts(trio[0])).get(fourth.id));
     const options = ['--cluster-from', fourth.id, '--cluster-to', trio[0].id, '--cluster-slots', slots];
-    await manageWell(['reshard', place(trio[0]), ...options, '--cluster-yes']);
+    await manageOk(['reshard', addressOf(trio[0]), ...options, '--cluster-yes']);
     await untilAgreed(trio);
     expectSame((await slotCounts(trio[0])).get(fourth.id), 0, 'slots of the fourth');
     await untilEmptyOrReplica(fourth, trio[0]);
     await stock.expectWhole(trio[0].port);
   });
   await checks.check('del-node removes both added nodes', async () => {
-    for (const node of [sixth, fourth]) await manageWell(['del-node', place(trio[0]), node.id]);
+    for (const node of [sixth, fourth]) await manageOk(['del-node', addressOf(trio[0]), node.id]);
     await expectClean(trio);
     expectSame((await clusterNodes(trio[0].port)).length, 3, 'nodes known');
     await stock.expectWhole(trio[0].port);
@@ -244,24 +244,27 @@ async function untilEmptyOrReplica(node, taker) {
 
 async function theRest({ checks, folder, trio, stock }) {
   await checks.check('set-timeout changes cluster-node-timeout on every node', async () => {
-    const all = await manageWell(['set-timeout', place(trio[0]), '3000']);
+    const all = await manageOk(['set-timeout', addressOf(trio[0]), '3000']);
     expectMatch(all, /New node timeout set\. 3 OK, 0 ERR\./, 'the summary');
     for (const { port } of trio)
       expectSame(await cli(port, 'config', 'get', 'cluster-node-timeout'), 'cluster-node-timeout\n3000', `at ${port}`);
   });
   await checks.check('call, to primaries only and to replicas only', async () => {
-    const all = await manageWell(['call', place(trio[0]), 'ping', '--cluster-only-masters']);
+    const all = await manageOk(['call', addressOf(trio[0]), 'ping', '--cluster-only-masters']);
     expectSame(all.match(/: PONG$/gm)?.length, 3, all);
-    expect(!/PONG/.test((await manage(['call', place(trio[0]), 'ping', '--cluster-only-replicas'])).all), 'a replica');
+    expect(
+      !/PONG/.test((await manage(['call', addressOf(trio[0]), 'ping', '--cluster-only-replicas'])).all),
+      'a replica',
+    );
   });
   await checks.check('info counts the keys', async () => {
-    const all = await manageWell(['info', place(trio[0])]);
+    const all = await manageOk(['info', addressOf(trio[0])]);
     expectMatch(all, new RegExp(`\\[OK\\] ${stock.size} keys in 3 masters\\.`), 'the total');
   });
   await checks.check('backup writes a snapshot of each primary', async () => {
     const backup = join(folder, 'backup');
     mkdirSync(backup);
-    const all = await manageWell(['backup', place(trio[0]), backup]);
+    const all = await manageOk(['backup', addressOf(trio[0]), backup]);
     expectMatch(all, /\[OK\] Backup created into: /, 'the output');
     expect(existsSync(join(backup, 'nodes.json')), 'no nodes.json');
     const files = readdirSync(backup).filter((name) => name.endsWith('.rdb'));
@@ -274,13 +277,13 @@ async function withPassword({ checks, trio, stock }) {
   const [a, b] = trio;
   const login = ['-a', 'secret', '--no-auth-warning'];
   await checks.check('call sets a password on every node', async () => {
-    await manageWell(['call', place(a), 'config', 'set', 'requirepass', 'secret', 'masterauth', 'secret']);
+    await manageOk(['call', addressOf(a), 'config', 'set', 'requirepass', 'secret', 'masterauth', 'secret']);
     expectMatch(await cli(a.port, 'ping'), /NOAUTH/, 'without the password');
   });
   await checks.check('reshard -a makes MIGRATE authenticate with the target', async () => {
     const options = ['--cluster-from', a.id, '--cluster-to', b.id, '--cluster-slots', '200', '--cluster-yes'];
-    await manageWell(['reshard', place(a), ...options, ...login]);
-    await manageWell(['check', place(b), ...login]);
+    await manageOk(['reshard', addressOf(a), ...options, ...login]);
+    await manageOk(['check', addressOf(b), ...login]);
     const sizes = await Promise.all(trio.map(async ({ port }) => Number(await cli(port, ...login, 'dbsize'))));
     expectSame(
       sizes.reduce((sum, size) => sum + size, 0),

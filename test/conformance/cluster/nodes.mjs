@@ -15,7 +15,7 @@ import { operatorOptions } from '../users.mjs';
 const CLI_LIMIT_MS = 60_000;
 
 /** Runs the callback with a temporary directory, and removes the directory afterwards. */
-export async function inFolder(run) {
+export async function withTempDir(run) {
   const folder = mkdtempSync(join(tmpdir(), 'sextet-proof-'));
   try {
     return await run(folder);
@@ -85,7 +85,7 @@ export function run(program, args, { input = '', limitMs = CLI_LIMIT_MS, cwd, en
     const options = { timeout: limitMs, killSignal: 'SIGKILL', maxBuffer: 64 << 20, cwd, env };
     const child = execFile(program, args, options, (failure, stdout, stderr) => {
       const code = failure === null ? 0 : failure.killed ? `still running after ${limitMs / 1000} s` : failure.code;
-      const [out, err] = [plain(stdout), plain(stderr)];
+      const [out, err] = [stripColours(stdout), stripColours(stderr)];
       resolve({ code, out, err, all: out + err });
     });
     child.stdin.on('error', () => {}); // the process may exit before it reads all input
@@ -94,7 +94,7 @@ export function run(program, args, { input = '', limitMs = CLI_LIMIT_MS, cwd, en
 }
 
 /** Removes the ANSI colour codes of redis-cli. */
-function plain(text) {
+function stripColours(text) {
   const [first, ...rest] = text.split('\u001b[');
   return [first, ...rest.map((part) => part.slice(part.indexOf('m') + 1))].join('');
 }

@@ -10,17 +10,17 @@
  * `--only create,mixed` selects suites. `--server real` runs the checks against Redis, to validate the checks
  * themselves. Needs redis-server, redis-cli and python3-redis; a missing program is a failure, not a skip.
  */
-import { runProofs } from '../proofs.mjs';
-import { proveByHand } from './by-hand.mjs';
-import { proveCreate } from './create.mjs';
-import { proveMend } from './mend.mjs';
-import { proveMixed } from './mixed.mjs';
-import { proveMoves } from './moves.mjs';
+import { runSuites } from '../suites.mjs';
+import { checkManualSetup } from './by-hand.mjs';
+import { checkCreate } from './create.mjs';
+import { checkFix } from './fix.mjs';
+import { checkMixed } from './mixed.mjs';
+import { checkResharding } from './moves.mjs';
 
-await runProofs('cluster', ['redis-server', 'redis-cli', 'bash'], {
-  create: proveCreate,
-  mixed: proveMixed,
-  'by-hand': proveByHand,
-  moves: proveMoves,
-  mend: proveMend,
+await runSuites('cluster', ['redis-server', 'redis-cli', 'bash'], {
+  create: checkCreate,
+  mixed: checkMixed,
+  'by-hand': checkManualSetup,
+  moves: checkResharding,
+  mend: checkFix,
 });

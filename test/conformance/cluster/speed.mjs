@@ -15,8 +15,8 @@ import { callOnce, Client } from '../../support/client.mjs';
 import { stopAll } from '../../support/launcher.mjs';
 import { cpuTicks } from '../../support/process-stats.mjs';
 import { printTotals, wholeNumber } from '../slice.mjs';
-import { manageWell, place } from './managed.mjs';
-import { inFolder, startNodes, untilOk } from './nodes.mjs';
+import { manageOk, addressOf } from './managed.mjs';
+import { withTempDir, startNodes, untilOk } from './nodes.mjs';
 
 const { values: options } = parseArgs({
   options: {
@@ -69,7 +69,7 @@ async function move(nodes, from, to) {
   const pinger = new Pinger(from);
   const begunAt = performance.now();
   const words = ['--cluster-from', from.id, '--cluster-to', to.id, '--cluster-slots', options.slots, '--cluster-yes'];
-  await manageWell(['reshard', place(to), ...words]);
+  await manageOk(['reshard', addressOf(to), ...words]);
   const seconds = (performance.now() - begunAt) / 1000;
   return { seconds, cpu: (cpuMs() - cpuBefore) / Number(options.slots), ...(await pinger.end()) };
 }
@@ -116,13 +116,13 @@ async function hasMovedAll(from, to) {
 
 async function begin(kind, folder) {
   const nodes = await startNodes(Array(Number(options.nodes)).fill(kind), `${folder}/${kind}`, NODE_TIMEOUT_MS);
-  await manageWell(['create', ...nodes.map(place), '--cluster-yes']);
+  await manageOk(['create', ...nodes.map(addressOf), '--cluster-yes']);
   await untilOk(nodes, OK_LIMIT_MS);
   await fill(nodes[0]);
   return { kind, nodes, results: [] };
 }
 
-function tell(what, { seconds, cpu, p99, longest }) {
+function printRow(what, { seconds, cpu, p99, longest }) {
   const [a, b, c] = [seconds.toFixed(2), p99.toFixed(1), longest.toFixed(1)];
   const times = `${a.padStart(7)} s, CPU ${cpu.toFixed(2)} ms a slot`;
   console.log(`${what.padEnd(12)} ${times}; PING at the source: p99 ${b} ms, longest ${c} ms`);
@@ -135,7 +135,7 @@ function middle(results) {
 
 const counts = { passed: 0, failed: 0 };
 try {
-  await inFolder(async (folder) => {
+  await withTempDir(async (folder) => {
     const clusters = [];
     for (const kind of options.only.split(',')) clusters.push(await begin(kind, folder));
     console.log(`${options.slots} slots with ${options.keys} keys each`);
@@ -143,13 +143,13 @@ try {
       for (const { kind, nodes, results } of clusters) {
         const [from, to] = round % 2 === 0 ? nodes : [nodes[1], nodes[0]];
         results.push(await move(nodes, from, to));
-        tell(kind, results.at(-1));
+        printRow(kind, results.at(-1));
         counts[(await hasMovedAll(from, to)) ? 'passed' : 'failed']++;
       }
     const [real, ours] = clusters.map(({ results }) => middle(results));
     if (ours === undefined) return;
-    tell('real, median', real);
-    tell('ours, median', ours);
+    printRow('real, median', real);
+    printRow('ours, median', ours);
     const ratios = [ours.seconds / real.seconds, ours.cpu / real.cpu, ours.p99 / real.p99, ours.longest / real.longest];
     const [time, cpu, p99, longest] = ratios.map((ratio) => ratio.toFixed(2));
     console.log(`ours to theirs: time ${time}, CPU ${cpu}, p99 ${p99}, longest ${longest}`);

@@ -15,8 +15,8 @@ import { parseArgs } from 'node:util';
 import { stopAll } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
 import { printTotals, wholeNumber } from '../slice.mjs';
-import { converse, expectClean, manage, manageWell, place, slotCounts } from './managed.mjs';
-import { cli, inFolder, startNodes, untilOk } from './nodes.mjs';
+import { manageInteractively, expectClean, manage, manageOk, addressOf, slotCounts } from './managed.mjs';
+import { cli, withTempDir, startNodes, untilOk } from './nodes.mjs';
 import { Counter, WaitingWriter } from './writers.mjs';
 
 const { values: options } = parseArgs({
@@ -42,7 +42,7 @@ const DEAD_LIMIT_MS = 30_000;
 async function moveAll(from, to) {
   const begunAt = performance.now();
   const words = ['--cluster-from', from.id, '--cluster-to', to.id, '--cluster-slots', options.slots];
-  await manageWell(['reshard', place(to), ...words, '--cluster-yes']);
+  await manageOk(['reshard', addressOf(to), ...words, '--cluster-yes']);
   return (performance.now() - begunAt) / 1000;
 }
 
@@ -56,7 +56,7 @@ async function moveOn(nodes) {
     const slots = String(Number(options.slots) - moved);
     const { code, all } = await manage([
       'reshard',
-      place(witness),
+      addressOf(witness),
       ...words,
       '--cluster-slots',
       slots,
@@ -65,7 +65,7 @@ async function moveOn(nodes) {
     moved += Math.max(0, (all.match(/^Moving slot \d+ from/gm)?.length ?? 0) - (code === 0 ? 0 : 1));
     if (code === 0) continue;
     await until(async () => (await rolesOf(nodes)).areInSync, { timeoutMs: OK_LIMIT_MS }); // the victim is back
-    await converse(['fix', place(await anyUp(nodes))], FIX);
+    await manageInteractively(['fix', addressOf(await anyUp(nodes))], FIX);
   }
   return (performance.now() - begunAt) / 1000;
 }
@@ -89,7 +89,7 @@ async function killPrimaries(nodes, goesOn) {
     const { pairs } = await rolesOf(nodes);
     if (pairs.length === 0) continue;
     const [victim, heir] = pairs[(wholeNumber(options.seed) + kills++) % pairs.length];
-    const story = () => storyOf(nodes, `${victim.name} was killed`, heir);
+    const story = () => diagnostics(nodes, `${victim.name} was killed`, heir);
     await victim.kill();
     await until(async () => ((await slotCounts(heir)).get(heir.id) ?? 0) > 0, {
       timeoutMs: DEAD_LIMIT_MS,
@@ -110,13 +110,13 @@ async function rolesOf(nodes) {
   const counts = await slotCounts(nodes[infos.findIndex((info) => info.includes('role:'))]);
   const replicas = nodes.filter((_, i) => infos[i].includes('role:slave'));
   const inSync = nodes.filter((_, i) => infos[i].includes('master_link_status:up'));
-  const heirOf = ({ port }) => inSync.find((node) => infos[nodes.indexOf(node)].includes(`master_port:${port}\r`));
+  const replicaOf = ({ port }) => inSync.find((node) => infos[nodes.indexOf(node)].includes(`master_port:${port}\r`));
   const primaries = nodes.filter((node) => !replicas.includes(node));
   const serving = primaries.filter(({ id }) => (counts.get(id) ?? 0) > 0);
   return {
-    pairs: serving.map((node) => [node, heirOf(node)]).filter(([, heir]) => heir !== undefined),
+    pairs: serving.map((node) => [node, replicaOf(node)]).filter(([, heir]) => heir !== undefined),
     areInSync: infos.every((info) => info.includes('role:')) && inSync.length === replicas.length,
-    alone: serving.filter((node) => heirOf(node) === undefined),
+    alone: serving.filter((node) => replicaOf(node) === undefined),
     idle: primaries.filter((node) => !serving.includes(node)),
   };
 }
@@ -128,7 +128,7 @@ async function adopt(nodes) {
 }
 
 /** Collects diagnostics for a timeout: CLUSTER NODES and the end of each log. */
-async function storyOf(nodes, what, witness) {
+async function diagnostics(nodes, what, witness) {
   const logs = nodes.map((node) => `${node.name} ${node.id}\n${node.log().split('\n').slice(-12).join('\n')}`);
   return [what, await cli(witness.port, 'cluster', 'nodes'), ...logs].join('\n');
 }
@@ -144,9 +144,9 @@ function untilEachHasWritten(writers) {
   return until(() => writers.every(({ writes }, i) => writes >= targets[i]));
 }
 
-async function prove(nodes) {
+async function runUnderLoad(nodes) {
   const replicas = options.kills ? ['--cluster-replicas', '1'] : [];
-  await manageWell(['create', ...nodes.map(place), ...replicas, '--cluster-yes']);
+  await manageOk(['create', ...nodes.map(addressOf), ...replicas, '--cluster-yes']);
   await untilOk(nodes, OK_LIMIT_MS);
   for (const { port } of nodes) await cli(port, 'config', 'set', 'repl-diskless-sync-delay', '0');
   if (options.kills)
@@ -187,10 +187,10 @@ async function prove(nodes) {
 }
 
 try {
-  await inFolder(async (folder) => {
+  await withTempDir(async (folder) => {
     const nodes = await startNodes(Array(options.kills ? 6 : 3).fill(options.server), folder, Number(options.timeout));
     try {
-      printTotals(await prove(nodes));
+      printTotals(await runUnderLoad(nodes));
     } finally {
       await Promise.all(nodes.map((node) => node.server.stop()));
     }

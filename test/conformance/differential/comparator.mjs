@@ -16,7 +16,7 @@
  */
 import { isDeepStrictEqual as isEqual } from 'node:util';
 import { affectsLag, withoutLag } from './departures.mjs';
-import { figuresIn } from './replies.mjs';
+import { statsIn } from './replies.mjs';
 
 const RDB_SET = 2;
 const RDB_HASH = 4;
@@ -129,7 +129,7 @@ export class Comparator {
   #acceptsInfo(theirs, ours) {
     const difference = changesIn(theirs) - changesIn(ours);
     this.#changes ??= difference;
-    return difference === this.#changes && isEqual(figuresIn(theirs), figuresIn(ours));
+    return difference === this.#changes && isEqual(statsIn(theirs), statsIn(ours));
   }
 }
 

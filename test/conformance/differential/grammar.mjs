@@ -11,11 +11,11 @@
 import { seeded } from '../../golden/seeded.mjs';
 
 /** One request in this many is mutated. */
-const SPOILT = 12;
-const MOST_REPEATS = 3;
+const MUTATION_RATE = 12;
+const MAX_REPEATS = 3;
 const DELICATE = new Set(['WAIT', 'XREAD', 'XREADGROUP', 'XADD']);
 /** Without its count, SPOP would leave a random state. The other commands would list items in an unspecified order. */
-const MAY_NOT_BE_SPOILT = new Set(['SPOP', 'COMMAND', 'CONFIG', 'SLOWLOG']);
+const NEVER_MUTATED = new Set(['SPOP', 'COMMAND', 'CONFIG', 'SLOWLOG']);
 
 export class Random {
   constructor(seed) {
@@ -81,18 +81,18 @@ function expand(node, random, pools, args) {
 function timesOf(sign, random) {
   if (sign === '?') return random.below(2);
   const least = sign === '+' ? 1 : 0;
-  return sign === '+' && random.below(40) === 0 ? 150 : least + random.below(MOST_REPEATS + 1 - least);
+  return sign === '+' && random.below(40) === 0 ? 150 : least + random.below(MAX_REPEATS + 1 - least);
 }
 
 /** Generates one request as a list of buffers. */
 export function makeRequest(tree, random, pools) {
   const args = [];
   expand(tree, random, pools, args);
-  if (random.below(SPOILT) === 0 && !MAY_NOT_BE_SPOILT.has(args[0].toString())) spoil(args, random, pools);
+  if (random.below(MUTATION_RATE) === 0 && !NEVER_MUTATED.has(args[0].toString())) mutate(args, random, pools);
   return args;
 }
 
-function spoil(args, random, pools) {
+function mutate(args, random, pools) {
   const at = 1 + random.below(args.length);
   const odd = isDelicate(args) ? () => Buffer.from('x') : () => pools.odd(random);
   const ways = [

@@ -8,7 +8,7 @@
  * because their order depends on addresses.
  */
 import { parseArgs } from 'node:util';
-import { besideRedis, CONFIG } from './beside.mjs';
+import { compareWithRedis, CONFIG } from './server-pair.mjs';
 import { Random } from './grammar.mjs';
 
 const { values: options } = parseArgs({
@@ -40,8 +40,8 @@ local function value(text) return loadstring('return ' .. text)() end
 const SCRIPTS = [
   ['return all(pcall(cjson.encode, value(ARGV[1])))', (random) => [luaValue(random, 3)]],
   ['return all(pcall(cmsgpack.pack, value(ARGV[1])))', (random) => [luaValue(random, 3)]],
-  ['return all(pcall(cjson.decode, ARGV[1]))', (random) => [spoilt(random, jsonText(random, 3))]],
-  ['return all(pcall(cmsgpack.unpack, ARGV[1]))', (random) => [spoilt(random, packedValue(random, 3))]],
+  ['return all(pcall(cjson.decode, ARGV[1]))', (random) => [mutated(random, jsonText(random, 3))]],
+  ['return all(pcall(cmsgpack.unpack, ARGV[1]))', (random) => [mutated(random, packedValue(random, 3))]],
   ['return all(pcall(cmsgpack.unpack_limit, ARGV[1], value(ARGV[2])))', limitedValues],
   ['return all(pcall(struct.pack, ARGV[1], value(ARGV[2])))', (random) => structure(random)],
   ['return all(pcall(struct.unpack, ARGV[1], ARGV[2], value(ARGV[3])))', structureBytes],
@@ -50,7 +50,7 @@ const SCRIPTS = [
   [
     `local c = cjson.new() c[ARGV[1]](value(ARGV[2]))
      return {all(pcall(c.encode, value(ARGV[3]))), all(pcall(c.decode, ARGV[4]))}`,
-    (random) => [...setting(random), luaValue(random, 3), spoilt(random, jsonText(random, 3))],
+    (random) => [...setting(random), luaValue(random, 3), mutated(random, jsonText(random, 3))],
   ],
 ];
 
@@ -144,7 +144,7 @@ function packedValue(random, depth) {
 }
 
 /** Inserts, deletes or replaces a byte in one input out of five. */
-function spoilt(random, text) {
+function mutated(random, text) {
   if (random.below(5) > 0) return text;
   const at = random.below(text.length + 1);
   const instead = random.pick(['', '', '}', ']', ',', '"', '\0', '\xff', ' ', '1', 'e']);
@@ -197,7 +197,7 @@ function setting(random) {
 
 // ── Comparison ───────────────────────────────────────────────────────────────
 
-await besideRedis(CONFIG, async (servers) => {
+await compareWithRedis(CONFIG, async (servers) => {
   const clients = await Promise.all(servers.map((server) => server.connect()));
   const random = new Random(Number(options.seed));
   const counts = { passed: 0, failed: 0 };

@@ -13,7 +13,7 @@ import { makeRequest, parseLine } from './grammar.mjs';
 
 const DEPTH = 3;
 /** One placeholder in this many gets a value of a random kind. */
-const SPOILT = 40;
+const MUTATION_RATE = 40;
 
 /** The first line of every script. */
 const PRELUDE = `
@@ -226,11 +226,11 @@ const ENDS = [
 ];
 
 /** Commands whose replies are random, depend on the clock or describe the server. */
-const UNLIKE =
+const NONDETERMINISTIC =
   /RAND|SPOP|SCAN|TTL|EXPIRETIME|DUMP|FREQ|TIME x|MEMORY|COMMAND|SLOWLOG|LATENCY|FUNCTION|DEBUG|CLUSTER|RESTORE|WAIT/;
 /** Commands that reply in hash table order. */
 const BAGS = /^(SMEMBERS|SINTER|SUNION|SDIFF|HKEYS|HVALS|HGETALL|KEYS)$/i;
-const COMMANDS = [...LINES.filter((line) => !UNLIKE.test(line)), '(TYPE | PERSIST) key'].map(parseLine);
+const COMMANDS = [...LINES.filter((line) => !NONDETERMINISTIC.test(line)), '(TYPE | PERSIST) key'].map(parseLine);
 const OF_BAGS = ['(SMEMBERS | SINTER | SUNION | SDIFF) set', '(HKEYS | HVALS | HGETALL) hash', 'KEYS pattern'].map(
   parseLine,
 );
@@ -261,7 +261,7 @@ export class ScriptMaker {
     if (kind === 'g') return this.#command(OF_BAGS);
     if (kind === 'l')
       return depth < 2 ? 'note($n)'.replace('$n', random.below(9)) : this.#fill(random.pick(STATEMENTS), depth - 2);
-    if (random.below(SPOILT) === 0 && !'eimwx'.includes(kind)) return this.#some('v', Math.min(depth, 1));
+    if (random.below(MUTATION_RATE) === 0 && !'eimwx'.includes(kind)) return this.#some('v', Math.min(depth, 1));
     const isNested = kind !== 'v' && depth > 0 && NESTED[kind] !== undefined && random.below(2) === 0;
     const made = this.#fill(random.pick((isNested ? NESTED : WORDS)[kind]), depth - 1);
     return isNested || /^[-\d'[{f]/.test(made) ? `(${made})` : made;

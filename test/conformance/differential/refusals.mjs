@@ -45,9 +45,9 @@ const FLAGS = [
   'no-cluster',
   'allow-cross-slot-keys',
 ];
-const DEEDS = ['echo x', 'get b', 'set b 1', 'del b', 'get c', 'get a', 'mget b c', 'publish c m', 'pfcount {b}p'];
+const COMMANDS = ['echo x', 'get b', 'set b 1', 'del b', 'get c', 'get a', 'mget b c', 'publish c m', 'pfcount {b}p'];
 const quoted = (words) => words.filter(Boolean).map((word) => `'${word}'`);
-const BODIES = DEEDS.map((deed) => `return redis.call(${quoted(deed.split(' '))})`);
+const BODIES = COMMANDS.map((command) => `return redis.call(${quoted(command.split(' '))})`);
 const PROGRAMS = FLAGS.flatMap((flags) => BODIES.map((body) => ({ flags, body })));
 const LIBRARY = PROGRAMS.map(({ flags, body }, i) => {
   const head = `function_name='f${i}', flags={${quoted(flags.split(','))}}`;

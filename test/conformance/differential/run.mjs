@@ -16,11 +16,11 @@ import { isDeepStrictEqual, parseArgs } from 'node:util';
 import { Client, callOnce } from '../../support/client.mjs';
 import { decodeTagged } from '../../support/resp.mjs';
 import { until } from '../../support/until.mjs';
-import { besideRedis, CONFIG, LIMITS } from './beside.mjs';
+import { compareWithRedis, CONFIG, LIMITS } from './server-pair.mjs';
 import { FAR, LINES, POOLS } from './commands.mjs';
 import { Comparator, probeFor } from './comparator.mjs';
 import { makeRequest, parseLine, Random } from './grammar.mjs';
-import { figuresIn } from './replies.mjs';
+import { statsIn } from './replies.mjs';
 
 const MAX_REPORTS = 15;
 const DATABASES = ['0', '1', '2'];
@@ -186,7 +186,7 @@ function report(seed, setup, { requests, difference }) {
 /** Both replies; for INFO, only the lines that differ. */
 function differingParts({ args, theirs, ours }) {
   if (args[0] !== 'INFO') return [theirs, ours];
-  const [a, b] = [theirs, ours].map((info) => [/rdb_changes_since_last_save.*/.exec(info)[0], ...figuresIn(info)]);
+  const [a, b] = [theirs, ours].map((info) => [/rdb_changes_since_last_save.*/.exec(info)[0], ...statsIn(info)]);
   return [a.filter((line) => !b.includes(line)), b.filter((line) => !a.includes(line))];
 }
 
@@ -206,7 +206,7 @@ async function takeAllSlots(port) {
   await until(async () => (await callOnce(port, 'CLUSTER', 'INFO')).includes('cluster_state:ok'));
 }
 
-await besideRedis({ ...CONFIG, 'cluster-enabled': options.cluster ? 'yes' : 'no' }, async (servers) => {
+await compareWithRedis({ ...CONFIG, 'cluster-enabled': options.cluster ? 'yes' : 'no' }, async (servers) => {
   const ports = servers.map(({ port }) => port);
   if (options.cluster) await Promise.all(ports.map(takeAllSlots));
   const counts = { passed: 0, failed: 0 };

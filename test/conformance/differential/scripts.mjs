@@ -12,7 +12,7 @@ import { parseArgs } from 'node:util';
 import { POOLS } from './commands.mjs';
 import { Random } from './grammar.mjs';
 import { ScriptMaker } from './lua-grammar.mjs';
-import { CHOICES, compareTales } from './tales.mjs';
+import { CHOICES, compareScenarios } from './compare-scenarios.mjs';
 
 const PER_STEP = 8;
 const ARGUMENTS = ['', '1', 'abc', '2.5', 'a=1, b=2', '-7', '[1,{"x":null}]', '1e400', '\0\xff', 'x'.repeat(200)];
@@ -50,7 +50,7 @@ function callsOf(maker, random) {
     const text = `${library}redis.register_function('f', function(KEYS, ARGV) ${script}\nend)`;
     return [words('FUNCTION', 'LOAD', 'REPLACE', text), words('FCALL', 'f', count, ...keys, ...args)];
   }
-  const text = random.pick(HEADS) + spoilt(script, random);
+  const text = random.pick(HEADS) + mutated(script, random);
   const how = random.below(12);
   if (how === 0) return [words('EVAL_RO', text, count, ...keys, ...args)];
   if (how > 1) return [words('EVAL', text, count, ...keys, ...args)];
@@ -59,7 +59,7 @@ function callsOf(maker, random) {
 }
 
 /** Inserts or deletes characters in one script out of thirty, except where that could make a loop endless. */
-function spoilt(script, random) {
+function mutated(script, random) {
   if (random.below(30) > 0 || /^(while|repeat)/m.test(script)) return script;
   const from = script.indexOf('\n') + 1;
   const at = from + random.below(script.length - from);
@@ -70,7 +70,7 @@ function spoilt(script, random) {
   );
 }
 
-function makeStory(seed) {
+function makeScenario(seed) {
   const random = new Random(seed);
   const maker = new ScriptMaker(random);
   const config = Object.entries(CHOICES).map(([name, values]) => [name, random.pick(values)]);
@@ -86,4 +86,4 @@ function makeStory(seed) {
   return { seed, config, clients: 2, steps, isExact: true };
 }
 
-await compareTales(Number(options.cases), (i) => makeStory(Number(options.seed) + i), Number(options.limit));
+await compareScenarios(Number(options.cases), (i) => makeScenario(Number(options.seed) + i), Number(options.limit));

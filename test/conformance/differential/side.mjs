@@ -8,16 +8,16 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Listener } from '../../golden/propagation/listener.mjs';
 import { decodeTagged, encode, splitFrames } from '../../support/resp.mjs';
 import { until } from '../../support/until.mjs';
-import { figuresIn } from './replies.mjs';
+import { statsIn } from './replies.mjs';
 
-const MORE_FIGURES = /^(total_error_replies|blocked_clients|pubsub_|tracking_|unexpected_error)/;
+const MORE_STATS = /^(total_error_replies|blocked_clients|pubsub_|tracking_|unexpected_error)/;
 /** An INFO section that does not exist. It identifies a line of MONITOR. */
 const MARKER = 'settle-marker';
 const POLLING = { intervalMs: 1 };
 /** MONITOR lines of the runner's own commands. */
 const OWN_COMMANDS = /\] "(INFO|DEBUG" "DIGEST"|PING" "flush")/;
 /** Reply fields that are followed by a client ID. */
-const TELLS_ID = new Set(['$id', '$redirect', '$tracking-redir-broken']);
+const ID_FIELDS = new Set(['$id', '$redirect', '$tracking-redir-broken']);
 
 export class Side {
   #aofAt = 0;
@@ -52,12 +52,12 @@ export class Side {
   }
 
   /** Runs a scenario and returns the output of each step and the final state. */
-  async tell(story) {
+  async tell(scenario) {
     const { control } = this;
-    const clients = await this.#begin(story);
+    const clients = await this.#begin(scenario);
     const before = changesIn(await control.call('INFO', 'persistence'));
     const heard = [];
-    for (const { client, requests, napMs } of story.steps) {
+    for (const { client, requests, napMs } of scenario.steps) {
       clients[client].write(Buffer.concat(requests.map((args) => encode(...this.#filled(args)))));
       await this.#settle();
       if (napMs > 0) {
@@ -68,8 +68,8 @@ export class Side {
     }
     const info = await control.call('INFO', 'everything');
     const figures = [
-      ...figuresIn(info).filter((line) => !line.startsWith('cmdstat_client|list')),
-      ...info.split('\r\n').filter((line) => MORE_FIGURES.test(line)),
+      ...statsIn(info).filter((line) => !line.startsWith('cmdstat_client|list')),
+      ...info.split('\r\n').filter((line) => MORE_STATS.test(line)),
       `total_commands_processed:${fieldIn(info, 'total_commands_processed') - this.#probes}`,
     ];
     const digest = await control.call('DEBUG', 'DIGEST');
@@ -77,16 +77,16 @@ export class Side {
     await until(async () => !(await this.#clientList()).some(({ id }) => this.ids.includes(id)), POLLING);
     await this.#flushObservers();
     const end = { after: this.#overheard(), stream: await this.#streamed(), aof: this.#appended(), digest, figures };
-    return { heard, ...end, changes: story.waits ? 0 : changesIn(info) - before };
+    return { heard, ...end, changes: scenario.waits ? 0 : changesIn(info) - before };
   }
 
   /** Empties the server, connects the scenario's clients, and resets the counters while nothing is in flight. */
-  async #begin(story) {
+  async #begin(scenario) {
     const { control } = this;
     await control.call('FLUSHALL');
-    for (const [name, value] of story.config) await control.call('CONFIG', 'SET', name, value);
+    for (const [name, value] of scenario.config) await control.call('CONFIG', 'SET', name, value);
     const clients = [];
-    while (clients.length < story.clients) clients.push(await this.server.connect());
+    while (clients.length < scenario.clients) clients.push(await this.server.connect());
     this.#clients = clients;
     this.names = new Map(
       [control, ...clients].map(({ socket }, i) => [
@@ -191,7 +191,7 @@ export class Side {
   #nameless(replies) {
     return replies.map((reply) => {
       if (!Array.isArray(reply)) return reply.replace(/unknown subcommand '\d+'/, 'unknown subcommand ID');
-      const at = reply.findIndex((part) => TELLS_ID.has(part));
+      const at = reply.findIndex((part) => ID_FIELDS.has(part));
       return at >= 0 ? reply.with(at + 1, 'ID') : this.#nameless(reply);
     });
   }

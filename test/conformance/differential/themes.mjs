@@ -148,7 +148,7 @@ const TRANSACTIONS = linesOf(`
   PING
 `);
 
-const DYING = linesOf(`
+const EXPIRING = linesOf(`
   PEXPIRE key life (NX | XX | GT | LT)?
   PEXPIRE (string | list | zset | hash) life
   PEXPIRE (string | list | zset | hash) life
@@ -356,7 +356,7 @@ const UNWATCHED = TRANSACTIONS.filter((line) => !line.includes('WATCH'));
 /** Repeating a list gives it more weight. */
 export const THEMES = {
   transactions: [...TRANSACTIONS, ...TRANSACTIONS, ...WRITES, ...DATABASES],
-  time: [...DYING, ...DYING, ...DYING, ...UNWATCHED, ...WRITES],
+  time: [...EXPIRING, ...EXPIRING, ...EXPIRING, ...UNWATCHED, ...WRITES],
   waiting: [...WAITING, ...WAITING, ...SERVING, ...SERVING, ...SERVING, ...WRITES, 'SELECT db', 'SWAPDB db db'],
   moves: [...WAITING, ...WAITING, ...SERVING, ...SERVING, ...DATABASES, ...MOVES],
   replies: [...REPLIES, ...REPLIES, ...WAITING, ...UNWATCHED, ...WRITES],

@@ -13,7 +13,7 @@ import { startServer, stopAll } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
 import { printTotals, SLICE_OPTIONS, sliceOf } from '../slice.mjs';
 
-const PATIENCE_MS = 40_000;
+const TIMEOUT_MS = 40_000;
 const STREAM = "EVAL for/i=1,table.getn(ARGV)/do/redis.call('XADD','x',i,'f',i)/end 0 [a]; XGROUP CREATE x g 0";
 const PENDING = `${STREAM}; XREADGROUP GROUP g c STREAMS x >`;
 
@@ -64,8 +64,8 @@ function bytesOf(line) {
 }
 
 /** Resolves to the error message, or null on success. */
-async function troubleWith(row, port) {
-  const client = new Client({ port, timeoutMs: PATIENCE_MS });
+async function errorOf(row, port) {
+  const client = new Client({ port, timeoutMs: TIMEOUT_MS });
   try {
     const replies = await client.exchange(row.split('; ').map(bytesOf).join(''));
     return /^-[A-Z].*/m.exec(replies.toString('latin1'))?.[0] ?? null;
@@ -90,7 +90,7 @@ try {
   for (const row of sliceOf(rows, options)) {
     const server = await start(row.includes('CLUSTER'));
     const begunAt = performance.now();
-    const trouble = await troubleWith(row, server.port);
+    const trouble = await errorOf(row, server.port);
     const seconds = ((performance.now() - begunAt) / 1000).toFixed(1);
     console.log(trouble === null ? `ok     ${seconds.padStart(4)} s  ${row.slice(-100)}` : `failed ${row}: ${trouble}`);
     counts[trouble === null ? 'passed' : 'failed']++;

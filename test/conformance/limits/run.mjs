@@ -26,7 +26,7 @@ const { values } = parseArgs({
   },
 });
 
-const PATIENCE_MS = 30_000;
+const TIMEOUT_MS = 30_000;
 /** The maximum pipeline length. */
 const AT_ONCE = 8;
 const WRITERS = ['writer 1', 'writer 2', 'writer 3'];
@@ -55,7 +55,7 @@ async function round(seed, { requests, heap, room }) {
   /** The connection with this role. One that the server has closed is replaced. */
   const clientFor = (role) => {
     if (clients.get(role)?.isClosed === false) return clients.get(role);
-    const client = new Client({ port: server.port, timeoutMs: WRITERS.includes(role) ? PATIENCE_MS : 0 });
+    const client = new Client({ port: server.port, timeoutMs: WRITERS.includes(role) ? TIMEOUT_MS : 0 });
     if (role === 'stalled') client.socket.pause();
     else if (!WRITERS.includes(role)) discardAll(client);
     clients.set(role, client);
@@ -82,7 +82,7 @@ async function round(seed, { requests, heap, room }) {
     });
   }
   const memory = server.hasExited() ? 0 : residentKiB(server.pid) >> 10;
-  const probe = new Client({ port: server.port, timeoutMs: PATIENCE_MS });
+  const probe = new Client({ port: server.port, timeoutMs: TIMEOUT_MS });
   const lives = (await probe.callRaw('PING').catch(() => null)) !== null && !server.hasExited();
   for (const client of [...clients.values(), probe]) client.close();
   if (!lives)

@@ -1,10 +1,10 @@
 /** Checks Bee-Queue, which delivers job results through pub/sub. */
 import { until } from '../../support/until.mjs';
 import { expectSame } from '../cluster/checks.mjs';
-import { loseWorker, lostQueue, ports, prove, workForEver } from './job.mjs';
-import { take } from './shelf.mjs';
+import { loseWorker, lostQueue, ports, runChecks, workForEver } from './job.mjs';
+import { requirePackage } from './install.mjs';
 
-const BeeQueue = take('bee-queue');
+const BeeQueue = requirePackage('bee-queue');
 
 const WAIT_MS = 30_000;
 
@@ -50,7 +50,7 @@ async function again() {
 
 if (lostQueue !== undefined) open(lostQueue).process(workForEver);
 else
-  await prove({
+  await runChecks({
     'Bee-Queue: another worker finishes a job whose worker was killed': anotherWorker,
     'Bee-Queue: delayed jobs run in order of their due times': inTheirOrder,
     'Bee-Queue: a failed job is retried': again,

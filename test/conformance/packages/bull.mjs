@@ -1,10 +1,10 @@
 /** Checks Bull, the predecessor of BullMQ. It uses different scripts, and its workers block in BRPOPLPUSH. */
 import { until } from '../../support/until.mjs';
 import { expectSame } from '../cluster/checks.mjs';
-import { loseWorker, lostQueue, ports, prove, workForEver } from './job.mjs';
-import { take } from './shelf.mjs';
+import { loseWorker, lostQueue, ports, runChecks, workForEver } from './job.mjs';
+import { requirePackage } from './install.mjs';
 
-const Bull = take('bull');
+const Bull = requirePackage('bull');
 
 const WAIT_MS = 30_000;
 
@@ -42,7 +42,7 @@ async function repeated() {
 
 if (lostQueue !== undefined) open(lostQueue, { lockDuration: 500, stalledInterval: 200 }).process(workForEver);
 else
-  await prove({
+  await runChecks({
     'Bull: another worker finishes a job whose worker was killed': anotherWorker,
     'Bull: delayed jobs run in order of their due times': inTheirOrder,
     'Bull: a repeated job stops at its limit': repeated,

@@ -1,10 +1,10 @@
 /** Checks BullMQ, which relies on multi-key scripts. Its workers block in BZPOPMIN. */
 import { until } from '../../support/until.mjs';
 import { expect, expectSame } from '../cluster/checks.mjs';
-import { connect, failOver, isCluster, loseWorker, lostQueue, prove, workForEver } from './job.mjs';
-import { take } from './shelf.mjs';
+import { connect, failOver, isCluster, loseWorker, lostQueue, runChecks, workForEver } from './job.mjs';
+import { requirePackage } from './install.mjs';
 
-const { FlowProducer, Queue, QueueEvents, Worker } = take('bullmq');
+const { FlowProducer, Queue, QueueEvents, Worker } = requirePackage('bullmq');
 
 const MANY = 200;
 const WAIT_MS = 30_000;
@@ -101,7 +101,7 @@ async function eachOnce() {
 
 if (lostQueue !== undefined) work(lostQueue, workForEver, { lockDuration: 500 });
 else
-  await prove({
+  await runChecks({
     'BullMQ: another worker finishes a job whose worker was killed': anotherWorker,
     'BullMQ: delayed jobs run in order of their due times': inTheirOrder,
     'BullMQ: a repeated job stops at its limit': repeated,

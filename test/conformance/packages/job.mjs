@@ -12,9 +12,9 @@ import { once } from 'node:events';
 import { parseArgs } from 'node:util';
 import { until } from '../../support/until.mjs';
 import { Checks, expectSame } from '../cluster/checks.mjs';
-import { take } from './shelf.mjs';
+import { requirePackage } from './install.mjs';
 
-const { Redis } = take('ioredis');
+const { Redis } = requirePackage('ioredis');
 const HOST = '127.0.0.1';
 const CHECK_LIMIT_MS = 40_000;
 /** A manual failover times out after five seconds. */
@@ -39,7 +39,7 @@ export function connect(options = {}, port = ports[0], ofCluster = {}) {
 }
 
 /** Runs the checks in sequence, then exits. */
-export async function prove(jobs) {
+export async function runChecks(jobs) {
   const checks = new Checks();
   for (const [name, run] of Object.entries(jobs)) await checks.check(name, () => inTime(run()));
   console.log(`${checks.passed} passed, ${checks.failed} failed`);
@@ -57,10 +57,10 @@ function inTime(work) {
 export async function loseWorker(queue) {
   const args = [process.argv[1], ...positionals, '--lost', queue];
   const worker = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
-  const [said] = await once(worker.stdout, 'data');
+  const [output] = await once(worker.stdout, 'data');
   worker.kill('SIGKILL');
   await once(worker, 'exit');
-  expectSame(String(said), BEGUN, "the worker's output");
+  expectSame(String(output), BEGUN, "the worker's output");
 }
 
 /** A job handler that never finishes, for the worker that will be killed. */
@@ -81,11 +81,11 @@ export async function failOver(key) {
     },
     { timeoutMs: CHECK_LIMIT_MS },
   );
-  const heir = new Redis(port, HOST);
-  const hasTakenOver = async () => (await heir.role())[0] === 'master';
+  const successor = new Redis(port, HOST);
+  const hasTakenOver = async () => (await successor.role())[0] === 'master';
   while (!(await hasTakenOver())) {
-    await heir.cluster('FAILOVER');
+    await successor.cluster('FAILOVER');
     await until(hasTakenOver, { timeoutMs: FAILOVER_LIMIT_MS }).catch(() => {});
   }
-  for (const client of [node, heir]) client.disconnect();
+  for (const client of [node, successor]) client.disconnect();
 }

@@ -1,10 +1,10 @@
 /** Checks rate-limiter-flexible, which counts in a script so that concurrent clients cannot exceed the limit. */
 import { until } from '../../support/until.mjs';
 import { expect, expectSame } from '../cluster/checks.mjs';
-import { connect, failOver, isCluster, prove } from './job.mjs';
-import { take } from './shelf.mjs';
+import { connect, failOver, isCluster, runChecks } from './job.mjs';
+import { requirePackage } from './install.mjs';
 
-const { RateLimiterRedis } = take('rate-limiter-flexible');
+const { RateLimiterRedis } = requirePackage('rate-limiter-flexible');
 
 const WRITERS = 8;
 const REQUESTS = 200; // per writer
@@ -58,7 +58,7 @@ async function blocked() {
   expect(msBeforeNext > HOUR * 1_000, `only ${msBeforeNext} ms to wait`);
 }
 
-await prove({
+await runChecks({
   [`rate-limiter-flexible: ${WRITERS} concurrent writers are granted exactly the limit`]: exactSum,
   'rate-limiter-flexible: the limit resets after its window': newWindow,
   'rate-limiter-flexible: exceeding the limit blocks the client for blockDuration': blocked,

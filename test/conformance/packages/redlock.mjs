@@ -1,9 +1,9 @@
 /** Checks Redlock, where a lock needs a majority of three servers. The checks stop the servers one by one. */
 import { expectSame } from '../cluster/checks.mjs';
-import { connect, ports, prove } from './job.mjs';
-import { take } from './shelf.mjs';
+import { connect, ports, runChecks } from './job.mjs';
+import { requirePackage } from './install.mjs';
 
-const Redlock = take('redlock');
+const Redlock = requirePackage('redlock');
 
 const LOCK_MS = 60_000;
 const WRITERS = 8;
@@ -59,7 +59,7 @@ async function twoAreGone() {
   expectSame(await connect().exists('lock:after'), 0, 'the leftover lock key');
 }
 
-await prove({
+await runChecks({
   [`Redlock: ${WRITERS} writers hold a lock one at a time`]: oneAtATime,
   'Redlock: locks work with one of three servers down': oneIsGone,
   'Redlock: no lock is granted with two servers down': twoAreGone,

@@ -17,7 +17,7 @@ def work(queue):
 
 
 def another_worker():
-    """RQ: a job whose worker is killed is done by another"""
+    """RQ: another worker finishes a job whose worker was killed"""
     queue = Queue("doubles", connection=connection)
     job = queue.enqueue(double, 21, retry=Retry(max=1))
     lose_worker()

@@ -9,11 +9,11 @@
  * first run installs the packages from npm and PyPI (`install.mjs`).
  */
 import { startServer, stopAll } from '../../support/launcher.mjs';
-import { manageWell, place } from '../cluster/managed.mjs';
-import { inFolder, startNodes, untilOk } from '../cluster/nodes.mjs';
+import { manageOk, addressOf } from '../cluster/managed.mjs';
+import { withTempDir, startNodes, untilOk } from '../cluster/nodes.mjs';
 import { endRuns, runGroup } from '../harness.mjs';
-import { runProofs } from '../proofs.mjs';
-import { fetchForNode, fetchForPython, PYTHON_SHELF } from './shelf.mjs';
+import { runSuites } from '../suites.mjs';
+import { fetchForNode, fetchForPython, PYTHON_DIR } from './install.mjs';
 
 // biome-ignore format: a table
 const PROGRAMS = [
@@ -32,18 +32,18 @@ const PROGRAMS = [
 const PROGRAM_LIMIT_MS = 120_000;
 const NODE_TIMEOUT_MS = 5_000;
 
-async function proveAlone(checks, kind, program, count) {
+async function checkStandalone(checks, kind, program, count) {
   const servers = await Promise.all(Array.from({ length: count }, () => startServer({ kind })));
   await runProgram(checks, program, ['alone', ...servers.map(({ port }) => port)]).finally(stopAll);
 }
 
-function proveInCluster(checks, kind) {
-  return inFolder((folder) => proveAll(checks, kind, folder).finally(stopAll));
+function checkInCluster(checks, kind) {
+  return withTempDir((folder) => checkAll(checks, kind, folder).finally(stopAll));
 }
 
-async function proveAll(checks, kind, folder) {
+async function checkAll(checks, kind, folder) {
   const nodes = await startNodes(Array(6).fill(kind), folder, NODE_TIMEOUT_MS);
-  await manageWell(['create', ...nodes.map(place), '--cluster-replicas', '1', '--cluster-yes']);
+  await manageOk(['create', ...nodes.map(addressOf), '--cluster-replicas', '1', '--cluster-yes']);
   await untilOk(nodes, PROGRAM_LIMIT_MS);
   for (const [, program, , knowsClusters] of PROGRAMS)
     if (knowsClusters) await runProgram(checks, program, ['cluster', nodes[0].port]);
@@ -57,7 +57,7 @@ async function runProgram(checks, program, sim) {
   checks.heading([program, ...sim].join(' '));
   const { text, timedOut } = await runGroup(isPython ? 'python3' : process.execPath, [program, ...sim.map(String)], {
     cwd: import.meta.dirname,
-    env: { ...process.env, PYTHONPATH: PYTHON_SHELF, PYTHONDONTWRITEBYTECODE: 'yes' },
+    env: { ...process.env, PYTHONPATH: PYTHON_DIR, PYTHONDONTWRITEBYTECODE: 'yes' },
     limitMs: PROGRAM_LIMIT_MS,
   });
   const [sum, passed, failed] = /^(\d+) passed, (\d+) failed$/m.exec(text) ?? [];
@@ -69,8 +69,8 @@ async function runProgram(checks, program, sim) {
 }
 
 const alone = PROGRAMS.map(([name, program, servers]) => {
-  return [name, (checks, kind) => proveAlone(checks, kind, program, servers)];
+  return [name, (checks, kind) => checkStandalone(checks, kind, program, servers)];
 });
 
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, endRuns);
-await runProofs('packages', ['redis-server', 'redis-cli'], { ...Object.fromEntries(alone), cluster: proveInCluster });
+await runSuites('packages', ['redis-server', 'redis-cli'], { ...Object.fromEntries(alone), cluster: checkInCluster });

@@ -6,13 +6,13 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { until } from '../../support/until.mjs';
 import { expectSame } from '../cluster/checks.mjs';
-import { connect, isCluster, ports, prove } from './job.mjs';
-import { take } from './shelf.mjs';
+import { connect, isCluster, ports, runChecks } from './job.mjs';
+import { requirePackage } from './install.mjs';
 
-const { createAdapter, createShardedAdapter } = take('@socket.io/redis-adapter');
-const streams = take('@socket.io/redis-streams-adapter');
-const { Server } = take('socket.io');
-const { io } = take('socket.io-client');
+const { createAdapter, createShardedAdapter } = requirePackage('@socket.io/redis-adapter');
+const streams = requirePackage('@socket.io/redis-streams-adapter');
+const { Server } = requirePackage('socket.io');
+const { io } = requirePackage('socket.io-client');
 
 const WAIT_MS = 30_000;
 
@@ -73,7 +73,7 @@ async function missed() {
   expectSame(here.client.recovered, true, 'the same session');
 }
 
-await prove({
+await runChecks({
   'socket.io with pub/sub: broadcasts and room membership work across servers': () => rooms(byMessages),
   'socket.io with streams: broadcasts and room membership work across servers': () => rooms(byStream),
   'socket.io with streams: a reconnecting client receives what it missed': missed,

@@ -14,7 +14,7 @@ import { seeded } from '../../golden/seeded.mjs';
 import { pick, tamper } from '../../persistence/fuzz/mutations.js';
 import { payloads, sealed, smallServer } from '../../persistence/fuzz/payloads.js';
 import { printTotals } from '../slice.mjs';
-import { dropFolder, type RealServer, scratchFolder, withRealServer } from './real.js';
+import { removeDir, type RealServer, makeTempDir, withRealServer } from './real.js';
 
 const [count = '20000', first = '1'] = process.argv.slice(2);
 const BATCH = 500;
@@ -82,9 +82,9 @@ function emptyRow(): Row {
 }
 
 function caseOf(seed: number): Case {
-  const chance = seeded(seed);
-  const [form, body] = pick(chance, bodies);
-  return { seed, form, payload: sealed(tamper(body, chance)) };
+  const random = seeded(seed);
+  const [form, body] = pick(random, bodies);
+  return { seed, form, payload: sealed(tamper(body, random)) };
 }
 
 const commandsOf = (payload: Uint8Array): (string | Uint8Array)[][] => [
@@ -141,11 +141,11 @@ function outcome(us: Verdict, real: Verdict): Outcome {
   return us.digest === real.digest ? 'both accept' : 'other data';
 }
 
-const folder = scratchFolder();
+const dir = makeTempDir();
 const from = Number(first);
 const to = from + Number(count);
 await withRealServer(
-  folder,
+  dir,
   async (server) => {
     for (let seed = from; seed < to; seed += BATCH) {
       const cases = Array.from({ length: Math.min(BATCH, to - seed) }, (_, i) => caseOf(seed + i));
@@ -155,7 +155,7 @@ await withRealServer(
   },
   ...OPTIONS,
 );
-dropFolder(folder);
+removeDir(dir);
 
 console.table(Object.fromEntries(table));
 for (const [reason, times] of stricter)

@@ -11,7 +11,7 @@ import { printTotals } from '../slice.mjs';
 
 const [what = 'restore', rounds = '10000', first = '1'] = process.argv.slice(2);
 const CONF = new URL('../../golden/nodes-conf/', import.meta.url);
-const SAID_EVERY = 50_000;
+const PROGRESS_EVERY = 50_000;
 
 const KINDS = new Map<string, () => { tried: object; round(seed: number): void }>([
   ['file', () => new FileFuzz()],
@@ -31,7 +31,7 @@ const from = Number(first);
 const to = from + Number(rounds);
 for (let seed = from; seed < to; seed++) {
   fuzz.round(seed);
-  if ((seed - from + 1) % SAID_EVERY === 0) console.error(`${seed - from + 1} of ${rounds}`);
+  if ((seed - from + 1) % PROGRESS_EVERY === 0) console.error(`${seed - from + 1} of ${rounds}`);
 }
 if (fuzz.tried instanceof Map) console.table(Object.fromEntries(fuzz.tried));
 else console.table([fuzz.tried]);

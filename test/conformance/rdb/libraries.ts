@@ -12,7 +12,7 @@ import { ServerOn } from '../../node/persistence/server-on.js';
 import { FIRST_LINES } from '../../persistence/functions/samples.js';
 import { feedAll, handMade, startLoading } from '../../persistence/files.js';
 import { printTotals, sliceOf } from '../slice.mjs';
-import { checkRdb, dropFolder, type RealServer, scratchFolder, withRealServer } from './real.js';
+import { checkRdb, removeDir, type RealServer, makeTempDir, withRealServer } from './real.js';
 
 const golden = (name: string): Buffer => readFileSync(new URL(`../../golden/rdb/${name}`, import.meta.url));
 const COMMANDS = golden('libraries.txt')
@@ -54,15 +54,15 @@ async function firstLines(server: RealServer): Promise<void> {
 }
 
 /** Loads a handcrafted file in the format of the 7.0 release candidates. */
-async function oldForm(folder: string): Promise<void> {
+async function oldForm(dir: string): Promise<void> {
   const text = (bytes: string): number[] => [bytes.length, ...Buffer.from(bytes, 'latin1')];
   const code = "redis.register_function('f', function() return 1 end)";
   const file = handMade([246, ...text('mylib'), ...text('LUA'), 1, ...text('told of'), ...text(code)]);
-  writeFileSync(join(folder, 'dump.rdb'), file);
+  writeFileSync(join(dir, 'dump.rdb'), file);
   const { loader } = startLoading();
   feedAll(loader, file, 5);
   const ours = Buffer.from([...loader.libraries.all][0]?.code ?? []).toString('latin1');
-  const reply = await withRealServer(folder, (server) => server.ask('FUNCTION', 'LIST', 'WITHCODE'));
+  const reply = await withRealServer(dir, (server) => server.ask('FUNCTION', 'LIST', 'WITHCODE'));
   compare('a library of a release candidate', `${ours}\r\n`, reply.toString('latin1').slice(-ours.length - 2));
 }
 
@@ -75,8 +75,8 @@ function nodeWith(payload: Buffer, conf: readonly string[]): ServerOn {
   return node;
 }
 
-async function files(folder: string): Promise<void> {
-  const [payload, list] = await withRealServer(folder, async (server) => {
+async function files(dir: string): Promise<void> {
+  const [payload, list] = await withRealServer(dir, async (server) => {
     await server.ask('FUNCTION', 'FLUSH');
     await server.ask('FLUSHALL');
     await server.askAll(COMMANDS);
@@ -84,10 +84,10 @@ async function files(folder: string): Promise<void> {
   });
   const saved = nodeWith(payload, ['save ""']);
   saved.say('SAVE');
-  writeFileSync(join(folder, 'dump.rdb'), saved.pages.get('dump.rdb') ?? Buffer.alloc(0));
-  compare('redis-check-rdb of our file', checkRdb(join(folder, 'dump.rdb')), '');
+  writeFileSync(join(dir, 'dump.rdb'), saved.pages.get('dump.rdb') ?? Buffer.alloc(0));
+  compare('redis-check-rdb of our file', checkRdb(join(dir, 'dump.rdb')), '');
   const [fromRdb, answer] = await withRealServer(
-    folder,
+    dir,
     async (server) => [await listed(server), said(await server.ask('FCALL', 'g', '1', 'k'))] as const,
   );
   compare('libraries of our RDB file', fromRdb, list);
@@ -97,22 +97,22 @@ async function files(folder: string): Promise<void> {
     logged.pass(10);
     logged.say('BGREWRITEAOF');
     logged.pass(1000);
-    await fromLog(logged, list, `of an AOF, aof-use-rdb-preamble ${preamble}`);
+    await checkAof(logged, list, `of an AOF, aof-use-rdb-preamble ${preamble}`);
   }
 }
 
-async function fromLog(node: ServerOn, list: string, what: string): Promise<void> {
-  const folder = scratchFolder();
-  mkdirSync(join(folder, 'appendonlydir'));
-  for (const [path, bytes] of node.pages) writeFileSync(join(folder, path), bytes);
-  const found = await withRealServer(folder, listed, '--appendonly', 'yes');
+async function checkAof(node: ServerOn, list: string, what: string): Promise<void> {
+  const dir = makeTempDir();
+  mkdirSync(join(dir, 'appendonlydir'));
+  for (const [path, bytes] of node.pages) writeFileSync(join(dir, path), bytes);
+  const found = await withRealServer(dir, listed, '--appendonly', 'yes');
   compare(`libraries ${what}`, found, list);
-  dropFolder(folder);
+  removeDir(dir);
 }
 
-const folder = scratchFolder();
-await withRealServer(folder, firstLines);
-await oldForm(folder);
-await files(folder);
-dropFolder(folder);
+const dir = makeTempDir();
+await withRealServer(dir, firstLines);
+await oldForm(dir);
+await files(dir);
+removeDir(dir);
 printTotals(counts);

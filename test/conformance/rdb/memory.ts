@@ -11,32 +11,32 @@ import { totalRedisMemory, RdbStats } from '../../../src/cli/rdb/rdb-stats.js';
 import { RdbFile, type RdbKey } from '../../../src/tools/rdb/rdb-file.js';
 import { seeded } from '../../golden/seeded.mjs';
 import { printTotals } from '../slice.mjs';
-import { dropFolder, randomCommands, scratchFolder, withRealServer } from './real.js';
+import { removeDir, randomCommands, makeTempDir, withRealServer } from './real.js';
 
 const [count = '1500', seed = '1'] = process.argv.slice(2);
-const MOST = 0.01;
+const MAX_ERROR = 0.01;
 const STREAMS = 60;
 
 interface Row {
   keys: number;
   redis: number;
-  reckoned: number;
+  estimated: number;
   'off by': string;
   'furthest off': string;
 }
 
-const folder = scratchFolder();
-await withRealServer(folder, async (server) => {
-  const chance = seeded(Number(seed));
-  await server.askAll(randomCommands(chance, Number(count), Date.now()));
-  for (let i = 0; i < STREAMS; i++) await server.askAll(stream(`stream:${i}`, Math.ceil(chance() ** 4 * 3000), chance));
+const dir = makeTempDir();
+await withRealServer(dir, async (server) => {
+  const random = seeded(Number(seed));
+  await server.askAll(randomCommands(random, Number(count), Date.now()));
+  for (let i = 0; i < STREAMS; i++) await server.askAll(stream(`stream:${i}`, Math.ceil(random() ** 4 * 3000), random));
   await server.ask('SAVE');
 });
 
 const keys: RdbKey[] = [];
 const tally = new RdbStats(Date.now());
 let allMemory = 0;
-const file = new RdbFile(join(folder, 'dump.rdb'), {
+const file = new RdbFile(join(dir, 'dump.rdb'), {
   key: (key) => {
     if (key.type !== 'stream') tally.add(key);
     keys.push({ ...key, key: Uint8Array.from(key.key) });
@@ -47,17 +47,17 @@ while (await file.step());
 
 const rows = new Map<string, Row>();
 const furthest = new Map<string, number>();
-await withRealServer(folder, async (server) => {
+await withRealServer(dir, async (server) => {
   let database = -1;
   for (const key of keys) {
     if (key.database !== database) await server.ask('SELECT', String((database = key.database)));
     const usage = Number(String(await server.ask('MEMORY', 'USAGE', key.key, 'SAMPLES', '0')).slice(1));
     const kind = `${key.type} ${key.encoding}`;
-    const row = rows.get(kind) ?? { keys: 0, redis: 0, reckoned: 0, 'off by': '', 'furthest off': '' };
+    const row = rows.get(kind) ?? { keys: 0, redis: 0, estimated: 0, 'off by': '', 'furthest off': '' };
     rows.set(kind, row);
     row.keys++;
     row.redis += usage;
-    row.reckoned += key.redisMemory;
+    row.estimated += key.redisMemory;
     const off = Math.abs(key.redisMemory / usage - 1);
     if (off < (furthest.get(kind) ?? 0)) continue;
     furthest.set(kind, off);
@@ -74,27 +74,27 @@ await withRealServer(folder, async (server) => {
   const figure = (name: string): number => Number(new RegExp(`^${name}:(\\d+)`, 'm').exec(figures)?.[1]);
   allMemory = figure('used_memory') - figure('used_memory_startup');
 });
-dropFolder(folder);
+removeDir(dir);
 
-for (const row of rows.values()) row['off by'] = share(Math.abs(row.reckoned / row.redis - 1));
+for (const row of rows.values()) row['off by'] = share(Math.abs(row.estimated / row.redis - 1));
 process.stdout.write(`${count} keys in each of two databases, seed ${seed}\n`);
 console.table(Object.fromEntries(rows));
-const reckoned = totalRedisMemory(tally);
+const estimated = totalRedisMemory(tally);
 process.stdout.write(
-  `all but streams: ${allMemory}, reckoned ${reckoned}, off by ${share(Math.abs(reckoned / allMemory - 1))}\n`,
+  `all but streams: ${allMemory}, reckoned ${estimated}, off by ${share(Math.abs(estimated / allMemory - 1))}\n`,
 );
-const failed = [...rows.values()].filter((row) => Math.abs(row.reckoned / row.redis - 1) > MOST).length;
+const failed = [...rows.values()].filter((row) => Math.abs(row.estimated / row.redis - 1) > MAX_ERROR).length;
 printTotals({ passed: rows.size - failed, failed });
 
 /** Returns commands that build a stream, in half of the cases with a group that has pending entries. */
-function stream(key: string, entries: number, chance: () => number): string[][] {
-  const text = 'x'.repeat(Math.floor(chance() * 100));
-  const gap = 10 ** Math.floor(chance() * 5);
+function stream(key: string, entries: number, random: () => number): string[][] {
+  const text = 'x'.repeat(Math.floor(random() * 100));
+  const gap = 10 ** Math.floor(random() * 5);
   const idOf = (i: number): string =>
-    `${1_700_000_000_000 + Math.floor((i + chance() / 2) * gap)}-${gap === 1 ? i : 0}`;
+    `${1_700_000_000_000 + Math.floor((i + random() / 2) * gap)}-${gap === 1 ? i : 0}`;
   const added = Array.from({ length: entries }, (_, i) => ['XADD', key, idOf(i), 'n', String(i), 'text', text]);
-  const read = ['XREADGROUP', 'GROUP', 'g', 'me', 'COUNT', String(Math.ceil(entries * chance())), 'STREAMS', key, '>'];
-  return chance() < 0.5 ? added : [...added, ['XGROUP', 'CREATE', key, 'g', '0'], read];
+  const read = ['XREADGROUP', 'GROUP', 'g', 'me', 'COUNT', String(Math.ceil(entries * random())), 'STREAMS', key, '>'];
+  return random() < 0.5 ? added : [...added, ['XGROUP', 'CREATE', key, 'g', '0'], read];
 }
 
 function share(part: number): string {

@@ -19,12 +19,12 @@ export interface RealServer {
 
 /** Starts Redis in the directory, where it loads dump.rdb if present, runs the callback, and stops the server. */
 export async function withRealServer<T>(
-  folder: string,
+  dir: string,
   run: (server: RealServer) => Promise<T>,
   ...options: string[]
 ): Promise<T> {
   const config = { 'enable-debug-command': 'yes' };
-  return withServer({ kind: 'real', dir: folder, config, args: options }, (_, client) =>
+  return withServer({ kind: 'real', dir, config, args: options }, (_, client) =>
     run({
       ask: (...command) => client.callRaw(...command),
       askBytes: (requests) => client.exchange(requests),
@@ -35,12 +35,12 @@ export async function withRealServer<T>(
   );
 }
 
-export function scratchFolder(): string {
+export function makeTempDir(): string {
   return mkdtempSync(join(tmpdir(), 'rdb-proof-'));
 }
 
-export function dropFolder(folder: string): void {
-  rmSync(folder, { recursive: true, force: true });
+export function removeDir(dir: string): void {
+  rmSync(dir, { recursive: true, force: true });
 }
 
 /** Runs redis-check-rdb. Returns '' for a valid file, otherwise the output. */
@@ -51,10 +51,10 @@ export function checkRdb(path: string): string {
 
 // ── Random data ─────────────────────────────────────────────────────────────
 
-type Chance = () => number;
+type RandomSource = () => number;
 
-const pick = <T>(chance: Chance, from: readonly T[]): T => from[Math.floor(chance() * from.length)] as T;
-const upTo = (chance: Chance, n: number): number => Math.floor(chance() * n);
+const pick = <T>(random: RandomSource, from: readonly T[]): T => from[Math.floor(random() * from.length)] as T;
+const upTo = (random: RandomSource, n: number): number => Math.floor(random() * n);
 
 const INTEGERS = ['0', '-1', '12', '127', '128', '-128', '-129', '4095', '-4096', '4096', '32767', '32768', '-32769'];
 const WIDE = [
@@ -69,15 +69,15 @@ const WIDE = [
 const ODD = ['', ' ', '00', '-0', '01', '+1', '1.5', '9223372036854775808', '99999999999', '-99999999999'];
 
 /** Returns a random string: an integer of any width, or compressible or random bytes of any length. */
-export function randomText(chance: Chance): Buffer {
-  const kind = upTo(chance, 10);
-  if (kind < 2) return Buffer.from(pick(chance, [...INTEGERS, ...WIDE]));
-  if (kind === 2) return Buffer.from(pick(chance, ODD));
-  if (kind === 3) return Buffer.from(String(upTo(chance, 1e9) - 5e8));
-  const n = kind < 8 ? upTo(chance, 70) : chance() < 0.97 ? upTo(chance, 600) : upTo(chance, 20_000);
-  const letters = pick(chance, [1, 2, 4, 256]);
+export function randomText(random: RandomSource): Buffer {
+  const kind = upTo(random, 10);
+  if (kind < 2) return Buffer.from(pick(random, [...INTEGERS, ...WIDE]));
+  if (kind === 2) return Buffer.from(pick(random, ODD));
+  if (kind === 3) return Buffer.from(String(upTo(random, 1e9) - 5e8));
+  const n = kind < 8 ? upTo(random, 70) : random() < 0.97 ? upTo(random, 600) : upTo(random, 20_000);
+  const letters = pick(random, [1, 2, 4, 256]);
   const bytes = Buffer.alloc(n);
-  for (let i = 0; i < n; i++) bytes[i] = letters === 256 ? upTo(chance, 256) : 97 + upTo(chance, letters);
+  for (let i = 0; i < n; i++) bytes[i] = letters === 256 ? upTo(random, 256) : 97 + upTo(random, letters);
   return bytes;
 }
 
@@ -95,44 +95,44 @@ const SCORES = [
   '0.1',
 ];
 
-function randomScore(chance: Chance): string {
-  return chance() < 0.3 ? pick(chance, SCORES) : String((chance() - 0.5) * 10 ** upTo(chance, 20));
+function randomScore(random: RandomSource): string {
+  return random() < 0.3 ? pick(random, SCORES) : String((random() - 0.5) * 10 ** upTo(random, 20));
 }
 
 /** Returns an element count, often near an encoding threshold. */
-function randomCount(chance: Chance): number {
-  return pick(chance, [1, 2, 5, 20, 100, 127, 128, 129, 130, 300, 511, 512, 513, 514, 1500]);
+function randomCount(random: RandomSource): number {
+  return pick(random, [1, 2, 5, 20, 100, 127, 128, 129, 130, 300, 511, 512, 513, 514, 1500]);
 }
 
 /** Returns commands that create one key. */
-function randomKey(chance: Chance, key: Buffer): (string | Buffer)[][] {
-  const kind = upTo(chance, 8);
-  const count = kind < 2 ? 1 : randomCount(chance);
+function randomKey(random: RandomSource, key: Buffer): (string | Buffer)[][] {
+  const kind = upTo(random, 8);
+  const count = kind < 2 ? 1 : randomCount(random);
   const elements = Array.from({ length: count }, (_, i) => {
-    if (kind === 3) return Buffer.from(String((i - 30) * pick(chance, [1, 1000, 1e6, 1e13])));
-    return chance() < 0.7 ? Buffer.from(`element:${i}`) : Buffer.concat([randomText(chance), Buffer.from(String(i))]);
+    if (kind === 3) return Buffer.from(String((i - 30) * pick(random, [1, 1000, 1e6, 1e13])));
+    return random() < 0.7 ? Buffer.from(`element:${i}`) : Buffer.concat([randomText(random), Buffer.from(String(i))]);
   });
-  if (kind < 2) return [['SET', key, randomText(chance)]];
+  if (kind < 2) return [['SET', key, randomText(random)]];
   if (kind === 2)
     return [
       ['RPUSH', key, ...elements],
-      ['LPUSH', key, randomText(chance), randomText(chance)],
+      ['LPUSH', key, randomText(random), randomText(random)],
     ];
   if (kind < 5) return [['SADD', key, ...elements]];
-  if (kind === 5) return [['HSET', key, ...elements.flatMap((field) => [field, randomText(chance)])]];
+  if (kind === 5) return [['HSET', key, ...elements.flatMap((field) => [field, randomText(random)])]];
   if (kind === 6) return [['HSET', key, ...elements.flatMap((field) => [field, 'v'])]];
-  return [['ZADD', key, ...elements.flatMap((member) => [randomScore(chance), member])]];
+  return [['ZADD', key, ...elements.flatMap((member) => [randomScore(random), member])]];
 }
 
 /** Returns commands that fill two databases with keys of all types and encodings, some with a TTL. */
-export function randomCommands(chance: Chance, keys: number, now: number): (string | Buffer)[][] {
+export function randomCommands(random: RandomSource, keys: number, now: number): (string | Buffer)[][] {
   const commands: (string | Buffer)[][] = [];
   for (const database of ['0', '3']) {
     commands.push(['SELECT', database]);
     for (let i = 0; i < keys; i++) {
-      const key = chance() < 0.8 ? Buffer.from(`key:${i}`) : Buffer.concat([Buffer.from(`${i}`), randomText(chance)]);
-      commands.push(...randomKey(chance, key));
-      if (chance() < 0.3) commands.push(['PEXPIREAT', key, String(now + 100_000 + upTo(chance, 1e9))]);
+      const key = random() < 0.8 ? Buffer.from(`key:${i}`) : Buffer.concat([Buffer.from(`${i}`), randomText(random)]);
+      commands.push(...randomKey(random, key));
+      if (random() < 0.3) commands.push(['PEXPIREAT', key, String(now + 100_000 + upTo(random, 1e9))]);
     }
   }
   commands.push(['SELECT', '0']);

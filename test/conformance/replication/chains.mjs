@@ -3,27 +3,27 @@
  */
 import { expectSame } from '../cluster/checks.mjs';
 import { sliceOf } from '../slice.mjs';
-import { Peer, same } from './servers.mjs';
-import { commands, dice, seedOf, writeOn } from './traffic.mjs';
+import { Peer, expectInSync } from './servers.mjs';
+import { commands, randomInts, seedOf, writeOn } from './traffic.mjs';
 
 // biome-ignore format: top, middle and bottom
 const CHAINS = [['real', 'ours', 'real'], ['ours', 'real', 'ours'], ['real', 'ours', 'ours'], ['ours', 'ours', 'real']];
 
-export async function proveChains(checks, _kind, slice) {
+export async function checkChains(checks, _kind, slice) {
   for (const kinds of sliceOf(CHAINS, slice)) {
     checks.heading(`a chain: ${kinds.join(' ◀ ')}`);
     const [top, middle, bottom] = await Promise.all(kinds.map((kind) => Peer.start(kind)));
     try {
-      await proveChain(checks, slice, top, middle, bottom);
+      await checkChain(checks, slice, top, middle, bottom);
     } finally {
       await Promise.all([top, middle, bottom].map((peer) => peer.stop()));
     }
   }
 }
 
-async function proveChain(checks, slice, top, middle, bottom) {
+async function checkChain(checks, slice, top, middle, bottom) {
   await checks.check('both replicas sync the data of the top primary', async () => {
-    await top.send(commands(dice(seedOf(slice, 11)), 5_000));
+    await top.send(commands(randomInts(seedOf(slice, 11)), 5_000));
     await top.ask('SELECT', '0');
     await middle.follow(top);
     await middle.untilUp();
@@ -31,8 +31,8 @@ async function proveChain(checks, slice, top, middle, bottom) {
     await bottom.follow(middle);
     await bottom.untilUp();
     await traffic.stop();
-    await same(top, middle);
-    return same(top, bottom);
+    await expectInSync(top, middle);
+    return expectInSync(top, bottom);
   });
   await checks.check('a broken upstream link causes no full sync of the sub-replica', async () => {
     const full = await middle.field('sync_full');
@@ -40,20 +40,20 @@ async function proveChain(checks, slice, top, middle, bottom) {
     await middle.ask('CLIENT', 'KILL', 'TYPE', 'master');
     await middle.untilUp();
     await traffic.stop();
-    await same(top, middle);
+    await expectInSync(top, middle);
     expectSame(await middle.field('sync_full'), full, 'full syncs served by the middle node');
-    return same(top, bottom);
+    return expectInSync(top, bottom);
   });
   await checks.check('after the middle node is promoted, the other two resync partially', async () => {
     await top.ask('DEBUG', 'SET-ACTIVE-EXPIRE', '0'); // a later expiry would put it ahead of the new primary
-    await same(top, middle);
+    await expectInSync(top, middle);
     const full = await middle.field('sync_full');
     await middle.ask('REPLICAOF', 'NO', 'ONE');
-    await middle.send(commands(dice(seedOf(slice, 14)), 2_000));
+    await middle.send(commands(randomInts(seedOf(slice, 14)), 2_000));
     await middle.ask('SELECT', '0');
     await top.follow(middle);
-    await same(middle, bottom);
+    await expectInSync(middle, bottom);
     expectSame(await middle.field('sync_full'), full, 'full syncs served by the middle node');
-    return same(middle, top);
+    return expectInSync(middle, top);
   });
 }

@@ -10,7 +10,7 @@ import { encode } from '../../support/resp.mjs';
 import { until } from '../../support/until.mjs';
 import { expectMatch, expectSame } from '../cluster/checks.mjs';
 import { sliceOf } from '../slice.mjs';
-import { Peer, same } from './servers.mjs';
+import { Peer, expectInSync } from './servers.mjs';
 
 const LIMIT_MS = 15_000;
 const SLOTS = ['CLUSTER', 'ADDSLOTSRANGE', '0', '16383'];
@@ -20,7 +20,7 @@ function library(name, answer = name) {
   return `#!lua name=${name}\nredis.register_function{${facts}}`;
 }
 
-export async function proveLibraries(checks, _kind, slice) {
+export async function checkLibraries(checks, _kind, slice) {
   const ways = [
     ['diskless', {}, {}],
     ['disk-based', { 'repl-diskless-sync': 'no' }, { 'repl-diskless-sync': 'no' }],
@@ -34,7 +34,7 @@ export async function proveLibraries(checks, _kind, slice) {
     checks.heading(`libraries of functions: real, ours, real; ${how}`);
     const all = await Promise.all([Peer.start('real', first), Peer.start('ours', config), Peer.start('real')]);
     try {
-      await proveChain(checks, ...all);
+      await checkChain(checks, ...all);
     } finally {
       await Promise.all(all.map((peer) => peer.stop()));
     }
@@ -44,10 +44,10 @@ export async function proveLibraries(checks, _kind, slice) {
     ['real', 'ours'],
     ['ours', 'real'],
   ])
-    await proveAdding(checks, a, b);
+    await checkAddNode(checks, a, b);
 }
 
-async function proveChain(checks, primary, ours, last) {
+async function checkChain(checks, primary, ours, last) {
   for (const name of ['a', 'b']) await primary.ask('FUNCTION', 'LOAD', library(name));
   await primary.ask('SET', 'k', 'v');
   await ours.follow(primary);
@@ -90,7 +90,7 @@ async function proveChain(checks, primary, ours, last) {
   });
 }
 
-async function proveAdding(checks, a, b) {
+async function checkAddNode(checks, a, b) {
   checks.heading(`libraries of functions: ${b} is added to a cluster of ${a}`);
   const config = { 'cluster-enabled': 'yes' };
   const [old, fresh] = await Promise.all([Peer.start(a, config), Peer.start(b, config)]);
@@ -113,7 +113,7 @@ async function proveAdding(checks, a, b) {
 
 /** Asserts that all servers have the same offset, keys and libraries. */
 async function alike(first, ...others) {
-  for (const other of others) await same(first, other);
+  for (const other of others) await expectInSync(first, other);
   const codes = await codesOf(first);
   for (const other of others) expectSame(await codesOf(other), codes, `libraries of ${other.kind}`);
   return `${codes.length} libraries`;

@@ -8,7 +8,7 @@
 import { stopAll } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
 import { Peer } from './servers.mjs';
-import { dice } from './traffic.mjs';
+import { randomInts } from './traffic.mjs';
 
 const KEYS = Number(process.argv[2] ?? 2_000_000);
 const VALUE_BYTES = 32;
@@ -30,16 +30,16 @@ async function measure(a, b) {
   const [getter, pinger] = await Promise.all([Peer.join(primary), Peer.join(replica)]);
   try {
     await primary.ask('DEBUG', 'POPULATE', String(KEYS), 'key', String(VALUE_BYTES));
-    const r = dice(1);
+    const r = randomInts(1);
     const get = () => getter.ask('GET', `key:${r(KEYS)}`);
-    const before = await feel(get, (at) => at > 3000);
+    const before = await latencies(get, (at) => at > 3000);
     const begunAt = performance.now();
     let isUp = false;
     await replica.follow(primary);
     const watching = watch(replica, KEYS).then(() => (isUp = true));
     const [during, pings] = await Promise.all([
-      feel(get, () => isUp),
-      feel(
+      latencies(get, () => isUp),
+      latencies(
         () => pinger.ask('PING'),
         () => isUp,
       ),
@@ -64,7 +64,7 @@ async function measure(a, b) {
 }
 
 /** Sends requests one at a time and returns their sorted latencies. */
-async function feel(ask, isOver) {
+async function latencies(ask, isOver) {
   const times = [];
   const begunAt = performance.now();
   for (let now = begunAt; !isOver(now - begunAt); ) {

@@ -32,7 +32,7 @@ const PAIRS = [
 ];
 
 // biome-ignore format: a table
-const STORIES = [
+const CASES = [
   // name                              setup (source | target)    queued commands
   ['a key written in the same EXEC',  'SET a old',               'SET a new, {move a}, GET a, INCR n'],
   ['the only queued command',                'SET a 1',                 '{move a}'],
@@ -56,26 +56,30 @@ const STORIES = [
   ['followed by FLUSHALL',         'MSET a 1 b 2',            '{move ""} KEYS a b, FLUSHALL, SET c 1'],
 ];
 
-export async function proveMovesInExec(checks, _kind, slice) {
-  const expected = await tellAll('real', 'real');
+export async function checkMigrateInExec(checks, _kind, slice) {
+  const expected = await runAll('real', 'real');
   for (const [from, to] of sliceOf(PAIRS, slice)) {
     checks.heading(`MIGRATE in EXEC: from ${from} to ${to}`);
-    const found = await tellAll(from, to);
+    const found = await runAll(from, to);
     for (const [name, told] of expected)
       await checks.check(name, () => expectSame(found.get(name), told, `from ${from} to ${to}`));
   }
 }
 
 /** Runs all cases and returns the result of each as a string. */
-async function tellAll(from, to) {
-  const [here, there, deaf] = await Promise.all([Peer.start(from, CONFIG), Peer.start(to, CONFIG), listenDeafly()]);
+async function runAll(from, to) {
+  const [here, there, deaf] = await Promise.all([
+    Peer.start(from, CONFIG),
+    Peer.start(to, CONFIG),
+    startSilentServer(),
+  ]);
   const stage = { here, there, deaf, listener: await Listener.attach(here.port), told: new Map() };
   try {
-    for (const [name, before, queued] of STORIES) stage.told.set(name, await tell(stage, before, queued));
-    stage.told.set('other clients during the wait', await tellOthers(stage));
-    stage.told.set('the client disconnects during the wait', await tellLeaving(stage));
-    stage.told.set('two servers migrate to each other', await tellBoth(stage));
-    stage.told.set('the AOF reloads to the same data', await tellFile(stage));
+    for (const [name, before, queued] of CASES) stage.told.set(name, await runCase(stage, before, queued));
+    stage.told.set('other clients during the wait', await runOtherClients(stage));
+    stage.told.set('the client disconnects during the wait', await runDisconnect(stage));
+    stage.told.set('two servers migrate to each other', await runMutualMigration(stage));
+    stage.told.set('the AOF reloads to the same data', await runAofReload(stage));
     return stage.told;
   } finally {
     stage.listener.close();
@@ -85,7 +89,7 @@ async function tellAll(from, to) {
   }
 }
 
-async function listenDeafly() {
+async function startSilentServer() {
   const sockets = [];
   const server = net.createServer((socket) => {
     socket.on('error', () => {}).resume();
@@ -97,7 +101,7 @@ async function listenDeafly() {
   return { server, sockets, bytesRead, port: server.address().port };
 }
 
-function wordsOf(text, { here, there, deaf }) {
+function argsOf(text, { here, there, deaf }) {
   const ports = { '{here}': here.port, '{there}': there.port, '{deaf}': deaf.port };
   const full = text
     .replace(/\{move (\S+?)( \d+)?\}/, (_, key, db) => `MIGRATE 127.0.0.1 {there} ${key} ${db ?? '0'} 1000`)
@@ -107,14 +111,14 @@ function wordsOf(text, { here, there, deaf }) {
 
 function requests(stage, text, separator) {
   const lines = text.split(separator).map((line) => line.trim());
-  return lines.filter((line) => line !== '').map((line) => encode(...wordsOf(line, stage)));
+  return lines.filter((line) => line !== '').map((line) => encode(...argsOf(line, stage)));
 }
 
 async function empty({ here, there }) {
   for (const peer of [here, there]) await peer.send(Buffer.concat([encode('SELECT', '0'), encode('FLUSHALL')]));
 }
 
-async function tell(stage, before, queued) {
+async function runCase(stage, before, queued) {
   const { here, there } = stage;
   await empty(stage);
   const [mine = '', other = ''] = before.split('|');
@@ -123,10 +127,10 @@ async function tell(stage, before, queued) {
   const waiters = await blockOn(here, ['p', 'q']);
   await streamOf(stage);
   const parts = [encode('MULTI'), ...requests(stage, queued, ','), encode('EXEC'), encode('ECHO', 'behind')];
-  const heard = await here.send(Buffer.concat(parts));
+  const replies = await here.send(Buffer.concat(parts));
   const stream = await streamOf(stage);
   const waited = await Promise.all(waiters.map((waiter) => unblock(here, waiter)));
-  return neat(stage, [heard, stream, ...waited, await keysOf(here), await keysOf(there)].join(' — '));
+  return normalize(stage, [replies, stream, ...waited, await keysOf(here), await keysOf(there)].join(' — '));
 }
 
 /** Clients that block on these lists. */
@@ -164,7 +168,7 @@ async function keysOf(peer) {
 }
 
 /** Masks the ports and client IDs, which vary between runs. */
-function neat({ here, there, deaf }, text) {
+function normalize({ here, there, deaf }, text) {
   const named = text
     .replaceAll(String(here.port), '{here}')
     .replaceAll(String(there.port), '{there}')
@@ -173,7 +177,7 @@ function neat({ here, there, deaf }, text) {
 }
 
 /** While MIGRATE waits, other clients write, read, and run a transaction that watches a key of the EXEC. */
-async function tellOthers(stage) {
+async function runOtherClients(stage) {
   const { here, deaf } = stage;
   await empty(stage);
   const [writer, reader, watcher] = await Promise.all([Peer.join(here), Peer.join(here), Peer.join(here)]);
@@ -185,7 +189,7 @@ async function tellOthers(stage) {
   const readBefore = deaf.bytesRead();
   const moved = here.send(Buffer.concat(move)).then((text) => order.push('moved') && text);
   await until(() => deaf.bytesRead() > readBefore, { intervalMs: 1 }); // MIGRATE now waits for its reply
-  const heard = await Promise.all([
+  const replies = await Promise.all([
     moved,
     reader.send(Buffer.concat([encode('GET', 'n'), encode('GET', 'a')])).then((text) => order.push('seen') && text),
     writer.send(encode('INCR', 'n')).then((text) => text.length > 0),
@@ -193,12 +197,12 @@ async function tellOthers(stage) {
   ]);
   const stream = await streamOf(stage);
   for (const peer of [writer, reader, watcher]) peer.close();
-  const isBehind = /^\$1 [23] \$3 new $/.test(heard[1].replaceAll('\r\n', ' '));
-  return neat(stage, [heard[0], isBehind, heard[2], heard[3], stream, order[0]].join(' — '));
+  const isBehind = /^\$1 [23] \$3 new $/.test(replies[1].replaceAll('\r\n', ' '));
+  return normalize(stage, [replies[0], isBehind, replies[2], replies[3], stream, order[0]].join(' — '));
 }
 
 /** The client disconnects while MIGRATE waits. The rest of the transaction must still run. */
-async function tellLeaving(stage) {
+async function runDisconnect(stage) {
   const { here, deaf } = stage;
   await empty(stage);
   await here.ask('SET', 'a', '1');
@@ -212,11 +216,11 @@ async function tellLeaving(stage) {
   const seen = await here.send(encode('GET', 'n'));
   await until(async () => (await here.field('connected_clients', 'clients')) === '1');
   const left = await here.send(encode('PUBSUB', 'CHANNELS'));
-  return neat(stage, [seen, left, await streamOf(stage)].join(' — '));
+  return normalize(stage, [seen, left, await streamOf(stage)].join(' — '));
 }
 
 /** Neither server serves the other while it waits, so the migrations time out. */
-async function tellBoth(stage) {
+async function runMutualMigration(stage) {
   const { here, there } = stage;
   await empty(stage);
   await here.ask('SET', 'a', '1');
@@ -225,20 +229,20 @@ async function tellBoth(stage) {
     [['MULTI'], ['INCR', 'n'], ['MIGRATE', '127.0.0.1', `${port}`, key, '0', '300'], ['INCR', 'n'], ['EXEC']].map(
       (words) => encode(...words),
     );
-  const heard = await Promise.all([
+  const replies = await Promise.all([
     here.send(Buffer.concat(order(there.port, 'a'))),
     there.send(Buffer.concat(order(here.port, 'b'))),
   ]);
   const alive = await Promise.all([here.ask('GET', 'n'), there.ask('GET', 'n')]);
   await streamOf(stage);
   // If one server starts slightly earlier, its MIGRATE succeeds.
-  return neat(stage, [...heard, ...alive].join(' — ')).replaceAll(/:1 (\+OK|-IOERR [^:]*) :2/g, ':1 end :2');
+  return normalize(stage, [...replies, ...alive].join(' — ')).replaceAll(/:1 (\+OK|-IOERR [^:]*) :2/g, ':1 end :2');
 }
 
 /** The AOF must match the stream: DEBUG LOADAOF leaves the digest unchanged. */
-async function tellFile(stage) {
+async function runAofReload(stage) {
   const { here } = stage;
-  await tell(stage, 'MSET a 1 b 2', 'INCR n, {move a}, INCR n');
+  await runCase(stage, 'MSET a 1 b 2', 'INCR n, {move a}, INCR n');
   const name = /file (\S+\.incr\.aof) /.exec(
     readFileSync(join(here.server.dir, 'appendonlydir/appendonly.aof.manifest'), 'latin1'),
   )?.[1];

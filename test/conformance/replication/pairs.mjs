@@ -2,18 +2,18 @@
 import { until } from '../../support/until.mjs';
 import { expect, expectSame } from '../cluster/checks.mjs';
 import { sliceOf } from '../slice.mjs';
-import { Peer, same } from './servers.mjs';
-import { commands, dice, seedOf, writeOn } from './traffic.mjs';
+import { Peer, expectInSync } from './servers.mjs';
+import { commands, randomInts, seedOf, writeOn } from './traffic.mjs';
 
 // biome-ignore format: primary and replica
 const PAIRS = [['real', 'ours'], ['ours', 'real'], ['ours', 'ours']];
 
-export async function provePairs(checks, _kind, slice) {
+export async function checkPairs(checks, _kind, slice) {
   for (const [a, b] of sliceOf(PAIRS, slice)) {
     checks.heading(`${b} copies ${a}`);
-    await provePair(checks, slice, a, b);
+    await checkPair(checks, slice, a, b);
     for (const [name, config] of sliceOf(Object.entries(WAYS), slice))
-      await proveWay(checks, slice, a, b, name, config);
+      await checkSyncKind(checks, slice, a, b, name, config);
   }
 }
 
@@ -25,10 +25,10 @@ const WAYS = {
   'without checksums and compression': { rdbchecksum: 'no', rdbcompression: 'no' },
 };
 
-async function provePair(checks, slice, a, b) {
+async function checkPair(checks, slice, a, b) {
   const [primary, replica] = await Promise.all([Peer.start(a), Peer.start(b)]);
   try {
-    await primary.send(commands(dice(seedOf(slice, 1)), 20_000));
+    await primary.send(commands(randomInts(seedOf(slice, 1)), 20_000));
     await primary.ask('SELECT', '0');
     await checks.check('a full sync under write load', async () => {
       const traffic = writeOn(primary, seedOf(slice, 2));
@@ -36,12 +36,12 @@ async function provePair(checks, slice, a, b) {
       await replica.untilUp();
       await traffic.untilWritten(5_000);
       const count = await traffic.stop();
-      return `${count} writes meanwhile, ${await same(primary, replica)}`;
+      return `${count} writes meanwhile, ${await expectInSync(primary, replica)}`;
     });
     await checks.check('the replication stream keeps the replica identical', async () => {
-      await primary.send(commands(dice(seedOf(slice, 3)), 20_000));
+      await primary.send(commands(randomInts(seedOf(slice, 3)), 20_000));
       await primary.ask('SELECT', '0');
-      return same(primary, replica);
+      return expectInSync(primary, replica);
     });
     await checks.check('links that break under write load need only partial resyncs', () =>
       breakLinks(primary, replica, slice),
@@ -64,7 +64,7 @@ async function breakLinks(primary, replica, slice) {
     await replica.untilUp();
   }
   await traffic.stop();
-  const told = await same(primary, replica);
+  const told = await expectInSync(primary, replica);
   expectSame(await primary.field('sync_full'), full, 'full syncs');
   const partial = Number(await primary.field('sync_partial_ok')) - before;
   expect(partial >= 5, `only ${partial} partial syncs`);
@@ -74,13 +74,13 @@ async function breakLinks(primary, replica, slice) {
 /** Active expiry is paused, because an expiry on the old primary would make its history diverge. */
 async function promote(fresh, old, slice) {
   await Promise.all([fresh, old].map((peer) => peer.ask('DEBUG', 'SET-ACTIVE-EXPIRE', '0')));
-  await same(old, fresh);
+  await expectInSync(old, fresh);
   const full = await fresh.field('sync_full');
   expectSame(await fresh.ask('REPLICAOF', 'NO', 'ONE'), 'OK', 'REPLICAOF NO ONE');
-  await fresh.send(commands(dice(seedOf(slice, 5)), 2_000));
+  await fresh.send(commands(randomInts(seedOf(slice, 5)), 2_000));
   await fresh.ask('SELECT', '0');
   await old.follow(fresh);
-  const told = await same(fresh, old);
+  const told = await expectInSync(fresh, old);
   expectSame(await fresh.field('sync_full'), full, 'full syncs at the new primary');
   expectSame(await old.field('role'), 'slave', 'the role of the old primary');
   await Promise.all([fresh, old].map((peer) => peer.ask('DEBUG', 'SET-ACTIVE-EXPIRE', '1')));
@@ -98,18 +98,18 @@ async function hugeKeys(primary, replica) {
     await primary.ask('HSET', 'hugehash', ...fresh);
     await primary.ask('ZADD', 'hugezset', ...fresh.flatMap((name, i) => [String(i), name]));
   }
-  await same(primary, replica);
+  await expectInSync(primary, replica);
   await replica.ask('REPLICAOF', 'NO', 'ONE');
   await replica.ask('SET', 'mine', 'x');
   await replica.follow(primary);
-  return same(primary, replica);
+  return expectInSync(primary, replica);
 }
 
-async function proveWay(checks, slice, a, b, name, config) {
+async function checkSyncKind(checks, slice, a, b, name, config) {
   const [primary, replica] = await Promise.all([Peer.start(a, config), Peer.start(b, config)]);
   try {
     await checks.check(`${name}, twice`, async () => {
-      await primary.send(commands(dice(seedOf(slice, 6)), 10_000));
+      await primary.send(commands(randomInts(seedOf(slice, 6)), 10_000));
       await primary.ask('SELECT', '0');
       let told = '';
       for (let round = 0; round < 2; round++) {
@@ -117,7 +117,7 @@ async function proveWay(checks, slice, a, b, name, config) {
         await replica.follow(primary);
         await replica.untilUp();
         await traffic.stop();
-        told = await same(primary, replica);
+        told = await expectInSync(primary, replica);
         await replica.ask('REPLICAOF', 'NO', 'ONE');
         await replica.ask('SET', 'mine', 'x');
         if (round === 0) await replica.ask('FLUSHALL');

@@ -9,17 +9,17 @@
  *
  * `--only pairs` selects suites. Needs redis-server, redis-cli and redis-check-rdb.
  */
-import { runProofs } from '../proofs.mjs';
-import { proveChains } from './chains.mjs';
-import { proveErrands } from './errands.mjs';
-import { proveLibraries } from './libraries.mjs';
-import { proveMovesInExec } from './moves-in-exec.mjs';
-import { provePairs } from './pairs.mjs';
+import { runSuites } from '../suites.mjs';
+import { checkChains } from './chains.mjs';
+import { checkAdminCommands } from './admin-commands.mjs';
+import { checkLibraries } from './libraries.mjs';
+import { checkMigrateInExec } from './moves-in-exec.mjs';
+import { checkPairs } from './pairs.mjs';
 
-await runProofs('replication', ['redis-server', 'redis-cli', 'redis-check-rdb'], {
-  pairs: provePairs,
-  chains: proveChains,
-  errands: proveErrands,
-  moves: proveMovesInExec,
-  libraries: proveLibraries,
+await runSuites('replication', ['redis-server', 'redis-cli', 'redis-check-rdb'], {
+  pairs: checkPairs,
+  chains: checkChains,
+  errands: checkAdminCommands,
+  moves: checkMigrateInExec,
+  libraries: checkLibraries,
 });

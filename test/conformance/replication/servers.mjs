@@ -79,7 +79,7 @@ export class Peer {
  * Waits until both servers are at the same offset, and compares their digests. Clients must not write meanwhile. Expiry
  * still moves the offset, so the digests count only if the offset is the same before and after.
  */
-export async function same(primary, replica) {
+export async function expectInSync(primary, replica) {
   await replica.untilUp();
   let seen = null;
   await until(

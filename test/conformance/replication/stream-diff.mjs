@@ -20,7 +20,7 @@ import { Peer } from './servers.mjs';
 
 const CONFIG = { 'repl-diskless-sync': 'no', 'repl-timeout': '3600' };
 const CLOCKS_MS = 3000;
-const PATIENCE_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 const SHOWN = 15;
 const AROUND = 4;
 /** Published before each request, so that a difference can be traced to its request. */
@@ -30,16 +30,16 @@ const CLOCK_TICK_MS = 150;
 const CLEAN = [encode('DISCARD'), encode('HELLO', '2')];
 /** For `--mortal`: the commands per group, the TTL of its keys, and the time in which a group must finish. */
 const GROUP = 30;
-const LIFE_MS = 500;
+const TTL_MS = 500;
 const IN_TIME_MS = 350;
-const MORTAL_LINES = [
+const EXPIRING_LINES = [
   '(PEXPIRE key | PEXPIRE string) life',
   'SET string value PX life',
   'GETEX string PX life',
   'PSETEX string life value',
   '(PEXPIRE key | PEXPIRE list | PEXPIRE hash | PEXPIRE zset | PEXPIRE set) life',
 ];
-const MORTAL_POOLS = { life: () => Buffer.from(String(LIFE_MS)) };
+const EXPIRING_POOLS = { life: () => Buffer.from(String(TTL_MS)) };
 
 const { values: options } = parseArgs({
   options: {
@@ -55,10 +55,11 @@ const { values: options } = parseArgs({
  */
 const UNSTEADY = /^(RANDOMKEY|SCAN|KEYS|WATCH)\b/;
 const STEADY_LINES = options.mortal ? LINES.filter((line) => !UNSTEADY.test(line)) : LINES;
-const trees = [...STEADY_LINES, ...(options.mortal ? [...MORTAL_LINES, ...MORTAL_LINES, ...MORTAL_LINES] : [])].map(
-  parseLine,
-);
-const pools = { ...POOLS, ...MORTAL_POOLS };
+const trees = [
+  ...STEADY_LINES,
+  ...(options.mortal ? [...EXPIRING_LINES, ...EXPIRING_LINES, ...EXPIRING_LINES] : []),
+].map(parseLine);
+const pools = { ...POOLS, ...EXPIRING_POOLS };
 
 function areAlike(a, b) {
   return a?.length === b?.length && a.every((word, i) => word === b[i] || areNear(word, b[i]));
@@ -87,7 +88,7 @@ class Side {
       const since = performance.now();
       await this.peer.send(Buffer.concat([...requests.slice(at, at + size), ...CLEAN]));
       slowestMs = Math.max(slowestMs, performance.now() - since);
-      if (options.mortal) await sleep(LIFE_MS + CLOCK_TICK_MS); // the keys of this group expire
+      if (options.mortal) await sleep(TTL_MS + CLOCK_TICK_MS); // the keys of this group expire
     }
     await this.peer.ask('RESET');
     await this.peer.ask('SELECT', '15');
@@ -130,7 +131,7 @@ try {
   for (const peer of peers) await peer.ask('DEBUG', 'SET-ACTIVE-EXPIRE', '0');
   const sides = await Promise.all(peers.map(Side.of));
   for (const peer of peers)
-    await until(async () => (await peer.field('slave0', 'replication')).includes('online'), { timeoutMs: PATIENCE_MS });
+    await until(async () => (await peer.field('slave0', 'replication')).includes('online'), { timeoutMs: TIMEOUT_MS });
   for (let i = 0; i < Number(options.cases); i++) await runCase(sides, Number(options.seed) + i);
   printTotals({ passed, failed });
 } finally {

@@ -11,7 +11,7 @@ import { wholeNumber } from '../slice.mjs';
 const KEYS = 150;
 
 /** Returns a seeded function that picks an integer in [0, n). */
-export function dice(seed) {
+export function randomInts(seed) {
   const chance = seeded(seed);
   return (n) => Math.floor(chance() * n);
 }
@@ -84,7 +84,7 @@ export function commands(r, count) {
 
 /** Writes until `stop` is called. `stop` resolves when all replies have arrived. */
 export function writeOn(peer, seed) {
-  const r = dice(seed);
+  const r = randomInts(seed);
   let goesOn = true;
   let count = 0;
   const done = (async () => {

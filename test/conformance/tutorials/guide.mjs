@@ -8,8 +8,8 @@
 import { until } from '../../support/until.mjs';
 import { expect, expectMatch, expectSame } from '../cluster/checks.mjs';
 import { needPython, throughPython } from '../cluster/keys.mjs';
-import { converse } from '../cluster/managed.mjs';
-import { atDesk, createCluster, isReplicaOf, typed } from './desk.mjs';
+import { manageInteractively } from '../cluster/managed.mjs';
+import { withWorkspace, createCluster, isReplicaOf, typed } from './workspace.mjs';
 
 const SIX = [7000, 7001, 7002, 7003, 7004, 7005];
 const PLACES = ['master/1', 'master/2', 'master/3', 'replica/1', 'replica/2', 'replica/3'];
@@ -17,10 +17,10 @@ const ALONE = 7006;
 const WAIT_MS = 60_000;
 const LINES = ['cluster-enabled yes', 'cluster-config-file nodes.conf', 'cluster-node-timeout 5000', 'appendonly yes'];
 
-export async function proveGuide(checks, kind) {
+export async function checkGuide(checks, kind) {
   checks.heading('"Mastering Redis Clustering: A Comprehensive Guide"');
   needPython();
-  await atDesk(kind, [...SIX, ALONE], async (desk) => {
+  await withWorkspace(kind, [...SIX, ALONE], async (desk) => {
     await configuring(checks, desk, kind);
     if (!(await checks.check('Starting: six servers run, each in its own directory', () => start(desk)))) return;
     await checks.check('Creating: --cluster create --cluster-replicas 1', () => create(desk));
@@ -115,7 +115,7 @@ async function reshard(desk) {
     ['Source node #2: ', 'done'],
     ['Do you want to proceed with the proposed reshard plan (yes/no)? ', 'yes'],
   ];
-  const { code, all, unasked } = await converse(['reshard', `127.0.0.1:${desk.port(7000)}`], answers);
+  const { code, all, unasked } = await manageInteractively(['reshard', `127.0.0.1:${desk.port(7000)}`], answers);
   expectSame([code, unasked], [0, 0], `exit code and unused answers\n${all.slice(-600)}`);
   await desk.views(SIX, (rows) => rows.find(({ id }) => id === from)?.slots.join() === '100-5460');
 }

@@ -7,15 +7,15 @@
  */
 import { until } from '../../support/until.mjs';
 import { expect, expectMatch, expectSame } from '../cluster/checks.mjs';
-import { atDesk, createCluster, isReplicaOf, typed } from './desk.mjs';
+import { withWorkspace, createCluster, isReplicaOf, typed } from './workspace.mjs';
 
 const SIX = [7000, 7001, 7002, 7003, 7004, 7005];
 const WAIT_MS = 60_000;
 const CHOSEN = '--cluster-slave --cluster-master-id';
 
-export async function provePasswords(checks, kind) {
+export async function checkPasswords(checks, kind) {
   checks.heading('"All About Redis Cluster: Architecture, Setup, Operations, and High-Availability"');
-  await atDesk(kind, SIX, async (desk) => {
+  await withWorkspace(kind, SIX, async (desk) => {
     desk.password = '123456';
     if (!(await checks.check('4 six servers start with ./redis-server … &', () => start(desk, SIX)))) return;
     await checks.check('4 pidfile and logfile exist, and commands need the password', () => files(desk));

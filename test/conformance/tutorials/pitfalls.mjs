@@ -10,9 +10,9 @@ import { join } from 'node:path';
 import { PROJECT } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
 import { expect, expectMatch, expectSame } from '../cluster/checks.mjs';
-import { converse } from '../cluster/managed.mjs';
+import { manageInteractively } from '../cluster/managed.mjs';
 import { run } from '../cluster/nodes.mjs';
-import { atDesk, createCluster, typed } from './desk.mjs';
+import { withWorkspace, createCluster, typed } from './workspace.mjs';
 
 const SIX = [7000, 7001, 7002, 7003, 7004, 7005];
 const WAIT_MS = 60_000;
@@ -26,9 +26,9 @@ const LINES = [
   'requirepass strongpass',
 ];
 
-export async function provePitfalls(checks, kind) {
+export async function checkPitfalls(checks, kind) {
   checks.heading('"Redis Cluster — native horizontal scaling for Redis"');
-  await atDesk(kind, [...SIX, 7006], async (desk) => {
+  await withWorkspace(kind, [...SIX, 7006], async (desk) => {
     desk.password = 'strongpass';
     await checks.check('redis.conf: the inline comment is rejected with its line number and a hint', () =>
       refused(desk, kind),
@@ -160,7 +160,7 @@ async function grow(checks, desk) {
       ['Source node #1: ', 'all'],
       ['Do you want to proceed with the proposed reshard plan (yes/no)? ', 'yes'],
     ];
-    const { code, all, unasked } = await converse(
+    const { code, all, unasked } = await manageInteractively(
       ['reshard', `127.0.0.1:${desk.port(7000)}`, '-a', 'strongpass'],
       answers,
     );

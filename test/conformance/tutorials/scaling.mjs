@@ -7,8 +7,8 @@
  */
 import { until } from '../../support/until.mjs';
 import { expect, expectMatch, expectSame } from '../cluster/checks.mjs';
-import { converse } from '../cluster/managed.mjs';
-import { atDesk, isReplicaOf, typed } from './desk.mjs';
+import { manageInteractively } from '../cluster/managed.mjs';
+import { withWorkspace, isReplicaOf, typed } from './workspace.mjs';
 
 const SIX = [6379, 6380, 6381, 6479, 6480, 6481];
 const PAIRS = [
@@ -19,9 +19,9 @@ const PAIRS = [
 const RANGES = ['0-5000', '5001-10000', '10001-16383'];
 const WAIT_MS = 60_000;
 
-export async function proveScaling(checks, kind) {
+export async function checkScaling(checks, kind) {
   checks.heading('"Step-by-Step Guide to Building and Scaling a Redis Cluster"');
-  await atDesk(kind, [...SIX, 6382, 6482], async (desk) => {
+  await withWorkspace(kind, [...SIX, 6382, 6482], async (desk) => {
     if (!(await checks.check('1.1 start nodes: six config files, six background processes', () => start(desk, SIX))))
       return;
     await checks.check('1.1 ps -aux | grep redis shows each with [cluster]', () => seen(desk));
@@ -181,7 +181,7 @@ async function reshard(desk, count, to, sources) {
     ...sources.map((source, i) => [`Source node #${i + 1}: `, source]),
     ['Do you want to proceed with the proposed reshard plan (yes/no)? ', 'yes'],
   ];
-  const { code, all, unasked } = await converse(['reshard', `127.0.0.1:${desk.port(6479)}`], answers);
+  const { code, all, unasked } = await manageInteractively(['reshard', `127.0.0.1:${desk.port(6479)}`], answers);
   expectSame([code, unasked], [0, 0], `exit code and unused answers\n${all.slice(-600)}`);
   return `${all.match(/^Moving slot \d+ from /gm)?.length} slots`;
 }

@@ -5,14 +5,14 @@
  */
 import { until } from '../../support/until.mjs';
 import { expectMatch, expectSame } from '../cluster/checks.mjs';
-import { atDesk, createCluster, isReplicaOf, typed } from './desk.mjs';
+import { withWorkspace, createCluster, isReplicaOf, typed } from './workspace.mjs';
 
 const SIX = [6001, 6002, 6003, 6004, 6005, 6006];
 const WAIT_MS = 60_000;
 
-export async function proveTerminals(checks, kind) {
+export async function checkTerminals(checks, kind) {
   checks.heading('"Creating a Redis Cluster"');
-  await atDesk(kind, SIX, async (desk) => {
+  await withWorkspace(kind, SIX, async (desk) => {
     const terminals = new Map();
     const begun = await checks.check(
       'Running redis in cluster mode: ./src/redis-server ./redis.conf in six terminals',

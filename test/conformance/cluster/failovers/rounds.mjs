@@ -21,8 +21,8 @@ import { until } from '../../../support/until.mjs';
 import { printTotals, wholeNumber } from '../../slice.mjs';
 import { encryptAll } from '../../tls.mjs';
 import { connectClient, limitAll } from '../../users.mjs';
-import { inFolder } from '../nodes.mjs';
-import { RETRY_MS, Shards, Way } from './shards.mjs';
+import { withTempDir } from '../nodes.mjs';
+import { RETRY_MS, Shards, SlotConnection } from './shards.mjs';
 
 const NODE_TIMEOUT_MS = 2000;
 const WAIT_MS = 1000;
@@ -47,7 +47,7 @@ if (options.users) limitAll();
 /** Writes continuously to one shard, follows failovers, and records the acknowledged writes. */
 class Writer {
   constructor(nodes, tag, slot) {
-    Object.assign(this, { way: new Way(nodes, slot), tag, slot, next: 0, isOver: false });
+    Object.assign(this, { way: new SlotConnection(nodes, slot), tag, slot, next: 0, isOver: false });
     this.acknowledged = []; // writes that got an OK reply
     this.confirmed = new Set(); // writes that WAIT confirmed on the replica
     this.done = this.work();
@@ -155,7 +155,7 @@ async function main(folder) {
 }
 
 try {
-  printTotals(await inFolder(main));
+  printTotals(await withTempDir(main));
 } catch (failure) {
   console.error(failure);
   printTotals({ passed: 0, failed: 1 });

@@ -31,7 +31,7 @@ export async function ownerOf(port, slot) {
 }
 
 /** A connection to the current owner of a slot. */
-export class Way {
+export class SlotConnection {
   #line = null;
   #asked = 0;
 

@@ -17,11 +17,11 @@ import { needPrograms } from '../../../../scripts/apt.mjs';
 import { stopAll } from '../../../support/launcher.mjs';
 import { until } from '../../../support/until.mjs';
 import { finish } from '../../harness.mjs';
-import { endOn } from '../../proofs.mjs';
+import { endOn } from '../../suites.mjs';
 import { wholeNumber } from '../../slice.mjs';
 import { Checks, expect } from '../checks.mjs';
-import { inFolder } from '../nodes.mjs';
-import { RETRY_MS, Shards, Way } from './shards.mjs';
+import { withTempDir } from '../nodes.mjs';
+import { RETRY_MS, Shards, SlotConnection } from './shards.mjs';
 
 const NODE_TIMEOUT_MS = 2000;
 const STREAMS_PER_SHARD = 2;
@@ -57,7 +57,7 @@ class Stream {
   repeated = [];
 
   constructor(nodes, tag, slot) {
-    Object.assign(this, { nodes, key: `{${tag}}:jobs`, slot, way: new Way(nodes, slot) });
+    Object.assign(this, { nodes, key: `{${tag}}:jobs`, slot, way: new SlotConnection(nodes, slot) });
   }
 
   async createGroup() {
@@ -105,7 +105,7 @@ class Worker {
   #isOver = false;
 
   constructor({ nodes, slot }, step) {
-    this.way = new Way(nodes, slot);
+    this.way = new SlotConnection(nodes, slot);
     this.done = this.#work(step);
   }
 
@@ -177,7 +177,7 @@ async function replacePrimaries(shards, streams) {
   return `${options.how}, ${count} times`;
 }
 
-async function prove(checks, folder) {
+async function runChecks(checks, folder) {
   const shards = await Shards.start(options.server, folder, NODE_TIMEOUT_MS);
   const tags = await shards.tags(STREAMS_PER_SHARD);
   const streams = tags.map(([tag, slot]) => new Stream(shards.nodes, tag, slot));
@@ -192,10 +192,10 @@ async function prove(checks, folder) {
   });
   await Promise.all(consumers.map((consumer) => consumer.end()));
   for (const stream of streams) await stream.audit();
-  const expectNone = (faults, books) => () => {
+  const expectNone = (faults, history) => () => {
     const found = streams.flatMap((stream) => stream[faults]);
     expect(found.length === 0, `${found.length} ${faults}\n${found.join('\n')}`);
-    const counts = streams.map((stream) => stream[books].size);
+    const counts = streams.map((stream) => stream[history].size);
     expect(Math.min(...counts) > 0, `a stream had no work: ${counts}`);
     return `${counts.reduce((a, b) => a + b)} in ${counts.length} streams`;
   };
@@ -208,7 +208,7 @@ endOn(['SIGINT', 'SIGTERM'], stopAll);
 await finish(async () => {
   needPrograms('redis-server', 'redis-cli');
   const checks = new Checks();
-  await inFolder((folder) => prove(checks, folder));
+  await withTempDir((folder) => runChecks(checks, folder));
   console.log(`${checks.passed} passed, ${checks.failed} failed`);
   return checks.failed === 0 ? 0 : 1;
 }, stopAll);

@@ -2,7 +2,7 @@
  * Checks the RDB codec against Redis. Each server must load the other's files with the same DEBUG DIGEST, and
  * redis-check-rdb must accept sextet's files.
  *
- *   npx tsx test/conformance/rdb/prove.ts [rounds] [first seed]
+ *   npx tsx test/conformance/rdb/round-trip.ts [rounds] [first seed]
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,19 +12,19 @@ import { eachKey } from '../../../src/keyspace/scan.js';
 import { seeded } from '../../golden/seeded.mjs';
 import { CommandRunner } from '../../support/command-runner.js';
 import { printTotals } from '../slice.mjs';
-import { checkRdb, dropFolder, randomCommands, scratchFolder, withRealServer } from './real.js';
+import { checkRdb, removeDir, randomCommands, makeTempDir, withRealServer } from './real.js';
 
 const rounds = Number(process.argv[2] ?? 5);
 const firstSeed = Number(process.argv[3] ?? 1);
 
-function loadFile(bytes: Uint8Array, chance: () => number): CommandRunner {
+function loadFile(bytes: Uint8Array, random: () => number): CommandRunner {
   const server = new CommandRunner();
   server.engine.observer = null;
   server.now = Date.now();
   const loader = new RdbLoader(server.engine, { checksum: true, now: server.now, isPrimary: true });
   let at = 0;
   for (;;) {
-    const n = chance() < 0.3 ? 1 + Math.floor(chance() * 10) : 1 + Math.floor(chance() * 50_000);
+    const n = random() < 0.3 ? 1 + Math.floor(random() * 10) : 1 + Math.floor(random() * 50_000);
     // The chunk is overwritten afterwards, to detect a loader that keeps a reference to it.
     const piece = Uint8Array.from(bytes.subarray(at, at + n));
     const fed = loader.feed(piece);
@@ -70,13 +70,13 @@ function compare(what: string, seed: number, ours: string, theirs: string): void
 }
 
 for (let seed = firstSeed; seed < firstSeed + rounds; seed++) {
-  const chance = seeded(seed);
-  const commands = randomCommands(chance, 150, Date.now());
-  const folder = scratchFolder();
-  const file = join(folder, 'dump.rdb');
+  const random = seeded(seed);
+  const commands = randomCommands(random, 150, Date.now());
+  const dir = makeTempDir();
+  const file = join(dir, 'dump.rdb');
   const compress = seed % 2 === 0 ? 'yes' : 'no';
   const expected = await withRealServer(
-    folder,
+    dir,
     async (server) => {
       await server.askAll(commands);
       await server.ask('SAVE');
@@ -86,7 +86,7 @@ for (let seed = firstSeed; seed < firstSeed + rounds; seed++) {
     compress,
   );
   const theirs = readFileSync(file);
-  const loaded = loadFile(theirs, chance);
+  const loaded = loadFile(theirs, random);
   compare('digest of the file written by Redis', seed, text(loaded.runBytes(['DEBUG', 'DIGEST'])), expected);
 
   const built = new CommandRunner();
@@ -99,10 +99,10 @@ for (let seed = firstSeed; seed < firstSeed + rounds; seed++) {
     const ours = writeFile(server, compress === 'yes', seed % 3 === 0);
     writeFileSync(file, ours);
     compare('redis-check-rdb', seed, checkRdb(file), '');
-    const digest = await withRealServer(folder, async (real) => text(await real.ask('DEBUG', 'DIGEST')));
+    const digest = await withRealServer(dir, async (real) => text(await real.ask('DEBUG', 'DIGEST')));
     compare('digest of the file written by sextet', seed, expected, digest);
     console.log(`seed ${seed}: ${theirs.length} bytes of theirs, ${ours.length} of ours, digest ${digest}`);
   }
-  dropFolder(folder);
+  removeDir(dir);
 }
 printTotals(counts);

@@ -17,11 +17,11 @@ import { printTotals, SLICE_OPTIONS, sliceOf } from './slice.mjs';
 import { encryptAll } from './tls.mjs';
 
 /** @param {Record<string, (checks: Checks, kind: string, slice: object) => Promise<void>>} suites by name, in order */
-export async function runProofs(title, programs, proofs) {
+export async function runSuites(title, programs, suites) {
   endOn(['SIGINT', 'SIGTERM'], stopAll);
-  const sum = await runAll(title, programs, proofs, async (chosen, kind, slice) => {
+  const sum = await runAll(title, programs, suites, async (chosen, kind, slice) => {
     const checks = new Checks();
-    for (const name of chosen) await attempt(checks, name, () => proofs[name](checks, kind, slice));
+    for (const name of chosen) await attempt(checks, name, () => suites[name](checks, kind, slice));
     return [checks];
   });
   console.log();
@@ -32,15 +32,15 @@ export async function runProofs(title, programs, proofs) {
  * Runs the suites concurrently, for suites that mostly wait. Their output is printed in order. `leave` cleans up when
  * the run is interrupted.
  */
-export async function runSideBySide(title, programs, proofs, leave) {
+export async function runSideBySide(title, programs, suites, leave) {
   endOn(['SIGINT', 'SIGTERM'], leave);
-  const sum = await runAll(title, programs, proofs, (chosen, kind, slice) => {
+  const sum = await runAll(title, programs, suites, (chosen, kind, slice) => {
     let printed = Promise.resolve();
     const runs = chosen.map(async (name) => {
       const lines = [];
       const checks = new Checks((line) => lines.push(line));
       const before = printed;
-      const done = attempt(checks, name, () => proofs[name](checks, kind, slice));
+      const done = attempt(checks, name, () => suites[name](checks, kind, slice));
       printed = Promise.all([before, done]).then(() => console.log(lines.join('\n')));
       await printed;
       return checks;
@@ -51,8 +51,8 @@ export async function runSideBySide(title, programs, proofs, leave) {
   printTotals(sum);
 }
 
-async function runAll(title, programs, proofs, run) {
-  const names = Object.keys(proofs);
+async function runAll(title, programs, suites, run) {
+  const names = Object.keys(suites);
   const { values: options } = parseArgs({
     options: {
       ...SLICE_OPTIONS,
@@ -81,9 +81,9 @@ export function endOn(signals, leave) {
   for (const signal of signals) process.once(signal, () => leave().finally(() => process.exit(130)));
 }
 
-async function attempt(checks, name, prove) {
+async function attempt(checks, name, runSuite) {
   try {
-    await prove();
+    await runSuite();
   } catch (failure) {
     const { message, stack } = failure;
     await checks.check(`${name} completes without an exception`, () => {

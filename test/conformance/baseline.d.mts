@@ -1,4 +1,4 @@
-/** Types of ratchet.mjs. */
+/** Types of baseline.mjs. */
 
 export type Counts = Map<string, number>;
 export interface Reason {

@@ -5,14 +5,14 @@
  *
  * A scenario fails if it differs in three runs. Shrinking removes steps, then requests, then lines of scripts.
  */
-import { besideRedis, CONFIG, LIMITS } from './beside.mjs';
+import { compareWithRedis, CONFIG, LIMITS } from './server-pair.mjs';
 import { areClose, spanToleranceOf } from './clocks.mjs';
 import { affectsLag, withoutLag, wokeWithoutEntries } from './departures.mjs';
 import { Side } from './side.mjs';
 
 const SHOWN = 12;
 const NAP_MS = 60;
-const TELLINGS = 2;
+const RERUNS = 2;
 const WRITTEN = {
   ...CONFIG,
   appendonly: 'yes',
@@ -29,63 +29,65 @@ export const CHOICES = {
   'notify-keyspace-events': ['KEA', 'KEAnm', 'Kg', 'Exe$', 'Klgz', '', 'KEAnm', 'KEt', 'Eh'],
 };
 
-/** Runs `cases` scenarios, or as many as fit in `seconds`. `makeStory` receives the index and sample DUMP payloads. */
-export async function compareTales(cases, makeStory, seconds = Number.POSITIVE_INFINITY) {
+/** Runs `cases` scenarios, or as many as fit in `seconds`. `makeScenario` gets the index and sample DUMP payloads. */
+export async function compareScenarios(cases, makeScenario, seconds = Number.POSITIVE_INFINITY) {
   const until = Date.now() + seconds * 1000;
-  await besideRedis(WRITTEN, async (servers) => {
+  await compareWithRedis(WRITTEN, async (servers) => {
     const counts = { passed: 0, failed: 0 };
     const sides = await Promise.all(servers.map(Side.of));
     const [dumps] = await Promise.all(sides.map((side) => side.dumps()));
     for (let i = 0; i < cases && Date.now() < until; i++)
-      await runStory(sides, { ...timed(makeStory(i, dumps)), until }, counts);
+      await runScenario(sides, { ...timed(makeScenario(i, dumps)), until }, counts);
     const left = cases - counts.passed - counts.failed;
     if (left > 0) console.log(`\ntime limit reached: ${left} cases were not run`);
     return counts;
   });
 }
 
-async function runStory(sides, story, counts) {
-  const first = await compare(sides, story).catch((cause) => {
-    throw new Error(`seed ${story.seed} did not run to its end`, { cause });
+async function runScenario(sides, scenario, counts) {
+  const first = await compare(sides, scenario).catch((cause) => {
+    throw new Error(`seed ${scenario.seed} did not run to its end`, { cause });
   });
-  const found = first === null ? null : await surely(sides, story, first.what);
+  const found = first === null ? null : await confirmDifference(sides, scenario, first.what);
   if (found === null) return void counts.passed++;
   counts.failed++;
-  if (counts.failed <= SHOWN) report(...(await shorten(sides, story, found)));
+  if (counts.failed <= SHOWN) report(...(await shrink(sides, scenario, found)));
 }
 
 /** Adds a sleep after each step that may set a short TTL, so that the key expires on both servers. */
-function timed(story) {
+function timed(scenario) {
   let dying = false;
   const says = ({ requests }, test) => requests.some((args) => args.some((arg) => test.test(arg.toString('latin1'))));
-  const steps = story.steps.map((step) => {
+  const steps = scenario.steps.map((step) => {
     dying ||= says(step, /^40$/);
     return { ...step, napMs: dying && says(step, /^(40|EXEC)$/) ? NAP_MS : 0 };
   });
-  return { ...story, steps, waits: steps.some((step) => says(step, /^B(L|R|Z)[A-Z]+$/i)) };
+  return { ...scenario, steps, waits: steps.some((step) => says(step, /^B(L|R|Z)[A-Z]+$/i)) };
 }
 
 /** Returns the first difference between two recordings, or null. */
-function parting(story, a, b) {
-  const text = story.steps.flatMap(({ requests }) => requests.flat().map((arg) => arg.toString('latin1'))).join(' ');
+function firstDifference(scenario, a, b) {
+  const text = scenario.steps.flatMap(({ requests }) => requests.flat().map((arg) => arg.toString('latin1'))).join(' ');
   const mask = affectsLag(text) ? withoutLag : (reply) => reply;
-  for (let at = 0; at < story.steps.length; at++) {
-    const tolerance = spanToleranceOf(story.steps[at].requests.flat().join(' '));
+  for (let at = 0; at < scenario.steps.length; at++) {
+    const tolerance = spanToleranceOf(scenario.steps[at].requests.flat().join(' '));
     const [theirStep, ourStep] = [mask(a.heard[at]), mask(b.heard[at])];
-    if (theirStep.slice(0, story.clients).some((theirs, who) => wokeWithoutEntries(text, theirs, ourStep[who])))
+    if (theirStep.slice(0, scenario.clients).some((theirs, who) => wokeWithoutEntries(text, theirs, ourStep[who])))
       return null;
-    for (let who = 0; who < story.clients + 2; who++) {
+    for (let who = 0; who < scenario.clients + 2; who++) {
       const [theirs, ours] = [theirStep[who], ourStep[who]];
       if (
-        story.isExact ? !isEqual(theirs, ours) : !same(theirs, ours, tolerance) && !sameApart(theirs, ours, tolerance)
+        scenario.isExact
+          ? !isEqual(theirs, ours)
+          : !same(theirs, ours, tolerance) && !sameApart(theirs, ours, tolerance)
       )
-        return { at, what: ['listener', 'monitor'][who - story.clients] ?? `client ${who}`, theirs, ours };
+        return { at, what: ['listener', 'monitor'][who - scenario.clients] ?? `client ${who}`, theirs, ours };
     }
   }
   const what = ['after', 'stream', 'aof', 'digest', 'figures', 'changes'].find(
     (name) => !same(mask(a[name]), mask(b[name]), 0),
   );
-  return what === undefined ? null : { at: story.steps.length, what, theirs: a[what], ours: b[what] };
+  return what === undefined ? null : { at: scenario.steps.length, what, theirs: a[what], ours: b[what] };
 }
 
 const isEqual = (x, y) => JSON.stringify(x) === JSON.stringify(y);
@@ -102,16 +104,16 @@ function sameApart(x, y, tolerance) {
   return x.some(isPush) && same(apart(x), apart(y), tolerance);
 }
 
-async function compare(sides, story) {
-  const [a, b] = await Promise.all(sides.map((side) => side.tell(story)));
-  return parting(story, a, b);
+async function compare(sides, scenario) {
+  const [a, b] = await Promise.all(sides.map((side) => side.tell(scenario)));
+  return firstDifference(scenario, a, b);
 }
 
 /** Reruns the scenario and returns the difference if it recurs at the same observer. */
-async function surely(sides, story, what) {
+async function confirmDifference(sides, scenario, what) {
   let found = null;
-  for (let i = story.isExact ? 1 : 0; i < TELLINGS; i++) {
-    found = await compare(sides, story);
+  for (let i = scenario.isExact ? 1 : 0; i < RERUNS; i++) {
+    found = await compare(sides, scenario);
     if (found?.what !== what) return null;
   }
   return found;
@@ -119,21 +121,21 @@ async function surely(sides, story, what) {
 
 // ── Shrinking ────────────────────────────────────────────────────────────────
 
-async function shorten(sides, story, found) {
+async function shrink(sides, scenario, found) {
   let last = found;
-  let kept = story;
+  let kept = scenario;
   const still = async (tried) => {
-    if (Date.now() > story.until) return false;
-    const differs = await surely(sides, timed(tried), found.what);
+    if (Date.now() > scenario.until) return false;
+    const differs = await confirmDifference(sides, timed(tried), found.what);
     if (differs === null) return false;
     [kept, last] = [timed(tried), differs];
     return true;
   };
-  const step = story.steps[found.at];
-  const place = story.isExact ? found.theirs.findIndex((part, i) => !isEqual(part, found.ours[i])) : -1;
+  const step = scenario.steps[found.at];
+  const place = scenario.isExact ? found.theirs.findIndex((part, i) => !isEqual(part, found.ours[i])) : -1;
   const alone = step?.requests[place];
-  if (alone === undefined || !(await still({ ...story, steps: [{ ...step, requests: [alone] }] })))
-    await fewer(story.steps.slice(0, found.at + 1), (steps) => still({ ...kept, steps }));
+  if (alone === undefined || !(await still({ ...scenario, steps: [{ ...step, requests: [alone] }] })))
+    await fewer(scenario.steps.slice(0, found.at + 1), (steps) => still({ ...kept, steps }));
   for (const step of [...kept.steps]) {
     const instead = (from, to) => kept.steps.map((each) => (each.requests === from ? { ...each, requests: to } : each));
     let { requests } = step;
@@ -143,7 +145,7 @@ async function shorten(sides, story, found) {
       return true;
     };
     await fewer(requests, tryRequests);
-    for (let i = 0; i < requests.length; i++) await shortenScript(requests, i, tryRequests);
+    for (let i = 0; i < requests.length; i++) await shrinkScript(requests, i, tryRequests);
   }
   return [kept, last];
 }
@@ -158,7 +160,7 @@ async function fewer(items, still) {
     }
 }
 
-async function shortenScript(requests, place, tryRequests) {
+async function shrinkScript(requests, place, tryRequests) {
   const at = requests[place].findIndex((arg) => arg.includes(LF));
   if (at < 0) return;
   const [first, ...lines] = requests[place][at].toString('latin1').split('\n');
@@ -174,9 +176,9 @@ async function shortenScript(requests, place, tryRequests) {
 
 const LF = 10;
 
-function report(story, { what, theirs, ours }) {
-  console.log(`\nseed ${story.seed}, ${what}: ${story.config.map(([, value]) => value).join(' ')}`);
-  for (const { client, requests } of story.steps)
+function report(scenario, { what, theirs, ours }) {
+  console.log(`\nseed ${scenario.seed}, ${what}: ${scenario.config.map(([, value]) => value).join(' ')}`);
+  for (const { client, requests } of scenario.steps)
     console.log(`  ${client}: ${requests.map((args) => args.map(wordOf).join(' ')).join(' ; ')}`);
   const at = Array.isArray(theirs) ? theirs.findIndex((part, i) => !isEqual(part, ours[i])) : -1;
   const shown = (all) => JSON.stringify(at < 0 ? all : all.slice(at, at + 3)).slice(0, 900);

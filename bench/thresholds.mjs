@@ -6,7 +6,7 @@
  */
 
 // biome-ignore format: a table
-const BARS = [
+const THRESHOLDS = [
   // name                  at least  at most   unit
   ['P=1 each test',            0.95,    null,  'throughput, ours / redis'],
   ['P=1 geo-mean',             0.98,    null,  'throughput, ours / redis'],
@@ -50,7 +50,7 @@ export class Verdicts {
 
   /** @returns 'pass', 'short', or '' if there is no threshold of that name */
   judge(name, subject, value) {
-    const bar = BARS.find(([barName]) => barName === name);
+    const bar = THRESHOLDS.find(([barName]) => barName === name);
     if (!bar) return '';
     const [, atLeast, atMost, unit] = bar;
     const isMet = (atLeast === null || value >= atLeast) && (atMost === null || value <= atMost);

@@ -7,8 +7,8 @@
  */
 import { startServer } from '../../support/launcher.mjs';
 import { expect, expectMatch, expectSame } from './checks.mjs';
-import { converse, countKeys, expectClean, manage, manageWell, place, Stock } from './managed.mjs';
-import { cli, inFolder, run, startNodes, untilOk } from './nodes.mjs';
+import { manageInteractively, countKeys, expectClean, manage, manageOk, addressOf, DataSet } from './managed.mjs';
+import { cli, withTempDir, run, startNodes, untilOk } from './nodes.mjs';
 
 const NODE_TIMEOUT_MS = 2_000;
 const OK_LIMIT_MS = 20_000;
@@ -17,13 +17,13 @@ const TAG = '{mend-9}';
 const KEYS_IN_SLOT = 20;
 const YES = Array(4).fill(["(type 'yes' to accept): ", 'yes']);
 
-export async function proveMend(checks, kind) {
+export async function checkFix(checks, kind) {
   checks.heading(`redis-cli --cluster fix and import: ${kind} nodes`);
-  await inFolder(async (folder) => {
+  await withTempDir(async (folder) => {
     const nodes = await startNodes(Array(3).fill(kind), folder, NODE_TIMEOUT_MS);
     try {
-      const stock = new Stock('mend');
-      await manageWell(['create', ...nodes.map(place), '--cluster-yes']);
+      const stock = new DataSet('mend');
+      await manageOk(['create', ...nodes.map(addressOf), '--cluster-yes']);
       await untilOk(nodes, OK_LIMIT_MS);
       await stock.fill(nodes[0].port);
       const sim = { checks, nodes, stock, slot: await cli(nodes[0].port, 'cluster', 'keyslot', TAG) };
@@ -50,17 +50,17 @@ async function ownerOf(slot, nodes) {
   return { owner: nodes.find((node) => node.port === port), holders: owners.filter((node) => node !== null) };
 }
 
-async function someKeysGo(from, to, slot) {
+async function migrateSomeKeys(from, to, slot) {
   const keys = (await cli(from.port, 'cluster', 'getkeysinslot', slot, '7')).split('\n');
   const answer = await cli(from.port, 'migrate', '127.0.0.1', String(to.port), '', '0', '2000', 'keys', ...keys);
   expectSame(answer, 'OK', 'MIGRATE of seven keys');
 }
 
 /** Runs `fix`, then asserts that every key of the slot exists once, on the slot's owner. */
-async function mended({ nodes, slot, stock }) {
-  const { all: before } = await manage(['check', place(nodes[1])]);
+async function expectFixed({ nodes, slot, stock }) {
+  const { all: before } = await manage(['check', addressOf(nodes[1])]);
   expectMatch(before, /\[(WARNING|ERR)\]/, 'check found no problem to fix');
-  const { code, all } = await converse(['fix', place(nodes[1])], YES);
+  const { code, all } = await manageInteractively(['fix', addressOf(nodes[1])], YES);
   expectSame(code, 0, `exit code of fix\n${all}`);
   await expectClean(nodes);
   const { owner, holders } = await ownerOf(slot, nodes);
@@ -80,14 +80,14 @@ async function openSlots(sim) {
   await checks.check('fix: half of the keys were moved', async () => {
     await setSlot(other, slot, 'importing', owner.id);
     await setSlot(owner, slot, 'migrating', other.id);
-    await someKeysGo(owner, other, slot);
-    return mended(sim);
+    await migrateSomeKeys(owner, other, slot);
+    return expectFixed(sim);
   });
   await checks.check('a half-migrated slot gives local replies, ASK, TRYAGAIN and MOVED', () => redirections(sim));
   await checks.check('fix: the slot is migrating, but no node is importing', async () => {
     const { owner: now } = await ownerOf(slot, nodes);
     await setSlot(now, slot, 'migrating', nodes.find((node) => node !== now).id);
-    return mended(sim);
+    return expectFixed(sim);
   });
   await checks.check('fix: the slot is importing, but no node is migrating', async () => {
     const { owner: now } = await ownerOf(slot, nodes);
@@ -97,7 +97,7 @@ async function openSlots(sim) {
       'importing',
       now.id,
     );
-    return mended(sim);
+    return expectFixed(sim);
   });
   await checks.check('fix: two nodes are importing, and the owner migrates to one', async () => {
     const { owner: now } = await ownerOf(slot, nodes);
@@ -105,16 +105,16 @@ async function openSlots(sim) {
     await setSlot(to, slot, 'importing', now.id);
     await setSlot(too, slot, 'importing', now.id);
     await setSlot(now, slot, 'migrating', to.id);
-    await someKeysGo(now, to, slot);
-    return mended(sim);
+    await migrateSomeKeys(now, to, slot);
+    return expectFixed(sim);
   });
   await checks.check('fix: all keys were moved, but SETSLOT NODE was not sent', async () => {
     const { owner: now } = await ownerOf(slot, nodes);
     const to = now === third ? other : third;
     await setSlot(to, slot, 'importing', now.id);
     await setSlot(now, slot, 'migrating', to.id);
-    for (let i = 0; i < 3; i++) await someKeysGo(now, to, slot).catch(() => {});
-    return mended(sim);
+    for (let i = 0; i < 3; i++) await migrateSomeKeys(now, to, slot).catch(() => {});
+    return expectFixed(sim);
   });
 }
 
@@ -124,10 +124,10 @@ async function redirections({ nodes, slot }) {
   const to = nodes.find((node) => node !== owner);
   await setSlot(to, slot, 'importing', owner.id);
   await setSlot(owner, slot, 'migrating', to.id);
-  await someKeysGo(owner, to, slot);
+  await migrateSomeKeys(owner, to, slot);
   const [gone] = (await cli(to.port, 'cluster', 'getkeysinslot', slot, '1')).split('\n');
   const [here] = (await cli(owner.port, 'cluster', 'getkeysinslot', slot, '1')).split('\n');
-  const [ask, moved] = [`ASK ${slot} ${place(to)}`, `MOVED ${slot} ${place(owner)}`];
+  const [ask, moved] = [`ASK ${slot} ${addressOf(to)}`, `MOVED ${slot} ${addressOf(owner)}`];
   const again = 'TRYAGAIN Multiple keys request during rehashing of slot';
   // biome-ignore format: a table
   const rows = [
@@ -144,7 +144,7 @@ async function redirections({ nodes, slot }) {
     [owner, 'multi',  `exists ${gone}`,              ask],
   ];
   for (const [node, before, command, expected] of rows) {
-    const { answer } = await said(node, before, command);
+    const { answer } = await sendByCli(node, before, command);
     expectSame(answer, expected, `${before} ${command} at the ${node === owner ? 'owner' : 'target'}`);
   }
   for (const [node, end] of [
@@ -160,12 +160,12 @@ async function redirections({ nodes, slot }) {
     /Can't assign hashslot \d+ to a different node while I still hold keys for this hash slot\./,
     'NODE',
   );
-  const { code, all } = await converse(['fix', place(nodes[0])], YES);
+  const { code, all } = await manageInteractively(['fix', addressOf(nodes[0])], YES);
   expectSame(code, 0, `exit code of fix\n${all}`);
   await expectClean(nodes);
 }
 
-async function said(node, before, command) {
+async function sendByCli(node, before, command) {
   const input = `${before === '' ? '' : `${before}\n`}${command}\n`;
   const { out } = await run('redis-cli', ['-p', String(node.port)], { input });
   return { answer: out.trimEnd().split('\n').at(-1) };
@@ -178,7 +178,7 @@ async function uncoveredSlots(sim) {
   };
   await checks.check('fix: an unassigned slot with keys', async () => {
     await forgotten(slot);
-    return mended(sim);
+    return expectFixed(sim);
   });
   await checks.check('fix: an unassigned slot without keys', async () => {
     let empty = 0;
@@ -187,32 +187,32 @@ async function uncoveredSlots(sim) {
       if ((await Promise.all(counts)).every((count) => count === '0')) break;
     }
     await forgotten(String(empty));
-    return mended(sim);
+    return expectFixed(sim);
   });
 }
 
 async function importFrom({ checks, nodes, stock }, kind) {
   const server = await startServer({ kind });
-  const outside = new Stock(`from-${kind}`);
+  const outside = new DataSet(`from-${kind}`);
   try {
     const before = await countKeys(nodes);
     await checks.check(
       `import --cluster-copy from a standalone ${kind} server keeps the keys on both sides`,
       async () => {
         await outside.fill(server.port);
-        await manageWell(['import', place(nodes[0]), '--cluster-from', place(server), '--cluster-copy']);
+        await manageOk(['import', addressOf(nodes[0]), '--cluster-from', addressOf(server), '--cluster-copy']);
         expectSame(Number(await cli(server.port, 'dbsize')), outside.size, 'keys on the source');
         expectSame(await countKeys(nodes), before + outside.size, 'keys in the cluster');
         await outside.expectWhole(nodes[1].port);
       },
     );
     await checks.check('a second import fails with BUSYKEY', async () => {
-      const { all } = await manage(['import', place(nodes[0]), '--cluster-from', place(server)]);
+      const { all } = await manage(['import', addressOf(nodes[0]), '--cluster-from', addressOf(server)]);
       expectMatch(all, /BUSYKEY Target key name already exists\./, 'the output');
       expectSame(Number(await cli(server.port, 'dbsize')), outside.size, 'keys on the source');
     });
     await checks.check('import --cluster-replace moves all keys', async () => {
-      await manageWell(['import', place(nodes[0]), '--cluster-from', place(server), '--cluster-replace']);
+      await manageOk(['import', addressOf(nodes[0]), '--cluster-from', addressOf(server), '--cluster-replace']);
       expectSame(await cli(server.port, 'dbsize'), '0', 'keys on the source');
       expectSame(await countKeys(nodes), before + outside.size, 'keys in the cluster');
       await outside.expectWhole(nodes[2].port);

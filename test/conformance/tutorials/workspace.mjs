@@ -12,29 +12,29 @@ import { pathOf } from '../../../scripts/apt.mjs';
 import { isPortFree, serverCommand } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
 import { expectMatch, expectSame } from '../cluster/checks.mjs';
-import { converse } from '../cluster/managed.mjs';
-import { cli, clusterNodes, inFolder, run } from '../cluster/nodes.mjs';
+import { manageInteractively } from '../cluster/managed.mjs';
+import { cli, clusterNodes, withTempDir, run } from '../cluster/nodes.mjs';
 
 const WAIT_MS = 60_000;
 const STEP = 20; // the distance between candidate port ranges
 const taken = new Set();
-const desks = new Set();
+const workspaces = new Set();
 
 /** Stops all servers. Daemonized servers would otherwise outlive the runner. */
-export async function clearDesks() {
-  await Promise.all([...desks].map((desk) => desk.clear()));
+export async function stopWorkspaces() {
+  await Promise.all([...workspaces].map((desk) => desk.clear()));
 }
 
 /** Runs `work` in a new workspace for a tutorial that uses these ports, and stops its servers afterwards. */
-export function atDesk(kind, ports, work) {
-  return inFolder(async (folder) => {
-    const desk = new Desk(kind, folder, await distanceFor(ports), await serverCommand(kind));
-    desks.add(desk);
+export function withWorkspace(kind, ports, work) {
+  return withTempDir(async (folder) => {
+    const desk = new Workspace(kind, folder, await distanceFor(ports), await serverCommand(kind));
+    workspaces.add(desk);
     try {
       await work(desk);
     } finally {
       await desk.clear();
-      desks.delete(desk);
+      workspaces.delete(desk);
     }
   });
 }
@@ -51,7 +51,7 @@ async function distanceFor(ports) {
   throw new Error(`no free range for the ports ${ports}`);
 }
 
-class Desk {
+class Workspace {
   password = '';
   started = new Map(); // port → process id
 
@@ -192,7 +192,7 @@ export async function createCluster(desk, ports) {
   const replicas = ports.length > 3 ? ['--cluster-replicas', '1'] : [];
   const login = desk.password === '' ? [] : ['-a', desk.password];
   const answers = [["Can I set the above configuration? (type 'yes' to accept): ", 'yes']];
-  const { code, all } = await converse(['create', ...places, ...replicas, ...login], answers);
+  const { code, all } = await manageInteractively(['create', ...places, ...replicas, ...login], answers);
   expectSame(code, 0, all);
   for (const range of ['0 - 5460', '5461 - 10922', '10923 - 16383'])
     expectMatch(all, new RegExp(`Slots ${range}`), 'plan');

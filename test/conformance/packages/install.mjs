@@ -10,22 +10,22 @@ import { needPrograms } from '../../../scripts/apt.mjs';
 import { fetchPackages, NPM_CALL } from '../../../scripts/fetch-packages.mjs';
 import { PROJECT } from '../../support/launcher.mjs';
 
-const NODE_SHELF = join(PROJECT, 'build/packages/node');
+const NODE_DIR = join(PROJECT, 'build/packages/node');
 
 /** Where Python looks for the packages, as PYTHONPATH. */
-export const PYTHON_SHELF = join(PROJECT, 'build/packages/python');
+export const PYTHON_DIR = join(PROJECT, 'build/packages/python');
 
 /** A `require` that resolves from the install directory. */
-export const take = createRequire(join(NODE_SHELF, 'package.json'));
+export const requirePackage = createRequire(join(NODE_DIR, 'package.json'));
 
-const beside = (name) => join(import.meta.dirname, name);
+const localPath = (name) => join(import.meta.dirname, name);
 
 export function fetchForNode() {
-  fetchPackages(NODE_SHELF, ['package.json', 'package-lock.json'].map(beside), NPM_CALL);
+  fetchPackages(NODE_DIR, ['package.json', 'package-lock.json'].map(localPath), NPM_CALL);
 }
 
 export function fetchForPython() {
   needPrograms('python3', 'pip3');
   const call = 'python3 -m pip install --quiet --target . --requirement requirements.txt';
-  fetchPackages(PYTHON_SHELF, [beside('requirements.txt')], call);
+  fetchPackages(PYTHON_DIR, [localPath('requirements.txt')], call);
 }

@@ -2,7 +2,7 @@
  * Checks the AOF codec against Redis. Each server must load the other's files with the same DEBUG DIGEST,
  * redis-check-aof must accept sextet's files, and `sextet check-aof` must report corrupt files as redis-check-aof does.
  *
- *   npx tsx test/conformance/aof/prove.ts [rounds] [first seed]        ends with "N passed, N failed"
+ *   npx tsx test/conformance/aof/round-trip.ts [rounds] [first seed]        ends with "N passed, N failed"
  */
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -34,21 +34,21 @@ import { randomCommands, type RealServer, withRealServer } from '../rdb/real.js'
 import { FakeStream } from '../../cli/fake-stream.js';
 import { printTotals } from '../slice.mjs';
 
-type Chance = () => number;
+type RandomSource = () => number;
 type Command = (string | Buffer)[];
 
 const rounds = Number(process.argv[2] ?? 4);
 const firstSeed = Number(process.argv[3] ?? 1);
 const NAME = 'appendonly.aof';
-const FOLDER = 'appendonlydir';
-const MANIFEST = join(FOLDER, `${NAME}.manifest`);
-const DAMAGED_FILES = 40;
+const AOF_DIR = 'appendonlydir';
+const MANIFEST = join(AOF_DIR, `${NAME}.manifest`);
+const CORRUPT_FILES = 40;
 const AOF_ON = ['--appendonly', 'yes', '--appendfsync', 'no'];
 
 let passed = 0;
 let failed = 0;
 
-function proved(what: string, ours: string, theirs: string): void {
+function compare(what: string, ours: string, theirs: string): void {
   if (ours === theirs) {
     passed++;
     return;
@@ -74,14 +74,14 @@ async function rewrite(server: RealServer): Promise<void> {
 }
 
 /** Replays the files of a manifest, fed in chunks of random size. */
-function loadFolder(folder: string, chance: Chance): CommandRunner {
+function loadDir(dir: string, random: RandomSource): CommandRunner {
   const server = emptyServer();
-  const found = parseManifest(readFileSync(join(folder, MANIFEST)));
+  const found = parseManifest(readFileSync(join(dir, MANIFEST)));
   if (!found.ok) throw new Error(`${found.error.why} in line ${found.error.lineNumber}`);
   for (const { name } of partsToLoad(found.manifest)) {
-    const bytes = readFileSync(join(folder, FOLDER, name));
+    const bytes = readFileSync(join(dir, AOF_DIR, name));
     if (isRdb(bytes)) loadRdb(server, bytes);
-    else runCommands(server, bytes, chance);
+    else runCommands(server, bytes, random);
   }
   return server;
 }
@@ -92,8 +92,8 @@ function loadRdb(server: CommandRunner, bytes: Uint8Array): void {
   if (fed.kind !== 'done') throw new Error(fed.kind === 'broken' ? fed.reason : 'the base file is truncated');
 }
 
-function runCommands(server: CommandRunner, bytes: Uint8Array, chance: Chance): void {
-  const sizes = Array.from({ length: 20 }, () => 1 + Math.floor(chance() ** 3 * 50_000));
+function runCommands(server: CommandRunner, bytes: Uint8Array, random: RandomSource): void {
+  const sizes = Array.from({ length: 20 }, () => 1 + Math.floor(random() ** 3 * 50_000));
   const { commands, damage } = readAof(bytes, sizes);
   if (damage !== null) throw new Error(`damaged: ${JSON.stringify(damage)}`);
   run(server, commands);
@@ -105,23 +105,23 @@ function run(server: CommandRunner, commands: readonly Command[]): void {
 }
 
 /** Writes the directory that a sextet rewrite produces: a base file, an incremental file and a manifest. */
-function writeFolder(folder: string, server: CommandRunner, form: 'rdb' | 'aof', later: readonly Command[]): void {
+function writeDir(dir: string, server: CommandRunner, form: 'rdb' | 'aof', later: readonly Command[]): void {
   const manifest = withNewIncr(withNewBase(EMPTY_MANIFEST, NAME, form), NAME);
-  const [base, incr] = partsToLoad(manifest).map(({ name }) => join(folder, FOLDER, name)) as [string, string];
+  const [base, incr] = partsToLoad(manifest).map(({ name }) => join(dir, AOF_DIR, name)) as [string, string];
   const writer =
     form === 'rdb' ? new RdbWriter({ compress: true, checksum: true, usage: 'none' }) : new AofWriter(1_700_000_000);
-  mkdirSync(join(folder, FOLDER));
+  mkdirSync(join(dir, AOF_DIR));
   writeFileSync(base, writtenBy(writer, server, 1e5));
   writeFileSync(incr, Buffer.concat(later.map(encodeRequest)));
-  writeFileSync(join(folder, MANIFEST), formatManifest(manifest));
+  writeFileSync(join(dir, MANIFEST), formatManifest(manifest));
 }
 
-async function inFolder<T>(run: (folder: string) => Promise<T>): Promise<T> {
-  const folder = mkdtempSync(join(tmpdir(), 'aof-proof-'));
+async function withTempDir<T>(run: (dir: string) => Promise<T>): Promise<T> {
+  const dir = mkdtempSync(join(tmpdir(), 'aof-proof-'));
   try {
-    return await run(folder);
+    return await run(dir);
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(dir, { recursive: true, force: true });
   }
 }
 
@@ -132,13 +132,13 @@ function withoutMinusZero(commands: readonly Command[]): Command[] {
 
 // ── Valid files ─────────────────────────────────────────────────────────────
 
-async function proveTheirs(seed: number, commands: Command[]): Promise<CommandRunner> {
+async function checkRedisFiles(seed: number, commands: Command[]): Promise<CommandRunner> {
   const preamble = seed % 2 === 0 ? 'yes' : 'no';
   const stamps = seed % 3 === 0 ? 'yes' : 'no';
-  return inFolder(async (folder) => {
+  return withTempDir(async (dir) => {
     const half = Math.floor(commands.length / 2);
     const expected = await withRealServer(
-      folder,
+      dir,
       async (server) => {
         await server.askAll(commands.slice(0, half));
         await rewrite(server);
@@ -147,22 +147,22 @@ async function proveTheirs(seed: number, commands: Command[]): Promise<CommandRu
       },
       ...[...AOF_ON, '--aof-use-rdb-preamble', preamble, '--aof-timestamp-enabled', stamps],
     );
-    const loaded = loadFolder(folder, seeded(seed));
-    proved(`seed ${seed}: digest of the files written by Redis`, digestOf(loaded), expected);
+    const loaded = loadDir(dir, seeded(seed));
+    compare(`seed ${seed}: digest of the files written by Redis`, digestOf(loaded), expected);
     return loaded;
   });
 }
 
-async function proveOurs(seed: number, server: CommandRunner, form: 'rdb' | 'aof'): Promise<void> {
-  await inFolder(async (folder) => {
+async function checkSextetFiles(seed: number, server: CommandRunner, form: 'rdb' | 'aof'): Promise<void> {
+  await withTempDir(async (dir) => {
     const later: Command[] = [['SELECT', '1'], ['MULTI'], ['SET', 'behind', String(seed)], ['INCR', 'n'], ['EXEC']];
-    writeFolder(folder, server, form, later);
+    writeDir(dir, server, form, later);
     run(server, later);
-    const check = spawnSync('redis-check-aof', [join(folder, MANIFEST)], { encoding: 'latin1' });
-    proved(`seed ${seed}: redis-check-aof of a base in ${form} form`, '0', `${check.status}`);
-    const digest = await withRealServer(folder, async (real) => text(await real.ask('DEBUG', 'DIGEST')), ...AOF_ON);
-    proved(`seed ${seed}: digest of sextet's files in Redis, base in ${form} form`, digestOf(server), digest);
-    proved(`seed ${seed}: digest of sextet's files in sextet`, digestOf(loadFolder(folder, seeded(seed))), digest);
+    const check = spawnSync('redis-check-aof', [join(dir, MANIFEST)], { encoding: 'latin1' });
+    compare(`seed ${seed}: redis-check-aof of a base in ${form} form`, '0', `${check.status}`);
+    const digest = await withRealServer(dir, async (real) => text(await real.ask('DEBUG', 'DIGEST')), ...AOF_ON);
+    compare(`seed ${seed}: digest of sextet's files in Redis, base in ${form} form`, digestOf(server), digest);
+    compare(`seed ${seed}: digest of sextet's files in sextet`, digestOf(loadDir(dir, seeded(seed))), digest);
   });
 }
 
@@ -172,86 +172,89 @@ async function proveOurs(seed: number, server: CommandRunner, form: 'rdb' | 'aof
  * Normalizes the output of both checkers. Drops the RDB preamble report, sextet's table and the line numbers that Redis
  * accumulates across files, and escapes unprintable bytes.
  */
-function common(said: string, folder: string, path: string): string {
+function common(said: string, dir: string, path: string): string {
   const shown = said.replaceAll("got: '\n'", "got: '\\x0a'");
   const known = shown.replaceAll(/got: 00..$/gm, 'got: 00'); // Redis prints stale buffer contents here
   const counted = path === MANIFEST ? known.replaceAll(/ok_up_to_line=\d+/g, '') : known;
-  const lines = counted.replaceAll(folder, 'FOLDER').split('\n').map(printable);
+  const lines = counted.replaceAll(dir, 'FOLDER').split('\n').map(printable);
   return lines.filter((line) => !/^(\[|\s|---|$)/.test(line)).join('\n');
 }
 
 /** Corruption that redis-check-aof misses, although redis-server refuses to load such a file. */
-const OURS_ALONE = ['Expected a command of at least one argument', 'Reached EOF before the end of an annotation'];
+const SEXTET_ONLY_ERRORS = [
+  'Expected a command of at least one argument',
+  'Reached EOF before the end of an annotation',
+];
 
-async function proveVerdict(seed: number, folder: string, path: string, options: readonly string[]): Promise<void> {
-  const theirFolder = `${folder}-theirs`;
-  cpSync(folder, theirFolder, { recursive: true });
-  const args = [...options, join(theirFolder, path)];
+async function compareCheckers(seed: number, dir: string, path: string, options: readonly string[]): Promise<void> {
+  const theirDir = `${dir}-theirs`;
+  cpSync(dir, theirDir, { recursive: true });
+  const args = [...options, join(theirDir, path)];
   const theirs = spawnSync('redis-check-aof', args, { encoding: 'latin1', input: 'y\n' });
   const [out, err] = [new FakeStream(false), new FakeStream(false)];
   const ask = async (question: string): Promise<string> => {
     out.write(question);
     return 'y';
   };
-  const told = parseOptions(checkAofCommand, [...options, join(folder, path)], {});
+  const told = parseOptions(checkAofCommand, [...options, join(dir, path)], {});
   const code = await checkAof(told, new Terminal(out, err, {}), ask);
-  if (!OURS_ALONE.some((words) => out.text.includes(words))) {
-    proved(`seed ${seed}: ${options} exit code`, `${code}`, `${theirs.status}`);
-    proved(`seed ${seed}: ${options} words`, common(out.text, folder, path), common(theirs.stdout, theirFolder, path));
-    for (const name of readdirSync(join(folder, FOLDER))) {
-      const [here, there] = [folder, theirFolder].map((one) => readFileSync(join(one, FOLDER, name), 'latin1'));
-      proved(`seed ${seed}: ${options} ${name}`, String(here?.length), String(there?.length));
+  if (!SEXTET_ONLY_ERRORS.some((words) => out.text.includes(words))) {
+    compare(`seed ${seed}: ${options} exit code`, `${code}`, `${theirs.status}`);
+    compare(`seed ${seed}: ${options} words`, common(out.text, dir, path), common(theirs.stdout, theirDir, path));
+    for (const name of readdirSync(join(dir, AOF_DIR))) {
+      const [here, there] = [dir, theirDir].map((one) => readFileSync(join(one, AOF_DIR, name), 'latin1'));
+      compare(`seed ${seed}: ${options} ${name}`, String(here?.length), String(there?.length));
     }
   }
-  rmSync(theirFolder, { recursive: true, force: true });
+  rmSync(theirDir, { recursive: true, force: true });
 }
 
-function damage(bytes: Buffer, chance: Chance): Buffer {
-  const at = Math.floor(chance() * bytes.length);
-  const kind = chance();
+function damage(bytes: Buffer, random: RandomSource): Buffer {
+  const at = Math.floor(random() * bytes.length);
+  const kind = random();
   if (kind < 0.5) return bytes.subarray(0, at);
   const other = Buffer.from(bytes);
-  if (kind < 0.8) other[at] = (other[at] ?? 0) ^ (1 << Math.floor(chance() * 8));
-  else return Buffer.concat([bytes.subarray(0, at), bytes.subarray(at + 1 + Math.floor(chance() * 20))]);
+  if (kind < 0.8) other[at] = (other[at] ?? 0) ^ (1 << Math.floor(random() * 8));
+  else return Buffer.concat([bytes.subarray(0, at), bytes.subarray(at + 1 + Math.floor(random() * 20))]);
   return other;
 }
 
-function smallLog(chance: Chance): Buffer {
+function smallAof(random: RandomSource): Buffer {
   const parts: Buffer[] = [];
   for (let i = 0; i < 12; i++) {
-    const key = `key:${Math.floor(chance() * 5)}`;
-    if (chance() < 0.3) parts.push(Buffer.from(`#TS:${1_700_000_000 + i}\r\n`));
-    if (chance() < 0.3) parts.push(...[['MULTI'], ['SET', key, 'in'], ['EXEC']].map(encodeRequest));
-    parts.push(encodeRequest(['RPUSH', key, 'x'.repeat(Math.floor(chance() * 30)), '\xff\0']));
+    const key = `key:${Math.floor(random() * 5)}`;
+    if (random() < 0.3) parts.push(Buffer.from(`#TS:${1_700_000_000 + i}\r\n`));
+    if (random() < 0.3) parts.push(...[['MULTI'], ['SET', key, 'in'], ['EXEC']].map(encodeRequest));
+    parts.push(encodeRequest(['RPUSH', key, 'x'.repeat(Math.floor(random() * 30)), '\xff\0']));
   }
   return Buffer.concat(parts);
 }
 
-async function proveDamaged(seed: number): Promise<void> {
-  const chance = seeded(seed);
-  await inFolder(async (folder) => {
+async function checkCorruptFiles(seed: number): Promise<void> {
+  const random = seeded(seed);
+  await withTempDir(async (dir) => {
     const small = emptyServer();
     for (const command of [
       ['SET', 'k', 'v'],
       ['RPUSH', 'l', 'a', 'b'],
     ])
       small.runBytes(command);
-    writeFolder(folder, small, chance() < 0.5 ? 'rdb' : 'aof', []);
-    const names = readdirSync(join(folder, FOLDER));
-    const incr = join(folder, FOLDER, names.find((name) => name.includes('incr')) ?? '');
-    writeFileSync(incr, damage(smallLog(chance), chance));
-    const cut = ['--truncate-to-timestamp', String(1_700_000_000 + Math.floor(chance() * 13))];
-    const options = [[], ['--fix'], cut][Math.floor(chance() * 3)] ?? [];
-    await proveVerdict(seed, folder, MANIFEST, options);
-    await proveVerdict(seed, folder, incr.slice(folder.length), options);
+    writeDir(dir, small, random() < 0.5 ? 'rdb' : 'aof', []);
+    const names = readdirSync(join(dir, AOF_DIR));
+    const incr = join(dir, AOF_DIR, names.find((name) => name.includes('incr')) ?? '');
+    writeFileSync(incr, damage(smallAof(random), random));
+    const cut = ['--truncate-to-timestamp', String(1_700_000_000 + Math.floor(random() * 13))];
+    const options = [[], ['--fix'], cut][Math.floor(random() * 3)] ?? [];
+    await compareCheckers(seed, dir, MANIFEST, options);
+    await compareCheckers(seed, dir, incr.slice(dir.length), options);
   });
 }
 
 for (let seed = firstSeed; seed < firstSeed + rounds; seed++) {
-  const loaded = await proveTheirs(seed, withoutMinusZero(randomCommands(seeded(seed), 120, Date.now())));
-  await proveOurs(seed, loaded, 'aof');
-  await proveOurs(seed, loaded, 'rdb');
+  const loaded = await checkRedisFiles(seed, withoutMinusZero(randomCommands(seeded(seed), 120, Date.now())));
+  await checkSextetFiles(seed, loaded, 'aof');
+  await checkSextetFiles(seed, loaded, 'rdb');
   console.log(`seed ${seed}: digest ${digestOf(loaded)}`);
 }
-for (let seed = 0; seed < DAMAGED_FILES * rounds; seed++) await proveDamaged(firstSeed * 1000 + seed);
+for (let seed = 0; seed < CORRUPT_FILES * rounds; seed++) await checkCorruptFiles(firstSeed * 1000 + seed);
 printTotals({ passed, failed });

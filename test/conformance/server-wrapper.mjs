@@ -17,7 +17,7 @@ import { PROJECT } from '../support/programs.mjs';
 export const WRAPPERS = ['ours', 'real', 'alternate'];
 
 /** Installs the wrapper in place of the symlink to Debian's redis-server. */
-export function layServer(desk, kind) {
+export function installWrapper(desk, kind) {
   const product = join(desk, 'product');
   mkdirSync(product, { recursive: true });
   for (const name of ['bin', 'dist', 'package.json'])
@@ -29,7 +29,7 @@ export function layServer(desk, kind) {
 }
 
 /** Generates the certificates for `./runtest --tls`. Predefined DH parameters save the suite's script a minute. */
-export function layCertificates(desk, tests) {
+export function generateCertificates(desk, tests) {
   const folder = join(desk, 'tests/tls');
   mkdirSync(folder, { recursive: true });
   const quietly = { cwd: desk, stdio: 'ignore' };

@@ -4,30 +4,30 @@ import { join } from 'node:path';
 import { until } from '../../support/until.mjs';
 import { expectMatch, expectSame } from '../cluster/checks.mjs';
 import { sliceOf } from '../slice.mjs';
-import { Peer, same } from './servers.mjs';
-import { commands, dice, seedOf } from './traffic.mjs';
+import { Peer, expectInSync } from './servers.mjs';
+import { commands, randomInts, seedOf } from './traffic.mjs';
 
 const LIMIT_MS = 15_000;
 // biome-ignore format: primary and replica
 const PAIRS = [['ours', 'real'], ['real', 'ours']];
 
-export async function proveErrands(checks, _kind, slice) {
+export async function checkAdminCommands(checks, _kind, slice) {
   for (const [a, b] of sliceOf(PAIRS, slice)) {
     checks.heading(`errands: ${b} copies ${a}`);
     const [primary, replica] = await Promise.all([Peer.start(a), Peer.start(b)]);
     try {
-      await primary.send(commands(dice(seedOf(slice, 21)), 5_000));
+      await primary.send(commands(randomInts(seedOf(slice, 21)), 5_000));
       await primary.ask('SELECT', '0');
       await replica.follow(primary);
-      await same(primary, replica);
-      await proveOne(checks, primary, replica);
+      await expectInSync(primary, replica);
+      await checkPair(checks, primary, replica);
     } finally {
       await Promise.all([primary.stop(), replica.stop()]);
     }
   }
 }
 
-async function proveOne(checks, primary, replica) {
+async function checkPair(checks, primary, replica) {
   await checks.check("WAIT counts the replica's acknowledgement", async () => {
     await primary.ask('SET', 'k', 'v');
     expectSame(await primary.ask('WAIT', '1', '2000'), '1', 'WAIT 1 2000');
@@ -46,7 +46,7 @@ async function proveOne(checks, primary, replica) {
     );
     await until(async () => (await replica.field('role')) === 'master', { timeoutMs: LIMIT_MS });
     await until(async () => (await primary.field('master_link_status')) === 'up', { timeoutMs: LIMIT_MS });
-    return same(replica, primary);
+    return expectInSync(replica, primary);
   });
   await checks.check('a wrong masterauth is reported, and the correct one restores the link', async () => {
     await replica.ask('CONFIG', 'SET', 'requirepass', 'secret');
@@ -59,6 +59,6 @@ async function proveOne(checks, primary, replica) {
         timeoutMs: LIMIT_MS,
       });
     await primary.ask('CONFIG', 'SET', 'masterauth', 'secret');
-    return same(replica, primary);
+    return expectInSync(replica, primary);
   });
 }

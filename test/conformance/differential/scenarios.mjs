@@ -1,7 +1,7 @@
 /**
  * Runs random multi-client scenarios on Redis and sextet, and compares everything that clients can observe.
  *
- *   node test/conformance/differential/stories.mjs [--cases 300] [--length 25] [--seed 1] [--theme waiting,time]
+ *   node test/conformance/differential/scenarios.mjs [--cases 300] [--length 25] [--seed 1] [--theme waiting,time]
  *
  * In each step, one of two to four clients sends up to eight requests in one write, and the runner waits until the
  * server is idle. It compares replies and messages, keyspace events, MONITOR output, the replication stream, the AOF,
@@ -12,7 +12,7 @@
  */
 import { parseArgs } from 'node:util';
 import { makeRequest, parseLine, Random } from './grammar.mjs';
-import { CHOICES, compareTales } from './tales.mjs';
+import { CHOICES, compareScenarios } from './compare-scenarios.mjs';
 import { poolsOf, THEMES } from './themes.mjs';
 
 const { values: options } = parseArgs({
@@ -30,7 +30,7 @@ const trees = options.theme.split(',').map((name) => {
 });
 const pools = poolsOf('');
 
-function makeStory(seed, dumps) {
+function makeScenario(seed, dumps) {
   const random = new Random(seed);
   const lines = random.pick(trees);
   const config = Object.entries(CHOICES).map(([name, values]) => [name, random.pick(values)]);
@@ -48,4 +48,4 @@ function makeStory(seed, dumps) {
 const MULTI = Buffer.from('MULTI');
 const EXEC = Buffer.from('EXEC');
 
-await compareTales(Number(options.cases), (i, dumps) => makeStory(Number(options.seed) + i, dumps));
+await compareScenarios(Number(options.cases), (i, dumps) => makeScenario(Number(options.seed) + i, dumps));

@@ -23,7 +23,7 @@ export const LIMITS = {
 export const CONFIG = { rdbcompression: 'no', 'enable-debug-command': 'yes' };
 
 /** `compare` receives the two servers, Redis first, and returns the `passed` and `failed` counts. */
-export async function besideRedis(config, compare) {
+export async function compareWithRedis(config, compare) {
   for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => stopAll().finally(() => process.exit(130)));
   let servers = [];
   try {
