@@ -1,4 +1,4 @@
-"""Celery with Redis as its broker and for its results: tasks that are not yet acknowledged wait in a sorted set."""
+"""Checks Celery with Redis as broker and result backend. Unacknowledged tasks wait in a sorted set."""
 from celery import Celery, chain, chord
 from celery.contrib.testing.worker import start_worker
 
@@ -7,7 +7,7 @@ from job import IS_LOST, URL, WAIT_SECONDS, double, lose_worker, prove
 app = Celery("jobs", broker=URL, backend=URL)
 app.conf.update(task_acks_late=True, worker_hijack_root_logger=False, worker_redirect_stdouts=False)
 
-# What a worker has not acknowledged in two seconds is given to another, which looks for it each second.
+# A task that is not acknowledged within two seconds is redelivered. Workers check for such tasks every second.
 IMPATIENT = {"visibility_timeout": 2, "unacked_restore_interval": 1, "unacked_restore_throttle": 1}
 
 double = app.task(double)
@@ -28,7 +28,7 @@ def worker():
 
 
 def together():
-    """Celery: a chain, a chord, and a task for later"""
+    """Celery: a chain, a chord, and a delayed task"""
     with worker():
         results = [
             chain(add.s(1, 2), add.s(3), add.s(4)).apply_async(),
@@ -39,7 +39,7 @@ def together():
 
 
 def another_worker():
-    """Celery: a task whose worker is killed is done by another"""
+    """Celery: another worker finishes a task whose worker was killed"""
     result = double.delay(21)
     lose_worker()
     app.conf.broker_transport_options = IMPATIENT

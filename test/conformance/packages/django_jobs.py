@@ -1,4 +1,4 @@
-"""django-redis: the cache of Django, whose counters and locks are scripts."""
+"""Checks django-redis, a Django cache backend whose counters and locks are scripts."""
 from concurrent.futures import ThreadPoolExecutor
 
 import django
@@ -9,7 +9,7 @@ from job import URL, prove
 settings.configure(CACHES={"default": {"BACKEND": "django_redis.cache.RedisCache", "LOCATION": URL}})
 django.setup()
 
-from django.core.cache import cache  # noqa: E402  (wants the settings)
+from django.core.cache import cache  # noqa: E402  (needs the settings)
 
 WRITERS = 8
 ROUNDS = 50
@@ -29,7 +29,7 @@ def exact_sum():
 
 
 def one_at_a_time():
-    """django-redis: who has the lock is alone"""
+    """django-redis: only one client holds the lock at a time"""
     cache.set("sum", 0)
 
     def write():

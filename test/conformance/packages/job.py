@@ -1,4 +1,4 @@
-"""What the Python programs here share: where the server is, named checks, and a worker that dies.
+"""Shared code of the Python package checks: the server address, named checks, and a worker to kill.
 
    python3 rq_jobs.py alone 12000           one server
    python3 rq_jobs.py alone 12000 --lost    the worker that is to be killed
@@ -19,7 +19,7 @@ BEGUN = "begun"
 
 
 def prove(*checks):
-    """Runs each of them, by what its text says, and ends the program."""
+    """Runs each check, named by its docstring, then exits."""
     failed = 0
     for check in checks:
         begun_at = time.monotonic()
@@ -34,7 +34,7 @@ def prove(*checks):
 
 
 def lose_worker():
-    """Lets another process take a job, and kills it while it works on it."""
+    """Starts a worker process, and kills it while it processes a job."""
     command = [sys.executable, "-W", "ignore", *sys.argv, "--lost"]
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as worker:
         has_begun = any(line.strip() == BEGUN for line in worker.stdout)
@@ -43,7 +43,7 @@ def lose_worker():
 
 
 def double(n):
-    """A job. The worker that is to be killed begins it, and never ends."""
+    """A job. It never finishes in the worker that will be killed."""
     while IS_LOST:
         print(BEGUN, flush=True)
         time.sleep(60)

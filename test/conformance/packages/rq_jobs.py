@@ -1,4 +1,4 @@
-"""RQ: jobs are hashes, queues are lists, results are streams; what runs is noted in a sorted set."""
+"""Checks RQ: jobs are hashes, queues are lists, results are streams, and running jobs are in a sorted set."""
 import time
 from operator import truediv
 
@@ -12,7 +12,7 @@ connection = Redis(port=PORT)
 
 
 def work(queue):
-    """Until nothing is left."""
+    """Processes jobs until the queue is empty."""
     SimpleWorker([queue], connection=connection).work(burst=True, logging_level="CRITICAL")
 
 
@@ -22,14 +22,14 @@ def another_worker():
     job = queue.enqueue(double, 21, retry=Retry(max=1))
     lose_worker()
     assert job.get_status() == "started", job.get_status()
-    # A worker counts as lost after a minute and a half, so the registry is asked what it would do then.
+    # A worker counts as lost after a minute and a half, so the cleanup is run with a later timestamp.
     StartedJobRegistry(queue=queue).cleanup(time.time() + 600)
     work(queue)
     assert job.return_value(refresh=True) == 42, job.get_status()
 
 
 def one_after_another():
-    """RQ: a job waits for the one that it depends on, and is not done when that fails"""
+    """RQ: a job waits for its dependency, and does not run if that fails"""
     queue = Queue("sums", connection=connection)
     good, bad = queue.enqueue(truediv, 6, 3), queue.enqueue(truediv, 1, 0)
     after_good, after_bad = (queue.enqueue(truediv, 8, 2, depends_on=job) for job in (good, bad))
