@@ -1,6 +1,6 @@
 /**
  * An instance of Lua 5.1 in WebAssembly: its memory, its C API, and the JavaScript functions that it can call. The
- * binary is patched when it is loaded; see wasm/lua-code.ts.
+ * binary is patched before it is used; see wasm/lua-code.ts.
  *
  *   script ──call──▶ closure(number) ──▶ enter ──▶ natives[number](state)     state: address of a lua_State
  *                                                        │ reads arguments and pushes results through `api`

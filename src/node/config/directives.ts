@@ -143,7 +143,7 @@ function infoOf(row: DirectiveRow): Omit<Directive, 'setting'> {
     live: traits.includes('live'),
     protected: traits.includes('protected'),
     busy: traits.includes('busy'),
-    hidden: traits.includes('hidden') || traits.includes('ours'),
+    hidden: traits.includes('hidden') || traits.includes('extension'),
     secret: traits.includes('secret'),
     isFreeText: /^(text|bytes)/.test(kind) || name === 'dir',
   };

@@ -8,7 +8,7 @@
  *   change   live: CONFIG SET can change it · start: only the file or the command line can set it
  *            protected: subject to enable-protected-configs · busy: rejected while loading
  *            secret: redacted in logs · hidden: CONFIG GET needs the exact name
- *            again: the hook runs even if the value is unchanged · ours: a sextet extension, also hidden
+ *            again: the hook runs even if the value is unchanged · extension: not in Redis, and hidden
  *   act      the hook that runs after a change (see `Act`), or '' if none is needed
  */
 
@@ -145,7 +145,7 @@ export const DIRECTIVES = [
   ['pidfile',                              'text or none',      '',            null,         'start',       '',            'File to write the process ID to.'],
   ['logfile',                              'text',              '',            null,         'start',       '',            'Path of the log file. Empty means standard output.'],
   ['loglevel',                             'one of',            'notice',      LOG_LEVELS,   'live',        '',            'Lowest level that is logged.'],
-  ['log-format',                           'one of',            'text',        LOG_FORMATS,  'start ours',   '',            'Log as plain text or as one JSON object per line.'],
+  ['log-format',                           'one of',            'text',        LOG_FORMATS,  'start extension', '',            'Log as plain text or as one JSON object per line.'],
   ['syslog-enabled',                       'yes/no',            'no',          null,         'start',       '',            'Also log to syslog.'],
   ['syslog-ident',                         'text',              'redis',       null,         'start',       '',            'Program name in syslog.'],
   ['syslog-facility',                      'one of',            'local0',      FACILITIES,   'start',       '',            'Syslog facility.'],
@@ -232,7 +232,7 @@ export const DIRECTIVES = [
   ['cluster-replica-no-failover',          'yes/no',            'no',          null,         'live',        'cluster-flags', 'Never start an automatic failover from this replica.'],
   ['cluster-migration-barrier',            'signed',            1,             NATURAL,      'live',        '',            'Number of replicas that a primary must keep when one of them migrates.'],
   ['cluster-allow-replica-migration',      'yes/no',            'yes',         null,         'live',        '',            'Let replicas migrate to primaries that have none.'],
-  ['cluster-verify-primary-id',            'yes/no',            'yes',         null,         'live ours',   '',            "Check the primary's node ID before each sync."],
+  ['cluster-verify-primary-id',            'yes/no',            'yes',         null,         'live extension', '',            "Check the primary's node ID before each sync."],
   ['cluster-link-sendbuf-limit',           'unsigned memory',   0,             ULONG,        'live',        '',            'Unsent bytes at which a bus link is closed. 0 means no limit.'],
 
   // Replication
@@ -246,7 +246,7 @@ export const DIRECTIVES = [
   ['replica-announce-ip',                  'text or none',      '',            null,         'live',        '',            'IP address that a replica reports to its primary.'],
   ['replica-announce-port',                'signed',            0,             PORT,         'live',        '',            'Port that a replica reports to its primary.'],
   ['replica-ignore-maxmemory',             'yes/no',            'yes',         null,         'live',        '',            'Leave eviction to the primary.'],
-  ['repl-stream-before-replies',           'yes/no',            'yes',         null,         'live ours',   '',            'Send a write to the replicas before its reply.'],
+  ['repl-stream-before-replies',           'yes/no',            'yes',         null,         'live extension', '',            'Send a write to the replicas before its reply.'],
   ['replica-ignore-disk-write-errors',     'yes/no',            'no',          null,         'live',        '',            "Keep applying the primary's writes after a disk error."],
   ['repl-diskless-sync',                   'yes/no',            'yes',         null,         'live',        '',            'Send the snapshot of a full sync without writing it to disk.'],
   ['repl-diskless-sync-delay',             'signed',            5,             NATURAL,      'live',        '',            'Seconds to wait for more replicas before a diskless sync.'],

@@ -1,6 +1,7 @@
 /**
- * Rewrites the Lua binary at load time. sextet does not compile Lua: it reads the stock Lua 5.1.5 WebAssembly module
- * from the `wasmoon-lua5.1` package and patches its function bodies in memory, before V8 compiles it.
+ * Rewrites the Lua binary. sextet does not compile Lua: it reads the stock Lua 5.1.5 WebAssembly module from the
+ * `wasmoon-lua5.1` package and patches its function bodies before V8 compiles it. This happens at load time in the lab
+ * and when running from source. `npm run build` applies the same patches once and ships the result as `lua51.wasm`.
  *
  * Each patch selects a function by its index and replaces instructions that it finds by opcode or exact bytes:
  *
@@ -8,6 +9,7 @@
  *   collision attacks. The hash determines table iteration order, and thus the key order of encoded JSON.
  * - Integer arguments. They have 64 bits in Redis and 32 here. Most functions keep the low 32 bits in both builds.
  *   String positions, as in `s:sub(1, 2^32)`, are clamped instead. From 2^63 they become the minimum, as on x86-64.
+ * - math.frexp returns the exponent 0 for inf and nan, as in Redis.
  * - Loop counters, which let sextet suspend or abort a slow script (lua-loops.ts).
  *
  * The risk: function indexes, byte patterns and structure offsets (here, in lua-loops.ts, lua.ts, lua-values.ts and
@@ -17,7 +19,7 @@
  * checks its SHA-256. To upgrade, disassemble the new binary and derive every index, pattern and offset again.
  */
 
-import { replaceOnce, mapBodies, mapInstructions, OP } from './instructions.js';
+import { mapBodies, mapInstructions, OP, replaceOnce } from './instructions.js';
 import { countLoops } from './lua-loops.js';
 
 const IMPORTED_FUNCTIONS = 27;

@@ -1,5 +1,5 @@
 /**
- * Instruments the loops in the Lua binary at load time, because Lua's instruction count is a poor measure of time:
+ * Patches counters into the Lua binary's loops, because Lua's instruction count is a poor measure of time:
  *
  *   while true do local t = huge .. 'x' end               four instructions per iteration, but 100 ms
  *   string.find(('a'):rep(40), ('a*'):rep(20) .. 'b')     one instruction that backtracks for years
