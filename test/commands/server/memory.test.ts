@@ -112,14 +112,14 @@ describe('MEMORY DOCTOR', () => {
     client.run('SET', 'small', 'x'.repeat(7_000_000));
     client.cmd('INFO memory');
     client.cmd('DEL big');
-    expect(client.cmd('MEMORY DOCTOR')).toContain(' * Peak:');
+    expect(client.cmd('MEMORY DOCTOR')).toContain(' * Peak memory:');
   });
 
   test('finds no problem on a healthy server', () => {
     const server = new TestNode();
     const client = server.connect();
     client.run('SET', 'k', 'x'.repeat(20_000_000));
-    expect(client.cmd('MEMORY DOCTOR')).toContain('Nothing odd');
+    expect(client.cmd('MEMORY DOCTOR')).toContain('No memory problems');
   });
 });
 
