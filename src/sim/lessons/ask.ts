@@ -1,6 +1,6 @@
 /**
- * A slot moves from one node to another, key by key, while clients use it. The first half is done by hand, so that the
- * state in between can be looked at; `move` takes it up from there.
+ * Slot migration while clients use the slot. The first half uses individual commands, so that the student can inspect
+ * the intermediate state. The `move` action finishes the migration.
  */
 import type { Lesson } from './lesson.js';
 import { GLANCE, nodeOf, owns, THREE, type, until, visit, visitorHas } from './see.js';
@@ -9,17 +9,17 @@ const SLOT = 3216;
 
 export const ASK: Lesson = {
   name: 'ask',
-  title: 'A slot moves',
-  shows: 'While a slot moves, two nodes have a part of it. ASK is for once, MOVED is for ever.',
+  title: 'Slot migration and ASK',
+  shows: 'During a migration, a slot is split between two nodes. ASK redirects one request; MOVED is permanent.',
   ground: THREE,
   scenes: [
     {
-      text: `Keys with {tea} have slot ${SLOT}. 7001 owns it, and keeps two of them.`,
+      text: `Keys with the hash tag {tea} map to slot ${SLOT}. 7001 owns that slot and stores two of these keys.`,
       deeds: [visit('7001', 'SET {tea}:green 3'), visit('7001', 'SET {tea}:black 5')],
       ...until((picture) => nodeOf(picture, '7001').keys === 2 && visitorHas(picture, 'OK'), 3000),
     },
     {
-      text: '7002 shall get the slot. Both nodes are told so. The keys are still at 7001, and 7001 still answers for them.',
+      text: 'The slot is marked IMPORTING on 7002 and MIGRATING on 7001. The keys are still on 7001, which still serves them.',
       deeds: [
         type('7002', `CLUSTER SETSLOT ${SLOT} IMPORTING ‹7001›`),
         type('7001', `CLUSTER SETSLOT ${SLOT} MIGRATING ‹7002›`),
@@ -28,25 +28,25 @@ export const ASK: Lesson = {
       ...GLANCE,
     },
     {
-      text: '7001 does not have {tea}:white. Perhaps it has moved. So it answers ASK: ask 7002, but only this time.',
+      text: '7001 does not have {tea}:white, so the key may have migrated. It replies with ASK: send this one request to 7002.',
       deeds: [type('7001', 'GET {tea}:white')],
       ...GLANCE,
     },
     {
-      text: 'A client that gets ASK goes to 7002, and says ASKING first. So a new key is kept at 7002 already.',
+      text: 'After an ASK, a client sends ASKING and then the command to 7002. New keys are therefore created on 7002.',
       deeds: [visit('7001', 'SET {tea}:white 8')],
       ...until((picture) => visitorHas(picture, 'OK'), 4000),
     },
     {
-      text: 'The old keys follow. When 7001 has none left, 7002 owns the slot, and tells all.',
+      text: 'The remaining keys migrate. When 7001 has none left, 7002 becomes the owner of the slot and announces it.',
       deeds: [{ kind: 'move', from: '7001', to: '7002', slots: [SLOT, SLOT] }],
       ...until((picture) => owns(picture, '7002', SLOT) && !owns(picture, '7001', SLOT), 8000),
     },
     {
-      text: '7001 is asked once more, and answers MOVED. From now on clients go to 7002 at once.',
+      text: '7001 now replies with MOVED. Clients update their slot map and send later requests directly to 7002.',
       deeds: [type('7001', 'GET {tea}:green')],
       ...GLANCE,
     },
   ],
-  task: 'Let three clients write, and move the slots 0 to 9 from 7001 to 7003. Do the clients lose a write?',
+  task: 'Start three clients and move slots 0 to 9 from 7001 to 7003. Do the clients lose any writes?',
 };

@@ -1,23 +1,23 @@
 /**
- * A primary without a file crashes, and is back with nothing before anybody misses it. Redis loses the data then; the
- * task shows that as well.
+ * A primary without persistence restarts empty before any node detects the failure. Redis loses the data in this case,
+ * which the task reproduces.
  */
 import type { Lesson } from './lesson.js';
 import { leads, nodeOf, THREE, until, visit, visitorHas } from './see.js';
 
 export const EMPTY: Lesson = {
   name: 'empty',
-  title: 'The primary that came back empty',
-  shows: 'A primary restarts without its data. Its replica does not copy that, and takes its place.',
+  title: 'A primary restarts empty',
+  shows: 'A primary restarts without its data. Its replica refuses to sync with it and takes over.',
   ground: { ...THREE, replicasEach: 1 },
   scenes: [
     {
-      text: '7001 keeps three keys, and 7004 has copies. Both have them in memory only. No file is written.',
+      text: '7001 stores three keys and replicates them to 7004. Persistence is off, so the keys exist only in memory.',
       deeds: ['green 3', 'black 5', 'white 8'].map((tea) => visit('7001', `SET {tea}:${tea}`)),
       ...until((picture) => nodeOf(picture, '7004').keys === 3 && visitorHas(picture, 'OK'), 3000),
     },
     {
-      text: '7001 crashes, and is started at once. It is back before anybody suspects it. It is primary, and has no key.',
+      text: '7001 crashes and restarts before any node marks it PFAIL. It is still a primary, but it has no keys.',
       deeds: [
         { kind: 'kill', node: '7001' },
         { kind: 'start', node: '7001' },
@@ -25,17 +25,17 @@ export const EMPTY: Lesson = {
       ...until((picture) => nodeOf(picture, '7001').role === 'primary' && nodeOf(picture, '7001').keys === 0, 1000),
     },
     {
-      text: '7004 shall copy its primary: nothing. It keeps its three keys instead, and asks for votes.',
+      text: 'A full sync would erase the data on 7004. Instead, 7004 keeps its three keys and requests votes.',
       deeds: [],
       ...until((picture) => leads(picture, '7004'), 6000),
     },
     {
-      text: 'The primaries said yes, 7001 as well. Now 7001 follows 7004, and gets its three keys back.',
+      text: 'The primaries, including 7001, granted their votes. 7001 becomes a replica of 7004 and gets its keys back.',
       deeds: [],
       ...until((picture) => nodeOf(picture, '7001').keys === 3, 6000),
     },
   ],
   task:
-    'redis-server 7.0 copies the nothing. To see that, type CONFIG SET cluster-replica-no-failover yes at 7001. ' +
-    'Kill 7004, and start it at once. How many keys are left?',
+    'In Redis 7.0 the replica loses its data too. To see that, run CONFIG SET cluster-replica-no-failover yes on 7001. ' +
+    'Then kill 7004 and restart it immediately. How many keys are left?',
 };

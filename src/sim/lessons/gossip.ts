@@ -1,6 +1,6 @@
 /**
- * Heartbeats, and how news travels in them: of a new node, and of slots that have another owner. The key `opal` is in
- * slot 5, one of those that move.
+ * Shows how heartbeats propagate a new node and a change of slot ownership. The key `opal` is in slot 5, one of the
+ * migrated slots.
  */
 import type { Lesson } from './lesson.js';
 import { GLANCE, owns, THREE, type, until } from './see.js';
@@ -8,39 +8,39 @@ import { GLANCE, owns, THREE, type, until } from './see.js';
 export const GOSSIP: Lesson = {
   name: 'gossip',
   title: 'Heartbeats and gossip',
-  shows: 'Pings and pongs carry news: all hear of a new node, though it met only one.',
+  shows: 'PING and PONG packets carry gossip: every node discovers a new node that met only one of them.',
   ground: { ...THREE, replicasEach: 1 },
   scenes: [
     {
-      text: 'No client is here, and still the nodes talk. One sends a ping, the other answers with a pong.',
+      text: 'The nodes exchange heartbeats even without clients. One node sends a PING, and the other replies with a PONG.',
       deeds: [],
       ...GLANCE,
     },
     {
-      text: 'Stop, and open a ping. First it tells of its sender: role, slots, epoch. Then of some other nodes: that is gossip.',
+      text: 'Pause and click a PING. Its header has the sender’s role, slots and epochs. Its gossip section describes other nodes.',
       deeds: [],
       ...GLANCE,
     },
     {
-      text: '7007 is new, and meets only one node. Look who knows it: one after the other hears of it by gossip.',
+      text: 'The new node 7007 meets only one node. The others discover it through gossip, one after another.',
       deeds: [{ kind: 'add' }],
       ...until(({ nodes }) => nodes.length === 7 && nodes.every(({ knows }) => knows.length === 6), 12_000),
     },
     {
-      text: '7001 gives the slots 5 and 6 to 7007. So far only these two know of it.',
+      text: '7001 migrates slots 5 and 6 to 7007. At first, only these two nodes know about the change.',
       deeds: [{ kind: 'move', from: '7001', to: '7007', slots: [5, 6] }],
       ...until((picture) => owns(picture, '7007', 6) && !owns(picture, '7001', 6), 12_000),
     },
     {
-      text: '7007 says in its next packets what it owns. Whoever reads that changes its map of the slots.',
+      text: 'Every heartbeat from 7007 lists the slots that it owns. Each receiver updates its slot map.',
       deeds: [],
       ...GLANCE,
     },
     {
-      text: '7003 had no part in this. It is asked for opal, a key of slot 5, and knows the owner: 7007.',
+      text: '7003 took no part in the migration. It still redirects a request for opal, a key in slot 5, to 7007.',
       deeds: [type('7003', 'GET opal')],
       ...GLANCE,
     },
   ],
-  task: 'Pause 7003 for one second, and then for four. When do the others suspect it?',
+  task: 'Pause 7003 for one second, and then for four. When do the other nodes mark it PFAIL?',
 };

@@ -1,18 +1,19 @@
 /**
- * A lesson: a run with a text that goes along. Scenes follow each other; each says what is to be seen, does something,
- * and lasts until its condition holds.
+ * A lesson is a scenario with commentary. Each scene shows a text, performs its actions and lasts until its condition
+ * holds.
  *
- *   scene 1: text, deeds ──until──▶ scene 2: text, deeds ──until──▶ … ──▶ the learner's turn: `task`
  *
- * Conditions look at the picture alone, ten times a second of virtual time, so a lesson runs the same way everywhere.
+ *   scene 1: text, actions ──until──▶ scene 2: text, actions ──until──▶ … ──▶ `task` for the student
+ *
+ * Conditions read only the snapshot, every 100 ms of virtual time, so a lesson is deterministic.
  */
 import type { Deed, Picture, Plot } from '../playback/terms.js';
 
 export interface Scene {
-  /** Two or three short sentences: what happens now, and where to look. */
+  /** Two or three short sentences that explain what happens in the scene. */
   readonly text: string;
   readonly deeds: readonly Deed[];
-  /** The scene is over when this holds, at the latest after `withinMs`: then the lesson is broken. */
+  /** Ends the scene. If it does not hold within `withinMs`, the lesson is aborted. */
   readonly until: (picture: Picture, sinceMs: number) => boolean;
   readonly withinMs: number;
 }
@@ -20,10 +21,10 @@ export interface Scene {
 export interface Lesson {
   readonly name: string;
   readonly title: string;
-  /** A sentence for teachers: what is to be seen. */
+  /** A one-line summary for the list of lessons. */
   readonly shows: string;
   readonly ground: Omit<Plot, 'lesson' | 'steps'>;
   readonly scenes: readonly Scene[];
-  /** Something to try at the end, and what then is to be seen. */
+  /** An exercise that is shown after the last scene. */
   readonly task: string;
 }

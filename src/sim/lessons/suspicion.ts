@@ -1,18 +1,18 @@
 /**
- * The opinion of one node, and the verdict of most primaries. Without replicas, so that nobody takes over and the FAIL
- * can be seen to end.
+ * PFAIL and FAIL. The cluster has no replicas, so no failover happens and the student can see the FAIL flag being
+ * cleared.
  */
 import type { Lesson } from './lesson.js';
 import { allServe, GLANCE, join, nodeOf, split, THREE, type, until } from './see.js';
 
 export const SUSPICION: Lesson = {
   name: 'suspicion',
-  title: 'Suspected or failed?',
-  shows: 'PFAIL is the opinion of one node, FAIL that of most primaries.',
+  title: 'PFAIL and FAIL',
+  shows: 'PFAIL is the view of one node. FAIL needs the agreement of a majority of the primaries.',
   ground: THREE,
   scenes: [
     {
-      text: '7001 and 7002 cannot hear each other. Each waits two and a half seconds for an answer. Then it suspects the other.',
+      text: 'The link between 7001 and 7002 is cut. After the node timeout of 2.5 seconds, each marks the other PFAIL.',
       deeds: split(['7001'], ['7002']),
       ...until(
         (picture) =>
@@ -21,30 +21,30 @@ export const SUSPICION: Lesson = {
       ),
     },
     {
-      text: 'That is PFAIL: one opinion. 7003 hears both, and suspects nobody. Two of three must agree, so nothing happens.',
+      text: 'PFAIL means possible failure. 7003 still reaches both nodes, so the quorum of two is not met and nothing happens.',
       deeds: [],
       ...GLANCE,
     },
     {
-      text: 'The way is free again. One answer is enough, and nobody is suspected any more.',
+      text: 'The link is restored. A single PONG clears the PFAIL flag.',
       deeds: join(['7001'], ['7002']),
       ...until(({ nodes }) => nodes.every(({ suspects }) => suspects.length === 0), 4000),
     },
     {
-      text: '7002 is killed. Now 7001 and 7003 hear nothing of it. Two of three agree, and that is FAIL.',
+      text: '7002 is killed. Now both 7001 and 7003 report it. Two of three primaries are a quorum, so it is marked FAIL.',
       deeds: [{ kind: 'kill', node: '7002' }],
       ...until((picture) => ['7001', '7003'].every((name) => nodeOf(picture, name).failed.includes('7002')), 8000),
     },
     {
-      text: '7002 has no replica, so nobody has its slots. The others stop as well. 7001 refuses a write: CLUSTERDOWN.',
+      text: '7002 has no replica, so its slots are not served and the whole cluster is down. 7001 rejects a write with CLUSTERDOWN.',
       deeds: [type('7001', 'SET moon full')],
       ...GLANCE,
     },
     {
-      text: '7002 is started again, and answers. The others take the FAIL back after a while, and the cluster is up.',
+      text: '7002 restarts and replies to pings. After a delay, the other nodes clear the FAIL flag and the cluster is up.',
       deeds: [{ kind: 'start', node: '7002' }],
       ...until(allServe, 12_000),
     },
   ],
-  task: 'Kill 7001 and 7003 at the same moment. Does 7002 say that they have failed? Ask it why.',
+  task: 'Kill 7001 and 7003 at the same time. Does 7002 mark them FAIL? Use “Why?” in its panel to find out.',
 };

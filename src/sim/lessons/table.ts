@@ -1,7 +1,4 @@
-/**
- * All lessons, in the order in which they are given: first what a healthy cluster does, then what goes wrong, then what
- * an operator does.
- */
+/** All lessons, in teaching order. */
 import { ASK } from './ask.js';
 import { ELECTION } from './election.js';
 import { EMPTY } from './empty.js';

@@ -1,6 +1,6 @@
 /**
- * Two replicas ask for votes in one epoch, and split them. That is chance: about one seed in five has it. If other
- * dice take it away from this one, take the next that has it.
+ * Two replicas request votes in the same epoch and split them. About one seed in five produces this. If a change to the
+ * simulator removes the tie from this seed, use the next seed that has one.
  */
 import type { Picture } from '../playback/terms.js';
 import type { Lesson } from './lesson.js';
@@ -15,35 +15,35 @@ function isTie(picture: Picture): boolean {
 
 export const TIE: Lesson = {
   name: 'tie',
-  title: 'An election without a winner',
-  shows: 'Two replicas ask in the same epoch, and each gets one vote. The next epoch decides.',
+  title: 'A split vote',
+  shows: 'Two replicas request votes in the same epoch and get one each. The next epoch decides.',
   ground: { ...THREE, seed: 7, replicasEach: 2, conf: ['cluster-node-timeout 1000'] },
   scenes: [
     {
-      text: '7001 has two replicas, 7004 and 7007. Both have all of its data.',
+      text: '7001 has two replicas, 7004 and 7007. Both are fully in sync.',
       deeds: [],
       ...GLANCE,
     },
     {
-      text: '7001 is killed. Both want to take its place. Each waits as long as chance says, so that they do not ask together.',
+      text: '7001 is killed. Each replica waits for a random delay, which usually keeps them from requesting votes together.',
       deeds: [{ kind: 'kill', node: '7001' }],
       ...until(isTie, 5000),
     },
     {
-      text: 'This time they did. 7002 has voted for one, 7003 for the other. Each candidate needs two votes, and has one.',
+      text: 'This time the requests overlap. 7002 voted for one replica and 7003 for the other, but the quorum is two.',
       deeds: [],
       ...GLANCE,
     },
     {
-      text: 'A primary votes once in an epoch. So nobody wins this one. Both wait, and one of them begins a new epoch.',
+      text: 'A primary votes only once per epoch, so this election has no winner. The replicas wait and retry in a new epoch.',
       deeds: [],
       ...until((picture) => HEIRS.some((name) => leads(picture, name)), 12_000),
     },
     {
-      text: 'One was first this time, and got both votes. The other one follows it.',
+      text: 'This time one replica was first and got both votes. The other one becomes its replica.',
       deeds: [],
       ...until((picture) => HEIRS.some((name) => HEIRS.some((heir) => nodeOf(picture, name).primary === heir)), 4000),
     },
   ],
-  task: 'Kill the new primary as well. Can there be a tie again?',
+  task: 'Kill the new primary too. Can the vote be split again?',
 };

@@ -1,36 +1,36 @@
 /**
- * WAIT tells how many replicas have a write, and here one sees what that is worth when the primary dies. Only the way
- * to the replica is cut, so nobody suspects the primary before.
+ * WAIT reports how many replicas have a write, and a failover shows why that matters. Only the link to the replica is
+ * cut, so the primary is not marked FAIL before it is killed.
  */
 import type { Lesson } from './lesson.js';
 import { GLANCE, leads, THREE, type, until, visit } from './see.js';
 
 export const WAIT: Lesson = {
   name: 'wait',
-  title: 'OK, and who else has it?',
-  shows: 'OK says that one node has a write. WAIT says how many replicas have it, too.',
+  title: 'Asynchronous replication and WAIT',
+  shows: 'OK means that the primary has a write. WAIT reports how many replicas have it too.',
   ground: { ...THREE, replicasEach: 1 },
   scenes: [
     {
-      text: '7001 says OK as soon as it has a write itself. WAIT asks how many replicas have it, too. The answer is 1.',
+      text: '7001 replies with OK without waiting for its replica. WAIT returns the number of replicas that have the write: 1.',
       deeds: [type('7001', 'SET moon full'), type('7001', 'WAIT 1 500')],
       ...GLANCE,
     },
     {
-      text: 'Nothing of 7001 reaches its replica 7004 any more. The next write is OK as well. But now WAIT answers 0.',
+      text: 'The link from 7001 to its replica 7004 is cut. The next write still gets OK, but WAIT returns 0.',
       deeds: [{ kind: 'cut', from: ['7001'], to: ['7004'] }, type('7001', 'SET moon new'), type('7001', 'WAIT 1 500')],
       ...GLANCE,
     },
     {
-      text: '7001 is killed. 7004 takes over with what it has.',
+      text: '7001 is killed. 7004 is promoted with the data that it has received.',
       deeds: [{ kind: 'kill', node: '7001' }],
       ...until((picture) => leads(picture, '7004'), 8000),
     },
     {
-      text: 'The moon is full. The write that WAIT found at a replica is there. The other one is lost, as WAIT had warned.',
+      text: 'GET moon returns “full”. The write that WAIT confirmed has survived, and the other one is lost.',
       deeds: [visit('7002', 'GET moon')],
       ...GLANCE,
     },
   ],
-  task: 'Start 7001, and mend the way from 7001 to 7004. SET and WAIT at 7004: what is the answer?',
+  task: 'Start 7001 and restore the link from 7001 to 7004. Then run SET and WAIT on 7004. What does WAIT return?',
 };

@@ -1,6 +1,6 @@
 /**
- * Bounds of what may be asked for. Plots and deeds come from links of strangers: nobody's browser shall stand still
- * because of one. The form of a link is checked where it is read (link.ts); here it is what the values mean.
+ * Limits on scenarios and actions. Both can come from an untrusted link, which must not be able to freeze the browser.
+ * link.ts checks the syntax; this file checks the values.
  */
 import type { Lesson } from '../lessons/lesson.js';
 import { parseCommandLine } from '../../node/config/command-line.js';
@@ -16,32 +16,32 @@ const MAX_DELAY_MS = 60_000;
 const YEAR_MS = 365 * 86_400_000;
 const CONF_PATH = '/plot.conf';
 
-/** Directives that a plot may set: those by which a cluster behaves in another way, and none that its world needs. */
+/** Prefixes of the directives that a scenario may set. Directives that the simulation depends on are excluded. */
 // biome-ignore format: a table
 const OPEN_DIRECTIVES = [
   'cluster-node-timeout ', 'cluster-replica-', 'cluster-migration-barrier ', 'cluster-allow-', 'cluster-require-',
   'repl-', 'min-replicas-', 'append', 'save ', 'maxmemory', 'notify-keyspace-events ',
 ];
 
-/** Says what is wrong with a plot; null: it can be played. */
+/** Returns the reason why a scenario is invalid, or null. */
 export function faultInPlot(plot: Plot, lessons: readonly Lesson[]): string | null {
   const { primaries, replicasEach, loners, clients, steps, lesson } = plot;
   const nodes = primaries * (1 + replicasEach) + loners;
   if (![plot.seed, primaries, replicasEach, loners, clients].every((count) => Number.isInteger(count) && count >= 0))
-    return 'a seed, nodes and clients are whole numbers';
-  if (nodes < 1 || nodes > MAX_NODES) return `a run has 1 to ${MAX_NODES} nodes, not ${nodes}`;
-  if (clients > MAX_CLIENTS) return `a run has up to ${MAX_CLIENTS} clients, not ${clients}`;
-  if (steps.length > MAX_STEPS) return `a run has up to ${MAX_STEPS} deeds, not ${steps.length}`;
+    return 'the seed and the numbers of nodes and clients must be non-negative integers';
+  if (nodes < 1 || nodes > MAX_NODES) return `a run must have 1 to ${MAX_NODES} nodes, not ${nodes}`;
+  if (clients > MAX_CLIENTS) return `a run can have at most ${MAX_CLIENTS} clients, not ${clients}`;
+  if (steps.length > MAX_STEPS) return `a run can have at most ${MAX_STEPS} actions, not ${steps.length}`;
   if (lesson !== null && !lessons.some(({ name }) => name === lesson)) return `there is no lesson "${lesson}"`;
   const isInOrder = steps.every(({ atMs }, i) => atMs >= (steps[i - 1]?.atMs ?? 0) && atMs <= LAST_MOMENT_MS);
-  if (!isInOrder) return 'deeds are in order of time, within the first hour';
+  if (!isInOrder) return 'actions must be in chronological order and within the first hour';
   return faultInConf(plot.conf);
 }
 
 function faultInConf(conf: readonly string[]): string | null {
   const isOpen = (line: string) => OPEN_DIRECTIVES.some((start) => line.startsWith(start));
   const closed = conf.find((line) => !isOpen(line) || line.length > MAX_LINE || line.includes('\n'));
-  if (closed !== undefined) return `"${closed.slice(0, 80)}" cannot be set here`;
+  if (closed !== undefined) return `"${closed.slice(0, 80)}" cannot be set in the lab`;
   const file = Buffer.from(conf.join('\n'));
   const read = parseCommandLine(
     [CONF_PATH],
@@ -50,24 +50,24 @@ function faultInConf(conf: readonly string[]): string | null {
   return read.ok ? null : read.stderr.trim();
 }
 
-/** Says why a deed asks for too much, or for nothing that can be; null: it does not. */
+/** Returns the reason why an action is out of range, or null. */
 export function excessOf(deed: Deed): string | null {
   switch (deed.kind) {
     case 'delay':
-      return isWithin(deed.ms, 0, MAX_DELAY_MS) ? null : `a delay is up to ${MAX_DELAY_MS} ms`;
+      return isWithin(deed.ms, 0, MAX_DELAY_MS) ? null : `the delay must be between 0 and ${MAX_DELAY_MS} ms`;
     case 'lose':
-      return isWithin(deed.share, 0, 1) ? null : 'a share is a number from 0 to 1';
+      return isWithin(deed.share, 0, 1) ? null : 'the loss rate must be between 0 and 1';
     case 'clock':
-      return isWithin(deed.byMs, -YEAR_MS, YEAR_MS) ? null : 'a clock jumps by a year at most';
+      return isWithin(deed.byMs, -YEAR_MS, YEAR_MS) ? null : 'the clock can jump by at most one year';
     case 'clients':
-      return isWithin(deed.count, 0, MAX_CLIENTS) ? null : `a run has up to ${MAX_CLIENTS} clients`;
+      return isWithin(deed.count, 0, MAX_CLIENTS) ? null : `a run can have at most ${MAX_CLIENTS} clients`;
     case 'move':
       return isWithin(deed.slots[0], 0, deed.slots[1]) && deed.slots[1] < SLOT_COUNT
         ? null
-        : `slots are from 0 to ${SLOT_COUNT - 1}`;
+        : `slots must be between 0 and ${SLOT_COUNT - 1}`;
     case 'type':
     case 'visit':
-      return deed.line.length <= MAX_LINE ? null : `a line has up to ${MAX_LINE} letters`;
+      return deed.line.length <= MAX_LINE ? null : `a command can have at most ${MAX_LINE} characters`;
     default:
       return null;
   }

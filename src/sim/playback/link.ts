@@ -1,11 +1,11 @@
 /**
- * A run and a moment of it as a link, to be sent to somebody who then sees the same.
+ * Encodes a scenario and a point in time as a shareable link.
  *
  *   v1/seed=4711/primaries=3/replicasEach=1/lesson=failover/steps=5000:kill:7001,9000:type:7002:SET_a_b/atMs=12500
  *
- * The names are those of the plot; what is as usual is left out. In texts a space is `_`, and what has a meaning here
- * or in a URL is `%` and its number; so a link needs no quotes in a shell and survives a chat. Links come from
- * strangers: what cannot be read is told in a sentence that is safe to show, and nobody gets a world without bounds.
+ * The keys are the fields of `Scenario`, and default values are omitted. In strings, a space is `_` and reserved
+ * characters are percent-encoded, so a link needs no quoting in a shell or a chat. Links are untrusted input: sizes are
+ * bounded, and error messages are safe to display.
  */
 import type { Deed, DeedKind, Plot, SlotRange, Step } from './terms.js';
 
@@ -16,13 +16,13 @@ interface Moment extends Plot {
 const VERSION = 'v1';
 const MAX_LENGTH = 60_000;
 const MAX_NAME = 300;
-/** Every node talks to every other: more of them than this is nothing for a browser. */
+/** The cluster bus is a full mesh, so more nodes than this overload a browser. */
 export const MAX_NODES = 30;
 export const MAX_CLIENTS = 100;
 const MAX_SEED = 0xffff_ffff;
 const DAY_MS = 86_400_000;
 
-/** A way to write a kind of value, and to read it again. */
+/** Encodes and decodes one type of value. */
 interface Form<T> {
   readonly write: (value: T) => string;
   readonly read: (text: string) => T | Wrong;
@@ -50,7 +50,7 @@ function number(min: number, max: number): Form<number> {
 function whole(max: number): Form<number> {
   const read = (text: string) => {
     const value = Number(text);
-    return /^\d+$/.test(text) && value <= max ? value : wrong(text, `a whole number from 0 to ${max}`);
+    return /^\d+$/.test(text) && value <= max ? value : wrong(text, `an integer from 0 to ${max}`);
   };
   return { write: String, read };
 }
@@ -94,7 +94,7 @@ const LINE: Form<string> = {
       .replaceAll('%20', '_'),
   read: (text) => {
     const line = unescaped(text.replaceAll('_', '%20'));
-    // A terminal obeys control characters; a tab does no harm.
+    // Terminals interpret control characters, so only the tab is allowed.
     return line === null || /[^\P{Cc}\t]/u.test(line) ? wrong(text, 'a line of text') : line;
   },
 };
@@ -113,18 +113,18 @@ function unescaped(text: string): string | null {
   try {
     return decodeURIComponent(text);
   } catch {
-    return null; // a lone % or no UTF-8
+    return null; // a stray % or invalid UTF-8
   }
 }
 
-// ── deeds ───────────────────────────────────────────────────────────────────
+// ── actions ─────────────────────────────────────────────────────────────────
 
 const NAMES = list(NAME, '+');
 const DELAY = number(0, DAY_MS);
 
 type DeedOf<K extends DeedKind> = Omit<Extract<Deed, { kind: K }>, 'kind'>;
 
-/** Says what follows the name of a deed, in this order. */
+/** The arguments of each action, in the order in which they are encoded. */
 const DEEDS: { readonly [K in DeedKind]: Forms<DeedOf<K>> } = {
   kill: { node: NAME },
   start: { node: NAME },
@@ -159,7 +159,7 @@ const STEP: Form<Step> = {
     if (atMs instanceof Wrong) return atMs;
     if (kind instanceof Wrong) return kind;
     const forms = Object.entries(DEEDS[kind] as Forms<Record<string, unknown>>);
-    if (rest.length !== forms.length) return wrong(text, `a step: ${kind} takes ${forms.length} parts`);
+    if (rest.length !== forms.length) return wrong(text, `a valid step: ${kind} takes ${forms.length} arguments`);
     const deed: Record<string, unknown> = { kind };
     for (const [i, [name, form]] of forms.entries()) {
       const value = form.read(rest[i] ?? '');
@@ -170,7 +170,7 @@ const STEP: Form<Step> = {
   },
 };
 
-/** A deed as it stands in a link, for those who send one alone. */
+/** Encodes a single action in link syntax. */
 export function deedText(deed: Deed): string {
   return STEP.write({ atMs: 0, deed });
 }
@@ -180,9 +180,11 @@ export function readDeed(text: string): Deed | { wrong: string } {
   return step instanceof Wrong ? { wrong: step.sentence } : step.deed;
 }
 
-// ── the whole ───────────────────────────────────────────────────────────────
+// ── links ───────────────────────────────────────────────────────────────────
 
-/** The parts of a link, in this order: it ends with a digit, so that no chat takes its last letter for a full stop. */
+/**
+ * The fields of a link, in order. It ends with a digit, so a chat cannot mistake its last character for punctuation.
+ */
 const PARTS: Forms<Moment> = {
   seed: whole(MAX_SEED),
   primaries: whole(MAX_NODES),
@@ -195,10 +197,10 @@ const PARTS: Forms<Moment> = {
   atMs: AT,
 };
 
-/** Values that go without saying. */
+/** Default values, which are omitted from a link. */
 const USUAL = { replicasEach: 0, loners: 0, clients: 0, conf: [], lesson: null, steps: [] };
 
-/** The fragment of a link, without `#`. */
+/** Returns the URL fragment, without `#`. */
 export function linkOf(plot: Plot, atMs: number): string {
   const moment: Record<string, unknown> = { ...plot, atMs };
   const usual: Record<string, unknown> = USUAL;
@@ -208,30 +210,30 @@ export function linkOf(plot: Plot, atMs: number): string {
   return [VERSION, ...parts.map(([name, text]) => `${name}=${text}`)].join('/');
 }
 
-/** Reads a fragment or a whole address that has one. */
+/** Parses a fragment, or a URL that contains one. */
 export function readLink(text: string): { plot: Plot; atMs: number } | { wrong: string } {
   const moment = readMoment(text.slice(text.indexOf('#') + 1).trim());
-  if (moment instanceof Wrong) return { wrong: `This link cannot be read: ${moment.sentence}.` };
+  if (moment instanceof Wrong) return { wrong: `Invalid link: ${moment.sentence}.` };
   const { atMs, ...plot } = moment;
   return { plot, atMs };
 }
 
 function readMoment(text: string): Moment | Wrong {
-  if (text.length > MAX_LENGTH) return new Wrong(`it has more than ${MAX_LENGTH} letters`);
-  if (!/^[\w%.:,/=+-]*$/.test(text)) return new Wrong('it has letters that no link has');
+  if (text.length > MAX_LENGTH) return new Wrong(`it is longer than ${MAX_LENGTH} characters`);
+  if (!/^[\w%.:,/=+-]*$/.test(text)) return new Wrong('it contains invalid characters');
   const [version = '', ...parts] = text.split('/');
-  if (/^v\d+$/.test(version) && version !== VERSION) return new Wrong('another version of sextet has made it');
+  if (/^v\d+$/.test(version) && version !== VERSION) return new Wrong('it was created by another version of sextet');
   if (version !== VERSION) return new Wrong(`it does not begin with ${VERSION}/`);
   const moment: Record<string, unknown> = { ...USUAL };
   const missing = new Set(Object.keys(PARTS));
   for (const part of parts) {
     const [name = '', ...values] = part.split('=');
-    if (!missing.delete(name)) return new Wrong(`"${name}" is no part of a link, or stands there twice`);
+    if (!missing.delete(name)) return new Wrong(`the field "${name}" is unknown or repeated`);
     const read = PARTS[name as keyof Moment].read(values.join('='));
     if (read instanceof Wrong) return new Wrong(`${name}: ${read.sentence}`);
     moment[name] = read;
   }
-  for (const name of missing) if (!(name in USUAL)) return new Wrong(`it does not say ${name}`);
+  for (const name of missing) if (!(name in USUAL)) return new Wrong(`the field ${name} is missing`);
   return bounded(moment as unknown as Moment);
 }
 
@@ -241,5 +243,5 @@ function bounded(moment: Moment): Moment | Wrong {
   if (primaries * (1 + replicasEach) + loners + added > MAX_NODES)
     return new Wrong(`it has more than ${MAX_NODES} nodes`);
   const isInOrder = steps.every(({ atMs }, i) => atMs >= (steps[i - 1]?.atMs ?? 0));
-  return isInOrder ? moment : new Wrong('its steps are not in order of time');
+  return isInOrder ? moment : new Wrong('its steps are not in chronological order');
 }

@@ -1,6 +1,6 @@
 /**
- * Lua for the nodes of a show, from the bytes of its package. A server reads them from a file; a page fetches them,
- * and must get the same Lua out of them.
+ * Compiles the Lua WebAssembly module for simulated nodes. It applies the same patch as the server, so scripts behave
+ * identically in the browser.
  */
 import type { WasmModule } from '../../base/host.js';
 import { patchLua } from '../../scripting/wasm/lua-code.js';

@@ -1,11 +1,12 @@
 /**
- * A world that plays a plot: a cluster is formed, then deeds are done at their moments, by hand or by a lesson.
+ * Runs a scenario in a simulation: forms the cluster, then applies the actions of the user or the lesson.
  *
- *   −FORMED_IN_MS                       0                 1234           the moments of a show
- *        └─ machines, slots, MEET … ────┴─ deeds, beats ───┴──▶
  *
- * In one moment, what the world does comes first, then the beat (ten a second), then deeds: so a deed done live and the
- * same one in a plot give the same run.
+ *   −FORMED_IN_MS                       0                 1234           playback time
+ *        └─ machines, slots, MEET … ────┴─ actions, ticks ─┴──▶
+ *
+ * Within one instant, simulation events run first, then the tick (every 100 ms), then actions. An action therefore has
+ * the same effect whether it is applied interactively or read from a scenario.
  */
 import type { WasmModule } from '../../base/host.js';
 import type { Lesson } from '../lessons/lesson.js';
@@ -20,18 +21,18 @@ import { BEAT_MS } from './film/flights.js';
 import { Teacher } from './teacher.js';
 import type { Plot, Step } from './terms.js';
 
-/** All that a play takes from outside of its plot. */
+/** The dependencies of a run that are not part of its scenario. */
 export interface Props {
   readonly lessons: readonly Lesson[];
-  /** Stock Lua 5.1 for scripts; null: there is none. */
+  /** The Lua 5.1 module, or null to disable scripting. */
   readonly lua: WasmModule | null;
 }
 
-/** Slow enough to see a packet fly. */
+/** Network latency in ms, high enough to watch a packet travel. */
 const LAG: Lag = [30, 90];
 const FORMED_IN_MS = 20_000;
 const FIRST_PORT = 7001;
-/** A failover takes some four seconds: long enough to watch, short enough to wait for. */
+/** With these settings a failover takes about four seconds. */
 const CONF: readonly string[] = [
   'cluster-node-timeout 2500',
   'repl-timeout 10',
@@ -43,7 +44,7 @@ const CONF: readonly string[] = [
   'repl-stream-before-replies no',
 ];
 
-/** Without Lua a script is refused, and does no harm. */
+/** Without Lua, an ACL rule rejects scripts. */
 const NO_SCRIPTS: readonly string[] = ['user default on nopass ~* &* +@all -@scripting'];
 
 export class Play {
@@ -74,7 +75,7 @@ export class Play {
     const shape: ClusterShape = { ...plot, firstPort: FIRST_PORT, conf: this.conf };
     const machines = addMachines(this.sim, shape);
     if (plot.primaries > 0 && !(formCluster(this.sim, machines, shape) && agree(machines)))
-      throw new Error('no cluster forms with this configuration');
+      throw new Error('the cluster does not form with this configuration');
     for (let i = 0; i < plot.loners; i++) this.addMachine();
     this.runTo(0);
   }
@@ -85,12 +86,12 @@ export class Play {
     return machine;
   }
 
-  /** Moment of the show. */
+  /** The playback time. */
   get now(): number {
     return this.sim.clock.now - FORMED_IN_MS;
   }
 
-  /** Goes on with other steps; those that are done already are the same. */
+  /** Replaces the steps. Those that have already been applied must be unchanged. */
   follow(steps: readonly Step[]): void {
     this.steps = steps;
   }
@@ -118,7 +119,7 @@ export class Play {
     this.teacher?.beat(atMs);
   }
 
-  /** Checksum of the run until the last beat before a moment. */
+  /** Returns the checksum at the last tick at or before `atMs`. */
   checksum(atMs: number): string {
     return this.checksums[Math.floor(atMs / BEAT_MS)] ?? '';
   }

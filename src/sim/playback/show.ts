@@ -1,12 +1,14 @@
 /**
- * A run that can be watched and touched, at any moment: the door to all of this folder.
+ * A run that can be inspected and changed at any point in time. This is the entry point of this directory.
  *
- *   look(5000)            runs on to 5 s, and gives the picture of then
- *   look(2000)            gives a picture of the past
- *   act(2000, deed)       does something there: what came after it has never been
  *
- * Moments are whole milliseconds; others are rounded down. The past is a film: for what is not on it, answers and old
- * bytes, a second play of the same plot goes there. A deed in the past goes on from that one.
+ *   view(5000)            runs to 5 s and returns the snapshot at that time
+ *   view(2000)            returns a past snapshot
+ *   act(2000, action)     applies an action at 2 s and discards everything after it
+ *
+ * Times are rounded down to whole milliseconds. Past snapshots come from the recording. Anything that is not recorded
+ * (CLUSTER EXPLAIN replies, old payloads) comes from a replay of the scenario, and an action in the past continues from
+ * that replay.
  */
 import { faultInPlot, LAST_MOMENT_MS } from './bounds.js';
 import { dissect } from './packet/dissect.js';
@@ -14,16 +16,16 @@ import { Play, type Props } from './play.js';
 import type { Answer, Deed, PacketPicture, Plot, Question, View } from './terms.js';
 import { answerTo } from './why.js';
 
-/** How far it looks for something to happen. */
+/** How far `next` searches ahead. */
 const SEARCH_MS = 60_000;
 
 export class Show {
   private play: Play;
-  /** The same plot, played to an earlier moment. */
+  /** A second run of the same scenario, stopped at an earlier time. */
   private replay: Play | null = null;
   private marksGiven = 0;
 
-  /** Throws an error with the reason where a plot cannot be played. */
+  /** Throws if the scenario is invalid. */
   constructor(
     private plot: Plot,
     private readonly props: Props,
@@ -46,7 +48,7 @@ export class Show {
     if (moment > this.play.now) this.play.runTo(moment);
   }
 
-  /** The next moment at which something happens, or a minute later if nothing does. */
+  /** Returns the time of the next event or heartbeat, at most one minute ahead. */
   next(afterMs: number, what: 'event' | 'heartbeat'): number {
     const after = momentOf(afterMs);
     const end = Math.min(after + SEARCH_MS, LAST_MOMENT_MS);
@@ -76,7 +78,7 @@ export class Show {
     return machine === undefined ? null : answerTo(machine, question, film.nameOf);
   }
 
-  /** A flight with all that is in it; null if there was none of this number. */
+  /** Decodes a flight. Returns null for an unknown id. */
   packet(id: number): PacketPicture | null {
     const { film } = this.play;
     const flight = film.flights.flight(id);
@@ -86,13 +88,13 @@ export class Show {
     return bytes && dissect(flight, bytes, film.named);
   }
 
-  /** Checksum of the run until the last tenth of a second before a moment: the same for the same plot everywhere. */
+  /** Returns the checksum at the last tick at or before `atMs`. It is the same on every platform. */
   checksum(atMs: number): string {
     this.reach(momentOf(atMs));
     return this.play.checksum(atMs);
   }
 
-  /** A play of this plot that stands at this moment. */
+  /** Returns a run of this scenario that is stopped at the given time. */
   private playAt(moment: number): Play {
     if (this.play.now > moment) return this.replayAt(moment);
     this.play.runTo(moment);
@@ -106,7 +108,7 @@ export class Show {
   }
 }
 
-/** Whole milliseconds, from the beginning to the end of all runs. */
+/** Rounds down to whole milliseconds and clamps to the maximum length of a run. */
 function momentOf(ms: number): number {
   return Math.min(LAST_MOMENT_MS, Math.max(0, Math.floor(ms) || 0));
 }

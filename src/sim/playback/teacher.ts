@@ -1,10 +1,11 @@
 /**
- * Teacher: plays a lesson in its run. A scene's deeds are done at its beginning, and ten times a second the teacher
- * looks whether it is over.
+ * Runs a lesson. It applies each scene's actions when the scene starts, and checks the end condition every 100 ms.
  *
- *   mark 'scene' 0 ──▶ … ──▶ mark 'scene' n, behind the last one: the learner's turn
  *
- * A scene that lasts too long ends the lesson: somebody has changed the run so that it cannot go its way.
+ *   mark 'scene' 0 ──▶ … ──▶ mark 'scene' n, one past the last scene: the student's task
+ *
+ * A scene that times out aborts the lesson. That happens when the user changes the run so that the condition cannot
+ * hold.
  */
 import type { Lesson } from '../lessons/lesson.js';
 import type { Film } from './film/film.js';
@@ -21,7 +22,7 @@ export class Teacher {
     private readonly act: (deed: Deed) => void,
   ) {}
 
-  /** Called ten times a second, from moment 0 on. */
+  /** Called every 100 ms, starting at time 0. */
   beat(atMs: number): void {
     if (this.isOver) return;
     const scene = this.lesson.scenes[this.scene];
@@ -29,7 +30,7 @@ export class Teacher {
     if (scene === undefined || scene.until(this.film.picture(atMs), lastedMs)) return this.next(atMs);
     if (lastedMs < scene.withinMs) return;
     this.isOver = true;
-    this.film.mark('refusal', null, `the lesson does not get on: scene ${this.scene} has lasted ${lastedMs} ms`);
+    this.film.mark('refusal', null, `the lesson was aborted: scene ${this.scene} did not finish within ${lastedMs} ms`);
   }
 
   private next(atMs: number): void {

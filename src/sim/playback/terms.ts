@@ -1,31 +1,32 @@
 /**
- * A run that can be watched and touched, as plain data: all that a page, a link or a test has to know of the simulator.
+ * The plain data types through which the lab, links and tests use the simulator.
  *
- *   Plot ──▶ Show ──▶ Picture of a moment, Marks of what mattered, Packets, Answers to "why"
- *     ▲                 │
- *     └── Deed ◀────────┘   whoever does something at a moment makes another plot, with another future
  *
- * The same plot gives the same run, byte for byte, on every machine. All of this survives `structuredClone` and, but
- * for the bytes of a packet, JSON. Nodes are called by their port, as in the stories; moments are milliseconds since
- * the run began, when the cluster stands already.
+ *   Scenario ──▶ Playback ──▶ Snapshots, Marks, packets, Answers of CLUSTER EXPLAIN
+ *      ▲                         │
+ *      └──────── Action ◀────────┘   an action creates a new scenario that diverges from that time
+ *
+ * A scenario produces the same run, byte for byte, on every machine. All types survive `structuredClone` and, except
+ * for packet bytes, JSON. The live mode sends them over HTTP, so their field names are fixed. Nodes are named by their
+ * port. Times are milliseconds since the start of the run, at which the cluster is already formed.
  */
 
-// ── what a run follows from ─────────────────────────────────────────────────
+// ── scenarios ───────────────────────────────────────────────────────────────
 
 export interface Plot {
   readonly seed: number;
-  /** Primaries of the cluster that stands at the beginning; 0: none stands. */
+  /** The number of primaries in the initial cluster. With 0, no cluster is formed. */
   readonly primaries: number;
   readonly replicasEach: number;
-  /** Machines without a cluster, after those of the cluster. */
+  /** The number of additional nodes that have not joined the cluster. */
   readonly loners: number;
-  /** Clients that read and write by themselves. */
+  /** The number of background clients. */
   readonly clients: number;
-  /** Further lines of redis.conf for all nodes. */
+  /** Additional redis.conf lines for all nodes. */
   readonly conf: readonly string[];
-  /** Name of the lesson that goes along; its own deeds are not in `steps`. */
+  /** The id of the lesson to run. Its actions are not in `steps`. */
   readonly lesson: string | null;
-  /** Deeds by hand, in order of time. */
+  /** The user's actions, in chronological order. */
   readonly steps: readonly Step[];
 }
 
@@ -34,74 +35,74 @@ export interface Step {
   readonly deed: Deed;
 }
 
-/** Deed of a hand. Nothing ends by itself: each trouble has a deed that ends it. */
+/** Something the user or a lesson does to the cluster. A fault lasts until another action ends it. */
 export type Deed =
   | { readonly kind: 'kill'; readonly node: string }
   | { readonly kind: 'start'; readonly node: string }
   | { readonly kind: 'pause'; readonly node: string }
   | { readonly kind: 'resume'; readonly node: string }
-  /** Nothing of `from` reaches `to`; a split is two of them. */
+  /** Blocks traffic in one direction. A partition needs two of these. */
   | { readonly kind: 'cut'; readonly from: readonly string[]; readonly to: readonly string[] }
   | { readonly kind: 'mend'; readonly from: readonly string[]; readonly to: readonly string[] }
-  /** Everything from one to the other takes up to `ms` longer; 0 ends it. */
+  /** Adds up to `ms` of latency in one direction; 0 removes it. */
   | { readonly kind: 'delay'; readonly from: string; readonly to: string; readonly ms: number }
-  /** This share (0 to 1) of what is sent is lost once or more often, and sent again; 0 ends it. */
+  /** Loses this fraction (0 to 1) of the traffic, which is then retransmitted; 0 ends the loss. */
   | { readonly kind: 'lose'; readonly from: string; readonly to: string; readonly share: number }
-  /** The wall clock jumps. */
+  /** Shifts the node's wall clock. */
   | { readonly kind: 'clock'; readonly node: string; readonly byMs: number }
   | { readonly kind: 'disk'; readonly node: string; readonly isFull: boolean }
-  /** A new machine is started and meets the cluster, as `redis-cli --cluster add-node` does it. */
+  /** Starts a node and joins it to the cluster, like `redis-cli --cluster add-node`. */
   | { readonly kind: 'add' }
   | { readonly kind: 'move'; readonly from: string; readonly to: string; readonly slots: SlotRange }
   | { readonly kind: 'failover'; readonly node: string; readonly how: 'PLAIN' | 'FORCE' | 'TAKEOVER' }
-  /** A line typed at a node as in redis-cli; `‹7002›` stands for the id of that node. */
+  /** Enters a command in the node's redis-cli console. `‹7002›` is replaced with the ID of that node. */
   | { readonly kind: 'type'; readonly node: string; readonly line: string }
-  /** How many clients read and write from now on. */
+  /** Sets the number of background clients. */
   | { readonly kind: 'clients'; readonly count: number }
-  /** Sends a single request, as a visitor who follows redirections. */
+  /** Sends one request and follows redirections, like `redis-cli -c`. */
   | { readonly kind: 'visit'; readonly node: string; readonly line: string };
 
 export type DeedKind = Deed['kind'];
 
-/** First and last slot. */
+/** An inclusive range of slots. */
 export type SlotRange = readonly [first: number, last: number];
 
-// ── a moment ────────────────────────────────────────────────────────────────
+// ── snapshots ───────────────────────────────────────────────────────────────
 
 export interface Picture {
   readonly atMs: number;
   readonly nodes: readonly NodePicture[];
   readonly clients: readonly ClientPicture[];
-  /** Everything that is on its way. */
+  /** The transmissions in progress. */
   readonly flights: readonly Flight[];
-  /** Ways between two nodes on which something is wrong. */
+  /** The network links that have a fault. */
   readonly ways: readonly WayPicture[];
 }
 
-/** A node by its own word; what it thinks of others is `suspects` and `failed`. */
+/** A node's own view of itself and the cluster. */
 export interface NodePicture {
   readonly name: string;
   readonly id: string;
   readonly life: 'runs' | 'paused' | 'dead';
-  /** null: it is dead, and says nothing. */
+  /** Null while the node is down. */
   readonly role: 'primary' | 'replica' | null;
-  /** Name of the primary that it follows. */
+  /** The name of its primary, if it is a replica. */
   readonly primary: string | null;
-  /** Whether it would serve requests, and the reason of CLUSTERDOWN where it does not. */
+  /** The cluster state as this node sees it. `why` is the reason for CLUSTERDOWN. */
   readonly state: 'ok' | 'fail';
   readonly why: string | null;
   readonly currentEpoch: number;
   readonly configEpoch: number;
   readonly slots: readonly SlotRange[];
-  /** Place in the stream of writes. */
+  /** The replication offset. */
   readonly offset: number;
   readonly keys: number;
-  /** Other nodes that it knows, those left out that it has only been told to meet. */
+  /** The other known nodes, excluding those still in handshake. */
   readonly knows: readonly string[];
-  /** Nodes that it suspects (PFAIL), and that it holds for failed (FAIL). */
+  /** The nodes that it has marked PFAIL (`suspects`) and FAIL (`failed`). */
   readonly suspects: readonly string[];
   readonly failed: readonly string[];
-  /** Whether it asks for votes just now, with how many it has and needs. */
+  /** The election that this replica is running, if any. */
   readonly election: { readonly epoch: number; readonly votes: number; readonly needed: number } | null;
   readonly clockErrorMs: number;
   readonly diskIsFull: boolean;
@@ -109,13 +110,13 @@ export interface NodePicture {
 
 export interface ClientPicture {
   readonly name: string;
-  /** The last request, the node that it went to, and the answer, null while there is none. */
+  /** The last request, its target node, and its reply (null while pending). */
   readonly request: string;
   readonly node: string;
   readonly answer: string | null;
   readonly acknowledged: number;
   readonly refused: number;
-  /** Writes that were acknowledged, and are not there any more. */
+  /** The number of acknowledged writes that were lost. */
   readonly lost: number;
 }
 
@@ -127,7 +128,7 @@ export interface WayPicture {
   readonly lossShare: number;
 }
 
-/** How a flight is drawn. The first ones are the packets of the bus, in their words. */
+/** The kind of a flight, which determines how it is drawn. The first nine are cluster bus packets. */
 export type Look =
   | 'ping'
   | 'pong'
@@ -138,7 +139,7 @@ export type Look =
   | 'vote-request'
   | 'vote'
   | 'failover-start'
-  /** Between a primary and its replica. */
+  /** Replication traffic. */
   | 'stream'
   | 'request'
   | 'reply';
@@ -149,13 +150,13 @@ export interface Flight {
   readonly to: string;
   readonly look: Look;
   readonly leftAtMs: number;
-  /** Arrival; a way that is cut holds it back until it is mended. */
+  /** The scheduled arrival time. A cut link holds the flight back until it is restored. */
   readonly dueAtMs: number;
 }
 
-/** A flight with all that is in it. */
+/** A decoded flight. */
 export interface PacketPicture extends Flight {
-  /** In one sentence. */
+  /** A one-line summary. */
   readonly words: string;
   readonly fields: readonly PacketField[];
   readonly bytes: Uint8Array;
@@ -164,48 +165,48 @@ export interface PacketPicture extends Flight {
 export interface PacketField {
   readonly name: string;
   readonly value: string;
-  /** First byte of the field. */
+  /** The byte offset of the field. */
   readonly from: number;
   readonly length: number;
 }
 
-// ── what mattered ───────────────────────────────────────────────────────────
+// ── marks: notable events ───────────────────────────────────────────────────
 
 export interface Mark {
   readonly atMs: number;
   readonly kind: MarkKind;
-  /** Node or client; null: the world. */
+  /** The node or client, or null for the whole run. */
   readonly who: string | null;
   readonly text: string;
 }
 
 export type MarkKind =
-  /** A deed, by hand or of the lesson. */
+  /** An action of the user or the lesson. */
   | 'deed'
-  /** A deed that could not be done, and why. */
+  /** The reason why an action failed. */
   | 'refusal'
-  /** A line of a node's log; of a node that really runs, a keyspace event. */
+  /** A log line of a simulated node, or a keyspace event of a live node. */
   | 'log'
-  /** Something that belongs on the line of time: suspicion, failure, election, new primary, cluster down or up. */
+  /** A state transition: PFAIL, FAIL, election, promotion, cluster down or up. */
   | 'turn'
-  /** A line that was typed at a node, and its answer as redis-cli shows it. */
+  /** A console command (`typed`) and its reply as redis-cli prints it (`answer`). */
   | 'typed'
   | 'answer'
-  /** Another scene of the lesson begins; the text is its number, from 0. */
+  /** The start of a lesson's scene. The text is the zero-based scene index. */
   | 'scene'
-  /** A promise was broken: an acknowledged write is gone. */
+  /** An acknowledged write was lost. */
   | 'loss';
 
-// ── why ─────────────────────────────────────────────────────────────────────
+// ── CLUSTER EXPLAIN ─────────────────────────────────────────────────────────
 
 export type Question =
-  /** Asks what a node thinks of the cluster, and of its own part in it. */
+  /** Asks for a node's view of the cluster and of its own role. */
   | { readonly about: 'cluster'; readonly node: string }
-  /** Asks what a node thinks of another. */
+  /** Asks for a node's view of another node. */
   | { readonly about: 'node'; readonly node: string; readonly other: string }
   | { readonly about: 'slot'; readonly node: string; readonly slot: number };
 
-/** An answer of CLUSTER EXPLAIN: its fields in their order, ids replaced by names. */
+/** A CLUSTER EXPLAIN reply: its fields in order, with node IDs replaced by names. */
 export interface Answer {
   readonly question: Question;
   readonly facts: readonly Fact[];
@@ -216,12 +217,12 @@ export interface Fact {
   readonly value: string | number | null | readonly (readonly Fact[])[] | readonly string[];
 }
 
-// ── a look at it ────────────────────────────────────────────────────────────
+// ── views ───────────────────────────────────────────────────────────────────
 
 export interface View {
   readonly picture: Picture;
-  /** Marks that were not given yet, of moments that may lie ahead of the picture; a deed makes those behind it void. */
+  /** The marks not returned before. They can be later than the snapshot, and an action invalidates all later marks. */
   readonly marks: readonly Mark[];
-  /** The run has been there. */
+  /** How far the run has been simulated. */
   readonly knownUntilMs: number;
 }

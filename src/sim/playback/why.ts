@@ -1,22 +1,23 @@
 /**
- * The answer of a node to a question: what CLUSTER EXPLAIN says there, as plain facts.
+ * Computes a node's CLUSTER EXPLAIN reply as plain data.
  *
- *   Question ──▶ explainSubject, at the node's own time ──▶ maps become lists of facts, ids become names
  *
- * The node is read, not asked: no request is sent and no turn begins, so the run is the same without the question. That
- * is why a node that stands still has an answer, too: the one that it would give.
+ *   Question ──▶ explainSubject, on the node's own clocks ──▶ maps become lists of facts, IDs become names
+ *
+ * It reads the node's state directly instead of sending a command. A question therefore does not change the run, and it
+ * works on a paused node too.
  */
 import type { ExplainSubject, ExplainValue } from '../../gossip/operator/explain.js';
 import type { Membership } from '../../node/cluster/membership.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Answer, Fact, Question } from './terms.js';
 
-/** The reasons that stand in the facts, by what they are given for. */
+/** The reason codes that can appear in a reply, by subject. */
 export type { Reasons } from '../../gossip/operator/explain.js';
 
 type NameOf = (id: string) => string;
 
-/** Answers for a machine; null where no node runs, or where it does not know the one that is asked about. */
+/** Returns null if the node is down or does not know the node in question. */
 export function answerTo(machine: Machine, question: Question, nameOf: NameOf): Answer | null {
   const membership = machine.node?.membership ?? null;
   const subject = membership && subjectOf(membership, question, nameOf);
@@ -36,7 +37,7 @@ function factsOf(told: ReadonlyMap<string, ExplainValue>, nameOf: NameOf): Fact[
   return [...told].map(([name, value]) => ({ name, value: plain(value, nameOf) }));
 }
 
-/** A map within a map is a list of one. */
+/** A nested map becomes a list with one element. */
 function plain(told: ExplainValue, nameOf: NameOf): Fact['value'] {
   if (told === null || typeof told === 'number') return told;
   if (typeof told === 'string') return readable(told, nameOf);
@@ -46,7 +47,7 @@ function plain(told: ExplainValue, nameOf: NameOf): Fact['value'] {
   return told.map((item) => readable(String(item), nameOf));
 }
 
-/** Ids stand alone, and inside of sentences. */
+/** Replaces node IDs, including those inside sentences. */
 function readable(text: string, nameOf: NameOf): string {
   return text.replace(/\b[0-9a-f]{40}\b/g, (id) => nameOf(id));
 }

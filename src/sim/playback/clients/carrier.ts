@@ -1,6 +1,6 @@
 /**
- * Carrier: an operator who moves slots with all their keys, with the commands that redis-cli gives for it. Orders for
- * many slots go out together; each slot with keys is half here and half there for a while.
+ * Migrates slots and their keys over the simulated network, with the same commands as redis-cli. Commands for many
+ * slots are pipelined.
  */
 import { type Migration, migrateSlots } from '../../../slots/slot-migration.js';
 import type { Machine } from '../../simulation/machine.js';
@@ -15,7 +15,7 @@ export interface Load {
   readonly slots: SlotRange;
 }
 
-/** Slots that are on their way at once. */
+/** The number of slots that migrate concurrently. */
 const TOGETHER = 200;
 const KEYS_AT_ONCE = 10;
 const MIGRATE_TIMEOUT_MS = 2000;
@@ -34,7 +34,7 @@ export class Carrier {
     this.courier = new Courier(sim, NAME, '10.0.8.1');
   }
 
-  /** Moves slots after those that it moves already. */
+  /** Queues a migration behind any that are in progress. */
   carry({ from, to, slots: [first, last] }: Load): void {
     for (let at = first; at <= last; at += TOGETHER)
       this.loads.push({ from, to, slots: [at, Math.min(last, at + TOGETHER - 1)] });
@@ -72,7 +72,7 @@ export class Carrier {
     this.order(node === 'source' ? load.from : load.to, commands, () => this.resume(migration, load));
   }
 
-  /** Gives orders together. Whatever is refused ends all moves: slots stay as they are, half moved. */
+  /** Pipelines commands. An error aborts all migrations and leaves the current slots half migrated. */
   private order(machine: Machine, orders: readonly (readonly (string | Uint8Array)[])[], then: () => void): void {
     let missing = orders.length;
     this.show(
@@ -85,7 +85,7 @@ export class Carrier {
         if (answer !== 'OK' && answer !== 'NOKEY') {
           missing = -1;
           this.loads.length = 0;
-          this.events.onRefusal(`${machine.name}: ${answer ?? 'no answer'}`);
+          this.events.onRefusal(`${machine.name}: ${answer ?? 'no reply'}`);
           return this.next();
         }
         if (--missing === 0) then();
@@ -106,7 +106,7 @@ function idOf(machine: Machine): string {
   return machine.node?.membership?.cluster.myId ?? '';
 }
 
-/** Some keys of a slot, asked for at the machine itself. */
+/** Reads a batch of a slot's keys directly from the machine, bypassing the network. */
 function keysIn(machine: Machine, slot: number): Uint8Array[] {
   if (machine.node?.engine.database(0).keysInSlot(slot) === 0) return [];
   const answer = machine.command('CLUSTER', 'GETKEYSINSLOT', String(slot), String(KEYS_AT_ONCE));

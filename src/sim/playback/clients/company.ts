@@ -1,6 +1,6 @@
 /**
- * All who talk to the cluster from outside: users by the number, a visitor, the operator who moves slots. What was
- * promised to the users is looked after once a second.
+ * Manages the clients of a run: the background clients, the redis-cli client and the slot migrator. Checks once per
+ * second for lost writes.
  */
 import type { Machine } from '../../simulation/machine.js';
 import type { Simulation } from '../../simulation/simulation.js';
@@ -35,7 +35,7 @@ export class Company {
     this.carrier = new Carrier(sim, { onChange, onRefusal: (refusal) => film.mark('refusal', null, refusal) });
   }
 
-  /** Users that are too many end after their present request. */
+  /** Sets the number of background clients. Surplus clients stop after their current request. */
   resize(count: number): void {
     this.count = count;
     while (this.users.length < count) this.users.push(new User(this.sim, this.users.length + 1, this.events));
@@ -54,12 +54,12 @@ export class Company {
     this.carrier.carry({ from, to, slots });
   }
 
-  /** Called ten times a second. */
+  /** Called every 100 ms. */
   beat(atMs: number): void {
     if (atMs % CHECK_MS !== 0) return;
     for (const { client, key, count, node } of this.promises.check()) {
       const writes = count === 1 ? 'a write' : `${count} writes`;
-      this.film.mark('loss', client, `${writes} to ${key} had been acknowledged, and ${node} does not have it`);
+      this.film.mark('loss', client, `lost ${writes} to ${key}: acknowledged, but missing on ${node}`);
       this.users.find(({ name }) => name === client)?.lose(count);
     }
   }
@@ -84,7 +84,7 @@ function placeOf({ address, port }: Machine): string {
   return `${address}:${port}`;
 }
 
-/** Whether a node knows of slots that anybody owns. */
+/** Whether the node knows of any assigned slot. */
 function isMember(machine: Machine): boolean {
   return (machine.node?.membership?.cluster.facts.slots.assignedCount ?? 0) > 0;
 }

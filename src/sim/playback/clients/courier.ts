@@ -1,6 +1,6 @@
 /**
- * Takes requests to nodes over the network, and brings back what redis-cli would show. Like `redis-cli -c` it goes on
- * to the node that an answer names:
+ * Sends requests over the simulated network and returns the replies as redis-cli prints them. It follows redirections
+ * like `redis-cli -c`:
  *
  *   SET a 1 ──▶ 7001 ── MOVED 15495 …:7003 ──▶ 7003 ── ASK … ──▶ 7002, ASKING first ──▶ OK
  */
@@ -10,14 +10,14 @@ import type { Party } from '../../simulation/network.js';
 import type { Simulation } from '../../simulation/simulation.js';
 import { CliReader } from '../hand/cli-reader.js';
 
-/** An answer as redis-cli shows it; null: none came. */
+/** Receives a reply as redis-cli prints it, or null if the connection closed or timed out. */
 export type OnAnswer = (answer: string | null, place: string) => void;
 type Words = readonly (string | Uint8Array)[];
 
 const PATIENCE_MS = 3000;
 const MAX_REDIRECTIONS = 16;
 
-/** A connection, and the answers that it owes. */
+/** A connection and the callbacks of its pending requests. */
 interface Line {
   readonly end: Endpoint;
   readonly reader: CliReader;
@@ -39,7 +39,7 @@ export class Courier implements Party {
     run();
   }
 
-  /** Asks the node at this place (`host:port`). `onStep` hears each answer on the way, `onAnswer` the last one. */
+  /** Sends a request to `host:port` and follows redirections. `onStep` gets every reply, `onReply` only the last. */
   follow(words: Words, place: string, onStep: OnAnswer, onAnswer: OnAnswer): void {
     let redirections = 0;
     const hear: OnAnswer = (answer, from) => {

@@ -1,10 +1,11 @@
 /**
- * Promises: writes that were acknowledged, and whether they are still there. A key is written by one client, with
- * numbers that grow, so what is found tells which writes are gone.
+ * Detects acknowledged writes that were lost. Each key is written by one client with increasing numbers, so the stored
+ * value shows which writes are missing.
  *
  *   acknowledged: 5, 6, 7    found at the owner of the slot: 5    →    6 and 7 are lost
  *
- * Nothing is lost while nobody serves the slot. What the same process has no more was deleted by somebody.
+ * A slot that is not being served is skipped. A value that is missing from the process that acknowledged it counts as
+ * deleted, not as lost.
  */
 import { keySlot } from '../../../slots/key-slot.js';
 import { readDirectly } from '../../rules/read-directly.js';
@@ -15,9 +16,9 @@ interface Promised {
   readonly client: string;
   readonly key: string;
   readonly slot: number;
-  /** Numbers that were acknowledged, the last one and those that nobody has looked for yet. */
+  /** The last verified value, and the values acknowledged since. */
   values: number[];
-  /** The process that has them. */
+  /** The process that last held the values. */
   holder: string;
 }
 
@@ -46,7 +47,7 @@ export class Promises {
     }
   }
 
-  /** Looks for all of them, and forgets those that are gone. */
+  /** Checks all tracked writes, and stops tracking the lost ones. */
   check(): Loss[] {
     const owners = this.sim.running.filter(serves).sort((a, b) => epochOf(b) - epochOf(a));
     return [...this.promised.values()].flatMap((promised) => this.lossOf(promised, owners));

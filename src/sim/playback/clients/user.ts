@@ -1,7 +1,7 @@
 /**
- * User: a client that reads and writes by itself. The first one has the keys `user:10` to `user:19`, and writes numbers
- * that grow.
- * It remembers who owns a slot, as good libraries do, and asks anybody once that does not help any more.
+ * A background client that sends random GETs and SETs. Client 1 uses the keys `user:10` to `user:19` and writes
+ * increasing numbers. It caches slot owners like a cluster client library, and falls back to a random node after an
+ * error.
  */
 import { keySlot } from '../../../slots/key-slot.js';
 import { Random } from '../../random.js';
@@ -16,7 +16,7 @@ const WRITES = 0.6;
 export interface UserEvents {
   readonly onChange: () => void;
   readonly onAcknowledged: (client: string, key: string, value: number, place: string) => void;
-  /** Where somebody may know more: `host:port` of nodes that are in a cluster. */
+  /** The `host:port` of every running cluster member. */
   readonly places: () => readonly string[];
   readonly nameAt: (place: string) => string;
 }
@@ -73,7 +73,7 @@ export class User {
     this.courier.follow(
       words,
       place,
-      (answer, from) => this.change({ node: this.events.nameAt(from), answer: answer ?? 'no answer' }),
+      (answer, from) => this.change({ node: this.events.nameAt(from), answer: answer ?? 'no reply' }),
       (answer, from) => {
         const isRefused = answer === null || answer.startsWith('(error) ');
         if (isRefused) this.owners.delete(slot);

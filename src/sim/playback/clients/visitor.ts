@@ -1,7 +1,4 @@
-/**
- * Visitor: somebody with `redis-cli -c`, who sends single requests and follows redirections. Several requests go one
- * after the other, as one would type them.
- */
+/** Simulates `redis-cli -c`: sends requests one at a time and follows redirections. */
 import type { Simulation } from '../../simulation/simulation.js';
 import type { ClientPicture } from '../terms.js';
 import { Courier } from './courier.js';
@@ -46,8 +43,8 @@ export class Visitor {
       visit.words,
       visit.place,
       (answer, from) => {
-        this.events.onAnswer(answer ?? `${this.events.nameAt(from)} does not answer`);
-        this.show(visit, from, answer ?? 'no answer');
+        this.events.onAnswer(answer ?? `no reply from ${this.events.nameAt(from)}`);
+        this.show(visit, from, answer ?? 'no reply');
       },
       () => this.next(),
     );

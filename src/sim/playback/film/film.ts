@@ -1,9 +1,10 @@
 /**
- * Film of a run: all that was to be seen, moment by moment, and what mattered. The world runs once; whoever goes back
- * looks at the film.
+ * Records the state of a run over time, with its notable events. The simulation runs only forward; rewinding reads from
+ * this recording.
  *
- *   after each event ──▶ portrait of that node ──▶ another one than before? ──▶ the picture changes, and maybe a mark
- *   bytes ──▶ Flights
+ *
+ *   after each event ──▶ snapshot of that node ──▶ changed? ──▶ store it, and mark any state transition
+ *   network traffic  ──▶ Flights
  */
 import { displayText } from '../../../base/text.js';
 import type { LogLevel } from '../../../base/host.js';
@@ -25,7 +26,7 @@ export class Film implements Watcher {
   private readonly nodes = new Timeline<readonly NodePicture[]>([]);
   private readonly names = new Map<string, string>();
 
-  /** `now` is the moment of the show: negative as long as the cluster is being formed. */
+  /** `now` returns the playback time, which is negative while the initial cluster forms. */
   constructor(
     sim: Simulation,
     private readonly now: () => number,
@@ -44,17 +45,17 @@ export class Film implements Watcher {
     };
   }
 
-  /** The name of the node that has this id, as `‹7002›`; what is no node's id stays as it is. */
+  /** Replaces known node IDs with names in the form `‹7002›`. */
   readable(text: string): string {
     return text.replace(ID, (id) => (this.names.has(id) ? `‹${this.names.get(id)}›` : id));
   }
 
-  /** Ids of nodes where a text has their names in `‹7002›`. */
+  /** Replaces names in the form `‹7002›` with node IDs. */
   withIds(text: string): string {
     return text.replace(/‹(\w+)›/g, (whole, name) => this.nodes.last.find((node) => node.name === name)?.id ?? whole);
   }
 
-  /** Names as they are, in place of the ids of nodes. */
+  /** Replaces known node IDs with bare names. */
   readonly named = (text: string): string => text.replace(ID, (id) => this.nameOf(id));
 
   readonly nameOf = (id: string): string => this.names.get(id) ?? id;
@@ -82,7 +83,7 @@ export class Film implements Watcher {
     this.see(machine);
   }
 
-  /** Looks at a machine: something may have changed there. */
+  /** Records the machine's state if it has changed. */
   see(machine: Machine): void {
     const all = this.nodes.last;
     const before = all[machine.index] ?? null;
@@ -106,9 +107,9 @@ export class Film implements Watcher {
     this.ways.put(this.now(), ailing);
   }
 
-  // ── the next thing ────────────────────────────────────────────────────────
+  // ── stepping ──────────────────────────────────────────────────────────────
 
-  /** The next moment at which something happens, as far as is known; infinite if nothing does. */
+  /** Returns the time of the next recorded event or heartbeat, or Infinity if there is none yet. */
   next(afterMs: number, what: 'event' | 'heartbeat'): number {
     if (what === 'heartbeat')
       return this.flights.nextDeparture(afterMs, ({ look }) => look === 'ping') ?? Number.POSITIVE_INFINITY;

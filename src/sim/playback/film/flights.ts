@@ -1,11 +1,12 @@
 /**
- * Everything that was ever on its way, in the order in which it left.
+ * Records every network transmission (a flight) in order of departure.
  *
- *   flights   │ 0 │ 1 │ 2 │ 3 │ 4 │ 5 │ …        the id of a flight is its place
- *   beats      └──────┬───────┘                  ten times a second: what is in the air, and who leaves next
  *
- * So a picture of any moment looks at a tenth of a second of flights, and not at all of them. Bytes are kept for a
- * while only: whoever wants older ones plays the run again.
+ *   flights   │ 0 │ 1 │ 2 │ 3 │ 4 │ 5 │ …        a flight's id is its index
+ *   ticks      └──────┬───────┘                  every 100 ms: the ids in flight, and the next id
+ *
+ * The ticks are an index, so a snapshot scans at most 100 ms of departures. Payloads are kept for a minute; older ones
+ * are recovered by replaying the run.
  */
 import type { Endpoint } from '../../simulation/endpoint.js';
 import type { Network } from '../../simulation/network.js';
@@ -26,7 +27,7 @@ interface Expected {
 export const BEAT_MS = 100;
 const BYTES_KEPT_MS = 60_000;
 
-/** By the type of the packet. */
+/** Indexed by the cluster bus packet type. */
 const LOOKS: readonly Look[] = [
   'ping',
   'pong',
@@ -44,7 +45,7 @@ const LOOKS: readonly Look[] = [
 export class Flights {
   private readonly flights: Flight[] = [];
   private readonly bytes: (Uint8Array | null)[] = [];
-  /** When each was over: it had arrived, or its connection had ended. */
+  /** The time at which each flight arrived or was dropped. */
   private readonly overAt: number[] = [];
   private readonly beats: Beat[] = [];
   private readonly aloft = new Set<number>();
@@ -65,7 +66,7 @@ export class Flights {
     };
   }
 
-  // ── as it happens ─────────────────────────────────────────────────────────
+  // ── recording ─────────────────────────────────────────────────────────────
 
   private leave(to: Endpoint, bytes: Uint8Array, dueMs: number): void {
     const now = this.now();
@@ -104,21 +105,21 @@ export class Flights {
     }
   }
 
-  /** Gives up what was on its way to an end that is closed: it flies on, and is lost. */
+  /** Drops the flights to a closed endpoint. They stay visible until their due time. */
   private drop(end: Endpoint): void {
     for (const { id } of this.expected.get(end) ?? [])
       this.overAt[id] = Math.max(this.now(), (this.flights[id] as Flight).dueAtMs);
     this.expected.delete(end);
   }
 
-  /** Called ten times a second. */
+  /** Called every 100 ms. */
   beat(): void {
     const now = this.now();
     for (const id of this.aloft) if ((this.overAt[id] as number) <= now) this.aloft.delete(id);
     this.beats.push({ next: this.flights.length, aloft: [...this.aloft] });
   }
 
-  // ── afterwards ────────────────────────────────────────────────────────────
+  // ── queries ───────────────────────────────────────────────────────────────
 
   at(atMs: number): Flight[] {
     const { next, aloft } = this.beats[Math.floor(atMs / BEAT_MS)] as Beat;
@@ -131,7 +132,7 @@ export class Flights {
     return found;
   }
 
-  /** The next moment at which something leaves that is wanted; null if nothing has yet. */
+  /** Returns the departure time of the next matching flight, or null if none is recorded yet. */
   nextDeparture(afterMs: number, isWanted: (flight: Flight) => boolean): number | null {
     const from = this.beats[Math.floor(afterMs / BEAT_MS)]?.next ?? this.flights.length;
     for (let id = from; id < this.flights.length; id++) {
@@ -141,7 +142,7 @@ export class Flights {
     return null;
   }
 
-  /** The next moment at which something arrives of what is in the air. */
+  /** Returns the earliest arrival time of the flights in progress. */
   nextArrival(afterMs: number): number {
     return Math.min(...this.at(afterMs).map(({ id }) => this.overAt[id] as number));
   }
@@ -150,7 +151,7 @@ export class Flights {
     return this.flights[id] ?? null;
   }
 
-  /** null: they are not kept any more. */
+  /** Returns null if the payload has been discarded. */
   bytesOf(id: number): Uint8Array | null {
     return this.bytes[id] ?? null;
   }

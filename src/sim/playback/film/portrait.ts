@@ -1,8 +1,6 @@
 /**
- * A node by its own word, as a picture has it. As long as nothing has changed it is the same object, so that ten
- * minutes of a cluster take little memory.
- *
- *   Machine ──▶ portraitOf ──▶ NodePicture ──▶ turnsBetween(before, after): what belongs on the line of time
+ * Takes a snapshot of a node's own view of the cluster. An unchanged snapshot is reused, which keeps long recordings
+ * small.
  */
 import { type ClusterHealth, describeNotServing } from '../../../gossip/members/coverage.js';
 import type { ClusterState } from '../../../gossip/cluster-state.js';
@@ -14,14 +12,14 @@ export type NameOf = (id: NodeId) => string;
 
 type Election = NodePicture['election'];
 
-/** Returns `before` if it still holds. */
+/** Returns `before` if nothing has changed. */
 export function portraitOf(machine: Machine, before: NodePicture | null, nameOf: NameOf): NodePicture {
   const facts = machine.node?.membership?.cluster.facts;
   const after = facts === undefined ? silent(machine, before) : speaking(machine, facts, nameOf);
   return before !== null && isSame(before, after) ? before : after;
 }
 
-/** A dead node says nothing; that it had an id is known. */
+/** A stopped node has no state except its last known ID. */
 function silent(machine: Machine, before: NodePicture | null): NodePicture {
   return {
     name: machine.name,
@@ -88,7 +86,7 @@ function electionOf(facts: Readonly<ClusterState>): Election {
   return { epoch: election.epoch, votes: election.votes.size, needed: facts.quorum() };
 }
 
-/** Compares plain data. Done after each event: no lists of names and values are made. */
+/** Deep equality for plain data. It runs after every event, so it avoids allocating key and value arrays. */
 function isSame(a: unknown, b: unknown): boolean {
   if (a === b) return true;
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false;

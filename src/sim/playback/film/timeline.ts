@@ -1,9 +1,9 @@
 /**
- * A value that changes now and then, and can be asked for at any moment that has been.
+ * The history of a value, which can be read at any past time.
  *
  *   put(0, a)  put(12.5, b)  put(40, c)      at(20) = b
  *
- * Whoever watches asks for one moment after the other: the place of the last answer is looked at first.
+ * Playback reads sequentially, so the position of the last read is tried before a binary search.
  */
 export class Timeline<T> {
   private readonly moments: number[] = [];
@@ -12,12 +12,12 @@ export class Timeline<T> {
 
   constructor(private readonly before: T) {}
 
-  /** The value now. */
+  /** The most recent value. */
   get last(): T {
     return this.values.at(-1) ?? this.before;
   }
 
-  /** Moments never go back; of several values in one moment the last one counts. */
+  /** Times must not decrease. A second value for the same time replaces the first. */
   put(atMs: number, value: T): void {
     if (this.moments.at(-1) === atMs) this.values.pop();
     else this.moments.push(atMs);
@@ -29,7 +29,7 @@ export class Timeline<T> {
     return this.place === 0 ? this.before : (this.values[this.place - 1] as T);
   }
 
-  /** Whether `place` values have been put by then, and no more. */
+  /** Whether exactly `count` values had been stored by `atMs`. */
   private isAt(place: number, atMs: number): boolean {
     const [since, until] = [this.moments[place - 1] ?? Number.NEGATIVE_INFINITY, this.moments[place]];
     return place <= this.moments.length && since <= atMs && (until === undefined || atMs < until);

@@ -1,6 +1,6 @@
 /**
- * The ways between all that send and receive, and what is wrong with them. The network counts cuts; here a way is cut
- * or it is not, as a hand sees it.
+ * Tracks the faults of each directed network link. The network counts nested cuts, whereas in the lab a link is simply
+ * cut or not.
  */
 import type { Network } from '../../simulation/network.js';
 import type { WayPicture } from '../terms.js';
@@ -14,7 +14,7 @@ export class Cables {
 
   constructor(private readonly network: Network) {}
 
-  /** Ways on which something is wrong. */
+  /** The links that have a fault. */
   get ailing(): WayPicture[] {
     return [...this.ways.values()];
   }

@@ -1,16 +1,16 @@
 /**
- * Answers as redis-cli 7.0 shows them on a terminal.
+ * Formats replies as redis-cli 7.0 prints them on a terminal.
  *
  *   +OK            OK                  *2 …          1) "a"
  *   $2 hi          "hi"                              2) 1) (integer) 7
  *   :7             (integer) 7                          2) (nil)
  *   -ERR no        (error) ERR no      *0            (empty array)
  *
- * Some commands answer with a text that is meant to be read: that is shown as it is.
+ * Replies of commands such as INFO are printed raw.
  */
 import { quote } from '../../../base/quoting.js';
 
-/** Commands whose answer is a text, with the second word where that matters. */
+/** The commands and subcommands whose reply is printed raw. */
 const TEXTS = new Set([
   'info',
   'lolwut',
@@ -29,11 +29,11 @@ const TEXTS = new Set([
 
 const CR = 0x0d;
 
-/** Thrown where the rest of an answer has not come yet; made once, since that is often. */
-const UNFINISHED = new Error('the rest has not come yet');
+/** Thrown when a reply is incomplete. That is common, so the error is allocated once. */
+const UNFINISHED = new Error('incomplete reply');
 
 export class CliReader {
-  /** For each request that is not answered yet, whether its answer is a text. */
+  /** For each pending request, whether its reply is printed raw. */
   private readonly asTexts: boolean[] = [];
   private rest: Buffer = Buffer.alloc(0);
   private at = 0;
@@ -129,7 +129,7 @@ export class CliReader {
     });
   }
 
-  /** The first item stands behind the number of the list that it is in. */
+  /** The first item is not indented, because it follows the index of the enclosing list. */
   private numbered(count: number, indent: string, mark: string, item: (indent: string) => string): string {
     const width = String(count).length;
     const deeper = indent + ' '.repeat(width + 2);

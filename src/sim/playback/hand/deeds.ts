@@ -1,6 +1,6 @@
 /**
- * Deeds, really done in the world. One that makes no sense is answered with the reason: links from strangers come in
- * here as well.
+ * Applies actions to the simulation. Actions can come from untrusted links, so an invalid one is refused with a reason
+ * instead of throwing.
  */
 import { splitArguments } from '../../../base/quoting.js';
 import type { Machine } from '../../simulation/machine.js';
@@ -13,7 +13,7 @@ import type { Film } from '../film/film.js';
 import { Session } from './session.js';
 import type { Deed } from '../terms.js';
 
-/** Why a deed is not done; null: it is. */
+/** The reason why an action was refused, or null on success. */
 type Refusal = string | null;
 type DeedOf<K> = Extract<Deed, { kind: K }>;
 
@@ -61,11 +61,11 @@ export class Hand {
     }
   }
 
-  /** Starts a machine, and lets it meet the cluster as `redis-cli --cluster add-node` does. */
+  /** Starts a machine and joins it to the cluster, like `redis-cli --cluster add-node`. */
   private add(): Refusal {
     const member = this.sim.running.find(({ node }) => (node?.membership?.cluster.facts.slots.assignedCount ?? 0) > 0);
-    if (this.sim.machines.length >= MAX_NODES) return `there are ${MAX_NODES} nodes: that is enough`;
-    if (member === undefined) return 'there is no cluster that it could meet';
+    if (this.sim.machines.length >= MAX_NODES) return `a run can have at most ${MAX_NODES} nodes`;
+    if (member === undefined) return 'there is no cluster to join';
     return order(this.addMachine(), 'CLUSTER', 'MEET', member.address, String(member.port));
   }
 
@@ -92,7 +92,7 @@ export class Hand {
 
   private changeWays(from: readonly string[], to: readonly string[], change: Parameters<Cables['change']>[2]): Refusal {
     const stranger = [...from, ...to].find((name) => this.machine(name) === undefined && !this.film.hasClient(name));
-    if (stranger !== undefined) return `there is nobody called ${stranger}`;
+    if (stranger !== undefined) return `there is no node or client ${stranger}`;
     for (const a of from) for (const b of to) if (a !== b) this.cables.change(a, b, change);
     this.film.waysAre(this.cables.ailing);
     return null;
@@ -112,8 +112,8 @@ export class Hand {
       return null;
     }
     if (deed.kind === 'visit') return this.visit(machine, deed.line);
-    if (deed.kind === 'start') return machine.isRunning ? `${machine.name} runs already` : start(machine);
-    if (!machine.isRunning) return `${machine.name} is dead`;
+    if (deed.kind === 'start') return machine.isRunning ? `${machine.name} is already running` : start(machine);
+    if (!machine.isRunning) return `${machine.name} is down`;
     switch (deed.kind) {
       case 'kill':
         machine.kill('kill -9');
@@ -137,7 +137,7 @@ export class Hand {
   private type(machine: Machine, line: string): Refusal {
     this.film.mark('typed', machine.name, line);
     const { instance } = machine;
-    if (instance === null) return `${machine.name} is dead`;
+    if (instance === null) return `${machine.name} is down`;
     let session = this.sessions.get(machine);
     if (session === undefined || session.isOver) {
       session = new Session(machine, instance);
@@ -148,7 +148,7 @@ export class Hand {
     return null;
   }
 
-  /** Passes on what redis-cli has to show since. */
+  /** Records the replies that the node's console has received. */
   private listen(machine: Machine): void {
     for (const answer of this.sessions.get(machine)?.heard() ?? [])
       this.film.mark('answer', machine.name, this.film.readable(answer));
@@ -160,7 +160,7 @@ function start(machine: Machine): null {
   return null;
 }
 
-/** Gives an order at the machine itself; what it answers instead of OK is the refusal. */
+/** Runs a command directly on the machine. Any reply other than OK is returned as the refusal. */
 function order(machine: Machine, ...words: readonly string[]): Refusal {
   const answer = machine
     .command(...words)
@@ -179,30 +179,30 @@ export function describeDeed(deed: Deed): string {
     case 'pause':
       return `${deed.node} is paused`;
     case 'resume':
-      return `${deed.node} goes on`;
+      return `${deed.node} is resumed`;
     case 'cut':
-      return `nothing gets from ${deed.from.join(', ')} to ${deed.to.join(', ')}`;
+      return `the link from ${deed.from.join(', ')} to ${deed.to.join(', ')} is cut`;
     case 'mend':
-      return `the way from ${deed.from.join(', ')} to ${deed.to.join(', ')} is free`;
+      return `the link from ${deed.from.join(', ')} to ${deed.to.join(', ')} is restored`;
     case 'delay':
-      return `${deed.from} to ${deed.to}: up to ${deed.ms} ms longer`;
+      return `${deed.from} to ${deed.to}: delay of up to ${deed.ms} ms`;
     case 'lose':
-      return `${deed.from} to ${deed.to}: ${Math.round(deed.share * 100)} % is lost, and sent again`;
+      return `${deed.from} to ${deed.to}: ${Math.round(deed.share * 100)}% packet loss`;
     case 'clock':
       return `the clock of ${deed.node} jumps by ${deed.byMs} ms`;
     case 'disk':
-      return `the disk of ${deed.node} ${deed.isFull ? 'is full' : 'has room again'}`;
+      return `the disk of ${deed.node} ${deed.isFull ? 'is full' : 'has free space again'}`;
     case 'add':
-      return 'a new node meets the cluster';
+      return 'a new node joins the cluster';
     case 'move':
-      return `slots ${deed.slots.join('-')} move from ${deed.from} to ${deed.to}`;
+      return `slots ${deed.slots.join('-')} migrate from ${deed.from} to ${deed.to}`;
     case 'failover':
-      return `${deed.node} is told to take over${deed.how === 'PLAIN' ? '' : `: ${deed.how}`}`;
+      return `${deed.node} receives CLUSTER FAILOVER${deed.how === 'PLAIN' ? '' : ` ${deed.how}`}`;
     case 'type':
-      return `somebody types at ${deed.node}`;
+      return `a command is entered on ${deed.node}`;
     case 'clients':
-      return `${deed.count} clients read and write`;
+      return `the number of clients is set to ${deed.count}`;
     case 'visit':
-      return `a visitor asks ${deed.node}: ${deed.line}`;
+      return `a client sends to ${deed.node}: ${deed.line}`;
   }
 }

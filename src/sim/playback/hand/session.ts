@@ -1,6 +1,6 @@
 /**
- * redis-cli at a node: a connection that stays until the node dies, so that SELECT, MULTI and SUBSCRIBE have their
- * effect, and an answer may come much later than its line.
+ * A redis-cli console on one node. The connection lasts until the node stops, so SELECT, MULTI, SUBSCRIBE and blocking
+ * commands work.
  */
 import { splitArguments } from '../../../base/quoting.js';
 import { ServerConnection } from '../../simulation/server-connection.js';
@@ -20,12 +20,12 @@ export class Session {
     this.guest = ServerConnection.console(life.node);
   }
 
-  /** A node that was started again knows nothing of its old connections. */
+  /** True once the node has stopped or restarted. */
   get isOver(): boolean {
     return this.machine.instance !== this.life;
   }
 
-  /** Sends a line as redis-cli reads it. Returns why not in its words, or null. */
+  /** Parses a line like redis-cli and sends it. Returns redis-cli's error message if the line is invalid, else null. */
   type(line: string): string | null {
     const words = splitArguments(Buffer.from(line));
     if (words === null) return 'Invalid argument(s)';
@@ -35,7 +35,7 @@ export class Session {
     return null;
   }
 
-  /** Answers that have come since. */
+  /** Returns the replies received since the last call. */
   heard(): string[] {
     const bytes = this.guest.takeReplies();
     return bytes.length === 0 ? [] : this.reader.read(bytes);

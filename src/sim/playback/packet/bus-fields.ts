@@ -1,7 +1,4 @@
-/**
- * A packet of the cluster bus, field by field, with the place of each in the bytes. The tables of the codec say where
- * what is; here are the words for it.
- */
+/** Splits a cluster bus packet into named fields with their byte ranges, using the codec's layout tables. */
 import {
   FAIL_BODY,
   FLAG,
@@ -20,10 +17,10 @@ import { readRecord } from '../../../gossip/bus/record.js';
 import { formatRanges, rangesIn } from '../../../slots/slot-set.js';
 import type { PacketField } from '../terms.js';
 
-/** Text with names in place of ids. */
+/** Replaces node IDs with names. */
 export type Readable = (text: string) => string;
 
-/** Fields that are there to be filled one day. */
+/** Reserved fields, which are not shown. */
 const UNUSED = new Set(['reserved', 'reservedFlags']);
 
 export function fieldsOfPacket(bytes: Uint8Array, readable: Readable): PacketField[] {
@@ -45,7 +42,7 @@ export function fieldsOfPacket(bytes: Uint8Array, readable: Readable): PacketFie
   }
 }
 
-/** An entry tells of one node: its fields have that node's name in front. */
+/** Returns the fields of a gossip entry, each prefixed with the name of the node that the entry describes. */
 function entryFields(bytes: Uint8Array, index: number, readable: Readable): PacketField[] {
   const fields = fieldsIn(GOSSIP_ENTRY, bytes, HEADER_SIZE + index * GOSSIP_ENTRY_SIZE, readable);
   return fields.map((field) => ({ ...field, name: `${fields[0]?.value ?? index} ${field.name}` }));

@@ -1,7 +1,4 @@
-/**
- * Takes a flight apart: what it says in a sentence, and each of its fields with the place in the bytes. Packets of the
- * bus, requests and answers each have their own way to be read.
- */
+/** Decodes a flight (a cluster bus packet, a request or a reply) into a one-line summary and its fields. */
 import { HEADER } from '../../../gossip/bus/packet-layout.js';
 import { readRecord } from '../../../gossip/bus/record.js';
 import { isPacket } from '../../simulation/trace.js';
@@ -27,7 +24,7 @@ function contentOf(flight: Flight, bytes: Uint8Array, readable: Readable): Conte
   return { words: text, fields: [{ name: 'bytes', value: text, from: 0, length: bytes.length }] };
 }
 
-/** Answers to clients as redis-cli shows them. Between nodes there are also snapshots, which are long. */
+/** Formats client replies like redis-cli. Data between nodes can be a whole RDB file, so it is truncated. */
 function answerIn(flight: Flight, bytes: Uint8Array): string {
   if (flight.look === 'reply') return new CliReader().read(Buffer.from(bytes)).join('\n');
   const text = Buffer.from(bytes).toString('latin1');
@@ -40,15 +37,15 @@ function sentenceOf({ from, to, look }: Flight, bytes: Uint8Array, fields: reado
   const about = fields.find(({ name }) => name === 'nodeId')?.value ?? '';
   const others = count === 1 ? 'one other node' : `${count} other nodes`;
   const sentences: Partial<Record<Look, string>> = {
-    ping: `${from} asks whether ${to} is there, and tells of ${others}`,
-    pong: `${from} answers ${to}, and tells of ${others}`,
+    ping: `${from} pings ${to}, with gossip about ${others}`,
+    pong: `${from} sends a PONG to ${to}, with gossip about ${others}`,
     meet: `${from} asks ${to} to join its cluster`,
     fail: `${from} tells ${to} that ${about} has failed`,
-    publish: `${from} passes a message on to ${to}`,
-    update: `${from} tells ${to} what ${about} owns now`,
-    'vote-request': `${from} asks ${to} for its vote in epoch ${currentEpoch}`,
+    publish: `${from} forwards a Pub/Sub message to ${to}`,
+    update: `${from} tells ${to} which slots ${about} owns now`,
+    'vote-request': `${from} requests the vote of ${to} in epoch ${currentEpoch}`,
     vote: `${from} votes for ${to} in epoch ${currentEpoch}`,
-    'failover-start': `${from} asks ${to} to hand over: no writes until it has caught up`,
+    'failover-start': `${from} asks ${to} to pause writes for a manual failover`,
   };
   return sentences[look] ?? look;
 }

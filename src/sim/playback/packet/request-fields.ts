@@ -1,6 +1,5 @@
 /**
- * Requests as they stand in a stream of bytes, word by word with their places: those of clients, and those that a
- * primary passes on to its replicas.
+ * Splits RESP requests, from a client or a replication stream, into arguments with their byte ranges.
  *
  *   *2 $3 GET $7 user:17 *1 $4 PING      →      GET user:17 | PING
  */
@@ -15,7 +14,7 @@ interface Word {
   readonly length: number;
 }
 
-/** Null where the bytes are something else, such as a snapshot. */
+/** Returns null if the bytes are not complete requests, such as an RDB file. */
 export function requestsIn(bytes: Uint8Array): Word[][] | null {
   const requests: Word[][] = [];
   for (let at = 0; at < bytes.length; ) {
@@ -42,7 +41,7 @@ function numberBehind(mark: string, bytes: Uint8Array, at: number): { value: num
   return Number.isInteger(value) && value >= 0 ? { value, end: end + 2 } : null;
 }
 
-/** Text as it is where it can be read, else in quotes; the end of a long one is left out. */
+/** Returns printable text as is and anything else quoted. Long values are truncated. */
 export function textOf(bytes: Uint8Array): string {
   const quoted = quote(bytes.subarray(0, LONGEST_SHOWN));
   const isPlain = !quoted.includes('\\');
