@@ -62,7 +62,7 @@ async function reportFrames(page, keys) {
   for (const key of keys) await page.keyboard.press(key);
   const { rate, pace } = await page.evaluate(watchFrames, PLAY_MS);
   console.log(
-    `${await page.getByLabel('Pace').innerText()}: ${fixed(rate, 1)} frames a second, speed reached ${fixed(pace)}`,
+    `${await page.getByLabel('Speed').innerText()}: ${fixed(rate, 1)} frames a second, speed reached ${fixed(pace)}`,
   );
 }
 

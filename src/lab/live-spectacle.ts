@@ -1,8 +1,10 @@
 /**
- * A cluster that really runs, as the page has it: `sextet lab --port 7000` looks at the nodes, sends what it sees, and
- * takes orders. There is no other moment than now, and no packet can be caught.
+ * The backend for a live cluster. `sextet lab --port 7000` polls the nodes, streams views to the page and executes its
+ * requests. It cannot rewind or capture packets.
  *
- *   server ──▶ views, as events ──▶ look()          act(), once the user has agreed; ask() ──▶ POST ──▶ server
+ *
+ *   server ──▶ views, as server-sent events ──▶ view()
+ *   act() after a confirmation, and ask() ──▶ POST ──▶ server
  */
 import { deedText } from '../sim/playback/link.js';
 import type { Answer, Deed, Mark, PacketPicture, Plot, Question, View } from '../sim/playback/terms.js';
@@ -11,20 +13,20 @@ import type { Abilities, Spectacle } from './spectacle.js';
 const FRAGMENT = /^#live=([0-9a-f]+)$/;
 
 export interface Ear {
-  /** Connected, perhaps once more. */
+  /** Called on every connect and reconnect. */
   opened(): void;
   heard(text: string): void;
   lost(): void;
 }
 
-/** The part of the browser that is used. */
+/** The browser APIs that the backend uses. */
 export interface Surroundings {
   listen(ear: Ear): void;
   order(body: string): Promise<Response>;
   agrees(question: string): boolean;
 }
 
-/** Where the fragment of the address names a running cluster: the way to it. Else null. */
+/** Returns the transport for the live cluster in a URL fragment, or null if the fragment names none. */
 export function surroundingsOf(fragment: string): Surroundings | null {
   const key = FRAGMENT.exec(fragment)?.[1];
   if (key === undefined) return null;
@@ -48,15 +50,15 @@ export class LiveSpectacle implements Spectacle {
     packets: false,
     deeds: ['kill', 'failover', 'move', 'type', 'visit'],
   };
-  /** Called when there is a new picture, with its moment. */
+  /** Called with the time of each new snapshot. */
   onPicture: (atMs: number) => void = () => {};
-  /** Called when nothing comes any more; the browser goes on trying. */
+  /** Called when the connection is lost. The browser keeps reconnecting. */
   onLoss: () => void = () => {};
   private plot: Plot | null = null;
   private view: View | null = null;
   private marks: Mark[] = [];
   private markedUntilMs = -1;
-  /** The server begins with all marks there are: after an interruption some are known. */
+  /** The first view on a connection repeats all marks, so after a reconnect the known ones must be skipped. */
   private isFirst = true;
   private readonly begun: Promise<void>;
 
@@ -100,7 +102,7 @@ export class LiveSpectacle implements Spectacle {
 
   async act(_atMs: number, deed: Deed): Promise<Plot> {
     if (this.around.agrees(questionOf(deed))) await this.order({ deed: deedText(deed) });
-    if (this.plot === null) throw new Error('nothing was opened');
+    if (this.plot === null) throw new Error('open() has not been called');
     return this.plot;
   }
 
@@ -112,13 +114,13 @@ export class LiveSpectacle implements Spectacle {
     return (await this.order({ question })) as Answer | null;
   }
 
-  /** Such a run follows from no plot. */
+  /** A live cluster is not reproducible, so it has no checksum. */
   async checksum(): Promise<string> {
     return '';
   }
 
   private get seen(): View {
-    if (this.view === null) throw new Error('nothing was seen yet');
+    if (this.view === null) throw new Error('no view has been received yet');
     return this.view;
   }
 
@@ -131,19 +133,19 @@ export class LiveSpectacle implements Spectacle {
   }
 }
 
-/** Asks the user, who cannot take back what is done to a real cluster. */
+/** Returns the confirmation prompt for an action, which cannot be undone on a live cluster. */
 function questionOf(deed: Deed): string {
   switch (deed.kind) {
     case 'kill':
-      return `End ${deed.node} for real? What it has not saved is lost (SHUTDOWN NOSAVE), and only you can start it again.`;
+      return `Stop ${deed.node} with SHUTDOWN NOSAVE? Unsaved data will be lost, and the lab cannot restart the node.`;
     case 'failover':
-      return `Let ${deed.node} take over from its primary (CLUSTER FAILOVER${deed.how === 'PLAIN' ? '' : ` ${deed.how}`})?`;
+      return `Promote ${deed.node} with CLUSTER FAILOVER${deed.how === 'PLAIN' ? '' : ` ${deed.how}`}?`;
     case 'move':
-      return `Move the slots ${deed.slots.join('-')} with their keys from ${deed.from} to ${deed.to}?`;
+      return `Migrate slots ${deed.slots.join('-')} and their keys from ${deed.from} to ${deed.to}?`;
     case 'type':
     case 'visit':
-      return `Send this to ${deed.node}?\n\n${deed.line}`;
+      return `Send this command to ${deed.node}?\n\n${deed.line}`;
     default:
-      return 'Do this to the running cluster?';
+      return 'Apply this action to the live cluster?';
   }
 }

@@ -1,7 +1,4 @@
-/**
- * The worker's half of the bridge: calls in, outcomes out. An error in a call is its outcome, in words; the show goes
- * on as it was.
- */
+/** The worker side of the RPC: runs each call on the playback and returns its result or its error message. */
 import type { Props } from '../sim/playback/play.js';
 import { Show } from '../sim/playback/show.js';
 import type { Call, Outcome } from './worker-spectacle.js';
@@ -24,7 +21,7 @@ export class ShowHost {
       this.show = new Show(...call.args, this.props);
       return undefined;
     }
-    if (this.show === null) throw new Error('there is no run yet: open one');
+    if (this.show === null) throw new Error('no run is open');
     switch (call.method) {
       case 'look':
         return this.show.look(...call.args);

@@ -1,11 +1,8 @@
-/**
- * A show as the page has it, wherever it runs: in a worker of this tab, or at the other end of a connection to real
- * servers. The page knows nothing else of either.
- */
+/** The interface between the page and a cluster, which is either simulated in a worker or live. */
 import type { Answer, Deed, DeedKind, PacketPicture, Plot, Question, View } from '../sim/playback/terms.js';
 
 export interface Abilities {
-  /** Whether there is another moment than now. */
+  /** Whether time can be paused, stepped and rewound. */
   readonly time: boolean;
   readonly packets: boolean;
   readonly deeds: readonly DeedKind[];
@@ -14,14 +11,14 @@ export interface Abilities {
 export interface Spectacle {
   readonly abilities: Abilities;
   open(plot: Plot): Promise<void>;
-  /** The picture of a moment; runs on to it if nobody has been there yet. */
+  /** Returns the view at a time, simulating up to it if necessary. */
   look(atMs: number): Promise<View>;
-  /** The next moment at which something happens: any event, or a heartbeat that is sent. */
+  /** Returns the time of the next event or heartbeat. */
   next(afterMs: number, what: 'event' | 'heartbeat'): Promise<number>;
-  /** Does something at a moment. The future that was known is void; returns what the run follows from now. */
+  /** Applies an action and discards everything after it. Returns the updated scenario. */
   act(atMs: number, deed: Deed): Promise<Plot>;
   packet(id: number): Promise<PacketPicture | null>;
   ask(atMs: number, question: Question): Promise<Answer | null>;
-  /** Checksum of the run until a moment: the same for the same plot everywhere. */
+  /** Returns the checksum of the run up to a time. It is the same on every platform. */
   checksum(atMs: number): Promise<string>;
 }

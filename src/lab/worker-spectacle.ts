@@ -1,5 +1,5 @@
 /**
- * A show in a worker of this tab, as the page has it. Each call is a message, and so is its outcome:
+ * The backend for a simulated cluster, which runs in a Web Worker. Calls and results are messages:
  *
  *   page ──▶ { id, method, args } ──▶ worker        page ◀── { id, result } or { id, problem } ◀── worker
  */
@@ -14,7 +14,7 @@ export type Outcome =
   | { readonly id: number; readonly result: unknown }
   | { readonly id: number; readonly problem: string };
 
-/** The page's end of a worker. */
+/** The part of `Worker` that the backend uses. */
 export interface Line {
   postMessage(call: Call): void;
   addEventListener(kind: 'message', listener: (event: { readonly data: Outcome }) => void): void;
@@ -86,7 +86,7 @@ export class WorkerSpectacle implements Spectacle {
     else waiting?.resolve(outcome.result as never);
   }
 
-  /** The worker itself has failed: nobody will get an answer. */
+  /** Rejects all pending calls after the worker has failed. */
   private fail(reason: string): void {
     for (const { reject } of this.waiting.values()) reject(new Error(reason));
     this.waiting.clear();

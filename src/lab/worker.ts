@@ -1,13 +1,10 @@
-/**
- * The worker in which the cluster runs. It does one call after the other, and tells nothing by itself: time passes when
- * the page looks.
- */
+/** The Web Worker that runs the simulation. It only responds to calls, so virtual time advances only on request. */
 import { LESSONS } from '../sim/lessons/table.js';
 import { luaFrom } from '../sim/playback/lua.js';
 import { ShowHost } from './show-host.js';
 import type { Call } from './worker-spectacle.js';
 
-/** The build finds this file in its package, see scripts/build-lab.mjs. */
+/** scripts/build-lab.mjs copies this file from the Lua package. */
 const LUA = new URL('lua51.wasm', import.meta.url);
 
 const ready = fetch(LUA)
@@ -17,6 +14,6 @@ const ready = fetch(LUA)
 addEventListener('message', ({ data }: MessageEvent<Call>) => {
   ready.then(
     (host) => postMessage(host.answer(data)),
-    (error: unknown) => postMessage({ id: data.id, problem: `${LUA} cannot be loaded: ${error}` }),
+    (error: unknown) => postMessage({ id: data.id, problem: `Cannot load ${LUA}: ${error}` }),
   );
 });

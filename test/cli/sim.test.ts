@@ -98,7 +98,7 @@ describe('sim', () => {
     ['story failover split-brain',             'expected one scenario, got the extra argument "split-brain"'],
     ['story failover --seed 3',                '--seed cannot be used with "sim story"'],
     ['story failover --minutes 3',             '--minutes cannot be used with "sim story"'],
-    ['v1/seed=1',                              'This link cannot be read: it does not say primaries'],
+    ['v1/seed=1',                              'Invalid link: the field primaries is missing'],
     ['v1/seed=1 v1/seed=2',                    'expected one link, got the extra argument "v1/seed=2"'],
     ['v1/seed=1 --seed 2',                     '--seed cannot be used with a link'],
     ['--seed 3 --from 1',                      '--seed and --from cannot be used together'],

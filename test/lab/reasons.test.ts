@@ -1,7 +1,4 @@
-/**
- * Each reason that a node can give has its rule. That no row is missing or left over is for the compiler: the table is
- * typed with the reasons of the core. Here the rows are held against the code and the manual.
- */
+/** Checks the lab's table of rules against the source and docs/EXPLAIN.md. The compiler checks that it is complete. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { readDeciders } from '../../scripts/rule-code.mjs';
@@ -12,12 +9,12 @@ const rows = Object.entries(RULES).flatMap(([subject, rules]) =>
 );
 const code = await readDeciders();
 
-test('each function is in its file, and gives a reason', () => {
+test('every decision function exists in its file and is used by a rule', () => {
   for (const name of Object.keys(DECIDERS)) expect(code[name]?.text).toMatch(new RegExp(`function ${name}[(<]`));
   expect([...new Set(rows.map(({ rule }) => rule[0]))].sort()).toEqual(Object.keys(DECIDERS).sort());
 });
 
-test('a function is shown from its comment on, by its first line', () => {
+test('the extracted source of a function starts at its doc comment and has the right line number', () => {
   const { file, line, text } = code.decideVote!;
   expect(text).toMatch(/^\/\*\*\n \* The order of the checks[\s\S]*\n}$/);
   expect(
@@ -29,12 +26,12 @@ test('a function is shown from its comment on, by its first line', () => {
   ).toBe(true);
 });
 
-describe('the function that is named gives that reason', () => {
+describe('the source of the decision function contains the reason code', () => {
   const judged = rows.filter(({ subject }) => ['candidacy', 'vote', 'migration'].includes(subject));
   test.each(judged)('$subject: $reason', ({ reason, rule }) => expect(code[rule[0]]?.text).toContain(reason));
 });
 
-test('the manual lists each reason', () => {
+test('docs/EXPLAIN.md lists every reason code', () => {
   const manual = readFileSync('docs/EXPLAIN.md', 'utf8');
   expect(rows.map(({ reason }) => reason).filter((reason) => !manual.includes(`\`${reason}\``))).toEqual([]);
 });

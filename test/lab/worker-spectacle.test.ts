@@ -1,4 +1,4 @@
-/** A show behind messages, as in a worker: what goes through is copied, and errors come back as words. */
+/** Tests the worker RPC in one thread, passing messages through `structuredClone`. */
 import { expect, test } from 'vitest';
 import { ShowHost } from '../../src/lab/show-host.js';
 import { type Line, type Outcome, WorkerSpectacle } from '../../src/lab/worker-spectacle.js';
@@ -17,7 +17,7 @@ function spectacle(): WorkerSpectacle {
   return new WorkerSpectacle(line);
 }
 
-test('calls have their results, in any order of waiting', async () => {
+test('concurrent calls each resolve with their own result', async () => {
   const there = spectacle();
   const [, view, plot] = await Promise.all([
     there.open(PLOT),
@@ -29,6 +29,6 @@ test('calls have their results, in any order of waiting', async () => {
   expect((await there.look(700)).picture.nodes[0]?.life).toBe('dead');
 });
 
-test('an error comes back as its words', async () => {
-  await expect(spectacle().look(0)).rejects.toThrow('there is no run yet: open one');
+test('an error in the worker rejects the call with its message', async () => {
+  await expect(spectacle().look(0)).rejects.toThrow('no run is open');
 });

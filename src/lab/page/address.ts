@@ -1,11 +1,11 @@
 /**
- * The address of the page holds the run and its moment, so that whoever gets it sees the same. It follows when time
- * stands, and a new one that is put there opens.
+ * Keeps the URL fragment in sync with the run. The fragment is updated while playback is paused, and a link pasted into
+ * the address bar is opened.
  */
 import { linkOf, readLink } from '../../sim/playback/link.js';
 import { FIRST_PLOT, type Lab } from './lab.js';
 
-/** Browsers allow some hundred changes in half a minute. */
+/** Browsers limit history updates to about 100 per 30 seconds. */
 const PAUSE_MS = 400;
 
 export function followAddress(lab: Lab): void {
@@ -16,7 +16,7 @@ export function followAddress(lab: Lab): void {
     const written = `#${linkOf(lab.plot, Math.floor(lab.player.atMs))}`;
     if (written !== location.hash) history.replaceState(null, '', written);
   };
-  // The event has the address as it was put there; by now `write` may have replaced it.
+  // Use the URL from the event, because `write` may already have replaced `location.hash`.
   addEventListener('hashchange', ({ newURL }) => void openAddress(lab, new URL(newURL).hash));
   void openAddress(lab, location.hash).then(() =>
     lab.onChange(() => {
@@ -29,7 +29,7 @@ async function openAddress(lab: Lab, hash: string): Promise<void> {
   if (hash.length < 2) return lab.open(FIRST_PLOT);
   const link = readLink(hash);
   if (!('wrong' in link)) await lab.open(link.plot, link.atMs);
-  const wrong = 'wrong' in link ? link.wrong : lab.problem && `The run of this link cannot begin: ${lab.problem}`;
+  const wrong = 'wrong' in link ? link.wrong : lab.problem && `Cannot start the run of this link: ${lab.problem}`;
   if (wrong === null) return;
   await lab.open(FIRST_PLOT);
   lab.fail(wrong);

@@ -1,7 +1,4 @@
-/**
- * A window over the page: the browser keeps the focus in it, and Escape closes it. The keys of the page do nothing
- * there. Its content is made anew each time that it opens.
- */
+/** A modal dialog. It traps the focus, closes on Escape and disables the page's keyboard shortcuts. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { Panel } from './panel.js';

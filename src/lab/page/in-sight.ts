@@ -1,11 +1,11 @@
 /**
- * Brings a part of the page into sight when it has something new to show. On a laptop or a phone the panels are longer
- * than the window, and an answer below its edge looks like no answer.
+ * Scrolls a panel into view when its content changes. On small screens the panels are taller than the window, so new
+ * content would otherwise go unnoticed.
  */
 import type { RefObject } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 
-/** Scrolls, as little as will do, each time that `subject` is another one; null: there is nothing to see. */
+/** Scrolls by the minimum amount whenever `subject` changes to a value other than null. */
 export function useInSight(subject: string | null): RefObject<HTMLElement | null> {
   const box = useRef<HTMLElement>(null);
   useLayoutEffect(() => {

@@ -1,43 +1,43 @@
 /**
- * Keys for everything that one does often. The table is also what `?` shows. A key that is typed into a field belongs
- * to the field, and one with Ctrl, Alt or Meta to the browser.
+ * Keyboard shortcuts. The `?` dialog shows the same table. Keys typed into a field, or with Ctrl, Alt or Meta, are
+ * ignored.
  */
 import type { Deed } from '../../sim/playback/terms.js';
 import type { Lab } from './lab.js';
 import { BACK_MS } from './time/moment.js';
 
-/** The key as the browser calls it and as the keyboard does, what it does, and how. */
+/** `key` is the value of `KeyboardEvent.key`, and `name` is the label shown to the user. */
 export type KeyRow = readonly [key: string, name: string, does: string, act: (lab: Lab) => void];
 
 // biome-ignore format: a table
 const TIME_KEYS: readonly KeyRow[] = [
-  [' ',          'Space', 'play, pause',                      (lab) => lab.playOrPause()],
-  ['ArrowLeft',  '←',     'three seconds back',               ({ player }) => player.jump(-BACK_MS)],
-  ['ArrowRight', '→',     'three seconds on',                 ({ player }) => player.jump(BACK_MS)],
-  ['n',          'n',     'on to the next thing that matters', (lab) => void lab.skip()],
-  ['b',          'b',     'back to the one before',           (lab) => lab.back()],
-  ['.',          '.',     'next event',                       (lab) => void lab.step('event')],
-  ['h',          'h',     'next heartbeat',                   (lab) => void lab.step('heartbeat')],
-  ['-',          '−',     'slower',                           ({ player }) => player.shift(-1)],
-  ['+',          '+',     'faster',                           ({ player }) => player.shift(1)],
-  ['l',          'l',     'lessons',                          (lab) => lab.show('lessons')],
-  ['r',          'r',     'new run',                          (lab) => lab.show('new-run')],
-  ['s',          's',     'share: a link to this moment',     (lab) => lab.show('share')],
+  [' ',          'Space', 'play or pause',                (lab) => lab.playOrPause()],
+  ['ArrowLeft',  '←',     'back three seconds',           ({ player }) => player.jump(-BACK_MS)],
+  ['ArrowRight', '→',     'forward three seconds',        ({ player }) => player.jump(BACK_MS)],
+  ['n',          'n',     'next state change',            (lab) => void lab.skip()],
+  ['b',          'b',     'previous state change',        (lab) => lab.back()],
+  ['.',          '.',     'next event',                   (lab) => void lab.step('event')],
+  ['h',          'h',     'next heartbeat',               (lab) => void lab.step('heartbeat')],
+  ['-',          '−',     'slower',                       ({ player }) => player.shift(-1)],
+  ['+',          '+',     'faster',                       ({ player }) => player.shift(1)],
+  ['l',          'l',     'lessons',                      (lab) => lab.show('lessons')],
+  ['r',          'r',     'new run',                      (lab) => lab.show('new-run')],
+  ['s',          's',     'share a link to this time',    (lab) => lab.show('share')],
 ];
 
 // biome-ignore format: a table
 const KEYS: readonly KeyRow[] = [
-  ['k',          'k',     'kill the node, or start it again', (lab) => killOrStart(lab)],
-  ['p',          'p',     'pause the node, or let it go on',  (lab) => pauseOrResume(lab)],
-  ['c',          'c',     'type at the node',                 () => focusOn('.console input')],
-  ['w',          'w',     'ask the node why',                 () => focusOn('.why select')],
-  ['a',          'a',     'add a node',                       (lab) => actIfAble(lab, { kind: 'add' })],
-  ['Escape',     'Esc',   'select nothing',                   (lab) => letGo(lab)],
-  ['t',          't',     'light, dark',                      (lab) => lab.switchTheme()],
-  ['?',          '?',     'these keys',                       (lab) => lab.show('keys')],
+  ['k',          'k',     'kill or start the node',       (lab) => killOrStart(lab)],
+  ['p',          'p',     'pause or resume the node',     (lab) => pauseOrResume(lab)],
+  ['c',          'c',     'focus the node’s console',     () => focusOn('.console input')],
+  ['w',          'w',     'explain the node’s decisions', () => focusOn('.why select')],
+  ['a',          'a',     'add a node',                   (lab) => actIfAble(lab, { kind: 'add' })],
+  ['Escape',     'Esc',   'clear the selection',          (lab) => letGo(lab)],
+  ['t',          't',     'switch the theme',             (lab) => lab.switchTheme()],
+  ['?',          '?',     'show these shortcuts',         (lab) => lab.show('keys')],
 ];
 
-/** A cluster that really runs has no other moment than now, and so no keys for it. */
+/** A live cluster has no playback controls, so their shortcuts are omitted. */
 export function keysOf(lab: Lab): readonly KeyRow[] {
   return lab.spectacle.abilities.time ? [...TIME_KEYS, ...KEYS] : KEYS;
 }
@@ -54,7 +54,7 @@ export function onKey(lab: Lab, event: KeyboardEvent): void {
   else lab.select({ kind: 'node', node });
 }
 
-/** Whether the element with the focus has its own use for the key. */
+/** Whether the focused element handles the key itself. */
 function isTaken({ target, key }: KeyboardEvent): boolean {
   if (!(target instanceof HTMLElement) || key === 'Escape') return false;
   if (target.matches('textarea, select, input:not([type="range"], [type="checkbox"], [type="radio"])')) return true;
@@ -75,7 +75,7 @@ function pauseOrResume(lab: Lab): void {
   if (node) actIfAble(lab, { kind: node.life === 'paused' ? 'resume' : 'pause', node: node.name });
 }
 
-/** Leaves a field, too: while it has the focus, all other keys are its own. */
+/** Also blurs the focused field, which would otherwise capture all shortcuts. */
 function letGo(lab: Lab): void {
   document.querySelector<HTMLElement>('input:focus, select:focus')?.blur();
   lab.select(null);

@@ -1,6 +1,6 @@
 /**
- * All that the page shows, and all that one can do on it: the run, its moment, what mattered so far, what is selected.
- * Parts of the page read it and call it; whenever it changes, the page is drawn anew.
+ * The state of the page: the scenario, the playback time, the marks and the selection. Components read it and call its
+ * methods, and every change re-renders the page.
  */
 import type {
   Deed,
@@ -21,7 +21,6 @@ export type Selected =
   | { readonly kind: 'way'; readonly from: string; readonly to: string }
   | { readonly kind: 'packet'; readonly id: number };
 
-/** A window over the page. */
 export type WindowName = 'lessons' | 'new-run' | 'share' | 'keys';
 export type Theme = 'light' | 'dark';
 
@@ -36,7 +35,7 @@ export const FIRST_PLOT: Plot = {
   steps: [],
 };
 
-/** Marks at which one stops on the way, with a tick on the line of time: of two in one place, the later kind. */
+/** The kinds of marks that get a tick on the timeline and stop `skip`, in ascending order of priority. */
 export const MATTERS: readonly MarkKind[] = ['scene', 'deed', 'turn', 'loss'];
 const SKIP_STEP_MS = 500;
 const LONGEST_SKIP_MS = 60_000;
@@ -46,18 +45,18 @@ export class Lab {
   plot: Plot = FIRST_PLOT;
   marks: readonly Mark[] = [];
   selected: Selected | null = null;
-  /** Kinds of packets that are not drawn. */
+  /** The kinds of packets that are not drawn. */
   readonly hidden = new Set<Look>();
-  /** A sentence for the user: something went wrong. */
+  /** The error message to show, if any. */
   problem: string | null = null;
-  /** Nodes in the order of their places, those of a shard side by side. */
+  /** Node names in display order, grouped by shard. */
   order: readonly string[] = [];
-  /** Scenes of the lesson that the learner has read: the run waits at the next one. */
+  /** The number of scenes that the student has read. Playback pauses at the next one. */
   readScenes = 0;
   window: WindowName | null = null;
   theme: Theme = 'light';
   readonly player: Player;
-  /** Counts futures: whoever looks for something in one gives up when another begins. */
+  /** Incremented when the run changes or a new `skip` starts, which cancels a `skip` in progress. */
   private revision = 0;
   private readonly listeners = new Set<() => void>();
 
@@ -126,7 +125,7 @@ export class Lab {
     });
   }
 
-  /** Does these things at this moment, one after the other. */
+  /** Applies the actions in order at the current time. */
   async act(...deeds: readonly Deed[]): Promise<void> {
     const atMs = this.player.goalMs;
     await this.attempt(async () => {
@@ -135,19 +134,19 @@ export class Lab {
     });
   }
 
-  /** Number of the lesson's scene that runs, from 0. */
+  /** The zero-based index of the current scene. */
   get scene(): number {
     const { atMs } = this.player;
     return Number(this.marks.findLast((mark) => mark.kind === 'scene' && mark.atMs <= atMs)?.text ?? 0);
   }
 
-  /** Time goes on; whoever lets it has read the scene. */
+  /** Resumes playback and marks the current scene as read. */
   play(): void {
     this.readScenes = this.scene + 1;
     this.player.play();
   }
 
-  /** Goes to the next moment that matters, and runs on until there is one. */
+  /** Seeks to the next state change, simulating up to a minute ahead to find one. */
   async skip(): Promise<void> {
     this.player.isPlaying = false;
     const atMs = this.player.goalMs;
@@ -207,12 +206,12 @@ export class Lab {
   }
 }
 
-/** Keyspace events of a running cluster have no end, and nobody can go back to them. */
+/** Caps the keyspace events of a live cluster, which would otherwise grow without bound. */
 function withoutOldEvents(marks: readonly Mark[]): readonly Mark[] {
   return marks.filter(({ kind }, at) => kind !== 'log' || at >= marks.length - KEPT_EVENTS);
 }
 
-/** A replica gets its place beside its primary, everybody else the last one. Nobody moves to another place later. */
+/** Inserts a new replica after its primary and appends any other new node. Existing nodes keep their order. */
 function withNewcomers(order: readonly string[], nodes: readonly NodePicture[]): readonly string[] {
   const fresh = nodes.filter(({ name }) => !order.includes(name));
   if (fresh.length === 0) return order;

@@ -1,7 +1,4 @@
-/**
- * Begins: with the cluster that the address names, a running one of this machine or the one of a link; else with a
- * small one that stands. Then shows the page.
- */
+/** The entry point. It opens the live cluster or the link in the URL fragment, or else a default cluster. */
 import { render } from 'preact';
 import { LiveSpectacle, surroundingsOf } from '../live-spectacle.js';
 import { WorkerSpectacle } from '../worker-spectacle.js';
@@ -15,10 +12,10 @@ render(<Page lab={lab} />, document.getElementById('page')!);
 if (surroundings) void lab.open(FIRST_PLOT);
 else followAddress(lab);
 
-/** A running cluster says itself when there is something new. */
+/** Creates a lab that follows the snapshots pushed by a live backend. */
 function watching(live: LiveSpectacle): Lab {
   const lab = new Lab(live);
-  const lost = 'Nothing is heard of the cluster any more. Does `sextet lab` still run?';
+  const lost = 'The connection to the cluster was lost. Is `sextet lab` still running?';
   live.onPicture = (atMs) => {
     if (lab.problem === lost) lab.problem = null;
     lab.player.seek(atMs);

@@ -1,6 +1,6 @@
 /**
- * The page as a whole: the stage, beside it what is selected and what has happened, below it the time. On a phone they
- * stand below each other, and the time stays at the lower edge.
+ * The page layout: the diagram, the side panels and the time bar. On a phone they are stacked, and the time bar sticks
+ * to the bottom.
  */
 import type { JSX } from 'preact';
 import { useLayoutEffect, useReducer } from 'preact/hooks';
@@ -70,7 +70,7 @@ function Head({ lab }: { lab: Lab }): JSX.Element {
             New run
           </button>
           <button type="button" onClick={() => lab.show('share')}>
-            Link
+            Share
           </button>
         </>
       )}
@@ -78,7 +78,7 @@ function Head({ lab }: { lab: Lab }): JSX.Element {
         {lab.theme === 'dark' ? 'Light' : 'Dark'}
       </button>
       <button type="button" class="quiet keys-button" onClick={() => lab.show('keys')}>
-        Keys
+        Shortcuts
       </button>
     </header>
   );
@@ -113,7 +113,7 @@ function useKeys(lab: Lab): void {
   }, [lab]);
 }
 
-/** By the system, until somebody switches. */
+/** Applies the system theme at startup and whenever it changes. */
 function useSystemTheme(lab: Lab): void {
   useLayoutEffect(() => {
     const system = matchMedia('(prefers-color-scheme: dark)');

@@ -1,7 +1,4 @@
-/**
- * A panel beside the stage: a heading, what it is about, and a button that closes it. All panels of what is selected
- * look like this.
- */
+/** The frame of a side panel: a title, a subtitle and a close button. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useInSight } from './in-sight.js';
 

@@ -1,13 +1,13 @@
 /**
- * The rule behind each reason that a node can give: the function of ours that decides, and the passage of the Redis
- * Cluster specification that rules it, with a sentence on what is said there.
+ * Maps each CLUSTER EXPLAIN reason code to the function that decides it, a section of the Redis Cluster specification,
+ * and a one-sentence summary of the rule.
  *
- * The types of the core say which reasons there are: a row too few or too many does not compile. Where the
- * specification is silent, the row says so and names the passage that comes nearest.
+ * The tables are typed with the core's reason codes, so a missing or extra row does not compile. A rule that is not in
+ * the specification says so and links to the closest section.
  */
 import type { Reasons } from '../../sim/playback/why.js';
 
-/** Functions that decide, with the files that have them. */
+/** The decision functions and their files. */
 export const DECIDERS = {
   completeHandshake: 'src/gossip/members/handshake.ts',
   decideRedirect: 'src/slots/redirect.ts',
@@ -39,7 +39,7 @@ export type Decider = keyof typeof DECIDERS;
 
 export const SPECIFICATION = 'https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/';
 
-/** A heading of the specification, as its address has it after the `#`. */
+/** The anchor of a section of the specification. */
 export type Passage =
   | 'write-safety'
   | 'availability'
@@ -57,7 +57,7 @@ export type Passage =
 
 export type Rule = readonly [decider: Decider, passage: Passage, says: string];
 
-/** Subjects of reasons; each has its own table, since two may use one word for different things. */
+/** Each subject has its own table, because a reason code can mean different things for different subjects. */
 export type Subject = keyof Reasons;
 
 const HEARTBEATS = 'heartbeat-and-gossip-messages';
@@ -69,95 +69,95 @@ const MIGRATION = 'replica-migration-algorithm';
 
 // biome-ignore format: a table
 const CANDIDACY: Readonly<Record<Reasons['candidacy'], Rule>> = {
-  'not-a-replica':         ['ineligibility',    ELECTION,       'Only replicas stand for election.'],
-  'primary-unknown':       ['ineligibility',    ELECTION,       'A replica replaces its own primary, and nobody else.'],
-  'primary-is-up':         ['ineligibility',    ELECTION,       'An election needs a primary that is marked FAIL.'],
-  'failover-switched-off': ['ineligibility',    ELECTION,       'The specification says nothing of it: cluster-replica-no-failover keeps a replica out.'],
-  'primary-has-no-slots':  ['ineligibility',    ELECTION,       'Only a primary with slots is replaced.'],
-  'replication-halted':    ['ineligibility',    ELECTION,       'Not in the specification: a replica that could not apply a write stays out.'],
-  'never-synced':          ['ineligibility',    ELECTION,       'The data of a candidate must be reasonably fresh.'],
-  'data-too-old':          ['ineligibility',    ELECTION,       'The link to the primary may have been down for a limited time only.'],
-  'fellow-has-data':       ['judgeCandidacy',   'replica-rank', 'Who has more data goes first; here a replica out of step waits longer.'],
-  'schedule':              ['scheduleElection', 'replica-rank', 'A replica waits up to a second, and one more for each fellow with more data.'],
-  'waiting-for-delay':     ['judgeStart',       'replica-rank', 'In the delay the news of the failure spreads, and the freshest replica begins.'],
-  'yield':                 ['judgeStart',       'replica-rank', 'The rank follows the data: a fellow with more of it goes first.'],
-  'others-go-first':       ['judgeStart',       VOTING,         'A voter has one vote an epoch. That replicas of several primaries take turns is ours.'],
-  'ask':                   ['judgeStart',       ELECTION,       'The candidate raises the epoch by one, and asks all primaries for their votes.'],
-  'ask-again':             ['judgeVotes',       VOTING,         'Votes are for up-to-date claims. That the same candidacy may ask again is ours.'],
-  'waiting-for-votes':     ['judgeVotes',       ELECTION,       'Votes count for two node timeouts, and for two seconds at least.'],
-  'election-overtaken':    ['judgeVotes',       VOTING,         'A request of an older epoch than the voter knows is ignored.'],
-  'election-expired':      ['judgeVotes',       ELECTION,       'Without a majority in time, the next attempt comes after four node timeouts.'],
-  'promote':               ['judgeVotes',       ELECTION,       'With the votes of a majority of primaries the replica has won.'],
+  'not-a-replica':         ['ineligibility',    ELECTION,       'Only a replica can start an election.'],
+  'primary-unknown':       ['ineligibility',    ELECTION,       'A replica can replace only its own primary.'],
+  'primary-is-up':         ['ineligibility',    ELECTION,       'An election starts only when the primary is marked FAIL.'],
+  'failover-switched-off': ['ineligibility',    ELECTION,       'Not in the specification: cluster-replica-no-failover disables automatic failover for a replica.'],
+  'primary-has-no-slots':  ['ineligibility',    ELECTION,       'Only a primary that owns slots is failed over.'],
+  'replication-halted':    ['ineligibility',    ELECTION,       'Not in the specification: a replica that failed to apply a write is not eligible.'],
+  'never-synced':          ['ineligibility',    ELECTION,       'A candidate must have reasonably fresh data.'],
+  'data-too-old':          ['ineligibility',    ELECTION,       'The replication link must not have been down for too long.'],
+  'fellow-has-data':       ['judgeCandidacy',   'replica-rank', 'The replica with the most data goes first. In sextet, a replica that is out of sync waits longer.'],
+  'schedule':              ['scheduleElection', 'replica-rank', 'A replica waits up to one second, plus one second for each sibling replica with a higher offset.'],
+  'waiting-for-delay':     ['judgeStart',       'replica-rank', 'The delay lets the FAIL state propagate and lets the most up-to-date replica start first.'],
+  'yield':                 ['judgeStart',       'replica-rank', 'Replicas are ranked by replication offset, and a replica with a higher offset goes first.'],
+  'others-go-first':       ['judgeStart',       VOTING,         'A primary votes once per epoch. In sextet, the replicas of different failed primaries therefore take turns.'],
+  'ask':                   ['judgeStart',       ELECTION,       'The candidate increments its current epoch and requests a vote from every primary.'],
+  'ask-again':             ['judgeVotes',       VOTING,         'Votes are granted only for up-to-date slot claims. In sextet, a candidate can repeat its request in the same attempt.'],
+  'waiting-for-votes':     ['judgeVotes',       ELECTION,       'A candidate waits for votes for two node timeouts, and for at least two seconds.'],
+  'election-overtaken':    ['judgeVotes',       VOTING,         'A voter ignores a request whose epoch is lower than its own current epoch.'],
+  'election-expired':      ['judgeVotes',       ELECTION,       'If no quorum is reached in time, the replica retries after four node timeouts.'],
+  'promote':               ['judgeVotes',       ELECTION,       'A replica wins when a majority of the primaries have voted for it.'],
 };
 
 // biome-ignore format: a table
 export const RULES: { readonly [S in Subject]: Readonly<Record<Reasons[S], Rule>> } = {
   service: {
-    'served':             ['judgeHealth',  'availability',      'The side that has a majority of primaries, and a replica for each lost one, serves.'],
-    'not-judged-yet':     ['updateHealth', 'availability',      'The specification leaves the first moment open: here a node serves once it has looked around.'],
-    'just-started':       ['judgeHealth',  'write-safety',      'A primary that comes back refuses writes for a moment, until it has heard the news.'],
-    'no-voters':          ['judgeHealth',  SLOTS,               'In a new cluster nobody has a slot until an operator assigns them.'],
+    'served':             ['judgeHealth',  'availability',      'The cluster is available on the side that has a majority of the primaries and a replica for each unreachable one.'],
+    'not-judged-yet':     ['updateHealth', 'availability',      'Not in the specification: in sextet, a node serves only after it has first evaluated the cluster state.'],
+    'just-started':       ['judgeHealth',  'write-safety',      'A restarted primary briefly rejects writes, so that it can learn of configuration changes.'],
+    'no-voters':          ['judgeHealth',  SLOTS,               'In a new cluster, no node owns a slot until an operator assigns it.'],
     'slots-unassigned':   ['judgeHealth',  SLOTS,               'A slot has no owner until a node claims it.'],
-    'owner-no-address':   ['loseAddress',  FAILURE,             'A primary whose address another node took is marked FAIL after the node timeout. This rule is ours.'],
-    'slot-owner-failed':  ['judgeHealth',  FAILURE,             'As long as no replica is promoted, the cluster takes no requests.'],
-    'in-minority':        ['judgeHealth',  'availability',      'The side without a majority of primaries does not serve.'],
-    'minority-just-left': ['judgeHealth',  'write-safety',      'When a partition has healed, writes are refused a little longer, for the news to arrive.'],
-    'stalled':            ['judgeHealth',  'write-safety',      'The specification speaks of nodes that were cut off; here one that stood still is treated alike.'],
+    'owner-no-address':   ['loseAddress',  FAILURE,             'Not in the specification: if another node takes over a primary’s address, the primary is marked FAIL after the node timeout.'],
+    'slot-owner-failed':  ['judgeHealth',  FAILURE,             'The cluster rejects requests until a replica of the failed primary is promoted.'],
+    'in-minority':        ['judgeHealth',  'availability',      'The minority side of a partition is unavailable.'],
+    'minority-just-left': ['judgeHealth',  'write-safety',      'After a partition heals, a node briefly keeps rejecting writes, so that it can learn of configuration changes.'],
+    'stalled':            ['judgeHealth',  'write-safety',      'The specification covers partitioned nodes. sextet treats a node that was stalled in the same way.'],
   },
   health: {
-    'myself':          ['processFail',       FAILURE,                   'Each node judges the others, not itself.'],
-    'handshake':       ['completeHandshake', 'node-handshake',          'A node belongs to the cluster if an operator or a member has introduced it.'],
-    'no-address':      ['loseAddress',       'cluster-node-attributes', 'A node is known by its id; its address may change.'],
-    'answers':         ['processPong',       HEARTBEATS,                'Each node is pinged once in half a node timeout, at least.'],
-    'ping-unanswered': ['silenceOf',         FAILURE,                   'What counts is a ping without an answer.'],
-    'silent':          ['clusterCron',       FAILURE,                   'After a node timeout without an answer: PFAIL, the opinion of one node.'],
-    'quorum':          ['failIfQuorum',      FAILURE,                   'A majority of primaries with that opinion, within two node timeouts: FAIL.'],
-    'told':            ['processFail',       FAILURE,                   'Whoever gets a FAIL message marks the node, whatever it thought before.'],
+    'myself':          ['processFail',       FAILURE,                   'A node never marks itself PFAIL or FAIL.'],
+    'handshake':       ['completeHandshake', 'node-handshake',          'A node joins the cluster through CLUSTER MEET, or through gossip from a member.'],
+    'no-address':      ['loseAddress',       'cluster-node-attributes', 'A node is identified by its ID. Its address can change.'],
+    'answers':         ['processPong',       HEARTBEATS,                'Every node is pinged at least once per half node timeout.'],
+    'ping-unanswered': ['silenceOf',         FAILURE,                   'Failure detection measures how long a ping has gone unanswered.'],
+    'silent':          ['clusterCron',       FAILURE,                   'A node that does not reply within the node timeout is marked PFAIL. This is only the local view.'],
+    'quorum':          ['failIfQuorum',      FAILURE,                   'PFAIL becomes FAIL when a majority of the primaries report it within two node timeouts.'],
+    'told':            ['processFail',       FAILURE,                   'A node that receives a FAIL message sets the flag regardless of its own view.'],
   },
   candidacy: CANDIDACY,
   replica: {
     ...CANDIDACY,
-    'replica-unreachable': ['replicaReason', ELECTION, 'The replica itself has to start the election.'],
-    'candidate':           ['replicaReason', ELECTION, 'Each replica of a failed primary may start an election; one of them wins.'],
+    'replica-unreachable': ['replicaReason', ELECTION, 'The replica must start the election itself.'],
+    'candidate':           ['replicaReason', ELECTION, 'Any replica of a failed primary can start an election, but only one wins.'],
   },
   silence: {
-    'voter-failed':    ['missingVoteReason', ELECTION, 'It takes a majority of all primaries, and those that have failed are counted.'],
-    'voter-suspected': ['missingVoteReason', ELECTION, 'It takes a majority of all primaries, and those that are silent are counted.'],
-    'voter-moved-on':  ['missingVoteReason', VOTING,   'A request of an older epoch than the voter knows is ignored.'],
-    'no-answer':       ['denyVote',        VOTING,   'Whoever refuses its vote says nothing.'],
+    'voter-failed':    ['missingVoteReason', ELECTION, 'The quorum is a majority of all primaries, including those marked FAIL.'],
+    'voter-suspected': ['missingVoteReason', ELECTION, 'The quorum is a majority of all primaries, including those marked PFAIL.'],
+    'voter-moved-on':  ['missingVoteReason', VOTING,   'A voter ignores a request whose epoch is lower than its own current epoch.'],
+    'no-answer':       ['denyVote',        VOTING,   'A primary that denies its vote sends no reply.'],
   },
   vote: {
-    'granted':              ['decideVote', VOTING,   'The first who asks gets the vote: a voter does not look for the best replica.'],
-    'voter-has-no-vote':    ['decideVote', ELECTION, 'Primaries vote; those without slots have no say.'],
-    'request-is-old':       ['decideVote', VOTING,   'A request of an older epoch than the voter knows is ignored.'],
-    'already-voted':        ['decideVote', VOTING,   'One vote an epoch: that is why an epoch has one winner at most.'],
-    'candidate-is-primary': ['decideVote', ELECTION, 'Only replicas stand for election.'],
-    'primary-unknown':      ['decideVote', VOTING,   'The voter itself must hold the primary of the candidate for failed.'],
-    'primary-is-up':        ['decideVote', VOTING,   'The voter itself must hold the primary of the candidate for failed.'],
-    'voted-recently':       ['decideVote', VOTING,   'After a vote for a replica, its fellows get none for two node timeouts.'],
-    'slot-claim-is-old':    ['decideVote', VOTING,   'A candidate must not know less than the voter of who owns its slots.'],
+    'granted':              ['decideVote', VOTING,   'The first valid request gets the vote. A voter does not try to select the best replica.'],
+    'voter-has-no-vote':    ['decideVote', ELECTION, 'Only primaries that own slots can vote.'],
+    'request-is-old':       ['decideVote', VOTING,   'A voter ignores a request whose epoch is lower than its own current epoch.'],
+    'already-voted':        ['decideVote', VOTING,   'A primary votes once per epoch, so an epoch has at most one winner.'],
+    'candidate-is-primary': ['decideVote', ELECTION, 'Only a replica can start an election.'],
+    'primary-unknown':      ['decideVote', VOTING,   'The voter must itself have marked the candidate’s primary FAIL.'],
+    'primary-is-up':        ['decideVote', VOTING,   'The voter must itself have marked the candidate’s primary FAIL.'],
+    'voted-recently':       ['decideVote', VOTING,   'After voting for a replica, a primary does not vote for a replica of the same primary for two node timeouts.'],
+    'slot-claim-is-old':    ['decideVote', VOTING,   'The candidate’s config epoch must be at least the one that the voter has for each claimed slot.'],
   },
   migration: {
-    'go':                    ['judgeMigration', MIGRATION, 'A single replica moves to a primary that has none.'],
-    'not-a-replica':         ['judgeMigration', MIGRATION, 'Only replicas move.'],
-    'nobody-is-orphaned':    ['judgeMigration', MIGRATION, 'A replica moves only if there is a primary without one that works.'],
-    'switched-off':          ['judgeMigration', MIGRATION, 'The specification says nothing of it: cluster-allow-replica-migration keeps replicas in place.'],
-    'cluster-is-down':       ['judgeMigration', MIGRATION, 'The specification says nothing of it: while the cluster is down, replicas stay.'],
-    'nobody-to-spare':       ['judgeMigration', MIGRATION, 'A replica comes from where there are several.'],
-    'others-have-more':      ['judgeMigration', MIGRATION, 'A replica comes from the primary that has the most.'],
-    'too-few-would-stay':    ['judgeMigration', MIGRATION, 'As many replicas as cluster-migration-barrier says have to stay.'],
-    'another-goes':          ['judgeMigration', MIGRATION, 'Of all that could go, the one with the smallest id does.'],
-    'not-orphaned-for-long': ['judgeMigration', MIGRATION, 'The specification says nothing of it: a replica may be on its way already, so others wait a little.'],
+    'go':                    ['judgeMigration', MIGRATION, 'One replica migrates to an orphaned primary.'],
+    'not-a-replica':         ['judgeMigration', MIGRATION, 'Only replicas migrate.'],
+    'nobody-is-orphaned':    ['judgeMigration', MIGRATION, 'A replica migrates only if some primary has no working replica.'],
+    'switched-off':          ['judgeMigration', MIGRATION, 'Not in the specification: setting cluster-allow-replica-migration to no disables replica migration.'],
+    'cluster-is-down':       ['judgeMigration', MIGRATION, 'Not in the specification: replicas do not migrate while the cluster is down.'],
+    'nobody-to-spare':       ['judgeMigration', MIGRATION, 'A replica migrates only from a primary that has more than one.'],
+    'others-have-more':      ['judgeMigration', MIGRATION, 'The migrating replica comes from the primary with the most replicas.'],
+    'too-few-would-stay':    ['judgeMigration', MIGRATION, 'At least cluster-migration-barrier replicas must remain with their primary.'],
+    'another-goes':          ['judgeMigration', MIGRATION, 'Among the eligible replicas, the one with the smallest node ID migrates.'],
+    'not-orphaned-for-long': ['judgeMigration', MIGRATION, 'Not in the specification: migration waits briefly, because another replica may be about to attach.'],
   },
   slot: {
-    'served':         ['decideRedirect',  'moved-redirection', 'A node answers for the slots that it serves.'],
-    'moved':          ['decideRedirect',  'moved-redirection', 'A client that asks for a slot of another node is sent there.'],
-    'migrating':      ['decideOpenSlot',  'ask-redirection',   'While a slot moves, its owner serves the keys that it still has, and sends on for others.'],
+    'served':         ['decideRedirect',  'moved-redirection', 'A node serves requests for the slots that it owns.'],
+    'moved':          ['decideRedirect',  'moved-redirection', 'A request for another node’s slot is redirected with MOVED.'],
+    'migrating':      ['decideOpenSlot',  'ask-redirection',   'During a migration, the owner serves the keys that it still has and replies with ASK for the others.'],
     'slot-unbound':   ['decideRedirect',  SLOTS,               'A slot has no owner until a node claims it.'],
-    'cluster-down':   ['refusalWhenDown', FAILURE,             'A cluster that is down takes no requests.'],
-    'owner-no-address': ['loseAddress',   FAILURE,             'Clients cannot be redirected to a primary whose address another node took. This rule is ours.'],
-    'owner-failed':   ['hasUncoveredSlots',        ELECTION,            'The slots of a failed primary wait for one of its replicas to win.'],
-    'owner-replaced': ['judgeClaim',      SLOTS,               'The newest epoch gets a slot; here an import is left to the operator who began it.'],
-    'owner-gave-up':  ['judgeClaim',      SLOTS,               'A slot changes hands by a claim. That its old owner keeps it until then is ours.'],
+    'cluster-down':   ['refusalWhenDown', FAILURE,             'A cluster that is down rejects requests.'],
+    'owner-no-address': ['loseAddress',   FAILURE,             'Not in the specification: clients cannot be redirected to a primary whose address another node has taken over.'],
+    'owner-failed':   ['hasUncoveredSlots',        ELECTION,            'The slots of a failed primary are not served until one of its replicas is promoted.'],
+    'owner-replaced': ['judgeClaim',      SLOTS,               'The claim with the highest config epoch wins a slot. In sextet, a slot that is being imported is left to the operator.'],
+    'owner-gave-up':  ['judgeClaim',      SLOTS,               'Slot ownership changes through a claim. In sextet, the old owner keeps the slot until another node claims it.'],
   },
 };

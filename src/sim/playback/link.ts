@@ -159,7 +159,7 @@ const STEP: Form<Step> = {
     if (atMs instanceof Wrong) return atMs;
     if (kind instanceof Wrong) return kind;
     const forms = Object.entries(DEEDS[kind] as Forms<Record<string, unknown>>);
-    if (rest.length !== forms.length) return wrong(text, `a valid step: ${kind} takes ${forms.length} arguments`);
+    if (rest.length !== forms.length) return wrong(text, `a valid step: ${kind} takes ${forms.length} argument(s)`);
     const deed: Record<string, unknown> = { kind };
     for (const [i, [name, form]] of forms.entries()) {
       const value = form.read(rest[i] ?? '');

@@ -126,13 +126,13 @@ test.skipIf(browserPath === undefined)(
         void dialog.accept();
       });
       await page.goto(/http:\S+/.exec(lab.output)?.[0] ?? '');
-      await page.getByLabel('with keyspace events').check();
+      await page.getByLabel('include keyspace events').check();
       await writeOnceWatched(Number(first));
       await page.getByText(`${first} set {06S}9`).waitFor();
       await page.getByText(`${first} has more events than are shown`).waitFor();
       await page.getByRole('button', { name: new RegExp(`^Node ${second}: primary`) }).click();
       await page.getByRole('button', { name: 'Kill', exact: true }).click();
-      await page.getByRole('button', { name: new RegExp(`^Node ${second}: .*dead`) }).waitFor();
+      await page.getByRole('button', { name: new RegExp(`^Node ${second}: down`) }).waitFor();
       expect(received).toEqual([expect.stringContaining(`End ${second} for real?`)]);
       expect(await lab.end()).toBe(EXIT_CODE_AFTER_SIGINT);
     } finally {

@@ -1,6 +1,6 @@
 /**
- * The lab in a real browser, served as `sextet lab` serves it. Whatever the page complains about, or asks of
- * another place, is kept: a test that ends well has none of it.
+ * Runs the lab in a real browser, served as by `sextet lab`. It collects console messages, page errors and requests to
+ * other origins, any of which fails a test.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -15,7 +15,7 @@ const isRequested = Boolean(process.env.SEXTET_BROWSER);
 export const browserPath = isRequested ? PROGRAMS.find((path) => existsSync(path)) : undefined;
 if (isRequested && browserPath === undefined) throw new Error(`No browser found. Looked for ${PROGRAMS.join(', ')}.`);
 
-/** Ends a wait that hangs; it says nothing of how fast the page is. */
+/** A guard against hangs, not a performance limit. */
 const PATIENCE_MS = 120_000;
 
 export class LabBrowser {
@@ -34,7 +34,7 @@ export class LabBrowser {
     return new LabBrowser(server, browser, address);
   }
 
-  /** Opens the page in a window of its own, as soon as nodes are to be seen. */
+  /** Opens the page in a new browser context and waits until the nodes are visible. */
   async open(address = this.address, options: BrowserContextOptions = {}): Promise<Page> {
     const context = await this.browser.newContext(options);
     context.setDefaultTimeout(PATIENCE_MS);
@@ -42,7 +42,7 @@ export class LabBrowser {
     page.on('console', (message) => this.complaints.push(`${message.type()}: ${message.text()}`));
     page.on('pageerror', (error) => this.complaints.push(String(error)));
     page.on('request', (request) => {
-      if (!request.url().startsWith(this.address)) this.complaints.push(`asks for ${request.url()}`);
+      if (!request.url().startsWith(this.address)) this.complaints.push(`unexpected request to ${request.url()}`);
     });
     await page.goto(address);
     await page

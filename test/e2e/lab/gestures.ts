@@ -1,6 +1,6 @@
 /**
- * What tests do on the page, and what they compare it with. Things are found as a screen reader finds them, by role and
- * name; a wait is for something to be seen, never for a time.
+ * Helpers for browser tests. Elements are located by ARIA role and name, and waits are for conditions, not for a fixed
+ * time.
  */
 import type { Locator, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect } from 'vitest';
@@ -11,7 +11,7 @@ import { Show } from '../../../src/sim/playback/show.js';
 import type { Plot } from '../../../src/sim/playback/terms.js';
 import { browserPath, LabBrowser } from './browser.js';
 
-/** Tests that share a browser. Each fails if the page has complained. */
+/** Defines a suite that shares one browser. A test fails if the page logs a message or an error. */
 export function inBrowser(title: string, tests: (lab: () => LabBrowser) => void): void {
   const without = browserPath ? '' : ' (skipped: set SEXTET_BROWSER=1)';
   describe.skipIf(browserPath === undefined)(title + without, () => {
@@ -36,7 +36,7 @@ export async function press(page: Page, ...keys: readonly string[]): Promise<voi
   for (const key of keys) await page.keyboard.press(key);
 }
 
-/** Puts a link into the address from within: a navigation from outside would race with the page's own writing there. */
+/** Sets the fragment from inside the page, because `page.goto` would race with the page's own URL updates. */
 export async function follow(page: Page, link: string): Promise<void> {
   await page.evaluate(`location.hash = ${JSON.stringify(link)}`);
 }
@@ -54,7 +54,7 @@ export function underNode(plot: Plot): Show {
   return new Show(plot, { lessons: LESSONS, lua: compileLua() });
 }
 
-/** Expects that the link of the page gives the same run under Node, byte for byte. Returns its plot. */
+/** Asserts that the page's link gives the same checksum under Node, and returns its scenario. */
 export async function expectSameUnderNode(page: Page): Promise<Plot> {
   const { link, checksum } = await shared(page);
   const read = readLink(link);

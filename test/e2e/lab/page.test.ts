@@ -1,6 +1,6 @@
 /**
- * The page of the lab as a teacher uses it: with the mouse, with keys, and by a link. The cluster in it is a real one
- * on virtual time, so what is seen at a moment is the same on every machine.
+ * Tests the lab's page with the mouse, the keyboard and links. The cluster runs on virtual time, so the page shows the
+ * same state on every machine.
  */
 import type { Page } from 'playwright-core';
 import { afterEach, expect, test } from 'vitest';
@@ -13,13 +13,13 @@ inBrowser('the page', (lab) => {
 
   const open = (rest: string): Promise<Page> => lab().open(`${lab().address}#${SIX}/${rest}`);
 
-  test('shows role, epoch and offset on a laptop; steps to a heartbeat, and opens it', async () => {
+  test('shows role, epoch and offset at laptop size, steps to a heartbeat and opens the packet', async () => {
     const page = await lab().open(lab().address, { viewport: { width: 1366, height: 768 } });
     expect(await page.getByRole('button', { name: /^Node \d+: primary, \d+ slots/ }).count()).toBe(3);
     expect(await node(page, '7004').innerText()).toMatch(/replica of 7001\s+epoch \d+, 0 keys\s+offset \d+/);
     await button(page, 'Next heartbeat').click();
     await moment(page, '0.000 s').waitFor({ state: 'detached' });
-    await page.getByText('Packets on their way').click();
+    await page.getByText('Packets in flight').click();
     await page
       .getByRole('button', { name: /^ping from/ })
       .first()
@@ -31,16 +31,16 @@ inBrowser('the page', (lab) => {
     await moment(page, before).waitFor({ state: 'detached' });
   });
 
-  test('a replica takes over; going back undoes it, and a deed there makes another future', async () => {
+  test('a replica is promoted, and rewinding and killing it replaces that history', async () => {
     const page = await open('atMs=0');
     await node(page, '7001').click();
     await button(page, 'Kill').click();
     await press(page, 'ArrowRight', 'ArrowRight');
     await moment(page, '6.000 s').waitFor();
     await node(page, '7004', 'primary').waitFor();
-    await page.getByRole('button', { name: /7004 asks for votes/ }).click();
+    await page.getByRole('button', { name: /7004 requests votes/ }).click();
     await node(page, '7004', '0 of 2 votes').waitFor();
-    await page.getByRole('slider', { name: 'Moment' }).fill('100');
+    await page.getByRole('slider', { name: 'Time' }).fill('100');
     await moment(page, '0.100 s').waitFor();
     await press(page, '4', 'k', 'ArrowRight', 'ArrowRight');
     await moment(page, '6.100 s').waitFor();
@@ -49,23 +49,23 @@ inBrowser('the page', (lab) => {
     await expectSameUnderNode(page);
   });
 
-  test('its address holds the run: whoever opens it has the same checksum', async () => {
+  test('opening the URL of a run in another window gives the same checksum', async () => {
     const page = await lab().open();
     await press(page, 'ArrowRight', '2', 'k', 'ArrowRight');
     await page.waitForURL(/3000:kill:7002\/atMs=6000$/);
     const other = await lab().open(page.url());
-    await node(other, '7002', 'dead').waitFor();
+    await node(other, '7002', 'down').waitFor();
     expect(await shared(other)).toEqual(await shared(page));
   });
 
-  test('a link that cannot be played or read is told, beside a cluster that works', async () => {
+  test('an invalid link shows an error and falls back to the default cluster', async () => {
     const page = await open('lesson=none/atMs=0');
     await page.getByRole('alert').getByText('there is no lesson "none"').waitFor();
     await follow(page, 'v1/seed=<img>');
-    await page.getByRole('alert').getByText('This link cannot be read').waitFor();
+    await page.getByRole('alert').getByText('Invalid link').waitFor();
   });
 
-  test('hands that break a node or a link: each trouble is listed, and mended there', async () => {
+  test('every node and link fault is listed and can be cleared from the list', async () => {
     const page = await open('atMs=0');
     const breakAndMend = async (hand: string, cure: string): Promise<void> => {
       await button(page, hand).press('Enter');
@@ -74,21 +74,21 @@ inBrowser('the page', (lab) => {
     };
     await press(page, '3');
     await breakAndMend('Pause', 'Resume: 7003 is paused');
-    await breakAndMend('Clock + 1 min', 'Set right: 7003 has a clock 60 s ahead');
+    await breakAndMend('Clock + 1 min', 'Reset: 7003 has a clock 60 s ahead');
     await breakAndMend('Fill disk', 'Free: 7003 has a full disk');
-    await breakAndMend('Cut off', 'Mend: 7003 is cut off from 7001, 7002, 7004, 7005, 7006');
-    await breakAndMend('Kill', 'Start: 7003 is dead');
-    await button(page, 'Disturb').press('Enter');
-    await breakAndMend('Cut', 'Mend: 7001 is cut off from 7003');
+    await breakAndMend('Isolate', 'Restore: 7003 is cut off from 7001, 7002, 7004, 7005, 7006');
+    await breakAndMend('Kill', 'Start: 7003 is down');
+    await button(page, 'Select').press('Enter');
+    await breakAndMend('Cut', 'Restore: 7001 is cut off from 7003');
     await page.getByRole('radio', { name: 'from 7003 to 7001' }).check();
-    await breakAndMend('Cut', 'Mend: Nothing of 7003 reaches 7001');
-    await breakAndMend('Up to 1 s late', 'Mend: From 7003 to 7001: up to 1000 ms late');
-    await breakAndMend('Lose 50 %', 'Mend: From 7003 to 7001: 50 % lost');
+    await breakAndMend('Cut', 'Restore: 7003 cannot send to 7001');
+    await breakAndMend('Delay up to 1 s', 'Restore: From 7003 to 7001: delay of up to 1000 ms');
+    await breakAndMend('Lose 50%', 'Restore: From 7003 to 7001: 50% packet loss');
     await press(page, 'ArrowRight');
     await expectSameUnderNode(page);
   });
 
-  test('a click selects a link, and a stroke splits the net', async () => {
+  test('a click selects a link, and a drag partitions the network', async () => {
     const page = await open('atMs=0');
     for (const look of ['ping', 'pong', 'stream']) await button(page, look).click();
     const [left, right, low] = await Promise.all(
@@ -104,16 +104,16 @@ inBrowser('the page', (lab) => {
     await page.getByText('7001, 7002, 7004 are cut off from 7003, 7005, 7006').waitFor();
   });
 
-  test('hands of an operator: a new node, slots for it, a failover, a command', async () => {
+  test('the controls add a node, migrate slots, fail over and run a command', async () => {
     const page = await open('atMs=0');
     await button(page, 'Add a node').click();
     await press(page, 'ArrowRight', 'ArrowRight', '1');
-    await page.getByLabel('How many slots').fill('2');
+    await page.getByLabel('Number of slots').fill('2');
     await page.getByLabel('To', { exact: true }).selectOption('7007');
     await button(page, 'Move').click();
     await press(page, 'ArrowRight', 'ArrowRight', '5');
     await node(page, '7007', 'primary, 2 slots').waitFor();
-    await button(page, 'Take over').click();
+    await button(page, 'Fail over').click();
     await press(page, 'ArrowRight', 'c');
     await node(page, '7002', 'replica of 7005').waitFor();
     await page.keyboard.insertText('CLUSTER KEYSLOT user');
@@ -122,7 +122,7 @@ inBrowser('the page', (lab) => {
     await expectSameUnderNode(page);
   });
 
-  test('a node says why, and a reason leads to the code and the specification', async () => {
+  test('"Why?" explains a decision and links to the source and the specification', async () => {
     const page = await open('steps=0:kill:7001,0:kill:7002/atMs=6000');
     await press(page, '4');
     await page.getByLabel('Why?').selectOption('cluster');
@@ -135,15 +135,15 @@ inBrowser('the page', (lab) => {
     await page.getByText('config epoch').waitFor();
   });
 
-  test('on a phone a lesson stands at the picture of which its scene speaks', async () => {
+  test('a lesson fits a phone screen and pauses on the state that its scene describes', async () => {
     const page = await lab().open(lab().address, { viewport: { width: 390, height: 844 }, reducedMotion: 'reduce' });
     await button(page, 'Lessons').click();
-    await page.getByRole('button', { name: /^An election A primary dies/ }).click();
+    await page.getByRole('button', { name: /^An election A primary fails/ }).click();
     await page.getByText('1 of 6').waitFor();
     for (let i = 0; i < 6; i++) await button(page, 'Faster').click();
-    await button(page, 'Go on').click();
+    await button(page, 'Continue').click();
     await page.getByText('2 of 6').waitFor();
-    await node(page, '7002', 'dead').waitFor();
+    await node(page, '7002', 'down').waitFor();
     expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(390);
   });
 });

@@ -1,6 +1,6 @@
 /**
- * Whole runs in a browser: each lesson to its end, ten seeds, commands of each group. The nodes have another engine and
- * other buffers there, and must send the same bytes at the same moments as under Node.
+ * Runs every lesson, ten seeds and commands of each group in a browser. The browser has a different Buffer
+ * implementation, but the nodes must send the same bytes at the same times as under Node.
  */
 import type { Page } from 'playwright-core';
 import { beforeAll, expect, test } from 'vitest';
@@ -18,7 +18,7 @@ const TROUBLES: readonly Step[] = [
   { atMs: 7000, deed: { kind: 'start', node: '7001' } },
 ];
 
-/** No more than the console shows. */
+/** Few enough that the console shows all of them. */
 const LINES = [
   'SET {b}s grüß',
   'GET {b}s',
@@ -40,34 +40,34 @@ const LINES = [
   'CLUSTER SHARDS',
 ];
 
-inBrowser('a run on the page', (lab) => {
+inBrowser('runs in the browser', (lab) => {
   let page: Page;
   beforeAll(async () => {
     page = await lab().open();
     await press(page, ...'++++++');
   });
 
-  test.each(LESSONS)('the lesson $name waits at each scene, and ends with its task', async (lesson) => {
+  test.each(LESSONS)('lesson $name pauses at each scene and ends with its task', async (lesson) => {
     await press(page, 'l');
     await button(page, `${lesson.title} ${lesson.shows}`).press('Enter');
     const told = page.getByRole('region', { name: `Lesson: ${lesson.title}` });
     for (const { text } of lesson.scenes) {
       await told.getByText(text).waitFor();
-      await button(page, 'Go on').press('Enter');
+      await button(page, 'Continue').press('Enter');
     }
     await told.getByText(lesson.task).waitFor();
     expect(await expectSameUnderNode(page)).toMatchObject({ lesson: lesson.name });
   });
 
-  test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])('seed %i has the checksum that it has under Node', async (seed) => {
+  test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])('seed %i has the same checksum as under Node', async (seed) => {
     const plot = { ...SIX, seed, steps: TROUBLES };
-    const atMs = 10_000 + seed; // by its moment one sees that this run has replaced the last one
+    const atMs = 10_000 + seed; // a distinct time shows that this run has replaced the last one
     await follow(page, linkOf(plot, atMs));
     await moment(page, `${(atMs / 1000).toFixed(3)} s`).waitFor();
     expect(await expectSameUnderNode(page)).toEqual(plot);
   });
 
-  test('commands of each group, scripts too, are answered as under Node', async () => {
+  test('commands of each group, including scripts, get the same replies as under Node', async () => {
     const plot: Plot = {
       ...SIX,
       steps: LINES.map((line) => ({ atMs: 0, deed: { kind: 'type', node: '7001', line } })),

@@ -1,6 +1,4 @@
-/**
- * A lesson as a class has it: the run to its end, what was to be seen in each scene, and then the learner's turn.
- */
+/** Runs a lesson to its end, then lets a test inspect each scene and perform the task. */
 import type { Lesson } from '../../../src/sim/lessons/lesson.js';
 import { LESSONS } from '../../../src/sim/lessons/table.js';
 import { Show } from '../../../src/sim/playback/show.js';
@@ -21,17 +19,17 @@ export class Course {
     while (!this.isOver && this.atMs < longestMs) this.pass(BEAT_MS);
   }
 
-  /** All scenes went their way. */
+  /** Whether all scenes have finished. */
   get isOver(): boolean {
     return this.starts.length === this.lesson.scenes.length + 1;
   }
 
-  /** When each scene began, and when the last one was over. */
+  /** The start time of each scene, followed by the end time of the last one. */
   get starts(): number[] {
     return this.marks.filter(({ kind }) => kind === 'scene').map(({ atMs }) => atMs);
   }
 
-  /** Texts of these marks, in a scene or, as the lesson's end has its number too, in the learner's turn. */
+  /** Returns the texts of the marks of one kind in a scene. The index after the last scene selects the task. */
   said(kind: MarkKind, scene: number): string[] {
     const [from, to = Number.POSITIVE_INFINITY] = this.starts.slice(scene);
     return this.marks
@@ -39,14 +37,14 @@ export class Course {
       .map(({ text }) => text);
   }
 
-  /** Pictures of a scene, ten a second. */
+  /** Returns a scene's snapshots at 100 ms intervals. */
   seen(scene: number): Picture[] {
     const [from = 0, to = this.atMs] = this.starts.slice(scene);
     const count = Math.ceil((to - from) / BEAT_MS);
     return Array.from({ length: count }, (_, i) => this.show.look(from + i * BEAT_MS).picture);
   }
 
-  // ── the learner's turn ────────────────────────────────────────────────────
+  // ── the task ──────────────────────────────────────────────────────────────
 
   act(...deeds: readonly Deed[]): void {
     for (const deed of deeds) this.show.act(this.atMs, deed);

@@ -1,6 +1,4 @@
-/**
- * Every lesson goes its way to the end, shows what it claims, and its task has the answer that docs/TEACHING.md gives.
- */
+/** Every lesson finishes, shows what its text claims, and has the task result that docs/TEACHING.md gives. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { LESSONS } from '../../../src/sim/lessons/table.js';
@@ -15,12 +13,12 @@ const start = (node: string): Deed => ({ kind: 'start', node });
 
 const nodeIn = ({ nodes }: Picture, name: string) => nodes.find((node) => node.name === name)!;
 
-/** What to write into `src/sim/lessons/tie.ts` when chance has changed. */
+/** Finds a new seed for `src/sim/lessons/tie.ts` when the current one no longer splits the vote. */
 function seedWithTie(): number {
   for (let seed = 1; ; seed++) if (new Course('tie', seed).isOver) return seed;
 }
 
-/** What each lesson has to show, and the answer to its task. */
+/** The assertions for each lesson and its task. */
 const CLAIMS: Readonly<Record<string, (course: Course) => void>> = {
   meeting(course) {
     expect(course.said('answer', 0)).toEqual(['(error) CLUSTERDOWN Hash slot not served']);
@@ -165,10 +163,10 @@ const CLAIMS: Readonly<Record<string, (course: Course) => void>> = {
   },
 };
 
-describe('the lesson', () => {
-  it.each(LESSONS.map(({ name }) => name))('%s goes to its end, and shows what it claims', (name) => {
+describe('lessons', () => {
+  it.each(LESSONS.map(({ name }) => name))('%s finishes and shows what its text claims', (name) => {
     const course = new Course(name);
-    if (name === 'tie' && !course.isOver) expect.fail(`other dice took the tie away: seed ${seedWithTie()} has one`);
+    if (name === 'tie' && !course.isOver) expect.fail(`The vote is no longer split. Use seed ${seedWithTie()}.`);
     expect(course.marks.filter(({ kind }) => kind === 'refusal')).toEqual([]);
     expect(course.isOver).toBe(true);
     const { title, shows } = course.lesson;

@@ -1,20 +1,20 @@
-/** What holds for the words of all lessons. How they run: lessons.test.ts. */
+/** Checks the ids and texts of the lessons. lessons.test.ts runs them. */
 import { describe, expect, it } from 'vitest';
 import { LESSONS } from '../../../src/sim/lessons/table.js';
 
-/** What a class can read from the last row, and keep in mind while it looks at the picture. */
+/** A scene's text must be short enough to read from a projector while watching the diagram. */
 const LONGEST_TEXT = 130;
 const SENTENCE_END = /[.?](?= |$)/g;
 const MOST_SENTENCES = 3;
 
-describe('a lesson', () => {
-  it('has a name of its own, that can be part of a link', () => {
+describe('lessons', () => {
+  it('have unique ids that are valid in a link', () => {
     const names = LESSONS.map(({ name }) => name);
     expect(new Set(names).size).toBe(names.length);
     for (const name of names) expect(name).toMatch(/^[a-z]+(-[a-z]+)*$/);
   });
 
-  it.each(LESSONS)('$name has four to eight scenes of three short sentences at most', ({ scenes, task }) => {
+  it.each(LESSONS)('$name has four to eight scenes of at most three short sentences', ({ scenes, task }) => {
     expect(scenes.length).toBeGreaterThanOrEqual(4);
     expect(scenes.length).toBeLessThanOrEqual(8);
     for (const { text } of scenes) {

@@ -1,4 +1,4 @@
-/** Plots of strangers: what cannot be played is refused in words, and whatever is done in a run, it goes on. */
+/** Untrusted scenarios: an invalid one is rejected with a message, and no sequence of actions breaks a run. */
 import { expect, it, test } from 'vitest';
 import { Random } from '../../../src/sim/random.js';
 import { Show } from '../../../src/sim/playback/show.js';
@@ -9,16 +9,16 @@ const PROPS = { lessons: [], lua: null };
 const PLOT: Plot = { seed: 3, primaries: 3, replicasEach: 0, loners: 0, clients: 0, conf: [], lesson: null, steps: [] };
 
 test.each<[string, Partial<Plot>]>([
-  ['a run has 1 to 30 nodes, not 2003', { loners: 2000 }],
-  ['a seed, nodes and clients are whole numbers', { primaries: Number.NaN }],
+  ['a run must have 1 to 30 nodes, not 2003', { loners: 2000 }],
+  ['the seed and the numbers of nodes and clients must be non-negative integers', { primaries: Number.NaN }],
   ['there is no lesson "magic"', { lesson: 'magic' }],
-  ['"port 1" cannot be set here', { conf: ['port 1'] }],
-  ['deeds are in order of time, within the first hour', { steps: [{ atMs: 1e9, deed: { kind: 'add' } }] }],
-])('%s', (words, change) => {
+  ['"port 1" cannot be set in the lab', { conf: ['port 1'] }],
+  ['actions must be in chronological order and within the first hour', { steps: [{ atMs: 1e9, deed: { kind: 'add' } }] }],
+])('an invalid scenario is rejected: %s', (words, change) => {
   expect(() => new Show({ ...PLOT, ...change }, PROPS)).toThrow(words);
 });
 
-test('a value that redis.conf would not take is refused in its words', () => {
+test('an invalid directive value is rejected with the error of the config parser', () => {
   expect(() => new Show({ ...PLOT, conf: ['cluster-node-timeout soon'] }, PROPS)).toThrow('argument couldn');
 });
 
@@ -56,7 +56,7 @@ function drawDeed(dice: Random): Deed {
   ]);
 }
 
-it.each(seeds(4))('any deeds, seed %i: the run goes on, and is the same from a link', (seed) => {
+it.each(seeds(4))('random actions with seed %i give the same run when replayed', (seed) => {
   const dice = new Random(seed, 77);
   const show = new Show({ ...PLOT, seed, clients: 2 }, PROPS);
   let plot = PLOT;

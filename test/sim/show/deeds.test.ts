@@ -1,11 +1,11 @@
-/** Each deed does what it says, in the world, and one that makes no sense is refused in words. */
+/** Tests the effect of each action, and the refusal of invalid ones. */
 import { describe, expect, it } from 'vitest';
 import { Show } from '../../../src/sim/playback/show.js';
 import type { Deed, Mark, NodePicture, Plot } from '../../../src/sim/playback/terms.js';
 
 const PLOT: Plot = { seed: 3, primaries: 3, replicasEach: 0, loners: 0, clients: 0, conf: [], lesson: null, steps: [] };
 
-/** Does deeds at moment 0, and looks at a later one. */
+/** Applies the actions at time 0 and returns the state after `ms`. */
 function seen(ms: number, ...deeds: readonly Deed[]) {
   const show = new Show(PLOT, { lessons: [], lua: null });
   for (const deed of deeds) show.act(0, deed);
@@ -20,29 +20,29 @@ function textsOf(marks: readonly Mark[], kind: Mark['kind']): string[] {
 
 const type = (line: string, node = '7001'): Deed => ({ kind: 'type', node, line });
 
-describe('a node', () => {
-  it('dies, stays dead, and starts again', () => {
+describe('node actions', () => {
+  it('kill stops a node until start restarts it', () => {
     expect(seen(3000, { kind: 'kill', node: '7001' }).node('7001')).toMatchObject({ life: 'dead', role: null });
     const again = seen(100, { kind: 'kill', node: '7001' }, { kind: 'start', node: '7001' });
     expect(again.node('7001')).toMatchObject({ life: 'runs', role: 'primary' });
   });
 
-  it('stands still until it may go on', () => {
+  it('pause makes a node unresponsive until resume', () => {
     const paused = seen(4000, { kind: 'pause', node: '7001' });
     expect(paused.node('7001').life).toBe('paused');
     expect(paused.node('7002').suspects.concat(paused.node('7002').failed)).toContain('7001');
     expect(seen(500, { kind: 'pause', node: '7001' }, { kind: 'resume', node: '7001' }).node('7001').life).toBe('runs');
   });
 
-  it('has a clock and a disk', () => {
+  it('clock shifts the wall clock, and disk fills the disk', () => {
     const { node } = seen(0, { kind: 'clock', node: '7001', byMs: 5000 }, { kind: 'disk', node: '7002', isFull: true });
     expect(node('7001').clockErrorMs - seen(0).node('7001').clockErrorMs).toBe(5000);
     expect(node('7002').diskIsFull).toBe(true);
   });
 });
 
-describe('a way', () => {
-  it('is cut: what is sent waits, and comes when it is mended', () => {
+describe('link actions', () => {
+  it('cut holds back traffic, and mend restores the link', () => {
     const cut: Deed = { kind: 'cut', from: ['7001'], to: ['7002'] };
     const { picture, node } = seen(4000, cut);
     expect(picture.ways).toEqual([{ from: '7001', to: '7002', isCut: true, delayMs: 0, lossShare: 0 }]);
@@ -53,7 +53,7 @@ describe('a way', () => {
     expect(seen(4000, cut, { ...cut, kind: 'mend' })).toMatchObject({ picture: { ways: [] } });
   });
 
-  it('is slow, or loses packets', () => {
+  it('delay and lose are recorded per link and slow down its traffic', () => {
     const { picture } = seen(
       3000,
       { kind: 'delay', from: '7001', to: '7002', ms: 900 },
@@ -67,14 +67,14 @@ describe('a way', () => {
   });
 });
 
-describe('the cluster', () => {
-  it('gets a new member', () => {
+describe('cluster actions', () => {
+  it('add joins a new node to the cluster', () => {
     const { node } = seen(4000, { kind: 'add' });
     expect(node('7004')).toMatchObject({ role: 'primary', state: 'ok', slots: [] });
     expect([...node('7004').knows].sort()).toEqual(['7001', '7002', '7003']);
   });
 
-  it('has slots that move with their keys', () => {
+  it('move migrates slots with their keys', () => {
     const { node } = seen(5000, type('SET {b}1 x'), type('SET {b}2 y'), {
       kind: 'move',
       from: '7001',
@@ -97,7 +97,7 @@ describe('the cluster', () => {
     });
   });
 
-  it('serves clients, who follow it', () => {
+  it('clients starts background writers, and visit follows redirections', () => {
     const { picture } = seen(6000, { kind: 'clients', count: 2 });
     expect(picture.clients.map(({ name }) => name)).toEqual(['client-1', 'client-2']);
     for (const { acknowledged, lost } of picture.clients) {
@@ -109,8 +109,8 @@ describe('the cluster', () => {
   });
 });
 
-describe('redis-cli at a node', () => {
-  it('keeps its session', () => {
+describe('the redis-cli console', () => {
+  it('keeps its connection across MULTI and blocking commands', () => {
     const lines = ['MULTI', 'SET {b} "1 2"', 'GET {b}', 'EXEC', 'CLUSTER MYID', 'BLPOP {b}list 0'];
     const { texts } = seen(100, ...lines.map((line) => type(line)), {
       kind: 'visit',
@@ -122,7 +122,7 @@ describe('redis-cli at a node', () => {
     expect(late.texts('answer')).toEqual(['1) "{b}list"\n2) "z"', '(integer) 1']);
   });
 
-  it('knows nodes by their names, and refuses scripts where there is no Lua', () => {
+  it('expands node names, rejects scripts without Lua and reports invalid quoting', () => {
     const { texts, node } = seen(0, type('CLUSTER REPLICATE ‹7001›', '7002'), type('EVAL "return 1" 0'), type('GET "'));
     expect(texts('answer')).toEqual([
       '(error) ERR To set a master the node must be empty and without assigned slots.',
@@ -134,12 +134,12 @@ describe('redis-cli at a node', () => {
 });
 
 it.each<[string, Deed]>([
-  ['7001 runs already', { kind: 'start', node: '7001' }],
+  ['7001 is already running', { kind: 'start', node: '7001' }],
   ['there is no node 7009', { kind: 'kill', node: '7009' }],
   ['7001 is not paused', { kind: 'resume', node: '7001' }],
-  ['there is nobody called x', { kind: 'cut', from: ['x'], to: ['7001'] }],
+  ['there is no node or client x', { kind: 'cut', from: ['x'], to: ['7001'] }],
   ['7001 does not own slot 16000', { kind: 'move', from: '7001', to: '7002', slots: [16_000, 16_001] }],
   ['You should send CLUSTER FAILOVER to a replica', { kind: 'failover', node: '7001', how: 'PLAIN' }],
-])('refused: %s', (refusal, deed) => {
+])('an invalid action is refused: %s', (refusal, deed) => {
   expect(seen(0, deed).texts('refusal')).toEqual([refusal]);
 });

@@ -1,4 +1,4 @@
-/** Links to a run: what is sent is what is seen, whatever it is; and what strangers send does no harm. */
+/** Lab links round-trip every scenario, and malformed links are rejected safely. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { linkOf, readLink } from '../../../src/sim/playback/link.js';
@@ -51,11 +51,11 @@ const plot: fc.Arbitrary<Plot> = fc.record({
     .map((steps) => steps.sort((a, b) => a.atMs - b.atMs)),
 });
 
-/** Letters that a shell, a fragment and a chat leave alone; the last one is never taken for punctuation. */
+/** Characters that need no escaping in a shell, a fragment or a chat. The last one is never punctuation. */
 const PLAIN = /^[\w%.:,/=+-]*\w$/;
 
-describe('link', () => {
-  test('any run comes back as it was', () => {
+describe('lab links', () => {
+  test('any scenario round-trips', () => {
     fc.assert(
       fc.property(plot, moment, (sent, atMs) => {
         const link = linkOf(sent, atMs);
@@ -67,7 +67,7 @@ describe('link', () => {
     );
   });
 
-  test('people can read it', () => {
+  test('a link has the documented readable format', () => {
     const steps: Plot['steps'] = [
       { atMs: 5000, deed: { kind: 'kill', node: '7001' } },
       { atMs: 9000, deed: { kind: 'cut', from: ['7002', '7005'], to: ['7003'] } },
@@ -79,7 +79,7 @@ describe('link', () => {
     );
   });
 
-  test('half a letter makes no exception', () => {
+  test('a lone surrogate is encoded as U+FFFD', () => {
     const steps: Plot['steps'] = [{ atMs: 0, deed: { kind: 'visit', node: '7001', line: 'GET \ud800' } }];
     expect(readLink(linkOf({ ...PLOT, steps }, 0))).toMatchObject({
       plot: { steps: [{ deed: { line: 'GET \ufffd' } }] },
@@ -88,17 +88,17 @@ describe('link', () => {
 
   // biome-ignore format: a table
   test.each([
-    // the link                                            what is said of it
+    // link                                                expected error
     ['',                                                   'it does not begin with v1/'],
     ['http://127.0.0.1:8000/',                             'it does not begin with v1/'],
-    ['v2/seed=1/primaries=3/atMs=0',                       'another version of sextet has made it'],
-    ['v1/primaries=3/atMs=0',                              'it does not say seed'],
-    ['v1/seed=1/primaries=3',                              'it does not say atMs'],
-    ['v1/seed=1/seed=1/primaries=3/atMs=0',                '"seed" is no part of a link, or stands there twice'],
-    ['v1/seed=1/constructor=3/atMs=0',                     '"constructor" is no part of a link, or stands there twice'],
-    ['v1/seed=4294967296/primaries=3/atMs=0',              'seed: "4294967296" is not a whole number from 0 to 4294967295'],
-    ['v1/seed=1=2/primaries=3/atMs=0',                     'seed: "1=2" is not a whole number from 0 to 4294967295'],
-    ['v1/seed=/primaries=3/atMs=0',                        'seed: "" is not a whole number from 0 to 4294967295'],
+    ['v2/seed=1/primaries=3/atMs=0',                       'it was created by another version of sextet'],
+    ['v1/primaries=3/atMs=0',                              'the field seed is missing'],
+    ['v1/seed=1/primaries=3',                              'the field atMs is missing'],
+    ['v1/seed=1/seed=1/primaries=3/atMs=0',                'the field "seed" is unknown or repeated'],
+    ['v1/seed=1/constructor=3/atMs=0',                     'the field "constructor" is unknown or repeated'],
+    ['v1/seed=4294967296/primaries=3/atMs=0',              'seed: "4294967296" is not an integer from 0 to 4294967295'],
+    ['v1/seed=1=2/primaries=3/atMs=0',                     'seed: "1=2" is not an integer from 0 to 4294967295'],
+    ['v1/seed=/primaries=3/atMs=0',                        'seed: "" is not an integer from 0 to 4294967295'],
     ['v1/seed=1/primaries=16/replicasEach=1/atMs=0',       'it has more than 30 nodes'],
     ['v1/seed=1/primaries=30/steps=0:add/atMs=0',          'it has more than 30 nodes'],
     ['v1/seed=1/primaries=3/atMs=86400001',                'atMs: "86400001" is not a number from 0 to 86400000'],
@@ -106,27 +106,27 @@ describe('link', () => {
     ['v1/seed=1/primaries=3/conf=%/atMs=0',                'conf: "%" is not a line of text'],
     ['v1/seed=1/primaries=3/conf=%FF/atMs=0',              'conf: "%FF" is not a line of text'],
     ['v1/seed=1/primaries=3/conf=%1B%5B2J/atMs=0',         'conf: "%1B%5B2J" is not a line of text'],
-    ['v1/seed=1/primaries=3/conf=<b>/atMs=0',              'it has letters that no link has'],
+    ['v1/seed=1/primaries=3/conf=<b>/atMs=0',              'it contains invalid characters'],
     ['v1/seed=1/primaries=3/lesson=/atMs=0',               'lesson: "" is not a name'],
-    ['v1/seed=1/primaries=3/steps=5:kill/atMs=0',          'steps: "5:kill" is not a step: kill takes 1 parts'],
+    ['v1/seed=1/primaries=3/steps=5:kill/atMs=0',          'steps: "5:kill" is not a valid step: kill takes 1 argument(s)'],
     ['v1/seed=1/primaries=3/steps=5:toString:7001/atMs=0', /^steps: "toString" is not one of kill, start, /],
     ['v1/seed=1/primaries=3/steps=x:kill:7001/atMs=0',     'steps: "x" is not a number from 0 to 86400000'],
     ['v1/seed=1/primaries=3/steps=5:disk:7001:1/atMs=0',   'steps: "1" is not yes or no'],
     ['v1/seed=1/primaries=3/steps=5:move:1:2:9-3/atMs=0',  'steps: "9-3" is not a range of slots'],
-    ['v1/seed=1/primaries=3/steps=5:add,4:add/atMs=0',     'its steps are not in order of time'],
-  ])('%s', (link, words) => {
+    ['v1/seed=1/primaries=3/steps=5:add,4:add/atMs=0',     'its steps are not in chronological order'],
+  ])('rejects "%s"', (link, words) => {
     const { wrong } = { wrong: '', ...readLink(link) };
-    const start = 'This link cannot be read: ';
+    const start = 'Invalid link: ';
     expect(wrong.slice(0, start.length)).toBe(start);
     expect(wrong.slice(start.length, -1)).toMatch(typeof words === 'string' ? exactly(words) : words);
   });
 
-  test('too long', () => {
-    const wrong = 'This link cannot be read: it has more than 60000 letters.';
+  test('rejects a link that is too long', () => {
+    const wrong = 'Invalid link: it is longer than 60000 characters.';
     expect(readLink(`v1/seed=1/conf=${'a'.repeat(60_000)}`)).toEqual({ wrong });
   });
 
-  test('whatever strangers write, there is an answer', () => {
+  test('arbitrary input either parses or gives a printable error', () => {
     const valid = fc.tuple(plot, moment).map(([one, atMs]) => linkOf(one, atMs));
     const spoilt = fc
       .tuple(valid, fc.nat(), fc.nat(5), fc.constantFrom('', '%', '=', '/', ',', ':', '-', '9', '\0'))
@@ -136,7 +136,7 @@ describe('link', () => {
     fc.assert(
       fc.property(fc.oneof(spoilt, fc.string(), fc.string({ unit: 'binary' })), (text) => {
         const read = readLink(text);
-        if ('wrong' in read) expect(read.wrong).toMatch(/^This link cannot be read: [^\p{Cc}]+\.$/u);
+        if ('wrong' in read) expect(read.wrong).toMatch(/^Invalid link: [^\p{Cc}]+\.$/u);
         else expect(readLink(linkOf(read.plot, read.atMs))).toEqual(read);
       }),
       { numRuns: tries(400) },

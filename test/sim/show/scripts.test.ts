@@ -1,10 +1,10 @@
-/** Scripts that are typed at a node of a show: time is virtual there, and passes all the same while Lua works. */
+/** Scripts in a playback. Virtual time advances while Lua runs. */
 import { expect, it } from 'vitest';
 import { compileLua } from '../../../src/server/lua-module.js';
 import { THREE } from '../../../src/sim/lessons/see.js';
 import { Show } from '../../../src/sim/playback/show.js';
 
-it('an endless script makes its node busy, and can be killed', () => {
+it('an endless script causes BUSY replies, and SCRIPT KILL stops it', () => {
   const show = new Show({ ...THREE, lesson: null, steps: [] }, { lessons: [], lua: compileLua() });
   for (const line of ['CONFIG SET busy-reply-threshold 100', 'EVAL "while true do end" 0'])
     show.act(0, { kind: 'type', node: '7001', line });

@@ -1,10 +1,10 @@
-/** What a node answers to "why", in a small world; and that asking leaves no trace in it. */
+/** Tests the CLUSTER EXPLAIN replies that the lab shows, and that requesting them has no side effects. */
 import { expect, test } from 'vitest';
 import { Stage } from '../../../src/sim/scenarios/stage.js';
 import type { Fact, Question } from '../../../src/sim/playback/terms.js';
 import { answerTo } from '../../../src/sim/playback/why.js';
 
-/** Six nodes; names are known even of the dead. */
+/** Creates six nodes. IDs are mapped to names up front, so stopped nodes can be named too. */
 function sixNodes(seed: number): { stage: Stage; ask: (question: Question) => unknown } {
   const stage = new Stage({ seed, primaries: 3, replicasEach: 1 });
   const names = new Map(stage.machines.map(({ name }) => [stage.id(name), name]));
@@ -17,7 +17,7 @@ function sixNodes(seed: number): { stage: Stage; ask: (question: Question) => un
   return { stage, ask };
 }
 
-/** Facts as an object: they are easier to compare. */
+/** Converts facts to an object for easier comparison. */
 function plain(facts: readonly Fact[]): unknown {
   const simple = (value: Fact['value']): unknown =>
     Array.isArray(value)
@@ -26,7 +26,7 @@ function plain(facts: readonly Fact[]): unknown {
   return Object.fromEntries(facts.map(({ name, value }) => [name, simple(value)]));
 }
 
-test('a cluster that is well, by its names', () => {
+test('a healthy cluster is explained with node names instead of IDs', () => {
   const { stage, ask } = sixNodes(1);
   expect(ask({ about: 'cluster', node: '7001' })).toMatchObject({
     node: '7001',
@@ -42,7 +42,7 @@ test('a cluster that is well, by its names', () => {
   });
 });
 
-test('the order of the facts is that of CLUSTER EXPLAIN', () => {
+test('facts are in the order of CLUSTER EXPLAIN', () => {
   const { stage } = sixNodes(1);
   const answer = answerTo(stage.sim.machine('7001'), { about: 'slot', node: '7001', slot: 0 }, (id) => id);
   expect(answer?.facts.map(({ name }) => name)).toEqual([
@@ -56,7 +56,7 @@ test('the order of the facts is that of CLUSTER EXPLAIN', () => {
   ]);
 });
 
-/** Kills 7001, and lets time pass until 7002 is sure of it. */
+/** Kills 7001 and waits until 7002 marks it FAIL. */
 function loseFirst(stage: Stage): void {
   const id = stage.id('7001');
   stage.kill('7001', 60_000);
@@ -64,7 +64,7 @@ function loseFirst(stage: Stage): void {
   expect(stage.sim.violation).toBeNull();
 }
 
-test('a dead primary: why it is thought dead, and names inside of sentences', () => {
+test('a failed primary is explained, with names inside sentences too', () => {
   const { stage, ask } = sixNodes(2);
   loseFirst(stage);
   expect(ask({ about: 'node', node: '7002', other: '7001' })).toMatchObject({
@@ -81,7 +81,7 @@ test('a dead primary: why it is thought dead, and names inside of sentences', ()
   expect(ask({ about: 'cluster', node: '7001' })).toBeNull();
 });
 
-test('votes, and the new owner of a slot', () => {
+test('after a failover, replies show the vote and the new slot owner', () => {
   const { stage, ask } = sixNodes(3);
   loseFirst(stage);
   stage.waitForPrimary('7004', 8000);
@@ -97,11 +97,11 @@ test('times are whole milliseconds', () => {
   expect(told.failover[0]['data-age-ms'] % 1).toBe(0);
 });
 
-test('a node nobody knows has no answer', () => {
+test('a question about an unknown node returns null', () => {
   expect(sixNodes(1).ask({ about: 'node', node: '7001', other: '7999' })).toBeNull();
 });
 
-test('whoever asks changes nothing', () => {
+test('asking questions does not change the run', () => {
   const play = (isCurious: boolean): readonly string[] => {
     const { stage, ask } = sixNodes(4);
     stage.kill('7001', 4000);

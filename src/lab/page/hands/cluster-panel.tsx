@@ -1,7 +1,4 @@
-/**
- * Hands on the cluster as a whole: a further node, clients that work, and a visitor who asks once. It stands where
- * nothing is selected.
- */
+/** Cluster-wide controls, shown while nothing is selected: add a node, set the number of clients, send a request. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Lab } from '../lab.js';
@@ -16,10 +13,10 @@ export function ClusterPanel({ lab }: { lab: Lab }): JSX.Element {
       <h2>Cluster</h2>
       <p class="muted">
         {lab.can('cut')
-          ? 'Select a node, a link or a packet. A stroke over the stage cuts the links that it crosses.'
-          : 'This cluster really runs. Select a node; nothing is done to it before you have agreed.'}
+          ? 'Select a node, a link or a packet. Drag a line across the diagram to cut the links that it crosses.'
+          : 'This is a live cluster. Select a node. Every action asks for confirmation first.'}
       </p>
-      <div class="hands">
+      <div class="controls">
         {lab.can('add') && (
           <button type="button" onClick={() => void lab.act({ kind: 'add' })}>
             Add a node
@@ -29,7 +26,7 @@ export function ClusterPanel({ lab }: { lab: Lab }): JSX.Element {
           <span class="count">
             <button
               type="button"
-              aria-label="One client less"
+              aria-label="Remove a client"
               disabled={count === 0}
               onClick={() => setClients(count - 1)}
             >
@@ -38,7 +35,7 @@ export function ClusterPanel({ lab }: { lab: Lab }): JSX.Element {
             {count} {count === 1 ? 'client' : 'clients'}
             <button
               type="button"
-              aria-label="One client more"
+              aria-label="Add a client"
               disabled={count >= MOST_CLIENTS}
               onClick={() => setClients(count + 1)}
             >
@@ -60,12 +57,12 @@ function VisitForm({ lab }: { lab: Lab }): JSX.Element {
     event.preventDefault();
     if (node === undefined || line.trim() === '') return;
     void lab.act({ kind: 'visit', node, line: line.trim() });
-    // A running cluster has no visitor on its stage: the answer comes in the console of the node.
+    // Live mode does not draw clients, so the reply appears in the node's console.
     if (!lab.can('clients')) lab.select({ kind: 'node', node });
   };
   return (
     <form onSubmit={submit}>
-      <button type="submit">Ask</button>
+      <button type="submit">Send to</button>
       <select aria-label="Node" value={node} onChange={(event) => setChosen(event.currentTarget.value)}>
         {lab.order.map((name) => (
           <option key={name}>{name}</option>

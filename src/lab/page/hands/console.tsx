@@ -1,7 +1,4 @@
-/**
- * A line to a node, as in redis-cli, and what was typed and answered there until now. Lines are part of the run:
- * whoever goes back in time sees them vanish.
- */
+/** A redis-cli console for a node. Its history is part of the run, so rewinding hides later commands. */
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Lab } from '../lab.js';

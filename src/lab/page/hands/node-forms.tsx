@@ -1,7 +1,4 @@
-/**
- * Deeds at a node that need a choice first: how a replica takes over, which slots go where, which link is meant. A
- * choice is kept as long as the node is selected.
- */
+/** Forms for the node actions that take parameters: failover, slot migration and link selection. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { NodePicture, SlotRange } from '../../../sim/playback/terms.js';
@@ -9,9 +6,9 @@ import type { Lab } from '../lab.js';
 
 // biome-ignore format: a table
 const WAYS = [
-  ['PLAIN',    'with its primary’s help'],
-  ['FORCE',    'by votes alone (FORCE)'],
-  ['TAKEOVER', 'unasked (TAKEOVER)'],
+  ['PLAIN',    'coordinated (default)'],
+  ['FORCE',    'votes only (FORCE)'],
+  ['TAKEOVER', 'no election (TAKEOVER)'],
 ] as const;
 
 type How = (typeof WAYS)[number][0];
@@ -24,8 +21,8 @@ export function FailoverForm({ lab, name }: { lab: Lab; name: string }): JSX.Ele
   };
   return (
     <form onSubmit={submit}>
-      <button type="submit">Take over</button>
-      <select aria-label="How" value={how} onChange={(event) => setHow(event.currentTarget.value as How)}>
+      <button type="submit">Fail over</button>
+      <select aria-label="Failover mode" value={how} onChange={(event) => setHow(event.currentTarget.value as How)}>
         {WAYS.map(([value, words]) => (
           <option key={value} value={value}>
             {words}
@@ -52,7 +49,7 @@ export function MoveForm({ lab, node }: { lab: Lab; node: NodePicture }): JSX.El
       <button type="submit">Move</button>
       <input
         type="number"
-        aria-label="How many slots"
+        aria-label="Number of slots"
         required
         min={1}
         max={16384}
@@ -69,7 +66,7 @@ export function MoveForm({ lab, node }: { lab: Lab; node: NodePicture }): JSX.El
   );
 }
 
-/** Selects a link for whoever has no pointer, or cannot hit a line with it. */
+/** Selects a link without a pointer. */
 export function LinkForm({
   lab,
   from,
@@ -88,9 +85,9 @@ export function LinkForm({
   };
   return (
     <form onSubmit={submit}>
-      <button type="submit">Disturb</button>
+      <button type="submit">Select</button>
       the link to
-      <select aria-label="Other end" value={to} onChange={(event) => setChosen(event.currentTarget.value)}>
+      <select aria-label="Peer" value={to} onChange={(event) => setChosen(event.currentTarget.value)}>
         {others.map((name) => (
           <option key={name}>{name}</option>
         ))}
@@ -99,7 +96,7 @@ export function LinkForm({
   );
 }
 
-/** The lowest ones that lie side by side, so many of them at most. */
+/** Returns up to `count` slots from the start of the node's first range. */
 function firstSlots({ slots }: NodePicture, count: number): SlotRange | null {
   const [range] = slots;
   return range && count >= 1 ? [range[0], Math.min(range[1], range[0] + Math.floor(count) - 1)] : null;

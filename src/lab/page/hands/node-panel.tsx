@@ -1,7 +1,4 @@
-/**
- * A node from near: what it says of itself, and what one can do to it. A hand that the spectacle does not have is not
- * shown.
- */
+/** The panel of the selected node: its state and its controls. Actions that the backend does not support are hidden. */
 import type { JSX } from 'preact';
 import type { Deed, NodePicture } from '../../../sim/playback/terms.js';
 import type { Lab } from '../lab.js';
@@ -37,11 +34,11 @@ function Hands({ lab, node }: { lab: Lab; node: NodePicture }): JSX.Element {
     ) : null;
   return (
     <>
-      <div class="hands">
+      <div class="controls">
         {isAlive ? hand('Kill', { kind: 'kill', node: name }) : hand('Start', { kind: 'start', node: name })}
         {life === 'runs' && hand('Pause', { kind: 'pause', node: name })}
         {life === 'paused' && hand('Resume', { kind: 'resume', node: name })}
-        {hand('Cut off', { kind: 'cut', from: [name], to: others }, { kind: 'cut', from: others, to: [name] })}
+        {hand('Isolate', { kind: 'cut', from: [name], to: others }, { kind: 'cut', from: others, to: [name] })}
         {isAlive && hand('Clock + 1 min', { kind: 'clock', node: name, byMs: 60_000 })}
         {isAlive && !node.diskIsFull && hand('Fill disk', { kind: 'disk', node: name, isFull: true })}
       </div>
@@ -56,12 +53,12 @@ function Facts({ node }: { node: NodePicture }): JSX.Element {
   const slots = node.slots.map(([first, last]) => (first === last ? first : `${first}–${last}`)).join(', ');
   const rows: readonly (readonly [string, string | number])[] = [
     ['Cluster', node.state === 'ok' ? 'ok' : `down: ${node.why ?? 'unknown'}`],
-    ['Epoch', `${node.configEpoch} of its own, ${node.currentEpoch} in the cluster`],
+    ['Epoch', `config ${node.configEpoch}, current ${node.currentEpoch}`],
     ['Slots', slots === '' ? 'none' : `${slots} (${slotCount(node)})`],
     ['Keys', node.keys],
-    ['Offset', `${node.offset} bytes of the stream`],
-    ['Suspects', node.suspects.join(', ') || 'nobody'],
-    ['Holds for failed', node.failed.join(', ') || 'nobody'],
+    ['Repl. offset', `${node.offset} bytes`],
+    ['Marked PFAIL', node.suspects.join(', ') || 'none'],
+    ['Marked FAIL', node.failed.join(', ') || 'none'],
   ];
   return (
     <dl>

@@ -1,6 +1,6 @@
 /**
- * Troubles of a picture, in words, and the deeds that end it. Ways that are cut are told as the groups of nodes that
- * cannot reach each other: a net split in two halves is one trouble, not eighteen.
+ * Lists the active faults in a snapshot, with the actions that clear them. Cut links are grouped, so a partition into
+ * two halves is one fault instead of eighteen.
  */
 import type { Deed, NodePicture, Picture, WayPicture } from '../../../sim/playback/terms.js';
 
@@ -10,7 +10,7 @@ export interface Trouble {
   readonly cureWords: string;
 }
 
-/** Clocks of sound machines differ by less. */
+/** A smaller error is normal clock skew. */
 const CLOCK_IS_WRONG_MS = 1000;
 
 export function troublesIn({ nodes, ways }: Picture): Trouble[] {
@@ -22,12 +22,12 @@ function ofNode({ name: node, life, diskIsFull, clockErrorMs }: NodePicture): Tr
   const add = (words: string, cureWords: string, cure: Deed): void => {
     found.push({ words: `${node} ${words}`, cureWords, cure: [cure] });
   };
-  if (life === 'dead') add('is dead', 'Start', { kind: 'start', node });
+  if (life === 'dead') add('is down', 'Start', { kind: 'start', node });
   if (life === 'paused') add('is paused', 'Resume', { kind: 'resume', node });
   if (diskIsFull) add('has a full disk', 'Free', { kind: 'disk', node, isFull: false });
   if (Math.abs(clockErrorMs) >= CLOCK_IS_WRONG_MS) {
     const words = `has a clock ${Math.round(Math.abs(clockErrorMs) / 1000)} s ${clockErrorMs > 0 ? 'ahead' : 'behind'}`;
-    add(words, 'Set right', { kind: 'clock', node, byMs: -clockErrorMs });
+    add(words, 'Reset', { kind: 'clock', node, byMs: -clockErrorMs });
   }
   return found;
 }
@@ -46,9 +46,9 @@ function ofCuts(ways: readonly WayPicture[]): Trouble[] {
     const [few, many] = from.length <= to.length ? [from, to] : [to, from];
     const words = `${listed(few)} ${few.length === 1 ? 'is' : 'are'} cut off from ${listed(many)}`;
     found.push({
-      words: back >= 0 ? words : `Nothing of ${listed(from)} reaches ${listed(to)}`,
+      words: back >= 0 ? words : `${listed(from)} cannot send to ${listed(to)}`,
       cure,
-      cureWords: 'Mend',
+      cureWords: 'Restore',
     });
   }
   return found;
@@ -59,7 +59,7 @@ interface Group {
   readonly to: readonly string[];
 }
 
-/** Nodes that fail to reach the same others are one group. */
+/** Groups the nodes that are cut off from the same set of nodes. */
 function groupsOf(ways: readonly WayPicture[]): Group[] {
   const groups = new Map<string, Group>();
   for (const from of [...new Set(ways.map((way) => way.from))].sort()) {
@@ -76,15 +76,15 @@ function ofWay({ from, to, delayMs, lossShare }: WayPicture): Trouble[] {
   const way = `From ${from} to ${to}`;
   if (delayMs > 0)
     found.push({
-      words: `${way}: up to ${delayMs} ms late`,
+      words: `${way}: delay of up to ${delayMs} ms`,
       cure: [{ kind: 'delay', from, to, ms: 0 }],
-      cureWords: 'Mend',
+      cureWords: 'Restore',
     });
   if (lossShare > 0)
     found.push({
-      words: `${way}: ${Math.round(lossShare * 100)} % lost`,
+      words: `${way}: ${Math.round(lossShare * 100)}% packet loss`,
       cure: [{ kind: 'lose', from, to, share: 0 }],
-      cureWords: 'Mend',
+      cureWords: 'Restore',
     });
   return found;
 }

@@ -1,7 +1,4 @@
-/**
- * Everything that is broken at this moment, each with the button that ends it. Nothing ends by itself, so this list is
- * how one finds back to a sound cluster.
- */
+/** The list of active faults, each with a button that clears it. Faults never clear by themselves. */
 import type { JSX } from 'preact';
 import type { Lab } from '../lab.js';
 import { type Trouble, troublesIn } from './trouble.js';
@@ -11,7 +8,7 @@ export function Troubles({ lab }: { lab: Lab }): JSX.Element | null {
   if (troubles.length === 0) return null;
   return (
     <section class="troubles">
-      <h2>Broken now</h2>
+      <h2>Active faults</h2>
       <ul>
         {troubles.map((trouble) => (
           <Row key={trouble.words} lab={lab} trouble={trouble} />
@@ -19,7 +16,7 @@ export function Troubles({ lab }: { lab: Lab }): JSX.Element | null {
       </ul>
       {troubles.length > 1 && lab.spectacle.abilities.time && (
         <button type="button" onClick={() => void lab.act(...troubles.flatMap(({ cure }) => cure))}>
-          Mend everything
+          Clear all faults
         </button>
       )}
     </section>

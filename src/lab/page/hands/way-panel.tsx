@@ -1,6 +1,5 @@
 /**
- * The way between two nodes: cut, slow or lossy, in one direction or in both. One direction alone is what makes nodes
- * disagree.
+ * The panel of the selected link: cuts it, delays it or makes it lossy. A one-way fault makes the nodes' views differ.
  */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
@@ -18,7 +17,7 @@ export function WayPanel({ lab, from, to }: { lab: Lab; from: string; to: string
   const choices: readonly (readonly [string, string, readonly Direction[]])[] = [
     [
       'both',
-      'both ways',
+      'both directions',
       [
         [from, to],
         [to, from],
@@ -45,15 +44,15 @@ export function WayPanel({ lab, from, to }: { lab: Lab; from: string; to: string
           </label>
         ))}
       </fieldset>
-      <div class="hands">
+      <div class="controls">
         {hand('Cut', ([a, b]) => ({ kind: 'cut', from: [a], to: [b] }))}
-        {hand('Mend', ([a, b]) => ({ kind: 'mend', from: [a], to: [b] }))}
+        {hand('Restore', ([a, b]) => ({ kind: 'mend', from: [a], to: [b] }))}
       </div>
-      <div class="hands">
-        {DELAYS_MS.map((ms) => hand(`Up to ${ms / 1000} s late`, ([a, b]) => ({ kind: 'delay', from: a, to: b, ms })))}
+      <div class="controls">
+        {DELAYS_MS.map((ms) => hand(`Delay up to ${ms / 1000} s`, ([a, b]) => ({ kind: 'delay', from: a, to: b, ms })))}
       </div>
-      <div class="hands">
-        {LOSSES.map((share) => hand(`Lose ${share * 100} %`, ([a, b]) => ({ kind: 'lose', from: a, to: b, share })))}
+      <div class="controls">
+        {LOSSES.map((share) => hand(`Lose ${share * 100}%`, ([a, b]) => ({ kind: 'lose', from: a, to: b, share })))}
       </div>
     </Panel>
   );

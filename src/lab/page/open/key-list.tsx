@@ -1,6 +1,6 @@
 /**
- * The keys of the page, as their table has them. Digits select the nodes in the order of their names, and stand here
- * alone.
+ * The dialog that lists the keyboard shortcuts. The digits, which select nodes in name order, are not in the table of
+ * shortcuts and are added here.
  */
 import type { JSX } from 'preact';
 import { Dialog } from '../dialog.js';
@@ -10,7 +10,7 @@ import type { Lab } from '../lab.js';
 export function KeyList({ lab, onClose }: { lab: Lab; onClose: () => void }): JSX.Element {
   const rows = [...keysOf(lab).map(([, name, does]) => [name, does] as const), ['1 … 9', 'select a node'] as const];
   return (
-    <Dialog title="Keys" onClose={onClose}>
+    <Dialog title="Keyboard shortcuts" onClose={onClose}>
       <dl class="keys">
         {rows.map(([name, does]) => (
           <div key={name}>

@@ -1,6 +1,5 @@
 /**
- * Lessons: the list to choose from, and the text that goes along with the one that runs. Time stands at each new scene
- * until the learner has read it.
+ * The list of lessons and the text of the current one. Playback pauses at each new scene until the student continues.
  */
 import type { JSX } from 'preact';
 import type { Lesson } from '../../../sim/lessons/lesson.js';
@@ -41,10 +40,10 @@ export function LessonText({ lab }: { lab: Lab }): JSX.Element | null {
   return (
     <section ref={box} class="lesson" aria-label={`Lesson: ${title}`}>
       <h2>
-        {title} <span class="muted">{isOver ? 'your turn' : `${at + 1} of ${scenes.length}`}</span>
+        {title} <span class="muted">{isOver ? 'exercise' : `${at + 1} of ${scenes.length}`}</span>
         {!isOver && (
           <button type="button" class={isPlaying ? '' : 'main'} onClick={() => lab.playOrPause()}>
-            {isPlaying ? 'Wait' : 'Go on'}
+            {isPlaying ? 'Pause' : 'Continue'}
           </button>
         )}
       </h2>

@@ -1,7 +1,4 @@
-/**
- * A run of one's own: how many nodes, clients, which dice, and lines of redis.conf. The same answers give the same run,
- * today and elsewhere.
- */
+/** The dialog that configures a new run: nodes, clients, seed and redis.conf lines. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Plot } from '../../../sim/playback/terms.js';
@@ -12,11 +9,11 @@ type Count = 'primaries' | 'replicasEach' | 'loners' | 'clients' | 'seed';
 
 // biome-ignore format: a table
 const COUNTS: readonly (readonly [Count, string, number, string])[] = [
-  ['primaries',    'Primaries',         9,      'a cluster needs three'],
-  ['replicasEach', 'Replicas of each',  3,      ''],
-  ['loners',       'Lone nodes',        6,      'to let them meet by hand'],
-  ['clients',      'Clients',           6,      'they read and write all the time'],
-  ['seed',         'Seed',              99_999, 'the same seed, the same chance'],
+  ['primaries',    'Primaries',            9,      'failover needs at least three'],
+  ['replicasEach', 'Replicas per primary', 3,      ''],
+  ['loners',       'Unjoined nodes',       6,      'add them with CLUSTER MEET'],
+  ['clients',      'Clients',              6,      'they read and write continuously'],
+  ['seed',         'Seed',                 99_999, 'the same seed gives the same run'],
 ];
 
 export function NewRun({ lab, onClose }: { lab: Lab; onClose: () => void }): JSX.Element {
@@ -44,7 +41,7 @@ export function NewRun({ lab, onClose }: { lab: Lab; onClose: () => void }): JSX
           </label>
         ))}
         <label class="conf">
-          <span>Lines of redis.conf for all nodes</span>
+          <span>Additional redis.conf lines for all nodes</span>
           <textarea
             rows={3}
             spellcheck={false}
@@ -54,7 +51,7 @@ export function NewRun({ lab, onClose }: { lab: Lab; onClose: () => void }): JSX
           />
         </label>
         <button type="submit" class="main">
-          Begin
+          Start
         </button>
       </form>
     </Dialog>

@@ -1,6 +1,6 @@
 /**
- * The address of this moment, to be given away. The checksum is that of all bytes that were sent until here: two people
- * who compare it know that they see the same.
+ * The dialog that shows a shareable link. The checksum covers all network traffic so far, so two people can compare it
+ * to confirm that they see the same run.
  */
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
@@ -23,8 +23,8 @@ export function Share({ lab, onClose }: { lab: Lab; onClose: () => void }): JSX.
     );
   };
   return (
-    <Dialog title="Link to this moment" onClose={onClose}>
-      <p>Whoever opens it sees this run, at this moment, and can go on from here.</p>
+    <Dialog title="Share this run" onClose={onClose}>
+      <p>This link opens the same run at the same time, and the run can be continued from there.</p>
       <form class="share" onSubmit={(event) => event.preventDefault()}>
         <input
           type="text"
@@ -40,7 +40,7 @@ export function Share({ lab, onClose }: { lab: Lab; onClose: () => void }): JSX.
         )}
       </form>
       <p class="muted">
-        Checksum until here: <output aria-label="Checksum">{checksum}</output>
+        Checksum so far: <output aria-label="Checksum">{checksum}</output>
       </p>
     </Dialog>
   );

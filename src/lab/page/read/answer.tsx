@@ -1,6 +1,6 @@
 /**
- * An answer of a node, for people: the sentence first, then its rule, the facts, and who else has to do with it. Facts
- * that do not apply are left out. docs/EXPLAIN.md says what each of them means.
+ * Renders a CLUSTER EXPLAIN reply: the summary, its rule, the other fields and the related nodes. Empty fields are
+ * omitted. docs/EXPLAIN.md documents the fields.
  */
 import type { JSX } from 'preact';
 import type { Answer, Fact, Question } from '../../../sim/playback/terms.js';
@@ -11,25 +11,25 @@ type Facts = readonly Fact[];
 
 const SUBJECTS: Readonly<Record<Question['about'], Subject>> = { cluster: 'service', node: 'health', slot: 'slot' };
 
-/** Facts that are parts with facts of their own: the subject of their reasons, and a heading. */
+/** Fields that contain nested records, with the subject of their reason codes and a heading. */
 // biome-ignore format: a table
 const PARTS: ReadonlyMap<string, readonly [subject: Subject, title: string]> = new Map([
-  ['ailing',    ['health',    'Nodes that ail']],
-  ['failover',  ['candidacy', 'May it be promoted?']],
-  ['silent',    ['silence',   'Voters without an answer']],
-  ['migration', ['migration', 'May it move to another primary?']],
-  ['votes',     ['vote',      'Its last votes']],
-  ['vote',      ['vote',      'Its last vote about that node']],
-  ['reports',   ['health',    'Primaries that report it']],
-  ['replicas',  ['replica',   'Replicas that could replace it']],
+  ['ailing',    ['health',    'Unhealthy nodes']],
+  ['failover',  ['candidacy', 'Failover']],
+  ['silent',    ['silence',   'Missing votes']],
+  ['migration', ['migration', 'Replica migration']],
+  ['votes',     ['vote',      'Recent votes']],
+  ['vote',      ['vote',      'Last vote about this node']],
+  ['reports',   ['health',    'Failure reports']],
+  ['replicas',  ['replica',   'Replicas that could take over']],
 ]);
 
-/** Parts that are about one thing, and no list. */
+/** Sections that hold one record instead of a list. */
 const SINGLE = ['failover', 'migration'];
 
-/** Verdicts in a word; they stand before the sentence. */
+/** One-word verdicts, shown before the summary. */
 const VERDICTS = ['state', 'health', 'verdict'];
-/** Facts that the sentence or the question has already. */
+/** Fields that are left out of the list because the summary or the question covers them. */
 const SAID = [...VERDICTS, 'reason', 'words', 'next', 'node', 'slot'];
 
 export function AnswerText({ answer }: { answer: Answer }): JSX.Element {
@@ -93,7 +93,7 @@ function Part({ name, rows }: { name: string; rows: readonly Facts[] }): JSX.Ele
   );
 }
 
-/** Each row has a node in front; what is known of it stands beside, the sentence first. */
+/** One row per node: its name, then its summary and details. */
 function Table({ rows, subject }: { rows: readonly Facts[]; subject: Subject }): JSX.Element {
   return (
     <table>
@@ -128,7 +128,7 @@ function isTable(value: Fact['value']): value is readonly Facts[] {
   return Array.isArray(value) && typeof value[0] !== 'string';
 }
 
-/** '' where there is nothing to say. */
+/** Returns '' for an empty value. */
 function textOf(value: Fact['value']): string {
   return value === null ? '' : Array.isArray(value) ? value.join(', ') : String(value);
 }

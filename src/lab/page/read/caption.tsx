@@ -1,12 +1,12 @@
 /**
- * The last thing that mattered, in large letters above the stage: a class reads it from the last row, and a screen
- * reader speaks it.
+ * Shows the latest notable event above the diagram, in large type for projectors and as a live region for screen
+ * readers.
  */
 import type { JSX } from 'preact';
 import type { Lab } from '../lab.js';
 import { sentenceOf, TOLD } from './sentence.js';
 
-/** Older things are no news. */
+/** How long an event stays in the caption. */
 const FRESH_MS = 4000;
 
 export function Caption({ lab }: { lab: Lab }): JSX.Element {
@@ -22,6 +22,6 @@ export function Caption({ lab }: { lab: Lab }): JSX.Element {
 
 function hintOf({ picture, player, plot, spectacle }: Lab): string {
   if (!spectacle.abilities.time) return '';
-  if (picture === null) return 'The nodes start…';
-  return player.atMs === 0 && plot.lesson === null ? 'Press Play, or begin with Lessons' : '';
+  if (picture === null) return 'Starting the nodes…';
+  return player.atMs === 0 && plot.lesson === null ? 'Press Play, or open Lessons' : '';
 }

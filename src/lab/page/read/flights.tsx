@@ -1,6 +1,6 @@
 /**
- * Packets on their way as a list: for who cannot see the stage, or cannot hit what moves on it. It is made only while
- * it is open.
+ * Lists the packets in flight, as an accessible alternative to clicking them on the canvas. The list is only rendered
+ * while it is expanded.
  */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
@@ -15,7 +15,7 @@ export function Flights({ lab }: { lab: Lab }): JSX.Element | null {
   return (
     <section class="flights">
       <details onToggle={(event) => setIsOpen(event.currentTarget.open)}>
-        <summary>Packets on their way</summary>
+        <summary>Packets in flight</summary>
         <ul>
           {flights.map(({ id, look, from, to }) => (
             <li key={id}>
@@ -25,7 +25,7 @@ export function Flights({ lab }: { lab: Lab }): JSX.Element | null {
             </li>
           ))}
         </ul>
-        {flights.length === 0 && <p class="muted">None just now.</p>}
+        {flights.length === 0 && <p class="muted">No packets in flight.</p>}
       </details>
     </section>
   );

@@ -1,6 +1,6 @@
 /**
- * Bytes in rows of eight, with one part marked. Rows that repeat the one before are left out, as `hexdump` does it: the
- * slots of a heartbeat are two thousand bytes, and mostly 00 or ff.
+ * A hex dump with one range highlighted. Repeated rows are collapsed, as in `hexdump`, because the slot bitmap of a
+ * heartbeat is 2048 bytes of mostly 00 or ff.
  */
 import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';

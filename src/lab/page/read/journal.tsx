@@ -1,7 +1,4 @@
-/**
- * The journal: all that mattered until now, the newest first. A click on an entry goes to its moment, so
- * one sees what led to it.
- */
+/** The event log, newest first. Clicking an entry seeks to its time. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Mark } from '../../../sim/playback/terms.js';
@@ -9,13 +6,13 @@ import type { Lab } from '../lab.js';
 import { momentText } from '../time/moment.js';
 import { sentenceOf, TOLD } from './sentence.js';
 
-/** Enough for any class; the rest is reached by going back in time. */
+/** Older entries are reached by rewinding. */
 const SHOWN = 100;
 
 export function Journal({ lab }: { lab: Lab }): JSX.Element {
   const [hasLog, setHasLog] = useState(false);
   const kinds = hasLog ? [...TOLD, 'log' as const] : TOLD;
-  // That somebody types goes without saying where the line follows.
+  // Hide "a command is entered" when the command itself is the next entry.
   const isPreface = (at: number): boolean =>
     lab.spectacle.abilities.time && lab.marks[at]?.kind === 'deed' && lab.marks[at + 1]?.kind === 'typed';
   const past = lab.marks.filter(
@@ -23,12 +20,12 @@ export function Journal({ lab }: { lab: Lab }): JSX.Element {
   );
   return (
     <section class="journal">
-      <h2>What happened</h2>
+      <h2>Event log</h2>
       <label>
         <input type="checkbox" checked={hasLog} onChange={() => setHasLog(!hasLog)} />{' '}
-        {lab.spectacle.abilities.time ? 'with the logs of the nodes' : 'with keyspace events, if they are on'}
+        {lab.spectacle.abilities.time ? 'include node logs' : 'include keyspace events, if enabled'}
       </label>
-      {past.length === 0 && <p class="muted">Nothing yet.</p>}
+      {past.length === 0 && <p class="muted">No events yet.</p>}
       <ol>
         {past
           .slice(-SHOWN)

@@ -1,6 +1,6 @@
 /**
- * A packet from near: in a sentence, field by field, and as the bytes that went over the wire. The field under the
- * pointer, or with the focus, is marked in the bytes.
+ * The panel of the selected packet: a summary, its fields and a hex dump. The hovered or focused field is highlighted
+ * in the dump.
  */
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
@@ -26,7 +26,7 @@ export function PacketPanel({ lab, id }: { lab: Lab; id: number }): JSX.Element 
         <Shape row={look} /> {packet.words}
       </p>
       <p class="muted">
-        Left at {momentText(packet.leftAtMs)}, {arrival(packet)}. {packet.bytes.length} bytes.
+        Sent at {momentText(packet.leftAtMs)}, {arrival(packet)}. {packet.bytes.length} bytes.
       </p>
       <ul class="fields">
         {packet.fields.map((one) => (
@@ -51,5 +51,5 @@ export function PacketPanel({ lab, id }: { lab: Lab; id: number }): JSX.Element 
 }
 
 function arrival({ dueAtMs }: PacketPicture): string {
-  return Number.isFinite(dueAtMs) ? `arrives at ${momentText(dueAtMs)}` : 'waits until the way is free';
+  return Number.isFinite(dueAtMs) ? `arrives at ${momentText(dueAtMs)}` : 'held until the link is restored';
 }

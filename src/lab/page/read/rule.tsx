@@ -1,14 +1,13 @@
 /**
- * The rule behind a reason, in a window of its own: what the specification says, with a link to the passage, and the
- * function of ours that decides it. The line that gives this reason is marked. The text of the functions comes with the
- * page.
+ * The dialog that explains a reason code: a summary of the rule, a link to the Redis Cluster specification, and the
+ * source of the function that decides, with the relevant line highlighted.
  */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { type Decider, type Rule, RULES, SPECIFICATION, type Subject } from '../../rules/reasons.js';
 import { Dialog } from '../dialog.js';
 
-/** Put in by the build, see scripts/rule-code.mjs. */
+/** Injected at build time by scripts/rule-code.mjs. */
 declare const RULE_CODE: Readonly<Record<Decider, { file: string; line: number; text: string }>>;
 
 export function RuleOf({ subject, reason }: { subject: Subject; reason: string }): JSX.Element | null {
@@ -40,9 +39,9 @@ function RuleText({ rule: [decider, passage, says], reason }: { rule: Rule; reas
         </a>
       </p>
       <h3>
-        The code that decides <span class="muted">{`${file}:${line}`}</span>
+        Source code <span class="muted">{`${file}:${line}`}</span>
       </h3>
-      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: long lines are scrolled by the keyboard, too */}
+      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: long lines must be scrollable with the keyboard */}
       <pre tabIndex={0}>
         {text.split('\n').map((one, at) => (
           <div key={`${at}`}>{gives(one, reason) ? <mark>{one}</mark> : one || ' '}</div>
@@ -52,12 +51,12 @@ function RuleText({ rule: [decider, passage, says], reason }: { rule: Rule; reas
   );
 }
 
-/** Whether a line of code gives this reason: `why: 'already-voted'`, or `granted: true`. */
+/** Whether a source line returns this reason, as in `why: 'already-voted'` or `granted: true`. */
 function gives(line: string, reason: string): boolean {
   return line.includes(`'${reason}'`) || line.includes(`${reason}: true`);
 }
 
-/** Reasons and headings of the specification are words with hyphens between them. */
+/** Turns a hyphenated reason code or anchor into a label. */
 function wordsOf(name: string): string {
   return name.replaceAll('-', ' ');
 }

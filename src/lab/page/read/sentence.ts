@@ -1,13 +1,13 @@
 /**
- * Marks as sentences. A turn or a line of a log begins with the node that it is of; a deed says by itself whom it
- * concerns.
+ * Formats marks as sentences. Transitions and log lines are prefixed with the node's name; the text of an action
+ * already contains it.
  */
 import type { Mark, MarkKind } from '../../../sim/playback/terms.js';
 
-/** Kinds that are told to everybody; lines of logs only to who wants them. */
+/** The kinds of marks that are always shown. Log lines are optional. */
 export const TOLD: readonly MarkKind[] = ['deed', 'refusal', 'turn', 'loss', 'typed', 'answer'];
 
-/** Letters of an answer that are told; the console of the node has all of it. */
+/** Longer replies are truncated. The node's console shows them in full. */
 const LONGEST_ANSWER = 80;
 
 export function sentenceOf({ kind, who, text }: Mark): string {

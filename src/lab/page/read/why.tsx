@@ -1,6 +1,6 @@
 /**
- * Asks a node why: about the cluster and itself, about another node, or about a slot. While time stands, the answer is
- * that of the moment; while it runs, the last answer stays, so that one can read it.
+ * The "Why?" form, which runs CLUSTER EXPLAIN on a node. The reply follows the playback time while paused, and stays
+ * fixed during playback so that it can be read.
  */
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
@@ -24,7 +24,7 @@ export function Why({ lab, node }: { lab: Lab; node: string }): JSX.Element {
           <b>Why?</b>
           <select value={about} onChange={(event) => setAbout(event.currentTarget.value)}>
             <option value="">Ask about…</option>
-            <option value="cluster">The cluster, and itself</option>
+            <option value="cluster">The cluster state</option>
             <option value="slot">A slot</option>
             {lab.order
               .filter((other) => other !== node)
@@ -39,7 +39,7 @@ export function Why({ lab, node }: { lab: Lab; node: string }): JSX.Element {
       </form>
       <div aria-live="polite">
         {asked !== null && <p class="muted">{`${node} at ${momentText(asked.atMs)}:`}</p>}
-        {asked?.answer === null && <p>No answer. It does not run, or does not know whom you mean.</p>}
+        {asked?.answer === null && <p>No reply. The node is down, or it does not know the selected node.</p>}
       </div>
       {asked?.answer && <AnswerText answer={asked.answer} />}
     </section>
@@ -73,7 +73,7 @@ interface Asked {
   readonly answer: Answer | null;
 }
 
-/** The answer to a question, asked anew at each moment at which time stands, and after each deed. */
+/** Fetches the reply again whenever the paused time or the scenario changes. */
 function useAnswer(lab: Lab, question: Question | null): Asked | null {
   const [asked, setAsked] = useState<Asked | null>(null);
   const key = JSON.stringify(question);

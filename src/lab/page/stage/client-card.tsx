@@ -1,7 +1,4 @@
-/**
- * A client beside the ring: its last request, what it was told, and the books of its writes. A write that was
- * acknowledged and is gone is what a cluster must answer for, so it stands out.
- */
+/** A client next to the ring: its last request and reply, and its counters. Lost writes are highlighted. */
 import type { JSX } from 'preact';
 import type { ClientPicture } from '../../../sim/playback/terms.js';
 import type { Point } from './places.js';

@@ -1,6 +1,6 @@
 /**
- * Draws what moves: the ring of slots, the net, what nodes think of each other, and everything that flies. Nothing here
- * decides; a frame takes about a millisecond, so that a small machine keeps up with its screen.
+ * Draws the canvas: the slot ring, the links, the PFAIL and FAIL lines and the packets in flight. A frame takes about a
+ * millisecond, so slow machines keep their frame rate.
  */
 import type { Flight, Look, NodePicture, Picture, WayPicture } from '../../../sim/playback/terms.js';
 import { LOOK_OF, LOOKS } from './looks.js';
@@ -13,11 +13,11 @@ export interface Frame {
   readonly flights: readonly Flight[];
   readonly atMs: number;
   readonly hidden: ReadonlySet<Look>;
-  /** Nodes, and the flight, that are selected. */
+  /** The selected nodes and flight. */
   readonly chosen: readonly string[];
   readonly chosenFlight: number | null;
   readonly stroke: readonly Point[];
-  /** Flights stand in the middle of their way. */
+  /** For reduced motion: flights are drawn at the midpoint of their link. */
   readonly isStill: boolean;
 }
 
@@ -26,7 +26,7 @@ export type Colours = ReadonlyMap<string, string>;
 const NAMES = ['--line', '--muted', '--ink', '--band', '--accent', '--bad', '--warn', '--ground'];
 const PATHS = new Map(LOOKS.map(({ look, path }) => [look, new Path2D(path)]));
 
-/** Reads the colours of the theme that holds now. */
+/** Reads the colours of the current theme. */
 export function coloursOf(element: Element): Colours {
   const style = getComputedStyle(element);
   const names = new Set([...NAMES, ...LOOKS.map(({ colour }) => colour)]);
@@ -114,15 +114,15 @@ export class Painter {
     pen.textAlign = 'center';
     pen.textBaseline = 'middle';
     pen.fillStyle = this.ink(owners.length === 1 ? '--muted' : owners.length === 0 ? '--bad' : '--warn');
-    const words = range + (owners.join(' and ') || 'nobody');
-    // Words that would reach over an edge of the stage slide back along their line.
+    const words = range + (owners.join(' and ') || 'unassigned');
+    // Shift a label along its baseline if it would overflow the canvas.
     const half = pen.measureText(words).width / 2;
     const excess = (room: number): number => Math.max(0, half - (room - places.unit / 2) / Math.abs(Math.cos(tilt)));
     pen.fillText(words, excess(x) - excess(places.width - x), 0);
     pen.restore();
   }
 
-  // ── the net, and what goes over it ────────────────────────────────────────
+  // ── links and flights ─────────────────────────────────────────────────────
 
   private drawNet({ places, picture, chosen }: Frame): void {
     const names = [...places.nodes.keys()];
@@ -156,7 +156,7 @@ export class Painter {
     pen.setLineDash([]);
   }
 
-  /** A line from who suspects to whom: broken for a suspicion, whole for a node that counts as failed. */
+  /** Draws a line from each node to the nodes that it has flagged: dashed for PFAIL, solid for FAIL. */
   private drawThoughts({ places, picture }: Frame): void {
     const draw = (node: NodePicture, other: string, line: Line): void => {
       const [from, to] = [places.nodes.get(node.name), places.nodes.get(other)];
@@ -209,7 +209,7 @@ interface Band {
 const isBetween = (way: WayPicture, a: string, b: string): boolean =>
   (way.from === a && way.to === b) || (way.from === b && way.to === a);
 
-/** Place of a flight now; before a cut, what flies is held up. Null: one end is not on the stage. */
+/** Returns a flight's current position, or null if an endpoint is not displayed. On a cut link it stops partway. */
 export function placeOf(flight: Flight, { places, picture, atMs, isStill }: Frame): Point | null {
   const placeOfEnd = (name: string): Point | undefined => places.nodes.get(name) ?? places.clients.get(name);
   const [from, to] = [placeOfEnd(flight.from), placeOfEnd(flight.to)];

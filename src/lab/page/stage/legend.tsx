@@ -1,7 +1,4 @@
-/**
- * The legend: kinds of packets with their shapes. A click takes a kind off the stage, or puts it back; what is hidden
- * still flies.
- */
+/** The legend of packet kinds. Clicking a kind hides or shows it, without affecting the simulation. */
 import type { JSX } from 'preact';
 import type { Lab } from '../lab.js';
 import { LOOKS, type LookRow } from './looks.js';

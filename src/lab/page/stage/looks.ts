@@ -1,6 +1,6 @@
 /**
- * How each kind of packet is drawn: a shape of its own, and the colour of its family. The same path serves the canvas
- * and the legend; its middle is 0,0 and it is some twelve pixels wide.
+ * The shape and colour of each kind of packet. The canvas and the legend share the SVG paths, which are centred on 0,0
+ * and about 12 pixels wide.
  */
 import type { Look } from '../../../sim/playback/terms.js';
 
@@ -8,7 +8,7 @@ export interface LookRow {
   readonly look: Look;
   readonly path: string;
   readonly isFilled: boolean;
-  /** Custom property of the style sheet. */
+  /** A CSS custom property. */
   readonly colour: string;
   readonly name: string;
   readonly means: string;
@@ -30,18 +30,18 @@ const STAR = 'M0-7L2-2H7L3 2L4.5 7L0 4L-4.5 7L-3 2L-7-2H-2Z';
 
 // biome-ignore format: a table
 export const LOOKS: readonly LookRow[] = [
-  row('ping',           DISC,                     'full', 'heartbeat', 'ping', 'a heartbeat, and news of others'),
-  row('pong',           SMALL_DISC,               'line', 'heartbeat', 'pong', 'answers a ping, or tells news'),
-  row('meet',           PLUS,                     'full', 'heartbeat', 'meet', 'asks a stranger to join'),
-  row('fail',           CROSS,                    'line', 'failure',   'fail', 'a majority calls a node failed'),
-  row('vote-request',   UP,                       'line', 'election',  'vote?', 'a replica asks for a vote'),
-  row('vote',           UP,                       'full', 'election',  'vote', 'a primary gives its vote'),
-  row('failover-start', STAR,                     'full', 'election',  'handover', 'asks to take over in peace'),
-  row('update',         SQUARE,                   'full', 'news',      'update', 'these slots have a new owner'),
-  row('publish',        SQUARE,                   'line', 'news',      'publish', 'a message to subscribers'),
-  row('stream',         'M-6-3H6M-6 3H6',         'line', 'clients',   'stream', 'writes, on their way to a replica'),
-  row('request',        DIAMOND,                  'line', 'clients',   'request', 'a client asks'),
-  row('reply',          DIAMOND,                  'full', 'clients',   'reply', 'a node answers a client'),
+  row('ping',           DISC,             'full', 'heartbeat', 'ping',    'a heartbeat with gossip'),
+  row('pong',           SMALL_DISC,       'line', 'heartbeat', 'pong',    'a reply to a ping, or an announcement'),
+  row('meet',           PLUS,             'full', 'heartbeat', 'meet',    'adds a node to the cluster'),
+  row('fail',           CROSS,            'line', 'failure',   'fail',    'a quorum marked a node FAIL'),
+  row('vote-request',   UP,               'line', 'election',  'vote?',   'a replica requests a vote'),
+  row('vote',           UP,               'full', 'election',  'vote',    'a primary grants its vote'),
+  row('failover-start', STAR,             'full', 'election',  'mfstart', 'starts a manual failover'),
+  row('update',         SQUARE,           'full', 'news',      'update',  'these slots have a new owner'),
+  row('publish',        SQUARE,           'line', 'news',      'publish', 'a Pub/Sub message'),
+  row('stream',         'M-6-3H6M-6 3H6', 'line', 'clients',   'stream',  'the replication stream'),
+  row('request',        DIAMOND,          'line', 'clients',   'request', 'a client request'),
+  row('reply',          DIAMOND,          'full', 'clients',   'reply',   'a reply to a client'),
 ];
 
 export const LOOK_OF: ReadonlyMap<Look, LookRow> = new Map(LOOKS.map((one) => [one.look, one]));

@@ -1,6 +1,6 @@
 /**
- * A node as a button: a primary is full, a replica an outline, and what is wrong stands in words. Whoever cannot see it
- * hears the same.
+ * A node, rendered as a button: filled for a primary, outlined for a replica. Its accessible name has the same
+ * information.
  */
 import type { JSX } from 'preact';
 import type { NodePicture } from '../../../sim/playback/terms.js';
@@ -37,7 +37,7 @@ export function NodeButton({ lab, node, place, isSmall }: NodeButtonProps): JSX.
 }
 
 export function roleOf({ life, role, primary }: NodePicture): string {
-  if (life === 'dead') return 'dead';
+  if (life === 'dead') return 'down';
   if (life === 'paused') return 'paused';
   return role === 'replica' ? `replica of ${primary ?? '?'}` : 'primary';
 }
@@ -48,14 +48,18 @@ function factsOf(node: NodePicture): string[] {
   return [`epoch ${node.currentEpoch}, ${keys}`, `offset ${node.offset}`];
 }
 
-/** The one thing that matters most now. */
+function nodeCount(count: number): string {
+  return `${count} ${count === 1 ? 'node' : 'nodes'}`;
+}
+
+/** Returns the most important status of the node. */
 function troubleOf(node: NodePicture, nodes: readonly NodePicture[]): { text: string; isBad: boolean } {
   const { election, name } = node;
   if (election) return { text: `${election.votes} of ${election.needed} votes`, isBad: false };
   const failing = nodes.filter(({ failed }) => failed.includes(name)).length;
-  if (failing > 0) return { text: `${failing} say failed`, isBad: true };
+  if (failing > 0) return { text: `FAIL (${nodeCount(failing)})`, isBad: true };
   const suspecting = nodes.filter(({ suspects }) => suspects.includes(name)).length;
-  if (suspecting > 0) return { text: `${suspecting} ${suspecting === 1 ? 'suspects' : 'suspect'} it`, isBad: false };
+  if (suspecting > 0) return { text: `PFAIL (${nodeCount(suspecting)})`, isBad: false };
   if (node.life === 'runs' && node.state === 'fail') return { text: 'cluster down', isBad: true };
   return { text: '', isBad: false };
 }

@@ -1,6 +1,5 @@
 /**
- * Owners of the slots, by the nodes' own word: the ring as arcs, each with no, one or several of them. Two nodes that
- * do not know of each other may both hold the same slots for theirs; then the arc has both.
+ * Divides the slot ring into arcs by the nodes' own claims. An arc can have no owner or, during a split brain, several.
  */
 import type { NodePicture } from '../../../sim/playback/terms.js';
 import { SLOTS } from './places.js';

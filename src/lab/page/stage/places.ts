@@ -1,9 +1,10 @@
 /**
- * Where everything stands on the stage: the ring of slots, the nodes within, clients beside it or below.
+ * Computes the layout of the diagram: the slot ring, the nodes inside it, and the clients beside or below it.
+ *
  *
  *      ╭── slot 0
- *    ╭─┴──────╮        Nodes of a shard stand together before the arc of slots with which they began. The same nodes
- *   │ ▢      ▢ │ ▭     have the same places as long as the run lasts, whatever becomes of them.
+ *    ╭─┴──────╮        The nodes of a shard are placed together, near their initial slots.
+ *   │ ▢      ▢ │ ▭     A failover does not move them.
  *   │    ▢     │ ▭
  *    ╰────────╯  clients
  */
@@ -16,29 +17,29 @@ export interface Point {
 export interface Places {
   readonly width: number;
   readonly height: number;
-  /** Size of the letters of the page: nodes and packets grow with it. */
+  /** The root font size in pixels. Nodes and packets scale with it. */
   readonly unit: number;
   readonly centre: Point;
-  /** Half the width and height of the band of slots: an oval, because screens and nodes are wider than high. */
+  /** The radii of the slot ring. It is an ellipse, because screens and nodes are wider than they are tall. */
   readonly ring: Point;
   /** Half the width and height of a node. */
   readonly card: Point;
-  /** There is no room for more than names and roles. */
+  /** Whether nodes show only their name and role, for lack of space. */
   readonly isSmall: boolean;
   readonly nodes: ReadonlyMap<string, Point>;
   readonly clients: ReadonlyMap<string, Point>;
 }
 
 export const SLOTS = 16384;
-/** Room beside the ring for clients, and below it where the stage is narrow; in units, as all that follows. */
+/** The space for clients: beside the ring, or below it on a narrow screen. All sizes below are multiples of `unit`. */
 const SIDE = 11;
 const CLIENT_ROW = 3.6;
 const CLIENTS_IN_ROW = 3;
 const NARROW_BELOW = 38;
-/** Width over height, or height over width, of the flattest ring. */
+/** The maximum aspect ratio of the ring. */
 const FLATTEST = 1.9;
 
-/** Half a node as stage.css has it, the room between it and the ring, and that around the ring for its words. */
+/** Half the size of a node in stage.css, its gap to the ring, and the margin for the ring's labels. */
 const LARGE = { x: 4.1, y: 2.5, inside: 1.7, outside: 1.9 };
 const SMALL = { x: 2.1, y: 1.3, inside: 1, outside: 1.4 };
 
@@ -89,7 +90,7 @@ function laidOut(room: Room, nodes: readonly string[], clients: readonly string[
   }
 }
 
-/** `turn` is a share of the way round, from the top, clockwise. */
+/** `turn` is a fraction of a full turn, clockwise from the top. */
 export function onOval(centre: Point, radii: Point, turn: number): Point {
   const angle = angleOf(turn);
   return { x: centre.x + radii.x * Math.cos(angle), y: centre.y + radii.y * Math.sin(angle) };
@@ -99,7 +100,7 @@ export function grown(radii: Point, by: number): Point {
   return { x: Math.max(0, radii.x + by), y: Math.max(0, radii.y + by) };
 }
 
-/** Point at which the way from the middle of a node to another place comes out from under it. */
+/** Returns the point where the line from a node's centre to `to` leaves the node's box. */
 export function edgeOf({ card, unit }: Places, from: Point, to: Point): Point {
   const { x, y } = grown(card, unit / 2);
   return between(from, to, Math.min(0.5, x / Math.abs(to.x - from.x), y / Math.abs(to.y - from.y)));

@@ -1,6 +1,6 @@
 /**
- * The stage: a canvas for what moves, and buttons upon it for the nodes. A click on the canvas takes the packet or the
- * link that is nearest; a stroke drawn over it cuts all links that it crosses.
+ * The cluster diagram: a canvas with the node buttons on top. A click selects the nearest packet or link, and a drag
+ * cuts every link that it crosses.
  */
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
@@ -12,9 +12,9 @@ import { NodeButton } from './node-button.js';
 import { distance, distanceToLine, type Places, type Point, placesOn } from './places.js';
 import { cutsOf } from './stroke.js';
 
-/** A finger is less exact than a packet is small. */
+/** The hit radius in pixels. It is larger than a packet, to allow for touch input. */
 const REACH = 22;
-/** A shorter stroke is a click. */
+/** A shorter drag counts as a click. */
 const STROKE_FROM = 12;
 
 export function Stage({ lab }: { lab: Lab }): JSX.Element {
@@ -61,7 +61,7 @@ export function Stage({ lab }: { lab: Lab }): JSX.Element {
   );
 }
 
-/** The pointer was lifted: a stroke or a click. */
+/** Handles the end of a click or a drag. */
 function finish(lab: Lab, frame: Frame | null, [from, to]: readonly [Point, Point]): void {
   if (frame === null) return;
   if (!lab.can('cut')) return lab.select(null);
@@ -95,9 +95,9 @@ function frameOf(lab: Lab, places: Places, stroke: readonly Point[]): Frame | nu
   return { places, picture, flights, atMs: player.atMs, hidden, chosen, chosenFlight, stroke, isStill };
 }
 
-/** Draws at each frame of the screen at which something has moved, with whatever the last rendering has left here. */
 type Kept<T> = { readonly current: T };
 
+/** Redraws the canvas on each animation frame in which something changed, using the layout of the latest render. */
 function useCanvas(lab: Lab, places: Places, stroke: Kept<readonly Point[]>): Kept<HTMLCanvasElement | null> {
   const canvas = useRef<HTMLCanvasElement>(null);
   const latest = useRef(places);
@@ -129,7 +129,7 @@ function useCanvas(lab: Lab, places: Places, stroke: Kept<readonly Point[]>): Ke
   return canvas;
 }
 
-/** Width and height of the stage, and the size of letters. */
+/** Tracks the width and height of the diagram, and the root font size. */
 function useSize(box: Kept<HTMLElement | null>): readonly [number, number, number] {
   const [size, setSize] = useState<readonly [number, number, number]>([800, 600, 16]);
   useLayoutEffect(() => {

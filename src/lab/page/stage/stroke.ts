@@ -1,6 +1,6 @@
 /**
- * A stroke over the stage as deeds: each link that it crosses is cut, both ways. Nodes that lose the same partners
- * share one deed, so a stroke right through the ring is two of them.
+ * Converts a drag into actions that cut every crossed link in both directions. Nodes that lose the same peers share one
+ * action, so a full partition takes two.
  */
 import type { Deed } from '../../../sim/playback/terms.js';
 import { doCross, type Point } from './places.js';

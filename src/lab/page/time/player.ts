@@ -1,29 +1,30 @@
 /**
- * The clock of the page, and the pictures around its moment.
+ * The playback clock and its buffer of snapshots.
  *
- *        asked for ahead ─────────────┐
- *   ──●────────●─────▼────●───────────◌──▶ virtual time      ● a picture that is here   ▼ the moment shown
  *
- * Time passes only as far as there are pictures: where the simulator is slower than the pace, time is slower, too. One
- * request is on its way at a time, so that answers come in order and a new wish replaces one that was not sent yet.
+ *        prefetched ──────────────────┐
+ *   ──●────────●─────▼────●───────────◌──▶ virtual time      ● buffered snapshot   ▼ displayed time
+ *
+ * Time advances only as far as the buffer reaches, so playback slows down if the simulator cannot keep up. At most one
+ * request is in flight, so replies arrive in order and a new seek replaces one that has not been sent.
  */
 import type { Flight, Picture, View } from '../../../sim/playback/terms.js';
 
-/** Virtual time over real time: a packet takes 30 to 90 ms, a failover some seconds. */
+/** Ratios of virtual time to real time. A packet takes 30 to 90 ms, and a failover takes seconds. */
 export const PACES = [0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10];
 
-/** Real time for which pictures are asked ahead: two or three frames of the screen. */
+/** How far to prefetch, in real time: two or three frames. */
 const LEAD_MS = 50;
-/** A tab that was hidden does not make up for it. */
+/** Caps a step, so that a tab does not catch up on the time it was hidden. */
 const LONGEST_STEP_MS = 100;
 
 export interface PlayerEvents {
   look(atMs: number): Promise<View>;
-  /** A view has come: its marks are to be kept. */
+  /** Called with every view, so that its marks can be stored. */
   onView(view: View): void;
-  /** Something changed that is not seen on the canvas alone. */
+  /** Called when the page must re-render, not just the canvas. */
   onChange(): void;
-  /** First moment after the one given at which the run waits for the learner. */
+  /** Returns the next time at which playback pauses for the student. */
   haltAfter(atMs: number): number;
   onError(error: unknown): void;
 }
@@ -36,22 +37,22 @@ export class Player {
   private pictures: Picture[] = [];
   private wantedMs: number | null = null;
   private isAsking = false;
-  /** Deeds that are on their way. */
+  /** The number of actions in progress. */
   private holds = 0;
 
   constructor(private readonly events: PlayerEvents) {}
 
-  /** The newest picture that is not ahead of the moment. */
+  /** The latest snapshot at or before the displayed time. */
   get picture(): Picture | null {
     return this.pictures.findLast(({ atMs }) => atMs <= this.atMs) ?? this.pictures[0] ?? null;
   }
 
-  /** Whether the moment that was asked for is still to come. */
+  /** Whether a seek is still waiting for its snapshot. */
   get isSeeking(): boolean {
     return this.wantedMs !== null;
   }
 
-  /** All that flies at this moment: also what has left since the picture, as the next one tells. */
+  /** Returns the current flights. Those that left after the current snapshot are taken from the next one. */
   flights(): readonly Flight[] {
     const [here, now] = [this.picture, this.atMs];
     if (here === null) return [];
@@ -70,13 +71,13 @@ export class Player {
     this.isPlaying = false;
   }
 
-  /** Goes so many steps slower (below 0) or faster. */
+  /** Changes the speed by a number of steps; negative is slower. */
   shift(steps: number): void {
     this.pace = PACES[Math.max(0, Math.min(PACES.length - 1, PACES.indexOf(this.pace) + steps))]!;
     this.events.onChange();
   }
 
-  /** The moment that is shown, or the one that will be as soon as its picture is here. */
+  /** The displayed time, or the target of a pending seek. */
   get goalMs(): number {
     return this.wantedMs ?? Math.floor(this.atMs);
   }
@@ -85,14 +86,16 @@ export class Player {
     this.seek(this.goalMs + byMs);
   }
 
-  /** Pictures are of whole milliseconds: what happens within one is seen at its end. */
+  /** Rounds up to a whole millisecond, so that the snapshot includes an event at a fractional time. */
   seek(atMs: number): void {
     this.wantedMs = Math.max(0, Math.ceil(atMs));
     this.events.onChange();
     this.ask();
   }
 
-  /** Another run, or another future: no picture holds any more, and time stands until `deed` is done. */
+  /**
+   * Holds playback while a change to the run is in progress, then reloads the snapshots that the change invalidated.
+   */
   async during<T>(deed: () => Promise<T>): Promise<T> {
     this.holds++;
     try {
@@ -104,7 +107,7 @@ export class Player {
     }
   }
 
-  /** Lets the run go on to a moment, without going there. */
+  /** Simulates up to a time without displaying it. */
   async explore(atMs: number): Promise<void> {
     try {
       this.hear(await this.events.look(atMs));
@@ -113,7 +116,7 @@ export class Player {
     }
   }
 
-  /** Real time has passed. */
+  /** Advances playback by an amount of real time. */
   tick(passedMs: number): void {
     if (!this.isPlaying || this.isHeld || this.isSeeking) return;
     const halt = this.events.haltAfter(this.atMs);
@@ -166,7 +169,7 @@ export class Player {
     this.wantedMs = null;
   }
 
-  /** Drops pictures behind the moment, but for the one that is shown. */
+  /** Whether a snapshot is still needed: it is either displayed or in the future. */
   private isNear(picture: Picture): boolean {
     return picture.atMs > this.atMs || picture === this.picture;
   }

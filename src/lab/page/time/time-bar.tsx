@@ -1,7 +1,4 @@
-/**
- * The time: buttons for its pace and for single steps, and a line on which one reaches any moment. What they do stands
- * in `player.ts`.
- */
+/** The playback controls: play, step, speed and the timeline. Their logic is in `player.ts`. */
 import type { JSX } from 'preact';
 import type { Lab } from '../lab.js';
 import { BACK_MS, momentText, paceText } from './moment.js';
@@ -18,7 +15,7 @@ export function TimeBar({ lab }: { lab: Lab }): JSX.Element | null {
           {player.isPlaying ? 'Pause' : 'Play'}
         </button>
         <button type="button" onClick={() => player.jump(-BACK_MS)}>
-          3 s back
+          Back 3 s
         </button>
         <span class="steps">
           Next
@@ -28,12 +25,12 @@ export function TimeBar({ lab }: { lab: Lab }): JSX.Element | null {
           <button type="button" aria-label="Next heartbeat" onClick={() => void lab.step('heartbeat')}>
             heartbeat
           </button>
-          <button type="button" aria-label="Next turn" onClick={() => void lab.skip()}>
-            turn
+          <button type="button" aria-label="Next state change" onClick={() => void lab.skip()}>
+            change
           </button>
         </span>
         <Pace lab={lab} />
-        <span class="clock" role="timer" aria-label="Moment" aria-busy={player.isSeeking}>
+        <span class="clock" role="timer" aria-label="Time" aria-busy={player.isSeeking}>
           {momentText(player.atMs)}
         </span>
       </div>
@@ -50,7 +47,7 @@ function Pace({ lab: { player } }: { lab: Lab }): JSX.Element {
       <button type="button" aria-label="Slower" disabled={isSlowest} onClick={() => player.shift(-1)}>
         −
       </button>
-      <output aria-label="Pace">{paceText(player.pace)}</output>
+      <output aria-label="Speed">{paceText(player.pace)}</output>
       <button type="button" aria-label="Faster" disabled={isFastest} onClick={() => player.shift(1)}>
         +
       </button>

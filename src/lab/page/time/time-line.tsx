@@ -1,6 +1,6 @@
 /**
- * The line of time: a slider over all that was, with a tick for each thing that mattered. It grows in steps, so that a
- * moment keeps its place for a while.
+ * The timeline: a slider with a tick for each notable event. Its length grows in steps, so that ticks do not move
+ * constantly.
  */
 import type { JSX } from 'preact';
 import type { Mark } from '../../../sim/playback/terms.js';
@@ -8,7 +8,7 @@ import { type Lab, MATTERS } from '../lab.js';
 import { momentText } from './moment.js';
 
 const LENGTHS_S = [10, 20, 30, 60, 120, 180, 300, 600, 1200, 1800, 3600];
-/** Ticks that lie closer, as a share of the line, are one. */
+/** Ticks closer than this fraction of the timeline are merged. */
 const GRAIN = 1 / 300;
 
 export function TimeLine({ lab }: { lab: Lab }): JSX.Element | null {
@@ -30,7 +30,7 @@ export function TimeLine({ lab }: { lab: Lab }): JSX.Element | null {
         max={length}
         step={1}
         value={player.atMs}
-        aria-label="Moment"
+        aria-label="Time"
         aria-valuetext={momentText(player.atMs)}
         onInput={(event) => player.seek(Number(event.currentTarget.value))}
       />
