@@ -2,7 +2,6 @@
  * The backend for a live cluster. `sextet lab --port 7000` polls the nodes, streams views to the page and executes its
  * requests. It cannot rewind or capture packets.
  *
- *
  *   server ──▶ views, as server-sent events ──▶ view()
  *   act() after a confirmation, and ask() ──▶ POST ──▶ server
  */

@@ -2,7 +2,6 @@
  * A lesson is a scenario with commentary. Each scene shows a text, performs its actions and lasts until its condition
  * holds.
  *
- *
  *   scene 1: text, actions ──until──▶ scene 2: text, actions ──until──▶ … ──▶ `task` for the student
  *
  * Conditions read only the snapshot, every 100 ms of virtual time, so a lesson is deterministic.

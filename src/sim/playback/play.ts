@@ -1,7 +1,6 @@
 /**
  * Runs a scenario in a simulation: forms the cluster, then applies the actions of the user or the lesson.
  *
- *
  *   −FORMED_IN_MS                       0                 1234           playback time
  *        └─ machines, slots, MEET … ────┴─ actions, ticks ─┴──▶
  *

@@ -1,7 +1,6 @@
 /**
  * A run that can be inspected and changed at any point in time. This is the entry point of this directory.
  *
- *
  *   view(5000)            runs to 5 s and returns the snapshot at that time
  *   view(2000)            returns a past snapshot
  *   act(2000, action)     applies an action at 2 s and discards everything after it

@@ -1,7 +1,6 @@
 /**
  * Runs a lesson. It applies each scene's actions when the scene starts, and checks the end condition every 100 ms.
  *
- *
  *   mark 'scene' 0 ──▶ … ──▶ mark 'scene' n, one past the last scene: the student's task
  *
  * A scene that times out aborts the lesson. That happens when the user changes the run so that the condition cannot

@@ -1,7 +1,6 @@
 /**
  * The plain data types through which the lab, links and tests use the simulator.
  *
- *
  *   Scenario ──▶ Playback ──▶ Snapshots, Marks, packets, Answers of CLUSTER EXPLAIN
  *      ▲                         │
  *      └──────── Action ◀────────┘   an action creates a new scenario that diverges from that time

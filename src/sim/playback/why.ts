@@ -1,7 +1,6 @@
 /**
  * Computes a node's CLUSTER EXPLAIN reply as plain data.
  *
- *
  *   Question ──▶ explainSubject, on the node's own clocks ──▶ maps become lists of facts, IDs become names
  *
  * It reads the node's state directly instead of sending a command. A question therefore does not change the run, and it

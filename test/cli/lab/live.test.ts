@@ -107,7 +107,7 @@ describe('a running cluster', () => {
       `answer ${one}: OK`,
       `typed ${one}: …`,
       `answer ${one}: OK`,
-      `deed ${one}: ${one} is told to take over`,
+      `deed ${one}: ${one} receives CLUSTER FAILOVER`,
       `refusal ${one}: ERR You should send CLUSTER FAILOVER to a replica`,
       `deed ${one}: the disk of ${one} is full`,
       `refusal ${one}: this action is not available on a live cluster`,

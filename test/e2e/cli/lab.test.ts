@@ -83,10 +83,10 @@ test('the lab moves slots with their keys and kills a node in a sextet cluster',
     await playback.act(0, { kind: 'move', from: first, to: second, slots: [0, 3] });
     await playback.act(0, { kind: 'visit', node: second, line: 'GET {06S}' });
     await playback.act(0, { kind: 'kill', node: third });
-    const marks = await marksUntil(playback, ({ text }) => text === 'is gone');
+    const marks = await marksUntil(playback, ({ text }) => text === 'is down');
     expect(marks).toContain(`answer ${third}: -> Redirected to slot [0] located at 127.0.0.1:${first}`);
     expect(marks).toContain(`answer ${second}: "here"`);
-    expect(marks).toContain(`turn ${third}: is gone`);
+    expect(marks).toContain(`turn ${third}: is down`);
     const { nodes } = (await playback.look()).picture;
     expect(nodes.find(({ name }) => name === second)?.slots[0]).toEqual([0, 3]);
     expect(await playback.ask(0, { about: 'slot', node: first, slot: 0 })).toMatchObject({
@@ -153,7 +153,7 @@ test.skipIf(!existsSync(REDIS))('the lab observes a redis-server node and sends 
     await connection?.call('CLUSTER', 'ADDSLOTSRANGE', 0, 16_383);
     const lab = await startLab(`127.0.0.1:${port}`);
     const { playback, close } = await openLive(lab.live, () => true);
-    await marksUntil(playback, ({ text }) => text === 'serves');
+    await marksUntil(playback, ({ text }) => text === 'starts serving');
     await playback.act(0, { kind: 'type', node: String(port), line: 'SET a 1' });
     expect(await marksUntil(playback, ({ kind }) => kind === 'answer')).toContain(`answer ${port}: OK`);
     close();

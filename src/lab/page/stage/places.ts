@@ -1,7 +1,6 @@
 /**
  * Computes the layout of the diagram: the slot ring, the nodes inside it, and the clients beside or below it.
  *
- *
  *      ╭── slot 0
  *    ╭─┴──────╮        The nodes of a shard are placed together, near their initial slots.
  *   │ ▢      ▢ │ ▭     A failover does not move them.

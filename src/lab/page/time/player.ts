@@ -1,7 +1,6 @@
 /**
  * The playback clock and its buffer of snapshots.
  *
- *
  *        prefetched ──────────────────┐
  *   ──●────────●─────▼────●───────────◌──▶ virtual time      ● buffered snapshot   ▼ displayed time
  *

@@ -2,7 +2,6 @@
  * Records the state of a run over time, with its notable events. The simulation runs only forward; rewinding reads from
  * this recording.
  *
- *
  *   after each event ──▶ snapshot of that node ──▶ changed? ──▶ store it, and mark any state transition
  *   network traffic  ──▶ Flights
  */

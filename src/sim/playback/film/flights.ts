@@ -1,7 +1,6 @@
 /**
  * Records every network transmission (a flight) in order of departure.
  *
- *
  *   flights   │ 0 │ 1 │ 2 │ 3 │ 4 │ 5 │ …        a flight's id is its index
  *   ticks      └──────┬───────┘                  every 100 ms: the ids in flight, and the next id
  *
