@@ -6,8 +6,8 @@ import { UserError } from '../tools/user-error.js';
 import { compileLua } from '../server/lua-module.js';
 import { LESSONS } from '../sim/lessons/table.js';
 import { readLink } from '../sim/playback/link.js';
-import { Show } from '../sim/playback/show.js';
-import type { Mark, Plot } from '../sim/playback/terms.js';
+import { Playback } from '../sim/playback/playback.js';
+import type { Mark, Scenario } from '../sim/playback/types.js';
 import { UsageError } from './subcommand.js';
 import type { Terminal } from './terminal.js';
 
@@ -19,23 +19,23 @@ export function isLink(arg: string): boolean {
 export function replayLink(link: string, terminal: Terminal): number {
   const read = readLink(link);
   if ('wrong' in read) throw new UsageError(read.wrong.slice(0, -1));
-  const { plot, atMs } = read;
-  const playback = play(plot);
-  const marks = playback.look(atMs).marks.filter((mark) => mark.atMs <= atMs);
-  for (const mark of marks) terminal.print(lineOf(mark, plot));
-  terminal.print(`\nseed ${plot.seed}, ${atMs / 1000} s after the start: checksum ${playback.checksum(atMs)}`);
+  const { scenario, atMs } = read;
+  const playback = play(scenario);
+  const marks = playback.view(atMs).marks.filter((mark) => mark.atMs <= atMs);
+  for (const mark of marks) terminal.print(lineOf(mark, scenario));
+  terminal.print(`\nseed ${scenario.seed}, ${atMs / 1000} s after the start: checksum ${playback.checksum(atMs)}`);
   return 0;
 }
 
-function play(plot: Plot): Show {
+function play(scenario: Scenario): Playback {
   try {
-    return new Show(plot, { lessons: LESSONS, lua: compileLua() });
+    return new Playback(scenario, { lessons: LESSONS, lua: compileLua() });
   } catch (error) {
     throw new UserError(`Cannot start the simulation of this link: ${error instanceof Error ? error.message : error}`);
   }
 }
 
-function lineOf({ atMs, who, kind, text }: Mark, { lesson }: Plot): string {
+function lineOf({ atMs, who, kind, text }: Mark, { lesson }: Scenario): string {
   const timestamp = (atMs / 1000).toFixed(3).padStart(8);
   if (kind === 'scene') {
     const scenes = LESSONS.find(({ name }) => name === lesson)?.scenes;

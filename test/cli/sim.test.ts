@@ -3,15 +3,15 @@ import { describe, expect, test } from 'vitest';
 import { parseOptions } from '../../src/cli/command-line.js';
 import { UsageError } from '../../src/cli/subcommand.js';
 import { commandFor, runSim, simCommand } from '../../src/cli/sim.js';
-import { ShowHost } from '../../src/lab/show-host.js';
+import { PlaybackHost } from '../../src/lab/playback-host.js';
 import { compileLua } from '../../src/server/lua-module.js';
 import { LESSONS } from '../../src/sim/lessons/table.js';
 import { linkOf } from '../../src/sim/playback/link.js';
-import type { Plot } from '../../src/sim/playback/terms.js';
+import type { Scenario } from '../../src/sim/playback/types.js';
 import { Terminal } from '../../src/cli/terminal.js';
 import { ClosedPipe, FakeStream } from './fake-stream.js';
 
-const BASE_SCENARIO: Plot = {
+const BASE_SCENARIO: Scenario = {
   seed: 7,
   primaries: 3,
   replicasEach: 1,
@@ -70,11 +70,11 @@ describe('sim', () => {
   });
 
   test('a lab link replays with the same checksum as in the lab', async () => {
-    const deed = { kind: 'type', node: '7002', line: 'CLUSTER INFO' } as const;
-    const plot: Plot = { ...BASE_SCENARIO, lesson: 'election', steps: [{ atMs: 500, deed }] };
-    const page = new ShowHost({ lessons: LESSONS, lua: compileLua() });
-    page.answer({ id: 1, method: 'open', args: [plot] });
-    const checksum = page.answer({ id: 2, method: 'checksum', args: [3000] });
+    const action = { kind: 'type', node: '7002', line: 'CLUSTER INFO' } as const;
+    const plot: Scenario = { ...BASE_SCENARIO, lesson: 'election', steps: [{ atMs: 500, action }] };
+    const page = new PlaybackHost({ lessons: LESSONS, lua: compileLua() });
+    page.handle({ id: 1, method: 'open', args: [plot] });
+    const checksum = page.handle({ id: 2, method: 'checksum', args: [3000] });
     const { code, text } = await sim(`http://127.0.0.1:8000/#${linkOf(plot, 3000)}`);
     expect(code).toBe(0);
     expect(text).toMatch(

@@ -12,8 +12,8 @@ import { randomBytes, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { UserError } from '../../tools/user-error.js';
 import type { Watch } from '../../tools/watch/watch.js';
-import { readDeed } from '../../sim/playback/link.js';
-import type { Question } from '../../sim/playback/terms.js';
+import { readAction } from '../../sim/playback/link.js';
+import type { Question } from '../../sim/playback/types.js';
 import { type RouteHandler, sendError } from './page-server.js';
 
 const MAX_BODY_LENGTH = 100_000;
@@ -51,7 +51,7 @@ export class LiveApi implements RouteHandler {
   private async perform(body: LiveRequest): Promise<{ answer: unknown } | { problem: string }> {
     try {
       if ('question' in body) return { answer: await this.watch.ask(body.question) };
-      const deed = readDeed(body.deed);
+      const deed = readAction(body.deed);
       if ('wrong' in deed) return { problem: deed.wrong };
       await this.watch.act(deed);
       return { answer: null };

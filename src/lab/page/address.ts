@@ -3,7 +3,7 @@
  * the address bar is opened.
  */
 import { linkOf, readLink } from '../../sim/playback/link.js';
-import { FIRST_PLOT, type Lab } from './lab.js';
+import { DEFAULT_SCENARIO, type Lab } from './lab.js';
 
 /** Browsers limit history updates to about 100 per 30 seconds. */
 const PAUSE_MS = 400;
@@ -13,7 +13,7 @@ export function followAddress(lab: Lab): void {
   const write = (): void => {
     timer = 0;
     if (lab.player.isPlaying || lab.player.isSeeking) return;
-    const written = `#${linkOf(lab.plot, Math.floor(lab.player.atMs))}`;
+    const written = `#${linkOf(lab.scenario, Math.floor(lab.player.atMs))}`;
     if (written !== location.hash) history.replaceState(null, '', written);
   };
   // Use the URL from the event, because `write` may already have replaced `location.hash`.
@@ -26,11 +26,11 @@ export function followAddress(lab: Lab): void {
 }
 
 async function openAddress(lab: Lab, hash: string): Promise<void> {
-  if (hash.length < 2) return lab.open(FIRST_PLOT);
+  if (hash.length < 2) return lab.open(DEFAULT_SCENARIO);
   const link = readLink(hash);
-  if (!('wrong' in link)) await lab.open(link.plot, link.atMs);
+  if (!('wrong' in link)) await lab.open(link.scenario, link.atMs);
   const wrong = 'wrong' in link ? link.wrong : lab.problem && `Cannot start the run of this link: ${lab.problem}`;
   if (wrong === null) return;
-  await lab.open(FIRST_PLOT);
+  await lab.open(DEFAULT_SCENARIO);
   lab.fail(wrong);
 }

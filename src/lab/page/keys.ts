@@ -2,9 +2,9 @@
  * Keyboard shortcuts. The `?` dialog shows the same table. Keys typed into a field, or with Ctrl, Alt or Meta, are
  * ignored.
  */
-import type { Deed } from '../../sim/playback/terms.js';
+import type { Action } from '../../sim/playback/types.js';
 import type { Lab } from './lab.js';
-import { BACK_MS } from './time/moment.js';
+import { BACK_MS } from './time/format.js';
 
 /** `key` is the value of `KeyboardEvent.key`, and `name` is the label shown to the user. */
 export type KeyRow = readonly [key: string, name: string, does: string, act: (lab: Lab) => void];
@@ -32,14 +32,14 @@ const KEYS: readonly KeyRow[] = [
   ['c',          'c',     'focus the node’s console',     () => focusOn('.console input')],
   ['w',          'w',     'explain the node’s decisions', () => focusOn('.why select')],
   ['a',          'a',     'add a node',                   (lab) => actIfAble(lab, { kind: 'add' })],
-  ['Escape',     'Esc',   'clear the selection',          (lab) => letGo(lab)],
+  ['Escape',     'Esc',   'clear the selection',          (lab) => clearSelection(lab)],
   ['t',          't',     'switch the theme',             (lab) => lab.switchTheme()],
   ['?',          '?',     'show these shortcuts',         (lab) => lab.show('keys')],
 ];
 
 /** A live cluster has no playback controls, so their shortcuts are omitted. */
 export function keysOf(lab: Lab): readonly KeyRow[] {
-  return lab.spectacle.abilities.time ? [...TIME_KEYS, ...KEYS] : KEYS;
+  return lab.backend.capabilities.time ? [...TIME_KEYS, ...KEYS] : KEYS;
 }
 
 const DIGIT = /^[1-9]$/;
@@ -61,8 +61,8 @@ function isTaken({ target, key }: KeyboardEvent): boolean {
   return key === ' ' && target.matches('button, summary, input:not([type="range"])');
 }
 
-function actIfAble(lab: Lab, deed: Deed): void {
-  if (lab.can(deed.kind)) void lab.act(deed);
+function actIfAble(lab: Lab, action: Action): void {
+  if (lab.can(action.kind)) void lab.act(action);
 }
 
 function killOrStart(lab: Lab): void {
@@ -76,7 +76,7 @@ function pauseOrResume(lab: Lab): void {
 }
 
 /** Also blurs the focused field, which would otherwise capture all shortcuts. */
-function letGo(lab: Lab): void {
+function clearSelection(lab: Lab): void {
   document.querySelector<HTMLElement>('input:focus, select:focus')?.blur();
   lab.select(null);
 }

@@ -3,17 +3,17 @@
  * methods, and every change re-renders the page.
  */
 import type {
-  Deed,
-  DeedKind,
-  Look,
+  Action,
+  ActionKind,
+  FlightKind,
   Mark,
   MarkKind,
-  NodePicture,
-  Picture,
-  Plot,
+  NodeSnapshot,
+  Snapshot,
+  Scenario,
   View,
-} from '../../sim/playback/terms.js';
-import type { Spectacle } from '../spectacle.js';
+} from '../../sim/playback/types.js';
+import type { Backend } from '../backend.js';
 import { Player } from './time/player.js';
 
 export type Selected =
@@ -24,7 +24,7 @@ export type Selected =
 export type WindowName = 'lessons' | 'new-run' | 'share' | 'keys';
 export type Theme = 'light' | 'dark';
 
-export const FIRST_PLOT: Plot = {
+export const DEFAULT_SCENARIO: Scenario = {
   seed: 1,
   primaries: 3,
   replicasEach: 1,
@@ -36,17 +36,17 @@ export const FIRST_PLOT: Plot = {
 };
 
 /** The kinds of marks that get a tick on the timeline and stop `skip`, in ascending order of priority. */
-export const MATTERS: readonly MarkKind[] = ['scene', 'deed', 'turn', 'loss'];
+export const NOTABLE_KINDS: readonly MarkKind[] = ['scene', 'deed', 'turn', 'loss'];
 const SKIP_STEP_MS = 500;
-const LONGEST_SKIP_MS = 60_000;
+const MAX_SKIP_MS = 60_000;
 const KEPT_EVENTS = 200;
 
 export class Lab {
-  plot: Plot = FIRST_PLOT;
+  scenario: Scenario = DEFAULT_SCENARIO;
   marks: readonly Mark[] = [];
   selected: Selected | null = null;
   /** The kinds of packets that are not drawn. */
-  readonly hidden = new Set<Look>();
+  readonly hidden = new Set<FlightKind>();
   /** The error message to show, if any. */
   problem: string | null = null;
   /** Node names in display order, grouped by shard. */
@@ -60,9 +60,9 @@ export class Lab {
   private revision = 0;
   private readonly listeners = new Set<() => void>();
 
-  constructor(readonly spectacle: Spectacle) {
+  constructor(readonly backend: Backend) {
     this.player = new Player({
-      look: (atMs) => spectacle.look(atMs),
+      view: (atMs) => backend.view(atMs),
       onView: (view) => this.keep(view),
       onChange: () => this.changed(),
       haltAfter: (atMs) => this.nextScene(atMs),
@@ -79,19 +79,19 @@ export class Lab {
     for (const listener of this.listeners) listener();
   }
 
-  get picture(): Picture | null {
-    return this.player.picture;
+  get snapshot(): Snapshot | null {
+    return this.player.snapshot;
   }
 
-  can(kind: DeedKind): boolean {
-    return this.spectacle.abilities.deeds.includes(kind);
+  can(kind: ActionKind): boolean {
+    return this.backend.capabilities.actions.includes(kind);
   }
 
-  node(name: string): NodePicture | null {
-    return this.picture?.nodes.find((node) => node.name === name) ?? null;
+  node(name: string): NodeSnapshot | null {
+    return this.snapshot?.nodes.find((node) => node.name === name) ?? null;
   }
 
-  get selectedNode(): NodePicture | null {
+  get selectedNode(): NodeSnapshot | null {
     return this.selected?.kind === 'node' ? this.node(this.selected.node) : null;
   }
 
@@ -111,11 +111,11 @@ export class Lab {
     else this.play();
   }
 
-  async open(plot: Plot, atMs = 0): Promise<void> {
+  async open(scenario: Scenario, atMs = 0): Promise<void> {
     this.player.isPlaying = false;
     await this.attempt(async () => {
-      await this.spectacle.open(plot);
-      this.plot = plot;
+      await this.backend.open(scenario);
+      this.scenario = scenario;
       this.marks = [];
       this.order = [];
       this.selected = null;
@@ -126,11 +126,11 @@ export class Lab {
   }
 
   /** Applies the actions in order at the current time. */
-  async act(...deeds: readonly Deed[]): Promise<void> {
-    const atMs = this.player.goalMs;
+  async act(...actions: readonly Action[]): Promise<void> {
+    const atMs = this.player.targetMs;
     await this.attempt(async () => {
-      for (const deed of deeds) this.plot = await this.spectacle.act(atMs, deed);
-      if (this.spectacle.abilities.time) this.marks = this.marks.filter((mark) => mark.atMs <= atMs);
+      for (const action of actions) this.scenario = await this.backend.act(atMs, action);
+      if (this.backend.capabilities.time) this.marks = this.marks.filter((mark) => mark.atMs <= atMs);
     });
   }
 
@@ -149,10 +149,10 @@ export class Lab {
   /** Seeks to the next state change, simulating up to a minute ahead to find one. */
   async skip(): Promise<void> {
     this.player.isPlaying = false;
-    const atMs = this.player.goalMs;
+    const atMs = this.player.targetMs;
     const revision = ++this.revision;
-    for (let ahead = 0; ahead <= LONGEST_SKIP_MS && revision === this.revision; ahead += SKIP_STEP_MS) {
-      const mark = this.marks.find((one) => MATTERS.includes(one.kind) && one.atMs > atMs);
+    for (let ahead = 0; ahead <= MAX_SKIP_MS && revision === this.revision; ahead += SKIP_STEP_MS) {
+      const mark = this.marks.find((one) => NOTABLE_KINDS.includes(one.kind) && one.atMs > atMs);
       if (mark) return this.player.seek(mark.atMs);
       await this.player.explore(atMs + ahead);
     }
@@ -160,14 +160,16 @@ export class Lab {
   }
 
   back(): void {
-    const mark = this.marks.findLast((one) => MATTERS.includes(one.kind) && Math.ceil(one.atMs) < this.player.goalMs);
+    const mark = this.marks.findLast(
+      (one) => NOTABLE_KINDS.includes(one.kind) && Math.ceil(one.atMs) < this.player.targetMs,
+    );
     this.player.seek(mark?.atMs ?? 0);
   }
 
   async step(what: 'event' | 'heartbeat'): Promise<void> {
     this.player.isPlaying = false;
     try {
-      this.player.seek(await this.spectacle.next(this.player.goalMs, what));
+      this.player.seek(await this.backend.next(this.player.targetMs, what));
     } catch (error) {
       this.fail(error);
     }
@@ -178,7 +180,7 @@ export class Lab {
     this.changed();
   }
 
-  toggleLook(look: Look): void {
+  toggleKind(look: FlightKind): void {
     if (!this.hidden.delete(look)) this.hidden.add(look);
     this.changed();
   }
@@ -188,16 +190,16 @@ export class Lab {
     this.changed();
   }
 
-  private async attempt(deed: () => Promise<void>): Promise<void> {
+  private async attempt(action: () => Promise<void>): Promise<void> {
     this.problem = null;
     this.revision++;
-    await this.player.during(deed).catch((error: unknown) => this.fail(error));
+    await this.player.during(action).catch((error: unknown) => this.fail(error));
   }
 
-  private keep({ marks, picture }: View): void {
+  private keep({ marks, picture: snapshot }: View): void {
     if (marks.length > 0) this.marks = [...this.marks, ...marks].sort((a, b) => a.atMs - b.atMs);
-    if (!this.spectacle.abilities.time) this.marks = withoutOldEvents(this.marks);
-    this.order = withNewcomers(this.order, picture.nodes);
+    if (!this.backend.capabilities.time) this.marks = withoutOldEvents(this.marks);
+    this.order = withNewNodes(this.order, snapshot.nodes);
   }
 
   private nextScene(atMs: number): number {
@@ -212,14 +214,14 @@ function withoutOldEvents(marks: readonly Mark[]): readonly Mark[] {
 }
 
 /** Inserts a new replica after its primary and appends any other new node. Existing nodes keep their order. */
-function withNewcomers(order: readonly string[], nodes: readonly NodePicture[]): readonly string[] {
+function withNewNodes(order: readonly string[], nodes: readonly NodeSnapshot[]): readonly string[] {
   const fresh = nodes.filter(({ name }) => !order.includes(name));
   if (fresh.length === 0) return order;
-  const places = [...order, ...fresh.filter(({ primary }) => primary === null).map(({ name }) => name)];
+  const layout = [...order, ...fresh.filter(({ primary }) => primary === null).map(({ name }) => name)];
   for (const { name, primary } of fresh) {
     if (primary === null) continue;
-    const at = places.indexOf(primary);
-    places.splice(at < 0 ? places.length : at + 1, 0, name);
+    const at = layout.indexOf(primary);
+    layout.splice(at < 0 ? layout.length : at + 1, 0, name);
   }
-  return places;
+  return layout;
 }

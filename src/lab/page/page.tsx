@@ -4,21 +4,21 @@
  */
 import type { JSX } from 'preact';
 import { useLayoutEffect, useReducer } from 'preact/hooks';
-import { ClusterPanel } from './hands/cluster-panel.js';
-import { NodePanel } from './hands/node-panel.js';
-import { Troubles } from './hands/troubles.js';
-import { WayPanel } from './hands/way-panel.js';
-import { useInSight } from './in-sight.js';
+import { ClusterPanel } from './controls/cluster-panel.js';
+import { NodePanel } from './controls/node-panel.js';
+import { FaultList } from './controls/fault-list.js';
+import { LinkPanel } from './controls/link-panel.js';
+import { useScrollIntoView } from './scroll-into-view.js';
 import { onKey } from './keys.js';
 import type { Lab } from './lab.js';
-import { KeyList } from './open/key-list.js';
-import { LessonList, LessonText } from './open/lessons.js';
-import { NewRun } from './open/new-run.js';
-import { Share } from './open/share.js';
-import { Caption } from './read/caption.js';
-import { Flights } from './read/flights.js';
-import { Journal } from './read/journal.js';
-import { PacketPanel } from './read/packet-panel.js';
+import { KeyList } from './dialogs/key-list.js';
+import { LessonList, LessonText } from './dialogs/lessons.js';
+import { NewRun } from './dialogs/new-run.js';
+import { Share } from './dialogs/share.js';
+import { Caption } from './inspect/caption.js';
+import { Flights } from './inspect/flights.js';
+import { EventLog } from './inspect/event-log.js';
+import { PacketPanel } from './inspect/packet-panel.js';
 import { Legend } from './stage/legend.js';
 import { Stage } from './stage/stage.js';
 import { TimeBar } from './time/time-bar.js';
@@ -27,7 +27,7 @@ export function Page({ lab }: { lab: Lab }): JSX.Element {
   useChanges(lab);
   useSystemTheme(lab);
   useKeys(lab);
-  const problem = useInSight(lab.problem);
+  const problem = useScrollIntoView(lab.problem);
   document.documentElement.dataset.theme = lab.theme;
   return (
     <div class="page">
@@ -45,9 +45,9 @@ export function Page({ lab }: { lab: Lab }): JSX.Element {
             </section>
           )}
           <LessonText lab={lab} />
-          <Troubles lab={lab} />
+          <FaultList lab={lab} />
           <Selection lab={lab} />
-          <Journal lab={lab} />
+          <EventLog lab={lab} />
           <Flights lab={lab} />
         </aside>
       </div>
@@ -61,7 +61,7 @@ function Head({ lab }: { lab: Lab }): JSX.Element {
   return (
     <header>
       <h1>sextet lab</h1>
-      {lab.spectacle.abilities.time && (
+      {lab.backend.capabilities.time && (
         <>
           <button type="button" onClick={() => lab.show('lessons')}>
             Lessons
@@ -87,7 +87,7 @@ function Head({ lab }: { lab: Lab }): JSX.Element {
 function Selection({ lab }: { lab: Lab }): JSX.Element {
   const { selected } = lab;
   if (selected?.kind === 'node') return <NodePanel key={selected.node} lab={lab} name={selected.node} />;
-  if (selected?.kind === 'way') return <WayPanel lab={lab} from={selected.from} to={selected.to} />;
+  if (selected?.kind === 'way') return <LinkPanel lab={lab} from={selected.from} to={selected.to} />;
   if (selected?.kind === 'packet') return <PacketPanel lab={lab} id={selected.id} />;
   return <ClusterPanel lab={lab} />;
 }

@@ -1,6 +1,6 @@
 /** The frame of a side panel: a title, a subtitle and a close button. */
 import type { ComponentChildren, JSX } from 'preact';
-import { useInSight } from './in-sight.js';
+import { useScrollIntoView } from './scroll-into-view.js';
 
 interface PanelProps {
   readonly title: string;
@@ -10,7 +10,7 @@ interface PanelProps {
 }
 
 export function Panel({ title, aside, onClose, children }: PanelProps): JSX.Element {
-  const box = useInSight(title);
+  const box = useScrollIntoView(title);
   return (
     <section ref={box} aria-label={title}>
       <h2>

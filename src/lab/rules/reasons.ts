@@ -5,7 +5,7 @@
  * The tables are typed with the core's reason codes, so a missing or extra row does not compile. A rule that is not in
  * the specification says so and links to the closest section.
  */
-import type { Reasons } from '../../sim/playback/why.js';
+import type { Reasons } from '../../sim/playback/explain.js';
 
 /** The decision functions and their files. */
 export const DECIDERS = {

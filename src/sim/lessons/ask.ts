@@ -3,49 +3,49 @@
  * the intermediate state. The `move` action finishes the migration.
  */
 import type { Lesson } from './lesson.js';
-import { GLANCE, nodeOf, owns, THREE, type, until, visit, visitorHas } from './see.js';
+import { FIXED_DURATION, nodeOf, owns, THREE_PRIMARIES, type, until, visit, lastReplyIs } from './helpers.js';
 
 const SLOT = 3216;
 
 export const ASK: Lesson = {
   name: 'ask',
   title: 'Slot migration and ASK',
-  shows: 'During a migration, a slot is split between two nodes. ASK redirects one request; MOVED is permanent.',
-  ground: THREE,
+  summary: 'During a migration, a slot is split between two nodes. ASK redirects one request; MOVED is permanent.',
+  setup: THREE_PRIMARIES,
   scenes: [
     {
       text: `Keys with the hash tag {tea} map to slot ${SLOT}. 7001 owns that slot and stores two of these keys.`,
-      deeds: [visit('7001', 'SET {tea}:green 3'), visit('7001', 'SET {tea}:black 5')],
-      ...until((picture) => nodeOf(picture, '7001').keys === 2 && visitorHas(picture, 'OK'), 3000),
+      actions: [visit('7001', 'SET {tea}:green 3'), visit('7001', 'SET {tea}:black 5')],
+      ...until((snapshot) => nodeOf(snapshot, '7001').keys === 2 && lastReplyIs(snapshot, 'OK'), 3000),
     },
     {
       text: 'The slot is marked IMPORTING on 7002 and MIGRATING on 7001. The keys are still on 7001, which still serves them.',
-      deeds: [
+      actions: [
         type('7002', `CLUSTER SETSLOT ${SLOT} IMPORTING ‹7001›`),
         type('7001', `CLUSTER SETSLOT ${SLOT} MIGRATING ‹7002›`),
         type('7001', 'GET {tea}:green'),
       ],
-      ...GLANCE,
+      ...FIXED_DURATION,
     },
     {
       text: '7001 does not have {tea}:white, so the key may have migrated. It replies with ASK: send this one request to 7002.',
-      deeds: [type('7001', 'GET {tea}:white')],
-      ...GLANCE,
+      actions: [type('7001', 'GET {tea}:white')],
+      ...FIXED_DURATION,
     },
     {
       text: 'After an ASK, a client sends ASKING and then the command to 7002. New keys are therefore created on 7002.',
-      deeds: [visit('7001', 'SET {tea}:white 8')],
-      ...until((picture) => visitorHas(picture, 'OK'), 4000),
+      actions: [visit('7001', 'SET {tea}:white 8')],
+      ...until((snapshot) => lastReplyIs(snapshot, 'OK'), 4000),
     },
     {
       text: 'The remaining keys migrate. When 7001 has none left, 7002 becomes the owner of the slot and announces it.',
-      deeds: [{ kind: 'move', from: '7001', to: '7002', slots: [SLOT, SLOT] }],
-      ...until((picture) => owns(picture, '7002', SLOT) && !owns(picture, '7001', SLOT), 8000),
+      actions: [{ kind: 'move', from: '7001', to: '7002', slots: [SLOT, SLOT] }],
+      ...until((snapshot) => owns(snapshot, '7002', SLOT) && !owns(snapshot, '7001', SLOT), 8000),
     },
     {
       text: '7001 now replies with MOVED. Clients update their slot map and send later requests directly to 7002.',
-      deeds: [type('7001', 'GET {tea}:green')],
-      ...GLANCE,
+      actions: [type('7001', 'GET {tea}:green')],
+      ...FIXED_DURATION,
     },
   ],
   task: 'Start three clients and move slots 0 to 9 from 7001 to 7003. Do the clients lose any writes?',

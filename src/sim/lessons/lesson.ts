@@ -6,14 +6,14 @@
  *
  * Conditions read only the snapshot, every 100 ms of virtual time, so a lesson is deterministic.
  */
-import type { Deed, Picture, Plot } from '../playback/terms.js';
+import type { Action, Snapshot, Scenario } from '../playback/types.js';
 
 export interface Scene {
   /** Two or three short sentences that explain what happens in the scene. */
   readonly text: string;
-  readonly deeds: readonly Deed[];
+  readonly actions: readonly Action[];
   /** Ends the scene. If it does not hold within `withinMs`, the lesson is aborted. */
-  readonly until: (picture: Picture, sinceMs: number) => boolean;
+  readonly until: (snapshot: Snapshot, sinceMs: number) => boolean;
   readonly withinMs: number;
 }
 
@@ -21,8 +21,8 @@ export interface Lesson {
   readonly name: string;
   readonly title: string;
   /** A one-line summary for the list of lessons. */
-  readonly shows: string;
-  readonly ground: Omit<Plot, 'lesson' | 'steps'>;
+  readonly summary: string;
+  readonly setup: Omit<Scenario, 'lesson' | 'steps'>;
   readonly scenes: readonly Scene[];
   /** An exercise that is shown after the last scene. */
   readonly task: string;

@@ -3,46 +3,46 @@
  * cleared.
  */
 import type { Lesson } from './lesson.js';
-import { allServe, GLANCE, join, nodeOf, split, THREE, type, until } from './see.js';
+import { allServe, FIXED_DURATION, join, nodeOf, split, THREE_PRIMARIES, type, until } from './helpers.js';
 
 export const SUSPICION: Lesson = {
   name: 'suspicion',
   title: 'PFAIL and FAIL',
-  shows: 'PFAIL is the view of one node. FAIL needs the agreement of a majority of the primaries.',
-  ground: THREE,
+  summary: 'PFAIL is the view of one node. FAIL needs the agreement of a majority of the primaries.',
+  setup: THREE_PRIMARIES,
   scenes: [
     {
       text: 'The link between 7001 and 7002 is cut. After the node timeout of 2.5 seconds, each marks the other PFAIL.',
-      deeds: split(['7001'], ['7002']),
+      actions: split(['7001'], ['7002']),
       ...until(
-        (picture) =>
-          nodeOf(picture, '7001').suspects.includes('7002') && nodeOf(picture, '7002').suspects.includes('7001'),
+        (snapshot) =>
+          nodeOf(snapshot, '7001').suspects.includes('7002') && nodeOf(snapshot, '7002').suspects.includes('7001'),
         8000,
       ),
     },
     {
       text: 'PFAIL means possible failure. 7003 still reaches both nodes, so the quorum of two is not met and nothing happens.',
-      deeds: [],
-      ...GLANCE,
+      actions: [],
+      ...FIXED_DURATION,
     },
     {
       text: 'The link is restored. A single PONG clears the PFAIL flag.',
-      deeds: join(['7001'], ['7002']),
+      actions: join(['7001'], ['7002']),
       ...until(({ nodes }) => nodes.every(({ suspects }) => suspects.length === 0), 4000),
     },
     {
       text: '7002 is killed. Now both 7001 and 7003 report it. Two of three primaries are a quorum, so it is marked FAIL.',
-      deeds: [{ kind: 'kill', node: '7002' }],
-      ...until((picture) => ['7001', '7003'].every((name) => nodeOf(picture, name).failed.includes('7002')), 8000),
+      actions: [{ kind: 'kill', node: '7002' }],
+      ...until((snapshot) => ['7001', '7003'].every((name) => nodeOf(snapshot, name).failed.includes('7002')), 8000),
     },
     {
       text: '7002 has no replica, so its slots are not served and the whole cluster is down. 7001 rejects a write with CLUSTERDOWN.',
-      deeds: [type('7001', 'SET moon full')],
-      ...GLANCE,
+      actions: [type('7001', 'SET moon full')],
+      ...FIXED_DURATION,
     },
     {
       text: '7002 restarts and replies to pings. After a delay, the other nodes clear the FAIL flag and the cluster is up.',
-      deeds: [{ kind: 'start', node: '7002' }],
+      actions: [{ kind: 'start', node: '7002' }],
       ...until(allServe, 12_000),
     },
   ],

@@ -7,9 +7,9 @@ import { parseCommandLine } from '../../node/config/command-line.js';
 import { inMemoryEnv } from '../../node/config/env.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
 import { MAX_CLIENTS, MAX_NODES } from './link.js';
-import type { Deed, Plot } from './terms.js';
+import type { Action, Scenario } from './types.js';
 
-export const LAST_MOMENT_MS = 3_600_000;
+export const MAX_RUN_MS = 3_600_000;
 const MAX_STEPS = 2000;
 const MAX_LINE = 4096;
 const MAX_DELAY_MS = 60_000;
@@ -18,30 +18,32 @@ const CONF_PATH = '/plot.conf';
 
 /** Prefixes of the directives that a scenario may set. Directives that the simulation depends on are excluded. */
 // biome-ignore format: a table
-const OPEN_DIRECTIVES = [
+const ALLOWED_DIRECTIVES = [
   'cluster-node-timeout ', 'cluster-replica-', 'cluster-migration-barrier ', 'cluster-allow-', 'cluster-require-',
   'repl-', 'min-replicas-', 'append', 'save ', 'maxmemory', 'notify-keyspace-events ',
 ];
 
 /** Returns the reason why a scenario is invalid, or null. */
-export function faultInPlot(plot: Plot, lessons: readonly Lesson[]): string | null {
-  const { primaries, replicasEach, loners, clients, steps, lesson } = plot;
+export function validateScenario(scenario: Scenario, lessons: readonly Lesson[]): string | null {
+  const { primaries, replicasEach, loners, clients, steps, lesson } = scenario;
   const nodes = primaries * (1 + replicasEach) + loners;
-  if (![plot.seed, primaries, replicasEach, loners, clients].every((count) => Number.isInteger(count) && count >= 0))
+  if (
+    ![scenario.seed, primaries, replicasEach, loners, clients].every((count) => Number.isInteger(count) && count >= 0)
+  )
     return 'the seed and the numbers of nodes and clients must be non-negative integers';
   if (nodes < 1 || nodes > MAX_NODES) return `a run must have 1 to ${MAX_NODES} nodes, not ${nodes}`;
   if (clients > MAX_CLIENTS) return `a run can have at most ${MAX_CLIENTS} clients, not ${clients}`;
   if (steps.length > MAX_STEPS) return `a run can have at most ${MAX_STEPS} actions, not ${steps.length}`;
   if (lesson !== null && !lessons.some(({ name }) => name === lesson)) return `there is no lesson "${lesson}"`;
-  const isInOrder = steps.every(({ atMs }, i) => atMs >= (steps[i - 1]?.atMs ?? 0) && atMs <= LAST_MOMENT_MS);
+  const isInOrder = steps.every(({ atMs }, i) => atMs >= (steps[i - 1]?.atMs ?? 0) && atMs <= MAX_RUN_MS);
   if (!isInOrder) return 'actions must be in chronological order and within the first hour';
-  return faultInConf(plot.conf);
+  return validateConf(scenario.conf);
 }
 
-function faultInConf(conf: readonly string[]): string | null {
-  const isOpen = (line: string) => OPEN_DIRECTIVES.some((start) => line.startsWith(start));
-  const closed = conf.find((line) => !isOpen(line) || line.length > MAX_LINE || line.includes('\n'));
-  if (closed !== undefined) return `"${closed.slice(0, 80)}" cannot be set in the lab`;
+function validateConf(conf: readonly string[]): string | null {
+  const isAllowed = (line: string) => ALLOWED_DIRECTIVES.some((start) => line.startsWith(start));
+  const forbidden = conf.find((line) => !isAllowed(line) || line.length > MAX_LINE || line.includes('\n'));
+  if (forbidden !== undefined) return `"${forbidden.slice(0, 80)}" cannot be set in the lab`;
   const file = Buffer.from(conf.join('\n'));
   const read = parseCommandLine(
     [CONF_PATH],
@@ -51,23 +53,23 @@ function faultInConf(conf: readonly string[]): string | null {
 }
 
 /** Returns the reason why an action is out of range, or null. */
-export function excessOf(deed: Deed): string | null {
-  switch (deed.kind) {
+export function validateAction(action: Action): string | null {
+  switch (action.kind) {
     case 'delay':
-      return isWithin(deed.ms, 0, MAX_DELAY_MS) ? null : `the delay must be between 0 and ${MAX_DELAY_MS} ms`;
+      return isWithin(action.ms, 0, MAX_DELAY_MS) ? null : `the delay must be between 0 and ${MAX_DELAY_MS} ms`;
     case 'lose':
-      return isWithin(deed.share, 0, 1) ? null : 'the loss rate must be between 0 and 1';
+      return isWithin(action.share, 0, 1) ? null : 'the loss rate must be between 0 and 1';
     case 'clock':
-      return isWithin(deed.byMs, -YEAR_MS, YEAR_MS) ? null : 'the clock can jump by at most one year';
+      return isWithin(action.byMs, -YEAR_MS, YEAR_MS) ? null : 'the clock can jump by at most one year';
     case 'clients':
-      return isWithin(deed.count, 0, MAX_CLIENTS) ? null : `a run can have at most ${MAX_CLIENTS} clients`;
+      return isWithin(action.count, 0, MAX_CLIENTS) ? null : `a run can have at most ${MAX_CLIENTS} clients`;
     case 'move':
-      return isWithin(deed.slots[0], 0, deed.slots[1]) && deed.slots[1] < SLOT_COUNT
+      return isWithin(action.slots[0], 0, action.slots[1]) && action.slots[1] < SLOT_COUNT
         ? null
         : `slots must be between 0 and ${SLOT_COUNT - 1}`;
     case 'type':
     case 'visit':
-      return deed.line.length <= MAX_LINE ? null : `a command can have at most ${MAX_LINE} characters`;
+      return action.line.length <= MAX_LINE ? null : `a command can have at most ${MAX_LINE} characters`;
     default:
       return null;
   }

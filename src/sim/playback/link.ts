@@ -7,9 +7,9 @@
  * characters are percent-encoded, so a link needs no quoting in a shell or a chat. Links are untrusted input: sizes are
  * bounded, and error messages are safe to display.
  */
-import type { Deed, DeedKind, Plot, SlotRange, Step } from './terms.js';
+import type { Action, ActionKind, Scenario, SlotRange, Step } from './types.js';
 
-interface Moment extends Plot {
+interface LinkFields extends Scenario {
   readonly atMs: number;
 }
 
@@ -23,22 +23,22 @@ const MAX_SEED = 0xffff_ffff;
 const DAY_MS = 86_400_000;
 
 /** Encodes and decodes one type of value. */
-interface Form<T> {
+interface Codec<T> {
   readonly write: (value: T) => string;
-  readonly read: (text: string) => T | Wrong;
+  readonly read: (text: string) => T | ParseError;
 }
 
-type Forms<T> = { readonly [F in keyof T]: Form<T[F]> };
+type Codecs<T> = { readonly [F in keyof T]: Codec<T[F]> };
 
-class Wrong {
-  constructor(readonly sentence: string) {}
+class ParseError {
+  constructor(readonly message: string) {}
 }
 
-const wrong = (text: string, wanted: string): Wrong => new Wrong(`"${text}" is not ${wanted}`);
+const wrong = (text: string, expected: string): ParseError => new ParseError(`"${text}" is not ${expected}`);
 
 // ── values ──────────────────────────────────────────────────────────────────
 
-function number(min: number, max: number): Form<number> {
+function number(min: number, max: number): Codec<number> {
   const read = (text: string) => {
     const value = Number(text);
     if (/^-?\d+(\.\d+)?(e-\d+)?$/.test(text) && value >= min && value <= max) return value;
@@ -47,7 +47,7 @@ function number(min: number, max: number): Form<number> {
   return { write: String, read };
 }
 
-function whole(max: number): Form<number> {
+function integer(max: number): Codec<number> {
   const read = (text: string) => {
     const value = Number(text);
     return /^\d+$/.test(text) && value <= max ? value : wrong(text, `an integer from 0 to ${max}`);
@@ -55,42 +55,42 @@ function whole(max: number): Form<number> {
   return { write: String, read };
 }
 
-function oneOf<T extends string>(...words: readonly T[]): Form<T> {
+function oneOf<T extends string>(...words: readonly T[]): Codec<T> {
   const read = (text: string) => words.find((word) => word === text) ?? wrong(text, `one of ${words.join(', ')}`);
   return { write: (word) => word, read };
 }
 
-function list<T>(form: Form<T>, separator: string): Form<readonly T[]> {
+function list<T>(codec: Codec<T>, separator: string): Codec<readonly T[]> {
   const read = (text: string) => {
     const values: T[] = [];
     for (const part of text === '' ? [] : text.split(separator)) {
-      const value = form.read(part);
-      if (value instanceof Wrong) return value;
+      const value = codec.read(part);
+      if (value instanceof ParseError) return value;
       values.push(value);
     }
     return values;
   };
-  return { write: (values) => values.map(form.write).join(separator), read };
+  return { write: (values) => values.map(codec.write).join(separator), read };
 }
 
-const YES_NO: Form<boolean> = {
+const YES_NO: Codec<boolean> = {
   write: (value) => (value ? 'yes' : 'no'),
   read: (text) => (text === 'yes' || text === 'no' ? text === 'yes' : wrong(text, 'yes or no')),
 };
 
-const SLOTS: Form<SlotRange> = {
+const SLOTS: Codec<SlotRange> = {
   write: ([first, last]) => `${first}-${last}`,
   read: (text) => {
-    const [first, last, ...more] = text.split('-').map(whole(16_383).read);
+    const [first, last, ...more] = text.split('-').map(integer(16_383).read);
     const isRange = typeof first === 'number' && typeof last === 'number' && first <= last && more.length === 0;
     return isRange ? [first, last] : wrong(text, 'a range of slots');
   },
 };
 
-const LINE: Form<string> = {
+const LINE: Codec<string> = {
   write: (line) =>
     encodeURIComponent(line.replace(/\p{Surrogate}/gu, '\ufffd'))
-      .replace(/[_!~*'()]/g, (letter) => `%${letter.charCodeAt(0).toString(16).toUpperCase()}`)
+      .replace(/[_!~*'()]/g, (char) => `%${char.charCodeAt(0).toString(16).toUpperCase()}`)
       .replaceAll('%20', '_'),
   read: (text) => {
     const line = unescaped(text.replaceAll('_', '%20'));
@@ -99,7 +99,7 @@ const LINE: Form<string> = {
   },
 };
 
-const NAME: Form<string> = {
+const NAME: Codec<string> = {
   write: LINE.write,
   read: (text) => {
     const name = LINE.read(text);
@@ -107,7 +107,7 @@ const NAME: Form<string> = {
   },
 };
 
-const LESSON: Form<string | null> = { write: (name) => LINE.write(name ?? ''), read: NAME.read };
+const LESSON: Codec<string | null> = { write: (name) => LINE.write(name ?? ''), read: NAME.read };
 
 function unescaped(text: string): string | null {
   try {
@@ -122,10 +122,10 @@ function unescaped(text: string): string | null {
 const NAMES = list(NAME, '+');
 const DELAY = number(0, DAY_MS);
 
-type DeedOf<K extends DeedKind> = Omit<Extract<Deed, { kind: K }>, 'kind'>;
+type ActionOf<K extends ActionKind> = Omit<Extract<Action, { kind: K }>, 'kind'>;
 
 /** The arguments of each action, in the order in which they are encoded. */
-const DEEDS: { readonly [K in DeedKind]: Forms<DeedOf<K>> } = {
+const ACTIONS: { readonly [K in ActionKind]: Codecs<ActionOf<K>> } = {
   kill: { node: NAME },
   start: { node: NAME },
   pause: { node: NAME },
@@ -140,44 +140,44 @@ const DEEDS: { readonly [K in DeedKind]: Forms<DeedOf<K>> } = {
   move: { from: NAME, to: NAME, slots: SLOTS },
   failover: { node: NAME, how: oneOf('PLAIN', 'FORCE', 'TAKEOVER') },
   type: { node: NAME, line: LINE },
-  clients: { count: whole(MAX_CLIENTS) },
+  clients: { count: integer(MAX_CLIENTS) },
   visit: { node: NAME, line: LINE },
 };
 
-const KIND = oneOf(...(Object.keys(DEEDS) as DeedKind[]));
+const KIND = oneOf(...(Object.keys(ACTIONS) as ActionKind[]));
 const AT = number(0, DAY_MS);
 
-const STEP: Form<Step> = {
-  write: ({ atMs, deed }) => {
-    const forms = DEEDS[deed.kind] as Forms<Record<string, unknown>>;
-    const rest = Object.entries(forms).map(([name, form]) => form.write((deed as Record<string, unknown>)[name]));
-    return [AT.write(atMs), deed.kind, ...rest].join(':');
+const STEP: Codec<Step> = {
+  write: ({ atMs, action }) => {
+    const codecs = ACTIONS[action.kind] as Codecs<Record<string, unknown>>;
+    const rest = Object.entries(codecs).map(([name, codec]) => codec.write((action as Record<string, unknown>)[name]));
+    return [AT.write(atMs), action.kind, ...rest].join(':');
   },
   read: (text) => {
     const [at = '', word = '', ...rest] = text.split(':');
     const [atMs, kind] = [AT.read(at), KIND.read(word)];
-    if (atMs instanceof Wrong) return atMs;
-    if (kind instanceof Wrong) return kind;
-    const forms = Object.entries(DEEDS[kind] as Forms<Record<string, unknown>>);
-    if (rest.length !== forms.length) return wrong(text, `a valid step: ${kind} takes ${forms.length} argument(s)`);
-    const deed: Record<string, unknown> = { kind };
-    for (const [i, [name, form]] of forms.entries()) {
-      const value = form.read(rest[i] ?? '');
-      if (value instanceof Wrong) return value;
-      deed[name] = value;
+    if (atMs instanceof ParseError) return atMs;
+    if (kind instanceof ParseError) return kind;
+    const codecs = Object.entries(ACTIONS[kind] as Codecs<Record<string, unknown>>);
+    if (rest.length !== codecs.length) return wrong(text, `a valid step: ${kind} takes ${codecs.length} argument(s)`);
+    const action: Record<string, unknown> = { kind };
+    for (const [i, [name, codec]] of codecs.entries()) {
+      const value = codec.read(rest[i] ?? '');
+      if (value instanceof ParseError) return value;
+      action[name] = value;
     }
-    return { atMs, deed: deed as unknown as Deed };
+    return { atMs, action: action as unknown as Action };
   },
 };
 
 /** Encodes a single action in link syntax. */
-export function deedText(deed: Deed): string {
-  return STEP.write({ atMs: 0, deed });
+export function actionText(action: Action): string {
+  return STEP.write({ atMs: 0, action });
 }
 
-export function readDeed(text: string): Deed | { wrong: string } {
+export function readAction(text: string): Action | { wrong: string } {
   const step = STEP.read(text);
-  return step instanceof Wrong ? { wrong: step.sentence } : step.deed;
+  return step instanceof ParseError ? { wrong: step.message } : step.action;
 }
 
 // ── links ───────────────────────────────────────────────────────────────────
@@ -185,12 +185,12 @@ export function readDeed(text: string): Deed | { wrong: string } {
 /**
  * The fields of a link, in order. It ends with a digit, so a chat cannot mistake its last character for punctuation.
  */
-const PARTS: Forms<Moment> = {
-  seed: whole(MAX_SEED),
-  primaries: whole(MAX_NODES),
-  replicasEach: whole(MAX_NODES),
-  loners: whole(MAX_NODES),
-  clients: whole(MAX_CLIENTS),
+const PARTS: Codecs<LinkFields> = {
+  seed: integer(MAX_SEED),
+  primaries: integer(MAX_NODES),
+  replicasEach: integer(MAX_NODES),
+  loners: integer(MAX_NODES),
+  clients: integer(MAX_CLIENTS),
   conf: list(LINE, ','),
   lesson: LESSON,
   steps: list(STEP, ','),
@@ -198,50 +198,54 @@ const PARTS: Forms<Moment> = {
 };
 
 /** Default values, which are omitted from a link. */
-const USUAL = { replicasEach: 0, loners: 0, clients: 0, conf: [], lesson: null, steps: [] };
+const DEFAULTS = { replicasEach: 0, loners: 0, clients: 0, conf: [], lesson: null, steps: [] };
 
 /** Returns the URL fragment, without `#`. */
-export function linkOf(plot: Plot, atMs: number): string {
-  const moment: Record<string, unknown> = { ...plot, atMs };
-  const usual: Record<string, unknown> = USUAL;
-  const parts = Object.entries(PARTS as Forms<Record<string, unknown>>)
-    .map(([name, form]) => [name, form.write(moment[name]), name in usual ? form.write(usual[name]) : null] as const)
-    .filter(([, text, unsaid]) => text !== unsaid);
+export function linkOf(scenario: Scenario, atMs: number): string {
+  const fields: Record<string, unknown> = { ...scenario, atMs };
+  const defaults: Record<string, unknown> = DEFAULTS;
+  const parts = Object.entries(PARTS as Codecs<Record<string, unknown>>)
+    .map(
+      ([name, codec]) =>
+        [name, codec.write(fields[name]), name in defaults ? codec.write(defaults[name]) : null] as const,
+    )
+    .filter(([, text, defaultText]) => text !== defaultText);
   return [VERSION, ...parts.map(([name, text]) => `${name}=${text}`)].join('/');
 }
 
 /** Parses a fragment, or a URL that contains one. */
-export function readLink(text: string): { plot: Plot; atMs: number } | { wrong: string } {
-  const moment = readMoment(text.slice(text.indexOf('#') + 1).trim());
-  if (moment instanceof Wrong) return { wrong: `Invalid link: ${moment.sentence}.` };
-  const { atMs, ...plot } = moment;
-  return { plot, atMs };
+export function readLink(text: string): { scenario: Scenario; atMs: number } | { wrong: string } {
+  const fields = readFields(text.slice(text.indexOf('#') + 1).trim());
+  if (fields instanceof ParseError) return { wrong: `Invalid link: ${fields.message}.` };
+  const { atMs, ...scenario } = fields;
+  return { scenario, atMs };
 }
 
-function readMoment(text: string): Moment | Wrong {
-  if (text.length > MAX_LENGTH) return new Wrong(`it is longer than ${MAX_LENGTH} characters`);
-  if (!/^[\w%.:,/=+-]*$/.test(text)) return new Wrong('it contains invalid characters');
+function readFields(text: string): LinkFields | ParseError {
+  if (text.length > MAX_LENGTH) return new ParseError(`it is longer than ${MAX_LENGTH} characters`);
+  if (!/^[\w%.:,/=+-]*$/.test(text)) return new ParseError('it contains invalid characters');
   const [version = '', ...parts] = text.split('/');
-  if (/^v\d+$/.test(version) && version !== VERSION) return new Wrong('it was created by another version of sextet');
-  if (version !== VERSION) return new Wrong(`it does not begin with ${VERSION}/`);
-  const moment: Record<string, unknown> = { ...USUAL };
+  if (/^v\d+$/.test(version) && version !== VERSION)
+    return new ParseError('it was created by another version of sextet');
+  if (version !== VERSION) return new ParseError(`it does not begin with ${VERSION}/`);
+  const fields: Record<string, unknown> = { ...DEFAULTS };
   const missing = new Set(Object.keys(PARTS));
   for (const part of parts) {
     const [name = '', ...values] = part.split('=');
-    if (!missing.delete(name)) return new Wrong(`the field "${name}" is unknown or repeated`);
-    const read = PARTS[name as keyof Moment].read(values.join('='));
-    if (read instanceof Wrong) return new Wrong(`${name}: ${read.sentence}`);
-    moment[name] = read;
+    if (!missing.delete(name)) return new ParseError(`the field "${name}" is unknown or repeated`);
+    const read = PARTS[name as keyof LinkFields].read(values.join('='));
+    if (read instanceof ParseError) return new ParseError(`${name}: ${read.message}`);
+    fields[name] = read;
   }
-  for (const name of missing) if (!(name in USUAL)) return new Wrong(`the field ${name} is missing`);
-  return bounded(moment as unknown as Moment);
+  for (const name of missing) if (!(name in DEFAULTS)) return new ParseError(`the field ${name} is missing`);
+  return bounded(fields as unknown as LinkFields);
 }
 
-function bounded(moment: Moment): Moment | Wrong {
-  const { primaries, replicasEach, loners, steps } = moment;
-  const added = steps.filter(({ deed }) => deed.kind === 'add').length;
+function bounded(fields: LinkFields): LinkFields | ParseError {
+  const { primaries, replicasEach, loners, steps } = fields;
+  const added = steps.filter(({ action }) => action.kind === 'add').length;
   if (primaries * (1 + replicasEach) + loners + added > MAX_NODES)
-    return new Wrong(`it has more than ${MAX_NODES} nodes`);
+    return new ParseError(`it has more than ${MAX_NODES} nodes`);
   const isInOrder = steps.every(({ atMs }, i) => atMs >= (steps[i - 1]?.atMs ?? 0));
-  return isInOrder ? moment : new Wrong('its steps are not in chronological order');
+  return isInOrder ? fields : new ParseError('its steps are not in chronological order');
 }

@@ -3,7 +3,7 @@
  * CLUSTER INFO and CLUSTER NODES.
  */
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
-import type { Answer, Fact, Question } from '../../sim/playback/terms.js';
+import type { Answer, Fact, Question } from '../../sim/playback/types.js';
 import type { NodePoller, NodeState } from './node-poller.js';
 import { factsIn } from './explained.js';
 import type { NameOf } from './names.js';

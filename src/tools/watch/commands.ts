@@ -4,7 +4,7 @@
  */
 import { splitArguments } from '../../base/quoting.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
-import { CliReader } from '../../sim/playback/hand/cli-reader.js';
+import { CliReader } from '../../sim/playback/actions/cli-reader.js';
 import { type ClientAddress, Connection, withoutArguments } from '../connection.js';
 import { describeAccess } from '../doctor/access.js';
 import { REPLY_TIMEOUT_MS, type Endpoint } from '../doctor/connect.js';
@@ -79,7 +79,7 @@ async function send(connection: Connection, args: readonly Buffer[], isAsking: b
   if (isAsking) await call(connection, 'ASKING');
   const reader = new CliReader();
   const replies: string[] = [];
-  reader.asked(args.map(String));
+  reader.expectReply(args.map(String));
   connection.onBytes = (bytes) => replies.push(...reader.read(bytes));
   const reply = await within(REPLY_TIMEOUT_MS, connection.ask(...args));
   return { reply, shown: replies[0] ?? `(no reply within ${REPLY_TIMEOUT_MS / 1000} s)` };

@@ -3,7 +3,7 @@
  *
  *   ["state", "fail", "failover", ["quorum", 2]]  ──▶  state: fail, failover: { quorum: 2 }
  */
-import type { Fact } from '../../sim/playback/terms.js';
+import type { Fact } from '../../sim/playback/types.js';
 import { type Reply, textOf } from '../../resp/reply-reader.js';
 import type { NameOf } from './names.js';
 

@@ -2,7 +2,7 @@
  * Migrates slots and their keys between live nodes, like `redis-cli --cluster reshard`. Slots stay available
  * throughout. A failed migration leaves its slot open, which `redis-cli --cluster fix` repairs.
  */
-import type { SlotRange } from '../../sim/playback/terms.js';
+import type { SlotRange } from '../../sim/playback/types.js';
 import { type Migration, migrateSlots } from '../../slots/slot-migration.js';
 import type { ClientAddress, Connection } from '../connection.js';
 import type { Endpoint, Credentials } from '../doctor/connect.js';

@@ -6,7 +6,7 @@
  */
 import { count, field } from '../doctor/server-report.js';
 import type { NodeLine } from '../topology.js';
-import type { NodePicture } from '../../sim/playback/terms.js';
+import type { NodeSnapshot } from '../../sim/playback/types.js';
 import { electionIn, reasonIn } from './explained.js';
 import type { NodePoller, NodeState } from './node-poller.js';
 import type { NameOf } from './names.js';
@@ -16,9 +16,9 @@ const CLOCK_GRAIN_MS = 500;
 
 export function buildSnapshot(
   pollers: readonly NodePoller[],
-  before: readonly NodePicture[],
+  before: readonly NodeSnapshot[],
   nameOf: NameOf,
-): NodePicture[] {
+): NodeSnapshot[] {
   return pollers.flatMap(({ id, result }) => {
     if (id === null) return [];
     if (result.kind === 'told') return [fromOwnState(result, nameOf)];
@@ -30,7 +30,7 @@ export function buildSnapshot(
   });
 }
 
-const EMPTY_NODE: Omit<NodePicture, 'id' | 'name' | 'life'> = {
+const EMPTY_NODE: Omit<NodeSnapshot, 'id' | 'name' | 'life'> = {
   role: null,
   primary: null,
   state: 'fail',
@@ -52,7 +52,7 @@ function lineOf({ result }: NodePoller, id: string): NodeLine | null {
   return (result.kind === 'told' && result.view.lines.get(id)) || null;
 }
 
-function fromNodeLine(line: NodeLine, nameOf: NameOf): NodePicture {
+function fromNodeLine(line: NodeLine, nameOf: NameOf): NodeSnapshot {
   return {
     ...EMPTY_NODE,
     id: line.id,
@@ -66,7 +66,7 @@ function fromNodeLine(line: NodeLine, nameOf: NameOf): NodePicture {
   };
 }
 
-function fromOwnState({ view, cluster, info, aheadMs, explained }: NodeState, nameOf: NameOf): NodePicture {
+function fromOwnState({ view, cluster, info, aheadMs, explained }: NodeState, nameOf: NameOf): NodeSnapshot {
   const others = [...view.lines.values()].filter(({ id }) => id !== view.viewer);
   const named = (flag: string) => others.filter(({ flags }) => flags.includes(flag)).map(({ id }) => nameOf(id));
   const me = view.lines.get(view.viewer) as NodeLine;

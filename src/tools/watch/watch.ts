@@ -6,9 +6,9 @@
  * A poll is three commands, plus CLUSTER EXPLAIN if a node sees a problem. The rate rises to four polls a second while
  * the cluster is changing. Polling never changes a node's configuration.
  */
-import { describeDeed } from '../../sim/playback/hand/deeds.js';
-import type { Answer, Deed, Mark, MarkKind, NodePicture, Question, View } from '../../sim/playback/terms.js';
-import { turnsBetween } from '../../sim/playback/film/turns.js';
+import { describeAction } from '../../sim/playback/actions/action-runner.js';
+import type { Answer, Action, Mark, MarkKind, NodeSnapshot, Question, View } from '../../sim/playback/types.js';
+import { transitionsBetween } from '../../sim/playback/recording/transitions.js';
 import type { ClientAddress } from '../connection.js';
 import { describeAccess } from '../doctor/access.js';
 import type { Endpoint } from '../doctor/connect.js';
@@ -37,7 +37,7 @@ export class Watch {
   private readonly beganAt = performance.now();
   private readonly listeners = new Set<Listener>();
   private pollers: NodePoller[];
-  private nodes: readonly NodePicture[] = [];
+  private nodes: readonly NodeSnapshot[] = [];
   private marks: readonly Mark[] = [];
   private nameOf: NameOf = String;
   private isPolling = false;
@@ -153,13 +153,13 @@ export class Watch {
     return new Map(this.pollers.flatMap(({ id, endpoint }) => (id === null ? [] : [[id, endpoint.address]])));
   }
 
-  private turnsSince(before: readonly NodePicture[]): Mark[] {
+  private turnsSince(before: readonly NodeSnapshot[]): Mark[] {
     return this.nodes.flatMap((node, i) => {
       const earlier = before.find(({ id }) => id === node.id);
       const others = [...this.nodes.slice(0, i), ...before];
       return earlier === undefined
         ? []
-        : turnsBetween(earlier, node, others).map((text) => this.mark('turn', node.name, text));
+        : transitionsBetween(earlier, node, others).map((text) => this.mark('turn', node.name, text));
     });
   }
 
@@ -176,12 +176,12 @@ export class Watch {
   // ── actions and questions ─────────────────────────────────────────────────
 
   /** Performs an action on the cluster. A rejection becomes a mark, as in the simulator. */
-  async act(action: Deed): Promise<void> {
+  async act(action: Action): Promise<void> {
     const who = 'node' in action ? action.node : null;
     const isSecret = 'line' in action && SECRET.test(action.line);
     const shown = isSecret ? { ...action, line: '…' } : action;
     if (shown.kind === 'type') this.publish(this.mark('typed', who, shown.line));
-    else this.publish(this.mark('deed', who, describeDeed(shown)));
+    else this.publish(this.mark('deed', who, describeAction(shown)));
     try {
       for (const answer of await this.perform(action)) this.publish(this.mark('answer', who, answer));
     } catch (error) {
@@ -190,7 +190,7 @@ export class Watch {
     }
   }
 
-  private async perform(action: Deed): Promise<readonly string[]> {
+  private async perform(action: Action): Promise<readonly string[]> {
     switch (action.kind) {
       case 'kill':
         await shutDownNode(this.poller(action.node).endpoint);

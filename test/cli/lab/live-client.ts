@@ -1,8 +1,17 @@
 /** A minimal client for the lab's live API. It stands in for the browser and records the raw events. */
-import { type Ear, LiveSpectacle } from '../../../src/lab/live-spectacle.js';
-import type { Mark, Plot } from '../../../src/sim/playback/terms.js';
+import { type LiveListener, LiveBackend } from '../../../src/lab/live-backend.js';
+import type { Mark, Scenario } from '../../../src/sim/playback/types.js';
 
-const PLOT: Plot = { seed: 1, primaries: 3, replicasEach: 1, loners: 0, clients: 0, conf: [], lesson: null, steps: [] };
+const PLOT: Scenario = {
+  seed: 1,
+  primaries: 3,
+  replicasEach: 1,
+  loners: 0,
+  clients: 0,
+  conf: [],
+  lesson: null,
+  steps: [],
+};
 
 export const JSON_TYPE = { 'Content-Type': 'application/json' };
 
@@ -11,15 +20,15 @@ export function post(url: string, body: string, headers: Record<string, string> 
 }
 
 export interface LivePage {
-  readonly playback: LiveSpectacle;
+  readonly playback: LiveBackend;
   readonly received: readonly string[];
   close(): void;
 }
 
-export async function openLive(live: string, agrees: (question: string) => boolean): Promise<LivePage> {
+export async function openLive(live: string, confirm: (question: string) => boolean): Promise<LivePage> {
   const controller = new AbortController();
   const received: string[] = [];
-  const listen = async (listener: Ear): Promise<void> => {
+  const listen = async (listener: LiveListener): Promise<void> => {
     const response = await fetch(live, { signal: controller.signal });
     listener.opened();
     let text = '';
@@ -27,23 +36,23 @@ export async function openLive(live: string, agrees: (question: string) => boole
       const parts = (text + Buffer.from(chunk).toString()).split('\n\n');
       text = parts.pop() ?? '';
       received.push(...parts);
-      for (const part of parts) listener.heard(part.slice('data: '.length));
+      for (const part of parts) listener.received(part.slice('data: '.length));
     }
   };
-  const playback = new LiveSpectacle({
+  const playback = new LiveBackend({
     listen: (listener) => void listen(listener).catch(() => {}), // rejects when the stream is aborted
-    agrees,
-    order: (body) => post(live, body),
+    confirm,
+    post: (body) => post(live, body),
   });
   await playback.open(PLOT);
   return { playback, received, close: () => controller.abort() };
 }
 
 /** Polls until an event matches `isLast`, and returns all events as text. */
-export async function marksUntil(playback: LiveSpectacle, isLast: (mark: Mark) => boolean): Promise<string[]> {
+export async function marksUntil(playback: LiveBackend, isLast: (mark: Mark) => boolean): Promise<string[]> {
   const marks: Mark[] = [];
   while (!marks.some(isLast)) {
-    marks.push(...(await playback.look()).marks);
+    marks.push(...(await playback.view()).marks);
     await new Promise((resolve) => setImmediate(resolve));
   }
   return marks.map(({ kind, who, text }) => `${kind} ${who}: ${text}`);

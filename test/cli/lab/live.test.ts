@@ -74,7 +74,7 @@ const browse = (asked: string[] = []) => openLive(live, (question) => asked.push
 describe('a running cluster', () => {
   test('the page receives the role, slots and state of each node', async () => {
     const { playback, close } = await browse();
-    const { picture } = await playback.look();
+    const { picture } = await playback.view();
     close();
     expect(picture.nodes.map(({ name }) => name)).toEqual(ports);
     expect(picture.nodes[0]).toMatchObject({

@@ -78,7 +78,7 @@ test('the lab moves slots with their keys and kills a node in a sextet cluster',
     const [first = '', second = '', third = ''] = cluster.processes.map(({ member }) => String(member.port));
     const lab = await startLab('--port', first, '--password', PASSWORD);
     const { playback, received, close } = await openLive(lab.live, () => true);
-    expect((await playback.look()).picture.nodes).toMatchObject(Array(3).fill({ life: 'runs', state: 'ok' }));
+    expect((await playback.view()).picture.nodes).toMatchObject(Array(3).fill({ life: 'runs', state: 'ok' }));
     await playback.act(0, { kind: 'visit', node: third, line: 'SET {06S} here' }); // slot 0
     await playback.act(0, { kind: 'move', from: first, to: second, slots: [0, 3] });
     await playback.act(0, { kind: 'visit', node: second, line: 'GET {06S}' });
@@ -87,7 +87,7 @@ test('the lab moves slots with their keys and kills a node in a sextet cluster',
     expect(marks).toContain(`answer ${third}: -> Redirected to slot [0] located at 127.0.0.1:${first}`);
     expect(marks).toContain(`answer ${second}: "here"`);
     expect(marks).toContain(`turn ${third}: is down`);
-    const { nodes } = (await playback.look()).picture;
+    const { nodes } = (await playback.view()).picture;
     expect(nodes.find(({ name }) => name === second)?.slots[0]).toEqual([0, 3]);
     expect(await playback.ask(0, { about: 'slot', node: first, slot: 0 })).toMatchObject({
       facts: expect.arrayContaining([{ name: 'owner', value: second }]),

@@ -16,10 +16,10 @@ export const browserPath = isRequested ? PROGRAMS.find((path) => existsSync(path
 if (isRequested && browserPath === undefined) throw new Error(`No browser found. Looked for ${PROGRAMS.join(', ')}.`);
 
 /** A guard against hangs, not a performance limit. */
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 
 export class LabBrowser {
-  readonly complaints: string[] = [];
+  readonly errors: string[] = [];
 
   private constructor(
     private readonly server: PageServer,
@@ -37,12 +37,12 @@ export class LabBrowser {
   /** Opens the page in a new browser context and waits until the nodes are visible. */
   async open(address = this.address, options: BrowserContextOptions = {}): Promise<Page> {
     const context = await this.browser.newContext(options);
-    context.setDefaultTimeout(PATIENCE_MS);
+    context.setDefaultTimeout(TIMEOUT_MS);
     const page = await context.newPage();
-    page.on('console', (message) => this.complaints.push(`${message.type()}: ${message.text()}`));
-    page.on('pageerror', (error) => this.complaints.push(String(error)));
+    page.on('console', (message) => this.errors.push(`${message.type()}: ${message.text()}`));
+    page.on('pageerror', (error) => this.errors.push(String(error)));
     page.on('request', (request) => {
-      if (!request.url().startsWith(this.address)) this.complaints.push(`unexpected request to ${request.url()}`);
+      if (!request.url().startsWith(this.address)) this.errors.push(`unexpected request to ${request.url()}`);
     });
     await page.goto(address);
     await page

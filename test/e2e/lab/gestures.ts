@@ -7,8 +7,8 @@ import { afterAll, afterEach, beforeAll, describe, expect } from 'vitest';
 import { compileLua } from '../../../src/server/lua-module.js';
 import { LESSONS } from '../../../src/sim/lessons/table.js';
 import { readLink } from '../../../src/sim/playback/link.js';
-import { Show } from '../../../src/sim/playback/show.js';
-import type { Plot } from '../../../src/sim/playback/terms.js';
+import { Playback } from '../../../src/sim/playback/playback.js';
+import type { Scenario } from '../../../src/sim/playback/types.js';
 import { browserPath, LabBrowser } from './browser.js';
 
 /** Defines a suite that shares one browser. A test fails if the page logs a message or an error. */
@@ -19,14 +19,14 @@ export function inBrowser(title: string, tests: (lab: () => LabBrowser) => void)
     beforeAll(async () => {
       lab = await LabBrowser.start();
     });
-    afterEach(() => expect(lab.complaints.splice(0)).toEqual([]));
+    afterEach(() => expect(lab.errors.splice(0)).toEqual([]));
     afterAll(() => lab?.stop());
     tests(() => lab);
   });
 }
 
-export const node = (page: Page, name: string, words = ''): Locator =>
-  page.getByRole('button', { name: new RegExp(`^Node ${name}: .*${words}`) });
+export const node = (page: Page, name: string, text = ''): Locator =>
+  page.getByRole('button', { name: new RegExp(`^Node ${name}: .*${text}`) });
 
 export const button = (page: Page, name: string): Locator => page.getByRole('button', { name, exact: true });
 
@@ -50,16 +50,16 @@ export async function shared(page: Page): Promise<{ link: string; checksum: stri
   return { link, checksum };
 }
 
-export function underNode(plot: Plot): Show {
-  return new Show(plot, { lessons: LESSONS, lua: compileLua() });
+export function underNode(scenario: Scenario): Playback {
+  return new Playback(scenario, { lessons: LESSONS, lua: compileLua() });
 }
 
 /** Asserts that the page's link gives the same checksum under Node, and returns its scenario. */
-export async function expectSameUnderNode(page: Page): Promise<Plot> {
+export async function expectSameUnderNode(page: Page): Promise<Scenario> {
   const { link, checksum } = await shared(page);
   const read = readLink(link);
   if ('wrong' in read) throw new Error(read.wrong);
   expect(checksum).toMatch(/^[0-9a-f]{8}$/);
-  expect(checksum, link).toBe(underNode(read.plot).checksum(read.atMs));
-  return read.plot;
+  expect(checksum, link).toBe(underNode(read.scenario).checksum(read.atMs));
+  return read.scenario;
 }

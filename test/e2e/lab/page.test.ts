@@ -67,23 +67,23 @@ inBrowser('the page', (lab) => {
 
   test('every node and link fault is listed and can be cleared from the list', async () => {
     const page = await open('atMs=0');
-    const breakAndMend = async (hand: string, cure: string): Promise<void> => {
-      await button(page, hand).press('Enter');
-      await button(page, cure).press('Enter');
-      await button(page, cure).waitFor({ state: 'detached' });
+    const injectAndClear = async (inject: string, clear: string): Promise<void> => {
+      await button(page, inject).press('Enter');
+      await button(page, clear).press('Enter');
+      await button(page, clear).waitFor({ state: 'detached' });
     };
     await press(page, '3');
-    await breakAndMend('Pause', 'Resume: 7003 is paused');
-    await breakAndMend('Clock + 1 min', 'Reset: 7003 has a clock 60 s ahead');
-    await breakAndMend('Fill disk', 'Free: 7003 has a full disk');
-    await breakAndMend('Isolate', 'Restore: 7003 is cut off from 7001, 7002, 7004, 7005, 7006');
-    await breakAndMend('Kill', 'Start: 7003 is down');
+    await injectAndClear('Pause', 'Resume: 7003 is paused');
+    await injectAndClear('Clock + 1 min', 'Reset: 7003 has a clock 60 s ahead');
+    await injectAndClear('Fill disk', 'Free: 7003 has a full disk');
+    await injectAndClear('Isolate', 'Restore: 7003 is cut off from 7001, 7002, 7004, 7005, 7006');
+    await injectAndClear('Kill', 'Start: 7003 is down');
     await button(page, 'Select').press('Enter');
-    await breakAndMend('Cut', 'Restore: 7001 is cut off from 7003');
+    await injectAndClear('Cut', 'Restore: 7001 is cut off from 7003');
     await page.getByRole('radio', { name: 'from 7003 to 7001' }).check();
-    await breakAndMend('Cut', 'Restore: 7003 cannot send to 7001');
-    await breakAndMend('Delay up to 1 s', 'Restore: From 7003 to 7001: delay of up to 1000 ms');
-    await breakAndMend('Lose 50%', 'Restore: From 7003 to 7001: 50% packet loss');
+    await injectAndClear('Cut', 'Restore: 7003 cannot send to 7001');
+    await injectAndClear('Delay up to 1 s', 'Restore: From 7003 to 7001: delay of up to 1000 ms');
+    await injectAndClear('Lose 50%', 'Restore: From 7003 to 7001: 50% packet loss');
     await press(page, 'ArrowRight');
     await expectSameUnderNode(page);
   });

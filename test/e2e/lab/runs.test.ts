@@ -4,18 +4,18 @@
  */
 import type { Page } from 'playwright-core';
 import { beforeAll, expect, test } from 'vitest';
-import { THREE } from '../../../src/sim/lessons/see.js';
+import { THREE_PRIMARIES } from '../../../src/sim/lessons/helpers.js';
 import { LESSONS } from '../../../src/sim/lessons/table.js';
 import { linkOf } from '../../../src/sim/playback/link.js';
-import type { Plot, Step } from '../../../src/sim/playback/terms.js';
+import type { Scenario, Step } from '../../../src/sim/playback/types.js';
 import { button, expectSameUnderNode, follow, inBrowser, moment, press, underNode } from './gestures.js';
 
-const SIX: Plot = { ...THREE, replicasEach: 1, clients: 2, lesson: null, steps: [] };
+const SIX: Scenario = { ...THREE_PRIMARIES, replicasEach: 1, clients: 2, lesson: null, steps: [] };
 
-const TROUBLES: readonly Step[] = [
-  { atMs: 200, deed: { kind: 'lose', from: '7002', to: '7003', share: 0.1 } },
-  { atMs: 1000, deed: { kind: 'kill', node: '7001' } },
-  { atMs: 7000, deed: { kind: 'start', node: '7001' } },
+const FAULTS: readonly Step[] = [
+  { atMs: 200, action: { kind: 'lose', from: '7002', to: '7003', share: 0.1 } },
+  { atMs: 1000, action: { kind: 'kill', node: '7001' } },
+  { atMs: 7000, action: { kind: 'start', node: '7001' } },
 ];
 
 /** Few enough that the console shows all of them. */
@@ -49,7 +49,7 @@ inBrowser('runs in the browser', (lab) => {
 
   test.each(LESSONS)('lesson $name pauses at each scene and ends with its task', async (lesson) => {
     await press(page, 'l');
-    await button(page, `${lesson.title} ${lesson.shows}`).press('Enter');
+    await button(page, `${lesson.title} ${lesson.summary}`).press('Enter');
     const told = page.getByRole('region', { name: `Lesson: ${lesson.title}` });
     for (const { text } of lesson.scenes) {
       await told.getByText(text).waitFor();
@@ -60,23 +60,23 @@ inBrowser('runs in the browser', (lab) => {
   });
 
   test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])('seed %i has the same checksum as under Node', async (seed) => {
-    const plot = { ...SIX, seed, steps: TROUBLES };
+    const scenario = { ...SIX, seed, steps: FAULTS };
     const atMs = 10_000 + seed; // a distinct time shows that this run has replaced the last one
-    await follow(page, linkOf(plot, atMs));
+    await follow(page, linkOf(scenario, atMs));
     await moment(page, `${(atMs / 1000).toFixed(3)} s`).waitFor();
-    expect(await expectSameUnderNode(page)).toEqual(plot);
+    expect(await expectSameUnderNode(page)).toEqual(scenario);
   });
 
   test('commands of each group, including scripts, get the same replies as under Node', async () => {
-    const plot: Plot = {
+    const scenario: Scenario = {
       ...SIX,
-      steps: LINES.map((line) => ({ atMs: 0, deed: { kind: 'type', node: '7001', line } })),
+      steps: LINES.map((line) => ({ atMs: 0, action: { kind: 'type', node: '7001', line } })),
     };
-    const answers = underNode(plot)
-      .look(999)
+    const answers = underNode(scenario)
+      .view(999)
       .marks.flatMap(({ kind, text }) => (kind === 'answer' ? [text] : []));
     expect(answers.filter((text) => !text.startsWith('(error)'))).toHaveLength(LINES.length);
-    await follow(page, linkOf(plot, 999));
+    await follow(page, linkOf(scenario, 999));
     await page.getByText('7001> CLUSTER SHARDS').waitFor();
     await press(page, '1');
     await page.getByRole('log').waitFor();

@@ -3,9 +3,9 @@ import { describe, expect, it } from 'vitest';
 import { LESSONS } from '../../../src/sim/lessons/table.js';
 
 /** A scene's text must be short enough to read from a projector while watching the diagram. */
-const LONGEST_TEXT = 130;
+const MAX_TEXT_LENGTH = 130;
 const SENTENCE_END = /[.?](?= |$)/g;
-const MOST_SENTENCES = 3;
+const MAX_SENTENCES = 3;
 
 describe('lessons', () => {
   it('have unique ids that are valid in a link', () => {
@@ -18,8 +18,8 @@ describe('lessons', () => {
     expect(scenes.length).toBeGreaterThanOrEqual(4);
     expect(scenes.length).toBeLessThanOrEqual(8);
     for (const { text } of scenes) {
-      expect(text.length, text).toBeLessThanOrEqual(LONGEST_TEXT);
-      expect(text.match(SENTENCE_END)?.length, text).toBeLessThanOrEqual(MOST_SENTENCES);
+      expect(text.length, text).toBeLessThanOrEqual(MAX_TEXT_LENGTH);
+      expect(text.match(SENTENCE_END)?.length, text).toBeLessThanOrEqual(MAX_SENTENCES);
     }
     expect(task).toMatch(/[?.]$/);
   });

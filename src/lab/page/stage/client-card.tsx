@@ -1,12 +1,12 @@
 /** A client next to the ring: its last request and reply, and its counters. Lost writes are highlighted. */
 import type { JSX } from 'preact';
-import type { ClientPicture } from '../../../sim/playback/terms.js';
-import type { Point } from './places.js';
+import type { ClientSnapshot } from '../../../sim/playback/types.js';
+import type { Point } from './layout.js';
 
-export function ClientCard({ client, place }: { client: ClientPicture; place: Point }): JSX.Element {
+export function ClientCard({ client, position }: { client: ClientSnapshot; position: Point }): JSX.Element {
   const { name, request, answer, acknowledged, refused, lost } = client;
   return (
-    <div class="client" style={{ left: `${place.x}px`, top: `${place.y}px` }}>
+    <div class="client" style={{ left: `${position.x}px`, top: `${position.y}px` }}>
       <b>{name}</b>
       <code>{request}</code>
       <code class={answer?.startsWith('(error)') ? 'bad' : ''} title={answer ?? ''}>

@@ -1,20 +1,20 @@
 /** The legend of packet kinds. Clicking a kind hides or shows it, without affecting the simulation. */
 import type { JSX } from 'preact';
 import type { Lab } from '../lab.js';
-import { LOOKS, type LookRow } from './looks.js';
+import { PACKET_STYLES, type PacketStyle } from './packet-styles.js';
 
 export function Legend({ lab }: { lab: Lab }): JSX.Element | null {
-  if (!lab.spectacle.abilities.packets) return null;
+  if (!lab.backend.capabilities.packets) return null;
   return (
     <fieldset class="legend">
       <legend>Packets</legend>
-      {LOOKS.map((row) => (
+      {PACKET_STYLES.map((row) => (
         <button
           key={row.look}
           type="button"
-          title={row.means}
+          title={row.description}
           aria-pressed={!lab.hidden.has(row.look)}
-          onClick={() => lab.toggleLook(row.look)}
+          onClick={() => lab.toggleKind(row.look)}
         >
           <Shape row={row} />
           {row.name}
@@ -24,7 +24,7 @@ export function Legend({ lab }: { lab: Lab }): JSX.Element | null {
   );
 }
 
-export function Shape({ row }: { row: LookRow }): JSX.Element {
+export function Shape({ row }: { row: PacketStyle }): JSX.Element {
   const colour = `var(${row.colour})`;
   return (
     <svg viewBox="-8 -8 16 16" width="16" height="16" aria-hidden="true">

@@ -3,46 +3,46 @@
  * information.
  */
 import type { JSX } from 'preact';
-import type { NodePicture } from '../../../sim/playback/terms.js';
+import type { NodeSnapshot } from '../../../sim/playback/types.js';
 import type { Lab } from '../lab.js';
 import { slotCount } from './owners.js';
-import type { Point } from './places.js';
+import type { Point } from './layout.js';
 
 interface NodeButtonProps {
   readonly lab: Lab;
-  readonly node: NodePicture;
-  readonly place: Point;
+  readonly node: NodeSnapshot;
+  readonly position: Point;
   readonly isSmall: boolean;
 }
 
-export function NodeButton({ lab, node, place, isSmall }: NodeButtonProps): JSX.Element {
+export function NodeButton({ lab, node, position, isSmall }: NodeButtonProps): JSX.Element {
   const isChosen = lab.selected?.kind === 'node' && lab.selected.node === node.name;
-  const trouble = troubleOf(node, lab.picture?.nodes ?? []);
+  const fault = statusOf(node, lab.snapshot?.nodes ?? []);
   const slots = node.role === 'primary' ? `${slotCount(node)} slots` : '';
   return (
     <button
       type="button"
-      class={`node ${node.life} ${node.role ?? 'silent'} ${trouble.isBad ? 'failing' : ''}`}
-      style={{ left: `${place.x}px`, top: `${place.y}px` }}
+      class={`node ${node.life} ${node.role ?? 'silent'} ${fault.isBad ? 'failing' : ''}`}
+      style={{ left: `${position.x}px`, top: `${position.y}px` }}
       aria-pressed={isChosen}
-      aria-label={`Node ${node.name}: ${[roleOf(node), slots, ...factsOf(node), trouble.text].filter(Boolean).join(', ')}`}
+      aria-label={`Node ${node.name}: ${[roleOf(node), slots, ...factsOf(node), fault.text].filter(Boolean).join(', ')}`}
       onClick={() => lab.select(isChosen ? null : { kind: 'node', node: node.name })}
     >
       <b>{node.name}</b>
       <span class="role">{isSmall ? roleOf(node).replace('replica ', '') : roleOf(node)}</span>
       {!isSmall && factsOf(node).map((fact) => <small key={fact}>{fact}</small>)}
-      {trouble.text !== '' && <em>{trouble.text}</em>}
+      {fault.text !== '' && <em>{fault.text}</em>}
     </button>
   );
 }
 
-export function roleOf({ life, role, primary }: NodePicture): string {
+export function roleOf({ life, role, primary }: NodeSnapshot): string {
   if (life === 'dead') return 'down';
   if (life === 'paused') return 'paused';
   return role === 'replica' ? `replica of ${primary ?? '?'}` : 'primary';
 }
 
-function factsOf(node: NodePicture): string[] {
+function factsOf(node: NodeSnapshot): string[] {
   if (node.life === 'dead') return [];
   const keys = `${node.keys} ${node.keys === 1 ? 'key' : 'keys'}`;
   return [`epoch ${node.currentEpoch}, ${keys}`, `offset ${node.offset}`];
@@ -53,7 +53,7 @@ function nodeCount(count: number): string {
 }
 
 /** Returns the most important status of the node. */
-function troubleOf(node: NodePicture, nodes: readonly NodePicture[]): { text: string; isBad: boolean } {
+function statusOf(node: NodeSnapshot, nodes: readonly NodeSnapshot[]): { text: string; isBad: boolean } {
   const { election, name } = node;
   if (election) return { text: `${election.votes} of ${election.needed} votes`, isBad: false };
   const failing = nodes.filter(({ failed }) => failed.includes(name)).length;

@@ -1,8 +1,8 @@
 /**
  * Divides the slot ring into arcs by the nodes' own claims. An arc can have no owner or, during a split brain, several.
  */
-import type { NodePicture } from '../../../sim/playback/terms.js';
-import { SLOTS } from './places.js';
+import type { NodeSnapshot } from '../../../sim/playback/types.js';
+import { SLOTS } from './layout.js';
 
 export interface Arc {
   readonly first: number;
@@ -10,7 +10,7 @@ export interface Arc {
   readonly owners: readonly string[];
 }
 
-export function arcsOf(nodes: readonly NodePicture[]): readonly Arc[] {
+export function arcsOf(nodes: readonly NodeSnapshot[]): readonly Arc[] {
   const claims = nodes.flatMap(({ name, role, slots }) =>
     role === 'primary' ? slots.map(([first, last]) => ({ name, first, last })) : [],
   );
@@ -27,6 +27,6 @@ export function arcsOf(nodes: readonly NodePicture[]): readonly Arc[] {
   return arcs;
 }
 
-export function slotCount(node: NodePicture): number {
+export function slotCount(node: NodeSnapshot): number {
   return node.slots.reduce((sum, [first, last]) => sum + last - first + 1, 0);
 }

@@ -4,12 +4,12 @@
  */
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import type { Deed } from '../../../sim/playback/terms.js';
+import type { Action } from '../../../sim/playback/types.js';
 import type { Lab, Selected } from '../lab.js';
 import { ClientCard } from './client-card.js';
-import { coloursOf, type Frame, Painter, placeOf } from './draw.js';
+import { coloursOf, type Frame, Painter, positionOf } from './draw.js';
 import { NodeButton } from './node-button.js';
-import { distance, distanceToLine, type Places, type Point, placesOn } from './places.js';
+import { distance, distanceToLine, type Layout, type Point, computeLayout } from './layout.js';
 import { cutsOf } from './stroke.js';
 
 /** The hit radius in pixels. It is larger than a packet, to allow for touch input. */
@@ -20,13 +20,13 @@ const STROKE_FROM = 12;
 export function Stage({ lab }: { lab: Lab }): JSX.Element {
   const box = useRef<HTMLDivElement>(null);
   const size = useSize(box);
-  const { picture } = lab;
+  const { snapshot } = lab;
   const present = lab.order.filter((name) => lab.node(name) !== null);
-  const places = placesOn(size, present, picture?.clients.map(({ name }) => name) ?? []);
+  const layout = computeLayout(size, present, snapshot?.clients.map(({ name }) => name) ?? []);
   const stroke = useRef<Point[]>([]);
-  const canvas = useCanvas(lab, places, stroke);
+  const canvas = useCanvas(lab, layout, stroke);
   return (
-    <div class={places.isSmall ? 'stage small' : 'stage'} ref={box}>
+    <div class={layout.isSmall ? 'stage small' : 'stage'} ref={box}>
       <canvas
         ref={canvas}
         onPointerDown={(event) => {
@@ -42,7 +42,7 @@ export function Stage({ lab }: { lab: Lab }): JSX.Element {
         onPointerUp={(event) => {
           const [from] = stroke.current;
           stroke.current = [];
-          if (from) finish(lab, frameOf(lab, places, []), [from, pointOf(event)]);
+          if (from) finish(lab, frameOf(lab, layout, []), [from, pointOf(event)]);
         }}
       />
       {present.map((name) => (
@@ -50,12 +50,12 @@ export function Stage({ lab }: { lab: Lab }): JSX.Element {
           key={name}
           lab={lab}
           node={lab.node(name)!}
-          place={places.nodes.get(name)!}
-          isSmall={places.isSmall}
+          position={layout.nodes.get(name)!}
+          isSmall={layout.isSmall}
         />
       ))}
-      {picture?.clients.map((client) => (
-        <ClientCard key={client.name} client={client} place={places.clients.get(client.name)!} />
+      {snapshot?.clients.map((client) => (
+        <ClientCard key={client.name} client={client} position={layout.clients.get(client.name)!} />
       ))}
     </div>
   );
@@ -66,17 +66,17 @@ function finish(lab: Lab, frame: Frame | null, [from, to]: readonly [Point, Poin
   if (frame === null) return;
   if (!lab.can('cut')) return lab.select(null);
   if (distance(from, to) < STROKE_FROM) return lab.select(nearest(frame, to));
-  const deeds: Deed[] = cutsOf(frame.places.nodes, from, to);
-  if (deeds.length > 0) void lab.act(...deeds);
+  const actions: Action[] = cutsOf(frame.layout.nodes, from, to);
+  if (actions.length > 0) void lab.act(...actions);
 }
 
 function nearest(frame: Frame, point: Point): Selected | null {
   const flights = frame.flights
     .filter(({ look }) => !frame.hidden.has(look))
-    .map((flight) => ({ id: flight.id, away: distance(placeOf(flight, frame) ?? { x: -1e6, y: 0 }, point) }))
+    .map((flight) => ({ id: flight.id, away: distance(positionOf(flight, frame) ?? { x: -1e6, y: 0 }, point) }))
     .sort((a, b) => a.away - b.away);
   if (flights[0] && flights[0].away < REACH) return { kind: 'packet', id: flights[0].id };
-  const nodes = [...frame.places.nodes];
+  const nodes = [...frame.layout.nodes];
   const ways = nodes
     .flatMap(([from, a], at) => nodes.slice(at + 1).map(([to, b]) => ({ from, to, away: distanceToLine(point, a, b) })))
     .sort((a, b) => a.away - b.away);
@@ -84,24 +84,28 @@ function nearest(frame: Frame, point: Point): Selected | null {
   return way && way.away < REACH / 2 ? { kind: 'way', from: way.from, to: way.to } : null;
 }
 
-function frameOf(lab: Lab, places: Places, stroke: readonly Point[]): Frame | null {
-  const { picture, selected, player, hidden } = lab;
-  if (picture === null) return null;
+function frameOf(lab: Lab, layout: Layout, stroke: readonly Point[]): Frame | null {
+  const { snapshot, selected, player, hidden } = lab;
+  if (snapshot === null) return null;
   const chosen =
     selected?.kind === 'node' ? [selected.node] : selected?.kind === 'way' ? [selected.from, selected.to] : [];
   const chosenFlight = selected?.kind === 'packet' ? selected.id : null;
   const isStill = matchMedia('(prefers-reduced-motion: reduce)').matches;
   const flights = player.flights();
-  return { places, picture, flights, atMs: player.atMs, hidden, chosen, chosenFlight, stroke, isStill };
+  return { layout, picture: snapshot, flights, atMs: player.atMs, hidden, chosen, chosenFlight, stroke, isStill };
 }
 
-type Kept<T> = { readonly current: T };
+type ReadonlyRef<T> = { readonly current: T };
 
 /** Redraws the canvas on each animation frame in which something changed, using the layout of the latest render. */
-function useCanvas(lab: Lab, places: Places, stroke: Kept<readonly Point[]>): Kept<HTMLCanvasElement | null> {
+function useCanvas(
+  lab: Lab,
+  layout: Layout,
+  stroke: ReadonlyRef<readonly Point[]>,
+): ReadonlyRef<HTMLCanvasElement | null> {
   const canvas = useRef<HTMLCanvasElement>(null);
-  const latest = useRef(places);
-  latest.current = places;
+  const latest = useRef(layout);
+  latest.current = layout;
   const isStale = useRef(true);
   isStale.current = true;
   useEffect(() => {
@@ -123,14 +127,14 @@ function useCanvas(lab: Lab, places: Places, stroke: Kept<readonly Point[]>): Ke
   }, [lab, lab.theme, stroke]);
   useLayoutEffect(() => {
     const [element, scale] = [canvas.current!, Math.min(2, devicePixelRatio)];
-    element.width = places.width * scale;
-    element.height = places.height * scale;
-  }, [places.width, places.height]);
+    element.width = layout.width * scale;
+    element.height = layout.height * scale;
+  }, [layout.width, layout.height]);
   return canvas;
 }
 
 /** Tracks the width and height of the diagram, and the root font size. */
-function useSize(box: Kept<HTMLElement | null>): readonly [number, number, number] {
+function useSize(box: ReadonlyRef<HTMLElement | null>): readonly [number, number, number] {
   const [size, setSize] = useState<readonly [number, number, number]>([800, 600, 16]);
   useLayoutEffect(() => {
     const watcher = new ResizeObserver(([entry]) => {

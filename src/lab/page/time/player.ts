@@ -7,18 +7,18 @@
  * Time advances only as far as the buffer reaches, so playback slows down if the simulator cannot keep up. At most one
  * request is in flight, so replies arrive in order and a new seek replaces one that has not been sent.
  */
-import type { Flight, Picture, View } from '../../../sim/playback/terms.js';
+import type { Flight, Snapshot, View } from '../../../sim/playback/types.js';
 
 /** Ratios of virtual time to real time. A packet takes 30 to 90 ms, and a failover takes seconds. */
-export const PACES = [0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10];
+export const SPEEDS = [0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10];
 
 /** How far to prefetch, in real time: two or three frames. */
 const LEAD_MS = 50;
 /** Caps a step, so that a tab does not catch up on the time it was hidden. */
-const LONGEST_STEP_MS = 100;
+const MAX_STEP_MS = 100;
 
 export interface PlayerEvents {
-  look(atMs: number): Promise<View>;
+  view(atMs: number): Promise<View>;
   /** Called with every view, so that its marks can be stored. */
   onView(view: View): void;
   /** Called when the page must re-render, not just the canvas. */
@@ -31,19 +31,19 @@ export interface PlayerEvents {
 export class Player {
   atMs = 0;
   isPlaying = false;
-  pace = 0.1;
+  speed = 0.1;
   knownUntilMs = 0;
-  private pictures: Picture[] = [];
+  private snapshots: Snapshot[] = [];
   private wantedMs: number | null = null;
-  private isAsking = false;
+  private isFetching = false;
   /** The number of actions in progress. */
   private holds = 0;
 
   constructor(private readonly events: PlayerEvents) {}
 
   /** The latest snapshot at or before the displayed time. */
-  get picture(): Picture | null {
-    return this.pictures.findLast(({ atMs }) => atMs <= this.atMs) ?? this.pictures[0] ?? null;
+  get snapshot(): Snapshot | null {
+    return this.snapshots.findLast(({ atMs }) => atMs <= this.atMs) ?? this.snapshots[0] ?? null;
   }
 
   /** Whether a seek is still waiting for its snapshot. */
@@ -53,9 +53,9 @@ export class Player {
 
   /** Returns the current flights. Those that left after the current snapshot are taken from the next one. */
   flights(): readonly Flight[] {
-    const [here, now] = [this.picture, this.atMs];
+    const [here, now] = [this.snapshot, this.atMs];
     if (here === null) return [];
-    const next = this.pictures.find(({ atMs }) => atMs > now);
+    const next = this.snapshots.find(({ atMs }) => atMs > now);
     const since = next?.flights.filter(({ leftAtMs }) => leftAtMs > here.atMs && leftAtMs <= now) ?? [];
     return [...here.flights.filter(({ dueAtMs }) => dueAtMs >= now), ...since];
   }
@@ -66,23 +66,23 @@ export class Player {
   }
 
   pause(): void {
-    if (this.isPlaying) this.seek(this.goalMs);
+    if (this.isPlaying) this.seek(this.targetMs);
     this.isPlaying = false;
   }
 
   /** Changes the speed by a number of steps; negative is slower. */
   shift(steps: number): void {
-    this.pace = PACES[Math.max(0, Math.min(PACES.length - 1, PACES.indexOf(this.pace) + steps))]!;
+    this.speed = SPEEDS[Math.max(0, Math.min(SPEEDS.length - 1, SPEEDS.indexOf(this.speed) + steps))]!;
     this.events.onChange();
   }
 
   /** The displayed time, or the target of a pending seek. */
-  get goalMs(): number {
+  get targetMs(): number {
     return this.wantedMs ?? Math.floor(this.atMs);
   }
 
   jump(byMs: number): void {
-    this.seek(this.goalMs + byMs);
+    this.seek(this.targetMs + byMs);
   }
 
   /** Rounds up to a whole millisecond, so that the snapshot includes an event at a fractional time. */
@@ -95,23 +95,23 @@ export class Player {
   /**
    * Holds playback while a change to the run is in progress, then reloads the snapshots that the change invalidated.
    */
-  async during<T>(deed: () => Promise<T>): Promise<T> {
+  async during<T>(action: () => Promise<T>): Promise<T> {
     this.holds++;
     try {
-      return await deed();
+      return await action();
     } finally {
       this.holds--;
-      this.knownUntilMs = this.goalMs;
-      this.seek(this.goalMs);
+      this.knownUntilMs = this.targetMs;
+      this.seek(this.targetMs);
     }
   }
 
   /** Simulates up to a time without displaying it. */
   async explore(atMs: number): Promise<void> {
     try {
-      this.hear(await this.events.look(atMs));
+      this.receive(await this.events.view(atMs));
     } catch (error) {
-      this.giveUp(error);
+      this.fail(error);
     }
   }
 
@@ -119,7 +119,7 @@ export class Player {
   tick(passedMs: number): void {
     if (!this.isPlaying || this.isHeld || this.isSeeking) return;
     const halt = this.events.haltAfter(this.atMs);
-    const goal = this.atMs + Math.min(passedMs, LONGEST_STEP_MS) * this.pace;
+    const goal = this.atMs + Math.min(passedMs, MAX_STEP_MS) * this.speed;
     this.atMs = Math.max(this.atMs, Math.min(goal, halt, this.horizonMs));
     if (this.atMs === halt) this.pause();
     this.ask();
@@ -130,50 +130,50 @@ export class Player {
   }
 
   private get horizonMs(): number {
-    return this.pictures.at(-1)?.atMs ?? this.atMs;
+    return this.snapshots.at(-1)?.atMs ?? this.atMs;
   }
 
   private ask(): void {
-    const leadMs = LEAD_MS * this.pace;
+    const leadMs = LEAD_MS * this.speed;
     const isShort = this.isPlaying && this.horizonMs < this.atMs + leadMs;
     const target = this.wantedMs ?? (isShort ? Math.ceil(this.atMs + 2 * leadMs) : null);
-    if (target === null || this.isAsking || this.isHeld) return;
-    this.isAsking = true;
+    if (target === null || this.isFetching || this.isHeld) return;
+    this.isFetching = true;
     this.events
-      .look(target)
+      .view(target)
       .then((view) => this.take(view, target))
-      .catch((error: unknown) => this.giveUp(error))
+      .catch((error: unknown) => this.fail(error))
       .finally(() => {
-        this.isAsking = false;
+        this.isFetching = false;
         if (this.isSeeking) this.ask();
       });
   }
 
   private take(view: View, target: number): void {
-    this.hear(view);
+    this.receive(view);
     if (this.isHeld) return;
-    if (this.wantedMs === null) this.pictures = [...this.pictures.filter((one) => this.isNear(one)), view.picture];
+    if (this.wantedMs === null) this.snapshots = [...this.snapshots.filter((one) => this.isNear(one)), view.picture];
     else if (this.wantedMs === target) this.arrive(view.picture, target);
     this.events.onChange();
   }
 
-  private hear(view: View): void {
+  private receive(view: View): void {
     this.events.onView(view);
     this.knownUntilMs = Math.max(this.knownUntilMs, view.knownUntilMs);
   }
 
-  private arrive(picture: Picture, atMs: number): void {
-    this.pictures = [picture];
+  private arrive(snapshot: Snapshot, atMs: number): void {
+    this.snapshots = [snapshot];
     this.atMs = atMs;
     this.wantedMs = null;
   }
 
   /** Whether a snapshot is still needed: it is either displayed or in the future. */
-  private isNear(picture: Picture): boolean {
-    return picture.atMs > this.atMs || picture === this.picture;
+  private isNear(snapshot: Snapshot): boolean {
+    return snapshot.atMs > this.atMs || snapshot === this.snapshot;
   }
 
-  private giveUp(error: unknown): void {
+  private fail(error: unknown): void {
     this.wantedMs = null;
     this.isPlaying = false;
     this.events.onError(error);

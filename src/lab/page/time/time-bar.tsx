@@ -1,13 +1,13 @@
 /** The playback controls: play, step, speed and the timeline. Their logic is in `player.ts`. */
 import type { JSX } from 'preact';
 import type { Lab } from '../lab.js';
-import { BACK_MS, momentText, paceText } from './moment.js';
-import { PACES } from './player.js';
+import { BACK_MS, timeText, speedText } from './format.js';
+import { SPEEDS } from './player.js';
 import { TimeLine } from './time-line.js';
 
 export function TimeBar({ lab }: { lab: Lab }): JSX.Element | null {
   const { player } = lab;
-  if (!lab.spectacle.abilities.time) return null;
+  if (!lab.backend.capabilities.time) return null;
   return (
     <footer>
       <div class="times">
@@ -29,9 +29,9 @@ export function TimeBar({ lab }: { lab: Lab }): JSX.Element | null {
             change
           </button>
         </span>
-        <Pace lab={lab} />
+        <SpeedControl lab={lab} />
         <span class="clock" role="timer" aria-label="Time" aria-busy={player.isSeeking}>
-          {momentText(player.atMs)}
+          {timeText(player.atMs)}
         </span>
       </div>
       <TimeLine lab={lab} />
@@ -39,15 +39,15 @@ export function TimeBar({ lab }: { lab: Lab }): JSX.Element | null {
   );
 }
 
-function Pace({ lab: { player } }: { lab: Lab }): JSX.Element {
-  const isSlowest = player.pace === PACES[0];
-  const isFastest = player.pace === PACES.at(-1);
+function SpeedControl({ lab: { player } }: { lab: Lab }): JSX.Element {
+  const isSlowest = player.speed === SPEEDS[0];
+  const isFastest = player.speed === SPEEDS.at(-1);
   return (
     <span class="pace">
       <button type="button" aria-label="Slower" disabled={isSlowest} onClick={() => player.shift(-1)}>
         −
       </button>
-      <output aria-label="Speed">{paceText(player.pace)}</output>
+      <output aria-label="Speed">{speedText(player.speed)}</output>
       <button type="button" aria-label="Faster" disabled={isFastest} onClick={() => player.shift(1)}>
         +
       </button>

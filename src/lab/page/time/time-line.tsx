@@ -3,9 +3,9 @@
  * constantly.
  */
 import type { JSX } from 'preact';
-import type { Mark } from '../../../sim/playback/terms.js';
-import { type Lab, MATTERS } from '../lab.js';
-import { momentText } from './moment.js';
+import type { Mark } from '../../../sim/playback/types.js';
+import { type Lab, NOTABLE_KINDS } from '../lab.js';
+import { timeText } from './format.js';
 
 const LENGTHS_S = [10, 20, 30, 60, 120, 180, 300, 600, 1200, 1800, 3600];
 /** Ticks closer than this fraction of the timeline are merged. */
@@ -13,7 +13,7 @@ const GRAIN = 1 / 300;
 
 export function TimeLine({ lab }: { lab: Lab }): JSX.Element | null {
   const { player, marks } = lab;
-  if (!lab.spectacle.abilities.time) return null;
+  if (!lab.backend.capabilities.time) return null;
   const known = Math.max(player.knownUntilMs, player.atMs);
   const length = (LENGTHS_S.find((seconds) => seconds * 1000 >= known) ?? Math.ceil(known / 3.6e6) * 3600) * 1000;
   const share = (atMs: number): string => `${(atMs / length) * 100}%`;
@@ -31,21 +31,24 @@ export function TimeLine({ lab }: { lab: Lab }): JSX.Element | null {
         step={1}
         value={player.atMs}
         aria-label="Time"
-        aria-valuetext={momentText(player.atMs)}
+        aria-valuetext={timeText(player.atMs)}
         onInput={(event) => player.seek(Number(event.currentTarget.value))}
       />
-      <span class="end">{momentText(length).replace(/\.?0+( s)?$/, '$1')}</span>
+      <span class="end">{timeText(length).replace(/\.?0+( s)?$/, '$1')}</span>
     </div>
   );
 }
 
 function ticksOf(marks: readonly Mark[], length: number): readonly Mark[] {
-  const places = new Map<number, Mark>();
+  const layout = new Map<number, Mark>();
   for (const mark of marks) {
-    const place = Math.round(mark.atMs / length / GRAIN);
-    const there = places.get(place);
-    if (MATTERS.includes(mark.kind) && MATTERS.indexOf(mark.kind) >= (there ? MATTERS.indexOf(there.kind) : 0))
-      places.set(place, mark);
+    const position = Math.round(mark.atMs / length / GRAIN);
+    const there = layout.get(position);
+    if (
+      NOTABLE_KINDS.includes(mark.kind) &&
+      NOTABLE_KINDS.indexOf(mark.kind) >= (there ? NOTABLE_KINDS.indexOf(there.kind) : 0)
+    )
+      layout.set(position, mark);
   }
-  return [...places.values()];
+  return [...layout.values()];
 }

@@ -15,7 +15,7 @@ import {
 } from '../../../gossip/bus/packet-layout.js';
 import { readRecord } from '../../../gossip/bus/record.js';
 import { formatRanges, rangesIn } from '../../../slots/slot-set.js';
-import type { PacketField } from '../terms.js';
+import type { PacketField } from '../types.js';
 
 /** Replaces node IDs with names. */
 export type Readable = (text: string) => string;
@@ -70,11 +70,11 @@ function fieldsIn(layout: Layout, bytes: Uint8Array, base: number, readable: Rea
     .filter(([, , , name]) => !UNUSED.has(name))
     .map(([offset, , length, name]) => {
       const value = record[name] ?? '';
-      return { name, value: readable(wordsFor(name, value)), from: base + offset, length };
+      return { name, value: readable(formatValue(name, value)), from: base + offset, length };
     });
 }
 
-function wordsFor(name: string, value: number | string | Uint8Array): string {
+function formatValue(name: string, value: number | string | Uint8Array): string {
   if (typeof value === 'string') return value;
   if (typeof value !== 'number') return formatRanges(rangesIn(value)) || 'none';
   switch (name) {

@@ -4,26 +4,26 @@
  *   *2 $3 GET $7 user:17 *1 $4 PING      →      GET user:17 | PING
  */
 import { quote } from '../../../base/quoting.js';
-import type { PacketField } from '../terms.js';
+import type { PacketField } from '../types.js';
 
-const LONGEST_SHOWN = 200;
+const MAX_SHOWN_BYTES = 200;
 
-interface Word {
+interface Argument {
   readonly text: string;
   readonly from: number;
   readonly length: number;
 }
 
 /** Returns null if the bytes are not complete requests, such as an RDB file. */
-export function requestsIn(bytes: Uint8Array): Word[][] | null {
-  const requests: Word[][] = [];
+export function requestsIn(bytes: Uint8Array): Argument[][] | null {
+  const requests: Argument[][] = [];
   for (let at = 0; at < bytes.length; ) {
-    const count = numberBehind('*', bytes, at);
+    const count = numberAfter('*', bytes, at);
     if (count === null) return null;
     at = count.end;
-    const words: Word[] = [];
+    const words: Argument[] = [];
     for (let i = 0; i < count.value; i++) {
-      const size = numberBehind('$', bytes, at);
+      const size = numberAfter('$', bytes, at);
       if (size === null || size.end + size.value + 2 > bytes.length) return null;
       const text = textOf(bytes.subarray(size.end, size.end + size.value));
       words.push({ text, from: size.end, length: size.value });
@@ -34,7 +34,7 @@ export function requestsIn(bytes: Uint8Array): Word[][] | null {
   return requests;
 }
 
-function numberBehind(mark: string, bytes: Uint8Array, at: number): { value: number; end: number } | null {
+function numberAfter(mark: string, bytes: Uint8Array, at: number): { value: number; end: number } | null {
   const end = bytes.indexOf(0x0d, at);
   if (bytes[at] !== mark.charCodeAt(0) || end < 0) return null;
   const value = Number(Buffer.from(bytes.subarray(at + 1, end)).toString());
@@ -43,16 +43,16 @@ function numberBehind(mark: string, bytes: Uint8Array, at: number): { value: num
 
 /** Returns printable text as is and anything else quoted. Long values are truncated. */
 export function textOf(bytes: Uint8Array): string {
-  const quoted = quote(bytes.subarray(0, LONGEST_SHOWN));
+  const quoted = quote(bytes.subarray(0, MAX_SHOWN_BYTES));
   const isPlain = !quoted.includes('\\');
-  return (isPlain ? quoted.slice(1, -1) : quoted) + (bytes.length > LONGEST_SHOWN ? '…' : '');
+  return (isPlain ? quoted.slice(1, -1) : quoted) + (bytes.length > MAX_SHOWN_BYTES ? '…' : '');
 }
 
-export function describeRequests(requests: readonly (readonly Word[])[]): string {
+export function describeRequests(requests: readonly (readonly Argument[])[]): string {
   return requests.map((words) => words.map(({ text }) => text).join(' ')).join(' | ');
 }
 
-export function fieldsOfRequests(requests: readonly (readonly Word[])[]): PacketField[] {
+export function fieldsOfRequests(requests: readonly (readonly Argument[])[]): PacketField[] {
   return requests.flatMap((words) =>
     words.map(({ text, from, length }, i) => ({
       name: i === 0 ? 'command' : `argument ${i}`,

@@ -1,0 +1,150 @@
+/**
+ * The backend for a live cluster. `sextet lab --port 7000` polls the nodes, streams views to the page and executes its
+ * requests. It cannot rewind or capture packets.
+ *
+ *   server ──▶ views, as server-sent events ──▶ view()
+ *   act() after a confirmation, and ask() ──▶ POST ──▶ server
+ */
+import { actionText } from '../sim/playback/link.js';
+import type { Answer, Action, Mark, PacketDetails, Scenario, Question, View } from '../sim/playback/types.js';
+import type { Capabilities, Backend } from './backend.js';
+
+const FRAGMENT = /^#live=([0-9a-f]+)$/;
+
+export interface LiveListener {
+  /** Called on every connect and reconnect. */
+  opened(): void;
+  received(text: string): void;
+  lost(): void;
+}
+
+/** The browser APIs that the backend uses. */
+export interface LiveTransport {
+  listen(listener: LiveListener): void;
+  post(body: string): Promise<Response>;
+  confirm(question: string): boolean;
+}
+
+/** Returns the transport for the live cluster in a URL fragment, or null if the fragment names none. */
+export function transportFor(fragment: string): LiveTransport | null {
+  const key = FRAGMENT.exec(fragment)?.[1];
+  if (key === undefined) return null;
+  const path = `live?key=${key}`;
+  const headers = { 'Content-Type': 'application/json' };
+  return {
+    listen: ({ opened, received, lost }) => {
+      const events = new EventSource(path);
+      events.onopen = opened;
+      events.onerror = lost;
+      events.onmessage = ({ data }: MessageEvent<string>) => received(data);
+    },
+    post: (body) => fetch(path, { method: 'POST', headers, body }),
+    confirm: (question) => confirm(question),
+  };
+}
+
+export class LiveBackend implements Backend {
+  readonly capabilities: Capabilities = {
+    time: false,
+    packets: false,
+    actions: ['kill', 'failover', 'move', 'type', 'visit'],
+  };
+  /** Called with the time of each new snapshot. */
+  onSnapshot: (atMs: number) => void = () => {};
+  /** Called when the connection is lost. The browser keeps reconnecting. */
+  onDisconnect: () => void = () => {};
+  private scenario: Scenario | null = null;
+  private latest: View | null = null;
+  private marks: Mark[] = [];
+  private markedUntilMs = -1;
+  /** The first view on a connection repeats all marks, so after a reconnect the known ones must be skipped. */
+  private isFirst = true;
+  private readonly ready: Promise<void>;
+
+  constructor(private readonly transport: LiveTransport) {
+    this.ready = new Promise((resolve) => {
+      transport.listen({
+        opened: () => {
+          this.isFirst = true;
+        },
+        received: (text) => {
+          this.take(JSON.parse(text));
+          resolve();
+        },
+        lost: () => this.onDisconnect(),
+      });
+    });
+  }
+
+  private take(view: View): void {
+    const isNew = ({ atMs }: Mark) => !this.isFirst || atMs > this.markedUntilMs;
+    this.marks.push(...view.marks.filter(isNew));
+    this.isFirst = false;
+    this.markedUntilMs = view.marks.at(-1)?.atMs ?? this.markedUntilMs;
+    this.latest = view;
+    this.onSnapshot(view.picture.atMs);
+  }
+
+  open(scenario: Scenario): Promise<void> {
+    this.scenario = scenario;
+    return this.ready;
+  }
+
+  async view(): Promise<View> {
+    await this.ready;
+    return { ...this.currentView, marks: this.marks.splice(0) };
+  }
+
+  async next(): Promise<number> {
+    return this.currentView.knownUntilMs;
+  }
+
+  async act(_atMs: number, action: Action): Promise<Scenario> {
+    if (this.transport.confirm(questionOf(action))) await this.post({ deed: actionText(action) });
+    if (this.scenario === null) throw new Error('open() has not been called');
+    return this.scenario;
+  }
+
+  async packet(): Promise<PacketDetails | null> {
+    return null;
+  }
+
+  async ask(_atMs: number, question: Question): Promise<Answer | null> {
+    return (await this.post({ question })) as Answer | null;
+  }
+
+  /** A live cluster is not reproducible, so it has no checksum. */
+  async checksum(): Promise<string> {
+    return '';
+  }
+
+  private get currentView(): View {
+    if (this.latest === null) throw new Error('no view has been received yet');
+    return this.latest;
+  }
+
+  private async post(request: object): Promise<unknown> {
+    const response = await this.transport.post(JSON.stringify(request));
+    if (!response.ok) throw new Error(await response.text());
+    const result = (await response.json()) as { answer?: unknown; problem?: string };
+    if (result.problem !== undefined) throw new Error(result.problem);
+    return result.answer;
+  }
+}
+
+/** Returns the confirmation prompt for an action, which cannot be undone on a live cluster. */
+function questionOf(action: Action): string {
+  switch (action.kind) {
+    case 'kill':
+      return `Stop ${action.node} with SHUTDOWN NOSAVE? Unsaved data will be lost, and the lab cannot restart the node.`;
+    case 'failover':
+      return `Promote ${action.node} with CLUSTER FAILOVER${action.how === 'PLAIN' ? '' : ` ${action.how}`}?`;
+    case 'move':
+      return `Migrate slots ${action.slots.join('-')} and their keys from ${action.from} to ${action.to}?`;
+    case 'type':
+    case 'visit':
+      return `Send this command to ${action.node}?\n\n${action.line}`;
+    default:
+      return 'Apply this action to the live cluster?';
+  }
+}

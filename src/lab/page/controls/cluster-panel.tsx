@@ -1,0 +1,81 @@
+/** Cluster-wide controls, shown while nothing is selected: add a node, set the number of clients, send a request. */
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import type { Lab } from '../lab.js';
+
+const MAX_CLIENTS = 6;
+
+export function ClusterPanel({ lab }: { lab: Lab }): JSX.Element {
+  const count = lab.snapshot?.clients.filter(({ name }) => !name.startsWith('visitor')).length ?? 0;
+  const setClients = (next: number): void => void lab.act({ kind: 'clients', count: next });
+  return (
+    <section>
+      <h2>Cluster</h2>
+      <p class="muted">
+        {lab.can('cut')
+          ? 'Select a node, a link or a packet. Drag a line across the diagram to cut the links that it crosses.'
+          : 'This is a live cluster. Select a node. Every action asks for confirmation first.'}
+      </p>
+      <div class="controls">
+        {lab.can('add') && (
+          <button type="button" onClick={() => void lab.act({ kind: 'add' })}>
+            Add a node
+          </button>
+        )}
+        {lab.can('clients') && (
+          <span class="count">
+            <button
+              type="button"
+              aria-label="Remove a client"
+              disabled={count === 0}
+              onClick={() => setClients(count - 1)}
+            >
+              −
+            </button>
+            {count} {count === 1 ? 'client' : 'clients'}
+            <button
+              type="button"
+              aria-label="Add a client"
+              disabled={count >= MAX_CLIENTS}
+              onClick={() => setClients(count + 1)}
+            >
+              +
+            </button>
+          </span>
+        )}
+      </div>
+      {lab.can('visit') && <VisitForm lab={lab} />}
+    </section>
+  );
+}
+
+function VisitForm({ lab }: { lab: Lab }): JSX.Element {
+  const [line, setLine] = useState('GET name');
+  const [chosen, setChosen] = useState('');
+  const node = lab.order.includes(chosen) ? chosen : lab.order[0];
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    if (node === undefined || line.trim() === '') return;
+    void lab.act({ kind: 'visit', node, line: line.trim() });
+    // Live mode does not draw clients, so the reply appears in the node's console.
+    if (!lab.can('clients')) lab.select({ kind: 'node', node });
+  };
+  return (
+    <form onSubmit={submit}>
+      <button type="submit">Send to</button>
+      <select aria-label="Node" value={node} onChange={(event) => setChosen(event.currentTarget.value)}>
+        {lab.order.map((name) => (
+          <option key={name}>{name}</option>
+        ))}
+      </select>
+      <input
+        type="text"
+        aria-label="Request"
+        spellcheck={false}
+        autocapitalize="off"
+        value={line}
+        onInput={(event) => setLine(event.currentTarget.value)}
+      />
+    </form>
+  );
+}

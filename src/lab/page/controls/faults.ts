@@ -1,0 +1,94 @@
+/**
+ * Lists the active faults in a snapshot, with the actions that clear them. Cut links are grouped, so a partition into
+ * two halves is one fault instead of eighteen.
+ */
+import type { Action, NodeSnapshot, Snapshot, LinkFault } from '../../../sim/playback/types.js';
+
+export interface Fault {
+  readonly label: string;
+  readonly fix: readonly Action[];
+  readonly fixLabel: string;
+}
+
+/** A smaller error is normal clock skew. */
+const MAX_CLOCK_SKEW_MS = 1000;
+
+export function faultsIn({ nodes, ways }: Snapshot): Fault[] {
+  return [...nodes.flatMap(ofNode), ...ofCuts(ways.filter(({ isCut }) => isCut)), ...ways.flatMap(ofLink)];
+}
+
+function ofNode({ name: node, life, diskIsFull, clockErrorMs }: NodeSnapshot): Fault[] {
+  const found: Fault[] = [];
+  const add = (label: string, fixLabel: string, fix: Action): void => {
+    found.push({ label: `${node} ${label}`, fixLabel, fix: [fix] });
+  };
+  if (life === 'dead') add('is down', 'Start', { kind: 'start', node });
+  if (life === 'paused') add('is paused', 'Resume', { kind: 'resume', node });
+  if (diskIsFull) add('has a full disk', 'Free', { kind: 'disk', node, isFull: false });
+  if (Math.abs(clockErrorMs) >= MAX_CLOCK_SKEW_MS) {
+    const label = `has a clock ${Math.round(Math.abs(clockErrorMs) / 1000)} s ${clockErrorMs > 0 ? 'ahead' : 'behind'}`;
+    add(label, 'Reset', { kind: 'clock', node, byMs: -clockErrorMs });
+  }
+  return found;
+}
+
+function ofCuts(ways: readonly LinkFault[]): Fault[] {
+  const groups = groupsOf(ways);
+  const found: Fault[] = [];
+  while (groups.length > 0) {
+    const { from, to } = groups.shift()!;
+    const back = groups.findIndex((group) => group.from.join() === to.join() && group.to.join() === from.join());
+    const fix: Action[] = [{ kind: 'mend', from, to }];
+    if (back >= 0) {
+      groups.splice(back, 1);
+      fix.push({ kind: 'mend', from: to, to: from });
+    }
+    const [few, many] = from.length <= to.length ? [from, to] : [to, from];
+    const label = `${listed(few)} ${few.length === 1 ? 'is' : 'are'} cut off from ${listed(many)}`;
+    found.push({
+      label: back >= 0 ? label : `${listed(from)} cannot send to ${listed(to)}`,
+      fix,
+      fixLabel: 'Restore',
+    });
+  }
+  return found;
+}
+
+interface Group {
+  readonly from: string[];
+  readonly to: readonly string[];
+}
+
+/** Groups the nodes that are cut off from the same set of nodes. */
+function groupsOf(ways: readonly LinkFault[]): Group[] {
+  const groups = new Map<string, Group>();
+  for (const from of [...new Set(ways.map((way) => way.from))].sort()) {
+    const to = ways.filter((way) => way.from === from).map((way) => way.to);
+    const group = groups.get(to.sort().join());
+    if (group) group.from.push(from);
+    else groups.set(to.join(), { from: [from], to });
+  }
+  return [...groups.values()];
+}
+
+function ofLink({ from, to, delayMs, lossShare }: LinkFault): Fault[] {
+  const found: Fault[] = [];
+  const way = `From ${from} to ${to}`;
+  if (delayMs > 0)
+    found.push({
+      label: `${way}: delay of up to ${delayMs} ms`,
+      fix: [{ kind: 'delay', from, to, ms: 0 }],
+      fixLabel: 'Restore',
+    });
+  if (lossShare > 0)
+    found.push({
+      label: `${way}: ${Math.round(lossShare * 100)}% packet loss`,
+      fix: [{ kind: 'lose', from, to, share: 0 }],
+      fixLabel: 'Restore',
+    });
+  return found;
+}
+
+export function listed(names: readonly string[]): string {
+  return names.join(', ');
+}

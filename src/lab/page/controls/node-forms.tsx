@@ -1,0 +1,107 @@
+/** Forms for the node actions that take parameters: failover, slot migration and link selection. */
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import type { NodeSnapshot, SlotRange } from '../../../sim/playback/types.js';
+import type { Lab } from '../lab.js';
+
+// biome-ignore format: a table
+const FAILOVER_MODES = [
+  ['PLAIN',    'coordinated (default)'],
+  ['FORCE',    'votes only (FORCE)'],
+  ['TAKEOVER', 'no election (TAKEOVER)'],
+] as const;
+
+type FailoverMode = (typeof FAILOVER_MODES)[number][0];
+
+export function FailoverForm({ lab, name }: { lab: Lab; name: string }): JSX.Element {
+  const [how, setHow] = useState<FailoverMode>('PLAIN');
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    void lab.act({ kind: 'failover', node: name, how });
+  };
+  return (
+    <form onSubmit={submit}>
+      <button type="submit">Fail over</button>
+      <select
+        aria-label="Failover mode"
+        value={how}
+        onChange={(event) => setHow(event.currentTarget.value as FailoverMode)}
+      >
+        {FAILOVER_MODES.map(([value, label]) => (
+          <option key={value} value={value}>
+            {label}
+          </option>
+        ))}
+      </select>
+    </form>
+  );
+}
+
+export function MoveForm({ lab, node }: { lab: Lab; node: NodeSnapshot }): JSX.Element | null {
+  const others = (lab.snapshot?.nodes ?? []).filter(({ role, name }) => role === 'primary' && name !== node.name);
+  const [count, setCount] = useState('100');
+  const [chosen, setChosen] = useState('');
+  const to = others.find(({ name }) => name === chosen)?.name ?? others[0]?.name;
+  const slots = firstSlots(node, Number(count));
+  if (to === undefined || node.slots.length === 0) return null;
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    if (slots !== null) void lab.act({ kind: 'move', from: node.name, to, slots });
+  };
+  return (
+    <form onSubmit={submit}>
+      <button type="submit">Move</button>
+      <input
+        type="number"
+        aria-label="Number of slots"
+        required
+        min={1}
+        max={16384}
+        value={count}
+        onInput={(event) => setCount(event.currentTarget.value)}
+      />
+      slots to
+      <select aria-label="To" value={to} onChange={(event) => setChosen(event.currentTarget.value)}>
+        {others.map(({ name }) => (
+          <option key={name}>{name}</option>
+        ))}
+      </select>
+    </form>
+  );
+}
+
+/** Selects a link without a pointer. */
+export function LinkForm({
+  lab,
+  from,
+  others,
+}: {
+  lab: Lab;
+  from: string;
+  others: readonly string[];
+}): JSX.Element | null {
+  const [chosen, setChosen] = useState('');
+  const to = others.includes(chosen) ? chosen : others[0];
+  if (to === undefined) return null;
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    lab.select({ kind: 'way', from, to });
+  };
+  return (
+    <form onSubmit={submit}>
+      <button type="submit">Select</button>
+      the link to
+      <select aria-label="Peer" value={to} onChange={(event) => setChosen(event.currentTarget.value)}>
+        {others.map((name) => (
+          <option key={name}>{name}</option>
+        ))}
+      </select>
+    </form>
+  );
+}
+
+/** Returns up to `count` slots from the start of the node's first range. */
+function firstSlots({ slots }: NodeSnapshot, count: number): SlotRange | null {
+  const [range] = slots;
+  return range && count >= 1 ? [range[0], Math.min(range[1], range[0] + Math.floor(count) - 1)] : null;
+}

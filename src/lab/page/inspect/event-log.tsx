@@ -1,0 +1,55 @@
+/** The event log, newest first. Clicking an entry seeks to its time. */
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import type { Mark } from '../../../sim/playback/types.js';
+import type { Lab } from '../lab.js';
+import { timeText } from '../time/format.js';
+import { sentenceOf, SHOWN_KINDS } from './sentence.js';
+
+/** Older entries are reached by rewinding. */
+const SHOWN = 100;
+
+export function EventLog({ lab }: { lab: Lab }): JSX.Element {
+  const [hasLog, setHasLog] = useState(false);
+  const kinds = hasLog ? [...SHOWN_KINDS, 'log' as const] : SHOWN_KINDS;
+  // Hide "a command is entered" when the command itself is the next entry.
+  const isPreface = (at: number): boolean =>
+    lab.backend.capabilities.time && lab.marks[at]?.kind === 'deed' && lab.marks[at + 1]?.kind === 'typed';
+  const past = lab.marks.filter(
+    ({ kind, atMs }, at) => kinds.includes(kind) && !isPreface(at) && atMs <= lab.player.atMs,
+  );
+  return (
+    <section class="journal">
+      <h2>Event log</h2>
+      <label>
+        <input type="checkbox" checked={hasLog} onChange={() => setHasLog(!hasLog)} />{' '}
+        {lab.backend.capabilities.time ? 'include node logs' : 'include keyspace events, if enabled'}
+      </label>
+      {past.length === 0 && <p class="muted">No events yet.</p>}
+      <ol>
+        {past
+          .slice(-SHOWN)
+          .reverse()
+          .map((mark, at) => (
+            <li key={`${past.length - at}`} class={mark.kind}>
+              <Entry lab={lab} mark={mark} />
+            </li>
+          ))}
+      </ol>
+    </section>
+  );
+}
+
+function Entry({ lab, mark }: { lab: Lab; mark: Mark }): JSX.Element {
+  return (
+    <button
+      type="button"
+      class="entry"
+      disabled={!lab.backend.capabilities.time}
+      onClick={() => lab.player.seek(mark.atMs)}
+    >
+      <time>{timeText(mark.atMs)}</time>
+      <span>{sentenceOf(mark)}</span>
+    </button>
+  );
+}

@@ -1,0 +1,15 @@
+/**
+ * Scrolls a panel into view when its content changes. On small screens the panels are taller than the window, so new
+ * content would otherwise go unnoticed.
+ */
+import type { RefObject } from 'preact';
+import { useLayoutEffect, useRef } from 'preact/hooks';
+
+/** Scrolls by the minimum amount whenever `subject` changes to a value other than null. */
+export function useScrollIntoView(subject: string | null): RefObject<HTMLElement | null> {
+  const box = useRef<HTMLElement>(null);
+  useLayoutEffect(() => {
+    if (subject !== null) box.current?.scrollIntoView({ block: 'nearest' });
+  }, [subject]);
+  return box;
+}

@@ -1,0 +1,53 @@
+/**
+ * The shape and colour of each kind of packet. The canvas and the legend share the SVG paths, which are centred on 0,0
+ * and about 12 pixels wide.
+ */
+import type { FlightKind } from '../../../sim/playback/types.js';
+
+export interface PacketStyle {
+  readonly look: FlightKind;
+  readonly path: string;
+  readonly isFilled: boolean;
+  /** A CSS custom property. */
+  readonly colour: string;
+  readonly name: string;
+  readonly description: string;
+}
+
+const row = (
+  look: FlightKind,
+  path: string,
+  how: 'full' | 'line',
+  colour: string,
+  ...texts: [string, string]
+): PacketStyle => {
+  const [name, description] = texts;
+  return { look, path, isFilled: how === 'full', colour: `--${colour}`, name, description };
+};
+
+const DISC = 'M5 0A5 5 0 1 1-5 0A5 5 0 1 1 5 0Z';
+const SMALL_DISC = 'M4.5 0A4.5 4.5 0 1 1-4.5 0A4.5 4.5 0 1 1 4.5 0Z';
+const PLUS = 'M-2-6H2V-2H6V2H2V6H-2V2H-6V-2H-2Z';
+const CROSS = 'M-5-5L5 5M5-5L-5 5';
+const UP = 'M0-6L6 5H-6Z';
+const SQUARE = 'M-5-5H5V5H-5Z';
+const DIAMOND = 'M0-6L6 0L0 6L-6 0Z';
+const STAR = 'M0-7L2-2H7L3 2L4.5 7L0 4L-4.5 7L-3 2L-7-2H-2Z';
+
+// biome-ignore format: a table
+export const PACKET_STYLES: readonly PacketStyle[] = [
+  row('ping',           DISC,             'full', 'heartbeat', 'ping',    'a heartbeat with gossip'),
+  row('pong',           SMALL_DISC,       'line', 'heartbeat', 'pong',    'a reply to a ping, or an announcement'),
+  row('meet',           PLUS,             'full', 'heartbeat', 'meet',    'adds a node to the cluster'),
+  row('fail',           CROSS,            'line', 'failure',   'fail',    'a quorum marked a node FAIL'),
+  row('vote-request',   UP,               'line', 'election',  'vote?',   'a replica requests a vote'),
+  row('vote',           UP,               'full', 'election',  'vote',    'a primary grants its vote'),
+  row('failover-start', STAR,             'full', 'election',  'mfstart', 'starts a manual failover'),
+  row('update',         SQUARE,           'full', 'news',      'update',  'these slots have a new owner'),
+  row('publish',        SQUARE,           'line', 'news',      'publish', 'a Pub/Sub message'),
+  row('stream',         'M-6-3H6M-6 3H6', 'line', 'clients',   'stream',  'the replication stream'),
+  row('request',        DIAMOND,          'line', 'clients',   'request', 'a client request'),
+  row('reply',          DIAMOND,          'full', 'clients',   'reply',   'a reply to a client'),
+];
+
+export const STYLE_OF: ReadonlyMap<FlightKind, PacketStyle> = new Map(PACKET_STYLES.map((one) => [one.look, one]));

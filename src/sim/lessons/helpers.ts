@@ -1,0 +1,82 @@
+/** Building blocks for lessons: the initial cluster, common actions, and the conditions that end a scene. */
+import type { Action, NodeSnapshot, Snapshot } from '../playback/types.js';
+import type { Lesson, Scene } from './lesson.js';
+
+/** Three primaries, 7001 to 7003. With one replica each, 7004 replicates 7001, 7005 replicates 7002, and so on. */
+export const THREE_PRIMARIES: Lesson['setup'] = {
+  seed: 1,
+  primaries: 3,
+  replicasEach: 0,
+  loners: 0,
+  clients: 0,
+  conf: [],
+};
+
+// ── actions ─────────────────────────────────────────────────────────────────
+
+export const type = (node: string, line: string): Action => ({ kind: 'type', node, line });
+export const visit = (node: string, line: string): Action => ({ kind: 'visit', node, line });
+
+/** Partitions two groups of nodes from each other, in both directions. */
+export function split(here: readonly string[], there: readonly string[]): readonly Action[] {
+  return [
+    { kind: 'cut', from: here, to: there },
+    { kind: 'cut', from: there, to: here },
+  ];
+}
+
+export function join(here: readonly string[], there: readonly string[]): readonly Action[] {
+  return [
+    { kind: 'mend', from: here, to: there },
+    { kind: 'mend', from: there, to: here },
+  ];
+}
+
+// ── conditions ──────────────────────────────────────────────────────────────
+
+type EndCondition = Pick<Scene, 'until' | 'withinMs'>;
+
+/** Long enough for a reply to a request, and for one heartbeat per pair of nodes (sent every half node timeout). */
+const FIXED_DURATION_MS = 1500;
+
+/** Ends the scene after a fixed time. */
+export const FIXED_DURATION: EndCondition = {
+  until: (_snapshot, sinceMs) => sinceMs >= FIXED_DURATION_MS,
+  withinMs: FIXED_DURATION_MS + 100,
+};
+
+/** Ends the scene when `condition` holds. */
+export function until(condition: (snapshot: Snapshot) => boolean, withinMs: number): EndCondition {
+  return { until: condition, withinMs };
+}
+
+export function nodeOf({ nodes }: Snapshot, name: string): NodeSnapshot {
+  const found = nodes.find((node) => node.name === name);
+  if (found === undefined) throw new Error(`The lesson has no node ${name}`);
+  return found;
+}
+
+export function replicates(snapshot: Snapshot, replica: string, primary: string): boolean {
+  return nodeOf(snapshot, replica).primary === primary;
+}
+
+/** Whether every running node reports the cluster state `ok`. */
+export function allServe({ nodes }: Snapshot): boolean {
+  return nodes.every(({ life, state }) => life === 'dead' || state === 'ok');
+}
+
+/** Whether the node claims the slot. */
+export function owns(snapshot: Snapshot, name: string, slot: number): boolean {
+  return nodeOf(snapshot, name).slots.some(([first, last]) => first <= slot && slot <= last);
+}
+
+/** Whether the node is a primary that owns slots, such as a promoted replica. */
+export function isServingPrimary(snapshot: Snapshot, name: string): boolean {
+  const { role, slots } = nodeOf(snapshot, name);
+  return role === 'primary' && slots.length > 0;
+}
+
+/** Whether the last `visit` request got this reply. */
+export function lastReplyIs({ clients }: Snapshot, answer: string): boolean {
+  return clients.find(({ name }) => name === 'visitor')?.answer === answer;
+}

@@ -1,0 +1,43 @@
+/**
+ * A redis-cli console on one node. The connection lasts until the node stops, so SELECT, MULTI, SUBSCRIBE and blocking
+ * commands work.
+ */
+import { splitArguments } from '../../../base/quoting.js';
+import { ServerConnection } from '../../simulation/server-connection.js';
+import type { Instance } from '../../simulation/instance.js';
+import type { Machine } from '../../simulation/machine.js';
+import { CliReader } from './cli-reader.js';
+
+export class ConsoleSession {
+  private readonly guest: ServerConnection;
+  private readonly reader = new CliReader();
+
+  constructor(
+    private readonly machine: Machine,
+    private readonly life: Instance,
+  ) {
+    if (life.node === null) throw new Error(`${machine.name} has no node yet`);
+    this.guest = ServerConnection.console(life.node);
+  }
+
+  /** True once the node has stopped or restarted. */
+  get isClosed(): boolean {
+    return this.machine.instance !== this.life;
+  }
+
+  /** Parses a line like redis-cli and sends it. Returns redis-cli's error message if the line is invalid, else null. */
+  type(line: string): string | null {
+    const args = splitArguments(Buffer.from(line));
+    if (args === null) return 'Invalid argument(s)';
+    if (args.length === 0) return null;
+    this.reader.expectReply(args.map(String));
+    this.machine.deliver(this.life, () => this.guest.send(args));
+    return null;
+  }
+
+  /** Returns the replies received since the last call. */
+  takeReplies(): string[] {
+    const bytes = this.guest.takeReplies();
+    return bytes.length === 0 ? [] : this.reader.read(bytes);
+  }
+}

@@ -1,0 +1,95 @@
+/**
+ * A background client that sends random GETs and SETs. Client 1 uses the keys `user:10` to `user:19` and writes
+ * increasing numbers. It caches slot owners like a cluster client library, and falls back to a random node after an
+ * error.
+ */
+import { keySlot } from '../../../slots/key-slot.js';
+import { Random } from '../../random.js';
+import type { Simulation } from '../../simulation/simulation.js';
+import type { ClientSnapshot } from '../types.js';
+import { RedirectingClient } from './redirecting-client.js';
+
+const THINK_MS = [300, 1200] as const;
+const KEYS = 10;
+const WRITE_RATIO = 0.6;
+
+export interface BackgroundClientEvents {
+  readonly onChange: () => void;
+  readonly onAcknowledged: (client: string, key: string, value: number, endpoint: string) => void;
+  /** The `host:port` of every running cluster member. */
+  readonly endpoints: () => readonly string[];
+  readonly nameAt: (endpoint: string) => string;
+}
+
+export class BackgroundClient {
+  readonly name: string;
+  snapshot: ClientSnapshot;
+  private readonly client: RedirectingClient;
+  private readonly random: Random;
+  private readonly owners = new Map<number, string>();
+  private written = 0;
+  private isActive = false;
+  private isBusy = false;
+
+  constructor(
+    private readonly sim: Simulation,
+    private readonly number: number,
+    private readonly events: BackgroundClientEvents,
+  ) {
+    this.name = `client-${number}`;
+    this.client = new RedirectingClient(sim, this.name, `10.0.9.${number}`);
+    this.random = new Random(sim.seed, 300 + number);
+    this.snapshot = { name: this.name, request: '', node: '', answer: null, acknowledged: 0, refused: 0, lost: 0 };
+  }
+
+  start(): void {
+    this.isActive = true;
+    if (!this.isBusy) this.think();
+  }
+
+  stop(): void {
+    this.isActive = false;
+  }
+
+  lose(count: number): void {
+    this.change({ lost: this.snapshot.lost + count });
+  }
+
+  private think(): void {
+    this.isBusy = this.isActive;
+    if (this.isActive) this.sim.clock.after(this.random.between(...THINK_MS), () => this.act());
+    else this.client.disconnect();
+  }
+
+  private act(): void {
+    const endpoints = this.events.endpoints();
+    if (!this.isActive || endpoints.length === 0) return this.think();
+    const key = `user:${this.number}${this.random.below(KEYS)}`;
+    const slot = keySlot(Buffer.from(key), 0, key.length);
+    const value = this.random.chance(WRITE_RATIO) ? ++this.written : null;
+    const args = value === null ? ['GET', key] : ['SET', key, String(value)];
+    const endpoint = this.owners.get(slot) ?? this.random.pick(endpoints);
+    this.change({ request: args.join(' '), node: this.events.nameAt(endpoint), answer: null });
+    this.client.follow(
+      args,
+      endpoint,
+      (answer, from) => this.change({ node: this.events.nameAt(from), answer: answer ?? 'no reply' }),
+      (answer, from) => {
+        const isRefused = answer === null || answer.startsWith('(error) ');
+        if (isRefused) this.owners.delete(slot);
+        else this.owners.set(slot, from);
+        if (isRefused) this.change({ refused: this.snapshot.refused + 1 });
+        else if (value !== null) {
+          this.change({ acknowledged: this.snapshot.acknowledged + 1 });
+          this.events.onAcknowledged(this.name, key, value, from);
+        }
+        this.think();
+      },
+    );
+  }
+
+  private change(change: Partial<ClientSnapshot>): void {
+    this.snapshot = { ...this.snapshot, ...change };
+    this.events.onChange();
+  }
+}

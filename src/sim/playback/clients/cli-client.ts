@@ -1,0 +1,58 @@
+/** Simulates `redis-cli -c`: sends requests one at a time and follows redirections. */
+import type { Simulation } from '../../simulation/simulation.js';
+import type { ClientSnapshot } from '../types.js';
+import { RedirectingClient } from './redirecting-client.js';
+
+interface CliRequest {
+  readonly args: readonly Buffer[];
+  readonly line: string;
+  readonly endpoint: string;
+}
+
+export interface CliClientEvents {
+  readonly onChange: () => void;
+  readonly onReply: (answer: string) => void;
+  readonly nameAt: (endpoint: string) => string;
+}
+
+export class CliClient {
+  snapshot: ClientSnapshot | null = null;
+  private readonly client: RedirectingClient;
+  private readonly queue: CliRequest[] = [];
+  private isBusy = false;
+
+  constructor(
+    sim: Simulation,
+    readonly name: string,
+    private readonly events: CliClientEvents,
+  ) {
+    this.client = new RedirectingClient(sim, name, '10.0.7.1');
+  }
+
+  visit(visit: CliRequest): void {
+    this.queue.push(visit);
+    if (!this.isBusy) this.next();
+  }
+
+  private next(): void {
+    const visit = this.queue.shift();
+    this.isBusy = visit !== undefined;
+    if (visit === undefined) return;
+    this.publish(visit, visit.endpoint, null);
+    this.client.follow(
+      visit.args,
+      visit.endpoint,
+      (answer, from) => {
+        this.events.onReply(answer ?? `no reply from ${this.events.nameAt(from)}`);
+        this.publish(visit, from, answer ?? 'no reply');
+      },
+      () => this.next(),
+    );
+  }
+
+  private publish({ line }: CliRequest, endpoint: string, answer: string | null): void {
+    const node = this.events.nameAt(endpoint);
+    this.snapshot = { name: this.name, request: line, node, answer, acknowledged: 0, refused: 0, lost: 0 };
+    this.events.onChange();
+  }
+}

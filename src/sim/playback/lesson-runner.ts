@@ -1,0 +1,47 @@
+/**
+ * Runs a lesson. It applies each scene's actions when the scene starts, and checks the end condition every 100 ms.
+ *
+ *   mark 'scene' 0 ──▶ … ──▶ mark 'scene' n, one past the last scene: the student's task
+ *
+ * A scene that times out aborts the lesson. That happens when the user changes the run so that the condition cannot
+ * hold.
+ */
+import type { Lesson } from '../lessons/lesson.js';
+import type { Recording } from './recording/recording.js';
+import type { Action } from './types.js';
+
+export class LessonRunner {
+  private scene = -1;
+  private sinceMs = 0;
+  private isOver = false;
+
+  constructor(
+    private readonly lesson: Lesson,
+    private readonly recording: Recording,
+    private readonly act: (action: Action) => void,
+  ) {}
+
+  /** Called every 100 ms, starting at time 0. */
+  tick(atMs: number): void {
+    if (this.isOver) return;
+    const scene = this.lesson.scenes[this.scene];
+    const lastedMs = atMs - this.sinceMs;
+    if (scene === undefined || scene.until(this.recording.snapshot(atMs), lastedMs)) return this.next(atMs);
+    if (lastedMs < scene.withinMs) return;
+    this.isOver = true;
+    this.recording.mark(
+      'refusal',
+      null,
+      `the lesson was aborted: scene ${this.scene} did not finish within ${lastedMs} ms`,
+    );
+  }
+
+  private next(atMs: number): void {
+    this.scene++;
+    this.sinceMs = atMs;
+    this.recording.mark('scene', null, String(this.scene));
+    const scene = this.lesson.scenes[this.scene];
+    if (scene === undefined) this.isOver = true;
+    for (const action of scene?.actions ?? []) this.act(action);
+  }
+}

@@ -1,0 +1,96 @@
+/**
+ * Takes a snapshot of a node's own view of the cluster. An unchanged snapshot is reused, which keeps long recordings
+ * small.
+ */
+import { type ClusterHealth, describeNotServing } from '../../../gossip/members/coverage.js';
+import type { ClusterState } from '../../../gossip/cluster-state.js';
+import type { NodeId } from '../../../gossip/node-table.js';
+import type { Machine } from '../../simulation/machine.js';
+import type { NodeSnapshot } from '../types.js';
+
+export type NameOf = (id: NodeId) => string;
+
+type Election = NodeSnapshot['election'];
+
+/** Returns `before` if nothing has changed. */
+export function snapshotOf(machine: Machine, before: NodeSnapshot | null, nameOf: NameOf): NodeSnapshot {
+  const facts = machine.node?.membership?.cluster.facts;
+  const after = facts === undefined ? stoppedSnapshot(machine, before) : runningSnapshot(machine, facts, nameOf);
+  return before !== null && isSame(before, after) ? before : after;
+}
+
+/** A stopped node has no state except its last known ID. */
+function stoppedSnapshot(machine: Machine, before: NodeSnapshot | null): NodeSnapshot {
+  return {
+    name: machine.name,
+    id: before?.id ?? '',
+    life: 'dead',
+    role: null,
+    primary: null,
+    state: 'fail',
+    why: null,
+    currentEpoch: 0,
+    configEpoch: 0,
+    slots: [],
+    offset: 0,
+    keys: 0,
+    knows: [],
+    suspects: [],
+    failed: [],
+    election: null,
+    ...machineState(machine),
+  };
+}
+
+function machineState({ wallErrorMs, disk }: Machine): Pick<NodeSnapshot, 'clockErrorMs' | 'diskIsFull'> {
+  return { clockErrorMs: wallErrorMs, diskIsFull: disk.isFull };
+}
+
+function runningSnapshot(machine: Machine, facts: Readonly<ClusterState>, nameOf: NameOf): NodeSnapshot {
+  const { me, health, table } = facts;
+  const others = table.members();
+  const isReplica = me.role === 'replica';
+  return {
+    name: machine.name,
+    id: me.id,
+    life: machine.isPaused ? 'paused' : 'runs',
+    role: isReplica ? 'replica' : 'primary',
+    primary: isReplica && me.primaryId !== null ? nameOf(me.primaryId) : null,
+    state: health.state,
+    why: whyOf(health, nameOf),
+    currentEpoch: facts.currentEpoch,
+    configEpoch: me.configEpoch,
+    slots: rangesOf(facts),
+    offset: me.replOffset,
+    keys: machine.node?.engine.size ?? 0,
+    knows: others.map(({ id }) => nameOf(id)),
+    suspects: others.filter((node) => node.health === 'suspected').map(({ id }) => nameOf(id)),
+    failed: others.filter((node) => node.health === 'failed').map(({ id }) => nameOf(id)),
+    election: electionOf(facts),
+    ...machineState(machine),
+  };
+}
+
+function whyOf(health: ClusterHealth, nameOf: NameOf): string | null {
+  if (health.state === 'ok') return null;
+  return describeNotServing('nodeId' in health ? { ...health, nodeId: nameOf(health.nodeId) } : health);
+}
+
+function rangesOf({ slots, me }: Readonly<ClusterState>): NodeSnapshot['slots'] {
+  return slots.rangesOf(me.id).map(({ from, to }) => [from, to] as const);
+}
+
+function electionOf(facts: Readonly<ClusterState>): Election {
+  const { election } = facts;
+  if (election === null || election.epoch === null) return null;
+  return { epoch: election.epoch, votes: election.votes.size, needed: facts.quorum() };
+}
+
+/** Deep equality for plain data. It runs after every event, so it avoids allocating key and value arrays. */
+function isSame(a: unknown, b: unknown): boolean {
+  if (a === b) return true;
+  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false;
+  if (Array.isArray(a) && a.length !== (b as unknown[]).length) return false;
+  for (const name in a) if (!isSame(a[name as never], b[name as never])) return false;
+  return true;
+}

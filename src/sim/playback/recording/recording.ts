@@ -1,0 +1,120 @@
+/**
+ * Records the state of a run over time, with its notable events. The simulation runs only forward; rewinding reads from
+ * this recording.
+ *
+ *   after each event ──▶ snapshot of that node ──▶ changed? ──▶ store it, and mark any state transition
+ *   network traffic  ──▶ Flights
+ */
+import { displayText } from '../../../base/text.js';
+import type { LogLevel } from '../../../base/host.js';
+import type { Machine } from '../../simulation/machine.js';
+import type { Watcher, Simulation } from '../../simulation/simulation.js';
+import { Flights } from './flights.js';
+import { snapshotOf } from './node-snapshot.js';
+import type { ClientSnapshot, Mark, MarkKind, NodeSnapshot, Snapshot, LinkFault } from '../types.js';
+import { Timeline } from './timeline.js';
+import { transitionsBetween } from './transitions.js';
+
+const ID = /[0-9a-f]{40}/g;
+
+export class Recording implements Watcher {
+  readonly marks: Mark[] = [];
+  readonly flights: Flights;
+  private readonly clients = new Timeline<readonly ClientSnapshot[]>([]);
+  private readonly linkFaults = new Timeline<readonly LinkFault[]>([]);
+  private readonly nodes = new Timeline<readonly NodeSnapshot[]>([]);
+  private readonly names = new Map<string, string>();
+
+  /** `now` returns the playback time, which is negative while the initial cluster forms. */
+  constructor(
+    sim: Simulation,
+    private readonly now: () => number,
+  ) {
+    sim.watchers.push(this);
+    this.flights = new Flights(sim.network, now, (name) => sim.machines.some((machine) => machine.name === name));
+  }
+
+  snapshot(atMs: number): Snapshot {
+    return {
+      atMs,
+      nodes: this.nodes.at(atMs),
+      clients: this.clients.at(atMs),
+      flights: this.flights.at(atMs),
+      ways: this.linkFaults.at(atMs),
+    };
+  }
+
+  /** Replaces known node IDs with names in the form `‹7002›`. */
+  readable(text: string): string {
+    return text.replace(ID, (id) => (this.names.has(id) ? `‹${this.names.get(id)}›` : id));
+  }
+
+  /** Replaces names in the form `‹7002›` with node IDs. */
+  withIds(text: string): string {
+    return text.replace(/‹(\w+)›/g, (match, name) => this.nodes.last.find((node) => node.name === name)?.id ?? match);
+  }
+
+  /** Replaces known node IDs with bare names. */
+  readonly named = (text: string): string => text.replace(ID, (id) => this.nameOf(id));
+
+  readonly nameOf = (id: string): string => this.names.get(id) ?? id;
+
+  mark(kind: MarkKind, who: string | null, text: string): void {
+    if (this.now() >= 0) this.marks.push({ atMs: this.now(), kind, who, text });
+  }
+
+  // ── Watcher ───────────────────────────────────────────────────────────────
+
+  logged(machine: Machine, level: LogLevel, text: string): void {
+    if (level === 'notice' || level === 'warning') this.mark('log', machine.name, this.readable(displayText(text)));
+  }
+
+  booted(machine: Machine): void {
+    const id = machine.node?.membership?.cluster.myId;
+    if (id !== undefined) this.names.set(id, machine.name);
+  }
+
+  died(machine: Machine): void {
+    this.capture(machine);
+  }
+
+  ran(machine: Machine): void {
+    this.capture(machine);
+  }
+
+  /** Records the machine's state if it has changed. */
+  capture(machine: Machine): void {
+    const all = this.nodes.last;
+    const before = all[machine.index] ?? null;
+    const after = snapshotOf(machine, before, this.nameOf);
+    if (after === before) return;
+    if (before !== null)
+      for (const transition of transitionsBetween(before, after, all)) this.mark('turn', machine.name, transition);
+    const snapshots = [...all];
+    snapshots[machine.index] = after;
+    this.nodes.put(this.now(), snapshots);
+  }
+
+  setClients(snapshots: readonly ClientSnapshot[]): void {
+    this.clients.put(this.now(), snapshots);
+  }
+
+  hasClient(wanted: string): boolean {
+    return this.clients.last.some(({ name }) => name === wanted);
+  }
+
+  setLinkFaults(faults: readonly LinkFault[]): void {
+    this.linkFaults.put(this.now(), faults);
+  }
+
+  // ── stepping ──────────────────────────────────────────────────────────────
+
+  /** Returns the time of the next recorded event or heartbeat, or Infinity if there is none yet. */
+  next(afterMs: number, what: 'event' | 'heartbeat'): number {
+    if (what === 'heartbeat')
+      return this.flights.nextDeparture(afterMs, ({ look }) => look === 'ping') ?? Number.POSITIVE_INFINITY;
+    const mark = this.marks.find(({ atMs }) => atMs > afterMs)?.atMs ?? Number.POSITIVE_INFINITY;
+    const departure = this.flights.nextDeparture(afterMs, () => true) ?? Number.POSITIVE_INFINITY;
+    return Math.min(mark, departure, this.flights.nextArrival(afterMs));
+  }
+}

@@ -1,0 +1,35 @@
+/**
+ * Describes the state transitions between two snapshots of a node, for the timeline. A FAIL is reported only for the
+ * first node that sets the flag.
+ */
+import type { NodeSnapshot } from '../types.js';
+
+export function transitionsBetween(before: NodeSnapshot, after: NodeSnapshot, all: readonly NodeSnapshot[]): string[] {
+  if (after.life === 'dead') return before.life === 'dead' ? [] : ['is down'];
+  if (before.life === 'dead') return ['starts'];
+  const known = new Set(all.flatMap(({ failed }) => failed));
+  const transitions = [
+    ...newIn(before.suspects, after.suspects).map((name) => `marks ${name} as PFAIL`),
+    ...newIn(before.failed, after.failed)
+      .filter((name) => !known.has(name))
+      .map((name) => `marks ${name} as FAIL`),
+  ];
+  const { election } = after;
+  if (election !== null && election.epoch !== before.election?.epoch)
+    transitions.push(`requests votes in epoch ${election.epoch}`);
+  if (before.role !== after.role) transitions.push(newRole(before, after));
+  else if (before.primary !== after.primary && after.primary !== null)
+    transitions.push(`now replicates ${after.primary}`);
+  if (before.state !== after.state)
+    transitions.push(after.state === 'ok' ? 'starts serving' : `stops serving: ${after.why}`);
+  return transitions;
+}
+
+function newRole(before: NodeSnapshot, after: NodeSnapshot): string {
+  if (after.role === 'replica') return `is now a replica of ${after.primary ?? 'an unknown node'}`;
+  return before.election === null ? 'is now a primary' : `is elected primary in epoch ${after.configEpoch}`;
+}
+
+function newIn(before: readonly string[], after: readonly string[]): string[] {
+  return after.filter((name) => !before.includes(name));
+}

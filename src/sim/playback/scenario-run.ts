@@ -1,0 +1,126 @@
+/**
+ * Runs a scenario in a simulation: forms the cluster, then applies the actions of the user or the lesson.
+ *
+ *   −FORMED_IN_MS                       0                 1234           playback time
+ *        └─ machines, slots, MEET … ────┴─ actions, ticks ─┴──▶
+ *
+ * Within one instant, simulation events run first, then the tick (every 100 ms), then actions. An action therefore has
+ * the same effect whether it is applied interactively or read from a scenario.
+ */
+import type { WasmModule } from '../../base/host.js';
+import type { Lesson } from '../lessons/lesson.js';
+import { addMachines, agree, formCluster, type ClusterShape } from '../simulation/formation.js';
+import type { Machine } from '../simulation/machine.js';
+import type { Lag } from '../simulation/network.js';
+import { Simulation } from '../simulation/simulation.js';
+import { Workload } from './clients/workload.js';
+import { ActionRunner } from './actions/action-runner.js';
+import { Recording } from './recording/recording.js';
+import { TICK_MS } from './recording/flights.js';
+import { LessonRunner } from './lesson-runner.js';
+import type { Scenario, Step } from './types.js';
+
+/** The dependencies of a run that are not part of its scenario. */
+export interface PlaybackOptions {
+  readonly lessons: readonly Lesson[];
+  /** The Lua 5.1 module, or null to disable scripting. */
+  readonly lua: WasmModule | null;
+}
+
+/** Network latency in ms, high enough to watch a packet travel. */
+const LAG: Lag = [30, 90];
+const FORMED_IN_MS = 20_000;
+const FIRST_PORT = 7001;
+/** With these settings a failover takes about four seconds. */
+const CONF: readonly string[] = [
+  'cluster-node-timeout 2500',
+  'repl-timeout 10',
+  'repl-diskless-sync-delay 0',
+  'appendonly no',
+  // No address is reused in the lab, and the extra request would change the checksum of every v1 link.
+  'cluster-verify-primary-id no',
+  // The order of a node's writes decides their latencies, so it is part of the checksum too.
+  'repl-stream-before-replies no',
+];
+
+/** Without Lua, an ACL rule rejects scripts. */
+const NO_SCRIPTS: readonly string[] = ['user default on nopass ~* &* +@all -@scripting'];
+
+export class ScenarioRun {
+  readonly recording: Recording;
+  readonly sim: Simulation;
+  private readonly actionRunner: ActionRunner;
+  private readonly workload: Workload;
+  private readonly clients: number;
+  private readonly conf: readonly string[];
+  private readonly lessonRunner: LessonRunner | null;
+  private steps: readonly Step[];
+  private stepsDone = 0;
+  private ticks = 0;
+  private readonly checksums: string[] = [];
+
+  constructor(scenario: Scenario, options: PlaybackOptions) {
+    this.steps = scenario.steps;
+    this.sim = new Simulation(scenario.seed, LAG);
+    this.sim.trace.hashesContents = true;
+    this.sim.lua = options.lua;
+    this.recording = new Recording(this.sim, () => this.now);
+    this.workload = new Workload(this.sim, this.recording);
+    this.actionRunner = new ActionRunner(this.sim, this.recording, this.workload, () => this.addMachine());
+    const lesson = options.lessons.find(({ name }) => name === scenario.lesson);
+    this.lessonRunner =
+      lesson === undefined ? null : new LessonRunner(lesson, this.recording, (action) => this.actionRunner.do(action));
+    this.clients = scenario.clients;
+    this.conf = [...CONF, ...(options.lua === null ? NO_SCRIPTS : []), ...scenario.conf];
+    const shape: ClusterShape = { ...scenario, firstPort: FIRST_PORT, conf: this.conf };
+    const machines = addMachines(this.sim, shape);
+    if (scenario.primaries > 0 && !(formCluster(this.sim, machines, shape) && agree(machines)))
+      throw new Error('the cluster does not form with this configuration');
+    for (let i = 0; i < scenario.loners; i++) this.addMachine();
+    this.runTo(0);
+  }
+
+  private addMachine(): Machine {
+    const machine = this.sim.addMachine(FIRST_PORT + this.sim.machines.length, this.conf);
+    machine.boot();
+    return machine;
+  }
+
+  /** The playback time. */
+  get now(): number {
+    return this.sim.clock.now - FORMED_IN_MS;
+  }
+
+  /** Replaces the steps. Those that have already been applied must be unchanged. */
+  setSteps(steps: readonly Step[]): void {
+    this.steps = steps;
+  }
+
+  runTo(atMs: number): void {
+    for (;;) {
+      const tickAt = this.ticks * TICK_MS;
+      const step = this.steps[this.stepsDone];
+      const until = Math.min(atMs, tickAt, step?.atMs ?? atMs);
+      this.sim.clock.runUntil(FORMED_IN_MS + until, () => false);
+      if (until === tickAt) this.tick(tickAt);
+      else if (step !== undefined && until === step.atMs) {
+        this.stepsDone++;
+        this.actionRunner.do(step.action);
+      } else return;
+    }
+  }
+
+  private tick(atMs: number): void {
+    this.ticks++;
+    this.recording.flights.tick();
+    this.checksums.push(this.sim.trace.checksum);
+    if (atMs === 0) this.workload.resize(this.clients);
+    this.workload.tick(atMs);
+    this.lessonRunner?.tick(atMs);
+  }
+
+  /** Returns the checksum at the last tick at or before `atMs`. */
+  checksum(atMs: number): string {
+    return this.checksums[Math.floor(atMs / TICK_MS)] ?? '';
+  }
+}

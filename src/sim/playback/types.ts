@@ -1,0 +1,227 @@
+/**
+ * The plain data types through which the lab, links and tests use the simulator.
+ *
+ *   Scenario ──▶ Playback ──▶ Snapshots, Marks, packets, Answers of CLUSTER EXPLAIN
+ *      ▲                         │
+ *      └──────── Action ◀────────┘   an action creates a new scenario that diverges from that time
+ *
+ * A scenario produces the same run, byte for byte, on every machine. All types survive `structuredClone` and, except
+ * for packet bytes, JSON. The live mode sends them over HTTP, so their field names are fixed. Nodes are named by their
+ * port. Times are milliseconds since the start of the run, at which the cluster is already formed.
+ */
+
+// ── scenarios ───────────────────────────────────────────────────────────────
+
+export interface Scenario {
+  readonly seed: number;
+  /** The number of primaries in the initial cluster. With 0, no cluster is formed. */
+  readonly primaries: number;
+  readonly replicasEach: number;
+  /** The number of additional nodes that have not joined the cluster. */
+  readonly loners: number;
+  /** The number of background clients. */
+  readonly clients: number;
+  /** Additional redis.conf lines for all nodes. */
+  readonly conf: readonly string[];
+  /** The id of the lesson to run. Its actions are not in `steps`. */
+  readonly lesson: string | null;
+  /** The user's actions, in chronological order. */
+  readonly steps: readonly Step[];
+}
+
+export interface Step {
+  readonly atMs: number;
+  readonly action: Action;
+}
+
+/** Something the user or a lesson does to the cluster. A fault lasts until another action ends it. */
+export type Action =
+  | { readonly kind: 'kill'; readonly node: string }
+  | { readonly kind: 'start'; readonly node: string }
+  | { readonly kind: 'pause'; readonly node: string }
+  | { readonly kind: 'resume'; readonly node: string }
+  /** Blocks traffic in one direction. A partition needs two of these. */
+  | { readonly kind: 'cut'; readonly from: readonly string[]; readonly to: readonly string[] }
+  | { readonly kind: 'mend'; readonly from: readonly string[]; readonly to: readonly string[] }
+  /** Adds up to `ms` of latency in one direction; 0 removes it. */
+  | { readonly kind: 'delay'; readonly from: string; readonly to: string; readonly ms: number }
+  /** Loses this fraction (0 to 1) of the traffic, which is then retransmitted; 0 ends the loss. */
+  | { readonly kind: 'lose'; readonly from: string; readonly to: string; readonly share: number }
+  /** Shifts the node's wall clock. */
+  | { readonly kind: 'clock'; readonly node: string; readonly byMs: number }
+  | { readonly kind: 'disk'; readonly node: string; readonly isFull: boolean }
+  /** Starts a node and joins it to the cluster, like `redis-cli --cluster add-node`. */
+  | { readonly kind: 'add' }
+  | { readonly kind: 'move'; readonly from: string; readonly to: string; readonly slots: SlotRange }
+  | { readonly kind: 'failover'; readonly node: string; readonly how: 'PLAIN' | 'FORCE' | 'TAKEOVER' }
+  /** Enters a command in the node's redis-cli console. `‹7002›` is replaced with the ID of that node. */
+  | { readonly kind: 'type'; readonly node: string; readonly line: string }
+  /** Sets the number of background clients. */
+  | { readonly kind: 'clients'; readonly count: number }
+  /** Sends one request and follows redirections, like `redis-cli -c`. */
+  | { readonly kind: 'visit'; readonly node: string; readonly line: string };
+
+export type ActionKind = Action['kind'];
+
+/** An inclusive range of slots. */
+export type SlotRange = readonly [first: number, last: number];
+
+// ── snapshots ───────────────────────────────────────────────────────────────
+
+export interface Snapshot {
+  readonly atMs: number;
+  readonly nodes: readonly NodeSnapshot[];
+  readonly clients: readonly ClientSnapshot[];
+  /** The transmissions in progress. */
+  readonly flights: readonly Flight[];
+  /** The network links that have a fault. */
+  readonly ways: readonly LinkFault[];
+}
+
+/** A node's own view of itself and the cluster. */
+export interface NodeSnapshot {
+  readonly name: string;
+  readonly id: string;
+  readonly life: 'runs' | 'paused' | 'dead';
+  /** Null while the node is down. */
+  readonly role: 'primary' | 'replica' | null;
+  /** The name of its primary, if it is a replica. */
+  readonly primary: string | null;
+  /** The cluster state as this node sees it. `why` is the reason for CLUSTERDOWN. */
+  readonly state: 'ok' | 'fail';
+  readonly why: string | null;
+  readonly currentEpoch: number;
+  readonly configEpoch: number;
+  readonly slots: readonly SlotRange[];
+  /** The replication offset. */
+  readonly offset: number;
+  readonly keys: number;
+  /** The other known nodes, excluding those still in handshake. */
+  readonly knows: readonly string[];
+  /** The nodes that it has marked PFAIL (`suspects`) and FAIL (`failed`). */
+  readonly suspects: readonly string[];
+  readonly failed: readonly string[];
+  /** The election that this replica is running, if any. */
+  readonly election: { readonly epoch: number; readonly votes: number; readonly needed: number } | null;
+  readonly clockErrorMs: number;
+  readonly diskIsFull: boolean;
+}
+
+export interface ClientSnapshot {
+  readonly name: string;
+  /** The last request, its target node, and its reply (null while pending). */
+  readonly request: string;
+  readonly node: string;
+  readonly answer: string | null;
+  readonly acknowledged: number;
+  readonly refused: number;
+  /** The number of acknowledged writes that were lost. */
+  readonly lost: number;
+}
+
+export interface LinkFault {
+  readonly from: string;
+  readonly to: string;
+  readonly isCut: boolean;
+  readonly delayMs: number;
+  readonly lossShare: number;
+}
+
+/** The kind of a flight, which determines how it is drawn. The first nine are cluster bus packets. */
+export type FlightKind =
+  | 'ping'
+  | 'pong'
+  | 'meet'
+  | 'fail'
+  | 'publish'
+  | 'update'
+  | 'vote-request'
+  | 'vote'
+  | 'failover-start'
+  /** Replication traffic. */
+  | 'stream'
+  | 'request'
+  | 'reply';
+
+export interface Flight {
+  readonly id: number;
+  readonly from: string;
+  readonly to: string;
+  readonly look: FlightKind;
+  readonly leftAtMs: number;
+  /** The scheduled arrival time. A cut link holds the flight back until it is restored. */
+  readonly dueAtMs: number;
+}
+
+/** A decoded flight. */
+export interface PacketDetails extends Flight {
+  /** A one-line summary. */
+  readonly words: string;
+  readonly fields: readonly PacketField[];
+  readonly bytes: Uint8Array;
+}
+
+export interface PacketField {
+  readonly name: string;
+  readonly value: string;
+  /** The byte offset of the field. */
+  readonly from: number;
+  readonly length: number;
+}
+
+// ── marks: notable events ───────────────────────────────────────────────────
+
+export interface Mark {
+  readonly atMs: number;
+  readonly kind: MarkKind;
+  /** The node or client, or null for the whole run. */
+  readonly who: string | null;
+  readonly text: string;
+}
+
+export type MarkKind =
+  /** An action of the user or the lesson. */
+  | 'deed'
+  /** The reason why an action failed. */
+  | 'refusal'
+  /** A log line of a simulated node, or a keyspace event of a live node. */
+  | 'log'
+  /** A state transition: PFAIL, FAIL, election, promotion, cluster down or up. */
+  | 'turn'
+  /** A console command (`typed`) and its reply as redis-cli prints it (`answer`). */
+  | 'typed'
+  | 'answer'
+  /** The start of a lesson's scene. The text is the zero-based scene index. */
+  | 'scene'
+  /** An acknowledged write was lost. */
+  | 'loss';
+
+// ── CLUSTER EXPLAIN ─────────────────────────────────────────────────────────
+
+export type Question =
+  /** Asks for a node's view of the cluster and of its own role. */
+  | { readonly about: 'cluster'; readonly node: string }
+  /** Asks for a node's view of another node. */
+  | { readonly about: 'node'; readonly node: string; readonly other: string }
+  | { readonly about: 'slot'; readonly node: string; readonly slot: number };
+
+/** A CLUSTER EXPLAIN reply: its fields in order, with node IDs replaced by names. */
+export interface Answer {
+  readonly question: Question;
+  readonly facts: readonly Fact[];
+}
+
+export interface Fact {
+  readonly name: string;
+  readonly value: string | number | null | readonly (readonly Fact[])[] | readonly string[];
+}
+
+// ── views ───────────────────────────────────────────────────────────────────
+
+export interface View {
+  readonly picture: Snapshot;
+  /** The marks not returned before. They can be later than the snapshot, and an action invalidates all later marks. */
+  readonly marks: readonly Mark[];
+  /** How far the run has been simulated. */
+  readonly knownUntilMs: number;
+}

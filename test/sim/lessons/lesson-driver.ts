@@ -1,0 +1,72 @@
+/** Runs a lesson to its end, then lets a test inspect each scene and perform the task. */
+import type { Lesson } from '../../../src/sim/lessons/lesson.js';
+import { LESSONS } from '../../../src/sim/lessons/table.js';
+import { Playback } from '../../../src/sim/playback/playback.js';
+import type { Action, Mark, MarkKind, NodeSnapshot, Snapshot } from '../../../src/sim/playback/types.js';
+
+const TICK_MS = 100;
+
+export class LessonDriver {
+  readonly lesson: Lesson;
+  readonly marks: Mark[] = [];
+  atMs = 0;
+  private readonly playback: Playback;
+
+  constructor(name: string, seed = LESSONS.find((lesson) => lesson.name === name)?.setup.seed ?? 1) {
+    this.lesson = LESSONS.find((lesson) => lesson.name === name) as Lesson;
+    this.playback = new Playback(
+      { ...this.lesson.setup, seed, lesson: name, steps: [] },
+      { lessons: LESSONS, lua: null },
+    );
+    const longestMs = this.lesson.scenes.reduce((sum, { withinMs }) => sum + withinMs + TICK_MS, 0);
+    while (!this.isOver && this.atMs < longestMs) this.pass(TICK_MS);
+  }
+
+  /** Whether all scenes have finished. */
+  get isOver(): boolean {
+    return this.starts.length === this.lesson.scenes.length + 1;
+  }
+
+  /** The start time of each scene, followed by the end time of the last one. */
+  get starts(): number[] {
+    return this.marks.filter(({ kind }) => kind === 'scene').map(({ atMs }) => atMs);
+  }
+
+  /** Returns the texts of the marks of one kind in a scene. The index after the last scene selects the task. */
+  texts(kind: MarkKind, scene: number): string[] {
+    const [from, to = Number.POSITIVE_INFINITY] = this.starts.slice(scene);
+    return this.marks
+      .filter((mark) => mark.kind === kind && mark.atMs >= from! && mark.atMs < to)
+      .map(({ text }) => text);
+  }
+
+  /** Returns a scene's snapshots at 100 ms intervals. */
+  seen(scene: number): Snapshot[] {
+    const [from = 0, to = this.atMs] = this.starts.slice(scene);
+    const count = Math.ceil((to - from) / TICK_MS);
+    return Array.from({ length: count }, (_, i) => this.playback.view(from + i * TICK_MS).picture);
+  }
+
+  // ── the task ──────────────────────────────────────────────────────────────
+
+  act(...actions: readonly Action[]): void {
+    for (const action of actions) this.playback.act(this.atMs, action);
+  }
+
+  pass(ms: number): void {
+    this.atMs += ms;
+    this.marks.push(...this.playback.view(this.atMs).marks);
+  }
+
+  get picture(): Snapshot {
+    return this.playback.view(this.atMs).picture;
+  }
+
+  node(name: string): NodeSnapshot {
+    return this.picture.nodes.find((node) => node.name === name) as NodeSnapshot;
+  }
+
+  get lost(): number {
+    return this.picture.clients.reduce((sum, { lost }) => sum + lost, 0);
+  }
+}

@@ -1,0 +1,154 @@
+/** Tests the effect of each action, and the refusal of invalid ones. */
+import { describe, expect, it } from 'vitest';
+import { Playback } from '../../../src/sim/playback/playback.js';
+import type { Action, Mark, NodeSnapshot, Scenario } from '../../../src/sim/playback/types.js';
+
+const SCENARIO: Scenario = {
+  seed: 3,
+  primaries: 3,
+  replicasEach: 0,
+  loners: 0,
+  clients: 0,
+  conf: [],
+  lesson: null,
+  steps: [],
+};
+
+/** Applies the actions at time 0 and returns the state after `ms`. */
+function seen(ms: number, ...actions: readonly Action[]) {
+  const playback = new Playback(SCENARIO, { lessons: [], lua: null });
+  for (const action of actions) playback.act(0, action);
+  const { picture, marks } = playback.view(ms);
+  const node = (name: string) => picture.nodes.find((one) => one.name === name) as NodeSnapshot;
+  return { picture, marks, node, texts: (kind: Mark['kind']) => textsOf(marks, kind) };
+}
+
+function textsOf(marks: readonly Mark[], kind: Mark['kind']): string[] {
+  return marks.filter((mark) => mark.kind === kind).map(({ text }) => text);
+}
+
+const type = (line: string, node = '7001'): Action => ({ kind: 'type', node, line });
+
+describe('node actions', () => {
+  it('kill stops a node until start restarts it', () => {
+    expect(seen(3000, { kind: 'kill', node: '7001' }).node('7001')).toMatchObject({ life: 'dead', role: null });
+    const again = seen(100, { kind: 'kill', node: '7001' }, { kind: 'start', node: '7001' });
+    expect(again.node('7001')).toMatchObject({ life: 'runs', role: 'primary' });
+  });
+
+  it('pause makes a node unresponsive until resume', () => {
+    const paused = seen(4000, { kind: 'pause', node: '7001' });
+    expect(paused.node('7001').life).toBe('paused');
+    expect(paused.node('7002').suspects.concat(paused.node('7002').failed)).toContain('7001');
+    expect(seen(500, { kind: 'pause', node: '7001' }, { kind: 'resume', node: '7001' }).node('7001').life).toBe('runs');
+  });
+
+  it('clock shifts the wall clock, and disk fills the disk', () => {
+    const { node } = seen(0, { kind: 'clock', node: '7001', byMs: 5000 }, { kind: 'disk', node: '7002', isFull: true });
+    expect(node('7001').clockErrorMs - seen(0).node('7001').clockErrorMs).toBe(5000);
+    expect(node('7002').diskIsFull).toBe(true);
+  });
+});
+
+describe('link actions', () => {
+  it('cut holds back traffic, and mend restores the link', () => {
+    const cut: Action = { kind: 'cut', from: ['7001'], to: ['7002'] };
+    const { picture, node } = seen(4000, cut);
+    expect(picture.ways).toEqual([{ from: '7001', to: '7002', isCut: true, delayMs: 0, lossShare: 0 }]);
+    expect(picture.flights.some(({ from, to, dueAtMs }) => from === '7001' && to === '7002' && dueAtMs < 4000)).toBe(
+      true,
+    );
+    expect(node('7001').suspects).toEqual(['7002']);
+    expect(seen(4000, cut, { ...cut, kind: 'mend' })).toMatchObject({ picture: { ways: [] } });
+  });
+
+  it('delay and lose are recorded per link and slow down its traffic', () => {
+    const { picture } = seen(
+      3000,
+      { kind: 'delay', from: '7001', to: '7002', ms: 900 },
+      { kind: 'lose', from: '7001', to: '7003', share: 0.9 },
+    );
+    expect(picture.ways.map(({ to, delayMs, lossShare }) => [to, delayMs, lossShare])).toEqual([
+      ['7002', 900, 0],
+      ['7003', 0, 0.9],
+    ]);
+    expect(picture.flights.some(({ leftAtMs, dueAtMs }) => dueAtMs - leftAtMs > 180)).toBe(true);
+  });
+});
+
+describe('cluster actions', () => {
+  it('add joins a new node to the cluster', () => {
+    const { node } = seen(4000, { kind: 'add' });
+    expect(node('7004')).toMatchObject({ role: 'primary', state: 'ok', slots: [] });
+    expect([...node('7004').knows].sort()).toEqual(['7001', '7002', '7003']);
+  });
+
+  it('move migrates slots with their keys', () => {
+    const { node } = seen(5000, type('SET {b}1 x'), type('SET {b}2 y'), {
+      kind: 'move',
+      from: '7001',
+      to: '7003',
+      slots: [3300, 3300],
+    });
+    expect(node('7001')).toMatchObject({
+      keys: 0,
+      slots: [
+        [0, 3299],
+        [3301, 5460],
+      ],
+    });
+    expect(node('7003')).toMatchObject({
+      keys: 2,
+      slots: [
+        [3300, 3300],
+        [10_922, 16_383],
+      ],
+    });
+  });
+
+  it('clients starts background writers, and visit follows redirections', () => {
+    const { picture } = seen(6000, { kind: 'clients', count: 2 });
+    expect(picture.clients.map(({ name }) => name)).toEqual(['client-1', 'client-2']);
+    for (const { acknowledged, lost } of picture.clients) {
+      expect(acknowledged).toBeGreaterThan(0);
+      expect(lost).toBe(0);
+    }
+    const visit = seen(1000, { kind: 'visit', node: '7001', line: 'SET foo "a b"' });
+    expect(visit.texts('answer')).toEqual(['(error) MOVED 12182 10.0.0.3:7003', 'OK']);
+  });
+});
+
+describe('the redis-cli console', () => {
+  it('keeps its connection across MULTI and blocking commands', () => {
+    const lines = ['MULTI', 'SET {b} "1 2"', 'GET {b}', 'EXEC', 'CLUSTER MYID', 'BLPOP {b}list 0'];
+    const { texts } = seen(100, ...lines.map((line) => type(line)), {
+      kind: 'visit',
+      node: '7001',
+      line: 'LPUSH {b}list z',
+    });
+    expect(texts('answer')).toEqual(['OK', 'QUEUED', 'QUEUED', '1) OK\n2) "1 2"', '"‹7001›"']);
+    const late = seen(500, type('BLPOP {b}list 0'), { kind: 'visit', node: '7001', line: 'LPUSH {b}list z' });
+    expect(late.texts('answer')).toEqual(['1) "{b}list"\n2) "z"', '(integer) 1']);
+  });
+
+  it('expands node names, rejects scripts without Lua and reports invalid quoting', () => {
+    const { texts, node } = seen(0, type('CLUSTER REPLICATE ‹7001›', '7002'), type('EVAL "return 1" 0'), type('GET "'));
+    expect(texts('answer')).toEqual([
+      '(error) ERR To set a master the node must be empty and without assigned slots.',
+      "(error) NOPERM this user has no permissions to run the 'eval' command",
+      'Invalid argument(s)',
+    ]);
+    expect(node('7001').life).toBe('runs');
+  });
+});
+
+it.each<[string, Action]>([
+  ['7001 is already running', { kind: 'start', node: '7001' }],
+  ['there is no node 7009', { kind: 'kill', node: '7009' }],
+  ['7001 is not paused', { kind: 'resume', node: '7001' }],
+  ['there is no node or client x', { kind: 'cut', from: ['x'], to: ['7001'] }],
+  ['7001 does not own slot 16000', { kind: 'move', from: '7001', to: '7002', slots: [16_000, 16_001] }],
+  ['You should send CLUSTER FAILOVER to a replica', { kind: 'failover', node: '7001', how: 'PLAIN' }],
+])('an invalid action is refused: %s', (refusal, action) => {
+  expect(seen(0, action).texts('refusal')).toEqual([refusal]);
+});
