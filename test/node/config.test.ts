@@ -180,7 +180,7 @@ describe('startup', () => {
     [
       'several directives on one line',
       'port 7000 cluster-enabled yes',
-      ["'cluster-enabled' looks like the start of the next one"],
+      ["'cluster-enabled' looks like the start of another directive"],
     ],
     ['a file that includes itself', 'include /r.conf', ['includes are nested too deeply']],
     ['a missing include file', 'include /x.conf', ["can't open config file '/x.conf': No such file or directory"]],
