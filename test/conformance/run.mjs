@@ -245,7 +245,7 @@ function selectUnits(known, baseline) {
   return units.filter((unit) => beyond.has(unit));
 }
 
-/** Counts the passing tests that are not on the baseline, and adds them with `--update`. Tests with a reason stay off. */
+/** Counts passing tests that are not on the baseline, and adds them with `--update` unless they have a reason. */
 function reportNewNames(results, baseline, reasons) {
   const added = results
     .flatMap(({ unit, passed }) => [...countNames(unit, passed)])

@@ -81,7 +81,7 @@ export class Comparator {
 
   /**
    * `skewMs` is the longest time that can have passed between the two executions of one request. `restore` loads a DUMP
-   * payload into the reference server and resolves to a reply that describes the value, or to undefined if it is refused.
+   * payload into the reference server and resolves to a reply that describes the value, or undefined if it is refused.
    */
   constructor({ skewMs, restore }) {
     this.#skewMs = skewMs;

@@ -1,7 +1,8 @@
 /**
  * Runs stream consumer groups while primaries are replaced, and checks that no entry is lost or processed twice.
  *
- *    node test/conformance/cluster/failovers/workers.mjs [--seconds 20] [--seed 1] [--how kill|failover] [--server real]
+ *    node test/conformance/cluster/failovers/workers.mjs [--seconds 20] [--seed 1] [--how kill|failover]
+ *                                                        [--server real]
  *
  *    a producer ──XADD──▶ stream ──XREADGROUP──▶ ten consumers of one group ──XACK──▶
  *
