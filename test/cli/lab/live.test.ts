@@ -101,7 +101,7 @@ describe('a running cluster', () => {
     await playback.act(0, { kind: 'disk', node: one, isFull: true });
     const marks = await marksUntil(playback, ({ text }) => text.includes('live cluster'));
     close();
-    expect(asked[0]).toBe(`Send this to ${one}?\n\nSET a "b c"`);
+    expect(asked[0]).toBe(`Send this command to ${one}?\n\nSET a "b c"`);
     expect(marks).toEqual([
       `typed ${one}: SET a "b c"`,
       `answer ${one}: OK`,

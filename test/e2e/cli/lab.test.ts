@@ -133,7 +133,7 @@ test.skipIf(browserPath === undefined)(
       await page.getByRole('button', { name: new RegExp(`^Node ${second}: primary`) }).click();
       await page.getByRole('button', { name: 'Kill', exact: true }).click();
       await page.getByRole('button', { name: new RegExp(`^Node ${second}: down`) }).waitFor();
-      expect(received).toEqual([expect.stringContaining(`End ${second} for real?`)]);
+      expect(received).toEqual([expect.stringContaining(`Stop ${second} with SHUTDOWN NOSAVE?`)]);
       expect(await lab.end()).toBe(EXIT_CODE_AFTER_SIGINT);
     } finally {
       await browser.close();

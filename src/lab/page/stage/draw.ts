@@ -114,7 +114,7 @@ export class Painter {
     context.textAlign = 'center';
     context.textBaseline = 'middle';
     context.fillStyle = this.colour(owners.length === 1 ? '--muted' : owners.length === 0 ? '--bad' : '--warn');
-    const label = range + (owners.join(' and ') || 'unassigned');
+    const label = range + (owners.join(' and ') || 'not served');
     // Shift a label along its baseline if it would overflow the canvas.
     const half = context.measureText(label).width / 2;
     const excess = (space: number): number => Math.max(0, half - (space - layout.unit / 2) / Math.abs(Math.cos(tilt)));
