@@ -199,7 +199,10 @@ export class Cluster {
   private onReplicated({ offset, ageMs, synced, keysHeld, halt }: Replicated, ctx: StepContext): void {
     const { state } = this;
     state.me.replOffset = offset;
-    state.halt = halt ?? null;
+    // Replication forgets a halt when the process restarts, so only a sync or a promotion ends it.
+    const wasHalted = state.halt !== null;
+    state.halt = halt ?? (synced ? null : state.halt);
+    if (wasHalted !== (state.halt !== null)) ctx.saveDurably('replication halted or recovered');
     state.replicatedAt = ctx.now - Math.floor(ageMs); // the core uses integer milliseconds
     if (state.me.role === 'replica') {
       if (synced) state.syncedWith = state.me.primaryId;

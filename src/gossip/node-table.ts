@@ -82,6 +82,7 @@ export interface SavedCluster {
   nodes: SavedNode[];
   currentEpoch: number;
   lastVoteEpoch: number;
+  haltedOffset?: number; // absent unless this replica has halted and not synced since
   emptiedEpoch?: number; // absent unless the shard was emptied; see failover/rescue.ts
   migrating: SlotMove<NodeId>[]; // our slots that are migrating to another node
   importing: SlotMove<NodeId>[];

@@ -5,8 +5,8 @@
  *    <…>
  *    vars currentEpoch 6 lastVoteEpoch 5
  *
- * The `emptiedEpoch` variable is a sextet extension (see failover/rescue.ts), written only when it is set. Redis skips
- * it.
+ * Two variables are sextet extensions, written only when they are set: `emptiedEpoch` (see failover/rescue.ts) and
+ * `haltedOffset`, which keeps a halted replica out of elections after a restart. Redis skips them.
  *
  * The file records votes and slot ownership, so misreading it is worse than refusing to start. The parser validates
  * every field and reports the line and the reason. It is stricter than Redis, which accepts any text as a number and
@@ -36,6 +36,7 @@ export type ReadConf =
 
 const LINE_END = 0x0a;
 const EMPTIED_EPOCH = 'emptiedEpoch';
+const HALTED_OFFSET = 'haltedOffset';
 
 /** The caller treats an empty file as a new node, because Redis creates and locks the file before it writes to it. */
 export function parseNodesConf(text: Uint8Array): ReadConf {
@@ -90,6 +91,7 @@ class ConfReader {
       if (name.toLowerCase() === 'currentepoch') this.saved.currentEpoch = value;
       else if (name.toLowerCase() === 'lastvoteepoch') this.saved.lastVoteEpoch = value;
       else if (name === EMPTIED_EPOCH) this.saved.emptiedEpoch = value;
+      else if (name === HALTED_OFFSET) this.saved.haltedOffset = value;
       else this.warnings.push(`Skipping unknown cluster config variable '${name}'`);
     }
     return null;
@@ -175,7 +177,8 @@ export function formatNodesConf(saved: SavedCluster): string {
     text += '\n';
   }
   const emptied = saved.emptiedEpoch === undefined ? '' : ` ${EMPTIED_EPOCH} ${saved.emptiedEpoch}`;
-  return `${text}vars currentEpoch ${saved.currentEpoch} lastVoteEpoch ${saved.lastVoteEpoch}${emptied}\n`;
+  const halted = saved.haltedOffset === undefined ? '' : ` ${HALTED_OFFSET} ${saved.haltedOffset}`;
+  return `${text}vars currentEpoch ${saved.currentEpoch} lastVoteEpoch ${saved.lastVoteEpoch}${emptied}${halted}\n`;
 }
 
 /** The detail logged after Redis' message "Unrecoverable error: corrupted cluster config file.", which gives none. */

@@ -11,6 +11,9 @@ import type { Millis, NodeId, SavedCluster, SavedNode } from '../node-table.js';
 import { newNode } from '../node-table.js';
 import { IP_FIELD_SIZE } from '../bus/packet-layout.js';
 
+/** nodes.conf stores only the offset of a halt. */
+const EARLIER_HALT = { command: 'unknown', error: 'see the log from before the restart' };
+
 export function restore(saved: SavedCluster, options: ClusterOptions, random: () => number, now: Millis): ClusterState {
   const myself = saved.nodes.find((node) => node.myself);
   if (!myself) throw new Error('the saved cluster has no node flagged myself');
@@ -23,6 +26,7 @@ export function restore(saved: SavedCluster, options: ClusterOptions, random: ()
   for (const { slot, with: from } of saved.importing) state.moves.import(slot, getOrAddNode(state, from, now).id);
   state.lastVoteEpoch = saved.lastVoteEpoch;
   state.emptiedEpoch = saved.emptiedEpoch ?? 0;
+  if (saved.haltedOffset !== undefined) state.halt = { ...EARLIER_HALT, offset: saved.haltedOffset };
   state.currentEpoch = saved.currentEpoch;
   state.currentEpoch = highestEpoch(state); // the file may have been edited by hand
   return state;

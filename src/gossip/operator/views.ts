@@ -110,9 +110,17 @@ function savedNode(state: ClusterState, node: Node, ctx: StepContext): SavedNode
 }
 
 function movesAndEpochs(state: ClusterState): Omit<SavedCluster, 'nodes'> {
-  const { currentEpoch, lastVoteEpoch, emptiedEpoch, moves } = state;
+  const { currentEpoch, lastVoteEpoch, emptiedEpoch, halt, moves } = state;
   const emptied = emptiedEpoch > 0 ? { emptiedEpoch } : {};
-  return { currentEpoch, lastVoteEpoch, ...emptied, migrating: moves.migrations(), importing: moves.imports() };
+  const halted = halt === null ? {} : { haltedOffset: Math.max(0, halt.offset) };
+  return {
+    currentEpoch,
+    lastVoteEpoch,
+    ...emptied,
+    ...halted,
+    migrating: moves.migrations(),
+    importing: moves.imports(),
+  };
 }
 
 function countByHealth(state: ClusterState): ClusterView['slots'] {

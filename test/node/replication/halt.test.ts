@@ -2,6 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { viewOf } from '../../../src/base/bytes.js';
+import { candidacy } from '../../../src/gossip/failover/candidate.js';
+import { ineligibility } from '../../../src/gossip/failover/election.js';
 import { NONE } from '../../../src/keyspace/entry.js';
 import { replicationFields } from '../../../src/node/admin/info-replication.js';
 import { auxOf } from '../../../src/node/persistence/rdb-file.js';
@@ -9,7 +11,8 @@ import { encodeRequest } from '../../../src/resp/reply-reader.js';
 import { goldenFile } from '../../persistence/files.js';
 import { expectSame, field, follow, standaloneNodes, pair } from '../../support/replication.js';
 import type { PeerNode } from '../../support/test-network.js';
-import { connectedReplica } from '../../support/one-link.js';
+import { nodeOn } from '../../support/test-node.js';
+import { connectedReplica, OneLinkHost } from '../../support/one-link.js';
 import { sixNodes } from '../../support/six-nodes.js';
 
 const ID = 'a'.repeat(40);
@@ -165,6 +168,48 @@ test('CLUSTER EXPLAIN names the command at once, and the replica announces no of
   all.advance(5);
   expect(replica.run('CLUSTER', 'EXPLAIN')).toMatch(/replication-halted.*'future.set' could not be applied/s);
   expect(replica.node.membership?.cluster.facts.announcedOffset()).toBe(0);
+});
+
+test('a function library that fails to load in a full sync halts the replica until a sync succeeds', () => {
+  const { host, sync, info } = replicaOfTest();
+  const code = '#!lua name=future\nredis.future_api()';
+  const library = `\xf5${String.fromCharCode(code.length)}${code}`;
+  sync(Buffer.from(`REDIS0010${library}\xff${'\0'.repeat(8)}`, 'latin1'));
+  expect(info()).toMatchObject({
+    slave_halted_command: 'function|load',
+    master_link_status: 'down',
+    slave_priority: 0,
+  });
+  expect(host.sent).not.toContain('ACK');
+  sync();
+  expect(info()).toMatchObject({ master_link_status: 'up', slave_priority: 100 });
+});
+
+test('a halted replica stays ineligible after a restart, until it has synced', () => {
+  const all = sixNodes(1);
+  const [primary, replica] = [all.node(0), all.node(3)];
+  all.advance(10_000);
+  primary.run('CONFIG', 'SET', 'repl-diskless-sync-delay', '3');
+  primary.node.dispatcher.propagation.command('FUTURE.SET', 'k');
+  primary.host.finishIteration();
+  all.advance(100);
+  const savedText = () => Buffer.from(replica.host.pages.get('nodes.conf') ?? []).toString('latin1');
+  expect(savedText()).toMatch(/^vars .* haltedOffset \d+$/m);
+
+  const host = new OneLinkHost();
+  for (const [path, bytes] of replica.host.pages) host.pages.set(path, Buffer.from(bytes));
+  const conf = [`port ${replica.port}`, 'cluster-enabled yes', 'cluster-replica-validity-factor 0'];
+  const restarted = nodeOn(host, conf);
+  expect(restarted.join()).toBeNull();
+  restarted.start();
+  host.advance(500);
+  const afterFailure = candidacy(restarted.membership!.cluster.facts, host.monotonicMs());
+  afterFailure.primary!.health = 'failed';
+  expect(ineligibility(afterFailure)?.why).toBe('replication-halted');
+  expect(ineligibility({ ...afterFailure, halt: null })).toBeNull();
+
+  all.advance(6000);
+  expect(savedText()).not.toContain('haltedOffset');
 });
 
 describe('back-off', () => {
