@@ -243,3 +243,17 @@ test('DEBUG LOADAOF replaces the dataset with the AOF contents', () => {
   server.say('SET b 1');
   expect(textOf(server.disk, INCR)).toBe(written('SELECT 0') + written('SET a 1') + written('SET b 1'));
 });
+
+test('a restart restores the lag of a consumer group', () => {
+  const server = serverWithAof();
+  const client = server.connect();
+  const lagOf = (of: AofServer) =>
+    /entries-read\r\n:(\d+)\r\n\$3\r\nlag\r\n:(\d+)/.exec(of.say('XINFO GROUPS s'))?.slice(1);
+  for (let i = 1; i <= 5; i++) client.cmd(`XADD s ${i}-0 f v`);
+  client.cmd('XGROUP CREATE s g 0');
+  client.cmd('XREADGROUP GROUP g c COUNT 2 STREAMS s >');
+  server.pass(300);
+  const next = serverWithAof([], server.disk);
+  next.pass(1000);
+  expect(lagOf(next)).toEqual(['2', '3']);
+});
