@@ -36,6 +36,11 @@ export class AllowedCommands {
     return copy;
   }
 
+  /** The allowed first arguments of all commands. */
+  *allowedArguments(): Iterable<string> {
+    for (const args of this.firstArguments.values()) yield* args.keys();
+  }
+
   /** Whether the command that starts at argument `from` is allowed. */
   allows(id: number, request: Request, from: number): boolean {
     if (this.isAll || this.bits?.[id] === 1) return true;

@@ -80,6 +80,13 @@ export class Selector {
     return copy;
   }
 
+  /** The texts whose number and length have no limit: patterns and first arguments. */
+  *ruleTexts(): Iterable<string> {
+    yield* this.keys.keys();
+    yield* this.channels.keys();
+    yield* this.commands.allowedArguments();
+  }
+
   get allowsAll(): boolean {
     return this.allKeys && this.allChannels && this.commands.isAll;
   }

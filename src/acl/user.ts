@@ -20,6 +20,12 @@ const isDigest = (text: string): boolean =>
 /** Hashes a password, which is a byte string. */
 const digestOf = (password: string): string => sha256(Buffer.from(password, 'latin1'));
 
+/** Heap bytes for a copy of one rule, excluding its text, and for a copy of one selector. */
+const RULE_COPY_BYTES = 128;
+const SELECTOR_COPY_BYTES = 2048;
+/** The text of a rule is copied into the descriptions of its selector, its user and the whole list. */
+const TEXT_COPIES = 4;
+
 const RANK: Readonly<Record<DeniedResource, number>> = { command: 1, key: 2, channel: 3 };
 
 /** The server state that is needed to create selectors. */
@@ -71,6 +77,17 @@ export class User implements UserInfo {
     this.payload = other.payload;
     this.root = other.root.copy();
     this.others = other.others.map((selector) => selector.copy());
+  }
+
+  /** Estimates the heap bytes needed to copy or describe this user. */
+  get copyBytes(): number {
+    let bytes = this.name.length * TEXT_COPIES;
+    const add = (texts: Iterable<string>): void => {
+      for (const { length } of texts) bytes += RULE_COPY_BYTES + length * TEXT_COPIES;
+    };
+    add(this.digests);
+    for (const selector of [this.root, ...this.others]) add(selector.ruleTexts());
+    return bytes + (1 + this.others.length) * SELECTOR_COPY_BYTES;
   }
 
   // ── passwords ─────────────────────────────────────────────────────────────

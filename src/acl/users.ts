@@ -22,6 +22,10 @@ export class Users {
     this.byName.set(DEFAULT, this.default);
   }
 
+  get count(): number {
+    return this.byName.size;
+  }
+
   find(name: string): User | null {
     return this.byName.get(name) ?? null;
   }

@@ -70,6 +70,7 @@ export const ERRORS = {
   INTERNAL_ERROR:       'ERR Insufficient memory or internal server error. Check the server log.',
   LCS_NO_MEMORY:        'ERR Insufficient memory, failed allocating transient memory for LCS',
   HEAP_FULL:            'OOM command not allowed because the JavaScript heap has no room for it. Send fewer arguments, remove unused scripts or ACL users, or raise --max-old-space-size.',
+  MAP_FULL:             'OOM command not allowed because it would exceed the maximum number of watched keys, blocked keys, subscriptions, tracking prefixes or ACL users. Remove some, or send fewer arguments.',
   TEXT_TOO_LONG:        'ERR a name or an option is longer than 16 MiB',
   LCS_NOT_STRINGS:      'ERR The specified keys must contain string values',
   LCS_LEN_AND_IDX:      'ERR If you want both the length and indexes, please just use IDX.',

@@ -244,6 +244,8 @@ export interface OomScores {
 /** The JavaScript heap. Both methods may run a full garbage collection. */
 export interface Heap {
   readonly limitBytes: number;
+  /** The number of entries that a Map or Set can always hold. Adding more may throw a RangeError. */
+  readonly maxMapSize: number;
   /** Whether the heap is nearly full. Cheap enough to call after every read. */
   isShort(): boolean;
   /** Whether the heap would still not be nearly full after allocating this many bytes. */

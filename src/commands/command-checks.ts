@@ -5,6 +5,7 @@
  */
 import type { Request } from '../resp/request.js';
 import type { Session } from './handler.js';
+import type { IndexName } from './heap-use.js';
 
 /** The bits of `alert`: conditions that need extra work before or after a command. */
 export const ALERT = {
@@ -28,6 +29,8 @@ export interface ConnectionChecks<S> {
   checkProtected(name: string, session: S): string | null;
   /** Whether this many more bytes fit on the JavaScript heap. */
   hasHeap(bytes: number): boolean;
+  /** Whether this many more entries fit in an index, or in a new Map if `index` is null. */
+  hasMapRoom(index: IndexName | null, entries: number): boolean;
   /** Closes a connection that sent `POST` or `Host:` as a command, which suggests a cross-protocol attack. */
   rejectHttp(session: S): void;
   monotonicMs(): number;

@@ -20,7 +20,7 @@ import { isHttp, sizeOf, unknownCommandError } from './arguments.js';
 import { CommandStats } from './statistics/command-stats.js';
 import type { ConnectionChecks } from './command-checks.js';
 import type { ConnectionHandler, ConnectionSession } from './handler.js';
-import { heapBytesOf, KEEPS_OBJECTS } from './heap-use.js';
+import { ARGUMENT_HEAP_BYTES, heapBytesOf, type IndexName, indexGrownBy, KEEPS_OBJECTS } from './heap-use.js';
 import { FLAG } from './row.js';
 import { type CommandTable, UNKNOWN_COMMAND } from './table.js';
 
@@ -42,6 +42,7 @@ export abstract class Dispatcher<S extends ConnectionSession> {
   private readonly whileSubscribed: Uint8Array;
   protected readonly execId: number;
   private readonly keepsObjects: Uint8Array;
+  private readonly grownIndexes: readonly (IndexName | null)[];
   /** The IDs of the quick commands that ran since the clock was last read. */
   private readonly untimed = new Int16Array(BATCH);
   private untimedCount = 0;
@@ -55,9 +56,10 @@ export abstract class Dispatcher<S extends ConnectionSession> {
     protected readonly checks: ConnectionChecks<S>,
   ) {
     this.stats = new CommandStats(table.commands.length);
+    this.grownIndexes = table.commands.map(indexGrownBy);
     this.quick = table.maskOf(
-      ({ name, flags }) =>
-        ((flags & FLAG.FAST) !== 0 || name === 'set') && (flags & (FLAG.ADMIN | FLAG.BLOCKING)) === 0,
+      ({ id, name, flags }) =>
+        ((flags & FLAG.FAST) !== 0 || name === 'set') && (flags & FLAG.ADMIN) === 0 && this.grownIndexes[id] === null,
     );
     this.whileSubscribed = table.maskOf(({ name }) => WHILE_SUBSCRIBED.has(name));
     this.keepsObjects = table.maskOf(({ name }) => KEEPS_OBJECTS.has(name));
@@ -120,12 +122,18 @@ export abstract class Dispatcher<S extends ConnectionSession> {
     return false;
   }
 
-  /** Whether the JavaScript heap has room for the objects that a command creates. */
-  protected hasHeapFor(request: Request, id: number): boolean {
+  /** Returns an error if the objects that a command creates do not fit on the JavaScript heap or in a Map. */
+  protected checkHeap(request: Request, id: number): string | null {
+    const index = this.grownIndexes[id];
+    if (index !== null && !this.checks.hasMapRoom(index, request.argc - 1)) return ERRORS.MAP_FULL;
     const keeps = this.keepsObjects[id] === 1;
-    if (!keeps && request.argc <= FEW_ARGUMENTS && sizeOf(request) <= QUICK_BYTES) return true;
+    if (!keeps && request.argc <= FEW_ARGUMENTS && sizeOf(request) <= QUICK_BYTES) return null;
     const bytes = heapBytesOf(request, this.table.commands[id]);
-    return (!keeps && bytes <= QUICK_BYTES) || this.checks.hasHeap(bytes);
+    if (!keeps && bytes <= QUICK_BYTES) return null;
+    if (!this.checks.hasHeap(bytes)) return ERRORS.HEAP_FULL;
+    // Commands such as SINTER put their arguments in a Set.
+    const hasManyObjects = request.argc > FEW_ARGUMENTS && bytes >= request.argc * ARGUMENT_HEAP_BYTES;
+    return hasManyObjects && !this.checks.hasMapRoom(null, request.argc) ? ERRORS.MAP_FULL : null;
   }
 
   protected isQuick(request: Request): boolean {
@@ -246,7 +254,8 @@ export class ConnectionDispatcher<S extends ConnectionSession> extends Dispatche
   protected run(request: Request, session: S, isTimedAlone: boolean): boolean {
     const id = request.command;
     this.isRunning = true;
-    if (isTimedAlone && !this.hasHeapFor(request, id)) this.out.error(ERRORS.HEAP_FULL);
+    const error = isTimedAlone ? this.checkHeap(request, id) : null;
+    if (error !== null) this.out.error(error);
     else this.handlers[id](request, this.out, null, session);
     this.isRunning = false;
     return true;

@@ -7,6 +7,7 @@
  */
 import type { Request } from '../resp/request.js';
 import { textArgumentsEnd } from './arguments.js';
+import { FLAG } from './row.js';
 import type { Command } from './table.js';
 
 /** An upper bound on the heap used per argument. PSUBSCRIBE and the GET patterns of SORT need the most. */
@@ -31,6 +32,23 @@ export const KEEPS_OBJECTS: ReadonlySet<string> = new Set([
 
 /** Commands that add their script to the script cache. */
 export const CACHES_SCRIPT: ReadonlySet<string> = new Set(['eval', 'eval_ro']);
+
+/** The server-wide indexes that requests can grow. Each is a Map, and V8 limits the size of a Map. */
+export type IndexName = 'watches' | 'blocked-keys' | 'subscriptions' | 'prefixes' | 'users';
+
+const INDEXES: ReadonlyMap<string, IndexName> = new Map([
+  ['watch', 'watches'],
+  ['subscribe', 'subscriptions'],
+  ['psubscribe', 'subscriptions'],
+  ['ssubscribe', 'subscriptions'],
+  ['client|tracking', 'prefixes'],
+  ['acl|setuser', 'users'],
+]);
+
+/** Returns the index to which a command adds up to one entry per argument, or null if there is none. */
+export function indexGrownBy({ name, flags }: Command): IndexName | null {
+  return (flags & FLAG.BLOCKING) !== 0 ? 'blocked-keys' : (INDEXES.get(name) ?? null);
+}
 
 /** Estimates the heap bytes that a request needs while it runs. */
 export function heapBytesOf(request: Request, { name, flags }: Command): number {

@@ -187,7 +187,8 @@ export class KeyspaceDispatcher<S extends Session> extends Dispatcher<S> {
     const { dirty } = engine;
     propagation.inCommand = true;
     try {
-      if (isTimedAlone && this.lacksHeap(request, id, session)) out.error(ERRORS.HEAP_FULL);
+      const heapError = isTimedAlone && this.isHeapChecked(id, session) ? this.checkHeap(request, id) : null;
+      if (heapError !== null) out.error(heapError);
       else this.handlers[id](request, out, engine.database(session.database), session);
     } catch (error) {
       this.recoverFromThrow(error, id, session, mark, engine.dirty > dirty);
@@ -202,11 +203,11 @@ export class KeyspaceDispatcher<S extends Session> extends Dispatcher<S> {
   }
 
   /**
-   * Checked when a command runs, to cover commands in EXEC and in scripts too. EXEC and scripts themselves are exempt,
-   * because they are called again after a suspension. Commands from the primary are never rejected.
+   * The heap is checked when a command runs, to cover commands in EXEC and in scripts too. EXEC and scripts themselves
+   * are exempt, because they are called again after a suspension. Commands from the primary are never rejected.
    */
-  private lacksHeap(request: Request, id: number, session: S): boolean {
-    return !session.fromPrimary && this.runsOthers[id] === 0 && !this.hasHeapFor(request, id);
+  private isHeapChecked(id: number, session: S): boolean {
+    return !session.fromPrimary && this.runsOthers[id] === 0;
   }
 
   protected override afterCommand(request: Request, session: S): void {

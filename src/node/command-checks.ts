@@ -4,6 +4,7 @@
  * Each check has a bit in `alert`, and the dispatcher skips it while that bit is clear.
  */
 import { ALERT, type CommandChecks } from '../commands/command-checks.js';
+import type { IndexName } from '../commands/heap-use.js';
 import { FLAG } from '../commands/row.js';
 import type { Request } from '../resp/request.js';
 import { SCRIPT_FLAG } from '../scripting/shebang.js';
@@ -62,6 +63,13 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
     const hasRoom = super.hasHeap(bytes);
     if (hasRoom) this.set('heap', false);
     return hasRoom;
+  }
+
+  protected override indexSize(index: IndexName): number {
+    const { keyEvents, tracking } = this.node;
+    if (index === 'watches') return keyEvents.watchedKeys.keyCount;
+    if (index === 'blocked-keys') return keyEvents.awaited.keyCount;
+    return index === 'prefixes' ? tracking.broadcasts.count : super.indexSize(index);
   }
 
   failPrimaryCommand(command: string, why: string): void {

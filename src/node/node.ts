@@ -94,7 +94,12 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
       random: () => host.random(),
     });
     this.dumps = new Dumps(this.engine, config);
-    this.keyEvents = new KeyEvents(this.engine, this.pubsub, () => this.blocking.keyReady());
+    this.keyEvents = new KeyEvents(
+      this.engine,
+      this.pubsub,
+      () => this.blocking.keyReady(),
+      (text) => this.log('warning', text),
+    );
     this.memory = new Memory(this.engine, host, config, this.clients);
     this.checks = new NodeCommandChecks(this);
     this.askingId = this.table.byName(Buffer.from('asking'))?.id ?? -1;

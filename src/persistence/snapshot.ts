@@ -18,6 +18,7 @@
  * the output is taken.
  */
 import Denque from 'denque';
+import type { Heap } from '../base/host.js';
 import type { Database } from '../keyspace/database.js';
 import type { Engine } from '../keyspace/engine.js';
 import { hasMembers, type Kind, NONE, STREAM } from '../keyspace/entry.js';
@@ -39,6 +40,10 @@ interface DatabaseSize {
 const CHUNK_BYTES = 4096;
 /** The side writer is drained at this size, because doubling a large buffer would copy it in one long pause. */
 const PARKED_BYTES = 48 * 1024;
+
+/** The heap bytes that an open stream needs for each of its groups and each of its consumers. */
+const OPEN_GROUP_BYTES = 4096;
+const OPEN_CONSUMER_BYTES = 640;
 
 type State = 'running' | 'done' | 'cancelled';
 
@@ -71,6 +76,7 @@ export class Snapshot implements SnapshotGuard {
     private readonly engine: Engine,
     private readonly writer: KeyWriter,
     aux: readonly (readonly [name: string, value: string])[],
+    private readonly heap?: Heap,
   ) {
     this.side = writer.createSideWriter();
     this.open = new OpenValues(engine);
@@ -168,6 +174,7 @@ export class Snapshot implements SnapshotGuard {
 
   private begin(db: Database, index: number, e: number): void {
     if (this.isVeryBig(e)) return this.openValue(db, index, e);
+    if (db.kind(e) === STREAM) return this.emit(db, index, e, this.writer);
     this.select(index);
     db.putMark(e);
     this.keys++;
@@ -235,8 +242,21 @@ export class Snapshot implements SnapshotGuard {
   private isVeryBig(e: number): boolean {
     const db = this.engine.database(0);
     const kind = db.kind(e);
-    if (kind === STREAM) return this.writer.isHuge(db, e);
+    if (kind === STREAM) return this.writer.isHuge(db, e) && this.canOpenStream(e);
     return hasMembers(kind) && this.engine.values.members.count(db.record(e)) > this.writer.openAbove;
+  }
+
+  /** Whether the heap has room for the stream's groups and consumers. If not, the stream is written in one step. */
+  private canOpenStream(e: number): boolean {
+    const { heap } = this;
+    if (heap === undefined) return true;
+    const { groups } = this.engine.values.streams;
+    let bytes = 0;
+    for (let g = groups.first(e); g !== 0; g = groups.next(e, g)) {
+      if (groups.consumerCount(g) > heap.maxMapSize) return false;
+      bytes += OPEN_GROUP_BYTES + groups.consumerCount(g) * OPEN_CONSUMER_BYTES;
+    }
+    return bytes === 0 || heap.canAllocate(bytes);
   }
 
   private openValue(db: Database, index: number, e: number): void {

@@ -1,6 +1,7 @@
 /** What a node does when the JavaScript heap is nearly full. test/conformance/limits/heap.mjs fills a real heap. */
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { ERRORS } from '../../src/base/errors.js';
+import { KeyNumbers } from '../../src/keyspace/tracking/key-numbers.js';
 import { TestNode } from '../support/test-node.js';
 
 const REFUSED = `-${ERRORS.HEAP_FULL}\r\n`;
@@ -92,4 +93,85 @@ test('INFO errorstats keeps 128 error codes', () => {
   const stats = client.cmd('INFO errorstats');
   expect(stats.match(/errorstat_E\d+:/g)).toHaveLength(128);
   expect(stats).toContain('errorstat_ERRORSTATS_OVERFLOW:count=2');
+});
+
+test('a subscriber with many queued writes is closed before 64 KiB have been read', () => {
+  const server = new TestNode();
+  Object.assign(server.host.process.heap!, { limitBytes: 4_000_000 }); // clients below 70 kB are not closed
+  const [publisher, stalled, caughtUp] = [server.connect(), server.connect(), server.connect()];
+  const publish = (count: number): void => {
+    for (let i = 0; i < count; i++) publisher.cmd('PUBLISH c m');
+  };
+  for (const client of [stalled, caughtUp]) {
+    client.cmd('SUBSCRIBE c');
+    client.isReadPaused = true;
+  }
+  publish(400);
+  caughtUp.resumeReads();
+  caughtUp.isReadPaused = true;
+  server.connect().run('ECHO', 'x'.repeat(70_000)); // restarts the count to the next heap check
+  server.host.heapIsShort = true;
+  publish(200);
+  expect([publisher.open, stalled.open, caughtUp.open]).toEqual([true, false, true]);
+});
+
+test.each([
+  ['WATCH a b c', 'WATCH d e'],
+  ['BLPOP a b c 0', 'BLPOP d e 0'],
+  ['BLPOP a b c 0', 'XREAD BLOCK 0 STREAMS d $'],
+  ['SUBSCRIBE a b c', 'SUBSCRIBE d e'],
+  ['PSUBSCRIBE a b c', 'PSUBSCRIBE d e'],
+  ['SSUBSCRIBE a b c', 'SSUBSCRIBE d e'],
+  ['CLIENT TRACKING ON BCAST PREFIX a', 'CLIENT TRACKING ON BCAST PREFIX b'],
+  ['ACL SETUSER a', 'ACL SETUSER b'],
+])('after %s, %s is rejected if it could exceed the size limit of a Map', (first, second) => {
+  const server = new TestNode();
+  // The second command would just fit if the first had added nothing.
+  const maxMapSize = second.split(' ').length - (first.startsWith('ACL') ? 0 : 1);
+  server.connect().cmd(first);
+  Object.assign(server.host.process.heap!, { maxMapSize });
+  expect(server.connect().cmd(second)).toBe(`-${ERRORS.MAP_FULL}\r\n`);
+  const empty = new TestNode();
+  Object.assign(empty.host.process.heap!, { maxMapSize });
+  expect(empty.connect().cmd(second)).not.toMatch(/^-/);
+});
+
+test('a full script cache rejects new scripts and runs known ones', () => {
+  const server = new TestNode();
+  const client = server.connect();
+  Object.assign(server.host.process.heap!, { maxMapSize: 1 });
+  client.cmd('SCRIPT LOAD return(1)');
+  for (const command of ['SCRIPT LOAD return(2)', 'EVAL return(2) 0'])
+    expect(client.cmd(command)).toMatch(/^-ERR The script cache is full/);
+  expect(client.cmd('EVAL return(1) 0')).toBe(':1\r\n');
+});
+
+test('only commands that create an object per argument are limited to the size of a Map', () => {
+  const server = new TestNode();
+  Object.assign(server.host.process.heap!, { maxMapSize: 5000 });
+  expect(server.connect().run('SINTER', ...MANY)).toBe(`-${ERRORS.MAP_FULL}\r\n`);
+  expect(server.connect().run('SADD', 's', ...MANY)).toBe(':10000\r\n');
+});
+
+test.each(['ACL LIST', 'ACL GETUSER huge', 'ACL SETUSER huge on', 'ACL SAVE'])(
+  '%s is rejected if a copy of a huge user does not fit',
+  (command) => {
+    const server = new TestNode();
+    const client = server.connect();
+    client.run('ACL', 'SETUSER', 'huge', ...MANY.map((key) => `~${key}`));
+    expect(client.cmd(command)).not.toBe(REFUSED);
+    Object.assign(server.host.process.heap!, { canAllocate: (bytes: number) => bytes < 1_000_000 });
+    expect(client.cmd(command)).toBe(REFUSED);
+    expect(client.cmd('ACL DELUSER huge')).toBe(':1\r\n');
+    expect(client.cmd(command)).not.toBe(REFUSED);
+  },
+);
+
+test('a writable replica logs once that it has no memory to track volatile keys', () => {
+  const server = new TestNode();
+  server.node.keyEvents.onRoleChange(true);
+  const canStore = vi.spyOn(KeyNumbers.prototype, 'canStore').mockReturnValue(false);
+  onTestFinished(() => canStore.mockRestore());
+  for (const key of ['a', 'b']) server.connect().cmd(`SET ${key} v EX 100`);
+  expect(server.log.filter((line) => line.includes('volatile keys'))).toHaveLength(1);
 });

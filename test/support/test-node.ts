@@ -56,6 +56,7 @@ export class TestHost implements Host {
     rssBytes: () => 50_000_000,
     heap: {
       limitBytes: 128 * 2 ** 20,
+      maxMapSize: 2 ** 23,
       isShort: () => this.heapIsShort,
       canAllocate: () => !this.heapIsShort,
     },

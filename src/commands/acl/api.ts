@@ -45,6 +45,8 @@ export interface AclApi {
   /** Returns all users, sorted by name. */
   all(): readonly UserInfo[];
   find(name: string): UserInfo | null;
+  /** Whether the JavaScript heap has room to copy or describe these users. */
+  canCopy(users: readonly UserInfo[]): boolean;
   /** Returns the session's user, or null for an internal client that has none. */
   userOf(session: ConnectionSession): UserInfo | null;
   /** Creates or modifies a user. Applies all rules or none. */

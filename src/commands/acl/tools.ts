@@ -3,7 +3,7 @@
  *
  * GENPASS uses the host's random source, so its passwords are only as unpredictable as that source. Tests seed it.
  */
-import { quoted, wrongSubcommand } from '../../base/errors.js';
+import { ERRORS, quoted, wrongSubcommand } from '../../base/errors.js';
 import { readInteger } from '../arguments.js';
 import type { ConnectionHandler } from '../handler.js';
 import { CATEGORIES } from '../row.js';
@@ -48,7 +48,9 @@ export const aclLoad: ConnectionHandler = (_request, reply, _db, session) => {
 };
 
 export const aclSave: ConnectionHandler = (_request, reply, _db, session) => {
-  const error = session.node.acl.save();
+  const { acl } = session.node;
+  if (!acl.canCopy(acl.all())) return reply.error(ERRORS.HEAP_FULL);
+  const error = acl.save();
   if (error === null) reply.ok();
   else reply.error(`ERR ${error}`);
 };

@@ -1,5 +1,5 @@
 /** ACL SETUSER, GETUSER, DELUSER, LIST, USERS, WHOAMI and DRYRUN. The rules are parsed in src/acl/. */
-import { quoted } from '../../base/errors.js';
+import { ERRORS, quoted } from '../../base/errors.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { textsFrom } from '../arguments.js';
@@ -7,7 +7,10 @@ import type { ConnectionHandler } from '../handler.js';
 import type { DeniedResource, SelectorInfo } from './api.js';
 
 export const aclSetUser: ConnectionHandler = (request, reply, _db, session) => {
-  const error = session.node.acl.set(request.text(2), textsFrom(request, 3));
+  const { acl } = session.node;
+  const user = acl.find(request.text(2));
+  if (user !== null && !acl.canCopy([user])) return reply.error(ERRORS.HEAP_FULL);
+  const error = acl.set(request.text(2), textsFrom(request, 3));
   if (error === null) reply.ok();
   else reply.error(`ERR ${error}`);
 };
@@ -22,6 +25,7 @@ export const aclDelUser: ConnectionHandler = (request, reply, _db, session) => {
 export const aclGetUser: ConnectionHandler = (request, reply, _db, session) => {
   const user = session.node.acl.find(request.text(2));
   if (user === null) return reply.nil();
+  if (!session.node.acl.canCopy([user])) return reply.error(ERRORS.HEAP_FULL);
   reply.mapHeader(6);
   reply.bulkText('flags');
   reply.setHeader(user.flags.length);
@@ -48,8 +52,10 @@ function writeTexts(texts: readonly string[], reply: ReplyWriter): void {
 }
 
 export const aclList: ConnectionHandler = (_request, reply, _db, session) => {
+  const users = session.node.acl.all();
+  if (!session.node.acl.canCopy(users)) return reply.error(ERRORS.HEAP_FULL);
   writeTexts(
-    session.node.acl.all().map((user) => `user ${user.name} ${user.describe()}`),
+    users.map((user) => `user ${user.name} ${user.describe()}`),
     reply,
   );
 };

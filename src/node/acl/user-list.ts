@@ -23,6 +23,11 @@ const NO_FILE =
   'users in the Redis configuration.';
 const NOT_SAVED = 'There was an error trying to save the ACLs. Please check the server logs for more information';
 
+/** Copies up to this size always fit in the heap reserve. */
+const SMALL_COPY_BYTES = 1024 * 1024;
+/** Keeps descriptions below V8's maximum string length (512 MiB), and rules below the size limit of a Map. */
+const MAX_COPY_BYTES = 1024 * 1024 * 1024;
+
 export interface UserListOwner {
   readonly host: Pick<Host, 'files' | 'process' | 'random' | 'wallMs'>;
   readonly config: AclConfig;
@@ -43,6 +48,12 @@ export class UserList implements AclApi {
 
   find(name: string): User | null {
     return this.node.access.users.find(name);
+  }
+
+  canCopy(users: readonly UserInfo[]): boolean {
+    const bytes = users.reduce((sum, user) => sum + (user as User).copyBytes, 0);
+    if (bytes <= SMALL_COPY_BYTES) return true;
+    return bytes <= MAX_COPY_BYTES && (this.node.host.process.heap?.canAllocate(bytes) ?? true);
   }
 
   userOf(session: ConnectionSession): User | null {

@@ -40,6 +40,13 @@ export class AwaitedKeys<W> {
     private readonly wake: () => void,
   ) {}
 
+  /** The number of distinct keys in all databases. */
+  get keyCount(): number {
+    let count = 0;
+    for (const keys of this.byDatabase.values()) count += keys.size;
+    return count;
+  }
+
   get isEmpty(): boolean {
     return this.byWaiter.size === 0;
   }

@@ -16,6 +16,8 @@ import type { Recipient, ReplyLink } from './reply-queue.js';
 
 /** The memory that a connection uses apart from its buffers. */
 const CLIENT_BYTES = 2048;
+/** The heap size of one write in a socket's queue: a Buffer and its queue entry. The bytes are outside the heap. */
+export const QUEUED_WRITE_BYTES = 200;
 
 export interface Connection extends ReplyLink {
   /** An address such as `127.0.0.1:51234`, or the path of a Unix socket followed by `:0`. */
@@ -61,6 +63,8 @@ export class BaseClient implements ConnectionSession, Recipient {
   postponed = false;
   pushed: Buffer[] | null = null;
   pushedBytes = 0;
+  /** The writes since the socket's queue was last empty: an upper bound on the writes that are still queued. */
+  private backlogWrites = 0;
   isSubscribed = false;
   closing = false;
   gone = false;
@@ -110,7 +114,9 @@ export class BaseClient implements ConnectionSession, Recipient {
 
   /** Estimates the client's share of the JavaScript heap. Does not run in constant time. */
   get heapBytes(): number {
-    return this.node.pubsub.bytesOf(this) + this.name.length + this.libraryName.length + this.libraryVersion.length;
+    const names = this.name.length + this.libraryName.length + this.libraryVersion.length;
+    const queuedWrites = Math.min(this.backlogWrites, this.link.queuedBytes());
+    return this.node.pubsub.bytesOf(this) + names + queuedWrites * QUEUED_WRITE_BYTES;
   }
 
   get isReplica(): boolean {
@@ -133,7 +139,8 @@ export class BaseClient implements ConnectionSession, Recipient {
     return !this.waiting && !this.monitor && !this.isSubscribed && !this.isReplica && !this.fromPrimary;
   }
 
-  onBacklog(bytes: number): void {
+  onBacklog(bytes: number, writtenBytes: number): void {
+    this.backlogWrites = bytes > writtenBytes ? this.backlogWrites + 1 : 1;
     this.node.onOutputQueued(this, bytes);
   }
 

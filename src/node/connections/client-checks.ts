@@ -1,11 +1,13 @@
 /** The checks that every server applies before a command: authentication, ACL, protected commands and heap space. */
 import type { Host } from '../../base/host.js';
 import type { ConnectionChecks } from '../../commands/command-checks.js';
+import type { IndexName } from '../../commands/heap-use.js';
 import { FLAG } from '../../commands/row.js';
 import type { CommandTable } from '../../commands/table.js';
 import type { Request } from '../../resp/request.js';
 import type { Access } from '../acl/access.js';
 import type { Config } from '../config/config.js';
+import type { PubSub } from '../pubsub/pubsub.js';
 import type { BaseClient } from './base-client.js';
 import type { ClientLimits } from './client-limits.js';
 import { isLocal } from './clients.js';
@@ -15,6 +17,7 @@ export interface ClientChecksOwner<C extends BaseClient> {
   readonly config: Pick<Config, 'latencyTracking' | 'enableDebugCommand' | 'enableModuleCommand'>;
   readonly table: CommandTable<unknown>;
   readonly access: Access;
+  readonly pubsub: Pick<PubSub, 'totalTopicCount'>;
   readonly clientLimits: ClientLimits<C>;
 }
 
@@ -54,5 +57,15 @@ export class ClientChecks<C extends BaseClient> implements ConnectionChecks<C> {
 
   hasHeap(bytes: number): boolean {
     return this.node.host.process.heap?.canAllocate(bytes) ?? true;
+  }
+
+  hasMapRoom(index: IndexName | null, entries: number): boolean {
+    const { heap } = this.node.host.process;
+    return heap === undefined || (index === null ? 0 : this.indexSize(index)) + entries <= heap.maxMapSize;
+  }
+
+  protected indexSize(index: IndexName): number {
+    if (index === 'users') return this.node.access.users.count;
+    return index === 'subscriptions' ? this.node.pubsub.totalTopicCount : 0;
   }
 }

@@ -7,19 +7,19 @@
  * replies since, so all clients are recounted before any is closed. Clients are evicted between reads and before keys
  * are evicted, so that a client that does not read its replies causes no data loss.
  *
- * Queued commands, watched keys and subscriptions live on the JavaScript heap, which has its own limit. When the heap
- * is nearly full, its largest users are closed even without `maxmemory-clients`. The slow log and the ACL log are
- * ranked with the clients, and are cleared if they are among the largest.
+ * Queued commands, queued writes, watched keys and subscriptions live on the JavaScript heap, which has its own limit.
+ * When the heap is nearly full, its largest users are closed even without `maxmemory-clients`. The slow log and the ACL
+ * log are ranked with the clients, and are cleared if they are among the largest.
  */
 import type { Heap, LogLevel } from '../../base/host.js';
-import type { BaseClient } from './base-client.js';
+import { type BaseClient, QUEUED_WRITE_BYTES } from './base-client.js';
 import type { Clients } from './clients.js';
 import type { Config } from '../config/config.js';
 
 /** With a lower limit, no client could send a request. */
 const MIN_LIMIT_BYTES = 128 * 1024;
 
-/** The heap is checked each time this many bytes have been read. */
+/** The heap is checked each time this many bytes have been read, or used for queued writes. */
 const HEAP_CHECK_BYTES = 64 * 1024;
 /** Clients that are too small to be closed use at most this fraction of the heap together. */
 const SMALL_CLIENTS_SHARE = 0.1;
@@ -87,6 +87,22 @@ export class ClientEviction<C extends BaseClient> {
   afterRead(client: C, bytes: number): void {
     if (!client.gone) this.update(client);
     this.bytesSinceHeapCheck += bytes;
+    this.checkHeap();
+  }
+
+  /**
+   * Called after a write that the socket did not take in full. One small PUBLISH can queue a write for every
+   * subscriber, and expiry events need no read at all, so these writes also trigger the heap check.
+   */
+  afterQueuedWrite(client: C): void {
+    this.update(client);
+    const wasDue = this.bytesSinceHeapCheck >= HEAP_CHECK_BYTES;
+    this.bytesSinceHeapCheck += QUEUED_WRITE_BYTES;
+    if (!wasDue && this.bytesSinceHeapCheck >= HEAP_CHECK_BYTES && this.owner.heap !== undefined)
+      this.owner.endOfIteration(() => this.checkHeap());
+  }
+
+  private checkHeap(): void {
     const { heap } = this.owner;
     if (this.bytesSinceHeapCheck < HEAP_CHECK_BYTES || heap === undefined) return;
     this.bytesSinceHeapCheck = 0;

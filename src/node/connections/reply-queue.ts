@@ -32,8 +32,8 @@ const SMALL_MESSAGE_BYTES = 4096;
 /** The part of a client that the reply queue uses. */
 export interface Recipient {
   readonly link: ReplyLink;
-  /** Called after each partial write with the number of queued bytes. */
-  onBacklog(bytes: number): void;
+  /** Called after each partial write with the number of queued bytes and the size of that write. */
+  onBacklog(bytes: number, writtenBytes: number): void;
   /** Complete push messages, such as MONITOR lines and Pub/Sub messages. They are sent after the replies. */
   pushed: Buffer[] | null;
   pushedBytes: number;
@@ -199,7 +199,7 @@ export class ReplyQueue {
     this.writes++;
     to.link.write(bytes);
     const waiting = to.link.queuedBytes();
-    if (waiting > 0) to.onBacklog(waiting);
+    if (waiting > 0) to.onBacklog(waiting, bytes.length);
     return waiting;
   }
 

@@ -194,7 +194,7 @@ export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>>
   }
 
   onOutputQueued(client: C, bytes: number): void {
-    if (this.clientLimits.checkOutput(client, bytes)) this.clientEviction.update(client);
+    if (this.clientLimits.checkOutput(client, bytes)) this.clientEviction.afterQueuedWrite(client);
   }
 
   // ── hooks ─────────────────────────────────────────────────────────────────

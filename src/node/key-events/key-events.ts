@@ -39,6 +39,7 @@ export class KeyEvents implements KeyObserver {
     publisher: Publisher,
     /** Called when a key with blocked clients becomes ready. */
     keyReady: () => void,
+    private readonly warn: (text: string) => void,
   ) {
     this.awaited = new AwaitedKeys(engine, keyReady);
     this.watchedKeys = new WatchedKeys(engine);
@@ -53,7 +54,7 @@ export class KeyEvents implements KeyObserver {
 
   onRoleChange(takesWritesAsReplica: boolean): void {
     if (!takesWritesAsReplica) this.replicaExpiry = null;
-    else this.replicaExpiry ??= new ReplicaExpiry(this.engine);
+    else this.replicaExpiry ??= new ReplicaExpiry(this.engine, this.warn);
     this.updateObserver();
   }
 

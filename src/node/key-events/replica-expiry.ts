@@ -21,13 +21,22 @@ const SETS_TTL: ReadonlySet<number> = new Set([
   EVENT.restore,
 ]);
 
+const NOT_TRACKED =
+  'Out of memory for tracking the volatile keys of this writable replica. ' +
+  'Untracked keys read as expired on time, but active expiry does not free them.';
+
 export class ReplicaExpiry {
   /** The keys by database, outside the JavaScript heap. */
   private readonly keys = new Map<number, KeyNumbers>();
   /** Where the scan of each database continues. */
   private readonly cursors = new Map<number, number>();
+  /** True after the warning about a lack of memory, until a key is tracked again. */
+  private hasWarned = false;
 
-  constructor(private readonly engine: Engine) {}
+  constructor(
+    private readonly engine: Engine,
+    private readonly warn: (text: string) => void,
+  ) {}
 
   /** INFO slave_expires_tracked_keys. */
   get size(): number {
@@ -38,8 +47,11 @@ export class ReplicaExpiry {
     if (!SETS_TTL.has(event) || this.engine.isExpirySuspended) return;
     let keys = this.keys.get(database);
     if (keys === undefined) this.keys.set(database, (keys = new KeyNumbers(this.engine.random)));
-    // If memory runs out, the key is not tracked. Reads still treat it as expired.
-    if (keys.selectBytes(bytes, offset, length) === NONE && keys.canStore(0)) keys.put(0);
+    if (keys.selectBytes(bytes, offset, length) !== NONE) return;
+    const hasMemory = keys.canStore(0);
+    if (hasMemory) keys.put(0);
+    else if (!this.hasWarned) this.warn(NOT_TRACKED);
+    this.hasWarned = !hasMemory;
   }
 
   /** Stops tracking the keys of a flushed database, because the primary may create keys with the same names. */

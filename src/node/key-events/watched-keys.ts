@@ -24,6 +24,13 @@ export class WatchedKeys<W extends Watcher> {
 
   constructor(private readonly engine: Engine) {}
 
+  /** The number of distinct keys in all databases. */
+  get keyCount(): number {
+    let count = 0;
+    for (const keys of this.byDatabase.values()) count += keys.size;
+    return count;
+  }
+
   get isEmpty(): boolean {
     return this.byWatcher.size === 0;
   }

@@ -97,7 +97,7 @@ export class SnapshotFile {
   private begin(): Snapshot {
     const { node, options } = this;
     this.changes = node.storage.saving.changes;
-    this.snapshot = new Snapshot(node.engine, options.writer, options.aux());
+    this.snapshot = new Snapshot(node.engine, options.writer, options.aux(), node.host.process.heap);
     writeLibraries(node, options.writer);
     return this.snapshot;
   }

@@ -52,6 +52,11 @@ export class PubSub implements PubSubApi {
 
   constructor(private readonly owner: PubSubOwner) {}
 
+  /** The number of channels, patterns and shard channels that have subscribers. */
+  get totalTopicCount(): number {
+    return KINDS.reduce((sum, kind) => sum + this.indexes[kind].topicCount, 0);
+  }
+
   // ── subscriptions ─────────────────────────────────────────────────────────
 
   subscribe(kind: TopicKind, topic: string, session: ConnectionSession): void {

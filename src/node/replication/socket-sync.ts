@@ -40,7 +40,7 @@ export class SocketSync extends FullSync {
       'latin1',
     );
     this.writer = writerFor(node);
-    this.snapshot = filter.withoutKeys ? null : new Snapshot(engine, this.writer, aux);
+    this.snapshot = filter.withoutKeys ? null : new Snapshot(engine, this.writer, aux, node.host.process.heap);
     if (this.snapshot === null) this.writer.begin(aux);
     if (!filter.withoutFunctions) writeLibraries(node, this.writer);
     if (this.snapshot === null) this.writer.end();

@@ -92,6 +92,7 @@ export class Scripting implements ScriptingApi {
     const hash = this.node.engine.hasher.hash(buf, view, offset, length);
     const known = this.cache.findText(buf, offset, length, hash);
     if (known !== null) return known;
+    if (!this.node.checks.hasMapRoom(null, this.cache.size + 1)) return 'The script cache is full. Run SCRIPT FLUSH.';
     const code = request.bytes(i);
     const shebang = readShebang(code);
     if (typeof shebang === 'string') return shebang;

@@ -19,6 +19,11 @@ const FULL = 0.7;
 const WORTH = 0.1;
 /** After a collection that did not make room, the next one waits this many times its duration. */
 const BACKOFF = 4;
+/**
+ * V8's limit is 2^24 slots, but deleted entries occupy slots until they make up half of the table. A Map with more live
+ * entries than this can therefore throw after deletions.
+ */
+const MAX_MAP_SIZE = 2 ** 23;
 
 export function heapWatch(): Heap {
   const limitBytes = oldGenerationLimit();
@@ -27,6 +32,7 @@ export function heapWatch(): Heap {
   let collectAt = 0;
   return {
     limitBytes,
+    maxMapSize: MAX_MAP_SIZE,
     isShort() {
       const used = usedBytes();
       liveBytes = Math.min(liveBytes, used, fullBytes);

@@ -1,6 +1,6 @@
 /** A stream that changes during a snapshot is written as it was at the start, and no memory leaks. */
 import fc from 'fast-check';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { viewOf } from '../../../src/base/bytes.js';
 import { Slice } from '../../../src/base/slice.js';
 import { NONE, STREAM } from '../../../src/keyspace/entry.js';
@@ -168,13 +168,32 @@ function expectNothingLeft({ engine }: CommandRunner): void {
   expect(engine.arena.used).toBe(0);
 }
 
+const FULL_HEAP = { limitBytes: 0, maxMapSize: 2 ** 23, isShort: () => true, canAllocate: () => false };
+
+test('a stream whose groups do not fit on the heap is written in one step', () => {
+  const { server, changer } = made([]);
+  for (let i = 0; i < 30; i++) changer.add(i);
+  server.run('XGROUP', 'CREATE', 'k', 'g', '0');
+  const opened = [undefined, FULL_HEAP].map((heap) => {
+    const writer = new SmallRdbWriter({ compress: true, checksum: true, usage: 'none' });
+    const startStream = vi.spyOn(SmallRdbWriter.prototype, 'startStream');
+    const snapshot = new Snapshot(server.engine, writer, [], heap);
+    while (snapshot.step(writer.pendingBytes + 100) === 'more');
+    const count = startStream.mock.calls.length;
+    startStream.mockRestore();
+    expect(loadedFrom([writer.take()])).toEqual(contentOf(server.engine));
+    return count;
+  });
+  expect(opened).toEqual([1, 0]);
+});
+
 test('the file contains the stream as of the start of the snapshot', () => {
   fc.assert(
     fc.property(runs, ([before, turns]) => {
       const { server, changer } = made(before);
       const moment = contentOf(server.engine);
       const writer: KeyWriter = new SmallRdbWriter({ compress: true, checksum: true, usage: 'none' });
-      const snapshot = new Snapshot(server.engine, writer, []);
+      const snapshot = new Snapshot(server.engine, writer, [], before.length % 4 === 0 ? FULL_HEAP : undefined);
       const file: Uint8Array[] = [];
       for (const [draw, bytes] of turns) {
         changer.change(draw);
