@@ -199,9 +199,11 @@ export class Cluster {
   private onReplicated({ offset, ageMs, synced, keysHeld, halt }: Replicated, ctx: StepContext): void {
     const { state } = this;
     state.me.replOffset = offset;
-    // Replication forgets a halt when the process restarts, so only a sync or a promotion ends it.
+    // Replication forgets a halt when the process restarts, so only a sync or a promotion ends it. Until a restarted
+    // replica follows its primary again, replication reports the state of a primary, which always counts as synced.
+    const hasRecovered = synced && (state.me.role === 'primary' || state.following !== null);
     const wasHalted = state.halt !== null;
-    state.halt = halt ?? (synced ? null : state.halt);
+    state.halt = halt ?? (hasRecovered ? null : state.halt);
     if (wasHalted !== (state.halt !== null)) ctx.saveDurably('replication halted or recovered');
     state.replicatedAt = ctx.now - Math.floor(ageMs); // the core uses integer milliseconds
     if (state.me.role === 'replica') {
