@@ -14,7 +14,7 @@ import { FaultInjector } from './faults/injector.js';
 import { drawFaults, drawUnknownWrites } from './faults/plan.js';
 import { watchInvariants } from './invariants/all.js';
 import type { DataWatcher } from './invariants/data.js';
-import { checkSteadyState } from './rules/steady-state.js';
+import { checkSteadyState } from './invariants/steady-state.js';
 import { confFor, NODE_TIMEOUT_MS, type RunShape } from './setting.js';
 import { addMachines, agree, formCluster, clusterViewOf, type ClusterShape } from './simulation/formation.js';
 import type { Machine } from './simulation/machine.js';

@@ -12,7 +12,7 @@ import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import { type Migration, type MigrationPlan, migrateCommand, migrateSlots } from '../../slots/slot-migration.js';
 import type { Endpoint } from '../simulation/endpoint.js';
 import type { Machine } from '../simulation/machine.js';
-import { readDirectly } from '../rules/read-directly.js';
+import { readDirectly } from '../invariants/read-directly.js';
 import type { Party } from '../simulation/network.js';
 import type { Simulation } from '../simulation/simulation.js';
 import { isIn, type Key, type Ledger, newestIn } from './ledger.js';

@@ -1,6 +1,6 @@
 /**
  * Registers the invariants that are checked during a run. docs/SIMULATOR.md lists them by number. The returned
- * `DataWatch` has the checks for the end of the run.
+ * `DataWatcher` has the checks for the end of the run.
  */
 import type { Ledger } from '../clients/ledger.js';
 import type { SlotMigrator } from '../clients/slot-migrator.js';
@@ -25,7 +25,7 @@ import {
 } from './members.js';
 import { PersistenceWatcher } from './files.js';
 import { ServingWatcher } from './serving.js';
-import { NodeIdWatcher } from '../rules/steady-state.js';
+import { NodeIdWatcher } from './steady-state.js';
 import { PartialResyncWatcher } from './streams.js';
 import { LostSlotsWatcher, slotsMoveForAReason } from './slots.js';
 import { SkippedWriteWatcher } from './unapplied.js';

@@ -1,7 +1,7 @@
 /**
  * Checks invariants after each step of a node's cluster core.
  *
- * `CoreWatch` keeps a snapshot of each node's state. An invariant compares the snapshot from before the step with the
+ * `CoreWatcher` keeps a snapshot of each node's state. An invariant compares the snapshot from before the step with the
  * event and the state after it.
  */
 import type { ClusterState } from '../../gossip/cluster-state.js';
@@ -64,7 +64,7 @@ export class CoreWatcher implements Watcher {
 
   constructor(
     private readonly sim: Simulation,
-    private readonly invariants: readonly (readonly [name: string, rule: StepInvariant])[],
+    private readonly invariants: readonly (readonly [name: string, check: StepInvariant])[],
     private readonly nodeTimeoutMs: number,
   ) {}
 

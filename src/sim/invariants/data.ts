@@ -14,7 +14,7 @@ import type { SlotMigrator } from '../clients/slot-migrator.js';
 import type { Endpoint } from '../simulation/endpoint.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Watcher, Simulation } from '../simulation/simulation.js';
-import { readDirectly } from '../rules/read-directly.js';
+import { readDirectly } from './read-directly.js';
 
 /** The suffix of an excuse that is withdrawn if a promoted replica still has the write. */
 const FORGOTTEN = '(restarted)';

@@ -11,7 +11,7 @@ import { isIn, type Ledger, type Write } from '../clients/ledger.js';
 import type { Instance } from '../simulation/instance.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Watcher, Simulation } from '../simulation/simulation.js';
-import { readDirectly } from '../rules/read-directly.js';
+import { readDirectly } from './read-directly.js';
 
 const EVERYSEC_MS = 2000;
 const SLACK_MS = 200;

@@ -4,7 +4,7 @@
  */
 import type { ClusterState } from '../../gossip/cluster-state.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
-import { readDirectly } from '../rules/read-directly.js';
+import { readDirectly } from '../invariants/read-directly.js';
 import { EXTENSION_OF_7_2, type Stage } from './stage.js';
 import type { KnownBug } from './known-bug.js';
 

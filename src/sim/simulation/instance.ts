@@ -74,7 +74,7 @@ export class Instance implements Host, Party {
 
   luaModule(): WasmModule {
     const { lua } = this.machine.sim;
-    if (lua === null) throw new Error('no client of this world runs scripts');
+    if (lua === null) throw new Error('cannot run scripts: Simulation.lua is not set');
     this.hasLua = true;
     return lua;
   }

@@ -8,7 +8,7 @@
  * deleted, not as lost.
  */
 import { keySlot } from '../../../slots/key-slot.js';
-import { readDirectly } from '../../rules/read-directly.js';
+import { readDirectly } from '../../invariants/read-directly.js';
 import type { Machine } from '../../simulation/machine.js';
 import type { Simulation } from '../../simulation/simulation.js';
 

@@ -12,7 +12,7 @@ import type { Node } from '../../node/node.js';
 import type { Ledger } from '../clients/ledger.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Watcher, Simulation } from '../simulation/simulation.js';
-import { staleAddress } from '../invariants/addresses.js';
+import { staleAddress } from './addresses.js';
 import { readDirectly } from './read-directly.js';
 
 /** A replica notices a primary's power failure only after repl-timeout (4 s) and must then resync. */
@@ -28,7 +28,7 @@ export function checkSteadyState(sim: Simulation, ledger: Ledger): void {
   for (const [invariant, what] of problemsOf(sim, ledger)) sim.violate(invariant, what);
 }
 
-function problemsOf(sim: Simulation, ledger: Ledger): (readonly [rule: string, what: string])[] {
+function problemsOf(sim: Simulation, ledger: Ledger): (readonly [invariant: string, message: string])[] {
   const nodes = sim.running.flatMap((machine) => (machine.node === null ? [] : [{ machine, node: machine.node }]));
   const clusters = clustersOf(sim);
   const found: [string, string | null][] = [
