@@ -19,7 +19,7 @@ inBrowser('the page', (lab) => {
     expect(await node(page, '7004').innerText()).toMatch(/replica of 7001\s+epoch \d+, 0 keys\s+offset \d+/);
     await button(page, 'Next heartbeat').click();
     await moment(page, '0.000 s').waitFor({ state: 'detached' });
-    await page.getByText('Packets in flight').click();
+    await page.getByText('Packets in flight', { exact: true }).click();
     await page
       .getByRole('button', { name: /^ping from/ })
       .first()
