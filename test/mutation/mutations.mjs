@@ -51,7 +51,7 @@ const MUTATIONS = [
   ['sleeper-serves',             'gossip/members/coverage.ts',            "c.role === 'primary' && c.stall",                'false && c.stall'],
   ['importing-without-asking',   'slots/redirect.ts',                     '!request.asking',                                'false'],
   ['wait-counts-stale-acks',     'replication/primary.ts',                'replica.ackedOffset >= offset',                     'true'],
-  ['same-history-after-rise',    'replication/history.ts',                'this.id = this.drawId();\n  }\n\n  /** Takes',     '}\n\n  /** Takes'],
+  ['same-history-after-rise',    'replication/history.ts',                'this.id = this.generateId();\n  }\n\n  /** Adopts', '}\n\n  /** Adopts'],
   ['empty-primary-empties',      'gossip/failover/rescue.ts',             "if (keysHeld === 0)",                            "if (keysHeld >= 0)"],
   ['empty-heir-empties',         'gossip/failover/rescue.ts',             '!isSuccessorThatLostData(input)',                        'true', 'empty-heir'],
   ['deleted-keys-return',        'gossip/failover/rescue.ts',             'input.emptiedEpoch > input.dataEpoch',           'false', 'rightly-empty'],

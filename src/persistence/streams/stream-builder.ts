@@ -145,7 +145,7 @@ export class StreamBuilder {
     return entries === 0 && deleted === 0;
   }
 
-  /** Sets `mayFall` if an ID is lower than the previous one. */
+  /** Sets `mayBeUnordered` if an ID is lower than the previous one. */
   private trackOrder(id: StreamId): void {
     if (id.compare(this.seen) < 0) this.streams.nodes.mayBeUnordered = true;
     this.seen.setFrom(id);

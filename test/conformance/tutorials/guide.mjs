@@ -20,23 +20,23 @@ const LINES = ['cluster-enabled yes', 'cluster-config-file nodes.conf', 'cluster
 export async function checkGuide(checks, kind) {
   checks.heading('"Mastering Redis Clustering: A Comprehensive Guide"');
   needPython();
-  await withWorkspace(kind, [...SIX, ALONE], async (desk) => {
-    await configuring(checks, desk, kind);
-    if (!(await checks.check('Starting: six servers run, each in its own directory', () => start(desk)))) return;
-    await checks.check('Creating: --cluster create --cluster-replicas 1', () => create(desk));
-    await using(checks, desk);
-    await checks.check('Resharding: cluster nodes, then the prompts of reshard', () => reshard(desk));
+  await withWorkspace(kind, [...SIX, ALONE], async (workspace) => {
+    await configuring(checks, workspace, kind);
+    if (!(await checks.check('Starting: six servers run, each in its own directory', () => start(workspace)))) return;
+    await checks.check('Creating: --cluster create --cluster-replicas 1', () => create(workspace));
+    await using(checks, workspace);
+    await checks.check('Resharding: cluster nodes, then the prompts of reshard', () => reshard(workspace));
     await checks.check('Failover: CLUSTER FAILOVER at 7003 makes it a master, and its master a slave', () =>
-      failover(desk),
+      failover(workspace),
     );
-    await questions(checks, desk);
+    await questions(checks, workspace);
   });
 }
 
-async function configuring(checks, desk, kind) {
+async function configuring(checks, workspace, kind) {
   await checks.check('Configuring: mkdir -p redis-cluster/{master,replica}/{1,2,3}', async () => {
     expectSame(
-      (await desk.type('mkdir -p redis-cluster/{master,replica}/{1,2,3}; ls redis-cluster/*')).code,
+      (await workspace.type('mkdir -p redis-cluster/{master,replica}/{1,2,3}; ls redis-cluster/*')).code,
       0,
       'mkdir',
     );
@@ -44,8 +44,8 @@ async function configuring(checks, desk, kind) {
   await checks.check(
     'Configuring: the one-line configuration is rejected with its line number and a hint',
     async () => {
-      desk.file('one-line.conf', [`port 7000 ${LINES.join(' ')}`]);
-      const { code, all } = await desk.type('redis-server ./one-line.conf');
+      workspace.file('one-line.conf', [`port 7000 ${LINES.join(' ')}`]);
+      const { code, all } = await workspace.type('redis-server ./one-line.conf');
       expectSame(code, 1, all);
       expectMatch(
         all,
@@ -57,17 +57,17 @@ async function configuring(checks, desk, kind) {
   );
   await checks.check('Starting: a second server with the same nodes.conf exits with an error', async () => {
     for (const [i, place] of PLACES.entries())
-      desk.file(`redis-cluster/${place}/redis.conf`, [`port ${SIX[i]}`, ...LINES]);
-    const first = desk.terminal('redis-server ./redis-cluster/master/1/redis.conf');
-    await desk.answers(7000);
-    const { code, all } = await desk.type('redis-server ./redis-cluster/master/2/redis.conf');
+      workspace.file(`redis-cluster/${place}/redis.conf`, [`port ${SIX[i]}`, ...LINES]);
+    const first = workspace.terminal('redis-server ./redis-cluster/master/1/redis.conf');
+    await workspace.answers(7000);
+    const { code, all } = await workspace.type('redis-server ./redis-cluster/master/2/redis.conf');
     expectSame(code, 1, all);
     expectMatch(
       all,
       /Sorry, the cluster configuration file nodes\.conf is already used by a different Redis Cluster node/,
       'it',
     );
-    await desk.end(7000);
+    await workspace.end(7000);
     expectSame(await first.ended, 0, 'exit code of the first');
   });
 }
@@ -75,38 +75,38 @@ async function configuring(checks, desk, kind) {
 /**
  * Starts each server in its own directory, as the tutorial intends. nodes.conf is relative to the working directory.
  */
-async function start(desk) {
-  for (const place of PLACES) desk.terminal('redis-server ./redis.conf', `redis-cluster/${place}`);
-  await desk.allAnswer(SIX);
+async function start(workspace) {
+  for (const place of PLACES) workspace.terminal('redis-server ./redis.conf', `redis-cluster/${place}`);
+  await workspace.allAnswer(SIX);
   for (const place of PLACES)
-    expect(desk.read(`redis-cluster/${place}/nodes.conf`) !== '', `no nodes.conf in ${place}`);
+    expect(workspace.read(`redis-cluster/${place}/nodes.conf`) !== '', `no nodes.conf in ${place}`);
 }
 
-async function create(desk) {
+async function create(workspace) {
   expectMatch(
-    (await desk.type('redis-cli --cluster create --cluster-replicas 1')).all,
+    (await workspace.type('redis-cli --cluster create --cluster-replicas 1')).all,
     /\[ERR\] Wrong number of arguments/,
     'the command as written',
   );
-  await createCluster(desk, SIX);
+  await createCluster(workspace, SIX);
 }
 
-async function using(checks, desk) {
+async function using(checks, workspace) {
   await checks.check('Using redis-cli: set foo "bar" and get foo are redirected to slot 12182', async () => {
-    const sent = `-> Redirected to slot [12182] located at 127.0.0.1:${desk.port(7002)}`;
+    const sent = `-> Redirected to slot [12182] located at 127.0.0.1:${workspace.port(7002)}`;
     const call = 'redis-cli -c -h 127.0.0.1 -p 7000';
-    expectSame((await typed(desk, call, ['set foo "bar"'])).text, [sent, 'OK'], 'set foo');
-    expectSame((await typed(desk, call, ['get foo'])).text, [sent, 'bar'], 'get foo');
+    expectSame((await typed(workspace, call, ['set foo "bar"'])).text, [sent, 'OK'], 'set foo');
+    expectSame((await typed(workspace, call, ['get foo'])).text, [sent, 'bar'], 'get foo');
   });
   await checks.check('Using Python: redis-py, which now includes redis-py-cluster, sets and gets keys', () =>
-    throughPython(desk.port(7000), 50),
+    throughPython(workspace.port(7000), 50),
   );
 }
 
-async function reshard(desk) {
-  const { out } = await desk.type('redis-cli -c -h 127.0.0.1 -p 7000 cluster nodes');
+async function reshard(workspace) {
+  const { out } = await workspace.type('redis-cli -c -h 127.0.0.1 -p 7000 cluster nodes');
   const [from, to] = [7000, 7001].map(
-    (port) => new RegExp(`^(\\S{40}) 127\\.0\\.0\\.1:${desk.port(port)}@`, 'm').exec(out)?.[1],
+    (port) => new RegExp(`^(\\S{40}) 127\\.0\\.0\\.1:${workspace.port(port)}@`, 'm').exec(out)?.[1],
   );
   const answers = [
     ['How many slots do you want to move (from 1 to 16384)? ', 100],
@@ -115,49 +115,49 @@ async function reshard(desk) {
     ['Source node #2: ', 'done'],
     ['Do you want to proceed with the proposed reshard plan (yes/no)? ', 'yes'],
   ];
-  const { code, all, unasked } = await manageInteractively(['reshard', `127.0.0.1:${desk.port(7000)}`], answers);
+  const { code, all, unasked } = await manageInteractively(['reshard', `127.0.0.1:${workspace.port(7000)}`], answers);
   expectSame([code, unasked], [0, 0], `exit code and unused answers\n${all.slice(-600)}`);
-  await desk.views(SIX, (rows) => rows.find(({ id }) => id === from)?.slots.join() === '100-5460');
+  await workspace.views(SIX, (rows) => rows.find(({ id }) => id === from)?.slots.join() === '100-5460');
 }
 
-async function failover(desk) {
-  const [master, replica] = [(await desk.node(7003, 7003)).primary, await desk.id(7003)];
-  await until(async () => /master_link_status:up/.test(await desk.ask(7003, 'info', 'replication')), {
+async function failover(workspace) {
+  const [master, replica] = [(await workspace.node(7003, 7003)).primary, await workspace.id(7003)];
+  await until(async () => /master_link_status:up/.test(await workspace.ask(7003, 'info', 'replication')), {
     timeoutMs: WAIT_MS,
   });
-  expectSame((await typed(desk, 'redis-cli -h 127.0.0.1 -p 7003', ['CLUSTER FAILOVER'])).text, ['OK'], 'the reply');
-  await desk.views(SIX, (rows) => isReplicaOf(replica)(rows.find(({ id }) => id === master)));
-  expect((await desk.node(7000, 7003)).flags.includes('master'), 'no master at 7003');
+  expectSame((await typed(workspace, 'redis-cli -h 127.0.0.1 -p 7003', ['CLUSTER FAILOVER'])).text, ['OK'], 'the reply');
+  await workspace.views(SIX, (rows) => isReplicaOf(replica)(rows.find(({ id }) => id === master)));
+  expect((await workspace.node(7000, 7003)).flags.includes('master'), 'no master at 7003');
 }
 
-async function questions(checks, desk) {
+async function questions(checks, workspace) {
   await checks.check('Can I use it with a single node? All slots to one: cluster_state:ok', async () => {
-    desk.file('alone/redis.conf', [`port ${ALONE}`, ...LINES]);
-    desk.terminal('redis-server ./redis.conf', 'alone');
-    await desk.answers(ALONE);
-    expectSame((await desk.type(`redis-cli -p ${ALONE} cluster addslots {0..16383}`)).out.trim(), 'OK', 'addslots');
-    await desk.info([ALONE], /cluster_state:ok/);
-    expectSame(await desk.ask(ALONE, 'set', 'k', 'v'), 'OK', 'set k v');
+    workspace.file('alone/redis.conf', [`port ${ALONE}`, ...LINES]);
+    workspace.terminal('redis-server ./redis.conf', 'alone');
+    await workspace.answers(ALONE);
+    expectSame((await workspace.type(`redis-cli -p ${ALONE} cluster addslots {0..16383}`)).out.trim(), 'OK', 'addslots');
+    await workspace.info([ALONE], /cluster_state:ok/);
+    expectSame(await workspace.ask(ALONE, 'set', 'k', 'v'), 'OK', 'set k v');
   });
   await checks.check('How do I monitor it? CLUSTER INFO, CLUSTER NODES, INFO', async () => {
-    expectMatch(await desk.ask(7000, 'cluster', 'info'), /^cluster_known_nodes:6\r?$/m, 'CLUSTER INFO');
-    expectSame((await desk.nodes(7000)).length, 6, 'lines of CLUSTER NODES');
-    expectMatch(await desk.ask(7000, 'info'), /^cluster_enabled:1\r?$/m, 'INFO');
+    expectMatch(await workspace.ask(7000, 'cluster', 'info'), /^cluster_known_nodes:6\r?$/m, 'CLUSTER INFO');
+    expectSame((await workspace.nodes(7000)).length, 6, 'lines of CLUSTER NODES');
+    expectMatch(await workspace.ask(7000, 'info'), /^cluster_enabled:1\r?$/m, 'INFO');
   });
   await checks.check('How do I back it up? SAVE and BGSAVE write a file that redis-check-rdb accepts', async () => {
-    for (const port of [7001, 7002]) expectSame(await desk.ask(port, 'save'), 'OK', `SAVE at ${port}`);
-    expectSame(await desk.ask(7002, 'bgsave'), 'Background saving started', 'BGSAVE');
-    await until(async () => /rdb_bgsave_in_progress:0/.test(await desk.ask(7002, 'info', 'persistence')), {
+    for (const port of [7001, 7002]) expectSame(await workspace.ask(port, 'save'), 'OK', `SAVE at ${port}`);
+    expectSame(await workspace.ask(7002, 'bgsave'), 'Background saving started', 'BGSAVE');
+    await until(async () => /rdb_bgsave_in_progress:0/.test(await workspace.ask(7002, 'info', 'persistence')), {
       timeoutMs: WAIT_MS,
     });
-    expectMatch(await desk.ask(7002, 'info', 'persistence'), /rdb_last_bgsave_status:ok/, 'INFO');
-    const { code, all } = await desk.type('redis-check-rdb redis-cluster/master/3/dump.rdb');
+    expectMatch(await workspace.ask(7002, 'info', 'persistence'), /rdb_last_bgsave_status:ok/, 'INFO');
+    const { code, all } = await workspace.type('redis-check-rdb redis-cluster/master/3/dump.rdb');
     expectSame(code, 0, all);
   });
   await checks.check('How does it handle partitions? The side without a majority stops taking writes', async () => {
-    await Promise.all([7001, 7002, 7003].map((port) => desk.end(port, 'SIGKILL')));
+    await Promise.all([7001, 7002, 7003].map((port) => workspace.end(port, 'SIGKILL')));
     const left = 7004; // a replica; all three primaries are down
-    await desk.info([left], /cluster_state:fail/);
-    expectMatch(await desk.ask(left, 'get', 'foo'), /^CLUSTERDOWN /, 'get foo');
+    await workspace.info([left], /cluster_state:fail/);
+    expectMatch(await workspace.ask(left, 'get', 'foo'), /^CLUSTERDOWN /, 'get foo');
   });
 }

@@ -22,19 +22,19 @@ const workspaces = new Set();
 
 /** Stops all servers. Daemonized servers would otherwise outlive the runner. */
 export async function stopWorkspaces() {
-  await Promise.all([...workspaces].map((desk) => desk.clear()));
+  await Promise.all([...workspaces].map((workspace) => workspace.clear()));
 }
 
 /** Runs `work` in a new workspace for a tutorial that uses these ports, and stops its servers afterwards. */
 export function withWorkspace(kind, ports, work) {
   return withTempDir(async (folder) => {
-    const desk = new Workspace(kind, folder, await distanceFor(ports), await serverCommand(kind));
-    workspaces.add(desk);
+    const workspace = new Workspace(kind, folder, await distanceFor(ports), await serverCommand(kind));
+    workspaces.add(workspace);
     try {
-      await work(desk);
+      await work(workspace);
     } finally {
-      await desk.clear();
-      workspaces.delete(desk);
+      await workspace.clear();
+      workspaces.delete(workspace);
     }
   });
 }
@@ -177,8 +177,8 @@ function isAlive(pid) {
 }
 
 /** Pipes lines into `redis-cli` and returns its non-empty output lines. */
-export async function typed(desk, call, lines) {
-  const { out, err } = await desk.type(call, { input: `${lines.join('\n')}\n` });
+export async function typed(workspace, call, lines) {
+  const { out, err } = await workspace.type(call, { input: `${lines.join('\n')}\n` });
   const text = out
     .split('\n')
     .map((line) => line.trimEnd())
@@ -187,10 +187,10 @@ export async function typed(desk, call, lines) {
 }
 
 /** Runs `redis-cli --cluster create`, accepts its plan, and asserts that three primaries cover all slots. */
-export async function createCluster(desk, ports) {
-  const places = ports.map((port) => `127.0.0.1:${desk.port(port)}`);
+export async function createCluster(workspace, ports) {
+  const places = ports.map((port) => `127.0.0.1:${workspace.port(port)}`);
   const replicas = ports.length > 3 ? ['--cluster-replicas', '1'] : [];
-  const login = desk.password === '' ? [] : ['-a', desk.password];
+  const login = workspace.password === '' ? [] : ['-a', workspace.password];
   const answers = [["Can I set the above configuration? (type 'yes' to accept): ", 'yes']];
   const { code, all } = await manageInteractively(['create', ...places, ...replicas, ...login], answers);
   expectSame(code, 0, all);
@@ -200,7 +200,7 @@ export async function createCluster(desk, ports) {
   expectSame(added.length, ports.length - 3, `lines "Adding replica … to …" in\n${all}`);
   expectMatch(all, /\[OK\] All nodes agree about slots configuration\./, 'agreement');
   expectMatch(all, /\[OK\] All 16384 slots covered\./, 'coverage');
-  await desk.info(ports, /cluster_state:ok/);
+  await workspace.info(ports, /cluster_state:ok/);
 }
 
 export const isReplicaOf = (id) => (row) => row?.flags.includes('slave') === true && row.primary === id;
