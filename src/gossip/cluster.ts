@@ -94,7 +94,7 @@ export class Cluster {
   }
 
   /** The complete state, read-only. The simulator checks its invariants against it. */
-  get facts(): Readonly<ClusterState> {
+  get view(): Readonly<ClusterState> {
     return this.state;
   }
 

@@ -133,16 +133,16 @@ function orphan(sim: Simulation, injector: FaultInjector): void {
 
 /** Returns the IDs of a primary's replicas according to its own node table. Empty for a replica. */
 function replicasOf({ node }: Machine): string[] {
-  const facts = node?.membership?.cluster.facts;
-  return facts?.me.role === 'primary' ? facts.table.replicasOf(facts.me).map(({ id }) => id) : [];
+  const view = node?.membership?.cluster.view;
+  return view?.me.role === 'primary' ? view.table.replicasOf(view.me).map(({ id }) => id) : [];
 }
 
 /** Invariant 40: kills as many primaries as possible while a majority remains. Their replicas must replace them. */
 function killMinorityOfPrimaries(sim: Simulation, injector: FaultInjector, ledger: Ledger, data: DataWatcher): void {
   if (sim.violation !== null) return;
   const owners = sim.running.filter(({ node }) => {
-    const facts = node?.membership?.cluster.facts;
-    return facts !== undefined && facts.me.role === 'primary' && facts.slots.countOf(facts.me.id) > 0;
+    const view = node?.membership?.cluster.view;
+    return view !== undefined && view.me.role === 'primary' && view.slots.countOf(view.me.id) > 0;
   });
   const dying = owners
     .filter((machine) => replicasOf(machine).length > 0)
@@ -160,8 +160,8 @@ function killMinorityOfPrimaries(sim: Simulation, injector: FaultInjector, ledge
 
 function makeClient(sim: Simulation, index: number, ledger: Ledger, data: DataWatcher, waitFor: number): SimClient {
   const replicasOf = (name: string): number => {
-    const facts = sim.machine(name).node?.membership?.cluster.facts;
-    return facts === undefined ? 0 : facts.table.replicasOf(facts.me).length;
+    const view = sim.machine(name).node?.membership?.cluster.view;
+    return view === undefined ? 0 : view.table.replicasOf(view.me).length;
   };
   return new SimClient(sim, `client-${index + 1}`, index, ledger, {
     waitFor,

@@ -133,10 +133,8 @@ function isReplaced({ port, flags }: NodeLine, nodes: readonly ManagedNode[]): b
   return flags.includes('noaddr') || nodes.some((node) => node.port === port);
 }
 
-async function forget(strangers: readonly NodeLine[], nodes: readonly ManagedNode[]): Promise<void> {
-  const requests = strangers.flatMap(({ id }) =>
-    nodes.map(({ connection }) => connection.ask('CLUSTER', 'FORGET', id)),
-  );
+async function forget(obsolete: readonly NodeLine[], nodes: readonly ManagedNode[]): Promise<void> {
+  const requests = obsolete.flatMap(({ id }) => nodes.map(({ connection }) => connection.ask('CLUSTER', 'FORGET', id)));
   await Promise.all(requests); // errors for unknown ids are ignored
 }
 

@@ -124,7 +124,7 @@ test('the winner records the epoch of its election as its last vote epoch', () =
   const sim = sixNodes(5);
   sim.kill(7001);
   expect(sim.runUntil(() => sim.cluster(7004).role === 'primary', 10_000)).toBe(true);
-  const { lastVoteEpoch, me } = sim.cluster(7004).facts;
+  const { lastVoteEpoch, me } = sim.cluster(7004).view;
   expect(lastVoteEpoch).toBe(me.configEpoch);
   expect(sim.saved(7004)?.lastVoteEpoch).toBe(me.configEpoch);
 });

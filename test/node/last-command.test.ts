@@ -6,7 +6,7 @@ import { describe, expect, test } from 'vitest';
 import { pair } from '../support/replication.js';
 import { TestNode, type TestConnection } from '../support/test-node.js';
 import { sixNodes } from '../support/six-nodes.js';
-import { ServerOn } from './persistence/server-on.js';
+import { ServerWithFiles } from './persistence/server-with-files.js';
 
 /** Extracts the flags, multi and cmd fields from a CLIENT LIST line. */
 function fieldsOf(line: string): string {
@@ -77,10 +77,10 @@ test('cmd names a command rejected by a replica', () => {
 
 test('cmd names a command rejected with -LOADING', () => {
   const conf = ['key-load-delay 100000', 'loading-process-events-interval-bytes 1024'];
-  const big = new ServerOn(new Map());
-  big.say('DEBUG POPULATE 100 key 1000');
-  big.say('SAVE');
-  const server = new ServerOn(big.pages, { conf });
+  const big = new ServerWithFiles(new Map());
+  big.cmd('DEBUG POPULATE 100 key 1000');
+  big.cmd('SAVE');
+  const server = new ServerWithFiles(big.pages, { conf });
   server.pass(300);
   const client = server.connect();
   expect(client.cmd('GET k')).toMatch(/^-LOADING/);

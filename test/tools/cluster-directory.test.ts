@@ -15,20 +15,20 @@ const TWO = {
 };
 
 let tempDir = '';
-let folder = new ClusterDirectory('.');
+let dir = new ClusterDirectory('.');
 beforeEach(() => {
   tempDir = mkdtempSync(join(tmpdir(), 'sextet-folder-'));
-  folder = new ClusterDirectory(join(tempDir, 'data'));
+  dir = new ClusterDirectory(join(tempDir, 'data'));
 });
 afterEach(() => rmSync(tempDir, { recursive: true }));
 
-const read = (...names: string[]) => readFileSync(join(folder.path, ...names), 'utf8');
+const read = (...names: string[]) => readFileSync(join(dir.path, ...names), 'utf8');
 
 test('clearRunning removes an otherwise empty directory', () => {
-  folder.make();
-  folder.recordRunning({ launcher: 1, detached: false, pids: {} });
-  folder.clearRunning();
-  expect(existsSync(folder.path)).toBe(false);
+  dir.make();
+  dir.recordRunning({ launcher: 1, detached: false, pids: {} });
+  dir.clearRunning();
+  expect(existsSync(dir.path)).toBe(false);
 });
 
 test.skipIf(process.platform === 'win32')('make throws a UserError if a file is in the way', () => {
@@ -53,9 +53,9 @@ test.runIf(existsSync('/proc/self'))('make fails instead of looping under /proc'
 });
 
 test('describe returns the description that prepare wrote', () => {
-  expect(folder.describe()).toBeNull();
-  folder.prepare(TWO, []);
-  expect(folder.describe()).toEqual(TWO);
+  expect(dir.describe()).toBeNull();
+  dir.prepare(TWO, []);
+  expect(dir.describe()).toEqual(TWO);
 });
 
 test.each([
@@ -63,59 +63,59 @@ test.each([
   ['no members', '{"replicas":1,"members":[]}'],
   ['a node name with path traversal', '{"replicas":1,"members":[{"name":"../x","port":7000}]}'],
 ])('a corrupt cluster.json is rejected: %s', (_, text) => {
-  folder.prepare(TWO, []);
-  writeFileSync(join(folder.path, 'cluster.json'), text);
-  expect(() => folder.describe()).toThrow('is corrupt');
+  dir.prepare(TWO, []);
+  writeFileSync(join(dir.path, 'cluster.json'), text);
+  expect(() => dir.describe()).toThrow('is corrupt');
 });
 
 test('running returns the recorded pids, or null without running.json', () => {
-  folder.make();
-  expect(folder.running()).toBeNull();
-  folder.recordRunning({ launcher: 1, pids: { 'node-1': 2 } });
-  expect(folder.running()).toEqual({ launcher: 1, pids: { 'node-1': 2 } });
+  dir.make();
+  expect(dir.running()).toBeNull();
+  dir.recordRunning({ launcher: 1, pids: { 'node-1': 2 } });
+  expect(dir.running()).toEqual({ launcher: 1, pids: { 'node-1': 2 } });
 });
 
 test('prepare removes a stale dir left by CONFIG REWRITE but keeps a custom one', () => {
-  folder.prepare(TWO, []);
-  const conf = join(folder.path, 'node-1', 'redis.conf');
+  dir.prepare(TWO, []);
+  const conf = join(dir.path, 'node-1', 'redis.conf');
   const written = readFileSync(conf, 'utf8');
   writeFileSync(conf, `${written}dir /somewhere/else/node-1\n`);
-  folder.prepare(TWO, []);
+  dir.prepare(TWO, []);
   expect(readFileSync(conf, 'utf8')).not.toContain('dir ');
   writeFileSync(conf, `${written}dir /a/large/disk\n`); // set by the user
-  folder.prepare(TWO, []);
+  dir.prepare(TWO, []);
   expect(readFileSync(conf, 'utf8')).toContain('dir /a/large/disk\n');
 });
 
 test('a second prepare changes only the ports and settings', () => {
-  folder.prepare(TWO, [['maxmemory', '64mb']]);
-  writeFileSync(join(folder.path, 'node-1', 'redis.conf'), `${read('node-1', 'redis.conf')}# mine\n`);
+  dir.prepare(TWO, [['maxmemory', '64mb']]);
+  writeFileSync(join(dir.path, 'node-1', 'redis.conf'), `${read('node-1', 'redis.conf')}# mine\n`);
   const moved = { ...TWO, members: TWO.members.map(({ name, port }) => ({ name, port: port + 100 })) };
-  folder.prepare(moved, [['maxmemory', '32mb']]);
+  dir.prepare(moved, [['maxmemory', '32mb']]);
   const conf = read('node-1', 'redis.conf');
   expect(conf).toContain('# mine\n');
   expect(conf).toContain('port 7100\nmaxmemory 32mb\n');
   expect(conf).not.toContain('7000');
-  expect(folder.describe()).toEqual(moved);
+  expect(dir.describe()).toEqual(moved);
 });
 
 test('undoing prepare restores the previous state', () => {
-  folder.make();
-  folder.prepare(TWO, [])();
-  folder.clearRunning();
-  expect(existsSync(folder.path)).toBe(false);
+  dir.make();
+  dir.prepare(TWO, [])();
+  dir.clearRunning();
+  expect(existsSync(dir.path)).toBe(false);
 
-  folder.prepare(TWO, [['requirepass', 'a']]);
+  dir.prepare(TWO, [['requirepass', 'a']]);
   const before = read('node-2', 'redis.conf');
-  folder.prepare({ ...TWO, replicas: 1 }, [['requirepass', 'b']])();
+  dir.prepare({ ...TWO, replicas: 1 }, [['requirepass', 'b']])();
   expect(read('node-2', 'redis.conf')).toBe(before);
-  expect(folder.describe()).toEqual(TWO);
-  expect(folder.loginOf(TWO).password).toBe('a');
+  expect(dir.describe()).toEqual(TWO);
+  expect(dir.loginOf(TWO).password).toBe('a');
 });
 
 test('loginOf reads the password from the ACL file', () => {
-  folder.prepare(TWO, [['aclfile', 'users.acl']]);
-  expect(folder.loginOf(TWO).password).toBeNull();
-  writeFileSync(join(folder.path, 'node-1', 'users.acl'), 'user joe on >a\nuser default on >b ~* &* +@all\n');
-  expect(folder.loginOf(TWO).password).toBe('b');
+  dir.prepare(TWO, [['aclfile', 'users.acl']]);
+  expect(dir.loginOf(TWO).password).toBeNull();
+  writeFileSync(join(dir.path, 'node-1', 'users.acl'), 'user joe on >a\nuser default on >b ~* &* +@all\n');
+  expect(dir.loginOf(TWO).password).toBe('b');
 });

@@ -50,15 +50,15 @@ class EmbeddedNode extends EmbeddedServer implements TestClusterNode {
   }
 
   get primaryId(): string | null {
-    return this.core?.facts.table.me.primaryId ?? null;
+    return this.core?.view.table.me.primaryId ?? null;
   }
 
   get epoch(): number {
-    return this.core?.facts.table.me.configEpoch ?? 0;
+    return this.core?.view.table.me.configEpoch ?? 0;
   }
 
   get slots(): readonly SlotRange[] {
-    return this.role === 'primary' ? (this.core?.facts.slots.rangesOf(this.id) ?? []) : [];
+    return this.role === 'primary' ? (this.core?.view.slots.rangesOf(this.id) ?? []) : [];
   }
 
   get state(): NodeState {
@@ -69,7 +69,7 @@ class EmbeddedNode extends EmbeddedServer implements TestClusterNode {
     const { instance, core } = this;
     if (instance === null || core === null) return null;
     if (this.role === 'replica' && !instance.node.replication.isConnected) return null;
-    const missesFailure = core.facts.table.all().some(({ health, id }) => health !== 'failed' && downIds.includes(id));
+    const missesFailure = core.view.table.all().some(({ health, id }) => health !== 'failed' && downIds.includes(id));
     return missesFailure ? null : configFingerprint(core);
   }
 }

@@ -4,9 +4,9 @@
  */
 import type { Cluster } from '../cluster.js';
 
-export function configFingerprint({ facts, health }: Cluster): string | null {
+export function configFingerprint({ view, health }: Cluster): string | null {
   if (health.state !== 'ok') return null;
-  const { table, slots } = facts;
+  const { table, slots } = view;
   const lines = table.all().map((node) => {
     const ranges = slots.rangesOf(node.id).map(({ from, to }) => `${from}-${to}`);
     const epoch = ranges.length > 0 ? node.configEpoch : '';

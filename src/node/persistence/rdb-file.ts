@@ -44,7 +44,7 @@ export function auxOf(node: Node): Aux {
 
 /** The aux fields of an RDB for a full sync. */
 export function syncAux(node: Node): Aux {
-  const emptiedEpoch = node.membership?.cluster.facts.emptiedEpoch ?? 0;
+  const emptiedEpoch = node.membership?.cluster.view.emptiedEpoch ?? 0;
   const isEmptied = node.engine.size === 0 && emptiedEpoch > 0;
   return isEmptied ? [...auxOf(node), [EMPTIED_AUX, String(emptiedEpoch)]] : auxOf(node);
 }

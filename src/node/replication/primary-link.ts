@@ -57,7 +57,7 @@ export class PrimaryLink {
       user: config.masteruser,
       password: config.masterauth,
       timeoutMs: config.replTimeout * 1000,
-      primaryId: config.clusterVerifyPrimaryId ? node.membership?.cluster.facts.following?.id : undefined,
+      primaryId: config.clusterVerifyPrimaryId ? node.membership?.cluster.view.following?.id : undefined,
       resume: this.canResume ? node.replication.history : null,
     }));
   }

@@ -101,7 +101,7 @@ export class SlotMigrator implements Party {
 
   /** Returns the primary of the machine's shard, which may be the machine itself. */
   private primaryOf(machine: Machine): Machine {
-    const me = machine.node?.membership?.cluster.facts.me;
+    const me = machine.node?.membership?.cluster.view.me;
     return me?.role === 'replica' ? (this.sim.machineOf(me.primaryId ?? '') ?? machine) : machine;
   }
 
@@ -254,8 +254,8 @@ function isOk(reply: Reply): boolean {
 }
 
 function owns(machine: Machine, slot: number): boolean {
-  const facts = machine.node?.membership?.cluster.facts;
-  return facts !== undefined && facts.me.role === 'primary' && facts.slots.isMine(slot);
+  const view = machine.node?.membership?.cluster.view;
+  return view !== undefined && view.me.role === 'primary' && view.slots.isMine(slot);
 }
 
 function idOf(machine: Machine): string {

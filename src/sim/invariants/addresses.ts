@@ -11,7 +11,7 @@ export class SyncSourceWatcher implements Watcher {
   constructor(private readonly sim: Simulation) {}
 
   sent(machine: Machine, to: string, bytes: Uint8Array, end: Endpoint): void {
-    const wanted = machine.node?.membership?.cluster.facts.following?.id;
+    const wanted = machine.node?.membership?.cluster.view.following?.id;
     if (wanted === undefined || !PSYNC.equals(bytes.subarray(6, 6 + PSYNC.length))) return; // after `*3\r\n$5`
     const peer = end.peer?.party;
     const found = peer instanceof Instance ? peer.node?.membership?.cluster.myId : undefined;
@@ -23,7 +23,7 @@ export class SyncSourceWatcher implements Watcher {
 /** 37. In a quiet cluster, each node advertises the current address of every running node, including its own. */
 export function staleAddress(sim: Simulation): string | null {
   for (const observer of sim.running)
-    for (const { id, address } of observer.node?.membership?.cluster.facts.table.all() ?? []) {
+    for (const { id, address } of observer.node?.membership?.cluster.view.table.all() ?? []) {
       const machine = sim.machineOf(id);
       if (machine !== null && (address.ip !== machine.address || address.port !== machine.port))
         return `${observer.name} has ${address.ip}:${address.port} for ${machine.name}`;

@@ -69,12 +69,12 @@ export class CoreWatcher implements Watcher {
   ) {}
 
   booted(machine: Machine): void {
-    const facts = machine.node?.membership?.cluster.facts;
-    if (facts !== undefined) this.snapshots.set(machine, takeSnapshot(facts, null));
+    const view = machine.node?.membership?.cluster.view;
+    if (view !== undefined) this.snapshots.set(machine, takeSnapshot(view, null));
   }
 
   stepped(machine: Machine, event: Event, effects: readonly Effect[]): void {
-    const after = machine.node?.membership?.cluster.facts;
+    const after = machine.node?.membership?.cluster.view;
     const before = this.snapshots.get(machine);
     if (after === undefined || before === undefined) return;
     const { sim, nodeTimeoutMs } = this;
@@ -89,19 +89,19 @@ export class CoreWatcher implements Watcher {
   }
 }
 
-function takeSnapshot(facts: Readonly<ClusterState>, before: StateSnapshot | null): StateSnapshot {
+function takeSnapshot(view: Readonly<ClusterState>, before: StateSnapshot | null): StateSnapshot {
   const nodes = new Map<NodeId, NodeEntry>();
-  for (const node of facts.table.all()) nodes.set(node.id, entryOf(node));
-  const { version } = facts.slots;
+  for (const node of view.table.all()) nodes.set(node.id, entryOf(node));
+  const { version } = view.slots;
   return {
-    myId: facts.me.id,
-    currentEpoch: facts.currentEpoch,
-    lastVoteEpoch: facts.lastVoteEpoch,
+    myId: view.me.id,
+    currentEpoch: view.currentEpoch,
+    lastVoteEpoch: view.lastVoteEpoch,
     nodes,
     slotsVersion: version,
-    owners: before?.owners ?? ownersOf(facts),
-    abandoned: facts.abandoned.size === 0 ? NO_SLOTS : new Set(facts.abandoned),
-    importing: facts.moves.isEmpty ? NO_SLOTS : importingOf(facts),
+    owners: before?.owners ?? ownersOf(view),
+    abandoned: view.abandoned.size === 0 ? NO_SLOTS : new Set(view.abandoned),
+    importing: view.moves.isEmpty ? NO_SLOTS : importingOf(view),
   };
 }
 
@@ -109,8 +109,8 @@ function entryOf({ role, primaryId, configEpoch, heardEpoch, health, failedAt, i
   return { role, primaryId, configEpoch, heardEpoch, health, failedAt, inHandshake };
 }
 
-function ownersOf(facts: Readonly<ClusterState>): (NodeId | null)[] {
-  return Array.from({ length: SLOT_COUNT }, (_, slot) => facts.slots.ownerOf(slot));
+function ownersOf(view: Readonly<ClusterState>): (NodeId | null)[] {
+  return Array.from({ length: SLOT_COUNT }, (_, slot) => view.slots.ownerOf(slot));
 }
 
 function changesOf(before: StateSnapshot, { slots }: Readonly<ClusterState>): SlotChange[] {
@@ -123,9 +123,9 @@ function changesOf(before: StateSnapshot, { slots }: Readonly<ClusterState>): Sl
   return changes;
 }
 
-function importingOf(facts: Readonly<ClusterState>): Set<number> {
+function importingOf(view: Readonly<ClusterState>): Set<number> {
   const slots = new Set<number>();
-  for (let slot = 0; slot < SLOT_COUNT; slot++) if (facts.moves.importingFrom(slot) !== null) slots.add(slot);
+  for (let slot = 0; slot < SLOT_COUNT; slot++) if (view.moves.importingFrom(slot) !== null) slots.add(slot);
   return slots;
 }
 

@@ -77,29 +77,29 @@ export class DataWatcher implements Watcher {
   }
 
   stepped(machine: Machine, event: Event, effects: readonly Effect[]): void {
-    const facts = machine.node?.membership?.cluster.facts;
-    if (facts === undefined) return;
+    const view = machine.node?.membership?.cluster.view;
+    if (view === undefined) return;
     if (event.kind === 'AdminCommand' && event.command.name === 'FAILOVER' && event.command.how !== 'takeover')
       this.manualFailovers.set(machine, event.command.how === 'agreed' ? 'plain' : 'forced');
     const isTaken = effects.some((effect) => effect.kind === 'Resync' && effect.verdict.may);
-    if (isTaken) this.noteCopy(machine, facts.me.primaryId);
-    this.noteEpoch(machine, facts.me.configEpoch, event, effects);
+    if (isTaken) this.noteCopy(machine, view.me.primaryId);
+    this.noteEpoch(machine, view.me.configEpoch, event, effects);
     for (const effect of effects) {
       if (effect.kind === 'RoleChanged' && effect.role === 'replica') this.stepDown(machine, effect.primary.id);
       if (effect.kind === 'RoleChanged') this.topologyChangedAt = this.sim.clock.now;
       if (effect.kind === 'RoleChanged' && effect.role === 'primary')
         this.onPromotion(machine, this.causeOf(machine, event));
-      if (effect.kind === 'StateChanged' && effect.state === 'ok' && facts.me.role === 'primary')
+      if (effect.kind === 'StateChanged' && effect.state === 'ok' && view.me.role === 'primary')
         if (!this.promotions.has(machine)) this.onPromotion(machine, 'restarted');
     }
-    if (facts.me.role === 'replica') {
+    if (view.me.role === 'replica') {
       if (this.promotions.delete(machine)) this.primaryUntil.set(machine, this.sim.clock.now);
-      const primary = this.sim.machineOf(facts.me.primaryId ?? ''); // null while the primary is down
+      const primary = this.sim.machineOf(view.me.primaryId ?? ''); // null while the primary is down
       if (primary !== null) this.followed.set(machine, primary.name);
     }
-    this.agreed.set(machine, facts.manualFailover?.agreed ?? false);
-    this.dataStates.set(machine, facts.data);
-    this.rescues.set(machine, facts.rescue !== null);
+    this.agreed.set(machine, view.manualFailover?.agreed ?? false);
+    this.dataStates.set(machine, view.data);
+    this.rescues.set(machine, view.rescue !== null);
   }
 
   private noteCopy(machine: Machine, primaryId: string | null): void {
@@ -164,13 +164,13 @@ export class DataWatcher implements Watcher {
   }
 
   private newerOwner(machine: Machine, slot: number): Machine | null {
-    const own = machine.node?.membership?.cluster.facts;
+    const own = machine.node?.membership?.cluster.view;
     if (own === undefined || own.moves.importingFrom(slot) !== null) return null; // an ASK redirect from the owner
     const mine = own.me.configEpoch;
     const isNewer = (other: Machine): boolean => {
-      const facts = other.node?.membership?.cluster.facts;
-      if (other === machine || facts === undefined || facts.me.role !== 'primary') return false;
-      return facts.slots.isMine(slot) && facts.me.configEpoch > mine;
+      const view = other.node?.membership?.cluster.view;
+      if (other === machine || view === undefined || view.me.role !== 'primary') return false;
+      return view.slots.isMine(slot) && view.me.configEpoch > mine;
     };
     return this.sim.machines.find(isNewer) ?? null;
   }
@@ -197,9 +197,9 @@ export class DataWatcher implements Watcher {
   /** 31. A replica that never synced does not win against one that did. 32. A replica with stale data does not win. */
   private checkWinner(machine: Machine): void {
     const { node } = machine;
-    const facts = node?.membership?.cluster.facts;
-    if (node === null || facts === undefined) return;
-    const { replicaValidityFactor, replicaPingPeriodMs } = facts.options;
+    const view = node?.membership?.cluster.view;
+    if (node === null || view === undefined) return;
+    const { replicaValidityFactor, replicaPingPeriodMs } = view.options;
     const limitMs = replicaPingPeriodMs + this.nodeTimeoutMs * (replicaValidityFactor + 1);
     const ageMs = Math.min(node.replication.clusterInfo.ageMs, this.ageOfOwnData(machine));
     if (replicaValidityFactor > 0 && ageMs >= limitMs + CLOCK_MS)
@@ -226,11 +226,11 @@ export class DataWatcher implements Watcher {
   }
 
   private wasSyncedWith(other: Machine, winner: Machine): boolean {
-    const facts = other.node?.membership?.cluster.facts;
-    if (other === winner || facts?.me.role !== 'replica' || other.isPaused) return false;
-    const slots = winner.node?.membership?.cluster.facts.slots;
+    const view = other.node?.membership?.cluster.view;
+    if (other === winner || view?.me.role !== 'replica' || other.isPaused) return false;
+    const slots = winner.node?.membership?.cluster.view.slots;
     const shares = this.ledger.keys.some(
-      (key) => slots?.isMine(key.slot) && facts.slots.ownerOf(key.slot) === facts.me.primaryId,
+      (key) => slots?.isMine(key.slot) && view.slots.ownerOf(key.slot) === view.me.primaryId,
     );
     return shares && this.dataStates.get(other) === 'synced' && (other.node?.engine.size ?? 0) > 0;
   }
@@ -257,7 +257,7 @@ export class DataWatcher implements Watcher {
     if (node === null) return;
     for (const key of this.ledger.keys) {
       const gone = key.writes.filter(({ excuse }) => excuse?.endsWith(FORGOTTEN));
-      if (gone.length === 0 || !node.membership?.cluster.facts.slots.isMine(key.slot)) continue;
+      if (gone.length === 0 || !node.membership?.cluster.view.slots.isMine(key.slot)) continue;
       const found = readDirectly(node, key.name);
       for (const write of gone) if (isIn(found, write)) write.excuse = null;
     }
@@ -265,7 +265,7 @@ export class DataWatcher implements Watcher {
 
   private missingAt(machine: Machine): Write[] {
     const { node } = machine;
-    const slots = node?.membership?.cluster.facts.slots;
+    const slots = node?.membership?.cluster.view.slots;
     if (node === null || slots === undefined) return [];
     const names = [machine.name, this.followed.get(machine) ?? ''];
     const isHere = (key: Key): boolean =>
@@ -322,7 +322,7 @@ export class DataWatcher implements Watcher {
       const { served, key } = missing;
       if (served === null || key.kind === 'deleted') continue;
       for (const other of this.ledger.keys) {
-        if (other.kind === 'deleted' || !node.membership?.cluster.facts.slots.isMine(other.slot)) continue;
+        if (other.kind === 'deleted' || !node.membership?.cluster.view.slots.isMine(other.slot)) continue;
         const found = readDirectly(node, other.name);
         const kept = other.writes.find(
           (write) => isLater(write, served.machine, served.instance, served.atMs) && isIn(found, write),
@@ -342,7 +342,7 @@ export class DataWatcher implements Watcher {
 
   /** Checks the value of every key on the owner of its slot. */
   checkAll(): void {
-    const map = this.sim.running[0]?.node?.membership?.cluster.facts.slots;
+    const map = this.sim.running[0]?.node?.membership?.cluster.view.slots;
     for (const key of this.ledger.keys) {
       const owner = this.sim.machineOf(map?.ownerOf(key.slot) ?? '');
       if (owner?.node === null || owner === null) continue;

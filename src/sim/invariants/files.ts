@@ -45,7 +45,7 @@ export class PersistenceWatcher implements Watcher {
     if (reason.startsWith('exit') && !this.loaded.has(instance) && machine.disk.freeBytes === null)
       this.sim.violate('35: files can be loaded after a crash', `${machine.name} failed to start: ${reason}`);
     const { node } = instance;
-    const isPrimary = node?.membership?.cluster.facts.me.role === 'primary';
+    const isPrimary = node?.membership?.cluster.view.me.role === 'primary';
     if (!this.loaded.has(instance)) return; // the previous instance's files are still unchecked
     this.exits.delete(machine);
     if (node === null || !isPrimary || !node.config.appendonly) return;

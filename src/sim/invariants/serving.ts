@@ -46,13 +46,13 @@ export class ServingWatcher implements Watcher {
     const { now } = this.sim.clock;
     if (event.kind === 'Received') this.recordContact(machine, event.packet);
     if (event.kind === 'AdminCommand' && event.command.name === 'SETSLOT') this.lastMoved.set(event.command.slot, now);
-    const facts = machine.node?.membership?.cluster.facts;
-    if (facts === undefined) return;
-    const epoch = facts.me.role === 'primary' ? facts.me.configEpoch : null;
-    const before = this.claims.get(facts.me.id);
+    const view = machine.node?.membership?.cluster.view;
+    if (view === undefined) return;
+    const epoch = view.me.role === 'primary' ? view.me.configEpoch : null;
+    const before = this.claims.get(view.me.id);
     if (before?.epoch === epoch) return;
     const hasCollided = before?.byCommand === true && before.epoch !== null; // a higher epoch, still without a vote
-    this.claims.set(facts.me.id, { epoch, sinceMs: now, byCommand: event.kind === 'AdminCommand' || hasCollided });
+    this.claims.set(view.me.id, { epoch, sinceMs: now, byCommand: event.kind === 'AdminCommand' || hasCollided });
   }
 
   served(machine: Machine, _node: Node, end: Endpoint, changes: number): void {
@@ -65,8 +65,8 @@ export class ServingWatcher implements Watcher {
 
   /** When the slot was last being migrated. A migration changes the owner without a promotion. */
   private movedAt(slot: number): number {
-    const facts = this.sim.running.map(({ node }) => node?.membership?.cluster.facts);
-    const isMoving = facts.some((one) => one?.moves.isMoving(slot));
+    const view = this.sim.running.map(({ node }) => node?.membership?.cluster.view);
+    const isMoving = view.some((one) => one?.moves.isMoving(slot));
     return isMoving ? this.sim.clock.now : (this.lastMoved.get(slot) ?? 0);
   }
 
@@ -94,9 +94,9 @@ export class ServingWatcher implements Watcher {
 
   /** 21. A node accepts a write only if it owns the slot, or if it is importing the slot and the client sent ASKING. */
   private checkOwnership(machine: Machine, { key, token, isAsking }: Write): void {
-    const facts = machine.node?.membership?.cluster.facts;
-    if (facts === undefined || (facts.me.role === 'primary' && facts.slots.isMine(key.slot))) return;
-    if (isAsking && facts.moves.importingFrom(key.slot) !== null) return;
+    const view = machine.node?.membership?.cluster.view;
+    if (view === undefined || (view.me.role === 'primary' && view.slots.isMine(key.slot))) return;
+    if (isAsking && view.moves.importingFrom(key.slot) !== null) return;
     const how = isAsking ? 'after ASKING' : 'without ASKING';
     this.sim.violate(
       '21: only the slot owner accepts writes',
@@ -105,13 +105,13 @@ export class ServingWatcher implements Watcher {
   }
 
   private checkMajority(machine: Machine): void {
-    const facts = machine.node?.membership?.cluster.facts;
+    const view = machine.node?.membership?.cluster.view;
     const lastContact = this.lastContact.get(machine);
-    if (facts === undefined || lastContact === undefined) return;
+    if (view === undefined || lastContact === undefined) return;
     const { now } = this.sim.clock;
-    const voters = facts.voters();
+    const voters = view.voters();
     const silence = (id: NodeId): number =>
-      id === facts.me.id ? 0 : now - (lastContact.get(id) ?? Number.NEGATIVE_INFINITY);
+      id === view.me.id ? 0 : now - (lastContact.get(id) ?? Number.NEGATIVE_INFINITY);
     const reached = voters.filter(({ id }) => silence(id) <= this.windowMs).length;
     const quorum = Math.floor(voters.length / 2) + 1;
     if (reached >= quorum) return;
@@ -130,15 +130,15 @@ export class ServingWatcher implements Watcher {
    * admin command has no majority, so the old owner may continue until it learns of that epoch.
    */
   private checkOwner(machine: Machine, slot: number): void {
-    const facts = machine.node?.membership?.cluster.facts;
-    if (facts === undefined || facts.moves.importingFrom(slot) !== null) return; // an ASK redirect from the owner
-    const mine = facts.me.configEpoch;
+    const view = machine.node?.membership?.cluster.view;
+    if (view === undefined || view.moves.importingFrom(slot) !== null) return; // an ASK redirect from the owner
+    const mine = view.me.configEpoch;
     for (const other of this.sim.machines) {
-      const theirs = other.node?.membership?.cluster.facts;
+      const theirs = other.node?.membership?.cluster.view;
       if (other === machine || theirs === undefined || !theirs.slots.isMine(slot)) continue;
       if (theirs.me.role !== 'primary' || theirs.me.configEpoch <= mine) continue;
       const claim = this.claims.get(theirs.me.id);
-      if (claim?.byCommand && (facts.table.get(theirs.me.id)?.configEpoch ?? 0) < theirs.me.configEpoch) continue;
+      if (claim?.byCommand && (view.table.get(theirs.me.id)?.configEpoch ?? 0) < theirs.me.configEpoch) continue;
       const forMs = this.sim.clock.now - Math.max(claim?.sinceMs ?? 0, this.movedAt(slot));
       if (forMs <= this.windowMs) continue;
       const whose = `${other.name} has owned slot ${slot} with a higher epoch for ${Math.round(forMs)} ms`;

@@ -57,10 +57,10 @@ export class LostSlotsWatcher implements Watcher {
     const slots = this.lost.get(machine);
     if (slots === undefined) return;
     this.lost.delete(machine);
-    const facts = machine.node?.membership?.cluster.facts;
-    if (machine.node === null || facts === undefined || facts.me.role !== 'primary') return;
+    const view = machine.node?.membership?.cluster.view;
+    if (machine.node === null || view === undefined || view.me.role !== 'primary') return;
     for (const slot of slots) {
-      const count = facts.slots.isMine(slot) ? 0 : machine.node.engine.database(0).keysInSlot(slot);
+      const count = view.slots.isMine(slot) ? 0 : machine.node.engine.database(0).keysInSlot(slot);
       if (count > 0)
         this.sim.violate('14: keys of a lost slot are deleted', `${machine.name} keeps ${count} keys of slot ${slot}`);
     }

@@ -54,19 +54,19 @@ function clustersOf(sim: Simulation): Cluster[] {
 
 function sameEpoch(clusters: readonly Cluster[]): string | null {
   const owners = new Map<number, string>();
-  for (const { facts } of clusters) {
-    if (facts.me.role !== 'primary' || facts.slots.countOf(facts.me.id) === 0) continue;
-    const other = owners.get(facts.me.configEpoch);
-    if (other !== undefined) return `${other} and ${facts.me.id} both have config epoch ${facts.me.configEpoch}`;
-    owners.set(facts.me.configEpoch, facts.me.id);
+  for (const { view } of clusters) {
+    if (view.me.role !== 'primary' || view.slots.countOf(view.me.id) === 0) continue;
+    const other = owners.get(view.me.configEpoch);
+    if (other !== undefined) return `${other} and ${view.me.id} both have config epoch ${view.me.configEpoch}`;
+    owners.set(view.me.configEpoch, view.me.id);
   }
   return null;
 }
 
 function followsReplica(clusters: readonly Cluster[]): string | null {
-  const roles = new Map(clusters.map(({ facts }) => [facts.me.id, facts.me.role]));
-  for (const { facts } of clusters) {
-    const { id, primaryId } = facts.me;
+  const roles = new Map(clusters.map(({ view }) => [view.me.id, view.me.role]));
+  for (const { view } of clusters) {
+    const { id, primaryId } = view.me;
     if (primaryId !== null && roles.get(primaryId) === 'replica') return `${id} follows ${primaryId}, a replica`;
   }
   return null;
@@ -77,8 +77,8 @@ function followsReplica(clusters: readonly Cluster[]): string | null {
  * cluster-migration-barrier.
  */
 function orphanLeftAlone(clusters: readonly Cluster[]): string | null {
-  for (const { facts } of clusters) {
-    const { me, table, slots, options } = facts;
+  for (const { view } of clusters) {
+    const { me, table, slots, options } = view;
     const working = (id: string): number =>
       table.all().filter((node) => node.primaryId === id && node.role === 'replica' && node.health !== 'failed').length;
     if (me.role !== 'replica' || !options.allowReplicaMigration) continue;
@@ -91,7 +91,7 @@ function orphanLeftAlone(clusters: readonly Cluster[]): string | null {
 }
 
 function primaryOf(sim: Simulation, node: Node): Machine | null {
-  const id = node.membership?.cluster.facts.me.primaryId ?? null;
+  const id = node.membership?.cluster.view.me.primaryId ?? null;
   return id === null ? null : sim.machineOf(id);
 }
 
@@ -100,9 +100,9 @@ function primaryOf(sim: Simulation, node: Node): Machine | null {
  * replica then waits for an operator, or until the primary gets a key (see gossip/failover/rescue.ts).
  */
 function keepsOldData(sim: Simulation, { membership }: Node): boolean {
-  const facts = membership?.cluster.facts;
-  if (facts?.rescue == null) return false;
-  const why = ineligibility(candidacy(facts, sim.clock.now))?.why;
+  const view = membership?.cluster.view;
+  if (view?.rescue == null) return false;
+  const why = ineligibility(candidacy(view, sim.clock.now))?.why;
   return why === 'data-too-old' || why === 'replication-halted';
 }
 

@@ -43,7 +43,7 @@ export class SkippedWriteWatcher implements Watcher {
     const isByOperator = event.kind === 'AdminCommand' || this.forced.has(machine);
     if (isPromoted && this.incomplete.delete(machine) && !isByOperator)
       this.sim.violate(INVARIANT, `${machine.name} is elected without a write that it could not apply`);
-    if (machine.node?.membership?.cluster.facts.manualFailover?.agreed) this.forced.add(machine);
+    if (machine.node?.membership?.cluster.view.manualFailover?.agreed) this.forced.add(machine);
     else this.forced.delete(machine);
   }
 

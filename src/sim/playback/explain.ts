@@ -28,7 +28,7 @@ export function answerTo(machine: Machine, question: Question, nameOf: NameOf): 
 function subjectOf({ cluster }: Membership, question: Question, nameOf: NameOf): ExplainSubject | null {
   if (question.about === 'cluster') return { kind: 'cluster' };
   if (question.about === 'slot') return { kind: 'slot', slot: question.slot };
-  const other = cluster.facts.table.all().find(({ id }) => nameOf(id) === question.other);
+  const other = cluster.view.table.all().find(({ id }) => nameOf(id) === question.other);
   return other === undefined ? null : { kind: 'node', id: other.id };
 }
 

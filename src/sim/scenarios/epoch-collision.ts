@@ -11,7 +11,7 @@ export function epochCollision(stage: Stage): void {
   stage.at('7001', 'CLUSTER', 'BUMPEPOCH');
   stage.at('7002', 'CLUSTER', 'BUMPEPOCH');
   stage.narrate('The partition heals.');
-  const epochOf = (name: string) => stage.sim.machine(name).node?.membership?.cluster.facts.me.configEpoch;
+  const epochOf = (name: string) => stage.sim.machine(name).node?.membership?.cluster.view.me.configEpoch;
   stage.until('the config epochs differ', () => epochOf('7001') !== epochOf('7002'), 5000);
   stage.waitForAgreement(5000);
   stage.narrate(`7001 now has config epoch ${epochOf('7001')}, and 7002 has ${epochOf('7002')}.`);

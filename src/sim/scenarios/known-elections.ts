@@ -107,7 +107,7 @@ function rescueComesTooLate(stage: Stage): void {
   stage.client('7001', 'SET', '{b}', 'old');
   stage.pass(1000);
   stage.kill('7001', 200);
-  stage.until('7004 keeps its keys', () => stage.facts('7004').rescue !== null, 4000);
+  stage.until('7004 keeps its keys', () => stage.view('7004').rescue !== null, 4000);
   stage.partition(['7004'], 2800);
   stage.pass(2500);
   stage.expect('7001 accepts a write', stage.client('7002', 'SET', '{b}2', 'new').includes('OK'));
@@ -128,7 +128,7 @@ function olderFile(stage: Stage): void {
   stage.client('7001', 'SET', '{b}', 'newer');
   stage.pass(500);
   stage.kill('7001', 60_000);
-  stage.until('7001 is marked FAIL', () => stage.facts('7004').table.get(failed)?.health === 'failed', 4000);
+  stage.until('7001 is marked FAIL', () => stage.view('7004').table.get(failed)?.health === 'failed', 4000);
   stage.sim.machine('7001').boot();
   stage.waitForPrimary('7004', 6000, '7002');
   stage.waitForAgreement(6000);
@@ -163,11 +163,11 @@ function promotedReplicaDies(stage: Stage, downMs: number): void {
 function emptyPromotedReplicaReturnsLate(stage: Stage): void {
   promotedReplicaDies(stage, 5000);
   stage.pass(9000);
-  stage.expect('7001 is not elected', !stage.isPrimary('7001') && stage.facts('7001').rescue !== null);
+  stage.expect('7001 is not elected', !stage.isPrimary('7001') && stage.view('7001').rescue !== null);
   stage.expect('7001 keeps its key', stage.sim.machine('7001').node?.engine.size === 1);
   stage.client('7002', 'SET', '{b}2', 'new');
   stage.pass(3000);
-  stage.expect('7001 follows', stage.facts('7001').rescue === null && stage.facts('7001').data === 'synced');
+  stage.expect('7001 follows', stage.view('7001').rescue === null && stage.view('7001').data === 'synced');
   stage.expect('{b} is gone', stage.client('7002', 'GET', '{b}').endsWith('$-1'));
   stage.expectValue('{b}2', 'new');
   stage.waitForAgreement(5000);

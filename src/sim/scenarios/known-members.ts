@@ -19,7 +19,7 @@ function addressIsReused(stage: Stage): void {
   impostor.boot();
   impostor.command('CLUSTER', 'MEET', otherCluster[0]?.address ?? '', '7011');
   stage.pass(20_000);
-  const names = (machine: Machine) => new Set(machine.node?.membership?.cluster.facts.table.all().map(({ id }) => id));
+  const names = (machine: Machine) => new Set(machine.node?.membership?.cluster.view.table.all().map(({ id }) => id));
   const mine = names(sim.machine('7001'));
   const theirs = names(otherCluster[0] as Machine);
   stage.expect(

@@ -33,7 +33,7 @@ function twoOwners(stage: Stage): void {
   stage.at('7002', 'CLUSTER', 'BUMPEPOCH');
   stage.pass(1000);
   stage.waitForAgreement(6000);
-  stage.expectOnAll('slot 7', stage.facts('7003').slots.ownerOf(7) ?? '', ownerOf(7));
+  stage.expectOnAll('slot 7', stage.view('7003').slots.ownerOf(7) ?? '', ownerOf(7));
 }
 
 /** Only the target receives SETSLOT NODE, and it dies before it can announce the change. */
@@ -59,7 +59,7 @@ function failoverWithinMove(stage: Stage): void {
   stage.expect('7002 still serves', stage.isOk('7002') && !stage.sim.machine('7001').isRunning);
   stage.expect(
     '7002 keeps its owner for the importing slot 7',
-    stage.facts('7002').slots.ownerOf(7) !== stage.id('7004'),
+    stage.view('7002').slots.ownerOf(7) !== stage.id('7004'),
   );
   stage.waitForReplica('7001', 12_000);
   stage.waitForAgreement(8000);
@@ -142,7 +142,7 @@ function lastSlotLeaves(stage: Stage): void {
   stage.at('7002', 'CLUSTER', 'BUMPEPOCH');
   stage.pass(2000);
   stage.expect('7001 stays a primary', stage.isPrimary('7001'));
-  stage.expect('7001 has no slots', stage.facts('7001').slots.countOf(stage.id('7001')) === 0);
+  stage.expect('7001 has no slots', stage.view('7001').slots.countOf(stage.id('7001')) === 0);
   stage.waitForAgreement(6000);
 }
 
@@ -151,7 +151,7 @@ function epochAfterFailover(stage: Stage): void {
   stage.at('7004', 'CLUSTER', 'FAILOVER');
   stage.waitForPrimary('7004', 5000);
   stage.waitForAgreement(6000);
-  const epoch = String(stage.facts('7004').me.configEpoch);
+  const epoch = String(stage.view('7004').me.configEpoch);
   stage.expectOnAll('the epoch of 7004', epoch, ({ table }) => String(table.get(stage.id('7004'))?.configEpoch));
 }
 
@@ -172,7 +172,7 @@ function staleCandidate(stage: Stage): void {
 function forgottenTarget(stage: Stage): void {
   stage.at('7001', 'CLUSTER', 'SETSLOT', '7', 'MIGRATING', stage.id('7002'));
   stage.at('7001', 'CLUSTER', 'FORGET', stage.id('7002'));
-  const { slots, moves } = stage.facts('7001');
+  const { slots, moves } = stage.view('7001');
   stage.expect('7001 still owns slot 7', slots.ownerOf(7) === stage.id('7001'));
   stage.expect('slot 7 is no longer migrating', moves.migratingTo(7) === null);
 }

@@ -125,18 +125,18 @@ export class Stage {
   }
 
   /** Checks that `view` returns the expected value on every running node. */
-  expectOnAll(what: string, expected: string, view: (facts: Readonly<ClusterState>) => string): void {
+  expectOnAll(what: string, expected: string, view: (view: Readonly<ClusterState>) => string): void {
     for (const { name, node } of this.sim.running) {
-      const facts = node?.membership?.cluster.facts;
+      const facts = node?.membership?.cluster.view;
       const actual = facts === undefined ? 'nothing' : view(facts);
       this.expect(`${what}: ${name} reports ${actual} instead of ${expected}`, actual === expected);
     }
   }
 
-  facts(name: string): Readonly<ClusterState> {
-    const facts = this.sim.machine(name).node?.membership?.cluster.facts;
-    if (facts === undefined) throw new Error(`${name} is not running`);
-    return facts;
+  view(name: string): Readonly<ClusterState> {
+    const view = this.sim.machine(name).node?.membership?.cluster.view;
+    if (view === undefined) throw new Error(`${name} is not running`);
+    return view;
   }
 
   waitForAgreement(limitMs: number): void {

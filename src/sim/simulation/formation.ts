@@ -52,7 +52,7 @@ export function clusterCommand(machine: Machine, ...args: readonly string[]): vo
 }
 
 function knows(machine: Machine, count: number): boolean {
-  const table = machine.node?.membership?.cluster.facts.table;
+  const table = machine.node?.membership?.cluster.view.table;
   return table !== undefined && table.size === count && table.all().every((node) => !node.inHandshake);
 }
 

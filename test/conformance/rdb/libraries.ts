@@ -8,7 +8,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { splitArguments } from '../../../src/base/quoting.js';
 import { readLibrary } from '../../../src/persistence/functions/library.js';
-import { ServerOn } from '../../node/persistence/server-on.js';
+import { ServerWithFiles } from '../../node/persistence/server-with-files.js';
 import { FIRST_LINES } from '../../persistence/functions/samples.js';
 import { feedAll, handMade, startLoading } from '../../persistence/files.js';
 import { printTotals, sliceOf } from '../slice.mjs';
@@ -67,8 +67,8 @@ async function oldForm(dir: string): Promise<void> {
 }
 
 /** Creates a sextet node and restores a FUNCTION DUMP payload of Redis into it. */
-function nodeWith(payload: Buffer, conf: readonly string[]): ServerOn {
-  const node = new ServerOn(new Map(), { conf });
+function nodeWith(payload: Buffer, conf: readonly string[]): ServerWithFiles {
+  const node = new ServerWithFiles(new Map(), { conf });
   const client = node.connect();
   client.run('FUNCTION', 'RESTORE', payload.subarray(payload.indexOf('\n') + 1, -2));
   client.run('SET', 'k', 'v');
@@ -83,7 +83,7 @@ async function files(dir: string): Promise<void> {
     return [await server.ask('FUNCTION', 'DUMP'), await listed(server)] as const;
   });
   const saved = nodeWith(payload, ['save ""']);
-  saved.say('SAVE');
+  saved.cmd('SAVE');
   writeFileSync(join(dir, 'dump.rdb'), saved.pages.get('dump.rdb') ?? Buffer.alloc(0));
   compare('redis-check-rdb of our file', checkRdb(join(dir, 'dump.rdb')), '');
   const [fromRdb, answer] = await withRealServer(
@@ -95,13 +95,13 @@ async function files(dir: string): Promise<void> {
   for (const preamble of ['yes', 'no']) {
     const logged = nodeWith(payload, ['save ""', 'appendonly yes', `aof-use-rdb-preamble ${preamble}`]);
     logged.pass(10);
-    logged.say('BGREWRITEAOF');
+    logged.cmd('BGREWRITEAOF');
     logged.pass(1000);
     await checkAof(logged, list, `of an AOF, aof-use-rdb-preamble ${preamble}`);
   }
 }
 
-async function checkAof(node: ServerOn, list: string, what: string): Promise<void> {
+async function checkAof(node: ServerWithFiles, list: string, what: string): Promise<void> {
   const dir = makeTempDir();
   mkdirSync(join(dir, 'appendonlydir'));
   for (const [path, bytes] of node.pages) writeFileSync(join(dir, path), bytes);

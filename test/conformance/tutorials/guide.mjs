@@ -125,7 +125,11 @@ async function failover(workspace) {
   await until(async () => /master_link_status:up/.test(await workspace.ask(7003, 'info', 'replication')), {
     timeoutMs: WAIT_MS,
   });
-  expectSame((await typed(workspace, 'redis-cli -h 127.0.0.1 -p 7003', ['CLUSTER FAILOVER'])).text, ['OK'], 'the reply');
+  expectSame(
+    (await typed(workspace, 'redis-cli -h 127.0.0.1 -p 7003', ['CLUSTER FAILOVER'])).text,
+    ['OK'],
+    'the reply',
+  );
   await workspace.views(SIX, (rows) => isReplicaOf(replica)(rows.find(({ id }) => id === master)));
   expect((await workspace.node(7000, 7003)).flags.includes('master'), 'no master at 7003');
 }
@@ -135,7 +139,11 @@ async function questions(checks, workspace) {
     workspace.file('alone/redis.conf', [`port ${ALONE}`, ...LINES]);
     workspace.terminal('redis-server ./redis.conf', 'alone');
     await workspace.answers(ALONE);
-    expectSame((await workspace.type(`redis-cli -p ${ALONE} cluster addslots {0..16383}`)).out.trim(), 'OK', 'addslots');
+    expectSame(
+      (await workspace.type(`redis-cli -p ${ALONE} cluster addslots {0..16383}`)).out.trim(),
+      'OK',
+      'addslots',
+    );
     await workspace.info([ALONE], /cluster_state:ok/);
     expectSame(await workspace.ask(ALONE, 'set', 'k', 'v'), 'OK', 'set k v');
   });

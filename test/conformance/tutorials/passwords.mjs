@@ -56,7 +56,11 @@ async function restart(workspace, port) {
 async function files(workspace) {
   for (const port of SIX) {
     expectMatch(workspace.read(`logfile-${port}.log`), /\* Ready to accept connections$/m, `the log of ${port}`);
-    expectSame(workspace.read(`redis_${port}.pid`).trim(), String(workspace.started.get(port)), `the pid file of ${port}`);
+    expectSame(
+      workspace.read(`redis_${port}.pid`).trim(),
+      String(workspace.started.get(port)),
+      `the pid file of ${port}`,
+    );
     expectMatch((await workspace.type(`redis-cli -p ${port} get k`)).out, /^NOAUTH Authentication required\./, 'get k');
   }
 }

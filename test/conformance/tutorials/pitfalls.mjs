@@ -35,7 +35,9 @@ export async function checkPitfalls(checks, kind) {
     );
     if (!(await checks.check('redis.conf without the comment: six nodes start', () => start(workspace, SIX)))) return;
     await checks.check('Create cluster CLI: create … -a strongpass', () => createCluster(workspace, SIX));
-    await checks.check('redis-cli -p 7000 cluster info → cluster_state:ok', () => workspace.info(SIX, /cluster_state:ok/));
+    await checks.check('redis-cli -p 7000 cluster info → cluster_state:ok', () =>
+      workspace.info(SIX, /cluster_state:ok/),
+    );
     await trap(checks, workspace, kind);
     await checks.check('ioredis cluster client: two of the nodes and the password, then set', () =>
       throughIoredis(workspace),
@@ -78,7 +80,11 @@ async function trap(checks, workspace, kind) {
   if (kind === 'ours') {
     await checks.check('INFO shows the authentication error', async () => {
       for (const port of replicas)
-        expectMatch(await workspace.ask(port, 'info', 'replication'), /^master_link_error:.*NOAUTH/m, `INFO of ${port}`);
+        expectMatch(
+          await workspace.ask(port, 'info', 'replication'),
+          /^master_link_error:.*NOAUTH/m,
+          `INFO of ${port}`,
+        );
     });
   }
   await checks.check('sextet doctor reports the missing masterauth and its fix', async () => {
@@ -145,7 +151,9 @@ async function tags(workspace) {
 async function grow(checks, workspace) {
   await checks.check('Add new master: add-node new:7006 existing:7000', async () => {
     await start(workspace, [7006]);
-    const { code, all } = await workspace.type('redis-cli --cluster add-node 127.0.0.1:7006 127.0.0.1:7000 -a strongpass');
+    const { code, all } = await workspace.type(
+      'redis-cli --cluster add-node 127.0.0.1:7006 127.0.0.1:7000 -a strongpass',
+    );
     expectSame(code, 0, all);
     await workspace.views(
       [...SIX, 7006],

@@ -22,7 +22,9 @@ const WAIT_MS = 60_000;
 export async function checkScaling(checks, kind) {
   checks.heading('"Step-by-Step Guide to Building and Scaling a Redis Cluster"');
   await withWorkspace(kind, [...SIX, 6382, 6482], async (workspace) => {
-    if (!(await checks.check('1.1 start nodes: six config files, six background processes', () => start(workspace, SIX))))
+    if (
+      !(await checks.check('1.1 start nodes: six config files, six background processes', () => start(workspace, SIX)))
+    )
       return;
     await checks.check('1.1 ps -aux | grep redis shows each with [cluster]', () => seen(workspace));
     await handshake(checks, workspace);
@@ -80,7 +82,11 @@ async function handshake(checks, workspace) {
   );
   await checks.check('1.2 after the two missing MEETs, all six nodes are masters with distinct epochs', async () => {
     for (const port of [6479, 6481])
-      expectSame((await workspace.type(`redis-cli -p 6379 CLUSTER MEET 127.0.0.1 ${port}`)).out.trim(), 'OK', `${port}`);
+      expectSame(
+        (await workspace.type(`redis-cli -p 6379 CLUSTER MEET 127.0.0.1 ${port}`)).out.trim(),
+        'OK',
+        `${port}`,
+      );
     const line = /^[0-9a-f]{40} 127\.0\.0\.1:\d+@\d+ (myself,)?master - \d+ \d+ \d+ connected$/;
     await workspace.views(SIX, (rows) => {
       const met = rows.filter(({ flags }) => !flags.includes('handshake')); // 6382, until its handshake times out
@@ -202,7 +208,9 @@ async function shrink(checks, workspace) {
   });
   await checks.check('2 del-node of the slave, then of the emptied master', async () => {
     for (const port of [6482, 6382]) {
-      const { code, all } = await workspace.type(`redis-cli --cluster del-node 127.0.0.1:${port} ${await workspace.id(port)}`);
+      const { code, all } = await workspace.type(
+        `redis-cli --cluster del-node 127.0.0.1:${port} ${await workspace.id(port)}`,
+      );
       expectSame(code, 0, all);
       await workspace.views(SIX, (rows) => !rows.some(({ address }) => address.includes(`:${workspace.port(port)}@`)));
     }

@@ -33,7 +33,9 @@ export async function checkTerminals(checks, kind) {
       createCluster(workspace, SIX),
     );
     await checks.check('6001, 6002 and 6003 are masters, the others follow them', () => roles(workspace));
-    await checks.check('redis-cli -c -p 6001: foo is stored on 6003 and can be read through 6002', () => keys(workspace));
+    await checks.check('redis-cli -c -p 6001: foo is stored on 6003 and can be read through 6002', () =>
+      keys(workspace),
+    );
     await checks.check('restarted nodes keep their IDs and keys', () => again(workspace, terminals));
     await checks.check('Ctrl-C in each terminal ends its server with exit code 0', async () => {
       for (const port of SIX) await workspace.end(port, 'SIGINT');

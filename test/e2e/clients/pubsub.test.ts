@@ -45,7 +45,7 @@ class Inbox {
  * machine. No listener may receive it more often than it was published.
  */
 async function publishUntilReceived(
-  say: () => Promise<unknown>,
+  publish: () => Promise<unknown>,
   text: string,
   listeners: readonly Inbox[],
 ): Promise<void> {
@@ -53,7 +53,7 @@ async function publishUntilReceived(
   const countFor = (listener: Inbox) => listener.texts.filter((one) => one === text).length;
   const look = async () => {
     if (published > 0 && listeners.every((listener) => countFor(listener) > 0)) return true;
-    await say();
+    await publish();
     published++;
     return null;
   };

@@ -16,10 +16,10 @@ test.each([
   ['forced', true],
 ] as const)('when the primary offers a new replication stream, the %s failover continues: %s', (how, goesOn) => {
   const sim = sixNodes(1);
-  const { facts } = sim.cluster(7004);
+  const { view } = sim.cluster(7004);
   sim.partition([7004], [7002, 7003]); // keeps the election open
   accept(sim.admin(7004, { name: 'FAILOVER', how }));
-  expect(sim.runUntil(() => facts.manualFailover?.agreed === true, 1000)).toBe(true);
+  expect(sim.runUntil(() => view.manualFailover?.agreed === true, 1000)).toBe(true);
   sim.inject(7004, { kind: 'ResyncOffered', offer: NEW_STREAM });
-  expect(facts.manualFailover !== null).toBe(goesOn);
+  expect(view.manualFailover !== null).toBe(goesOn);
 });

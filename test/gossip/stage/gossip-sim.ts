@@ -242,7 +242,7 @@ export class GossipSim implements NetworkHost {
     const isReplica = cluster.role === 'replica';
     const source = isReplica && data.source !== null ? this.machines.get(data.source) : undefined;
     if (source?.up && !source.stopped && !this.network.isCut(machine, source) && source.cluster.role === 'primary') {
-      const { emptiedEpoch } = source.cluster.facts;
+      const { emptiedEpoch } = source.cluster.view;
       data.pull(source.data, this.now, (offer) => {
         const effects = this.step(machine, { kind: 'ResyncOffered', offer: { ...offer, emptiedEpoch } });
         return effects.some((effect) => effect.kind === 'Resync' && effect.verdict.may);

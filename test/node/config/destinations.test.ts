@@ -110,7 +110,7 @@ test('an address in nodes.conf that no packet can hold is dropped', () => {
   const saved = nodesConf.replaceAll(/10\.0\.0\.[13]/g, POD_NAME);
   const read = parseNodesConf(Buffer.from(saved));
   if (!read.ok) throw new Error(read.fault.why);
-  const { table } = restore(read.saved, stage.facts('7001').options, Math.random, 0);
+  const { table } = restore(read.saved, stage.view('7001').options, Math.random, 0);
   expect(table.me).toMatchObject({ address: { ip: '' }, noAddress: false });
   expect(table.get(stage.id('7003'))).toMatchObject({ address: { ip: '' }, noAddress: true });
 });

@@ -3,19 +3,19 @@ import { describe, expect, test } from 'vitest';
 import { Random } from '../../../src/sim/random.js';
 import { Disk, DiskFiles } from '../../../src/sim/simulation/disk.js';
 import { tries } from '../../support/tries.js';
-import { type Pages, ServerOn } from './server-on.js';
+import { type Pages, ServerWithFiles } from './server-with-files.js';
 
 const NOTHING: Pages = new Map();
 
 class PowerCut extends Error {}
 
 /** A server that crashes just before the disk step that `crashIn` counts down to. */
-function serverOn(disk: Disk): ServerOn {
+function serverOn(disk: Disk): ServerWithFiles {
   const step = (): void => {
     disk.steps++;
     if (disk.crashIn !== null && --disk.crashIn === 0) throw new PowerCut();
   };
-  const server = new ServerOn(NOTHING, {
+  const server = new ServerWithFiles(NOTHING, {
     conf: ['save ""'],
     files: new DiskFiles(
       disk,
@@ -40,23 +40,23 @@ function dies(run: () => void): void {
 function crash(save: string, stepsUntil: number, seed: number): { old: string; fresh: string; found: string } {
   const disk = new Disk(new Random(seed, 1));
   const server = serverOn(disk);
-  server.say('DEBUG POPULATE 50');
-  server.say('RPUSH list a b c');
-  server.say('SAVE');
-  const old = server.say('DEBUG DIGEST');
-  server.say('SET key:1 changed');
-  server.say('DEL list');
-  const fresh = server.say('DEBUG DIGEST');
+  server.cmd('DEBUG POPULATE 50');
+  server.cmd('RPUSH list a b c');
+  server.cmd('SAVE');
+  const old = server.cmd('DEBUG DIGEST');
+  server.cmd('SET key:1 changed');
+  server.cmd('DEL list');
+  const fresh = server.cmd('DEBUG DIGEST');
   disk.crashIn = stepsUntil;
   dies(() => {
-    server.say(save);
+    server.cmd(save);
     server.pass(100);
   });
   disk.crashIn = null;
   disk.losePower();
   const next = serverOn(disk);
   expect(next.exits).toEqual([]);
-  return { old, fresh, found: next.say('DEBUG DIGEST') };
+  return { old, fresh, found: next.cmd('DEBUG DIGEST') };
 }
 
 describe.each(['SAVE', 'BGSAVE'])('%s', (save) => {

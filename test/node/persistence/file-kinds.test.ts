@@ -3,7 +3,7 @@ import { gzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
 import { diagnoseFile } from '../../../src/node/persistence/file-kinds.js';
 import { goldenFile } from '../../persistence/files.js';
-import { ServerOn } from './server-on.js';
+import { ServerWithFiles } from './server-with-files.js';
 
 const dump = goldenFile('of-7.4.rdb').bytes;
 const latin = (text: string): Buffer => Buffer.from(text, 'latin1');
@@ -53,7 +53,7 @@ test('the suggested command keeps an existing extension and quotes special chara
 
 describe('the server log', () => {
   const logOf = (name: string, bytes: Uint8Array, conf: string[]): string => {
-    const server = new ServerOn(new Map([[name, Buffer.from(bytes)]]), { conf });
+    const server = new ServerWithFiles(new Map([[name, Buffer.from(bytes)]]), { conf });
     server.pass(1);
     return server.log.join('\n');
   };

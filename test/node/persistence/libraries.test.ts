@@ -2,54 +2,54 @@
 import { describe, expect, test } from 'vitest';
 import { handMade } from '../../persistence/files.js';
 import { libraryOf } from '../../persistence/functions/samples.js';
-import { ServerOn } from './server-on.js';
+import { ServerWithFiles } from './server-with-files.js';
 
 const OK = '+OK\r\n';
 const BASE = 'appendonlydir/appendonly.aof.2.base';
 
-function keep(server: ServerOn, ...names: readonly string[]): void {
+function keep(server: ServerWithFiles, ...names: readonly string[]): void {
   for (const name of names) server.node.storage.libraries.load(libraryOf(name), 'append');
 }
 
-function kept(server: ServerOn): string[] {
+function kept(server: ServerWithFiles): string[] {
   return [...server.node.storage.libraries.all].map(({ name, code }) => {
     expect(Buffer.from(code)).toEqual(libraryOf(name));
     return name;
   });
 }
 
-function having(names: readonly string[], ...conf: readonly string[]): ServerOn {
-  const server = new ServerOn(new Map(), { conf: ['save ""', ...conf] });
+function having(names: readonly string[], ...conf: readonly string[]): ServerWithFiles {
+  const server = new ServerWithFiles(new Map(), { conf: ['save ""', ...conf] });
   server.pass(1);
   keep(server, ...names);
-  server.say('SET k v');
+  server.cmd('SET k v');
   return server;
 }
 
 /** Starts a new server on the same files. */
-function restarted(server: ServerOn, ...conf: readonly string[]): ServerOn {
-  const next = new ServerOn(server.pages, { conf: ['save ""', ...conf] });
+function restarted(server: ServerWithFiles, ...conf: readonly string[]): ServerWithFiles {
+  const next = new ServerWithFiles(server.pages, { conf: ['save ""', ...conf] });
   next.pass(10);
   expect(next.isReady).toBe(true);
-  expect(next.say('GET k')).toBe('$1\r\nv\r\n');
+  expect(next.cmd('GET k')).toBe('$1\r\nv\r\n');
   return next;
 }
 
 describe('the RDB file', () => {
   test('preserves the libraries and their order', () => {
     const server = having(['b', 'a', 'c']);
-    expect(server.say('SAVE')).toBe(OK);
+    expect(server.cmd('SAVE')).toBe(OK);
     const next = restarted(server);
     expect(kept(next)).toEqual(['b', 'a', 'c']);
     expect(next.field('number_of_libraries')).toBe('3');
-    expect(next.say('FCALL f_a 0')).toBe('$1\r\nx\r\n');
+    expect(next.cmd('FCALL f_a 0')).toBe('$1\r\nx\r\n');
     expect(kept(restarted(next))).toEqual(['b', 'a', 'c']);
   });
 
   test('contains the libraries as of the start of BGSAVE', () => {
     const server = having(['a', 'b']);
-    server.say('BGSAVE');
-    server.say('FUNCTION FLUSH');
+    server.cmd('BGSAVE');
+    server.cmd('FUNCTION FLUSH');
     keep(server, 'late');
     server.pass(50);
     expect(server.log.join('\n')).toContain('Background saving terminated with success');
@@ -63,10 +63,10 @@ describe('the RDB file', () => {
     [' NOSAVE NOFLUSH', 'a,b', '-ERR Error trying to load the RDB dump\r\n'],
   ])('DEBUG RELOAD%s', (how, expected, reply) => {
     const server = having(['a']);
-    server.say('SAVE');
-    server.say('DEL k');
+    server.cmd('SAVE');
+    server.cmd('DEL k');
     keep(server, 'b');
-    expect(server.say(`DEBUG RELOAD${how}`)).toBe(reply);
+    expect(server.cmd(`DEBUG RELOAD${how}`)).toBe(reply);
     expect(kept(server).join(',')).toBe(expected);
     expect(server.log.some((line) => line.includes('Failed loading library, Library a already exists'))).toBe(
       reply !== OK,
@@ -74,7 +74,7 @@ describe('the RDB file', () => {
   });
 
   test('fails startup and stays unchanged if it has an invalid library', () => {
-    const server = new ServerOn(new Map([['dump.rdb', handMade([245, 1, 120])]]));
+    const server = new ServerWithFiles(new Map([['dump.rdb', handMade([245, 1, 120])]]));
     server.pass(1);
     expect(server.exits).toEqual([1]);
     expect(server.log.join('\n')).toContain('Failed loading library, Missing library metadata');
@@ -85,10 +85,10 @@ describe('the RDB file', () => {
 describe.each(['yes', 'no'])('the AOF with aof-use-rdb-preamble %s', (preamble) => {
   const conf = ['appendonly yes', `aof-use-rdb-preamble ${preamble}`];
 
-  function rewritten(): ServerOn {
+  function rewritten(): ServerWithFiles {
     const server = having(['a', 'b'], ...conf);
-    server.say('BGREWRITEAOF');
-    server.say('FUNCTION DELETE a');
+    server.cmd('BGREWRITEAOF');
+    server.cmd('FUNCTION DELETE a');
     server.pass(100);
     return server;
   }
@@ -104,17 +104,17 @@ describe.each(['yes', 'no'])('the AOF with aof-use-rdb-preamble %s', (preamble) 
   test('restores the libraries on DEBUG LOADAOF', () => {
     const server = rewritten();
     keep(server, 'unheard_of');
-    expect(server.say('DEBUG LOADAOF')).toBe(OK);
+    expect(server.cmd('DEBUG LOADAOF')).toBe(OK);
     expect(kept(server)).toEqual(['b']);
   });
 });
 
 describe('FUNCTION commands in an AOF', () => {
-  function loaded(...commands: readonly (readonly string[])[]): ServerOn {
+  function loaded(...commands: readonly (readonly string[])[]): ServerWithFiles {
     const words = (args: readonly string[]): string =>
       `*${args.length}\r\n${args.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`;
     const file = Buffer.from(commands.map(words).join(''), 'latin1');
-    const server = new ServerOn(new Map([['appendonly.aof', file]]), { conf: ['appendonly yes', 'save ""'] });
+    const server = new ServerWithFiles(new Map([['appendonly.aof', file]]), { conf: ['appendonly yes', 'save ""'] });
     server.pass(10);
     return server;
   }
@@ -146,7 +146,7 @@ describe('FUNCTION commands in an AOF', () => {
 
 test('libraries survive FLUSHALL but not a cluster node discarding its outdated data', () => {
   const server = having(['a']);
-  server.say('FLUSHALL');
+  server.cmd('FLUSHALL');
   expect(kept(server)).toEqual(['a']);
   server.node.keysOutdated();
   expect(kept(server)).toEqual([]);

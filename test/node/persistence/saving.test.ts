@@ -1,34 +1,34 @@
 /** Saving and loading RDB files, in virtual time. */
 import { describe, expect, test } from 'vitest';
 import { FileError } from '../../../src/base/host.js';
-import { type Pages, ServerOn } from './server-on.js';
+import { type Pages, ServerWithFiles } from './server-with-files.js';
 
 const NOTHING: Pages = new Map();
 const OK = '+OK\r\n';
 const TEMP = 'temp-4711.rdb';
 
-function filled(conf: readonly string[] = []): ServerOn {
-  const server = new ServerOn(NOTHING, { conf });
+function filled(conf: readonly string[] = []): ServerWithFiles {
+  const server = new ServerWithFiles(NOTHING, { conf });
   for (const line of ['SET s 1', 'RPUSH l a b c', 'SADD t x y', 'ZADD z 1 a', 'HSET h f v', 'SELECT 3', 'SET other 1'])
-    server.say(line);
+    server.cmd(line);
   return server;
 }
 
-function loggedBy(server: ServerOn): string {
+function loggedBy(server: ServerWithFiles): string {
   return server.log.join('\n');
 }
 
 describe('SAVE', () => {
   test('writes a file that the next start loads', () => {
     const server = filled();
-    const digest = server.say('DEBUG DIGEST');
-    expect(server.say('SAVE')).toBe(OK);
+    const digest = server.cmd('DEBUG DIGEST');
+    expect(server.cmd('SAVE')).toBe(OK);
     expect(server.field('rdb_changes_since_last_save')).toBe('0');
     expect(server.pages.has(TEMP)).toBe(false);
-    const next = new ServerOn(server.pages);
+    const next = new ServerWithFiles(server.pages);
     next.pass(1);
     expect(next.isReady).toBe(true);
-    expect(next.say('DEBUG DIGEST')).toBe(digest);
+    expect(next.cmd('DEBUG DIGEST')).toBe(digest);
     expect(next.log.filter((line) => !line.includes('RDB memory usage'))).toEqual([
       'notice: Loading RDB produced by version 7.0.15',
       'notice: RDB age 0 seconds',
@@ -39,17 +39,17 @@ describe('SAVE', () => {
   });
 
   test('writes expired keys, which a primary drops when loading', () => {
-    const server = new ServerOn(NOTHING);
-    server.say('DEBUG SET-ACTIVE-EXPIRE 0');
-    server.say('SET mortal 1 PX 10');
-    server.say('SET immortal 1');
+    const server = new ServerWithFiles(NOTHING);
+    server.cmd('DEBUG SET-ACTIVE-EXPIRE 0');
+    server.cmd('SET mortal 1 PX 10');
+    server.cmd('SET immortal 1');
     server.pass(50);
-    server.say('SAVE');
-    const next = new ServerOn(server.pages, { startMs: 1000 });
+    server.cmd('SAVE');
+    const next = new ServerWithFiles(server.pages, { startMs: 1000 });
     next.pass(1);
     expect(next.field('rdb_last_load_keys_loaded')).toBe('1');
     expect(next.field('rdb_last_load_keys_expired')).toBe('1');
-    expect(next.say('DBSIZE')).toBe(':1\r\n');
+    expect(next.cmd('DBSIZE')).toBe(':1\r\n');
   });
 
   test.each([
@@ -63,9 +63,9 @@ describe('SAVE', () => {
     ['sync folder .', 'Write error saving DB on disk(fsyncFileDir): No space left'],
   ])('logs the reason when "%s" fails', (step, line) => {
     const error = new FileError('ENOSPC', 'No space left on device');
-    const server = new ServerOn(NOTHING, { fails: (each) => each === step, error });
-    server.say('SET k v');
-    expect(server.say('SAVE')).toBe('-ERR\r\n');
+    const server = new ServerWithFiles(NOTHING, { fails: (each) => each === step, error });
+    server.cmd('SET k v');
+    expect(server.cmd('SAVE')).toBe('-ERR\r\n');
     expect(loggedBy(server)).toContain(line);
     expect(server.pages.has(TEMP)).toBe(false);
     expect(server.field('rdb_changes_since_last_save')).toBe('1');
@@ -88,9 +88,9 @@ describe('BGSAVE', () => {
     expect(server.field('rdb_bgsave_in_progress')).toBe('0');
     expect(server.field('rdb_last_bgsave_status')).toBe('ok');
     expect(server.field('rdb_changes_since_last_save')).toBe('3');
-    const next = new ServerOn(server.pages);
+    const next = new ServerWithFiles(server.pages);
     next.pass(1);
-    expect(next.say('DEBUG DIGEST')).toBe(digest);
+    expect(next.cmd('DEBUG DIGEST')).toBe(digest);
   });
 
   test('is scheduled inside a transaction', () => {
@@ -108,20 +108,20 @@ describe('BGSAVE', () => {
     const error = new FileError('ENOSPC', 'No space left on device');
     let isFull = true;
     const fails = (step: string): boolean => isFull && step.startsWith('append');
-    const server = new ServerOn(NOTHING, { fails, error });
-    server.say('SET k v');
-    server.say('BGSAVE');
+    const server = new ServerWithFiles(NOTHING, { fails, error });
+    server.cmd('SET k v');
+    server.cmd('BGSAVE');
     expect(loggedBy(server)).toContain('Background saving error');
     expect(server.field('rdb_last_bgsave_status')).toBe('err');
-    expect(server.say('SET k w')).toMatch(/^-MISCONF Redis is configured to save RDB snapshots/);
-    expect(server.say('PING')).toMatch(/^-MISCONF/);
-    expect(server.say('GET k')).toBe('$1\r\nv\r\n');
-    server.say('CONFIG SET stop-writes-on-bgsave-error no');
-    expect(server.say('SET k w')).toBe(OK);
-    server.say('CONFIG SET stop-writes-on-bgsave-error yes');
+    expect(server.cmd('SET k w')).toMatch(/^-MISCONF Redis is configured to save RDB snapshots/);
+    expect(server.cmd('PING')).toMatch(/^-MISCONF/);
+    expect(server.cmd('GET k')).toBe('$1\r\nv\r\n');
+    server.cmd('CONFIG SET stop-writes-on-bgsave-error no');
+    expect(server.cmd('SET k w')).toBe(OK);
+    server.cmd('CONFIG SET stop-writes-on-bgsave-error yes');
     isFull = false;
-    server.say('BGSAVE');
-    expect(server.say('SET k x')).toBe(OK);
+    server.cmd('BGSAVE');
+    expect(server.cmd('SET k x')).toBe(OK);
   });
 
   test.each([
@@ -129,9 +129,9 @@ describe('BGSAVE', () => {
     [`sync ${TEMP}`, 'fsync'],
   ])('logs the step when "%s" fails: %s', (step, name) => {
     const error = new FileError('EIO', 'Input/output error');
-    const server = new ServerOn(NOTHING, { fails: (each) => each === step, error });
-    server.say('SET k v');
-    server.say('BGSAVE');
+    const server = new ServerWithFiles(NOTHING, { fails: (each) => each === step, error });
+    server.cmd('SET k v');
+    server.cmd('BGSAVE');
     expect(loggedBy(server)).toContain(`Write error saving DB on disk(${name}): Input/output error`);
     expect(server.field('rdb_last_bgsave_status')).toBe('err');
     expect(server.pages.has(TEMP)).toBe(false);
@@ -139,29 +139,29 @@ describe('BGSAVE', () => {
 
   test('is aborted by FLUSHALL, which saves an empty file if save points are set', () => {
     const server = filled(['rdb-key-save-delay 1000000']);
-    server.say('BGSAVE');
-    server.say('FLUSHALL');
+    server.cmd('BGSAVE');
+    server.cmd('FLUSHALL');
     expect(server.field('rdb_bgsave_in_progress')).toBe('0');
     expect(server.field('rdb_last_bgsave_status')).toBe('ok');
     expect(server.pages.has(TEMP)).toBe(false);
-    const next = new ServerOn(server.pages);
+    const next = new ServerWithFiles(server.pages);
     next.pass(1);
-    expect(next.say('DBSIZE')).toBe(':0\r\n');
+    expect(next.cmd('DBSIZE')).toBe(':0\r\n');
     expect(next.field('rdb_last_load_keys_loaded')).toBe('0');
   });
 
   test('rejects an unknown option', () => {
-    expect(new ServerOn(NOTHING).say('BGSAVE soon')).toBe('-ERR syntax error\r\n');
+    expect(new ServerWithFiles(NOTHING).cmd('BGSAVE soon')).toBe('-ERR syntax error\r\n');
   });
 });
 
 describe('the replication ID and offset in an RDB file', () => {
-  function fedBy(...lines: string[]): ServerOn {
-    const server = new ServerOn(NOTHING);
-    server.say('DEBUG SET-ACTIVE-EXPIRE 0');
+  function fedBy(...lines: string[]): ServerWithFiles {
+    const server = new ServerWithFiles(NOTHING);
+    server.cmd('DEBUG SET-ACTIVE-EXPIRE 0');
     server.node.replication.openBacklog();
-    for (const line of lines) server.say(line);
-    server.say('SAVE');
+    for (const line of lines) server.cmd(line);
+    server.cmd('SAVE');
     return server;
   }
 
@@ -169,7 +169,7 @@ describe('the replication ID and offset in an RDB file', () => {
     const { history } = fedBy('SET k v').node.replication;
     const { id, offset } = history;
     const server = fedBy('SET k v');
-    const next = new ServerOn(server.pages);
+    const next = new ServerWithFiles(server.pages);
     next.pass(1);
     const after = next.node.replication;
     expect(offset).toBeGreaterThan(0);
@@ -181,7 +181,7 @@ describe('the replication ID and offset in an RDB file', () => {
   test('advance by a DEL for each key that expired before loading', () => {
     const server = fedBy('SET mortal v PX 10');
     const { offset } = server.node.replication.history;
-    const { replication } = new ServerOn(server.pages, { startMs: 1000 }).node;
+    const { replication } = new ServerWithFiles(server.pages, { startMs: 1000 }).node;
     const length = replication.history.offset - offset;
     const stream = replication.backlog?.read(offset);
     expect(length).toBe(stream?.length);
@@ -191,15 +191,15 @@ describe('the replication ID and offset in an RDB file', () => {
   test('let a restarted replica request a partial resync', () => {
     const server = fedBy('SET k v');
     const { id, offset } = server.node.replication.history;
-    const next = new ServerOn(server.pages, { conf: ['replicaof 127.0.0.1 6380'] });
+    const next = new ServerWithFiles(server.pages, { conf: ['replicaof 127.0.0.1 6380'] });
     expect(next.node.replication.history).toMatchObject({ id, offset });
     expect(next.node.replication.primaryLink.canResume).toBe(true);
   });
 
   test('are absent if the server had no backlog', () => {
     const server = filled();
-    server.say('SAVE');
-    const next = new ServerOn(server.pages);
+    server.cmd('SAVE');
+    const next = new ServerWithFiles(server.pages);
     next.pass(1);
     expect(next.node.replication.backlog).toBe(null);
     expect(next.node.replication.history).toMatchObject({ secondId: '0'.repeat(40), secondOffset: -1, offset: 0 });
@@ -212,8 +212,8 @@ describe('save points', () => {
     [10_500, 3, false],
     [11_500, 2, false],
   ])('save 10 3: after %i ms and %i changes: %s', (ms, changes, isSaved) => {
-    const server = new ServerOn(NOTHING, { conf: ['save 10 3'] });
-    for (let i = 0; i < changes; i++) server.say(`SET k${i} v`);
+    const server = new ServerWithFiles(NOTHING, { conf: ['save 10 3'] });
+    for (let i = 0; i < changes; i++) server.cmd(`SET k${i} v`);
     server.pass(ms);
     expect(server.pages.has('dump.rdb')).toBe(isSaved);
     expect(loggedBy(server).includes('3 changes in 10 seconds. Saving...')).toBe(isSaved);
@@ -228,7 +228,7 @@ describe('SHUTDOWN saves according to its options and the save points', () => {
     [['save ""'], 'SHUTDOWN SAVE', true],
   ])('%j and %s', (conf, how, isSaved) => {
     const server = filled(conf);
-    server.say(how);
+    server.cmd(how);
     expect(server.exits).toEqual([0]);
     expect(server.pages.has('dump.rdb')).toBe(isSaved);
   });
@@ -236,10 +236,10 @@ describe('SHUTDOWN saves according to its options and the save points', () => {
 
 test('SHUTDOWN aborts a running BGSAVE and logs it once', () => {
   const server = filled();
-  server.say('CONFIG SET rdb-key-save-delay 1000000');
-  expect(server.say('BGSAVE')).toBe('+Background saving started\r\n');
+  server.cmd('CONFIG SET rdb-key-save-delay 1000000');
+  expect(server.cmd('BGSAVE')).toBe('+Background saving started\r\n');
   const before = server.log.length;
-  server.say('SHUTDOWN NOSAVE');
+  server.cmd('SHUTDOWN NOSAVE');
   expect(server.exits).toEqual([0]);
   expect(server.log.slice(before)).toEqual([
     'warning: User requested shutdown...',
@@ -251,34 +251,34 @@ test('SHUTDOWN aborts a running BGSAVE and logs it once', () => {
 describe('DEBUG RELOAD', () => {
   test('preserves the dataset', () => {
     const server = filled();
-    const digest = server.say('DEBUG DIGEST');
-    expect(server.say('DEBUG RELOAD')).toBe(OK);
-    expect(server.say('DEBUG DIGEST')).toBe(digest);
+    const digest = server.cmd('DEBUG DIGEST');
+    expect(server.cmd('DEBUG RELOAD')).toBe(OK);
+    expect(server.cmd('DEBUG DIGEST')).toBe(digest);
   });
 
   test('aborts a running BGSAVE, which does not overwrite the new file', () => {
     const server = filled(['rdb-key-save-delay 1000000']);
-    server.say('BGSAVE');
-    server.say('SET s later');
-    expect(server.say('DEBUG RELOAD')).toBe(OK);
+    server.cmd('BGSAVE');
+    server.cmd('SET s later');
+    expect(server.cmd('DEBUG RELOAD')).toBe(OK);
     const file = server.pages.get('dump.rdb');
     server.pass(100_000);
     expect([server.field('rdb_bgsave_in_progress'), server.field('rdb_last_bgsave_status')]).toEqual(['0', 'ok']);
     expect(server.pages.get('dump.rdb')).toBe(file);
-    expect(server.say('DEBUG RELOAD NOSAVE') + server.say('GET s')).toBe(`${OK}$5\r\nlater\r\n`);
+    expect(server.cmd('DEBUG RELOAD NOSAVE') + server.cmd('GET s')).toBe(`${OK}$5\r\nlater\r\n`);
   });
 
   test('NOSAVE loads the existing file, and NOFLUSH MERGE merges it into the dataset', () => {
     const server = filled();
-    server.say('SAVE');
-    server.say('SET s 2');
-    server.say('SET new 1');
-    expect(server.say('DEBUG RELOAD NOSAVE NOFLUSH MERGE')).toBe(OK);
-    expect(server.say('GET s') + server.say('GET new')).toBe('$1\r\n1\r\n$1\r\n1\r\n');
-    expect(server.say('DEBUG RELOAD NOSAVE')).toBe(OK);
-    expect(server.say('GET new')).toBe('$-1\r\n');
-    expect(server.say('DEBUG RELOAD NOSAVE NOFLUSH')).toBe('-ERR Error trying to load the RDB dump\r\n');
-    expect(server.say('DEBUG RELOAD SOON')).toBe(
+    server.cmd('SAVE');
+    server.cmd('SET s 2');
+    server.cmd('SET new 1');
+    expect(server.cmd('DEBUG RELOAD NOSAVE NOFLUSH MERGE')).toBe(OK);
+    expect(server.cmd('GET s') + server.cmd('GET new')).toBe('$1\r\n1\r\n$1\r\n1\r\n');
+    expect(server.cmd('DEBUG RELOAD NOSAVE')).toBe(OK);
+    expect(server.cmd('GET new')).toBe('$-1\r\n');
+    expect(server.cmd('DEBUG RELOAD NOSAVE NOFLUSH')).toBe('-ERR Error trying to load the RDB dump\r\n');
+    expect(server.cmd('DEBUG RELOAD SOON')).toBe(
       '-ERR DEBUG RELOAD only supports the MERGE, NOFLUSH and NOSAVE options.\r\n',
     );
   });
@@ -287,7 +287,7 @@ describe('DEBUG RELOAD', () => {
 describe('startup', () => {
   function saved(): Buffer {
     const server = filled();
-    server.say('SAVE');
+    server.cmd('SAVE');
     return Buffer.from(server.pages.get('dump.rdb') ?? []);
   }
 
@@ -310,7 +310,7 @@ describe('startup', () => {
     ],
   ])('fails on %s and leaves the file unchanged', (_, damage, line) => {
     const file = damage(saved());
-    const server = new ServerOn(new Map([['dump.rdb', file]]));
+    const server = new ServerWithFiles(new Map([['dump.rdb', file]]));
     server.pass(1);
     expect(server.exits).toEqual([1]);
     expect(server.isReady).toBe(false);
@@ -319,7 +319,7 @@ describe('startup', () => {
   });
 
   test("logs the offset of the corruption in Redis' format and suggests check-rdb", () => {
-    const server = new ServerOn(new Map([['dump.rdb', Buffer.from('REDIS0010\x10\x01a\x03bad')]]));
+    const server = new ServerWithFiles(new Map([['dump.rdb', Buffer.from('REDIS0010\x10\x01a\x03bad')]]));
     server.pass(1);
     const log = loggedBy(server);
     for (const line of [
@@ -336,48 +336,48 @@ describe('startup', () => {
     ['without a checksum', 'yes', true],
     ['without a checksum silently if rdbchecksum is no', 'no', false],
   ])('loads a file %s', (_, rdbchecksum, isTold) => {
-    const maker = new ServerOn(NOTHING, { conf: ['rdbchecksum no'] });
-    maker.say('SET a 1');
-    maker.say('SAVE');
-    const server = new ServerOn(maker.pages, { conf: [`rdbchecksum ${rdbchecksum}`] });
+    const maker = new ServerWithFiles(NOTHING, { conf: ['rdbchecksum no'] });
+    maker.cmd('SET a 1');
+    maker.cmd('SAVE');
+    const server = new ServerWithFiles(maker.pages, { conf: [`rdbchecksum ${rdbchecksum}`] });
     server.pass(1);
-    expect(server.say('GET a')).toBe('$1\r\n1\r\n');
+    expect(server.cmd('GET a')).toBe('$1\r\n1\r\n');
     const line = 'warning: RDB file was saved with checksum disabled: no check performed.';
     expect(server.log.includes(line)).toBe(isTold);
   });
 
   test('replies LOADING during the load, and INFO reports the progress', () => {
     const conf = ['key-load-delay 100000', 'loading-process-events-interval-bytes 1024', 'rdbcompression no'];
-    const big = new ServerOn(NOTHING);
-    big.say('DEBUG POPULATE 100 key 1000');
-    big.say('SAVE');
-    const server = new ServerOn(big.pages, { conf });
+    const big = new ServerWithFiles(NOTHING);
+    big.cmd('DEBUG POPULATE 100 key 1000');
+    big.cmd('SAVE');
+    const server = new ServerWithFiles(big.pages, { conf });
     server.pass(300);
     expect(server.isReady).toBe(false);
-    expect(server.say('GET key:1')).toBe('-LOADING Redis is loading the dataset in memory\r\n');
+    expect(server.cmd('GET key:1')).toBe('-LOADING Redis is loading the dataset in memory\r\n');
     expect(server.field('loading')).toBe('1');
     expect(Number(server.field('loading_loaded_bytes'))).toBeGreaterThan(1000);
     expect(server.field('loading_total_bytes')).toBe(String(big.pages.get('dump.rdb')?.length));
     expect(Number(server.field('loading_rdb_used_mem'))).toBeGreaterThan(100_000); // from the used-mem aux field
     server.pass(20_000);
     expect(server.isReady).toBe(true);
-    expect(server.say('DBSIZE')).toBe(':100\r\n');
+    expect(server.cmd('DBSIZE')).toBe(':100\r\n');
   });
 });
 
 test('a cluster replica keeps keys that expired while it was down', () => {
   const [me, primary] = ['1'.repeat(40), '2'.repeat(40)];
-  const server = new ServerOn(new Map(), { conf: ['save ""'] });
-  server.say('SET mortal v PX 10');
-  server.say('SAVE');
+  const server = new ServerWithFiles(new Map(), { conf: ['save ""'] });
+  server.cmd('SET mortal v PX 10');
+  server.cmd('SAVE');
   const nodes = [
     `${me} 127.0.0.1:7001@17001 myself,slave ${primary} 0 0 1 connected`,
     `${primary} 127.0.0.1:7000@17000 master - 0 0 1 connected 0-16383`,
     'vars currentEpoch 1 lastVoteEpoch 0',
   ];
   const pages = new Map([...server.pages, ['nodes.conf', Buffer.from(`${nodes.join('\n')}\n`)]]);
-  const next = new ServerOn(pages, { conf: ['cluster-enabled yes', 'save ""'], startMs: 60_000 });
+  const next = new ServerWithFiles(pages, { conf: ['cluster-enabled yes', 'save ""'], startMs: 60_000 });
   next.pass(1000);
   expect(next.field('role')).toBe('slave');
-  expect(next.say('DBSIZE')).toBe(':1\r\n');
+  expect(next.cmd('DBSIZE')).toBe(':1\r\n');
 });

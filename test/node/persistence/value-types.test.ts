@@ -72,13 +72,13 @@ describe.each(kinds)('kind $kind: $type as $encoding', ({ kind, type }) => {
 
   function serverWithKey(...config: string[]): Server {
     const server = serverWithAof(['enable-debug-command yes', ...config]);
-    for (const command of [...create, `PEXPIREAT k ${EXPIRE_AT}`]) expect(server.say(command)).not.toMatch(/^-/);
+    for (const command of [...create, `PEXPIREAT k ${EXPIRE_AT}`]) expect(server.cmd(command)).not.toMatch(/^-/);
     return server;
   }
 
   function stateOf(server: Server, key = 'k'): string[] {
     const commands = ['TYPE k', 'PEXPIRETIME k', 'DEBUG DIGEST-VALUE k', read];
-    return commands.map((command) => server.say(command.replace(/ k\b/, ` ${key}`)));
+    return commands.map((command) => server.cmd(command.replace(/ k\b/, ` ${key}`)));
   }
 
   test('the sample has this kind', () => {
@@ -88,12 +88,12 @@ describe.each(kinds)('kind $kind: $type as $encoding', ({ kind, type }) => {
     eachKey(db, (e) => void found.push(db.kind(e)));
     expect(found).toEqual([kind]);
     expect(stateOf(server).slice(0, 2)).toEqual([`+${type}\r\n`, `:${EXPIRE_AT}\r\n`]);
-    expect(server.say(read)).not.toMatch(/^-/);
+    expect(server.cmd(read)).not.toMatch(/^-/);
   });
 
   test('DUMP and RESTORE keep the value', () => {
     const server = serverWithKey();
-    const reply = server.say('DUMP k');
+    const reply = server.cmd('DUMP k');
     const payload = Buffer.from(reply.slice(reply.indexOf('\n') + 1, -2), 'latin1');
     const client = server.connect();
     client.send(encodeRequest(['RESTORE', 'restored', String(EXPIRE_AT), payload, 'ABSTTL']));
@@ -104,16 +104,16 @@ describe.each(kinds)('kind $kind: $type as $encoding', ({ kind, type }) => {
   test('DEBUG RELOAD keeps the value', () => {
     const server = serverWithKey();
     const before = stateOf(server);
-    expect(server.say('DEBUG RELOAD')).toBe(OK);
+    expect(server.cmd('DEBUG RELOAD')).toBe(OK);
     expect(stateOf(server)).toEqual(before);
   });
 
   test.each(['yes', 'no'])('an AOF rewrite with aof-use-rdb-preamble %s keeps the value', (preamble) => {
     const server = serverWithKey(`aof-use-rdb-preamble ${preamble}`);
     const before = stateOf(server);
-    server.say('BGREWRITEAOF');
+    server.cmd('BGREWRITEAOF');
     server.pass(200);
-    expect(server.say('INFO persistence')).toMatch(/aof_rewrite_in_progress:0.*aof_rewrites:1/s);
+    expect(server.cmd('INFO persistence')).toMatch(/aof_rewrite_in_progress:0.*aof_rewrites:1/s);
     const restarted = serverWithAof(['enable-debug-command yes'], server.disk);
     // The restarted server has its own virtual clock, to which XCLAIM clamps the delivery times in a stream.
     const stable = (state: string[]) => state.map((text) => text.replace(/:170000000000\d/g, ':now'));
@@ -123,28 +123,28 @@ describe.each(kinds)('kind $kind: $type as $encoding', ({ kind, type }) => {
   test('COPY creates an equal value that shares no memory with the source', () => {
     const server = serverWithKey();
     const before = stateOf(server);
-    expect(server.say('COPY k copy')).toBe(':1\r\n');
-    server.say(change);
+    expect(server.cmd('COPY k copy')).toBe(':1\r\n');
+    server.cmd(change);
     expect(stateOf(server, 'copy')).toEqual(before);
   });
 
   test('DEBUG DIGEST depends on the content', () => {
     const server = serverWithKey();
-    const before = server.say('DEBUG DIGEST');
-    server.say(change);
-    expect(server.say('DEBUG DIGEST')).not.toBe(before);
+    const before = server.cmd('DEBUG DIGEST');
+    server.cmd(change);
+    expect(server.cmd('DEBUG DIGEST')).not.toBe(before);
   });
 
   test('UNLINK frees all memory of the value', () => {
     const server = serverWithKey();
     const { arena } = server.node.engine;
     const usedAfterUnlink = () => {
-      expect(server.say('UNLINK k')).toBe(':1\r\n');
+      expect(server.cmd('UNLINK k')).toBe(':1\r\n');
       server.pass(200);
       return arena.used;
     };
     const empty = usedAfterUnlink();
-    for (const command of create) server.say(command);
+    for (const command of create) server.cmd(command);
     expect(arena.used).toBeGreaterThan(empty);
     expect(usedAfterUnlink()).toBe(empty);
   });

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { FileError, type Files, type AppendFile } from '../../../src/base/host.js';
 import { expectSame, field, fillNextLink, follow, standaloneNodes } from '../../support/replication.js';
 import type { PeerNode } from '../../support/test-network.js';
-import { ServerOn } from '../persistence/server-on.js';
+import { ServerWithFiles } from '../persistence/server-with-files.js';
 
 const DISK = ['repl-diskless-sync no', 'save 3600 1'];
 
@@ -54,7 +54,7 @@ test.each([
   all.advance(5000);
   expectSame(other, primary);
   expect(filesOf(primary)).toEqual(files);
-  if (files.length > 0) expect(new ServerOn(primary.host.pages).say('EXISTS fresh')).toBe(':1\r\n');
+  if (files.length > 0) expect(new ServerWithFiles(primary.host.pages).cmd('EXISTS fresh')).toBe(':1\r\n');
   replica.isUp = true;
   all.advance(1500);
   expectSame(other, replica);
@@ -91,7 +91,7 @@ describe('while an RDB file is being sent to a slow replica', () => {
   const expectSaved = (primary: PeerNode): void => {
     expect(field(primary, 'rdb_changes_since_last_save')).toBe('0');
     expect(filesOf(primary)).toEqual(['dump.rdb']);
-    expect(new ServerOn(primary.host.pages).say('EXISTS later')).toBe(':1\r\n');
+    expect(new ServerWithFiles(primary.host.pages).cmd('EXISTS later')).toBe(':1\r\n');
   };
 
   test('a second replica gets its own file without waiting', () => {

@@ -167,7 +167,7 @@ test('CLUSTER EXPLAIN names the command at once, and the replica announces no of
   primary.host.finishIteration();
   all.advance(5);
   expect(replica.run('CLUSTER', 'EXPLAIN')).toMatch(/replication-halted.*'future.set' could not be applied/s);
-  expect(replica.node.membership?.cluster.facts.announcedOffset()).toBe(0);
+  expect(replica.node.membership?.cluster.view.announcedOffset()).toBe(0);
 });
 
 test('a function library that fails to load in a full sync halts the replica until a sync succeeds', () => {
@@ -203,7 +203,7 @@ test('a halted replica stays ineligible after a restart, until it has synced', (
   expect(restarted.join()).toBeNull();
   restarted.start();
   host.advance(500);
-  const afterFailure = candidacy(restarted.membership!.cluster.facts, host.monotonicMs());
+  const afterFailure = candidacy(restarted.membership!.cluster.view, host.monotonicMs());
   afterFailure.primary!.health = 'failed';
   expect(ineligibility(afterFailure)?.why).toBe('replication-halted');
   expect(ineligibility({ ...afterFailure, halt: null })).toBeNull();

@@ -4,7 +4,7 @@ import { Libraries } from '../../../src/persistence/functions/libraries.js';
 import { FULL_SYNCS, follow, standaloneNodes } from '../../support/replication.js';
 import type { PeerNode, TestNetwork } from '../../support/test-network.js';
 import { libraryOf } from '../../persistence/functions/samples.js';
-import { ServerOn } from '../persistence/server-on.js';
+import { ServerWithFiles } from '../persistence/server-with-files.js';
 
 const librariesOf = ({ node }: PeerNode): Libraries => node.storage.libraries;
 const kept = (one: PeerNode): string[] => [...librariesOf(one).all].map(({ code }) => Buffer.from(code).toString());
@@ -112,7 +112,7 @@ describe('the replication stream', () => {
     say(primary, 'FUNCTION', 'LOAD', libraryOf('c').toString());
     primary.run('FUNCTION', 'DELETE', 'a');
     all.advance(3000);
-    const later = new ServerOn(replica.host.pages, { conf: ['appendonly yes'] });
+    const later = new ServerWithFiles(replica.host.pages, { conf: ['appendonly yes'] });
     later.pass(10);
     expect([...later.node.storage.libraries.all].map(({ name }) => name)).toEqual(['b', 'c']);
   });

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { expectSame, FULL_SYNCS, field, fillNextLink, follow, standaloneNodes } from '../../support/replication.js';
 import type { PeerNode, TestNetwork } from '../../support/test-network.js';
-import { ServerOn } from '../persistence/server-on.js';
+import { ServerWithFiles } from '../persistence/server-with-files.js';
 import { some } from '../../support/tries.js';
 
 /** Creates keys of various types and sizes in two databases, including a volatile one. */
@@ -136,9 +136,9 @@ describe('the RDB file of a disk-based sync', () => {
     const { primary, replica } = synced('save 3600 1');
     for (const node of [primary, replica]) {
       expect(filesOf(node)).toEqual(['dump.rdb']);
-      const later = new ServerOn(node.host.pages);
+      const later = new ServerWithFiles(node.host.pages);
       later.pass(50);
-      expect(later.say('DEBUG DIGEST')).toBe(primary.run('DEBUG', 'DIGEST'));
+      expect(later.cmd('DEBUG DIGEST')).toBe(primary.run('DEBUG', 'DIGEST'));
     }
     expect(field(primary, 'rdb_changes_since_last_save')).toBe('0');
     expect(field(primary, 'rdb_saves')).toBe('1');
@@ -160,9 +160,9 @@ describe('the RDB file of a disk-based sync', () => {
     all.advance(50);
     expectSame(primary, replica);
     expect(filesOf(primary)).toEqual(['dump.rdb']);
-    const later = new ServerOn(primary.host.pages);
+    const later = new ServerWithFiles(primary.host.pages);
     later.pass(50);
-    expect(later.say('EXISTS later')).toBe(':1\r\n');
+    expect(later.cmd('EXISTS later')).toBe(':1\r\n');
   });
 
   test.each(['yes', 'no'])('is deleted if persistence is disabled: rdb-del-sync-files %s', (removes) => {

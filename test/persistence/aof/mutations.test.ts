@@ -76,9 +76,9 @@ function tryLog(random: RandomFn): 'whole' | 'truncated' | 'corrupt' {
   expect(reader.validBeforeMulti).toBeLessThanOrEqual(reader.validUpTo);
   expect(reader.validBeforeMulti).toBeLessThanOrEqual(reader.okUpTo);
   if (error === null) expect(reader.okUpTo).toBe(damaged.length);
-  const mended = readAof(damaged.subarray(0, reader.okUpTo), sizes);
-  expect(mended.damage).toBeNull();
-  expect(mended.reader.validUpTo).toBe(reader.validBeforeMulti);
+  const repaired = readAof(damaged.subarray(0, reader.okUpTo), sizes);
+  expect(repaired.damage).toBeNull();
+  expect(repaired.reader.validUpTo).toBe(reader.validBeforeMulti);
   return error === null ? 'whole' : error.why === 'truncated' ? 'truncated' : 'corrupt';
 }
 

@@ -34,7 +34,7 @@ test('a healthy cluster is explained with node names instead of IDs', () => {
     failover: null,
     votes: [],
   });
-  const primary = stage.facts('7004').me.primaryId;
+  const primary = stage.view('7004').me.primaryId;
   expect(ask({ about: 'cluster', node: '7004' })).toMatchObject({
     failover: [
       { primary: stage.machines.find(({ name }) => stage.id(name) === primary)?.name, reason: 'primary-is-up' },
@@ -60,7 +60,7 @@ test('facts are in the order of CLUSTER EXPLAIN', () => {
 function failFirstPrimary(stage: Stage): void {
   const id = stage.id('7001');
   stage.kill('7001', 60_000);
-  stage.until('7001 has failed', () => stage.facts('7002').table.get(id)?.health === 'failed', 5000);
+  stage.until('7001 has failed', () => stage.view('7002').table.get(id)?.health === 'failed', 5000);
   expect(stage.sim.violation).toBeNull();
 }
 

@@ -63,7 +63,7 @@ export class ActionRunner {
 
   /** Starts a machine and joins it to the cluster, like `redis-cli --cluster add-node`. */
   private add(): Refusal {
-    const member = this.sim.running.find(({ node }) => (node?.membership?.cluster.facts.slots.assignedCount ?? 0) > 0);
+    const member = this.sim.running.find(({ node }) => (node?.membership?.cluster.view.slots.assignedCount ?? 0) > 0);
     if (this.sim.machines.length >= MAX_NODES) return `a run can have at most ${MAX_NODES} nodes`;
     if (member === undefined) return 'there is no cluster to join';
     return runCommand(this.addMachine(), 'CLUSTER', 'MEET', member.address, String(member.port));
@@ -72,7 +72,7 @@ export class ActionRunner {
   private move({ from, to, slots }: ActionOf<'move'>): Refusal {
     const [source, target] = [this.machine(from), this.machine(to)];
     if (source === undefined || target === undefined) return `there is no node ${source === undefined ? from : to}`;
-    const owned = source.node?.membership?.cluster.facts.slots;
+    const owned = source.node?.membership?.cluster.view.slots;
     for (let slot = slots[0]; slot <= slots[1]; slot++)
       if (!owned?.isMine(slot)) return `${from} does not own slot ${slot}`;
     this.workload.move(source, target, slots);

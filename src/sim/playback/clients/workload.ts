@@ -90,5 +90,5 @@ function endpointOf({ address, port }: Machine): string {
 
 /** Whether the node knows of any assigned slot. */
 function isMember(machine: Machine): boolean {
-  return (machine.node?.membership?.cluster.facts.slots.assignedCount ?? 0) > 0;
+  return (machine.node?.membership?.cluster.view.slots.assignedCount ?? 0) > 0;
 }

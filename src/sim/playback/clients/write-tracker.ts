@@ -72,7 +72,7 @@ function processOf({ name, instanceCount }: Machine): string {
 }
 
 function clusterStateOf(machine: Machine) {
-  return machine.node?.membership?.cluster.facts;
+  return machine.node?.membership?.cluster.view;
 }
 
 function epochOf(machine: Machine): number {

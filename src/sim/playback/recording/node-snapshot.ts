@@ -14,8 +14,8 @@ type Election = NodeSnapshot['election'];
 
 /** Returns `before` if nothing has changed. */
 export function snapshotOf(machine: Machine, before: NodeSnapshot | null, nameOf: NameOf): NodeSnapshot {
-  const facts = machine.node?.membership?.cluster.facts;
-  const after = facts === undefined ? stoppedSnapshot(machine, before) : runningSnapshot(machine, facts, nameOf);
+  const view = machine.node?.membership?.cluster.view;
+  const after = view === undefined ? stoppedSnapshot(machine, before) : runningSnapshot(machine, view, nameOf);
   return before !== null && isSame(before, after) ? before : after;
 }
 
@@ -46,8 +46,8 @@ function machineState({ wallErrorMs, disk }: Machine): Pick<NodeSnapshot, 'clock
   return { clockErrorMs: wallErrorMs, diskIsFull: disk.isFull };
 }
 
-function runningSnapshot(machine: Machine, facts: Readonly<ClusterState>, nameOf: NameOf): NodeSnapshot {
-  const { me, health, table } = facts;
+function runningSnapshot(machine: Machine, view: Readonly<ClusterState>, nameOf: NameOf): NodeSnapshot {
+  const { me, health, table } = view;
   const others = table.members();
   const isReplica = me.role === 'replica';
   return {
@@ -58,15 +58,15 @@ function runningSnapshot(machine: Machine, facts: Readonly<ClusterState>, nameOf
     primary: isReplica && me.primaryId !== null ? nameOf(me.primaryId) : null,
     state: health.state,
     why: whyOf(health, nameOf),
-    currentEpoch: facts.currentEpoch,
+    currentEpoch: view.currentEpoch,
     configEpoch: me.configEpoch,
-    slots: rangesOf(facts),
+    slots: rangesOf(view),
     offset: me.replOffset,
     keys: machine.node?.engine.size ?? 0,
     knows: others.map(({ id }) => nameOf(id)),
     suspects: others.filter((node) => node.health === 'suspected').map(({ id }) => nameOf(id)),
     failed: others.filter((node) => node.health === 'failed').map(({ id }) => nameOf(id)),
-    election: electionOf(facts),
+    election: electionOf(view),
     ...machineState(machine),
   };
 }
@@ -80,10 +80,10 @@ function rangesOf({ slots, me }: Readonly<ClusterState>): NodeSnapshot['slots'] 
   return slots.rangesOf(me.id).map(({ from, to }) => [from, to] as const);
 }
 
-function electionOf(facts: Readonly<ClusterState>): Election {
-  const { election } = facts;
+function electionOf(view: Readonly<ClusterState>): Election {
+  const { election } = view;
   if (election === null || election.epoch === null) return null;
-  return { epoch: election.epoch, votes: election.votes.size, needed: facts.quorum() };
+  return { epoch: election.epoch, votes: election.votes.size, needed: view.quorum() };
 }
 
 /** Deep equality for plain data. It runs after every event, so it avoids allocating key and value arrays. */

@@ -2,12 +2,12 @@
 import { Random } from '../../../../src/sim/random.js';
 import { Disk, DiskFiles } from '../../../../src/sim/simulation/disk.js';
 import type { TestConnection } from '../../../support/test-node.js';
-import { ServerOn } from '../server-on.js';
+import { ServerWithFiles } from '../server-with-files.js';
 
 export const INCR = 'appendonlydir/appendonly.aof.1.incr.aof';
 export const MANIFEST = 'appendonlydir/appendonly.aof.manifest';
 
-export interface AofServer extends ServerOn {
+export interface AofServer extends ServerWithFiles {
   readonly disk: Disk;
   /** `append to the log …incr.aof`, `sync the log …`, `reply +OK`. */
   readonly steps: string[];
@@ -20,7 +20,7 @@ export function serverWithAof(
   onStep: (step: string) => void = () => {},
 ): AofServer {
   const steps: string[] = [];
-  let host: ServerOn['host'] | null = null;
+  let host: ServerWithFiles['host'] | null = null;
   const files = new DiskFiles(
     disk,
     (what, path) => {
@@ -30,7 +30,7 @@ export function serverWithAof(
     () => {},
     (ms, run) => void host?.after(ms, run),
   );
-  const server = new ServerOn(new Map(), { conf: ['appendonly yes', 'save ""', ...conf], files });
+  const server = new ServerWithFiles(new Map(), { conf: ['appendonly yes', 'save ""', ...conf], files });
   host = server.host;
   server.pass(1);
   return Object.assign(server, { disk, steps });

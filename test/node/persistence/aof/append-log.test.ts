@@ -53,9 +53,9 @@ describe('the AOF write', () => {
   test('is skipped for commands that change nothing', () => {
     const server = serverWithAof();
     server.steps.length = 0;
-    server.say('GET k');
-    server.say('PING');
-    server.say('PUBLISH c m');
+    server.cmd('GET k');
+    server.cmd('PING');
+    server.cmd('PUBLISH c m');
     expect(server.steps).toEqual([]);
   });
 
@@ -80,7 +80,7 @@ describe('the AOF write', () => {
       'DEBUG AOF-FLUSH-SLEEP x',
       'SET k 3',
     ])
-      expect(server.say(line)[0]).not.toBe('-');
+      expect(server.cmd(line)[0]).not.toBe('-');
     expect(slept).toEqual([2.5]);
   });
 });
@@ -121,7 +121,7 @@ describe('appendfsync always', () => {
   test('a full disk makes the process exit', () => {
     const server = serverWithAof(['appendfsync always']);
     server.disk.isFull = true;
-    server.say('SET k v');
+    server.cmd('SET k v');
     expect(server.exits).toEqual([1]);
     expect(server.log.slice(-2)).toEqual([
       'warning: Error writing to the AOF file: No space left on device',
@@ -138,7 +138,7 @@ describe('appendfsync everysec', () => {
     server.pass(2000);
     server.steps.length = 0;
     for (let i = 0; i < 9; i++) {
-      server.say('INCR n');
+      server.cmd('INCR n');
       server.pass(100);
     }
     expect(syncs(server.steps)).toBe(1);
@@ -153,9 +153,9 @@ describe('appendfsync everysec', () => {
     const server = serverWithAof();
     server.pass(2000);
     server.disk.syncMs = 6000;
-    server.say('SET first 1');
+    server.cmd('SET first 1');
     expect(textOf(server.disk, INCR)).toContain('first');
-    server.say('SET second 2');
+    server.cmd('SET second 2');
     expect(textOf(server.disk, INCR)).not.toContain('second');
     expect(server.field('aof_buffer_length')).toBe(String(written('SET second 2').length));
     server.pass(1000);
@@ -174,8 +174,8 @@ describe('appendfsync everysec', () => {
     const server = serverWithAof();
     server.pass(2000);
     server.disk.syncMs = 500;
-    server.say('SET first 1');
-    server.say('SET second 2');
+    server.cmd('SET first 1');
+    server.cmd('SET second 2');
     expect(textOf(server.disk, INCR)).not.toContain('second');
     server.pass(500);
     expect(textOf(server.disk, INCR)).toContain('second');
@@ -186,25 +186,25 @@ describe('appendfsync everysec', () => {
 describe('a full disk', () => {
   test('causes MISCONF until space is freed, and the short write is truncated', () => {
     const server = serverWithAof();
-    server.say('SET k 1');
+    server.cmd('SET k 1');
     server.pass(10);
     const before = textOf(server.disk, INCR);
     server.disk.freeBytes = 10;
-    expect(server.say('SET k 2')).toBe('+OK\r\n'); // as in Redis, this write succeeds and later ones fail
+    expect(server.cmd('SET k 2')).toBe('+OK\r\n'); // as in Redis, this write succeeds and later ones fail
     expect(textOf(server.disk, INCR)).toBe(before);
     expect(server.log.at(-1)).toBe(
       `warning: Short write while writing to the AOF file: (nwritten=10, expected=${written('SET k 2').length})`,
     );
-    expect(server.say('SET k 3')).toBe(MISCONF);
-    expect(server.say('PING')).toBe(MISCONF);
-    expect(server.say('GET k')).toBe('$1\r\n2\r\n');
+    expect(server.cmd('SET k 3')).toBe(MISCONF);
+    expect(server.cmd('PING')).toBe(MISCONF);
+    expect(server.cmd('GET k')).toBe('$1\r\n2\r\n');
     expect(server.field('aof_last_write_status')).toBe('err');
     server.pass(1100);
-    expect(server.say('SET k 3')).toBe(MISCONF);
+    expect(server.cmd('SET k 3')).toBe(MISCONF);
     server.disk.freeBytes = null;
     server.pass(1100);
     expect(server.log.at(-1)).toBe('warning: AOF write error looks solved, Redis can write again.');
-    expect(server.say('SET k 3')).toBe('+OK\r\n');
+    expect(server.cmd('SET k 3')).toBe('+OK\r\n');
     expect(server.field('aof_last_write_status')).toBe('ok');
     expect(textOf(server.disk, INCR)).toBe(before + written('SET k 2') + written('SET k 3'));
   });
@@ -214,27 +214,27 @@ describe('a full disk', () => {
     const server = serverWithAof([], undefined, (step) => {
       if (isStubborn && step.startsWith('truncate')) throw new FileError('EPERM', 'Operation not permitted');
     });
-    server.say('SET k 1');
+    server.cmd('SET k 1');
     server.pass(10);
     isStubborn = true;
     server.disk.freeBytes = 10;
-    server.say('SET k 2');
+    server.cmd('SET k 2');
     expect(textOf(server.disk, INCR)).toBe(SELECT + written('SET k 1') + written('SET k 2').slice(0, 10));
     expect(server.log.at(-1)).toBe(
       'warning: Could not remove short write from the append-only file.  Redis may refuse to load the AOF the next ' +
         'time it starts.  ftruncate: Operation not permitted',
     );
-    expect(server.say('SET k 3')).toBe(MISCONF);
+    expect(server.cmd('SET k 3')).toBe(MISCONF);
     server.disk.freeBytes = null;
     server.pass(1100);
-    expect(server.say('SET k 3')).toBe('+OK\r\n');
+    expect(server.cmd('SET k 3')).toBe('+OK\r\n');
     expect(textOf(server.disk, INCR)).toBe(SELECT + ['1', '2', '3'].map((n) => written(`SET k ${n}`)).join(''));
   });
 
   test('is logged once every thirty seconds', () => {
     const server = serverWithAof();
     server.disk.isFull = true;
-    server.say('SET k 1');
+    server.cmd('SET k 1');
     server.pass(29_000);
     const told = (): number => server.log.filter((line) => line.includes('Error writing to the AOF file')).length;
     expect(told()).toBe(1);
@@ -253,10 +253,10 @@ describe('fsync during a BGSAVE', () => {
       'appendfsync always',
       'rdb-key-save-delay 900000',
     ]);
-    server.say('SET a 1');
-    server.say('BGSAVE');
+    server.cmd('SET a 1');
+    server.cmd('BGSAVE');
     server.steps.length = 0;
-    server.say('SET b 1');
+    server.cmd('SET b 1');
     expect(server.steps.filter((step) => step.startsWith('sync the log'))).toHaveLength(expected);
   });
 });
@@ -265,11 +265,11 @@ test('a timestamp annotation precedes the first command of each second', () => {
   const server = serverWithAof(['aof-timestamp-enabled yes']);
   const second = (): number => Math.floor(server.host.wallMs() / 1000);
   const first = second();
-  server.say('SET a 1');
-  server.say('SET b 1');
+  server.cmd('SET a 1');
+  server.cmd('SET b 1');
   server.pass(1500);
   const later = second();
-  server.say('SET c 1');
+  server.cmd('SET c 1');
   expect(textOf(server.disk, INCR)).toBe(
     `#TS:${first}\r\n${SELECT}${written('SET a 1')}${written('SET b 1')}#TS:${later}\r\n${written('SET c 1')}`,
   );

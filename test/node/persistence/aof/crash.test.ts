@@ -25,11 +25,11 @@ interface Outcome {
 function perform(server: AofServer, counts: { acknowledged: number; asked: number }): void {
   for (const order of PLAN) {
     if (order === 'pass') server.pass(200);
-    else if (order.startsWith('B')) server.say(order);
+    else if (order.startsWith('B')) server.cmd(order);
     else
       for (let i = Number(order); i > 0; i--) {
         counts.asked++;
-        const reply = server.say('INCR n');
+        const reply = server.cmd('INCR n');
         if (reply.startsWith(':')) counts.acknowledged = Number(reply.slice(1));
       }
   }
@@ -44,7 +44,7 @@ function crashAt(step: number, seed: number, conf: readonly string[], takesPower
   if (takesPower) disk.losePower();
   const next = startsOn(disk, conf);
   expect(next.log.join('\n')).not.toContain('FATAL');
-  return { ...counts, found: numberAt((line) => next.say(line), 'n'), steps: instance.steps };
+  return { ...counts, found: numberAt((line) => next.cmd(line), 'n'), steps: instance.steps };
 }
 
 const stepsOf = (conf: readonly string[]): number => crashAt(Number.POSITIVE_INFINITY, 0, conf, false).steps;

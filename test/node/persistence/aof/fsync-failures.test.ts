@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { FileError } from '../../../../src/base/host.js';
 import { Random } from '../../../../src/sim/random.js';
 import { Disk } from '../../../../src/sim/simulation/disk.js';
-import { ServerOn } from '../server-on.js';
+import { ServerWithFiles } from '../server-with-files.js';
 import { serverWithAof } from './aof-server.js';
 
 const MISCONF = '-MISCONF Errors writing to the AOF file: Input/output error\r\n';
@@ -12,12 +12,12 @@ const FAILED = 'warning: Fail to fsync the AOF file: Input/output error';
 /** A server whose disk fails `faults` times, at steps that start with `only`. */
 function serverOn(...conf: readonly string[]) {
   const disk = { faults: 0, only: 'sync' };
-  const server = new ServerOn(new Map(), {
+  const server = new ServerWithFiles(new Map(), {
     conf: ['appendonly yes', 'save ""', ...conf],
     fails: (step) => step.startsWith(disk.only) && disk.faults-- > 0,
     error: new FileError('EIO', 'Input/output error'),
   });
-  server.say('DEBUG POPULATE 9');
+  server.cmd('DEBUG POPULATE 9');
   server.pass(2000);
   return { server, disk };
 }
@@ -25,7 +25,7 @@ function serverOn(...conf: readonly string[]) {
 test('with appendfsync always, a failed fsync makes the process exit', () => {
   const { server, disk } = serverOn('appendfsync always');
   disk.faults = Number.POSITIVE_INFINITY;
-  server.say('SET k 1');
+  server.cmd('SET k 1');
   expect(server.exits).toEqual([1]);
   expect(server.log.at(-1)).toBe(
     "warning: Can't persist AOF for fsync error when the AOF fsync policy is 'always': Input/output error. Exiting...",
@@ -38,24 +38,25 @@ describe('with appendfsync everysec, a failed fsync', () => {
     const all = serverOn('appendfsync everysec', 'rdb-key-save-delay 50000'); // a rewrite takes half a second
     const { server, disk } = all;
     disk.faults = 1;
-    expect(server.say('SET k 1')).toBe('+OK\r\n');
+    expect(server.cmd('SET k 1')).toBe('+OK\r\n');
     while (disk.faults > 0) server.pass(1);
     return all;
   }
 
-  const states = (server: ServerOn): (string | undefined)[] =>
+  const states = (server: ServerWithFiles): (string | undefined)[] =>
     ['aof_last_write_status', 'aof_last_bgrewrite_status', 'aof_rewrite_in_progress'].map((name) => server.field(name));
-  const count = (server: ServerOn, text: string): number => server.log.filter((line) => line.includes(text)).length;
+  const count = (server: ServerWithFiles, text: string): number =>
+    server.log.filter((line) => line.includes(text)).length;
 
   test('starts a rewrite and denies writes until it completes', () => {
     const { server } = withFailedFsync();
-    expect(server.say('SET k 2')).toBe(MISCONF);
+    expect(server.cmd('SET k 2')).toBe(MISCONF);
     server.pass(100);
     expect(states(server)).toEqual(['err', 'ok', '1']);
-    expect(server.say('SET k 2')).toBe(MISCONF);
+    expect(server.cmd('SET k 2')).toBe(MISCONF);
     server.pass(1000);
     expect(states(server)).toEqual(['ok', 'ok', '0']);
-    expect(server.say('SET k 2')).toBe('+OK\r\n');
+    expect(server.cmd('SET k 2')).toBe('+OK\r\n');
     expect(count(server, FAILED)).toBe(1);
     expect([...server.pages.keys()].sort()).toEqual([
       'appendonlydir/appendonly.aof.2.base.rdb',
@@ -88,13 +89,13 @@ describe('with appendfsync everysec, a failed fsync', () => {
     server.pass(40_000);
     expect(server.field('aof_rewrites_consecutive_failures')).toBe('6');
     expect([...server.pages.keys()].filter((path) => path.includes('incr'))).toHaveLength(2);
-    expect(server.say('SET k 2')).toBe(MISCONF);
+    expect(server.cmd('SET k 2')).toBe(MISCONF);
     disk.faults = 0;
     server.pass(40_000);
-    expect(server.say('SET k 2')).toBe('+OK\r\n');
-    const next = new ServerOn(server.pages, { conf: ['appendonly yes'] });
+    expect(server.cmd('SET k 2')).toBe('+OK\r\n');
+    const next = new ServerWithFiles(server.pages, { conf: ['appendonly yes'] });
     next.pass(1);
-    expect(next.say('GET k')).toBe('$1\r\n2\r\n');
+    expect(next.cmd('GET k')).toBe('$1\r\n2\r\n');
   });
 
   test.each([
@@ -102,9 +103,9 @@ describe('with appendfsync everysec, a failed fsync', () => {
     ['2', 'the next rewrite repairs it', '2'],
   ])('during a rewrite, in incremental file %s: %s', (file, _, rewrites) => {
     const { server, disk } = serverOn('appendfsync everysec', 'rdb-key-save-delay 200000');
-    server.say('SET k 1');
-    server.say('BGREWRITEAOF');
-    server.say('SET k 2');
+    server.cmd('SET k 1');
+    server.cmd('BGREWRITEAOF');
+    server.cmd('SET k 2');
     disk.only = `sync beside appendonlydir/appendonly.aof.${file}.incr`;
     disk.faults = 1;
     server.pass(1500);
@@ -116,28 +117,28 @@ describe('with appendfsync everysec, a failed fsync', () => {
 
   test('is ignored after the AOF is turned off and on again', () => {
     const { server } = withFailedFsync();
-    server.say('CONFIG SET appendonly no');
-    expect(server.say('SET k 2')).toBe('+OK\r\n');
+    server.cmd('CONFIG SET appendonly no');
+    expect(server.cmd('SET k 2')).toBe('+OK\r\n');
     server.pass(5000);
     expect(server.field('aof_rewrites')).toBe('0');
-    server.say('CONFIG SET appendonly yes');
+    server.cmd('CONFIG SET appendonly yes');
     expect(server.log).toContain('warning: AOF reopen, just ignore the AOF fsync error in bio job');
-    expect(server.say('SET k 2')).toBe('+OK\r\n');
+    expect(server.cmd('SET k 2')).toBe('+OK\r\n');
     server.pass(5000);
     expect(states(server)).toEqual(['ok', 'ok', '0']);
   });
 
   test('does not make the process exit after a switch to appendfsync always', () => {
     const { server } = withFailedFsync();
-    server.say('CONFIG SET appendfsync always');
+    server.cmd('CONFIG SET appendfsync always');
     server.pass(1000);
     expect(server.exits).toEqual([]);
-    expect(server.say('SET k 2')).toBe('+OK\r\n');
+    expect(server.cmd('SET k 2')).toBe('+OK\r\n');
   });
 
   test('is logged again at shutdown', () => {
     const { server } = withFailedFsync();
-    server.say('SHUTDOWN');
+    server.cmd('SHUTDOWN');
     expect(server.exits).toEqual([0]);
     expect(server.log).toContain(`${FAILED}.`);
   });
@@ -152,14 +153,14 @@ test('after recovery from a failed fsync, earlier writes survive a power failure
     });
     server.pass(2000);
     isBroken = true;
-    server.say('SET before 1');
+    server.cmd('SET before 1');
     server.pass(1100);
     isBroken = false;
     server.pass(3000);
-    expect(server.say('SET after 1')).toBe('+OK\r\n');
+    expect(server.cmd('SET after 1')).toBe('+OK\r\n');
     server.pass(2000);
     disk.losePower();
     const next = serverWithAof([], disk);
-    expect(next.say('EXISTS before after')).toBe(':2\r\n');
+    expect(next.cmd('EXISTS before after')).toBe(':2\r\n');
   }
 });

@@ -42,12 +42,12 @@ test('a restart restores the data, including TTLs, without expired keys', () => 
   const client = server.connect();
   for (const line of ['SELECT 3', 'RPUSH l x y', 'MULTI', 'INCR n', 'SADD s 1 2', 'EXEC']) client.cmd(line);
   server.pass(300);
-  const digest = server.say('DEBUG DIGEST');
+  const digest = server.cmd('DEBUG DIGEST');
   const next = serverWithAof([], server.disk);
   expect(next.isReady).toBe(true);
   next.pass(1000);
-  expect(next.say('DEBUG DIGEST')).toBe(digest);
-  expect(next.say('EXISTS soon')).toBe(':0\r\n');
+  expect(next.cmd('DEBUG DIGEST')).toBe(digest);
+  expect(next.cmd('EXISTS soon')).toBe(':0\r\n');
   expect(next.log.slice(-3)).toEqual([
     expect.stringMatching(/^notice: DB loaded from incr file appendonly\.aof\.1\.incr\.aof: 0\.\d{3} seconds$/),
     expect.stringMatching(/^notice: DB loaded from append only file: 0\.\d{3} seconds$/),
@@ -59,7 +59,7 @@ test('ACL rules do not apply to commands replayed from the AOF', () => {
   const lines = ['SELECT 0', 'RPUSH l 2 1', 'SORT l BY w* GET # STORE k', 'MULTI', 'INCR n', 'EXEC'];
   const text = [...lines, "EVAL return(redis.call('incr','n')) 0"].map(written).join('');
   const server = serverWithAof(['user default on nopass +get +llen ~*'], incrOnly(text));
-  expect(['GET n', 'LLEN k', 'INCR n'].map((line) => server.say(line))).toEqual([
+  expect(['GET n', 'LLEN k', 'INCR n'].map((line) => server.cmd(line))).toEqual([
     '$1\r\n2\r\n',
     ':2\r\n',
     expect.stringMatching(/^-NOPERM/),
@@ -79,12 +79,12 @@ describe('a truncated last file', () => {
   ])('%s is cut after the last complete command', (_, text, keys) => {
     const server = serverWithAof([], incrOnly(text));
     expect(server.exits).toEqual([]);
-    expect(server.say('DBSIZE')).toBe(`:${keys}\r\n`);
+    expect(server.cmd('DBSIZE')).toBe(`:${keys}\r\n`);
     expect(textOf(server.disk, INCR)).toBe(SET_AB);
     expect(warnings(server)).toContain(
       `warning: !!! Truncating the AOF appendonly.aof.1.incr.aof at offset ${SET_AB.length} !!!`,
     );
-    server.say('SET d 4');
+    server.cmd('SET d 4');
     expect(textOf(server.disk, INCR)).toBe(SET_AB + written('SELECT 0') + written('SET d 4'));
   });
 
@@ -170,22 +170,22 @@ describe('a pre-7.0 single-file AOF', () => {
   test('is moved into the AOF directory and becomes the base', () => {
     const disk = diskWith({ 'appendonly.aof': SET_AB });
     const server = serverWithAof([], disk);
-    expect(server.say('DBSIZE')).toBe(':2\r\n');
+    expect(server.cmd('DBSIZE')).toBe(':2\r\n');
     expect(disk.paths().sort()).toEqual(['appendonlydir/appendonly.aof', INCR, MANIFEST]);
     expect(server.log[0]).toBe(
       'notice: Successfully migrated an old-style AOF file (appendonly.aof) into the AOF directory (appendonlydir).',
     );
     const next = serverWithAof([], disk);
-    expect(next.say('DBSIZE')).toBe(':2\r\n');
+    expect(next.cmd('DBSIZE')).toBe(':2\r\n');
   });
 
   test('may have an RDB preamble', () => {
     const server = serverWithAof(['appendonly no']);
-    server.say('SET inside 1');
-    server.say('SAVE');
+    server.cmd('SET inside 1');
+    server.cmd('SAVE');
     const disk = diskWith({ 'appendonly.aof': textOf(server.disk, 'dump.rdb') + SET_AB });
     const next = serverWithAof([], disk);
-    expect(next.say('DBSIZE')).toBe(':3\r\n');
+    expect(next.cmd('DBSIZE')).toBe(':3\r\n');
     expect(next.log).toContain('notice: Reading RDB preamble from AOF file...');
     expect(next.log).toContain('notice: Reading the remaining AOF tail...');
   });
@@ -198,14 +198,14 @@ describe('a pre-7.0 single-file AOF', () => {
     ['zeros inside a command', `${SET_AB}${written('SET c 3').slice(0, 20)}\0\0\0`, 3],
   ])('may have an RDB preamble that ends in zeros, followed by %s', (_, tail, keys) => {
     const server = serverWithAof(['appendonly no', 'rdbchecksum no']);
-    server.say('SET inside 1');
-    server.say('SAVE');
+    server.cmd('SET inside 1');
+    server.cmd('SAVE');
     const rdb = textOf(server.disk, 'dump.rdb');
     expect(rdb.endsWith('\0'.repeat(8))).toBe(true);
     const disk = diskWith({ 'appendonly.aof': rdb + tail });
     const next = serverWithAof([], disk);
     expect(next.exits).toEqual([]);
-    expect(next.say('DBSIZE')).toBe(`:${keys}\r\n`);
+    expect(next.cmd('DBSIZE')).toBe(`:${keys}\r\n`);
     expect(textOf(disk, 'appendonlydir/appendonly.aof')).toBe(keys === 1 ? rdb : rdb + SET_AB);
   });
 });
@@ -215,17 +215,17 @@ test('clients get LOADING during the load, and INFO reports its size', () => {
   const server = serverWithAof(['key-load-delay 1000'], incrOnly(many));
   server.pass(20);
   expect(server.isReady).toBe(false);
-  expect(server.say('GET k1')).toBe('-LOADING Redis is loading the dataset in memory\r\n');
+  expect(server.cmd('GET k1')).toBe('-LOADING Redis is loading the dataset in memory\r\n');
   expect(server.field('loading')).toBe('1');
   expect(Number(server.field('loading_total_bytes'))).toBe(many.length);
   server.pass(1000);
   expect(server.isReady).toBe(true);
-  expect(server.say('DBSIZE')).toBe(':50\r\n');
+  expect(server.cmd('DBSIZE')).toBe(':50\r\n');
 });
 
 test('a command that fails with WRONGTYPE is logged and loading continues', () => {
   const server = serverWithAof([], incrOnly(SET_AB + written('LPUSH a x') + written('SET c 3')));
-  expect(server.say('DBSIZE')).toBe(':3\r\n');
+  expect(server.cmd('DBSIZE')).toBe(':3\r\n');
   expect(warnings(server)).toEqual([
     "warning: == CRITICAL == This server is sending an error to its AOF-loading-client: '-WRONGTYPE Operation against " +
       "a key holding the wrong kind of value' after processing the command 'lpush'",
@@ -234,13 +234,13 @@ test('a command that fails with WRONGTYPE is logged and loading continues', () =
 
 test('DEBUG LOADAOF replaces the dataset with the AOF contents', () => {
   const server = serverWithAof();
-  server.say('SET a 1');
+  server.cmd('SET a 1');
   server.pass(10);
-  expect(server.say('DEBUG LOADAOF')).toBe('+OK\r\n');
-  expect(server.say('DEBUG LOADAOF whatever else')).toBe('+OK\r\n'); // Redis ignores extra arguments here
-  expect(server.say('DBSIZE')).toBe(':1\r\n');
+  expect(server.cmd('DEBUG LOADAOF')).toBe('+OK\r\n');
+  expect(server.cmd('DEBUG LOADAOF whatever else')).toBe('+OK\r\n'); // Redis ignores extra arguments here
+  expect(server.cmd('DBSIZE')).toBe(':1\r\n');
   expect(server.field('rdb_changes_since_last_save')).toBe('0');
-  server.say('SET b 1');
+  server.cmd('SET b 1');
   expect(textOf(server.disk, INCR)).toBe(written('SELECT 0') + written('SET a 1') + written('SET b 1'));
 });
 
@@ -248,7 +248,7 @@ test('a restart restores the lag of a consumer group', () => {
   const server = serverWithAof();
   const client = server.connect();
   const lagOf = (of: AofServer) =>
-    /entries-read\r\n:(\d+)\r\n\$3\r\nlag\r\n:(\d+)/.exec(of.say('XINFO GROUPS s'))?.slice(1);
+    /entries-read\r\n:(\d+)\r\n\$3\r\nlag\r\n:(\d+)/.exec(of.cmd('XINFO GROUPS s'))?.slice(1);
   for (let i = 1; i <= 5; i++) client.cmd(`XADD s ${i}-0 f v`);
   client.cmd('XGROUP CREATE s g 0');
   client.cmd('XREADGROUP GROUP g c COUNT 2 STREAMS s >');

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { FileError } from '../../../../src/base/host.js';
 import { field, follow, standaloneNodes } from '../../../support/replication.js';
 import type { PeerNode, TestNetwork } from '../../../support/test-network.js';
-import { ServerOn } from '../server-on.js';
+import { ServerWithFiles } from '../server-with-files.js';
 import { MANIFEST, written } from './aof-server.js';
 
 const text = (node: PeerNode, path: string): string =>
@@ -17,7 +17,7 @@ function logOf(node: PeerNode): string {
 
 const digest = (node: PeerNode): string => node.run('DEBUG', 'DIGEST');
 const afterStart = (node: PeerNode): string =>
-  new ServerOn(node.host.pages, { conf: ['appendonly yes'] }).say('DEBUG DIGEST');
+  new ServerWithFiles(node.host.pages, { conf: ['appendonly yes'] }).cmd('DEBUG DIGEST');
 
 function untilLoading(all: TestNetwork, { node }: PeerNode): void {
   for (let ms = 0; ms < 3000 && node.replication.loading === null; ms++) all.advance(1);
@@ -115,23 +115,23 @@ describe('if the AOF cannot be restarted after a full sync', () => {
   });
 
   test('a retry succeeds once the error is gone', () => {
-    const { all, primary, replica, exits, tries, mend } = stuck();
+    const { all, primary, replica, exits, tries, mend: repair } = stuck();
     all.advance(3000);
-    mend();
+    repair();
     all.advance(10_000);
     expect([tries(), exits]).toEqual([4, []]);
     expect(afterStart(replica)).toBe(digest(primary));
   });
 
   test('the retries wait for a new full sync to finish loading', () => {
-    const { all, primary, replica, exits, mend } = stuck();
+    const { all, primary, replica, exits, mend: repair } = stuck();
     for (let i = 0; i < 300; i++) primary.run('SET', `k${i}`, '1');
     replica.run('CONFIG', 'SET', 'key-load-delay', '10000');
     all.breakLinks();
     primary.run('CONFIG', 'SET', 'repl-backlog-size', '16384');
     primary.run('SET', 'long', 'x'.repeat(100_000)); // overruns the backlog
     untilLoading(all, replica);
-    mend();
+    repair();
     all.advance(2000);
     expect(replica.node.replication.loading).not.toBeNull();
     all.advance(4000);

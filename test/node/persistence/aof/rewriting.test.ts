@@ -16,13 +16,13 @@ function expectSameAfterStart(server: AofServer): void {
   server.pass(10);
   const next = serverWithAof([], server.disk);
   expect(next.exits).toEqual([]);
-  expect(next.say('DEBUG DIGEST')).toBe(server.say('DEBUG DIGEST'));
+  expect(next.cmd('DEBUG DIGEST')).toBe(server.cmd('DEBUG DIGEST'));
 }
 
 function filled(conf: readonly string[] = []): AofServer {
   const server = serverWithAof(conf);
   const lines = ['SET s 1', 'RPUSH l a b c', 'SADD t x y', 'ZADD z 1 a', 'HSET h f v', 'SET dies 1 PX 500000'];
-  for (const line of lines) server.say(line);
+  for (const line of lines) server.cmd(line);
   server.pass(10);
   return server;
 }
@@ -31,7 +31,7 @@ describe('BGREWRITEAOF', () => {
   test.each(['yes', 'no'])('replaces the base and deletes the history: aof-use-rdb-preamble %s', (preamble) => {
     const server = filled([`aof-use-rdb-preamble ${preamble}`]);
     const form = preamble === 'yes' ? 'rdb' : 'aof';
-    expect(server.say('BGREWRITEAOF')).toBe(STARTED);
+    expect(server.cmd('BGREWRITEAOF')).toBe(STARTED);
     server.pass(200);
     expect(manifestOf(server)).toEqual([
       `file appendonly.aof.2.base.${form} seq 2 type b`,
@@ -53,15 +53,15 @@ describe('BGREWRITEAOF', () => {
 
   test('sends concurrent writes only to the new incremental file', () => {
     const server = filled(['rdb-key-save-delay 20000', 'appendfsync no']);
-    expect(server.say('BGREWRITEAOF')).toBe(STARTED);
+    expect(server.cmd('BGREWRITEAOF')).toBe(STARTED);
     expect(server.field('aof_rewrite_in_progress')).toBe('1');
-    expect(server.say('BGREWRITEAOF')).toMatch(/^-ERR Background append only file rewriting already in progress/);
-    expect(server.say('BGSAVE')).toMatch(/^-ERR Another child process is active \(AOF\?\): can't BGSAVE right now\./);
-    expect(server.say('BGSAVE SCHEDULE')).toBe('+Background saving scheduled\r\n');
-    expect(server.say('SAVE')).toBe('+OK\r\n'); // SAVE writes a different file and needs no snapshot
+    expect(server.cmd('BGREWRITEAOF')).toMatch(/^-ERR Background append only file rewriting already in progress/);
+    expect(server.cmd('BGSAVE')).toMatch(/^-ERR Another child process is active \(AOF\?\): can't BGSAVE right now\./);
+    expect(server.cmd('BGSAVE SCHEDULE')).toBe('+Background saving scheduled\r\n');
+    expect(server.cmd('SAVE')).toBe('+OK\r\n'); // SAVE writes a different file and needs no snapshot
     const before = textOf(server.disk, INCR);
-    server.say('SET during 1');
-    server.say('DEL s');
+    server.cmd('SET during 1');
+    server.cmd('DEL s');
     expect(textOf(server.disk, INCR)).toBe(before);
     expect(textOf(server.disk, SECOND)).toBe(written('SELECT 0') + written('SET during 1') + written('DEL s'));
     server.pass(1000);
@@ -71,8 +71,8 @@ describe('BGREWRITEAOF', () => {
 
   test('is scheduled during a BGSAVE or in a transaction', () => {
     const server = filled(['rdb-key-save-delay 20000']);
-    server.say('BGSAVE');
-    expect(server.say('BGREWRITEAOF')).toBe(SCHEDULED);
+    server.cmd('BGSAVE');
+    expect(server.cmd('BGREWRITEAOF')).toBe(SCHEDULED);
     expect(server.field('aof_rewrite_scheduled')).toBe('1');
     server.pass(1000);
     expect(server.field('aof_rewrites')).toBe('1');
@@ -86,17 +86,17 @@ describe('BGREWRITEAOF', () => {
 
   test('writes a base file even with appendonly no', () => {
     const server = serverWithAof(['appendonly no']);
-    server.say('SET k 1');
-    server.say('BGREWRITEAOF');
+    server.cmd('SET k 1');
+    server.cmd('BGREWRITEAOF');
     server.pass(200);
     expect(manifestOf(server)).toEqual(['file appendonly.aof.1.base.rdb seq 1 type b']);
-    expect(server.say('DEBUG LOADAOF')).toBe('+OK\r\n');
-    expect(server.say('GET k')).toBe('$1\r\n1\r\n');
+    expect(server.cmd('DEBUG LOADAOF')).toBe('+OK\r\n');
+    expect(server.cmd('GET k')).toBe('$1\r\n1\r\n');
   });
 
   test('keeps history files with aof-disable-auto-gc', () => {
     const server = filled(['aof-disable-auto-gc yes']);
-    server.say('BGREWRITEAOF');
+    server.cmd('BGREWRITEAOF');
     server.pass(200);
     expect(manifestOf(server)).toEqual([
       'file appendonly.aof.2.base.rdb seq 2 type b',
@@ -104,7 +104,7 @@ describe('BGREWRITEAOF', () => {
       'file appendonly.aof.1.base.rdb seq 1 type h',
       'file appendonly.aof.2.incr.aof seq 2 type i',
     ]);
-    server.say('CONFIG SET aof-disable-auto-gc no');
+    server.cmd('CONFIG SET aof-disable-auto-gc no');
     expect(manifestOf(server)).toHaveLength(2);
     expect(server.disk.inode(INCR)).toBeNull();
   });
@@ -113,7 +113,7 @@ describe('BGREWRITEAOF', () => {
 describe('an automatic rewrite', () => {
   test('starts when the AOF has grown by the configured percentage', () => {
     const server = serverWithAof(['auto-aof-rewrite-min-size 100', 'auto-aof-rewrite-percentage 100']);
-    for (let i = 0; i < 20; i++) server.say('INCR n');
+    for (let i = 0; i < 20; i++) server.cmd('INCR n');
     server.pass(300);
     expect(server.field('aof_rewrites')).toBe('1');
     expect(server.log.some((line) => /Starting automatic rewriting of AOF on \d+% growth/.test(line))).toBe(true);
@@ -137,17 +137,17 @@ describe('an automatic rewrite', () => {
       }),
     });
     for (let i = 0; i < 30; i++) {
-      for (let n = 0; n < 10; n++) server.say('INCR n');
+      for (let n = 0; n < 10; n++) server.cmd('INCR n');
       server.pass(100);
     }
     expect(Number(server.field('aof_rewrites'))).toBeLessThan(3);
     const next = serverWithAof([], disk);
-    expect(next.say('GET n')).toBe('$3\r\n300\r\n');
+    expect(next.cmd('GET n')).toBe('$3\r\n300\r\n');
   });
 
   test.each(['auto-aof-rewrite-min-size 1mb', 'auto-aof-rewrite-percentage 0'])('does not start with %s', (line) => {
     const server = serverWithAof(['auto-aof-rewrite-min-size 100', line]);
-    for (let i = 0; i < 20; i++) server.say('INCR n');
+    for (let i = 0; i < 20; i++) server.cmd('INCR n');
     server.pass(1000);
     expect(server.field('aof_rewrites')).toBe('0');
   });
@@ -156,10 +156,10 @@ describe('an automatic rewrite', () => {
 describe('CONFIG SET appendonly', () => {
   test('yes: writes go to a temporary incremental file until the base is ready', () => {
     const server = serverWithAof(['appendonly no', 'rdb-key-save-delay 20000', 'appendfsync no']);
-    for (const key of ['a', 'b', 'c']) server.say(`SET ${key} 1`);
-    expect(server.say('CONFIG SET appendonly yes')).toBe('+OK\r\n');
+    for (const key of ['a', 'b', 'c']) server.cmd(`SET ${key} 1`);
+    expect(server.cmd('CONFIG SET appendonly yes')).toBe('+OK\r\n');
     expect(server.field('aof_enabled')).toBe('1');
-    server.say('SET d 1');
+    server.cmd('SET d 1');
     expect(textOf(server.disk, `${AOF_DIR}temp-appendonly.aof.incr`)).toBe(written('SELECT 0') + written('SET d 1'));
     expect(server.disk.inode(MANIFEST)).toBeNull();
     server.pass(1000);
@@ -170,10 +170,10 @@ describe('CONFIG SET appendonly', () => {
 
   test('no: stops appending and aborts a running rewrite', () => {
     const server = filled(['rdb-key-save-delay 20000', 'appendfsync no']);
-    server.say('BGREWRITEAOF');
-    expect(server.say('CONFIG SET appendonly no')).toBe('+OK\r\n');
+    server.cmd('BGREWRITEAOF');
+    expect(server.cmd('CONFIG SET appendonly no')).toBe('+OK\r\n');
     const before = textOf(server.disk, SECOND);
-    server.say('SET late 1');
+    server.cmd('SET late 1');
     server.pass(1000);
     expect(textOf(server.disk, SECOND)).toBe(before);
     expect(server.disk.paths().filter((path) => path.startsWith('temp'))).toEqual([]);
@@ -187,31 +187,31 @@ describe('CONFIG SET appendonly', () => {
     ['during a rewrite', ['BGREWRITEAOF', 'CONFIG SET appendonly yes'], 'but there is already an AOF rewriting in'],
   ])('yes, %s: the rewrite starts as soon as possible', (_, lines, why) => {
     const server = serverWithAof(['appendonly no', 'rdb-key-save-delay 20000', 'appendfsync no']);
-    for (const key of ['a', 'b', 'c']) server.say(`SET ${key} 1`);
+    for (const key of ['a', 'b', 'c']) server.cmd(`SET ${key} 1`);
     const client = server.connect();
     for (const line of lines) client.cmd(line);
     expect(server.log.some((line) => line.startsWith(`warning: AOF was enabled ${why}`))).toBe(true);
     expect(server.field('aof_enabled')).toBe('1');
-    server.say('INCR n');
+    server.cmd('INCR n');
     server.pass(1000);
-    server.say('INCR n');
+    server.cmd('INCR n');
     expectSameAfterStart(server);
   });
 
   test('yes: if the first rewrite fails, the next one includes the writes made meanwhile', () => {
     const server = serverWithAof(['appendonly no', 'rdb-key-save-delay 20000', 'appendfsync no']);
-    for (const key of ['a', 'b', 'c']) server.say(`SET ${key} 1`);
+    for (const key of ['a', 'b', 'c']) server.cmd(`SET ${key} 1`);
     const { files } = server.host;
     const rename = files.rename.bind(files);
     files.rename = (from, to) => (to.includes('base') ? files.sync('no such file') : rename(from, to));
-    server.say('CONFIG SET appendonly yes');
-    server.say('INCR n');
+    server.cmd('CONFIG SET appendonly yes');
+    server.cmd('INCR n');
     server.pass(150);
     expect(server.log).toContain('notice: Removing the temp incr aof file temp-appendonly.aof.incr in the background');
     files.rename = rename;
-    server.say('INCR n');
+    server.cmd('INCR n');
     server.pass(1000);
-    server.say('INCR n');
+    server.cmd('INCR n');
     expect(manifestOf(server)).toHaveLength(2);
     expectSameAfterStart(server);
   });
@@ -221,10 +221,10 @@ describe('CONFIG SET appendonly', () => {
     const { files } = server.host;
     files.hasDirectory = () => false;
     files.makeDirectory = () => files.readPart('no such file', 0, 1);
-    expect(server.say('CONFIG SET appendonly yes')).toBe(
+    expect(server.cmd('CONFIG SET appendonly yes')).toBe(
       "-ERR CONFIG SET failed (possibly related to argument 'appendonly') - Unable to turn on AOF. Check server logs.\r\n",
     );
-    expect(server.say('CONFIG GET appendonly')).toContain('no');
+    expect(server.cmd('CONFIG GET appendonly')).toContain('no');
     expect(server.field('aof_enabled')).toBe('0');
   });
 });
@@ -234,8 +234,8 @@ test.each<[string, string]>([
   ['CONFIG SET appendonly yes', '+OK\r\n'],
 ])('%s after an aborted rewrite does not block on a slow cleanup', (line, expected) => {
   const server = serverWithAof(['rdb-key-save-delay 1000', 'appendfsync no']);
-  server.say('DEBUG POPULATE 20000');
-  server.say('BGREWRITEAOF');
+  server.cmd('DEBUG POPULATE 20000');
+  server.cmd('BGREWRITEAOF');
   server.pass(50);
   const { node, host } = server;
   const connection = server.connect();
@@ -246,8 +246,8 @@ test.each<[string, string]>([
   host.clockReadMicros = 0;
   host.finishIteration();
   expect(connection.take()).toBe(`+OK\r\n${expected}`);
-  server.say('CONFIG SET rdb-key-save-delay 0');
-  server.say('CONFIG SET appendonly yes');
+  server.cmd('CONFIG SET rdb-key-save-delay 0');
+  server.cmd('CONFIG SET appendonly yes');
   server.pass(1000);
   expect(server.log.filter((each) => each.startsWith('notice: Background append only file rewriting'))).toHaveLength(2);
   expectSameAfterStart(server);
@@ -257,8 +257,8 @@ describe('a failed rewrite', () => {
   test('is the result while an AOF write is pending, so that no command is applied twice', () => {
     const server = serverWithAof(['auto-aof-rewrite-min-size 1', 'auto-aof-rewrite-percentage 1']);
     server.disk.freeBytes = 10;
-    server.say('INCR n');
-    expect(server.say('BGREWRITEAOF')).toMatch(/^-ERR Can't execute an AOF background rewriting\./);
+    server.cmd('INCR n');
+    expect(server.cmd('BGREWRITEAOF')).toMatch(/^-ERR Can't execute an AOF background rewriting\./);
     expect(server.log.at(-1)).toBe("warning: Can't rewrite the AOF while a failed write to it is still pending");
     expect(server.field('aof_last_bgrewrite_status')).toBe('err');
     const lines = server.log.length;
@@ -275,15 +275,15 @@ describe('a failed rewrite', () => {
     const { files } = server.host;
     const rename = files.rename.bind(files);
     files.rename = (from, to) => (to.includes('base') ? files.sync('no such file') : rename(from, to));
-    server.say('BGREWRITEAOF');
+    server.cmd('BGREWRITEAOF');
     server.pass(200);
     expect(server.field('aof_last_bgrewrite_status')).toBe('err');
     expect(server.field('aof_rewrites_consecutive_failures')).toBe('1');
     expect(manifestOf(server)).toHaveLength(3);
-    server.say('SET after 1');
+    server.cmd('SET after 1');
     files.rename = rename;
     expectSameAfterStart(server);
-    server.say('BGREWRITEAOF');
+    server.cmd('BGREWRITEAOF');
     server.pass(200);
     expect(server.field('aof_last_bgrewrite_status')).toBe('ok');
     expect(manifestOf(server)).toHaveLength(2);
@@ -318,9 +318,9 @@ describe('SHUTDOWN', () => {
     const server = filled();
     server.disk.syncMs = 10_000;
     server.pass(1000);
-    server.say('SET late 1');
-    server.say('SET later 1');
-    server.say('SHUTDOWN NOSAVE');
+    server.cmd('SET late 1');
+    server.cmd('SET later 1');
+    server.cmd('SHUTDOWN NOSAVE');
     expect(server.exits).toEqual([0]);
     expect(Buffer.from(server.disk.durable(INCR) ?? []).toString()).toContain('later');
     expect(server.log).toContain('notice: Calling fsync() on the AOF file.');
@@ -328,11 +328,11 @@ describe('SHUTDOWN', () => {
 
   test('is rejected during the first rewrite unless FORCE is given', () => {
     const server = serverWithAof(['appendonly no', 'rdb-key-save-delay 20000']);
-    for (const key of ['a', 'b', 'c']) server.say(`SET ${key} 1`);
-    server.say('CONFIG SET appendonly yes');
-    expect(server.say('SHUTDOWN NOSAVE')).toMatch(/^-ERR Errors trying to SHUTDOWN/);
+    for (const key of ['a', 'b', 'c']) server.cmd(`SET ${key} 1`);
+    server.cmd('CONFIG SET appendonly yes');
+    expect(server.cmd('SHUTDOWN NOSAVE')).toMatch(/^-ERR Errors trying to SHUTDOWN/);
     expect(server.log).toContain("warning: Writing initial AOF, can't exit.");
-    server.say('SHUTDOWN NOSAVE FORCE');
+    server.cmd('SHUTDOWN NOSAVE FORCE');
     expect(server.exits).toEqual([0]);
   });
 });

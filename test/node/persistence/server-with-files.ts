@@ -63,7 +63,7 @@ export interface ServerOptions {
   readonly startMs?: number;
 }
 
-export class ServerOn {
+export class ServerWithFiles {
   readonly host: TestHost;
   readonly node: Node;
   readonly exits: number[] = [];
@@ -101,13 +101,13 @@ export class ServerOn {
   }
 
   /** Runs one inline command on a new connection. */
-  say(line: string): string {
+  cmd(line: string): string {
     return this.connect().cmd(line);
   }
 
   /** Returns one INFO field. */
   field(name: string): string | undefined {
-    const line = this.say('INFO everything')
+    const line = this.cmd('INFO everything')
       .split('\r\n')
       .find((each) => each.startsWith(`${name}:`));
     return line?.slice(name.length + 1);
