@@ -8,7 +8,7 @@
  * A double cannot hold every 64-bit integer. Integers beyond ±2⁵³ are therefore returned as ±Infinity, which clamps
  * correctly as an index or a count. Handlers that need the exact value (counters, timestamps) fall back to `int64At`.
  *
- * HOT: only `int64At` allocates. bench: LRANGE
+ * HOT path (benchmark: LRANGE). Of the number parsers, only `int64At` allocates.
  */
 import { ERRORS, unknownCommand, unknownSubcommand } from '../base/errors.js';
 import { parseDouble, parseInt64, parseInteger } from '../base/numbers.js';
@@ -88,7 +88,10 @@ export function readCountOption(request: Request, from: number, reply: ReplyWrit
   return count === 0 ? 1 : count;
 }
 
-/** The cap for huge counts. No reply of this length can finish, and twice the value is still exact. */
+/**
+ * The cap for huge counts. A reply of this length can never be completed, so the cap is not observable. Twice this
+ * value is still an exact integer, which WITHSCORES and WITHVALUES need.
+ */
 const MAX_COUNT = 2 ** 52;
 
 /** Parses the signed count of SRANDMEMBER, HRANDFIELD and ZRANDMEMBER. Rejects -2⁶³, which cannot be negated. */
@@ -129,8 +132,8 @@ export function rangeEnd(index: number, n: number): number {
 const ELEMENT_BYTES = 64;
 
 /**
- * For each command, the index of the first argument that stays in raw bytes. In commands that touch no keys, all other
- * arguments are converted to JavaScript strings.
+ * For each command listed, the index of the first argument that is never converted to a JavaScript string. Other
+ * commands that access no keys may convert all of their arguments.
  */
 const BYTES_FROM: ReadonlyMap<string, number> = new Map([
   ['echo', 1],

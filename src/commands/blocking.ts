@@ -23,7 +23,7 @@ import { readAtLeast, readCountOption } from './arguments.js';
 import type { Handler, Session } from './handler.js';
 
 export interface Wait {
-  /** 0 means no timeout. */
+  /** The timeout in milliseconds, or 0 to wait indefinitely. */
   readonly timeoutMs: number;
   /** The keys that the client is blocked on, or null if it waits for something else. */
   readonly keys: KeyWait | null;
@@ -41,12 +41,15 @@ export function isAwaitable(type: number): boolean {
 
 /** Waits until any one of several keys is ready. */
 export interface KeyWait {
-  /** A key of another type does not unblock the client. */
+  /** The value type that the client waits for. A key of another type does not unblock the client. */
   readonly type: AwaitableType;
-  /** The inclusive range of arguments that are keys. */
+  /** The argument indexes of the first and the last key. */
   readonly first: number;
   readonly last: number;
-  /** Serves the client from entry e, which belongs to argument `key` and has the expected type. */
+  /**
+   * Completes the blocked command and writes its reply. `e` is the entry of the key at argument index `key`, and has
+   * the expected type.
+   */
   take(request: Request, key: number, reply: ReplyWriter, db: Database, e: number): void;
   /** Whether the key has data for this client. Default: true. */
   isReady?(request: Request, key: number, db: Database, e: number): boolean;
@@ -68,7 +71,10 @@ export function readTimeout(request: Request, i: number, reply: ReplyWriter): nu
   return Number.NaN;
 }
 
-/** Serves the client from the first key that exists. Otherwise blocks it, or times out immediately in EXEC. */
+/**
+ * Runs the command on the first key that exists. If none exists, blocks the client. Inside EXEC, where blocking is not
+ * allowed, writes the timeout reply instead.
+ */
 function takeOrBlock(
   request: Request,
   reply: ReplyWriter,
@@ -95,7 +101,7 @@ export function replyNilArray(reply: ReplyWriter): void {
 /** Describes a value type to the generic pop commands. Each pair is indexed by LEFT or RIGHT. */
 export interface TwoEnded {
   readonly type: AwaitableType;
-  /** The reply elements per value: 1, or 2 with a score. ZMPOP nests each pair in an array. */
+  /** The number of reply elements per popped value: 1, or 2 if it has a score. ZMPOP nests each pair in an array. */
   readonly width: 1 | 2;
   /** The keywords for the two ends, such as LEFT and RIGHT, or MIN and MAX. */
   readonly ends: readonly [string, string];

@@ -1,7 +1,8 @@
 /**
  * The hooks that the dispatcher calls before and after a command. The node implements them.
  *
- * `alert` is normally 0, and the dispatcher then skips the hooks. Each bit is set by exactly one component.
+ * The `alert` bit mask says which hooks are needed. It is normally 0, and the dispatcher then skips the hooks. Each bit
+ * is set by exactly one component.
  */
 import type { Request } from '../resp/request.js';
 import type { Session } from './handler.js';
@@ -56,21 +57,21 @@ export interface CommandChecks<S extends Session> extends ConnectionChecks<S> {
   /** Rejects commands that cannot run on a replica, or on a primary with too few replicas. */
   checkRole(request: Request, id: number, session: S): string | null;
   /**
-   * Reports a command's duration to the slow log and latency monitor. Skipped for fast commands unless `timeEach` is
-   * set.
+   * Reports a command's duration to the slow log and the latency monitor. The dispatcher skips this call for fast
+   * commands unless `ALERT.timeEach` is set.
    */
   reportDuration(request: Request, id: number, session: S, micros: number): void;
   /** Suspends a running EXEC or script and holds back the replies written since `mark`. */
   suspend(request: Request, session: S, mark: number): void;
   /** Sends a command to MONITOR clients after its reply is written. */
   feedMonitors(request: Request, session: S): void;
-  /** Called after a command's reply is written, while `monitored` or `tracked` is set. */
+  /** Called after a command's reply is written, if `ALERT.monitored` or `ALERT.tracked` is set. */
   afterCommand(request: Request, session: S): void;
   /** Evicts keys from the tracking table if it is over its limit. */
   limitTracking(session: S): void;
   /**
-   * Called after a command or EXEC finishes or is rejected, while `ready` or `tracked` is set. Sends the client its
-   * pending invalidations and serves the clients blocked on ready keys.
+   * Called after a command or EXEC finishes or is rejected, if `ALERT.ready` or `ALERT.tracked` is set. Sends the
+   * client its pending invalidation messages, and serves the clients that are blocked on keys that became ready.
    */
   afterRequest(id: number, session: S): void;
   /** Updates the cached time after a slow command. The time used for expiry stays frozen during EXEC. */

@@ -6,10 +6,10 @@
  *   buckets  int16[2048]   │ -1 │ 7 │ -1 │ 12 │ …            command ID, or -1 if empty
  *   names    uint8[n × 24] │ g e t 0 0 … │ s e t 0 … │ …      24 bytes per command
  *
- * Subcommands share the table and are hashed together with their container's ID. A command's ID is its index in
- * `commands`, in the typed arrays here and in the command statistics.
+ * Subcommands share the table. A subcommand's name is hashed together with the ID of its container command, such as
+ * CONFIG. A command's ID is its index in `commands`, in the typed arrays here and in the command statistics.
  *
- * HOT: `find` and the typed arrays. bench: all
+ * HOT path (all benchmarks): `find` and the typed arrays are used for every command.
  */
 import type { Request } from '../resp/request.js';
 import type { DocRow } from './docs-syntax.js';
@@ -20,12 +20,17 @@ import { FLAG, type Flags, KEY_FLAG, type KeySpec, parseFlags, parseKeys, type R
 export const UNKNOWN_COMMAND = -1;
 export const UNKNOWN_SUBCOMMAND = -2;
 
-/** A power of two and at least three times the number of commands, to keep probe sequences short. */
+/**
+ * The size of the hash table. It must be a power of two, and at least three times the number of commands to keep probe
+ * sequences short.
+ */
 const BUCKETS = 2048;
-/** The longest name, `count-failure-reports`, has 21 characters. */
+/** The bytes reserved for each name. The longest name, `count-failure-reports`, has 21 characters. */
 const NAME_MAX = 24;
 const NO_CONTAINER = -1;
-/** The container ID of a renamed command. No lookup uses it, so the old name no longer matches. */
+/**
+ * The container ID that marks a renamed command. No lookup uses this ID, so the command's old name no longer matches.
+ */
 const RENAMED = -2;
 
 export interface CommandGroup<H = Handler> {
@@ -48,9 +53,9 @@ export interface Command<H = unknown> {
   readonly name: string;
   readonly group: string;
   readonly arity: number;
-  /** Bits of FLAG. */
+  /** The command's flags, as a bit mask of FLAG values. */
   readonly flags: number;
-  /** Bits of CATEGORY. */
+  /** The command's ACL categories, as a bit mask of CATEGORY values. */
   readonly categories: number;
   readonly keySpecs: readonly KeySpec[];
   readonly range: KeyRange;
@@ -86,7 +91,10 @@ export class CommandTable<H = Handler> {
   /** The lower-case names assigned by rename-command, or null if there are none. */
   private newNames: Map<string, number> | null = null;
 
-  /** Skips rows without a handler, unless they contain a subcommand that has one. */
+  /**
+   * Builds the table. A row without a handler is skipped, unless it is a container and one of its subcommands has a
+   * handler.
+   */
   constructor(private readonly groups: readonly CommandGroup<H>[]) {
     const commands = commandsOf(groups) as readonly Command<H>[];
     const count = commands.length;
@@ -147,8 +155,8 @@ export class CommandTable<H = Handler> {
   }
 
   /**
-   * Like `find`, but first tries the previous request's command, which pipelines usually repeat. Saves about 10 % of
-   * the cost of a list push.
+   * Like `find`, but first tries the previous request's command, because pipelines usually repeat one command. This
+   * saves about 10 % of the cost of a list push.
    */
   findAfter(request: Request, before: Request): number {
     const id = before.command;
@@ -306,7 +314,7 @@ class RowReader {
   }
 }
 
-/** A container without a subcommand fails the arity check, so this handler is unreachable. */
+/** The handler of a container command. It is unreachable, because a call without a subcommand fails the arity check. */
 const noHandler: Handler = () => {
   throw new Error('a container command was executed');
 };

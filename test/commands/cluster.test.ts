@@ -1,4 +1,6 @@
-/** The cluster commands: replies recorded from redis-server 7.0.15, then cases that need messages from peers. */
+/**
+ * Tests the cluster commands against replies recorded from Redis 7.0.15, and in cases that need messages from peers.
+ */
 
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
@@ -19,7 +21,7 @@ test.each<[string, string, number]>([
   ['six',     'six.conf',     2],
   ['six',     'six.conf',     3],
   ['replica', 'replica.conf', 2],
-])('golden replies match: %s %s, RESP%i', (name, conf, resp) => {
+])('cluster commands return the replies recorded from Redis (scenario %s, config "%s", RESP%i)', (name, conf, resp) => {
   const node = new OfflineClusterNode(conf === '' ? '' : golden(conf));
   node.session.resp = resp;
   const rows = golden(`${name}.resp${resp}.txt`).trimEnd().split('\n').map((line) => line.split(' -> ')[0]!);
@@ -31,7 +33,7 @@ const A = 'a'.repeat(40);
 const B = 'b'.repeat(40);
 const D = 'd'.repeat(40);
 
-/** A PING from D, a replica of A at replication offset 1234. */
+/** Returns a PING from node D, which is a replica of node A at replication offset 1234. */
 function pingOfReplica(): Packet {
   return {
     type: 'PING',
@@ -83,7 +85,7 @@ describe('after a PING from a replica', () => {
   });
 });
 
-test('CLUSTER GETKEYSINSLOT still lists a key after SETSLOT NODE names another node', () => {
+test('CLUSTER GETKEYSINSLOT still lists a local key after CLUSTER SETSLOT NODE is called with another node', () => {
   const node = new OfflineClusterNode(golden('six.conf'));
   node.run('SET {5460}x y');
   const slot = Number(node.run('CLUSTER KEYSLOT {5460}x').slice(1));

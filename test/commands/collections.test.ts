@@ -55,7 +55,7 @@ describe('keyspace events and the dirty counter', () => {
     ['SADD s a b',       'SDIFFSTORE t s',              1, ['new 0 t', 'sdiffstore 0 t']],
     ['SADD s a b',       'SDIFFSTORE s s s',            1, ['del 0 s']],
     ['SADD s a b',       'SDIFFSTORE t s s',            0, []],
-  ])('after %s: %s', (before, line, changes, events) => {
+  ])('after %s, %s emits the expected events and change count', (before, line, changes, events) => {
     const server = new CommandRunner();
     server.run(...before.split(' '));
     const dirty = server.engine.dirty;

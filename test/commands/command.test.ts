@@ -1,4 +1,4 @@
-/** COMMAND: replies recorded from redis-server 7.0.15, then cases derived from sextet's own command table. */
+/** Tests COMMAND against replies recorded from Redis 7.0.15, and against sextet's own command table. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { CATEGORY } from '../../src/commands/row.js';
@@ -9,7 +9,9 @@ const RECORDED = readFileSync(new URL('../golden/commands/requests.txt', import.
   .split('\n')
   .map((line) => line.split(' -> ') as [request: string, reply: string]);
 
-test.each(RECORDED)('%s', (request, reply) => expect(replyTo(request)).toBe(reply));
+test.each(RECORDED)('%s returns the reply recorded from Redis', (request, reply) =>
+  expect(replyTo(request)).toBe(reply),
+);
 
 test('COMMAND GETKEYS reads the leading digits of a malformed numkeys, as Redis does', () => {
   expect(replyTo('COMMAND GETKEYS ZDIFF 2x a b')).toBe('*2 $1 a $1 b');

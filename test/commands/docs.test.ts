@@ -24,7 +24,7 @@ function written(resp: number, write: (reply: ReplyWriter) => void): RawReply {
   return readRawReply(reply.buf.subarray(0, reply.pos));
 }
 
-describe.each([2, 3])('in RESP%i', (resp) => {
+describe.each([2, 3])('command introspection in RESP%i', (resp) => {
   test('COMMAND INFO matches Redis for every command', () => {
     expect(SORTED.map((command) => infoLine(written(resp, (reply) => writeInfo(reply, ALL, command))))).toEqual(
       goldenLines(`info.resp${resp}`),
@@ -42,7 +42,7 @@ describe.each([2, 3])('in RESP%i', (resp) => {
     ).toEqual(goldenLines(`docs.resp${resp}`));
   });
 
-  test('a container lists its subcommands as an array in INFO and as a map in DOCS', () => {
+  test('a container command lists its subcommands as an array in COMMAND INFO and as a map in COMMAND DOCS', () => {
     const config = commandNamed('config');
     const info = written(resp, (reply) => writeInfo(reply, ALL, config)).parts[9];
     expect(info?.head).toBe('*5');
@@ -55,7 +55,7 @@ describe.each([2, 3])('in RESP%i', (resp) => {
     );
   });
 
-  test('a command without subcommands reports an empty set', () => {
+  test('COMMAND INFO reports an empty subcommand set for a command without subcommands', () => {
     const info = written(resp, (reply) => writeInfo(reply, ALL, commandNamed('get')));
     expect(info.parts[9]?.head).toBe(resp === 3 ? '~0' : '*0');
   });

@@ -37,7 +37,7 @@ describe('keyspace events, dirty counter and propagation of RESTORE', () => {
     ['SET k w', PAST,   'REPLACE ABSTTL', ['del 0 k'], 1, 'DEL k'],
     ['PING',    PAST,   'ABSTTL',         [],          0, ''],
     ['SET k w', '0',    '',               [],          0, ''],
-  ])('after %s: RESTORE k %s … %s', (before, ttl, options, events, changes, actual) => {
+  ])('after %s, RESTORE k %s <payload> %s has the expected effects', (before, ttl, options, events, changes, actual) => {
     const { server, payload } = serverWith(before);
     const sent: string[] = [];
     const propagation = new Propagation(server.engine);
@@ -84,7 +84,7 @@ test('RESTORE rejects a sorted set whose scores are out of order', () => {
   expect(server.run('RESTORE', 'x', '0', payload)).toBe('-ERR Bad data format\r\n');
 });
 
-test('DUMP packs a short list element that was restored from a plain node', () => {
+test('DUMP writes a short list element as a listpack even if it was restored from a plain quicklist node', () => {
   const { server } = serverWith('DEBUG SET-SKIP-CHECKSUM-VALIDATION 1');
   const body = Buffer.from('\x12\x01\x01\x05plain', 'latin1');
   server.run('RESTORE', 'l', '0', Buffer.concat([body, Buffer.from([10, 0]), Buffer.alloc(8)]));

@@ -31,7 +31,7 @@ test.each([
   ['FUNCTION DELETE a',                      '-ERR Library not found'],
   ['FUNCTION LOAD x',                        '-ERR Missing library metadata'],
   ['FUNCTION nosuch',                        "-ERR unknown subcommand 'nosuch'. Try FUNCTION HELP."],
-])('%s', (request, expected) => {
+])('%s returns the same reply as Redis when no library is loaded', (request, expected) => {
   const client = new TestNode().connect();
   client.send(Buffer.from(`${request}\r\n`, 'latin1'));
   const received = client.take().replace('\0', '\\0').replace('\n\\0]', '\\n\\0]');
@@ -95,7 +95,7 @@ describe('function libraries', () => {
     expect(namesOf(client)).toEqual([]);
   });
 
-  test('survive FLUSHALL, and count as used memory and as a change', () => {
+  test('libraries survive FLUSHALL and count towards used_memory and rdb_changes_since_last_save', () => {
     const server = new TestNode();
     const client = server.connect();
     const metric = (name: string): number => Number(client.run('INFO').split(`${name}:`)[1]?.split('\r\n')[0]);
@@ -119,7 +119,7 @@ describe('FUNCTION RESTORE', () => {
     ['replace', ['c', 'a'], OK,                                      ['b', 'c', 'a']],
     ['Flush',   ['c'],      OK,                                      ['c']],
     ['FLUSH',   [],         OK,                                      []],
-  ])('with policy %s and libraries %j', (policy, names, reply, left) => {
+  ])('applies the %s policy to a payload with the libraries %j', (policy, names, reply, left) => {
     const client = having('a', 'b');
     expect(client.run('FUNCTION', 'RESTORE', payloadOf(...names), policy)).toBe(reply);
     expect(namesOf(client)).toEqual(left);

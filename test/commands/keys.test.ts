@@ -30,7 +30,7 @@ describe('keyspace events and the dirty counter', () => {
     ['COPY none b',        [],                               ['keymiss 0 none'],                            0],
     ['SUNIONSTORE a b',    ['SET a 1', 'SADD b x'],          ['sunionstore 0 a'],                           1],
     ['MOVE a 1',           ['SET a 1'],                      ['new 1 a', 'move_from 0 a', 'move_to 1 a'],   1],
-  ])('%s after %j', (command, before, events, changes) => {
+  ])('%s after %j emits the expected events and change count', (command, before, events, changes) => {
     const server = new CommandRunner();
     for (const line of before) server.run(...line.split(' '));
     const { dirty } = server.engine;
@@ -53,7 +53,7 @@ describe('expiry and idle time', () => {
     expect(server.run('TTL', 'k')).toBe(':-2\r\n');
   });
 
-  test('with the current time, PEXPIREAT and GETEX PXAT delete the key but SET PXAT does not', () => {
+  test('given the current time as the expire time, PEXPIREAT and GETEX PXAT delete the key but SET PXAT does not', () => {
     const server = new CommandRunner();
     const now = String(server.now);
     server.run('MSET', 'a', '1', 'b', '2');
@@ -77,7 +77,7 @@ describe('expiry and idle time', () => {
     ['ZRANGESTORE gone z 5 6',     'del 0 gone',                 1],
     ['ZRANGESTORE gone z 0 6',     'expired 0 gone',             1], // a non-empty result looks up the destination
     ['ZRANGESTORE gone gone 0 6',  'expired 0 gone',             0], // a source is always looked up
-  ])('an empty result deletes an expired destination without an expiry check: %s', (command, event, changes) => {
+  ])('an expired destination key emits del if the result is empty, and expired if it is looked up: %s', (command, event, changes) => {
     const server = new CommandRunner();
     server.run('ZADD', 'z', '1', 'a');
     server.run('SET', 'gone', 'v', 'PX', '5');
@@ -116,7 +116,7 @@ describe('expiry and idle time', () => {
     expect(server.run('OBJECT', 'IDLETIME', 'k')).toBe(':0\r\n');
   });
 
-  test('OBJECT FREQ decays by the minute', () => {
+  test('the counter that OBJECT FREQ reports decreases by one per idle minute', () => {
     const server = new CommandRunner();
     server.engine.usage = 'lfu';
     server.now += 0;
@@ -136,7 +136,7 @@ describe('MOVE and COPY allow only database 0 in cluster mode', () => {
     ['COPY k b DB 1', '-ERR Copying to another database is not allowed in cluster mode\r\n'],
     ['COPY k b DB 0', ':1\r\n'],
     ['COPY k b DB 99', '-ERR DB index is out of range\r\n'],
-  ])('%s', (command, reply) => {
+  ])('%s returns the expected reply', (command, reply) => {
     const server = new CommandRunner(1, { isCluster: true, configApi: configuration });
     server.run('SET', 'k', 'v');
     expect(server.run(...command.split(' '))).toBe(reply);
@@ -144,7 +144,7 @@ describe('MOVE and COPY allow only database 0 in cluster mode', () => {
 });
 
 describe('SCAN and RANDOMKEY', () => {
-  test('SCAN TYPE counts a hit for each key that matches the pattern', () => {
+  test('SCAN with TYPE counts a keyspace hit for each key that matches the pattern', () => {
     const server = new CommandRunner();
     server.run('MSET', 'a1', '1', 'a2', '2', 'b1', '3');
     const { hits } = server.engine;

@@ -50,7 +50,7 @@ describe('keyspace events and the dirty counter', () => {
     ['GEOADD z 1 1 a 1 1 b', 'GEORADIUS z 1 1 1 km STORE z', 2, ['georadiusstore 0 z']],
     ['GEOADD z 1 1 a 1 1 b', 'GEORADIUSBYMEMBER z a 1 km STOREDIST z', 2, ['georadiusstore 0 z']],
     ['GEOADD z 1 1 a 1 1 b', 'GEORADIUS z 9 9 1 km STORE z', 1, ['del 0 z']],
-  ])('after %s: %s', (before, line, changes, events) => {
+  ])('after %s, %s emits the expected events and change count', (before, line, changes, events) => {
     const server = serverAfter(before);
     const dirty = server.engine.dirty;
     server.run(...line.split(' '));

@@ -44,7 +44,7 @@ describe('keyspace events and the dirty counter', () => {
     ['PFCOUNT h h',                  ['PFADD h a'],        [],                                       0],
     ['PFMERGE h g',                  ['PFADD g a'],        ['keymiss 0 h', 'new 0 h', 'pfadd 0 h'],  1],
     ['PFDEBUG TODENSE h',            ['PFADD h a'],        [],                                       1],
-  ])('%s after %j', (command, before, events, changes) => {
+  ])('%s after %j emits the expected events and change count', (command, before, events, changes) => {
     const server = new CommandRunner();
     for (const line of before) server.run(...line.split(' '));
     const { dirty } = server.engine;
@@ -76,7 +76,7 @@ describe('keyspace hits and misses', () => {
     ['TTL none',     0, 1],
     ['DEL none',     0, 0],
     ['OBJECT ENCODING none', 0, 1],
-  ])('%s', (command, hits, misses) => {
+  ])('%s counts %i hits and %i misses', (command, hits, misses) => {
     const server = new CommandRunner();
     server.run('SET', 'k', '1');
     server.run(...command.split(' '));

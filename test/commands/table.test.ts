@@ -70,7 +70,7 @@ describe('command lookup', () => {
     );
   });
 
-  test('findAfter agrees with find', () => {
+  test('findAfter() returns the same command ID as find()', () => {
     const table = tableOf(['get', idle], ['set', idle], ['config', null], ['config|get', idle], ['config|set', idle]);
     table.rename(Buffer.from('set'), Buffer.from('put'));
     const args = fc.constantFrom('get', 'GET', 'set', 'put', 'config', 'nope');
@@ -123,9 +123,9 @@ describe('command lookup', () => {
     [['G\u0000T'],               UNKNOWN_COMMAND],
     [['x'.repeat(1000)],         UNKNOWN_COMMAND],
     [['MEET'],                   UNKNOWN_COMMAND],
-  ])('%j', (args, outcome) => expect(found(ALL, ...args)).toBe(outcome));
+  ])('find() resolves the arguments %j to %s', (args, outcome) => expect(found(ALL, ...args)).toBe(outcome));
 
-  test('findAt finds a command that starts at a later argument', () => {
+  test('findAt() finds a command that starts at a later argument', () => {
     expect(ALL.commands[ALL.findAt(Request.of('COMMAND', 'GETKEYS', 'CONFIG', 'SET'), 2)]?.name).toBe('config|set');
     expect(ALL.commands[ALL.findAt(Request.of('COMMAND', 'GETKEYS', 'CONFIG'), 2)]?.name).toBe('config');
   });
@@ -156,7 +156,7 @@ describe('table construction', () => {
     expect(() => parseKeys('RW access @1..x')).toThrow('invalid number');
   });
 
-  test('uses array indexes as IDs and puts containers before their subcommands', () => {
+  test('uses array indexes as command IDs and puts container commands before their subcommands', () => {
     ALL.commands.forEach((command, index) => {
       expect(command.id).toBe(index);
       expect(command.container === null || command.container.id < index).toBe(true);
@@ -202,7 +202,7 @@ describe('command rows', () => {
     expect(keyedOf(commandNamed(name))).toBe(3);
   });
 
-  test('the prefetch columns match the key specs', () => {
+  test("the typed arrays used for prefetching match each command's key specs", () => {
     const columns = ['get', 'memory|usage', 'mset', 'lmpop', 'ping', 'hset', 'zadd', 'smove'].map((name) => {
       const { id } = commandNamed(name);
       return [name, keyedOf(ALL.commands[id]!), ALL.firstKey[id], ALL.lastKey[id], ALL.keyStep[id], ALL.memberArg[id]];

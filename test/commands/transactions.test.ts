@@ -14,7 +14,7 @@ test.each<[string, string[], string]>([
   ['an EXEC without MULTI', ['EXEC'], '*-1\r\n'],
   ['a DISCARD with an argument', ['DISCARD x'], '*-1\r\n'],
   ['an EXEC with an argument inside MULTI', ['MULTI', 'EXEC x'], QUEUED_ONE],
-])('EXEC after a watched key changed and the client sent %s', (_, input, expected) => {
+])('EXEC aborts only if the modified key is still watched, after the client sent %s', (_, input, expected) => {
   const server = new TestNode();
   const [client, other] = [server.connect(), server.connect()];
   client.cmd('WATCH k');
@@ -25,7 +25,7 @@ test.each<[string, string[], string]>([
   expect(client.cmd('EXEC')).toBe(expected);
 });
 
-test('EXEC aborts if a watched key is dropped with its slot', () => {
+test('EXEC aborts if a watched key is deleted because its slot is dropped', () => {
   const server = new TestNode();
   const client = server.connect();
   for (const line of ['SET k v', 'WATCH k']) client.cmd(line);

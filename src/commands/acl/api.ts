@@ -49,14 +49,17 @@ export interface AclApi {
   canCopy(users: readonly UserInfo[]): boolean;
   /** Returns the session's user, or null for an internal client that has none. */
   userOf(session: ConnectionSession): UserInfo | null;
-  /** Creates or modifies a user. Applies all rules or none. */
+  /** Creates or modifies a user. If any rule is invalid, applies none of them and returns the error message. */
   set(name: string, rules: readonly string[]): string | null;
   /** Deletes users and closes their connections. Returns the number of users deleted. */
   remove(names: readonly string[], session: ConnectionSession): number;
   /** Replaces all users with those in the ACL file. Changes nothing on error. */
   load(session: ConnectionSession): string | null;
   save(): string | null;
-  /** Checks the command that starts at argument `from`. Returns null if it is allowed; `at` is the denied argument. */
+  /**
+   * Checks whether `user` may run the command that starts at argument `from`. Returns null if the command is allowed.
+   * Otherwise `at` in the result is the index of the denied argument.
+   */
   checkPermissions(
     user: UserInfo,
     request: Request,

@@ -41,7 +41,7 @@ export const aclGetUser: ConnectionHandler = (request, reply, _db, session) => {
   }
 };
 
-/** Writes three map entries. */
+/** Writes a selector as three map entries: `commands`, `keys` and `channels`. */
 function writeSelector({ commandRules, keyRules, channelRules }: SelectorInfo, reply: ReplyWriter): void {
   for (const text of ['commands', commandRules, 'keys', keyRules, 'channels', channelRules]) reply.bulkText(text);
 }

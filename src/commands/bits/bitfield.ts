@@ -60,7 +60,7 @@ function run(request: Request, reply: ReplyWriter, db: Database, isReadOnly: boo
   reply.arrayHeader(steps.length);
   let changes = 0;
   for (const step of steps) if (perform(step, e, reply, db, grows)) changes++;
-  // The string may have grown even if every operation failed, and that must be propagated.
+  // If the string grew, the command must be propagated even if every operation failed.
   if (changes > 0 || grows) db.wrote(request, 1, EVENT.setbit, Math.max(1, changes));
 }
 
@@ -179,7 +179,7 @@ function readBits(from: number, to: number, e: number, db: Database): number {
   return value >>> 0;
 }
 
-/** Writes up to 32 of the low bits of `value`. */
+/** Writes the low bits of `value` to the bit range [from, to), which is at most 32 bits long. */
 function writeBits(from: number, to: number, e: number, value: number, db: Database): void {
   const bytes = db.bytes(e);
   const offset = db.valueOffset(e);

@@ -4,7 +4,7 @@
  * Counting and searching process four bytes at a time. The partial bytes at both ends of a range are handled
  * separately.
  *
- * HOT. bench: SETBIT, BITCOUNT
+ * HOT path (benchmarks: SETBIT, BITCOUNT).
  */
 import { ERRORS } from '../../base/errors.js';
 import { NONE, STRING_RAW, TYPE_STRING, WRONG } from '../../keyspace/entry.js';
@@ -16,7 +16,10 @@ import { integerAt, readInteger } from '../arguments.js';
 import { type BitRange, growString, rangeOf, readOffset, readUnit } from './offsets.js';
 import { popcount, CHUNK_BYTES, getKernel } from './kernel.js';
 
-/** The minimum length at which the faster kernel outweighs the cost of copying the string into it. */
+/**
+ * Strings of at least this length are counted by the kernel in kernel.ts. For shorter strings, copying the bytes into
+ * the kernel costs more than it saves.
+ */
 const LONG_BYTES = 512;
 
 export function setbit(request: Request, reply: ReplyWriter, db: Database): void {

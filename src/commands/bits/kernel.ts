@@ -8,11 +8,14 @@
  * quarter of Redis' time. The module is compiled on first use. Its memory reserves gigabytes of address space; if the
  * OS refuses that, a JavaScript fallback uses 32-bit words.
  *
- * HOT. bench: BITCOUNT_1M, BITOP_1M
+ * HOT path (benchmarks: BITCOUNT_1M, BITOP_1M).
  */
 export const CHUNK_BYTES = 1 << 14;
 
-/** Lengths are in bytes. An operation may round its length up to a multiple of `STEP_BYTES`. */
+/**
+ * Bitwise operations that combine the `from` buffer into the `into` buffer. Lengths are in bytes, and an operation may
+ * round its length up to a multiple of `STEP_BYTES`.
+ */
 export interface BitKernel {
   readonly into: Uint8Array;
   readonly from: Uint8Array;
@@ -78,7 +81,7 @@ interface Program {
   ones(end: number): number;
 }
 
-/** Returns null if the module's memory cannot be reserved or the CPU lacks SIMD. */
+/** Creates the WebAssembly kernel. Returns null if its memory cannot be reserved or the CPU lacks SIMD. */
 export function wasmKernel(): BitKernel | null {
   let program: Program;
   try {
@@ -125,13 +128,13 @@ function moduleBytes(): Uint8Array {
   ]);
 }
 
-/** `into[i] = into[i] OP from[i]`. */
+/** Returns the function body that computes `into[i] = into[i] OP from[i]` for the given opcode. */
 function combining(operation: number): number[] {
   const both = (at: number): number[] => [...loadVector(at), ...loadVector(CHUNK_BYTES + at), VECTOR, operation];
   return [0, ...downToZero(VECTORS.flatMap((at) => [...get(0), ...both(at), ...storeVector(at)])), END];
 }
 
-/** `sum = sum + popcnt(into[i])`, with `sum` in an i64 local. */
+/** The function body that computes `sum = sum + popcnt(into[i])`, with `sum` in an i64 local. */
 const COUNTING = [
   ...[1, 1, I64],
   ...downToZero([...get(1), ...WORDS.flatMap((at) => [...load(at), 0x7b, 0x7c]), ...set(1)]),
@@ -140,7 +143,7 @@ const COUNTING = [
   END,
 ];
 
-/** `do { end -= 32; … } while (end != 0)` */
+/** Wraps `body` in the loop `do { end -= 32; … } while (end != 0)`. */
 function downToZero(body: readonly number[]): number[] {
   return [0x03, 0x40, ...get(0), 0x41, STEP_BYTES, 0x6b, ...set(0), ...body, ...get(0), 0x0d, 0, END];
 }

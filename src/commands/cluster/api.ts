@@ -12,7 +12,7 @@ import type { EndpointType } from '../../slots/endpoint.js';
 import type { SlotMap } from '../../slots/slot-map.js';
 import type { Session } from '../handler.js';
 
-/** The core's view of a bus link, plus the host's buffer statistics. */
+/** The cluster core's view of a cluster bus link, plus the host's buffer statistics. */
 export interface LinkReport extends LinkView {
   /** The bytes waiting to be sent. */
   readonly queuedBytes: number;
@@ -27,16 +27,19 @@ export interface ClusterApi {
   readonly usesTls: boolean;
   transportOf(session: Session): 'plain' | 'tls';
   describe(): ClusterView;
-  /** Returns null for an unknown node. */
+  /** Returns the number of failure reports about a node, or null if the node is unknown. */
   failureReportCount(id: string): number | null;
   links(): LinkReport[];
-  /** Returns null for an unknown node. */
+  /** Returns the CLUSTER EXPLAIN report for a subject, or null if the subject is an unknown node. */
   explain(subject: ExplainSubject): ExplainValue;
   execute(command: AdminCommand): AdminReply;
-  /** Whether the reply to the last admin command must wait for nodes.conf. If so, the node unblocks the session. */
+  /**
+   * Whether the reply to the last admin command must wait until nodes.conf is saved. If so, the node unblocks the
+   * session after the save.
+   */
   defersReply(session: Session): boolean;
   /** For DEBUG: drops incoming packets of this type. -1 turns the filter off. */
   dropPackets(type: number): void;
-  /** For DEBUG: closes the outbound link, the inbound link or both. They are reconnected. */
+  /** For DEBUG: closes the outbound link to a node, the inbound link from it, or both. The links reconnect later. */
   killLinks(nodeId: NodeId, direction: 'to' | 'from' | 'all'): void;
 }

@@ -53,7 +53,7 @@ export function readSlot(request: Request, i: number, reply: ReplyWriter): numbe
   return Number.NaN;
 }
 
-/** Replies to a subcommand with a wrong argument count that the arity in its row cannot express. */
+/** Replies with an error for a wrong argument count that the arity check in the command table cannot detect. */
 export function wrongSubcommandForm({ request, reply }: ClusterCall): void {
   reply.error(wrongSubcommand('CLUSTER', request.text(1)));
 }

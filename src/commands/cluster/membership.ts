@@ -56,7 +56,7 @@ function failoverMode(request: Request): 'agreed' | 'forced' | 'takeover' | null
   return request.is(2, 'takeover') ? 'takeover' : null;
 }
 
-/** Accepts epochs up to 2⁵³, the limit of exact doubles. Redis accepts up to 2⁶³. */
+/** CLUSTER SET-CONFIG-EPOCH. Accepts epochs below 2⁵³, which a double represents exactly. Redis accepts up to 2⁶³. */
 export const setConfigEpoch: Handler = inCluster((call) => {
   const { request, reply } = call;
   const epoch = readInteger(request, 2, reply);

@@ -55,7 +55,10 @@ export const links: Handler = inCluster(({ reply, cluster }) => {
   }
 });
 
-/** Queued packets use exactly sized buffers, so the allocated and used sizes are equal. */
+/**
+ * Returns the CLUSTER LINKS fields of a link. Each queued packet has a buffer of exactly its size, so the allocated and
+ * used sizes are equal.
+ */
 function fieldsOf({ direction, nodeId, createdMs, queuedBytes }: LinkReport): [string, string | number][] {
   return [
     ['direction', direction],

@@ -5,7 +5,7 @@
  *                                                IDX backtracks from the last cell and reports each matching run
  *
  * Time and memory grow with the product of the two lengths. As in Redis, proto-max-bulk-len limits the table's size.
- * The table is discarded after the command. COLD.
+ * The table is discarded after the command. This is not a hot path.
  */
 import { ERRORS } from '../../base/errors.js';
 import { NONE, STRING_EMBSTR } from '../../keyspace/entry.js';
@@ -21,7 +21,7 @@ interface Options {
   readonly minMatchLength: number;
 }
 
-/** The size of a table cell, which Redis also uses for its limit. */
+/** The size of a table cell. Redis uses the same size when it checks the table against the limit. */
 const CELL_BYTES = 4;
 const NO_BYTES = new Uint8Array(0);
 
@@ -47,7 +47,7 @@ function cellsFor(a: Uint8Array, b: Uint8Array, db: Database): Uint32Array | nul
   return memory === null ? null : new Uint32Array(memory);
 }
 
-/** Returns the string's bytes, no bytes for a missing key, or null for another type. */
+/** Returns the bytes of the string at key argument i: empty if the key is missing, or null if it has another type. */
 function stringOf(request: Request, i: number, db: Database): Uint8Array | null {
   const e = db.lookup(request, i);
   if (e === NONE) return NO_BYTES;
@@ -56,7 +56,7 @@ function stringOf(request: Request, i: number, db: Database): Uint8Array | null 
   return db.bytes(e).subarray(from, from + db.valueLength(e));
 }
 
-/** Replies with an error and returns null if an option is invalid. */
+/** Parses the options of LCS. Replies with an error and returns null if an option is invalid. */
 function readOptions(request: Request, reply: ReplyWriter): Options | null {
   let idx = false;
   let len = false;
@@ -85,7 +85,7 @@ class LengthTable {
   constructor(
     readonly a: Uint8Array,
     readonly b: Uint8Array,
-    /** Must be zero-filled. */
+    /** The storage for the table. The caller must pass a zero-filled array. */
     private readonly cells: Uint32Array,
   ) {
     this.width = b.length + 1;
@@ -106,7 +106,7 @@ class LengthTable {
     return this.cells[i * this.width + j];
   }
 
-  /** Whether backtracking from (i, j) steps back in a rather than in b. */
+  /** Whether backtracking from cell (i, j) steps back in string `a` rather than in string `b`. */
   shortensA(i: number, j: number): boolean {
     return this.at(i - 1, j) > this.at(i, j - 1);
   }

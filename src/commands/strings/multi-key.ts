@@ -1,10 +1,10 @@
 /**
  * MGET, MSET and MSETNX.
  *
- * The keys are prefetched in batches so that their cache misses overlap. Pipeline prefetching covers only the first key
- * of each command. The cost is that MSET hashes its keys twice.
+ * These commands prefetch their keys in batches so that the CPU cache misses overlap. They must do so themselves
+ * because pipeline prefetching covers only the first key of each command. As a result, MSET hashes its keys twice.
  *
- * HOT. bench: MSET
+ * HOT path (benchmark: MSET).
  */
 import { wrongArity } from '../../base/errors.js';
 import { NO_EXPIRY, NONE, STRING_EMBSTR } from '../../keyspace/entry.js';

@@ -7,7 +7,7 @@
  * The result is one number: the OPTION bits plus the index of the time argument multiplied by OPTIONS_END. This avoids
  * allocating an object for each `SET k v EX 60`.
  *
- * HOT. bench: SET
+ * HOT path (benchmark: SET).
  */
 import { invalidExpire } from '../../base/errors.js';
 import type { Request } from '../../resp/request.js';
@@ -27,7 +27,10 @@ export const OPTION = {
   PXAT: 256,
 } as const;
 export const OPTIONS_END = 512;
-/** A larger argument index would not fit in the result. Only repeated options can reach this limit. */
+/**
+ * The maximum number of arguments, because a larger index would not fit in the packed result. Only a request that
+ * repeats options can reach this limit.
+ */
 const ARGUMENTS_MAX = 1 << 20;
 /** The result for an unknown option or one that conflicts with an earlier option. */
 export const NO_OPTIONS = -1;
@@ -68,7 +71,10 @@ export function readGetexOptions(request: Request): number {
   return options;
 }
 
-/** Returns the bit of the expiry option at index i, or 0 if it is invalid or conflicts. Repeating one is allowed. */
+/**
+ * Returns the OPTION bit of the expiry option at argument i, or 0 if the option is invalid or conflicts with an earlier
+ * one. The same option may be repeated.
+ */
 function timeOption(request: Request, i: number, options: number): number {
   if (i + 1 >= request.argc) return 0;
   const time = timeBit(request, i);
@@ -109,7 +115,10 @@ export function readExpireTime(
   return readTime(request, timeArgument(options), timeUnit(options), timeBase(options, now), command, reply);
 }
 
-/** Parses a positive argument n as `baseMs + n * unitMs`. Replies with an error and returns NaN if it is invalid. */
+/**
+ * Parses argument i as a positive integer `n` and returns `baseMs + n * unitMs`. Replies with an error and returns NaN
+ * if the argument is invalid.
+ */
 export function readTime(
   request: Request,
   i: number,

@@ -1,9 +1,9 @@
 /**
  * SET, SETNX, SETEX, PSETEX and GETEX, which shares the expiry options of SET.
  *
- * No encoding is chosen here. OBJECT ENCODING derives it from the string's bytes.
+ * These commands do not choose an encoding. OBJECT ENCODING derives the encoding from the string's bytes.
  *
- * HOT. bench: SET
+ * HOT path (benchmark: SET).
  */
 import { ERRORS } from '../../base/errors.js';
 import { NO_EXPIRY, NONE, TYPE_STRING, WRONG } from '../../keyspace/entry.js';

@@ -1,7 +1,7 @@
 /**
  * APPEND and SETRANGE. A string that they modify has the `raw` encoding, whatever its length.
  *
- * HOT. bench: APPEND
+ * HOT path (benchmark: APPEND).
  */
 import { ERRORS } from '../../base/errors.js';
 import { NO_EXPIRY, NONE, STRING_RAW, TYPE_STRING, WRONG } from '../../keyspace/entry.js';

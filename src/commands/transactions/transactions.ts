@@ -28,7 +28,7 @@ export const exec: Handler = (_request, reply, _db, session) => {
   session.discardTransaction(); // also unwatches all keys
   if (transaction.hasErrors) return reply.error(ERRORS.EXEC_ABORTED);
   if (touched) return reply.nilArray();
-  // With replies off, the header is omitted even if a queued CLIENT REPLY ON turns them back on.
+  // If CLIENT REPLY is OFF, the array header is omitted, even if a queued CLIENT REPLY ON turns replies back on.
   if (session.replies === 'on') reply.arrayHeader(transaction.queued.length);
   session.runTransaction(transaction);
 };

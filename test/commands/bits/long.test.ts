@@ -69,14 +69,14 @@ test('BITOP NOT inverts a string longer than one chunk', () => {
   expect(stored(server, 'to').equals(bytes.map((byte) => ~byte))).toBe(true);
 });
 
-describe('the JavaScript kernel matches the WebAssembly kernel', () => {
+describe('the JavaScript bit kernel', () => {
   const fast = wasmKernel();
   const plain = jsKernel();
   const fill = (bytes: Uint8Array, seed: number): void => {
     for (let i = 0; i < bytes.length; i++) bytes[i] = (i * seed) >> 2;
   };
 
-  test.each(['and', 'or', 'xor'] as const)('%s', (operation) => {
+  test.each(['and', 'or', 'xor'] as const)('computes %s and the bit count like the WebAssembly kernel', (operation) => {
     const results = [fast, plain].map((kernel) => {
       if (kernel === null) throw new Error('the WebAssembly kernel is unavailable');
       fill(kernel.into, 7);

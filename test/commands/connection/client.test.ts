@@ -43,7 +43,7 @@ describe('subcommands from Redis 7.2', () => {
   });
 
   test.each(['allkeys-lru', 'allkeys-lfu'])(
-    'CLIENT NO-TOUCH stops access updates under %s, except for TOUCH',
+    "under %s, CLIENT NO-TOUCH stops commands other than TOUCH from updating a key's LRU or LFU data",
     (policy) => {
       const server = new TestNode(`maxmemory-policy ${policy}`, 'lfu-log-factor 0');
       const [quiet, other] = [server.connect(), server.connect()];
@@ -72,7 +72,7 @@ describe('subcommands from Redis 7.2', () => {
 });
 
 describe('CLIENT LIST', () => {
-  test('reports the fields of 7.0.15 in order, then those of CLIENT SETINFO', () => {
+  test('reports the fields of Redis 7.0.15 in order, followed by lib-name and lib-ver', () => {
     const client = new TestNode().connect();
     const [line] = linesOf(client.cmd('CLIENT LIST'));
     expect([...(line?.keys() ?? [])].join(' ')).toBe(FIELDS);
@@ -92,7 +92,7 @@ describe('CLIENT LIST', () => {
     });
   });
 
-  test('lists clients in connection order, or in argument order with ID', () => {
+  test('lists clients in connection order, or in argument order with the ID option', () => {
     const server = new TestNode();
     const clients = [server.connect(), server.connect(), server.connect()];
     const ids = (line: string): (string | undefined)[] => linesOf(clients[0]?.cmd(line) ?? '').map((l) => l.get('id'));
@@ -132,7 +132,7 @@ describe('CLIENT LIST', () => {
     [['CLIENT NO-EVICT on'],               'e'],
     [['CLIENT NO-EVICT on', 'CLIENT NO-EVICT off'], 'N'],
     [['CLIENT PAUSE 1000', 'PING'],        'b'],
-  ])('after %j the flags are %s', (input, flags) => {
+  ])('after the commands %j, reports the client flags %s', (input, flags) => {
     const server = new TestNode();
     const client = server.connect();
     for (const line of input) client.cmd(line);
@@ -149,7 +149,7 @@ describe('CLIENT KILL', () => {
     expect(client.open).toBe(false);
   });
 
-  test('skips the caller unless SKIPME is no', () => {
+  test('does not kill the calling client unless SKIPME no is given', () => {
     const server = new TestNode();
     const [me, ...others] = [server.connect(), server.connect(), server.connect()] as const;
     expect(me.cmd('CLIENT KILL TYPE normal')).toBe(':2\r\n');
@@ -204,7 +204,7 @@ describe('CLIENT REPLY', () => {
     expect(client.cmd('PING')).toBe('+PONG\r\n');
   });
 
-  // As in 7.0.15, the array header and each element follow the reply mode in effect when they are written.
+  // As in Redis 7.0.15, the array header and each element follow the reply mode in effect when they are written.
   test.each<[string, string[], string[], string]>([
     ['OFF in EXEC', [], ['PING 1', 'CLIENT REPLY OFF', 'PING 2'], '*3\r\n$1\r\n1\r\n'],
     ['SKIP in EXEC', [], ['PING 1', 'CLIENT REPLY SKIP', 'PING 2'], '*3\r\n$1\r\n1\r\n$1\r\n2\r\n'],
@@ -212,7 +212,7 @@ describe('CLIENT REPLY', () => {
     ['SKIP and ON in EXEC', [], ['CLIENT REPLY SKIP', 'CLIENT REPLY ON'], '*2\r\n+OK\r\n'],
     ['SKIP and SUBSCRIBE in EXEC', [], ['CLIENT REPLY SKIP', 'SUBSCRIBE c'], `*2\r\n${CONFIRMED}`],
     ['OFF and ON in EXEC', [], ['CLIENT REPLY OFF', 'PING 1', 'CLIENT REPLY ON'], '*3\r\n+OK\r\n+PONG\r\n'],
-  ])('%s', (_, before, queued, received) => {
+  ])('%s suppresses the same replies as in Redis', (_, before, queued, received) => {
     const client = new TestNode().connect();
     for (const input of [...before, 'MULTI', ...queued]) client.cmd(input);
     expect(client.cmd('EXEC') + client.cmd('PING')).toBe(received);
@@ -220,7 +220,7 @@ describe('CLIENT REPLY', () => {
 });
 
 describe('CLIENT PAUSE', () => {
-  test('postpones all commands and runs them in order when it ends', () => {
+  test('postpones all commands and runs them in order when the pause ends', () => {
     const server = new TestNode();
     const [a, b] = [server.connect(), server.connect()];
     a.cmd('CLIENT PAUSE 500');
@@ -232,7 +232,7 @@ describe('CLIENT PAUSE', () => {
     expect(a.take()).toBe('+OK\r\n');
   });
 
-  test('WRITE allows reads and postpones writes until CLIENT UNPAUSE', () => {
+  test('in WRITE mode, allows reads and postpones writes until CLIENT UNPAUSE', () => {
     const server = new TestNode();
     const [a, b] = [server.connect(), server.connect()];
     a.cmd('CLIENT PAUSE 100000 WRITE');
@@ -253,7 +253,7 @@ describe('CLIENT PAUSE', () => {
     expect(b.take()).toBe('+OK\r\n');
   });
 
-  test('WRITE postpones the EXEC of a transaction that writes', () => {
+  test('in WRITE mode, postpones the EXEC of a transaction that contains a write', () => {
     const server = new TestNode();
     const [a, b, c] = [server.connect(), server.connect(), server.connect()];
     for (const line of ['MULTI', 'SET k v']) b.cmd(line);
@@ -303,7 +303,7 @@ describe('CLIENT PAUSE', () => {
     expect(client.cmd('DBSIZE')).toBe(':0\r\n');
   });
 
-  test('releases a postponed client that disconnects', () => {
+  test('removes a postponed client from the waiting list when the client disconnects', () => {
     const server = new TestNode();
     const [a, b] = [server.connect(), server.connect()];
     a.cmd('CLIENT PAUSE 1000 WRITE');

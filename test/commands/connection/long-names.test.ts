@@ -15,7 +15,7 @@ describe('an argument longer than 16 MiB', () => {
     ['CONFIG', 'SET', 'requirepass', LONG],
     ['AUTH', 'default', LONG],
     ['INFO', LONG],
-  ])('is rejected as a name in %s', (...request) => {
+  ])('is rejected where %s expects a name or an option', (...request) => {
     const client = new TestNode().connect();
     expect(client.run(...request)).toBe(REFUSED);
     expect(client.cmd('PING')).toBe('+PONG\r\n');

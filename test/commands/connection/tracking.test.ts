@@ -1,4 +1,4 @@
-/** Which combinations of CLIENT TRACKING options are valid, given the client's current tracking state. */
+/** Tests which combinations of CLIENT TRACKING options are valid, given the client's current tracking state. */
 import { expect, test } from 'vitest';
 import { ERRORS, prefixesOverlap } from '../../../src/base/errors.js';
 import { checkTracking } from '../../../src/commands/connection/tracking.js';
@@ -46,6 +46,6 @@ test.each<[string, Partial<TrackingOptions>, TrackingState | null, string | null
     stateWith({ broadcast: true, prefixes: ['a'] }),
     prefixesOverlap('a', 'an existing', 'a'),
   ],
-])('checkTracking: %s', (_, options, state, expected) => {
+])('checkTracking() accepts or rejects the options correctly: %s', (_, options, state, expected) => {
   expect(checkTracking({ ...PLAIN, ...options }, state)).toBe(expected);
 });

@@ -1,7 +1,8 @@
 /**
- * Results of Debian's C library, mostly for inputs where the Math functions differ in the last bit.
+ * Compares exactAngles with results from Debian's C library. Most inputs are ones for which JavaScript's Math functions
+ * differ from C in the last bit.
  *
- * These digits are visible in STOREDIST scores: see test/golden/replies/geo.txt.
+ * Clients can see these digits in STOREDIST scores: see test/golden/replies/geo.txt.
  */
 import { expect, test } from 'vitest';
 import { exactAngles } from '../../../src/commands/geo/exact-angles.js';
@@ -26,4 +27,4 @@ test.each<[name: keyof typeof exactAngles, x: number, result: number]>([
   ['asin', 1, Math.PI / 2],
   ['sin',  Math.PI, 1.2246467991473532e-16],
   ['sin',  -Math.PI, -1.2246467991473532e-16],
-])('%s of %d is %d', (name, x, result) => expect(exactAngles[name](x)).toBe(result));
+])('exactAngles.%s(%d) returns %d, as the C library does', (name, x, result) => expect(exactAngles[name](x)).toBe(result));

@@ -1,4 +1,6 @@
-/** Routing and ACL checks for keys given in options, and the statistics of such commands. */
+/**
+ * Tests routing and ACL checks for keys that are passed as options, such as STORE, and the statistics of such commands.
+ */
 import { expect, test } from 'vitest';
 import { findKeys, KeyPositions } from '../../../src/commands/keys.js';
 import { RequestParser } from '../../../src/resp/reader.js';
@@ -25,19 +27,19 @@ test.each([
   ['XREAD STREAMS a b 0 0',                           'a b'],
   ['XREAD STREAMS a b 0 0 0',                         ''],
   ['XREAD what STREAMS a b 0 0',                      ''],
-])('%s is routed by "%s"', (line, keys) => expect(routedBy(line)).toBe(keys));
+])('findKeys() for %s returns the routing keys "%s"', (line, keys) => expect(routedBy(line)).toBe(keys));
 
 test.each([
   'GEORADIUS own 0 0 1 m STORE own STORE other',
   'GEORADIUS own 0 0 1 m STORE own STORE storedist ASC',
   'XREADGROUP COUNT 1 GROUP streams own STREAMS other >',
-])('ACL checks the key that the handler really uses: %s', (line) => {
+])('ACL denies access to the key that the command actually uses when options are ambiguous: %s', (line) => {
   const client = new TestNode().connect();
   client.cmd('ACL SETUSER default resetkeys ~own ~ASC ~STREAMS');
   expect(client.cmd(line)).toMatch(/^-NOPERM/);
 });
 
-test('SORT counts a hit or miss per key looked up and a change per element stored', () => {
+test('SORT counts a keyspace hit or miss for each key it looks up, and one change for each element it stores', () => {
   const client = new TestNode().connect();
   for (const line of ['RPUSH l 1 2 3', 'SET w1 5', 'SORT l BY w* STORE d']) client.cmd(line);
   expect(client.cmd('INFO')).toMatch(/since_last_save:7\r.*keyspace_hits:2\r\nkeyspace_misses:2\r/s);

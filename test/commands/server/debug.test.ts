@@ -79,7 +79,7 @@ describe('DEBUG OBJECT', () => {
     expect(client.cmd('DEBUG OBJECT k')).toMatch(line);
   });
 
-  test('reports the same address after INCR', () => {
+  test('reports the same value address before and after INCR', () => {
     const client = testServer().connect();
     client.cmd('SET k 20000');
     const before = client.cmd('DEBUG OBJECT k').split(' ')[1];
@@ -89,7 +89,7 @@ describe('DEBUG OBJECT', () => {
 });
 
 describe('DEBUG HTSTATS', () => {
-  test('sums the tables of all slots', () => {
+  test('reports totals over the hash tables of all slots', () => {
     const client = testServer().connect();
     client.cmd('DEBUG POPULATE 1000');
     client.cmd('EXPIRE key:7 100');
@@ -100,7 +100,7 @@ describe('DEBUG HTSTATS', () => {
     expect(dictionary).toMatch(/ Chain length distribution:\n {3}0: \d+ \(\d+\.\d\d%\)\n/);
   });
 
-  test('HTSTATS-KEY reports the table of a large collection', () => {
+  test('DEBUG HTSTATS-KEY reports the hash table of a large collection', () => {
     const client = testServer().connect();
     client.cmd('CONFIG SET zset-max-listpack-entries 0');
     client.cmd('ZADD z 1 a 2 b 3 c');

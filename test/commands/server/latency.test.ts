@@ -25,7 +25,7 @@ const samples = (...pairs: readonly (readonly [number, number])[]): string =>
   `*${pairs.length}\r\n${pairs.map(([at, ms]) => `*2\r\n:${START_S + at}\r\n:${ms}\r\n`).join('')}`;
 
 describe('latency events', () => {
-  test('nothing is recorded while the threshold is 0', () => {
+  test('no event is recorded while latency-monitor-threshold is 0', () => {
     const { client, slow } = serverOf('latency-monitor-threshold 0');
     slow(500, 'KEYS *');
     expect(client.cmd('LATENCY LATEST')).toBe('*0\r\n');
@@ -95,7 +95,7 @@ describe('latency events', () => {
     ['LATENCY GRAPH nope', "-ERR No samples available for event 'nope'\r\n"],
     ['LATENCY HISTORY', "-ERR wrong number of arguments for 'latency|history' command\r\n"],
     ['LATENCY help x', "-ERR wrong number of arguments for 'latency|help' command\r\n"],
-  ])('%s', (input, expected) => {
+  ])('%s returns the expected reply when there are no samples', (input, expected) => {
     expect(serverOf().client.cmd(input)).toBe(expected);
   });
 });
@@ -123,7 +123,7 @@ describe('LATENCY GRAPH', () => {
     ]);
   });
 
-  test('draws a single sample on the baseline and rounds ages down to one unit', () => {
+  test('draws a single sample on the baseline and rounds its age down to whole days, hours or minutes', () => {
     const drawing = drawLatency(eventOf([0, 5]), 3 * 86_400).split('\n');
     expect(drawing.slice(2)).toEqual([' ', ' ', ' ', '_', ' ', '3', 'd', '']);
     expect(
@@ -156,7 +156,7 @@ describe('LATENCY GRAPH', () => {
 describe('LATENCY DOCTOR', () => {
   const doctor = (client: TestConnection): string => client.cmd('LATENCY DOCTOR');
 
-  test('reports that monitoring is off, or that there are no spikes', () => {
+  test('reports when latency monitoring is disabled and when there are no spikes', () => {
     expect(doctor(serverOf('latency-monitor-threshold 0').client)).toContain('CONFIG SET latency-monitor-threshold');
     expect(doctor(serverOf().client)).toContain('No event has taken 20 ms');
   });
@@ -196,7 +196,7 @@ describe('LATENCY HISTOGRAM', () => {
     );
   });
 
-  test('uses maps in RESP3, expands containers and skips unknown commands', () => {
+  test('replies with maps in RESP3, expands a container command into its subcommands and skips unknown commands', () => {
     const { client } = serverOf();
     client.cmd('HELLO 3');
     client.cmd('CLIENT ID');

@@ -35,7 +35,7 @@ function usage(client: TestConnection, key: string): number {
 }
 
 describe('MEMORY STATS', () => {
-  test('has the fields of 7.0.15, with consistent totals', () => {
+  test('reports the fields of Redis 7.0.15, with consistent totals', () => {
     const client = new TestNode().connect();
     for (let i = 0; i < 100; i++) client.run('SET', `k${i}`, 'x'.repeat(1000));
     const stats = statsOf(client);
@@ -70,7 +70,7 @@ describe('MEMORY USAGE', () => {
     expect(client.cmd('MEMORY USAGE k')).toBe('$-1\r\n');
   });
 
-  test("reports the size of a string's block", () => {
+  test('reports the size of the memory block that holds a string', () => {
     const client = new TestNode().connect();
     client.cmd('SET k v');
     expect(usage(client, 'k')).toBeLessThanOrEqual(24);
@@ -86,7 +86,7 @@ describe('MEMORY USAGE', () => {
   });
 
   test.each(['SADD', 'HSET', 'ZADD', 'RPUSH'])(
-    'estimates a collection built by %s from samples, and SAMPLES 0 is exact',
+    'estimates the size of a collection built by %s from samples, and is exact with SAMPLES 0',
     (verb) => {
       const client = new TestNode().connect();
       const [before, after] = [verb === 'ZADD' ? ['1'] : [], verb === 'HSET' ? ['v'] : []];
@@ -102,7 +102,7 @@ describe('MEMORY USAGE', () => {
 });
 
 describe('MEMORY DOCTOR', () => {
-  test('reports that an empty server has too little data', () => {
+  test('reports that an empty server has too little data to analyse', () => {
     expect(new TestNode().connect().cmd('MEMORY DOCTOR')).toContain('too little data');
   });
 
@@ -123,9 +123,9 @@ describe('MEMORY DOCTOR', () => {
   });
 });
 
-describe('empty segments are kept for reuse', () => {
+describe('empty arena segments that are kept for reuse', () => {
   const MIB = 1 << 20;
-  /** The MiB of the spare segment that the arena keeps while it holds a lot of memory. */
+  /** The size in MiB of the spare segment that the arena keeps while it holds a lot of memory. */
   const RESERVE = 16;
 
   function emptied(): { server: TestNode; client: TestConnection; held: () => number } {
@@ -136,7 +136,7 @@ describe('empty segments are kept for reuse', () => {
     return { server, client, held: () => server.node.engine.arena.held / MIB };
   }
 
-  test('and released after ten to twenty seconds', () => {
+  test('are released after ten to twenty seconds', () => {
     const { server, held } = emptied();
     server.advance(9000);
     expect(held()).toBe(48 + RESERVE);
@@ -144,7 +144,7 @@ describe('empty segments are kept for reuse', () => {
     expect(held()).toBe(0);
   });
 
-  test('and released immediately by MEMORY PURGE', () => {
+  test('are released immediately by MEMORY PURGE', () => {
     const { client, held } = emptied();
     expect(held()).toBe(48 + RESERVE);
     expect(client.cmd('MEMORY PURGE')).toBe('+OK\r\n');

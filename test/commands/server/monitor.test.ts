@@ -52,7 +52,7 @@ describe('a long MONITOR line', () => {
     expect(line.endsWith(`"SET" "k" "${'\\xff'.repeat(3 * MIB)}"\r\n`)).toBe(true);
   });
 
-  test('closes the monitor instead of crashing the server if its allocation fails', () => {
+  test('disconnects the monitor instead of crashing the server if the line cannot be allocated', () => {
     const { server, client, monitor } = watched();
     const value = Buffer.alloc(3 * MIB);
     const { allocUnsafeSlow } = Buffer;
@@ -81,7 +81,7 @@ describe('commands shown by MONITOR', () => {
     ['AUTH not-real', '"AUTH" "(redacted)"'],
     ['hello 2 AUTH not-real not-a-password', '"hello" "2" "AUTH" "(redacted)" "(redacted)"'],
     ['RESET', '"RESET"'],
-  ])('%s', (input, expected) => {
+  ])('%s is shown, redacted or omitted as in Redis', (input, expected) => {
     const { client, monitor } = watched();
     client.cmd(input);
     expect(linesOf(monitor)).toEqual(expected === null ? [] : [`[0 127.0.0.1:50100] ${expected}`]);
@@ -129,7 +129,7 @@ describe('commands shown by MONITOR', () => {
 });
 
 describe('monitor mode', () => {
-  test('a second MONITOR gets no reply', () => {
+  test('a second MONITOR command on the same connection gets no reply', () => {
     const { monitor } = watched();
     expect(monitor.cmd('MONITOR')).toBe('');
   });

@@ -53,7 +53,7 @@ describe('a server that is out of memory', () => {
     expect(stateOf(client)).toBe(before);
   });
 
-  test('fails only the affected command inside EXEC', () => {
+  test('fails only the command that needs memory inside EXEC, and runs the others', () => {
     const { client } = full();
     client.cmd('MULTI');
     client.cmd('COPY big:0 new');
@@ -61,7 +61,7 @@ describe('a server that is out of memory', () => {
     expect(client.cmd('EXEC')).toBe(`*2\r\n${OOM}$-1\r\n`);
   });
 
-  test('evicts keys if the policy allows it', () => {
+  test('evicts keys if maxmemory-policy allows eviction', () => {
     const server = new TestNode('maxmemory-policy allkeys-random');
     const client = server.connect();
     server.node.engine.arena.segmentLimit = 9;
@@ -70,18 +70,18 @@ describe('a server that is out of memory', () => {
   });
 });
 
-describe('an unbounded reply', () => {
+describe('a reply that is too large to buffer', () => {
   test.each([
     ['SADD k member', 'SRANDMEMBER k -9223372036854775807'],
     ['HSET k field v', 'HRANDFIELD k -4611686018427387903 WITHVALUES'],
     ['ZADD k 1 member', 'ZRANDMEMBER k -4611686018427387903'],
-  ])('closes the client at its output buffer limit: %s, %s', (setup, command) => {
+  ])('disconnects the client at its output buffer limit: %s, then %s', (setup, command) => {
     const client = new TestNode('client-output-buffer-limit normal 1mb 0 0').connect();
     client.cmd(setup);
     expect([client.cmd(command), client.open]).toEqual(['', false]);
   });
 
-  test('closes a client without a limit when the machine runs out of memory', () => {
+  test('disconnects a client that has no output buffer limit when the machine runs out of memory', () => {
     const server = new TestNode();
     const [client, other] = [server.connect(), server.connect()];
     client.cmd('SETRANGE k 1000000 x');

@@ -78,7 +78,7 @@ describe('the slow log', () => {
     expect(client.cmd('SLOWLOG LEN')).toBe(':1\r\n');
   });
 
-  test('logs fast commands individually, and queued commands instead of EXEC', () => {
+  test('logs each fast command in a pipeline, and logs the commands of a transaction instead of EXEC', () => {
     const { server, client } = serverOf();
     server.host.clockReadMicros = 1;
     client.send(Buffer.from('MULTI\r\nSET a 1\r\nGET a\r\nEXEC\r\nGET b\r\n'));
@@ -86,7 +86,7 @@ describe('the slow log', () => {
     expect(kept(client)).toEqual(['MULTI', 'SET a 1', 'GET a', 'GET b']);
   });
 
-  test('is disabled by a negative threshold, starting with the CONFIG SET itself', () => {
+  test('is disabled by a negative threshold, and does not log the CONFIG SET that disables it', () => {
     const { client } = serverOf();
     client.cmd('CONFIG SET slowlog-log-slower-than -1');
     client.cmd('GET k');
@@ -106,7 +106,7 @@ describe('the slow log', () => {
   });
 });
 
-describe('argument truncation', () => {
+describe('argument truncation in the slow log', () => {
   const many = (n: number): string[] => Array.from({ length: n }, (_, i) => `m${i}`);
 
   test.each<[string, string[], string[]]>([
@@ -115,14 +115,14 @@ describe('argument truncation', () => {
     ['128 bytes', ['GET', 'x'.repeat(128)], ['GET', 'x'.repeat(128)]],
     ['129 bytes', ['GET', 'x'.repeat(129)], ['GET', `${'x'.repeat(128)}... (1 more bytes)`]],
     ['binary data', ['GET', '\x00\r\n'], ['GET', '\x00\r\n']],
-  ])('%s', (_, input, expected) => {
+  ])('keeps at most 32 arguments of 128 bytes each: %s', (_, input, expected) => {
     const { client } = serverOf();
     client.run(...input);
     expect(entriesOf(client)[0]?.[3]).toEqual(expected);
   });
 });
 
-describe('password redaction', () => {
+describe('password redaction in the slow log', () => {
   test.each([
     ['AUTH secret', 'AUTH (redacted)'],
     ['AUTH me secret', 'AUTH (redacted) (redacted)'],
@@ -133,7 +133,7 @@ describe('password redaction', () => {
     ['CONFIG SET MASTERAUTH secret', 'CONFIG SET MASTERAUTH (redacted)'],
     ['CONFIG GET requirepass', 'CONFIG GET requirepass'],
     ['MIGRATE h 1 k 0 9 AUTH secret', 'MIGRATE h 1 k 0 9 AUTH (redacted)'],
-  ])('%s', (input, expected) => {
+  ])('%s is logged as %s', (input, expected) => {
     const { client } = serverOf();
     client.cmd(input);
     expect(kept(client)).toEqual([expected]);
@@ -149,7 +149,7 @@ describe('SLOWLOG replies', () => {
     ['SLOWLOG LEN x', "-ERR wrong number of arguments for 'slowlog|len' command\r\n"],
     ['SLOWLOG NO', "-ERR unknown subcommand 'NO'. Try SLOWLOG HELP.\r\n"],
     ['SLOWLOG RESET', '+OK\r\n'],
-  ])('%s', (input, expected) => {
+  ])('%s returns the expected reply', (input, expected) => {
     expect(serverOf().client.cmd(input)).toBe(expected);
   });
 

@@ -1,4 +1,7 @@
-/** Consumer groups, compared with Redis 7.0.15: replies, and dialogues with blocked consumers. */
+/**
+ * Compares consumer groups with Redis 7.0.15: single replies, and recorded multi-client sessions with blocked
+ * consumers.
+ */
 import { expect, test } from 'vitest';
 import { TestNode } from '../../support/test-node.js';
 import { playDialogues } from '../../support/play-dialogues.js';

@@ -13,7 +13,7 @@ function progressOf(client: TestConnection): string {
 
 const READ = 'XREADGROUP GROUP g c COUNT 1 STREAMS s >';
 
-describe('entries-read and lag match Redis 8.8', () => {
+describe('entries-read and lag in XINFO GROUPS', () => {
   // biome-ignore format: a table
   test.each([
     ['XTRIM of unread entries',      ['XTRIM s MAXLEN 2', READ, READ],               '1/2 4/1 5/0'],
@@ -21,7 +21,7 @@ describe('entries-read and lag match Redis 8.8', () => {
     ['XTRIM of all entries',         ['XTRIM s MAXLEN 0', 'XADD s 6-0 f v', READ],   '1/0 1/1 6/0'],
     ['XDEL of the next entry',       ['XDEL s 2-0', READ, READ, READ],               '1/? ?/? ?/? 5/0'],
     ['XDEL of a later entry',        ['XDEL s 3-0', READ, READ, READ],               '1/? ?/? ?/? 5/0'],
-  ])('after %s', (_, commands, expected) => {
+  ])('match Redis 8.8 after %s', (_, commands, expected) => {
     const client = new TestNode().connect();
     for (let i = 1; i <= 5; i++) client.cmd(`XADD s ${i}-0 f v`);
     client.cmd('XGROUP CREATE s g 0');
@@ -34,41 +34,44 @@ describe('entries-read and lag match Redis 8.8', () => {
   });
 });
 
-test.each(seeds(20))('lag equals the undelivered entries, also on a node that replays the stream (seed %i)', (seed) => {
-  const random = seeded(seed);
-  const below = (n: number): number => Math.floor(random() * n);
-  const primary = new TestNode();
-  const client = primary.connect();
-  const copy = new TestNode().connect();
-  primary.node.dispatcher.propagation.setSink('stream', {
-    append: (bytes, from, to) => copy.send(Buffer.from(bytes.subarray(from, to))),
-  });
-  client.cmd('XGROUP CREATE s g 0 MKSTREAM');
-  let top = 0;
-  const add = (): string => `XADD s ${(top += 2)}-0 f v`;
-  const recent = (): number => Math.max(1, top - below(12));
-  const makers = [
-    ...[add, add, add, add],
-    () => READ,
-    () => `XREADGROUP GROUP g c COUNT ${1 + below(4)} ${below(2) === 0 ? 'NOACK ' : ''}STREAMS s >`,
-    () => `XDEL s ${recent()}-0`,
-    () => `XTRIM s MAXLEN ${below(6)}`,
-    () => `XCLAIM s g d 0 ${recent()}-0 LASTID ${recent()}-0`,
-  ];
-  let known = 0;
-  for (let step = 0; step < 100; step++) {
-    const command = makers[below(makers.length)]!();
-    client.cmd(command);
-    const last = /last-delivered-id\r\n\S+\r\n(\S+)/.exec(client.cmd('XINFO GROUPS s'))?.[1];
-    const undelivered = /^\*(\d+)/.exec(client.cmd(`XRANGE s (${last} +`))?.[1];
-    const progress = progressOf(client);
-    expect([undelivered, '?'], command).toContain(progress.split('/')[1]);
-    copy.take();
-    expect(progressOf(copy), command).toBe(progress);
-    if (!progress.endsWith('?')) known++;
-  }
-  expect(known).toBeGreaterThan(30);
-});
+test.each(seeds(20))(
+  "a group's lag equals its number of undelivered entries, also on a node that replays the replication stream (seed %i)",
+  (seed) => {
+    const random = seeded(seed);
+    const below = (n: number): number => Math.floor(random() * n);
+    const primary = new TestNode();
+    const client = primary.connect();
+    const copy = new TestNode().connect();
+    primary.node.dispatcher.propagation.setSink('stream', {
+      append: (bytes, from, to) => copy.send(Buffer.from(bytes.subarray(from, to))),
+    });
+    client.cmd('XGROUP CREATE s g 0 MKSTREAM');
+    let top = 0;
+    const add = (): string => `XADD s ${(top += 2)}-0 f v`;
+    const recent = (): number => Math.max(1, top - below(12));
+    const makers = [
+      ...[add, add, add, add],
+      () => READ,
+      () => `XREADGROUP GROUP g c COUNT ${1 + below(4)} ${below(2) === 0 ? 'NOACK ' : ''}STREAMS s >`,
+      () => `XDEL s ${recent()}-0`,
+      () => `XTRIM s MAXLEN ${below(6)}`,
+      () => `XCLAIM s g d 0 ${recent()}-0 LASTID ${recent()}-0`,
+    ];
+    let known = 0;
+    for (let step = 0; step < 100; step++) {
+      const command = makers[below(makers.length)]!();
+      client.cmd(command);
+      const last = /last-delivered-id\r\n\S+\r\n(\S+)/.exec(client.cmd('XINFO GROUPS s'))?.[1];
+      const undelivered = /^\*(\d+)/.exec(client.cmd(`XRANGE s (${last} +`))?.[1];
+      const progress = progressOf(client);
+      expect([undelivered, '?'], command).toContain(progress.split('/')[1]);
+      copy.take();
+      expect(progressOf(copy), command).toBe(progress);
+      if (!progress.endsWith('?')) known++;
+    }
+    expect(known).toBeGreaterThan(30);
+  },
+);
 
 describe.each(['XREAD BLOCK 0 STREAMS s $', 'XREADGROUP GROUP g c BLOCK 0 STREAMS s >'])('%s', (read) => {
   test.each([
