@@ -23,7 +23,9 @@ const NODE_ID_LENGTH = 40;
 const MAX_ATTEMPTS = 3;
 /** The interval at which the nodes are polled. */
 const POLL_INTERVAL_MS = 100;
-/** The polling interval during start-up. It is longer because a primary waits two seconds before it serves. */
+/**
+ * The polling interval during start-up. It is longer because a primary waits two seconds before it accepts commands.
+ */
 const STARTUP_POLL_INTERVAL_MS = 550;
 const SETTLE_TIMEOUT_MS = 60_000;
 /** CLUSTER FAILOVER is repeated at this interval, because its 5-second timeout can expire on a busy machine. */
@@ -33,7 +35,7 @@ const MIGRATE_BATCH_SIZE = 100;
 const MIGRATE_TIMEOUT_MS = 60_000;
 const CLEAR_TIMEOUT_MS = 1000;
 
-/** What a cluster needs from its nodes. */
+/** The interface that `TestCluster` requires of its nodes. */
 export interface TestClusterNode extends SlotClaimer {
   port: number;
   busPort: number;
@@ -80,12 +82,12 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   abstract heal(): void;
   /** The current time on the nodes' clock. */
   protected abstract nowMs(): number;
-  /** Lets `ms` pass on that clock, then refreshes the state of the nodes. */
+  /** Lets `ms` pass on the nodes' clock, then refreshes the state of the nodes. */
   protected abstract elapse(ms: number): Promise<void>;
-  /** Calls `poll` at an interval on that clock, and keeps the state of the nodes up to date. */
+  /** Calls `poll` every `ms` on the nodes' clock, and keeps the state of the nodes up to date. */
   protected abstract pollEvery(ms: number, poll: () => void): Timer;
 
-  /** Retries with other ports if another process takes one between the port check and a node's start. */
+  /** Starts the cluster. Retries with other ports if another process takes a port after it was found to be free. */
   async start(): Promise<void> {
     for (let attempt = 1; ; attempt++) {
       const failures = await this.startNodes();
@@ -268,7 +270,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
     await Promise.all(this.activePrimaries.map((node) => this.clearShard(node)));
   }
 
-  /** Also waits until the reachable replicas are empty. */
+  /** Clears the primary, then waits until its reachable replicas are empty too. */
   private async clearShard(primary: N): Promise<void> {
     await primary.clear();
     await primary.command('WAIT', this.replicasOf(primary).length, CLEAR_TIMEOUT_MS);

@@ -12,7 +12,7 @@ import type { ClusterEvents, ClusterNode, NodeState } from './public.js';
 /** A node with its config epoch and the slots it claims. */
 export interface SlotClaimer extends ClusterNode {
   readonly epoch: number;
-  /** The slots that the node serves in its own view. Empty for a replica. */
+  /** The slots that the node owns according to its own slot map. Empty for a replica. */
   readonly slots: readonly SlotRange[];
 }
 

@@ -80,7 +80,10 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
     return this.instance?.isPaused === false;
   }
 
-  /** Retries if the port is in use: a child process that is being spawned briefly holds copies of closed sockets. */
+  /**
+   * Starts the server. Retries if the port is in use, because a child process that is being spawned briefly holds
+   * copies of sockets that this process has already closed.
+   */
   async start(): Promise<void> {
     const isAnyPort = this.port === 0;
     for (let attempt = 1; this.instance === null; attempt++) {
@@ -198,7 +201,7 @@ function formatValue(value: string | number | boolean): string {
   return value === '' ? '""' : String(value);
 }
 
-/** Whether a server failed to start because its port is in use. */
+/** Returns true if the error says that the server's port is in use. */
 export function isPortInUse(error: unknown): boolean {
   return String(error).includes('Address already in use');
 }

@@ -1,4 +1,4 @@
-/** Starts a server or cluster and writes its initial data. If either step fails, it is closed again. */
+/** Starts a server or cluster and writes its initial data. If either step fails, the server or cluster is closed. */
 import type { Data } from './public.js';
 
 interface Startable {

@@ -43,7 +43,7 @@ test('ioredis and node-redis can read and write across the cluster', async () =>
   await other.close();
 });
 
-test('after kill() the replica is promoted with the data, and the old primary restarts as a replica', async () => {
+test('after a primary is killed, its replica is promoted with the data and the primary restarts as a replica', async () => {
   const cluster = await start({ replicas: 1 });
   const client = connect(cluster);
   await client.set('user:1', 'alice');
@@ -89,7 +89,7 @@ test('halfMoveSlot() causes ASK redirections, and moveSlot() migrates the slot w
   expect(await client.mget('{cart}:1', '{cart}:2')).toEqual(['apple', 'pear']);
 });
 
-test('after partition() the minority replies CLUSTERDOWN and the majority fails over', async () => {
+test('after partition(), the minority side replies CLUSTERDOWN and the majority side promotes a replica', async () => {
   const cluster = await start({ replicas: 1, config: { 'cluster-node-timeout': 2000 } });
   const isolated = cluster.primaryOf('k');
   const [promoted] = cluster.replicasOf(isolated);

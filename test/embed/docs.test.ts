@@ -1,4 +1,7 @@
-/** Checks that docs/API.md matches the declarations, and runs the examples of the embedded API as users copy them. */
+/**
+ * Checks that docs/API.md matches the type declarations, and runs the documented examples of the embedded API
+ * unchanged.
+ */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { Cluster as ClusterClient, Redis as RedisClient } from 'ioredis';
@@ -33,7 +36,7 @@ const startCluster = async (options?: ClusterOptions) => closedAfterTest(await e
 const Cluster: typeof ClusterClient = disconnectedAfterTest(ClusterClient);
 const Redis = disconnectedAfterTest(RedisClient);
 
-/** The code runs in its own block, so it may redeclare the names in `scope`. */
+/** Runs an example with the variables in `scope`. The code gets its own block, so it may redeclare those names. */
 function runExample(code: string, scope: Record<string, unknown>): Promise<void> {
   return new AsyncFunction('assert', ...Object.keys(scope), `{\n${code}\n}`)(assert, ...Object.values(scope));
 }
@@ -42,9 +45,9 @@ describe.each(['docs/IN-TESTS.md', 'README.md'])('%s', (path) => {
   const examples = [...readPage(path).matchAll(/^```js\n(.*?)^```/gms)].map(([, code = '']) => code);
   const modules = { sextet: { startServer, startCluster }, ioredis: { Redis, Cluster }, 'node:assert/strict': assert };
 
-  test('has examples', () => expect(examples).not.toEqual([]));
+  test('contains at least one example', () => expect(examples).not.toEqual([]));
 
-  test.each(examples)('example %# runs', (code) =>
+  test.each(examples)('example %# runs without an error', (code) =>
     runExample(code.replace(/^import (.*) from '(.*)';$/gm, "const $1 = modules['$2'];"), { modules }),
   );
 });
@@ -58,9 +61,9 @@ describe('docs/API.md', () => {
     expect(readPage('docs/API.md')).toBe(renderApi());
   });
 
-  test('has examples', () => expect(examples.length).toBeGreaterThan(10));
+  test('contains more than ten examples', () => expect(examples.length).toBeGreaterThan(10));
 
-  test.each(examples)('the example of $name runs', async ({ example }) => {
+  test.each(examples)('the example for $name runs without an error', async ({ example }) => {
     const usesGiven = (name: string): boolean => example.includes(`${name}.`) && !example.includes(`const ${name} `);
     const server = usesGiven('server') ? await startServer() : null;
     const cluster = usesGiven('cluster') ? await startCluster({ replicas: 1 }) : null;

@@ -20,7 +20,7 @@ afterEach(async () => {
   for (const each of open.splice(0)) await each.close();
 });
 
-test('a paused server replies to no client and fires no timeout until resume()', async () => {
+test('a paused server sends no replies and does not time out blocked commands until resume() is called', async () => {
   const server = closeAfterTest(await startServer());
   const [old, other] = [connect(server.port), connect(server.port)];
   await old.blpop('none', 0.001);
@@ -38,7 +38,7 @@ test('a paused server replies to no client and fires no timeout until resume()',
   expect(await Promise.all(requests)).toEqual(['v', 'v', 'v', null]);
 });
 
-test('a paused server can be restarted and killed', async () => {
+test('restart() and kill() work on a paused server', async () => {
   const server = closeAfterTest(await startServer());
   await server.command('SET', 'k', 'v');
   server.pause();
@@ -50,7 +50,7 @@ test('a paused server can be restarted and killed', async () => {
   await expect(requests).rejects.toThrow('The server has stopped');
 });
 
-test('a paused primary is failed over and becomes a replica after resume()', async () => {
+test('a paused primary is replaced by its replica, and becomes a replica after resume()', async () => {
   const cluster = closeAfterTest(await startCluster({ replicas: 1 }));
   const stopped = cluster.primaryOf('k');
   const [promoted] = cluster.replicasOf(stopped);
@@ -63,7 +63,7 @@ test('a paused primary is failed over and becomes a replica after resume()', asy
   expect([stopped.role, cluster.primaryOf('k')]).toEqual(['replica', promoted]);
 });
 
-test('disturb() fails the given number of calls of one command only', async () => {
+test('disturb() makes the next calls of a command fail and does not affect other commands', async () => {
   const server = closeAfterTest(await startServer());
   const client = connect(server.port);
   const error = 'LOADING Redis is loading the dataset in memory';
@@ -77,7 +77,7 @@ test('disturb() fails the given number of calls of one command only', async () =
   expect(() => server.disturb('GTE', {})).toThrow("unknown command 'GTE'");
 });
 
-test('disturb() delays a reply on the virtual clock, along with later replies on that connection', async () => {
+test('disturb() holds back a reply, and later replies on that connection, until virtual time has advanced', async () => {
   const server = closeAfterTest(await startServer());
   const [slow, quick] = [connect(server.port), connect(server.port)];
   await slow.ping(); // once connected, ioredis sends commands immediately
@@ -86,7 +86,7 @@ test('disturb() delays a reply on the virtual clock, along with later replies on
   const late = slow.multi().incr('n').exec();
   const next = slow.incr('n');
   for (const each of [late, next]) void each.then((reply) => replied.push(reply));
-  await slow.duplicate().quit(); // a round trip, so the server has received both
+  await slow.duplicate().quit(); // after this round trip, the server has received both requests
   expect(await quick.get('n')).toBe('2');
   await server.advance(59_000);
   expect(replied).toEqual([]);

@@ -28,7 +28,7 @@ test('keys() returns the keys and types of one node or of the whole cluster', as
   expect([...(await cluster.primaryOf('c').keys())]).toEqual([['c', 'set']]);
 });
 
-test('a crash emits a state event and one failover event, and the restart emits no second failover', async () => {
+test('killing a primary emits a state event and one failover event, and restarting it emits no further failover', async () => {
   const cluster = await start({ replicas: 1, data: { b: 'on node 0' } });
   const events = eventsOf(cluster);
   cluster.nodes[0]!.kill();
@@ -40,7 +40,7 @@ test('a crash emits a state event and one failover event, and the restart emits 
   expect(events.findLast((event) => event.startsWith('state 0'))).toBe('state 0 ok');
 });
 
-test('moveSlot() emits a moved event and migrates binary keys', async () => {
+test('moveSlot() emits a moved event and migrates keys with binary names', async () => {
   const cluster = await start();
   const key = Buffer.from('{b}\xff', 'latin1');
   const to = cluster.nodes[1]!;
@@ -51,7 +51,7 @@ test('moveSlot() emits a moved event and migrates binary keys', async () => {
   expect(await to.command('GET', key)).toBe('v');
 });
 
-test('a listener gets no events after it is removed or the cluster is cleared', async () => {
+test('a listener receives no events after it is removed or after clear() is called', async () => {
   const cluster = await start();
   const events = eventsOf(cluster);
   await cluster.clear();

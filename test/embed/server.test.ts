@@ -45,7 +45,7 @@ test('advance() expires keys and times out BLPOP without closing connections', a
   const client = new Redis(server.port, server.host);
   await client.set('session', 'x', 'EX', 3600);
   const blocked = client.blpop('queue', 60);
-  await client.duplicate().quit(); // a round trip, so the server has received the BLPOP
+  await client.duplicate().quit(); // after this round trip, the server has received the BLPOP
   await server.advance(60_000);
   expect(await blocked).toBeNull();
   expect(await client.ttl('session')).toBeLessThanOrEqual(3540);
@@ -54,7 +54,7 @@ test('advance() expires keys and times out BLPOP without closing connections', a
   client.disconnect();
 });
 
-test('advance() by exactly the TTL expires the key', async () => {
+test('advance() expires a key when the clock advances by exactly its TTL', async () => {
   const server = await start();
   const left: unknown[] = [];
   for (let i = 0; i < 50; i++) {
@@ -65,7 +65,7 @@ test('advance() by exactly the TTL expires the key', async () => {
   expect(left).toEqual(Array(50).fill(null));
 });
 
-test('kill() loses writes unless the AOF is on, and restart() keeps them', async () => {
+test('kill() loses writes unless the AOF is enabled, and restart() of a running server keeps them', async () => {
   const [withoutAof, withAof] = [await start(), await start({ config: { appendonly: true } })];
   for (const server of [withoutAof, withAof]) {
     await server.command('SET', 'k', 'v');
@@ -81,7 +81,7 @@ test('kill() loses writes unless the AOF is on, and restart() keeps them', async
   expect(await withoutAof.command('GET', 'k')).toBe('v');
 });
 
-test('config applies redis.conf directives, and an unknown directive fails the start', async () => {
+test('the config option applies redis.conf directives, and startServer() rejects an unknown directive', async () => {
   const server = await start({
     config: {
       maxmemory: '10mb',
@@ -104,7 +104,7 @@ test('restart() rejects when the AOF is corrupt', async () => {
   expect(server.isRunning).toBe(false);
 });
 
-test('a server that is loading its dataset is running and replies LOADING', async () => {
+test('while a server loads its dataset, isRunning is true and commands fail with LOADING', async () => {
   const server = await start({
     config: { 'key-load-delay': 60_000_000, 'loading-process-events-interval-bytes': 1024 },
   });
@@ -130,7 +130,7 @@ test('command() is subject to maxclients and reconnects after CLIENT KILL', asyn
   client.disconnect();
 });
 
-test('kill() rejects the pending command of a paused server with requirepass', async () => {
+test('kill() rejects a pending command() call on a paused server that has requirepass set', async () => {
   const server = await start({ config: { requirepass: 's' } });
   server.pause();
   const blocked = server.command('PING');

@@ -14,14 +14,14 @@ test.each(seeds(2))('two runs of seed %i have the same trace and checksum', (see
   expect(again.events).toBe(once.events);
 });
 
-test('tracing does not change the checksum', () => {
+test('enabling tracing does not change the checksum of a run', () => {
   const quiet = run({ ...options, seed: 4, isTraced: false });
   const traced = run({ ...options, seed: 4, isTraced: true });
   expect(quiet.trace).toEqual([]);
   expect(traced.checksum).toBe(quiet.checksum);
 });
 
-test('different seeds have different checksums', () => {
+test('runs with different seeds have different checksums', () => {
   expect(run({ ...options, seed: 5, isTraced: false }).checksum).not.toBe(
     run({ ...options, seed: 6, isTraced: false }).checksum,
   );

@@ -5,7 +5,7 @@ import { Random } from '../../src/sim/random.js';
 const numbers = (random: Random, count = 5): number[] => Array.from({ length: count }, () => random.next());
 
 describe('random', () => {
-  test('a seed and a stream number give a fixed sequence', () => {
+  test('the same seed and stream number always produce the same sequence', () => {
     const random = new Random(42, 1);
     expect(Array.from({ length: 8 }, () => random.below(1000))).toMatchInlineSnapshot(`
       [
@@ -24,7 +24,7 @@ describe('random', () => {
   test.each([
     ['another seed', new Random(2, 1)],
     ['another stream', new Random(1, 2)],
-  ])('%s gives a different sequence', (_, other) => {
+  ])('%s produces a different sequence', (_, other) => {
     expect(numbers(other)).not.toEqual(numbers(new Random(1, 1)));
   });
 
@@ -35,7 +35,7 @@ describe('random', () => {
     for (const count of counts) expect(Math.abs(count - 10_000)).toBeLessThan(500);
   });
 
-  test('shuffle returns the same items in a different order', () => {
+  test('shuffle() returns the same items in a different order', () => {
     const items = [1, 2, 3, 4, 5, 6, 7];
     const mixed = new Random(3).shuffle(items);
     expect(mixed).not.toEqual(items);

@@ -2,8 +2,11 @@
 import { expect, test } from 'vitest';
 import { SCENARIOS, traceScenario } from '../../src/sim/scenarios/table.js';
 
-test.each(SCENARIOS.map((scenario) => [scenario.name, scenario] as const))('trace of %s', async (name, scenario) => {
-  const { lines } = traceScenario(scenario);
-  expect(lines.filter((line) => line.startsWith('INVARIANT VIOLATED'))).toEqual([]);
-  await expect(`${lines.join('\n')}\n`).toMatchFileSnapshot(`traces/${name}.txt`);
-});
+test.each(SCENARIOS.map((scenario) => [scenario.name, scenario] as const))(
+  'the trace of scenario %s matches its snapshot',
+  async (name, scenario) => {
+    const { lines } = traceScenario(scenario);
+    expect(lines.filter((line) => line.startsWith('INVARIANT VIOLATED'))).toEqual([]);
+    await expect(`${lines.join('\n')}\n`).toMatchFileSnapshot(`traces/${name}.txt`);
+  },
+);

@@ -12,7 +12,7 @@ import { keepAlive } from '../server.js';
 import { EmbeddedServer } from './server.js';
 import { VirtualClock } from './virtual-clock.js';
 
-/** The clock takes at least this many steps per node timeout, so that heartbeats arrive in time. */
+/** The virtual clock advances in at least this many steps per node timeout, so that heartbeats arrive in time. */
 const STEPS_PER_NODE_TIMEOUT = 20;
 /** The default of `cluster-node-timeout`. */
 const NODE_TIMEOUT_MS = 15_000;

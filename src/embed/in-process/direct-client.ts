@@ -21,10 +21,13 @@ export class DirectClient implements Connection {
   readonly local: string;
   readonly descriptor = -1;
   readonly unsentBytes = 0;
-  /** Called with unsolicited replies, which are the lines of MONITOR. */
+  /** Called with messages that do not answer a request, that is, with MONITOR output. */
   onMessage: (message: Reply) => void = () => {};
   private readonly client: Client | null;
-  /** The error for further commands. If the server rejects the connection, this is the text it sent. */
+  /**
+   * The error message for commands sent after the connection has closed. If the server rejected the connection, this is
+   * the server's error reply.
+   */
   private refusal = 'The connection was closed';
   private readonly pending: PendingRequest[] = [];
   private readonly reader = new ReplyReader({

@@ -1,8 +1,8 @@
 /**
- * A node with fault injection for commands: the next calls fail, or their replies are delayed.
+ * A node with fault injection for commands: the next calls of a command fail, or their replies are delayed.
  *
- * The command's handler is replaced until those calls are used up. All the usual checks therefore run first, and
- * undisturbed commands cost nothing extra.
+ * The command's handler is replaced for the requested number of calls. The usual checks before a command therefore
+ * still run, and other commands are not slowed down.
  */
 import type { Handler, Session } from '../../commands/handler.js';
 import type { Client } from '../../node/client.js';
@@ -44,7 +44,10 @@ export class DisturbedNode extends Node {
   }
 }
 
-/** Returns the client's connection, or null for scripts, the AOF and the primary, which are never disturbed. */
+/**
+ * Returns the client's connection. Returns null for commands from scripts, the AOF or the primary, because `disturb`
+ * does not apply to them.
+ */
 function linkOf(session: Session): DelayedConnection | null {
   const { link } = session as Client;
   return link instanceof DelayedConnection ? link : null;

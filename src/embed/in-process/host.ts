@@ -19,16 +19,16 @@ import type { RealHost } from '../../server/real-host.js';
 import type { Tls } from '../../server/tls/tls.js';
 import type { VirtualClock } from './virtual-clock.js';
 
-/** What a node gets from its server or cluster. */
+/** The dependencies that a node receives from its server or cluster. */
 export interface NodeContext {
   readonly realHost: RealHost;
   readonly clock: VirtualClock;
-  /** Whether the node can reach a port under the current partitions and cuts. */
+  /** Returns true if the node can reach the port, given the current `partition` and `cut` calls. */
   reaches(port: number): boolean;
 }
 
 const LEVELS: readonly LogLevel[] = ['debug', 'verbose', 'notice', 'warning'];
-/** The log keeps at least this many lines. */
+/** When the log is trimmed, at least this many lines are kept. */
 const MIN_LOG_LINES = 10_000;
 
 /** A link that never connects. */
@@ -127,7 +127,10 @@ export class EmbeddedHost implements Host {
     };
   }
 
-  /** Defers a link's events while the node is paused. That includes `createEvents`, which announces the link. */
+  /**
+   * Defers a link's events while the node is paused. The call to `createEvents`, which tells the node about the link,
+   * is deferred too.
+   */
   deferWhilePaused(createEvents: () => LinkEvents): LinkEvents {
     let events: LinkEvents | null = null;
     this.whenActive(() => {
@@ -167,7 +170,7 @@ export class EmbeddedHost implements Host {
     return { ...DEAD_LINK, close };
   }
 
-  /** Closes the links that cross a new partition or cut. */
+  /** Closes the links whose destination is no longer reachable after `partition` or `cut`. */
   networkChanged(): void {
     for (const [link, port] of this.links) if (!this.context.reaches(port)) link.close();
   }

@@ -84,7 +84,7 @@ export class InProcessInstance implements Instance {
     });
   }
 
-  /** The node's cluster bus handlers, wrapped so that a pause defers inbound links. */
+  /** The node's cluster bus handlers, wrapped so that events of inbound links are deferred while the node is paused. */
   private get bus(): BusHost {
     const { config, membership } = this.node;
     if (membership === null) return { config, membership };
@@ -95,7 +95,8 @@ export class InProcessInstance implements Instance {
     this.listeners.push(listener.unref());
     listener.on('connection', (socket) => {
       this.sockets.add(socket.unref());
-      if (this.isPaused) process.nextTick(() => this.isPaused && socket.pause()); // its first read starts in this tick
+      // Node.js starts reading later in this tick
+      if (this.isPaused) process.nextTick(() => this.isPaused && socket.pause());
       socket.once('close', () => this.sockets.delete(socket));
     });
   }

@@ -8,7 +8,7 @@ import { FileError, type Files, type AppendFile } from '../../base/host.js';
 export class MemoryFiles implements Files {
   private readonly directories = new Set<string>();
   private readonly logs = new Set<MemoryLog>();
-  /** The used length of each buffer that has spare capacity. */
+  /** The number of bytes in use in each buffer that has spare capacity. */
   private readonly ends = new WeakMap<ArrayBufferLike, number>();
 
   constructor(
@@ -53,7 +53,10 @@ export class MemoryFiles implements Files {
     return this.contents.get(path)?.length ?? null;
   }
 
-  /** Appends in place if the file owns the spare capacity after it. Views from earlier reads keep their length. */
+  /**
+   * Appends in place if the file's buffer has spare capacity that belongs to the file. Arrays returned by earlier reads
+   * keep their length.
+   */
   append(path: string, bytes: Uint8Array): void {
     let content = this.contents.get(path) ?? new Uint8Array(0);
     const end = content.length + bytes.length;

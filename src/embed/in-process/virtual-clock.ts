@@ -9,8 +9,8 @@
 import type { Timer } from '../../base/host.js';
 
 /**
- * The default number of steps per `advance`. Timers that fall due within a step fire at its end. Up to ten seconds, no
- * cron tick is skipped.
+ * The default number of steps per `advance`. Timers that become due within a step fire at the end of that step. With
+ * this default, advancing by up to ten seconds skips no cron tick.
  */
 const DEFAULT_STEPS = 100;
 /**

@@ -19,7 +19,9 @@ import { HOST } from '../ports.js';
 import type { Instance, CommandArg } from '../server.js';
 import { unsupportedError } from './unsupported.js';
 
-/** How long to wait for the exit of a server that has stopped accepting connections. A busy machine needs a while. */
+/**
+ * How long to wait for a server to exit after it has stopped accepting connections. This can be slow on a busy machine.
+ */
 const EXIT_TIMEOUT_MS = 10_000;
 
 export class ProcessInstance implements Instance {
@@ -51,11 +53,11 @@ export class ProcessInstance implements Instance {
 
   async execute(args: readonly CommandArg[]): Promise<Reply> {
     const { client } = this;
-    if ((await client).isLost && this.client === client) this.client = this.connect(); // killed by another client
+    if ((await client).isLost && this.client === client) this.client = this.connect(); // e.g. after CLIENT KILL
     return this.ask(await this.client, args);
   }
 
-  /** Kills a server that never became ready. The test has no handle to it, so nothing else would. */
+  /** Kills a server that never became ready. The test never receives this server, so it could not stop it. */
   private giveUp(error: unknown): never {
     this.stop();
     return fail(error);
@@ -80,7 +82,10 @@ export class ProcessInstance implements Instance {
     return reply;
   }
 
-  /** Rejects with the reason for a lost connection. A server that shuts down closes its connections before it exits. */
+  /**
+   * Rejects with the reason for a lost connection. If the server no longer responds, this waits for it to exit, because
+   * a server that shuts down closes its connections first.
+   */
   private async explain(error: unknown): Promise<Reply> {
     if (await this.isResponding()) return fail(error);
     return fail(
@@ -119,7 +124,10 @@ export class ProcessInstance implements Instance {
     this.isPaused = false;
   }
 
-  /** Uses SIGKILL. If the pipe were closed instead, the watchdog's SIGCONT could arrive during the next pause. */
+  /**
+   * Kills the watchdog with SIGKILL. Closing its pipe instead would make it send SIGCONT, which could arrive during the
+   * next pause.
+   */
   private killWatchdog(): void {
     this.watchdog?.kill('SIGKILL');
     this.watchdog = null;
@@ -135,7 +143,10 @@ export class ProcessInstance implements Instance {
   private readonly removeDirectory = (): void =>
     rmSync(this.node.home, { recursive: true, force: true, maxRetries: 9 });
 
-  /** Cancels the removal at exit, because the next instance or `close` takes over the directory. */
+  /**
+   * Cancels the removal of the directory at process exit, because the next instance or `close` becomes responsible for
+   * it.
+   */
   keepDirectory(): void {
     process.off('exit', this.removeDirectory);
   }

@@ -8,7 +8,7 @@ import { startWithData } from '../start-with-data.js';
 import { ProcessCluster } from './cluster.js';
 import { ProcessServer } from './server.js';
 
-/** `root` is the package's directory. */
+/** Returns `startServer` and `startCluster`. `root` is the directory of the sextet package. */
 export function subprocessStarters(root: string): Pick<typeof api, 'startServer' | 'startCluster'> {
   const program = serverCommand(root, {});
   return {

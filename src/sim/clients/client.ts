@@ -28,7 +28,7 @@ export interface ClientOptions {
   readonly waitFor: number;
   /** Returns the number of replicas of a machine, including failed ones. */
   readonly replicasOf: (machine: string) => number;
-  /** Called when WAIT reports that `count` replicas have the write. */
+  /** Called when WAIT reports that `count` replicas have received the write. */
   readonly onWaited: (write: Write, count: number, sentAtMs: number) => void;
   /** Called with each value that is read. `found` is null if the key does not exist. */
   readonly onRead: (key: Key, found: string | null) => void;
@@ -38,7 +38,7 @@ export interface ClientOptions {
 interface ClientRequest {
   readonly args: readonly string[];
   readonly key: Key;
-  /** Null for a read. */
+  /** The ledger entry of the write, or null if the request is a read. */
   readonly write: Write | null;
   tries: number;
   /** The connection on which a reply is pending. Null while no node can be executing the request. */
@@ -177,11 +177,11 @@ export class SimClient implements Party {
     const { write, key } = request;
     if (write === null) {
       this.options.onRead(key, reply === null ? null : String(reply));
-      return this.scheduleNext(); // a replica may have replied, so the slot cache is not updated
+      return this.scheduleNext(); // the reply may come from a replica, so do not update the slot cache
     }
     this.owners.set(key.slot, `${connection.host}:${connection.port}`);
     write.state = 'acknowledged';
-    write.served ??= this.originOf(connection); // the write was delayed by a client pause
+    write.served ??= this.originOf(connection); // still unset if a client pause delayed the write
     if (this.options.waitFor > 0 && this.random.chance(0.3)) return this.wait(request, write, connection);
     this.scheduleNext();
   }

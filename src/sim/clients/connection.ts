@@ -36,7 +36,10 @@ export class SimConnection {
     );
   }
 
-  /** Sends a command. `about` tags the connection, so that invariants can tell which write a node is executing. */
+  /**
+   * Sends a command. `about` is the write that the command performs, if any. It is stored on the connection, so that
+   * invariants can tell which write a node is executing.
+   */
   send(args: readonly string[], about: Write | null, onReply: OnReply): void {
     this.end.tag = about;
     this.waiting.push(onReply);

@@ -18,7 +18,10 @@ import { keySlot } from '../../slots/key-slot.js';
 
 export type KeyKind = 'register' | 'list' | 'deleted' | 'volatile';
 
-/** The node instance that executed a write, and when. The write dies with it unless it is persisted or replicated. */
+/**
+ * The node instance that executed a write, and the time of execution. The write is lost when that instance exits,
+ * unless it was persisted or replicated.
+ */
 export interface WriteOrigin {
   readonly machine: string;
   readonly instance: number;
@@ -37,14 +40,14 @@ export interface Write {
   served: WriteOrigin | null;
   /** True if WAIT reported that all replicas have the write. */
   isReplicated: boolean;
-  /** The reason why losing this write is allowed, or null if it must survive. */
+  /** The reason why losing this write is allowed, or null if the write must survive. Setting it "excuses" the write. */
   excuse: string | null;
 }
 
 export class Key {
   readonly slot: number;
   readonly writes: Write[] = [];
-  /** True once the key receives no further writes. */
+  /** True once clients have stopped writing to this key. */
   isRetired = false;
 
   constructor(
@@ -97,7 +100,7 @@ export class Ledger {
 /** Returns true if `found`, the value of the write's key, reflects the write. */
 export function isIn(found: string | null, write: Write): boolean {
   const { key, token } = write;
-  if (key.kind === 'volatile') return true; // it may have expired
+  if (key.kind === 'volatile') return true; // a missing volatile key may simply have expired
   if (key.kind === 'list') return token !== null && tokensOf(found).includes(token);
   const last = key.writes.findIndex((other) => other.token === found);
   const index = key.writes.indexOf(write);

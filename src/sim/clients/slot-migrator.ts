@@ -20,7 +20,10 @@ import { SimConnection } from './connection.js';
 
 interface Move {
   readonly slot: number;
-  /** The slot's owner when the migration began. A replica that replaces it does not know about the migration. */
+  /**
+   * The slot's owner when the migration began. A replica that is promoted in its place does not know about the
+   * migration.
+   */
   source: Machine;
   from: Machine;
   to: Machine;
@@ -115,7 +118,8 @@ export class SlotMigrator implements Party {
     const [args = []] = step.commands;
     if (step.kind === 'move-keys') return this.migrate(attempt, step.keys, args);
     this.send(step.node === 'source' ? move.from : move.to, args, (reply) => {
-      // A target that is down has no ID. Both nodes get the same SETSLOT NODE, even if it crashes in between.
+      // The target's ID is unavailable while the target is down. Do not refresh the ID between the SETSLOT NODE
+      // commands, so that both nodes get the same command even if the target crashes in between.
       if (step.kind !== 'assign') plan.targetId = idOf(move.to);
       if (step.kind !== 'list-keys') return isOk(reply) ? this.resume(attempt) : this.refused(move);
       return Array.isArray(reply) ? this.resume(attempt, reply.map(String)) : this.refused(move);
@@ -158,8 +162,8 @@ export class SlotMigrator implements Party {
   }
 
   /**
-   * Excuses the writes that only the discarded value contains. The values can diverge when a promoted replica of the
-   * source serves the whole slot.
+   * Marks writes that only the discarded value contains as allowed losses. The two values can diverge when a promoted
+   * replica of the source, unaware of the migration, serves all keys of the slot.
    */
   private excuseDiscarded(move: Move, name: string, keepsTarget: boolean): void {
     const { from, to, source } = move;
@@ -190,8 +194,8 @@ export class SlotMigrator implements Party {
   }
 
   /**
-   * Excuses writes that were lost because the source had restarted without them. Its replicas may still have them, but
-   * their shard no longer owns the slot.
+   * Marks writes as allowed losses if the source restarted without them before the migration. The source's replicas may
+   * still have these writes, but their shard no longer owns the slot.
    */
   private excuseLostInRestart(key: Key, { from, to }: Move): void {
     if (to.node === null) return;
@@ -213,7 +217,7 @@ export class SlotMigrator implements Party {
     const origin = { machine: to.name, instance: to.instanceCount, atMs: this.sim.clock.now };
     for (const key of this.ledger.keys) {
       if (!keys.includes(key.name)) continue;
-      this.excuseLostInRestart(key, move); // needs the original `served` times
+      this.excuseLostInRestart(key, move); // must run before the `served` times are overwritten
       for (const write of key.writes) {
         if (write.served !== null) write.served = origin;
         write.isReplicated = false;

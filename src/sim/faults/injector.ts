@@ -12,14 +12,14 @@ import { describeFault, type Fault } from './fault.js';
 const RESTART_MS = 700;
 
 export class FaultInjector implements Watcher {
-  /** The restart delay for a machine's next exit, if a fault has set one. */
+  /** How long each machine stays down after its next exit, if a fault has specified a duration. */
   private readonly downMs = new Map<Machine, number>();
   /** Machines that are never restarted. */
   private readonly gone = new Set<Machine>();
   private isHealing = false;
   /** Functions that revert the active faults. */
   private readonly reverts = new Set<() => void>();
-  /** Starts a slot migration. Set by the owner of the migrator. */
+  /** Starts a slot migration. The code that creates the `SlotMigrator` sets this callback. */
   onReshard: (slots: readonly number[], from: string, to: string) => void = () => {};
 
   constructor(private readonly sim: Simulation) {
@@ -136,7 +136,7 @@ export class FaultInjector implements Watcher {
     }
   }
 
-  /** Acts as a primary of a later version, which replicates a command that sextet does not implement. */
+  /** Simulates a primary of a later Redis version by replicating a command that sextet does not implement. */
   private replicateUnknownWrite(machine: Machine): void {
     const { instance } = machine;
     if (instance === null) return;
@@ -148,7 +148,9 @@ export class FaultInjector implements Watcher {
     });
   }
 
-  /** Leaves `room` bytes of free space, so that the AOF gets a short write first. Null removes the limit. */
+  /**
+   * Limits the disk's free space to `room` bytes, so that an AOF write can succeed partially. Null removes the limit.
+   */
   private fill(disk: Disk, room: number | null): void {
     disk.isFull = room === 0;
     disk.freeBytes = room;
@@ -159,7 +161,10 @@ export class FaultInjector implements Watcher {
     machine.kill('kill -9');
   }
 
-  /** Ports are swapped too: each simulated machine has its own, where all pods of a real cluster have the same one. */
+  /**
+   * Swaps the addresses of two machines. Their ports are swapped too, because each simulated machine has its own port,
+   * whereas all pods of a real cluster use the same port.
+   */
   private swap(machine: Machine, other: Machine, fault: Extract<Fault, { kind: 'swap' }>): void {
     this.kill(machine, fault.downMs);
     this.downMs.set(other, fault.otherDownMs);

@@ -1,5 +1,6 @@
 /**
- * Draws the faults of a run from its seed: first the kinds of fault, then a few faults of each kind.
+ * Randomly generates the faults of a run from its seed. It first picks the kinds of fault, then a few faults of each
+ * kind.
  *
  * A run gets only some of the kinds, because too many simultaneous faults mask each other's effects.
  */
@@ -20,7 +21,7 @@ export interface FaultContext {
   readonly hasAof: boolean;
 }
 
-/** A single fault, or a combination of faults that is drawn as a unit. */
+/** A single kind of fault, or a combination of faults that is generated together. */
 type PlanKind =
   | Exclude<FaultKind, 'unknown-write'>
   | 'swizzle'
@@ -55,8 +56,8 @@ const KINDS: readonly (readonly [PlanKind, number, number])[] = [
   ['late-heir', 0.10, 1],
   ['old-data',  0.15, 1],
   ['blink',     0.20, 2],
-  // Add new kinds at the end, so that existing seeds keep their faults. Address changes are limited to one of each
-  // kind, so that some nodes stay reachable.
+  // Add new kinds at the end, so that existing seeds keep their faults. A run has at most one `move` and one `swap`, so
+  // that some nodes keep their addresses and stay reachable.
   ['move',      0.15, 1],
   ['swap',      0.20, 1],
 ];
@@ -85,8 +86,8 @@ export function drawFaults(random: Random, context: FaultContext): Fault[] {
 const UNKNOWN_WRITES_SHARE = 0.15;
 
 /**
- * Draws a write that replicas cannot apply; in half of the cases the primary dies before they have resynced. The caller
- * passes a separate generator, so that the other faults of a seed do not depend on this one.
+ * Generates a write that replicas cannot apply. In half of the cases, the primary is killed before the replicas have
+ * resynced. The caller passes a separate random generator, so that this fault does not change the seed's other faults.
  */
 export function drawUnknownWrites(random: Random, context: FaultContext): Fault[] {
   if (!random.chance(UNKNOWN_WRITES_SHARE)) return [];
@@ -101,7 +102,10 @@ type NetworkKind = 'split' | 'cut' | 'swizzle' | 'delay' | 'skew' | 'reset';
 type MachineKind = 'kill' | 'power' | 'move' | 'swap' | 'crash' | 'pause' | 'clock' | 'full' | 'slow-sync';
 type ClusterKind = Exclude<PlanKind, NetworkKind | MachineKind>;
 
-/** Values that are drawn for every fault, whether or not its kind uses them. Skipping one would change every seed. */
+/**
+ * Random values that are generated for every fault, even if its kind does not use them. Skipping one would shift the
+ * random sequence and change the faults of every seed.
+ */
 interface CommonDraws {
   readonly atMs: number;
   readonly machine: string;
@@ -227,7 +231,10 @@ function drawClusterFault(kind: ClusterKind, random: Random, context: FaultConte
   }
 }
 
-/** Sends one admin command to several nodes at once, so that each picks a new epoch without knowing the others'. */
+/**
+ * Sends the same admin command to several nodes at once, so that each node picks a new epoch without knowing which
+ * epochs the others picked.
+ */
 function simultaneousCommands(random: Random, { machines }: FaultContext, atMs: number): Fault[] {
   const targets = random.shuffle(machines).slice(0, 2 + random.below(machines.length - 1));
   const how = random.pick(['BUMP', 'BUMP', 'TAKEOVER', 'FORCE', 'PLAIN'] as const);
@@ -243,7 +250,7 @@ function competingElections(random: Random, context: FaultContext, atMs: number)
   return [{ kind: 'split', atMs, forMs: 2000, here: [a], there: [b] }, ...failovers];
 }
 
-/** A replica misses its primary's new config epoch, and the primary dies before it can send it again. */
+/** A replica misses its primary's new config epoch, and the primary dies before it can announce the epoch again. */
 function missedEpoch(random: Random, context: FaultContext, atMs: number): Fault[] {
   const [primary, replica] = pickPair(random, context);
   const there = context.machines.filter((name) => name !== replica);

@@ -6,13 +6,14 @@ import type { Watcher, Simulation } from '../simulation/simulation.js';
 
 const PSYNC = Buffer.from('\r\nPSYNC\r\n');
 
-/** 16. A replica sends PSYNC only to the node whose ID is that of its primary. */
+/** Invariant 16: a replica sends PSYNC only to the node that has its primary's ID. */
 export class SyncSourceWatcher implements Watcher {
   constructor(private readonly sim: Simulation) {}
 
   sent(machine: Machine, to: string, bytes: Uint8Array, end: Endpoint): void {
     const wanted = machine.node?.membership?.cluster.view.following?.id;
-    if (wanted === undefined || !PSYNC.equals(bytes.subarray(6, 6 + PSYNC.length))) return; // after `*3\r\n$5`
+    // skip the prefix `*3\r\n$5`
+    if (wanted === undefined || !PSYNC.equals(bytes.subarray(6, 6 + PSYNC.length))) return;
     const peer = end.peer?.party;
     const found = peer instanceof Instance ? peer.node?.membership?.cluster.myId : undefined;
     if (found !== undefined && found !== wanted)
@@ -20,7 +21,10 @@ export class SyncSourceWatcher implements Watcher {
   }
 }
 
-/** 37. In a quiet cluster, each node advertises the current address of every running node, including its own. */
+/**
+ * Invariant 37: once the cluster has settled, each node advertises the current address of every running node, including
+ * itself.
+ */
 export function staleAddress(sim: Simulation): string | null {
   for (const observer of sim.running)
     for (const { id, address } of observer.node?.membership?.cluster.view.table.all() ?? []) {

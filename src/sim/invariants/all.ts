@@ -61,7 +61,8 @@ export function watchInvariants(
   ];
   const data = new DataWatcher(sim, ledger, migrator, options.nodeTimeoutMs);
   const serving = new ServingWatcher(sim, options.nodeTimeoutMs);
-  sim.watchers.push(new PersistenceWatcher(sim, ledger)); // before `data` excuses the writes that a restart lost
+  // must run before `data` marks the writes lost in a restart as allowed
+  sim.watchers.push(new PersistenceWatcher(sim, ledger));
   sim.watchers.push(
     new CoreWatcher(sim, stepInvariants, options.nodeTimeoutMs),
     new DurableVotesWatcher(sim),

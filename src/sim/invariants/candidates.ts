@@ -42,7 +42,7 @@ function siblingsAhead({ after }: CoreStep): number {
   return siblings.filter(({ replOffset }) => replOffset > offset).length;
 }
 
-/** 31. A replica does not discard its data to sync with a primary that restarted empty. */
+/** Invariant 31: a replica does not discard its data to sync with a primary that restarted empty. */
 export function emptyDatasetIsNotSynced({ event, effects, after }: CoreStep): string | null {
   if (event.kind !== 'ResyncOffered') return null;
   const { history, keysOffered, keysHeld, offsetOffered, offsetHeld, emptiedEpoch } = event.offer;

@@ -16,19 +16,24 @@ import type { Machine } from '../simulation/machine.js';
 import type { Watcher, Simulation } from '../simulation/simulation.js';
 import { readDirectly } from './read-directly.js';
 
-/** The suffix of an excuse that is withdrawn if a promoted replica still has the write. */
+/**
+ * The suffix that marks an excuse (see `Write.excuse`) as provisional. The excuse is withdrawn if a promoted replica
+ * still has the write.
+ */
 const FORGOTTEN = '(restarted)';
 
-/** The cluster core rounds time down to milliseconds, so its ages can be up to 1 ms too low. */
+/** The cluster core rounds time down to milliseconds, so the data ages it computes can be up to 1 ms too low. */
 const CLOCK_MS = 1;
 
-/** How a node became the serving primary of its slots. */
+/** The way in which a node became the primary that serves its slots. */
 export type PromotionCause = 'restarted' | 'elected' | 'plain' | 'forced' | 'takeover';
 
 interface Source {
   readonly machine: string;
   readonly instance: number;
-  /** The primary's start time, if it loaded or created all of its data since then. Otherwise null. */
+  /**
+   * The primary's start time, if a restart could have lost writes and the primary has not synced since. Otherwise null.
+   */
   readonly restartedAt: number | null;
 }
 
@@ -38,17 +43,19 @@ export class DataWatcher implements Watcher {
   private readonly promotions = new Map<Machine, PromotionCause>();
   /** Each machine's `ClusterState.data` before the current step. */
   private readonly dataStates = new Map<Machine, string>();
-  /** Whether, before the current step, a machine was a candidate because its primary restarted empty. */
+  /**
+   * For each machine, true if it was a failover candidate before the current step because its primary restarted empty.
+   */
   private readonly rescues = new Map<Machine, boolean>();
-  /** When the machine's current instance was last a primary. */
+  /** The last time at which each machine's current instance was a primary. */
   private readonly primaryUntil = new Map<Machine, number>();
   /** Each machine's config epoch, and whether it was won in an election. */
   private readonly epochs = new Map<Machine, { epoch: number; byVotes: boolean }>();
-  /** The source of each replica's last full sync, as it was at that time. */
+  /** For each replica, the primary that provided its last full sync, recorded at the time of the sync. */
   private readonly copies = new Map<Machine, Source>();
   /** Each replica's current or most recent primary. */
   private readonly followed = new Map<Machine, string>();
-  /** The time of the last exit, start or role change. A WAIT that spans one is not checked. */
+  /** When a node last exited, started or changed its role. A WAIT that was pending at that time is not checked. */
   private topologyChangedAt = 0;
 
   constructor(
@@ -112,8 +119,8 @@ export class DataWatcher implements Watcher {
   }
 
   /**
-   * True if the machine synced from a primary that restarted after this write and so lost it. That primary is either
-   * the node that executed the write, or its successor if the successor has not synced since its own restart.
+   * True if the machine synced from a primary that had lost this write in a restart. That primary is either the node
+   * that executed the write, or a later primary of the shard that has not synced since its own restart.
    */
   private isForgotten(machine: Machine, { served }: Write): boolean {
     const copy = this.copies.get(machine);
@@ -133,7 +140,10 @@ export class DataWatcher implements Watcher {
     this.epochs.set(machine, { epoch, byVotes: isPromoted && event.kind !== 'AdminCommand' });
   }
 
-  /** Excuses the writes that are lost when a primary steps down for a config epoch that was created without a vote. */
+  /**
+   * Marks writes as allowed losses when their primary is demoted by a node whose config epoch was created without a
+   * vote.
+   */
   private stepDown(machine: Machine, winnerId: string): void {
     const winner = this.sim.machineOf(winnerId);
     if (winner?.node === undefined || winner.node === null || this.epochs.get(winner)?.byVotes !== false) return;
@@ -165,7 +175,8 @@ export class DataWatcher implements Watcher {
 
   private newerOwner(machine: Machine, slot: number): Machine | null {
     const own = machine.node?.membership?.cluster.view;
-    if (own === undefined || own.moves.importingFrom(slot) !== null) return null; // an ASK redirect from the owner
+    // the slot's owner sent the client here with ASK
+    if (own === undefined || own.moves.importingFrom(slot) !== null) return null;
     const mine = own.me.configEpoch;
     const isNewer = (other: Machine): boolean => {
       const view = other.node?.membership?.cluster.view;
@@ -175,7 +186,7 @@ export class DataWatcher implements Watcher {
     return this.sim.machines.find(isNewer) ?? null;
   }
 
-  /** 44. Every value that a client reads, from a primary or a replica, was written by a client. */
+  /** Invariant 44: every value that a client reads, from a primary or a replica, was written by a client. */
   read(key: Key, found: string | null): void {
     const invented = whyImpossible(found, key);
     if (invented !== null)
@@ -194,7 +205,10 @@ export class DataWatcher implements Watcher {
     for (const write of lost) write.excuse = `lost when ${machine.name} became primary (${cause})`;
   }
 
-  /** 31. A replica that never synced does not win against one that did. 32. A replica with stale data does not win. */
+  /**
+   * Invariant 31: a replica that never synced does not win an election against a replica that did. Invariant 32: a
+   * replica with stale data does not win an election.
+   */
   private checkWinner(machine: Machine): void {
     const { node } = machine;
     const view = node?.membership?.cluster.view;
@@ -217,8 +231,8 @@ export class DataWatcher implements Watcher {
   }
 
   /**
-   * The time since the node was last a primary, or since it loaded its files. It applies only if the node's primary
-   * restarted empty.
+   * Returns the time since the node was last a primary, or since it loaded its files. This age applies only if the
+   * node's primary restarted empty. Otherwise the result is infinity.
    */
   private ageOfOwnData(machine: Machine): number {
     if (this.rescues.get(machine) !== true) return Number.POSITIVE_INFINITY;
@@ -235,7 +249,7 @@ export class DataWatcher implements Watcher {
     return shares && this.dataStates.get(other) === 'synced' && (other.node?.engine.size ?? 0) > 0;
   }
 
-  /** 27. At least as many replicas have the write as WAIT reported. */
+  /** Invariant 27: the number of replicas that have the write is at least the number that WAIT reported. */
   waited(write: Write, count: number, askedAtMs: number): void {
     if (this.topologyChangedAt >= askedAtMs || write.served === null) return;
     const { machine: server } = write.served;
@@ -251,7 +265,7 @@ export class DataWatcher implements Watcher {
       );
   }
 
-  /** Withdraws the excuse of writes that a restarted primary lost but the promoted replica still has. */
+  /** Makes writes mandatory again if a restarted primary lost them but the promoted replica still has them. */
   private withdrawExcuses(machine: Machine): void {
     const { node } = machine;
     if (node === null) return;
@@ -314,7 +328,9 @@ export class DataWatcher implements Watcher {
       this.sim.violate('29: only the newest writes are lost', `lost ${name(late.lost)}, but kept ${name(late.kept)}`);
   }
 
-  /** Finds a write that the winner has although it lacks an earlier write from the same instance. */
+  /**
+   * Finds a write that the promoted replica has even though it lacks an earlier write executed by the same instance.
+   */
   private findLaterWrite(machine: Machine, lost: readonly Write[]): { lost: Write; kept: Write } | null {
     const { node } = machine;
     if (node === null) return null;
@@ -363,7 +379,10 @@ export class DataWatcher implements Watcher {
   }
 }
 
-/** True if a node executed the write, it has no excuse, and it was or may still be acknowledged. */
+/**
+ * True if the write must survive: a node executed it, its loss has not been allowed, and it was or may still be
+ * acknowledged.
+ */
 function counts(write: Write): boolean {
   return write.served !== null && write.excuse === null && write.state !== 'refused';
 }

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { startTestCluster, ioredis, ioredisCluster } from './helpers.js';
 
-test('reads from the replica are stale, and WAIT reports that it lags', async () => {
+test('a disconnected replica returns stale values and is not counted by WAIT', async () => {
   const cluster = await startTestCluster({ replicas: 1 });
   const primary = cluster.primaryOf('price');
   const [replica = primary] = cluster.replicasOf(primary);

@@ -5,7 +5,7 @@ import { startTestCluster, ioredisCluster, nodeRedisCluster } from './helpers.js
 
 const CALLS = Array.from({ length: 10 });
 
-test('ioredis resends the commands, so they execute twice; node-redis rejects them', async () => {
+test('after a crash, ioredis resends unanswered commands, which execute twice; node-redis rejects them', async () => {
   const cluster = await startTestCluster();
   const [ioredis, nodeRedis] = [ioredisCluster(cluster), await nodeRedisCluster(cluster)];
   const primary = cluster.primaryOf('{visits}');

@@ -4,10 +4,10 @@ import { startTestServer, ioredis, nodeRedis } from './helpers.js';
 
 const MINUTE_MS = 60_000;
 const KEYS = 100;
-/** Loading takes one minute per key, and the server handles clients in between. */
+/** With this config, loading takes one minute per key, and the server replies to clients while it loads. */
 const SLOW_LOADING = { 'key-load-delay': MINUTE_MS * 1000, 'loading-process-events-interval-bytes': 1024 };
 
-test('ioredis waits until loading ends; node-redis rejects with LOADING', async () => {
+test('while the server loads its dataset, ioredis waits and node-redis rejects commands with LOADING', async () => {
   const server = await startTestServer({ config: SLOW_LOADING });
   const retrying = ioredis(server, { maxLoadingRetryTime: 1 });
   const failFast = await nodeRedis(server);

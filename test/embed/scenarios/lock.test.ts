@@ -4,7 +4,7 @@ import { startTestServer, ioredis } from './helpers.js';
 
 const UNLOCK = `return redis.call('GET', KEYS[1]) == ARGV[1] and redis.call('DEL', KEYS[1]) or 0`;
 
-test('a compare-and-delete script does not release the lock of the next holder', async () => {
+test('after a lock expires, a compare-and-delete script does not release the lock of the next holder', async () => {
   const server = await startTestServer();
   const [slow, quick] = [ioredis(server), ioredis(server)];
   expect(await slow.set('lock', 'slow', 'PX', 30_000, 'NX')).toBe('OK');

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { startTestServer, ioredis, nodeRedis } from './helpers.js';
 
-test('writes and transactions fail, while reads and DEL succeed', async () => {
+test('at maxmemory, writes and transactions fail while reads and DEL succeed', async () => {
   const server = await startTestServer();
   const [client, other] = [ioredis(server), await nodeRedis(server)];
   await client.set('old', 'x');

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { startTestCluster, ioredis, ioredisCluster } from './helpers.js';
 
-test('the isolated primary accepts writes until the node timeout, and they are lost', async () => {
+test('an isolated primary accepts writes until the node timeout, and those writes are lost', async () => {
   const cluster = await startTestCluster();
   const isolated = cluster.primaryOf('stock');
   const minorityClient = ioredis(isolated);

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { startTestCluster, anotherPrimary, ioredisCluster, nodeRedisCluster } from './helpers.js';
 
-test('ioredis redirects the whole pipeline; node-redis rejects with MOVED', async () => {
+test('after a slot has moved, ioredis redirects the whole pipeline and node-redis rejects it with MOVED', async () => {
   const cluster = await startTestCluster({ primaries: 3 });
   const [ioredis, nodeRedis] = [ioredisCluster(cluster), await nodeRedisCluster(cluster)];
   await ioredis.set('{cart}:1', 'apple');
@@ -21,7 +21,7 @@ test('ioredis redirects the whole pipeline; node-redis rejects with MOVED', asyn
   expect(await pipeline()).toEqual(['apple', 'pear']);
 });
 
-test('during a migration, an ioredis pipeline reads null for a key that exists', async () => {
+test('during a slot migration, an ioredis pipeline reads null for a key that exists', async () => {
   const cluster = await startTestCluster({ primaries: 3 });
   const client = ioredisCluster(cluster);
   await client.set('{cart}:1', 'apple');

@@ -1,5 +1,6 @@
 /**
- * Scenario: the node that a client subscribed on crashes. Any other node could serve it, since PUBLISH is broadcast.
+ * Scenario: the node on which a client subscribed crashes. The client could subscribe on any other node, because
+ * PUBLISH is broadcast to the whole cluster.
  */
 import { expect, test } from 'vitest';
 import type { Cluster } from '../../../src/embed/public.js';
@@ -13,7 +14,7 @@ async function subscribedNodes({ nodes }: Cluster, channel: string) {
   return running.filter((_, i) => String(counts[i]) !== `${channel},0`);
 }
 
-test('ioredis resubscribes on another node', async () => {
+test('after its node crashes, an ioredis subscriber resubscribes on another node', async () => {
   const cluster = await startTestCluster();
   const client = ioredisCluster(cluster);
   const received: string[] = [];
@@ -30,7 +31,7 @@ test('ioredis resubscribes on another node', async () => {
   await until(() => received.includes('late'));
 });
 
-test('node-redis resubscribes only when the same node restarts', async () => {
+test('after its node crashes, a node-redis subscriber resubscribes only when that node restarts', async () => {
   const cluster = await startTestCluster();
   const client = await nodeRedisCluster(cluster);
   const received: string[] = [];

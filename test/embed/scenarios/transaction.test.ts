@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { startTestCluster, anotherPrimary, ioredisCluster, nodeRedisCluster } from './helpers.js';
 
-test('ioredis follows ASK with the whole transaction; node-redis rejects with ASK', async () => {
+test('during a slot migration, ioredis redirects a whole transaction on ASK and node-redis rejects it', async () => {
   const cluster = await startTestCluster({ primaries: 3 });
   const [ioredis, nodeRedis] = [ioredisCluster(cluster), await nodeRedisCluster(cluster)];
   await ioredis.set('{cart}:old', 'apple');

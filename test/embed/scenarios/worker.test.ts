@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { until } from '../../support/until.mjs';
 import { startTestCluster, ioredisCluster, nodeRedisCluster } from './helpers.js';
 
-test('ioredis blocks again on the promoted replica; node-redis rejects', async () => {
+test('after a failover, ioredis resends BLPOP to the promoted replica and node-redis rejects the command', async () => {
   const cluster = await startTestCluster();
   const [ioredis, nodeRedis] = [ioredisCluster(cluster), await nodeRedisCluster(cluster)];
   const primary = cluster.primaryOf('{jobs}');

@@ -1,4 +1,7 @@
-/** Regression scenarios for bugs of Redis, Valkey and Garnet. None may violate an invariant. */
+/**
+ * Regression scenarios for known bugs in Redis, Valkey and Garnet. sextet must run each scenario without violating an
+ * invariant.
+ */
 import { expect, test } from 'vitest';
 import { KNOWN_BUGS, playScenario } from '../../../src/sim/scenarios/table.js';
 
@@ -10,6 +13,9 @@ test.each(KNOWN_BUGS.map((bug) => [bug.name, bug.title, bug] as const))('%s, %s'
 });
 
 /** These scenarios demonstrate deliberate differences from Redis (see docs/DIFFERENCES.md). */
-test.each(['older-file', 'clock-and-log', 'rightly-empty'])('scenario %s exists', (name) => {
-  expect(KNOWN_BUGS.some((bug) => bug.name === name)).toBe(true);
-});
+test.each(['older-file', 'clock-and-log', 'rightly-empty'])(
+  'the list of known bugs includes the scenario %s',
+  (name) => {
+    expect(KNOWN_BUGS.some((bug) => bug.name === name)).toBe(true);
+  },
+);

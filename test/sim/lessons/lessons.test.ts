@@ -1,4 +1,7 @@
-/** Every lesson finishes, shows what its text claims, and has the task result that docs/TEACHING.md gives. */
+/**
+ * Checks that every lesson finishes, that the cluster behaves as the lesson's text says, and that the lesson's task has
+ * the result given in docs/TEACHING.md.
+ */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { LESSONS } from '../../../src/sim/lessons/table.js';
@@ -43,7 +46,7 @@ const CLAIMS: Readonly<Record<string, (driver: LessonDriver) => void>> = {
   gossip(driver) {
     expect(driver.texts('deed', 2)).toHaveLength(1);
     const counts = driver.seen(2).map(({ nodes }) => nodes.filter(({ knows }) => knows.includes('7007')).length);
-    expect(counts.some((count) => count > 0 && count < 6)).toBe(true); // not all at once
+    expect(counts.some((count) => count > 0 && count < 6)).toBe(true); // the nodes learn about 7007 one after another
     expect(driver.texts('answer', 5)).toEqual(['(error) MOVED 5 10.0.0.7:7007']);
     const suspectedAfter = (ms: number): boolean => {
       driver.act({ kind: 'pause', node: '7003' });
@@ -85,7 +88,7 @@ const CLAIMS: Readonly<Record<string, (driver: LessonDriver) => void>> = {
     const candidates = ['7004', '7007'];
     for (const picture of driver.seen(2)) {
       const elections = candidates.map((name) => nodeIn(picture, name).election);
-      expect(elections).toEqual([elections[1], elections[0]]); // both in one epoch
+      expect(elections).toEqual([elections[1], elections[0]]); // both candidates run in the same epoch
       expect(elections[0]).toMatchObject({ votes: 1, needed: 2 });
       expect(candidates.map((name) => nodeIn(picture, name).role)).toEqual(['replica', 'replica']);
     }
@@ -164,13 +167,16 @@ const CLAIMS: Readonly<Record<string, (driver: LessonDriver) => void>> = {
 };
 
 describe('lessons', () => {
-  it.each(LESSONS.map(({ name }) => name))('%s finishes and shows what its text claims', (name) => {
-    const driver = new LessonDriver(name);
-    if (name === 'tie' && !driver.isOver) expect.fail(`The vote is no longer split. Use seed ${seedWithTie()}.`);
-    expect(driver.marks.filter(({ kind }) => kind === 'refusal')).toEqual([]);
-    expect(driver.isOver).toBe(true);
-    const { title, summary } = driver.lesson;
-    expect(TEACHING).toContain(`| ${title} | ${summary} | ${Math.round(driver.atMs / 1000)} |`);
-    CLAIMS[name]!(driver);
-  });
+  it.each(LESSONS.map(({ name }) => name))(
+    'lesson %s finishes, and the cluster behaves as its text describes',
+    (name) => {
+      const driver = new LessonDriver(name);
+      if (name === 'tie' && !driver.isOver) expect.fail(`The vote is no longer split. Use seed ${seedWithTie()}.`);
+      expect(driver.marks.filter(({ kind }) => kind === 'refusal')).toEqual([]);
+      expect(driver.isOver).toBe(true);
+      const { title, summary } = driver.lesson;
+      expect(TEACHING).toContain(`| ${title} | ${summary} | ${Math.round(driver.atMs / 1000)} |`);
+      CLAIMS[name]!(driver);
+    },
+  );
 });

@@ -8,7 +8,7 @@ const SENTENCE_END = /[.?](?= |$)/g;
 const MAX_SENTENCES = 3;
 
 describe('lessons', () => {
-  it('have unique ids that are valid in a link', () => {
+  it('have unique IDs that can be used in a lab link', () => {
     const names = LESSONS.map(({ name }) => name);
     expect(new Set(names).size).toBe(names.length);
     for (const name of names) expect(name).toMatch(/^[a-z]+(-[a-z]+)*$/);

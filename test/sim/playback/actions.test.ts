@@ -30,20 +30,20 @@ function textsOf(marks: readonly Mark[], kind: Mark['kind']): string[] {
 const type = (line: string, node = '7001'): Action => ({ kind: 'type', node, line });
 
 describe('node actions', () => {
-  it('kill stops a node until start restarts it', () => {
+  it('"kill" stops a node, and "start" restarts it', () => {
     expect(seen(3000, { kind: 'kill', node: '7001' }).node('7001')).toMatchObject({ life: 'dead', role: null });
     const again = seen(100, { kind: 'kill', node: '7001' }, { kind: 'start', node: '7001' });
     expect(again.node('7001')).toMatchObject({ life: 'runs', role: 'primary' });
   });
 
-  it('pause makes a node unresponsive until resume', () => {
+  it('"pause" makes a node unresponsive until "resume"', () => {
     const paused = seen(4000, { kind: 'pause', node: '7001' });
     expect(paused.node('7001').life).toBe('paused');
     expect(paused.node('7002').suspects.concat(paused.node('7002').failed)).toContain('7001');
     expect(seen(500, { kind: 'pause', node: '7001' }, { kind: 'resume', node: '7001' }).node('7001').life).toBe('runs');
   });
 
-  it('clock shifts the wall clock, and disk fills the disk', () => {
+  it('"clock" shifts the wall clock of a node, and "disk" fills its disk', () => {
     const { node } = seen(0, { kind: 'clock', node: '7001', byMs: 5000 }, { kind: 'disk', node: '7002', isFull: true });
     expect(node('7001').clockErrorMs - seen(0).node('7001').clockErrorMs).toBe(5000);
     expect(node('7002').diskIsFull).toBe(true);
@@ -51,7 +51,7 @@ describe('node actions', () => {
 });
 
 describe('link actions', () => {
-  it('cut holds back traffic, and mend restores the link', () => {
+  it('"cut" holds back the traffic on a link, and "mend" restores the link', () => {
     const cut: Action = { kind: 'cut', from: ['7001'], to: ['7002'] };
     const { picture, node } = seen(4000, cut);
     expect(picture.ways).toEqual([{ from: '7001', to: '7002', isCut: true, delayMs: 0, lossShare: 0 }]);
@@ -62,7 +62,7 @@ describe('link actions', () => {
     expect(seen(4000, cut, { ...cut, kind: 'mend' })).toMatchObject({ picture: { ways: [] } });
   });
 
-  it('delay and lose are recorded per link and slow down its traffic', () => {
+  it('"delay" and "lose" appear in the snapshot of their link and slow down its traffic', () => {
     const { picture } = seen(
       3000,
       { kind: 'delay', from: '7001', to: '7002', ms: 900 },
@@ -77,13 +77,13 @@ describe('link actions', () => {
 });
 
 describe('cluster actions', () => {
-  it('add joins a new node to the cluster', () => {
+  it('"add" starts a new node and joins it to the cluster', () => {
     const { node } = seen(4000, { kind: 'add' });
     expect(node('7004')).toMatchObject({ role: 'primary', state: 'ok', slots: [] });
     expect([...node('7004').knows].sort()).toEqual(['7001', '7002', '7003']);
   });
 
-  it('move migrates slots with their keys', () => {
+  it('"move" migrates slots with their keys', () => {
     const { node } = seen(5000, type('SET {b}1 x'), type('SET {b}2 y'), {
       kind: 'move',
       from: '7001',
@@ -106,7 +106,7 @@ describe('cluster actions', () => {
     });
   });
 
-  it('clients starts background writers, and visit follows redirections', () => {
+  it('"clients" starts background writers, and "visit" sends a command and follows redirections', () => {
     const { picture } = seen(6000, { kind: 'clients', count: 2 });
     expect(picture.clients.map(({ name }) => name)).toEqual(['client-1', 'client-2']);
     for (const { acknowledged, lost } of picture.clients) {
@@ -119,7 +119,7 @@ describe('cluster actions', () => {
 });
 
 describe('the redis-cli console', () => {
-  it('keeps its connection across MULTI and blocking commands', () => {
+  it('reuses one connection, so MULTI and blocking commands work', () => {
     const lines = ['MULTI', 'SET {b} "1 2"', 'GET {b}', 'EXEC', 'CLUSTER MYID', 'BLPOP {b}list 0'];
     const { texts } = seen(100, ...lines.map((line) => type(line)), {
       kind: 'visit',
@@ -131,7 +131,7 @@ describe('the redis-cli console', () => {
     expect(late.texts('answer')).toEqual(['1) "{b}list"\n2) "z"', '(integer) 1']);
   });
 
-  it('expands node names, rejects scripts without Lua and reports invalid quoting', () => {
+  it('replaces node names with IDs, rejects scripts if Lua is unavailable, and reports invalid quoting', () => {
     const { texts, node } = seen(0, type('CLUSTER REPLICATE ‹7001›', '7002'), type('EVAL "return 1" 0'), type('GET "'));
     expect(texts('answer')).toEqual([
       '(error) ERR To set a master the node must be empty and without assigned slots.',

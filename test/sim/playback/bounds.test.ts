@@ -1,4 +1,7 @@
-/** Untrusted scenarios: an invalid one is rejected with a message, and no sequence of actions breaks a run. */
+/**
+ * Scenarios are untrusted input. An invalid scenario must be rejected with a message, and no sequence of actions may
+ * crash a run.
+ */
 import { expect, it, test } from 'vitest';
 import { Random } from '../../../src/sim/random.js';
 import { Playback } from '../../../src/sim/playback/playback.js';
@@ -30,7 +33,7 @@ test.each<[string, Partial<Scenario>]>([
   expect(() => new Playback({ ...SCENARIO, ...change }, OPTIONS)).toThrow(text);
 });
 
-test('an invalid directive value is rejected with the error of the config parser', () => {
+test('a scenario with an invalid directive value is rejected with the error from the config parser', () => {
   expect(() => new Playback({ ...SCENARIO, conf: ['cluster-node-timeout soon'] }, OPTIONS)).toThrow('argument couldn');
 });
 
@@ -68,7 +71,7 @@ function randomAction(random: Random): Action {
   ]);
 }
 
-it.each(seeds(4))('random actions with seed %i give the same run when replayed', (seed) => {
+it.each(seeds(4))('replaying random actions produces the same state as the interactive session (seed %i)', (seed) => {
   const random = new Random(seed, 77);
   const playback = new Playback({ ...SCENARIO, seed, clients: 2 }, OPTIONS);
   let scenario = SCENARIO;

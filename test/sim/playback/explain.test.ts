@@ -4,7 +4,10 @@ import { Stage } from '../../../src/sim/scenarios/stage.js';
 import type { Fact, Question } from '../../../src/sim/playback/types.js';
 import { answerTo } from '../../../src/sim/playback/explain.js';
 
-/** Creates six nodes. IDs are mapped to names up front, so stopped nodes can be named too. */
+/**
+ * Creates six nodes. The map from node IDs to names is built at the start, so that it also covers nodes that stop
+ * later.
+ */
 function sixNodes(seed: number): { stage: Stage; ask: (question: Question) => unknown } {
   const stage = new Stage({ seed, primaries: 3, replicasEach: 1 });
   const names = new Map(stage.machines.map(({ name }) => [stage.id(name), name]));
@@ -26,7 +29,7 @@ function plain(facts: readonly Fact[]): unknown {
   return Object.fromEntries(facts.map(({ name, value }) => [name, simple(value)]));
 }
 
-test('a healthy cluster is explained with node names instead of IDs', () => {
+test('the explanation of a healthy cluster uses node names instead of IDs', () => {
   const { stage, ask } = sixNodes(1);
   expect(ask({ about: 'cluster', node: '7001' })).toMatchObject({
     node: '7001',
@@ -42,7 +45,7 @@ test('a healthy cluster is explained with node names instead of IDs', () => {
   });
 });
 
-test('facts are in the order of CLUSTER EXPLAIN', () => {
+test('answerTo() returns facts in the same order as CLUSTER EXPLAIN', () => {
   const { stage } = sixNodes(1);
   const answer = answerTo(stage.sim.machine('7001'), { about: 'slot', node: '7001', slot: 0 }, (id) => id);
   expect(answer?.facts.map(({ name }) => name)).toEqual([
@@ -64,7 +67,7 @@ function failFirstPrimary(stage: Stage): void {
   expect(stage.sim.violation).toBeNull();
 }
 
-test('a failed primary is explained, with names inside sentences too', () => {
+test('the explanation of a failed primary uses node names, including in its sentences', () => {
   const { stage, ask } = sixNodes(2);
   failFirstPrimary(stage);
   expect(ask({ about: 'node', node: '7002', other: '7001' })).toMatchObject({
@@ -81,7 +84,7 @@ test('a failed primary is explained, with names inside sentences too', () => {
   expect(ask({ about: 'cluster', node: '7001' })).toBeNull();
 });
 
-test('after a failover, replies show the vote and the new slot owner', () => {
+test('after a failover, the explanations show the granted vote and the new slot owner', () => {
   const { stage, ask } = sixNodes(3);
   failFirstPrimary(stage);
   stage.waitForPrimary('7004', 8000);
@@ -90,18 +93,18 @@ test('after a failover, replies show the vote and the new slot owner', () => {
   expect(ask({ about: 'slot', node: '7002', slot: 0 })).toMatchObject({ owner: '7004', words: '7004 serves the slot' });
 });
 
-test('times are whole milliseconds', () => {
+test('durations in an explanation are whole milliseconds', () => {
   const { stage, ask } = sixNodes(1);
   stage.pass(33.3);
   const told = ask({ about: 'cluster', node: '7004' }) as { failover: [{ 'data-age-ms': number }] };
   expect(told.failover[0]['data-age-ms'] % 1).toBe(0);
 });
 
-test('a question about an unknown node returns null', () => {
+test('answerTo() returns null for a question about an unknown node', () => {
   expect(sixNodes(1).ask({ about: 'node', node: '7001', other: '7999' })).toBeNull();
 });
 
-test('asking questions does not change the run', () => {
+test('requesting explanations does not change the trace of a run', () => {
   const play = (asksQuestions: boolean): readonly string[] => {
     const { stage, ask } = sixNodes(4);
     stage.kill('7001', 4000);

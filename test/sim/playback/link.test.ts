@@ -1,4 +1,4 @@
-/** Lab links round-trip every scenario, and malformed links are rejected safely. */
+/** Tests that every scenario can be encoded as a lab link and decoded again, and that malformed links are rejected. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { linkOf, readLink } from '../../../src/sim/playback/link.js';
@@ -51,11 +51,13 @@ const scenario: fc.Arbitrary<Scenario> = fc.record({
     .map((steps) => steps.sort((a, b) => a.atMs - b.atMs)),
 });
 
-/** Characters that need no escaping in a shell, a fragment or a chat. The last one is never punctuation. */
+/**
+ * Matches a link that needs no escaping in a shell, a URL fragment or a chat message, and does not end in punctuation.
+ */
 const PLAIN = /^[\w%.:,/=+-]*\w$/;
 
 describe('lab links', () => {
-  test('any scenario round-trips', () => {
+  test('readLink() restores any scenario that linkOf() encoded', () => {
     fc.assert(
       fc.property(scenario, moment, (sent, atMs) => {
         const link = linkOf(sent, atMs);
@@ -67,7 +69,7 @@ describe('lab links', () => {
     );
   });
 
-  test('a link has the documented readable format', () => {
+  test('linkOf() produces the documented human-readable format', () => {
     const steps: Scenario['steps'] = [
       { atMs: 5000, action: { kind: 'kill', node: '7001' } },
       { atMs: 9000, action: { kind: 'cut', from: ['7002', '7005'], to: ['7003'] } },
@@ -114,19 +116,19 @@ describe('lab links', () => {
     ['v1/seed=1/primaries=3/steps=5:disk:7001:1/atMs=0',   'steps: "1" is not yes or no'],
     ['v1/seed=1/primaries=3/steps=5:move:1:2:9-3/atMs=0',  'steps: "9-3" is not a range of slots'],
     ['v1/seed=1/primaries=3/steps=5:add,4:add/atMs=0',     'its steps are not in chronological order'],
-  ])('rejects "%s"', (link, text) => {
+  ])('readLink() rejects "%s"', (link, text) => {
     const { wrong } = { wrong: '', ...readLink(link) };
     const start = 'Invalid link: ';
     expect(wrong.slice(0, start.length)).toBe(start);
     expect(wrong.slice(start.length, -1)).toMatch(typeof text === 'string' ? exactly(text) : text);
   });
 
-  test('rejects a link that is too long', () => {
+  test('readLink() rejects a link that is too long', () => {
     const wrong = 'Invalid link: it is longer than 60000 characters.';
     expect(readLink(`v1/seed=1/conf=${'a'.repeat(60_000)}`)).toEqual({ wrong });
   });
 
-  test('arbitrary input either parses or gives a printable error', () => {
+  test('readLink() either parses arbitrary input or returns a printable error message', () => {
     const valid = fc.tuple(scenario, moment).map(([one, atMs]) => linkOf(one, atMs));
     const mutated = fc
       .tuple(valid, fc.nat(), fc.nat(5), fc.constantFrom('', '%', '=', '/', ',', ':', '-', '9', '\0'))

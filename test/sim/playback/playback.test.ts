@@ -1,4 +1,7 @@
-/** Playback is deterministic, can be rewound, and diverges after an action in the past. */
+/**
+ * Tests that playback is deterministic, that it can be rewound, and that an action inserted in the past changes later
+ * events.
+ */
 import { expect, test } from 'vitest';
 import { Playback } from '../../../src/sim/playback/playback.js';
 import type { Scenario } from '../../../src/sim/playback/types.js';
@@ -15,7 +18,7 @@ const SCENARIO: Scenario = {
 };
 const OPTIONS = { lessons: [], lua: null };
 
-test('a replayed scenario gives the same run as the interactive one', () => {
+test('replaying a recorded scenario produces the same state as the interactive session', () => {
   const live = new Playback(SCENARIO, OPTIONS);
   live.view(1500);
   live.act(1500, { kind: 'kill', node: '7002' });
@@ -26,7 +29,7 @@ test('a replayed scenario gives the same run as the interactive one', () => {
   expect(linked.checksum(5000)).toBe(live.checksum(5000));
 });
 
-test('snapshots are the same when seeking forward and backward', () => {
+test('view() returns the same snapshots when seeking forward and backward', () => {
   const playback = new Playback(SCENARIO, OPTIONS);
   const forth = [0, 333, 1000, 1050, 2500].map((atMs) => playback.view(atMs).picture);
   const back = [2500, 1050, 1000, 333, 0].map((atMs) => playback.view(atMs).picture);
@@ -34,7 +37,7 @@ test('snapshots are the same when seeking forward and backward', () => {
   expect(forth.some(({ flights }) => flights.length > 0)).toBe(true);
 });
 
-test('an action in the past changes only the time after it', () => {
+test('an action inserted in the past changes later snapshots but not earlier ones', () => {
   const playback = new Playback(SCENARIO, OPTIONS);
   const [past, future] = [playback.view(1000).picture, playback.view(3000).picture];
   playback.act(2000, { kind: 'kill', node: '7001' });

@@ -1,4 +1,4 @@
-/** Scripts in a playback. Virtual time advances while Lua runs. */
+/** Tests Lua scripts in a playback. Virtual time advances while a script runs. */
 import { expect, it } from 'vitest';
 import { compileLua } from '../../../src/server/lua-module.js';
 import { THREE_PRIMARIES } from '../../../src/sim/lessons/helpers.js';

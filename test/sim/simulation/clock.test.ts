@@ -5,7 +5,7 @@ import { Clock } from '../../../src/sim/simulation/clock.js';
 
 const never = (): boolean => false;
 
-test('entries run in time order, and ties in insertion order', () => {
+test('callbacks run in time order, and callbacks with equal times run in insertion order', () => {
   const clock = new Clock();
   const random = new Random(1);
   const expected: [number, number][] = [];
@@ -20,7 +20,7 @@ test('entries run in time order, and ties in insertion order', () => {
   expect(clock.now).toBe(1000);
 });
 
-test('runUntil skips later entries and runs past-due entries at the current time', () => {
+test('runUntil() leaves later callbacks pending and runs overdue callbacks at the current time', () => {
   const clock = new Clock();
   const ran: string[] = [];
   clock.at(20, () => ran.push('later'));

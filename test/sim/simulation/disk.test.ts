@@ -47,12 +47,12 @@ describe('a power failure', () => {
     [2, ['old']],
     [3, ['old', 'the new one']],
     [4, ['the new one']],
-  ])('after %i steps of an atomic save leaves one of %j', (steps, possible) => {
+  ])('after %i steps of an atomic save leaves the file with one of the contents %j', (steps, possible) => {
     const found = new Set(seeds.map((seed) => after(seed, steps)));
     expect([...found].sort()).toEqual(possible);
   });
 
-  test('can tear a file that was not synced', () => {
+  test('can leave a mix of old and new data in a file that was not synced', () => {
     const found = new Set(
       seeds.map((seed) => {
         const { disk, files } = machine(seed);
@@ -77,7 +77,7 @@ test('a write to a full disk throws and leaves a partial file', () => {
   expect(read(files, 'a')).toBe('1234');
 });
 
-test('sync and rename of a missing file fail with ENOENT', () => {
+test('sync() and rename() fail with ENOENT for a missing file', () => {
   const { files } = machine(1);
   expect(() => files.sync('a')).toThrow('No such file or directory');
   expect(() => files.rename('a', 'b')).toThrow('No such file or directory');

@@ -30,7 +30,7 @@ test('resume() ends a pause early', () => {
   expect(works()).toBe(true);
 });
 
-test('the pause of a killed process does not delay its replacement', () => {
+test('killing a paused process does not leave the restarted process paused', () => {
   const { sim, machine, works } = started();
   machine.pause(20_000);
   sim.pass(300);
@@ -42,7 +42,7 @@ test('the pause of a killed process does not delay its replacement', () => {
   expect(works()).toBe(true);
 });
 
-test('a slow-disk fault can end between two fsyncs of one event', () => {
+test('when a slow-disk fault ends during an event, the remaining fsyncs of that event are fast', () => {
   const { sim, machine } = started();
   const { disk, instance } = machine;
   disk.syncMs = 600;

@@ -87,7 +87,7 @@ describe.each(seeds)('seed %i', (seed) => {
   });
 });
 
-test('different seeds split a write into different chunks', () => {
+test('the network splits a write into different chunks for different seeds', () => {
   const cuts = new Set(
     seeds.map((seed) => {
       const { bob, connect, pass } = pair(seed);
@@ -110,7 +110,7 @@ test('a closed port refuses a connection, and a powered-off host does not respon
   expect(ann.received).toHaveLength(1);
 });
 
-test('a killed process sends FIN, and a powered-off host sends RST only once it is back', () => {
+test('a killed process sends FIN, and a host that lost power sends RST only after it is powered on again', () => {
   for (const announced of [true, false]) {
     const { ann, bob, site, connect, pass } = pair(1);
     const end = connect();
@@ -132,7 +132,7 @@ test('a killed process sends FIN, and a powered-off host sends RST only once it 
   }
 });
 
-test('skew reorders data across connections between two hosts', () => {
+test('skew() reorders data that is sent on different connections between two hosts', () => {
   const { network, bob, connect, pass } = pair(3);
   network.skew('ann', 'bob', 1000);
   const ends = Array.from({ length: 6 }, () => connect());
