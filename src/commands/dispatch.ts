@@ -6,11 +6,11 @@
  *
  * A node uses KeyspaceDispatcher. A server without a keyspace uses ConnectionDispatcher.
  *
- * The clock is read once per run of quick commands (FAST commands, and SET with a short value), and the elapsed time is
- * divided evenly among them. Slow commands are timed individually, as are all commands when the slow log or latency
- * monitor needs that precision.
+ * A "quick" command is SET or a command flagged FAST, with a small request and reply. To save clock reads, consecutive
+ * quick commands are timed together and the elapsed time is divided evenly among them. Other commands are timed
+ * individually, as are all commands when the slow log or latency monitor needs that precision.
  *
- * HOT. bench: all
+ * HOT path (all benchmarks).
  */
 import { ERRORS, notInSubscribedMode, wrongArity } from '../base/errors.js';
 import { BATCH } from '../resp/reader.js';
@@ -35,7 +35,7 @@ const WHILE_SUBSCRIBED: ReadonlySet<string> = new Set(
 
 export abstract class Dispatcher<S extends ConnectionSession> {
   readonly stats: CommandStats;
-  /** INFO total_commands_processed. */
+  /** The number of commands processed, which INFO reports as total_commands_processed. */
   processed = 0;
   private readonly quick: Uint8Array;
   /** Indexed by command ID: 1 if the command is in WHILE_SUBSCRIBED. */
@@ -47,7 +47,10 @@ export abstract class Dispatcher<S extends ConnectionSession> {
   private readonly untimed = new Int16Array(BATCH);
   private untimedCount = 0;
   startedMs = 0;
-  /** The number of error replies already counted, so that a queued command's error is not also charged to EXEC. */
+  /**
+   * The number of error replies that have already been counted. This keeps the error of a queued command from also
+   * counting as a failure of EXEC.
+   */
   private errorsCounted = 0;
 
   constructor(
@@ -84,7 +87,7 @@ export abstract class Dispatcher<S extends ConnectionSession> {
     this.processed = 0;
   }
 
-  /** Sets the monotonic start time for the first command of a socket read. */
+  /** Sets the monotonic start time for the first command in a chunk of data read from a socket. */
   begin(nowMs: number): void {
     this.startedMs = nowMs;
   }
@@ -149,8 +152,8 @@ export abstract class Dispatcher<S extends ConnectionSession> {
     const began = this.startedMs;
     const mark = out.mark();
     this.errorsCounted = out.errorCount;
-    // An EXEC keeps the replies written before a CLIENT REPLY OFF inside it. A resumed EXEC has already dropped the
-    // replies that it had to.
+    // CLIENT REPLY OFF inside a transaction must not drop the replies that EXEC wrote before it. The same applies to a
+    // resumed EXEC, whose queued commands have already dropped their own replies where required.
     const keepsReplies = session.replies === 'on' || (id === this.execId && session.inExec);
     if (!this.run(request, session, isTimedAlone, mark)) return;
     this.processed++;
@@ -185,12 +188,17 @@ export abstract class Dispatcher<S extends ConnectionSession> {
     this.startedMs = now;
   }
 
-  /** Records the duration of one command. Quick commands before a long reply are timed with those after it. */
+  /**
+   * Records the duration of one command. If a quick command is timed individually because its reply was long, the quick
+   * commands before it are timed together with those after it.
+   */
   protected recordDuration(_request: Request, id: number, session: S, micros: number): void {
     this.stats.recordCalls(id, 1, micros, this.checks.latencyTracking && !session.waiting);
   }
 
-  /** Counts an error sent to a blocked client, without charging it to the running command. */
+  /**
+   * Counts an error reply sent to a blocked client, without counting it as a failure of the command that is running.
+   */
   countBlockedError(text: string): void {
     this.out.errorCount++;
     this.errorsCounted++;

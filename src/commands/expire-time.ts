@@ -12,7 +12,10 @@ import { int64At } from './arguments.js';
 
 const INT64_MAX = 2n ** 63n - 1n;
 
-/** Converts a huge argument i to a Unix time in ms, rounded to a double. Returns NaN on 64-bit overflow. */
+/**
+ * Converts argument i, an integer beyond ±2⁵³, to a Unix time in ms, rounded to a double. Returns NaN on 64-bit
+ * overflow.
+ */
 export function hugeExpireTime(request: Request, i: number, unitMs: number, baseMs: number): number {
   const at = (int64At(request, i) ?? 0n) * BigInt(unitMs);
   const inRange = at <= INT64_MAX && at >= -INT64_MAX - 1n && at + BigInt(baseMs) <= INT64_MAX;

@@ -66,7 +66,10 @@ export interface ConnectionSession {
   readonly isReplica: boolean;
   /** True if the client is this node's primary. Its commands skip the usual checks and get no reply (dispatch.ts). */
   readonly fromPrimary: boolean;
-  /** True while EXEC runs the queued commands. Only MIGRATE may block then, and each command writes one reply. */
+  /**
+   * True while EXEC runs the queued commands. During that time, only MIGRATE may block, and each command must write
+   * exactly one reply.
+   */
   readonly inExec: boolean;
   /** True while the client is blocked on its current request. */
   readonly waiting: boolean;
@@ -114,14 +117,20 @@ export interface Session extends ConnectionSession {
   monitor: boolean;
   /** True for the internal client through which scripts call commands. */
   readonly isScript: boolean;
-  /** The transaction between MULTI and EXEC. */
+  /** The open transaction between MULTI and EXEC, or null if there is none. */
   transaction: Transaction | null;
-  /** Blocks the client on this request. Later requests wait until it has its reply. Not allowed in EXEC. */
+  /**
+   * Blocks the client on this request. The client's later requests wait until this one is answered. Must not be called
+   * inside EXEC.
+   */
   block(request: Request, wait: Wait): void;
   beginTransaction(): void;
   /** Discards the transaction and unwatches all keys. */
   discardTransaction(): void;
-  /** Runs the queued commands after the caller has written the array header. A MIGRATE can suspend the run. */
+  /**
+   * Runs the queued commands. The caller must have written the array header. A queued MIGRATE can suspend the
+   * transaction.
+   */
   runTransaction(transaction: Transaction): void;
   /** Resumes a suspended transaction. Returns false if there is none. */
   resumeTransaction(reply: ReplyWriter): boolean;

@@ -22,7 +22,7 @@ const MAKES_OBJECTS: ReadonlySet<string> = new Set([
   ...['zinter', 'zintercard', 'zinterstore', 'zunion', 'zunionstore', 'zdiff', 'zdiffstore'],
 ]);
 
-/** Commands that retain heap objects owned by no client, so client eviction cannot free them. */
+/** Commands that create long-lived heap objects. No client owns these objects, so client eviction cannot free them. */
 export const KEEPS_OBJECTS: ReadonlySet<string> = new Set([
   'acl|setuser',
   'script|load',

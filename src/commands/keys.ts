@@ -7,15 +7,15 @@
  *               │   └ numkeys
  *               └ key of the first spec
  *
- * A keyword spec matches the first occurrence of its keyword, even if that is a consumer group name or an option that a
- * later one overrides. Routing therefore parses the options as the handler does, and ACL checks cover both sets of
- * keys.
+ * A keyword spec matches the first occurrence of its keyword, even if that argument is really a consumer group name or
+ * an option that a later option overrides. Cluster routing therefore parses the options as the handler does. ACL checks
+ * cover both the keys that the specs find and the keys that the handler uses.
  *
  * A request with an invalid key count (zero, or more than its arguments) has no keys. Its handler rejects it before
  * touching any.
  *
- * HOT: `findKeys` allocates only for requests with very many keys. Commands with one simple key range can skip this
- * file, because the command table stores their range.
+ * HOT path: `findKeys` allocates only for requests with very many keys. Commands with one simple key range can skip
+ * this file, because the command table stores their range.
  */
 import { INT64_MAX } from '../base/numbers.js';
 import type { Request } from '../resp/request.js';
@@ -29,7 +29,7 @@ const SAFE_DIGITS = 9;
 export class KeyPositions {
   count = 0;
   at = new Int32Array(32);
-  /** Bits of KEY_FLAG. */
+  /** The access flags of each key, as a bit mask of KEY_FLAG values. */
   flags = new Int32Array(32);
 
   push(at: number, flags: number): void {
@@ -83,7 +83,10 @@ export function findKeysFrom(command: Command, request: Request, from: number, k
   return keys.count;
 }
 
-/** Whether the specs of a BY_OPTIONS command found this index. They yield a range of streams or up to three keys. */
+/**
+ * Whether `index` is among the first `count` argument indexes in `named`. For a BY_OPTIONS command, the key specs yield
+ * either up to three keys or a contiguous range of stream keys.
+ */
 function isNamed(index: number, named: Int32Array, count: number): boolean {
   if (count > 3) return index >= named[0] && index <= named[count - 1];
   for (let k = 0; k < count; k++) if (named[k] === index) return true;
@@ -206,7 +209,10 @@ function lastOfRange(spec: KeySpec, first: number, end: number): number {
   return end + spec.last;
 }
 
-/** Returns the index after the spec's keyword, or -1 if it is absent. Like Redis, skips the last position. */
+/**
+ * Returns the index after the spec's keyword, or -1 if the keyword is absent. As in Redis, the search stops one
+ * argument before the end of its range.
+ */
 function indexAfterKeyword(spec: KeySpec, request: Request, from: number): number {
   const { argc } = request;
   if (spec.at > 0) {
@@ -233,7 +239,10 @@ function leadingCount(request: Request, i: number): number {
   return isNegative ? -count : count;
 }
 
-/** strtol saturates at 64 bits, and atoi keeps the low 32 bits of the result. */
+/**
+ * Parses a count that may overflow as C's `atoi` does: `strtol` saturates at 64 bits, and `atoi` keeps the low 32 bits
+ * of the result.
+ */
 function wrappedCount(digits: Uint8Array, isNegative: boolean): number {
   let count = 0n;
   for (const digit of digits) {

@@ -6,7 +6,7 @@
  * Usually `checks.alert` is 0 and all of them are skipped. Cluster mode, maxmemory, CLIENT PAUSE, MONITOR and similar
  * features each set a bit that enables the slower path.
  *
- * HOT. bench: all
+ * HOT path (all benchmarks).
  */
 import { ERRORS } from '../base/errors.js';
 import type { Engine } from '../keyspace/engine.js';
@@ -35,7 +35,7 @@ const LEAVES_MULTI: ReadonlySet<string> = new Set(['exec', 'discard', 'quit', 'r
 const LONG_MICROS = 500;
 /** Alerts that do not force ordinary clients off the fast path. */
 const FAST_PATH_ALERTS = ALERT.replicas | ALERT.timeEach;
-/** Alerts that need a hook after each command, and after each top-level request. */
+/** The alerts that need a hook after each command (AFTER_COMMAND) and after each top-level request (AFTER_REQUEST). */
 const AFTER_COMMAND = ALERT.monitored | ALERT.tracked;
 const AFTER_REQUEST = ALERT.ready | ALERT.tracked;
 
@@ -161,7 +161,7 @@ export class KeyspaceDispatcher<S extends Session> extends Dispatcher<S> {
     return checks.ensureMemory(bytes, session) || !this.takesMemory(request, id, session);
   }
 
-  /** Whether a command may need memory. Anything that MULTI queues counts as if it did. */
+  /** Whether a command may need memory. Every command that MULTI queues is assumed to need memory. */
   private takesMemory(request: Request, id: number, session: S): boolean {
     if (session.transaction !== null && !LEAVES_MULTI.has(this.table.commands[id].name)) return true;
     return this.checks.wouldRun(FLAG.DENYOOM, request, session);
@@ -203,8 +203,9 @@ export class KeyspaceDispatcher<S extends Session> extends Dispatcher<S> {
   }
 
   /**
-   * The heap is checked when a command runs, to cover commands in EXEC and in scripts too. EXEC and scripts themselves
-   * are exempt, because they are called again after a suspension. Commands from the primary are never rejected.
+   * Whether to check the JavaScript heap before a command. The check happens when the command runs, so that it also
+   * covers commands inside EXEC and scripts. EXEC and scripts themselves are exempt, because they are called again
+   * after a suspension. Commands from the primary are never rejected.
    */
   private isHeapChecked(id: number, session: S): boolean {
     return !session.fromPrimary && this.runsOthers[id] === 0;
@@ -216,8 +217,9 @@ export class KeyspaceDispatcher<S extends Session> extends Dispatcher<S> {
   }
 
   /**
-   * Replies with an error if a handler threw before changing any key, either out of memory or in a read-only command. A
-   * command from the primary cannot be rejected for lack of memory, because the replica would diverge.
+   * Replies with an error if a handler threw before changing any key, and the cause was a lack of memory or is
+   * otherwise recoverable. Rethrows all other errors. A command from the primary cannot be rejected for lack of memory,
+   * because the replica would diverge.
    */
   private recoverFromThrow(error: unknown, id: number, session: S, mark: number, hasWritten: boolean): void {
     const isFull = error instanceof OutOfMemoryError;
@@ -279,7 +281,7 @@ export class KeyspaceDispatcher<S extends Session> extends Dispatcher<S> {
     if ((this.checks.alert & ALERT.monitored) !== 0) this.checks.feedMonitors(request, session);
   }
 
-  /** Also marks an open transaction as failed. */
+  /** Replies with an error and marks an open transaction as failed, so that its EXEC aborts. */
   protected override replyError(request: Request, session: S, text: string, id: number): void {
     super.replyError(request, session, text, id);
     if (session.transaction !== null) session.transaction.hasErrors = true;

@@ -31,7 +31,10 @@ interface Target {
   selected: number;
 }
 
-/** A finished unit. Its commands start at offset `from`, and the first one runs in `database`. */
+/**
+ * A finished propagation unit (see propagation.ts). Its commands start at offset `from`, and the first one runs in
+ * `database`.
+ */
 interface Unit {
   readonly bytes: Buffer;
   readonly from: number;

@@ -8,15 +8,15 @@
  *   MULTI SET a 1 · GET a · SET b 2 EXEC         MULTI · SET a 1 · SET b 2 · EXEC
  *   eviction or active expiry                    DEL k1 · UNLINK k2 · …          never wrapped in MULTI
  *
- * A unit is everything that one top-level command propagates. It is collected in one buffer with free space at the
- * front, because whether it needs a MULTI is known only at its end. A unit that is just the client's own request in
- * canonical RESP is not copied: the sinks get the read buffer.
+ * A "unit" is everything that one top-level command propagates. It is collected in one buffer with free space at the
+ * front, because only a complete unit shows whether it needs a MULTI. If a unit is just the client's own request in
+ * canonical RESP, it is not copied, and the sinks receive the socket's read buffer directly.
  *
  * The replication stream and the AOF can be attached at different times, so each has its own selected database. A
  * replica propagates only to its AOF, because it forwards its primary's stream unchanged. PUBLISH and PING go only to
  * replicas.
  *
- * HOT. The bytes passed to a sink are valid until `append` returns. bench: SET, with a replica
+ * HOT path (benchmark: SET with a replica attached). The bytes passed to a sink are valid only until `append` returns.
  */
 import { copyBytes, decimalLength, viewOf, writeDigits } from '../base/bytes.js';
 import type { Slice } from '../base/slice.js';
@@ -131,7 +131,10 @@ export class Propagation implements Changes, ArgsBuilder {
 
   // ── called by the dispatcher ──────────────────────────────────────────────
 
-  /** Throws if an extension command wrote without propagating a Redis command. A Redis replica could not run it. */
+  /**
+   * Throws if an extension command wrote data without propagating an equivalent Redis command. A Redis replica could
+   * not run the extension command itself.
+   */
   assertRewritten(): void {
     if (!this.isOverridden)
       throw new Error('an extension command that writes must propagate a Redis command with changes.instead');
@@ -258,7 +261,10 @@ export class Propagation implements Changes, ArgsBuilder {
     this.toReplicas(Array.from({ length: request.argc - i }, (_, k) => request.bytes(i + k)));
   }
 
-  /** Starts a command that the node itself generates, outside any client command. `endDeletions` flushes it. */
+  /**
+   * Starts a command that the node itself generates, outside any client command. Call `endDeletions` to send it to the
+   * sinks.
+   */
   beginInternal(database: number, count: number): ArgsBuilder {
     return this.begin(database, count);
   }
@@ -382,7 +388,10 @@ function endOf({ argc, off, len }: Request): number {
   return off[argc - 1] + len[argc - 1] + 2;
 }
 
-/** Whether the request's bytes are canonical RESP. The parser trusts the lengths and does not check each CRLF. */
+/**
+ * Whether the request's bytes are canonical RESP. This needs a separate check because the parser trusts the lengths and
+ * does not verify each CRLF.
+ */
 function isCanonical(request: Request): boolean {
   const { buf, start, argc, off, len } = request;
   if (buf[start] !== STAR || off[0] - start < FRAME_BYTES) return false; // inline, or copied by MULTI

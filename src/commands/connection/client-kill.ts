@@ -36,7 +36,7 @@ function kill(options: KillOptions, session: ConnectionSession): number {
   return others + 1;
 }
 
-/** Replies with an error and returns null if an option is invalid. */
+/** Parses the options of CLIENT KILL. Replies with an error and returns null if an option is invalid. */
 function readOptions(request: Request, reply: ReplyWriter, session: ConnectionSession): KillOptions | null {
   const options: KillOptions = { ...ANY_CLIENT, skipMe: true };
   for (let i = 2; i < request.argc; i += 2) {

@@ -33,7 +33,10 @@ export const clientInfo: ConnectionHandler = (request, reply, _db, session) => {
   reply.verbatim(`${session.node.clientsApi.lineOf(session, request)}\n`);
 };
 
-/** CLIENT LIST [TYPE type | ID id …]. The lines are not joined: with long client names they may not fit on the heap. */
+/**
+ * CLIENT LIST [TYPE type | ID id …]. Each line is written directly to the reply. With long client names, one joined
+ * string might not fit on the JavaScript heap.
+ */
 export const clientList: ConnectionHandler = (request, reply, _db, session) => {
   const filters = readListFilters(request);
   if (typeof filters === 'string') return reply.error(filters);

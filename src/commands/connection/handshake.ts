@@ -66,7 +66,10 @@ function writeHello(reply: ReplyWriter, session: ConnectionSession): void {
   reply.arrayHeader(0);
 }
 
-/** Replies with an error and returns false if the name would break the CLIENT LIST format. */
+/**
+ * Sets the client name from argument i. Replies with an error and returns false if the name would break the CLIENT LIST
+ * format.
+ */
 export function setName(request: Request, i: number, reply: ReplyWriter, session: ConnectionSession): boolean {
   if (isPrintable(request, i)) session.name = request.text(i);
   else {

@@ -11,7 +11,7 @@ export const ping: ConnectionHandler = (request, reply, _db, session) => {
   else reply.bulk(request.buf, request.view, request.off[1], request.len[1]);
 };
 
-/** A subscribed RESP2 client expects only messages, so PONG takes that form. */
+/** Writes PONG in the form of a Pub/Sub message, because a subscribed RESP2 client expects only messages. */
 function pongAsMessage(request: Request, reply: ReplyWriter): void {
   reply.arrayHeader(2);
   reply.bulkText('pong');

@@ -90,7 +90,10 @@ function overlapOf(requested: readonly string[], existing: readonly string[]): s
   return null;
 }
 
-/** Finds the prefixes that overlap another. Sorting puts each prefix right before those that start with it. */
+/**
+ * Returns the prefixes that overlap with another prefix. One pass is enough, because sorting puts each prefix directly
+ * before the prefixes that start with it.
+ */
 function overlapping(prefixes: string[]): Set<string> {
   const found = new Set<string>();
   let shortest: string | null = null;

@@ -14,7 +14,7 @@ import type { Position } from './grid.js';
 export const EARTH_RADIUS = 6372797.560856;
 export const RADIANS = Math.PI / 180;
 
-/** Returns the distance along a meridian. */
+/** Returns the north-south distance between two latitudes, in metres. */
 export function latitudeDistance(a: number, b: number): number {
   return EARTH_RADIUS * Math.abs(b * RADIANS - a * RADIANS);
 }

@@ -3,7 +3,7 @@
  *
  * The Math functions are off in the last bit for about 5 % of inputs. That is visible when a distance is stored as a
  * score, because clients see all 17 digits. This file uses double-double arithmetic: each number is the sum of a double
- * and its rounding error. COLD: many times slower than Math.
+ * and its rounding error. That is many times slower than Math, so keep these functions off hot paths.
  */
 
 /** A double-double number with the value high + low. */
@@ -46,7 +46,7 @@ function oneMinus(a: Pair): Pair {
   return sum(high, low - a[1]);
 }
 
-/** Returns the sine and 1 − cosine. */
+/** Returns the sine of an angle as `sine`, and 1 − cosine (the versine) as `rest`. */
 function sineAndVersine(angle: number): { sine: Pair; rest: Pair } {
   const small = angle / 2 ** HALVINGS;
   const square = product(small, small);
@@ -73,7 +73,10 @@ function sineAndVersine(angle: number): { sine: Pair; rest: Pair } {
 /** The rounding error of Math.PI. */
 const PI_REST = 1.2246467991473532e-16;
 
-/** Accepts angles up to ±π. Beyond π/2 it uses π − angle, which has the same sine and loses less precision. */
+/**
+ * Returns the sine of an angle between −π and π. Beyond π/2 it uses π − angle, which has the same sine and loses less
+ * precision.
+ */
 function sin(angle: number): number {
   if (Math.abs(angle) <= Math.PI / 2) return sineAndVersine(angle).sine[0];
   const { sine, rest } = sineAndVersine(Math.PI - Math.abs(angle));

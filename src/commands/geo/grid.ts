@@ -33,12 +33,12 @@ export function cellOf(coordinate: number, max: number, step: number): number {
   return Math.trunc(((coordinate + max) / (max + max)) * (1 << step));
 }
 
-/** The lower edge of a cell. */
+/** Returns the coordinate of a cell's lower edge. */
 export function edgeOf(cell: number, max: number, step: number): number {
   return -max + (cell / (1 << step)) * (max + max);
 }
 
-/** Interleaves x and y into a cell number. `more` is added before the result is rounded to a double. */
+/** Interleaves the bits of x and y into a cell number, and adds `more` before the result is rounded to a double. */
 export function numberOf({ x, y }: Cell, more: number): number {
   const low = spread(x & HALF_MASK) * 2 + spread(y & HALF_MASK);
   const high = spread(x >>> HALF_BITS) * 2 + spread(y >>> HALF_BITS);
@@ -63,7 +63,8 @@ export function scoreText(position: Position): string {
 /** Decodes a score to the centre of its cell. Accepts any double, because ZADD can store arbitrary scores. */
 export function locate(score: number, position: Position): void {
   const truncated = Math.trunc(score);
-  // Emulates C's cast to 64 bits: too low becomes the minimum integer and too high becomes 0.
+  // Emulate C's cast to a 64-bit integer: a score below the range becomes the minimum integer, and a score above it
+  // becomes 0.
   const high = truncated < -(2 ** 63) ? 0x80000000 : truncated >= 2 ** 64 ? 0 : Math.floor(truncated / TWO_32) >>> 0;
   const low = truncated < -(2 ** 63) || truncated >= 2 ** 64 ? 0 : truncated >>> 0;
   position.longitude = middleOf(squash(high >>> 1) * 65536 + squash(low >>> 1), LONGITUDE_MAX);

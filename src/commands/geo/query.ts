@@ -23,7 +23,7 @@ export interface Form {
   readonly source: number;
   /** How the centre is given: as coordinates or a member after the key, or by a FROM… option. */
   readonly centre: 'position' | 'member' | 'option';
-  /** When the result is stored. 'always' stores it at the key in argument 1. */
+  /** Whether the command stores its result: never, only with a STORE option, or always (at the key in argument 1). */
   readonly stores: 'never' | 'option' | 'always';
 }
 
@@ -40,7 +40,7 @@ export class Query {
   withHash = false;
   withPosition = false;
   order: 'none' | 'nearest' | 'farthest' = 'none';
-  /** 0 means no limit. */
+  /** The COUNT option, or 0 for no limit. */
   count = 0;
   /** ANY: stop as soon as `count` members are found. */
   isAny = false;
@@ -95,7 +95,7 @@ function readCentre(
   return false;
 }
 
-// Each option parser returns the number of arguments it consumed, or 0 if the option is not its own.
+// Each option parser below returns the number of arguments it consumed, or 0 if it does not recognise the option.
 
 function readFlag(request: Request, i: number, query: Query): number {
   if (request.is(i, 'withdist')) query.withDistance = true;

@@ -115,7 +115,10 @@ function findWithin(db: Database, e: number, { min, end }: Span, area: Area, lim
   }
 }
 
-/** Returns the indexes of the members to keep, in order. COUNT without an order keeps the nearest. */
+/**
+ * Returns the indexes of the members to return, in reply order. COUNT without ASC, DESC or ANY selects the nearest
+ * members.
+ */
 function choose({ distances }: Matches, { order, count, isAny }: Query): Uint32Array {
   const found = indexes(distances.length);
   const isCut = count > 0 && count < found.length;

@@ -2,7 +2,7 @@
  * Hash commands on individual fields: HSET, HMSET, HSETNX, HGET, HMGET, HDEL, HEXISTS, HSTRLEN, HLEN, HINCRBY and
  * HINCRBYFLOAT.
  *
- * HOT. bench: HSET
+ * HOT path (benchmark: HSET).
  */
 import { ERRORS, wrongArity } from '../../base/errors.js';
 import { addLongDouble, formatLongDouble, parseLongDouble } from '../../base/long-double.js';

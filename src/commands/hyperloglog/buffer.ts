@@ -7,7 +7,7 @@
  *
  * The most significant bit of the cached cardinality marks it as stale.
  *
- * HOT. bench: PFADD
+ * HOT path (benchmark: PFADD).
  */
 import { viewOf } from '../../base/bytes.js';
 import { pack, PACKED_BYTES, raise, REGISTER_COUNT } from './registers.js';
@@ -24,7 +24,7 @@ export const SPARSE = 1;
 export const DENSE_BYTES = HEADER_BYTES + PACKED_BYTES;
 /** The worst case: a two-byte opcode for every register. */
 const SPARSE_BYTES_MAX = HEADER_BYTES + 2 * REGISTER_COUNT;
-/** The most that one register update can lengthen a sparse encoding, in bytes. */
+/** The maximum number of bytes that one register update can add to a sparse encoding. */
 const GROWTH = 3;
 /** The number of opcodes scanned for runs to merge after an update. */
 const MERGE_SCAN = 5;
@@ -51,8 +51,8 @@ export class HllBuffer {
   }
 
   /**
-   * Raises a register to `rank`. Returns 1 if it changed, 0 if not, or CORRUPT. Converts to dense if the sparse
-   * encoding would exceed `max` bytes.
+   * Sets a register to `rank` if its current value is lower. Returns 1 if the register changed, 0 if it did not, or
+   * CORRUPT. Converts to the dense encoding if the sparse encoding would exceed `max` bytes.
    */
   raise(index: number, rank: number, max: number): number {
     const { bytes } = this;
@@ -110,7 +110,7 @@ export class HllBuffer {
     return true;
   }
 
-  /** Replaces the contents with the dense encoding of these one-byte registers. */
+  /** Replaces the contents with the dense encoding of `registers`, which has one byte per register. */
   putAll(registers: Uint8Array): void {
     pack(registers, this.bytes, HEADER_BYTES);
     this.bytes[ENCODING_AT] = DENSE;

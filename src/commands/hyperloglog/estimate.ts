@@ -8,10 +8,10 @@ import { REGISTER_BITS, REGISTER_COUNT } from './registers.js';
 
 /** The highest possible rank, for a hash whose bits after the register index are all zero. */
 const LAST_RANK = 64 - REGISTER_BITS + 1;
-/** 1 / (2 ln 2) */
+/** The estimator's constant, 1 / (2 ln 2). */
 const ALPHA = 0.7213475204444817;
 
-/** Returns an integer, or Infinity for register values that no real input produces. */
+/** Returns the estimated cardinality as an integer, or Infinity for register values that no real input produces. */
 export function estimate(histogram: Int32Array): number {
   const m = REGISTER_COUNT;
   let z = m * tau((m - histogram[LAST_RANK]) / m);

@@ -6,7 +6,7 @@
  * 64-bit numbers are held as two 32-bit halves. Math.imul gives the low half of a product, and only the carry needs
  * 16-bit arithmetic.
  *
- * HOT. bench: PFADD
+ * HOT path (benchmark: PFADD).
  */
 import { REGISTER_BITS, REGISTER_COUNT } from './registers.js';
 
@@ -49,7 +49,7 @@ export function hashElement(buf: Uint8Array, view: DataView, off: number, n: num
   return (rankOf(high, low) << REGISTER_BITS) | (low & (REGISTER_COUNT - 1));
 }
 
-/** Returns the high 32 bits of a 64-bit number multiplied by the multiplier. */
+/** Multiplies a 64-bit number by the MurmurHash multiplier and returns the high 32 bits of the 64-bit result. */
 function upper(high: number, low: number): number {
   const a = low & 0xffff;
   const b = low >>> 16;

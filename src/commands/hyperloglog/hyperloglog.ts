@@ -1,7 +1,7 @@
 /**
  * PFADD, PFCOUNT and PFMERGE. A HyperLogLog estimates the number of distinct elements in about 12 KiB.
  *
- * HOT. bench: PFADD, PFCOUNT
+ * HOT path (benchmarks: PFADD, PFCOUNT).
  */
 import { ERRORS } from '../../base/errors.js';
 import { NONE, STRING_RAW, TYPE_STRING, WRONG } from '../../keyspace/entry.js';
@@ -53,7 +53,10 @@ function addDense(e: number, request: Request, db: Database): number {
   return raised;
 }
 
-/** Returns the number of elements that changed a register, or CORRUPT. */
+/**
+ * Adds the request's elements to the scratch buffer. Returns the number of elements that changed a register, or
+ * CORRUPT.
+ */
 function addToScratch(request: Request, max: number): number {
   let raised = 0;
   for (let i = 2; i < request.argc; i++) {

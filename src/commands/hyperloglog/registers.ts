@@ -6,7 +6,7 @@
  *   byte        0         1         2
  *   register    11000000  22221111  33333322
  *
- * HOT. bench: PFADD, PFCOUNT
+ * HOT path (benchmarks: PFADD, PFCOUNT).
  */
 
 export const REGISTER_BITS = 14;
@@ -21,7 +21,9 @@ export function registerAt(bytes: Uint8Array, from: number, index: number): numb
   return (((bytes[p] | (bytes[p + 1] << 8) | (bytes[p + 2] << 16)) >> ((index & 3) * 6)) & HIGHEST) as number;
 }
 
-/** Raises a packed register to `rank`. Returns 1 if it was lower, otherwise 0. */
+/**
+ * Sets a register in the dense encoding to `rank` if its current value is lower. Returns 1 if it changed, otherwise 0.
+ */
 export function raise(bytes: Uint8Array, from: number, index: number, rank: number): number {
   if (registerAt(bytes, from, index) >= rank) return 0;
   putRegister(bytes, from, index, rank);
@@ -70,7 +72,10 @@ export function countPacked(histogram: Int32Array, bytes: Uint8Array, from: numb
   }
 }
 
-/** Like `countPacked`, for one-byte registers. Zeros go to a local, since repeated increments in memory stall. */
+/**
+ * Like `countPacked`, for an array with one byte per register. Zero registers are counted in a local variable, because
+ * repeatedly incrementing the same memory location stalls the CPU.
+ */
 export function countUnpacked(histogram: Int32Array, byFours: Int32Array): void {
   let zeros = REGISTER_COUNT;
   for (let i = 0; i < byFours.length; i++)

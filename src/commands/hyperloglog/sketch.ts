@@ -20,7 +20,7 @@ const MAGIC = 0x48594c4c;
 /** The scratch buffer of the running command. */
 export const scratch = new HllBuffer();
 
-/** Returns e if it is NONE or a valid HyperLogLog string. Otherwise returns WRONG after an error reply. */
+/** Returns the entry `e` if it is NONE or holds a valid HyperLogLog. Otherwise returns WRONG after an error reply. */
 export function sketchAt(e: number, db: Database, reply: ReplyWriter): number {
   if (e === NONE || e === WRONG || isSketch(e, db)) return e;
   reply.error(ERRORS.NOT_HYPERLOGLOG);

@@ -5,7 +5,7 @@
  *   01llllll llllllll   XZERO   l + 1 zero registers, up to 16384
  *   1vvvvvll            VAL     l + 1 registers (up to 4) with the value v + 1 (up to 32)
  *
- * HOT. bench: PFADD, PFCOUNT
+ * HOT path (benchmarks: PFADD, PFCOUNT).
  */
 import { REGISTER_COUNT } from './registers.js';
 

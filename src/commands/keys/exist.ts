@@ -1,7 +1,7 @@
 /**
  * DEL, UNLINK, EXISTS, TOUCH and TYPE.
  *
- * HOT. bench: DEL
+ * HOT path (benchmark: DEL).
  */
 import { NONE, TYPE_NAMES } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
@@ -58,7 +58,10 @@ export function touch(request: Request, reply: ReplyWriter, db: Database, sessio
   reply.integer(count);
 }
 
-/** Prefetches the next batch of keys. A single key was already prefetched with its pipeline. */
+/**
+ * Prefetches the next batch of keys. A request with a single key is skipped, because pipeline prefetching already
+ * covers the first key.
+ */
 function readAhead(request: Request, i: number, db: Database): void {
   if (i % BATCH === 1 && request.argc > 2) db.engine.ahead.keysOf(request, i, 1, db);
 }

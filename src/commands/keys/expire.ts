@@ -5,7 +5,7 @@
  *
  * An expire time in the past deletes the key immediately.
  *
- * HOT. bench: EXPIRE
+ * HOT path (benchmark: EXPIRE).
  */
 import { ERRORS, invalidExpire, unsupportedOption } from '../../base/errors.js';
 import { INT64_MAX } from '../../base/numbers.js';
@@ -48,7 +48,8 @@ function setExpiry(
   unitMs: number,
   isRelative: boolean,
 ): void {
-  // Read here, because V8 boxes a timestamp that is passed to a function it did not inline.
+  // Read the current time here instead of taking it as a parameter. V8 allocates a heap number for a timestamp that is
+  // passed to a function that it did not inline.
   const baseMs = isRelative ? db.engine.now : 0;
   const options = request.argc === 3 ? 0 : readOptions(request, reply);
   if (options === REJECTED) return;
@@ -98,7 +99,10 @@ function refuse(reply: ReplyWriter, text: string): number {
   return REJECTED;
 }
 
-/** For GT and LT, a key without a TTL counts as having an infinite one. */
+/**
+ * Whether the NX, XX, GT and LT options allow the new expire time. For GT and LT, a key without a TTL counts as having
+ * an infinite TTL.
+ */
 function allows(options: number, current: number, at: number): boolean {
   if ((options & NX) !== 0 && current !== NO_EXPIRY) return false;
   if ((options & XX) !== 0 && current === NO_EXPIRY) return false;

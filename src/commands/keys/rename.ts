@@ -34,7 +34,10 @@ export function renamenx(request: Request, reply: ReplyWriter, db: Database): vo
   reply.integer(1);
 }
 
-/** Reserves memory first, because the old key is unlinked before the new one is created. */
+/**
+ * Reserves memory for the copy of a string. The old key is unlinked before the new one is created, so a failed
+ * allocation at that point would lose the value.
+ */
 function reserveCopy(db: Database, e: number): void {
   if (db.kind(e) <= STRING_EMBSTR) db.arena.claim(db.valueLength(e));
 }

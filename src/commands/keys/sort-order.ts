@@ -10,7 +10,7 @@
  *
  * Elements with equal numeric weights are ordered by their bytes, so that all servers produce the same result.
  *
- * HOT. `p` is an element index. bench: SORT_1000
+ * HOT path (benchmark: SORT_1000). The variable `p` is an element index.
  */
 import { allocate, indexes, stableSort } from '../../keyspace/scratch.js';
 
@@ -50,7 +50,7 @@ export function identityOf({ count }: Weights): Permutation {
   return indexes(count);
 }
 
-/** Equal elements keep their original order, even after the caller reverses the result for DESC. */
+/** Sorts bytewise. Equal elements keep their original order, even after the caller reverses the result for DESC. */
 function sortByBytes(weights: Weights, isReversed: boolean): Permutation {
   return stableSort(identityOf(weights), (i, k) => weights.compare(i, k) || (isReversed ? k - i : i - k));
 }

@@ -42,7 +42,10 @@ export class Pattern {
     this.keyRequest = new Request(this.prefix, viewOf(this.prefix));
   }
 
-  /** Points the element's slice at the value found. Returns false if it is missing or has the wrong type. */
+  /**
+   * Looks up the value that this pattern selects for the element in `slice`, and points `slice` at that value. Returns
+   * false if the value is missing or its key has the wrong type.
+   */
   follow(slice: Slice, db: Database): boolean {
     if (this.isElement || this.isConstant) return this.isElement;
     const e = db.lookup(this.keyOf(slice), 0);

@@ -50,7 +50,10 @@ function popAndPush(request: Request, _key: number, reply: ReplyWriter, db: Data
   db.engine.changes?.instead(db.index, 3).text('RPOPLPUSH').argument(request, 1).argument(request, 2);
 }
 
-/** Replies and returns false if the source has the wrong type, or is missing inside EXEC, which cannot block. */
+/**
+ * Writes the reply and returns false if the source has the wrong type, or if it is missing inside EXEC, where the
+ * client cannot block.
+ */
 function mayMove(request: Request, reply: ReplyWriter, db: Database, session: Session): boolean {
   const e = db.findOf(request, 1, TYPE_LIST, reply);
   if (e === WRONG) return false;

@@ -1,7 +1,7 @@
 /**
  * List commands that work by index or by value: LINDEX, LRANGE, LSET, LINSERT, LREM, LTRIM, LPOS and LLEN.
  *
- * HOT: LRANGE. bench: LRANGE_100 to 600
+ * LRANGE is a HOT path (benchmarks: LRANGE_100 to LRANGE_600).
  */
 import { ERRORS } from '../../base/errors.js';
 import { NONE, TYPE_LIST, WRONG } from '../../keyspace/entry.js';
@@ -135,7 +135,10 @@ export function lpos(request: Request, reply: ReplyWriter, db: Database): void {
   writeFound(reply, db, Math.abs(rank), count);
 }
 
-/** Writes `count` matches, starting at match number `rank`. 0 means all, and -1 means one without an array. */
+/**
+ * Writes `count` matches, starting at match number `rank`. A count of 0 writes all matches, and -1 writes a single
+ * match without an array.
+ */
 function writeFound(reply: ReplyWriter, db: Database, rank: number, count: number): void {
   const { lists } = db.engine.values;
   let index = lists.nextFound();

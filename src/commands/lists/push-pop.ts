@@ -4,7 +4,7 @@
  * LMOVE pops the element into the reply buffer and pushes it from there, because the pop may free the list node that
  * holds it.
  *
- * HOT. bench: LPUSH, RPUSH, LPOP, RPOP
+ * HOT path (benchmarks: LPUSH, RPUSH, LPOP, RPOP).
  */
 import { ERRORS, wrongArity } from '../../base/errors.js';
 import { LIST, NONE, TYPE_LIST, WRONG } from '../../keyspace/entry.js';

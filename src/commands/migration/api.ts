@@ -31,7 +31,7 @@ export interface MigrateResult {
 
 export interface MigrationApi {
   /**
-   * Starts the migration and blocks this session and all others. In EXEC, does not block if the result is known
+   * Starts the migration and blocks this session and all others. Inside EXEC, nothing is blocked if the result is known
    * immediately.
    */
   begin(migrateOptions: MigrateOptions, request: Request, session: Session): void;
