@@ -1,7 +1,4 @@
-/**
- * The command groups that need no keyspace. Servers without a keyspace, such as Sentinel, add their own groups to
- * these.
- */
+/** The command groups that need no keyspace. A server without a keyspace adds its own groups to these. */
 import { aclDocs } from './acl/docs.js';
 import { ACL_ROWS } from './acl/rows.js';
 import { connectionDocs } from './connection/docs.js';

@@ -57,7 +57,10 @@ export const FLAG = {
   MOVABLEKEYS: 1 << 20,
   ALLOW_BUSY: 1 << 21,
   TOUCHES_ARBITRARY_KEYS: 1 << 22,
-  /** Redis 7.0 lacks this command. If it writes, it must propagate a Redis command with `changes.instead`. */
+  /**
+   * Marks a command that Redis 7.0 lacks. If such a command writes, it must propagate an equivalent Redis command with
+   * `changes.instead`.
+   */
   EXTENSION: 1 << 23,
 } as const;
 
@@ -105,9 +108,9 @@ export const KEY_FLAG = {
 } as const;
 
 export interface KeySpec {
-  /** Bits of KEY_FLAG. */
+  /** The access flags of the keys, as a bit mask of KEY_FLAG values. */
   readonly flags: number;
-  /** 'unknown' means that there is no fixed rule and keys.ts finds the keys. */
+  /** How to find the first key. 'unknown' means that there is no fixed rule and keys.ts finds the keys. */
   readonly begin: 'index' | 'keyword' | 'unknown';
   /** The index of the first key, of the numkeys argument, or of the start of the keyword search. */
   readonly at: number;

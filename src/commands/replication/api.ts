@@ -11,9 +11,9 @@ import type { Session } from '../handler.js';
 
 /** The options of FAILOVER. */
 export interface FailoverOptions {
-  /** Null selects the first replica that catches up. */
+  /** The replica to promote, or null to promote the first replica that catches up. */
   readonly target: { readonly host: string; readonly port: number } | null;
-  /** 0 means no timeout. */
+  /** How long to wait for a replica to catch up, or 0 to wait indefinitely. */
   readonly timeoutMs: number;
   /** Promotes the target after the timeout even if it has not caught up. */
   readonly force: boolean;
@@ -44,8 +44,8 @@ export interface ReplicationApi {
   sendAck(): void;
 
   /**
-   * Returns the replication offset at the end of the client's previous command, which may have arrived in the same
-   * socket read as the current one.
+   * Returns the replication offset at the end of the client's previous command. The offset includes that command even
+   * if it arrived in the same chunk of socket data as the current one.
    */
   lastOffsetOf(session: Session): number;
   /** Counts the replicas that have acknowledged this offset. */

@@ -25,7 +25,7 @@ export const failover: Handler = (request, reply, _db, session) => {
   else reply.error(error);
 };
 
-/** Replies with an error and returns null if an option is invalid. */
+/** Parses the options of FAILOVER. Replies with an error and returns null if an option is invalid. */
 function readOptions(request: Request, reply: ReplyWriter): FailoverOptions | null {
   let target: FailoverOptions['target'] = null;
   let timeoutMs = 0;

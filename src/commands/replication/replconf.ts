@@ -15,7 +15,7 @@ import type { Handler, Session } from '../handler.js';
 /** Redis' NET_HOST_STR_LEN. An address must be shorter than this. */
 const ADDRESS_MAX = 256;
 
-/** Handles one option. Returns true if the command ends there, without an OK reply. */
+/** Handles one REPLCONF option. Returns true if the command must stop at this option, without an OK reply. */
 type Option = (request: Request, i: number, reply: ReplyWriter, session: Session) => boolean;
 
 // biome-ignore format: a table

@@ -2,7 +2,7 @@
  * WAIT numreplicas timeout. Replies with the number of replicas that have acknowledged the stream up to the client's
  * previous command, which covers everything that the client wrote or read.
  *
- * This is not a durability guarantee: a failover may promote a replica that has not acknowledged.
+ * This is not a durability guarantee: a failover may promote a replica that has not acknowledged the writes.
  */
 import { ERRORS } from '../../base/errors.js';
 import { integerAt, readInteger } from '../arguments.js';

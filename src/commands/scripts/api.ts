@@ -5,7 +5,10 @@ import type { ReplyWriter } from '../../resp/writer.js';
 import type { Program, Script } from '../../scripting/script-cache.js';
 import type { Session } from '../handler.js';
 
-/** A call of a script or function. The `keys` key arguments start at index 3, and the remaining arguments are ARGV. */
+/**
+ * A call of a script or function. `keys` is the number of key arguments, which start at index 3. The arguments after
+ * them are ARGV.
+ */
 export interface ScriptCall {
   readonly program: Program;
   readonly request: Request;
@@ -44,7 +47,10 @@ export interface ScriptingApi {
   /** Returns the cached script whose SHA-1 is argument i, or null. */
   knownScript(request: Request, i: number): Script | null;
   readonly functions: FunctionsApi;
-  /** Sends the call to monitors before the script's own commands, even if the call is invalid. */
+  /**
+   * Sends the EVAL or FCALL to MONITOR clients, even if it is invalid. Call this first, so that monitors see the call
+   * before the commands that the script runs.
+   */
   feedMonitors(request: Request, session: Session): void;
   /** Runs a script or function and writes its reply. If it is suspended, the handler is called again later. */
   run(call: ScriptCall, reply: ReplyWriter, session: Session): void;
@@ -52,6 +58,6 @@ export interface ScriptingApi {
   flushScripts(): void;
   /** Kills the running script or function. Returns an error message or null. */
   kill(how: KillCommand): string | null;
-  /** The script or function that is suspended while the current client is served. */
+  /** The slow script or function that is suspended while other clients are served, or null if there is none. */
   readonly runningProgram: RunningProgram | null;
 }

@@ -1,7 +1,7 @@
 /**
  * EVAL, EVALSHA, their read-only variants, and SCRIPT.
  *
- * HOT: EVALSHA. bench: scripts
+ * EVALSHA is a HOT path (benchmark: scripts).
  */
 import { parseInteger } from '../../base/numbers.js';
 import { ERRORS } from '../../base/errors.js';

@@ -54,7 +54,7 @@ export const swapDb: Handler = (request, reply, _db, session) => {
   reply.ok();
 };
 
-/** Returns NaN unless the argument fits a C `int`. */
+/** Parses argument i as an integer. Returns NaN unless it fits a C `int`. */
 function int32At(request: Request, i: number): number {
   const n = integerAt(request, i);
   return n > INT32_MAX || n < -INT32_MAX - 1 ? Number.NaN : n;

@@ -18,9 +18,9 @@ export interface LatencySample {
 
 export interface LatencyEvent {
   readonly name: string;
-  /** The all-time maximum, even if its sample has been dropped. */
+  /** The highest latency ever recorded for this event, even if that sample has been dropped. */
   readonly worstMs: number;
-  /** Oldest first. Never empty. */
+  /** The retained samples, oldest first. There is always at least one. */
   readonly samples: readonly LatencySample[];
 }
 
@@ -76,7 +76,10 @@ export const latencyDoctor: Handler = (_request, reply, _db, session) => {
   reply.verbatim(session.node.server.latency.diagnosis());
 };
 
-/** LATENCY HISTOGRAM [command …]. A container includes all its subcommands. Unknown names are skipped. */
+/**
+ * LATENCY HISTOGRAM [command …]. A container command such as CONFIG includes all its subcommands. Unknown names are
+ * skipped.
+ */
 export const latencyHistogram: Handler = (request, reply, _db, session) => {
   const { table } = session.node;
   const mark = reply.mark();

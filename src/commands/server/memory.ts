@@ -24,7 +24,7 @@ export interface MemoryApi {
   diagnosis(): string;
 }
 
-/** Redis' default, cheap enough for tools that query every key. */
+/** The default for SAMPLES, as in Redis. It is cheap enough for tools that query every key. */
 const DEFAULT_SAMPLES = 5;
 const ALL = Number.POSITIVE_INFINITY;
 
@@ -88,7 +88,7 @@ export const memoryMallocStats: Handler = (_request, reply) => {
   reply.bulkText('Stats not supported for the current allocator');
 };
 
-/** Releases empty segments now. Otherwise they are returned to the OS after a few seconds. */
+/** MEMORY PURGE releases empty arena segments immediately. Otherwise they are returned to the OS after a delay. */
 export const memoryPurge: Handler = (_request, reply, db) => {
   db.engine.lazyFree.freeDeferred();
   db.engine.arena.purge();

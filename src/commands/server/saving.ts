@@ -1,4 +1,4 @@
-/** SAVE, BGSAVE [SCHEDULE], LASTSAVE and BGREWRITEAOF. The node does the work (`SavingApi`, `AofApi`). */
+/** SAVE, BGSAVE [SCHEDULE], LASTSAVE and BGREWRITEAOF. The node implements them through `SavingApi` and `AofApi`. */
 import { ERRORS } from '../../base/errors.js';
 import type { Handler } from '../handler.js';
 

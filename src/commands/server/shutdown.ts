@@ -35,7 +35,7 @@ export const shutdown: Handler = (request, reply, _db, session) => {
   const options = readOptions(request);
   if (options === null) return reply.error(ERRORS.SYNTAX);
   const { busyReply } = session.node.scripting;
-  if (busyReply !== null && options.save !== false) return reply.error(busyReply); // would save a partial script
+  if (busyReply !== null && options.save !== false) return reply.error(busyReply); // the script is half done
   const outcome = api.begin(options);
   if (outcome === 'failed') reply.error(ERRORS.SHUTDOWN_FAILED);
   if (outcome !== 'waits') return;
@@ -47,7 +47,10 @@ export const shutdown: Handler = (request, reply, _db, session) => {
   });
 };
 
-/** Returns null for unknown or conflicting options, including ABORT combined with others. */
+/**
+ * Parses the options of SHUTDOWN. Returns null for unknown or conflicting options, including ABORT combined with
+ * others.
+ */
 function readOptions(request: Request): ShutdownOptions | null {
   const options: ShutdownOptions = { save: null, now: false, force: false };
   for (let i = 1; i < request.argc; i++) {

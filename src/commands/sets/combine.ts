@@ -13,7 +13,10 @@ import type { ReplyWriter } from '../../resp/writer.js';
 import { readAtLeast } from '../arguments.js';
 import { writeMembers } from './members.js';
 
-/** Looks up the sets in arguments from..to-1. A missing key yields NONE. Returns null after a WRONGTYPE error. */
+/**
+ * Looks up the sets in the arguments from index `from` up to, but excluding, `to`. A missing key yields NONE. Returns
+ * null after a WRONGTYPE error.
+ */
 function sourcesOf(request: Request, from: number, to: number, reply: ReplyWriter, db: Database): number[] | null {
   const sources: number[] = [];
   for (let i = from; i < to; i++) {
@@ -70,8 +73,9 @@ function subtract(db: Database, sources: readonly number[], result: number): voi
 }
 
 /**
- * Chooses the SDIFF algorithm: look up each member of the first set in the others (true), or remove the others' members
- * from a copy of it. The rule must match Redis, because it affects the result's encoding.
+ * Chooses the SDIFF algorithm. Returns true to look up each member of the first set in the other sets, or false to copy
+ * the first set and remove the other sets' members. The rule must match Redis, because it affects the result's
+ * encoding.
  */
 export function isLookupCheaper(counts: readonly number[]): boolean {
   return Math.floor((counts[0] * counts.length) / 2) <= counts.reduce((sum, count) => sum + count);

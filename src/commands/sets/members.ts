@@ -1,7 +1,7 @@
 /**
  * SADD, SREM, SISMEMBER, SMISMEMBER, SCARD, SMEMBERS, SMOVE and SSCAN.
  *
- * HOT. bench: SADD
+ * HOT path (benchmark: SADD).
  */
 import { Slice } from '../../base/slice.js';
 import { NONE, SET_INTSET, TYPE_SET, WRONG } from '../../keyspace/entry.js';
@@ -65,7 +65,7 @@ export function smembers(request: Request, reply: ReplyWriter, db: Database): vo
   if (e !== WRONG) writeMembers(reply, db, e);
 }
 
-/** Writes all members as a set reply. NONE is an empty set. */
+/** Writes all members as a set reply. If `e` is NONE, writes an empty set. */
 export function writeMembers(reply: ReplyWriter, db: Database, e: number): void {
   if (e === NONE) return reply.setHeader(0);
   const { sets } = db.engine.values;

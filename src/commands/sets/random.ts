@@ -1,7 +1,7 @@
 /**
  * SPOP and SRANDMEMBER.
  *
- * HOT: SPOP without a count. bench: SPOP
+ * SPOP without a count is a HOT path (benchmark: SPOP).
  */
 import { ERRORS } from '../../base/errors.js';
 import { NONE, TYPE_SET, WRONG } from '../../keyspace/entry.js';

@@ -6,7 +6,7 @@
  * All scores are validated before the first write, so an invalid one changes nothing. They are parsed again for the
  * write, which is cheaper than storing them.
  *
- * HOT. bench: ZADD
+ * HOT path (benchmark: ZADD).
  */
 import { ERRORS } from '../../base/errors.js';
 import { parseDouble } from '../../base/numbers.js';
@@ -99,7 +99,7 @@ function mayPut(options: number, old: number, score: number): boolean {
   return !((options & GT) !== 0 && score <= old) && !((options & LT) !== 0 && score >= old);
 }
 
-/** INCR has exactly one score-member pair, in the last two arguments. */
+/** Implements ZINCRBY and ZADD INCR. Both take exactly one increment and member, in the last two arguments. */
 function increment(request: Request, reply: ReplyWriter, db: Database, e: number, options: number): void {
   const { values, slices } = db.engine;
   const { sortedSets } = values;

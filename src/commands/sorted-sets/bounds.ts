@@ -6,10 +6,10 @@
  *   by lex     [abc  (abc  -  +           '-' and '+' sort before and after every member; needs equal scores
  *
  * A range is `first ≤ rank < end`. The bounds are validated before the key lookup (`checkBounds`) and parsed again to
- * find the ranks (`locate`), so nothing is stored in between. A lex range is undefined if scores differ, but a listpack
- * is traversed as in Redis so that the results still match.
+ * find the ranks (`locate`), so nothing is stored in between. The result of a lexicographic (lex) range is undefined if
+ * the scores differ. A listpack is still traversed as in Redis, so that the results match in that case too.
  *
- * HOT: nothing is allocated. bench: ZRANGEBYSCORE
+ * HOT path (benchmark: ZRANGEBYSCORE). Nothing is allocated.
  */
 import { ERRORS } from '../../base/errors.js';
 import { compareBytes } from '../../base/bytes.js';
@@ -101,8 +101,9 @@ function countLex(request: Request, i: number, db: Database, e: number, bound: B
 }
 
 /**
- * Locates a lex range in a listpack. The range is empty if the last member is below it or the first is above it.
- * Otherwise scans from one end to the first member within the nearer bound, then on while the farther bound holds.
+ * Finds the ranks of a lex range in a listpack. The range is empty if the last member is below it or the first member
+ * is above it. Otherwise the function scans from one end to the first member that satisfies the nearer bound, and
+ * continues while members satisfy the farther bound.
  */
 function locateLexInListpack(range: Range, request: Request, db: Database, e: number): void {
   const { sortedSets } = db.engine.values;

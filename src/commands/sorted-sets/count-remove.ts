@@ -10,7 +10,7 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { checkBounds, type By, locate, Range } from './bounds.js';
 
-/** Reused by every command, and valid only while that command runs. */
+/** A scratch range that every command reuses. Its contents are valid only while that command runs. */
 const range = new Range();
 
 export function zcount(request: Request, reply: ReplyWriter, db: Database): void {

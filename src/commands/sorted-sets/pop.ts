@@ -1,7 +1,7 @@
 /**
  * ZPOPMIN, ZPOPMAX, ZMPOP and their blocking variants BZPOPMIN, BZPOPMAX and BZMPOP.
  *
- * HOT: ZPOPMIN without a count. bench: ZPOPMIN
+ * ZPOPMIN without a count is a HOT path (benchmark: ZPOPMIN).
  */
 import { ERRORS } from '../../base/errors.js';
 import { NONE, TYPE_ZSET, WRONG } from '../../keyspace/entry.js';

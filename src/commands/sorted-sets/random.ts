@@ -18,7 +18,10 @@ export function zrandmember(request: Request, reply: ReplyWriter, db: Database):
   reply.bulk(cursor.member.u8, cursor.member.view, cursor.member.off, cursor.member.len);
 }
 
-/** A positive count returns distinct members. A negative count returns exactly that many and allows repeats. */
+/**
+ * ZRANDMEMBER with a count. A positive count returns distinct members. A negative count returns exactly that many
+ * members and allows repeats.
+ */
 function pickMany(request: Request, reply: ReplyWriter, db: Database): void {
   const count = readSignedCount(request, 2, reply);
   if (Number.isNaN(count)) return;

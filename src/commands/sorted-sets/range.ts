@@ -5,10 +5,10 @@
  *
  *   ZREVRANGE = REV · ZRANGEBYSCORE = BYSCORE · ZREVRANGEBYSCORE = BYSCORE REV · ZRANGEBYLEX = BYLEX · …
  *
- * Each command iterates over n members from a start rank in one direction. With REV, score and lex bounds are given
- * high first, and ranks count from the end.
+ * Each command iterates in one direction over a number of members, beginning at a start rank. With REV, the client
+ * gives the upper score or lex bound first, and ranks count from the end.
  *
- * HOT: ZRANGE. bench: ZRANGEBYSCORE
+ * ZRANGE is a HOT path (benchmark: ZRANGEBYSCORE).
  */
 import { ERRORS } from '../../base/errors.js';
 import { NONE, TYPE_ZSET, WRONG, ZSET_LISTPACK, ZSET_TREE } from '../../keyspace/entry.js';
@@ -49,7 +49,7 @@ class RangeQuery extends Range {
   n = 0;
 }
 
-/** Reused by every command, and valid only while that command runs. */
+/** A scratch query that every command reuses. Its contents are valid only while that command runs. */
 const query = new RangeQuery();
 
 export function zrange(request: Request, reply: ReplyWriter, db: Database): void {

@@ -40,7 +40,7 @@ export interface Plan {
   readonly sources: Source[];
   aggregate: Aggregate;
   withScores: boolean;
-  /** 0 means no limit. */
+  /** The LIMIT of ZINTERCARD, or 0 for no limit. */
   limit: number;
 }
 

@@ -1,12 +1,15 @@
 /**
  * Per-command statistics for INFO commandstats, latencystats and errorstats, and for LATENCY HISTOGRAM.
  *
- * HOT: `recordCalls`. The counters are indexed by command ID.
+ * `recordCalls` is a HOT path. The counters are indexed by command ID.
  */
 import { Histogram } from './histogram.js';
 
 const LONGEST_CODE = 30;
-/** Scripts can return arbitrary error codes. As in Valkey, codes beyond this limit share one counter. */
+/**
+ * The maximum number of distinct error codes, because scripts can return arbitrary ones. As in Valkey, codes beyond
+ * this limit share one counter.
+ */
 const MAX_CODES = 128;
 const OVERFLOW_CODE = 'ERRORSTATS_OVERFLOW';
 
@@ -34,7 +37,10 @@ export class CommandStats {
     if (track) (this.histograms[id] ??= new Histogram()).record(micros, times);
   }
 
-  /** Records the rest of a blocked command. The call itself was counted when it blocked. */
+  /**
+   * Records the duration and outcome of a command that was unblocked. The call itself was counted when the command
+   * blocked.
+   */
   recordUnblocked(id: number, micros: number, hasFailed: boolean, track: boolean): void {
     this.micros[id] += micros;
     if (hasFailed) this.failed[id]++;

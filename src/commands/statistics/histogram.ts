@@ -6,7 +6,7 @@
  *
  * Percentiles and LATENCY HISTOGRAM therefore use the same bucket boundaries as Redis. Each histogram takes 12 KiB.
  *
- * HOT: `record`.
+ * `record` is a HOT path.
  */
 
 const MAX_NS = 1_000_000_000;

@@ -2,11 +2,12 @@
  * XADD, XTRIM, XDEL and XSETID.
  *
  * XADD and XTRIM are rewritten to be deterministic before they are propagated. A generated ID is made explicit. An
- * approximate trim depends on this server's node boundaries, so it becomes an exact one.
+ * approximate trim depends on how this server has divided the stream into listpack nodes, so it is rewritten as an
+ * exact trim.
  *
  *   XADD k MAXLEN ~ 1000 * f v   ──▶   XADD k MAXLEN = 1042 1700000000000-5 f v
  *
- * HOT. bench: XADD
+ * HOT path (benchmark: XADD).
  */
 import { ERRORS, wrongArity } from '../../base/errors.js';
 import { NONE, STREAM, TYPE_STREAM, WRONG } from '../../keyspace/entry.js';
@@ -94,7 +95,10 @@ function propagateExact(request: Request, db: Database, e: number, options: Stre
   }
 }
 
-/** Like Redis, uses the first node's ID as the MINID threshold even if that entry is deleted. */
+/**
+ * Writes the exact threshold to propagate. For MINID this is the ID of the first stream node, as in Redis, even if that
+ * entry is deleted.
+ */
 function writeThreshold(args: ArgsBuilder, db: Database, e: number, { byId, first }: StreamOptions): void {
   const { slices, values } = db.engine;
   const { streams } = values;

@@ -38,7 +38,7 @@ class Claim {
   deliveries = UNSET;
   isForced = false;
   justIds = false;
-  /** NONE until the first entry is claimed. */
+  /** The claiming consumer. It is NONE until the first entry is claimed. */
   private consumer = NONE;
 
   constructor(
@@ -123,7 +123,7 @@ function endOfIds(request: Request, id: StreamId): number {
   return i;
 }
 
-/** Replies with an error and returns false if an option is invalid. */
+/** Parses the options of XCLAIM. Replies with an error and returns false if an option is invalid. */
 function readClaimOptions(claim: Claim, request: Request, from: number, last: StreamId): boolean {
   const { reply, group } = claim;
   const { now } = group.db.engine;
@@ -147,7 +147,8 @@ function readClaimOptions(claim: Claim, request: Request, from: number, last: St
       return false;
     }
   }
-  // Clamp instead of rejecting, because the client's clock may be ahead of the server's.
+  // Clamp a delivery time that is out of range instead of rejecting it, because the client's clock may be ahead of the
+  // server's.
   if (claim.deliveredAt < 0 || claim.deliveredAt > now) claim.deliveredAt = now;
   claim.deliveries = claim.deliveries < 0 ? UNSET : Math.min(claim.deliveries, Number.MAX_SAFE_INTEGER);
   return true;
@@ -168,7 +169,7 @@ function readMinIdle(claim: Claim, request: Request, reply: ReplyWriter, error: 
 
 const START = 5;
 const DEFAULT_COUNT = 100;
-/** XAUTOCLAIM scans at most this many pending entries per unit of COUNT. */
+/** XAUTOCLAIM scans at most COUNT times this many pending entries. */
 const SCAN_FACTOR = 10;
 /** Redis' limit for COUNT, which it uses to size an array of 16-byte IDs. */
 const COUNT_MAX = 2 ** 59;
@@ -229,7 +230,7 @@ interface AutoOptions {
   readonly justIds: boolean;
 }
 
-/** Replies with an error and returns null if an option is invalid. */
+/** Parses the options of XAUTOCLAIM. Replies with an error and returns null if an option is invalid. */
 function readAutoOptions(request: Request, reply: ReplyWriter): AutoOptions | null {
   let count = DEFAULT_COUNT;
   let justIds = false;

@@ -4,7 +4,7 @@
  *   *2 ─┬─ 1700000000000-5
  *       └─ *2n ─ field value field value …      in XADD order; an array in RESP3 too
  *
- * HOT. bench: XRANGE, XREAD
+ * HOT path (benchmarks: XRANGE, XREAD).
  */
 import { ERRORS } from '../../base/errors.js';
 import { NONE, TYPE_STREAM, WRONG } from '../../keyspace/entry.js';

@@ -17,7 +17,7 @@ import { NamedGroup } from './named-group.js';
 import { UNKNOWN } from './progress.js';
 
 const FIRST_OPTION = 5;
-/** The maximum argument count of CREATE. Repeating a valid option can exceed it. */
+/** The maximum argument count of XGROUP CREATE. A request can exceed it by repeating a valid option. */
 const CREATE_MAX = 8;
 const SETID_MAX = 7;
 
@@ -103,7 +103,10 @@ export const xgroupDelconsumer: Handler = (request, reply, db) => {
   db.wrote(request, 2, EVENT['xgroup-delconsumer'], 1);
 };
 
-/** Looks up the group, whose `g` may be NONE. Replies with an error and returns null if there is no stream. */
+/**
+ * Looks up the stream and its group. The result's `g` is NONE if the group does not exist. Replies with an error and
+ * returns null if there is no stream.
+ */
 function findGroup(request: Request, reply: ReplyWriter, db: Database): NamedGroup | null {
   const e = db.findOf(request, 2, TYPE_STREAM, reply);
   if (e === NONE) reply.error(ERRORS.XGROUP_WITHOUT_KEY);

@@ -4,7 +4,7 @@
  *   1700000000000-5   1700000000000      an ID; the sequence number is optional
  *   -   +   (1700000000000-5             only in ranges: the minimum, the maximum, and an exclusive bound
  *
- * HOT. bench: XADD, XRANGE
+ * HOT path (benchmarks: XADD, XRANGE).
  */
 import { ERRORS } from '../../base/errors.js';
 import type { Database } from '../../keyspace/database.js';

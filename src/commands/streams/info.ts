@@ -151,7 +151,10 @@ function writeConsumer(full: Full, c: number): void {
   writePending(full, c, 3);
 }
 
-/** Writes a pending entries list. A group's entries have four parts, and a consumer's omit the owner. */
+/**
+ * Writes the pending entries list of a group or a consumer. Each entry of a group has four fields. A consumer's entries
+ * have three, because they omit the owner.
+ */
 function writePending({ reply, db, count }: Full, of: number, parts: 3 | 4): void {
   const { groups, ids, pendingCursor: position } = db.engine.values.streams;
   const all = groups.pendingCount(of);

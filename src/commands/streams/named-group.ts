@@ -8,7 +8,8 @@
  *   the group advanced without pending entries   XGROUP SETID s g 1-1 ENTRIESREAD 1
  *   a consumer was created without entries       XGROUP CREATECONSUMER s g c
  *
- * HOT. `e` is the entry of the stream's key, `g` the group, `c` a consumer, `p` a pending entry. bench: XREADGROUP
+ * HOT path (benchmark: XREADGROUP). Variables: `e` is the keyspace entry of the stream, `g` is the group, `c` is a
+ * consumer, and `p` is a pending entry.
  */
 import { NONE, TYPE_STREAM, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';

@@ -4,8 +4,8 @@
  *   XADD  key [NOMKSTREAM] [MAXLEN|MINID [=|~] threshold [LIMIT count]] *|ms-*|id field value …
  *   XTRIM key               MAXLEN|MINID [=|~] threshold [LIMIT count]
  *
- * `~` removes only whole nodes, and at most LIMIT entries. Commands from the primary or the AOF already carry the exact
- * threshold, so their LIMIT is ignored.
+ * Approximate trimming (`~`) removes only whole listpack nodes, and at most LIMIT entries. Commands from the primary or
+ * the AOF already carry the exact threshold, so their LIMIT is ignored.
  */
 import { ERRORS } from '../../base/errors.js';
 import type { Database } from '../../keyspace/database.js';
@@ -35,11 +35,11 @@ export class StreamOptions {
   idAt = -1;
   /** The part of the ID that the client specified. */
   chosen: 'nothing' | 'time' | 'all' = 'nothing';
-  /** False with NOMKSTREAM. */
+  /** Whether XADD may create the stream. NOMKSTREAM sets this to false. */
   mayCreate = true;
   /** The argument index of the threshold, or 0 if nothing is trimmed. */
   thresholdAt = 0;
-  /** True for MINID, whose threshold is `first`. The threshold of MAXLEN is `length`. */
+  /** True for MINID, whose threshold is stored in `first`. False for MAXLEN, whose threshold is stored in `length`. */
   byId = false;
   length = 0;
   isExact = true;
@@ -61,7 +61,9 @@ export class StreamOptions {
   }
 }
 
-/** Reused by every command. A new object would be most of what XADD allocates. */
+/**
+ * The options object that every command reuses. Creating one per command would account for most of XADD's allocations.
+ */
 const OPTIONS = new StreamOptions();
 
 /** Parses XADD's options and ID. Replies with an error and returns null if they are invalid. */

@@ -1,8 +1,8 @@
 /**
  * XACK and XPENDING. A pending entry has been delivered to a consumer but not yet acknowledged.
  *
- * HOT: XACK parses its IDs twice, first to validate them all. This needs no allocation, and an invalid ID acknowledges
- * nothing. bench: XREADGROUP
+ * XACK is a HOT path (benchmark: XREADGROUP). It parses its IDs twice, once to validate them all and once to
+ * acknowledge them. This needs no allocation, and a request with an invalid ID acknowledges nothing.
  */
 import { ERRORS, noGroup } from '../../base/errors.js';
 import { NONE } from '../../keyspace/entry.js';

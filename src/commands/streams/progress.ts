@@ -5,9 +5,10 @@
  *   remaining          2-1  3-1       5-1        XDEL left a gap at 4-1, the maximum deleted ID
  *                           ▲ last delivered     entries read: 3, lag: 2, if the counter is known
  *
- * The counter can be derived from an ID at the end of the stream or, if there is no gap, at or before its first entry.
- * Elsewhere the group increments it. It becomes invalid once an unread entry is deleted or trimmed. Redis 7.0 keeps
- * using it and reports a wrong lag; here the lag is exact or unknown.
+ * The counter can be computed directly for the stream's last ID. If XDEL has left no gap, it can also be computed for
+ * an ID at or before the first entry. For other IDs, the group increments the counter as it reads. The counter becomes
+ * invalid once an unread entry is deleted or trimmed. Redis 7.0 keeps using it and reports a wrong lag, whereas sextet
+ * reports the lag as either exact or unknown.
  */
 import { RIGHT } from '../../keyspace/types/common.js';
 import type { StreamId } from '../../keyspace/types/stream-id.js';
@@ -32,7 +33,7 @@ export function entriesUpTo(streams: StreamType, e: number, id: StreamId): numbe
   return added - length + (beyondFirst === 0 ? 1 : 0);
 }
 
-/** Whether XDEL or trimming may have removed an entry after an id. The stream must not be empty. */
+/** Whether XDEL or trimming may have removed an entry after the given ID. The stream must not be empty. */
 function mayLackEntriesAfter(streams: StreamType, e: number, id: StreamId): boolean {
   const other = streams.ids[4];
   return id.compare(streams.firstId(e, other)) < 0 || id.compare(streams.maxDeletedId(e, other)) < 0;
@@ -49,8 +50,8 @@ export function advanceByOne(streams: StreamType, e: number, g: number, id: Stre
 }
 
 /**
- * Advances a group to any higher id, for XCLAIM LASTID. XREADGROUP is propagated as one such XCLAIM per entry, so this
- * is how a replica and the AOF loader arrive at the counter of the primary.
+ * Advances a group to any higher ID, for XCLAIM LASTID. XREADGROUP is propagated as one such XCLAIM per entry, so
+ * replicas and the AOF loader use this function to compute the same entries-read counter as the primary.
  */
 export function advanceTo(streams: StreamType, e: number, g: number, id: StreamId): void {
   const { cursor, groups, ids } = streams;
@@ -61,7 +62,7 @@ export function advanceTo(streams: StreamType, e: number, g: number, id: StreamI
   groups.setLastDelivered(g, id);
 }
 
-/** Sets the cursor of `streams` on the first entry after an id. Returns false if there is none. */
+/** Moves `streams.cursor` to the first entry after the given ID. Returns false if there is none. */
 export function seekAfter(streams: StreamType, e: number, id: StreamId): boolean {
   const { cursor, ids } = streams;
   const from = ids[2].setFrom(id);
@@ -70,12 +71,15 @@ export function seekAfter(streams: StreamType, e: number, id: StreamId): boolean
   return streams.next(cursor);
 }
 
-/** The number of entries not yet delivered to the group, or NaN if unknown. Negative after a wrong ENTRIESREAD. */
+/**
+ * Returns the number of entries not yet delivered to the group, or NaN if it is unknown. The result can be negative if
+ * a client has set a wrong ENTRIESREAD.
+ */
 export function lagOf(streams: StreamType, e: number, g: number): number {
   const added = streams.entriesAdded(e);
   if (added === 0 || streams.length(e) === 0) return 0;
   const last = streams.groups.lastDelivered(g, streams.ids[3]);
-  // Every Redis version also distrusts the counter when the last delivered entry itself was deleted.
+  // Like every Redis version, ignore the stored counter if the last delivered entry itself was deleted.
   const isLastDeleted = last.compare(streams.maxDeletedId(e, streams.ids[4])) === 0;
   let read = streams.groups.entriesRead(g);
   if (read === UNKNOWN || isLastDeleted || mayLackEntriesAfter(streams, e, last)) read = entriesUpTo(streams, e, last);

@@ -7,7 +7,7 @@
  * All streams and IDs are validated before any is read. A blocked client gets only new entries, from the first stream
  * that has some.
  *
- * HOT. bench: XREADGROUP
+ * HOT path (benchmark: XREADGROUP).
  */
 import { ERRORS, noGroupToRead } from '../../base/errors.js';
 import { NONE, TYPE_STREAM } from '../../keyspace/entry.js';
@@ -82,7 +82,10 @@ function seekUndelivered({ db, e, g }: NamedGroup): boolean {
   return streams.lastId(e, ids[1]).compare(last) > 0 && seekAfter(streams, e, last);
 }
 
-/** Returns the reading consumer. With NOACK, no XCLAIM creates a new one on replicas, so it is propagated here. */
+/**
+ * Returns the reading consumer, creating it if needed. Replicas normally create a new consumer when they run the
+ * propagated XCLAIM. NOACK propagates no XCLAIM, so this function propagates the creation instead.
+ */
 function readerOf(group: NamedGroup, options: ReadOptions): number {
   const { engine } = group.db;
   const { dirty } = engine;

@@ -15,16 +15,19 @@ import { integerAt, readInteger } from '../arguments.js';
 import type { Session } from '../handler.js';
 
 const NO_WAIT = -1;
-/** The default COUNT for a client that was blocked, because its ID may be far behind. */
+/**
+ * The default COUNT for a client that was blocked. It limits the reply, because the client's ID may be far behind the
+ * end of the stream.
+ */
 export const BLOCKED_DEFAULT_COUNT = 1000;
 
 export class ReadOptions {
-  /** The inclusive range of arguments that are keys. */
+  /** The argument indexes of the first and the last key. */
   first = 0;
   last = 0;
   /** The maximum number of entries per stream. */
   count = Number.POSITIVE_INFINITY;
-  /** 0 blocks forever, and -1 does not block. */
+  /** The BLOCK timeout. 0 blocks indefinitely, and -1 does not block. */
   timeoutMs = NO_WAIT;
   /** The argument index of the group name, or 0 for XREAD. The consumer name follows it. */
   group = 0;

@@ -4,7 +4,7 @@
  * A blocked client keeps one ID per stream: the requested ID, or for `$` the last ID at the time of the request.
  * Reading does not consume entries, so each XADD checks every blocked client (node/blocking).
  *
- * HOT unless the client blocks. bench: XREAD
+ * HOT path unless the client blocks (benchmark: XREAD).
  */
 import { ERRORS } from '../../base/errors.js';
 import { NONE, TYPE_STREAM, WRONG } from '../../keyspace/entry.js';
@@ -92,7 +92,7 @@ function waitFor(request: Request, options: ReadOptions, db: Database): KeyWait 
     isReady(_request, key, { engine }, e) {
       const { streams } = engine.values;
       const id = ids[key - first];
-      // The last id alone is not enough: the new entries may already be trimmed or deleted.
+      // Comparing with the last ID is not enough, because the new entries may already have been trimmed or deleted.
       return streams.lastId(e, streams.ids[0]).compare(id) > 0 && seekAfter(streams, e, id);
     },
     take(later, key, lateReply, database, e) {

@@ -3,7 +3,7 @@
  *
  * Within ±2⁵³ a double is exact and nothing is allocated. Larger counters use BigInt.
  *
- * HOT, except for `addExactly` and `incrbyfloat`. bench: INCR
+ * HOT path (benchmark: INCR), except for `addExactly` and `incrbyfloat`.
  */
 import { decimalLength, writeDigits } from '../../base/bytes.js';
 import { ERRORS } from '../../base/errors.js';

@@ -1,7 +1,7 @@
 /**
  * GET, GETDEL, GETSET, STRLEN and GETRANGE (formerly SUBSTR). GETEX is in set.ts and MGET is in multi-key.ts.
  *
- * HOT. bench: GET
+ * HOT path (benchmark: GET).
  */
 import { ERRORS } from '../../base/errors.js';
 import { NO_EXPIRY, NONE, TYPE_STRING, WRONG } from '../../keyspace/entry.js';

@@ -115,7 +115,7 @@ function addHash(digest: Digest, db: Database, e: number): void {
   while (hashes.next(cursor)) digest.xor(mixed(cursor.field.copy(), cursor.value.copy()));
 }
 
-/** Only the entries count. Consumer groups and deleted entries do not affect the digest. */
+/** Adds a stream's entries to the digest. Consumer groups and deleted entries do not affect the digest. */
 function addStream(digest: Digest, db: Database, e: number): void {
   const { streams } = db.engine.values;
   const cursor = new StreamCursor();

@@ -88,7 +88,7 @@ const UNITS: ReadonlyMap<string, number> = new Map([
   ['gb', 1024 ** 3],
 ]);
 const DEFAULT_THRESHOLD = 2 ** 30;
-/** Just under 4 GiB. */
+/** The largest threshold that DEBUG QUICKLIST-PACKED-THRESHOLD accepts, just under 4 GiB. */
 const MAX_THRESHOLD = 2 ** 32 - 2 ** 20;
 
 /** Parses a memory size such as 10, 1b or 64mb. Returns NaN if it is invalid. */
@@ -125,7 +125,7 @@ export const debugPopulate: Handler = (request, reply, db) => {
   reply.ok();
 };
 
-/** Returns `value:<n>`, truncated or zero-padded to `size` unless that is 0. */
+/** Returns `value:<n>`. If `size` is not 0, the value is truncated or zero-padded to that size. */
 function populatedValue(n: number, size: number): Buffer {
   const text = Buffer.from(`value:${n}`);
   if (size === 0) return text;
@@ -164,7 +164,10 @@ export const debugAssert: Handler = (_request, _reply, _db, session) => {
   session.node.server.debug.crash('=== ASSERTION FAILED CLIENT CONTEXT === 1 == 2');
 };
 
-/** Tests disable resizing to keep client memory constant. That is a no-op here: clients share one reply buffer. */
+/**
+ * DEBUG REPLYBUFFER RESIZING. Redis' tests use it to keep client memory constant. It does nothing in sextet, because
+ * all clients share one reply buffer.
+ */
 export const debugReplyBuffer: Handler = (request, reply) => {
   if (request.is(2, 'resizing')) reply.ok();
   else reply.error(wrongSubcommand('DEBUG', request.text(1)));
