@@ -14,7 +14,7 @@ import type { Terminal } from './terminal.js';
 const PROGRESS_EVERY = 50;
 const LAST_LINES = 60;
 const MINUTE = 60_000;
-/** With fewer primaries, the failure of one leaves no majority. */
+/** With fewer primaries, the remaining ones are not a majority after one fails, so failover is impossible. */
 const MIN_PRIMARIES = 3;
 
 /** Seeds are 32-bit integers. */
@@ -81,7 +81,10 @@ export async function runSim(options: SimOptions, terminal: Terminal): Promise<n
   return runSeeds(plan, from ?? FIRST_SEED, seeds, terminal);
 }
 
-/** Returns the link argument. A link defines its whole simulation, so options that would change it are errors. */
+/**
+ * Returns the link argument. A link fully defines its simulation, so combining it with --seed, --from or --minutes is a
+ * usage error.
+ */
 function linkArgument({ args, seed, from, minutes }: SimOptions): string {
   const [link = '', ...more] = args;
   if (more.length > 0) throw new UsageError(`expected one link, got the extra argument "${more.join(' ')}"`);

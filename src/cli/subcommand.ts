@@ -1,6 +1,7 @@
 /**
- * How a subcommand of `sextet` declares its options and help. To add one, export a `Subcommand` from a new file, list
- * it in subcommands.ts and describe it in docs/CLI.md. `down.ts` is the smallest example.
+ * The types and helpers with which a `sextet` subcommand declares its options and help. To add a subcommand, export a
+ * `Subcommand` from a new file, list it in subcommands.ts and describe it in docs/CLI.md. `down.ts` is the smallest
+ * example.
  */
 import type { Terminal } from './terminal.js';
 
@@ -11,7 +12,10 @@ export class UsageError extends Error {
 
 export interface Subcommand<Table extends OptionTable = OptionTable> {
   readonly name: string;
-  /** The positional arguments as the help shows them. If set, any number is accepted and `run` validates them. */
+  /**
+   * The positional arguments as shown in the help. If this is set, the parser accepts any number of arguments and `run`
+   * must validate them.
+   */
   readonly args?: string;
   /** One line for the list of commands. */
   readonly summary: string;
@@ -31,19 +35,22 @@ export type ParsedOptions<Table extends OptionTable> = {
 } & { readonly args: readonly string[] };
 
 export interface OptionSpec<Value> extends OptionDetails {
-  /** In commander's syntax: `--detach`, `--port <port>`. */
+  /** The option's flags in the syntax of the commander package, such as `--detach` or `--port <port>`. */
   readonly flags: string;
   readonly description: string;
-  /** Converts the occurrences of the option, in order. Throws a UsageError if the value is invalid. */
+  /**
+   * Converts the values given for the option, in command-line order, to its result. Throws a UsageError if a value is
+   * invalid.
+   */
   parse(values: readonly string[]): Value;
 }
 
 interface OptionDetails {
-  /** The default as the help shows it. It does not affect the parsed value; `withDefault` does. */
+  /** The default value as shown in the help. This is only text; use `withDefault` to set the actual default. */
   readonly defaultText?: string;
   /** The environment variable that applies if the option is not given. An empty variable counts as unset. */
   readonly env?: string;
-  /** Other options, such as `--csv`, whose presence disables `env`. */
+  /** If any of these other options (such as `--csv`) is given, the environment variable is ignored. */
   readonly envDisabledBy?: readonly string[];
 }
 

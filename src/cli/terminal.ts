@@ -38,7 +38,10 @@ const FRAME_MS = 80;
 const CLEAR_LINE = '\r\x1b[2K';
 
 export class Terminal {
-  /** True after a write to stdout has failed, as with EPIPE. `process.stdout.destroyed` never becomes true. */
+  /**
+   * True after a write to stdout has failed, for example with EPIPE. It is tracked here because
+   * `process.stdout.destroyed` never becomes true.
+   */
   isStdoutClosed = false;
   private readonly useColor: boolean;
 
@@ -96,7 +99,7 @@ export class Terminal {
     return [headerLine, ...lines].join('\n');
   }
 
-  /** Starts a progress indicator. The caller must call `done`, also after an error. */
+  /** Starts a progress indicator. The caller must call `done`, even after an error. */
   progress(): ProgressIndicator {
     return this.err.isTTY ? new Spinner(this.err) : new PlainProgress(this.err);
   }

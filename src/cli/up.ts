@@ -178,7 +178,10 @@ async function withProgress<T>(terminal: Terminal, work: (progress: Progress) =>
   }
 }
 
-/** Stops nodes whose directory was removed. Users remove it to start over, sometimes while the nodes are running. */
+/**
+ * Stops nodes whose data directory was removed. Users delete the directory to start over, sometimes while the nodes are
+ * still running.
+ */
 async function clearOrphans(clusterDir: ClusterDirectory, progress: Progress): Promise<void> {
   const orphans = await orphansOf(clusterDir.path);
   if (orphans.length === 0) return;
@@ -220,9 +223,9 @@ const RETRY_MS = 20;
 const MAX_ATTEMPTS_WHILE_EMPTY = 500;
 
 /**
- * Handles nodes that run without a `sextet up` process. For a detached cluster, restarts the stopped nodes and returns
- * their names. Nodes left by a killed foreground `sextet up` are stopped. Returns null if no node is running
- * afterwards.
+ * Handles nodes that are running without a `sextet up` process. If they belong to a detached cluster, restarts its
+ * stopped nodes and returns their names. If they were left behind by a foreground `sextet up` that was killed, stops
+ * them. Returns null if no node is running afterwards.
  */
 async function restartDetachedNodes(
   clusterDir: ClusterDirectory,

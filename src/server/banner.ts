@@ -1,7 +1,7 @@
 /**
  * Logs the startup banner: version, configuration, mode, port and pid.
  *
- * The logo is shown on a terminal, or with `always-show-logo yes`. Some tools wait for its ` PID: n`.
+ * The logo is shown on a terminal, or with `always-show-logo yes`. Some tools wait for the text ` PID: n` in the logo.
  */
 import type { Config } from '../node/config/config.js';
 import type { Log } from './logger.js';

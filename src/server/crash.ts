@@ -7,7 +7,10 @@
 import { byteString } from '../base/text.js';
 import type { Log } from './logger.js';
 
-/** `beforeExit` persists whatever can still be saved. */
+/**
+ * Installs the crash handlers and returns the function that reports a crash. `beforeExit` runs after the report, to
+ * persist any data that can still be saved.
+ */
 export function reportCrashes(log: Log, beforeExit: () => void): (error: unknown) => never {
   const die = (error: unknown): never => {
     const stack = error instanceof Error ? (error.stack ?? error.message) : String(error);

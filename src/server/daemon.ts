@@ -32,7 +32,10 @@ function isInBackground(): boolean {
   return process.env[BACKGROUND_VARIABLE] === '1';
 }
 
-/** Captured before `dir` changes it, because relative command-line paths are resolved against it. */
+/**
+ * The working directory at startup, before the `dir` directive changes it. The background process starts here, so that
+ * relative paths on the command line still resolve.
+ */
 const START_DIR = process.cwd();
 
 /** Writes the pid file if `pidfile` is set or the server is daemonized. */
@@ -47,7 +50,7 @@ export function writePidFile(config: Config): void {
   process.on('exit', () => rmSync(path, { force: true }));
 }
 
-/** Called on a clean shutdown. */
+/** Removes the pid file during a clean shutdown. */
 export function removePidFile(config: Config, log: Log): void {
   const path = pidFileOf(config);
   if (path === '') return;

@@ -1,4 +1,7 @@
-/** Converts Node's file errors to strerror() texts, which Redis' log lines contain and the core expects. */
+/**
+ * Converts Node's file errors to strerror() texts. The server core expects these texts, so that its log lines match
+ * those of Redis.
+ */
 import { FileError } from '../base/host.js';
 
 /** The errors whose libuv message differs from strerror(). */

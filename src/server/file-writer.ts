@@ -17,19 +17,20 @@ import { asFileError } from './file-error.js';
 
 const PROGRAM = 'cat';
 const SYNC_EVERY_BYTES = 4 * 1024 * 1024;
-/** Slightly larger than a typical write. */
+/** The size of a reusable write buffer, slightly larger than a typical write. */
 const BUFFER_BYTES = 64 * 1024;
 const NEW_FILE = constants.O_WRONLY | constants.O_CREAT | constants.O_TRUNC | (constants.O_NOFOLLOW ?? 0);
 
 /**
- * The RSS above which threads are used instead of a child. Spawning blocks the process while the OS copies and then
- * discards its page tables: 5 ms at 107 MB and 15 ms at 300 MB, or three times that under load. An empty server uses
- * about 70 MB.
+ * The RSS above which the thread pool is used instead of a child process. Spawning a child blocks the server while the
+ * OS copies and then discards its page tables. That took 5 ms at an RSS of 107 MB and 15 ms at 300 MB, and three times
+ * as long under load. An empty server uses about 70 MB.
  */
 const MAX_RSS_FOR_FORK = 100 * 1024 * 1024;
 
 /**
- * Returns null if `cat` is missing. Windows always uses threads: it may have Git's `cat`, but no SIGUSR1 to stop it.
+ * Starts a background writer. Returns null if `cat` cannot be started. On Windows the thread pool is always used: Git
+ * may provide a `cat` there, but there is no SIGUSR1 to stop it.
  */
 export function startWriter(
   { nameOf, syncsIncrementally }: WriterOptions,
@@ -135,7 +136,7 @@ abstract class BackgroundWriter implements FileWriter {
     } else if (this.isWritten) this.syncFinally();
   }
 
-  /** Called when all bytes are in the file. */
+  /** Called when all bytes have been written to the file. Starts the final sync. */
   protected written(): void {
     this.isWritten = true;
     if (!this.isSyncing) this.syncFinally();

@@ -33,7 +33,7 @@ const CREATE = constants.O_WRONLY | constants.O_CREAT | constants.O_TRUNC | (con
 /** Flags for a new AOF. O_APPEND keeps writes at the end of the file even after a truncation. */
 const NEW_LOG = CREATE | constants.O_APPEND;
 
-/** Flags for merely holding a file of any type open. */
+/** Flags for opening a file of any type only to keep it open while it is unlinked. See `release`. */
 const KEEP = constants.O_RDONLY | (constants.O_NONBLOCK ?? 0) | (constants.O_NOFOLLOW ?? 0);
 
 const APPEND = constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND | (constants.O_NOFOLLOW ?? 0);
@@ -189,8 +189,8 @@ export class RealFiles implements Files {
 }
 
 /**
- * Runs an action that unlinks a file, while holding the file open. Its blocks are then freed by the asynchronous close,
- * off the main thread. Freeing 200 MB took 600 ms.
+ * Runs an action that unlinks a file, and keeps the file open while it does. The OS then frees the disk blocks during
+ * the asynchronous close, off the main thread. This matters because freeing a 200 MB file took 600 ms.
  */
 function release(path: string, action: () => void): void {
   let file: number | null = null;
@@ -210,7 +210,10 @@ const OPEN_ELSEWHERE = new Set(['EPERM', 'EACCES', 'EBUSY']);
 const RETRIES = 20;
 const RETRY_MS = 25;
 
-/** Windows cannot replace an open file, and virus scanners and indexers briefly open every new file. */
+/**
+ * Retries an action while another process has the file open. Windows cannot replace an open file, and virus scanners
+ * and indexers briefly open every new file.
+ */
 function retryWhileOpen(action: () => void): void {
   for (let retries = 0; ; retries++) {
     try {

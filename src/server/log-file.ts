@@ -11,7 +11,10 @@ import { close, closeSync, fdatasync, fdatasyncSync, fstatSync, ftruncateSync, w
 import type { FileError, AppendFile } from '../base/host.js';
 import { asFileError, attempt } from './file-error.js';
 
-/** Node cannot write 2 GiB in one call, and that much can accumulate while a disk is slow. */
+/**
+ * The maximum size of one write. Node cannot write 2 GiB in one call, and that much data can accumulate while the disk
+ * is slow.
+ */
 const MAX_WRITE_BYTES = 1 << 30;
 
 export class RealLogFile implements AppendFile {
@@ -93,7 +96,7 @@ export class WindowsLogFile extends RealLogFile {
     try {
       closeSync(this.file);
     } catch {
-      // A caller that relies on the file has synced it.
+      // Close errors are ignored, because a caller that needs the data to be durable has already synced it.
     }
   }
 }

@@ -1,7 +1,9 @@
 /**
- * Process control for DEBUG and SHUTDOWN (block, crash, exit), and signal handling. Simulated nodes have neither.
+ * Implements process control for DEBUG and SHUTDOWN (block, crash, exit) and handles signals. Simulated nodes do not
+ * use this file.
  *
- * Until the node exists, a shutdown signal exits immediately. On POSIX systems, SIGHUP and SIGALRM are ignored.
+ * A shutdown signal that arrives before the node has been created exits the process immediately. On POSIX systems,
+ * SIGHUP and SIGALRM are ignored.
  */
 import { closeSync } from 'node:fs';
 import { isatty } from 'node:tty';
@@ -20,12 +22,15 @@ export function realMachine(die: (error: unknown) => never, cleanUp: () => void)
 }
 
 /**
- * The exit code that a shell shows when SIGUSR1 kills Redis. By default, Node would open its inspector to anyone who
- * can connect.
+ * The exit code that a shell shows when SIGUSR1 kills Redis. We handle this signal because Node's default action is to
+ * start its inspector, which is open to anyone who can connect.
  */
 const ENDED_BY_SIGUSR1 = 128 + 10;
 
-/** Closes disconnected terminals at exit. Node resets each open terminal on exit and aborts if one is gone. */
+/**
+ * Closes the descriptors of disconnected terminals at exit. Node resets each open terminal on exit, and aborts if a
+ * terminal has been disconnected.
+ */
 function closeLostTerminals(): void {
   const terminals = [0, 1, 2].filter(isatty);
   process.on('exit', () => {

@@ -111,8 +111,8 @@ function readyLines({ port, tlsPort, bind, unixsocket }: Config): string[] {
 }
 
 /**
- * Removes the pid file and the Unix socket, and closes the listeners. At exit the OS might otherwise close client
- * connections first, and accept their reconnects.
+ * Removes the pid file and the Unix socket, and closes the listeners. If the listeners were left open until exit, the
+ * OS could close the client connections first and then accept the clients' attempts to reconnect.
  */
 function cleanUp(config: Config, log: Log, listeners: readonly Server[]): void {
   removePidFile(config, log);

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { arch, freemem, release, totalmem, type } from 'node:os';
-import { performance } from 'node:perf_hooks'; // the global is a getter and a third slower
+import { performance } from 'node:perf_hooks'; // the global is a slower getter
 import { byteString, decodeText } from '../base/text.js';
 import type { Files, Host, LinkEvents, LogSink, OomScores, ProcessInfo, StreamAddress, Timer } from '../base/host.js';
 import type { WasmModule } from '../base/host.js';
@@ -71,7 +71,7 @@ export class RealHost implements Host {
     return { cancel: () => clearInterval(timer) };
   }
 
-  /** `tls` is used if the address requires encryption. */
+  /** Opens an outbound link. `tls` is used if the address requires encryption. */
   connect(address: StreamAddress, events: LinkEvents, tls: Tls | null = this.tls): SocketLink {
     const isSecure = address.isSecure === true && tls !== null;
     const open = isSecure ? (place: LinkTarget) => tls.connect(place) : openPlaintext;

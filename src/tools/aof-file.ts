@@ -20,7 +20,7 @@ export { describeManifestError, type Manifest, type ManifestPart } from '../pers
 export type { Request } from '../resp/request.js';
 
 const CHUNK_BYTES = 1 << 20;
-/** Only a manifest has this prefix on its first line that is not a comment. */
+/** A manifest is recognised by this prefix on its first non-comment line. No other file type has it. */
 const MANIFEST_PREFIX = 'file';
 const HEAD_BYTES = 64 * 1024;
 
@@ -32,7 +32,7 @@ export interface AofListener {
 
 export class AofFile {
   damage: AofError | null = null;
-  /** The file size at open. Data that a server appends later is not read. */
+  /** The size of the file when it was opened. Data that a server appends later is not read. */
   readonly bytes: number;
   private readonly file: number;
   private readonly reader: AofReader;
@@ -110,7 +110,7 @@ export function kindOfFile(path: string): 'manifest' | 'rdb' | 'commands' {
   return lines.find((line) => !line.startsWith('#'))?.startsWith(MANIFEST_PREFIX) ? 'manifest' : 'commands';
 }
 
-/** Describes what a file is if it is not an AOF. Returns null if the type is not recognised. */
+/** Describes the type of a file that is not an AOF. Returns null if the type is not recognised. */
 export function otherKindOf(path: string): string | null {
   return diagnoseFile(path, headOf(path), 'log');
 }

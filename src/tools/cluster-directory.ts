@@ -96,8 +96,8 @@ export class ClusterDirectory {
   }
 
   /**
-   * Creates missing files and writes the ports and settings, preserving everything else. Returns an undo function, so
-   * that a mistyped setting that prevents startup is not kept.
+   * Creates any missing files and writes the ports and settings, preserving all other content. Returns an undo
+   * function. The caller uses it when startup fails, so that a mistyped setting does not stay in the configuration.
    */
   prepare(description: ClusterDescription, settings: readonly Setting[]): () => void {
     const undo = description.members.map((member) => this.prepareMember(member, settings));
@@ -117,7 +117,10 @@ export class ClusterDirectory {
     return isNew ? () => rmSync(this.dirOf(member), { recursive: true, force: true }) : restoreConf;
   }
 
-  /** Removes a `dir` that CONFIG REWRITE recorded before the data directory was moved or copied. */
+  /**
+   * Removes a `dir` directive that points to the node's previous location. CONFIG REWRITE records an absolute `dir`,
+   * which becomes stale when the data directory is moved or copied.
+   */
   private withoutStaleDir(conf: string, member: Member): string {
     const dir = valueIn(conf, 'dir');
     const isOld = dir !== null && basename(dir) === member.name && resolve(dir) !== this.dirOf(member);

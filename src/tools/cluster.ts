@@ -79,8 +79,8 @@ export async function startCluster(
 }
 
 /**
- * How often to retry with other ports. A free port can be assigned to an outgoing connection before the node binds it,
- * or be in use on another address.
+ * The maximum number of retries with other ports. A port that was free during the check can be assigned to an outgoing
+ * connection before the node binds it, or can be in use on another address.
  */
 const RETRIES = 4;
 
@@ -125,7 +125,7 @@ async function tryStartCluster(
   }
 }
 
-/** Returns null if the data directory has been removed. */
+/** Returns the credentials for the cluster's nodes, or null if the data directory has been removed. */
 function loginOf(dir: ClusterDirectory): Login | null {
   const description = dir.describe();
   return description && dir.loginOf(description);
@@ -167,7 +167,7 @@ function recordRunning(dir: ClusterDirectory, children: ChildNodes, detached: bo
   dir.recordRunning({ launcher: process.pid, detached, pids: { ...dir.running()?.pids, ...children.pids() } });
 }
 
-/** Restarts the missing nodes of a detached cluster and detaches them too. */
+/** Restarts the stopped nodes of a detached cluster. The restarted nodes also keep running after this process exits. */
 export async function completeDetached(
   dir: ClusterDirectory,
   description: ClusterDescription,

@@ -33,13 +33,16 @@ export interface SlotMove {
   readonly peerId: string;
 }
 
-/** The CLUSTER NODES output of one node, the viewer. */
+/** The parsed CLUSTER NODES output of one node. `viewer` is the id of that node. */
 export interface View {
   readonly viewer: string;
   readonly lines: ReadonlyMap<string, NodeLine>;
 }
 
-/** A difference between the viewer's record of a node and that node's own state. */
+/**
+ * A disagreement between two nodes: what `viewer` reports about the node `about` differs from what that node reports
+ * about itself.
+ */
 export interface Dispute {
   readonly viewer: NodeLine;
   readonly about: NodeLine;
@@ -55,7 +58,7 @@ export interface Topology {
   readonly disputes: readonly Dispute[];
   /** Handshakes in progress between members, including members that already know each other. */
   readonly handshakes: readonly Dispute[];
-  /** Nodes that appear in a view but whose own view is missing. */
+  /** Nodes that other nodes list in CLUSTER NODES, but whose own CLUSTER NODES output was not provided. */
   readonly unqueried: readonly NodeLine[];
   readonly slotsCovered: number;
 }
@@ -99,7 +102,7 @@ function parseRange(token: string): SlotRange {
   return { from: Number(from), to: Number(to) };
 }
 
-/** Each view must come from a different node. */
+/** Merges the CLUSTER NODES output of several nodes into one topology. Each view must come from a different node. */
 export function mergeViews(views: readonly View[]): Topology {
   const members = new Map<string, NodeLine>();
   for (const view of views) {
@@ -116,7 +119,10 @@ export function mergeViews(views: readonly View[]): Topology {
   return { members, disputes, handshakes, unqueried: [...unqueried.values()], slotsCovered: countSlots(owned) };
 }
 
-/** A node in handshake has a random id, so it is identified by its port. */
+/**
+ * Returns a node's pending handshakes with other members. A node in a handshake has a random temporary id, so it is
+ * matched by its port.
+ */
 function handshakesOf(view: View, members: ReadonlyMap<string, NodeLine>): Dispute[] {
   const viewer = members.get(view.viewer);
   const met = [...view.lines.values()].filter(({ flags }) => flags.includes('handshake'));

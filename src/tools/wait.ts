@@ -1,8 +1,8 @@
 /**
  * Polling and timeout helpers.
  *
- * Polling intervals can be short: a poll costs a node a few hundred microseconds, whereas users notice 100 ms. A
- * timeout returns null so that the caller can report it with context.
+ * Short polling intervals are fine: one poll costs a node a few hundred microseconds, while a delay of 100 ms is
+ * noticeable to users. On timeout the helpers return null, so that the caller can report what it was waiting for.
  */
 export interface PollOptions {
   readonly everyMs: number;

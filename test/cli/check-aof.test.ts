@@ -51,7 +51,7 @@ const longKey = (_: unknown, i: number): string => `\x00\x01${i}\x80\x00\x04\x00
 /** Returns the output without the table of commands. */
 const messages = ({ lines }: Outcome): string[] => (lines.includes('') ? lines.slice(0, lines.indexOf('')) : lines);
 
-describe('a single file', () => {
+describe('check-aof on a single file', () => {
   test('a valid file passes and its commands are counted', async () => {
     const commands = ['SELECT 0', 'set k v', 'MULTI', 'SET a b', 'EXEC', 'SELECT 3', 'DEL k'];
     const { code, lines } = await check({ log: aof(...commands) });
@@ -87,7 +87,7 @@ describe('a single file', () => {
     ]);
   });
 
-  test('a missing file or a directory cannot be opened', async () => {
+  test('a missing file or a directory fails with a "Cannot open file" error', async () => {
     await expect(check({})).rejects.toThrow(UserError);
     await expect(check({})).rejects.toThrow(/^Cannot open file .*missing: No such file or directory$/);
     const directory = parseOptions(checkAofCommand, [dir], {});
@@ -127,7 +127,7 @@ describe('a single file', () => {
     ]);
   });
 
-  test('arbitrary command names are escaped and the table size is limited', async () => {
+  test('control characters in command names are escaped, and the number of rows in the command table is limited', async () => {
     const odd = Array.from({ length: 300 }, (_, i) => aof(`\x1b[31m${i}`)).join('');
     const { lines } = await check({ log: Buffer.from(odd, 'latin1') });
     expect(lines.join('')).not.toContain('\x1b');
@@ -136,7 +136,7 @@ describe('a single file', () => {
   });
 });
 
-describe('--fix', () => {
+describe('check-aof --fix', () => {
   const TRUNCATED = `${VALID}${aof('MULTI', 'SET k w')}*2\r\n$3\r\n`;
   test.each(['y', 'Y', 'yes'])('truncates before an incomplete transaction when the answer is %s', async (answer) => {
     const outcome = await check({ log: `${VALID}${aof('MULTI')}*` }, ['--fix'], answer);
@@ -190,7 +190,7 @@ describe('--fix', () => {
   });
 });
 
-describe('a manifest', () => {
+describe('check-aof on a multi-part AOF manifest', () => {
   test('every file in the manifest is checked', async () => {
     const outcome = await check({ manifest: MANIFEST, base: VALID, one: '', two: VALID });
     expect(outcome.code).toBe(0);
@@ -244,14 +244,14 @@ describe('a manifest', () => {
   });
 });
 
-test('EOF between two lines of a command reports the missing EXEC only inside a transaction', async () => {
+test('check-aof reports a missing EXEC for a truncated command only if the command is inside a transaction', async () => {
   const outcome = await check({ log: `${VALID}${aof('MULTI')}*3\r\n` });
   const at = (VALID.length + aof('MULTI').length + 4).toString(16).padStart(16);
   expect(messages(outcome)).toContain(`0x${at}: Reached EOF before reading EXEC for MULTI`);
   expect((await check({ log: `${VALID}*3\r\n` })).lines.join()).not.toContain('EXEC');
 });
 
-describe('--truncate-to-timestamp', () => {
+describe('check-aof --truncate-to-timestamp', () => {
   const until = (seconds: number): string[] => ['--truncate-to-timestamp', String(seconds)];
   const [second, third] = [TIMESTAMPED.indexOf('#TS:200'), TIMESTAMPED.indexOf('#TS:300')];
 
@@ -306,7 +306,7 @@ test.each<[AofErrorReason, string | null]>([
   [{ why: 'truncated', missing: 'line', found: [13, 0] }, 'Expected \\r\\n, got: 0d00'],
   [{ why: 'truncated', missing: 'line', found: null }, null],
   [{ why: 'no-record', found: 0x68 }, 'AOF log format error'],
-])('formats the AOF error %o', (damage, message) => {
+])('describeCorruption() returns the expected message for %o', (damage, message) => {
   const described = describeCorruption({ ...damage, at: 31 }, { name: 'log', path: '/log', isInMulti: false });
   if (damage.why === 'no-record') expect(described).toBe(message);
   else expect(described).toBe(message === null ? null : `0x              1f: ${message}`);

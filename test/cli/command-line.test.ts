@@ -34,18 +34,18 @@ test('the main help and docs/CLI.md list every subcommand, and nothing else', ()
   );
 });
 
-test('the help shows the description, default and variable that an option has in that subcommand', () => {
+test('the help of a subcommand shows its own description, default and environment variable for each option', () => {
   const flat = (name: string) => helpFor(name, '--help').replaceAll(/\s+/g, ' ');
   expect(flat('up')).toContain('0 picks a free range (default: the previous ports or 7000, env: SEXTET_PORT) --');
   expect(flat('doctor')).toContain('--port <port> check the server on this port of 127.0.0.1 (env: SEXTET_PORT) --');
   expect(flat('rdb')).toContain('in the summary (default: 10) --');
 });
 
-describe.each(SUBCOMMANDS)('$name', ({ name, args, options, examples }) => {
+describe.each(SUBCOMMANDS)('sextet $name', ({ name, args, options, examples }) => {
   const specs = Object.values(options);
   const section = MANUAL.split(/^## /m).find((text) => text.startsWith(`sextet ${name}\n`)) ?? '';
 
-  test('--help lists exactly its own options', () => {
+  test('--help lists all options of the subcommand and no others', () => {
     const listed = [...helpFor(name, '--help').matchAll(/^ {2}(-\S+(?: \S+)?)/gm)].map(([, flags]) => flags);
     expect(listed).toEqual([...specs.map(({ flags }) => flags), '-h, --help']);
     expect(helpFor('help', name)).toBe(helpFor(name, '--help'));
@@ -59,7 +59,7 @@ describe.each(SUBCOMMANDS)('$name', ({ name, args, options, examples }) => {
     }
   });
 
-  test('docs/CLI.md has its usage line and its options', () => {
+  test('docs/CLI.md contains the usage line and the options of the subcommand', () => {
     const rowOf = ({ flags, description, defaultText = '', env }: OptionSpec<unknown>): string =>
       `| \`${flags}\` | ${description} | ${defaultText} | ${env ? `\`${env}\`` : ''} |`;
     expect(section).toContain(`\n    sextet ${name} [options]${args ? ` ${args}` : ''}\n`);

@@ -26,13 +26,15 @@ test.each<[string[], string]>([
   [['db:7000', '--tls'], 'db 7000 - - known names'],
   [['db:7000', '--insecure'], 'db 7000 - - anybody'],
   [['my data', '--port', '7000'], '127.0.0.1 7000 - - -, my data'],
-])('parses %j', (args, expected) => expect(asText(...args)).toBe(expected));
+])('parseEndpoints() extracts the address, credentials and TLS mode from %j', (args, expected) =>
+  expect(asText(...args)).toBe(expected),
+);
 
 test.each([
   ['redis://joe:secret@db:70000', 'invalid address db:70000: the port must be between 1 and 65535'],
   ['joe:secret@db:7000', 'invalid address: expected host:port or redis://user:password@host:port'],
   ['http://joe:secret@db:7000', 'invalid address: expected host:port or redis://user:password@host:port'],
   ['redis://joe:secret%@db:7000', 'invalid address: write % as %25 in a user name or password'],
-])('rejects %s without printing the password', (word, expected) =>
+])('parseEndpoints() rejects %s with an error that does not contain the password', (word, expected) =>
   expect(() => asText(word)).toThrow(new RegExp(`^${expected}$`)),
 );

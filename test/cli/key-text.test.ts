@@ -19,7 +19,7 @@ const UNSAFE = /[^\P{C}]|[\u2028\u2029\u00a0\u200b-\u200f\u202a-\u202e\u2066-\u2
 const parseAsRedisCli = (text: string): Buffer | undefined =>
   splitArguments(Buffer.from(`"${text.replaceAll('"', '\\"')}"`))?.[0];
 
-test('jsonKey round-trips any key as one line of printable characters', () => {
+test('jsonKey() encodes any key as one line of printable characters that decodes to the same bytes', () => {
   fc.assert(
     fc.property(bytes, (key) => {
       const text = `{${jsonKey(key)}}`;
@@ -31,7 +31,7 @@ test('jsonKey round-trips any key as one line of printable characters', () => {
   );
 });
 
-test('csvKey round-trips any key and never starts a spreadsheet formula', () => {
+test('csvKey() encodes any key reversibly, and the cell never starts like a spreadsheet formula', () => {
   fc.assert(
     fc.property(bytes, (key) => {
       const cell = csvKey(key);
@@ -45,7 +45,7 @@ test('csvKey round-trips any key and never starts a spreadsheet formula', () => 
   );
 });
 
-test('formatKey round-trips any key that is not truncated', () => {
+test('the output of formatKey() parses back to the same bytes if it is not truncated', () => {
   fc.assert(
     fc.property(bytes, (key) => {
       const text = formatKey(key, 1000);
@@ -68,16 +68,16 @@ test.each<[string, string | number[], string]>([
   ['truncated UTF-8',       [0x61, 0xe6, 0x97],        'a\\xe6\\x97'],
   ['a lone surrogate',      [0xed, 0xa0, 0x80],        '\\xed\\xa0\\x80'],
   ['an overlong encoding',  [0xe0, 0x81, 0x81],        '\\xe0\\x81\\x81'],
-])('formatKey handles %s', (_, key, output) => {
+])('formatKey() escapes only unsafe or invalid bytes in a key with %s', (_, key, output) => {
   expect(formatKey(Buffer.from(key as string), 60)).toBe(output);
 });
 
 describe('messages that contain names', () => {
-  test('printable keeps printable characters and escapes the rest', () => {
+  test('printable() keeps printable characters and escapes the rest', () => {
     expect(printable('a\x1b[\xe9~\u65e5\u202e')).toBe('a\\x1b[\xe9~\u65e5\\u202e');
   });
 
-  test('printableBytes decodes valid UTF-8 and escapes other bytes', () => {
+  test('printableBytes() decodes valid UTF-8 and escapes other bytes', () => {
     const latin1 = Buffer.from('größe\x1b').toString('latin1');
     expect([printableBytes(latin1), printableBytes('gr\xf6')]).toEqual(['größe\\x1b', 'gr\\xf6']);
   });
@@ -92,7 +92,7 @@ describe('tables', () => {
     ['日本語', 6, '日本語'],
     ['日本語', 5, '日本…'],
     ['e\u0301'.repeat(9), 4, `${'e\u0301'.repeat(4)}…`],
-  ])('formatKey fits %j into %i columns', (key, columns, output) => {
+  ])('formatKey() limits %j to %i terminal columns, adding an ellipsis if it truncates', (key, columns, output) => {
     expect(formatKey(Buffer.from(key), columns)).toBe(output);
   });
 

@@ -127,7 +127,7 @@ describe('a gzip-compressed file', () => {
   });
 });
 
-test('check-rdb counts megabytes of trailing bytes', async () => {
+test('check-rdb reports the exact number of trailing bytes when there are several megabytes of them', async () => {
   const { code, lines } = await run('check-rdb', Buffer.concat([handMade([0, 1, 97, 1, 98]), Buffer.alloc(3 << 20)]));
   expect([code, lines.at(-1)]).toEqual([0, `[info] ${3 << 20} bytes after the end of the RDB file`]);
 });
@@ -223,7 +223,7 @@ describe('rdb', () => {
     ]);
   });
 
-  test('a corrupt file is listed up to the corruption', async () => {
+  test('lists the keys before the corruption in a corrupt file and exits with code 1', async () => {
     const { code, lines, notes: stderr } = await run('rdb', seven.subarray(0, 5000), '--json');
     expect([code, lines.length]).toEqual([1, 11]);
     expect(stderr).toContain('corrupt at offset 5000: Unexpected EOF reading RDB file');

@@ -49,7 +49,7 @@ describe('sim', () => {
     expect(await runSim(parseOptions(simCommand, ['--seeds', '4294967295'], {}), terminal)).toBe(0);
   });
 
-  test('the command that reruns a seed includes the cluster size options', () => {
+  test('the suggested command for rerunning a seed includes the --nodes and --replicas options that were given', () => {
     const options = parseOptions(simCommand, ['--nodes', '9', '--replicas', '2', '--seeds', '50'], {});
     expect(commandFor(4711, options)).toBe('sim --seed 4711 --nodes 9 --replicas 2');
     expect(commandFor(4711, parseOptions(simCommand, [], {}))).toBe('sim --seed 4711');
@@ -69,7 +69,7 @@ describe('sim', () => {
     expect(text).toMatch(/^A primary dies, and its replica takes over\.\n/);
   });
 
-  test('a lab link replays with the same checksum as in the lab', async () => {
+  test('replaying a lab link prints the same checksum that the lab computes', async () => {
     const action = { kind: 'type', node: '7002', line: 'CLUSTER INFO' } as const;
     const plot: Scenario = { ...BASE_SCENARIO, lesson: 'election', steps: [{ atMs: 500, action }] };
     const page = new PlaybackHost({ lessons: LESSONS, lua: compileLua() });

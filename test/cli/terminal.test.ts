@@ -19,7 +19,7 @@ const shown = [A, B, C].map((id, i) => ({
   line: view.lines.get(id) ?? null,
 }));
 
-test('clusterTable sorts by slot, puts replicas under their primary and unreachable nodes last', () => {
+test('clusterTable() sorts primaries by slot, lists replicas under their primary and puts unreachable nodes last', () => {
   const terminal = new Terminal(new FakeStream(false), new FakeStream(false), {});
   const unreachable = { member: { name: 'node-4', port: 7003 }, pid: null, line: null };
   expect(`\n${clusterTable(terminal, [unreachable, ...shown])}\n`).toBe(`
@@ -47,11 +47,11 @@ test.each<[string, boolean, NodeJS.ProcessEnv, boolean]>([
   ['an empty NO_COLOR', true, { NO_COLOR: '' }, true],
   ['a pipe and FORCE_COLOR', false, { FORCE_COLOR: '1' }, true],
   ['a terminal and FORCE_COLOR=0', true, { FORCE_COLOR: '0' }, false],
-])('color detection: %s', (_, isTTY, environment, expected) => {
+])('shouldUseColor() follows the TTY, NO_COLOR and FORCE_COLOR: %s', (_, isTTY, environment, expected) => {
   expect(shouldUseColor(new FakeStream(isTTY), environment)).toBe(expected);
 });
 
-test('progress in a pipe prints one line per step, without the changing details', () => {
+test('when stderr is a pipe, the progress indicator prints one line per step and omits the details after the colon', () => {
   const err = new FakeStream(false);
   const progress = new Terminal(new FakeStream(false), err, {}).progress();
   progress.step('starting 6 nodes');
@@ -62,7 +62,7 @@ test('progress in a pipe prints one line per step, without the changing details'
   expect(err.text).toBe('starting 6 nodes\nwaiting\nPort 7000 is taken.\n');
 });
 
-test('progress on a TTY erases the spinner at the end and keeps notes', () => {
+test('on a TTY, the progress indicator erases its spinner when done and leaves notes on the screen', () => {
   const err = new FakeStream(true);
   const progress = new Terminal(new FakeStream(false), err, {}).progress();
   progress.step('starting');

@@ -32,7 +32,7 @@ describe('deferred input', () => {
     expect(calls).toEqual(['a: PING']);
   });
 
-  test('input is deferred during a burst and delivered in order after an iteration without an accept', async () => {
+  test('input is deferred while connections are being accepted, and is delivered in order once an event-loop iteration accepts none', async () => {
     const arrivals = new Arrivals(shared, NO_END_MS);
     const a = sender('a');
     const b = sender('b');
@@ -58,7 +58,7 @@ describe('deferred input', () => {
     expect(calls).toEqual(['a: PING']);
   });
 
-  test('input is delivered once more than 1 MiB is deferred', () => {
+  test('deferred input is delivered as soon as it exceeds 1 MiB', () => {
     const arrivals = new Arrivals(shared, NO_END_MS);
     const lengths: number[] = [];
     arrivals.add();
@@ -67,7 +67,7 @@ describe('deferred input', () => {
   });
 });
 
-describe('sockets', () => {
+describe('deferred input on real sockets', () => {
   const CLIENTS = 30;
   const events: string[] = [];
   const handlers: ConnectionHandlers<{ name: string }> = {

@@ -1,4 +1,7 @@
-/** Tests sync failures on real files. The OS reports a writeback error only once, so the first one must be final. */
+/**
+ * Tests sync failures on real files. The OS reports a writeback error only once, so the file must remain failed after
+ * the first error.
+ */
 import { spawnSync } from 'node:child_process';
 import fs, { closeSync, constants, mkdtempSync, openSync, rmSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
@@ -41,7 +44,7 @@ test('after one failed sync, every later sync of the file fails', async () => {
 test.skipIf(process.platform === 'win32').each([
   ['a process', true],
   ['threads', false],
-])('a write by %s fails on the first incremental sync error', async (_, forks) => {
+])('a background writer that uses %s fails as soon as an incremental sync fails', async (_, forks) => {
   const pipe = join(mkdtempSync(join(tmpdir(), 'sextet-sync-')), 'pipe');
   spawnSync('mkfifo', [pipe]);
   const reader = openSync(pipe, constants.O_RDONLY | constants.O_NONBLOCK);

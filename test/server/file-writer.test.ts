@@ -21,7 +21,7 @@ function started(forks: boolean, ended: (end: WriterResult) => void): FileWriter
 describe.each<[string, boolean]>([
   ['a process', true],
   ['threads', false],
-])('writing with %s', (_, forks) => {
+])('a background file writer that uses %s', (_, forks) => {
   test.skipIf(forks && process.platform === 'win32')('the file contains all chunks in order', async () => {
     let path = '';
     const end = await new Promise<WriterResult>((ended) => {
@@ -49,18 +49,21 @@ describe.each<[string, boolean]>([
     expect(end).toEqual({ kind: 'failed', step: 'write', reason: 'No space left on device' });
   });
 
-  test.skipIf(forks && process.platform === 'win32')('a killed writer reports no result', async () => {
-    const received: WriterResult[] = [];
-    const writer = started(forks, (end) => received.push(end));
-    for (const part of PARTS) writer.write(part);
-    writer.kill();
-    rmSync(writer.path);
-    await new Promise<void>((ended) => {
-      const next = started(forks, () => ended());
-      next.finish();
-    });
-    expect(received).toEqual([]);
-  });
+  test.skipIf(forks && process.platform === 'win32')(
+    'a writer that was stopped with kill() does not call its completion callback',
+    async () => {
+      const received: WriterResult[] = [];
+      const writer = started(forks, (end) => received.push(end));
+      for (const part of PARTS) writer.write(part);
+      writer.kill();
+      rmSync(writer.path);
+      await new Promise<void>((ended) => {
+        const next = started(forks, () => ended());
+        next.finish();
+      });
+      expect(received).toEqual([]);
+    },
+  );
 });
 
 test('startWriter throws the strerror() text if the file cannot be created', () => {

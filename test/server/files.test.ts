@@ -48,30 +48,36 @@ test.skipIf(process.platform !== 'linux')(
   },
 );
 
-test.skipIf(process.platform === 'win32')('append writes 2 GiB, which exceeds the limit of a single write', () => {
-  const log = new RealFiles().openForAppend('/dev/null', 'append');
-  expect(log.append(new Uint8Array(2 ** 31))).toBe(2 ** 31);
-  log.close();
-});
+test.skipIf(process.platform === 'win32')(
+  'append() can write 2 GiB, which is more than Node accepts in a single write',
+  () => {
+    const log = new RealFiles().openForAppend('/dev/null', 'append');
+    expect(log.append(new Uint8Array(2 ** 31))).toBe(2 ** 31);
+    log.close();
+  },
+);
 
-test.skipIf(process.platform !== 'linux')('a replaced or removed file is freed by an asynchronous close', () => {
-  const files = new RealFiles();
-  const dir = mkdtempSync(join(tmpdir(), 'sextet-files-'));
-  const [old, fresh] = [join(dir, 'old'), join(dir, 'fresh')];
-  files.write(old, Buffer.from('old'));
-  files.write(fresh, Buffer.from('fresh'));
-  const closed: string[] = [];
-  const { close } = fs;
-  fs.close = Object.assign((file: number) => {
-    closed.push(readlinkSync(`/proc/self/fd/${file}`));
-    fs.closeSync(file);
-  }, close);
-  syncBuiltinESMExports();
-  files.rename(fresh, old);
-  const left = readFileSync(old, 'utf8');
-  files.remove(old);
-  fs.close = close;
-  syncBuiltinESMExports();
-  rmSync(dir, { recursive: true });
-  expect([left, ...closed]).toEqual(['fresh', `${old} (deleted)`, `${old} (deleted)`]);
-});
+test.skipIf(process.platform !== 'linux')(
+  'rename() and remove() free the disk space of the old file through an asynchronous close',
+  () => {
+    const files = new RealFiles();
+    const dir = mkdtempSync(join(tmpdir(), 'sextet-files-'));
+    const [old, fresh] = [join(dir, 'old'), join(dir, 'fresh')];
+    files.write(old, Buffer.from('old'));
+    files.write(fresh, Buffer.from('fresh'));
+    const closed: string[] = [];
+    const { close } = fs;
+    fs.close = Object.assign((file: number) => {
+      closed.push(readlinkSync(`/proc/self/fd/${file}`));
+      fs.closeSync(file);
+    }, close);
+    syncBuiltinESMExports();
+    files.rename(fresh, old);
+    const left = readFileSync(old, 'utf8');
+    files.remove(old);
+    fs.close = close;
+    syncBuiltinESMExports();
+    rmSync(dir, { recursive: true });
+    expect([left, ...closed]).toEqual(['fresh', `${old} (deleted)`, `${old} (deleted)`]);
+  },
+);

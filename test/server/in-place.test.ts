@@ -15,7 +15,7 @@ test.each([
   ['shorter', 'one\ntwo\nthree\n', 'a\n'],
   ['the first', '', 'one\n'],
   ['nothing', 'one\n', ''],
-])('overwrite is visible through a hard link: %s', (name, before, after) => {
+])('overwrite() keeps the inode, so a hard link shows the new content: %s', (name, before, after) => {
   const path = join(dir, name);
   writeFileSync(path, before);
   linkSync(path, `${path} too`);
@@ -25,10 +25,13 @@ test.each([
   expect(readFileSync(`${path} too`, 'latin1')).toBe(after);
 });
 
-test.skipIf(process.platform === 'win32')('overwrite follows a symbolic link and keeps it', () => {
-  const link = join(dir, 'link');
-  symlinkSync('volume.conf', link);
-  files.overwrite(link, Buffer.from('one\n')).close();
-  expect(readlinkSync(link)).toBe('volume.conf');
-  expect(readFileSync(join(dir, 'volume.conf'), 'latin1')).toBe('one\n');
-});
+test.skipIf(process.platform === 'win32')(
+  'overwrite() writes to the target of a symbolic link and does not replace the link',
+  () => {
+    const link = join(dir, 'link');
+    symlinkSync('volume.conf', link);
+    files.overwrite(link, Buffer.from('one\n')).close();
+    expect(readlinkSync(link)).toBe('volume.conf');
+    expect(readFileSync(join(dir, 'volume.conf'), 'latin1')).toBe('one\n');
+  },
+);

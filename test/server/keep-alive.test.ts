@@ -36,19 +36,22 @@ describe('client keepalive', () => {
     expect(calls).toEqual(['0: true 300000 100000 3']);
   });
 
-  test.runIf(!knowsNumbers && process.platform === 'linux')('is enabled in short bursts on older Node versions', () => {
-    const rounds = new KeepAlive(() => 30);
-    const one = connection();
-    rounds.add(one);
-    pass(20);
-    one.activeRound = rounds.round;
-    pass(65);
-    const turns = [51, 61, 71, 81].flatMap((at) => [`${at}: true 30000 10000 3`, `${at + 3}: false`]);
-    expect(calls).toEqual(turns);
-    rounds.remove(one);
-    pass(60);
-    expect(calls).toEqual(turns);
-  });
+  test.runIf(!knowsNumbers && process.platform === 'linux')(
+    'enables keepalive in short bursts if Node cannot configure the probes',
+    () => {
+      const rounds = new KeepAlive(() => 30);
+      const one = connection();
+      rounds.add(one);
+      pass(20);
+      one.activeRound = rounds.round;
+      pass(65);
+      const turns = [51, 61, 71, 81].flatMap((at) => [`${at}: true 30000 10000 3`, `${at + 3}: false`]);
+      expect(calls).toEqual(turns);
+      rounds.remove(one);
+      pass(60);
+      expect(calls).toEqual(turns);
+    },
+  );
 
   test('is disabled by tcp-keepalive 0', () => {
     new KeepAlive(() => 0).add(connection());
@@ -66,24 +69,27 @@ function secondsUntilProbe(localPort: number, remotePort: number): number | null
   return kind === '02' ? Number.parseInt(hundredths, 16) / 100 : null;
 }
 
-test.runIf(process.platform === 'linux')('an inbound bus link is probed after two node timeouts', async () => {
-  const nobody = { onUp: () => {}, onBytes: () => {}, onDown: () => {} };
-  let server: Server | null = null;
-  const accepted = new Promise<void>((resolve) => {
-    const meet = () => {
-      resolve();
-      return nobody;
-    };
-    server = createBusServer(busConnectionHandler(meet, () => 15_000));
-  });
-  const bus = server as unknown as Server;
-  await new Promise<void>((resolve) => bus.listen(0, '127.0.0.1', resolve));
-  const { port } = bus.address() as AddressInfo;
-  const peer = connect(port, '127.0.0.1');
-  await accepted;
-  const inSeconds = secondsUntilProbe(port, peer.localPort ?? 0);
-  expect(inSeconds).toBeGreaterThan(15);
-  expect(inSeconds).toBeLessThanOrEqual(30);
-  peer.destroy();
-  bus.close();
-});
+test.runIf(process.platform === 'linux')(
+  'TCP keepalive on an inbound cluster bus link starts after two node timeouts',
+  async () => {
+    const nobody = { onUp: () => {}, onBytes: () => {}, onDown: () => {} };
+    let server: Server | null = null;
+    const accepted = new Promise<void>((resolve) => {
+      const meet = () => {
+        resolve();
+        return nobody;
+      };
+      server = createBusServer(busConnectionHandler(meet, () => 15_000));
+    });
+    const bus = server as unknown as Server;
+    await new Promise<void>((resolve) => bus.listen(0, '127.0.0.1', resolve));
+    const { port } = bus.address() as AddressInfo;
+    const peer = connect(port, '127.0.0.1');
+    await accepted;
+    const inSeconds = secondsUntilProbe(port, peer.localPort ?? 0);
+    expect(inSeconds).toBeGreaterThan(15);
+    expect(inSeconds).toBeLessThanOrEqual(30);
+    peer.destroy();
+    bus.close();
+  },
+);

@@ -54,10 +54,13 @@ test.each([
   ['127.0.0.1', []],
   [MISSING, [`not from ${MISSING}: Cannot assign requested address`]],
   ['a.name', ['not from a.name: not an IP address']],
-])('a link with source address %s connects and delivers data written before the connect', async (from, calls) => {
-  expect(await visit(from)).toEqual([...calls, 'up', 'bye', 'down']);
-  expect([received, cameFrom]).toEqual(['hello', '127.0.0.1']);
-});
+])(
+  'a link with source address %s connects and delivers data that was written while it was connecting',
+  async (from, calls) => {
+    expect(await visit(from)).toEqual([...calls, 'up', 'bye', 'down']);
+    expect([received, cameFrom]).toEqual(['hello', '127.0.0.1']);
+  },
+);
 
 test.runIf(process.platform === 'linux')('a link ignores a source address of the wrong IP family', async () => {
   expect(await visit('::1')).toEqual(['not from ::1: Invalid argument', 'up', 'bye', 'down']);

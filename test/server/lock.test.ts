@@ -15,13 +15,16 @@ const isFree = (path: string): boolean => spawnSync('flock', ['-n', path, 'true'
 
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
-test.runIf(hasFlock)('lock takes an flock that other processes see, and creates no lock file', () => {
-  const path = join(dir, 'taken');
-  expect(new RealFiles().lock(path)).toBe(true);
-  expect(isFree(path)).toBe(false);
-  expect(new RealFiles().lock(path)).toBe(false);
-  expect(existsSync(`${path}.lock`)).toBe(false);
-});
+test.runIf(hasFlock)(
+  'RealFiles.lock() takes an flock() lock that other processes see, and creates no separate lock file',
+  () => {
+    const path = join(dir, 'taken');
+    expect(new RealFiles().lock(path)).toBe(true);
+    expect(isFree(path)).toBe(false);
+    expect(new RealFiles().lock(path)).toBe(false);
+    expect(existsSync(`${path}.lock`)).toBe(false);
+  },
+);
 
 test.runIf(hasFlock)('the lock is released when its holder is killed', async () => {
   const path = join(dir, 'inherited');
@@ -46,7 +49,7 @@ test.runIf(hasFlock)('lockByChild throws if the flock program times out', () => 
   }
 });
 
-test('an owner file blocks the lock only while its owner is running', () => {
+test('an owner file prevents locking only while the process that it names is running', () => {
   const path = join(dir, 'named');
   writeFileSync(`${path}.lock`, '999999999 1\n');
   expect(hasLivingOwner(path)).toBe(false);
@@ -57,6 +60,6 @@ test('an owner file blocks the lock only while its owner is running', () => {
   if (process.platform !== 'win32') expect(new RealFiles().lock(path), 'flock must respect an owner file').toBe(false);
 });
 
-test('lock throws if the directory does not exist', () => {
+test('RealFiles.lock() throws if the directory does not exist', () => {
   expect(() => new RealFiles().lock(join(dir, 'none', 'nodes.conf'))).toThrow('No such file or directory');
 });

@@ -40,11 +40,11 @@ test('writing continues at the start of a truncated log file', () => {
   expect(readFileSync(at('log'), 'utf8')).toBe('2\n');
 });
 
-test.skipIf(process.platform !== 'linux')('write does not throw on a full disk', () => {
+test.skipIf(process.platform !== 'linux')('Destination.write() does not throw if the disk is full', () => {
   expect(() => new Destination(FULL).write('1\n')).not.toThrow();
 });
 
-test('write does not throw if the directory is missing', () => {
+test('Destination.write() does not throw if the log directory is missing', () => {
   expect(() => new Destination(at('gone/log')).write('1\n')).not.toThrow();
 });
 
@@ -81,7 +81,7 @@ describe.skipIf(process.platform === 'win32')('logging to a FIFO', () => {
     closeSync(reader);
   });
 
-  test('write does not block or throw after the reader has closed', () => {
+  test('write() does not block or throw after the reader has closed the FIFO', () => {
     const { reader, log } = pipe();
     closeSync(reader);
     expect(() => log.write('1\n')).not.toThrow();

@@ -35,10 +35,10 @@ async function waitFor(answer: string): Promise<string> {
   return end;
 }
 
-test('afterSilence does not fire if unread data is waiting', async () => {
+test('afterSilence() does not call its callback if data arrived while the event loop was blocked', async () => {
   for (let i = 0; i < 5; i++) expect(await waitFor('hello')).toBe('hello');
 });
 
-test('afterSilence fires if no data arrives', async () => {
+test('afterSilence() calls its callback if no data arrives before the timeout', async () => {
   expect(await waitFor('')).toBe('silence');
 });

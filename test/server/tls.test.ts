@@ -102,13 +102,16 @@ test.each([
   ['yes', ['', '+PONG\r\n', '']],
   ['optional', ['+PONG\r\n', '+PONG\r\n', '']],
   ['no', ['+PONG\r\n', '+PONG\r\n', '+PONG\r\n']],
-])('tls-auth-clients %s handles missing, trusted and untrusted client certificates', async (asks, received) => {
-  const { port } = await start({ 'tls-auth-clients': asks });
-  const answers = [{}, tlsOptionsOf(known), tlsOptionsOf(untrusted)].map((tlsOptions) =>
-    send(port, 'PING\r\n', tlsOptions),
-  );
-  expect(await Promise.all(answers)).toEqual(received);
-});
+])(
+  'tls-auth-clients %s accepts or rejects clients with missing, trusted and untrusted certificates as configured',
+  async (asks, received) => {
+    const { port } = await start({ 'tls-auth-clients': asks });
+    const answers = [{}, tlsOptionsOf(known), tlsOptionsOf(untrusted)].map((tlsOptions) =>
+      send(port, 'PING\r\n', tlsOptions),
+    );
+    expect(await Promise.all(answers)).toEqual(received);
+  },
+);
 
 test.each([
   ['that is missing causes a TLS alert', {}, ['ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED']],
@@ -124,13 +127,13 @@ test.each([
   expect(received.filter((code) => code.includes('ALERT'))).toEqual(alerts);
 });
 
-test('a client connects over TLSv1.2, but not if it distrusts the CA', async () => {
+test('a client can connect over TLSv1.2, and a client that does not trust the CA of the server cannot connect', async () => {
   const { port } = await start({ 'tls-auth-clients': 'no' });
   expect(await send(port, 'PING\r\n', { ca: others.certificate })).toBe('');
   expect(await send(port, 'PING\r\n', { minVersion: 'TLSv1.2', maxVersion: 'TLSv1.2' })).toBe('+PONG\r\n');
 });
 
-test('TLS data that the OS has accepted does not count as queued, so PSYNC can follow immediately', async () => {
+test('queuedBytes() of a TLS connection excludes data that the OS has already accepted', async () => {
   const waiting: number[] = [];
   const handlers: ConnectionHandlers<Connection> = {
     shared: Buffer.alloc(64 * 1024),
@@ -235,20 +238,20 @@ test.each(['TLSv1.2', 'TLSv1.3'] as const)('an IANA name in tls-ciphers does not
   expect(await send(port, 'PING\r\n', { ...tlsOptionsOf(known), maxVersion })).toBe('+PONG\r\n');
 });
 
-test('TLSv1.2 needs a cipher for the key type of the certificate', async () => {
+test('with only TLSv1.2 enabled, the server starts only if tls-ciphers has a cipher for the key type of the certificate', async () => {
   const config = { 'tls-protocols': 'TLSv1.2', 'tls-ciphers': 'ECDHE-RSA-AES256-GCM-SHA384' };
   await expect(start(config)).rejects.toThrow(/node\.crt .* no cipher for its EC key/);
   const { port } = await start({ ...config, 'tls-ciphers': 'ECDHE-ECDSA-AES256-GCM-SHA384' });
   expect(await send(port, 'PING\r\n', tlsOptionsOf(known))).toBe('+PONG\r\n');
 });
 
-test('TLSv1.1 works at security level 0', async () => {
+test('a client can connect over TLSv1.1 if tls-ciphers sets @SECLEVEL=0', async () => {
   const ciphers = 'DEFAULT:@SECLEVEL=0';
   const { port } = await start({ 'tls-protocols': 'TLSv1.1', 'tls-ciphers': ciphers });
   expect(await send(port, 'PING\r\n', { ...tlsOptionsOf(known), ciphers, minVersion: 'TLSv1.1' })).toBe('+PONG\r\n');
 });
 
-test('the name and the passphrase of a key may be non-ASCII', async () => {
+test('tls-key-file and tls-key-file-pass may contain non-ASCII characters', async () => {
   const key = createPrivateKey(readFileSync(file('node.key')));
   writeFileSync(
     file('clé.key'),
@@ -258,7 +261,7 @@ test('the name and the passphrase of a key may be non-ASCII', async () => {
   expect(await send(port, 'PING\r\n', tlsOptionsOf(known))).toBe('+PONG\r\n');
 });
 
-test('a connection over maxclients is closed before its handshake', async () => {
+test('a TLS connection that exceeds maxclients is closed before its handshake', async () => {
   const { server, port } = await start({ 'tls-auth-clients': 'no', maxclients: 2 });
   expect(await server.command('PING')).toBe('PONG'); // stays connected
   expect(await send(port, 'PING\r\n')).toBe('+PONG\r\n');
@@ -277,12 +280,12 @@ test('CONFIG SET tls-port closes and reopens the TLS port', async () => {
   const { server, port } = await start({ 'tls-auth-clients': 'no' });
   expect(await server.command('CONFIG', 'SET', 'tls-port', 0)).toBe('OK');
   await expect.poll(() => send(port, 'PING\r\n'), SOON).toBe('');
-  // A child that is being spawned briefly holds copies of our sockets.
+  // Poll, because a child process that is being spawned briefly holds copies of this process's sockets.
   await expect.poll(() => server.command('CONFIG', 'SET', 'tls-port', port).catch(String), SOON).toBe('OK');
   await expect.poll(() => send(port, 'PING\r\n'), SOON).toBe('+PONG\r\n');
 });
 
-test('each client is told the port of its own kind, also once tls-cluster is off', async () => {
+test('CLUSTER NODES shows the TLS port to TLS clients and the plaintext port to other clients, regardless of tls-cluster', async () => {
   const { server, port } = await start({ 'tls-auth-clients': 'no', 'cluster-enabled': 'yes', 'tls-cluster': 'yes' });
   for (const value of ['yes', 'no']) {
     expect(await server.command('CONFIG', 'SET', 'tls-cluster', value)).toBe('OK');

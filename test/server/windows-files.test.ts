@@ -67,7 +67,7 @@ afterEach(() => {
   rmSync(directory, { recursive: true });
 });
 
-test('the mock refuses to truncate a log that was opened the POSIX way', () => {
+test('the Windows mock refuses to truncate a file that was opened with O_APPEND', () => {
   const log = new RealFiles(() => {}, false).openForAppend(path, 'new');
   expect(() => log.truncate(0)).toThrow('Operation not permitted');
   log.close();
@@ -76,19 +76,22 @@ test('the mock refuses to truncate a log that was opened the POSIX way', () => {
 test.each([
   ['new', 'abcxy'],
   ['append', 'oldxy'],
-] as const)('a log opened as "%s" can be truncated and continues at its new end', (how, content) => {
-  writeFileSync(path, 'old');
-  const log = files.openForAppend(path, how);
-  log.append(Buffer.from('abcdef'));
-  log.truncate(3);
-  log.append(Buffer.from('x'));
-  log.append(Buffer.from('y'));
-  log.close();
-  files.sync(path);
-  expect(readFileSync(path, 'latin1')).toBe(content);
-});
+] as const)(
+  'an append-only file opened in "%s" mode can be truncated, and later writes go to its new end',
+  (how, content) => {
+    writeFileSync(path, 'old');
+    const log = files.openForAppend(path, how);
+    log.append(Buffer.from('abcdef'));
+    log.truncate(3);
+    log.append(Buffer.from('x'));
+    log.append(Buffer.from('y'));
+    log.close();
+    files.sync(path);
+    expect(readFileSync(path, 'latin1')).toBe(content);
+  },
+);
 
-test('the log of nodes.conf can be emptied', () => {
+test('StateLog.clear() truncates nodes.conf.log under the Windows file rules', () => {
   const host = { files, after: () => ({ cancel() {} }), endOfIteration() {} };
   const log = new StateLog(host, path, directory, { synced() {}, failed() {} });
   log.add(Buffer.from('state\n'));
@@ -103,7 +106,7 @@ test('a file can be replaced twice in one event-loop iteration', () => {
   expect(readFileSync(path, 'latin1')).toBe('second');
 });
 
-test('a rename waits for a virus scanner, but not forever', () => {
+test('a rename is retried while a virus scanner has the file open, and fails if the file stays open', () => {
   scans = 2;
   expect(replaceFile(files, path, `${path}.new`, Buffer.from('first'))).toBeNull();
   scans = Number.POSITIVE_INFINITY;

@@ -1,4 +1,7 @@
-/** Tests the data directory of `sextet up`: preparing preserves existing content, and undoing restores it. */
+/**
+ * Tests the data directory of `sextet up`. `prepare()` must preserve existing content, and its undo function must
+ * restore the previous state.
+ */
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -24,35 +27,38 @@ afterEach(() => rmSync(tempDir, { recursive: true }));
 
 const read = (...names: string[]) => readFileSync(join(dir.path, ...names), 'utf8');
 
-test('clearRunning removes an otherwise empty directory', () => {
+test('ClusterDirectory.clearRunning() removes the directory if it contains only running.json', () => {
   dir.make();
   dir.recordRunning({ launcher: 1, detached: false, pids: {} });
   dir.clearRunning();
   expect(existsSync(dir.path)).toBe(false);
 });
 
-test.skipIf(process.platform === 'win32')('make throws a UserError if a file is in the way', () => {
-  const file = join(tempDir, 'file');
-  writeFileSync(file, '');
-  expect(() => new ClusterDirectory(file).make()).toThrow(/File exists$/);
-  expect(() => new ClusterDirectory(file).make()).toThrow(UserError);
-  const below = new ClusterDirectory(join(file, 'data'));
-  expect(() => below.make()).toThrow(/as the data directory: Not a directory$/);
-  expect(below.describe()).toBeNull();
-});
+test.skipIf(process.platform === 'win32')(
+  'ClusterDirectory.make() throws a UserError if the path or its parent is a regular file',
+  () => {
+    const file = join(tempDir, 'file');
+    writeFileSync(file, '');
+    expect(() => new ClusterDirectory(file).make()).toThrow(/File exists$/);
+    expect(() => new ClusterDirectory(file).make()).toThrow(UserError);
+    const below = new ClusterDirectory(join(file, 'data'));
+    expect(() => below.make()).toThrow(/as the data directory: Not a directory$/);
+    expect(below.describe()).toBeNull();
+  },
+);
 
-test('make creates parent directories', () => {
+test('ClusterDirectory.make() creates missing parent directories', () => {
   const deep = new ClusterDirectory(join(tempDir, 'a', 'b', 'c'));
   deep.make();
   deep.make(); // idempotent
   expect(existsSync(deep.path)).toBe(true);
 });
 
-test.runIf(existsSync('/proc/self'))('make fails instead of looping under /proc', () => {
+test.runIf(existsSync('/proc/self'))('ClusterDirectory.make() throws instead of looping for a path under /proc', () => {
   expect(() => new ClusterDirectory('/proc/sextet/data').make()).toThrow(/No such file or directory$/);
 });
 
-test('describe returns the description that prepare wrote', () => {
+test('ClusterDirectory.describe() returns the description that prepare() wrote', () => {
   expect(dir.describe()).toBeNull();
   dir.prepare(TWO, []);
   expect(dir.describe()).toEqual(TWO);
@@ -68,14 +74,14 @@ test.each([
   expect(() => dir.describe()).toThrow('is corrupt');
 });
 
-test('running returns the recorded pids, or null without running.json', () => {
+test('ClusterDirectory.running() returns the recorded pids, or null if running.json does not exist', () => {
   dir.make();
   expect(dir.running()).toBeNull();
   dir.recordRunning({ launcher: 1, pids: { 'node-1': 2 } });
   expect(dir.running()).toEqual({ launcher: 1, pids: { 'node-1': 2 } });
 });
 
-test('prepare removes a stale dir left by CONFIG REWRITE but keeps a custom one', () => {
+test('ClusterDirectory.prepare() removes a stale dir directive left by CONFIG REWRITE but keeps a custom one', () => {
   dir.prepare(TWO, []);
   const conf = join(dir.path, 'node-1', 'redis.conf');
   const written = readFileSync(conf, 'utf8');
@@ -87,7 +93,7 @@ test('prepare removes a stale dir left by CONFIG REWRITE but keeps a custom one'
   expect(readFileSync(conf, 'utf8')).toContain('dir /a/large/disk\n');
 });
 
-test('a second prepare changes only the ports and settings', () => {
+test('calling ClusterDirectory.prepare() again changes only the ports and the given settings', () => {
   dir.prepare(TWO, [['maxmemory', '64mb']]);
   writeFileSync(join(dir.path, 'node-1', 'redis.conf'), `${read('node-1', 'redis.conf')}# mine\n`);
   const moved = { ...TWO, members: TWO.members.map(({ name, port }) => ({ name, port: port + 100 })) };
@@ -99,7 +105,7 @@ test('a second prepare changes only the ports and settings', () => {
   expect(dir.describe()).toEqual(moved);
 });
 
-test('undoing prepare restores the previous state', () => {
+test('the undo function returned by ClusterDirectory.prepare() restores the previous state', () => {
   dir.make();
   dir.prepare(TWO, [])();
   dir.clearRunning();
@@ -113,7 +119,7 @@ test('undoing prepare restores the previous state', () => {
   expect(dir.loginOf(TWO).password).toBe('a');
 });
 
-test('loginOf reads the password from the ACL file', () => {
+test('ClusterDirectory.loginOf() reads the password of the default user from the ACL file', () => {
   dir.prepare(TWO, [['aclfile', 'users.acl']]);
   expect(dir.loginOf(TWO).password).toBeNull();
   writeFileSync(join(dir.path, 'node-1', 'users.acl'), 'user joe on >a\nuser default on >b ~* &* +@all\n');

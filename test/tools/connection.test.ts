@@ -16,7 +16,7 @@ test('replies come back in the order of the requests', async () => {
   connection.close();
 });
 
-test('ask returns an error reply and call throws it', async () => {
+test('Connection.ask() returns an error reply as a value, and Connection.call() throws it', async () => {
   const connection = await Connection.open(await serve(() => '-ERR Unknown node x\r\n'), null);
   expect(await connection.ask('CLUSTER', 'REPLICATE', 'x')).toEqual(new ReplyError('ERR Unknown node x'));
   await expect(connection.call('CLUSTER', 'REPLICATE', 'x')).rejects.toThrow(
@@ -33,7 +33,7 @@ test('a command is retried while the node replies LOADING', async () => {
   connection.close();
 });
 
-test('open rejects a wrong password without including it in the error', async () => {
+test('Connection.open() rejects if the password is wrong, and the error does not contain the password', async () => {
   const opening = Connection.open(await serve(() => '-WRONGPASS no\r\n'), { password: 'secret', tls: null });
   await expect(opening).rejects.toThrow(/refused AUTH: WRONGPASS no$/);
 });
@@ -49,10 +49,10 @@ test('a reply in another protocol is reported as invalid RESP', async () => {
   await expect(connection.ask('PING')).rejects.toThrow('the reply is not valid RESP');
 });
 
-test('open rejects with ECONNREFUSED if nothing is listening', async () => {
+test('Connection.open() rejects with ECONNREFUSED if nothing is listening', async () => {
   const address = await serve(() => '');
   closeServers();
-  // A child that is being spawned briefly holds copies of our sockets.
+  // Poll, because a child process that is being spawned briefly holds copies of this process's sockets.
   const trouble = () => Connection.open(address, null).catch((error) => error.message);
   await expect.poll(trouble, { timeout: 10_000 }).toContain('ECONNREFUSED');
 });

@@ -44,11 +44,11 @@ describe('primaries and replicas', () => {
     [9, 2, 3],
     [7, 1, 3], // one primary gets a second replica
     [1, 0, 1],
-  ])('%i nodes with %i replicas each make %i primaries', (nodes, replicas, primaries) => {
+  ])('primaryCountOf() for %i nodes with %i replicas per primary returns %i', (nodes, replicas, primaries) => {
     expect(primaryCountOf({ nodes, replicas })).toBe(primaries);
   });
 
-  test('too few nodes produce an error that names the minimum', () => {
+  test('primaryCountOf() throws an error that states the minimum node count if there are too few nodes', () => {
     expect(() => primaryCountOf({ nodes: 2, replicas: 2 })).toThrow('Use --nodes 3 or more');
   });
 

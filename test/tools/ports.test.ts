@@ -22,7 +22,7 @@ test.each<[string, number[], number, number[]]>([
   expect(chosen).toEqual({ ports: [0, 1, 2, 3, 4, 5].map((i) => first + i), taken: unavailable });
 });
 
-test('a range is rejected if its bus ports exceed 65535', async () => {
+test('a port range is rejected if its cluster bus ports would exceed 65535', async () => {
   expect(rangeStarts(55530, 6)).toEqual([55530]);
   expect(() => rangeStarts(55531, 6)).toThrow('Use --port 55530 or lower');
   await expect(choosePorts(55500, 6, async (ports) => [...ports])).rejects.toThrow(
@@ -35,15 +35,18 @@ test('startAnywhere keeps client and bus ports below the ephemeral range', () =>
   expect(startAnywhere(0.999999)).toBe(22600);
 });
 
-test.each(['127.0.0.1', '0.0.0.0'])('a listener on %s is detected, with its pid on Linux', async (host) => {
-  let port = 0; // not an ephemeral port, which another process could get
-  do port = startAnywhere(Math.random()) + Math.floor(Math.random() * 100);
-  while (!(await portIsFree(port)));
-  const server = createServer().listen(port, host);
-  await once(server, 'listening');
-  expect(await portIsFree(port)).toBe(false);
-  if (process.platform === 'linux') expect(await describePortOwner(port)).toContain(`(pid ${process.pid})`);
-  server.close();
-  // A child that is being spawned briefly holds copies of our sockets.
-  await expect.poll(() => portIsFree(port), { timeout: 10_000 }).toBe(true);
-});
+test.each(['127.0.0.1', '0.0.0.0'])(
+  'a port with a listener on %s is reported as in use, with the pid of its owner on Linux',
+  async (host) => {
+    let port = 0; // not an ephemeral port, which another process could get
+    do port = startAnywhere(Math.random()) + Math.floor(Math.random() * 100);
+    while (!(await portIsFree(port)));
+    const server = createServer().listen(port, host);
+    await once(server, 'listening');
+    expect(await portIsFree(port)).toBe(false);
+    if (process.platform === 'linux') expect(await describePortOwner(port)).toContain(`(pid ${process.pid})`);
+    server.close();
+    // Poll, because a child process that is being spawned briefly holds copies of this process's sockets.
+    await expect.poll(() => portIsFree(port), { timeout: 10_000 }).toBe(true);
+  },
+);

@@ -10,14 +10,14 @@ import {
   withSettings,
 } from '../../src/tools/redis-conf.js';
 
-test('newConfig writes the port, the cluster directives and then the settings', () => {
+test('newConfig() writes the port, the cluster directives and then the given settings', () => {
   const text = newConfig(7003, [['maxmemory', '64mb']]);
   expect(valueIn(text, 'port')).toBe('7003');
   expect(valueIn(text, 'cluster-enabled')).toBe('yes');
   expect(text.endsWith('\nmaxmemory 64mb\n')).toBe(true);
 });
 
-test('withSettings replaces every line of a directive and keeps the other lines', () => {
+test('withSettings() replaces every line of a changed directive and keeps all other lines', () => {
   const before = '# mine\nport 7000\nsave 900 1\n  SAVE 300 10\nuser joe on\n# port 1\n\n';
   expect(
     withSettings(before, [
@@ -95,6 +95,6 @@ test.each<[string, string[], string[]]>([
     ['requirepass=a', 'user=default on >b ~* &* +@all', 'masterauth=b'],
   ],
   ['adds nothing without a password', ['save='], ['save=']],
-])('withReplicaPassword %s', (_, given, expected) => {
+])('withReplicaPassword() %s', (_, given, expected) => {
   expect(withReplicaPassword(given.map(parseSetting)).map((pair) => pair.join('='))).toEqual(expected);
 });

@@ -17,7 +17,10 @@ async function computedUsage(name: string): Promise<Map<string, number>> {
   return found;
 }
 
-/** Skiplist levels are random, and Redis may still be rehashing a hash with long values. */
+/**
+ * Keys that are compared with a tolerance. Skiplist levels are random, and Redis may still be rehashing a hash with
+ * long values.
+ */
 const INEXACT = /zset|hash/;
 
 test.each([
@@ -43,6 +46,6 @@ test.each([
   [321, 384],
   [4097, 5120],
   [40_961, 49_152],
-])('jemalloc rounds %i bytes up to %i', (bytes, block) => {
+])('blockBytes() rounds %i bytes up to the jemalloc size class of %i bytes', (bytes, block) => {
   expect(blockBytes(bytes)).toBe(block);
 });

@@ -1,4 +1,7 @@
-/** Tests the remaining setup steps for each state that the nodes can be in. */
+/**
+ * Tests `remainingSteps`, which computes the commands that are still needed to form a cluster from partly configured
+ * nodes.
+ */
 import { describe, expect, test } from 'vitest';
 import { describeRemaining, isDone, type Remaining, remainingSteps } from '../../src/tools/remaining.js';
 import { formatRanges } from '../../src/tools/plan.js';
@@ -48,7 +51,7 @@ function describeSteps(remaining: Remaining): string[] {
   ];
 }
 
-test('fresh nodes need epochs, slots, MEETs and replicas', () => {
+test('remainingSteps() plans config epochs, slot assignments, CLUSTER MEETs and replicas for new nodes', () => {
   const remaining = remainingSteps(views(EMPTY, nobody), PORTS, SIX);
   expect(describeSteps(remaining)).toEqual([
     ...[0, 1, 2, 3, 4, 5].map((node) => `epoch ${node + 1} to ${node}`),
@@ -68,11 +71,11 @@ test('fresh nodes need epochs, slots, MEETs and replicas', () => {
   expect(describeRemaining(one)).toBe('1 introduction, 1 replica');
 });
 
-test('a complete cluster needs no steps', () => {
+test('remainingSteps() returns no steps for a fully configured cluster', () => {
   expect(isDone(remainingSteps(views(COMPLETE), PORTS, SIX))).toBe(true);
 });
 
-test('a complete cluster needs no steps after a failover has changed the planned roles', () => {
+test('remainingSteps() returns no steps for a fully configured cluster whose roles changed in a failover', () => {
   const specs = [
     replica(3),
     primary(SHARES[1] ?? ''),
@@ -84,7 +87,7 @@ test('a complete cluster needs no steps after a failover has changed the planned
   expect(isDone(remainingSteps(views(specs), PORTS, SIX))).toBe(true);
 });
 
-describe('completing a partial cluster', () => {
+describe('remainingSteps() for a partly configured cluster', () => {
   test.each<[string, NodeSpec[], string[]]>([
     ['the replicas are missing', [...SHARES.map(primary), {}, {}, {}], ['3 follows 0', '4 follows 1', '5 follows 2']],
     ['one replica is missing', COMPLETE.with(4, {}), ['4 follows 1']],
@@ -100,16 +103,16 @@ describe('completing a partial cluster', () => {
       [{}, primary(SHARES[1] ?? ''), primary(SHARES[2] ?? ''), primary(SHARES[0] ?? ''), replica(1), replica(2)],
       ['0 follows 3'],
     ],
-  ])('%s', (_, specs, expected) => {
+  ])('plans only the missing steps when %s', (_, specs, expected) => {
     expect(describeSteps(remainingSteps(views(specs), PORTS, SIX))).toEqual(expected);
   });
 
-  test('a node that does not know another gets one MEET', () => {
+  test('plans one CLUSTER MEET when a node does not know another node', () => {
     const apart = (viewer: number, other: number) => !(viewer === 4 && other === 1);
     expect(remainingSteps(views(COMPLETE, apart), PORTS, SIX).meetings).toEqual([{ from: 4, to: 1 }]);
   });
 
-  test('a node with a new port meets all others again', () => {
+  test('plans a CLUSTER MEET with every other node when the port of a node has changed', () => {
     const moved = PORTS.map((port) => (port === 7005 ? 7105 : port));
     const remaining = remainingSteps(views(COMPLETE), moved, SIX);
     expect(remaining.meetings.map(({ from }) => from)).toEqual([5, 5, 5, 5, 5]);
@@ -117,7 +120,7 @@ describe('completing a partial cluster', () => {
   });
 });
 
-test('a node that already knows other nodes gets no config epoch', () => {
+test('remainingSteps() does not set the config epoch of a node that already knows other nodes', () => {
   const remaining = remainingSteps(views(EMPTY), PORTS, SIX); // they know each other
   expect(remaining.epochs).toEqual([]);
   expect(remaining.slots).toHaveLength(3);

@@ -56,7 +56,7 @@ test('parseView accepts an empty host and an IPv6 host', () => {
   });
 });
 
-test('mergeViews finds no disputes if all views agree', () => {
+test('mergeViews() reports no disagreements if all nodes return the same topology', () => {
   const topology = mergeViews([A, B, C].map((self) => parseView(viewOf(self))));
   expect([...topology.members.keys()]).toEqual([A, B, C]);
   expect(topology.disputes).toEqual([]);
@@ -82,12 +82,12 @@ test.each<[string, (line: string) => string, string]>([
     '7000 has an outdated role for 7002',
   ],
   ['outdated slots', (line) => line.replace('10922 10930', '10922'), '7000 has outdated slots for 7001'],
-])('mergeViews reports a dispute: %s', (_, change, expected) => {
+])('mergeViews() reports a disagreement between nodes: %s', (_, change, expected) => {
   const topology = mergeViews([parseView(viewOf(A, change)), parseView(viewOf(B)), parseView(viewOf(C))]);
   expect(topology.disputes.map(describeDispute)).toEqual([expected]);
 });
 
-test('a known node without a view is listed as unqueried, unless it is in handshake', () => {
+test('mergeViews() lists a node whose CLUSTER NODES output is missing as unqueried, unless it is in a handshake', () => {
   const views = [parseView(viewOf(A)), parseView(viewOf(B))];
   expect(mergeViews(views).unqueried.map(({ id }) => id)).toEqual([C]);
   const shaking = (line: string) => line.replace(/^(c+ \S+) slave/, '$1 handshake');

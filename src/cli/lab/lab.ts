@@ -58,7 +58,7 @@ async function runLab(options: LabOptions, terminal: Terminal, root: string): Pr
   onParentExit(() => stopRequest.abort());
   terminal.print(`\n  The lab is running at ${terminal.paint('bold', address)}`);
   terminal.print(`  Press ${terminal.paint('bold', 'Ctrl-C')} to stop it.`);
-  // Redirected output suggests a script, which does not need a browser.
+  // If stdout is redirected, the caller is probably a script, so no browser is opened.
   if (!options.noOpen && terminal.isTTY) openBrowser(address);
   await aborted(stopRequest.signal);
   server.close();

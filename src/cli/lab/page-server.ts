@@ -30,7 +30,7 @@ const TYPES: Readonly<Record<string, string>> = {
   '.woff2': 'font/woff2',
 };
 
-/** Lua scripts need WebAssembly, and the simulated cluster runs in a web worker. */
+/** The Content-Security-Policy. It allows WebAssembly for Lua scripts, and a web worker for the simulated cluster. */
 const POLICY = [
   "default-src 'none'",
   "script-src 'self' 'wasm-unsafe-eval'",
@@ -125,7 +125,10 @@ export function sendError(response: ServerResponse, status: number, message: str
   response.end(`${message}\n`);
 }
 
-/** Reads a file in `dir`. Returns null if the listing does not contain it or the directory is being rebuilt. */
+/**
+ * Reads a file in `dir`. Returns null if the file is not in the directory listing, or cannot be read because the lab is
+ * being rebuilt.
+ */
 function read(dir: string, name: string): Buffer | null {
   try {
     const files = readdirSync(dir, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());

@@ -113,7 +113,9 @@ export class RdbReport implements RdbListener {
     return terminal.table(['memory', 'share', 'keys', 'slot'], rows);
   }
 
-  /** The memory usage of all keys. A key whose memory usage is unknown counts with its size in the file. */
+  /**
+   * The total memory usage of all keys. If the memory usage of a key is unknown, its size in the file is used instead.
+   */
   private get total(): number {
     let sum = 0;
     for (const { memory } of this.stats.groups.values()) sum += memory;

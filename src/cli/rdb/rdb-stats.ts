@@ -102,7 +102,7 @@ export class RdbStats {
   }
 }
 
-/** Returns the memory usage of a key, or its size in the file if that is unknown. */
+/** Returns the memory usage of a key. If the memory usage is unknown, returns the key's size in the file. */
 export function sizeOf({ memory, bytes }: RdbKey): number {
   return memory ?? bytes;
 }

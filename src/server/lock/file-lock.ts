@@ -18,7 +18,10 @@ type LockOutcome = 'taken' | 'held by another' | 'unknown here';
 /** O_EXLOCK from fcntl.h. Node has no constant for it. */
 const O_EXLOCK = 0x20;
 const LOCKED_BY_OPEN = new Set<NodeJS.Platform>(['darwin', 'freebsd', 'openbsd']);
-/** The timeout for the `flock` program. It does not wait for the lock, so only an overloaded machine reaches this. */
+/**
+ * The timeout for the `flock` program. The program does not wait for the lock, so it times out only on an overloaded
+ * machine.
+ */
 const FLOCK_LIMIT_MS = 10_000;
 /** Errors that mean the program is missing or not executable. */
 const NO_PROGRAM = new Set(['ENOENT', 'EACCES', 'EPERM', 'ENOEXEC']);
@@ -33,7 +36,10 @@ export function takeLock(path: string): boolean {
 /** libuv's UV_FS_O_EXLOCK and UV_FS_O_TEMPORARY on Windows. Node has no constants for them. */
 const UNSHARED_TEMPORARY = 0x1000_0000 | 0x40;
 
-/** An owner file would not do here: Windows reuses pids quickly, so a killed node could not start again. */
+/**
+ * Locks by opening a separate lock file without sharing. An owner file is not suitable on Windows: pids are reused
+ * quickly, so a stale lock could look valid and prevent a killed node from restarting.
+ */
 function lockOnWindows(path: string): boolean {
   closeSync(open(path));
   try {
@@ -57,7 +63,10 @@ function lockByOpening(path: string): LockOutcome {
   }
 }
 
-/** Throws if `flock` exists but does not finish. The lock may be held, and two nodes must never share an identity. */
+/**
+ * Takes the lock by running the `flock` program. Throws if the program exists but does not finish. In that case another
+ * node may hold the lock, and continuing could give two nodes the same node id.
+ */
 export function lockByChild(path: string, limitMs: number): LockOutcome {
   const file = open(path);
   if (process.platform === 'linux') {

@@ -64,7 +64,10 @@ function ownerLives(lockFile: string): boolean {
   return start === undefined || start === startOf(owner); // the pid may have been reused
 }
 
-/** Returns a process's start time, which detects pid reuse, or '?' if it is unavailable. A zombie counts as dead. */
+/**
+ * Returns a process's start time, which is used to detect pid reuse. Returns 'dead' for a zombie process and '?' if the
+ * start time is unavailable.
+ */
 function startOf(pid: number): string {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');

@@ -11,10 +11,15 @@ import { collect } from './reclaim.js';
 
 /** The address space reserved for heap growth and garbage collection. */
 const V8_BYTES = 192 * 1024 * 1024;
-/** The delay after a collection that did not free enough, since each takes several milliseconds. */
+/**
+ * The minimum delay before another garbage collection when the last one did not free enough memory. Each collection
+ * takes several milliseconds.
+ */
 const BACKOFF_MS = 250;
 
-/** Returns undefined if there is no limit or it cannot be read. */
+/**
+ * Returns a function that checks whether an allocation fits, or undefined if there is no limit or it cannot be read.
+ */
 export function addressSpaceCheck(): ((bytes: number) => boolean) | undefined {
   const limit = readNumber('/proc/self/limits', /^Max address space\s+(\d+)/m);
   if (limit === null) return undefined;

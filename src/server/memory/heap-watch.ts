@@ -11,17 +11,20 @@ import type { Heap } from '../../base/host.js';
 import { collect } from './reclaim.js';
 
 const MIB = 1024 * 1024;
-/** `heap_size_limit` includes the young generation, which holds no long-lived objects. Its size in Node 20. */
+/**
+ * The size of V8's young generation in Node 20. It is subtracted from `heap_size_limit` because it holds no long-lived
+ * objects.
+ */
 const YOUNG_BYTES = 48 * MIB;
 /** The share of the limit at which the heap counts as full. */
 const FULL = 0.7;
-/** The growth, as a share of the limit, after which another collection is worth its time. */
+/** Another garbage collection is forced only after the heap has grown by this fraction of the limit. */
 const WORTH = 0.1;
-/** After a collection that did not make room, the next one waits this many times its duration. */
+/** If a garbage collection does not free enough memory, the next one is delayed by this multiple of its duration. */
 const BACKOFF = 4;
 /**
- * V8's limit is 2^24 slots, but deleted entries occupy slots until they make up half of the table. A Map with more live
- * entries than this can therefore throw after deletions.
+ * The largest safe size of a Map. V8's limit is 2^24 slots, but deleted entries keep their slots until they make up
+ * half of the table. Inserting into a larger Map can therefore throw after deletions.
  */
 const MAX_MAP_SIZE = 2 ** 23;
 

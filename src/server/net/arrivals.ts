@@ -66,7 +66,10 @@ export class Arrivals {
     for (const { sender, bytes } of deferred) sender.received(bytes.copy(this.shared));
   }
 
-  /** Runs after each event-loop iteration. If it accepted no connection, the accept queue is empty. */
+  /**
+   * Runs after each event-loop iteration. If the iteration accepted no connection, the accept queue is empty and the
+   * deferred input is delivered.
+   */
   private readonly check = (): void => {
     this.armed = false;
     if (!this.isOn) return;

@@ -11,7 +11,7 @@
  * Handles are not public API. They are used only on tested Node versions that expose them without a warning. Otherwise
  * connections are regular sockets (sockets.ts).
  *
- * HOT. bench: throughput at P = 1, visits
+ * HOT path (benchmarks: throughput without pipelining, and `visits` for short-lived connections).
  */
 import { type Server, Socket, type SocketConstructorOpts } from 'node:net';
 import { ClientConnection, type SocketAddress, type ListenerContext } from './connection.js';
@@ -54,7 +54,10 @@ interface StreamBinding {
 
 const NEEDED = ['streamBaseState', 'kReadBytesOrError', 'kLastWriteWasAsync', 'WriteWrap'] as const;
 
-/** Starts the writes for one port. A write that completes synchronously leaves its request unused, so it is reused. */
+/**
+ * Starts the socket writes for one listener. A write that completes synchronously does not use its request object, so
+ * the next write reuses that object.
+ */
 class Writes {
   private readonly outcomes: Int32Array;
   private readonly ofWaiting: number;
@@ -79,7 +82,7 @@ class Writes {
 class BareConnection extends ClientConnection {
   /** False once the connection is ending or closed. */
   private isWritable = true;
-  /** The size of the remainder of a partial write. Reset when libuv completes that write. */
+  /** The number of bytes that libuv queued after a partial write. Reset to 0 when libuv completes that write. */
   private keptBytes = 0;
   private stream: Socket | null = null;
   private hasPeerEnded = false;
@@ -210,7 +213,8 @@ export function acceptBare(server: Server, context: ListenerContext): Server {
 function streamBinding(): StreamBinding | null {
   const { binding } = process as { binding?: (name: string) => Partial<StreamBinding> };
   const isTried = Number.parseInt(process.versions.node, 10) <= NEWEST_TRIED_NODE;
-  // Untested on Windows. With --pending-deprecation, `process.binding` is a wrapper that prints a warning.
+  // Bare handles are untested on Windows. They are also skipped under --pending-deprecation, where `process.binding` is
+  // a wrapper that prints a warning.
   if (!isTried || process.platform === 'win32' || binding?.name !== 'binding') return null;
   try {
     const found = binding('stream_wrap');

@@ -123,7 +123,10 @@ export const openPlaintext: Opener = (target) => {
   return socket;
 };
 
-/** `withoutSource` is called with the reason if the source address cannot be used. */
+/**
+ * Opens an outbound link. If the source address cannot be used, calls `withoutSource` with the reason and connects from
+ * the default address.
+ */
 export function openLink(
   { host, port, from }: StreamAddress,
   events: LinkEvents,

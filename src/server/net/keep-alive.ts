@@ -68,7 +68,7 @@ export class KeepAlive {
   private tick(): void {
     this.round++;
     for (const connection of this.connections) {
-      const beyond = this.round - connection.activeRound - 1 - connection.idleSeconds; // round 1 is partial
+      const beyond = this.round - connection.activeRound - 1 - connection.idleSeconds; // the first round is incomplete
       if (beyond >= 0 && beyond % Math.ceil(connection.idleSeconds / PROBES) === 0) probeBurst(connection);
     }
   }

@@ -59,10 +59,10 @@ export async function listenOn(
   return { ok: true, servers };
 }
 
-/** Errors on a host without IPv6, where the address is skipped. */
+/** The error codes of a host without IPv6 support. An address that fails with one of them is skipped. */
 const NO_SUCH_PROTOCOL = new Set(['EAFNOSUPPORT', 'EPROTONOSUPPORT', 'ESOCKTNOSUPPORT', 'EPFNOSUPPORT', 'ENOPROTOOPT']);
 
-/** True if this error skips the address instead of failing the whole port. */
+/** Returns true if the address should be skipped after this error. Other errors make the whole port fail. */
 function mayBeMissing({ optional }: BindAddress, code = ''): boolean {
   return (optional && code === 'EADDRNOTAVAIL') || NO_SUCH_PROTOCOL.has(code);
 }
@@ -79,8 +79,9 @@ const makeHandle = (net as { _createServerHandle?: MakeHandle })._createServerHa
 const IPV6_ONLY = 1;
 
 /**
- * A synchronous `listenOn` for CONFIG SET, whose client may connect as soon as it has the reply. Node has no public API
- * for this. If a required address fails, closes the others and returns null.
+ * A synchronous version of `listenOn` for CONFIG SET. The port must be open before the reply is sent, because the
+ * client may connect immediately. Node has no public API for this. If a required address fails, the function closes the
+ * other listeners and returns null.
  */
 export function listenSync(
   addresses: readonly string[],
@@ -168,7 +169,10 @@ export async function listenOnPath(config: Config, server: Server, note: (line: 
   return { ok: true, servers: [server] };
 }
 
-/** Node reports a missing directory as EACCES, for consistency with Windows. Restores bind's ENOENT. */
+/**
+ * Converts EACCES back to ENOENT if the socket's directory is missing. Node reports that case as EACCES for consistency
+ * with Windows.
+ */
 function asBindError(error: NodeJS.ErrnoException, path: string): NodeJS.ErrnoException {
   if (error.code !== 'EACCES' || existsSync(dirname(path))) return error;
   return Object.assign(new Error(error.message), { code: 'ENOENT' });
@@ -183,7 +187,10 @@ function removeOld(path: string): void {
   }
 }
 
-/** `begin` calls server.listen. Later accept errors are logged and do not close the server. */
+/**
+ * Starts listening by calling `begin`, and resolves with the error or null. Later accept errors are logged and do not
+ * close the server.
+ */
 function listen(
   server: Server,
   note: (line: string) => void,

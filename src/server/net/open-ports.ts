@@ -25,7 +25,10 @@ const PORT_TOO_HIGH =
   'Redis port number too high. Cluster communication port is 10,000 port numbers higher than your Redis port. ' +
   'Your Redis port number must be 55535 or less.';
 
-/** The TLS handshake timeout. It suits any network and still frees idle probe connections. */
+/**
+ * The TLS handshake timeout. It is long enough for a slow network, and ensures that connections that never start a
+ * handshake are eventually closed.
+ */
 const HANDSHAKE_MS = 120_000;
 
 /** The dependencies of the listeners. `opened` receives each server before it starts listening. */

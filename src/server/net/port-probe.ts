@@ -1,7 +1,10 @@
 /** Tests whether a port is free by briefly listening on it. Another process can still take it afterwards. */
 import { createServer } from 'node:net';
 
-/** Also returns true if the address does not exist, as on a host without IPv6. */
+/**
+ * Returns true unless the port is in use or forbidden. An address that does not exist, as on a host without IPv6,
+ * counts as free.
+ */
 export function couldListen(port: number, host: string): Promise<boolean> {
   return new Promise((resolve) => {
     const server = createServer();

@@ -84,8 +84,9 @@ class SocketConnection extends ClientConnection {
 }
 
 /**
- * A TLS connection. Its writes complete in the next event-loop iteration at the earliest, although the data is
- * encrypted and sent immediately. That data is not counted as queued, or the client would wrongly appear slow.
+ * A TLS connection. Node encrypts and sends data immediately, but reports the write as complete in the next event-loop
+ * iteration at the earliest. Data that was already sent is not counted as queued, because the client would otherwise
+ * appear to be a slow reader.
  */
 class SecureConnection extends SocketConnection {
   override enter(): boolean {
@@ -129,12 +130,15 @@ export function createServer(context: ListenerContext): net.Server {
   return net.createServer(options, (socket) => admit(socket, context));
 }
 
-/** Creates the server for the TLS port. Sockets start reading at once and allow half-open only after the handshake. */
+/**
+ * Creates the server for the TLS port. Unlike plaintext sockets, its sockets are not paused on connect, and
+ * `allowHalfOpen` is enabled only after the handshake.
+ */
 export function createTlsServer(accept: (socket: net.Socket) => void): net.Server {
   return net.createServer({ noDelay: true }, accept);
 }
 
-/** A socket destroys itself on error, and 'close' follows. */
+/** Ignores socket errors. A socket destroys itself on error, and the 'close' handler cleans up. */
 function onError(): void {}
 
 function onClose(this: net.Socket): void {

@@ -6,7 +6,10 @@
 /** Marks a server as started by a launcher. Its value is the node's directory. */
 export const NODE_VARIABLE = 'SEXTET_NODE';
 
-/** The node keeps running after the launcher exits. */
+/** Tells the node to keep running after the launcher exits. */
 export const DETACHED = 'detached';
-/** The node belongs to a test. When the launcher exits, the node deletes its directory and exits without saving. */
+/**
+ * Tells the node that it belongs to a test. When the launcher exits, the node deletes its directory and exits without
+ * saving.
+ */
 export const LENT = 'lent';

@@ -9,7 +9,10 @@ import { Socket } from 'node:net';
 import { dirname } from 'node:path';
 import { DETACHED, LENT, NODE_VARIABLE } from './launcher-protocol.js';
 
-/** The time allowed for saving. After it the node exits anyway, because it would otherwise run unnoticed. */
+/**
+ * The time allowed for saving data at shutdown. After this timeout the node exits anyway, so that it does not keep
+ * running unnoticed without a launcher.
+ */
 const SHUTDOWN_TIMEOUT_MS = 10_000;
 
 export function followLauncher(log: (line: string) => void, shutDown: () => void): void {

@@ -105,8 +105,8 @@ export const passwordWithoutMasterauth: Rule = forEach((server, report) => {
 });
 
 /**
- * Reports a `masterauth` that does not match the password of a possible primary. In a cluster, any other node can
- * become the primary.
+ * Reports a `masterauth` that does not match the password of a server that is, or could become, this server's primary.
+ * In a cluster, that can be any other node.
  */
 export const passwordsThatDiffer: Rule = (report) => {
   const sentAt = report.open.filter(({ settings }) => settings.has('requirepass'));

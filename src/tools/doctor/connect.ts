@@ -1,6 +1,6 @@
 /**
- * Connects and authenticates for `sextet doctor`, and determines the cause of a failure. A TLS mismatch produces no
- * useful error, so it is detected by retrying in the other mode.
+ * Connects and authenticates for `sextet doctor`, and determines the cause of a failure. If only one side uses TLS, the
+ * connection fails without a useful error. That case is detected by connecting again with the opposite TLS setting.
  */
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import { type ClientAddress, Connection, withoutArguments } from '../connection.js';

@@ -1,11 +1,11 @@
 /**
- * Compares what should match on all servers: versions, clocks and cluster-wide directives. A difference usually means
- * an unfinished upgrade, or a CONFIG SET that missed some nodes.
+ * Compares the values that should match on all servers: versions, clocks and cluster-wide directives. A difference
+ * usually means an unfinished upgrade, or a CONFIG SET that was not run on every node.
  */
 import { field, type ServerReport, formatAddress } from './server-report.js';
 import { type Finding, hint, isClustered, type Rule, some, type ClusterReport, wrong } from './finding.js';
 
-/** The smallest clock skew to report. For that long, a key can be expired on one node but not on another. */
+/** The smallest clock skew to report. With skewed clocks, a key expires earlier on one node than on another. */
 const CLOCK_MS = 1000;
 
 // biome-ignore format: a table

@@ -48,7 +48,7 @@ const RULES: readonly Rule[] = [
   clocks, versions, directives, failoverQuorum, primaryWithoutSlots, noPersistence,
 ];
 
-/** Applies all rules. Findings of rank `wrong` come first, then the hints. */
+/** Applies all rules and returns the findings, with problems (rank `wrong`) before hints. */
 export function diagnose(servers: readonly ServerReport[]): Finding[] {
   const report = buildReport(servers);
   const findings = mergeIdentical(RULES.flatMap((rule) => rule(report)));

@@ -41,7 +41,7 @@ function allowsAll(selector: string): boolean {
   return rules.includes('~*') && rules.includes('+@all');
 }
 
-/** Returns true if the server binds a non-loopback address. An empty `bind` means all addresses before 7.0. */
+/** Returns true if the server binds a non-loopback address. Before Redis 7.0, an empty `bind` means all addresses. */
 function bindsRemoteAddress({ settings, info }: ServerReport): boolean {
   const bind = field(settings, 'bind');
   if (bind === '') return settings.has('bind') && Number.parseInt(field(info, 'redis_version'), 10) < 7;

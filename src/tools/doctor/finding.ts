@@ -36,7 +36,7 @@ export function forEach(check: (server: ServerReport, report: ClusterReport) => 
 export const wrong = (what: string, remedy: string) => ({ rank: 'wrong', what, remedy }) as const;
 export const hint = (what: string, remedy: string) => ({ rank: 'hint', what, remedy }) as const;
 
-/** Returns the address at which a node was inspected, or else its address in CLUSTER NODES. */
+/** Returns the address that the doctor used to connect to a node. Falls back to the node's address in CLUSTER NODES. */
 export function shownAt(line: NodeLine, { servers }: ClusterReport): string {
   const visited = servers.find(({ view }) => view?.viewer === line.id);
   return formatAddress(visited?.address ?? line);
@@ -51,7 +51,7 @@ export function isFailing({ flags }: NodeLine): boolean {
   return flags.includes('fail') || flags.includes('fail?');
 }
 
-/** Returns a node's CLUSTER NODES line from every view except its own. */
+/** Returns the CLUSTER NODES lines in which the other nodes describe the given node. */
 export function linesAbout(id: string, { open }: ClusterReport): NodeLine[] {
   return open.flatMap(({ view }) => {
     const line = view && view.viewer !== id ? view.lines.get(id) : undefined;

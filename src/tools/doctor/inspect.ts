@@ -156,7 +156,10 @@ function leftUntil(expiresAt: number | null): number | null {
   return expiresAt === null ? null : expiresAt - Date.now();
 }
 
-/** Probes the bus port. It also reads the certificate there, since the bus may use TLS when clients do not. */
+/**
+ * Checks that the cluster bus port is reachable. Also reads the certificate on that port, because the bus may use TLS
+ * even if client connections do not.
+ */
 async function probeBus(
   { settings, certificateLeftMs }: ServerReport,
   bus: ClientAddress,

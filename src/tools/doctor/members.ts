@@ -87,7 +87,10 @@ const DISPUTE_REMEDIES: Partial<Record<Difference, string>> = {
   slots:    'gossip should resolve this within seconds; if not, run redis-cli --cluster fix <any>',
 };
 
-/** Reports disagreements between views, except failures and handshakes, which have their own rules. */
+/**
+ * Reports disagreements between the CLUSTER NODES outputs of different nodes. Failure flags and handshakes are reported
+ * by separate rules.
+ */
 export const viewsThatDiffer: Rule = (report) =>
   report.topology.disputes.flatMap((dispute) => {
     const remedy = DISPUTE_REMEDIES[dispute.what];
@@ -96,7 +99,7 @@ export const viewsThatDiffer: Rule = (report) =>
       : [{ ...wrong(describeWithoutViewer(dispute), remedy), at: [formatAddress(dispute.viewer)] }];
   });
 
-/** Describes a disagreement without the viewer's port, because the finding already names the viewer. */
+/** Describes a disagreement without the port of the reporting node, because the finding already names that node. */
 function describeWithoutViewer(dispute: Dispute): string {
   return describeDispute(dispute).replace(/^\d+ /, '').replace(/\d+$/, formatAddress(dispute.about));
 }

@@ -5,9 +5,11 @@
 import { count, field, isLoopback, type ServerReport, formatAddress, replicasOf, selfOf } from './server-report.js';
 import { primaryAddressOf, forEach, hint, mib, primariesOf, primaryOf, type Rule, shownAt, wrong } from './finding.js';
 
-/** The ACK lag to report. A healthy replica sends REPLCONF ACK every second. */
+/** A replica is reported if its last ACK is older than this. A healthy replica sends REPLCONF ACK every second. */
 const LATE_ACK_S = 10;
-/** A lag below this is transient and is not reported, however small the backlog is. */
+/**
+ * A replication lag below this size is considered transient and is not reported, even if it exceeds the backlog size.
+ */
 const FAR_BYTES = 1024 * 1024;
 const SET_MASTERAUTH =
   'its masterauth is wrong: run CONFIG SET masterauth <the requirepass of its primary>, then CONFIG REWRITE';
@@ -23,8 +25,8 @@ const LINK_REMEDIES: readonly (readonly [part: string, remedy: string])[] = [
 const LOOK_AT_LINK = 'check that its primary is running and reachable; the replica logs each attempt';
 
 /**
- * Reports replicas whose link to the primary is down. sextet gives the reason in `master_link_error`. Redis does not,
- * but `access.ts` checks the passwords, which are a common cause.
+ * Reports replicas whose link to the primary is down. sextet gives the reason in the INFO field `master_link_error`.
+ * Redis has no such field, but `access.ts` separately checks for password mismatches, which are a common cause.
  */
 export const linkDown: Rule = forEach((server) => {
   const { info } = server;
@@ -86,7 +88,9 @@ export const tooFewForWrites: Rule = forEach(({ info, settings }) => {
   );
 });
 
-/** Reports primaries without a replica. If the cluster has no replicas at all, this may be intended and is a hint. */
+/**
+ * Reports primaries without a replica. A cluster with no replicas at all may be intentional, so it only gets a hint.
+ */
 export const withoutReplica: Rule = (report) => {
   const serving = primariesOf(report).filter(({ slots }) => slots.length > 0);
   const all = [...report.topology.members.values(), ...report.topology.unqueried];

@@ -8,7 +8,7 @@ import { counted } from '../user-error.js';
 import { forEach, hint, mib, type Rule, wrong } from './finding.js';
 
 const DAY_MS = 86_400_000;
-/** How early to warn, since getting a certificate signed can take a while. */
+/** The number of days before expiry at which to start warning. Getting a new certificate signed can take a while. */
 const RENEWAL_DAYS = 30;
 
 /** The share of system memory above which swapping or the OOM killer is likely. */

@@ -1,10 +1,11 @@
 /**
- * Finds nodes whose directory was deleted while they were running. They still use their ports, but no file records
- * them.
+ * Finds orphans: nodes whose directory was deleted while they were running. They still use their ports, but no file
+ * records their pids.
  *
- * In /proc, such a node has its directory in `NODE_VARIABLE` and a deleted working directory. Requiring both excludes
- * nodes whose directory was moved and new nodes at the same path. Without /proc, the servers on the default ports are
- * asked for their configuration path.
+ * On Linux, /proc identifies an orphan by two signs: `NODE_VARIABLE` in its environment points into the data directory,
+ * and its working directory has been deleted. Requiring both excludes nodes whose directory was only moved, and new
+ * nodes at the same path. Without /proc, the servers on the default ports are asked for the path of their configuration
+ * file.
  */
 import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { basename, dirname } from 'node:path';

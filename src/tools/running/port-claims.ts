@@ -15,7 +15,10 @@ const REPLY_TIMEOUT_MS = 300;
 export class PortClaims {
   private readonly locks: NamedLock[] = [];
 
-  /** Reserves all of the ports and their bus ports, or none. Returns the unavailable ones. */
+  /**
+   * Reserves all of the given ports and their cluster bus ports. If any is unavailable, reserves nothing. Returns the
+   * unavailable ports that were found.
+   */
   async take(ports: readonly number[]): Promise<number[]> {
     const held = await lockAll(ports);
     if (!Array.isArray(held)) return [held.unavailable];
@@ -30,7 +33,10 @@ export class PortClaims {
   }
 }
 
-/** Locks the ports in ascending order, so that one of two competing launchers gets them all. */
+/**
+ * Locks the ports in ascending order. With a fixed order, two competing launchers cannot each end up holding a part of
+ * the range.
+ */
 async function lockAll(ports: readonly number[]): Promise<NamedLock[] | { unavailable: number }> {
   const locks: NamedLock[] = [];
   const all = [...ports, ...ports.map((port) => port + BUS_OFFSET)].sort((a, b) => a - b);

@@ -32,7 +32,7 @@ export function authorityIn(clusterDir: string): string {
   return join(clusterDir, 'tls', 'ca.crt');
 }
 
-/** Generates the certificates unless they exist and are valid for another month. */
+/** Generates the certificates, unless they already exist and remain valid for at least another month. */
 export function provideCertificates(clusterDir: string, nowMs: number): void {
   const dir = join(clusterDir, 'tls');
   const certificate = join(dir, 'node.crt');

@@ -1,8 +1,8 @@
 /**
  * Client-side TLS: loads the certificate files, verifies the server and classifies errors.
  *
- * With --cacert the host name is not checked, as in redis-cli: nodes are addressed by IP, which certificates rarely
- * list. Without it the well-known CAs are trusted, so the host name must match.
+ * With --cacert, the host name is not checked, as in redis-cli. Nodes are addressed by IP address, which certificates
+ * rarely list. Without --cacert, the well-known public CAs are trusted, so the host name must match the certificate.
  */
 import { readFileSync } from 'node:fs';
 import { isIP, type Socket } from 'node:net';

@@ -1,6 +1,6 @@
 /**
- * Answers a lab question about a live node with CLUSTER EXPLAIN. Redis lacks that command, so its answer is built from
- * CLUSTER INFO and CLUSTER NODES.
+ * Answers a question from the lab about a live node by sending CLUSTER EXPLAIN. Redis does not have that command, so
+ * for a Redis node the answer is built from CLUSTER INFO and CLUSTER NODES.
  */
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import type { Answer, Fact, Question } from '../../sim/playback/types.js';

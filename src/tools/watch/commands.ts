@@ -1,6 +1,7 @@
 /**
- * Runs the lab's commands on live nodes. Each uses a new connection, so that user input cannot affect polling or leave
- * connection state behind. Error replies become a `UserError`, with echoed arguments removed.
+ * Runs the lab's commands on live nodes. Each command uses a new connection, so that user input cannot affect polling
+ * or leave connection state behind. An error reply is thrown as a `UserError`, without any arguments that the server
+ * echoed.
  */
 import { splitArguments } from '../../base/quoting.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
@@ -52,7 +53,10 @@ export function runLine(endpoint: Endpoint, line: string): Promise<string> {
   return withConnection(endpoint, async (connection) => (await send(connection, argsOf(line), false)).shown);
 }
 
-/** Runs a command line and follows redirections. Returns the output of each hop. */
+/**
+ * Runs a command line and follows MOVED and ASK redirections. Returns a line for each redirection, followed by the
+ * final reply.
+ */
 export async function runWithRedirects(endpoint: Endpoint, line: string): Promise<string[]> {
   const replies: string[] = [];
   let [next, isAsking] = [endpoint, false];

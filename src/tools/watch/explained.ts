@@ -7,7 +7,7 @@ import type { Fact } from '../../sim/playback/types.js';
 import { type Reply, textOf } from '../../resp/reply-reader.js';
 import type { NameOf } from './names.js';
 
-/** Fields that are a list of ids, not a map. */
+/** The fields whose array value is a list of node ids instead of a map. */
 const ID_LISTS = ['granted-by'];
 
 export function factsIn(reply: Reply, nameOf: NameOf): Fact[] {

@@ -1,7 +1,8 @@
 /**
- * Receives a node's keyspace events on a separate connection, if `notify-keyspace-events` includes `E`. A busy node is
- * only sampled: once the limit per poll is reached, the connection closes until the next poll, so that the node does
- * not publish every write.
+ * Receives a node's keyspace events on a separate connection, if `notify-keyspace-events` includes `E`.
+ *
+ * The events of a busy node are only sampled. After MAX_EVENTS_PER_POLL events, the connection is closed until the next
+ * poll, so that the node does not have to publish every write.
  */
 import { type Reply, textOf } from '../../resp/reply-reader.js';
 import { Connection } from '../connection.js';
@@ -32,7 +33,10 @@ export class KeyEvents {
     this.connection?.close();
   }
 
-  /** Failures are ignored because polling reports them. If PSUBSCRIBE is denied, the connection stays idle. */
+  /**
+   * Subscribes to keyspace events. Connection failures are ignored here because the node's poller reports them. If
+   * PSUBSCRIBE is denied, the connection stays idle.
+   */
   private async subscribe(): Promise<void> {
     this.isConnecting = true;
     const connected = await this.connect().catch(() => null);

@@ -30,11 +30,11 @@ export interface NodeState {
   readonly explained: Reply;
 }
 
-/** A healthy node replies well within this time, even over a WAN. */
+/** The timeout for one poll. A healthy node replies well within this time, even over a WAN. */
 const POLL_TIMEOUT_MS = 800;
 
 export class NodePoller {
-  /** The node id, from the node itself or from another node's view. */
+  /** The node id, as reported by the node itself or by another node's CLUSTER NODES output. Null until it is known. */
   id: string | null;
   result: PollResult = { kind: 'silent' };
   readonly keyEvents = new KeyEvents(() => connect(this.endpoint));

@@ -11,7 +11,9 @@ import { electionIn, reasonIn } from './explained.js';
 import type { NodePoller, NodeState } from './node-poller.js';
 import type { NameOf } from './names.js';
 
-/** Clock offsets are rounded to this, because network latency makes smaller ones meaningless. */
+/**
+ * Clock offsets are rounded to a multiple of this value. Smaller offsets cannot be distinguished from network latency.
+ */
 const CLOCK_GRAIN_MS = 500;
 
 export function buildSnapshot(

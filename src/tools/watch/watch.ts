@@ -3,8 +3,9 @@
  *
  *   seed node ──▶ discovered nodes ──▶ poll each once a second ──▶ a snapshot, and marks for the changes
  *
- * A poll is three commands, plus CLUSTER EXPLAIN if a node sees a problem. The rate rises to four polls a second while
- * the cluster is changing. Polling never changes a node's configuration.
+ * A mark is an event on the lab's timeline. Each poll sends three commands, plus CLUSTER EXPLAIN if the node reports a
+ * problem. While the cluster is changing, nodes are polled four times a second. Polling never changes a node's
+ * configuration.
  */
 import { describeAction } from '../../sim/playback/actions/action-runner.js';
 import type { Answer, Action, Mark, MarkKind, NodeSnapshot, Question, View } from '../../sim/playback/types.js';
@@ -25,7 +26,10 @@ import { buildSnapshot } from './snapshot.js';
 
 const IDLE_POLL_MS = 1_000;
 const BUSY_POLL_MS = 250;
-/** With the default node timeout, this covers failure detection and the election. */
+/**
+ * How long to keep polling at the fast rate after a change. With the default node timeout, this covers failure
+ * detection and the election.
+ */
 const BUSY_FOR_MS = 20_000;
 const MAX_MARKS = 2_000;
 /** Matches command lines that may contain a password. They are not echoed. */
@@ -47,7 +51,7 @@ export class Watch {
     this.pollers = endpoints.map((endpoint) => new NodePoller(endpoint, null));
   }
 
-  /** Polls once. Rejects unless at least one endpoint is an accessible cluster node. */
+  /** Creates a `Watch` and polls the endpoints once. Rejects if none of them is an accessible cluster node. */
   static async begin(endpoints: readonly Endpoint[]): Promise<Watch> {
     const watch = new Watch(endpoints);
     await watch.poll();
@@ -66,7 +70,10 @@ export class Watch {
     throw new UserError(`${first.place} ${what}: ${remedy}`);
   }
 
-  /** Sends the current view with all marks, then every update. Returns a function that unsubscribes. */
+  /**
+   * Calls `listener` with the current view and all timeline events so far, and then with every update. Returns a
+   * function that unsubscribes.
+   */
   listen(listener: Listener): () => void {
     this.listeners.add(listener);
     listener(this.viewWith(this.marks));
@@ -136,7 +143,7 @@ export class Watch {
     return fresh.length > 0;
   }
 
-  /** Returns the nodes in all views, each with the endpoint to use from this host. */
+  /** Returns every node that appears in any CLUSTER NODES output, with the endpoint at which this host can reach it. */
   private lines(): Map<string, { line: NodeLine; endpoint: Endpoint }> {
     const found = new Map<string, { line: NodeLine; endpoint: Endpoint }>();
     for (const { result, endpoint } of this.pollers) {
@@ -167,7 +174,10 @@ export class Watch {
     return { atMs: this.now, kind, who, text };
   }
 
-  /** Keyspace events are not retained: they would displace important marks and keep the polling rate high. */
+  /**
+   * Sends new timeline events to the listeners and stores them. Keyspace events are not stored, because they would
+   * displace more important events and keep polling at the fast rate.
+   */
   private publish(...marks: readonly Mark[]): void {
     this.marks = [...this.marks, ...marks.filter(({ kind }) => kind !== 'log')].slice(-MAX_MARKS);
     for (const listener of this.listeners) listener(this.viewWith(marks));
@@ -175,7 +185,10 @@ export class Watch {
 
   // ── actions and questions ─────────────────────────────────────────────────
 
-  /** Performs an action on the cluster. A rejection becomes a mark, as in the simulator. */
+  /**
+   * Performs an action on the cluster. If the action is rejected, the error is published as a timeline event, as in the
+   * simulator.
+   */
   async act(action: Action): Promise<void> {
     const who = 'node' in action ? action.node : null;
     const isSecret = 'line' in action && SECRET.test(action.line);

@@ -21,7 +21,7 @@ const PRIMARY_A = `${A} 127.0.0.1:7000@17000 myself,master - 0 0 1 connected 0-1
 const REPLICA_B = `${B} 127.0.0.1:7001@17001 slave ${A} 0 0 1 connected`;
 const PRIMARY_B = `${B} 127.0.0.1:7001@17001 myself,master - 0 0 2 connected 0-16383`;
 
-test('changesIn returns all lines at first, and then only the lines that changed', () => {
+test('changedLines() returns all lines for the first status, and afterwards only the lines that changed', () => {
   const healthy = statusOf([PRIMARY_A, REPLICA_B], 'ok');
   const degraded = statusOf([PRIMARY_B], 'degraded', ['node-1 on port 7000 is not running', '7001 suspects 7000']);
   const withoutTime = (lines: string[]) => lines.map((line) => line.replace(/^\d\d:\d\d:\d\d /, ''));

@@ -1,4 +1,4 @@
-/** Tests the lab's live mode from fake Redis nodes through the HTTP API to the page's client code. */
+/** Tests the lab's live mode end to end: fake Redis nodes, the HTTP API and the page's client code. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { LiveApi } from '../../../src/cli/lab/live-api.js';
 import { PageServer } from '../../../src/cli/lab/page-server.js';
@@ -71,7 +71,7 @@ afterAll(() => {
 /** Opens the page as a user who confirms every prompt. */
 const browse = (asked: string[] = []) => openLive(live, (question) => asked.push(question) > 0);
 
-describe('a running cluster', () => {
+describe('the lab connected to a running cluster', () => {
   test('the page receives the role, slots and state of each node', async () => {
     const { playback, close } = await browse();
     const { picture } = await playback.view();
@@ -115,7 +115,7 @@ describe('a running cluster', () => {
     expect(received.join()).not.toContain(PASSWORD);
   });
 
-  test('questions about slots and nodes are answered without CLUSTER EXPLAIN', async () => {
+  test('questions about slots and nodes are answered even if the server does not support CLUSTER EXPLAIN', async () => {
     const { playback, close } = await browse();
     const [node, other] = ports;
     const slot = await playback.ask(0, { about: 'slot', node, slot: 5 });
@@ -150,12 +150,12 @@ test.each(['', '{', '[]', 'null', '{"deed":1}', '{"question":{"about":"slot","no
   },
 );
 
-test('an unknown action is reported as a problem in the response', async () => {
+test('a POST with an unknown action gets a response whose problem field describes the error', async () => {
   const outcome = await (await post(live, '{"deed":"0:kil:7001"}')).json();
   expect(outcome).toEqual({ problem: expect.stringMatching(/^"kil" is not one of /) });
 });
 
-test('watching a server without cluster mode fails', async () => {
+test('Watch.begin() rejects if the server is not in cluster mode', async () => {
   const standalone = await serve(() => '-ERR This instance has cluster support disabled\r\n'.repeat(3));
   const key = { user: null, password: null, tls: null };
   await expect(Watch.begin([{ address: standalone, key }])).rejects.toThrow(
@@ -163,7 +163,7 @@ test('watching a server without cluster mode fails', async () => {
   );
 });
 
-test('watching a node that requires a password fails and suggests --password', async () => {
+test('Watch.begin() rejects and suggests --password if the node requires a password', async () => {
   const locked = await serve(redis(() => ''));
   const key = { user: null, password: null, tls: null };
   await expect(Watch.begin([{ address: locked, key }])).rejects.toThrow(

@@ -1,4 +1,7 @@
-/** Tests each outcome of a TLS handshake on a listener that allows one at a time. Each must free exactly one slot. */
+/**
+ * Tests each outcome of a TLS handshake on a listener that allows only one handshake at a time. After any outcome,
+ * exactly one new handshake must be allowed.
+ */
 import { once } from 'node:events';
 import { type AddressInfo, connect as connectPlainly, type Socket } from 'node:net';
 import { connect, type ConnectionOptions, type TLSSocket } from 'node:tls';
@@ -86,24 +89,27 @@ test.each<[string, (port: number) => Socket, string]>([
   ['has no certificate', (port) => securely(port, { ca: ours.certificate }), 'peer did not return a certificate'],
   ['has an untrusted certificate', (port) => securely(port, { ...untrusted }), 'certificate verify failed'],
   ['does not trust the server', (port) => securely(port, { ...known, ca: others.certificate }), 'unexpected eof'],
-])('a client that %s frees exactly one handshake slot', async (_, come, reason) => {
-  const listener = await openListener(LONG_MS);
-  const refused = listener.refused();
-  const gone = closed(come(listener.port));
-  expect(await refused).toContain(reason);
-  await gone;
+])(
+  'after a client that %s, the failure is reported and exactly one new handshake is allowed',
+  async (_, come, reason) => {
+    const listener = await openListener(LONG_MS);
+    const refused = listener.refused();
+    const gone = closed(come(listener.port));
+    expect(await refused).toContain(reason);
+    await gone;
 
-  const welcomed = listener.welcomed();
-  securely(listener.port, known);
-  await welcomed;
+    const welcomed = listener.welcomed();
+    securely(listener.port, known);
+    await welcomed;
 
-  const came = listener.came();
-  plainly(listener.port);
-  await came;
-  await closed(plainly(listener.port)); // only one slot is free
-});
+    const came = listener.came();
+    plainly(listener.port);
+    await came;
+    await closed(plainly(listener.port)); // only one slot is free
+  },
+);
 
-test('a silent client is disconnected after the handshake timeout', async () => {
+test('a client that sends nothing is disconnected after the handshake timeout', async () => {
   const listener = await openListener(1);
   const refused = listener.refused();
   const gone = closed(plainly(listener.port));
@@ -111,7 +117,7 @@ test('a silent client is disconnected after the handshake timeout', async () => 
   await gone;
 });
 
-test('a reset during the handshake is reported as a failure', async () => {
+test('a connection reset during the handshake is reported as a failed handshake', async () => {
   const listener = await openListener(LONG_MS);
   const came = listener.came();
   const socket = plainly(listener.port);

@@ -31,7 +31,7 @@ const ROWS: readonly Row[] = [
     'wrong 27104: rejected the username or password',
   ],
   [
-    'protected mode',
+    'reports a server in protected mode',
     refuses(27104, 'DENIED Redis is running in protected mode because'),
     'wrong 27104: is in protected mode',
   ],
@@ -66,14 +66,14 @@ const ROWS: readonly Row[] = [
 
   // passwords
   [
-    'requirepass without masterauth',
+    'reports requirepass without masterauth',
     (w) => {
       for (const one of w.all) one.set('settings', 'masterauth', '');
     },
     'wrong 27100 27101 27102 27103 27104 27105: has requirepass but no masterauth',
   ],
   [
-    'a wrong masterauth',
+    'reports a wrong masterauth',
     (w) => w.at(27104).set('settings', 'masterauth', 'wrong'),
     'wrong 27104: its masterauth does not match the requirepass of 127.0.0.1:27100, 127.0.0.1:27101, 127.0.0.1:27102',
   ],
@@ -107,13 +107,13 @@ const ROWS: readonly Row[] = [
     'wrong 27100 27105: is unreachable and is marked as failed by 4 of 4',
   ],
   [
-    'a slot with two owners',
+    'reports a slot with two owners',
     (w) => w.at(27101).change('nodes', / 5461-10922/, ' 5460-10922'),
     'wrong 27100 27101: both claim slots 5460',
     'wrong 27100 27102 27103 27104 27105: has outdated slots for 127.0.0.1:27101',
   ],
   [
-    'open slots',
+    'reports migrating and importing slots',
     (w) =>
       w
         .at(27100)
@@ -125,7 +125,7 @@ const ROWS: readonly Row[] = [
     'wrong 27100: has open slots: 7 9 migrating, 9000 importing',
   ],
   [
-    'a primary without slots',
+    'hints at a primary without slots',
     (w) => w.everywhere(/slave 297a\w+/, 'master -'),
     'wrong 27100: has no replica',
     'hint 27105: is a primary without slots',
@@ -133,7 +133,7 @@ const ROWS: readonly Row[] = [
 
   // members
   [
-    'a replica has failed',
+    'reports a failed replica',
     (w) => w.dead(27105),
     'wrong 27105: is unreachable and is marked as failed by 5 of 5',
     'wrong 27100: has no replica to take over its slots if it fails',
@@ -156,12 +156,12 @@ const ROWS: readonly Row[] = [
     'wrong 27102: has no replica',
   ],
   [
-    'a PFAIL flag',
+    'reports a node that is flagged PFAIL',
     (w) => w.at(27101).change('nodes', /(:27100@\d+) master/, '$1 master,fail?'),
     'wrong 27100: is marked as possibly failing (PFAIL) by 1 of 6, but is reachable from this host',
   ],
   [
-    'a node without address',
+    'reports a node without an address',
     (w) => w.at(27101).change('nodes', /$/, `${GHOST.slice(0, 40)} :0@0 master,noaddr - 0 0 0 disconnected\n`),
     'wrong : node ffffffff has no known address',
   ],
@@ -176,12 +176,12 @@ const ROWS: readonly Row[] = [
     'wrong 27101: does not know 127.0.0.1:27104',
   ],
   [
-    'no link',
+    'reports a disconnected cluster bus link',
     (w) => w.at(27101).change('nodes', /^(.*:27104@.*) connected/m, '$1 disconnected'),
     'wrong 27101: has no link to 127.0.0.1:27104',
   ],
   [
-    'an outdated role',
+    'reports a node that has an outdated role for another node',
     (w) => w.at(27101).change('nodes', /^(.*:27104@\d+) slave \w+/m, `$1 slave ${ID_27100}`),
     'wrong 27101: has an outdated role for 127.0.0.1:27104',
   ],
@@ -229,12 +229,12 @@ const ROWS: readonly Row[] = [
     'wrong 27104: reports cluster_state:fail although all slots are assigned',
   ],
   [
-    'a closed bus port',
+    'reports an unreachable cluster bus port',
     (w) => (w.at(27104).rest = { isBusReachable: false }),
     'wrong 27104: its cluster bus port 37104 is unreachable from this host',
   ],
   [
-    'two primaries',
+    'hints that two primaries are too few for a failover',
     (w) => {
       w.everywhere(/ 5461-10922/, '');
       w.everywhere(/ 0-5460/, ' 0-10922');

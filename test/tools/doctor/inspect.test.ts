@@ -25,7 +25,7 @@ async function foundFrom(address: ClientAddress): Promise<string[]> {
   return reports.map(({ address, access }) => `${formatAddress(address)} ${access.kind}`);
 }
 
-test('discovers a primary and its replica from either one, without duplicates for loopback aliases', async () => {
+test('inspectAll() finds a primary and its replica from either address, and treats localhost and ::1 as 127.0.0.1', async () => {
   const replica = await showing(() => ['role:slave', 'master_host:localhost', `master_port:${primary.port}`]);
   const slave0 = `slave0:ip=::1,port=${replica.port},state=online`;
   const primary = await showing(() => ['role:master', 'connected_slaves:1', slave0]);
@@ -34,7 +34,7 @@ test('discovers a primary and its replica from either one, without duplicates fo
   expect(await foundFrom(replica)).toEqual([other, one]);
 });
 
-test('distinguishes a server that requires a password from an unreachable one', async () => {
+test('inspectAll() distinguishes a server that requires a password from an unreachable server', async () => {
   const server = await serve(() => '-NOAUTH Authentication required.\r\n');
   expect(await foundFrom(server)).toEqual([`${formatAddress(server)} refused`]);
   closeServers();

@@ -13,7 +13,7 @@ const ROWS: readonly Row[] = [
     'wrong 27104: cannot replicate from its primary 127.0.0.1:27102: -NOAUTH Authentication required.',
   ],
   [
-    'a replica that cannot apply a write',
+    'reports a replica that cannot apply a write',
     withValues(27104, {
       info: {
         master_link_status: 'down',
@@ -37,7 +37,7 @@ const ROWS: readonly Row[] = [
     'hint 27104: is doing a full sync from its primary 127.0.0.1:27102 (42.00 %)',
   ],
   [
-    'a replica far behind',
+    'reports a replica that lags by more than the backlog size',
     withValues(27102, { info: { master_repl_offset: '9000014' } }),
     'wrong 27104: is 8.6 MiB behind its primary 127.0.0.1:27102, whose backlog is 1.0 MiB',
   ],
@@ -47,7 +47,7 @@ const ROWS: readonly Row[] = [
     'wrong 27102: has received no recent ACK from its replica 127.0.0.1:27104 (30 s)',
   ],
   [
-    'too few replicas for writes',
+    'reports a primary with fewer replicas than min-replicas-to-write',
     withValues(27102, { settings: { 'min-replicas-to-write': '2' }, info: { min_slaves_good_slaves: '1' } }),
     'wrong 27102: rejects writes (NOREPLICAS): 1 of 2 required replicas are up to date',
   ],
@@ -67,7 +67,7 @@ const ROWS: readonly Row[] = [
 
   // a single server
   [
-    'a failed save',
+    'reports a failed save that blocks writes',
     withValues(27102, { info: { rdb_last_bgsave_status: 'err' } }),
     'wrong 27102: the last save failed, so writes are rejected (MISCONF)',
   ],
@@ -77,22 +77,22 @@ const ROWS: readonly Row[] = [
     'wrong 27102: the last save failed',
   ],
   [
-    'a failed append',
+    'reports a failed AOF write',
     withValues(27102, { info: { aof_enabled: '1', aof_last_write_status: 'err' } }),
     'wrong 27102: the last AOF write failed, so writes are rejected (MISCONF)',
   ],
   [
-    'a failed rewrite',
+    'reports a failed AOF rewrite',
     withValues(27102, { info: { aof_enabled: '1', aof_last_bgrewrite_status: 'err' } }),
     'wrong 27102: the last AOF rewrite failed',
   ],
   [
-    'loading',
+    'hints at a server that is loading its dataset',
     withValues(27102, { info: { loading: '1', loading_loaded_perc: '12.50' } }),
     'hint 27102: is loading its dataset (12.50 %) and replies with LOADING',
   ],
   [
-    'maxmemory without a policy',
+    'hints at maxmemory without an eviction policy',
     (w) => {
       for (const one of w.all) one.set('info', 'maxmemory', '104857600');
     },
@@ -116,7 +116,7 @@ const ROWS: readonly Row[] = [
 
   // consistency
   [
-    'a clock that is ahead',
+    'reports clock skew between servers',
     (w) => (w.at(27104).rest = { clock: { aheadMs: 2600, errorMs: 50 } }),
     'wrong 27104: its clock is 2.5 s ahead of 127.0.0.1:27100',
   ],
@@ -125,7 +125,7 @@ const ROWS: readonly Row[] = [
     (w) => (w.at(27104).rest = { clock: { aheadMs: 2600, errorMs: 2000 } }),
   ],
   [
-    'an older version',
+    'hints at different Redis versions',
     withValues(27104, { info: { redis_version: '6.2.14' } }),
     'hint : servers run different versions: 7.0.15 (127.0.0.1:27100, 127.0.0.1:27101, 127.0.0.1:27102 and 2 more)',
   ],

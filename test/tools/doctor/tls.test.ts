@@ -72,7 +72,7 @@ test('a TLS server is accessible only with its CA or with --insecure', async () 
 });
 
 test.each(['TLSv1.2', 'TLSv1.3'] as const)(
-  'a %s server that requires a client certificate is accessible only with one',
+  'a %s server that requires a client certificate is accessible only when the doctor presents one',
   async (version) => {
     const ca = readFileSync(file('ours.crt'));
     const versions = { minVersion: version, maxVersion: version };
@@ -85,7 +85,7 @@ test.each(['TLSv1.2', 'TLSv1.3'] as const)(
   },
 );
 
-test('a silent close after the handshake is reported as a rejected client certificate', async () => {
+test('a connection that is closed without a reply after the handshake is reported as a rejected client certificate', async () => {
   const address = await serveSecurely({
     requestCert: true,
     rejectUnauthorized: true,
@@ -146,7 +146,7 @@ test('distinguishes a server without TLS from an unreachable one', async () => {
   expect(await accessTo(address, {})).toMatchObject({ kind: 'unreachable' });
 });
 
-test('tlsOf names both files if the certificate and key do not match', () => {
+test('tlsOf() throws an error that names both files if the certificate and the key do not match', () => {
   const options = { cacert: null, cert: file('ours.crt'), key: file('other.key'), insecure: false };
   expect(() => tlsOf(options)).toThrow(/Cannot load the TLS certificates and key from \S*ours\.crt, \S*other\.key: /);
 });

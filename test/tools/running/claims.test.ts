@@ -1,7 +1,8 @@
 /**
- * Tests the locks on names, ports and data directories, and what a second launcher receives.
+ * Tests the locks on names, ports and data directories, and the response that a second launcher gets from the first.
  *
- * Releases are polled, because a child that is being spawned briefly holds copies of our sockets.
+ * The tests poll until a lock is released, because a child process that is being spawned briefly holds copies of this
+ * process's sockets.
  */
 import { mkdtempSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -30,7 +31,7 @@ test('a named lock is exclusive, accepts connections and can be released', async
   (await acquireLock(tempDir, () => {}))?.drop();
 });
 
-test('a reservation blocks overlapping client and bus ports until it is released', async () => {
+test('a port reservation prevents others from reserving the same client or bus ports until it is released', async () => {
   const [first, second] = [new PortClaims(), new PortClaims()];
   expect(await first.take([21_903, 21_904])).toEqual([]);
   expect(await second.take([21_902, 21_903])).toEqual([21_903]);
@@ -41,7 +42,7 @@ test('a reservation blocks overlapping client and bus ports until it is released
   second.drop();
 });
 
-test('a second launcher is served by the first, even through a symbolic link', async () => {
+test('a second launcher gets a response from the launcher that holds the directory, even through a symbolic link', async () => {
   const dir = join(tempDir, 'not', 'there yet');
   const claim = await claimDirectory(dir);
   symlinkSync(tempDir, join(tempDir, 'link'), 'junction');
@@ -75,7 +76,7 @@ test('invalid lines in a launcher response are ignored', async () => {
   strange?.drop();
 });
 
-test('a restart error of the first launcher is passed to the second', async () => {
+test('the second launcher receives the error if the first launcher fails to restart a node', async () => {
   const claim = await claimDirectory(tempDir);
   claim?.serve(() => Promise.reject(new Error('the port is taken')));
   expect(await askLauncher(tempDir, () => {})).toMatchObject({ trouble: 'the port is taken' });
