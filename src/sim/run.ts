@@ -21,7 +21,7 @@ import type { Machine } from './simulation/machine.js';
 import { type Violation, Simulation } from './simulation/simulation.js';
 
 export interface RunOptions extends RunShape {
-  /** Faults to use instead of those that the seed would draw. */
+  /** Faults to inject instead of the ones generated from the seed. */
   readonly faults?: readonly Fault[];
   readonly isTraced: boolean;
   readonly hashesContents?: boolean;
@@ -42,7 +42,10 @@ const FIRST_PORT = 7001;
 const CLIENTS = 3;
 const SETTLE_MS = 3000;
 const MOVES_MS = 30_000;
-/** Failure detection, the 5 s for which a primary must be orphaned, and slack for ticks and heartbeats. */
+/**
+ * The time allowed for replica migration: failure detection, plus the 5 s for which a primary must be orphaned, plus a
+ * margin for ticks and heartbeats.
+ */
 const ADOPTION_MS = 2.5 * NODE_TIMEOUT_MS + 5000 + 1000;
 /** The fraction of runs that end by permanently killing as many primaries as the cluster tolerates. */
 const MASS_FAILURE_SHARE = 0.25;
@@ -119,7 +122,10 @@ function drain(sim: Simulation, migrator: SlotMigrator, clients: readonly SimCli
   sim.pass(SETTLE_MS);
 }
 
-/** Invariant 39: kills all replicas of one primary. A replica of another primary must migrate to it in time. */
+/**
+ * Checks invariant 39 by killing all replicas of one primary. A replica of another primary must then migrate to that
+ * primary in time.
+ */
 function orphan(sim: Simulation, injector: FaultInjector): void {
   const [primary, ...others] = sim.running.filter((machine) => replicasOf(machine).length > 1);
   if (sim.violation !== null || primary === undefined || others.length === 0) return;
@@ -137,7 +143,10 @@ function replicasOf({ node }: Machine): string[] {
   return view?.me.role === 'primary' ? view.table.replicasOf(view.me).map(({ id }) => id) : [];
 }
 
-/** Invariant 40: kills as many primaries as possible while a majority remains. Their replicas must replace them. */
+/**
+ * Checks invariant 40 by killing as many primaries as possible while a majority remains. Their replicas must replace
+ * them.
+ */
 function killMinorityOfPrimaries(sim: Simulation, injector: FaultInjector, ledger: Ledger, data: DataWatcher): void {
   if (sim.violation !== null) return;
   const owners = sim.running.filter(({ node }) => {

@@ -1,7 +1,8 @@
 /**
- * The cluster size and configuration of a run.
+ * Chooses the cluster size and the configuration of a run.
  *
- * Both are drawn from the seed with separate generators, so changing the configuration does not change the faults.
+ * Each is derived from the seed with its own random generator, so changing the configuration does not change the
+ * faults.
  */
 import { Random } from './random.js';
 
@@ -23,7 +24,10 @@ export interface RunShape {
 
 export const USUAL = { primaries: 3, replicasEach: 1, chaosMs: 25_000 } as const;
 
-/** Most clusters are small. Some have two replicas per primary, or enough primaries to lose two at once. */
+/**
+ * The cluster sizes, each with its probability. Most clusters are small. Some have two replicas per primary, or enough
+ * primaries to lose two at once.
+ */
 // biome-ignore format: a table
 const SHAPES: readonly (readonly [share: number, shape: { primaries: number; replicasEach: number }])[] = [
   [0.74, { primaries: 3, replicasEach: 1 }],
@@ -51,12 +55,12 @@ const FILES: readonly (readonly [share: number, lines: readonly string[]])[] = [
 /** Optional directives, each with the probability that a run uses it. */
 // biome-ignore format: a table
 const OPTIONAL_DIRECTIVES: readonly (readonly [share: number, lines: readonly string[]])[] = [
-  [0.40, ['cluster-replica-validity-factor 2']],  // 3 s, so data can become stale within a run
+  [0.40, ['cluster-replica-validity-factor 2']],  // 3 s, short enough for a replica's data to become stale in a run
   [0.15, ['repl-diskless-sync no']],              // a full sync uses an RDB file
   [0.15, ['repl-diskless-load swapdb']],          // the old data is kept while loading
 ];
 
-/** Configuration of the nodes of this seed, the same for all. */
+/** Returns the redis.conf lines for a seed. All nodes of a run use the same configuration. */
 export function confFor(seed: number): string[] {
   const random = new Random(seed, 4);
   const files = drawRow(FILES, random);

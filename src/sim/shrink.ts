@@ -31,7 +31,10 @@ export function shrink(options: RunOptions, found: RunResult): RunResult {
   }
 }
 
-/** Tries to remove each group of `size` faults. Returns true as soon as one removal keeps the violation. */
+/**
+ * Tries to remove each group of `size` faults in turn. Returns true as soon as the violation still occurs without one
+ * of the groups.
+ */
 function leaveOutOne(faults: readonly Fault[], size: number, tryWith: (faults: readonly Fault[]) => boolean): boolean {
   for (let at = 0; at < faults.length; at += size)
     if (tryWith([...faults.slice(0, at), ...faults.slice(at + size)])) return true;

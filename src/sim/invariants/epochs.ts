@@ -8,14 +8,17 @@ import type { NodeId } from '../../gossip/node-table.js';
 const isHardReset = ({ event }: CoreStep): boolean =>
   event.kind === 'AdminCommand' && event.command.name === 'RESET' && event.command.hard;
 
-/** 1. A node's currentEpoch never decreases, except by CLUSTER RESET HARD. */
+/** Invariant 1: a node's currentEpoch never decreases, except through CLUSTER RESET HARD. */
 export function currentEpochGrows(step: CoreStep): string | null {
   const { before, after } = step;
   if (after.currentEpoch >= before.currentEpoch || isHardReset(step)) return null;
   return `currentEpoch decreased from ${before.currentEpoch} to ${after.currentEpoch}`;
 }
 
-/** 2. Config epochs never decrease. The node's own config epoch and lastVoteEpoch never exceed currentEpoch. */
+/**
+ * Invariant 2: config epochs never decrease, and the node's own config epoch and lastVoteEpoch never exceed
+ * currentEpoch.
+ */
 export function configEpochsGrow(step: CoreStep): string | null {
   const { before, after } = step;
   if (isHardReset(step)) return null;
@@ -29,7 +32,7 @@ export function configEpochsGrow(step: CoreStep): string | null {
   return lastVoteEpoch > currentEpoch ? `lastVoteEpoch ${lastVoteEpoch} exceeds currentEpoch ${currentEpoch}` : null;
 }
 
-/** 10. The gossip section of a heartbeat never changes the role, slots or config epoch of a third node. */
+/** Invariant 10: the gossip section of a heartbeat never changes the role, slots or config epoch of a third node. */
 export function gossipChangesNoOwnership(step: CoreStep): string | null {
   const packet = packetOf(step);
   if (packet === null || !isHeartbeat(packet)) return null;
@@ -48,7 +51,10 @@ export function gossipChangesNoOwnership(step: CoreStep): string | null {
   return null;
 }
 
-/** 11. An UPDATE moves slots only if it names another known node and has a higher config epoch than the known one. */
+/**
+ * Invariant 11: an UPDATE packet moves slots only if it names another known node and carries a higher config epoch than
+ * the receiver has recorded for that node.
+ */
 export function outdatedUpdateIsIgnored(step: CoreStep): string | null {
   const packet = packetOf(step);
   if (packet?.type !== 'UPDATE') return null;
@@ -61,7 +67,8 @@ export function outdatedUpdateIsIgnored(step: CoreStep): string | null {
 }
 
 /**
- * 12. A heartbeat with an older epoch than one already received changes neither the role nor the slots of its sender.
+ * Invariant 12: if a heartbeat has an older epoch than an earlier packet from the same sender, it changes neither the
+ * role nor the slots recorded for that sender.
  */
 export function staleIsIgnored(step: CoreStep): string | null {
   const packet = packetOf(step);

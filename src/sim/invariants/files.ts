@@ -1,10 +1,9 @@
 /**
- * Invariants 34 and 35: what a node finds in its files after a restart.
+ * Invariants 34 and 35 check a node's persistence files after a restart:
  *
- *   35: the files can be loaded, whichever I/O step the crash interrupted
- *   34: with appendfsync always, every acknowledged write is there; with everysec, all but the last two seconds
- *
- * With everysec, a paused process or a slow or full disk may lose more.
+ * - 34: With `appendfsync always`, the files contain every acknowledged write. With `everysec`, only the writes of the
+ *   last two seconds may be missing, unless the process was paused or the disk was slow or full.
+ * - 35: The files can be loaded, no matter which I/O step the crash interrupted.
  */
 import type { Event } from '../../gossip/step.js';
 import { isIn, type Ledger, type Write } from '../clients/ledger.js';
@@ -15,10 +14,10 @@ import { readDirectly } from './read-directly.js';
 
 const EVERYSEC_MS = 2000;
 const SLACK_MS = 200;
-/** Longer than the slowest fsync, so a slow disk has no effect after this time. */
+/** How long after a slow-disk fault the disk still counts as slow. This is longer than the slowest simulated fsync. */
 const SLOW_FOR_MS = 6000;
 
-/** The exit of a primary that had the AOF enabled. */
+/** Describes the exit of a primary that had the AOF enabled. */
 interface PrimaryExit {
   readonly instance: number;
   readonly fsync: string;
@@ -46,7 +45,7 @@ export class PersistenceWatcher implements Watcher {
       this.sim.violate('35: files can be loaded after a crash', `${machine.name} failed to start: ${reason}`);
     const { node } = instance;
     const isPrimary = node?.membership?.cluster.view.me.role === 'primary';
-    if (!this.loaded.has(instance)) return; // the previous instance's files are still unchecked
+    if (!this.loaded.has(instance)) return; // keep the previous exit, whose files have not been checked yet
     this.exits.delete(machine);
     if (node === null || !isPrimary || !node.config.appendonly) return;
     const now = this.sim.clock.now;

@@ -5,11 +5,14 @@
 import type { NodeId } from '../../gossip/node-table.js';
 import { type CoreStep, packetOf } from './core-step.js';
 
-const REPORT_VALIDITY = 2; // × node timeout
-const FAIL_UNDO = 2; // × node timeout
+const REPORT_VALIDITY = 2; // in multiples of the node timeout
+const FAIL_UNDO = 2; // in multiples of the node timeout
 const BAN_MS = 60_000;
 
-/** 15. A packet from an unknown node changes nothing, unless it is a MEET or the reply to our own handshake. */
+/**
+ * Invariant 15: a packet from an unknown node changes nothing, unless it is a MEET or the reply to a handshake that the
+ * receiver started.
+ */
 export function unknownSenderIsIgnored(step: CoreStep): string | null {
   const packet = packetOf(step);
   if (packet === null || packet.type === 'MEET') return null;
@@ -17,13 +20,13 @@ export function unknownSenderIsIgnored(step: CoreStep): string | null {
   const { senderId } = packet.sender;
   const sender = before.nodes.get(senderId);
   if (sender !== undefined && !sender.inHandshake) return null;
-  if (event.kind === 'Received' && event.link > 0) return null; // an outbound link: our own handshake
+  if (event.kind === 'Received' && event.link > 0) return null; // on an outbound link, this node started the handshake
   if (after.table.size > before.nodes.size) return 'an unknown sender added a node';
   if (after.slots.version !== before.slotsVersion) return 'an unknown sender moved slots';
   return after.currentEpoch !== before.currentEpoch ? 'an unknown sender changed currentEpoch' : null;
 }
 
-/** 16. A node of another cluster is never added, even if it reuses a known address. */
+/** Invariant 16: a node of another cluster is never added to the node table, even if it reuses a known address. */
 export function clustersDoNotMerge({ sim, machine, before, after }: CoreStep): string | null {
   if (after.table.size <= before.nodes.size) return null;
   for (const { id } of after.table.all()) {
@@ -34,8 +37,8 @@ export function clustersDoNotMerge({ sim, machine, before, after }: CoreStep): s
 }
 
 /**
- * 17. A node is marked FAIL only if a majority reports it, a known node sends FAIL for it, or it has lost its address
- * and timed out. A node never marks itself FAIL.
+ * Invariant 17: a node is marked FAIL only if a majority reports it, if a known node sends a FAIL packet about it, or
+ * if it has lost its address and timed out. A node never marks itself FAIL.
  */
 export function failNeedsAQuorum(step: CoreStep): string | null {
   const { before, after, event, nodeTimeoutMs, machine } = step;
@@ -58,7 +61,10 @@ export function failNeedsAQuorum(step: CoreStep): string | null {
   return null;
 }
 
-/** 18. FAIL is cleared only by a packet from the failed node, and for a slot owner only after two node timeouts. */
+/**
+ * Invariant 18: the FAIL flag is cleared only by a packet from the failed node. If that node owns slots, two node
+ * timeouts must also have passed.
+ */
 export function failIsClearedCorrectly(step: CoreStep): string | null {
   const { before, after, nodeTimeoutMs, machine } = step;
   const now = Math.floor((machine.instance?.monotonicMs() ?? 0) as number);
@@ -72,7 +78,7 @@ export function failIsClearedCorrectly(step: CoreStep): string | null {
   return null;
 }
 
-/** 19. After CLUSTER FORGET, gossip does not re-add the node for one minute. */
+/** Invariant 19: after CLUSTER FORGET, gossip does not re-add the node for one minute. */
 export class ForgottenNodesWatcher {
   private readonly bans = new Map<string, number>();
 

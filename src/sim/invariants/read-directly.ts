@@ -1,4 +1,7 @@
-/** Reads a key directly from a node's keyspace. This has no side effects and works on a node that would redirect. */
+/**
+ * Reads a key directly from a node's keyspace. This has no side effects, and it works even if the node would answer a
+ * GET with a redirection.
+ */
 import { viewOf } from '../../base/bytes.js';
 import type { Node } from '../../node/node.js';
 

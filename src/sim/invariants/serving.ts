@@ -17,10 +17,13 @@ import type { Machine } from '../simulation/machine.js';
 import type { Watcher, Simulation } from '../simulation/simulation.js';
 
 const SLACK_MS = 200;
-/** A gossiped pong time that is further in the future than this is ignored. */
+/** A pong time in a gossip entry is ignored if it lies more than this far in the future. */
 const CLOCK_TOLERANCE_MS = 500;
 
-/** A primary's config epoch (null for a replica), when it got that epoch, and whether an admin command created it. */
+/**
+ * A node's config epoch (null for a replica), the time at which it got that epoch, and a flag that is true if an admin
+ * command created the epoch.
+ */
 interface Claim {
   readonly epoch: number | null;
   readonly sinceMs: number;
@@ -51,7 +54,7 @@ export class ServingWatcher implements Watcher {
     const epoch = view.me.role === 'primary' ? view.me.configEpoch : null;
     const before = this.claims.get(view.me.id);
     if (before?.epoch === epoch) return;
-    const hasCollided = before?.byCommand === true && before.epoch !== null; // a higher epoch, still without a vote
+    const hasCollided = before?.byCommand === true && before.epoch !== null; // a later epoch also had no vote
     this.claims.set(view.me.id, { epoch, sinceMs: now, byCommand: event.kind === 'AdminCommand' || hasCollided });
   }
 
@@ -63,7 +66,10 @@ export class ServingWatcher implements Watcher {
     this.checkOwner(machine, write.key.slot);
   }
 
-  /** When the slot was last being migrated. A migration changes the owner without a promotion. */
+  /**
+   * Returns the last time at which the slot was being migrated. A migration changes the slot's owner without a
+   * failover.
+   */
   private movedAt(slot: number): number {
     const view = this.sim.running.map(({ node }) => node?.membership?.cluster.view);
     const isMoving = view.some((one) => one?.moves.isMoving(slot));
@@ -71,8 +77,8 @@ export class ServingWatcher implements Watcher {
   }
 
   /**
-   * Records contact with the sender and with the nodes in its gossip section. A node may adopt gossiped pong times,
-   * which delays its own pings.
+   * Records contact with the sender and with the nodes in its gossip section. Gossip counts as contact because a node
+   * may adopt the pong times in it and then postpone its own pings.
    */
   private recordContact(machine: Machine, { sender, body }: Packet): void {
     const lastContact = this.lastContact.get(machine);
@@ -92,7 +98,10 @@ export class ServingWatcher implements Watcher {
     return 1.5 * this.nodeTimeoutMs + SLACK_MS;
   }
 
-  /** 21. A node accepts a write only if it owns the slot, or if it is importing the slot and the client sent ASKING. */
+  /**
+   * Invariant 21: a node accepts a write only if it owns the slot, or if it is importing the slot and the client sent
+   * ASKING.
+   */
   private checkOwnership(machine: Machine, { key, token, isAsking }: Write): void {
     const view = machine.node?.membership?.cluster.view;
     if (view === undefined || (view.me.role === 'primary' && view.slots.isMine(key.slot))) return;
@@ -126,12 +135,14 @@ export class ServingWatcher implements Watcher {
   }
 
   /**
-   * 24. Reports a write to a slot that another node has owned with a higher config epoch for too long. An epoch from an
-   * admin command has no majority, so the old owner may continue until it learns of that epoch.
+   * Invariant 24: reports a write to a slot that another node has owned with a higher config epoch for too long. An
+   * epoch created by an admin command was not approved by a majority, so in that case the old owner may accept writes
+   * until it learns of the epoch.
    */
   private checkOwner(machine: Machine, slot: number): void {
     const view = machine.node?.membership?.cluster.view;
-    if (view === undefined || view.moves.importingFrom(slot) !== null) return; // an ASK redirect from the owner
+    // the slot's owner sent the client here with ASK
+    if (view === undefined || view.moves.importingFrom(slot) !== null) return;
     const mine = view.me.configEpoch;
     for (const other of this.sim.machines) {
       const theirs = other.node?.membership?.cluster.view;

@@ -43,7 +43,7 @@ function claimedEpoch(step: CoreStep, claimant: string): number | null {
   return packet?.sender.senderId === claimant ? packet.sender.configEpoch : null;
 }
 
-/** 14. A primary that loses a slot keeps none of its keys. */
+/** Invariant 14: a primary that loses a slot deletes all keys in that slot. */
 export class LostSlotsWatcher implements Watcher {
   private readonly lost = new Map<Machine, readonly number[]>();
 

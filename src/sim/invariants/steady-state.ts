@@ -18,7 +18,10 @@ import { readDirectly } from './read-directly.js';
 /** A replica notices a primary's power failure only after repl-timeout (4 s) and must then resync. */
 const CATCH_UP_MS = 6000;
 
-/** Up to ten replicas with smaller IDs may not see the orphan, and each delays replica migration by 2 s. */
+/**
+ * The time allowed for replica migration. Up to ten replicas with smaller node IDs may be unaware of the orphaned
+ * primary, and each of them delays the migration by 2 s.
+ */
 const ADOPTION_MS = 25_000;
 
 /** Waits for the cluster to converge, then reports the problems that remain. */
@@ -73,8 +76,8 @@ function followsReplica(clusters: readonly Cluster[]): string | null {
 }
 
 /**
- * Finds an orphaned primary although a replica of another primary could migrate to it without violating
- * cluster-migration-barrier.
+ * Looks for a primary that is still orphaned even though a replica of another primary could migrate to it without
+ * violating cluster-migration-barrier.
  */
 function orphanLeftAlone(clusters: readonly Cluster[]): string | null {
   for (const { view } of clusters) {
@@ -136,7 +139,7 @@ function handshakeKept(machine: Machine): string | null {
   return text.includes('handshake') ? `${machine.name} saved a handshake node in nodes.conf` : null;
 }
 
-/** 20. A node keeps its ID across restarts. */
+/** Invariant 20: a node keeps its ID across restarts. */
 export class NodeIdWatcher implements Watcher {
   private readonly names = new Map<Machine, string>();
 

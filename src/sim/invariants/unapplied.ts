@@ -17,7 +17,10 @@ interface UnknownWrite {
 
 export class SkippedWriteWatcher implements Watcher {
   private readonly writes: UnknownWrite[] = [];
-  /** Replicas that hit such a write since their last full sync. Derived from the log, not from the state under test. */
+  /**
+   * Replicas that have received an unknown write since their last full sync. The set is derived from their log lines,
+   * so that it does not depend on the state under test.
+   */
   private readonly incomplete = new Set<Machine>();
   private readonly forced = new Set<Machine>();
 

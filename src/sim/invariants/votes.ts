@@ -20,7 +20,7 @@ const FLAGS_AT = 2250;
 const AUTH_REQUEST = MESSAGES.findIndex(([name]) => name === 'FAILOVER_AUTH_REQUEST');
 const AUTH_ACK = MESSAGES.findIndex(([name]) => name === 'FAILOVER_AUTH_ACK');
 
-/** 3, 4. Votes and epochs are fsynced before they are sent, so that a power failure cannot undo them. */
+/** Invariants 3 and 4: votes and epochs are fsynced before they are sent, so that a power failure cannot undo them. */
 export class DurableVotesWatcher implements Watcher {
   /** The candidate that each voter voted for in each epoch. */
   private readonly given = new Map<string, string>();
@@ -79,7 +79,10 @@ export class DurableVotesWatcher implements Watcher {
   }
 }
 
-/** Returns the state that nodes.conf and its log would hold after a worst-case power failure. */
+/**
+ * Returns the cluster state that the node would load from nodes.conf and its log files after a power failure that loses
+ * all unsynced data.
+ */
 function savedOf({ disk }: Machine): SavedCluster | null {
   const inPlace = disk.durable(CONF) ?? new Uint8Array(0);
   const states = statesInLogs(
@@ -91,7 +94,8 @@ function savedOf({ disk }: Machine): SavedCluster | null {
 }
 
 /**
- * 5. The voter owns slots and has not voted in this epoch. The candidate's primary has failed, or the vote is forced.
+ * Invariant 5: a node votes only if it owns slots, it has not yet voted in this epoch, and either the candidate's
+ * primary has failed or the request is for a manual failover.
  */
 export function votesHaveCause(step: CoreStep): string | null {
   const { before, after, effects } = step;
@@ -123,12 +127,15 @@ function newerOwner({ before }: CoreStep, { sender }: PacketOf<'FAILOVER_AUTH_RE
   return null;
 }
 
-/** 6, 7. An elected replica has the votes of a majority, and no other replica wins the same epoch. */
+/** Invariants 6 and 7: an elected replica has the votes of a majority, and no other replica wins the same epoch. */
 export class Elections {
   private readonly votes = new Map<Machine, Map<number, Set<NodeId>>>();
   private readonly winners = new Map<number, string>();
 
-  /** A promotion by an admin command is not checked: it needs no votes, and its epoch may collide. */
+  /**
+   * Checks a promotion by election. A promotion by an admin command is skipped, because it needs no votes and its epoch
+   * may collide with another node's.
+   */
   readonly isWon = (step: CoreStep): string | null => {
     const packet = packetOf(step);
     if (packet?.type === 'FAILOVER_AUTH_ACK')

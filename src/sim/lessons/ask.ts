@@ -1,6 +1,6 @@
 /**
- * Slot migration while clients use the slot. The first half uses individual commands, so that the student can inspect
- * the intermediate state. The `move` action finishes the migration.
+ * A lesson on migrating a slot while clients use it. The first half uses individual commands, so that the student can
+ * inspect the intermediate state. The `move` action finishes the migration.
  */
 import type { Lesson } from './lesson.js';
 import { FIXED_DURATION, nodeOf, owns, THREE_PRIMARIES, type, until, visit, lastReplyIs } from './helpers.js';

@@ -1,6 +1,6 @@
 /**
- * A manual failover while clients write, with no lost writes. The old primary is then stopped for maintenance, which is
- * the usual purpose of a manual failover.
+ * A lesson on a manual failover that loses no writes while clients keep writing. The old primary is then stopped for
+ * maintenance, which is the usual purpose of a manual failover.
  */
 import type { Lesson } from './lesson.js';
 import {

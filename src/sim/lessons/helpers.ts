@@ -36,7 +36,10 @@ export function join(here: readonly string[], there: readonly string[]): readonl
 
 type EndCondition = Pick<Scene, 'until' | 'withinMs'>;
 
-/** Long enough for a reply to a request, and for one heartbeat per pair of nodes (sent every half node timeout). */
+/**
+ * This is long enough for a request to get its reply, and for every pair of nodes to exchange a heartbeat, which they
+ * do every half node timeout.
+ */
 const FIXED_DURATION_MS = 1500;
 
 /** Ends the scene after a fixed time. */
@@ -60,23 +63,23 @@ export function replicates(snapshot: Snapshot, replica: string, primary: string)
   return nodeOf(snapshot, replica).primary === primary;
 }
 
-/** Whether every running node reports the cluster state `ok`. */
+/** Returns true if every running node reports the cluster state `ok`. */
 export function allServe({ nodes }: Snapshot): boolean {
   return nodes.every(({ life, state }) => life === 'dead' || state === 'ok');
 }
 
-/** Whether the node claims the slot. */
+/** Returns true if the node claims the slot. */
 export function owns(snapshot: Snapshot, name: string, slot: number): boolean {
   return nodeOf(snapshot, name).slots.some(([first, last]) => first <= slot && slot <= last);
 }
 
-/** Whether the node is a primary that owns slots, such as a promoted replica. */
+/** Returns true if the node is a primary that owns slots, such as a promoted replica. */
 export function isServingPrimary(snapshot: Snapshot, name: string): boolean {
   const { role, slots } = nodeOf(snapshot, name);
   return role === 'primary' && slots.length > 0;
 }
 
-/** Whether the last `visit` request got this reply. */
+/** Returns true if the last `visit` request received this reply. */
 export function lastReplyIs({ clients }: Snapshot, answer: string): boolean {
   return clients.find(({ name }) => name === 'visitor')?.answer === answer;
 }

@@ -12,7 +12,7 @@ export interface Scene {
   /** Two or three short sentences that explain what happens in the scene. */
   readonly text: string;
   readonly actions: readonly Action[];
-  /** Ends the scene. If it does not hold within `withinMs`, the lesson is aborted. */
+  /** The condition that ends the scene. If the condition is not met within `withinMs`, the lesson is aborted. */
   readonly until: (snapshot: Snapshot, sinceMs: number) => boolean;
   readonly withinMs: number;
 }

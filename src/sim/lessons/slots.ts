@@ -1,5 +1,6 @@
 /**
- * Hash slots and redirection. 7002 owns both `user:1` and `user:2`, so the MSET fails only because their slots differ.
+ * A lesson on hash slots and redirection. 7002 owns both `user:1` and `user:2`, so the MSET fails only because their
+ * slots differ.
  */
 import type { Lesson } from './lesson.js';
 import { FIXED_DURATION, nodeOf, THREE_PRIMARIES, type, until, visit, lastReplyIs } from './helpers.js';

@@ -1,6 +1,6 @@
 /**
- * PFAIL and FAIL. The cluster has no replicas, so no failover happens and the student can see the FAIL flag being
- * cleared.
+ * A lesson on PFAIL and FAIL. The cluster has no replicas, so no failover happens and the student can see the FAIL flag
+ * being cleared.
  */
 import type { Lesson } from './lesson.js';
 import { allServe, FIXED_DURATION, join, nodeOf, split, THREE_PRIMARIES, type, until } from './helpers.js';

@@ -1,6 +1,6 @@
 /**
- * Two replicas request votes in the same epoch and split them. About one seed in five produces this. If a change to the
- * simulator removes the tie from this seed, use the next seed that has one.
+ * Two replicas request votes in the same epoch, and each gets half of them. About one seed in five produces such a tie.
+ * If a change to the simulator removes the tie from this seed, use the next seed that has one.
  */
 import type { Snapshot } from '../playback/types.js';
 import type { Lesson } from './lesson.js';

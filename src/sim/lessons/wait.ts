@@ -1,6 +1,6 @@
 /**
- * WAIT reports how many replicas have a write, and a failover shows why that matters. Only the link to the replica is
- * cut, so the primary is not marked FAIL before it is killed.
+ * A lesson on WAIT, which reports how many replicas have a write. A failover then shows why that number matters. Only
+ * the link to the replica is cut, so the primary is not marked FAIL before it is killed.
  */
 import type { Lesson } from './lesson.js';
 import { FIXED_DURATION, isServingPrimary, THREE_PRIMARIES, type, until, visit } from './helpers.js';

@@ -16,7 +16,10 @@ export type { Reasons } from '../../gossip/operator/explain.js';
 
 type NameOf = (id: string) => string;
 
-/** Returns null if the node is down or does not know the node in question. */
+/**
+ * Returns the node's answer to a question. Returns null if the node is down or does not know the node that the question
+ * is about.
+ */
 export function answerTo(machine: Machine, question: Question, nameOf: NameOf): Answer | null {
   const membership = machine.node?.membership ?? null;
   const subject = membership && subjectOf(membership, question, nameOf);
@@ -36,7 +39,7 @@ function factsOf(explained: ReadonlyMap<string, ExplainValue>, nameOf: NameOf): 
   return [...explained].map(([name, value]) => ({ name, value: toFactValue(value, nameOf) }));
 }
 
-/** A nested map becomes a list with one element. */
+/** Converts a value of the reply to a fact value. A nested map becomes a list with one element. */
 function toFactValue(explained: ExplainValue, nameOf: NameOf): Fact['value'] {
   if (explained === null || typeof explained === 'number') return explained;
   if (typeof explained === 'string') return readable(explained, nameOf);
@@ -46,7 +49,7 @@ function toFactValue(explained: ExplainValue, nameOf: NameOf): Fact['value'] {
   return explained.map((item) => readable(String(item), nameOf));
 }
 
-/** Replaces node IDs, including those inside sentences. */
+/** Replaces node IDs with node names, including IDs inside sentences. */
 function readable(text: string, nameOf: NameOf): string {
   return text.replace(/\b[0-9a-f]{40}\b/g, (id) => nameOf(id));
 }

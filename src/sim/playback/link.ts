@@ -94,7 +94,7 @@ const LINE: Codec<string> = {
       .replaceAll('%20', '_'),
   read: (text) => {
     const line = unescaped(text.replaceAll('_', '%20'));
-    // Terminals interpret control characters, so only the tab is allowed.
+    // Reject control characters other than tab, because a terminal would interpret them.
     return line === null || /[^\P{Cc}\t]/u.test(line) ? wrong(text, 'a line of text') : line;
   },
 };
@@ -183,7 +183,8 @@ export function readAction(text: string): Action | { wrong: string } {
 // ── links ───────────────────────────────────────────────────────────────────
 
 /**
- * The fields of a link, in order. It ends with a digit, so a chat cannot mistake its last character for punctuation.
+ * The fields of a link, in order. `atMs` comes last so that the link ends with a digit. A chat application could
+ * otherwise mistake the last character for punctuation.
  */
 const PARTS: Codecs<LinkFields> = {
   seed: integer(MAX_SEED),

@@ -15,7 +15,7 @@ import { ScenarioRun, type PlaybackOptions } from './scenario-run.js';
 import type { Answer, Action, PacketDetails, Scenario, Question, View } from './types.js';
 import { answerTo } from './explain.js';
 
-/** How far `next` searches ahead. */
+/** How far ahead `next()` searches for an event. */
 const SEARCH_MS = 60_000;
 
 export class Playback {
@@ -77,7 +77,7 @@ export class Playback {
     return machine === undefined ? null : answerTo(machine, question, recording.nameOf);
   }
 
-  /** Decodes a flight. Returns null for an unknown id. */
+  /** Decodes the network transmission with this ID. Returns null if the ID is unknown. */
   packet(id: number): PacketDetails | null {
     const { recording } = this.run;
     const flight = recording.flights.flight(id);
@@ -93,7 +93,7 @@ export class Playback {
     return this.run.checksum(atMs);
   }
 
-  /** Returns a run of this scenario that is stopped at the given time. */
+  /** Returns a run of this scenario that has been simulated exactly up to the given time. */
   private runAt(timeMs: number): ScenarioRun {
     if (this.run.now > timeMs) return this.replayAt(timeMs);
     this.run.runTo(timeMs);

@@ -37,13 +37,15 @@ const CONF: readonly string[] = [
   'repl-timeout 10',
   'repl-diskless-sync-delay 0',
   'appendonly no',
-  // No address is reused in the lab, and the extra request would change the checksum of every v1 link.
+  // The lab never reuses an address, so this check is not needed. Its extra request would change the checksum of every
+  // v1 lab link.
   'cluster-verify-primary-id no',
-  // The order of a node's writes decides their latencies, so it is part of the checksum too.
+  // The order in which a node writes to its sockets determines the simulated latencies, so this setting affects the
+  // checksum too.
   'repl-stream-before-replies no',
 ];
 
-/** Without Lua, an ACL rule rejects scripts. */
+/** An ACL rule that rejects scripts. It is used when no Lua module is available. */
 const NO_SCRIPTS: readonly string[] = ['user default on nopass ~* &* +@all -@scripting'];
 
 export class ScenarioRun {
@@ -91,7 +93,7 @@ export class ScenarioRun {
     return this.sim.clock.now - FORMED_IN_MS;
   }
 
-  /** Replaces the steps. Those that have already been applied must be unchanged. */
+  /** Replaces the scenario's steps. The new list must begin with the steps that have already been applied. */
   setSteps(steps: readonly Step[]): void {
     this.steps = steps;
   }

@@ -34,7 +34,7 @@ export interface Step {
   readonly action: Action;
 }
 
-/** Something the user or a lesson does to the cluster. A fault lasts until another action ends it. */
+/** An operation that the user or a lesson performs on the cluster. A fault lasts until another action ends it. */
 export type Action =
   | { readonly kind: 'kill'; readonly node: string }
   | { readonly kind: 'start'; readonly node: string }
@@ -45,7 +45,7 @@ export type Action =
   | { readonly kind: 'mend'; readonly from: readonly string[]; readonly to: readonly string[] }
   /** Adds up to `ms` of latency in one direction; 0 removes it. */
   | { readonly kind: 'delay'; readonly from: string; readonly to: string; readonly ms: number }
-  /** Loses this fraction (0 to 1) of the traffic, which is then retransmitted; 0 ends the loss. */
+  /** Drops this fraction (0 to 1) of the traffic, which is then retransmitted. A value of 0 ends the packet loss. */
   | { readonly kind: 'lose'; readonly from: string; readonly to: string; readonly share: number }
   /** Shifts the node's wall clock. */
   | { readonly kind: 'clock'; readonly node: string; readonly byMs: number }
@@ -98,7 +98,7 @@ export interface NodeSnapshot {
   readonly keys: number;
   /** The other known nodes, excluding those still in handshake. */
   readonly knows: readonly string[];
-  /** The nodes that it has marked PFAIL (`suspects`) and FAIL (`failed`). */
+  /** The nodes that this node has marked PFAIL (`suspects`) and FAIL (`failed`). */
   readonly suspects: readonly string[];
   readonly failed: readonly string[];
   /** The election that this replica is running, if any. */
@@ -174,7 +174,7 @@ export interface PacketField {
 export interface Mark {
   readonly atMs: number;
   readonly kind: MarkKind;
-  /** The node or client, or null for the whole run. */
+  /** The node or client that the event concerns, or null if it concerns the whole run. */
   readonly who: string | null;
   readonly text: string;
 }
@@ -220,8 +220,11 @@ export interface Fact {
 
 export interface View {
   readonly picture: Snapshot;
-  /** The marks not returned before. They can be later than the snapshot, and an action invalidates all later marks. */
+  /**
+   * The marks that no earlier view has returned. They can be later than the snapshot. Applying an action invalidates
+   * all marks after the time of the action.
+   */
   readonly marks: readonly Mark[];
-  /** How far the run has been simulated. */
+  /** The time up to which the run has been simulated. */
   readonly knownUntilMs: number;
 }

@@ -1,6 +1,7 @@
 /**
- * A bug of another server, as a regression scenario. `number` groups related bugs and orders the list, and `title`
- * describes the original bug. The default cluster has three primaries with one replica each.
+ * A known bug of another server (Redis, Valkey or Garnet), written as a regression scenario. `number` groups related
+ * bugs and orders the list, and `title` describes the original bug. The default cluster has three primaries with one
+ * replica each.
  */
 import type { StageOptions, Stage } from './stage.js';
 

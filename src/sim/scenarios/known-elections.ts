@@ -14,7 +14,7 @@ function manyDieAtOnce(stage: Stage): void {
   stage.waitForAgreement(8000);
 }
 
-/** Two failovers in one shard. Votes from the first election must not count in the second. */
+/** One shard fails over twice. Votes from the first election must not count in the second. */
 function votesAreNotReused(stage: Stage): void {
   for (const [dying, replica] of [
     ['7001', '7004'],
@@ -61,9 +61,12 @@ function followEachOther(stage: Stage): void {
   stage.pass(15_000);
 }
 
-/** The synced replica must win, even if its sibling has a higher offset from another primary's stream. */
+/**
+ * The synced replica must win the election, even if another replica of the shard has a higher offset that stems from a
+ * different primary's replication stream.
+ */
 function oldHistoryLoses(stage: Stage): void {
-  // raises the offset
+  // Write to 7002 to raise the replication offset of its replica, 7005.
   for (let i = 0; i < 50; i++) stage.sim.machine('7002').command('SET', '{user:1}', 'x'.repeat(100));
   stage.client('7001', 'SET', '{b}', 'kept');
   stage.pass(1000);
@@ -76,7 +79,7 @@ function oldHistoryLoses(stage: Stage): void {
   stage.expectValue('{b}', 'kept');
 }
 
-/** A replica that never synced must lose to one that did. */
+/** A replica that never synced must lose the election to a replica that did. */
 function neverSyncedLoses(stage: Stage): void {
   stage.client('7001', 'SET', '{b}', 'kept');
   stage.pass(1000);
@@ -100,8 +103,8 @@ function emptyPrimary(stage: Stage): void {
 }
 
 /**
- * As `emptyPrimary`, but the replica is partitioned while the primary accepts new writes. The replica must then sync
- * with the primary and cancel its election.
+ * Like `emptyPrimary`, but the replica is partitioned while the restarted primary accepts new writes. The replica must
+ * then sync with the primary and cancel its election.
  */
 function rescueComesTooLate(stage: Stage): void {
   stage.client('7001', 'SET', '{b}', 'old');
@@ -156,9 +159,9 @@ function promotedReplicaDies(stage: Stage, downMs: number): void {
 }
 
 /**
- * The limit of that protection: the promoted replica is down for longer than the replica validity period. The old
- * primary keeps its data for an operator but cannot be elected. Once the empty primary gets a key, the old one syncs
- * with it, because no node can tell that data is missing.
+ * Like `emptyPromotedReplica`, but the promoted replica is down for longer than the replica validity period. The old
+ * primary can no longer be elected, but it keeps its data so that an operator can recover it. Once the empty primary
+ * receives a key, the old primary syncs with it, because no node can tell that data is missing.
  */
 function emptyPromotedReplicaReturnsLate(stage: Stage): void {
   promotedReplicaDies(stage, 5000);

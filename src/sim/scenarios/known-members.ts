@@ -5,7 +5,7 @@ import { addMachines, formCluster } from '../simulation/formation.js';
 import type { KnownBug } from './known-bug.js';
 import { EXTENSION_OF_7_2, type Stage } from './stage.js';
 
-/** A node of another cluster takes the address of a dead node. No node may mistake it for the dead one. */
+/** A node of another cluster takes the address of a dead node. No node may mistake the newcomer for the dead node. */
 function addressIsReused(stage: Stage): void {
   const { sim } = stage;
   stage.narrate('A second cluster starts. One of its nodes takes the address of 7006.');
@@ -28,7 +28,10 @@ function addressIsReused(stage: Stage): void {
   );
 }
 
-/** All nodes forget a dead node, one after another. Gossip from the later ones must not re-add it. */
+/**
+ * All nodes forget a dead node, one after another. Gossip from nodes that still know the dead node must not re-add it
+ * on the others.
+ */
 function forgottenStaysAway(stage: Stage): void {
   const id = stage.id('7006');
   stage.kill('7006', 10_000_000);
@@ -41,7 +44,7 @@ function forgottenStaysAway(stage: Stage): void {
   stage.expectOnAll('7006', 'unknown', ({ table }) => (table.get(id) === null ? 'unknown' : 'known'));
 }
 
-/** CLUSTER FORGET and CLUSTER MEET alternate for one node, also while it is blacklisted. */
+/** CLUSTER FORGET and CLUSTER MEET are sent alternately for the same node, including while that node is blacklisted. */
 function forgottenTwice(stage: Stage): void {
   const { address, port } = stage.sim.machine('7006');
   for (let round = 0; round < 3; round++) {
@@ -91,7 +94,8 @@ function powerFailsWhileSaving(stage: Stage): void {
 }
 
 /**
- * Since 7.2, heartbeats can list forgotten nodes. A node that lists itself must not be forgotten or crash its peers.
+ * Since Redis 7.2, heartbeats can list forgotten nodes. A node that lists itself must not be forgotten, and must not
+ * crash its peers.
  */
 function forgetsItself(stage: Stage): void {
   const seconds = Buffer.from('000000000000003c', 'hex');

@@ -67,8 +67,8 @@ function failoverWithinMove(stage: Stage): void {
 }
 
 /**
- * The source of a migration is replaced, but stays a primary because it has gained another slot. The target must
- * eventually stop treating it as the owner of the first slot.
+ * The source of a migration is replaced by its replica, but stays a primary because it has gained another slot. The
+ * target must eventually stop treating the old source as the owner of the migrating slot.
  */
 function replacedSourceLivesOn(stage: Stage): void {
   stage.at('7002', 'CLUSTER', 'SETSLOT', '7', 'IMPORTING', stage.id('7001'));
@@ -87,8 +87,9 @@ function replacedSourceLivesOn(stage: Stage): void {
 }
 
 /**
- * The source of a migration is replaced by a replica that still has a migrated key. That copy is older than the
- * target's, so a restarted migration must not overwrite the target. redis-cli stops and asks the user here.
+ * The source of a migration is replaced by a replica that still has a key that was already migrated. That copy is older
+ * than the target's, so a restarted migration must not overwrite the target's value. In this situation, redis-cli stops
+ * and asks the user.
  */
 function olderCopyComesBack(stage: Stage): void {
   const [source, target] = [stage.sim.machine('7001'), stage.sim.machine('7002')];
@@ -191,9 +192,9 @@ function keysAreDeletedOnReplica(stage: Stage): void {
 }
 
 /**
- * Half of the nodes send the shard ID extension of 7.2. Nodes of 7.0 send none, so a replica's shard ID can differ from
- * its primary's. sextet groups shards by primary, so CLUSTER SHARDS must list each slot once, also after migrations, a
- * failover and restarts.
+ * Half of the nodes send the shard ID extension of Redis 7.2. Redis 7.0 nodes do not send it, so a replica's shard ID
+ * can differ from its primary's. sextet groups shards by primary, so CLUSTER SHARDS must list each slot exactly once,
+ * even after migrations, a failover and restarts.
  */
 function mixedVersions(stage: Stage): void {
   const later = ['7003', '7004', '7005'];

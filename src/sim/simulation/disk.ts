@@ -29,9 +29,9 @@ interface Inode {
 
 export class Disk {
   isFull = false;
-  /** Free space in bytes, or null for no limit. An append that does not fit is a short write. */
+  /** Free space in bytes, or null for no limit. An append that does not fit is written only partially. */
   freeBytes: number | null = null;
-  /** The duration of an fsync. A synchronous one blocks the process for that long. */
+  /** The duration of an fsync. A synchronous fsync blocks the process for that long. */
   syncMs = 0;
   /** The time at which fsync becomes fast again, even if the process is still blocked in an earlier call. */
   slowUntil = Number.POSITIVE_INFINITY;
@@ -106,7 +106,7 @@ export class Disk {
     this.directories.add(path);
   }
 
-  /** Directories are durable as soon as they are created. */
+  /** Returns true if the directory exists. Directories are durable as soon as they are created. */
   hasDirectory(path: string): boolean {
     return this.directories.has(path);
   }
@@ -193,7 +193,7 @@ export class DiskFiles implements Files {
     return this.disk.inode(path)?.bytes.length ?? null;
   }
 
-  /** Truncates the file first, so a crash during the write leaves it empty. */
+  /** Replaces the file's contents. The file is truncated first, so a crash during the write leaves it empty. */
   write(path: string, bytes: Uint8Array): void {
     this.disk.replace(path, NOTHING);
     this.step('write', path);
@@ -207,7 +207,10 @@ export class DiskFiles implements Files {
     this.disk.append(path, bytes);
   }
 
-  /** Overwrites in place, so a crash leaves only the first sectors updated. A full disk rejects only growth. */
+  /**
+   * Overwrites the file in place, so a crash leaves only the first sectors updated. On a full disk, this fails only if
+   * the file would grow.
+   */
   overwrite(path: string, bytes: Uint8Array): AppendFile {
     const before = this.disk.inode(path)?.bytes ?? NOTHING;
     if (this.disk.isFull && bytes.length > before.length) throw noSpace();

@@ -8,13 +8,16 @@
 import type { ByteLink } from '../../base/host.js';
 import type { Acceptor, EndpointEvents, Network, Party } from './network.js';
 
-/** A chunk in flight. Null `bytes` represent a FIN. */
+/** A chunk of data in flight. A chunk whose `bytes` is null represents a TCP FIN. */
 interface Chunk {
   readonly bytes: Buffer | null;
   readonly due: number;
 }
 
-/** The combined size of both kernels' socket buffers. Data beyond it counts as queued by the writer. */
+/**
+ * The combined size of the sender's and the receiver's socket buffers. `queuedBytes()` reports only the data in flight
+ * that exceeds this size.
+ */
 const KERNEL_BYTES = 512 * 1024;
 
 export class Endpoint implements ByteLink {

@@ -25,7 +25,7 @@ export function addMachines(sim: Simulation, shape: ClusterShape): Machine[] {
   return machines;
 }
 
-/** Forms the cluster. True when all nodes agree on the members and their roles. */
+/** Forms the cluster. Returns true if all nodes agree on the members and their roles within the time limit. */
 export function formCluster(sim: Simulation, machines: readonly Machine[], shape: ClusterShape): boolean {
   const primaries = machines.slice(0, shape.primaries);
   for (const [i, machine] of machines.entries()) clusterCommand(machine, 'SET-CONFIG-EPOCH', String(i + 1));

@@ -1,6 +1,6 @@
 /**
- * Applies actions to the simulation. Actions can come from untrusted links, so an invalid one is refused with a reason
- * instead of throwing.
+ * Applies actions to the simulation. Actions can come from untrusted lab links, so an invalid action does not throw. It
+ * is refused, and the reason is recorded.
  */
 import { splitArguments } from '../../../base/quoting.js';
 import type { Machine } from '../../simulation/machine.js';

@@ -29,7 +29,7 @@ const RAW_COMMANDS = new Set([
 
 const CR = 0x0d;
 
-/** Thrown when a reply is incomplete. That is common, so the error is allocated once. */
+/** Thrown when a reply is incomplete. Incomplete replies are common, so the error object is allocated only once. */
 const INCOMPLETE = new Error('incomplete reply');
 
 export class CliReader {
@@ -129,7 +129,10 @@ export class CliReader {
     });
   }
 
-  /** The first item is not indented, because it follows the index of the enclosing list. */
+  /**
+   * Formats the items as a numbered list. The first item is not indented, because it is printed on the same line as the
+   * index of the enclosing list.
+   */
   private numbered(count: number, indent: string, mark: string, item: (indent: string) => string): string {
     const width = String(count).length;
     const deeper = indent + ' '.repeat(width + 2);

@@ -1,6 +1,6 @@
 /**
- * Tracks the faults of each directed network link. The network counts nested cuts, whereas in the lab a link is simply
- * cut or not.
+ * Tracks the faults of each directed network link. `Network` counts how often a link has been cut and needs as many
+ * `heal` calls, whereas a link in the lab is either cut or intact.
  */
 import type { Network } from '../../simulation/network.js';
 import type { LinkFault } from '../types.js';

@@ -63,7 +63,10 @@ export class SlotMigrator {
     this.resume(migration, batch);
   }
 
-  /** Sends the next step. Keys are listed directly on the source, so an empty slot costs no round trip. */
+  /**
+   * Sends the next step of the migration. Keys are listed directly on the source instead of over the network, so an
+   * empty slot costs no round trip.
+   */
   private resume(migration: Migration<Uint8Array>, batch: SlotBatch): void {
     let next = migration.next();
     while (!next.done && next.value.kind === 'list-keys') next = migration.next(keysIn(batch.from, next.value.slot));

@@ -88,7 +88,7 @@ function endpointOf({ address, port }: Machine): string {
   return `${address}:${port}`;
 }
 
-/** Whether the node knows of any assigned slot. */
+/** Returns true if the node's slot map has at least one assigned slot, which shows that it has joined the cluster. */
 function isMember(machine: Machine): boolean {
   return (machine.node?.membership?.cluster.view.slots.assignedCount ?? 0) > 0;
 }

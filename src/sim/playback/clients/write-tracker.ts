@@ -18,7 +18,7 @@ interface TrackedKey {
   readonly slot: number;
   /** The last verified value, and the values acknowledged since. */
   values: number[];
-  /** The process that last held the values. */
+  /** The node process that last held the values, as `name/instance`. */
   holder: string;
 }
 

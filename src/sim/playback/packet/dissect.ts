@@ -1,4 +1,7 @@
-/** Decodes a flight (a cluster bus packet, a request or a reply) into a one-line summary and its fields. */
+/**
+ * Decodes a flight, which is one network transmission (a cluster bus packet, a request or a reply), into a one-line
+ * summary and its fields.
+ */
 import { HEADER } from '../../../gossip/bus/packet-layout.js';
 import { readRecord } from '../../../gossip/bus/record.js';
 import { isPacket } from '../../simulation/trace.js';

@@ -14,7 +14,10 @@ interface Argument {
   readonly length: number;
 }
 
-/** Returns null if the bytes are not complete requests, such as an RDB file. */
+/**
+ * Parses the bytes as RESP requests. Returns null if they are anything else, such as part of an RDB file or an
+ * incomplete request.
+ */
 export function requestsIn(bytes: Uint8Array): Argument[][] | null {
   const requests: Argument[][] = [];
   for (let at = 0; at < bytes.length; ) {

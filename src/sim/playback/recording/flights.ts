@@ -26,7 +26,7 @@ interface Expected {
 export const TICK_MS = 100;
 const BYTES_KEPT_MS = 60_000;
 
-/** Indexed by the cluster bus packet type. */
+/** The kind of flight for each cluster bus packet type, indexed by type number. */
 const PACKET_KINDS: readonly FlightKind[] = [
   'ping',
   'pong',
@@ -150,7 +150,7 @@ export class Flights {
     return this.flights[id] ?? null;
   }
 
-  /** Returns null if the payload has been discarded. */
+  /** Returns the payload of a flight, or null if the payload has been discarded. */
   bytesOf(id: number): Uint8Array | null {
     return this.bytes[id] ?? null;
   }

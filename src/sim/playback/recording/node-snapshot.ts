@@ -12,14 +12,14 @@ export type NameOf = (id: NodeId) => string;
 
 type Election = NodeSnapshot['election'];
 
-/** Returns `before` if nothing has changed. */
+/** Takes a snapshot of the machine's node. Returns `before` itself if nothing has changed. */
 export function snapshotOf(machine: Machine, before: NodeSnapshot | null, nameOf: NameOf): NodeSnapshot {
   const view = machine.node?.membership?.cluster.view;
   const after = view === undefined ? stoppedSnapshot(machine, before) : runningSnapshot(machine, view, nameOf);
   return before !== null && isSame(before, after) ? before : after;
 }
 
-/** A stopped node has no state except its last known ID. */
+/** Returns the snapshot of a stopped node, which has no cluster state except its last known ID. */
 function stoppedSnapshot(machine: Machine, before: NodeSnapshot | null): NodeSnapshot {
   return {
     name: machine.name,

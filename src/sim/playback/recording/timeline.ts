@@ -17,7 +17,7 @@ export class Timeline<T> {
     return this.values.at(-1) ?? this.before;
   }
 
-  /** Times must not decrease. A second value for the same time replaces the first. */
+  /** Stores a value. `atMs` must not decrease between calls. A second value for the same time replaces the first. */
   put(atMs: number, value: T): void {
     if (this.times.at(-1) === atMs) this.values.pop();
     else this.times.push(atMs);
@@ -30,7 +30,7 @@ export class Timeline<T> {
     return this.cursor === 0 ? this.before : (this.values[this.cursor - 1] as T);
   }
 
-  /** Whether exactly `count` values had been stored by `atMs`. */
+  /** Returns true if exactly `cursor` values had been stored by `atMs`. */
   private isAt(cursor: number, atMs: number): boolean {
     const [since, until] = [this.times[cursor - 1] ?? Number.NEGATIVE_INFINITY, this.times[cursor]];
     return cursor <= this.times.length && since <= atMs && (until === undefined || atMs < until);
