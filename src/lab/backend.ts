@@ -2,7 +2,7 @@
 import type { Answer, Action, ActionKind, PacketDetails, Scenario, Question, View } from '../sim/playback/types.js';
 
 export interface Capabilities {
-  /** Whether time can be paused, stepped and rewound. */
+  /** True if playback can be paused, stepped and rewound. */
   readonly time: boolean;
   readonly packets: boolean;
   readonly actions: readonly ActionKind[];
@@ -15,7 +15,7 @@ export interface Backend {
   view(atMs: number): Promise<View>;
   /** Returns the time of the next event or heartbeat. */
   next(afterMs: number, what: 'event' | 'heartbeat'): Promise<number>;
-  /** Applies an action and discards everything after it. Returns the updated scenario. */
+  /** Applies an action at `atMs` and discards the part of the run after that time. Returns the updated scenario. */
   act(atMs: number, action: Action): Promise<Scenario>;
   packet(id: number): Promise<PacketDetails | null>;
   ask(atMs: number, question: Question): Promise<Answer | null>;

@@ -57,7 +57,10 @@ export class LiveBackend implements Backend {
   private latest: View | null = null;
   private marks: Mark[] = [];
   private markedUntilMs = -1;
-  /** The first view on a connection repeats all marks, so after a reconnect the known ones must be skipped. */
+  /**
+   * True until the first view of a connection has arrived. That view repeats all earlier marks, so after a reconnect
+   * the marks that are already known must be skipped.
+   */
   private isFirst = true;
   private readonly ready: Promise<void>;
 
@@ -113,7 +116,7 @@ export class LiveBackend implements Backend {
     return (await this.post({ question })) as Answer | null;
   }
 
-  /** A live cluster is not reproducible, so it has no checksum. */
+  /** Returns an empty string. A live cluster is not reproducible, so it has no checksum. */
   async checksum(): Promise<string> {
     return '';
   }

@@ -5,7 +5,7 @@
 import { linkOf, readLink } from '../../sim/playback/link.js';
 import { DEFAULT_SCENARIO, type Lab } from './lab.js';
 
-/** Browsers limit history updates to about 100 per 30 seconds. */
+/** The minimum interval between URL updates. Browsers limit history updates to about 100 per 30 seconds. */
 const PAUSE_MS = 400;
 
 export function followAddress(lab: Lab): void {

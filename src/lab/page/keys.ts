@@ -37,7 +37,10 @@ const KEYS: readonly KeyRow[] = [
   ['?',          '?',     'show these shortcuts',         (lab) => lab.show('keys')],
 ];
 
-/** A live cluster has no playback controls, so their shortcuts are omitted. */
+/**
+ * Returns the available shortcuts. A live cluster has no playback controls, so the playback shortcuts are omitted for
+ * it.
+ */
 export function keysOf(lab: Lab): readonly KeyRow[] {
   return lab.backend.capabilities.time ? [...TIME_KEYS, ...KEYS] : KEYS;
 }
@@ -54,7 +57,7 @@ export function onKey(lab: Lab, event: KeyboardEvent): void {
   else lab.select({ kind: 'node', node });
 }
 
-/** Whether the focused element handles the key itself. */
+/** Returns true if the focused element handles the key itself. */
 function isTaken({ target, key }: KeyboardEvent): boolean {
   if (!(target instanceof HTMLElement) || key === 'Escape') return false;
   if (target.matches('textarea, select, input:not([type="range"], [type="checkbox"], [type="radio"])')) return true;
@@ -75,7 +78,7 @@ function pauseOrResume(lab: Lab): void {
   if (node) actIfAble(lab, { kind: node.life === 'paused' ? 'resume' : 'pause', node: node.name });
 }
 
-/** Also blurs the focused field, which would otherwise capture all shortcuts. */
+/** Clears the selection. Also removes the focus from any input field, which would otherwise capture all shortcuts. */
 function clearSelection(lab: Lab): void {
   document.querySelector<HTMLElement>('input:focus, select:focus')?.blur();
   lab.select(null);

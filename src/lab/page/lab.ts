@@ -35,7 +35,10 @@ export const DEFAULT_SCENARIO: Scenario = {
   steps: [],
 };
 
-/** The kinds of marks that get a tick on the timeline and stop `skip`, in ascending order of priority. */
+/**
+ * The kinds of marks that appear as ticks on the timeline and at which `skip()` stops. When ticks overlap, the kind
+ * that is listed later is shown.
+ */
 export const NOTABLE_KINDS: readonly MarkKind[] = ['scene', 'deed', 'turn', 'loss'];
 const SKIP_STEP_MS = 500;
 const MAX_SKIP_MS = 60_000;
@@ -51,12 +54,12 @@ export class Lab {
   problem: string | null = null;
   /** Node names in display order, grouped by shard. */
   order: readonly string[] = [];
-  /** The number of scenes that the student has read. Playback pauses at the next one. */
+  /** The number of scenes that the student has read. Playback pauses at the first unread scene. */
   readScenes = 0;
   window: WindowName | null = null;
   theme: Theme = 'light';
   readonly player: Player;
-  /** Incremented when the run changes or a new `skip` starts, which cancels a `skip` in progress. */
+  /** Incremented when the run changes or `skip()` is called. A `skip()` in progress stops when this value changes. */
   private revision = 0;
   private readonly listeners = new Set<() => void>();
 
@@ -208,7 +211,7 @@ export class Lab {
   }
 }
 
-/** Caps the keyspace events of a live cluster, which would otherwise grow without bound. */
+/** Discards old keyspace events of a live cluster, because the list would otherwise grow without bound. */
 function withoutOldEvents(marks: readonly Mark[]): readonly Mark[] {
   return marks.filter(({ kind }, at) => kind !== 'log' || at >= marks.length - KEPT_EVENTS);
 }

@@ -1,4 +1,7 @@
-/** The entry point. It opens the live cluster or the link in the URL fragment, or else a default cluster. */
+/**
+ * The entry point of the page. It opens the live cluster or the lab link given in the URL fragment. Without a fragment,
+ * it opens the default scenario.
+ */
 import { render } from 'preact';
 import { LiveBackend, transportFor } from '../live-backend.js';
 import { WorkerBackend } from '../worker-backend.js';

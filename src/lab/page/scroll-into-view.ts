@@ -5,7 +5,10 @@
 import type { RefObject } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 
-/** Scrolls by the minimum amount whenever `subject` changes to a value other than null. */
+/**
+ * Returns a ref for an element. Whenever `subject` changes to a value other than null, the page scrolls just enough to
+ * show that element.
+ */
 export function useScrollIntoView(subject: string | null): RefObject<HTMLElement | null> {
   const box = useRef<HTMLElement>(null);
   useLayoutEffect(() => {

@@ -7,7 +7,7 @@
  */
 import type { Reasons } from '../../sim/playback/explain.js';
 
-/** The decision functions and their files. */
+/** The functions that make the decisions, each with the source file that defines it. */
 export const DECIDERS = {
   completeHandshake: 'src/gossip/members/handshake.ts',
   decideRedirect: 'src/slots/redirect.ts',
@@ -57,7 +57,10 @@ export type Passage =
 
 export type Rule = readonly [decider: Decider, passage: Passage, says: string];
 
-/** Each subject has its own table, because a reason code can mean different things for different subjects. */
+/**
+ * The subject of a reason code, such as a vote or a slot. Each subject has its own table, because the same code can
+ * mean different things for different subjects.
+ */
 export type Subject = keyof Reasons;
 
 const HEARTBEATS = 'heartbeat-and-gossip-messages';

@@ -1,8 +1,8 @@
 /**
  * One instance of a node's process, from start to exit. It implements the `Host` that the node runs on.
  *
- * Its timers, connections and callbacks end with it. A process can crash during an I/O step: `Halt` then unwinds the
- * stack, earlier effects remain, and later I/O steps fail.
+ * When the instance exits, its timers, connections and callbacks are discarded. A process can also crash during an I/O
+ * step. A `Halt` error then unwinds the stack: earlier I/O steps keep their effect, and later ones fail.
  */
 import type {
   ByteLink,
@@ -28,8 +28,8 @@ export class Halt extends Error {}
 const START_WALL_MS = 1_700_000_000_000;
 const GIGABYTE = 1024 ** 3;
 /**
- * The number of clock reads per event that take no virtual time once Lua is loaded. Each further read takes 1 ms.
- * Scripts are interrupted only by elapsed time, so an infinite loop would otherwise hang the simulation.
+ * Once Lua is loaded, only this many clock reads per event are free. Each further read advances virtual time by 1 ms. A
+ * script is interrupted only when enough time has elapsed, so an infinite loop would otherwise hang the simulation.
  */
 const FREE_CLOCK_READS = 32;
 
@@ -152,7 +152,10 @@ export class Instance implements Host, Party {
     while (this.iterationCallbacks.length > 0) for (const run of this.iterationCallbacks.splice(0)) run();
   }
 
-  /** The fsyncs of one event add up, and the disk may become fast again between two of them. */
+  /**
+   * Adds the duration of an fsync to the time that the current event has consumed. A slow-disk fault can end between
+   * two fsyncs of one event, in which case the later ones take no time.
+   */
   private waitForDisk(ms: number): void {
     const { disk, sim } = this.machine;
     if (sim.clock.now + this.aheadMs < disk.slowUntil) this.aheadMs += ms;
@@ -174,7 +177,8 @@ export class Instance implements Host, Party {
   }
 
   /**
-   * Closes all connections. Peers get a FIN if `isAnnounced`, as after a process exit but not after a power failure.
+   * Closes all connections. If `isAnnounced` is true, the peers receive a FIN, as they do when a process exits.
+   * Otherwise they are not notified, as in a power failure.
    */
   dropEnds(isAnnounced: boolean): void {
     for (const end of [...this.ends]) {

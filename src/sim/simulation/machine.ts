@@ -31,14 +31,16 @@ export class Machine implements Site {
   /** The offset of this machine's wall clock from the simulation's time. */
   wallErrorMs: number;
   instanceCount = 0;
-  /** The cluster that the machine belongs to, if there are several. */
+  /** The name of the cluster that the machine belongs to. It matters only in scenarios with several clusters. */
   cluster = 'ours';
   private busyUntil = 0;
   isExecuting = false;
   private readonly queued: (() => void)[] = [];
-  /** When the queued events are next examined. A pause can end earlier than scheduled. */
+  /**
+   * The time of the next attempt to run the queued events. It is rescheduled if a pause ends earlier than scheduled.
+   */
   private wakeAt = Number.POSITIVE_INFINITY;
-  /** The end of the most recent pause or blocking call. */
+  /** The time at which the most recent pause or blocking call ends. */
   private stalledUntil = Number.NEGATIVE_INFINITY;
 
   constructor(
@@ -77,7 +79,7 @@ export class Machine implements Site {
     this.deliver(instance, () => this.start(instance));
   }
 
-  /** Gives a machine that is down another address and port. It keeps its name and its disk. */
+  /** Assigns a new address and port to a machine that is down. The machine keeps its name and its disk. */
   moveTo({ address, port }: Pick<Machine, 'address' | 'port'>): void {
     if (this.instance !== null) throw new Error(`${this.name} cannot change its address while it is running`);
     this.sim.network.removeSite(this.address, this);

@@ -15,7 +15,7 @@ import type { Random } from '../random.js';
 import type { Clock } from './clock.js';
 import { Endpoint } from './endpoint.js';
 
-/** The owner of connections: a node process or a client. */
+/** A participant in the network that owns connections: a node process or a client. */
 export interface Party {
   /** The name by which partitions and delays refer to this party. */
   readonly name: string;
@@ -24,7 +24,10 @@ export interface Party {
   readonly aheadMs: number;
   /** The party's open connections, which are closed when it exits. */
   readonly ends: Set<Endpoint>;
-  /** Runs a callback in the party. It is deferred during a pause and dropped after an exit. */
+  /**
+   * Runs a callback on behalf of the party. The callback is deferred while the party is paused, and dropped if the
+   * party has exited.
+   */
   deliver(run: () => void): void;
 }
 
@@ -44,7 +47,7 @@ export interface Site {
   acceptorAt(port: number): Acceptor | null;
 }
 
-/** An active skew fault. Each connection draws its own extra latency, up to `maxMs`. */
+/** An active skew fault, which gives each connection its own random extra latency of up to `maxMs`. */
 interface Skew {
   readonly id: number;
   readonly maxMs: number;
@@ -71,13 +74,13 @@ export class Network {
   private readonly stuck = new Set<Endpoint>();
   private opened = 0;
   private skewCount = 0;
-  /** Buffers for chunks in flight. A large cluster has thousands of them. */
+  /** The pool of buffers for chunks in flight. A large cluster has thousands of chunks in flight at once. */
   readonly buffers = new BufferPool();
-  /** Called for every chunk that arrives. Feeds the trace's checksum. */
+  /** Called for every chunk that arrives. The simulation uses it to update the trace's checksum. */
   onArrival: (length: number, bytes: Uint8Array | null, at: Endpoint) => void = () => {};
   /** Called once per transmitted write, with the time until its last chunk arrives. */
   onDeparture: (to: Endpoint, bytes: Uint8Array, inMs: number) => void = () => {};
-  /** Called when an end closes. Data in flight to it is dropped. */
+  /** Called when an endpoint closes. Data in flight to that endpoint is dropped. */
   onClosed: (end: Endpoint) => void = () => {};
   /** Called for every write, before it is split into chunks. */
   onWrite: (from: Endpoint, bytes: Uint8Array) => void = () => {};
@@ -128,19 +131,25 @@ export class Network {
     return this.cuts.size > 0 && this.cuts.has(directionOf(from, to));
   }
 
-  /** Adds a random latency of up to `maxMs` in one direction. 0 removes it. */
+  /** Adds a random latency of up to `maxMs` in one direction. Pass 0 to remove the latency. */
   delay(from: string, to: string, maxMs: number): void {
     if (maxMs === 0) this.delays.delete(directionOf(from, to));
     else this.delays.set(directionOf(from, to), maxMs);
   }
 
-  /** Drops this fraction of the chunks in one direction; they are retransmitted later. 0 ends the loss. */
+  /**
+   * Drops the fraction `share` of the chunks in one direction. They are retransmitted later. Pass 0 to end the packet
+   * loss.
+   */
   lose(from: string, to: string, share: number): void {
     if (share === 0) this.losses.delete(directionOf(from, to));
     else this.losses.set(directionOf(from, to), share);
   }
 
-  /** Gives each connection between two hosts its own extra latency, which reorders them. 0 removes it. */
+  /**
+   * Gives each connection between two hosts its own extra latency, so that data on different connections is reordered.
+   * Pass 0 to remove the latency.
+   */
   skew(a: string, b: string, maxMs: number): void {
     for (const direction of [directionOf(a, b), directionOf(b, a)]) {
       if (maxMs === 0) this.skews.delete(direction);
@@ -188,7 +197,7 @@ export class Network {
 
   // ── used by Endpoint ──────────────────────────────────────────────────────
 
-  /** Sends bytes to an end in chunks of random size. Null sends a FIN. */
+  /** Sends bytes to an endpoint in chunks of random size. If `bytes` is null, a FIN is sent instead. */
   transmit(to: Endpoint, bytes: Uint8Array | null, aheadMs: number): void {
     const from = to.peer as Endpoint;
     for (let at = 0; bytes !== null && at < bytes.length; ) {
@@ -208,7 +217,10 @@ export class Network {
     this.clock.at(atMs, run);
   }
 
-  /** True if a partition blocks delivery to this end. `heal` resumes the delivery. */
+  /**
+   * Returns true if a partition blocks delivery to this endpoint. The endpoint is then remembered, so that `heal` can
+   * resume the delivery.
+   */
   isBlocked(end: Endpoint): boolean {
     const from = (end.peer as Endpoint).party.name;
     if (!this.isCut(from, end.party.name)) return false;
@@ -216,7 +228,10 @@ export class Network {
     return true;
   }
 
-  /** Handles data for a closed end. Its machine replies with RST if it is powered and reachable. */
+  /**
+   * Handles data that arrives at a closed endpoint. The endpoint's machine replies with RST if it is powered on and can
+   * reach the sender.
+   */
   bounce(end: Endpoint): void {
     const sender = end.peer as Endpoint;
     const site = this.sites.get(end.localHost);

@@ -15,21 +15,21 @@ import { Machine } from './machine.js';
 import { type Lag, Network, DEFAULT_LAG } from './network.js';
 import { Trace } from './trace.js';
 
-/** Observes a simulation. A watcher must not change its state. */
+/** Observes a simulation. A watcher must not change the simulation's state. */
 export interface Watcher {
   booted?(machine: Machine, node: Node): void;
   died?(machine: Machine, instance: Instance, reason: string): void;
-  /** A node's cluster core has taken a step. The effects have not been performed yet. */
+  /** Called after a node's cluster core has processed an event, before the resulting effects are performed. */
   stepped?(machine: Machine, event: Event, effects: readonly Effect[]): void;
-  /** A node has written bytes to a connection. */
+  /** Called after a node has written bytes to a connection. */
   sent?(machine: Machine, to: string, bytes: Uint8Array, end: Endpoint): void;
-  /** A node has executed requests, which made `changes` changes to the keyspace. */
+  /** Called after a node has executed requests. `changes` is the number of changes that they made to the keyspace. */
   served?(machine: Machine, node: Node, end: Endpoint, changes: number): void;
-  /** The replication stream of this primary now ends with a write that no replica can apply. */
+  /** Called after a primary has appended a write that no replica can apply to its replication stream. */
   replicatedUnknownWrite?(node: Node): void;
-  /** A node writes a line to its log. */
+  /** Called when a node writes a line to its log. */
   logged?(machine: Machine, level: LogLevel, text: string): void;
-  /** A node has finished handling an event. */
+  /** Called after a node has finished handling an event. */
   ran?(machine: Machine, instance: Instance): void;
 }
 
@@ -46,7 +46,7 @@ export class Simulation {
   readonly trace: Trace;
   readonly machines: Machine[] = [];
   readonly watchers: Watcher[] = [];
-  /** The first violation. It stops the run. */
+  /** The first invariant violation, or null. The run stops as soon as it is set. */
   violation: Violation | null = null;
   events = 0;
   /** The Lua 5.1 module. Needed only if clients run scripts. */

@@ -10,7 +10,7 @@ export interface Fault {
   readonly fixLabel: string;
 }
 
-/** A smaller error is normal clock skew. */
+/** A clock offset below this limit counts as normal skew and is not listed as a fault. */
 const MAX_CLOCK_SKEW_MS = 1000;
 
 export function faultsIn({ nodes, ways }: Snapshot): Fault[] {

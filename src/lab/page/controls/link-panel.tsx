@@ -1,5 +1,6 @@
 /**
- * The panel of the selected link: cuts it, delays it or makes it lossy. A one-way fault makes the nodes' views differ.
+ * The panel for the selected link, with controls to cut it, delay it or add packet loss. A fault can apply to one
+ * direction only, which gives the two nodes different views of each other.
  */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';

@@ -70,7 +70,7 @@ export function MoveForm({ lab, node }: { lab: Lab; node: NodeSnapshot }): JSX.E
   );
 }
 
-/** Selects a link without a pointer. */
+/** A form that selects a link, for users who cannot click the link in the diagram. */
 export function LinkForm({
   lab,
   from,

@@ -11,7 +11,10 @@ type Facts = readonly Fact[];
 
 const SUBJECTS: Readonly<Record<Question['about'], Subject>> = { cluster: 'service', node: 'health', slot: 'slot' };
 
-/** Fields that contain nested records, with the subject of their reason codes and a heading. */
+/**
+ * Fields that contain nested records. Each entry gives the rule table for the records' reason codes, and a section
+ * heading.
+ */
 // biome-ignore format: a table
 const PARTS: ReadonlyMap<string, readonly [subject: Subject, title: string]> = new Map([
   ['ailing',    ['health',    'Unhealthy nodes']],
@@ -27,7 +30,7 @@ const PARTS: ReadonlyMap<string, readonly [subject: Subject, title: string]> = n
 /** Sections that hold one record instead of a list. */
 const SINGLE = ['failover', 'migration'];
 
-/** One-word verdicts, shown before the summary. */
+/** Fields that hold a one-word verdict, which is shown before the summary. */
 const VERDICTS = ['state', 'health', 'verdict'];
 /** Fields that are left out of the list because the summary or the question covers them. */
 const SUMMARY_FIELDS = [...VERDICTS, 'reason', 'words', 'next', 'node', 'slot'];
@@ -97,7 +100,7 @@ function Part({ name, rows }: { name: string; rows: readonly Facts[] }): JSX.Ele
   );
 }
 
-/** One row per node: its name, then its summary and details. */
+/** Renders a table with one row per node. A row shows the node's name, then its summary and details. */
 function Table({ rows, subject }: { rows: readonly Facts[]; subject: Subject }): JSX.Element {
   return (
     <table>
@@ -132,7 +135,7 @@ function isTable(value: Fact['value']): value is readonly Facts[] {
   return Array.isArray(value) && typeof value[0] !== 'string';
 }
 
-/** Returns '' for an empty value. */
+/** Formats a field's value as text. Returns '' for null or an empty list. */
 function textOf(value: Fact['value']): string {
   return value === null ? '' : Array.isArray(value) ? value.join(', ') : String(value);
 }

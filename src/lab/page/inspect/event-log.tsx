@@ -6,13 +6,13 @@ import type { Lab } from '../lab.js';
 import { timeText } from '../time/format.js';
 import { sentenceOf, SHOWN_KINDS } from './sentence.js';
 
-/** Older entries are reached by rewinding. */
+/** The maximum number of entries shown. To see older entries, the user rewinds the playback. */
 const SHOWN = 100;
 
 export function EventLog({ lab }: { lab: Lab }): JSX.Element {
   const [hasLog, setHasLog] = useState(false);
   const kinds = hasLog ? [...SHOWN_KINDS, 'log' as const] : SHOWN_KINDS;
-  // Hide "a command is entered" when the command itself is the next entry.
+  // Hide the entry "a command is entered on …" if the next entry shows the command itself.
   const isPreface = (at: number): boolean =>
     lab.backend.capabilities.time && lab.marks[at]?.kind === 'deed' && lab.marks[at + 1]?.kind === 'typed';
   const past = lab.marks.filter(

@@ -51,7 +51,7 @@ function RuleText({ rule: [decider, passage, summary], reason }: { rule: Rule; r
   );
 }
 
-/** Whether a source line returns this reason, as in `why: 'already-voted'` or `granted: true`. */
+/** Returns true if a source line produces this reason code, as in `why: 'already-voted'` or `granted: true`. */
 function gives(line: string, reason: string): boolean {
   return line.includes(`'${reason}'`) || line.includes(`${reason}: true`);
 }

@@ -1,6 +1,6 @@
 /**
- * Formats marks as sentences. Transitions and log lines are prefixed with the node's name; the text of an action
- * already contains it.
+ * Formats marks (the notable events of a run) as sentences. State transitions and log lines are prefixed with the
+ * node's name. The text of an action already contains the name.
  */
 import type { Mark, MarkKind } from '../../../sim/playback/types.js';
 

@@ -1,6 +1,6 @@
 /**
- * The "Why?" form, which runs CLUSTER EXPLAIN on a node. The reply follows the playback time while paused, and stays
- * fixed during playback so that it can be read.
+ * The "Why?" form, which runs CLUSTER EXPLAIN on a node. While playback is paused, the reply is refreshed whenever the
+ * user seeks to another time. During playback the reply stays fixed, so that it can be read.
  */
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';

@@ -1,4 +1,7 @@
-/** A client next to the ring: its last request and reply, and its counters. Lost writes are highlighted. */
+/**
+ * The card that shows a client next to the slot ring, with its last request, its last reply and its counters. Lost
+ * writes are highlighted.
+ */
 import type { JSX } from 'preact';
 import type { ClientSnapshot } from '../../../sim/playback/types.js';
 import type { Point } from './layout.js';

@@ -17,7 +17,9 @@ export interface Frame {
   readonly chosen: readonly string[];
   readonly chosenFlight: number | null;
   readonly stroke: readonly Point[];
-  /** For reduced motion: flights are drawn at the midpoint of their link. */
+  /**
+   * True if the user prefers reduced motion. Packets are then drawn at the midpoint of their link instead of moving.
+   */
   readonly isStill: boolean;
 }
 
@@ -209,7 +211,10 @@ interface Band {
 const isBetween = (way: LinkFault, a: string, b: string): boolean =>
   (way.from === a && way.to === b) || (way.from === b && way.to === a);
 
-/** Returns a flight's current position, or null if an endpoint is not displayed. On a cut link it stops partway. */
+/**
+ * Returns the current position of a packet in flight, or null if its sender or receiver is not displayed. On a cut
+ * link, the packet stops partway.
+ */
 export function positionOf(flight: Flight, { layout, picture, atMs, isStill }: Frame): Point | null {
   const positionOfEnd = (name: string): Point | undefined => layout.nodes.get(name) ?? layout.clients.get(name);
   const [from, to] = [positionOfEnd(flight.from), positionOfEnd(flight.to)];

@@ -23,14 +23,17 @@ export interface Layout {
   readonly ring: Point;
   /** Half the width and height of a node. */
   readonly card: Point;
-  /** Whether nodes show only their name and role, for lack of space. */
+  /** True if space is so limited that nodes show only their name and role. */
   readonly isSmall: boolean;
   readonly nodes: ReadonlyMap<string, Point>;
   readonly clients: ReadonlyMap<string, Point>;
 }
 
 export const SLOTS = 16384;
-/** The space for clients: beside the ring, or below it on a narrow screen. All sizes below are multiples of `unit`. */
+/**
+ * The width reserved for clients beside the ring. On a narrow screen, clients are placed in rows below the ring
+ * instead. All sizes in the following constants are multiples of `unit`.
+ */
 const SIDE = 11;
 const CLIENT_ROW = 3.6;
 const CLIENTS_IN_ROW = 3;
@@ -38,7 +41,10 @@ const NARROW_BELOW = 38;
 /** The maximum aspect ratio of the ring. */
 const FLATTEST = 1.9;
 
-/** Half the size of a node in stage.css, its gap to the ring, and the margin for the ring's labels. */
+/**
+ * `x` and `y` are half the width and height of a node in stage.css. `inside` is the gap between the nodes and the ring,
+ * and `outside` is the margin for the ring's labels.
+ */
 const LARGE = { x: 4.1, y: 2.5, inside: 1.7, outside: 1.9 };
 const SMALL = { x: 2.1, y: 1.3, inside: 1, outside: 1.4 };
 
@@ -89,7 +95,7 @@ function laidOut(space: Size, nodes: readonly string[], clients: readonly string
   }
 }
 
-/** `turn` is a fraction of a full turn, clockwise from the top. */
+/** Returns a point on an ellipse. `turn` is a fraction of a full turn, clockwise from the top. */
 export function onOval(centre: Point, radii: Point, turn: number): Point {
   const angle = angleOf(turn);
   return { x: centre.x + radii.x * Math.cos(angle), y: centre.y + radii.y * Math.sin(angle) };

@@ -1,6 +1,6 @@
 /**
- * A node, rendered as a button: filled for a primary, outlined for a replica. Its accessible name has the same
- * information.
+ * A node, rendered as a button that is filled for a primary and outlined for a replica. The button's accessible name
+ * gives screen readers the same information.
  */
 import type { JSX } from 'preact';
 import type { NodeSnapshot } from '../../../sim/playback/types.js';

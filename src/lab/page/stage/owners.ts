@@ -1,5 +1,6 @@
 /**
- * Divides the slot ring into arcs by the nodes' own claims. An arc can have no owner or, during a split brain, several.
+ * Divides the slot ring into arcs according to the slots that each node claims for itself. An arc can have no owner or,
+ * during a split brain, several owners.
  */
 import type { NodeSnapshot } from '../../../sim/playback/types.js';
 import { SLOTS } from './layout.js';

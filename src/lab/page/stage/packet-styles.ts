@@ -8,7 +8,7 @@ export interface PacketStyle {
   readonly look: FlightKind;
   readonly path: string;
   readonly isFilled: boolean;
-  /** A CSS custom property. */
+  /** The name of the CSS custom property that holds the colour. */
   readonly colour: string;
   readonly name: string;
   readonly description: string;

@@ -14,7 +14,7 @@ import { cutsOf } from './stroke.js';
 
 /** The hit radius in pixels. It is larger than a packet, to allow for touch input. */
 const REACH = 22;
-/** A shorter drag counts as a click. */
+/** The minimum length of a drag in pixels. A shorter drag counts as a click. */
 const STROKE_FROM = 12;
 
 export function Stage({ lab }: { lab: Lab }): JSX.Element {

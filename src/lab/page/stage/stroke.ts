@@ -1,6 +1,6 @@
 /**
  * Converts a drag into actions that cut every crossed link in both directions. Nodes that lose the same peers share one
- * action, so a full partition takes two.
+ * action, so a full partition needs only two actions.
  */
 import type { Action } from '../../../sim/playback/types.js';
 import { doCross, type Point } from './layout.js';

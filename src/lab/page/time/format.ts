@@ -1,5 +1,5 @@
 /** Formats playback times and speeds. A speed is the ratio of virtual time to real time. */
-/** The size of a jump backward or forward. */
+/** How far the playback jumps when the user skips backward or forward. */
 export const BACK_MS = 3000;
 
 export function speedText(speed: number): string {

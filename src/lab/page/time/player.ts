@@ -14,14 +14,17 @@ export const SPEEDS = [0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10];
 
 /** How far to prefetch, in real time: two or three frames. */
 const LEAD_MS = 50;
-/** Caps a step, so that a tab does not catch up on the time it was hidden. */
+/**
+ * The maximum real time that one frame can advance. Without it, playback would jump ahead when a hidden tab becomes
+ * visible again.
+ */
 const MAX_STEP_MS = 100;
 
 export interface PlayerEvents {
   view(atMs: number): Promise<View>;
   /** Called with every view, so that its marks can be stored. */
   onView(view: View): void;
-  /** Called when the page must re-render, not just the canvas. */
+  /** Called when the page's components must re-render, as opposed to only the canvas. */
   onChange(): void;
   /** Returns the next time at which playback pauses for the student. */
   haltAfter(atMs: number): number;
@@ -36,7 +39,7 @@ export class Player {
   private snapshots: Snapshot[] = [];
   private wantedMs: number | null = null;
   private isFetching = false;
-  /** The number of actions in progress. */
+  /** The number of changes to the run that are in progress. Playback does not advance while this is above 0. */
   private holds = 0;
 
   constructor(private readonly events: PlayerEvents) {}
@@ -46,12 +49,15 @@ export class Player {
     return this.snapshots.findLast(({ atMs }) => atMs <= this.atMs) ?? this.snapshots[0] ?? null;
   }
 
-  /** Whether a seek is still waiting for its snapshot. */
+  /** True while a seek is waiting for its snapshot. */
   get isSeeking(): boolean {
     return this.wantedMs !== null;
   }
 
-  /** Returns the current flights. Those that left after the current snapshot are taken from the next one. */
+  /**
+   * Returns the packets in flight at the displayed time. Packets that were sent after the current snapshot are taken
+   * from the next snapshot.
+   */
   flights(): readonly Flight[] {
     const [here, now] = [this.snapshot, this.atMs];
     if (here === null) return [];
@@ -70,7 +76,7 @@ export class Player {
     this.isPlaying = false;
   }
 
-  /** Changes the speed by a number of steps; negative is slower. */
+  /** Changes the speed by `steps` entries of `SPEEDS`. A negative number slows the playback down. */
   shift(steps: number): void {
     this.speed = SPEEDS[Math.max(0, Math.min(SPEEDS.length - 1, SPEEDS.indexOf(this.speed) + steps))]!;
     this.events.onChange();
@@ -85,7 +91,10 @@ export class Player {
     this.seek(this.targetMs + byMs);
   }
 
-  /** Rounds up to a whole millisecond, so that the snapshot includes an event at a fractional time. */
+  /**
+   * Seeks to a time. The time is rounded up to a whole millisecond, so that the snapshot includes an event that
+   * happened at a fractional time.
+   */
   seek(atMs: number): void {
     this.wantedMs = Math.max(0, Math.ceil(atMs));
     this.events.onChange();
@@ -168,7 +177,7 @@ export class Player {
     this.wantedMs = null;
   }
 
-  /** Whether a snapshot is still needed: it is either displayed or in the future. */
+  /** Returns true if a snapshot is still needed, because it is being displayed or lies in the future. */
   private isNear(snapshot: Snapshot): boolean {
     return snapshot.atMs > this.atMs || snapshot === this.snapshot;
   }

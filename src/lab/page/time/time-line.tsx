@@ -1,6 +1,6 @@
 /**
- * The timeline: a slider with a tick for each notable event. Its length grows in steps, so that ticks do not move
- * constantly.
+ * The timeline: a slider with a tick for each notable event. The time span that it covers grows in steps, so that the
+ * ticks do not move constantly.
  */
 import type { JSX } from 'preact';
 import type { Mark } from '../../../sim/playback/types.js';
