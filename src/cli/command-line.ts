@@ -58,8 +58,8 @@ export function parseOptions<Table extends OptionTable>(
 }
 
 /**
- * Rejects what commander would accept by mistake. In `--dir --detach` the value is missing; it is not a directory named
- * "--detach". `-1` is an unknown option, not a file name.
+ * A commander `Command` that rejects arguments that commander would misinterpret. For example, `--dir --detach` is a
+ * missing value and not a directory named "--detach", and `-1` is an unknown option and not a file name.
  */
 class StrictCommand extends Command {
   override parseOptions(args: string[]): ParseOptionsResult {
@@ -91,7 +91,8 @@ function createParser(command: Subcommand): Command {
     .exitOverride()
     .configureOutput({ outputError: () => {} });
   for (const spec of Object.values(command.options)) parser.option(spec.flags, describeOption(spec));
-  // An ordinary option, because commander's built-in help option would hide errors in the other arguments.
+  // --help is declared as an ordinary option, because commander's built-in help option would hide errors in the other
+  // arguments.
   return parser.option('-h, --help', 'show this help');
 }
 

@@ -2,7 +2,10 @@
 import { flagOption, stringOption, withDefault } from './subcommand.js';
 
 export const DEFAULT_DIR = 'sextet-data';
-/** The cluster bus is a full mesh, so more nodes do not fit on one machine. */
+/**
+ * The maximum number of nodes. Every node connects to every other node, so a larger cluster does not fit on one
+ * machine.
+ */
 export const MAX_NODES = 1000;
 export const PORT_RANGE = { min: 0, max: 65_535 };
 

@@ -84,8 +84,8 @@ async function inspect(options: DoctorOptions, terminal: Terminal, root: string)
 }
 
 /**
- * True if no node of the cluster is running. A server on one of the cluster's ports that refuses the connection's
- * credentials cannot be identified, so it counts as running.
+ * Returns true if no node of the cluster is running. If a server on one of the cluster's ports rejects our credentials,
+ * it cannot be identified and is assumed to be a running node.
  */
 async function isDown(
   clusterDir: ClusterDirectory,

@@ -44,7 +44,7 @@ export function parseEndpoints(options: EndpointOptions): {
     if (endpoint) endpoints.push(endpoint);
     else others.push(arg);
   }
-  // Port 0 is ignored, because SEXTET_PORT=0 is meant for `up`.
+  // Port 0 is ignored. It may come from SEXTET_PORT=0, which tells `sextet up` to pick free ports.
   if (options.port) endpoints.push({ address: { host: LOCALHOST, port: options.port }, key });
   return { endpoints, others, key };
 }

@@ -16,7 +16,10 @@ import type { Log } from './logger.js';
 type Kind = Supervisor['kind'];
 
 const PROGRAM = 'systemd-notify';
-/** Appears in the error of a systemd-notify that sent its message but could not wait for it to be processed. */
+/**
+ * A word that identifies a harmless systemd-notify error: the message was sent, but the program could not wait for
+ * systemd to process it.
+ */
 const AFTERWARDS = 'barrier';
 const TIMEOUTS =
   'Supervised by systemd. Please make sure you set appropriate values for TimeoutStartSec and TimeoutStopSec in your ' +
@@ -25,7 +28,7 @@ const NEEDS_ACCESS = `This server notifies systemd through ${PROGRAM}, so its se
 
 export class RealSupervisor implements Supervisor {
   readonly kind: Kind;
-  /** Why the supervisor cannot be notified, or '' if it can. */
+  /** The reason why the init system cannot be notified, or '' if there is no problem. */
   private readonly problem: string;
   private log: Log | null = null;
 

@@ -1,11 +1,11 @@
-/** Converts a node's path, which is a byte string, to the path that Node's file functions take. */
+/** Converts a path from the byte string that the server core uses to the string that Node's file functions expect. */
 import { existsSync } from 'node:fs';
 import { decodeText, isAscii } from '../base/text.js';
 
 /**
  * Earlier releases encoded `dbfilename`, `appendfilename`, `appenddirname` and `cluster-config-file` as UTF-8 twice, so
- * `clé.rdb` was stored as `clÃ©.rdb`. Such a name stays in use while it is the only one that exists. Otherwise the
- * server would start without its data.
+ * `clé.rdb` was stored as `clÃ©.rdb`. If only the doubly encoded name exists on disk, it is still used. Otherwise an
+ * upgraded server would start without its data.
  */
 export function systemPath(bytes: string): string {
   if (isAscii(bytes)) return bytes;

@@ -1,9 +1,11 @@
 /**
- * Starts, monitors and stops node processes.
+ * Starts, monitors and stops node processes. The process that starts them, usually `sextet up`, is called the launcher.
  *
- * Each node writes directly to its log file, so it can outlive the launcher. It has its own process group, so Ctrl-C
- * reaches only the launcher, which then shuts the nodes down cleanly. A node that is not detached exits with the
- * launcher: its stdin is a pipe from the launcher, which the OS closes even if the launcher is killed.
+ * Each node writes directly to its log file, so it can outlive the launcher. Each node also has its own process group,
+ * so Ctrl-C reaches only the launcher, which then shuts the nodes down cleanly.
+ *
+ * A node that is not detached exits with the launcher. Its stdin is a pipe from the launcher, and the OS closes that
+ * pipe even if the launcher is killed.
  */
 import { spawn } from 'node:child_process';
 import { closeSync, existsSync, openSync, readFileSync, realpathSync, statSync } from 'node:fs';
@@ -36,31 +38,41 @@ export interface NodeProcess {
   readonly log: string;
   readonly pid: number;
   readonly ended: Promise<ExitStatus>;
-  /** Null while the process runs. */
+  /** Returns the exit status, or null while the process is running. */
   exitStatus(): ExitStatus | null;
   /** Returns the last lines that this process logged. */
   logTail(lines: number): string;
   /** Lets the node keep running after this process exits. */
   detach(): void;
-  /** Lets this process exit while the node runs. The node then exits immediately and deletes its directory. */
+  /**
+   * Lets this process exit without waiting for the node. When this process exits, the node deletes its directory and
+   * exits without saving.
+   */
   lend(): void;
 }
 
-/** Startup can take seconds on an overloaded machine. */
+/** Polling for node startup. The timeout is long because startup can take seconds on an overloaded machine. */
 const START_POLLING = { everyMs: 10, atMostMs: 20_000 };
-/** Enough lines to show a complete configuration error. */
+/** The number of log lines to show when a node fails. It is enough for a complete configuration error. */
 export const LOG_TAIL_LINES = 10;
-/** Leaves a node time to save before it is killed. */
+/** The time that a node gets to save its data and exit before it is killed. */
 const STOP_TIMEOUT_MS = 10_000;
 
 /**
- * Tunes glibc's malloc. Per-thread arenas cost 2.3 MB per node (61.8 instead of 59.5 MB) and have no benefit here.
- * Freed buffers are returned to the OS only if they were mmapped: after 100 clients left 580 MB unread, a node stayed
- * at 629 MB, compared with 59 MB with a fixed mmap threshold.
+ * Environment variables that tune glibc's malloc.
+ *
+ * MALLOC_ARENA_MAX disables per-thread arenas, which have no benefit here and cost 2.3 MB per node (61.8 instead of
+ * 59.5 MB).
+ *
+ * MALLOC_MMAP_THRESHOLD_ makes large buffers always use mmap, so that they are returned to the OS when freed. After 100
+ * clients left 580 MB of replies unread, a node stayed at 629 MB without this setting and at 59 MB with it.
  */
 const MALLOC_TUNING = { MALLOC_ARENA_MAX: '1', MALLOC_MMAP_THRESHOLD_: '131072' };
 
-/** Returns the command for sextet-server, or for SEXTET_SERVER_BIN, which must accept redis-server's arguments. */
+/**
+ * Returns the command that starts sextet-server. If SEXTET_SERVER_BIN is set, that program is used instead; it must
+ * accept the arguments of redis-server.
+ */
 export function serverCommand(root: string, environment: NodeJS.ProcessEnv): ServerCommand {
   const other = environment.SEXTET_SERVER_BIN;
   if (other) return { program: other, args: [] };
@@ -134,8 +146,8 @@ export async function whenReady(node: NodeProcess, login: Login | null): Promise
 }
 
 /**
- * Connects to the node if it is ready. If another server has the port, it is left alone even if it rejects the
- * password: the node will fail to bind and exit.
+ * Connects to the node if it is ready, and otherwise returns null. A different server may be using the port and may
+ * reject the password. That is not reported as an error here, because the node will then fail to bind and exit.
  */
 async function openIfListening({ ended, member, home }: NodeProcess, login: Login | null): Promise<Connection | null> {
   try {

@@ -4,10 +4,12 @@
  *
  *    epochs, slots ──▶ CLUSTER MEET for each pair ──▶ CLUSTER REPLICATE ──▶ repeat MEET where a view is stale
  *
- * Every pair meets directly, because a chain of MEETs would wait for gossip at each hop. MEET is repeated because a
- * handshake carries no slots, and role changes spread only with pings, at one node per second. A MEET to a node that
- * already knows the sender delivers its slots and role immediately and has no other effect, which saves 0.5 to 2 s.
- * Until the reply arrives, the sender lists an extra handshake node, so the cluster is not yet considered ready.
+ * Every pair of nodes is introduced directly, because a chain of MEETs would have to wait for gossip at each hop.
+ *
+ * MEET is repeated to speed up convergence by 0.5 to 2 s. A handshake carries no slots, and role changes otherwise
+ * spread only with pings, at one node per second. A MEET to a node that already knows the sender delivers the sender's
+ * slots and role immediately, and has no other effect. Until the reply arrives, the sender lists an extra node in
+ * handshake state, so the cluster is not yet considered ready.
  *
  * The commands of each stage go to all nodes concurrently.
  */
@@ -41,7 +43,10 @@ export interface Progress {
 }
 
 const POLLING = { everyMs: 15, atMostMs: 30_000 };
-/** A node opens links every 100 ms, so a MEET should have arrived by this time. */
+/**
+ * The minimum interval between repeated MEETs for a pair of nodes. A node opens new links every 100 ms, so the previous
+ * MEET should have arrived by then.
+ */
 const MEET_RETRY_MS = 250;
 
 /** Turns the nodes into one healthy cluster, resuming a partial setup if there is one. */
@@ -123,12 +128,18 @@ async function untilAllAgree(nodes: readonly ManagedNode[], primaries: number, p
   throw new UserError(unhealthyMessage(nodes.length, primaries, last));
 }
 
-/** Adds pending handshakes between members to the open problems. Handshakes with other nodes are ignored. */
+/**
+ * Adds pending handshakes between members to the list of remaining problems. Handshakes with nodes outside the cluster
+ * are ignored.
+ */
 function withHandshakes(verdict: Verdict): Verdict {
   return { ...verdict, open: [...verdict.open, ...verdict.topology.handshakes.map(describeDispute)] };
 }
 
-/** True for a node whose directory was deleted: a new node has its port, or it is flagged `noaddr`. */
+/**
+ * Returns true if a CLUSTER NODES line refers to a former node whose directory was deleted. Such a node is flagged
+ * `noaddr`, or a new node has taken its port.
+ */
 function isReplaced({ port, flags }: NodeLine, nodes: readonly ManagedNode[]): boolean {
   return flags.includes('noaddr') || nodes.some((node) => node.port === port);
 }

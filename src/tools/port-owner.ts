@@ -16,7 +16,10 @@ import { within } from './wait.js';
 
 const LISTENING = '0A';
 const AIRPLAY_PORTS = [5000, 7000];
-/** A local Redis server replies well within this time, so silence indicates another protocol. */
+/**
+ * The timeout for the INFO request. A local Redis server replies well within it, so no reply suggests that the port
+ * uses another protocol.
+ */
 const REPLY_TIMEOUT_MS = 300;
 
 export async function describePortOwner(port: number): Promise<string> {
@@ -45,7 +48,10 @@ function processListeningOn(port: number): string | null {
   return null;
 }
 
-/** Returns the process name. Redis-like servers append their address, which the kernel truncates, so it is removed. */
+/**
+ * Returns the name of a process. Redis and similar servers append their address to the name. The address is removed
+ * because the kernel truncates it.
+ */
 function nameOf(pid: string): string {
   return readText(`/proc/${pid}/comm`)
     .trim()

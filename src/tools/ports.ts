@@ -42,13 +42,16 @@ export function rangeStarts(from: number, count: number): number[] {
   return starts;
 }
 
-/** Picks a range from a random number in [0, 1), so that concurrent test runs rarely compete for the same one. */
+/**
+ * Maps a random number in [0, 1) to the first port of a range, so that concurrent test runs rarely compete for the same
+ * ports.
+ */
 export function startAnywhere(random: number): number {
   const ranges = (ANYWHERE.to - ANYWHERE.from) / NEXT_RANGE;
   return ANYWHERE.from + Math.floor(random * ranges) * NEXT_RANGE;
 }
 
-/** Reserves all of the ports or none. Returns the unavailable ones. */
+/** Reserves all of the given ports, or none of them if any is unavailable. Returns the unavailable ports. */
 export type TakePorts = (ports: readonly number[]) => Promise<readonly number[]>;
 
 /** Reserves the first range that is completely free. */
@@ -63,7 +66,7 @@ export async function choosePorts(from: number, count: number, take: TakePorts):
   throw new UserError(`Cannot find ${count} consecutive free ports starting at ${from}. Use another --port`);
 }
 
-/** Returns those of the given ports and their bus ports that are in use. */
+/** Checks the given ports and their cluster bus ports, and returns the ones that are in use. */
 export async function takenOf(ports: readonly number[], isFree: (port: number) => Promise<boolean>): Promise<number[]> {
   const all = [...ports, ...ports.map((port) => port + BUS_OFFSET)];
   const free = await Promise.all(all.map(isFree));
@@ -71,9 +74,11 @@ export async function takenOf(ports: readonly number[], isFree: (port: number) =
 }
 
 /**
- * Tests a port by briefly listening on the loopback addresses; a wildcard address would trigger the Windows firewall
- * prompt. On macOS that succeeds even if another program (AirPlay) listens on the wildcard address, so there it also
- * tries to connect.
+ * Tests whether a port is free by briefly listening on the loopback addresses. Listening on a wildcard address would
+ * trigger the Windows firewall prompt.
+ *
+ * On macOS, listening on loopback succeeds even if another program (such as AirPlay) listens on the wildcard address,
+ * so the function also tries to connect to the port.
  */
 export async function portIsFree(port: number): Promise<boolean> {
   if (!(await couldListen(port, LOCALHOST))) return false;

@@ -54,7 +54,7 @@ export function configText(bytes: Uint8Array): string {
 
 /**
  * Appends the settings and removes existing lines for the same directives. Setting `requirepass` also removes the `user
- * default` line, where CONFIG REWRITE stores the old password, which would take precedence.
+ * default` line. CONFIG REWRITE stores the old password in that line, and it would take precedence over the new one.
  */
 export function withSettings(config: string, settings: readonly Setting[]): string {
   const replaced = new Set(settings.map(([name]) => name));
@@ -129,8 +129,8 @@ const MANAGED_DIRECTIVES = new Map([
 ]);
 
 /**
- * Adds `masterauth` if only a password is set. Without it, the cluster looks healthy but replicas never sync and
- * failover does not work.
+ * Adds `masterauth` if the settings have a password but no `masterauth`. Without it, the cluster looks healthy, but
+ * replicas never sync and failover does not work.
  */
 export function withReplicaPassword(settings: readonly Setting[]): readonly Setting[] {
   const requirepass = settings.findLast(([name]) => name === 'requirepass')?.[1];

@@ -1,13 +1,14 @@
 /**
- * Computes the remaining steps to form a cluster. This is a pure function of the nodes' views.
+ * Computes the remaining steps to form a cluster. The result depends only on the nodes' CLUSTER NODES output, their
+ * ports and the requested cluster size.
  *
  *    fresh nodes         everything: epochs, slots, MEETs, replicas
  *    complete cluster    nothing
  *    partial cluster     free slots are assigned as planned, and empty primaries become replicas
  *    new ports           only MEETs: known nodes are recognised by their ids
  *
- * The nodes' state takes precedence over the plan: after a failover, node-4 may own the slots planned for node-1. Nodes
- * are identified by their index in the list.
+ * The actual state of the nodes takes precedence over the plan. For example, after a failover node-4 may own the slots
+ * that were planned for node-1. Nodes are identified by their index in the list.
  */
 import {
   countSlots,
@@ -28,7 +29,10 @@ export interface Remaining {
   readonly follows: readonly { readonly replica: number; readonly primary: number }[];
 }
 
-/** `ports[i]` is the current port of the node with `views[i]`. */
+/**
+ * Returns the steps that are still needed. `views[i]` and `ports[i]` are the CLUSTER NODES output and the current port
+ * of node i.
+ */
 export function remainingSteps(views: readonly View[], ports: readonly number[], shape: Shape): Remaining {
   const selves = views.map(selfOf);
   const free = uncoveredSlots(mergeViews(views));
@@ -58,8 +62,8 @@ function selfOf(view: View): NodeLine {
 }
 
 /**
- * Returns the indexes of the primaries: the nodes that own slots and, while slots are unassigned, empty primaries up to
- * the planned count.
+ * Returns the indexes of the nodes that should be primaries. These are the nodes that already own slots. If some slots
+ * are unassigned, primaries without slots are added until the planned number of primaries is reached.
  */
 function primaryIndexes(selves: readonly NodeLine[], shape: Shape, free: readonly SlotRange[]): number[] {
   const planned = primaryCountOf(shape);
@@ -74,7 +78,9 @@ function ownsSlots(node: NodeLine | undefined): boolean {
   return node?.role === 'primary' && node.slots.length > 0;
 }
 
-/** Assigns free slots to their planned primary, or to the first primary if the planned node is not one. */
+/**
+ * Assigns each unassigned slot to its planned owner. If that node is not a primary, the slot goes to the first primary.
+ */
 function assignSlots(free: readonly SlotRange[], primaries: readonly number[], planned: number): Remaining['slots'] {
   const shares = divideSlots(planned);
   const given = new Map<number, SlotRange[]>();
@@ -94,8 +100,9 @@ function overlap(a: SlotRange, b: SlotRange): SlotRange[] {
 }
 
 /**
- * Returns the missing MEETs, one per pair, since the handshake works in both directions. The later node sends it,
- * because later nodes become replicas and must know their primaries first.
+ * Returns the CLUSTER MEET commands that are still needed. One per pair is enough, because a handshake introduces both
+ * nodes. The node with the higher index sends it, because those nodes become replicas and must know their primaries
+ * first.
  */
 function missingMeets(views: readonly View[], ports: readonly number[]): Remaining['meetings'] {
   const meetings: { from: number; to: number }[] = [];
@@ -115,8 +122,8 @@ function knows(view: View | undefined, other: View | undefined, port: number | u
 }
 
 /**
- * Assigns each primary without slots as a replica to its planned primary, or else to the primary with the fewest
- * replicas.
+ * Returns the replica assignments that are still needed. Each remaining node without slots becomes a replica of its
+ * planned primary. If that node is not a primary, the primary with the fewest replicas is chosen.
  */
 function missingReplicas(
   selves: readonly NodeLine[],

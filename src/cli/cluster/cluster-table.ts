@@ -18,7 +18,7 @@ export interface NodeRow {
 }
 
 const HEADER = ['node', 'address', 'role', 'slots', 'id', 'pid'];
-/** Enough characters of a node ID to find it in a log. */
+/** The number of characters of a node ID to show. It is enough to find the node in a log. */
 const SHORT_ID = 8;
 
 export function clusterTable(terminal: Terminal, nodes: readonly NodeRow[]): string {

@@ -9,7 +9,10 @@ import { type FailoverOutcome, failoverOutcomeOf } from '../../tools/running/fai
 import { counted } from '../../tools/user-error.js';
 import type { Terminal } from '../terminal.js';
 
-/** Never resolves. The requesting process waits until this one exits, and can then claim the directory. */
+/**
+ * A promise that never resolves, used for restart requests that arrive during shutdown. The requesting `sextet up` then
+ * waits until this process exits, and claims the directory itself.
+ */
 const UNTIL_EXIT = new Promise<never>(() => {});
 
 export class ForegroundSupervisor {
@@ -67,7 +70,7 @@ export class ForegroundSupervisor {
       this.terminal.printError(
         `${label} exited (${describeExit({ code, signal })}). Run ${this.restartCommand} to restart it.`,
       );
-    // After SIGKILL the log has no reason for the exit; its tail would only show the startup lines.
+    // After SIGKILL the log does not explain the exit, so its last lines are not printed.
     if (code !== 0 && signal !== 'SIGKILL')
       this.terminal.printError(`Last lines of its log:\n${node.logTail(LOG_TAIL_LINES)}`);
     if (this.running().length === 0) return this.onAllExited();

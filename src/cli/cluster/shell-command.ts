@@ -3,8 +3,8 @@
  * `npx sextet down` in a project that depends on it, otherwise `node path/to/sextet.js down`. Adds `--dir` for a
  * directory other than the default.
  *
- * npm adds the project's binaries to PATH and changes to the directory of package.json. The user's shell has neither
- * change, so both are undone here.
+ * npm adds the project's binaries to PATH and changes to the directory of package.json. Neither change applies in the
+ * user's shell, so this module ignores both.
  */
 import { existsSync, realpathSync } from 'node:fs';
 import { delimiter, dirname, isAbsolute, join, relative, resolve } from 'node:path';

@@ -5,11 +5,17 @@
 import { readFileSync } from 'node:fs';
 
 const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGBREAK'] as const;
-/** npm forwards a Ctrl-C that the terminal has already delivered. Signals this close together count as one. */
+/**
+ * Signals within this interval count as one Ctrl-C. Under npm, the signal arrives twice: once from the terminal and
+ * once forwarded by npm.
+ */
 const SAME_KEYPRESS_MS = 500;
 const PARENT_POLL_MS = 500;
 
-/** The first signal aborts the returned controller for a graceful stop. A second signal exits immediately. */
+/**
+ * Installs handlers for the stop signals and returns an AbortController. The first signal aborts it to request a
+ * graceful stop. A second signal exits the process immediately.
+ */
 export function catchStopSignals(): AbortController {
   const controller = new AbortController();
   let firstSignalAt = 0;

@@ -47,7 +47,10 @@ const PROTOCOLS = [
   ['TLSv1.3', constants.SSL_OP_NO_TLSv1_3],
 ] as const;
 const ALLOWED_BY_DEFAULT = 'TLSv1.2 TLSv1.3';
-/** The standard names of older ciphers also begin with `TLS_`, but contain `_WITH_`. */
+/**
+ * Matches the name of a TLS 1.3 cipher suite. The IANA names of older ciphers also begin with `TLS_`, but they contain
+ * `_WITH_`.
+ */
 const TLS_1_3_SUITE = /^TLS_(?!.*_WITH_)/;
 const CERTIFICATE = /-----BEGIN (?:X509 |TRUSTED )?CERTIFICATE-----[^-]*(?:-----END [A-Z0-9 ]+-----)?/g;
 const DH_PARAMETERS = /-----BEGIN DH PARAMETERS-----([^-]+)-----END DH PARAMETERS-----/;
@@ -66,7 +69,8 @@ export function readCredentials(config: Config, makeContext: MakeContext, warn: 
     ...ciphersOf(config, makeContext),
     ...protocolsOf(config.tlsProtocols),
   };
-  // The cipher list sets the security level, which decides whether a key is long enough.
+  // Validate keys together with the cipher list. The list sets OpenSSL's security level, which determines the minimum
+  // key length.
   const withCommon: MakeContext = (options) => makeContext({ ...common, ...options });
   const { tlsCertFile, tlsKeyFile, tlsKeyFilePass, tlsClientCertFile, tlsClientKeyFile } = config;
   const own = identityOf(tlsCertFile, tlsKeyFile, tlsKeyFilePass, withCommon);
@@ -92,7 +96,8 @@ function identityOf(certFile: string, keyFile: string, pass: string, makeContext
     () => {
       const identity = { cert, key: read(keyFile), passphrase: decodeText(pass) }; // '' gives a clearer error
       makeContext(identity);
-      // OpenSSL keeps a certificate and a key for each algorithm, so it accepts an RSA key beside an EC certificate.
+      // OpenSSL stores a separate certificate and key per algorithm, so it does not reject an RSA key combined with an
+      // EC certificate. Check the pair explicitly.
       if (!new X509Certificate(cert).checkPrivateKey(createPrivateKey(identity)))
         throw new Error('key values mismatch');
       return identity;
@@ -101,8 +106,9 @@ function identityOf(certFile: string, keyFile: string, pass: string, makeContext
 }
 
 /**
- * Node has one list for both directives, and takes every name that begins with `TLS_` for a TLS 1.3 suite. A name in
- * the wrong directive is ignored, as OpenSSL ignores unknown names; otherwise it would replace the real suites.
+ * Combines `tls-ciphers` and `tls-ciphersuites` into Node's single cipher list. Node treats every name that begins with
+ * `TLS_` as a TLS 1.3 suite, so such a name in `tls-ciphers` would replace the default suites. A name in the wrong
+ * directive is therefore ignored, just as OpenSSL ignores unknown names.
  */
 function ciphersOf({ tlsCiphers, tlsCiphersuites }: Config, makeContext: MakeContext): SecureContextOptions {
   const select = (list: string, keep: (name: string) => boolean): string => {
@@ -124,8 +130,8 @@ function ciphersOf({ tlsCiphers, tlsCiphersuites }: Config, makeContext: MakeCon
 }
 
 /**
- * Before TLS 1.3, each cipher requires a certain key type. Removing the other types makes OpenSSL reject the list if no
- * cipher is left.
+ * Checks that at least one configured cipher works with the certificate's key. Before TLS 1.3, each cipher requires a
+ * specific key type. The check excludes the ciphers for other key types, and OpenSSL rejects the list if none is left.
  */
 function checkCipherFits(config: Config, server: Identity & SecureContextOptions, makeContext: MakeContext): void {
   const type = new X509Certificate(server.cert).publicKey.asymmetricKeyType ?? '';
@@ -148,7 +154,8 @@ function authoritiesOf(config: Config, warn: Warn): Buffer[] {
     `Failed to configure CA certificate(s) file/directory: ${reason} (${path})`;
   const found = file === '' ? [] : [orRefuse(failure(file), () => readAuthorities(file))];
   if (directory === '') return found;
-  // A directory that `openssl rehash` has filled often keeps links to certificates that were removed since.
+  // A directory prepared by `openssl rehash` often contains dangling links to removed certificates, so unreadable
+  // entries are skipped.
   const skipping = <T>(path: string, run: () => T[]): T[] => {
     try {
       return run();
@@ -232,7 +239,9 @@ function read(file: string): Buffer {
   return readFileSync(decodeText(file));
 }
 
-/** Tests a subset of the options with OpenSSL, so that an error can name the directive. */
+/**
+ * Validates a subset of the TLS options with OpenSSL, so that an error message can name the directive that caused it.
+ */
 function tried<T extends SecureContextOptions>(
   describe: (reason: string) => string,
   makeContext: MakeContext,

@@ -82,7 +82,10 @@ export class Tls {
 /** The handshake policy and callbacks of a TLS listener. */
 export interface HandshakeOptions {
   clientAuth(): ClientAuth;
-  /** Whether another handshake may start, given the number in progress. If not, the connection is closed. */
+  /**
+   * Returns true if another handshake may start, given the number already in progress. Otherwise the connection is
+   * closed.
+   */
   admits(inProgress: number): boolean;
   /** The handshake timeout. */
   readonly timeoutMs: number;
@@ -105,7 +108,10 @@ export class TlsAcceptor {
     private readonly policy: HandshakeOptions,
   ) {}
 
-  /** The socket must not allow half-open, or Node would keep waiting for the handshake after the peer has closed. */
+  /**
+   * Starts the handshake on an accepted socket. The socket must have `allowHalfOpen` disabled; otherwise Node would
+   * keep waiting for the handshake after the peer has closed the connection.
+   */
   accept(socket: Socket): void {
     if (!this.policy.admits(this.inProgress)) return void socket.destroy();
     this.inProgress++;

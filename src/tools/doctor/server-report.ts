@@ -1,5 +1,6 @@
 /**
- * The data collected from one server. The rules read nothing else, so they can also run on captured output.
+ * The data that the doctor collects from one server. The doctor's rules use only this data, so they can also run on
+ * captured output.
  *
  *    INFO ───────────┐
  *    CLUSTER INFO ───┤
@@ -8,7 +9,8 @@
  *    ACL LIST ───────┤
  *    connecting ─────┘
  *
- * A missing field (another version, or a managed service without CONFIG) reads as '' and means "unknown".
+ * A field can be missing, for example in another server version or on a managed service that disables CONFIG. It then
+ * reads as '', which means "unknown".
  */
 import type { ClientAddress } from '../connection.js';
 import type { TlsErrorKind } from '../tls/secure.js';
@@ -42,9 +44,11 @@ export interface ServerReport {
   readonly view: View | null;
   /** The server's clock offset from the local clock, and the uncertainty of that measurement. */
   readonly clock: { readonly aheadMs: number; readonly errorMs: number } | null;
-  /** The time until its certificate expires; negative if it has expired, null without a certificate. */
+  /**
+   * The time until the server's certificate expires. Negative if it has expired, and null if there is no certificate.
+   */
   readonly certificateLeftMs: number | null;
-  /** Whether its bus port accepts connections from this host; null if not tested. */
+  /** True if the server's cluster bus port accepts connections from this host. Null if the port was not tested. */
   readonly isBusReachable: boolean | null;
 }
 

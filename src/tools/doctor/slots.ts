@@ -1,6 +1,6 @@
 /**
- * Checks that each slot has exactly one live owner and is not left migrating or importing. Ownership comes from each
- * primary's own view, or from the other nodes if the primary is unreachable.
+ * Checks that each slot has exactly one live owner and is not left migrating or importing. The slots of a primary are
+ * taken from its own CLUSTER NODES output. If the primary is unreachable, the output of the other nodes is used.
  */
 import { formatRanges, rangesOf, slotsIn } from '../plan.js';
 import { uncoveredSlots } from '../topology.js';
@@ -66,7 +66,10 @@ export const twoOwners: Rule = (report) => {
   return findings;
 };
 
-/** Reports slots left open by an interrupted resharding. Clients get ASK and TRYAGAIN until it is completed. */
+/**
+ * Reports slots that an interrupted resharding left in the migrating or importing state. Clients get ASK and TRYAGAIN
+ * replies until the resharding is completed.
+ */
 export const openSlots: Rule = forEach((server, report) => {
   const moves = selfOf(server)?.moves ?? [];
   if (moves.length === 0) return null;

@@ -10,7 +10,10 @@ export interface Decompressor {
   stop(): void;
 }
 
-/** `first` is the chunk already read. `next` returns the following chunks, and an empty one at EOF. */
+/**
+ * Starts decompressing. `first` is the chunk that the caller has already read. `next` returns each following chunk, and
+ * an empty chunk at EOF.
+ */
 export function decompress(first: Uint8Array, next: () => Uint8Array): Decompressor {
   const gunzip = createGunzip({ chunkSize: CHUNK_BYTES });
   // Errors surface through the iterator, so the callback ignores them.

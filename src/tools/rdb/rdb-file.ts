@@ -81,7 +81,7 @@ export class RdbFile {
     return this.inspector.bytesLoaded;
   }
 
-  /** Describes what the file is if it is not an RDB file. Null if the type is not recognised. */
+  /** A description of the file's type if it is not an RDB file, or null if the type is not recognised. */
   get otherKind(): string | null {
     return this.isCompressed ? null : diagnoseFile(this.path, this.head, 'rdb');
   }
@@ -181,7 +181,10 @@ export class RdbFile {
   }
 }
 
-/** Replaces the loader's checksum error, which includes both sums, with the shorter text of redis-check-rdb. */
+/**
+ * Replaces the loader's checksum error, which includes the expected and actual checksums, with the shorter text of
+ * redis-check-rdb.
+ */
 function checkRdbMessage(reason: string): string {
   return reason.startsWith('Wrong RDB checksum') ? 'RDB CRC error' : reason;
 }

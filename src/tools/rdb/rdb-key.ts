@@ -53,7 +53,9 @@ export class KeyDescriber {
   }
 }
 
-/** Copies the fields explicitly, because object spread took half of the total run time. */
+/**
+ * Builds an `RdbKey`. The fields are copied one by one because object spread accounted for half of the total run time.
+ */
 function withValue(found: FoundKey, value: Value): RdbKey {
   const { key, rdbType } = found;
   return {

@@ -45,7 +45,10 @@ const LIST_HEAD = 40;
 const LIST_NODE = 40;
 /** The fixed size of a sorted set: the zset, the skiplist and its header node, which has all levels. */
 const SORTED_SET = 16 + 32 + 640;
-/** A skiplist node: member, score and backward pointer, plus 16 bytes per level. A quarter reach the next level. */
+/**
+ * The size of a skiplist node without its levels: member, score and backward pointer. Each level adds 16 bytes, and a
+ * node has a further level with probability 1/4.
+ */
 const SKIPLIST_NODE = 24;
 const LEVEL = 16;
 const LEVELS = [1, 2, 3, 4, 5, 6, 7, 8];
@@ -122,7 +125,10 @@ export class RedisMemory {
   }
 }
 
-/** Returns a string's size excluding its object. An embstr shares the object's allocation; an integer needs none. */
+/**
+ * Returns the size of a string value, excluding its object header. An embstr shares the allocation of the object, and
+ * an integer needs no allocation.
+ */
 function stringBytes(db: Database, e: number): number {
   const encoding = encodingOf(db, e);
   const length = db.valueLength(e);

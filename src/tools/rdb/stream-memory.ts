@@ -1,6 +1,6 @@
 /**
- * Computes a stream's MEMORY USAGE as redis-server 7.0 does: structs and listpacks exactly, and a flat amount per radix
- * tree node, about three times the node's real size.
+ * Computes a stream's MEMORY USAGE as redis-server 7.0 does. Structs and listpacks are counted exactly. Each radix tree
+ * node is counted with a fixed size, which is about three times its real size.
  */
 import { Slice } from '../../base/slice.js';
 import type { StreamType } from '../../keyspace/types/stream.js';
@@ -13,7 +13,9 @@ const STREAM = 80;
 const GROUP = 40;
 const CONSUMER = 24;
 const PENDING = 24;
-/** The size of an id in a radix tree, and of a tree node: its header plus 30 words. */
+/**
+ * The sizes that Redis assumes for a stream ID in a radix tree, and for a tree node (its header plus 30 machine words).
+ */
 const ID = 16;
 const NODE = 4 + 30 * 8;
 

@@ -51,7 +51,10 @@ export interface LauncherResponse {
   readonly trouble: string | null;
 }
 
-/** A launcher sends its pid immediately, even while it is starting nodes. */
+/**
+ * The time to wait for the other launcher's pid. A running launcher sends it immediately, even while it is starting
+ * nodes.
+ */
 const REPLY_TIMEOUT_MS = 10_000;
 const SUSPENDED =
   'Another "sextet up" is using this data directory but is not responding. Was it suspended with Ctrl-Z?';

@@ -1,9 +1,9 @@
 /**
  * Finds the running nodes of a data directory from a process that did not start them.
  *
- * Pids and ports can be reused, so neither proves identity. A process matches if its working directory is the node's. A
- * server matches if it reports the node's id and does not run from another existing directory, since a copy of the data
- * directory has the same ids.
+ * Pids and ports can be reused, so neither identifies a node. A process belongs to a node if its working directory is
+ * the node's directory. A server belongs to a node if it reports the node's id and does not run from another existing
+ * directory. The second condition is needed because a copy of the data directory has the same node ids.
  */
 import { readlinkSync, realpathSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -24,7 +24,7 @@ export interface DiscoveredNode {
   readonly connection: Connection | null;
 }
 
-/** Keeps a hung node from blocking the command. */
+/** The timeout for each request, so that a hung node does not block the command. */
 const REPLY_TIMEOUT_MS = 2_000;
 
 export function isRunning({ pid, connection }: DiscoveredNode): boolean {

@@ -17,13 +17,13 @@ export type FailoverOutcome =
   | { readonly kind: 'taken-over'; readonly by: Member; readonly slots: string }
   | { readonly kind: 'no-replica'; readonly slots: string };
 
-/** Long enough for a typical node timeout plus an election. */
+/** Polling for the result of a failover. The timeout covers a typical node timeout plus an election. */
 const POLLING = { everyMs: 250, atMostMs: 60_000 };
 const REPLY_TIMEOUT_MS = 1_000;
 
 /**
- * `left` returns the nodes that are currently running. Resolves to null if there is nothing to report or no node
- * responds.
+ * Determines what happened to the slots of the `exited` node. The `left` callback returns the nodes that are still
+ * running. Resolves to null if there is nothing to report or no node responds.
  */
 export async function failoverOutcomeOf(
   exited: Member,

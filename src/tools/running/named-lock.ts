@@ -52,7 +52,10 @@ export function connectToHolder(name: string): Promise<Socket | null> {
   });
 }
 
-/** Node 20 pads an abstract socket name to this length and later versions do not. A padded name is the same in all. */
+/**
+ * The length to which abstract socket names are padded. Node 20 pads them implicitly and later versions do not, so
+ * explicit padding gives the same address in all versions.
+ */
 const SUN_PATH_BYTES = 108;
 
 /** Returns the socket address for a name. The name is hashed, because addresses are limited to about 100 bytes. */
