@@ -32,13 +32,13 @@ export interface DumpSettings {
 /** Creates, verifies and restores payloads. Each node has one instance. */
 export class Dumps implements OutputOptions {
   readonly checksum = true;
-  /** DEBUG SET-SKIP-CHECKSUM-VALIDATION, which fuzzers need to get past the checksum. */
+  /** Set by DEBUG SET-SKIP-CHECKSUM-VALIDATION, so that fuzzers can send modified payloads without a valid checksum. */
   skipsChecksum = false;
   /** The reason why the last `build` failed. */
   reason = '';
   /**
-   * INFO dump_payload_sanitizations. Every listpack is validated, but counted only if `sanitize-dump-payload` asks for
-   * it.
+   * The INFO field dump_payload_sanitizations. Every listpack is validated, but a validation is counted only if
+   * `sanitize-dump-payload` requires it.
    */
   sanitized = 0;
   private readonly out = new RdbOutput(this);
@@ -52,7 +52,7 @@ export class Dumps implements OutputOptions {
     this.builder = new ValueBuilder(engine);
   }
 
-  /** CONFIG RESETSTAT. */
+  /** Resets the counter for CONFIG RESETSTAT. */
   resetStatistics(): void {
     this.sanitized = 0;
   }
@@ -71,8 +71,8 @@ export class Dumps implements OutputOptions {
   }
 
   /**
-   * Like `payload`, for MIGRATE, which blocks all clients. A huge value is not compressed, because that takes longer
-   * than sending it uncompressed, unless the payload would exceed `maxBytes`.
+   * Like `payload`, but faster for huge values, because MIGRATE blocks all clients. Compressing a huge value takes
+   * longer than sending it uncompressed, so it is compressed only if the payload would otherwise exceed `maxBytes`.
    */
   quickPayload(db: Database, e: number, maxBytes = MAX_PAYLOAD_BYTES): Uint8Array {
     if (!isHuge(db, e)) return this.payload(db, e);
@@ -119,7 +119,7 @@ export class Dumps implements OutputOptions {
     const { sanitizeDumpPayload } = this.settings;
     const isRequested =
       sanitizeDumpPayload === 'clients' ? !this.engine.isExpirySuspended : sanitizeDumpPayload === 'yes';
-    if (isRequested) this.sanitized += validated; // `clients` excludes the primary
+    if (isRequested) this.sanitized += validated; // `clients` skips payloads from the primary
   }
 
   /**

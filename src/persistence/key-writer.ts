@@ -3,15 +3,20 @@
  *
  *   begin ▸ library … ▸ selectDatabase ▸ entry entry entry … ▸ selectDatabase ▸ … ▸ end          take at any time
  *
- * A huge value can be written in chunks, and nothing may be written between them. Keys that must be written meanwhile
- * go to a side writer and are added later with `append`. HOT. `e` is the entry of a key.
+ * A huge value can be written in chunks, and nothing else may be written between the chunks. Keys that must be written
+ * in the meantime go to a second writer (`createSideWriter`) and are added later with `append`.
+ *
+ * HOT path. Variables: `e` is the entry address of a key.
  */
 import type { MemberKind } from '../keyspace/entry.js';
 import type { Database } from '../keyspace/database.js';
 import type { TypeValues } from '../keyspace/types/values.js';
 import type { StreamFormat } from './streams/stream-format.js';
 
-/** Collections with more members take too long to write at once, at about 0.3 µs per member. */
+/**
+ * A collection with more members than this is written incrementally. At about 0.3 µs per member, writing it at once
+ * would block clients for too long.
+ */
 export const OPEN_ABOVE = 16_384;
 
 /** A huge value that is being written in chunks. */
@@ -39,7 +44,7 @@ export interface KeyWriter {
   selectDatabase(index: number, keys: number, volatileKeys: number): void;
   /** Writes a complete key. */
   entry(db: Database, e: number): void;
-  /** Runs `write` with compression turned off, because a client is waiting for it. */
+  /** Runs `write` with compression turned off. Used when a client has to wait for the write. */
   withoutCompression(write: () => void): void;
   /** Whether a key is large enough to be written in chunks. */
   isHuge(db: Database, e: number): boolean;

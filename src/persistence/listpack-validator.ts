@@ -4,7 +4,7 @@
  * `checkListpack` has already validated the encoding of the entries. Fields are compared by value, not by their bytes,
  * because the number 5 can be encoded in several ways.
  *
- * HOT: runs for every small hash and sorted set that is loaded, at about 40 ns per field.
+ * HOT path: runs for every small hash and sorted set that is loaded, and takes about 40 ns per field.
  */
 import { compareBytes } from '../base/bytes.js';
 import { parseDouble } from '../base/numbers.js';
@@ -14,7 +14,7 @@ import { INTSET_HEADER } from '../keyspace/types/structures/intset.js';
 import { entryNumber, readEntry, skipEntry } from '../keyspace/types/structures/listpack.js';
 
 const INITIAL_TABLE_SIZE = 1024;
-/** A table larger than this is released at the next check. */
+/** A hash table that has grown beyond this size is released when the next listpack is validated. */
 const MAX_IDLE_TABLE_SIZE = 1 << 16;
 
 export class ListpackValidator {
@@ -22,13 +22,18 @@ export class ListpackValidator {
   validated = 0;
   private readonly field = new Slice();
   private readonly other = new Slice();
-  /** An open-addressing table of field offsets (plus 1; 0 is empty), with their hashes in a parallel array. */
+  /**
+   * An open-addressing hash table. Each element is a field's offset plus 1, or 0 if unused. The hashes of the fields
+   * are in a parallel array.
+   */
   private offsets = new Int32Array(INITIAL_TABLE_SIZE);
   private hashes = new Int32Array(INITIAL_TABLE_SIZE);
 
   constructor(private readonly hasher: KeyHasher) {}
 
-  /** Whether the fields (entries 0, 2, 4, … of `count`) are unique. */
+  /**
+   * Returns true if the fields are unique. The fields are the even-numbered entries of the `count` listpack entries.
+   */
   hasUniqueFields({ u8, view, off }: Slice, count: number): boolean {
     const { field, hasher } = this;
     const mask = this.clear(count);
@@ -98,7 +103,10 @@ export class ListpackValidator {
   }
 }
 
-/** Whether the bytes are a valid intset: a known width, the right size, sorted and not empty. */
+/**
+ * Returns true if the bytes are a valid intset: the integer width is known, the size matches the count, and the set is
+ * sorted and not empty.
+ */
 export function isIntset(view: DataView, off: number, n: number): boolean {
   if (n < INTSET_HEADER) return false;
   const width = view.getUint32(off, true);

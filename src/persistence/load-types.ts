@@ -8,13 +8,16 @@ export interface LoadTarget {
 }
 
 export interface LoadOptions {
-  /** rdbchecksum: whether the checksum is computed and compared. */
+  /** If true, the checksum is computed and verified (the rdbchecksum directive). */
   readonly checksum: boolean;
-  /** Unix time in ms. Keys with an earlier expire time count as expired. */
+  /** The current Unix time in ms. Keys with an earlier expiry time count as expired. */
   readonly now: number;
-  /** A primary drops expired keys while loading. */
+  /** True on a primary, which drops expired keys while loading. */
   readonly isPrimary: boolean;
-  /** If true, an existing key, or an earlier library of the same name, is replaced. Otherwise it fails the load. */
+  /**
+   * If true, an existing key or an earlier library with the same name is replaced. If false, a duplicate makes the load
+   * fail.
+   */
   readonly replaces?: boolean;
   /** Called when an empty collection is skipped. */
   readonly skipped?: (key: Uint8Array) => void;
@@ -29,8 +32,8 @@ export type FeedResult =
   | { readonly kind: 'broken'; readonly reason: string };
 
 /**
- * The error for a file that uses more databases than are configured. Redis has this message but crashes in cluster
- * mode, so for that case an explanation is added.
+ * Returns the error for a file that uses more databases than are configured. The message is the same as in Redis. In
+ * cluster mode, where Redis crashes instead, an explanation is appended.
  */
 export function describeDatabase(index: number, databaseCount: number): string {
   const message = `FATAL: Data file was created with a Redis server configured to handle more than ${databaseCount} databases`;

@@ -1,6 +1,7 @@
 /**
- * Writes a large set, hash or sorted set into a snapshot member by member while it keeps changing. Such a value is
- * called open. Writing a million members at once would block the server for about 0.3 s.
+ * Writes a large set, hash or sorted set into a snapshot member by member while clients keep changing it. A value that
+ * is being written in this way is called an open value. Writing a million members at once would block the server for
+ * about 0.3 s.
  *
  *   hashes, bits reversed   0 ────────────── cursor ─────────────────── 2³²
  *                             written          │ not yet, except `early`
@@ -24,11 +25,17 @@ import type { OpenGroup } from './streams/open-group.js';
 import { OpenStream } from './streams/open-stream.js';
 import type { KeyWriter } from './key-writer.js';
 
-/** Visiting a bucket uses this many bytes of a step's budget. Every step may visit a minimum number of buckets. */
+/**
+ * Each visited bucket counts as BUCKET_BYTES against the byte budget of a step. A step may always visit MIN_BUCKETS
+ * buckets, however small its budget is.
+ */
 const BUCKET_BYTES = 8;
 const MIN_BUCKETS = 256;
 
-/** The maximum number of buckets to visit in a step, even if they yield nothing to write. */
+/**
+ * Returns the maximum number of buckets to visit in a step. The limit bounds the time spent on buckets that have
+ * nothing to write.
+ */
 export function bucketsFor(bytes: number): number {
   return Math.max(MIN_BUCKETS, bytes / BUCKET_BYTES);
 }
@@ -36,7 +43,10 @@ export function bucketsFor(bytes: number): number {
 export class OpenMembers {
   /** The address of the collection's record, which changes when the key's entry moves. */
   record: number;
-  /** The entry, if its key has been deleted or overwritten. It is freed once the value has been written. */
+  /**
+   * The key's entry if the key has been deleted or overwritten, otherwise NONE. The entry is freed once the value has
+   * been written.
+   */
   orphan = NONE;
   isDone = false;
   private readonly kind: MemberKind;
@@ -117,7 +127,10 @@ export type OpenValue = OpenMembers | OpenStream;
 export class OpenValues implements MemberGuard, StreamGuard {
   private readonly queue: OpenValue[] = [];
   private readonly byRecord = new Map<number, OpenValue>();
-  /** The consumer groups of open streams, by group and by consumer. Finished groups stay here but ignore changes. */
+  /**
+   * The consumer groups of open streams, indexed by group and by consumer. Groups that have been fully written stay in
+   * the maps but ignore further changes.
+   */
   private readonly groups = new Map<number, OpenGroup>();
   private readonly byConsumer = new Map<number, OpenGroup>();
 

@@ -9,7 +9,8 @@
  * large collections element by element, so at most one element is buffered. Lengths, counts and uniqueness are all
  * validated. `reason` holds the error, using Redis' message where there is one.
  *
- * HOT. `e` is the address of the entry being built, which does not change until the value is complete.
+ * HOT path. Variables: `e` is the address of the entry being built. That address does not change until the value is
+ * complete.
  */
 import { Slice } from '../base/slice.js';
 import type { Engine } from '../keyspace/engine.js';
@@ -47,7 +48,7 @@ export const EMPTY = -4;
 
 /** Strings of at least this length are copied in chunks as they arrive. */
 const LONG_STRING = 1 << 20;
-/** A long string is allocated once 1/16 of it has arrived. */
+/** Memory for a long string is allocated only after 1/16 of its bytes have arrived. */
 const ALLOCATE_AFTER_FRACTION = 16;
 
 const BAD_STRING = 'Invalid length or string.';
@@ -64,14 +65,15 @@ export class ValueBuilder {
   reason = '';
   /** Counts the fields with a TTL in the last hash. The hash itself is built without those TTLs. */
   readonly fieldTtls: FieldTtlReader;
-  /** Used only to allocate entries. Any database will do, because they share one arena. */
+  /** This database is used only to allocate entries. Any database works, because all databases share one arena. */
   private readonly entries: Database;
   private readonly value = new RdbString();
   private readonly field = new RdbString();
   readonly validator: ListpackValidator;
   private readonly stream: StreamBuilder;
   /**
-   * The insertion state of a sorted set. Each builder has its own, because another set may be built between two chunks.
+   * The insertion state of the sorted set being built. Each builder has its own state, because a RESTORE may build
+   * another sorted set between two chunks of a load.
    */
   private readonly descent: ScoreTreeLoader;
   private readonly list = new EntryList();
@@ -103,8 +105,8 @@ export class ValueBuilder {
   }
 
   /**
-   * Starts a value for a key that expires at `at`. Returns OK, ELEMENTS, EMPTY, MORE or BAD. After MORE, rewind the
-   * input and call it again.
+   * Starts a value for a key that expires at `at`. Returns OK, ELEMENTS, EMPTY, MORE or BAD. After MORE, the caller
+   * must rewind the input and call `start` again when more bytes have arrived.
    */
   start(input: RdbInput, type: number, key: Slice, at: number): number {
     this.type = type;
@@ -336,7 +338,7 @@ export class ValueBuilder {
   /** Reads the value of a hash field whose name has already been read. */
   private readField(input: RdbInput): number {
     const { field, value, entry } = this;
-    const read = input.text(field); // the roles are swapped: `value` holds the field name
+    const read = input.text(field); // `value` holds the name, so `field` receives the value
     if (read !== OK) return read;
     return this.engine.values.hashes.set(entry, value, field) ? OK : this.bad('Duplicate hash fields detected');
   }

@@ -5,10 +5,10 @@
  *         p ▸ ............. end           to the start of the item and waits for more
  *
  * Unread bytes are carried over, so the buffer holds at most one item (a key with a string, or an element) and one
- * chunk. It grows with the bytes received, never with a declared length. A string that has been read is valid until the
- * next chunk.
+ * chunk. The buffer grows only with the bytes received, so a bogus length in the file cannot exhaust memory. A decoded
+ * string is valid until the next chunk arrives.
  *
- * HOT. Results are numbers: OK or a length if non-negative, and an error code if negative.
+ * HOT path. Methods return numbers: a non-negative result is OK or a length, and a negative result is an error code.
  */
 import { viewOf } from '../base/bytes.js';
 import { Crc64 } from '../base/crc64.js';
@@ -25,7 +25,7 @@ export const BAD = -2;
 const ENCODED = -3;
 
 const TWO_32 = 0x100000000;
-/** The longest string accepted, which is the limit of typed arrays and of the arena. */
+/** The maximum string length. Typed arrays and the arena cannot hold anything longer. */
 const MAX_STRING = 0x7fff0000;
 /** Buffers larger than this are released after use. */
 const MAX_IDLE_BYTES = 1 << 20;
@@ -58,14 +58,17 @@ export class RdbInput {
   p = 0;
   end = 0;
   readonly crc = new Crc64();
-  /** After a read ran out of bytes: how many must be available before it is worth retrying. */
+  /** The number of bytes that must be available before an incomplete read is retried. */
   wanted = 0;
   /** The 32-bit halves of the last `length64` result. */
   high = 0;
   low = 0;
   private store = NO_BYTES;
   private encoding = 0;
-  /** The end of the checksummed bytes, and the position at which the last incomplete read would have ended. */
+  /**
+   * `checked` is the end of the bytes that have been added to the checksum. `needed` is the position at which the last
+   * incomplete read would have ended.
+   */
   private checked = 0;
   private needed = 0;
 
@@ -115,7 +118,10 @@ export class RdbInput {
     this.checked = ahead;
   }
 
-  /** Like `retain`, but also checksums the received part of a long value now, to avoid one long pause at its end. */
+  /**
+   * Like `retain`, but also adds the received part of a long value to the checksum now. Checksumming the whole value at
+   * its end would cause one long pause.
+   */
   wait(): void {
     this.updateChecksum(this.end);
     this.retain();
@@ -198,8 +204,8 @@ export class RdbInput {
   }
 
   /**
-   * Reads the length of a raw string of at least `minLength` bytes that has not fully arrived. Otherwise returns −1 and
-   * consumes nothing.
+   * If the next item is an uncompressed string of at least `minLength` bytes that has not fully arrived, consumes its
+   * length prefix and returns the length. Otherwise returns −1 and consumes nothing.
    */
   longString(minLength: number): number {
     const start = this.p;
@@ -245,7 +251,7 @@ export class RdbInput {
     return out.decompress(this.u8, this.p - n, n, length) ? OK : BAD;
   }
 
-  /** Reads a little-endian 64-bit integer, rounded beyond 2^53. Check `has(8)` first. */
+  /** Reads a little-endian 64-bit integer. Values beyond 2^53 are rounded. The caller must check `has(8)` first. */
   int64(): number {
     this.p += 8;
     return this.view.getInt32(this.p - 4, true) * TWO_32 + this.view.getUint32(this.p - 8, true);

@@ -120,7 +120,10 @@ export const LENGTH_64 = 0x81;
 /** The container of a quicklist node: a single plain element or a listpack. */
 export const CONTAINER = { PLAIN: 1, PACKED: 2 } as const;
 
-/** Strings up to INTEGER_CHARS long are tried as integers. Strings longer than COMPRESS_ABOVE are tried with LZF. */
+/**
+ * The writer tries the integer encoding for strings of up to INTEGER_CHARS bytes, and LZF compression for strings
+ * longer than COMPRESS_ABOVE bytes.
+ */
 export const INTEGER_CHARS = 11;
 export const COMPRESS_ABOVE = 20;
 /** A string is stored compressed only if that saves at least this many bytes. */

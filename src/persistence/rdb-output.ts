@@ -5,7 +5,8 @@
  *
  * The checksum is updated in bulk when the pending bytes are taken, which is faster than updating it on each write.
  *
- * HOT. `u8` and `view` are the buffer, and `end` is the write position. `reserve` may replace the buffer.
+ * HOT path. Variables: `u8` and `view` are two views of the buffer, and `end` is the write position. `reserve` may
+ * replace the buffer.
  */
 import { copyBytes, viewOf } from '../base/bytes.js';
 import { Crc64 } from '../base/crc64.js';
@@ -26,9 +27,9 @@ const TWO_32 = 0x100000000;
 const MAX_HEADER_BYTES = 19;
 
 export interface OutputOptions {
-  /** rdbcompression. */
+  /** If true, strings are compressed with LZF (the rdbcompression directive). */
   readonly compress: boolean;
-  /** rdbchecksum. */
+  /** If true, a CRC64 checksum is computed (the rdbchecksum directive). */
   readonly checksum: boolean;
 }
 
@@ -39,7 +40,7 @@ export class RdbOutput {
   private u8 = new Uint8Array(INITIAL_BYTES);
   private view = viewOf(this.u8);
   private end = 0;
-  /** The end of the checksummed bytes. */
+  /** The end of the bytes that have been added to the checksum. */
   private summed = 0;
   /** Scratch space for adding the header and terminator to a listpack or intset. */
   private framed = NO_BYTES;
@@ -176,7 +177,7 @@ export class RdbOutput {
     this.end += n;
   }
 
-  /** Returns false if `n` is not a 32-bit integer. */
+  /** Writes `n` in the integer encoding. Returns false and writes nothing if `n` is not a 32-bit integer. */
   private putInteger(n: number): boolean {
     const { u8, view, end } = this;
     if ((n | 0) !== n) return false;
@@ -196,7 +197,7 @@ export class RdbOutput {
     return true;
   }
 
-  /** Returns false if compression does not save enough. */
+  /** Writes a string in the LZF encoding. Returns false and writes nothing if compression saves too few bytes. */
   private putCompressed(u8: Uint8Array, view: DataView, off: number, n: number): boolean {
     const { lzf } = this;
     const compressed = lzf.compress(u8, view, off, n, n - COMPRESS_GAIN);

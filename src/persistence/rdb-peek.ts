@@ -16,7 +16,9 @@ export interface Peek {
   readonly aux: ReadonlyMap<string, string>;
 }
 
-/** `head` is the start of the file. If it is too short to decide, the content is 'not-known-yet'. */
+/**
+ * Inspects `head`, the first bytes of an RDB file. The result's `content` is 'not-known-yet' if more bytes are needed.
+ */
 export function peek(head: Uint8Array): Peek {
   const aux = new Map<string, string>();
   return { content: contentOf(head, aux), aux };

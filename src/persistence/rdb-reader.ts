@@ -4,11 +4,11 @@
  *   stage   MAGIC ─▶ OPCODE ⇄ KEY ⇄ ELEMENTS          a step reads one whole item, or rewinds to its start
  *                      └─▶ CHECKSUM ─▶ DONE            and waits for more bytes
  *
- * The time spent in `feed` is proportional to the chunk size, so the caller controls the length of a slice. A key is
- * inserted only once it is complete. A primary drops expired keys, while a replica keeps them until its primary deletes
- * them. A value that cannot be loaded fails the load with an error that names the key.
+ * The time spent in `feed` is proportional to the chunk size, so the caller controls how long the event loop is
+ * blocked. A key is inserted only once it is complete. A primary drops expired keys, while a replica keeps them until
+ * its primary deletes them. A value that cannot be loaded fails the load with an error that names the key.
  *
- * HOT. `r` is the result of a step: OK to continue, or one of the codes in rdb-input.ts.
+ * HOT path. Variables: `r` is the result of a step, either OK to continue or one of the codes in rdb-input.ts.
  */
 import { quote } from '../base/quoting.js';
 import type { Database } from '../keyspace/database.js';
@@ -103,7 +103,7 @@ export class RdbLoader {
     return NEED_MORE;
   }
 
-  /** False for files of old versions, which end without a checksum. */
+  /** False for RDB versions before 5, whose files end without a checksum. */
   get hasChecksum(): boolean {
     return this.header.version >= CHECKSUM_SINCE;
   }
@@ -113,7 +113,7 @@ export class RdbLoader {
     return this.bytesLoaded + this.input.p - this.from;
   }
 
-  /** Aborts the load and frees the incomplete value. Keys that have been inserted stay. */
+  /** Aborts the load and frees the incomplete value. Keys that have already been inserted remain in the database. */
   abandon(): void {
     this.inserter.abandon();
     this.builder.abandon();

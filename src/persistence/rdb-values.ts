@@ -7,7 +7,8 @@
  *   streams              nodes, counters and groups: at once here, in chunks by streams/open-stream.ts
  *   long strings         uncompressed from 1 MiB on, so that no step takes long
  *
- * HOT. `r` is the record of a collection. A value must not change while it is written in chunks.
+ * HOT path. Variables: `r` is the address of a collection's record. A value must not change while it is written in
+ * chunks.
  */
 import { Slice } from '../base/slice.js';
 import {
@@ -38,13 +39,16 @@ import { StreamWriter } from './streams/stream-format.js';
 
 /** Strings of at least this length are written uncompressed and in chunks. */
 export const LONG_STRING = 1 << 20;
-/** Larger collections are written in chunks. The limits are low because each element may be long. */
+/**
+ * Collections with more nodes or members than these limits are written in chunks. The limits are low because each
+ * element may be long.
+ */
 const MANY_NODES = 16;
 const MANY_MEMBERS = 64;
 /** Bytes of a long string written per step. */
 const CHUNK_BYTES = 1 << 18;
 
-/** How one kind of value is written. */
+/** Describes how one kind of value is written to an RDB file. */
 interface RdbFormat {
   readonly type: number;
   /** True if the value is large enough to be written in chunks. */

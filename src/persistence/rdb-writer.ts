@@ -2,7 +2,7 @@
  * The `KeyWriter` for RDB files, used for saves and full syncs. It buffers only the bytes that have not been taken yet,
  * and reads only the current key.
  *
- * HOT. `e` is the entry of a key.
+ * HOT path. Variables: `e` is the entry address of a key.
  */
 import { viewOf } from '../base/bytes.js';
 import { EXTRA, KIND_MASK, KIND_SHIFT, type MemberKind } from '../keyspace/entry.js';
@@ -16,7 +16,10 @@ import { isHuge, LONG_STRING, typeNumber, ValueWriter } from './rdb-values.js';
 import { RdbStream } from './streams/rdb-stream.js';
 import type { StreamFormat } from './streams/stream-format.js';
 
-/** The `meta` bits that are all zero for a string that has no TTL and has not been modified in place. */
+/**
+ * A mask for an entry's `meta` word. All of these bits are zero for a string that has no TTL and has not been modified
+ * in place.
+ */
 const NOT_PLAIN = EXTRA | (KIND_MASK << KIND_SHIFT);
 
 export interface RdbWriterOptions extends OutputOptions {
@@ -83,8 +86,8 @@ export class RdbWriter implements KeyWriter {
   }
 
   /**
-   * The fast path for a string without a TTL. The entry is read completely before any write, so V8 looks it up only
-   * once.
+   * The fast path for a string without a TTL. All fields of the entry are read before anything is written, so that V8
+   * has to locate the entry's memory only once.
    */
   private plainString(db: Database, e: number): void {
     const { out } = this;

@@ -13,9 +13,9 @@
  * particular order, with a SELECTDB at every change of database. The snapshot tracks databases by identity rather than
  * by index, so SWAPDB and flushes do not affect it.
  *
- * Compared with fork, there are two costs. The first command that changes a value waits until the value is written,
- * except for very large sets, hashes, sorted sets and streams. And keys written ahead of the scan are buffered until
- * the output is taken.
+ * Compared with fork, this design has two costs. First, a command that changes an unwritten value has to wait until the
+ * value is written, except for very large sets, hashes, sorted sets and streams. Second, keys that are written ahead of
+ * the scan stay in memory until the caller takes the output.
  */
 import Denque from 'denque';
 import type { Heap } from '../base/host.js';
@@ -36,9 +36,12 @@ interface DatabaseSize {
   readonly volatileKeys: number;
 }
 
-/** Bytes written between two clock checks. Before the JIT has warmed up, this takes about 3 ms. */
+/** The number of bytes written between two clock checks. Writing them takes about 3 ms before the JIT has warmed up. */
 const CHUNK_BYTES = 4096;
-/** The side writer is drained at this size, because doubling a large buffer would copy it in one long pause. */
+/**
+ * When the side writer holds this many bytes, they are moved to `parked`. Otherwise its buffer would keep doubling, and
+ * copying a large buffer causes a long pause.
+ */
 const PARKED_BYTES = 48 * 1024;
 
 /** The heap bytes that an open stream needs for each of its groups and each of its consumers. */
@@ -62,12 +65,18 @@ export class Snapshot implements SnapshotGuard {
   private huge = NONE;
   private readonly side: KeyWriter;
   private readonly open: OpenValues;
-  /** True while the first open value is partly written. Nothing else may be written to the output until it ends. */
+  /**
+   * True while the first open value is partly written. Nothing else may be written to the output until that value is
+   * complete.
+   */
   private isInOpenValue = false;
   private selectedInSide = NO_DATABASE;
-  /** Bytes drained from the side writer. */
+  /** Bytes that were moved out of the side writer and are still waiting for the huge value to be completed. */
   private readonly parked: Uint8Array[] = [];
-  /** Buffered bytes that are next in the output. They are copied in chunks, because there may be many. */
+  /**
+   * Buffered bytes that come next in the output. They are copied to the writer in chunks, because copying them all at
+   * once could take long.
+   */
   private readonly due = new Denque<Uint8Array>();
   /** Total size of `parked` and `due`. */
   private waitingBytes = 0;
@@ -166,7 +175,10 @@ export class Snapshot implements SnapshotGuard {
     }
   }
 
-  /** Rewinds the scan over unwritten keys, because commands may move their entries before the next step. */
+  /**
+   * Rewinds the scan so that it finds the unwritten keys of the current batch again. Their addresses cannot be kept,
+   * because commands may move the entries before the next step.
+   */
   private rewindScan(): void {
     if (this.foundLeft > 0) this.scan.rewind();
     this.foundLeft = 0;

@@ -53,7 +53,10 @@ export class FromReply {
     else this.pushOther(state, from, end);
   }
 
-  /** Handles the less common types. It is separate because a function with closures allocates on every call. */
+  /**
+   * Handles the less common reply types. This is a separate method because a function that contains closures allocates
+   * on every call, which would slow down `pushNext`.
+   */
   private pushOther(state: number, from: number, end: number): void {
     const { lua } = this;
     const { api } = lua;

@@ -8,7 +8,7 @@
 import { GLOBALS, type Lua, type Native, SHARED, TYPE } from './lua.js';
 
 const READ_ONLY = 'Attempt to modify a readonly table';
-/** Limit for `unpack`. The size check in standard Lua 5.1 can overflow. */
+/** The maximum number of values that `unpack` may return. The size check in standard Lua 5.1 can overflow. */
 const MAX_UNPACKED = 8000;
 /** The first byte of Lua bytecode. Lua does not verify bytecode safely, so it must not be loaded. */
 const BYTECODE = 27;
@@ -25,7 +25,8 @@ export class Guards {
   }
 
   /**
-   * guard(function, real, kind) returns a wrapper. `real` maps proxies to real tables, and `kind` selects the guard.
+   * Implements the Lua function `guard(function, real, kind)`, which returns a wrapper for `function`. `real` maps
+   * proxies to real tables, and `kind` selects the guard.
    */
   readonly make: Native = (state) => {
     const { lua } = this;
@@ -88,15 +89,16 @@ export class Guards {
       return 2;
     }
     const count = original(state);
-    if (count !== 1) return count; // nil and a message
+    if (count !== 1) return count; // failure: nil and an error message
     api.lua_pushvalue(state, SHARED);
     api.lua_setfenv(state, -2);
     return 1;
   }
 
   /**
-   * Hides the metatables of shared tables, where a script could store state for the next script. Also hides those of
-   * `newproxy` values, because Lua runs `__gc` where it cannot be interrupted.
+   * Wraps `getmetatable`. The metatables of shared tables are hidden, because a script could use them to pass state to
+   * the next script. The metatables of `newproxy` values are also hidden, because a script could set `__gc`, and Lua
+   * runs `__gc` handlers where they cannot be interrupted.
    */
   private metatable(state: number, original: Native): number {
     const { api } = this.lua;
@@ -108,7 +110,7 @@ export class Guards {
     return 1;
   }
 
-  /** getfenv: returns the scripts' globals (`SHARED`) in place of Lua's real globals. */
+  /** Wraps `getfenv` so that it returns the scripts' globals (`SHARED`) in place of Lua's real globals. */
   private environment(state: number): number {
     const { api } = this.lua;
     this.getEnvironment(state);

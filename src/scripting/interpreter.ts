@@ -1,5 +1,5 @@
 /**
- * Runs scripts in the sandbox, in time slices.
+ * Runs scripts in the sandbox. A script runs in short time slices and is suspended between them.
  *
  *   compile(source) ─▶ Chunk        a reference to a compiled function
  *   begin(chunk) ─▶ resume ─┬─▶ finished    the return value is on top of `thread`
@@ -10,9 +10,10 @@
  * was dropped cannot be reused, so the next script gets a new one.
  *
  * A hook checks the clock every 100,000 loop iterations. Lua cannot yield inside a callback from C (gsub, sort, a
- * metamethod), so there the script is suspended when the C function returns, and fails if that takes more than
- * `hardLimitMs`. After that, any such callback that overruns its slice fails immediately, so pcall cannot keep it
- * alive. A C loop without callbacks is also aborted (lua-loops.ts), which destroys the Lua instance.
+ * metamethod). In that case the script is suspended when the C function returns, and it gets an error if that takes
+ * more than `hardLimitMs`. After the first such error, any callback that overruns its time slice fails immediately, so
+ * a script cannot keep running by catching the error with pcall. A C loop without callbacks is also aborted
+ * (lua-loops.ts), which destroys the Lua instance.
  */
 import { type Rand48, random } from './rand48.js';
 import { Guards } from './guards.js';
@@ -34,7 +35,7 @@ export interface ScriptError {
   readonly text: string;
   /** The source location, such as `, on @user_script:1.`, or '' if no script line raised the error. */
   readonly location: string;
-  /** True if the error is a command's reply, which the statistics have already counted. */
+  /** True if the error is a command's error reply, which has already been counted in the error statistics. */
   readonly isCounted: boolean;
 }
 
@@ -78,17 +79,20 @@ export class Interpreter {
   private readonly globals: number;
   private readonly hide: number;
   private readonly offer: number;
-  /** Lua's references to the metatable of `env`, and to the globals that its `__index` normally points to. */
+  /** Registry references to the metatable of `env`, and to the globals table that its `__index` normally points to. */
   private readonly envMetatable: number;
   private readonly allNames: number;
-  /** Reference to the globals that a function library sees while it loads. 0 in the engine for scripts. */
+  /**
+   * Registry reference to the globals that a function library sees while it loads. It is 0 in the interpreter that runs
+   * EVAL scripts.
+   */
   private offered = 0;
   private startedAt = 0;
   /** True between `begin` and the first `resume`, which can then skip reading the clock. */
   private isFresh = false;
   /** The source location at which the script was last suspended, formatted for error messages. */
   location = '';
-  /** Monotonic time at which the current slice ends. */
+  /** Monotonic time at which the current time slice ends. */
   deadline = Number.POSITIVE_INFINITY;
   /** True if the running script has already exceeded the time limit inside a C function. */
   private wasStuck = false;
@@ -168,7 +172,10 @@ export class Interpreter {
     if (!this.lua.isBroken) this.lua.api.luaL_unref(this.lua.state, REGISTRY, chunk);
   }
 
-  /** Sets the `redis` table that function libraries see while they load. `push` pushes that table. */
+  /**
+   * Sets the `redis` table that function libraries see while they load. The `push` callback must push that table onto
+   * the stack.
+   */
   offerWhileLoading(push: (state: number) => void): void {
     const { api, state } = this.lua;
     api.lua_rawgeti(state, REGISTRY, this.offer);
@@ -178,8 +185,8 @@ export class Interpreter {
   }
 
   /**
-   * Restricts the visible globals to those allowed while a library loads, or lifts the restriction. It overwrites an
-   * existing field, so it does not allocate.
+   * Restricts the visible globals to those that are allowed while a library loads, or lifts the restriction. This only
+   * overwrites an existing table field, so it cannot fail for lack of memory.
    */
   limitNames(isLoading: boolean): void {
     const { api, state } = this.lua;
@@ -198,8 +205,8 @@ export class Interpreter {
   }
 
   /**
-   * Prepares the next run. `prepare` pushes the function's arguments on the thread, or sets globals. Returns null, or
-   * the error if there is no memory for that.
+   * Prepares the next run. The `prepare` callback pushes the function's arguments onto the thread, or sets globals.
+   * Returns null on success, or an error message if Lua runs out of memory.
    */
   begin(chunk: Chunk, nowMs: number, prepare: (thread: number) => void): string | null {
     this.startedAt = nowMs;
@@ -254,7 +261,7 @@ export class Interpreter {
     this.thread = 0;
   }
 
-  /** The thread of the last run, with its return value on top. */
+  /** The Lua thread of the last run. The script's return value is on top of its stack. */
   get current(): number {
     return this.thread;
   }
@@ -294,7 +301,10 @@ export class Interpreter {
     return 'the script raised an error that is not a string';
   }
 
-  /** Returns the location of the innermost user code frame. A failed thread keeps its call stack. */
+  /**
+   * Returns the source location of the innermost stack frame that is user code. This also works after an error, because
+   * a failed thread keeps its call stack.
+   */
   private locationOf(thread: number): string {
     const { lua, record } = this;
     for (let level = 0; lua.api.lua_getstack(thread, level, record) !== 0; level++) {
@@ -319,7 +329,7 @@ export class Interpreter {
 
   private onHook(thread: number, record: number): void {
     const { api, view } = this.lua;
-    // A function returned, possibly from C, so try to suspend at the next instruction.
+    // This is a return event. The function may have been a C function, so try to suspend at the next instruction.
     if (view.getUint32(record, true) !== COUNTED) return this.hookAt(thread, ON_COUNT, 0);
     const now = this.now();
     if (now < this.deadline) return this.lua.hookAfter(ROUNDS);
@@ -329,7 +339,10 @@ export class Interpreter {
     api.lua_yield(thread, 0);
   }
 
-  /** Suspends the script at its next instruction if the slice is over. A few slow commands can use up a slice. */
+  /**
+   * Suspends the script at its next instruction if its time slice is over. The instruction hook alone is not enough,
+   * because a few slow commands can use up a slice.
+   */
   suspendIfDue(now: number): void {
     if (now >= this.deadline) this.lua.hookAfter(0);
   }

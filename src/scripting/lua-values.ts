@@ -194,7 +194,8 @@ export class LuaValues {
     return view.getUint32(view.getUint32(table, true) + TABLE_NODES, true) + i * NODE_BYTES;
   }
 
-  // Positions follow the order of Lua's `next`: first the array part, then the hash nodes.
+  // The following methods number a table's slots in the order of Lua's `next`: first the array part, then the hash
+  // nodes.
 
   /** Returns the first position at or after `i` that holds a value, or 0 if there is none. */
   nextPosition(table: Address, i: number): number {

@@ -10,10 +10,10 @@
  * replaces `u8` and `view`, so do not keep them across a call.
  *
  * A Lua error unwinds JavaScript frames as a thrown number, which native functions must not catch. Any other exception,
- * such as a stack overflow from recursive C code, leaves Lua inconsistent. It sets `isBroken`, and the caller must
- * create a new instance.
+ * such as a stack overflow from recursive C code, leaves Lua in an inconsistent state. `isBroken` is then set, and the
+ * caller must create a new instance.
  *
- * Outside of a running script, Lua has no handler for errors. Every API call there that may allocate must run inside
+ * Lua has no error handler while no script is running. At those times, every API call that may allocate must run inside
  * `protect`.
  */
 import { copyBytes, viewOf } from '../base/bytes.js';
@@ -49,7 +49,7 @@ const CALL_FUNCTION = 4;
 const CLOSURE_UPVALUES = 24;
 
 const PAGE = 65_536;
-/** Strings up to this length are copied into Lua through a preallocated buffer. */
+/** Strings up to this length are copied into Lua's memory through a preallocated buffer. */
 const SCRATCH_BYTES = 64 * 1024;
 /** Strings up to this length are copied with a loop, which is faster than creating a subarray. */
 const SHORT_BYTES = 128;
@@ -61,9 +61,11 @@ const GC_COLLECT = 2;
 const GC_COUNT = 3;
 /** The registry index at which luaL_ref keeps its free list. */
 const FREE_LIST = 0;
-/** Memory in use must grow by this much, and by a quarter, before `collectGarbage` runs a full collection. */
+/** `collectGarbage` runs a full collection once the memory in use has grown by a quarter plus this many bytes. */
 const GARBAGE_BYTES = 32 * 1024 * 1024;
-/** Iterations of a C loop between two timeout checks, which take well under a millisecond. */
+/**
+ * The number of iterations of a C loop between two timeout checks. That many iterations take well under a millisecond.
+ */
 const ROUNDS = 100_000;
 
 /** WebAssembly signatures of the callbacks: parameter count and types, then result count and types. 127 is i32. */
@@ -71,9 +73,9 @@ const TAKES_STATE = [1, 127, 1, 127];
 const TAKES_STATE_AND_RECORD = [2, 127, 127, 0];
 
 /**
- * Thrown by the panic function when Lua raises an error, in practice "not enough memory", in a thread that is not
- * running. A script can cause this too: `coroutine.resume` grows the stack of the coroutine before it resumes it. The
- * exception then unwinds the script's C frames, and leaves this Lua broken.
+ * Thrown by the panic function when Lua raises an error in a thread that is not running. In practice the error is "not
+ * enough memory". A script can also cause this, because `coroutine.resume` grows the coroutine's stack before resuming
+ * it. The exception then unwinds the script's C frames and leaves the Lua instance broken.
  */
 export class LuaPanic extends Error {}
 
@@ -126,7 +128,7 @@ export class Lua {
     this.enter = this.put(wasmFunction((state: Address) => this.run(state), TAKES_STATE));
     this.state = this.api.luaL_newstate();
     this.api.lua_atpanic(this.state, this.put(wasmFunction((state: Address) => this.panic(state), TAKES_STATE)));
-    // With this entry always present, luaL_unref never allocates and needs no protection.
+    // Create the free-list entry now, so that luaL_unref never allocates and can be called outside `protect`.
     this.api.lua_pushnumber(this.state, 0);
     this.api.lua_rawseti(this.state, REGISTRY, FREE_LIST);
     for (const library of ['base', 'table', 'string', 'math']) {
@@ -180,7 +182,8 @@ export class Lua {
    * Runs API calls outside of a script, and returns null or the error that Lua raised. After an error, the stack of the
    * thread that raised it is empty, and that thread cannot be resumed.
    *
-   * This relies on the panic function because lua_cpcall allocates a closure per call and protects one thread only.
+   * This uses Lua's panic function instead of lua_cpcall, which allocates a closure for each call and protects only one
+   * thread.
    */
   protect(work: () => void): string | null {
     try {
@@ -193,7 +196,10 @@ export class Lua {
     }
   }
 
-  /** Lua has unwound the thread before it calls this function, and would call exit() if it returned. */
+  /**
+   * Lua's panic function. Lua has already unwound the thread at this point. The function must throw, because Lua calls
+   * exit() if it returns.
+   */
   private panic(state: Address): never {
     const message = this.text(state, -1);
     this.api.lua_settop(state, 0);
@@ -207,7 +213,10 @@ export class Lua {
     return 0;
   }
 
-  /** Schedules the hook after this many loop iterations in any thread. With 0, it runs before every instruction. */
+  /**
+   * Schedules the hook to run after `rounds` loop iterations in any Lua thread. With 0, the hook runs before every
+   * instruction.
+   */
   hookAfter(rounds: number): void {
     this.view.setInt32(WORK, -rounds, true);
   }
@@ -243,7 +252,9 @@ export class Lua {
 
   // ── native functions ──────────────────────────────────────────────────────
 
-  /** Runs the function whose number is the first upvalue of the closure that Lua has called. */
+  /**
+   * Dispatches a call from Lua to a native function. The function's number is the first upvalue of the called closure.
+   */
   private run(state: Address): number {
     const { view } = this;
     const call = view.getUint32(state + STATE_CALL, true);
@@ -251,7 +262,10 @@ export class Lua {
     return this.natives[view.getFloat64(closure + CLOSURE_UPVALUES, true)]!(state);
   }
 
-  /** Registers a native function and returns its number, from which any number of closures can be created. */
+  /**
+   * Registers a native function and returns its number. The number can be used to create several closures for the
+   * function.
+   */
   register(native: Native): number {
     return this.natives.push(native) - 1;
   }
@@ -309,7 +323,10 @@ export class Lua {
 
   // ── strings ───────────────────────────────────────────────────────────────
 
-  /** Allocates memory that is never freed. It is reserved in advance, so this works when Lua's memory is full. */
+  /**
+   * Allocates memory that is never freed. It comes from a block reserved in advance, so this works even when Lua's
+   * memory is full.
+   */
   allocateStatic(bytes: number): Address {
     const at = this.staticAt;
     this.staticAt += (bytes + 3) & ~3;
@@ -341,7 +358,10 @@ export class Lua {
     return this.api.luaL_checklstring(state, i, this.lengthAt);
   }
 
-  /** The length of the last string fetched. It is counted as work, because the caller is about to read the string. */
+  /**
+   * The length of the string last returned by `stringAt` or `stringArgument`. Reading this property adds the length to
+   * the hook's work counter, because the caller is about to process the string.
+   */
   get lastLength(): number {
     const length = this.view.getUint32(this.lengthAt, true);
     this.addWork(length);
@@ -387,7 +407,7 @@ export class Lua {
     try {
       this.api.lua_pushlstring(state, at, length);
     } finally {
-      this.api.free(at); // also if Lua cannot allocate its copy
+      this.api.free(at); // free it even if Lua fails to allocate its copy
     }
   }
 
@@ -408,8 +428,8 @@ export class Lua {
   }
 
   /**
-   * Runs a full collection if the last script may have left a lot of garbage. Lua 5.1 does not collect when an
-   * allocation fails, so that garbage would make later scripts fail.
+   * Runs a full garbage collection if the last script may have left a lot of garbage. Lua 5.1 does not collect when an
+   * allocation fails, so the garbage could otherwise make later scripts run out of memory.
    */
   collectGarbage(): void {
     if (!this.hasRunOutOfMemory) {
@@ -418,7 +438,7 @@ export class Lua {
     }
     this.wasFull = this.hasRunOutOfMemory;
     this.releaseBuffers();
-    // Each collection only halves the buffer that Lua concatenates strings in.
+    // Repeat, because each collection only halves the buffer that Lua uses for string concatenation.
     do {
       this.liveBytes = this.usedBytes;
       this.protect(() => this.api.lua_gc(this.state, GC_COLLECT, 0));
@@ -426,7 +446,10 @@ export class Lua {
     this.hasRunOutOfMemory = false;
   }
 
-  /** Notes that long-lived data was released. If it may have filled the memory, `collectGarbage` will free it. */
+  /**
+   * Called when long-lived data has been released. If memory was full at the last collection, the next `collectGarbage`
+   * call runs a full collection to free that data.
+   */
   expectGarbage(): void {
     this.hasRunOutOfMemory ||= this.wasFull;
   }

@@ -4,7 +4,7 @@
  *   redis.call('get', KEYS[1]) ─▶ a Request that points into Lua's memory ─▶ ScriptApi.run ─▶ FromReply ─▶ a value
  *
  * Arguments are not copied: they stay on Lua's stack, and therefore at the same address, until the command completes.
- * `call` raises an error reply, and `pcall` returns it as a table.
+ * `redis.call` raises an error reply as a Lua error, while `redis.pcall` returns it as a table.
  */
 import { formatScore } from '../base/numbers.js';
 import { sha1 } from '../base/sha1.js';
@@ -27,11 +27,14 @@ export interface ScriptApi {
   done(): void;
   /** `level` is one of the redis.LOG_* constants, and `text` is latin1. */
   log(level: number, text: string): void;
-  /** redis.setresp. */
+  /** Implements redis.setresp: selects the protocol version of command replies. */
   setProtocol(resp: 2 | 3): void;
-  /** redis.set_repl: selects where subsequent writes are propagated. */
+  /** Implements redis.set_repl: selects where subsequent writes are propagated. */
   setPropagation(targets: number): void;
-  /** redis.acl_check_cmd. Returns null if the command does not exist. */
+  /**
+   * Implements redis.acl_check_cmd: returns whether the user may run the command, or null if the command does not
+   * exist.
+   */
   mayRun(request: Request): boolean | null;
 }
 
@@ -42,7 +45,10 @@ const VERSION_TEXT = '7.0.15';
 
 const NO_ARGUMENT = 'ERR Please specify at least one argument for this redis lib call';
 const WRONG_ARGUMENT = 'ERR Lua redis lib command arguments must be strings or integers';
-/** Lua and Redis format integers below this limit identically. Above it, Lua prints 14 digits and Redis 17. */
+/**
+ * Lua and Redis format integers below this limit identically. For larger ones, Lua prints 14 significant digits and
+ * Redis prints 17.
+ */
 const SHORT = 1e14;
 
 export class RedisLibrary {
@@ -63,7 +69,7 @@ export class RedisLibrary {
     this.fromReply = new FromReply(lua, this.values);
   }
 
-  /** Pushes the table, for scripts or for functions. */
+  /** Pushes the `redis` table. Scripts get a few more functions than library functions do. */
   push(state: number, kind: 'scripts' | 'functions'): void {
     this.lua.pushNatives(state, { ...this.natives(), ...(kind === 'scripts' ? this.forScripts() : {}) });
     this.pushConstants(state, { ...LOG_LEVEL, ...REPL_FLAGS, ...VERSION });
@@ -126,12 +132,12 @@ export class RedisLibrary {
   private run(state: number): void {
     const { node } = this;
     const reply = node.run(this.request);
-    this.values.clear(state); // thousands of arguments would leave no stack space for a nested reply
+    this.values.clear(state); // pop the arguments, to leave stack space for a deeply nested reply
     if (typeof reply === 'string') return this.pushError(state, reply);
     try {
       this.fromReply.push(state, reply.buf, reply.at);
     } finally {
-      node.done(); // also if Lua runs out of memory
+      node.done(); // runs even if Lua runs out of memory
     }
     this.commandOver();
   }
@@ -152,8 +158,8 @@ export class RedisLibrary {
       request.push(values.bytes(text), length);
       bytes += length;
     }
-    // The arguments are not contiguous, but the dispatcher derives the request's size from `start` to decide whether to
-    // time it individually.
+    // The dispatcher computes the request's size from `start`, and times large requests individually. The arguments are
+    // not contiguous here, so choose a `start` that gives the right size.
     request.start = request.off[count - 1]! + request.len[count - 1]! - bytes;
     request.buf = lua.u8; // converting numbers may have grown Lua's memory
     request.view = lua.view;

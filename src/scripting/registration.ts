@@ -27,7 +27,10 @@ const ABOVE_ITEM = -2;
 
 export class Registration {
   private readonly found = new Map<string, Registered>();
-  /** True while a library is loading. A function that saved `register_function` cannot call it later. */
+  /**
+   * True while a library is loading. A function that has kept a reference to `register_function` cannot call it
+   * afterwards.
+   */
   isOpen = false;
 
   constructor(private readonly lua: Lua) {}

@@ -5,12 +5,13 @@
  *             │       each library is an empty proxy table that reads from the real one and rejects writes
  *             └ reading an undefined global is an error, as in Redis
  *
- * A hook suspends a long-running script by yielding its coroutine. Lua 5.1 cannot yield across pcall, and a yield stops
- * at the script's own coroutines, so the sandbox reimplements both to pass the hook's yield outward. The hook yields no
- * values; the script's own yields start with `MARK`. Inside a callback from C (gsub, sort, a metamethod) nothing can
- * yield, and the script keeps running.
+ * A hook suspends a long-running script by yielding its coroutine. Lua 5.1 cannot yield across pcall, and a yield
+ * inside one of the script's own coroutines only returns to the code that resumed it. The sandbox therefore
+ * reimplements pcall and coroutines so that they pass the hook's yield outward. The hook yields no values, while the
+ * script's own yields start with `MARK`. Inside a callback from C (gsub, sort, a metamethod) nothing can yield, and the
+ * script keeps running.
  *
- * As in Redis 7.0, pcall returns the message of an error table instead of the table.
+ * As in Redis 7.0, when the error is a table with an `err` field, pcall returns that message instead of the table.
  */
 
 export const SANDBOX = `

@@ -4,13 +4,15 @@
  *   EVAL source ─▶ fast keyed hash ─▶ compare the source ────────┐
  *   EVALSHA digest ─▶ first eight digits ─▶ compare the digest ──┴─▶ Script
  *
- * HOT: `findDigest`. bench: scripts
+ * HOT path (benchmark: scripts). `findDigest` runs for every EVALSHA.
  */
 import { viewOf } from '../base/bytes.js';
 import { sha1 } from '../base/sha1.js';
 import type { Chunk } from './interpreter.js';
 
-/** The chunk of a script whose Lua was discarded. The script is compiled again when it is next called. */
+/**
+ * The `chunk` value of a script whose Lua instance was discarded. The script is compiled again when it is next called.
+ */
 export const NOT_COMPILED: Chunk = 0;
 
 /** A script or a library function. */
@@ -27,7 +29,7 @@ export interface Script extends Program {
   readonly code: Buffer;
 }
 
-/** An entry of the digest index. The DataView allows comparing four digits at a time. */
+/** An entry of the digest index. The DataView is used to compare four hexadecimal digits at a time. */
 interface Known {
   readonly script: Script;
   readonly digest: DataView;
@@ -72,7 +74,7 @@ export class ScriptCache {
     this.bytes += script.code.length + SCRIPT_BYTES;
   }
 
-  /** Called when the Lua that compiled the scripts is discarded. */
+  /** Called when the Lua instance that compiled the scripts is discarded. */
   forgetChunks(): void {
     for (const scripts of this.byText.values()) for (const script of scripts) script.chunk = NOT_COMPILED;
   }
@@ -98,7 +100,7 @@ function put<T>(map: Map<number, T[]>, key: number, found: T): void {
   else same.push(found);
 }
 
-/** Computes a case-insensitive hash of the first eight digits. */
+/** Computes a case-insensitive hash of the first eight hexadecimal digits of a digest. */
 function headOf(view: DataView, offset: number): number {
   return Math.imul(view.getInt32(offset) | SMALL, 31) ^ (view.getInt32(offset + WORD_CHARS) | SMALL);
 }

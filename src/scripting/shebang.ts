@@ -1,8 +1,8 @@
 /**
  * Parses a script's shebang line, such as `#!lua flags=no-writes,allow-stale`.
  *
- * The line is removed but its newline is kept, so line numbers do not change. A script without a shebang behaves as
- * before Redis 7.0: it may write, and may access any slot that this node serves.
+ * The line is removed but its newline is kept, so line numbers do not change. A script without a shebang behaves as it
+ * did before Redis 7.0: it may write, and may access keys in any slot that this node owns.
  */
 import { splitArguments } from '../base/quoting.js';
 import { cString } from './to-reply.js';

@@ -8,13 +8,17 @@
  * The reply is written while the value is read, without an intermediate copy. Scripts control the nesting depth, so the
  * conversion uses an explicit stack (`open`) instead of recursion.
  *
- * HOT. Values are addresses in Lua's memory. They stay valid because Lua does not run meanwhile. bench: scripts
+ * HOT path (benchmark: scripts). Values are addresses in Lua's memory. They stay valid because no Lua code runs during
+ * the conversion.
  */
 import type { ReplyWriter } from '../resp/writer.js';
 import { type Lua, TYPE } from './lua.js';
 import { LuaValues, NOTHING } from './lua-values.js';
 
-/** Redis' depth limit, in Lua stack slots. An array takes one slot per level, and a set or map two or three. */
+/**
+ * Redis' nesting limit for replies, measured in Lua stack slots. Each level of an array takes one slot, and each level
+ * of a set or map takes two or three.
+ */
 const MAX_DEPTH = 7995;
 const TOO_DEEP = 'ERR reached lua stack limit';
 
@@ -91,7 +95,7 @@ export class ToReply {
   private writeNamed(table: number, depth: number, reply: ReplyWriter): boolean {
     const { values, names } = this;
     const { STRING, NUMBER, TABLE } = TYPE;
-    // the hash part is empty
+    // Fast path: a table with an empty hash part has no named fields.
     if (values.nodeCount(table) === 1 && values.type(values.node(table, 0)) === TYPE.NIL) return false;
     let found: number;
     if ((found = this.find(table, names.err, STRING)) !== NOTHING)

@@ -70,7 +70,7 @@ test('each byte of a payload is checksummed exactly once', () => {
 describe('the MIGRATE payload', () => {
   const quickPayloadOf = (key: string, most?: number): Uint8Array => dumps.quickPayload(db, entryOf(key), most);
 
-  test('of a huge value is uncompressed and restores correctly', () => {
+  test('is not compressed for a huge value, and restores correctly', () => {
     server.run('DEL', 'k');
     for (let i = 1; i < 100; i++) server.run('XADD', 'k', `${i}-1`, 'field', 'x'.repeat(4000), 'n', String(i * 300));
     const payload = quickPayloadOf('k');
@@ -81,13 +81,13 @@ describe('the MIGRATE payload', () => {
     expect(quickPayloadOf('k', payload.length - 1)).toEqual(payloadOf('k')); // compressed if it would exceed the limit
   });
 
-  test('of a small value equals its DUMP payload', () => {
+  test('equals the DUMP payload for a small value', () => {
     server.run('SET', 'k', 'x'.repeat(1000));
     expect(quickPayloadOf('k')).toEqual(payloadOf('k'));
   });
 });
 
-test('any value survives DUMP and RESTORE with its encoding', () => {
+test('DUMP followed by RESTORE preserves the content and encoding of any value', () => {
   fc.assert(
     fc.property(command, (args) => {
       server.run('DEL', 'k');
@@ -114,7 +114,7 @@ describe('a corrupted payload', () => {
     for (let n = 0; n < payload.length; n++) expect(dumps.verify(Slice.of(payload.subarray(0, n)))).toBe(false);
   });
 
-  test('with a valid checksum is rejected or yields a valid value, without leaking memory', () => {
+  test('is rejected or yields a valid value if its checksum is correct, and leaks no memory', () => {
     server.run('FLUSHALL');
     server.run('SET', 'stays', 'v');
     let refused = 0;
@@ -185,7 +185,7 @@ function expectValid(): void {
   if (entryOf('r') !== NONE) expect(describeKey('r')).toContain(type);
 }
 
-test('a zipmap with a wrong count is rejected, as in Redis', () => {
+test('RESTORE rejects a zipmap with a wrong count, as Redis does', () => {
   const zipmap = (count: string): Buffer =>
     Buffer.from(`091a${count}0161010061013701003702626302006263022d3302002d33ff`, 'hex');
   const replies = ['04', 'fe', 'ff', '05'].map((count) =>
@@ -195,7 +195,7 @@ test('a zipmap with a wrong count is rejected, as in Redis', () => {
 });
 
 test.each([11, 12, 80])(
-  'a payload of RDB version %i is rejected, as in Redis, although such files can be loaded',
+  'RESTORE rejects a payload of RDB version %i, as Redis 7.0 does, although files of that version can be loaded',
   (version) => {
     const payload = sealed(Buffer.of(0, 1, 120), [version, 0]);
     const reply = '-ERR DUMP payload version or checksum are wrong\r\n';
@@ -203,7 +203,7 @@ test.each([11, 12, 80])(
   },
 );
 
-test('a Redis 7.2 encoding is rejected in a payload, as in Redis 7.0', () => {
+test('RESTORE rejects a payload with a Redis 7.2 encoding, as Redis 7.0 does', () => {
   const [, body] = payloads().find(([name]) => name === 'set-listpack') ?? [];
   expect(server.run('RESTORE', 'r', '0', sealed(body ?? Buffer.of(0)), 'REPLACE')).toBe('-ERR Bad data format\r\n');
   expect(dumps.reason).toBe('Unknown RDB encoding type 20');
@@ -218,6 +218,6 @@ test.each([
   ['corrupt LZF of length 0',                      '00c30d4000c805616263946261e0b7040161620a009ed8681a31490399'],
   ['an integer encoding as a length',              '02c100300a005accf660a1de37f8'],
   ['an oversized listpack back-length',            '12030216160000000500816102070182626303dffd02c12c02ff02232300000005008081f270110104f2c063ff04f38096980005f4351cdcdf0200000009ff02c31c418008800100000200e04678e03c000348e12c79e0ff00e01a000202aeff0a00fc2655aabbfff211'],
-])('rejects a corrupt payload that Redis accepts: %s', (_, payload) => {
+])('RESTORE rejects a corrupt payload that Redis accepts: %s', (_, payload) => {
   expect(server.run('RESTORE', 'r', '0', Buffer.from(payload, 'hex'), 'REPLACE')).toBe('-ERR Bad data format\r\n');
 });

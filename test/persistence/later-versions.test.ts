@@ -18,7 +18,7 @@ describe.each(['of-7.4', 'of-valkey-9'])('%s', (name) => {
     expect([loader.keysLoaded, server.run('DEBUG', 'DIGEST')]).toEqual([11, digest]);
   });
 
-  test('a hash with unexpired field TTLs is rejected', () => {
+  test('a hash with unexpired field TTLs makes the load fail as unsupported', () => {
     for (const size of [1, 1 << 20]) {
       const { loader } = startLoading();
       const fed = feedAll(loader, goldenFile(`${name}-mortal.rdb`).bytes, size);
@@ -36,7 +36,7 @@ describe.each(['of-7.4', 'of-valkey-9'])('%s', (name) => {
   });
 });
 
-/** The 7.4 release candidates store an absolute expire time with each field. */
+/** The Redis 7.4 release candidates store an absolute expiry time with each field. */
 describe('hashes from the Redis 7.4 release candidates', () => {
   const moment = 2; // long expired
   const table = [22, 1, 104, 2, moment, 1, 97, 1, 120, 0, 1, 98, 1, 121];
@@ -46,7 +46,7 @@ describe('hashes from the Redis 7.4 release candidates', () => {
   test.each([
     ['table', table],
     ['listpack', pack],
-  ])('a %s loads without its expired fields', (_, bytes) => {
+  ])('a hash encoded as a %s loads without its expired fields', (_, bytes) => {
     const { server, loader } = startLoading();
     expect(loader.feed(handMade(bytes)).kind).toBe('done');
     expect(server.run('HGETALL', 'h')).toBe('*2\r\n$1\r\nb\r\n$1\r\ny\r\n');
@@ -73,7 +73,7 @@ test.each<[string, number[], string]>([
   ['REDIS0013', [243, 1], 'The file contains module key metadata (since Redis 8.6), which'],
   ['VALKEY081', [23, 1, 97], 'Values of type 23 (path hash, since Valkey 9.2) cannot be loaded.'],
   ['VALKEY080', [243, 1], 'The file contains an unfinished slot import (since Valkey 9.0), which'],
-])('the error for %s names the unsupported data: %j', (magic, bytes, words) => {
+])('the load error for a %s file names the unsupported data (bytes %j)', (magic, bytes, words) => {
   const { loader } = startLoading();
   const fed = loader.feed(Buffer.concat([Buffer.from(magic), Buffer.from(bytes)]));
   expect(fed).toEqual({ kind: 'broken', reason: expect.stringContaining(words) });
@@ -90,12 +90,12 @@ test.each([
   ['VALKEY079', false, false],
   ['VALKEY083', false, true],
   ['REDIS001\xb0', false, false],
-])('header %s: readable %s, too new %s', (magic, isRead, isNew) => {
+])('the RDB header %s is classified as readable: %s, too new: %s', (magic, isRead, isNew) => {
   const bytes = Buffer.from(magic, 'latin1').subarray(0, 9);
   expect([typeof readHeader(bytes) !== 'string', isTooNew(bytes)]).toEqual([isRead, isNew]);
 });
 
-test('a key outside database 0 in cluster mode gives an explanatory error', () => {
+test('loading a key outside database 0 in cluster mode fails with an error that explains the cause', () => {
   const { engine } = quietServer();
   const target = { databaseCount: 1, database: () => engine.database(0) };
   const loader = new RdbLoader(target, { checksum: true, isPrimary: true, now: NOW });

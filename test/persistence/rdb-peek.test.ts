@@ -25,23 +25,23 @@ function fileOf(...keys: readonly string[]): Uint8Array {
   return writer.take();
 }
 
-test('peek reports none for a file without keys', () => expect(contentOf(fileOf())).toBe('none'));
+test("peek() returns 'none' for a file without keys", () => expect(contentOf(fileOf())).toBe('none'));
 
-test('peek returns the aux fields', () => expect([...peek(fileOf()).aux]).toEqual(AUX));
+test('peek() returns the aux fields of the file', () => expect([...peek(fileOf()).aux]).toEqual(AUX));
 
-test('peek reports keys for a file with a key', () => expect(contentOf(fileOf('k'))).toBe('keys'));
+test("peek() returns 'keys' for a file that contains a key", () => expect(contentOf(fileOf('k'))).toBe('keys'));
 
 test.each([
   ['in the current format', [245, 5, ...Buffer.from('#!lua')]],
   ['in the pre-GA format', [246, 1, 97, 3, ...Buffer.from('lua'), 0, 1, 120]],
-])('function libraries %s do not count as keys', (_, library) => {
+])('peek() does not count function libraries %s as keys', (_, library) => {
   const head = Buffer.from([...Buffer.from('REDIS0010', 'latin1'), ...library]);
   expect(contentOf(Buffer.concat([head, Buffer.from([255])]))).toBe('none');
   expect(contentOf(Buffer.concat([head, Buffer.from([0])]))).toBe('keys');
   for (let n = 10; n <= head.length; n++) expect(contentOf(head.subarray(0, n))).toBe('not-known-yet');
 });
 
-test('peek reports not-known-yet until it has enough bytes', () => {
+test("peek() returns 'not-known-yet' until it has enough bytes to decide", () => {
   for (const keys of [[], ['k']]) {
     const file = fileOf(...keys);
     const answers = Array.from(file, (_, n) => contentOf(file.subarray(0, n)));

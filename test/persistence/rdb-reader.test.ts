@@ -19,12 +19,12 @@ describe('an RDB file from redis-server 7.0.15', () => {
     expect([loader.keysLoaded, loader.bytesLoaded, loader.aux.get('redis-ver')]).toEqual([26, bytes.length, '7.0.15']);
   });
 
-  test('is followed by bytes that are reported as `rest`', () => {
+  test('reports the bytes after the end of the file as `rest`', () => {
     const { loader } = startLoading();
     expect(loader.feed(Buffer.concat([bytes, Buffer.from('PING\r\n')]))).toEqual({ kind: 'done', rest: 6 });
   });
 
-  test('is incomplete when truncated anywhere, and the load can be aborted', () => {
+  test('leaves the loader waiting for more bytes when truncated at any offset, and the load can be aborted', () => {
     const server = quietServer();
     for (let end = 0; end < bytes.length; end += 997) {
       const { loader } = startLoading({}, server);
@@ -34,7 +34,7 @@ describe('an RDB file from redis-server 7.0.15', () => {
     }
   });
 
-  test('never loads after a single bit flip', () => {
+  test('fails to load after any single bit flip', () => {
     const server = quietServer();
     for (let at = 0; at < bytes.length; at += 487) {
       const corrupted = Buffer.from(bytes);
@@ -43,7 +43,7 @@ describe('an RDB file from redis-server 7.0.15', () => {
     }
   });
 
-  test('does not throw on changed bytes with checksums off, and the loaded keys are readable', () => {
+  test('does not make the loader throw when corrupted with checksums off, and the loaded keys are readable', () => {
     const byte = fc.nat(bytes.length - 1);
     const server = quietServer();
     fc.assert(
@@ -62,7 +62,7 @@ describe('an RDB file from redis-server 7.0.15', () => {
     );
   });
 
-  test('restores LFU counters', () => {
+  test('is loaded with its LFU counters', () => {
     const { server, loader } = startLoading();
     server.engine.usage = 'lfu';
     expect(feedAll(loader, goldenFile('lfu.rdb').bytes, 999).kind).toBe('done');
@@ -72,13 +72,13 @@ describe('an RDB file from redis-server 7.0.15', () => {
 });
 
 /**
- * The encodings of Redis 2.6 to 6.2 that 7.0 no longer writes. The files are handmade; the digests come from
- * redis-server.
+ * Encodings that Redis 2.6 to 6.2 wrote and Redis 7.0 no longer writes. The files are handmade, and the digests come
+ * from redis-server.
  */
 describe.each([
   ['of-2.6.rdb', 21],
   ['of-3.2.rdb', 2],
-])('a file of an older version: %s', (name, keys) => {
+])('an RDB file from an older Redis version (%s)', (name, keys) => {
   const { bytes, digest } = goldenFile(name);
 
   test.each([1, 7, 1000, 1 << 20])('loads in chunks of %i bytes', (size) => {
@@ -87,7 +87,7 @@ describe.each([
     expect([loader.keysLoaded, server.run('DEBUG', 'DIGEST')]).toEqual([keys, digest]);
   });
 
-  test('is incomplete when truncated anywhere', () => {
+  test('leaves the loader waiting for more bytes when truncated at any offset', () => {
     const server = quietServer();
     for (let end = 0; end < bytes.length; end += bytes.length > 1000 ? 97 : 1) {
       const { loader } = startLoading({}, server);
@@ -97,7 +97,7 @@ describe.each([
   });
 });
 
-describe('expire times', () => {
+describe('loading keys with expiry times', () => {
   const file = handMade([252, ...moment(NOW - 1), ...KEY_A], [252, ...moment(NOW)], [0, 1, 98, 1, 120]);
 
   test('a primary drops expired keys but keeps one that expires exactly now', () => {
@@ -248,7 +248,7 @@ test('a huge declared length allocates no memory before the data arrives', () =>
 
 const SET_OF_X = Buffer.from(sealed(Uint8Array.of(2, 1, 1, 120)));
 
-test('a sorted set loaded in chunks is not affected by a RESTORE between them', () => {
+test('a sorted set that is loaded in chunks is not affected by a RESTORE between two chunks', () => {
   const maker = quietServer();
   maker.run('ZADD', 'big', ...Array.from({ length: 500 }, (_, i) => [String(i), `member ${i}`]).flat());
   const file = fileOf(maker, 1 << 20);

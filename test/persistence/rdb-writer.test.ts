@@ -8,7 +8,7 @@ import { feedAll, fileOf, goldenFile, goldenServer, quietServer, startLoading } 
 
 const PLAIN = { compress: true, checksum: true, usage: 'none' } as const;
 
-test('ordered values are encoded byte for byte as by redis-server', () => {
+test('values with a defined element order are encoded byte for byte as redis-server encodes them', () => {
   const server = goldenServer();
   const { bytes } = goldenFile('seven.rdb');
   let compared = 0;
@@ -30,13 +30,16 @@ describe('a dataset with all types', () => {
   const server = goldenServer();
   const { digest } = goldenFile('seven.rdb');
 
-  test.each([1, 100, 1e9])('is written identically in chunks of %i bytes and loads again', (bytes) => {
-    const file = fileOf(server, bytes);
-    expect(file).toEqual(fileOf(server, 1e9));
-    const { server: other, loader } = startLoading();
-    expect(feedAll(loader, file, 4096)).toEqual({ kind: 'done', rest: 0 });
-    expect(other.run('DEBUG', 'DIGEST')).toBe(digest);
-  });
+  test.each([1, 100, 1e9])(
+    'produces the same file when written in chunks of %i bytes, and the file loads again',
+    (bytes) => {
+      const file = fileOf(server, bytes);
+      expect(file).toEqual(fileOf(server, 1e9));
+      const { server: other, loader } = startLoading();
+      expect(feedAll(loader, file, 4096)).toEqual({ kind: 'done', rest: 0 });
+      expect(other.run('DEBUG', 'DIGEST')).toBe(digest);
+    },
+  );
 });
 
 test('aux fields, SELECTDB and EOF are encoded as in Redis', () => {

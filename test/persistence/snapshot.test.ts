@@ -1,4 +1,4 @@
-/** A snapshot contains the data as of its start, regardless of concurrent writes. */
+/** A snapshot contains the data as it was when the snapshot started, regardless of concurrent writes. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { GROUPS } from '../../src/commands/groups.js';
@@ -18,7 +18,7 @@ const DATABASES = 3;
 function filled(draws: readonly Draw[]): CommandRunner {
   const server = new CommandRunner(DATABASES);
   const { limits } = server.engine.values;
-  // produces more hash tables
+  // Low limits make more values use the hash table encoding.
   limits.hashMaxListpackEntries = limits.zsetMaxListpackEntries = limits.setMaxIntsetEntries = 4;
   limits.streamNodeMaxEntries = 3;
   for (const draw of draws) if (!isFlush(draw)) anyWrite(server, draw);
@@ -80,7 +80,7 @@ describe('with random concurrent writes', () => {
     fc.integer({ min: 1, max: 100 }),
   );
 
-  test('the snapshot equals the data at its start', () => {
+  test('the snapshot contains the data as it was when the snapshot started', () => {
     fc.assert(
       fc.property(runs, ([before, turns, bytes]) => {
         const server = filled(before);
@@ -111,9 +111,9 @@ describe('with random concurrent writes', () => {
   });
 });
 
-describe('a very large value that changes during the snapshot is written as it was', () => {
+describe('a very large value that changes during a snapshot', () => {
   const MEMBERS = 300;
-  /** m is an existing member, n a new one, and v a value. */
+  /** Command templates. `m` stands for an existing member, `n` for a new member, and `v` for a value. */
   const CHANGES: Record<string, readonly string[]> = {
     set: ['SREM k m', 'SADD k n', 'SPOP k', 'SPOP k 120', 'SMOVE k other m', 'SINTERSTORE k k other'],
     hash: ['HSET k m v', 'HSET k n v', 'HDEL k m', 'HINCRBY k m 1', 'HINCRBY k n 1', 'HSETNX k n v'],
@@ -135,7 +135,7 @@ describe('a very large value that changes during the snapshot is written as it w
     return template.split(' ').map((word) => ({ m: `${x}`, n: `new${x}`, v: text })[word] ?? word);
   }
 
-  test.each(['set', 'hash', 'zset'] as const)('%s', (type) => {
+  test.each(['set', 'hash', 'zset'] as const)('a %s is saved as it was when the snapshot started', (type) => {
     const change = [...(CHANGES[type] ?? []), ...(CHANGES[type] ?? []), ...ANY];
     const fill = { set: 'SADD k m', hash: 'HSET k m v', zset: 'ZADD k 1 m' }[type];
     fc.assert(
@@ -163,7 +163,7 @@ describe('a very large value that changes during the snapshot is written as it w
     );
   });
 
-  test('a write does not serialize the whole value, and an abort leaks nothing', () => {
+  test('changing the value does not serialize all of it, and aborting the snapshot leaks no memory', () => {
     const made = new CommandRunner(DATABASES);
     made.run('SADD', 'k', ...Array.from({ length: 20_000 }, (_, i) => `m${i}`));
     const recorder = new RdbWriter({ compress: true, checksum: true, usage: 'none' });
@@ -173,7 +173,7 @@ describe('a very large value that changes during the snapshot is written as it w
     expect(snapshot.heldBytes).toBeLessThan(100);
     made.run('UNLINK', 'k');
     expect(snapshot.heldBytes).toBeLessThan(100);
-    expect(made.engine.lazyFree.pending).toBe(0); // the snapshot still needs it
+    expect(made.engine.lazyFree.pending).toBe(0); // the snapshot still needs the value
     snapshot.cancel();
     expect([made.engine.lazyFree.pending, made.engine.values.members.guard]).toEqual([1, null]);
     expect(leakedBytes(made)).toBe(0);
@@ -238,7 +238,7 @@ describe('snapshot steps', () => {
     expect(most).toBeLessThan(6000);
   });
 
-  test('a huge value is written in chunks, and keys changed meanwhile follow it', () => {
+  test('a huge value is written in chunks, and keys that change in the meantime are written after it', () => {
     const made = server(0);
     made.run('RPUSH', 'big', ...Array.from({ length: 30_000 }, (_, i) => `element ${i}`));
     made.run('SET', 'small', 'before');
@@ -257,7 +257,7 @@ describe('snapshot steps', () => {
     expect(recorder.content[0]?.get('small')).toBe('string Infinity before');
   });
 
-  test('a step stops at the bucket limit when all keys are already written', () => {
+  test('a step visits a limited number of buckets even if all keys have already been written', () => {
     const made = server(3000);
     const { recorder, snapshot } = begun(made);
     for (let i = 0; i < 3000; i++) made.run('APPEND', `k${i}`, 'x');
@@ -268,7 +268,7 @@ describe('snapshot steps', () => {
     expect(steps).toBeGreaterThan(10);
   });
 
-  test('the marks of an aborted snapshot are cleared in slices', () => {
+  test('the per-key marks of an aborted snapshot are cleared incrementally', () => {
     const made = server(5000);
     const snapshot = new Snapshot(made.engine, Recorder.of(made.engine), []);
     snapshot.step(1000);
@@ -280,7 +280,7 @@ describe('snapshot steps', () => {
     expect(taken(made, [], 1000)).toEqual({ emitted: moment, loaded: moment });
   });
 
-  test('flushed keys are still written, and are freed afterwards', () => {
+  test('keys deleted by FLUSHALL during a snapshot are still written, and are freed afterwards', () => {
     const made = server(1000);
     const [moment, before] = [contentOf(made.engine), made.engine.arena.used];
     const { recorder, snapshot } = begun(made);
@@ -305,14 +305,14 @@ describe('snapshot steps', () => {
   });
 });
 
-test('anyWrite covers every write command', () => {
+test('the anyWrite() test helper covers every write command', () => {
   const known = new Set(TEMPLATES.map((template) => template.split(' ')[0]?.toLowerCase()));
   const isKnown = (name: string): boolean => known.has(name) || ELSEWHERE.has(name) || name.includes('|');
   const writing = new CommandTable(GROUPS).commands.filter(({ flags }) => (flags & FLAG.WRITE) !== 0);
   expect(writing.map(({ name }) => name).filter((name) => !isKnown(name))).toEqual([]);
 });
 
-test('keys deferred behind a very large value are output in small steps', () => {
+test('keys that were buffered while a very large value was being written are output in small steps', () => {
   const server = new CommandRunner(DATABASES);
   const value = (i: number) => `${i}`.padEnd(200, '.');
   for (let i = 0; i < 17_000; i++) server.run('SADD', 'big', `member ${i}`);

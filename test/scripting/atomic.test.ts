@@ -1,11 +1,14 @@
-/** A script or a transaction is one step for expiry, push messages and client tracking, even if it is suspended. */
+/**
+ * A script or a transaction is atomic with respect to key expiry, push messages and client tracking, even if it is
+ * suspended.
+ */
 import { describe, expect, test } from 'vitest';
 import { TestNode, type TestConnection } from '../support/test-node.js';
 import { playDialogues } from '../support/play-dialogues.js';
 
 playDialogues('script-pushes');
 
-/** Runs for several time slices, because each clock read takes 1 ms in these tests. */
+/** A loop that runs for several time slices, because each clock read takes 1 ms in these tests. */
 const LOOP = 'for i = 1, 2e7 do end';
 
 function start(...conf: string[]) {
@@ -31,7 +34,7 @@ const bulk = (text: string): string => `$${text.length}\r\n${text}\r\n`;
 const message = (channel: string, text: string): string => `>3\r\n${bulk('message')}${bulk(channel)}${bulk(text)}`;
 const invalidate = (key: string): string => `>2\r\n${bulk('invalidate')}*1\r\n${bulk(key)}`;
 
-describe('expiry', () => {
+describe('key expiry during a script', () => {
   const BODY = `local a = redis.call('get', 'k') ${LOOP} return {a, redis.call('incr', 'k'), redis.call('pttl', 'k')}`;
   const REPLY = '*3\r\n$1\r\n5\r\n:6\r\n:0\r\n';
 
@@ -52,7 +55,7 @@ describe('expiry', () => {
     expect(finish('EXEC')).toBe(`*3\r\n+OK\r\n${REPLY}$1\r\n6\r\n`);
   });
 
-  test('requests of other clients do not move the time of a suspended script', () => {
+  test('requests from other clients do not advance the clock that a suspended script sees', () => {
     const { server, client, other } = start();
     client.cmd('SET k 5 PX 30');
     client.run('EVAL', BODY, '0');
@@ -62,7 +65,7 @@ describe('expiry', () => {
   });
 });
 
-describe('push messages to the caller', () => {
+describe('push messages to the client that runs a script', () => {
   const publish = (text: string): string => `redis.call('publish', 'foo', '${text}')`;
 
   test('the messages of a long script arrive in order, before its reply', () => {
@@ -73,14 +76,14 @@ describe('push messages to the caller', () => {
     );
   });
 
-  test('the messages of a long script do not overtake earlier messages of its transaction', () => {
+  test('messages published by a long script arrive after earlier messages of the same transaction', () => {
     const { client, finish } = start();
     client.cmd('SUBSCRIBE foo');
     multi(client, ['PUBLISH', 'foo', 'a'], ['EVAL', `${publish('b')} ${LOOP} return ${publish('c')}`, '0']);
     expect(finish('EXEC')).toBe(`*2\r\n${message('foo', 'a')}:1\r\n${message('foo', 'b')}${message('foo', 'c')}:1\r\n`);
   });
 
-  test('a script runs to its end when its messages exceed the output buffer limit of the caller', () => {
+  test("a script runs to completion even if its messages exceed the client's output buffer limit", () => {
     const { client, other, finish } = start('client-output-buffer-limit pubsub 1mb 0 0');
     client.cmd('SUBSCRIBE foo');
     finish('EVAL', "for i = 1, 30 do redis.call('publish', 'foo', ('x'):rep(1e5)) redis.call('incr', 'n') end", '0');
@@ -114,14 +117,14 @@ describe('client tracking', () => {
     expect(client.take()).toBe(invalidate('read') + invalidate('declared'));
   });
 
-  test('an invalidation caused by a long script follows its reply', () => {
+  test("an invalidation message caused by a long script is sent after the script's reply", () => {
     const { client, finish } = start();
     client.cmd('CLIENT TRACKING ON');
     const script = `local old = redis.call('get', 'k') redis.call('set', 'k', 1) ${LOOP} return old`;
     expect(finish('EVAL', script, '1', 'k')).toBe(`_\r\n${invalidate('k')}`);
   });
 
-  test('CLIENT CACHING YES covers the whole of a long script, and nothing after it', () => {
+  test('CLIENT CACHING YES applies to all reads of a long script, but not to the next command', () => {
     const { client, other, finish } = start();
     client.cmd('CLIENT TRACKING ON OPTIN');
     client.cmd('CLIENT CACHING YES');

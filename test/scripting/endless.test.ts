@@ -5,7 +5,7 @@
 import { describe, expect, test, vi } from 'vitest';
 import { TestNode, type TestConnection } from '../support/test-node.js';
 
-/** `lookMicros` is the virtual time that each clock read takes. */
+/** Creates a server and two clients. `lookMicros` is the virtual time that passes on each clock read. */
 function started(lookMicros = 5000) {
   const server = new TestNode('busy-reply-threshold 500');
   server.host.clockReadMicros = lookMicros;
@@ -33,7 +33,7 @@ const STOPPED: [string, string][] = [
   ['a loop of commands',             "while true do redis.call('get', 'x') end"],
 ];
 
-describe('a long script causes BUSY', () => {
+describe('a long-running script makes other clients get BUSY', () => {
   test.each(STOPPED)('SCRIPT KILL stops %s', (_, script) => {
     const { server, client, other } = started();
     client.run('EVAL', script, '0');
@@ -44,7 +44,7 @@ describe('a long script causes BUSY', () => {
     expect(client.run('EVAL', 'return 1', '0')).toBe(':1\r\n');
   });
 
-  test('a script with a few slow commands is suspended between them', () => {
+  test('a script that runs a few slow commands is suspended between those commands', () => {
     const { server, client, other } = started(30_000);
     expect(client.run('EVAL', "for i = 1, 30 do redis.call('keys', '*') end return 'done'", '0')).toBe('');
     other.run('GET', 'k');
@@ -105,8 +105,8 @@ const ENDED: [string, string][] = [
   ['a quadratic plain search', "local s = ('a'):rep(5e6) return s:find(('a'):rep(1e5) .. 'b', 1, true)"],
 ];
 
-describe('inside a single C call', () => {
-  test.each(ENDED)('%s is aborted', (_, script) => {
+describe('a script that hangs inside a single C function call', () => {
+  test.each(ENDED)('is aborted with an error: %s', (_, script) => {
     const { server, client } = started(1_000_000);
     const reply = client.run('EVAL', script, '0') || nextReply(server, client);
     expect(reply).toMatch(/^-ERR .*script stopped: it was in a C function for too long/);

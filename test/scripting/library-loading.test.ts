@@ -1,4 +1,7 @@
-/** The time limit for loading a library depends on its source. Each clock read takes 10 ms in these tests. */
+/**
+ * The time limit for loading a function library depends on where the library comes from. Each clock read takes 10 ms in
+ * these tests.
+ */
 import { expect, test } from 'vitest';
 import { Libraries } from '../../src/persistence/functions/libraries.js';
 import { TestNode } from '../support/test-node.js';
@@ -28,7 +31,7 @@ test('FUNCTION LOAD from a client times out after 500 ms', () => {
 test.each([
   ['an RDB file', 'DEBUG RELOAD', 'appendonly no'],
   ['the AOF', 'DEBUG LOADAOF', 'appendonly yes'],
-])('a slow library is loaded from %s', (_, reload, conf) => {
+])('a library that is slow to load does not time out when it comes from %s', (_, reload, conf) => {
   const { server, client, slowDown } = start(conf);
   server.advance(200);
   client.run('FUNCTION', 'LOAD', SLOW);
@@ -37,7 +40,7 @@ test.each([
   expect(client.cmd('FCALL slow 0')).toBe(':1\r\n');
 });
 
-test('a slow library is loaded from the replication stream', () => {
+test('a library that is slow to load does not time out when it comes from the primary', () => {
   const { server, client, slowDown } = start();
   const primary = server.connect();
   Object.assign(primary.client ?? {}, { fromPrimary: true });
@@ -47,7 +50,7 @@ test('a slow library is loaded from the replication stream', () => {
 });
 
 test.each(['APPEND', 'REPLACE', 'FLUSH'])(
-  'FUNCTION RESTORE %s accepts a slow library, but not an endless one',
+  'FUNCTION RESTORE %s accepts a library that loads slowly, but times out on an endless loop',
   (policy) => {
     const { server, client, slowDown } = start();
     slowDown();
@@ -59,7 +62,7 @@ test.each(['APPEND', 'REPLACE', 'FLUSH'])(
   },
 );
 
-test('10,000 libraries are loaded, reloaded, listed and flushed', () => {
+test('10,000 function libraries can be loaded, reloaded, listed and flushed', () => {
   const { client } = start();
   for (let i = 0; i < 10_000; i++) client.run('FUNCTION', 'LOAD', library(`f${i}`, ''));
   expect(client.cmd('DEBUG RELOAD')).toBe('+OK\r\n');

@@ -1,6 +1,6 @@
 /**
- * Long-running scripts are suspended between slices but stay atomic, and other clients get BUSY. Each clock read takes
- * 1 ms in these tests, so time passes while Lua runs.
+ * Long-running scripts are suspended between time slices but stay atomic, and other clients get a BUSY error. Each
+ * clock read takes 1 ms in these tests, so time passes while Lua runs.
  */
 import { expect, test } from 'vitest';
 import { TestNode, type TestConnection } from '../support/test-node.js';
@@ -44,7 +44,7 @@ test('other clients get BUSY after busy-reply-threshold, and SCRIPT KILL stops t
   expect(other.run('SCRIPT', 'KILL')).toMatch(/^-NOTBUSY/);
 });
 
-test('only SHUTDOWN NOSAVE is accepted while a script is busy', () => {
+test('while a script is busy, SHUTDOWN is accepted only with NOSAVE', () => {
   const { server, client, other } = started();
   client.run('EVAL', `redis.call('set','k','v') ${ENDLESS}`, '0');
   other.run('GET', 'k');
@@ -53,7 +53,7 @@ test('only SHUTDOWN NOSAVE is accepted while a script is busy', () => {
   expect(() => other.run('SHUTDOWN', 'NOSAVE')).toThrow('process exit with code 0');
 });
 
-test('SCRIPT KILL fails if the script has written', () => {
+test('SCRIPT KILL fails with UNKILLABLE if the script has already written data', () => {
   const { server, client, other } = started();
   client.run('EVAL', `redis.call('set','k','v') ${ENDLESS}`, '0');
   other.run('GET', 'k');
@@ -61,7 +61,7 @@ test('SCRIPT KILL fails if the script has written', () => {
   expect(other.run('SCRIPT', 'KILL')).toMatch(/^-UNKILLABLE/);
 });
 
-test('the cluster keeps ticking during a long script', () => {
+test('the cluster timer keeps running during a long script', () => {
   const { server, client } = started('cluster-enabled yes');
   server.node.join();
   const steps: number[] = [];
@@ -101,11 +101,11 @@ test('a long script under CLIENT REPLY OFF sends no reply, and CLIENT REPLY ON w
   expect(client.run('CLIENT', 'REPLY', 'ON')).toBe('+OK\r\n');
 });
 
-/** Matches Redis, which never suspends an EXEC. */
+/** The expected replies match Redis, which never suspends an EXEC. */
 test.each([
   ['CLIENT REPLY OFF', '*3\r\n+OK\r\n'],
   ['CLIENT KILL TYPE normal SKIPME no', '*3\r\n+OK\r\n:2\r\n'],
-])('an EXEC with a long script sends the replies produced up to %s', (line, heard) => {
+])('an EXEC with %s before a long script sends only the replies produced up to that command', (line, heard) => {
   const { server, client } = started();
   client.cmd('MULTI');
   client.cmd('SET k v');

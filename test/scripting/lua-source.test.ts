@@ -1,4 +1,6 @@
-/** The patches in src/scripting/wasm fit one exact Lua binary, so it must never change by accident. */
+/**
+ * The patches in src/scripting/wasm work only for one exact Lua binary, so that binary must never change by accident.
+ */
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';

@@ -1,4 +1,4 @@
-/** Direct reads of Lua's memory must agree with the C API for every table layout. */
+/** `LuaValues` reads Lua's memory directly. Its results must agree with Lua's C API for every table layout. */
 import { describe, expect, test } from 'vitest';
 import { Lua, TYPE } from '../../src/scripting/lua.js';
 import { LuaValues, NOTHING } from '../../src/scripting/lua-values.js';
@@ -15,7 +15,7 @@ function push(expression: string): number {
   return values.top(state);
 }
 
-describe('type and content match the C API', () => {
+describe('LuaValues reads the same type and content as the Lua C API', () => {
   test.each([
     ['nil', TYPE.NIL, null],
     ['true', TYPE.BOOLEAN, true],
@@ -35,7 +35,7 @@ describe('type and content match the C API', () => {
   });
 });
 
-test('push, drop, count and argument agree with the C API', () => {
+test('LuaValues.push(), drop(), count() and argument() agree with the Lua C API', () => {
   const before = api.lua_gettop(state);
   for (const expression of ['-0.1', "'text'", '{}', 'false']) {
     values.push(state, push(expression));
@@ -51,7 +51,7 @@ test('push, drop, count and argument agree with the C API', () => {
   expect(api.lua_gettop(state)).toBe(before);
 });
 
-describe('tables', () => {
+describe('reading tables with LuaValues', () => {
   const MADE = [
     '{}',
     '{1, 2, 3}',
@@ -63,7 +63,7 @@ describe('tables', () => {
     '(function() local t = {} for i = 100, 1, -1 do t[i] = i end return t end)()',
   ];
 
-  test.each(MADE)('item and field match the C API for %s', (expression) => {
+  test.each(MADE)('item() and field() match the Lua C API for %s', (expression) => {
     const table = push(expression);
     for (let i = 1; i <= 101; i++) {
       api.lua_rawgeti(state, -1, i);

@@ -1,10 +1,12 @@
-/** The server survives when Lua runs out of memory or cannot be created, and libraries keep their state. */
+/**
+ * The server keeps running when Lua runs out of memory or cannot be created, and function libraries keep their state.
+ */
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { TestNode } from '../support/test-node.js';
 
 const MB = 1024 * 1024;
 const ARGUMENT = 'a'.repeat(300_000);
-/** Fills Lua's memory to the last few bytes, in a list that starts at `keep[1]`. */
+/** Lua code that fills Lua's memory almost completely. The data is kept in a linked list that starts at `keep[1]`. */
 const FILL = `
   local n = 0
   local function fill(size) while true do n = n + 1 keep[1] = {keep[1], size > 0 and ('x'):rep(size) .. n} end end
@@ -42,7 +44,7 @@ describe('when Lua runs out of memory', () => {
     ['local variables', `local keep = {false} ${FILL}`],
     ['ARGV', `local keep = ARGV ${FILL}`],
     ['ARGV, and catches the error', `local keep = ARGV pcall(function() ${FILL} end) return 'not enough memory'`],
-  ])('the next script runs after one that fills %s', (_, script) => {
+  ])('the next script runs normally after a script has filled the memory through %s', (_, script) => {
     const client = start();
     const sha = client.run('SCRIPT', 'LOAD', 'return #ARGV[1]').split('\r\n')[1] ?? '';
     expect(client.run('EVAL', script, '0', 'x')).toContain('not enough memory');
@@ -52,7 +54,7 @@ describe('when Lua runs out of memory', () => {
   test.each([
     ['EVAL', 'return #ARGV[1]'],
     ['FCALL', 'length'],
-  ])('%s refuses arguments that do not fit', (command, program) => {
+  ])("%s returns an error if its arguments do not fit in Lua's memory", (command, program) => {
     const client = start();
     for (const size of [30 * MB, 12 * MB]) {
       expect(client.run(command, program, '0', Buffer.alloc(size))).toBe('-ERR not enough memory\r\n');
@@ -60,9 +62,11 @@ describe('when Lua runs out of memory', () => {
     }
   });
 
-  test.each(['EVAL', 'FCALL'])('%s fails cleanly if the stack of a coroutine cannot grow', (command) => {
-    const client = start();
-    const script = `
+  test.each(['EVAL', 'FCALL'])(
+    "%s returns an error if a coroutine's stack cannot grow, and later scripts still run",
+    (command) => {
+      const client = start();
+      const script = `
       collectgarbage('stop')
       local keep, first, second = {false}, coroutine.create(function() end), coroutine.create(function() end)
       local function resume(...)
@@ -71,21 +75,22 @@ describe('when Lua runs out of memory', () => {
         coroutine.resume(second, ...)
       end
       resume(('x'):rep(7000):byte(1, -1))`;
-    client.run('FUNCTION', 'LOAD', `#!lua name=other\nredis.register_function('f', function() ${script} end)`);
-    expect(client.cmd('FCALL count 0')).toBe(':1\r\n');
-    expect(client.run(command, command === 'EVAL' ? script : 'f', '0')).toBe('-ERR not enough memory\r\n');
-    expect(client.run('EVAL', 'return 1', '0')).toBe(':1\r\n');
-    // A function that breaks its interpreter resets the local variables of all libraries.
-    expect(client.cmd('FCALL count 0')).toBe(command === 'EVAL' ? ':2\r\n' : ':1\r\n');
-  });
+      client.run('FUNCTION', 'LOAD', `#!lua name=other\nredis.register_function('f', function() ${script} end)`);
+      expect(client.cmd('FCALL count 0')).toBe(':1\r\n');
+      expect(client.run(command, command === 'EVAL' ? script : 'f', '0')).toBe('-ERR not enough memory\r\n');
+      expect(client.run('EVAL', 'return 1', '0')).toBe(':1\r\n');
+      // If a function breaks the Lua instance, the local variables of all libraries are reset.
+      expect(client.cmd('FCALL count 0')).toBe(command === 'EVAL' ? ':2\r\n' : ':1\r\n');
+    },
+  );
 
-  test('a script that is too large to compile is refused', () => {
+  test('EVAL returns an error for a script that is too large to compile', () => {
     const client = start();
     expect(client.run('EVAL', `return '${'x'.repeat(10 * MB)}'`, '0')).toContain('not enough memory');
     expect(client.run('EVAL', 'return #ARGV[1]', '0', ARGUMENT)).toBe(':300000\r\n');
   });
 
-  test('the garbage of a function is collected, and libraries keep their local variables', () => {
+  test('the garbage left by a failed function is collected, and libraries keep their local variables', () => {
     const client = start();
     expect(client.cmd('FCALL count 0')).toBe(':1\r\n');
     expect(client.cmd('FCALL waste 0')).toContain('not enough memory');
@@ -93,7 +98,7 @@ describe('when Lua runs out of memory', () => {
     expect(client.cmd('FCALL count 0')).toBe(':2\r\n');
   });
 
-  test('while a library holds all memory, commands fail until it is deleted', () => {
+  test('FCALL and FUNCTION LOAD fail while a library holds all memory, and work again once it is deleted', () => {
     const client = start();
     const other = `#!lua name=other\nlocal text = '${ARGUMENT}' redis.register_function('f', function() return #text end)`;
     expect(client.cmd('FCALL hoard 0')).toContain('not enough memory');
@@ -116,7 +121,7 @@ test('a function that briefly uses 40 MB does not reset the local variables of l
   expect(server.node.scripting.functions.usedBytes).toBeLessThan(MB);
 });
 
-describe('when Lua cannot be created', () => {
+describe('when the Lua interpreter cannot be created', () => {
   const CANNOT_CREATE = /^-ERR Cannot create the Lua interpreter: Out of memory/;
 
   function breakLua(server: TestNode): void {

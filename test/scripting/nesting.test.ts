@@ -4,7 +4,7 @@ import { TestNode } from '../support/test-node.js';
 
 const TOO_DEEP = '-ERR reached lua stack limit\r\n';
 
-describe('a cyclic return value is written to the same depth as in Redis', () => {
+describe("a script's nested or cyclic return value", () => {
   const run = (script: string): string => new TestNode().connect().run('EVAL', script, '0');
 
   test.each([
@@ -12,7 +12,7 @@ describe('a cyclic return value is written to the same depth as in Redis', () =>
     ['a value of a map', 'local a = {map={}} a.map.x = a return a', '*2\r\n$1\r\nx\r\n', 2664, 2],
     ['a numbered value', 'local a = {map={}} a.map[1] = a return a', '*2\r\n:1\r\n', 2664, 2],
     ['an element of a set', 'local a = {set={}} a.set[a] = true return a', '*1\r\n', 2665, 1],
-  ])('%s', (_what, script, head, times, errors) => {
+  ])('a cycle through %s is cut off at the same depth as in Redis', (_what, script, head, times, errors) => {
     const reply = run(script);
     expect(reply.startsWith(head.repeat(times))).toBe(true);
     expect(reply.split(TOO_DEEP).length - 1).toBe(errors);
@@ -25,13 +25,13 @@ describe('a cyclic return value is written to the same depth as in Redis', () =>
   });
 });
 
-test('each error in a reply is counted in errorstats', () => {
+test("each error in a script's reply is counted in INFO errorstats", () => {
   const client = new TestNode().connect();
   client.run('EVAL', "return {redis.error_reply('A x'), {redis.error_reply('B y')}, redis.error_reply('A z')}", '0');
   expect(client.run('INFO', 'errorstats')).toMatch(/errorstat_A:count=2\r\nerrorstat_B:count=1\r\n/);
 });
 
-test('the next script runs normally after a reply could not be written', () => {
+test("after a script's reply could not be written, the next script runs normally", () => {
   const server = new TestNode();
   const client = server.connect();
   const { out } = server.node;

@@ -20,7 +20,7 @@ test.each([
   ['EVAL_RO', 'return 7'],
   ['FCALL', 'reader'],
   ['FCALL_RO', 'reader'],
-])('%s %s runs during the pause', (command, program) => {
+])('%s %s runs during CLIENT PAUSE WRITE', (command, program) => {
   expect(paused().connect().run(command, program, '0')).toBe(':7\r\n');
 });
 
@@ -28,7 +28,7 @@ test.each([
   ['EVAL', 'return 7'],
   ['EVAL', '#!lua\nreturn 7'],
   ['FCALL', 'writer'],
-])('%s %s waits for the pause to end', (command, program) => {
+])('%s %s waits until CLIENT PAUSE WRITE has ended', (command, program) => {
   const server = paused();
   const client = server.connect();
   expect(client.run(command, program, '0')).toBe('');
@@ -36,7 +36,7 @@ test.each([
   expect(client.take()).toBe(':7\r\n');
 });
 
-test('EVALSHA and EXEC run during the pause if their script is read-only', () => {
+test('EVALSHA and EXEC run during CLIENT PAUSE WRITE if their script is read-only', () => {
   const server = new TestNode();
   const client = server.connect();
   client.run('CLIENT', 'PAUSE', '1000', 'WRITE');
@@ -47,7 +47,7 @@ test('EVALSHA and EXEC run during the pause if their script is read-only', () =>
   expect(client.run('EXEC')).toBe('*1\r\n:7\r\n');
 });
 
-test('EVAL_RO rejects PUBLISH, which would be replicated', () => {
+test('EVAL_RO rejects PUBLISH, because PUBLISH is replicated', () => {
   const reply = new TestNode().connect().run('EVAL_RO', "return redis.call('publish', 'c', 'm')", '0');
   expect(reply).toMatch(/^-ERR Write commands are not allowed from read-only scripts\. script: /);
 });

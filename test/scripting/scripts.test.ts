@@ -1,4 +1,7 @@
-/** Script replies recorded from Redis 7.0.15, and hand-written tests for side effects and differences. */
+/**
+ * Compares script replies with those recorded from Redis 7.0.15. Handwritten tests cover side effects and known
+ * differences.
+ */
 import { describe, expect, test } from 'vitest';
 import { TestNode } from '../support/test-node.js';
 import { playOnNode } from '../support/play-on-node.js';
@@ -104,11 +107,11 @@ test.each([
   ['redis.log(0/0, 1)',                                 '-ERR Invalid debug level.'],
   ["return {verbatim_string = {string = 'a'}}",         '*0\r\n'],
   ["return {set = {a = 1}, big_number = '7'}",          '$1\r\n7\r\n'],
-])('%s', (script, answer) => {
+])('EVAL gives the expected reply for: %s', (script, answer) => {
   expect(new TestNode().connect().run('EVAL', script, '0')).toContain(answer);
 });
 
-test('a verbatim string format is padded or truncated to three characters', () => {
+test('the format of a verbatim string returned by a script is padded or truncated to three characters', () => {
   const client = new TestNode().connect();
   client.cmd('HELLO 3');
   const formats = ["'txt'", "'10'", "'markdown'", "'a\\0b'"];
@@ -118,20 +121,20 @@ test('a verbatim string format is padded or truncated to three characters', () =
   expect(replies).toEqual(['txt', '10 ', 'mar', 'a  '].map((format) => `=5\r\n${format}:x\r\n`));
 });
 
-test('a returned error is counted unless ignore_error_stats_update is true', () => {
+test('an error returned by a script is counted in errorstats unless ignore_error_stats_update is true', () => {
   const client = new TestNode().connect();
   for (const received of ['true', 'false', 'nil'])
     client.run('EVAL', `return {err = 'X y', ignore_error_stats_update = ${received}}`, '0');
   expect(client.cmd('INFO errorstats')).toContain('errorstat_X:count=2');
 });
 
-test('a multi-line error is counted under its first word', () => {
+test('a multi-line script error is counted in errorstats under its first word', () => {
   const client = new TestNode().connect();
   client.run('EVAL', "error({err = 'x\\r\\ny'})", '0');
   expect(client.cmd('INFO errorstats')).toContain('errorstat_x:count=1');
 });
 
-test('fast commands in a script share a clock read, and a large command gets its own', () => {
+test('small commands in a script do not read the clock, but a large command is timed individually', () => {
   const server = new TestNode();
   const client = server.connect();
   server.host.clockReadMicros = 1000; // each clock read advances the time by 1 ms
@@ -163,7 +166,7 @@ describe('differences from Redis', () => {
     expect(client.run('EVAL', 'return 1', '0')).toBe(':1\r\n');
   });
 
-  test('tostring(cjson.null) prints a different address format', () => {
+  test('tostring(cjson.null) prints the null address as "0"', () => {
     expect(ask('EVAL', 'return tostring(cjson.null)', '0')).toBe('$11\r\nuserdata: 0\r\n');
   });
 
@@ -172,17 +175,17 @@ describe('differences from Redis', () => {
     expect(ask('EVAL', script, '0')).toBe('*2\r\n$3\r\nnan\r\n$3\r\nnan\r\n');
   });
 
-  test('results that depend on the C library and compiler', () => {
+  test('tonumber("0x") and math.fmod() give the results of the WebAssembly build of Lua', () => {
     expect(ask('EVAL', "return tonumber('0x')", '0')).toBe(':0\r\n');
     expect(ask('EVAL', 'return math.fmod()', '0')).toContain('bad argument #1');
   });
 
-  test('cjson.encode rejects a sparse array of two billion elements up front', () => {
+  test('cjson.encode rejects a sparse array of two billion elements without trying to encode it', () => {
     const script = 'local c = cjson.new() c.encode_sparse_array(false, 0) return c.encode({[2^31 - 1] = 1})';
     expect(ask('EVAL', script, '0')).toContain('not enough memory');
   });
 
-  test('string.rep rejects an oversized result up front', () => {
+  test('string.rep rejects a result that cannot fit in memory without trying to build it', () => {
     const client = new TestNode().connect();
     expect(client.run('EVAL', "return string.rep('x', 1e9)", '0')).toContain('not enough memory');
     expect(client.run('EVAL', "return string.rep('1234567890', 2^31 - 1)", '0')).toContain('not enough memory');
@@ -214,7 +217,7 @@ describe('lua-enable-deprecated-api', () => {
     ['setfenv(1)',                                       "bad argument #2 to 'setfenv' (table expected, got no value)"],
     ['return getmetatable(newproxy(true))',                               '$-1\r\n'],
     ['load(function() setfenv(2, {}) end)',                               NOT_YOURS],
-  ])('%s', (script, answer) => expect(server.connect().run('EVAL', script, '0')).toContain(answer));
+  ])('when enabled: %s', (script, answer) => expect(server.connect().run('EVAL', script, '0')).toContain(answer));
 
   test('the deprecated functions are undefined by default', () => {
     const client = new TestNode().connect();
@@ -223,7 +226,7 @@ describe('lua-enable-deprecated-api', () => {
   });
 });
 
-test('a shebang script without allow-oom is rejected above maxmemory', () => {
+test('a script with a shebang but without allow-oom is rejected when memory usage exceeds maxmemory', () => {
   const client = new TestNode('maxmemory 1').connect();
   expect(client.run('EVAL', "#!lua\nreturn redis.call('set', 'a', 1)", '0')).toBe(
     "-OOM command not allowed when used memory > 'maxmemory'.\r\n",
@@ -231,7 +234,7 @@ test('a shebang script without allow-oom is rejected above maxmemory', () => {
 });
 
 test.each(['noeviction', 'allkeys-random'])(
-  '%s: exceeding maxmemory during EXEC does not affect its scripts',
+  'with %s, a script in a transaction still runs after an earlier command exceeded maxmemory',
   (policy) => {
     const client = new TestNode('maxmemory 8mb', `maxmemory-policy ${policy}`).connect();
     client.run('MULTI');

@@ -1,6 +1,7 @@
 /**
- * What redis.set_repl propagates to replicas and to the AOF, as recorded from Redis 7.0.15. Both start in database 0,
- * and a SET after each script shows which database each has selected.
+ * Tests which commands redis.set_repl propagates to replicas and to the AOF. The expected values were recorded from
+ * Redis 7.0.15. The replication stream and the AOF both start in database 0, and a SET after each script shows which
+ * database each of them has selected.
  */
 import { expect, test } from 'vitest';
 import { TestNode } from '../support/test-node.js';
@@ -56,15 +57,18 @@ const CASES: [script: string, stream: string, log: string][] = [
   ],
 ];
 
-test.each(CASES)('%s', (script, stream, log) => {
-  const server = new TestNode();
-  const client = server.connect();
-  const propagated = { stream: sinkFor(server, 'stream'), log: sinkFor(server, 'log') };
-  client.cmd('SET x 0');
-  propagated.stream();
-  propagated.log();
-  const words = script.split(' ').map((word) => WORDS[word]);
-  expect(client.run('EVAL', words.join(' '), '0')).toBe('$-1\r\n');
-  client.cmd('SET x 1');
-  expect({ stream: propagated.stream(), log: propagated.log() }).toEqual({ stream, log });
-});
+test.each(CASES)(
+  'redis.set_repl propagates the same commands as in Redis for the script steps "%s"',
+  (script, stream, log) => {
+    const server = new TestNode();
+    const client = server.connect();
+    const propagated = { stream: sinkFor(server, 'stream'), log: sinkFor(server, 'log') };
+    client.cmd('SET x 0');
+    propagated.stream();
+    propagated.log();
+    const words = script.split(' ').map((word) => WORDS[word]);
+    expect(client.run('EVAL', words.join(' '), '0')).toBe('$-1\r\n');
+    client.cmd('SET x 1');
+    expect({ stream: propagated.stream(), log: propagated.log() }).toEqual({ stream, log });
+  },
+);

@@ -1,6 +1,7 @@
 /**
- * Events that cannot wait for a suspended script: slot loss, a role change, or a write pause for failover. Redis
- * handles them after the script because it blocks. sextet must also keep the script atomic.
+ * Events that cannot be postponed while a script is suspended: losing a slot, a role change, or a write pause for a
+ * failover. Redis handles them after the script, because a script blocks the whole server. sextet must keep the script
+ * atomic in the same way.
  */
 import { describe, expect, test } from 'vitest';
 import { keySlot } from '../../src/slots/key-slot.js';
@@ -32,12 +33,12 @@ function nextReply(server: TestNode, client: TestConnection): string {
   return client.take();
 }
 
-describe('a script that has written', () => {
+describe('a suspended script that has already written data', () => {
   test.each<[string, (server: TestNode) => void, string[], string]>([
     ['a slot is lost', ({ node }) => node.slotsLost([SLOT_OF_K]), [...WHOLE, 'DEL k'], '$-1\r\n'],
     ['a failover pauses writes', ({ node }) => node.writesPaused(1e9), WHOLE, '$5\r\nwhole\r\n'],
     ['the dataset is flushed', ({ node }) => node.keysOutdated(), WHOLE, '$-1\r\n'],
-  ])('completes before %s', (_, come, stream, value) => {
+  ])('runs to completion before %s', (_, come, stream, value) => {
     const { server, client, told: propagated } = started();
     expect(client.run('EVAL', LONG, '0')).toBe('');
     come(server);
@@ -56,7 +57,7 @@ describe('a script that has written', () => {
   });
 });
 
-test('a failover aborts an endless script that has not written', () => {
+test('a failover aborts an endless script that has not written any data', () => {
   const { server, client, told: propagated } = started();
   client.run('EVAL', "while true do end redis.call('SET','k','v')", '0');
   server.node.writesPaused(1e9);
@@ -65,7 +66,7 @@ test('a failover aborts an endless script that has not written', () => {
   expect(server.connect().run('GET', 'k')).toBe('$-1\r\n');
 });
 
-test('a long EVAL in an old AOF runs to completion, followed by the later commands', () => {
+test('loading an AOF runs a long EVAL to completion and then replays the commands after it', () => {
   const first = new TestNode('appendonly yes');
   const client = first.connect();
   client.run('SET', 'a', '1');

@@ -22,7 +22,7 @@ const COMPRESSED: readonly (readonly [begins: string, name: string, ending: stri
   ['PK\x03\x04',               'zip',   '.zip', 'unzip'],
 ];
 
-/** RDB files that a program has re-encoded as text. */
+/** Patterns that identify RDB files that a program has re-encoded as text. */
 // biome-ignore format: a table
 const TEXT_ENCODINGS: readonly (readonly [begins: RegExp, what: string])[] = [
   [/^\xff\xfe[RV]\x00/,                        'UTF-16, as written by PowerShell redirection'],
@@ -31,8 +31,8 @@ const TEXT_ENCODINGS: readonly (readonly [begins: RegExp, what: string])[] = [
 ];
 
 /**
- * RDB and AOF files with converted line endings. In an RDB, the length byte of the second aux field (redis-bits) is 10,
- * which is a line feed.
+ * Matches RDB and AOF files whose line endings were converted. An RDB is affected because the length byte of its second
+ * aux field (redis-bits) is 10, which is also the code of a line feed.
  */
 const CONVERTED_LINE_ENDINGS = /^((REDIS|VALKE)[\s\S]{4,40}\xfa\r\nredis-bits|\*\d+(\n|\r\r\n))/;
 const MANIFEST_WITH_BOM = /^\xef\xbb\xbffile /;

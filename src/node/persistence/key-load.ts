@@ -53,7 +53,7 @@ export class KeyLoad {
     }
   }
 
-  /** Logs the aux fields once, as soon as the first of them or the first key has been read. */
+  /** Logs the aux fields. This happens only once, as soon as an aux field or a key has been read. */
   private logAux(): void {
     const { node, loader } = this;
     if (this.hasLoggedAux || (loader.aux.size === 0 && loader.keysLoaded === 0)) return;

@@ -7,7 +7,10 @@
  */
 import type { Host } from '../../base/host.js';
 
-/** The maximum lag that is caught up on. Timers fire a little late, and a slice handles many keys at once. */
+/**
+ * How far the work may fall behind schedule and still catch up. Some slack is needed because timers fire a little late
+ * and each time slice handles many keys at once.
+ */
 const SLACK_MS = 8;
 
 export class KeyThrottle {

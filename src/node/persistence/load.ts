@@ -9,7 +9,7 @@ import type { Node } from '../node.js';
 /** Maximum bytes read at a time. */
 export const CHUNK_BYTES = 128 * 1024;
 
-/** How long a load (at startup or in a full sync) runs before yielding to the event loop. */
+/** The time for which a load (at startup or in a full sync) runs before it yields to the event loop. */
 export const LOAD_SLICE_MS = 8;
 
 export type LoadStep = 'more' | 'done' | 'failed';

@@ -1,6 +1,6 @@
 /**
  * Loads the dataset at startup: the AOF if appendonly is set, otherwise the RDB file (Redis: loadDataFromDisk). Loading
- * runs in time slices, and clients get LOADING meanwhile.
+ * runs in short time slices, and clients get a LOADING error until it has finished.
  *
  *   no file ──▶ empty dataset            chunk ▸ chunk ▸ chunk ──▶ keys ──▶ replication ID and offset
  *   any error ──▶ it is logged and the process exits; the file is left unchanged
@@ -24,7 +24,7 @@ export class StartupLoader {
 
   constructor(private readonly node: Node) {}
 
-  /** Loads the dataset and then calls `ready`, synchronously if there is no file. */
+  /** Loads the dataset and then calls `ready`. If there is no file, `ready` is called synchronously. */
   begin(ready: () => void): void {
     const { aof } = this.node.storage;
     this.begunAt = this.node.host.monotonicMs();
@@ -102,7 +102,7 @@ export class StartupLoader {
     this.openAof();
   }
 
-  /** Opens the AOF for appending, then lets the node start serving. */
+  /** Opens the AOF for appending, then lets the node start serving clients. */
   private openAof(): void {
     if (this.node.storage.aof.openAtStart()) this.loaded();
     else this.exit();

@@ -18,14 +18,14 @@ const BUFFER_BYTES = 1024 * 1024;
 const WORKING_DIR = '.';
 
 /**
- * An aux field of an empty RDB sent to replicas: the epoch since which the primary has been legitimately empty
- * (gossip/failover/rescue.ts). Redis ignores it.
+ * The name of an aux field that is added to an empty RDB sent to replicas. Its value is the epoch at which the primary
+ * became empty legitimately, rather than by losing its data (gossip/failover/rescue.ts). Redis ignores the field.
  */
 export const EMPTIED_AUX = 'emptied-epoch';
 
 export type Aux = readonly (readonly [name: string, value: string])[];
 
-/** The step of a save that failed, named after the C function as in Redis' log. */
+/** The step of a save that failed. The names are those of the C functions that appear in Redis' log. */
 type Step = 'open' | 'rdbSaveRio' | 'fsync' | 'rename' | 'fsyncFileDir';
 
 export function tempName(pid: number): string {
@@ -33,7 +33,8 @@ export function tempName(pid: number): string {
 }
 
 /**
- * The aux fields of a save. They include the replication ID and offset, if any, for a partial resync after a restart.
+ * Returns the aux fields for a saved RDB file. They include the replication ID and offset, if any, so that a partial
+ * resync is possible after a restart.
  */
 export function auxOf(node: Node): Aux {
   const { history } = node.replication;
@@ -49,7 +50,10 @@ export function syncAux(node: Node): Aux {
   return isEmptied ? [...auxOf(node), [EMPTIED_AUX, String(emptiedEpoch)]] : auxOf(node);
 }
 
-/** The aux fields of an AOF base file. The replication offset is omitted, because incremental files follow. */
+/**
+ * Returns the aux fields for an AOF base file. The replication offset is omitted, because the incremental files contain
+ * later writes.
+ */
 export function baseAux(node: Node): Aux {
   return [...serverAux(node), ['aof-base', '1']];
 }

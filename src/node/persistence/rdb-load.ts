@@ -10,10 +10,10 @@ import { KeyLoad } from './key-load.js';
 import { type Load, type LoadStep, loadAtOnce } from './load.js';
 
 const SHORT_READ = 'Short read or OOM loading DB. Unrecoverable error, aborting now.';
-/** Header errors. Redis logs the text of EINVAL after these. */
+/** The errors for an invalid RDB header. After one of these, Redis also logs "Invalid argument" (EINVAL). */
 const NO_SUCH_FORMAT = Object.values(HEADER_ERRORS);
 
-/** The state of a failed loader. */
+/** The loader fields that are needed to describe a failed load. */
 type Loaded = Pick<RdbLoader, 'bytesLoaded' | 'isUnsupported'>;
 
 export class RdbLoad implements Load {

@@ -23,7 +23,10 @@ export interface LoadStats {
 }
 
 export class Saving implements SavingApi {
-  /** Unix time of the last save in seconds, as reported to clients. `savedAt` is the same on the monotonic clock. */
+  /**
+   * Unix time of the last save in seconds, as reported to clients. `savedAt` is the same instant on the monotonic
+   * clock.
+   */
   lastSaveAt: number;
   private savedAt: number;
   status: 'ok' | 'err' = 'ok';
@@ -32,8 +35,8 @@ export class Saving implements SavingApi {
   /** The number of saves started (INFO rdb_saves). */
   count = 0;
   /**
-   * The number of changes since startup that are in a saved file. `engine.dirty` counts the later ones. Files can be
-   * installed out of order, so each adds only the changes that no other file has covered.
+   * The number of changes since startup that are contained in a saved file. `engine.dirty` counts the changes after
+   * those. Snapshots can finish out of order, so each file adds only the changes that no other file has covered.
    */
   private savedChanges = 0;
   /** Statistics of the last RDB loaded. `usedMemBytes` is its used-mem aux field, or 0 if that is absent. */
@@ -62,8 +65,8 @@ export class Saving implements SavingApi {
   }
 
   /**
-   * Seconds since the last save, by whichever clock has advanced more. Only the wall clock runs while the machine
-   * sleeps, and setting it back must not delay a save.
+   * Seconds since the last save, measured with the wall clock or the monotonic clock, whichever has advanced more. The
+   * monotonic clock stops while the machine sleeps, and the wall clock can be set back. Neither should delay a save.
    */
   private get unsavedSeconds(): number {
     return Math.max(this.wallSeconds - this.lastSaveAt, this.seconds - this.savedAt);
@@ -89,7 +92,10 @@ export class Saving implements SavingApi {
     this.startedAt = this.seconds;
   }
 
-  /** Called when a snapshot to a file starts, including a disk-based sync. Redis counts only these in `rdb_saves`. */
+  /**
+   * Called when a snapshot to a file starts, including one for a disk-based full sync. Redis counts these snapshots in
+   * `rdb_saves`, but not diskless ones.
+   */
   fileSaveStarted(): void {
     this.snapshotStarted();
     this.count++;
@@ -125,7 +131,7 @@ export class Saving implements SavingApi {
     return this.savedChanges + this.node.engine.dirty;
   }
 
-  /** True if no saved file contains more than `changes` changes. */
+  /** Returns true if a snapshot with the first `changes` changes is at least as recent as every saved file. */
   isLatest(changes: number): boolean {
     return changes >= this.savedChanges;
   }
@@ -240,7 +246,7 @@ export class Saving implements SavingApi {
     return this.saveBlocking();
   }
 
-  /** DEBUG RELOAD. A background save is aborted first, because it may be writing to the same temp file. */
+  /** Implements DEBUG RELOAD. A background save is aborted first, because it may be writing to the same temp file. */
   reload(how: ReloadOptions): string | null {
     if (how.save) this.abandon();
     if (how.save && !this.saveBlocking()) return 'ERR';

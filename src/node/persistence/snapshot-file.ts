@@ -6,8 +6,8 @@
  *                  ▲                             │
  *                  └──── pauses while more than 1 MiB is queued
  *
- * If an aborted snapshot still has to be cleaned up, that is done first, also in slices, and the snapshot starts
- * afterwards.
+ * If an aborted snapshot still has to be cleaned up, the cleanup runs first, also incrementally. The new snapshot
+ * starts afterwards.
  */
 import {
   appendAll,
@@ -32,7 +32,7 @@ const STEP_BYTES = 48 * 1024;
 /** Maximum bytes queued for the disk. */
 const QUEUE_BYTES = 1024 * 1024;
 const RETRY_MS = 1;
-/** Redis kills a child with this signal to abort it, which does not count as an error. */
+/** SIGUSR1. Redis aborts a child process with this signal, and does not count that as an error. */
 export const ABORT_SIGNAL = 10;
 
 export interface SnapshotFileOptions extends WriterOptions {
@@ -76,7 +76,10 @@ export class SnapshotFile {
     return this.out?.pid ?? this.node.host.process.pid;
   }
 
-  /** Opens the file, or returns null. The error is reported asynchronously, as it would be by a forked child. */
+  /**
+   * Opens the file, or returns null on failure. The error is reported asynchronously, as it would be by Redis' forked
+   * child process.
+   */
   private open(): FileWriter | null {
     const { host } = this.node;
     const { options } = this;

@@ -1,27 +1,30 @@
 /**
- * Shares the event loop between a snapshot and the clients. The snapshot gets a third of the time while clients are
- * active, and all of it otherwise.
+ * Shares the event loop between a snapshot and the clients. The snapshot runs in short time slices. It gets a third of
+ * the time while clients are active, and all of the time otherwise.
  *
  *   clients active   │ slice │  clients  │ slice │  clients  │     a slice is half as long as the pause before it
  *   clients idle     │    slice    │    slice    │    slice    │   with one event-loop iteration between slices
  *
- * On a saturated server, clients lose the time that the snapshot gets. With a third, a save under load takes about 1.2
- * times as long as in Redis (docs/PERFORMANCE.md).
+ * On a saturated server, any time given to the snapshot is taken from the clients. With a share of one third, a save
+ * under load takes about 1.2 times as long as in Redis (docs/PERFORMANCE.md).
  */
 import type { Host, Timer } from '../../base/host.js';
 
 /** The length of a slice relative to the pause before it. */
 const SLICE_TO_PAUSE_RATIO = 0.5;
-/** The shortest delay that a timer supports. */
+/** The pause between slices while clients are active. It is the shortest delay that a timer supports. */
 const PAUSE_MS = 1;
-/** A slice must be long enough to be worth starting, and must end within 1 ms including its final write. */
+/**
+ * Bounds for the length of a time slice. A slice must be long enough to justify its overhead, and must end within 1 ms
+ * including its final write.
+ */
 const MIN_SLICE_MS = 0.2;
 const MAX_SLICE_MS = 0.8;
 
 export class TimeShare {
   /** The processed-commands counter at the end of the last slice. */
   private processed: number;
-  /** Monotonic time at which the last slice yielded to clients, or -Infinity if they were idle. */
+  /** Monotonic time at which the last slice yielded to clients, or -Infinity if the clients were idle. */
   private pausedAt = Number.NEGATIVE_INFINITY;
   private deadline = 0;
 

@@ -15,8 +15,10 @@
  * `okUpTo`.
  *
  * The parser is as strict as redis-check-aof, which is stricter than redis-server. A wrong line terminator, a nested
- * MULTI and an EXEC without MULTI are errors. So is a truncated annotation, because the next append would become part
- * of it. HOT.
+ * MULTI and an EXEC without MULTI are errors. A truncated annotation is also an error, because the next appended
+ * command would become part of the annotation.
+ *
+ * HOT path: runs for every command that is loaded from an AOF.
  */
 import { viewOf } from '../../base/bytes.js';
 import { Request } from '../../resp/request.js';
@@ -51,12 +53,15 @@ const ZERO = 48;
 const NINE = 57;
 /** Redis reads annotations into a 1024-byte buffer and treats the rest of a longer one as the next line. */
 const MAX_ANNOTATION = 1023;
-/** Maximum length of a line with a number. A longer number would be out of range anyway. */
+/** Maximum length of a count or length line. A longer number would be out of range anyway. */
 const MAX_NUMBER_LINE = 127;
-/** Half of the maximum buffer size, which leaves space for the rest of the command. */
+/**
+ * Maximum length of one argument. It is half of the maximum buffer size, which leaves space for the rest of the
+ * command.
+ */
 const MAX_BULK = 0x3fffffff;
 const MAX_COUNT = 0x7fffffff;
-/** Offsets in a request are 32 bits. */
+/** Maximum buffer size. A request stores the offsets of its arguments as 32-bit integers. */
 const MAX_BUFFER = 0x7fff0000;
 const INITIAL_BYTES = 1 << 14;
 /** Padding after the data, because hashing a key may read one word past its end. */
@@ -64,10 +69,10 @@ const PADDING = 8;
 /** The signatures of Redis and Valkey RDB files. */
 const RDB_SIGNATURES = [Buffer.from('REDIS'), Buffer.from('VALKE')] as const;
 
-/** Results of `readNumber` that are not a number. */
+/** Special return values of `readNumber`: MORE if the line is incomplete, BAD if it is invalid. */
 const MORE = -2147483648;
 const BAD = -2147483647;
-/** The value of `bulk` between bulk strings. */
+/** The value of the `bulk` field while no bulk string is being read. */
 const NONE = -1;
 
 /** Whether a file starts with an RDB signature. Needs the first five bytes. */
@@ -105,7 +110,8 @@ export class AofReader {
   }
 
   /**
-   * The offset after the last complete command outside an open transaction. The server truncates a short file to it.
+   * The offset after the last complete command outside an open transaction. The server cuts a truncated file at this
+   * offset.
    */
   get validBeforeMulti(): number {
     return this.isInMulti ? this.beforeMulti : this.validUpTo;
@@ -240,7 +246,7 @@ export class AofReader {
     }
     this.pos = p + 2;
     this.lineNumber++;
-    // Clamped so that it cannot be mistaken for MORE or BAD. Both callers reject negative numbers.
+    // A negative number is clamped so that it cannot be mistaken for MORE or BAD. Both callers reject negative numbers.
     return isNegative ? Math.max(-n, -MAX_BULK) : n;
   }
 

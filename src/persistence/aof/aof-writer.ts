@@ -7,7 +7,7 @@
  * The output matches Redis byte for byte for ordered values. Members of large sets, hashes and sorted sets may come in
  * a different order. A SELECT is written at every change of database, because a snapshot emits keys in any order.
  *
- * HOT. `e` is the entry of a key, `m` a member.
+ * HOT path. Variables: `e` is the entry address of a key, and `m` is the address of a collection member.
  */
 import { Slice } from '../../base/slice.js';
 import { HASH_TABLE, type MemberKind, SET_TABLE, TYPE_OF_KIND, ZSET_TREE } from '../../keyspace/entry.js';
@@ -20,7 +20,7 @@ import type { StreamFormat } from '../streams/stream-format.js';
 import { EntryCommands, MemberCommands, writeExpire } from './entry-commands.js';
 import { StreamCommands } from './stream-commands.js';
 
-/** The annotation that gives the time of the commands after it. */
+/** Returns the `#TS` annotation, which records when the commands that follow it were written. */
 export function timestampAnnotation(seconds: number): string {
   return `#TS:${seconds}\r\n`;
 }

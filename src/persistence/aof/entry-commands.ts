@@ -6,7 +6,8 @@
  *        ├─▶ MemberCommands     groups the elements into commands and ends with the expire time
  *        └─▶ StreamCommands     writes a stream (stream-commands.ts)
  *
- * HOT. A value must not change while it is written in chunks. Its key is copied.
+ * HOT path. A value must not change while it is written in chunks. The key name is copied, because the entry may move
+ * between chunks.
  */
 import { viewOf } from '../../base/bytes.js';
 import { Slice } from '../../base/slice.js';
@@ -37,9 +38,12 @@ const ELEMENTS_PER_COMMAND = 64;
 /** Longer strings are written in chunks of this size. */
 const CHUNK_BYTES = 1 << 18;
 
-/** How AOF rewriting recreates one type of value (`rewriteObject` and its siblings in Redis). */
+/** Describes how an AOF rewrite recreates one type of value (`rewriteObject` and related functions in Redis). */
 interface AofFormat {
-  /** The command that adds elements, and its arguments per element. Null if the type writes its own commands. */
+  /**
+   * The name of the command that adds elements, and the number of arguments per element. Null if the type writes its
+   * own commands.
+   */
   readonly add: readonly [name: string, width: number] | null;
   start(writer: EntryCommands, db: Database, e: number): void;
   /** Writes an element or a chunk. Returns false when the value is complete. */

@@ -25,7 +25,7 @@ export interface Manifest {
   readonly base: ManifestPart | null;
   readonly history: readonly ManifestPart[];
   readonly incrs: readonly ManifestPart[];
-  /** The sequence number of the last incremental file, even if that file is already history. */
+  /** The sequence number of the last incremental file, even if that file has already been marked as a history file. */
   readonly lastIncrSeq: bigint;
 }
 
@@ -45,7 +45,7 @@ const MANIFEST_ERRORS = {
 
 export interface ManifestError {
   readonly why: keyof typeof MANIFEST_ERRORS;
-  /** 1-based, including comment lines. */
+  /** The 1-based line number. Comment lines are counted. */
   readonly lineNumber: number;
   /** The trimmed line, or null if no complete line could be read. */
   readonly line: string | null;
@@ -191,7 +191,7 @@ export function formatManifest({ base, history, incrs }: Manifest): Buffer {
 
 function formatPart({ name, seq }: ManifestPart, type: string): Buffer {
   const bytes = Buffer.from(name, 'latin1');
-  const shown = needsQuotes(bytes) || name.includes("'") ? quote(bytes) : name; // Redis cannot parse an unquoted '
+  const shown = needsQuotes(bytes) || name.includes("'") ? quote(bytes) : name; // Redis cannot parse a bare apostrophe
   return Buffer.from(`file ${shown} seq ${seq} type ${type}\n`, 'latin1');
 }
 
@@ -224,7 +224,10 @@ export function withNewBase(manifest: Manifest, filename: string, format: 'rdb' 
   };
 }
 
-/** Marks the incremental files that the new base covers as history. If the AOF is on, the open file is kept. */
+/**
+ * Marks the incremental files that the new base replaces as history files. While the AOF is enabled, pass `'last'` to
+ * keep the file that is open for appending.
+ */
 export function withHistory(manifest: Manifest, kept: 'last' | 'none'): Manifest {
   const { history, incrs } = manifest;
   const stop = kept === 'last' ? Math.max(0, incrs.length - 1) : incrs.length;
@@ -238,13 +241,17 @@ export function withoutHistory(manifest: Manifest): Manifest {
 }
 
 /**
- * Makes a pre-7.0 single-file AOF the base. The file is moved into the AOF directory after the manifest is persisted.
+ * Makes a single-file AOF from before Redis 7.0 the base file. The caller moves the file into the AOF directory after
+ * the manifest is persisted.
  */
 export function withLegacyFile(manifest: Manifest, filename: string): Manifest {
   return { ...manifest, base: { name: filename, seq: 1n } };
 }
 
-/** Whether a pre-7.0 AOF called `filename` still has to be moved into the AOF directory. */
+/**
+ * Returns true if a single-file AOF from before Redis 7.0, called `filename`, still has to be moved into the AOF
+ * directory.
+ */
 export function needsUpgrade(
   { base, incrs }: Manifest,
   filename: string,
@@ -271,7 +278,7 @@ export function tempIncrName(filename: string): string {
   return `temp-${filename}.incr`;
 }
 
-/** The name of a rewrite's temporary base file, outside the AOF directory. `id` is a pid. */
+/** Returns the name of a rewrite's temporary base file, which is outside the AOF directory. `id` is a process ID. */
 export function tempBaseName(id: number): string {
   return `temp-rewriteaof-bg-${id}.aof`;
 }

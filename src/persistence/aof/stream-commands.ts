@@ -7,8 +7,9 @@
  *     XGROUP CREATECONSUMER k group idle                   a consumer without pending entries
  *     XCLAIM k group busy 0 5-1 TIME … RETRYCOUNT 2 JUSTID FORCE ▸ …
  *
- * As in Redis, pending entries that were deleted from the stream are lost when the commands are replayed. HOT: see
- * streams/stream-format.ts.
+ * As in Redis, pending entries that were deleted from the stream are lost when the commands are replayed.
+ *
+ * HOT path. The variable names are explained in streams/stream-format.ts.
  */
 import { Slice } from '../../base/slice.js';
 import type { StreamType } from '../../keyspace/types/stream.js';

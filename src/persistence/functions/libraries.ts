@@ -3,8 +3,8 @@
  *
  *   RDB files, AOF, replication stream ──▶ Libraries ──▶ RDB files, AOF, FUNCTION DUMP
  *
- * A node's libraries are compiled by its `LibraryCompiler`. Those read from a file or payload stay source code until a
- * node adopts them. A failed operation returns Redis' error message and changes nothing.
+ * A node's libraries are compiled by its `LibraryCompiler`. Libraries that are read from a file or payload are not
+ * compiled until they are added to a node's set. A failed operation returns Redis' error message and changes nothing.
  */
 import { type Library, type LibraryCompiler, type LibrarySource, readLibrary } from './library.js';
 
@@ -23,7 +23,7 @@ export class Libraries {
     return this.byName.values();
   }
 
-  /** FUNCTION LOAD. Returns the library name or the error. `code` is stored without a copy. */
+  /** Implements FUNCTION LOAD. Returns the library name or the error. `code` is stored without being copied. */
   load(
     code: Uint8Array,
     policy: 'append' | 'replace',

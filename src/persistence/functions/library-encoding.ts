@@ -30,7 +30,10 @@ function readStringCopy(input: RdbInput): Uint8Array | number {
   return r === OK ? text.copy() : r;
 }
 
-/** Reads a pre-GA library. Its name and engine become the shebang line, and the description is dropped, as in Redis. */
+/**
+ * Reads a library in the format of the Redis 7.0 release candidates. Its name and engine become the shebang line, and
+ * the description is dropped, as in Redis.
+ */
 function readPreGaCode(input: RdbInput): Uint8Array | number {
   const name = readStringCopy(input);
   if (typeof name === 'number') return name;

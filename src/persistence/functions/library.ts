@@ -20,7 +20,10 @@ export type LibrarySource = 'function-load' | 'function-restore' | 'trusted';
 
 /** Compiles libraries and registers their functions. Without a compiler, libraries are only stored. */
 export interface LibraryCompiler {
-  /** Loads all of `added` and returns null, or none and returns the error. On success, the caller drops `replaced`. */
+  /**
+   * Compiles all libraries in `added` and returns null. If one fails, none is loaded and the error is returned. After a
+   * success, the caller must drop the libraries in `replaced`.
+   */
   compile(added: readonly Library[], replaced: ReadonlySet<Library>, source: LibrarySource): string | null;
   drop(library: Library): void;
 }

@@ -3,9 +3,9 @@
  *
  *   bytes ▸ RdbInspector.feed ▸ visitor.aux … database … key key key …
  *
- * It therefore finds the same errors as the loader and reports real in-memory sizes, while holding one value at a time.
- * Module data cannot be loaded, so it is skipped and reported by name. Duplicate keys are not detected, because that
- * would require remembering every key.
+ * The inspector therefore finds the same errors as the loader and reports real in-memory sizes, while holding only one
+ * value at a time. Module data cannot be loaded, so it is skipped and reported by name. Duplicate keys are not
+ * detected, because that would require remembering every key.
  */
 import type { Database } from '../../keyspace/database.js';
 import { Engine } from '../../keyspace/engine.js';
@@ -27,7 +27,7 @@ export interface FoundKey {
   /** The file offset and size of the key, including its value and metadata. */
   readonly offset: number;
   readonly bytes: number;
-  /** Unix time in ms, or null if the key has no TTL. */
+  /** The expiry time as Unix time in ms, or null if the key has no TTL. */
   readonly expireAt: number | null;
   /** The LRU idle time and LFU frequency stored with the key, or null if absent. */
   readonly idleSeconds: number | null;
@@ -66,7 +66,7 @@ const DOING: ReadonlyMap<number, string> = new Map([
   [OPCODE.FUNCTION_PRE_GA, 'read-functions'],
 ]);
 
-/** One database is enough, because no key is ever inserted. */
+/** Options for the scratch engine. One database is enough, because no key is ever inserted. */
 export const ENGINE = { databaseCount: 1, hashKey: [1, 2], random: () => 0 } as const;
 const ALL_DATABASES = Number.MAX_SAFE_INTEGER;
 /** If a large value grows the arena beyond this size, the arena is released afterwards. */
@@ -88,7 +88,7 @@ export class RdbInspector extends RdbLoader {
   constructor(
     private readonly visitor: Visitor,
     checksum: boolean,
-    /** Unix time in ms. */
+    /** The current Unix time in ms. */
     now: number,
   ) {
     const scratch = new Engine(ENGINE);
@@ -176,7 +176,7 @@ export class RdbInspector extends RdbLoader {
     }
     skipper.begin();
     this.auxModule = name;
-    this.stage = STAGE.ELEMENTS; // the data may be long, so do not restart from the opcode
+    this.stage = STAGE.ELEMENTS; // resume here, since the data may span many chunks
     return OK;
   }
 

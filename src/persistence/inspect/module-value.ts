@@ -7,10 +7,10 @@
  */
 import { BAD, MORE, OK, type RdbInput, RdbString } from '../rdb-input.js';
 
-/** What follows an opcode: a length, a string, or this many raw bytes. */
+/** The kind of operand that follows an opcode: a length, a string, or a fixed number of raw bytes. */
 type Part = 'length' | 'text' | number;
 
-/** The terminating opcode, and the operand of each other opcode. */
+/** END terminates a value. PARTS maps each other opcode to the kind of its operand. */
 const END = 0;
 const PARTS: ReadonlyMap<number, Part> = new Map<number, Part>([
   [1, 'length'],
@@ -20,7 +20,7 @@ const PARTS: ReadonlyMap<number, Part> = new Map<number, Part>([
   [5, 'text'],
 ]);
 
-/** A part was skipped and more follow. */
+/** Return value: one part was skipped, and the value continues. */
 const CONTINUE = 1;
 
 /** The amount of data in a value, used to estimate its memory usage. */

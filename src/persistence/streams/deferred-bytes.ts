@@ -1,5 +1,6 @@
 /**
- * Buffers snapshot bytes that had to be produced early, until their position in the output is reached.
+ * Buffers snapshot bytes that had to be produced early. They are held until the output reaches the position where they
+ * belong.
  *
  *   add ▸ │ flushed │ from … end │ free │ ▸ flushTo          a shared counter tracks the total buffered size
  */

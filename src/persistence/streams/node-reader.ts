@@ -5,9 +5,11 @@
  *   entry    │ flags │ ms − master │ seq − master │ value 1 … n             │ element count │     master's fields
  *            │ flags │ ms − master │ seq − master │ n │ field │ value │ …   │ element count │     own fields
  *
- * A deleted entry is only flagged. IDs ascend, and the master ID is that of the first entry ever added to the node.
+ * A deleted entry stays in the listpack and is only flagged as deleted. IDs ascend, and the master ID is the ID of the
+ * first entry ever added to the node.
  *
- * HOT. Numbers have 64 bits and wrap around, but most are small. `p` is an offset in the listpack.
+ * HOT path. ID arithmetic uses 64 bits and wraps around, with a fast path for small numbers. Variables: `p` is an
+ * offset in the listpack.
  */
 import { viewOf } from '../../base/bytes.js';
 import type { Slice } from '../../base/slice.js';
@@ -31,7 +33,8 @@ const MAX_7BIT = 127;
 const TWO_32 = 0x100000000;
 const WORD_MAX = 0xffffffff;
 /**
- * Elements of an entry before its values: the flags and the two ID parts. An entry with its own fields has one more.
+ * The number of listpack elements that precede an entry's values: the flags and the two ID parts. An entry with its own
+ * fields has one more.
  */
 const HEADER_ELEMENTS = 3;
 
@@ -92,7 +95,7 @@ export class NodeReader {
   next(): number {
     if (this.p === this.end) return matchesHeaderCount(this.view, this.off, this.consumed) ? END : CORRUPT;
     const flags = this.u8[this.p];
-    // stream iterators assume a one-byte flags element
+    // The flags must be encoded in one byte, because the stream iterators rely on that.
     if (this.integer() !== flags || flags > (DELETED | SAME_FIELDS)) return CORRUPT;
     this.readId();
     this.isDeleted = (flags & DELETED) !== 0;
@@ -160,7 +163,7 @@ export class NodeReader {
   private addNext(high: number, low: number): void {
     const { u8, view, p } = this;
     const n = this.integer();
-    if (!this.isValid) return; // a 64-bit integer may be truncated
+    if (!this.isValid) return; // the element's bytes may be incomplete
     const isWide = u8[p] === INT_64;
     if (!isWide && low + n >= 0 && low + n <= WORD_MAX) {
       this.high = high;

@@ -1,5 +1,5 @@
 /**
- * Writes a consumer group of a huge stream into a snapshot while it keeps changing (see open-stream.ts).
+ * Writes a consumer group of a huge stream into a snapshot while clients keep changing the group (see open-stream.ts).
  *
  *   IDs   0 ─────────── position ──────────────── last ────▶
  *              written    │ not yet, except `early`   │ newer: skipped
@@ -8,7 +8,8 @@
  * an ID in the remaining range, are recorded in `early` and skipped later. An RDB file also lists each pending ID under
  * its consumer, so those 16 bytes are buffered until the scan ends.
  *
- * HOT. `g` is the group, `c` a consumer and `p` a pending entry. All are stable addresses.
+ * HOT path. Variables: `g` is the group, `c` is a consumer, and `p` is a pending entry. All three are addresses that do
+ * not change.
  */
 import { IntegerSet } from '../../keyspace/scratch.js';
 import type { StreamGroups } from '../../keyspace/types/stream-groups.js';
@@ -20,7 +21,10 @@ import { DeferredBytes, type ByteCounter } from './deferred-bytes.js';
 import type { StreamFormat } from './stream-format.js';
 
 const ID_BYTES = 16;
-/** Visiting an entry uses this many bytes of a step's budget. Every step may visit a minimum number of entries. */
+/**
+ * Each visited entry counts as VISIT_BYTES against the byte budget of a step. A step may always visit MIN_VISITS
+ * entries, however small its budget is.
+ */
 const VISIT_BYTES = 8;
 const MIN_VISITS = 64;
 
@@ -28,7 +32,10 @@ export class OpenGroup {
   isDone = false;
   /** True if the group was removed from the stream. It is then freed once the stream has been written. */
   isOrphan = false;
-  /** The group header and the pending entries written early, which are output before those that the scan finds. */
+  /**
+   * The group header, and the pending entries that were written early because they changed. These bytes are output
+   * before the entries that the scan finds.
+   */
   private readonly leading: DeferredBytes;
   /** The consumers that existed at the start, each with its buffered header and pending IDs. */
   readonly consumers = new Map<number, DeferredBytes>();

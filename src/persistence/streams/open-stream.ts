@@ -1,15 +1,16 @@
 /**
- * Writes a huge stream into a snapshot while it keeps changing: node by node, then group by group (open-group.ts). The
- * output shows the stream as it was when it was opened.
+ * Writes a huge stream into a snapshot while clients keep changing it: first node by node, then group by group
+ * (open-group.ts). The output contains the stream as it was when this object was created.
  *
  *   IDs   0 ─────────── written ─────────────── last ────▶
  *                          │ not yet: unchanged, or    │ newer: skipped
  *                          │ preserved in `copies` or `kept`
  *
- * Small parts (counters, names, consumer seen-times) are serialized at the start and buffered. An unwritten node is
- * copied before it changes, and kept alive if it is removed.
+ * Small parts (counters, names and the seen times of consumers) are serialized at the start and buffered. A node that
+ * has not been written yet is copied before it changes. If such a node is removed, it is not freed until it has been
+ * written.
  *
- * HOT. `node` is the stable address of a node.
+ * HOT path. Variables: `node` is the address of a stream node, which does not change.
  */
 import { viewOf } from '../../base/bytes.js';
 import { Slice } from '../../base/slice.js';
@@ -24,13 +25,19 @@ import { DeferredBytes, ByteCounter } from './deferred-bytes.js';
 import { OpenGroup } from './open-group.js';
 import type { StreamFormat } from './stream-format.js';
 
-/** A step reads at most this many bytes per output byte, because data that compresses well takes just as long. */
+/**
+ * A step reads at most this many input bytes per byte of its output budget. Without this limit, highly compressible
+ * data would make a step take too long.
+ */
 const READ_PER_BYTE = 16;
 
 export class OpenStream {
   /** The address of the stream's record, which changes when the key's entry moves. */
   record: number;
-  /** The entry, if its key has been deleted or overwritten. It is freed once the stream has been written. */
+  /**
+   * The key's entry if the key has been deleted or overwritten, otherwise NONE. The entry is freed once the stream has
+   * been written.
+   */
   orphan = NONE;
   isDone = false;
   private readonly streams: StreamType;
@@ -46,7 +53,10 @@ export class OpenStream {
   /** The next node that is still in the stream, or 0 after the last node of the snapshot. */
   private next: number;
   private readonly copies = new Map<number, Uint8Array>();
-  /** Nodes removed from the stream, sorted by ID. Those before `keptFrom` have been written. */
+  /**
+   * Nodes that were removed from the stream before they were written, sorted by ID. The nodes before index `keptFrom`
+   * have since been written.
+   */
   private readonly kept: number[] = [];
   private keptFrom = 0;
   /** New nodes with an ID in the snapshot's range, which can occur after XSETID has lowered the last ID. */

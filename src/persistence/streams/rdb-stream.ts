@@ -6,7 +6,9 @@
  *   group      │ name │ last ID │ entries read │ pending: ID, delivery time, delivery count … │ consumers …
  *   consumer   │ name │ seen time │ IDs of its pending entries …
  *
- * Each list is prefixed with its length. HOT: see stream-format.ts.
+ * Each list is prefixed with its length.
+ *
+ * HOT path. The variable names are explained in stream-format.ts.
  */
 import { Slice } from '../../base/slice.js';
 import type { StreamType } from '../../keyspace/types/stream.js';
@@ -62,7 +64,7 @@ export class RdbStream implements StreamFormat {
     this.writeId(groups.lastDelivered(g, id));
     const read = groups.entriesRead(g);
     if (read >= 0) out.length(read);
-    else out.length64(WORD_MAX, WORD_MAX); // −1: unknown
+    else out.length64(WORD_MAX, WORD_MAX); // −1 means that the count is unknown
     out.length(groups.pendingCount(g));
   }
 

@@ -12,7 +12,8 @@
  * entry must have exactly one consumer. The length is computed from the entries. Entry IDs may descend, because XSETID
  * can lower the last ID below deleted entries, and new entries then go into a node with a higher ID.
  *
- * HOT. `e` is the entry being built, `g` a group, `c` a consumer and `p` a pending entry. All are addresses.
+ * HOT path. Variables: `e` is the entry being built, `g` is a group, `c` is a consumer, and `p` is a pending entry. All
+ * are addresses.
  */
 import type { StreamType } from '../../keyspace/types/stream.js';
 import { StreamId } from '../../keyspace/types/stream-id.js';
@@ -23,9 +24,9 @@ import { CORRUPT, END, NodeReader } from './node-reader.js';
 
 const ID_BYTES = 16;
 const TIMESTAMP_BYTES = 8;
-/** A part was read and more follow. */
+/** Return value: one part was read, and the stream continues. */
 const CONTINUE = 1;
-/** The consumer count has not been read yet. It follows the group's pending entries. */
+/** The value of `consumers` until the consumer count has been read. The count follows the group's pending entries. */
 const NOT_READ = -1;
 /** The entries-read counter of a group when it is unknown. */
 const UNKNOWN = -1;
@@ -41,14 +42,14 @@ export class StreamBuilder {
   private e = 0;
   private g = 0;
   private c = 0;
-  // What remains to be read.
+  // These fields track which parts of the stream remain to be read.
   private nodes = 0;
   private hasMetadata = false;
   private groups = 0;
   private pending = 0;
   private consumers = 0;
   private owned = 0;
-  /** Pending entries of the group that have no consumer yet. */
+  /** The number of the group's pending entries that have not been assigned to a consumer yet. */
   private orphans = 0;
   private length = 0;
   private readonly firstId = new StreamId();

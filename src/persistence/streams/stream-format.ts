@@ -3,7 +3,8 @@
  *
  *   begin ▸ node … ▸ metadata ▸ { group ▸ pending … ▸ consumers ▸ { consumer ▸ owned … } … } … ▸ end
  *
- * HOT. `e` is the entry of a key, `g` a group, `c` a consumer and `p` a pending entry. All are addresses.
+ * HOT path. Variables: `e` is the entry of a key, `g` is a group, `c` is a consumer, and `p` is a pending entry. All
+ * are addresses.
  */
 import { Slice } from '../../base/slice.js';
 import type { StreamType } from '../../keyspace/types/stream.js';
@@ -11,7 +12,10 @@ import { PendingCursor } from '../../keyspace/types/stream-groups.js';
 import { StreamId } from '../../keyspace/types/stream-id.js';
 
 export interface StreamFormat {
-  /** Whether a consumer's pending entries must directly follow it. Otherwise they may be anywhere within the group. */
+  /**
+   * True if the format requires a consumer's pending entries to follow that consumer directly. If false, they may be
+   * written anywhere within the group.
+   */
   readonly listsPendingPerConsumer: boolean;
   begin(e: number): void;
   /** Writes a node: its master ID and its listpack. */
@@ -20,10 +24,10 @@ export interface StreamFormat {
   metadata(e: number): void;
   group(g: number): void;
   pending(p: number): void;
-  /** Writes the part between a group's pending entries and its consumers. */
+  /** Writes the header of a group's consumer list. */
   consumers(g: number): void;
   consumer(g: number, c: number): void;
-  /** Writes a pending entry again, as part of its consumer's PEL. */
+  /** Writes a pending entry as part of its consumer's pending entries list (PEL). */
   owned(g: number, p: number): void;
   end(): void;
 }

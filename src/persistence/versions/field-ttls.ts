@@ -6,10 +6,10 @@
  *   table, 7.4       │ min expire time │ count │ { expire time − min + 1 or 0, field, value } … │
  *   Valkey 9         │ count │ { field, value, expire time or −1 } … │
  *
- * The 7.4 release candidates have no minimum and store absolute expire times.
+ * The Redis 7.4 release candidates store no minimum and use absolute expiry times.
  *
- * A hash with unexpired field TTLs must be rejected, or fields such as sessions and temporary permissions would never
- * expire. A hash without any is loaded normally.
+ * A hash with unexpired field TTLs must be rejected. Loading it without the TTLs would mean that fields such as
+ * sessions and temporary permissions never expire. A hash with no such TTLs is loaded normally.
  */
 import type { Engine } from '../../keyspace/engine.js';
 import { NO_EXPIRY } from '../../keyspace/entry.js';
@@ -22,7 +22,10 @@ import { TYPE } from '../rdb-layout.js';
 const TIMESTAMP_BYTES = 8;
 const PART_COUNT = 3;
 
-/** Whether a value of this type may be a hash with field TTLs. If so, `count` applies to it. */
+/**
+ * Returns true if a value of this type may be a hash with field TTLs. `FieldTtlReader.count` is meaningful only for
+ * such types.
+ */
 export function mayHaveFieldTtls(type: number): boolean {
   return type >= TYPE.HASH_FIELDS_TTL_RC;
 }
@@ -34,7 +37,7 @@ export function isFieldTtlTable(type: number): boolean {
 }
 
 export class FieldTtlReader {
-  /** Unix time in ms. Fields that expired earlier are dropped. */
+  /** The current Unix time in ms. Fields that expired earlier are dropped. */
   now = 0;
   /** The number of fields with a TTL in the current hash, and the number of all its fields. */
   count = 0;
@@ -76,7 +79,7 @@ export class FieldTtlReader {
     return this.type === TYPE.HASH_FIELDS_TTL ? this.earliest + stored - 1 : stored;
   }
 
-  /** Returns false for an expired field. Otherwise counts the field. */
+  /** Counts a field that expires at `at` and returns true. Returns false if the field has already expired. */
   private countIfLive(at: number): boolean {
     if (at < this.now) return false;
     this.fields++;

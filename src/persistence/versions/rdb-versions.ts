@@ -45,8 +45,8 @@ export const HEADER_ERRORS = {
 } as const;
 
 /**
- * Parses the first nine bytes, or returns an error. The version must consist of digits: reading "001?" as 1 would hide
- * all corruption, because version 1 has no checksum.
+ * Parses the first nine bytes of a file, or returns an error. The version must consist only of digits. If a corrupt
+ * "001?" were read as version 1, which has no checksum, any further corruption would go undetected.
  */
 export function readHeader(bytes: Uint8Array): RdbHeader | string {
   const magic = Buffer.from(bytes).toString('latin1');
@@ -97,7 +97,7 @@ export function typeInFile(type: number): number {
   return type % VALKEY_TYPES;
 }
 
-/** Opcodes that cannot be skipped, because the keys after them would be wrong without their data. */
+/** Newer opcodes that make the load fail. They cannot be skipped, because the keys that follow depend on their data. */
 // biome-ignore format: a table
 const UNKNOWN_OPCODES: readonly (readonly [line: Flavor, code: number, since: number, what: string])[] = [
   [REDIS,  242, 15, 'shared hash field names (since Redis 8.10)'],

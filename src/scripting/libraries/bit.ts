@@ -5,7 +5,10 @@
  */
 import type { Lua, Native } from '../lua.js';
 
-/** Adding this rounds a double to an integer and leaves its low 32 bits at the end of the mantissa. */
+/**
+ * Adding this constant to a double rounds it to an integer and puts the integer's low 32 bits at the end of the
+ * mantissa.
+ */
 const ROUNDING_BIAS = 2 ** 52 + 2 ** 51;
 const SCRATCH = new DataView(new ArrayBuffer(8));
 const MAX_DIGITS = 8;
@@ -22,7 +25,7 @@ const OF_ONE: Readonly<Record<string, (a: number) => number>> = {
   bswap: (a) => (a >>> 24) | ((a >> 8) & 0xff00) | ((a & 0xff00) << 8) | (a << 24),
 };
 
-/** Like BitOp, JavaScript uses only the low five bits of `n`. */
+/** The shift operations. Like BitOp, JavaScript uses only the low five bits of the shift count `n`. */
 const SHIFTS: Readonly<Record<string, (a: number, n: number) => number>> = {
   lshift: (a, n) => a << n,
   rshift: (a, n) => a >>> n,
@@ -60,7 +63,8 @@ export class Bit {
   }
 
   /**
-   * Combines all arguments. After the first, they are read right to left, so errors name the same argument as BitOp.
+   * Combines all arguments with `operate`. The first argument is read first and the others from right to left, so that
+   * an error names the same argument as in BitOp.
    */
   private fold(state: number, operate: (a: number, b: number) => number): number {
     let result = this.bits(state, 1);

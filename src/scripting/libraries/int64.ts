@@ -1,9 +1,10 @@
 /**
- * 64-bit integers as two 32-bit halves. A double holds only 53 bits, and a BigInt would allocate for each value.
+ * Represents 64-bit integers as two 32-bit halves. A double holds only 53 bits, and a BigInt would allocate for each
+ * value.
  *
  *   split(-2)  HALVES.high = -1, HALVES.low = 0xfffffffe       join(-1, 0xfffffffe)  -2
  *
- * Out-of-range conversions give the x86-64 results, as in Redis.
+ * Out-of-range conversions give the same results as Redis on x86-64.
  */
 
 const WORD = 2 ** 32;
@@ -24,14 +25,14 @@ export function split(n: number): void {
   HALVES.low = whole - high * WORD;
 }
 
-/** Splits a double like C's cast to `unsigned long`: exact up to 2^64, and 0 from there on. */
+/** Splits a double like C's cast to `unsigned long`. The result is exact below 2^64, and 0 for larger values. */
 export function splitUnsigned(n: number): void {
   if (n < BEYOND || Number.isNaN(n)) return split(n);
   split(n - BEYOND);
   HALVES.high = (HALVES.high ^ 0x80000000) | 0;
 }
 
-/** Returns the nearest double. The sum is rounded only once. */
+/** Joins two halves into the nearest double. The result is rounded only once. */
 export function join(high: number, low: number): number {
   return high * WORD + (low >>> 0);
 }

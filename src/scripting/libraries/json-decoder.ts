@@ -2,8 +2,9 @@
  * cjson.decode: parses JSON into a Lua value. null becomes cjson.null, because a table cannot hold nil. For duplicate
  * keys, the last value wins.
  *
- * HOT. The parser is iterative: `levels` records the kind of each open table, and the tables and their pending keys are
- * on Lua's stack. Lua's memory may grow with each value, but the input's address does not change. bench: scripts
+ * HOT path (benchmark: scripts). The parser is iterative: `levels` records the kind of each open table, and the tables
+ * and their pending keys are on Lua's stack. Lua's memory may grow with each value, but the input's address does not
+ * change.
  */
 import type { Lua } from '../lua.js';
 import { SETTING } from './json-settings.js';
@@ -94,7 +95,10 @@ export class JsonDecoder {
     return true;
   }
 
-  /** Stores the top value in the open table. Returns true, after reading its first token, if another value follows. */
+  /**
+   * Stores the value on top of the stack in the open table. If another value follows, reads its first token and returns
+   * true.
+   */
   private store(state: number): boolean {
     const { tokens, lua, levels, depth } = this;
     const i = levels[depth]!;

@@ -4,8 +4,9 @@
  *   {1,2,nil,4}  [1,2,null,4]     {}  {}     {a=1}  {"a":1}     {[3]=1}  [null,null,1]     {[11]=1}  an error
  *   0.1  0.1     2^53  9.007199254741e+15    "a/b"  "a\/b"      bytes above 127 are copied unchanged
  *
- * HOT. Values are read directly from Lua's memory (lua-values.ts). The encoder is iterative: `next` and `last` hold the
- * position in each open table, and the tables are on Lua's stack, which is limited to 8000 values. bench: scripts
+ * HOT path (benchmark: scripts). Values are read directly from Lua's memory (lua-values.ts). The encoder is iterative:
+ * `next` and `last` hold the position in each open table, and the tables are on Lua's stack, which is limited to 8000
+ * values.
  */
 import { writeDigits } from '../../base/bytes.js';
 import { GLOBALS, type Lua, TYPE } from '../lua.js';
@@ -18,9 +19,9 @@ const [OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] = [91, 93, 123, 125];
 const HEX = Buffer.from('0123456789abcdef');
 /** cjson.null is the only light userdata that scripts can obtain. */
 const CJSON_NULL = TYPE.LIGHT_USERDATA;
-/** `\u001f` */
+/** The length of the longest escape sequence, such as `\u001f`. */
 const LONGEST_ESCAPE = 6;
-/** Enough for 14 digits, a sign, a decimal point and an exponent. */
+/** The maximum length of a formatted number: 14 digits, a sign, a decimal point and an exponent. */
 const LONGEST_NUMBER = 24;
 /** Numbers of this magnitude or larger are printed with an exponent. */
 const TOO_LONG = 1e14;
@@ -91,7 +92,7 @@ export class JsonEncoder {
 
   private open(state: number, table: number): void {
     const { api } = this.lua;
-    // Redis has the key here. Using the slot too makes the stack overflow at the same depth.
+    // Redis keeps the object key in this stack slot. Fill it too, so that the stack overflows at the same depth.
     if (this.isInObject) this.values.push(state, table);
     this.values.push(state, table);
     const depth = ++this.depth;
@@ -133,7 +134,7 @@ export class JsonEncoder {
     const table = values.top(state);
     const i = values.nextPosition(table, this.next[depth]!);
     if (i === 0) return this.close(state, CLOSE_OBJECT);
-    const isFirst = this.lua.u8[output.end - 1] === OPEN_OBJECT; // no value ends with this bracket
+    const isFirst = this.lua.u8[output.end - 1] === OPEN_OBJECT; // no value ends with an opening brace
     if (!isFirst) output.byte(state, COMMA);
     this.next[depth] = i + 1;
     const value = values.valueAt(table, i);
@@ -153,8 +154,8 @@ export class JsonEncoder {
   }
 
   /**
-   * Returns the highest index if all keys are positive integers, otherwise 0. As in Redis, the index is a C int, so a
-   * larger one becomes INT_MIN.
+   * Returns the highest index if all keys are positive integers, otherwise 0. As in Redis, the index is converted to a
+   * C int, so an index of 2^31 or more becomes INT_MIN.
    */
   private listLength(state: number, table: number): number {
     const { values } = this;

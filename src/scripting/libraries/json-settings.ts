@@ -20,7 +20,7 @@ const DEFAULTS = [0, 2, 10, 1000, 0, 14, 1, 1, 1000];
 
 /** The precision of Lua's `tostring`. */
 export const DEFAULT_PRECISION = 14;
-/** The `null` option, which only `encode_invalid_numbers` has. */
+/** The stored value of the option `null`, which only `encode_invalid_numbers` accepts. */
 export const AS_NULL = 2;
 
 const OFF_ON = ['off', 'on'];
@@ -98,7 +98,10 @@ export class SettingFunctions {
   }
 }
 
-/** Converts a double to an int like C does through a 64-bit integer. Values outside the int64 range become 0. */
+/**
+ * Converts a double to a 32-bit int as C does when it first casts to a 64-bit integer. Values outside the int64 range
+ * become 0.
+ */
 export function asInt(n: number): number {
   return Math.abs(n) < 2 ** 63 ? n | 0 : 0;
 }

@@ -3,8 +3,8 @@
  *
  *   {"a":  1.5e3 ,…      OBJECT   STRING   COLON   NUMBER   COMMA
  *
- * HOT. The input is in Lua's memory and ends at the first NUL. A string without escapes is returned as a range of the
- * input; any other string is unescaped into the output buffer. bench: scripts
+ * HOT path (benchmark: scripts). The input is in Lua's memory and ends at the first NUL. A string without escapes is
+ * returned as a range of the input. Any other string is unescaped into the output buffer.
  */
 import { parseBound } from '../../base/numbers.js';
 import type { Lua } from '../lua.js';
@@ -31,7 +31,7 @@ const NAMES = ['OBJ_BEGIN', 'OBJ_END', 'ARR_BEGIN', 'ARR_END', 'STRING', 'NUMBER
 const [NUL, SPACE, QUOTE, PLUS, MINUS, DOT, ZERO, BACKSLASH] = [0, 32, 34, 43, 45, 46, 48, 92];
 const [LETTER_E, LETTER_P, LETTER_U, LETTER_X] = [101, 112, 117, 120];
 const LOWER = 32;
-/** `\u` and four digits. */
+/** The length of a Unicode escape: `\u` and four hexadecimal digits. */
 const ESCAPE_CHARS = 6;
 
 /** Maps single characters to their tokens. */
@@ -68,7 +68,10 @@ export class JsonTokens {
     private readonly output: Output,
   ) {}
 
-  /** `allowsInvalid` accepts numbers that are not valid JSON, such as 0x10, 007, inf and nan. */
+  /**
+   * Starts reading a new input. If `allowsInvalid` is true, numbers that are not valid JSON are accepted, such as 0x10,
+   * 007, inf and nan.
+   */
   begin(start: number, length: number, allowsInvalid: boolean): void {
     this.start = this.at = start;
     this.length = length;
@@ -157,7 +160,10 @@ export class JsonTokens {
     this.at = quote + 1;
   }
 
-  /** Reads a string with escapes. The result is never longer than the input, so one reservation is enough. */
+  /**
+   * Reads a string that contains escapes. The result is never longer than the input, so the output space is reserved
+   * only once.
+   */
   private readEscaped(state: number, from: number, firstEscape: number): void {
     const { lua, output } = this;
     output.restart();
@@ -260,11 +266,11 @@ function endOfNumber(u8: Buffer, from: number): number {
   if (startsWith(u8, p, 'nan')) return endOfNan(u8, p + 3);
   const isHex = u8[p] === ZERO && (u8[p + 1]! | LOWER) === LETTER_X;
   const end = isHex ? endOfDigits(u8, p + 2, true) : endOfDigits(u8, p, false);
-  if (end === 0) return isHex ? p + 1 : from; // in 0xyz the 0 is a number
+  if (end === 0) return isHex ? p + 1 : from; // "0xyz" is read as the number 0
   return endOfExponent(u8, end, isHex ? LETTER_P : LETTER_E);
 }
 
-/** strtod also accepts `nan(chars)`. */
+/** Skips the optional `(chars)` suffix that strtod accepts after `nan`, and returns the end of the number. */
 function endOfNan(u8: Buffer, from: number): number {
   if (u8[from] !== 40) return from;
   let p = from + 1;

@@ -4,7 +4,8 @@
  *   1  01     -1  ff     300  cd 01 2c     0.5  ca 3f000000     0.1  cb 3fb9…     'ab'  a2 61 62     nil, functions  c0
  *   {1, 2}  92 01 02     {a = 1}  81 a1 61 01     {}  90      a table is an array if its keys are exactly 1 to n
  *
- * HOT. Recursion is safe, because a table nested more than 16 levels deep is encoded as nil. bench: scripts
+ * HOT path (benchmark: scripts). Recursion is safe here, because a table nested more than 16 levels deep is encoded as
+ * nil.
  */
 import { type Lua, TYPE } from '../lua.js';
 import { HALVES, split, truncated } from './int64.js';
@@ -100,7 +101,10 @@ export class MessagePacker {
     }
   }
 
-  /** Writes an array or map header. The type byte of the 32-bit form follows that of the 16-bit form. */
+  /**
+   * Writes an array or map header. `middle` is the type byte of the 16-bit form, and the 32-bit form uses the next
+   * higher value.
+   */
   private header(state: number, length: number, short: number, middle: number): void {
     if (length <= 15) this.output.byte(state, short | length);
     else if (length <= 0xffff) this.marked(state, middle, length, 2);

@@ -1,9 +1,9 @@
 /**
  * Decodes MessagePack into Lua values.
  *
- * HOT. The decoder is iterative, so deep nesting cannot overflow the JavaScript stack. `remaining` and `index` hold the
- * position in each open table. The tables and their pending keys are on Lua's stack, which is limited to 8000 values.
- * The input's address does not change when Lua's memory grows. bench: scripts
+ * HOT path (benchmark: scripts). The decoder is iterative, so deep nesting cannot overflow the JavaScript stack.
+ * `remaining` and `index` hold the position in each open table. The tables and their pending keys are on Lua's stack,
+ * which is limited to 8000 values. The input's address does not change when Lua's memory grows.
  */
 import type { Lua } from '../lua.js';
 import { join } from './int64.js';

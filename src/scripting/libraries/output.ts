@@ -10,7 +10,10 @@
 import type { Lua } from '../lua.js';
 
 const SMALLEST = 4096;
-/** A larger buffer is freed after use or, if an error interrupted that use, before the next one. */
+/**
+ * A buffer larger than this is freed after use. If an error interrupted that use, the buffer is freed before the next
+ * use.
+ */
 const KEPT = 1024 * 1024;
 
 export class Output {
@@ -22,7 +25,7 @@ export class Output {
   constructor(private readonly lua: Lua) {}
 
   restart(): void {
-    this.lua.addWork(this.length); // also counts output that an error interrupted
+    this.lua.addWork(this.length); // count the previous output, even if it ended in an error
     if (this.limit - this.start > KEPT) this.release();
     this.end = this.start;
   }

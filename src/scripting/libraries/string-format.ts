@@ -33,7 +33,7 @@ function format(lua: Lua, state: number, original: Native): number {
   return original(state);
 }
 
-/** Whether a signed or unsigned 32-bit conversion could change the number. */
+/** Returns true if converting the number to a signed or unsigned 32-bit integer could change it. */
 function needsMore(n: number): boolean {
   return !(n >= 0 && n < 2 ** 31);
 }
@@ -112,8 +112,8 @@ function unsigned(n: number): bigint {
 
 /**
  * Replaces `string.rep` with a version that cannot stall the server. Standard Lua appends one copy at a time, which
- * takes ten seconds for a gigabyte and never calls the hook. This version doubles the buffer, and fails immediately if
- * the result cannot fit.
+ * takes ten seconds for a gigabyte and never calls the hook that suspends scripts. This version doubles the string in
+ * each step, and fails immediately if the result cannot fit in memory.
  */
 export function replaceRep(lua: Lua, state: number, output: Output): void {
   const { api } = lua;
@@ -128,7 +128,7 @@ function repeat(lua: Lua, state: number, output: Output): number {
   const length = lua.lastLength;
   const count = Math.max(0, asInt(lua.api.luaL_checknumber(state, 2)));
   const total = length * count;
-  // The final Lua string is a second copy of the buffer.
+  // Twice the size is needed, because the buffer is copied to create the Lua string.
   if (total * 2 > lua.maxBytes) lua.raise(state, 'not enough memory');
   output.restart();
   output.reserve(state, total);

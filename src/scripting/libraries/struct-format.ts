@@ -51,7 +51,7 @@ export class StructFormat {
     this.isLittle = true;
   }
 
-  /** Reads the next option; false at the end. */
+  /** Reads the next option. Returns false at the end of the format. */
   next(state: number): boolean {
     const option = this.lua.u8[this.at]!;
     if (option === OPTION.END) return false;

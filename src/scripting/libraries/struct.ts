@@ -107,7 +107,10 @@ export class Struct {
 
   // ── bytes to values ───────────────────────────────────────────────────────
 
-  /** struct.unpack. Redis treats the position as unsigned, so a negative one is past the end of the data. */
+  /**
+   * Implements struct.unpack. Redis treats the start position as unsigned, so a negative position is past the end of
+   * the data.
+   */
   private unpack(state: number): number {
     const { format, lua } = this;
     const { api } = lua;
@@ -172,7 +175,10 @@ export class Struct {
     return size;
   }
 
-  /** Reads an integer. Only the low eight bytes count, and the sign bit's position wraps at 64 like an x86 shift. */
+  /**
+   * Reads an integer. Only its low eight bytes are used. For wider integers, the position of the sign bit is taken
+   * modulo 64, as an x86 shift instruction does.
+   */
   private integerAt(at: number): number {
     const { format, lua } = this;
     const { size, isLittle } = format;

@@ -1,6 +1,6 @@
 /**
- * `tonumber(text, base)` with a 64-bit result, as on the machines that Redis runs on. For a base other than 10, Lua
- * calls strtoul, and an `unsigned long` has 32 bits in this build.
+ * Makes `tonumber(text, base)` return 64-bit results, as it does in Redis. For a base other than 10, Lua calls strtoul,
+ * whose `unsigned long` result has only 32 bits in WebAssembly.
  *
  * The C function still validates the arguments and decides whether the text is a number. Only the value is recomputed.
  */

@@ -7,10 +7,11 @@
  *
  * - String hashing. Stock Lua hashes at most 32 characters of a string, while Redis hashes all of them to prevent
  *   collision attacks. The hash determines table iteration order, and thus the key order of encoded JSON.
- * - Integer arguments. They have 64 bits in Redis and 32 here. Most functions keep the low 32 bits in both builds.
- *   String positions, as in `s:sub(1, 2^32)`, are clamped instead. From 2^63 they become the minimum, as on x86-64.
- * - math.frexp returns the exponent 0 for inf and nan, as in Redis.
- * - Loop counters, which let sextet suspend or abort a slow script (lua-loops.ts).
+ * - Integer arguments. They have 64 bits in Redis and 32 bits in this build. Most functions use only the low 32 bits
+ *   in both builds. String positions, as in `s:sub(1, 2^32)`, are clamped instead. Positions of 2^63 or more become
+ *   the minimum integer, as on x86-64.
+ * - math.frexp. It returns the exponent 0 for inf and nan, as in Redis.
+ * - Loop counters. They let sextet suspend or abort a slow script (lua-loops.ts).
  *
  * The risk: function indexes, byte patterns and structure offsets (here, in lua-loops.ts, lua.ts, lua-values.ts and
  * interpreter.ts) are valid for one exact build. With another build, a missing byte pattern throws, but a patch by
@@ -27,7 +28,8 @@ const IMPORTED_FUNCTIONS = 27;
 const bytesOf = (hex: string): Buffer => Buffer.from(hex, 'hex');
 
 /**
- * Clamps a double to i32 through i64. Adding 1 in i64 and subtracting 1.0 afterwards wraps an overflow to the minimum.
+ * WebAssembly code that converts a double to i64 and then clamps it to i32. The code adds 1 to the i64 and later
+ * subtracts 1.0, so that a value too large for i64 wraps around to the minimum.
  */
 const CLAMP_POSITION = 'fc0642017cb944000000000000f03fa1fc02';
 

@@ -1,5 +1,6 @@
 /**
- * Patches counters into the Lua binary's loops, because Lua's instruction count is a poor measure of time:
+ * Inserts counters into the loops of the Lua binary. Lua's own instruction count is a poor measure of time, as these
+ * examples show:
  *
  *   while true do local t = huge .. 'x' end               four instructions per iteration, but 100 ms
  *   string.find(('a'):rep(40), ('a*'):rep(20) .. 'b')     one instruction that backtracks for years
@@ -10,8 +11,9 @@
  *   before each Lua instruction          if (work ≥ 0) call the hook            (replaces Lua's own count)
  *   in potentially unbounded loops       counter = counter − cost; if (counter < 0) call the timeout check
  *
- * Both counters are at fixed addresses below the memory that C uses, so all threads share them. The timeout check
- * reuses an import of the module and aborts the loop by throwing. Slow iterations have a higher cost.
+ * Both counters are at fixed addresses below the memory that the C code uses, so all Lua threads share them. The
+ * timeout check reuses an import of the module and aborts the loop by throwing. Loops with slow iterations have a
+ * higher cost.
  *
  * The function indexes and addresses are valid only for the pinned binary. lua-code.ts describes the risk.
  */
@@ -28,17 +30,24 @@ const ENDLESS: ReadonlyMap<number, number> = new Map([
   [432,        100],              // table.sort
 ]);
 
-/** The import that is reused for the timeout check. No script can reach its original caller, a clock query. */
+/**
+ * The module import that is reused for the timeout check. It was originally used by a clock query that no script can
+ * reach.
+ */
 export const TIMEOUT_IMPORT = '_emscripten_get_now_is_monotonic';
 const TIMEOUT_IMPORT_INDEX = 5;
 /** Addresses of the two counters. */
 export const COUNTER = 512;
 export const WORK = 516;
-/** luaV_execute, and the code for `L->hookcount - 1` in it. The hook is called when that expression is 0. */
+/**
+ * INTERPRETER is the function index of luaV_execute. OWN_COUNT is its code for `L->hookcount - 1`. Lua calls the hook
+ * when that expression is 0.
+ */
 const INTERPRETER = 449;
 const OWN_COUNT = Buffer.from('200028024041016b', 'hex');
 /**
- * luaS_newlstr and its length parameter. Its hash loop is counted in one step, as counting each byte halves its speed.
+ * The function index of luaS_newlstr, and the index of its length parameter. The length is added to the work counter
+ * once before the hash loop, because counting each byte would halve the speed of that loop.
  */
 const NEW_STRING = 389;
 const ITS_LENGTH = 2;

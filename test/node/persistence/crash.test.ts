@@ -9,7 +9,7 @@ const NOTHING: Pages = new Map();
 
 class PowerCut extends Error {}
 
-/** A server that crashes just before the disk step that `crashIn` counts down to. */
+/** Creates a server that crashes just before a disk operation, when the countdown `disk.crashIn` reaches zero. */
 function serverOn(disk: Disk): ServerWithFiles {
   const step = (): void => {
     disk.steps++;
@@ -36,7 +36,10 @@ function dies(run: () => void): void {
   }
 }
 
-/** Returns the digests before a change, after it, and after a power failure during `save` and a restart. */
+/**
+ * Saves, changes the data, and cuts the power during a second save. Returns the digests of the old data, the new data,
+ * and the data found after a restart.
+ */
 function crash(save: string, stepsUntil: number, seed: number): { old: string; fresh: string; found: string } {
   const disk = new Disk(new Random(seed, 1));
   const server = serverOn(disk);
@@ -60,14 +63,17 @@ function crash(save: string, stepsUntil: number, seed: number): { old: string; f
 }
 
 describe.each(['SAVE', 'BGSAVE'])('%s', (save) => {
-  test.each([1, 2, 3, 4, 5, 6, 7])('leaves the old or the new data after a power failure at step %i', (step) => {
-    for (let seed = 0; seed < tries(20, 3); seed++) {
-      const { old, fresh, found } = crash(save, step, seed);
-      expect([old, fresh]).toContain(found);
-    }
-  });
+  test.each([1, 2, 3, 4, 5, 6, 7])(
+    'leaves either the old or the new dataset on disk after a power failure at I/O step %i',
+    (step) => {
+      for (let seed = 0; seed < tries(20, 3); seed++) {
+        const { old, fresh, found } = crash(save, step, seed);
+        expect([old, fresh]).toContain(found);
+      }
+    },
+  );
 
-  test('survives a power failure once it has completed', () => {
+  test('keeps the new dataset if the power fails after the save has completed', () => {
     for (let seed = 0; seed < tries(20, 3); seed++) {
       const { fresh, found } = crash(save, 1000, seed);
       expect(found).toBe(fresh);

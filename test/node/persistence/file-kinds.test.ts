@@ -24,7 +24,7 @@ test.each<[string, Buffer, string | null]>([
   ['a later version',  latin('REDIS0099\xfa'),            'F has a newer RDB version than sextet supports'],
   ['a dump',           dump,                              null],
   ['anything',         latin('GIF89a'),                   null],
-])('diagnoseFile, expecting an RDB: %s', (_, head, words) => {
+])('diagnoseFile() gives the right diagnosis for an RDB path that contains: %s', (_, head, words) => {
   const actual = diagnoseFile('F', head, 'rdb');
   if (words === null) expect(actual).toBeNull();
   else expect(actual).toContain(words);
@@ -37,13 +37,13 @@ test.each<[string, Buffer, string | null]>([
   ['line ends twice',       latin('*2\r\r\n$6\r\r\n'),     'F was corrupted by a text conversion (line endings changed)'],
   ['a marked manifest',     latin('\xef\xbb\xbffile a.aof'), 'F begins with a byte-order mark'],
   ['a log',                 latin('*2\r\n$6\r\nSELECT'),   null],
-])('diagnoseFile, expecting an AOF: %s', (_, head, words) => {
+])('diagnoseFile() gives the right diagnosis for an AOF path that contains: %s', (_, head, words) => {
   const actual = diagnoseFile('F', head, 'log');
   if (words === null) expect(actual).toBeNull();
   else expect(actual).toContain(words);
 });
 
-test('the suggested command keeps an existing extension and quotes special characters', () => {
+test('the suggested decompression command keeps an existing extension and quotes special characters', () => {
   const head = gzipSync(dump);
   expect(diagnoseFile('a.rdb.gz', head, 'rdb')).toBe(
     'a.rdb.gz is compressed with gzip. To decompress it: gunzip a.rdb.gz',
@@ -72,7 +72,7 @@ describe('the server log', () => {
     );
   });
 
-  test('does not call a valid file with an unsupported value corrupt', () => {
+  test('reports a valid file with an unsupported value as unsupported, not as corrupt', () => {
     const log = logOf('dump.rdb', goldenFile('of-7.4-mortal.rdb').bytes, []);
     expect(log).toContain('Fatal error loading the DB: 2 of the 4 fields of this hash have a TTL');
     expect(log).toContain('The file is valid and unchanged');

@@ -1,5 +1,6 @@
 /**
- * A dataset on disk or on the primary that does not fit in memory: the error is logged and no partial data is served.
+ * Loading a dataset that does not fit in memory, from disk or from the primary. The error is logged, and no partial
+ * data is served.
  */
 import { expect, test } from 'vitest';
 import { expectSame, FULL_SYNCS, follow, standaloneNodes } from '../../support/replication.js';

@@ -35,8 +35,8 @@ function restarted(server: ServerWithFiles, ...conf: readonly string[]): ServerW
   return next;
 }
 
-describe('the RDB file', () => {
-  test('preserves the libraries and their order', () => {
+describe('function libraries in the RDB file', () => {
+  test('are restored in their original order after a restart', () => {
     const server = having(['b', 'a', 'c']);
     expect(server.cmd('SAVE')).toBe(OK);
     const next = restarted(server);
@@ -46,7 +46,7 @@ describe('the RDB file', () => {
     expect(kept(restarted(next))).toEqual(['b', 'a', 'c']);
   });
 
-  test('contains the libraries as of the start of BGSAVE', () => {
+  test('are saved as they were when BGSAVE started', () => {
     const server = having(['a', 'b']);
     server.cmd('BGSAVE');
     server.cmd('FUNCTION FLUSH');
@@ -61,7 +61,7 @@ describe('the RDB file', () => {
     [' NOSAVE', 'a', OK],
     [' NOSAVE NOFLUSH MERGE', 'b,a', OK],
     [' NOSAVE NOFLUSH', 'a,b', '-ERR Error trying to load the RDB dump\r\n'],
-  ])('DEBUG RELOAD%s', (how, expected, reply) => {
+  ])('are reloaded according to the options of DEBUG RELOAD%s', (how, expected, reply) => {
     const server = having(['a']);
     server.cmd('SAVE');
     server.cmd('DEL k');
@@ -73,7 +73,7 @@ describe('the RDB file', () => {
     );
   });
 
-  test('fails startup and stays unchanged if it has an invalid library', () => {
+  test('make startup fail if one is invalid, and the file stays unchanged', () => {
     const server = new ServerWithFiles(new Map([['dump.rdb', handMade([245, 1, 120])]]));
     server.pass(1);
     expect(server.exits).toEqual([1]);
@@ -93,7 +93,7 @@ describe.each(['yes', 'no'])('the AOF with aof-use-rdb-preamble %s', (preamble) 
     return server;
   }
 
-  test('has the libraries in its base and later changes in its incremental file', () => {
+  test('stores function libraries in the base file and later changes in the incremental file', () => {
     const server = rewritten();
     const base = server.pages.get(`${BASE}.${preamble === 'yes' ? 'rdb' : 'aof'}`) ?? Buffer.alloc(0);
     expect(Buffer.from(base).toString('latin1')).toContain('#!lua name=a');
@@ -121,7 +121,7 @@ describe('FUNCTION commands in an AOF', () => {
 
   const load = (name: string): string[] => ['FUNCTION', 'LOAD', libraryOf(name).toString()];
 
-  test('LOAD, DELETE and FLUSH are replayed, also in a transaction', () => {
+  test('FUNCTION LOAD, DELETE and FLUSH are replayed, including inside a transaction', () => {
     const replaced = ['function', 'load', 'replace', libraryOf('b').toString()];
     const server = loaded(load('z'), ['FUNCTION', 'FLUSH'], load('a'), load('b'), ['MULTI'], replaced, load('c'), [
       'EXEC',
@@ -130,13 +130,13 @@ describe('FUNCTION commands in an AOF', () => {
     expect(kept(loaded(load('a'), load('b'), ['FUNCTION', 'DELETE', 'a'], ['FUNCTION', 'FLUSH', 'ASYNC']))).toEqual([]);
   });
 
-  test('a LOAD in a truncated transaction is discarded', () => {
+  test('a FUNCTION LOAD in a truncated transaction is discarded', () => {
     const server = loaded(load('a'), ['MULTI'], load('b'));
     expect(server.log.join('\n')).toContain('Revert incomplete MULTI/EXEC transaction');
     expect(kept(server)).toEqual(['a']);
   });
 
-  test('a duplicate LOAD is logged as critical, as in Redis', () => {
+  test('a duplicate FUNCTION LOAD is logged as a critical error, as in Redis', () => {
     expect(loaded(load('a'), load('a')).log.join('\n')).toContain(
       "== CRITICAL == This server is sending an error to its AOF-loading-client: 'Library 'a' already exists' " +
         "after processing the command 'function|load'",
@@ -144,7 +144,7 @@ describe('FUNCTION commands in an AOF', () => {
   });
 });
 
-test('libraries survive FLUSHALL but not a cluster node discarding its outdated data', () => {
+test('function libraries are kept by FLUSHALL, but deleted when a cluster node discards its outdated data', () => {
   const server = having(['a']);
   server.cmd('FLUSHALL');
   expect(kept(server)).toEqual(['a']);

@@ -19,7 +19,7 @@ function loggedBy(server: ServerWithFiles): string {
 }
 
 describe('SAVE', () => {
-  test('writes a file that the next start loads', () => {
+  test('writes a file that is loaded at the next startup', () => {
     const server = filled();
     const digest = server.cmd('DEBUG DIGEST');
     expect(server.cmd('SAVE')).toBe(OK);
@@ -61,7 +61,7 @@ describe('SAVE', () => {
       `Error moving temp DB file ${TEMP} on the final destination dump.rdb (in server root dir /): No`,
     ],
     ['sync folder .', 'Write error saving DB on disk(fsyncFileDir): No space left'],
-  ])('logs the reason when "%s" fails', (step, line) => {
+  ])('logs the reason when the file operation "%s" fails', (step, line) => {
     const error = new FileError('ENOSPC', 'No space left on device');
     const server = new ServerWithFiles(NOTHING, { fails: (each) => each === step, error });
     server.cmd('SET k v');
@@ -93,7 +93,7 @@ describe('BGSAVE', () => {
     expect(next.cmd('DEBUG DIGEST')).toBe(digest);
   });
 
-  test('is scheduled inside a transaction', () => {
+  test('is scheduled for later when it is called inside a transaction', () => {
     const server = filled();
     const client = server.connect();
     client.cmd('MULTI');
@@ -104,7 +104,7 @@ describe('BGSAVE', () => {
     expect(server.pages.has('dump.rdb')).toBe(true);
   });
 
-  test('causes MISCONF after a failure until a save succeeds', () => {
+  test('makes writes fail with MISCONF after it has failed, until a save succeeds', () => {
     const error = new FileError('ENOSPC', 'No space left on device');
     let isFull = true;
     const fails = (step: string): boolean => isFull && step.startsWith('append');
@@ -127,7 +127,7 @@ describe('BGSAVE', () => {
   test.each([
     [`append ${TEMP}`, 'rdbSaveRio'],
     [`sync ${TEMP}`, 'fsync'],
-  ])('logs the step when "%s" fails: %s', (step, name) => {
+  ])('logs a failure of the file operation "%s" as step %s', (step, name) => {
     const error = new FileError('EIO', 'Input/output error');
     const server = new ServerWithFiles(NOTHING, { fails: (each) => each === step, error });
     server.cmd('SET k v');
@@ -165,7 +165,7 @@ describe('the replication ID and offset in an RDB file', () => {
     return server;
   }
 
-  test('become the secondary ID of a restarted primary, for partial resyncs', () => {
+  test('become the secondary replication ID and offset of a restarted primary, which allows partial resyncs', () => {
     const { history } = fedBy('SET k v').node.replication;
     const { id, offset } = history;
     const server = fedBy('SET k v');
@@ -178,7 +178,7 @@ describe('the replication ID and offset in an RDB file', () => {
     expect(after.backlog).toMatchObject({ first: offset, end: offset });
   });
 
-  test('advance by a DEL for each key that expired before loading', () => {
+  test('are advanced by a propagated DEL for each key that expired before loading', () => {
     const server = fedBy('SET mortal v PX 10');
     const { offset } = server.node.replication.history;
     const { replication } = new ServerWithFiles(server.pages, { startMs: 1000 }).node;
@@ -211,7 +211,7 @@ describe('save points', () => {
     [11_500, 3, true],
     [10_500, 3, false],
     [11_500, 2, false],
-  ])('save 10 3: after %i ms and %i changes: %s', (ms, changes, isSaved) => {
+  ])('with "save 10 3", after %i ms and %i changes, a save has happened: %s', (ms, changes, isSaved) => {
     const server = new ServerWithFiles(NOTHING, { conf: ['save 10 3'] });
     for (let i = 0; i < changes; i++) server.cmd(`SET k${i} v`);
     server.pass(ms);
@@ -226,7 +226,7 @@ describe('SHUTDOWN saves according to its options and the save points', () => {
     [['save 10 3'], 'SHUTDOWN NOSAVE', false],
     [['save ""'], 'SHUTDOWN', false],
     [['save ""'], 'SHUTDOWN SAVE', true],
-  ])('%j and %s', (conf, how, isSaved) => {
+  ])('with config %j and command %s', (conf, how, isSaved) => {
     const server = filled(conf);
     server.cmd(how);
     expect(server.exits).toEqual([0]);
@@ -256,7 +256,7 @@ describe('DEBUG RELOAD', () => {
     expect(server.cmd('DEBUG DIGEST')).toBe(digest);
   });
 
-  test('aborts a running BGSAVE, which does not overwrite the new file', () => {
+  test('aborts a running BGSAVE, so that the BGSAVE cannot overwrite the new file', () => {
     const server = filled(['rdb-key-save-delay 1000000']);
     server.cmd('BGSAVE');
     server.cmd('SET s later');
@@ -268,7 +268,7 @@ describe('DEBUG RELOAD', () => {
     expect(server.cmd('DEBUG RELOAD NOSAVE') + server.cmd('GET s')).toBe(`${OK}$5\r\nlater\r\n`);
   });
 
-  test('NOSAVE loads the existing file, and NOFLUSH MERGE merges it into the dataset', () => {
+  test('loads the existing file with NOSAVE, and merges it into the dataset with NOFLUSH MERGE', () => {
     const server = filled();
     server.cmd('SAVE');
     server.cmd('SET s 2');
@@ -284,7 +284,7 @@ describe('DEBUG RELOAD', () => {
   });
 });
 
-describe('startup', () => {
+describe('loading the RDB file at startup', () => {
   function saved(): Buffer {
     const server = filled();
     server.cmd('SAVE');
@@ -346,7 +346,7 @@ describe('startup', () => {
     expect(server.log.includes(line)).toBe(isTold);
   });
 
-  test('replies LOADING during the load, and INFO reports the progress', () => {
+  test('makes commands fail with LOADING until it finishes, and INFO reports the progress', () => {
     const conf = ['key-load-delay 100000', 'loading-process-events-interval-bytes 1024', 'rdbcompression no'];
     const big = new ServerWithFiles(NOTHING);
     big.cmd('DEBUG POPULATE 100 key 1000');

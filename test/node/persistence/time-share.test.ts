@@ -1,4 +1,4 @@
-/** The length and scheduling of snapshot slices, on a fake clock. */
+/** Tests the length and scheduling of a snapshot's time slices, using a fake clock. */
 import { expect, test } from 'vitest';
 import { TimeShare } from '../../../src/node/persistence/time-share.js';
 
@@ -25,7 +25,7 @@ function sharing() {
   };
 }
 
-test('without clients, slices run back to back and each takes under a millisecond', () => {
+test('without client activity, snapshot time slices run back to back and each takes under a millisecond', () => {
   const slice = sharing();
   for (let i = 0; i < 3; i++) expect(slice(0, 0)).toEqual({ ms: 0.8, next: 'in this turn', hasTimer: false });
 });
@@ -37,13 +37,13 @@ test.each([
   [0.5,      0.25],
   [1,        0.5],
   [50,       0.8],
-])('after a pause of %d ms, the slice takes %d ms', (pauseMs, ms) => {
+])('after clients have run for %d ms, the next snapshot time slice takes %d ms', (pauseMs, ms) => {
   const slice = sharing();
   slice(0, 1);
   expect(slice(pauseMs, 30)).toEqual({ ms, next: 'after 1 ms', hasTimer: true });
 });
 
-test('the pauses stop when no more commands arrive', () => {
+test('the snapshot stops pausing between time slices when no more commands arrive', () => {
   const slice = sharing();
   const nexts = [slice(0, 1), slice(1, 1), slice(1, 0), slice(0, 0)].map(({ next }) => next);
   expect(nexts).toEqual(['after 1 ms', 'after 1 ms', 'in this turn', 'in this turn']);

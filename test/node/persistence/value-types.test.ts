@@ -1,4 +1,4 @@
-/** Takes every kind of value through each operation that dispatches on its type or encoding. */
+/** Runs every operation that depends on a value's type or encoding against every kind of value. */
 import { describe, expect, test } from 'vitest';
 import {
   HASH_LISTPACK,
@@ -66,7 +66,7 @@ const kinds = (Object.keys(KINDS).map(Number) as Kind[]).map((kind) => ({
   encoding: KINDS[kind].encoding,
 }));
 
-describe.each(kinds)('kind $kind: $type as $encoding', ({ kind, type }) => {
+describe.each(kinds)('a $type with encoding $encoding (kind $kind)', ({ kind, type }) => {
   const { create, read, change } = SAMPLES[kind];
   type Server = ReturnType<typeof serverWithAof>;
 
@@ -81,7 +81,7 @@ describe.each(kinds)('kind $kind: $type as $encoding', ({ kind, type }) => {
     return commands.map((command) => server.cmd(command.replace(/ k\b/, ` ${key}`)));
   }
 
-  test('the sample has this kind', () => {
+  test('the sample commands create a value of this type and encoding', () => {
     const server = serverWithKey();
     const db = server.node.engine.database(0);
     const found: Kind[] = [];
@@ -91,7 +91,7 @@ describe.each(kinds)('kind $kind: $type as $encoding', ({ kind, type }) => {
     expect(server.cmd(read)).not.toMatch(/^-/);
   });
 
-  test('DUMP and RESTORE keep the value', () => {
+  test('DUMP followed by RESTORE preserves the value', () => {
     const server = serverWithKey();
     const reply = server.cmd('DUMP k');
     const payload = Buffer.from(reply.slice(reply.indexOf('\n') + 1, -2), 'latin1');
@@ -101,21 +101,21 @@ describe.each(kinds)('kind $kind: $type as $encoding', ({ kind, type }) => {
     expect(stateOf(server, 'restored')).toEqual(stateOf(server));
   });
 
-  test('DEBUG RELOAD keeps the value', () => {
+  test('DEBUG RELOAD preserves the value', () => {
     const server = serverWithKey();
     const before = stateOf(server);
     expect(server.cmd('DEBUG RELOAD')).toBe(OK);
     expect(stateOf(server)).toEqual(before);
   });
 
-  test.each(['yes', 'no'])('an AOF rewrite with aof-use-rdb-preamble %s keeps the value', (preamble) => {
+  test.each(['yes', 'no'])('an AOF rewrite with aof-use-rdb-preamble %s preserves the value', (preamble) => {
     const server = serverWithKey(`aof-use-rdb-preamble ${preamble}`);
     const before = stateOf(server);
     server.cmd('BGREWRITEAOF');
     server.pass(200);
     expect(server.cmd('INFO persistence')).toMatch(/aof_rewrite_in_progress:0.*aof_rewrites:1/s);
     const restarted = serverWithAof(['enable-debug-command yes'], server.disk);
-    // The restarted server has its own virtual clock, to which XCLAIM clamps the delivery times in a stream.
+    // The restarted server has its own virtual clock, and XCLAIM clamps stream delivery times to that clock. Mask them.
     const stable = (state: string[]) => state.map((text) => text.replace(/:170000000000\d/g, ':now'));
     expect(stable(stateOf(restarted))).toEqual(stable(before));
   });
@@ -128,7 +128,7 @@ describe.each(kinds)('kind $kind: $type as $encoding', ({ kind, type }) => {
     expect(stateOf(server, 'copy')).toEqual(before);
   });
 
-  test('DEBUG DIGEST depends on the content', () => {
+  test('DEBUG DIGEST changes when the value changes', () => {
     const server = serverWithKey();
     const before = server.cmd('DEBUG DIGEST');
     server.cmd(change);

@@ -42,7 +42,7 @@ const short = (expected: number, got: number): AofErrorReason => ({
   got,
 });
 
-describe.each([1, 2, 7, 64, 10_000])('in chunks of %i bytes', (piece) => {
+describe.each([1, 2, 7, 64, 10_000])('AofReader, fed in chunks of %i bytes', (piece) => {
   test('reads a complete file', () => {
     const reading = read(WHOLE, piece);
     expect(reading.commands).toEqual(['SELECT 0', 'SET k v', 'MULTI', 'SET a b', 'EXEC', 'DEL a']);
@@ -95,14 +95,14 @@ describe.each([1, 2, 7, 64, 10_000])('in chunks of %i bytes', (piece) => {
     ['an annotation that is too long',`#${'x'.repeat(1023)}\n`,      1023, { why: 'no-record', found: 0x78 }],
     ['a line that ends in a letter',  '*1x',                         0,    { why: 'no-line-end', found: [0x78, 0] }],
     ['an overlong number',            `*${'1'.repeat(200)}`,         0,    { why: 'no-line-end', found: [0x31, 0x31] }],
-  ])('%s', (_, tail, behind, damage) => {
+  ])('reports the error and its offset for: %s', (_, tail, behind, damage) => {
     const reading = read(SET + tail, piece);
     expect(reading.commands[0]).toBe('SET k v');
     expect(reading.damage).toEqual({ ...damage, at: SET.length + behind });
     expect(reading.validBeforeMulti).toBe(SET.length);
   });
 
-  test('offsets include the length of an RDB preamble', () => {
+  test('includes the length of an RDB preamble in the offsets it reports', () => {
     expect(read(`${SET}*`, piece, 1000)).toMatchObject({
       validUpTo: 1000 + SET.length,
       damage: { at: 1000 + SET.length },
@@ -118,7 +118,7 @@ test('isRdb recognizes an RDB preamble by its first five bytes', () => {
 });
 
 test.each([[[60, 100_000]], [[25, 20_000]], [[100]]])(
-  'the buffer grows in the middle of a command with chunks of %j bytes',
+  'AofReader grows its buffer in the middle of a command (chunks of %j bytes)',
   (sizes) => {
     const long = (n: number): Buffer => Buffer.alloc(n, `${n} `);
     const commands = [
@@ -134,7 +134,7 @@ test.each([[[60, 100_000]], [[25, 20_000]], [[100]]])(
   },
 );
 
-test('any commands are read back unchanged for any chunk sizes', () => {
+test('AofReader returns arbitrary commands unchanged for arbitrary chunk sizes', () => {
   const word = fc.uint8Array({ maxLength: 300 }).map((bytes) => Buffer.from(bytes));
   const command = fc.array(word, { minLength: 1, maxLength: 20 });
   const sizes = fc.array(fc.integer({ min: 1, max: 200 }), { minLength: 1, maxLength: 20 });

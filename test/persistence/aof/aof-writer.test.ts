@@ -18,15 +18,15 @@ import { golden, goldenDigest, readAof, serverOf } from './files.js';
 
 const UNORDERED = [SET_TABLE, HASH_TABLE, ZSET_TREE];
 
-/** All keys of a server as the commands that make them. */
+/** Returns the commands that recreate all keys of a server. */
 function written(server: CommandRunner): string {
   const writer = new AofWriter(null);
   eachKey(server.db, (e) => writer.entry(server.db, e));
   return Buffer.from(writer.take()).toString('latin1');
 }
 
-describe('an AOF base written by redis-server', () => {
-  test('matches the output byte for byte for ordered values', () => {
+describe('an AOF base file written by redis-server', () => {
+  test('matches the output of AofWriter byte for byte for values with a defined element order', () => {
     const { engine } = goldenServer();
     const bytes = golden('base.aof');
     let compared = 0;
@@ -43,7 +43,7 @@ describe('an AOF base written by redis-server', () => {
     expect(compared).toBe(20);
   });
 
-  test('has the same commands and size as the output', () => {
+  test('has the same commands and total size as the output of AofWriter', () => {
     const sorted = (bytes: Uint8Array) =>
       readAof(bytes, [1000])
         .commands.map(([name, key, ...rest]) => `${name} ${key} ${rest.length}`)
@@ -53,7 +53,7 @@ describe('an AOF base written by redis-server', () => {
     expect(ours.length).toBe(golden('base.aof').length);
   });
 
-  test('replays to the recorded digest', () => {
+  test('produces the recorded DEBUG DIGEST when it is replayed', () => {
     expect(serverOf(golden('base.aof')).run('DEBUG', 'DIGEST')).toBe(goldenDigest('base.aof'));
     expect(serverOf(golden('first.aof')).run('DEBUG', 'DIGEST')).toBe(goldenDigest('base.aof'));
     expect(serverOf(golden('base.aof'), golden('incr.aof')).run('DEBUG', 'DIGEST')).toBe(goldenDigest('incr.aof'));
@@ -63,7 +63,7 @@ describe('an AOF base written by redis-server', () => {
 describe('a dataset with all types', () => {
   const server = goldenServer();
 
-  test.each([1, 100, 1e9])('is written identically in chunks of %i bytes', (bytes) => {
+  test.each([1, 100, 1e9])('produces the same AOF when written in chunks of %i bytes', (bytes) => {
     const file = writtenBy(new AofWriter(null), server, bytes);
     expect(file.equals(writtenBy(new AofWriter(null), server, 1e9))).toBe(true);
     expect(serverOf(file).run('DEBUG', 'DIGEST')).toBe(server.run('DEBUG', 'DIGEST'));
@@ -85,7 +85,7 @@ test.each<[string, string[], string]>([
   ['a sorted set',         ['ZADD k 0.5 a -inf b'],           '*6 $4 ZADD $1 k $4 -inf $1 b $3 0.5 $1 a'],
   ['an odd score',         ['ZADD k 0.1 a'],                  '*4 $4 ZADD $1 k $19 0.10000000000000001 $1 a'],
   ['a volatile list', ['RPUSH k a', `PEXPIREAT k ${EXPIRE_AT}`], `*3 $5 RPUSH $1 k $1 a ${PEXPIREAT}`],
-])('%s', (_, commands, expected) => {
+])('AofWriter writes the expected commands for %s', (_, commands, expected) => {
   const server = quietServer();
   for (const command of commands) server.run(...command.split(' '));
   expect(written(server)).toBe(`${expected} `.replaceAll(' ', '\r\n'));
@@ -96,7 +96,7 @@ test.each([
   [64, [64]],
   [65, [64, 1]],
   [200, [64, 64, 64, 8]],
-])('%i elements are split into commands of at most 64', (count, expected) => {
+])('a collection with %i elements is split into commands of at most 64 elements', (count, expected) => {
   const elements = Array.from({ length: count }, (_, i) => `e${i}`);
   const pairs = elements.flatMap((element, i) => [String(i), element]);
   for (const [width, ...command] of [
@@ -134,7 +134,7 @@ test('a 3 MiB string is written in chunks', () => {
   expect(writer.pendingBytes).toBe(0);
 });
 
-test('a timestamp annotation is written first if enabled', () => {
+test('AofWriter starts the file with a timestamp annotation if timestamps are enabled', () => {
   expect(timestampAnnotation(1_700_000_000)).toBe('#TS:1700000000\r\n');
   const writer = new AofWriter(1_700_000_000);
   writer.begin();
@@ -161,13 +161,16 @@ class SmallAofWriter extends AofWriter {
 
 const DATABASES = 3;
 
-/** Removes what the command format cannot preserve, as in Redis: consumer seen-times and deleted pending entries. */
+/**
+ * Removes the data that the command format cannot preserve, in Redis or here: the seen times of consumers, and pending
+ * entries that were deleted from the stream.
+ */
 function toldByCommands(keys: Map<string, string>): Map<string, string> {
   const told = (text: string): string => text.replaceAll(/(│ group \S+ \S+ \S+)[^│]*/g, '$1 ');
   return new Map([...keys].map(([key, text]) => [key, told(text)]));
 }
 
-test('a snapshot contains the data at its start, regardless of concurrent writes', () => {
+test('an AOF snapshot contains the data as it was at the start, regardless of concurrent writes', () => {
   const runs = fc.tuple(
     fc.array(aDraw, { minLength: 20, maxLength: 300, size: 'max' }),
     fc.array(aTurn, { minLength: 20, maxLength: 200, size: 'max' }),
@@ -177,7 +180,7 @@ test('a snapshot contains the data at its start, regardless of concurrent writes
     fc.property(runs, ([before, turns, bytes]) => {
       const server = new CommandRunner(DATABASES);
       const { limits } = server.engine.values;
-      // produces more hash tables
+      // Low limits make more values use the hash table encoding.
       limits.hashMaxListpackEntries = limits.zsetMaxListpackEntries = limits.setMaxIntsetEntries = 4;
       limits.streamNodeMaxEntries = 3;
       for (const draw of before) if (!isFlush(draw)) anyWrite(server, draw);

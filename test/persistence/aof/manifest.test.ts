@@ -29,7 +29,7 @@ function parsed(text: string | Buffer): Manifest {
 }
 
 const HISTORY = 'file a seq 2 type h\nfile b seq 1 type h\n';
-/** More digits than 64 bits hold. */
+/** A number that does not fit into 64 bits. */
 const BIG = '9'.repeat(20);
 const LONGEST = `file ${'x'.repeat(1005)} seq 1 type i\n`;
 
@@ -71,7 +71,7 @@ describe('parseManifest', () => {
     ['history in no order',           HISTORY,                          HISTORY],
     ['the base at the end',                  INCR + BASE,                                     BASE + INCR],
     ['a line of 1024 bytes',          LONGEST,                          LONGEST],
-  ])('%s', (_, manifest, canonical) => expect(text(parsed(manifest))).toBe(canonical));
+  ])('accepts a manifest with: %s', (_, manifest, canonical) => expect(text(parsed(manifest))).toBe(canonical));
 
   // biome-ignore format: a table
   test.each<[string, string, string]>([
@@ -98,14 +98,14 @@ describe('parseManifest', () => {
     ['a number below zero',           'file a seq -1 type i\n',                       'order 1 file a seq -1 type i'],
     ['a lower seq after a comment', `${INCR}#\nfile a seq 1 type i\n`,           'order 3 file a seq 1 type i'],
     ['an unknown type',               'file a seq 1 type x\n',                        'type 1 file a seq 1 type x'],
-  ])('%s', (_, manifest, error) => {
+  ])('rejects a manifest with: %s', (_, manifest, error) => {
     const result = parseManifest(Buffer.from(manifest, 'latin1'));
     if (result.ok) throw new Error('was read');
     const { why, lineNumber, line } = result.error;
     expect(line === null ? why : `${why} ${lineNumber} ${line}`).toBe(error);
   });
 
-  test('describeManifestError returns the log lines of Redis', () => {
+  test('describeManifestError() returns the same log lines as Redis', () => {
     expect(describeManifestError({ why: 'empty', lineNumber: 0, line: null })).toEqual([
       '\n*** FATAL AOF MANIFEST FILE ERROR ***\n',
       'Found an empty AOF manifest\n',
@@ -139,7 +139,7 @@ describe('manifest operations', () => {
     expect(withoutHistory(cleaned)).toBe(cleaned);
   });
 
-  test('after failed rewrites, all old incremental files become history in order', () => {
+  test('a rewrite after several failed ones marks all old incremental files as history, in order', () => {
     let manifest = parsed('file b seq 1 type b\nfile x seq 1 type i\nfile y seq 2 type i\nfile z seq 3 type i\n');
     manifest = withHistory(withNewBase(manifest, NAME, 'rdb'), 'last');
     expect(manifest.history.map(({ name }) => name)).toEqual(['x', 'y', 'b']);
@@ -153,19 +153,19 @@ describe('manifest operations', () => {
     expect(lastIncr(withNewIncr(manifest, NAME))?.seq).toBe(3n);
   });
 
-  test('withHistory returns the same manifest if there is nothing to mark', () => {
+  test('withHistory() returns the same object if no file has to be marked as history', () => {
     const manifest = parsed(INCR);
     expect(withHistory(manifest, 'last')).toBe(manifest);
     expect(withHistory(EMPTY_MANIFEST, 'none')).toBe(EMPTY_MANIFEST);
     expect(withHistory(EMPTY_MANIFEST, 'last')).toBe(EMPTY_MANIFEST);
   });
 
-  test('withLegacyFile makes a pre-7.0 AOF the base', () => {
+  test('withLegacyFile() makes a single-file AOF from before Redis 7.0 the base file', () => {
     expect(text(withLegacyFile(EMPTY_MANIFEST, NAME))).toBe('file appendonly.aof seq 1 type b\n');
   });
 });
 
-describe('needsUpgrade', () => {
+describe('needsUpgrade() decides whether a single-file AOF must be moved into the AOF directory', () => {
   const FAIR = { oldFile: true, dir: true, oldFileInDir: false };
   const HALF_WAY = withLegacyFile(EMPTY_MANIFEST, NAME);
 
@@ -182,7 +182,7 @@ describe('needsUpgrade', () => {
   ])('%s', (_, manifest, found, expected) => expect(needsUpgrade(manifest, NAME, found)).toBe(expected));
 });
 
-describe('properties', () => {
+describe('manifest property tests', () => {
   const name = fc
     .uint8Array({ minLength: 1, maxLength: 40 })
     .map((bytes) => Buffer.from(bytes).toString('latin1'))

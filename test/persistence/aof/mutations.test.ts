@@ -83,7 +83,7 @@ function tryLog(random: RandomFn): 'whole' | 'truncated' | 'corrupt' {
 }
 
 test(
-  'a mutated AOF yields an exact prefix or a reported error',
+  'reading a mutated AOF returns the commands before the damage unchanged and reports any error',
   () => {
     const tried = { whole: 0, truncated: 0, corrupt: 0 };
     for (let seed = 1; seed <= ROUNDS; seed++) tried[tryLog(seeded(seed))]++;
@@ -116,7 +116,7 @@ function tryManifest(random: RandomFn): 'read' | 'refused' {
 }
 
 test(
-  'a mutated manifest either round-trips or is rejected with an error',
+  'a mutated manifest is either rejected with an error or can be formatted and parsed again unchanged',
   () => {
     const tried = { read: 0, refused: 0 };
     for (let seed = 1; seed <= ROUNDS; seed++) tried[tryManifest(seeded(seed))]++;

@@ -28,7 +28,7 @@ function text(bytes: string): number[] {
   return [bytes.length, ...Buffer.from(bytes, 'latin1')];
 }
 
-describe('an RDB file from redis-server 7.0.15', () => {
+describe('an RDB file with function libraries from redis-server 7.0.15', () => {
   test.each(SIZES)('loads in chunks of %d bytes and is written back identically', (size) => {
     const { server, loader } = startLoading();
     expect(feedAll(loader, golden.bytes, size).kind).toBe('done');
@@ -46,10 +46,10 @@ describe('an RDB file from redis-server 7.0.15', () => {
     expect(Buffer.from(writer.take())).toEqual(golden.bytes);
   });
 
-  test('peek finds the keys after the libraries', () => expect(peek(golden.bytes).content).toBe('keys'));
+  test('peek() detects the keys that follow the libraries', () => expect(peek(golden.bytes).content).toBe('keys'));
 });
 
-describe('a library in the 7.0 release-candidate format loads', () => {
+describe('a library in the format of the Redis 7.0 release candidates loads', () => {
   const name = text('mylib');
   const engine = text('LUA');
   const code = text('redis.register');
@@ -65,7 +65,7 @@ describe('a library in the 7.0 release-candidate format loads', () => {
   });
 });
 
-describe('an invalid library fails the load', () => {
+describe('an invalid library makes the RDB load fail', () => {
   const twice = [245, ...text('#!lua name=a\n'), 245, ...text('#!lua name=a\nx')];
   // biome-ignore format: a table
   const cases: [string, number[], string][] = [
@@ -82,7 +82,7 @@ describe('an invalid library fails the load', () => {
       expect(feedAll(startLoading().loader, handMade(bytes), size)).toEqual({ kind: 'broken', reason: actual });
   });
 
-  test('except for a duplicate with `replaces`, where the last one wins', () => {
+  test('a duplicate library is accepted with the `replaces` option, and the last one is kept', () => {
     const { loader } = startLoading({ replaces: true });
     expect(feedAll(loader, handMade(twice), 1).kind).toBe('done');
     expect(codesOf(loader.libraries)).toEqual(['#!lua name=a\nx']);
@@ -106,7 +106,7 @@ describe('a FUNCTION DUMP payload', () => {
   for (const name of ['one', 'two']) libraries.load(libraryOf(name), 'append');
   const payload = dumps.payloadOfLibraries(libraries);
 
-  test('round-trips the libraries', () => {
+  test('restores the same libraries that were dumped', () => {
     expect(dumps.verify(Slice.of(Buffer.from(payload)))).toBe(true);
     const back = dumps.librariesOf(Slice.of(Buffer.from(payload)));
     if (typeof back === 'string') throw new Error(back);

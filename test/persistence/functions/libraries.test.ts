@@ -22,8 +22,8 @@ function some(...names: readonly string[]): Libraries {
   return libraries;
 }
 
-describe('libraries', () => {
-  test('keep their load order and track their size', () => {
+describe('the Libraries collection', () => {
+  test('keeps libraries in load order and tracks their total size', () => {
     const libraries = some('b', 'a', 'c');
     expect(namesOf(libraries)).toEqual(['b', 'a', 'c']);
     expect(libraries.size).toBe(3);
@@ -35,7 +35,7 @@ describe('libraries', () => {
     expect([libraries.size, libraries.bytes]).toEqual([0, 0]);
   });
 
-  test('have unique, case-sensitive names', () => {
+  test('requires unique library names and compares them case-sensitively', () => {
     const libraries = some('a');
     const other = libraryOf('a', 'other');
     expect(libraries.load(other, 'append')).toEqual({ ok: false, why: "Library 'a' already exists" });
@@ -46,13 +46,13 @@ describe('libraries', () => {
     expect(libraries.bytes).toBe(2 + libraryOf('A').length + other.length);
   });
 
-  test('are not replaced by an invalid library', () => {
+  test('keeps the existing library when its replacement is invalid', () => {
     const libraries = some('a');
     expect(libraries.load(Buffer.from('#!lua name=a'), 'replace').ok).toBe(false);
     expect(namesOf(libraries)).toEqual(['a']);
   });
 
-  test('join adds all libraries or none', () => {
+  test('join() adds all libraries, or none if a name conflicts', () => {
     const libraries = some('a', 'b');
     expect(libraries.join(some('c', 'b'), 'append')).toBe('Library b already exists');
     expect(namesOf(libraries)).toEqual(['a', 'b']);

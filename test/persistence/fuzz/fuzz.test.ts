@@ -28,7 +28,7 @@ test('a mutated RESTORE payload is rejected or yields a valid value', () => {
   expect(tried.some(({ accepted }) => accepted > 0) && tried.every(({ refused }) => refused > 0)).toBe(true);
 }, 3_600_000);
 
-test('a mutated nodes.conf is rejected with a reason or round-trips', () => {
+test('a mutated nodes.conf is either rejected with a reason or can be written and parsed again', () => {
   const names = readdirSync(CONF).filter((name) => name.endsWith('.conf'));
   const fuzz = new ConfFuzz(names.map((name) => readFileSync(new URL(name, CONF))));
   for (let seed = 1; seed <= ROUNDS; seed++) fuzz.round(seed);

@@ -55,14 +55,14 @@ describe.each(['seven.rdb', 'lfu.rdb', 'strange.rdb', 'libraries.rdb'])('%s from
   const { bytes } = goldenFile(name);
   const whole = inspect(bytes);
 
-  test.each([1, 2, 7, 64, 1000])('gives the same result in chunks of %i bytes', (size) => {
+  test.each([1, 2, 7, 64, 1000])('is inspected with the same result when it is fed in chunks of %i bytes', (size) => {
     const { notes, inspector, fed } = inspect(bytes, size);
     expect(fed).toEqual({ kind: 'done', rest: 0 });
     expect(notes.lines).toEqual(whole.notes.lines);
     expect(inspector.bytesLoaded).toBe(bytes.length);
   });
 
-  test('key offsets and sizes are contiguous, except at a SELECTDB', () => {
+  test('each key starts where the previous key ends, except after a SELECTDB opcode', () => {
     const { found } = whole.notes;
     const gaps = found.slice(1).map(({ offset }, i) => offset - found[i]!.offset - found[i]!.bytes);
     expect(gaps.filter((gap) => gap !== 0).every((gap) => gap >= 5)).toBe(true); // SELECTDB n RESIZEDB n n
@@ -70,7 +70,7 @@ describe.each(['seven.rdb', 'lfu.rdb', 'strange.rdb', 'libraries.rdb'])('%s from
   });
 });
 
-test('libraries are reported by name, and an empty stream counts as a key', () => {
+test('the inspector reports function libraries by name and reports an empty stream as a key', () => {
   expect(inspect(goldenFile('strange.rdb').bytes).notes.lines.slice(5)).toEqual([
     '155 function tools',
     '157 database 0',
@@ -82,7 +82,7 @@ test('libraries are reported by name, and an empty stream counts as a key', () =
   ]);
 });
 
-describe('reports and skips', () => {
+describe('the inspector reports non-key and module data, then continues with the next key', () => {
   const text = [5, 3, 97, 98, 99];
   // biome-ignore format: a table
   const cases: [string, number[], string][] = [
@@ -106,8 +106,8 @@ describe('reports and skips', () => {
 describe.each([
   ['its value', [7, 1, 115, ...MODULE_ID]],
   ['the aux data', [247, ...MODULE_ID, 2, 2]],
-])('%s of a module', (_, head) => {
-  test('is read only once, even across many chunks', () => {
+])('module data (%s)', (_, head) => {
+  test('is parsed only once, even if it spans many chunks', () => {
     const parts = 20_000;
     const part = [5, 20, ...Buffer.alloc(20, 'x')];
     const file = handMade([...head, ...Array<number[]>(parts).fill(part).flat(), 0], KEY_A);
@@ -120,13 +120,13 @@ describe.each([
   });
 });
 
-test('reports an empty collection and accepts any database index', () => {
+test('the inspector reports an empty collection and accepts any database index', () => {
   const { notes, fed } = inspect(handMade([254, 0x80, 0, 1, 0, 0], [2, 1, 98, 0], KEY_A));
   expect(fed.kind).toBe('done');
   expect(notes.lines).toEqual(['15 database 65536', '15+4 empty 65536 b 2 ', '19+5 key 65536 a 0 ']);
 });
 
-describe('the step and key reported for an error in', () => {
+describe('the inspector reports the step and key at which a truncated or corrupt file failed', () => {
   const MAGIC = Buffer.from('REDIS0010');
   // biome-ignore format: a table
   const cases: [string, number[], 'more' | 'broken', string, string | null, number][] = [
@@ -155,7 +155,7 @@ describe('the step and key reported for an error in', () => {
     ['an invalid one',  [255, 1, 2, 3, 4, 5, 6, 7, 8],   'broken', 'check-sum',         null, 10],
   ];
 
-  test.each(cases)('%s', (_, bytes, kind, doing, key, read) => {
+  test.each(cases)('input: %s', (_, bytes, kind, doing, key, read) => {
     for (const size of [1, 1000]) {
       const { inspector, fed } = inspect(Buffer.concat([MAGIC, Buffer.from(bytes)]), size);
       const at = inspector.currentKey === null ? null : Buffer.from(inspector.currentKey.key).toString();
@@ -164,12 +164,12 @@ describe('the step and key reported for an error in', () => {
     }
   });
 
-  test('the signature', () => {
+  test('input: a wrong file signature', () => {
     expect(inspect(Buffer.from('RUBIS0010')).inspector.doing).toBe('start');
   });
 });
 
-test('the arena stays bounded over many large values', () => {
+test('memory usage stays bounded while many large values are inspected', () => {
   const big = [0, 1, 98, 0x80, 0x00, 0x20, 0, 0]; // 2 MiB
   const value = Buffer.alloc(1 << 21, 'x');
   const file = Buffer.concat([

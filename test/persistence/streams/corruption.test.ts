@@ -1,4 +1,7 @@
-/** Handmade corrupt streams: which are rejected, with Redis' message where there is one, and which are repaired. */
+/**
+ * Loading handmade corrupt streams. Some are rejected, with Redis' error message if Redis has one, and others are
+ * repaired.
+ */
 import { describe, expect, test } from 'vitest';
 import { contentOf } from '../content.js';
 import { handMade, startLoading } from '../files.js';
@@ -54,7 +57,7 @@ test('a valid handmade stream loads', () => {
 
 const LISTPACK = 'Stream listpack integrity check failed.';
 
-describe('a stream is rejected for', () => {
+describe('loading fails for a stream with', () => {
   test.each<[string, Buffer, string]>([
     ['an id of two bytes', stream([[2, 1, 1, 0]], INFO), 'Stream node key entry is not the size of a stream ID'],
     ['no listpack', stream([[16, ...id(1), 3, 1, 2, 3]], INFO), LISTPACK],
@@ -104,7 +107,7 @@ test('a truncated 64-bit ID at the end of the input is rejected', () => {
   expect(load(file.subarray(0, -FILE_END_BYTES))).toContain(LISTPACK);
 });
 
-test('a wrong length is corrected, and the first and last IDs are taken from the file', () => {
+test('loading corrects a wrong stream length, but keeps the first and last IDs stored in the file', () => {
   expect(load(stream([TWO], [9, 2, 0, 3, 0, 0, 0, 2]))).toContain('length 2 last 2-0 first 3-0 ');
 });
 

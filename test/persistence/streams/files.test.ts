@@ -1,4 +1,7 @@
-/** Streams in RDB and AOF files: those of Redis 7.0 round-trip byte for byte, and those of other versions load. */
+/**
+ * Streams in RDB and AOF files. Streams from Redis 7.0 are written back byte for byte, and streams from other versions
+ * can be loaded.
+ */
 import { describe, expect, test } from 'vitest';
 import { eachKey } from '../../../src/keyspace/scan.js';
 import { AofWriter } from '../../../src/persistence/aof/aof-writer.js';
@@ -36,14 +39,17 @@ test.each([1, 7, 64, 1 << 20])('streams from redis-server 7.0.15 load in chunks 
 test.each<[string, Buffer, () => KeyWriter]>([
   ['file', bytes, () => new RdbWriter({ compress: true, checksum: true, usage: 'none' })],
   ['rewriting', golden('streams.aof'), () => new AofWriter(null)],
-])('each stream is encoded exactly as in the golden %s', (_, file, writer) => {
+])('each stream is encoded exactly as Redis encoded it (golden %s)', (_, file, writer) => {
   const keys = written(loaded(bytes), writer());
   expect(keys.size).toBe(7);
   for (const [key, own] of keys) expect(file.includes(own), key).toBe(true);
 });
 
-/** Redis also rejects its own XSETID here (the last ID is below the max deleted ID), and then continues. */
-test('a rewrite of streams with a lowered last ID matches Redis and replays to the same entries', () => {
+/**
+ * Redis also rejects the XSETID in its own AOF here, because the last ID is below the max deleted ID. It then continues
+ * loading.
+ */
+test('an AOF rewrite of streams with a last ID lowered by XSETID matches Redis and restores the entries', () => {
   const server = quietServer();
   for (const line of golden('set-back.txt').toString().split('\n'))
     if (line !== '' && !line.startsWith('#')) server.run(...line.split(' '));
@@ -73,7 +79,7 @@ describe('streams from other Redis versions load', () => {
     }
   });
 
-  test('counters missing from a 6.2 file are derived from the entries', () => {
+  test('stream counters that a Redis 6.2 file lacks are derived from the entries', () => {
     const keys = contentOf(loaded(goldenFile('of-6.2-streams.rdb').bytes).engine)[0];
     expect(keys?.get('trimmed')).toContain('length 3 last 6-0 first 4-0 deleted 0-0 added 3');
     expect(keys?.get('work')).toMatch(/group 123 300-0 4 .*group idle 300-0 4 .*group workers 3-1 -1 /);

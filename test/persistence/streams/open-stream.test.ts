@@ -102,7 +102,7 @@ class Changer {
     return one;
   }
 
-  /** An existing, deleted or possible future ID. */
+  /** Returns the ID of an existing or deleted entry, or an ID that may be added later. */
   private someId(e: number, n: number): StreamId {
     const { streams } = this.db.engine.values;
     const found = new StreamId();
@@ -170,7 +170,7 @@ function expectNothingLeft({ engine }: CommandRunner): void {
 
 const FULL_HEAP = { limitBytes: 0, maxMapSize: 2 ** 23, isShort: () => true, canAllocate: () => false };
 
-test('a stream whose groups do not fit on the heap is written in one step', () => {
+test('a snapshot writes a stream in one step if the heap has no room to track its consumer groups', () => {
   const { server, changer } = made([]);
   for (let i = 0; i < 30; i++) changer.add(i);
   server.run('XGROUP', 'CREATE', 'k', 'g', '0');
@@ -187,7 +187,7 @@ test('a stream whose groups do not fit on the heap is written in one step', () =
   expect(opened).toEqual([1, 0]);
 });
 
-test('the file contains the stream as of the start of the snapshot', () => {
+test('a snapshot contains the stream as it was when the snapshot started', () => {
   fc.assert(
     fc.property(runs, ([before, turns]) => {
       const { server, changer } = made(before);
@@ -210,23 +210,26 @@ test('the file contains the stream as of the start of the snapshot', () => {
   );
 });
 
-test.each([3, 100])('a stream with its last ID below deleted entries round-trips: nodes of %i', (most) => {
-  const server = new CommandRunner(1);
-  server.engine.values.limits.streamNodeMaxEntries = most;
-  const lines = ['XADD k 5-0 f a', 'XADD k 6-0 f b', 'XDEL k 6-0', 'XTRIM k MINID 6-0', 'XSETID k 1-0'];
-  for (const line of [...lines, 'XADD k 2-0 f c', 'XADD k 3-0 f d']) server.run(...line.split(' '));
-  expect(server.run('XREAD', 'STREAMS', 'k', '2-0')).toContain('3-0');
-  server.run('XADD', 'k', '5-0', 'f', 'e');
-  expect(server.run('XLEN', 'k')).toBe(':3\r\n');
-  const moment = contentOf(server.engine);
-  for (const id of ['2-0 f=c', '3-0 f=d', '5-0 f=e']) expect(moment[0]?.get('k')).toContain(id);
-  const writer = new SmallRdbWriter({ compress: true, checksum: true, usage: 'none' });
-  const snapshot = new Snapshot(server.engine, writer, []);
-  while (snapshot.step(500) === 'more');
-  expect(loadedFrom([writer.take()])).toEqual(moment);
-});
+test.each([3, 100])(
+  'a stream whose last ID is below its deleted entries is saved and loaded unchanged (%i entries per node)',
+  (most) => {
+    const server = new CommandRunner(1);
+    server.engine.values.limits.streamNodeMaxEntries = most;
+    const lines = ['XADD k 5-0 f a', 'XADD k 6-0 f b', 'XDEL k 6-0', 'XTRIM k MINID 6-0', 'XSETID k 1-0'];
+    for (const line of [...lines, 'XADD k 2-0 f c', 'XADD k 3-0 f d']) server.run(...line.split(' '));
+    expect(server.run('XREAD', 'STREAMS', 'k', '2-0')).toContain('3-0');
+    server.run('XADD', 'k', '5-0', 'f', 'e');
+    expect(server.run('XLEN', 'k')).toBe(':3\r\n');
+    const moment = contentOf(server.engine);
+    for (const id of ['2-0 f=c', '3-0 f=d', '5-0 f=e']) expect(moment[0]?.get('k')).toContain(id);
+    const writer = new SmallRdbWriter({ compress: true, checksum: true, usage: 'none' });
+    const snapshot = new Snapshot(server.engine, writer, []);
+    while (snapshot.step(500) === 'more');
+    expect(loadedFrom([writer.take()])).toEqual(moment);
+  },
+);
 
-test('a pending entry added for a new consumer during the snapshot is not included', () => {
+test('a snapshot omits a pending entry that is assigned to a new consumer after the snapshot started', () => {
   const { server, changer } = made([]);
   for (let i = 0; i < 30; i++) changer.add(i);
   const db = server.engine.database(0);

@@ -3,8 +3,8 @@
  *
  *   temp-appendonly.aof.manifest ──▶ fsync ──▶ rename to appendonly.aof.manifest ──▶ fsync of the directory
  *
- * A crash at any point leaves either the old or the new manifest. Files are created before a manifest lists them, and
- * deleted only after no manifest does.
+ * A crash at any point leaves either the old or the new manifest. A file is created before the manifest lists it, and
+ * is deleted only after the manifest no longer needs it.
  */
 import { discardFile, type AppendFile, messageOf, writeDurably } from '../../../base/host.js';
 import {

@@ -3,7 +3,7 @@
  *
  *   base ▸ incr ▸ incr ▸ … ▸ the last incr, which is then opened for appending
  *
- * A pre-7.0 single-file AOF is first moved into the AOF directory.
+ * A single-file AOF from before Redis 7.0 is first moved into the AOF directory.
  */
 import { type ManifestPart, needsUpgrade, partsToLoad, withLegacyFile } from '../../../persistence/aof/manifest.js';
 import type { Node } from '../../node.js';
@@ -11,7 +11,7 @@ import type { Load, LoadStep } from '../load.js';
 import type { Aof } from './aof.js';
 import { FileLoad } from './file-load.js';
 
-/** `nothing`: there are no files. `empty`: all files are empty. */
+/** The result of `findAof`. `nothing` means that there are no AOF files, and `empty` means that all files are empty. */
 export type FindResult = { readonly load: AofLoad } | 'nothing' | 'empty' | 'failed';
 
 /** Finds the AOF files to load, and logs any error. */
@@ -26,8 +26,8 @@ export function findAof(node: Node, aof: Aof): FindResult {
 }
 
 /**
- * Moves a pre-7.0 AOF into the AOF directory. On failure it returns false and leaves the file in place, so that the
- * next start can try again.
+ * Moves a single-file AOF from before Redis 7.0 into the AOF directory. On failure, returns false and leaves the file
+ * in place, so that the next start can try again.
  */
 function upgrade(node: Node, { directory }: Aof): boolean {
   const { config, host } = node;

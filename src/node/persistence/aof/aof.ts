@@ -22,7 +22,7 @@ import { AppendLog } from './append-log.js';
 import { baseFormat, baseFileOptions } from './base.js';
 import { Rewriting } from './rewriting.js';
 
-/** Attempts to restart the AOF after a full sync, one second apart. */
+/** The maximum number of attempts to restart the AOF after a full sync. The attempts are one second apart. */
 const MAX_RESTART_ATTEMPTS = 10;
 const SECOND_MS = 1000;
 
@@ -45,7 +45,7 @@ export class Aof implements AofApi {
     });
   }
 
-  /** The write or fsync error for which writes are denied, or null. */
+  /** The write or fsync error that currently causes write commands to be denied, or null. */
   get error(): string | null {
     return this.state === 'off' ? null : this.log.error;
   }
@@ -137,8 +137,8 @@ export class Aof implements AofApi {
   }
 
   /**
-   * Restarts the AOF, if it is configured, after a sync or a promotion. Does nothing while a dataset is loading,
-   * because it is called again when the load ends.
+   * Restarts the AOF, if it is configured, after a full sync or a promotion. Does nothing while a dataset is loading,
+   * because this method is called again when the load ends.
    */
   restart(attemptsLeft = MAX_RESTART_ATTEMPTS): void {
     const { node } = this;
@@ -161,7 +161,7 @@ export class Aof implements AofApi {
     this.log.flushNow();
     if (this.log.isStuck) {
       node.log('warning', "Can't rewrite the AOF while a failed write to it is still pending");
-      return false; // the buffered commands would end up in both the base and the new incremental file
+      return false; // buffered commands would end up in both the base and the new incremental file
     }
     if (log.fsyncFailures.reason !== null && log.isUntouched) return true; // reuse the empty file of a failed rewrite
     const isFirst = this.state === 'waiting';
@@ -169,7 +169,7 @@ export class Aof implements AofApi {
     const name = isFirst ? tempIncrName(directory.filename) : (lastIncr(manifest)?.name ?? '');
     const file = directory.open(name, 'new');
     if (file === null) return false;
-    this.log.syncNow(); // only the last file may be truncated after a power failure
+    this.log.syncNow(); // only the last file may end up truncated by a power failure
     if (!directory.adopt(manifest)) {
       file.close();
       return false;
@@ -190,7 +190,8 @@ export class Aof implements AofApi {
   }
 
   /**
-   * Deletes the temporary incremental file after the first rewrite has failed. The next base will contain its writes.
+   * Deletes the temporary incremental file after the first rewrite has failed. No writes are lost, because the next
+   * base file will contain them.
    */
   dropFirstIncr(): void {
     this.log.drop();
@@ -208,7 +209,7 @@ export class Aof implements AofApi {
     this.log.sleepMicros = micros;
   }
 
-  /** DEBUG LOADAOF. */
+  /** Implements DEBUG LOADAOF. The process exits if the AOF cannot be loaded. */
   reload(): boolean {
     const isLoaded = this.loadNow();
     if (isLoaded) this.node.log('warning', 'Append Only File loaded by DEBUG LOADAOF');

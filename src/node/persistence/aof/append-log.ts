@@ -7,11 +7,12 @@
  *               │          │         no         the OS decides when to flush
  *               └──────────┴ short write: the file is truncated, the bytes stay buffered, writes get MISCONF
  *
- * A failed fsync may leave a hole in the file: see fsync-failures.ts.
+ * After a failed fsync, some of the written data may be missing on disk (see fsync-failures.ts).
  *
- * With everysec, a write is postponed for up to two seconds while an fsync is running, because the OS would block it.
+ * With appendfsync everysec, a write is postponed for up to two seconds while an fsync is running, because the OS would
+ * block the write.
  *
- * HOT. `append` is called for every propagated command. bench: SET with appendonly
+ * HOT path (benchmark: SET with appendonly). `append` is called for every propagated command.
  */
 import { copyBytes, viewOf } from '../../../base/bytes.js';
 import { FileError, type AppendFile, messageOf } from '../../../base/host.js';
@@ -19,7 +20,7 @@ import { timestampAnnotation } from '../../../persistence/aof/aof-writer.js';
 import type { Node } from '../../node.js';
 import { FsyncFailures } from './fsync-failures.js';
 
-/** The initial buffer size, and the size above which an underused buffer shrinks back to it. */
+/** The buffer starts at BUFFER_BYTES. If it grows beyond MAX_IDLE_BYTES, it shrinks back once it is underused. */
 const BUFFER_BYTES = 64 * 1024;
 const MAX_IDLE_BYTES = 1024 * 1024;
 const POSTPONED_SECONDS = 2;
@@ -34,12 +35,12 @@ export class AppendLog {
   /** The size of the current file, and of all AOF files together (aof_current_size). */
   fileBytes = 0;
   totalBytes = 0;
-  /** INFO aof_delayed_fsync. */
+  /** The number of writes that stopped waiting for a slow fsync (INFO aof_delayed_fsync). */
   delayedSyncs = 0;
-  /** DEBUG AOF-FLUSH-SLEEP: block for this long before each write. */
+  /** The time to block before each write, set by DEBUG AOF-FLUSH-SLEEP. */
   sleepMicros = 0;
   readonly fsyncFailures = new FsyncFailures();
-  /** Why the last write failed. */
+  /** The error message of the last write, or null if that write succeeded. */
   private writeError: string | null = null;
   private file: AppendFile | null = null;
   /** Identifies the current file in `fsyncFailures`. */
@@ -52,8 +53,8 @@ export class AppendLog {
   private isSyncing = false;
   private isScheduled = false;
   /**
-   * Monotonic time of the last fsync, in seconds. With the wall clock, setting it back an hour would skip fsyncs for an
-   * hour.
+   * Monotonic time of the last fsync, in seconds. The wall clock is not used, because setting it back an hour would
+   * stop fsyncs for an hour.
    */
   private syncedAt = 0;
   private postponedAt = 0;
@@ -119,7 +120,7 @@ export class AppendLog {
 
   // ── errors ────────────────────────────────────────────────────────────────
 
-  /** The write or fsync error for which writes are denied, or null. */
+  /** The write or fsync error that currently causes write commands to be denied, or null. */
   get error(): string | null {
     return this.writeError ?? this.fsyncFailures.reason;
   }
@@ -219,8 +220,8 @@ export class AppendLog {
   }
 
   /**
-   * Called ten times a second to retry postponed writes and run due fsyncs. After a write error it retries once a
-   * second.
+   * Called ten times a second to retry postponed writes and run fsyncs that are due. After a write error, the write is
+   * retried only once a second.
    */
   tick(tenths: number): void {
     if (this.writeError === null || tenths % 10 === 0) this.flush();
@@ -228,7 +229,8 @@ export class AppendLog {
   }
 
   /**
-   * Shrinks a large buffer only after a second of low use, so that large values do not regrow it in every iteration.
+   * Shrinks a large buffer, but only after a second of low use. Otherwise a workload with large values would reallocate
+   * the buffer in every event-loop iteration.
    */
   private shrink(): void {
     const isUnderused = !this.wasBufferUsed && this.buffered === 0 && this.buf.length > MAX_IDLE_BYTES;
@@ -357,7 +359,7 @@ export class AppendLog {
 
   private syncInBackground(file: AppendFile): void {
     if (this.isSyncing) {
-      this.syncedAt = this.seconds; // the next fsync also waits for a new second
+      this.syncedAt = this.seconds; // postpone the next fsync by another second
       return;
     }
     const { number } = this;

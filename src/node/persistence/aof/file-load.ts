@@ -1,5 +1,6 @@
 /**
- * Loads one AOF file: an RDB, commands, or an RDB preamble followed by commands, as Redis wrote before 7.0.
+ * Loads one AOF file. The file contains an RDB, commands, or an RDB preamble followed by commands (the format before
+ * Redis 7.0).
  *
  *   bytes ─▶ REDIS…? ─▶ KeyLoad ─▶ remaining bytes ─▶ AofReader ─▶ Replayer
  *                └ no ───────────────────────────────────▲
@@ -99,7 +100,7 @@ export class FileLoad {
     }
     const what = this.isOldStyle ? 'Reading RDB preamble from AOF file...' : 'Reading RDB base file on AOF loading...';
     node.log('notice', what);
-    // keep expired keys: later commands may refer to them
+    // Keep expired keys, because later commands in the AOF may refer to them.
     this.rdb = new KeyLoad(node, node.engine, { isPrimary: false });
   }
 

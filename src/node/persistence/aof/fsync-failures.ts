@@ -1,5 +1,5 @@
 /**
- * Tracks failed AOF fsyncs, each of which may have left a hole in a file.
+ * Tracks failed AOF fsyncs. After such a failure, some of the data written to the file may be missing on disk.
  *
  * The OS reports such a failure only once. The affected bytes may be lost even though later fsyncs succeed. Only a new
  * base file is known to be durable, so a rewrite is started and writes are denied until it completes.
@@ -17,7 +17,7 @@ export class FsyncFailures {
   private current = 0;
   /** The number of the last file whose fsync failed. */
   private lastBad = 0;
-  /** The number of the oldest file in use. Earlier files are history. */
+  /** The number of the oldest file in use. Earlier files have been replaced by a rewrite. */
   private firstInUse = 0;
   private pauseMs = FIRST_PAUSE_MS;
   private dueAt = 0;
@@ -27,7 +27,7 @@ export class FsyncFailures {
     return ++this.current;
   }
 
-  /** Records a failed fsync. Returns false if a failure is already recorded or the file is history. */
+  /** Records a failed fsync. Returns false if a failure is already recorded, or if a rewrite has replaced the file. */
   record(file: number, reason: string): boolean {
     if (file < this.firstInUse) return false;
     this.lastBad = Math.max(this.lastBad, file);
@@ -49,7 +49,7 @@ export class FsyncFailures {
     if (this.lastBad < this.current) this.reason = null;
   }
 
-  /** Whether a rewrite should start. `now` is monotonic time. */
+  /** Returns true if a rewrite should start now to recover from a failed fsync. `now` is monotonic time. */
   isDue(now: number): boolean {
     return this.reason !== null && now >= this.dueAt;
   }

@@ -1,7 +1,7 @@
 /**
- * Backs off automatic AOF rewrites that keep failing, because each failure leaves a small incremental file (Redis:
- * aofRewriteLimited). The delay is one minute after the third failure and doubles up to one hour. BGREWRITEAOF is not
- * limited.
+ * Delays automatic AOF rewrites that keep failing, because each failure leaves a small incremental file (Redis:
+ * aofRewriteLimited). The delay is one minute after the third failure and doubles up to one hour. A manual BGREWRITEAOF
+ * is never delayed.
  *
  *   3 failures ─▶ 1 min ─▶ another failure ─▶ 2 min ─▶ … ─▶ 60 min
  */
@@ -9,7 +9,7 @@ const FAILURES_ALLOWED = 3;
 const MAX_MINUTES = 60;
 
 export class RewriteLimit {
-  /** Failures since the last success: INFO aof_rewrites_consecutive_failures. */
+  /** The number of failures since the last successful rewrite (INFO aof_rewrites_consecutive_failures). */
   failures = 0;
   private minutes = 0;
   private until: number | null = null;

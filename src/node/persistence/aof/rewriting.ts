@@ -6,9 +6,10 @@
  *   AOF turned on ─┼─▶      └── same instant ──┘
  *   failed fsync ──┘
  *
- * Only one snapshot runs at a time, so a rewrite may be scheduled for later. It must not start before the previous
- * rewrite has installed its base, or the commands between the two starts would be deleted as history. A failed rewrite
- * leaves a valid extra incremental file behind (see rewrite-limit.ts).
+ * Only one snapshot runs at a time, so a rewrite may be scheduled for later. A rewrite must not start before the
+ * previous one has installed its base file. Otherwise the incremental file with the commands between the two starts
+ * would be deleted as a history file. A failed rewrite leaves a valid extra incremental file behind (see
+ * rewrite-limit.ts).
  */
 import type { RewriteResult } from '../../../commands/server/saving.js';
 import { lastIncr, tempIncrName, withHistory, withNewBase, withNewIncr } from '../../../persistence/aof/manifest.js';
@@ -19,9 +20,9 @@ import { baseFormat, baseFileOptions } from './base.js';
 import { RewriteLimit } from './rewrite-limit.js';
 
 /**
- * How long a requested rewrite may block clients to clean up after an aborted snapshot. This is comparable to the fork
- * of a large process, and enough for a million keys. Starting at once matters because a client may look for the writer
- * process immediately, as the official test suite does.
+ * The maximum time for which a requested rewrite may block clients while it cleans up after an aborted snapshot. This
+ * is comparable to the fork of a large process, and enough for a million keys. The rewrite should start without delay,
+ * because a client may look for the writer process right after the reply, as the Redis test suite does.
  */
 const MAX_SWEEP_MS = 250;
 
@@ -51,7 +52,7 @@ export class Rewriting {
     return this.job !== null;
   }
 
-  /** INFO aof_current_rewrite_time_sec. */
+  /** The duration of the running rewrite, or -1 if none is running (INFO aof_current_rewrite_time_sec). */
   get currentSeconds(): number {
     return this.job === null ? -1 : this.seconds - this.startedAt;
   }
@@ -66,8 +67,9 @@ export class Rewriting {
   }
 
   /**
-   * True while an automatic or scheduled rewrite has to wait. That is also the case while an aborted snapshot is being
-   * cleaned up, the dataset is loading, or the AOF cannot be written. BGREWRITEAOF fails in the last two cases.
+   * True while an automatic or scheduled rewrite has to wait. In addition to `mustWait`, this covers the times when an
+   * aborted snapshot is being cleaned up, the dataset is loading, or the AOF cannot be written. BGREWRITEAOF fails in
+   * the last two cases.
    */
   private get autoMustWait(): boolean {
     const { engine, replication } = this.node;
@@ -75,8 +77,8 @@ export class Rewriting {
   }
 
   /**
-   * Cleans up after an aborted snapshot, for at most MAX_SWEEP_MS. Returns false if work remains. This must finish
-   * first, so that the snapshot starts at the same instant as the new incremental file.
+   * Cleans up after an aborted snapshot, for at most MAX_SWEEP_MS. Returns false if work remains. The cleanup must
+   * finish before the rewrite begins, so that the snapshot starts at the same instant as the new incremental file.
    */
   private sweep(): boolean {
     const { engine, host } = this.node;
@@ -87,7 +89,7 @@ export class Rewriting {
 
   // ── triggers ──────────────────────────────────────────────────────────────
 
-  /** BGREWRITEAOF. */
+  /** Handles BGREWRITEAOF: starts a rewrite, or schedules one if it cannot start now. */
   request(inExec: boolean): RewriteResult {
     if (this.isRunning) return 'running';
     if (!this.mustWait && !inExec && this.sweep()) return this.begin() ? 'started' : 'failed';

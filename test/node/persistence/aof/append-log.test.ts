@@ -21,8 +21,8 @@ test('the AOF is identical to that of redis-server after the same commands', () 
   expect(textOf(server.disk, INCR)).toBe(withoutTimes);
 });
 
-describe('the AOF write', () => {
-  test('covers the commands of two clients and precedes both replies', () => {
+describe('writing to the AOF', () => {
+  test('combines the commands of two clients in one write, before either reply is sent', () => {
     const server = serverWithAof(['appendfsync no']);
     const [a, b] = [server.connect(), server.connect()];
     noteReplies(server, a);
@@ -37,7 +37,7 @@ describe('the AOF write', () => {
     expect(server.steps).toEqual([`append to the log ${INCR}`, 'reply :1\r\n:2', 'reply :3\r\n:4']);
   });
 
-  test('precedes the immediate reply to a single client', () => {
+  test('happens before the reply even when replies to a single client are sent immediately', () => {
     const server = serverWithAof(['appendfsync no']);
     const client = server.connect();
     for (let i = 0; i < 100; i++) client.cmd('INCR n'); // replies are now sent immediately
@@ -59,7 +59,7 @@ describe('the AOF write', () => {
     expect(server.steps).toEqual([]);
   });
 
-  test('happens at the end of the iteration with CLIENT REPLY OFF', () => {
+  test('happens at the end of the event-loop iteration if CLIENT REPLY OFF suppresses the reply', () => {
     const server = serverWithAof();
     const client = server.connect();
     client.cmd('CLIENT REPLY OFF');
@@ -67,7 +67,7 @@ describe('the AOF write', () => {
     expect(textOf(server.disk, INCR)).toBe(SELECT + written('SET k v'));
   });
 
-  test('is delayed by DEBUG AOF-FLUSH-SLEEP microseconds', () => {
+  test('is delayed by the number of microseconds set with DEBUG AOF-FLUSH-SLEEP', () => {
     const server = serverWithAof();
     const slept: number[] = [];
     const { machine } = server.node;
@@ -133,7 +133,7 @@ describe('appendfsync always', () => {
 describe('appendfsync everysec', () => {
   const syncs = (steps: readonly string[]): number => steps.filter((step) => step.startsWith('sync the log')).length;
 
-  test('fsyncs once a second, including after the last write', () => {
+  test('fsyncs once a second, and once more after the last write', () => {
     const server = serverWithAof();
     server.pass(2000);
     server.steps.length = 0;
@@ -183,8 +183,8 @@ describe('appendfsync everysec', () => {
   });
 });
 
-describe('a full disk', () => {
-  test('causes MISCONF until space is freed, and the short write is truncated', () => {
+describe('when the disk is full', () => {
+  test('the partial AOF write is truncated, and writes fail with MISCONF until space is freed', () => {
     const server = serverWithAof();
     server.cmd('SET k 1');
     server.pass(10);
@@ -209,7 +209,7 @@ describe('a full disk', () => {
     expect(textOf(server.disk, INCR)).toBe(before + written('SET k 2') + written('SET k 3'));
   });
 
-  test('gets the rest of the command later if the short write cannot be truncated', () => {
+  test('a partial AOF write that cannot be truncated is completed once space is freed', () => {
     let isStubborn = false;
     const server = serverWithAof([], undefined, (step) => {
       if (isStubborn && step.startsWith('truncate')) throw new FileError('EPERM', 'Operation not permitted');
@@ -231,7 +231,7 @@ describe('a full disk', () => {
     expect(textOf(server.disk, INCR)).toBe(SELECT + ['1', '2', '3'].map((n) => written(`SET k ${n}`)).join(''));
   });
 
-  test('is logged once every thirty seconds', () => {
+  test('the AOF write error is logged at most once every thirty seconds', () => {
     const server = serverWithAof();
     server.disk.isFull = true;
     server.cmd('SET k 1');
@@ -243,11 +243,11 @@ describe('a full disk', () => {
   });
 });
 
-describe('fsync during a BGSAVE', () => {
+describe('the AOF fsync during a BGSAVE', () => {
   test.each<[string, number]>([
     ['no', 1],
     ['yes', 0],
-  ])('no-appendfsync-on-rewrite %s', (value, expected) => {
+  ])('is skipped only if no-appendfsync-on-rewrite is yes (set to %s)', (value, expected) => {
     const server = serverWithAof([
       `no-appendfsync-on-rewrite ${value}`,
       'appendfsync always',

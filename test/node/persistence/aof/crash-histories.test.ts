@@ -12,11 +12,14 @@ import { tries } from '../../../support/tries.js';
 import { CrashingServer, numberAt, startsOn } from './crashing-server.js';
 import { type AofServer, written } from './aof-server.js';
 
-/** Fewer databases start faster. */
+/** The server starts faster with fewer databases. */
 const SMALL = ['databases 4'];
 
 const SEEDS = 4;
-/** Crash states sampled per scenario. SEXTET_CRASHES=10000 tries all of them and prints the count. */
+/**
+ * The number of crash points that are sampled per scenario. SEXTET_CRASHES=10000 tries all of them and prints the
+ * count.
+ */
 const STATES = Number(process.env.SEXTET_CRASHES ?? tries(8));
 let states = 0;
 afterAll(() => process.env.SEXTET_CRASHES && console.log(`${states} crash states`));
@@ -150,7 +153,10 @@ function crash(scenario: Scenario, how: How, step: number, seed: number, again: 
 }
 
 const acknowledged: Scenario['atLeast'] = (witness) => witness.acknowledged;
-/** During an fsync the write is postponed but the reply is not, so even a kill can lose two seconds. */
+/**
+ * While an fsync is running, the AOF write is postponed but the reply is sent. Even killing the process can therefore
+ * lose two seconds of writes.
+ */
 const untilTwoSecondsAgo: Scenario['atLeast'] = (witness, atMs) => witness.acknowledgedUntil(atMs - 2000);
 const kept: Scenario['atLeast'] = (witness) => witness.floor;
 
@@ -198,7 +204,7 @@ function crashes(steps: number): [how: How, step: number, seed: number, again: n
 }
 
 test.each(SCENARIOS)(
-  'a crash recovers a prefix of the transactions: %s',
+  'a restart after a crash recovers a prefix of the transactions (AOF scenario: %s)',
   (_, scenario) => {
     const all = crashes(stepsOf(scenario));
     const each = Math.max(1, all.length / STATES);

@@ -54,10 +54,10 @@ const ALWAYS = ['appendfsync always'];
 describe.each<[string, readonly string[]]>([
   ['RDB', ALWAYS],
   ['commands', [...ALWAYS, 'aof-use-rdb-preamble no']],
-])('appendfsync always, with a base of %s', (_, conf) => {
+])('appendfsync always (base file format: %s)', (_, conf) => {
   const steps = stepsOf(conf);
 
-  test('a kill at any step loses no acknowledged write', () => {
+  test('killing the process at any I/O step loses no acknowledged write', () => {
     for (let step = 1; step <= steps; step++) {
       const { acknowledged, asked, found } = crashAt(step, 0, conf, false);
       expect(found, `step ${step}`).toBeGreaterThanOrEqual(acknowledged);
@@ -65,7 +65,7 @@ describe.each<[string, readonly string[]]>([
     }
   });
 
-  test('a power failure at any step loses no acknowledged write', () => {
+  test('a power failure at any I/O step loses no acknowledged write', () => {
     for (let step = 1; step <= steps; step++)
       for (let seed = 0; seed < SEEDS; seed++) {
         const { acknowledged, asked, found } = crashAt(step, seed, conf, true);

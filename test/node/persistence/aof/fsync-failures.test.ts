@@ -9,7 +9,7 @@ import { serverWithAof } from './aof-server.js';
 const MISCONF = '-MISCONF Errors writing to the AOF file: Input/output error\r\n';
 const FAILED = 'warning: Fail to fsync the AOF file: Input/output error';
 
-/** A server whose disk fails `faults` times, at steps that start with `only`. */
+/** Creates a server whose disk fails the next `faults` operations whose names start with `only`. */
 function serverOn(...conf: readonly string[]) {
   const disk = { faults: 0, only: 'sync' };
   const server = new ServerWithFiles(new Map(), {
@@ -65,7 +65,7 @@ describe('with appendfsync everysec, a failed fsync', () => {
     ]);
   });
 
-  test('is followed by rewrites after 1, 2, 4 … 60 seconds while the disk keeps failing', () => {
+  test('triggers rewrites with delays of 1, 2, 4 … 60 seconds while the disk keeps failing', () => {
     const { server, disk } = withFailedFsync();
     disk.faults = Number.POSITIVE_INFINITY;
     const tries: number[] = [];
@@ -82,7 +82,7 @@ describe('with appendfsync everysec, a failed fsync', () => {
     expect(states(server)).toEqual(['ok', 'ok', '0']);
   });
 
-  test('does not leave an incremental file for each failed rewrite', () => {
+  test('does not leave a new incremental file behind for each failed recovery rewrite', () => {
     const { server, disk } = withFailedFsync();
     disk.only = 'sync temp-rewriteaof';
     disk.faults = Number.POSITIVE_INFINITY;
@@ -101,7 +101,7 @@ describe('with appendfsync everysec, a failed fsync', () => {
   test.each([
     ['1', 'that rewrite repairs it', '1'],
     ['2', 'the next rewrite repairs it', '2'],
-  ])('during a rewrite, in incremental file %s: %s', (file, _, rewrites) => {
+  ])('is repaired if it hits incremental file %s during a rewrite: %s', (file, _, rewrites) => {
     const { server, disk } = serverOn('appendfsync everysec', 'rdb-key-save-delay 200000');
     server.cmd('SET k 1');
     server.cmd('BGREWRITEAOF');

@@ -1,4 +1,7 @@
-/** Loading complete, truncated, corrupt and pre-7.0 AOFs at startup, and the resulting log lines. */
+/**
+ * Loading AOFs at startup, and the resulting log lines. Covers complete, truncated and corrupt files, and the
+ * single-file format from before Redis 7.0.
+ */
 import { describe, expect, test } from 'vitest';
 import { Random } from '../../../../src/sim/random.js';
 import { Disk } from '../../../../src/sim/simulation/disk.js';
@@ -35,7 +38,7 @@ test('the first start creates a base file, an incremental file and a manifest', 
   expect(server.field('aof_enabled')).toBe('1');
 });
 
-test('a restart restores the data, including TTLs, without expired keys', () => {
+test('a restart restores the data with its TTLs and omits expired keys', () => {
   const server = serverWithAof();
   for (const line of ['SET a 1', 'PEXPIRE a 100000', 'SET soon 1', 'PEXPIRE soon 5', 'SELECT 3', 'RPUSH l x y'])
     server.connect().cmd(line);
@@ -66,7 +69,7 @@ test('ACL rules do not apply to commands replayed from the AOF', () => {
   ]);
 });
 
-describe('a truncated last file', () => {
+describe('a truncated last AOF file', () => {
   const MULTI = written('MULTI') + written('SET c 3');
 
   test.each<[string, string, number]>([
@@ -76,7 +79,7 @@ describe('a truncated last file', () => {
     ['with trailing zeros', SET_AB + '\0'.repeat(10_000), 2],
     ['in zeros inside a command', `${SET_AB}${written('SET c 3').slice(0, 20)}\0\0\0`, 2],
     ['inside a command in a transaction', `${SET_AB}${MULTI}*3\r\n$3\r\nSE`, 2],
-  ])('%s is cut after the last complete command', (_, text, keys) => {
+  ])('is cut after its last complete command if it ends %s', (_, text, keys) => {
     const server = serverWithAof([], incrOnly(text));
     expect(server.exits).toEqual([]);
     expect(server.cmd('DBSIZE')).toBe(`:${keys}\r\n`);
@@ -107,7 +110,7 @@ describe('a truncated last file', () => {
       `${SET_AB}#TS:17`,
       /Unexpected end of file reading the append only/,
     ],
-  ])('%s fails startup with aof-load-truncated no', (_, conf, text, line) => {
+  ])('makes startup fail with aof-load-truncated no if it ends %s', (_, conf, text, line) => {
     const server = serverWithAof(conf, incrOnly(text));
     expect(server.exits).toEqual([1]);
     expect(warnings(server).at(-1)).toMatch(line);
@@ -115,7 +118,7 @@ describe('a truncated last file', () => {
   });
 });
 
-describe('startup fails and leaves the files unchanged for', () => {
+describe('startup fails and leaves the AOF files unchanged if it finds', () => {
   const first = SET_AB.slice(0, -3);
 
   test.each<[string, Readonly<Record<string, string>>, string]>([
@@ -166,7 +169,7 @@ describe('startup fails and leaves the files unchanged for', () => {
   });
 });
 
-describe('a pre-7.0 single-file AOF', () => {
+describe('a single-file AOF from before Redis 7.0', () => {
   test('is moved into the AOF directory and becomes the base', () => {
     const disk = diskWith({ 'appendonly.aof': SET_AB });
     const server = serverWithAof([], disk);
@@ -179,7 +182,7 @@ describe('a pre-7.0 single-file AOF', () => {
     expect(next.cmd('DBSIZE')).toBe(':2\r\n');
   });
 
-  test('may have an RDB preamble', () => {
+  test('is loaded if it has an RDB preamble', () => {
     const server = serverWithAof(['appendonly no']);
     server.cmd('SET inside 1');
     server.cmd('SAVE');
@@ -196,7 +199,7 @@ describe('a pre-7.0 single-file AOF', () => {
     ['commands', SET_AB, 3],
     ['commands and zeros', `${SET_AB}\0\0`, 3],
     ['zeros inside a command', `${SET_AB}${written('SET c 3').slice(0, 20)}\0\0\0`, 3],
-  ])('may have an RDB preamble that ends in zeros, followed by %s', (_, tail, keys) => {
+  ])('is loaded if its RDB preamble ends in zero bytes and is followed by %s', (_, tail, keys) => {
     const server = serverWithAof(['appendonly no', 'rdbchecksum no']);
     server.cmd('SET inside 1');
     server.cmd('SAVE');
@@ -210,7 +213,7 @@ describe('a pre-7.0 single-file AOF', () => {
   });
 });
 
-test('clients get LOADING during the load, and INFO reports its size', () => {
+test('clients get a LOADING error while the AOF is loading, and INFO reports the AOF size', () => {
   const many = written('SELECT 0') + Array.from({ length: 50 }, (_, i) => written(`SET k${i} 1`)).join('');
   const server = serverWithAof(['key-load-delay 1000'], incrOnly(many));
   server.pass(20);
@@ -223,7 +226,7 @@ test('clients get LOADING during the load, and INFO reports its size', () => {
   expect(server.cmd('DBSIZE')).toBe(':50\r\n');
 });
 
-test('a command that fails with WRONGTYPE is logged and loading continues', () => {
+test('an AOF command that fails with WRONGTYPE is logged, and loading continues', () => {
   const server = serverWithAof([], incrOnly(SET_AB + written('LPUSH a x') + written('SET c 3')));
   expect(server.cmd('DBSIZE')).toBe(':3\r\n');
   expect(warnings(server)).toEqual([

@@ -1,4 +1,6 @@
-/** The AOF of a replica: restarted after a full sync, then appended from the replication stream. */
+/**
+ * The AOF of a replica. It is restarted after a full sync, and then receives the commands from the replication stream.
+ */
 import { describe, expect, test } from 'vitest';
 import { FileError } from '../../../../src/base/host.js';
 import { field, follow, standaloneNodes } from '../../../support/replication.js';
@@ -35,7 +37,7 @@ function synced(appendfsync: 'no' | 'always' = 'no') {
 }
 
 describe.each(['SET', 'MULTI'])('the AOF of a replica, written with %s', (how) => {
-  test("reloads to the primary's data and omits PING, REPLCONF and PUBLISH", () => {
+  test("restores the primary's data after a restart, and contains no PING, REPLCONF or PUBLISH", () => {
     const { all, primary, replica } = synced();
     expect(afterStart(replica)).toBe(digest(primary));
     if (how === 'MULTI') primary.run('MULTI');
@@ -123,7 +125,7 @@ describe('if the AOF cannot be restarted after a full sync', () => {
     expect(afterStart(replica)).toBe(digest(primary));
   });
 
-  test('the retries wait for a new full sync to finish loading', () => {
+  test('the retries are suspended while a new full sync is loading', () => {
     const { all, primary, replica, exits, mend: repair } = stuck();
     for (let i = 0; i < 300; i++) primary.run('SET', `k${i}`, '1');
     replica.run('CONFIG', 'SET', 'key-load-delay', '10000');
@@ -162,7 +164,7 @@ test('with appendfsync always, a replica fsyncs before it sends an ACK', () => {
   all.advance(10);
   steps.length = 0;
   for (const [i, line] of ['WAIT 1 0', 'SET k v'].entries()) {
-    const client = clients[i]?.client ?? null; // same iteration, so SET and GETACK arrive together
+    const client = clients[i]?.client ?? null; // one iteration: SET and GETACK arrive together
     if (client !== null)
       primary.node.received(client, Buffer.from(written(line)).copy(primary.node.requestHandler.readBuffer));
   }

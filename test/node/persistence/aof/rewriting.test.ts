@@ -28,30 +28,33 @@ function filled(conf: readonly string[] = []): AofServer {
 }
 
 describe('BGREWRITEAOF', () => {
-  test.each(['yes', 'no'])('replaces the base and deletes the history: aof-use-rdb-preamble %s', (preamble) => {
-    const server = filled([`aof-use-rdb-preamble ${preamble}`]);
-    const form = preamble === 'yes' ? 'rdb' : 'aof';
-    expect(server.cmd('BGREWRITEAOF')).toBe(STARTED);
-    server.pass(200);
-    expect(manifestOf(server)).toEqual([
-      `file appendonly.aof.2.base.${form} seq 2 type b`,
-      'file appendonly.aof.2.incr.aof seq 2 type i',
-    ]);
-    expect(server.disk.paths().sort()).toEqual([`${AOF_DIR}appendonly.aof.2.base.${form}`, SECOND, MANIFEST]);
-    expect(textOf(server.disk, `${AOF_DIR}appendonly.aof.2.base.${form}`).startsWith('REDIS')).toBe(form === 'rdb');
-    const temp = 'temp-rewriteaof-bg-4711.aof';
-    expect(server.log.slice(-6)).toEqual([
-      `notice: Successfully created the temporary AOF base file ${temp}`,
-      'notice: Background AOF rewrite terminated with success',
-      `notice: Successfully renamed the temporary AOF base file ${temp} into appendonly.aof.2.base.${form}`,
-      'notice: Removing the history file appendonly.aof.1.incr.aof in the background',
-      `notice: Removing the history file appendonly.aof.1.base.${form} in the background`,
-      'notice: Background AOF rewrite finished successfully',
-    ]);
-    expectSameAfterStart(server);
-  });
+  test.each(['yes', 'no'])(
+    'replaces the base file and deletes the history files (aof-use-rdb-preamble %s)',
+    (preamble) => {
+      const server = filled([`aof-use-rdb-preamble ${preamble}`]);
+      const form = preamble === 'yes' ? 'rdb' : 'aof';
+      expect(server.cmd('BGREWRITEAOF')).toBe(STARTED);
+      server.pass(200);
+      expect(manifestOf(server)).toEqual([
+        `file appendonly.aof.2.base.${form} seq 2 type b`,
+        'file appendonly.aof.2.incr.aof seq 2 type i',
+      ]);
+      expect(server.disk.paths().sort()).toEqual([`${AOF_DIR}appendonly.aof.2.base.${form}`, SECOND, MANIFEST]);
+      expect(textOf(server.disk, `${AOF_DIR}appendonly.aof.2.base.${form}`).startsWith('REDIS')).toBe(form === 'rdb');
+      const temp = 'temp-rewriteaof-bg-4711.aof';
+      expect(server.log.slice(-6)).toEqual([
+        `notice: Successfully created the temporary AOF base file ${temp}`,
+        'notice: Background AOF rewrite terminated with success',
+        `notice: Successfully renamed the temporary AOF base file ${temp} into appendonly.aof.2.base.${form}`,
+        'notice: Removing the history file appendonly.aof.1.incr.aof in the background',
+        `notice: Removing the history file appendonly.aof.1.base.${form} in the background`,
+        'notice: Background AOF rewrite finished successfully',
+      ]);
+      expectSameAfterStart(server);
+    },
+  );
 
-  test('sends concurrent writes only to the new incremental file', () => {
+  test('appends writes made during the rewrite only to the new incremental file', () => {
     const server = filled(['rdb-key-save-delay 20000', 'appendfsync no']);
     expect(server.cmd('BGREWRITEAOF')).toBe(STARTED);
     expect(server.field('aof_rewrite_in_progress')).toBe('1');
@@ -69,7 +72,7 @@ describe('BGREWRITEAOF', () => {
     expectSameAfterStart(server);
   });
 
-  test('is scheduled during a BGSAVE or in a transaction', () => {
+  test('is scheduled for later when it is called during a BGSAVE or in a transaction', () => {
     const server = filled(['rdb-key-save-delay 20000']);
     server.cmd('BGSAVE');
     expect(server.cmd('BGREWRITEAOF')).toBe(SCHEDULED);
@@ -110,7 +113,7 @@ describe('BGREWRITEAOF', () => {
   });
 });
 
-describe('an automatic rewrite', () => {
+describe('an automatic AOF rewrite', () => {
   test('starts when the AOF has grown by the configured percentage', () => {
     const server = serverWithAof(['auto-aof-rewrite-min-size 100', 'auto-aof-rewrite-percentage 100']);
     for (let i = 0; i < 20; i++) server.cmd('INCR n');
@@ -154,7 +157,7 @@ describe('an automatic rewrite', () => {
 });
 
 describe('CONFIG SET appendonly', () => {
-  test('yes: writes go to a temporary incremental file until the base is ready', () => {
+  test('setting it to yes sends writes to a temporary incremental file until the base file is ready', () => {
     const server = serverWithAof(['appendonly no', 'rdb-key-save-delay 20000', 'appendfsync no']);
     for (const key of ['a', 'b', 'c']) server.cmd(`SET ${key} 1`);
     expect(server.cmd('CONFIG SET appendonly yes')).toBe('+OK\r\n');
@@ -168,7 +171,7 @@ describe('CONFIG SET appendonly', () => {
     expectSameAfterStart(server);
   });
 
-  test('no: stops appending and aborts a running rewrite', () => {
+  test('setting it to no stops appending and aborts a running rewrite', () => {
     const server = filled(['rdb-key-save-delay 20000', 'appendfsync no']);
     server.cmd('BGREWRITEAOF');
     expect(server.cmd('CONFIG SET appendonly no')).toBe('+OK\r\n');
@@ -185,7 +188,7 @@ describe('CONFIG SET appendonly', () => {
     ['in a transaction', ['MULTI', 'CONFIG SET appendonly yes', 'EXEC'], 'during a transaction'],
     ['during a BGSAVE', ['BGSAVE', 'CONFIG SET appendonly yes'], 'but there is already another background operation'],
     ['during a rewrite', ['BGREWRITEAOF', 'CONFIG SET appendonly yes'], 'but there is already an AOF rewriting in'],
-  ])('yes, %s: the rewrite starts as soon as possible', (_, lines, why) => {
+  ])('setting it to yes %s starts the first rewrite as soon as possible', (_, lines, why) => {
     const server = serverWithAof(['appendonly no', 'rdb-key-save-delay 20000', 'appendfsync no']);
     for (const key of ['a', 'b', 'c']) server.cmd(`SET ${key} 1`);
     const client = server.connect();
@@ -198,7 +201,7 @@ describe('CONFIG SET appendonly', () => {
     expectSameAfterStart(server);
   });
 
-  test('yes: if the first rewrite fails, the next one includes the writes made meanwhile', () => {
+  test('if the first rewrite after setting it to yes fails, the next one includes the intervening writes', () => {
     const server = serverWithAof(['appendonly no', 'rdb-key-save-delay 20000', 'appendfsync no']);
     for (const key of ['a', 'b', 'c']) server.cmd(`SET ${key} 1`);
     const { files } = server.host;
@@ -216,7 +219,7 @@ describe('CONFIG SET appendonly', () => {
     expectSameAfterStart(server);
   });
 
-  test('yes: returns an error if the AOF directory cannot be created', () => {
+  test('setting it to yes returns an error if the AOF directory cannot be created', () => {
     const server = serverWithAof(['appendonly no']);
     const { files } = server.host;
     files.hasDirectory = () => false;
@@ -232,7 +235,7 @@ describe('CONFIG SET appendonly', () => {
 test.each<[string, string]>([
   ['BGREWRITEAOF', SCHEDULED],
   ['CONFIG SET appendonly yes', '+OK\r\n'],
-])('%s after an aborted rewrite does not block on a slow cleanup', (line, expected) => {
+])('%s replies without waiting when the cleanup of an aborted rewrite is slow', (line, expected) => {
   const server = serverWithAof(['rdb-key-save-delay 1000', 'appendfsync no']);
   server.cmd('DEBUG POPULATE 20000');
   server.cmd('BGREWRITEAOF');
@@ -253,8 +256,8 @@ test.each<[string, string]>([
   expectSameAfterStart(server);
 });
 
-describe('a failed rewrite', () => {
-  test('is the result while an AOF write is pending, so that no command is applied twice', () => {
+describe('an AOF rewrite that fails', () => {
+  test('BGREWRITEAOF fails while a failed AOF write is pending, so that no command is applied twice', () => {
     const server = serverWithAof(['auto-aof-rewrite-min-size 1', 'auto-aof-rewrite-percentage 1']);
     server.disk.freeBytes = 10;
     server.cmd('INCR n');
@@ -290,7 +293,7 @@ describe('a failed rewrite', () => {
     expectSameAfterStart(server);
   });
 
-  test('is retried with exponential back-off from the third failure on', () => {
+  test('is retried with exponential back-off after three consecutive failures', () => {
     const lines: string[] = [];
     const limit = new RewriteLimit((line) => lines.push(line));
     limit.failures = 2;
@@ -326,7 +329,7 @@ describe('SHUTDOWN', () => {
     expect(server.log).toContain('notice: Calling fsync() on the AOF file.');
   });
 
-  test('is rejected during the first rewrite unless FORCE is given', () => {
+  test('is rejected while the initial AOF is being written, unless FORCE is given', () => {
     const server = serverWithAof(['appendonly no', 'rdb-key-save-delay 20000']);
     for (const key of ['a', 'b', 'c']) server.cmd(`SET ${key} 1`);
     server.cmd('CONFIG SET appendonly yes');
