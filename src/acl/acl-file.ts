@@ -50,7 +50,10 @@ function readLine(
   return applyRules(rules, user, aclContext).map((error) => `${location}: ${error}. `);
 }
 
-/** Reports every unknown command, but only the first of the other errors, which may have caused the rest. */
+/**
+ * Applies the rules and returns their errors. Every unknown command is reported. Of the other errors only the first is
+ * reported, because it may have caused the rest.
+ */
 function applyRules(rules: readonly string[], user: User, aclContext: AclContext): string[] {
   const errors: string[] = [];
   let hasOther = false;

@@ -3,8 +3,9 @@
  *
  *   +@all -@dangerous +config|get -select +select|0
  *
- * `+@all` also allows future commands, so a description starts with `+@all` or `-@all`. The rest is derived from the
- * flags, so equal permissions have the same description regardless of the rules that created them.
+ * `+@all` also allows commands that are added in the future, so the output of `describe` always starts with `+@all` or
+ * `-@all`. The rest of the output is derived from the flags, so equal permissions have the same description regardless
+ * of the rules that created them.
  */
 import { CATEGORIES } from '../commands/row.js';
 import type { Command } from '../commands/table.js';
@@ -22,7 +23,10 @@ export class AllowedCommands {
   private allowsFutureCommands = false;
   /** Indexed by command ID: 1 if allowed. Null while all commands have the same permission. */
   private bits: Uint8Array | null = null;
-  /** The allowed first arguments by command ID. Each inner map goes from lower case to the original spelling. */
+  /**
+   * The allowed first arguments, by command ID. Each inner map has the lower-case argument as its key and the original
+   * spelling as its value.
+   */
   private readonly firstArguments = new Map<number, Map<string, string>>();
 
   constructor(private readonly catalog: CommandCatalog) {}
@@ -56,7 +60,7 @@ export class AllowedCommands {
     this.firstArguments.clear();
   }
 
-  /** Applies `+get`, `-config|get`, `+@string` or `+select|0`. */
+  /** Applies one command rule, such as `+get`, `-config|get`, `+@string` or `+select|0`. */
   apply(rule: string): RuleError | null {
     const allowed = rule.startsWith('+');
     const name = lowerCase(rule.slice(1));
@@ -140,7 +144,10 @@ export class AllowedCommands {
     return args.concat(this.catalog.commands.flatMap((command) => this.differences(command, described))).join(' ');
   }
 
-  /** Returns the category with the fewest mismatched commands, or null if no category has a matching majority. */
+  /**
+   * Returns the category with the fewest commands whose permission differs from `allowed`. Only categories in which
+   * most commands have that permission are considered. Returns null if there is no such category.
+   */
   private bestOf(categories: ReadonlySet<string>, allowed: boolean): string | null {
     let best: string | null = null;
     let [fewestMismatches, mostMatches] = [Infinity, 0];

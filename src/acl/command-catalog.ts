@@ -24,7 +24,10 @@ export class CommandCatalog {
   private names: ReadonlyMap<string, Command> | null = null;
   private categories: ReadonlyMap<string, readonly Command[]> | null = null;
 
-  /** `read` is called lazily, because most configurations use only `+@all`. `warn` writes to the log. */
+  /**
+   * `read` returns the commands. It is called lazily, because most configurations use only `+@all` and never look up a
+   * command. `warn` writes to the log.
+   */
   constructor(
     private readonly read: () => readonly Command[],
     readonly warn: (text: string) => void,

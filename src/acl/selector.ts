@@ -80,7 +80,10 @@ export class Selector {
     return copy;
   }
 
-  /** The texts whose number and length have no limit: patterns and first arguments. */
+  /**
+   * Yields the selector's key patterns, channel patterns and allowed first arguments, for estimating its memory. Their
+   * number and length are unlimited.
+   */
   *ruleTexts(): Iterable<string> {
     yield* this.keys.keys();
     yield* this.channels.keys();

@@ -20,7 +20,7 @@ const isDigest = (text: string): boolean =>
 /** Hashes a password, which is a byte string. */
 const digestOf = (password: string): string => sha256(Buffer.from(password, 'latin1'));
 
-/** Heap bytes for a copy of one rule, excluding its text, and for a copy of one selector. */
+/** The estimated heap size of a copy of one rule (excluding its text) and of a copy of one selector. */
 const RULE_COPY_BYTES = 128;
 const SELECTOR_COPY_BYTES = 2048;
 /** The text of a rule is copied into the descriptions of its selector, its user and the whole list. */
@@ -45,12 +45,15 @@ export class User implements UserInfo {
   noPassword = false;
   /** The SHA-256 hashes of the passwords, as 64 hex digits each. */
   digests = new Set<string>();
-  /** The last accepted password. It saves the hashing, about 10 µs, for clients that connect once per request. */
+  /**
+   * The last accepted password. Caching it avoids hashing (about 10 µs) for clients that open a new connection for
+   * every request.
+   */
   private lastAccepted: string | null = null;
-  /** Stored only to be reported. sextet always validates RESTORE payloads. */
+  /** This flag is stored only so that ACL commands can report it. sextet always validates RESTORE payloads. */
   private payload: 'sanitize-payload' | 'skip-sanitize-payload' | null = null;
   root: Selector;
-  /** The additional selectors, which rules write in parentheses. */
+  /** The additional selectors, which are written in parentheses in ACL rules. */
   others: readonly Selector[] = [];
 
   /** Creates a user without permissions. The name is a byte string. */
@@ -92,7 +95,7 @@ export class User implements UserInfo {
 
   // ── passwords ─────────────────────────────────────────────────────────────
 
-  /** For the default user: whether a new connection must authenticate first. */
+  /** True if a new connection must authenticate first. Only meaningful for the default user. */
   get requiresAuth(): boolean {
     return !this.noPassword || !this.enabled;
   }
@@ -201,8 +204,8 @@ export class User implements UserInfo {
   }
 
   /**
-   * Returns null if any selector allows the whole request. Otherwise returns the denial of the selector that got
-   * furthest.
+   * Returns null if any selector allows the whole request. Otherwise returns the kind of resource that was denied by
+   * the selector that passed the most checks (the order is command, keys, channels).
    */
   checkRequest(check: AclCheck): DeniedResource | null {
     let denied = this.root.checkRequest(check);

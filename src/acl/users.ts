@@ -36,7 +36,8 @@ export class Users {
   }
 
   /**
-   * Applies rules to a copy of a user, or to a new user. Returns that draft or an error message. `commit` stores it.
+   * Applies rules to a copy of a user, or to a new user, and returns this draft or an error message. The draft takes
+   * effect only when it is passed to `commit`.
    */
   draft(name: string, args: readonly string[]): User | string {
     const { rules, open } = joinSelectors(args);

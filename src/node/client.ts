@@ -18,7 +18,9 @@ import { BaseClient, type BaseClientOwner, type Connection } from './connections
 const WATCH_BYTES = 100;
 /** The heap size of a queued command, excluding its arguments. */
 const QUEUED_BYTES = 400;
-/** Padding after the last argument, because keys are read one 32-bit word at a time. */
+/**
+ * Padding after the last argument. Keys are read one 32-bit word at a time, so a read can extend past the key's end.
+ */
 const PADDING = 8;
 const MIN_BUFFER_BYTES = 256;
 const MAX_BUFFER_BYTES = 64 * 1024;
@@ -72,7 +74,10 @@ class QueuedCommands implements Transaction {
   hasErrors = false;
   /** The total size of the arguments, reported as `multi-mem` by CLIENT LIST. */
   bytes = 0;
-  /** The buffer for the next copies. Commands share buffers, because freeing many small ones is slow. */
+  /**
+   * The buffer that the next queued commands are copied into. Commands share buffers, because freeing many small
+   * buffers is slow.
+   */
   private buffer = EMPTY;
   private view = EMPTY_VIEW;
   private used = 0;
@@ -82,7 +87,10 @@ class QueuedCommands implements Transaction {
     private readonly client: Client,
   ) {}
 
-  /** Skips the request if EXEC will fail anyway, so that a client that ignores errors does not waste memory. */
+  /**
+   * Queues a copy of the request. The request is dropped if EXEC will fail anyway, so that a client that ignores errors
+   * does not waste memory.
+   */
   queue(request: Request): void {
     if (this.hasErrors || this.client.isWatchDirty) return;
     const bytes = request.totalBytes();
@@ -107,14 +115,20 @@ export class Client extends BaseClient implements Session {
   asking = false;
   /** The memory used by the client's CLIENT TRACKING prefixes. */
   prefixBytes = 0;
-  /** Set for the replication stream and the AOF: a transaction stops at the first write that fails. */
+  /**
+   * Set on the clients that apply the replication stream and the AOF. It stops a transaction at the first write that
+   * fails.
+   */
   applyGuard: ApplyGuard | null = null;
   isScript = false;
   suspension: ExecSuspension | null = null;
 
   /** The replication state if this client is, or is about to become, a replica of this node. */
   replicaState: ReplicaState | null = null;
-  /** The replication offset after the client's last command, even if that was a read. WAIT waits for this offset. */
+  /**
+   * The replication offset after the client's last command, even if that command was read-only. WAIT waits for replicas
+   * to reach this offset.
+   */
   waitOffset = 0;
 
   constructor(id: number, node: ClientOwner, link: Connection, now: number) {

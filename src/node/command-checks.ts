@@ -27,12 +27,15 @@ interface Pause {
 export class NodeCommandChecks extends ClientChecks<Client> implements CommandChecks<Client> {
   declare protected readonly node: Node;
   alert = 0;
-  /** The active pauses, with end times in monotonic ms. Each cause ends only its own pause. */
+  /** The active pauses by cause, with end times in monotonic ms. Ending one pause does not affect the others. */
   private readonly pauses = new Map<PauseCause, Pause>();
   private readonly waiting: Client[] = [];
   /** True while an EXEC is suspended. Unlike other pauses, this one also applies to monitors and replicas. */
   isExecSuspended = false;
-  /** True if eviction failed before the last request. Its scripts use this result, because EXEC never evicts keys. */
+  /**
+   * True if key eviction could not free enough memory before the latest request. Scripts run by that request reuse this
+   * result, because no keys are evicted during EXEC.
+   */
   wasOutOfMemory = false;
 
   set(bit: keyof typeof ALERT, on: boolean): void {
@@ -103,7 +106,7 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
     if ((this.alert & ALERT.ready) !== 0) this.node.blocking.serveReady();
   }
 
-  /** Returns an error if the node's role forbids the command. For EXEC, all queued commands count. */
+  /** Returns an error if the node's role forbids the command. For EXEC, all queued commands are checked. */
   checkRole(request: Request, id: number, client: Client): string | null {
     const queued = this.node.table.commands[id]?.name === 'exec' ? (client.transaction?.queued ?? []) : [];
     let all = this.flagsOf(request);
@@ -173,7 +176,7 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
   postpone(request: Request, client: Client): boolean {
     const { pause } = this;
     if (pause === null || ((client.monitor || client.isReplica) && !this.isExecSuspended)) return false;
-    if (this.node.scripting.busyReply !== null) return false; // commands not allowed then already got BUSY
+    if (this.node.scripting.busyReply !== null) return false; // BUSY has already rejected the disallowed commands
     if (pause.kind === 'writes' && !this.wouldRun(FLAG.WRITE | FLAG.MAY_REPLICATE, request, client)) return false;
     client.waiting = client.postponed = true;
     this.waiting.push(client);

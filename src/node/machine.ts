@@ -1,8 +1,9 @@
 /**
- * Operations on the whole process: blocking, crashing and exiting. The standalone server provides them. Without them,
- * `crash` and `exit` throw.
+ * Operations on the whole process: blocking, crashing and exiting. The standalone server implements them. In the
+ * default implementation, `NO_MACHINE`, `crash` and `exit` throw.
  *
- * They are not part of `Host`, because a simulation runs many nodes in one process and none of them may end it.
+ * These operations are not part of `Host`, because a simulation runs many nodes in one process and no node may end that
+ * process.
  */
 
 export interface Machine {

@@ -18,7 +18,7 @@ import { ExpiryCycle } from './time/expiry-cycle.js';
 
 /** The memory reported for an empty server. It stands for the command and directive tables and the shared buffers. */
 const BASE_BYTES = 1024 * 1024;
-/** Client memory is measured at most this many clients per millisecond, to limit the overhead. */
+/** Limits the cost of measuring client memory: a measurement is reused for one millisecond per this many clients. */
 const CLIENTS_PER_MS = 200;
 /** The time limit for lazy freeing in one event-loop iteration. */
 const FREE_SLICE_MS = 1;
@@ -26,11 +26,17 @@ const FREE_SLICE_MS = 1;
 const FREE_DIRECTORIES_TICKS = 600;
 /** Unused memory is released every ten seconds, like `dirty_decay_ms` in Redis' allocator. */
 const TRIM_TICKS = 100;
-/** When the system refuses an allocation, this much (two segments) is evicted in addition to what is needed. */
+/**
+ * When the system refuses an allocation, this many bytes (two arena segments) are evicted in addition to the requested
+ * size.
+ */
 const EXTRA_EVICTION_BYTES = 32 * 1024 * 1024;
 const MIB = 1024 * 1024;
 const WARNING_INTERVAL_MS = 60_000;
-/** Memory reserved for client buffers, so that a write gets an OOM error instead of a closed connection. */
+/**
+ * System memory that the keyspace leaves free for client buffers. When memory runs out, a write command then gets an
+ * OOM error instead of a closed connection.
+ */
 const BUFFER_BYTES = 128 * MIB;
 
 /** The components that use memory in addition to keys and clients. */
@@ -58,7 +64,7 @@ export class Memory {
   };
   /** True while eviction is disabled: during a pause, and on a replica with `replica-ignore-maxmemory`. */
   isUnlimited = false;
-  /** Called with whether commands must be checked for memory before they run. */
+  /** Called to enable or disable the memory check that runs before each command. */
   onCheckChange: (isOn: boolean) => void = () => {};
   private hasLargeRequest = false;
   private warnedAt = Number.NEGATIVE_INFINITY;
@@ -148,9 +154,9 @@ export class Memory {
   }
 
   /**
-   * Returns the memory of clients and bus links. Every write needs it, so it is cached for a millisecond, or longer
-   * with many clients. Pending push messages are excluded, because notifications about evicted keys would otherwise
-   * evict more keys.
+   * Returns the memory of clients and bus links. Every write command needs this value, so it is cached for a
+   * millisecond, or longer with many clients. Pending push messages are excluded, because notifications about evicted
+   * keys would otherwise cause more evictions.
    */
   private recentLinkBytes(): number {
     const { now } = this.engine;
@@ -162,7 +168,10 @@ export class Memory {
     return this.linkBytes;
   }
 
-  /** The memory of the keyspace. An empty one counts one directory, so the first key after FLUSHALL causes no jump. */
+  /**
+   * The memory of the keyspace. An empty keyspace counts as one slot directory, so that the reported usage does not
+   * jump when the first key is added after FLUSHALL.
+   */
   private dataBytes(): number {
     return this.engine.arena.used || DIRECTORY_BYTES;
   }
@@ -295,7 +304,7 @@ export class Memory {
     return fits;
   }
 
-  /** Evicts more than is needed, because free memory is fragmented. */
+  /** Evicts keys to make room for an allocation. It frees more than `bytes`, because the freed memory is fragmented. */
   private evictFor(bytes: number): boolean {
     if (this.eviction.policy === 'noeviction' || this.isUnlimited) return false;
     const { arena } = this.engine;

@@ -63,7 +63,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   readonly memory: Memory;
   readonly storage: Storage;
   readonly writeGuard: WriteGuard;
-  /** Used only by command handlers. */
+  /** Implements the server commands, such as INFO, ROLE and SHUTDOWN, for the command handlers. */
   readonly server: Administration;
   machine = NO_MACHINE;
   supervisor = NO_SUPERVISOR;
@@ -182,7 +182,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   }
 
   protected override serveRead(client: Client, length: number): void {
-    // A replica that is loading sends empty lines, which also count as a sign that it is alive.
+    // A replica that is loading sends empty lines as a keepalive, so any data from a replica counts as a sign of life.
     if (client.replicaState !== null) client.replicaState.ackedAt = client.lastActiveAt;
     super.serveRead(client, length);
   }
@@ -214,7 +214,10 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     this.checks.set('heap', true);
   }
 
-  /** While a client's script runs, the output buffer holds the replies that Lua is about to read. */
+  /**
+   * Returns false while the client's script runs, because the output buffer then holds the replies that Lua is about to
+   * read.
+   */
   protected override ownsOutput(client: Client): boolean {
     return super.ownsOutput(client) && this.scripting.caller !== client;
   }
@@ -235,7 +238,8 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   unpause(cause: PauseCause): void {
     const waiting = this.checks.endPause(cause);
     this.updateExpiry();
-    // Resume them later, because another client's replies may be half written.
+    // Resume the postponed clients at the end of the iteration, because another client's replies may be partially
+    // written now.
     if (waiting.length > 0) this.host.endOfIteration(() => this.blocking.resumeClients(waiting));
   }
 

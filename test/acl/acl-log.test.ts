@@ -15,7 +15,7 @@ function heldBytes(): number {
   return heapUsed + external;
 }
 
-test('only the prefix of a long name is retained in memory', () => {
+test('an ACL log entry retains only the first 1024 bytes of a long name in memory', () => {
   const denials = new AclLog(new TestNode().node.config);
   const long = Buffer.alloc(4 * MEGABYTE, 'k');
   const before = heldBytes();

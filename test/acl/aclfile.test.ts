@@ -54,13 +54,13 @@ test.each([
   expect(server.connect().cmd('AUTH joe a#b')).toBe('+OK\r\n');
 });
 
-test('a comment after a rule is an error, and comment lines count in its line number', () => {
+test('a comment after a rule is an error, and the reported line number includes comment lines', () => {
   const server = withFile(OPEN);
   server.host.pages.set('/u.acl', Buffer.from('# users\nuser joe on # admin\n'));
   expect(server.connect().cmd('ACL LOAD')).toContain('-ERR /u.acl:2: The password hash must be exactly 64');
 });
 
-test('a file with an error changes nothing', () => {
+test('ACL LOAD changes no users if the file is invalid or missing', () => {
   const server = withFile(`user joe on >a\n${OPEN}`);
   const [admin, joe] = [server.connect(), server.connect()];
   joe.cmd('AUTH joe a');
@@ -112,7 +112,7 @@ test('each rule that allows a first argument logs a deprecation warning', () => 
   ).toEqual(['(offender: +select|0)', '(offender: +SET|Key)', '(offender: +select|1)']);
 });
 
-test('a RESP3 subscriber that revokes its own channel is closed', () => {
+test('a RESP3 subscriber that revokes its own permission for a subscribed channel is closed', () => {
   const server = new TestNode();
   const [admin, listener] = [server.connect(), server.connect()];
   admin.cmd('ACL SETUSER joe on nopass +@all &a');

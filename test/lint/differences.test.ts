@@ -38,7 +38,7 @@ describe('configuration', () => {
 });
 
 describe('statistics and expiry', () => {
-  test('commandstats divides the time of pipelined fast commands evenly', () => {
+  test('INFO commandstats divides the total time of pipelined fast commands evenly among them', () => {
     const server = new TestNode();
     const client = server.connect();
     client.cmd('SET k v');

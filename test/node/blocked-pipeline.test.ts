@@ -38,4 +38,6 @@ test.each<[string, readonly string[], string]>([
     `${Array.from({ length: 31 }, (_, i) => `:${i + 1} `).join('')}|:0 :32 `,
   ],
   ['a request before it and an inline one after it', [`${INCR + WAIT}PING\r\n`], ':1 |:0 +PONG '],
-])('WAIT with %s', (_, chunks, expected) => expect(repliesTo(...chunks)).toBe(expected));
+])('a pipeline with a blocking WAIT is answered in order: %s', (_, chunks, expected) =>
+  expect(repliesTo(...chunks)).toBe(expected),
+);

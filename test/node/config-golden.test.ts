@@ -57,10 +57,13 @@ function outcomeOf(name: string, value: string): string {
 const dependsOnBuild = ({ outcome }: { outcome: string }): boolean =>
   outcome.startsWith('!Active defragmentation cannot');
 
-/** Addresses that 7.0.15 accepts although they corrupt nodes.conf. See config/destinations.test.ts. */
+/**
+ * Addresses that Redis 7.0.15 accepts although they corrupt nodes.conf. sextet rejects them; see
+ * config/destinations.test.ts.
+ */
 const isRefusedSince8 = (name: string, value: string): boolean => name === 'cluster-announce-ip' && /[ "]/.test(value);
 
-describe('CONFIG SET of one directive', () => {
+describe('CONFIG SET of one directive gives the same results as Redis', () => {
   test.each([...recordedSets()])('%s', (name, recorded) => {
     const cases = recorded.filter((one) => !dependsOnBuild(one) && !isRefusedSince8(name, one.value));
     const actual = cases.map(({ value }) => ({ value, outcome: outcomeOf(name, value) }));
@@ -88,7 +91,7 @@ function comparable(text: string, oldLines: number): string[] {
   return [...lines.slice(0, kept), ...lines.slice(kept).sort()];
 }
 
-describe('CONFIG REWRITE', () => {
+describe('CONFIG REWRITE writes the same file as Redis', () => {
   test.each(REWRITES)('$name', ({ name, file, sets }) => {
     const text = file.replaceAll('PORT', '17000');
     const env = inMemoryEnv((path) => (path === '/x/r.conf' ? Buffer.from(text) : null));
@@ -113,7 +116,7 @@ describe('CONFIG REWRITE', () => {
   });
 });
 
-describe('startup', () => {
+describe('startup gives the same values or errors as Redis', () => {
   const recorded = new Map(recordedStarts().map((start) => [start.name, start]));
 
   function begin(of: StartCase) {

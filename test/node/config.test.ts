@@ -32,7 +32,7 @@ function failureOf(file: string, ...argv: string[]): string {
   return line.stderr + line.log;
 }
 
-describe('fields', () => {
+describe('Config fields', () => {
   test('start with the typed default values', () => {
     const config = newConfig();
     expect(config).toMatchObject({
@@ -184,7 +184,7 @@ describe('startup', () => {
     ],
     ['a file that includes itself', 'include /r.conf', ['includes are nested too deeply']],
     ['a missing include file', 'include /x.conf', ["can't open config file '/x.conf': No such file or directory"]],
-  ])('the error explains %s', (_, file, parts) => {
+  ])('the configuration error explains the cause: %s', (_, file, parts) => {
     for (const part of parts) expect(failureOf(file)).toContain(part);
   });
 
@@ -208,7 +208,7 @@ describe('startup', () => {
     expect(line).not.toHaveProperty('config');
   });
 
-  test('user, loadmodule, rename-command and module settings are stored for later', () => {
+  test('user, loadmodule, rename-command and module settings are stored in the Config without being applied', () => {
     const config = configOf('user a on nopass\nloadmodule /m.so x\nrename-command GET ""\na.b 1 2\n', '--port', '1');
     expect(config.users).toEqual([['a', 'on', 'nopass']]);
     expect(config.modules).toEqual([['/m.so', 'x']]);
@@ -257,7 +257,7 @@ describe('startup', () => {
 describe('CONFIG REWRITE', () => {
   const users = ['default on nopass ~* &* +@all'];
 
-  test('rewriting again only adds one empty line at the end, as in Redis', () => {
+  test('a second rewrite only appends an empty line, as in Redis, and a third changes nothing', () => {
     const old = '# hello\nport 1\nsave 1 2\nslave-priority 3\nnonsense x\n';
     const once = rewriteConfig(old, configOf('port 1\nsave 1 2\nslave-priority 3\n'), { users, force: false });
     const again = rewriteConfig(once, configOf(once), { users, force: false });
@@ -280,7 +280,7 @@ describe('CONFIG REWRITE', () => {
     expect(['bind', 'replicaof', 'unixsocket', 'requirepass'].filter((name) => written.has(name))).toEqual([]);
   });
 
-  test('a cluster node writes no replicaof', () => {
+  test('omits the replicaof directive in cluster mode', () => {
     const config = configOf('replicaof 127.0.0.1 1\n');
     const text = (of: Config): string => rewriteConfig('replicaof 1.1.1.1 1\n', of, { users, force: false });
     expect(text(config)).toContain('replicaof 127.0.0.1 1');
@@ -294,9 +294,11 @@ describe('process title', () => {
     ['cluster-enabled yes\nbind 127.0.0.1\nport 7000\n', 'sextet-server 127.0.0.1:7000 [cluster]'],
     ['port 0\nunixsocket /s\n', 'sextet-server unixsocket:/s'],
     ['proc-title-template "{{a {port} {config-file} {tls-port}{unixsocket}"\n', '{a 6379 /r.conf 0'],
-  ])('%j: %s', (file, title) => expect(procTitle(configOf(file), 'sextet-server')).toBe(title));
+  ])('the configuration %j produces the title %s', (file, title) =>
+    expect(procTitle(configOf(file), 'sextet-server')).toBe(title),
+  );
 
-  test('an invalid template expands to null', () => {
+  test('expandTitle() returns null for an invalid template', () => {
     expect(['{', 'a{b', '{no}'].map((template) => expandTitle(template, () => null))).toEqual([null, null, null]);
   });
 });

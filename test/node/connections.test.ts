@@ -26,7 +26,7 @@ describe('maxclients', () => {
     expect(info(a, 'total_connections_received')).toBe('2');
   });
 
-  test('a disconnect frees a slot, and CONFIG SET lowers the limit', () => {
+  test('a disconnect makes room for a new client, and CONFIG SET can lower the limit', () => {
     const server = new TestNode('maxclients 2');
     const [a, b] = [server.connect(), server.connect()];
     b.close();
@@ -47,7 +47,7 @@ describe('QUIT', () => {
   test.each([
     ['has read the reply is removed', false, '1'],
     ['has not read the reply is kept', true, '2'],
-  ])('a client that %s, while the socket is still closing', (_, isDeaf, left) => {
+  ])('while the socket is still closing, a client that %s', (_, isDeaf, left) => {
     const server = new TestNode();
     const [a, b] = [server.connect(), server.connect()];
     b.end = () => {};
@@ -73,7 +73,7 @@ describe('protected mode', () => {
     ['remote',               '10.0.0.9:5000',       ['protected-mode no'],    true],
     ['remote',               '10.0.0.9:5000',       ['requirepass secret'],   true],
     ['remote',               '10.0.0.9:5000',       ['bind 10.0.0.1'],        false],
-  ])('%s (%s) with %j', (_, address, conf, served) => {
+  ])('accepts or denies a connection by its address: %s (%s) with %j', (_, address, conf, served) => {
     const client = new TestNode(...conf).connect(address);
     expect({ open: client.open, heard: client.take() }).toEqual({ open: served, heard: served ? '' : denied?.reply });
   });
@@ -97,7 +97,7 @@ describe('requirepass', () => {
     expect([a.cmd('PING'), b.cmd('PING')]).toEqual(['+PONG\r\n', '+PONG\r\n']);
   });
 
-  test('an unauthenticated client is closed when one read produces more than 16 KiB of replies', () => {
+  test('an unauthenticated client is closed when one socket read produces more than 16 KiB of replies', () => {
     const server = new TestNode('requirepass secret', 'loglevel verbose');
     const [few, many, known] = [server.connect(), server.connect(), server.connect()];
     few.send(inline(`${'PING\r\n'.repeat(480)}PING`));
@@ -136,7 +136,7 @@ describe('timeout', () => {
   });
 });
 
-test('the idle timeout spares a client that reads slowly and closes one that stops reading', () => {
+test('the idle timeout does not close a client that reads replies slowly, but closes it once it stops reading', () => {
   const server = new TestNode('timeout 10');
   const client = server.connect();
   client.isReadPaused = true;
@@ -175,13 +175,13 @@ describe('client-output-buffer-limit', () => {
   test.each([
     [20_504, false],
     [20_505, true],
-  ])('the hard limit counts whole reply blocks: limit %i', (limit, isOpen) => {
+  ])('the hard limit is compared with the output size rounded up to whole reply blocks (limit %i)', (limit, isOpen) => {
     const client = stalledClient(new TestNode(`client-output-buffer-limit normal ${limit} 0 0`));
     client.cmd('GETRANGE big 0 17000');
     expect(client.open).toBe(isOpen);
   });
 
-  test('the soft limit closes the client after its duration, even without further replies', () => {
+  test('a client that stays over the soft limit for too long is closed, even without further replies', () => {
     const server = new TestNode(...SLOW);
     const client = stalledClient(server);
     for (let i = 0; i < 3; i++) client.cmd('GET big');
@@ -278,7 +278,7 @@ describe('paused clients', () => {
     expect(client.take()).toBe('+OK\r\n$4\r\naA b\r\n:5\r\n$5\r\naA bc\r\n');
   });
 
-  test('their replies are not mixed with those of the client that unpauses', () => {
+  test("a resumed client's replies are not mixed with those of the client that sent CLIENT UNPAUSE", () => {
     const server = new TestNode();
     const [pausing, client] = [server.connect(), server.connect()];
     pausing.cmd('CLIENT PAUSE 5000 WRITE');
@@ -311,7 +311,7 @@ describe('paused clients', () => {
   });
 });
 
-describe('log', () => {
+describe('connection logging', () => {
   test('the warning about HTTP requests is logged at most once a minute', () => {
     const server = new TestNode();
     const attack = (): string[] => {
@@ -362,7 +362,7 @@ test('a client that kills itself in a pipeline does not affect the next client',
   expect(second.take()).toBe('$4\r\nmine\r\n');
 });
 
-test('a client has no query buffer until a request is split across reads', () => {
+test('a client has no query buffer until a request is split across socket reads', () => {
   const server = new TestNode();
   const [client, other] = [server.connect(), server.connect()];
   client.cmd('CLIENT SETNAME it');

@@ -1,4 +1,7 @@
-/** What a node does when the JavaScript heap is nearly full. test/conformance/limits/heap.mjs fills a real heap. */
+/**
+ * Tests how a node behaves when the JavaScript heap is nearly full. The heap is simulated here;
+ * test/conformance/limits/heap.mjs fills a real heap.
+ */
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { ERRORS } from '../../src/base/errors.js';
 import { KeyNumbers } from '../../src/keyspace/tracking/key-numbers.js';
@@ -7,7 +10,7 @@ import { TestNode } from '../support/test-node.js';
 const REFUSED = `-${ERRORS.HEAP_FULL}\r\n`;
 const MANY = Array.from({ length: 10_000 }, (_, i) => `key:${i}`);
 
-/** Fills the heap, and sends enough bytes for the node to check it. */
+/** Marks the heap as nearly full, and sends enough bytes to trigger the node's next heap check. */
 function fillHeap(server: TestNode): void {
   server.host.heapIsShort = true;
   server.connect().run('ECHO', 'x'.repeat(70_000));
@@ -31,7 +34,7 @@ test.each([
   expect(client.run(...command)).not.toMatch(/^-/);
 });
 
-test('commands that need no heap, or free some, still run', () => {
+test('commands that need no heap memory, or free some, still run when the heap is nearly full', () => {
   const server = new TestNode();
   const client = server.connect();
   fillHeap(server);
@@ -40,7 +43,7 @@ test('commands that need no heap, or free some, still run', () => {
   expect(client.cmd('ACL DELUSER u')).toBe(':0\r\n');
 });
 
-test('a command inside EXEC is also rejected', () => {
+test('a queued command that needs heap memory is rejected inside EXEC when the heap is nearly full', () => {
   const server = new TestNode();
   const client = server.connect();
   for (const command of ['MULTI', 'ACL SETUSER u', 'PING']) client.cmd(command);
@@ -48,7 +51,7 @@ test('a command inside EXEC is also rejected', () => {
   expect(client.cmd('EXEC')).toBe(`*2\r\n${REFUSED}+PONG\r\n`);
 });
 
-test('clients that hold long watched keys, blocked keys or names are closed together', () => {
+test('all clients with very long watched keys, blocking keys or names are closed when the heap is nearly full', () => {
   const server = new TestNode();
   const long = 'k'.repeat(2_000_000);
   const commands = [
@@ -66,7 +69,7 @@ test('clients that hold long watched keys, blocked keys or names are closed toge
   expect(clients.map(({ open }) => open)).toEqual([false, false, false, true]);
 });
 
-test('a large slow log is cleared', () => {
+test('a large slow log is cleared when the heap is nearly full', () => {
   const server = new TestNode('slowlog-log-slower-than 0', 'slowlog-max-len 1000000');
   const client = server.connect();
   for (let i = 0; i < 400; i++) client.run('EXISTS', ...MANY.slice(0, 30));
@@ -75,19 +78,22 @@ test('a large slow log is cleared', () => {
   expect(server.log).toContain('warning: Clearing the slow log: the JavaScript heap is nearly full.');
 });
 
-test.each(['ON', 'ON BCAST'])('CLIENT TRACKING %s invalidates everything if the keys do not fit', (mode) => {
-  const server = new TestNode();
-  const client = server.connect();
-  client.cmd('HELLO 3');
-  client.cmd(`CLIENT TRACKING ${mode}`);
-  client.run('MGET', ...MANY);
-  server.host.heapIsShort = true;
-  const received = client.run('MSET', ...MANY.flatMap((key) => [key, 'v']));
-  expect(received).toContain('invalidate\r\n_\r\n');
-  expect(received).not.toContain('key:0\r\n');
-});
+test.each(['ON', 'ON BCAST'])(
+  'CLIENT TRACKING %s invalidates all keys at once if individual invalidations do not fit in the heap',
+  (mode) => {
+    const server = new TestNode();
+    const client = server.connect();
+    client.cmd('HELLO 3');
+    client.cmd(`CLIENT TRACKING ${mode}`);
+    client.run('MGET', ...MANY);
+    server.host.heapIsShort = true;
+    const received = client.run('MSET', ...MANY.flatMap((key) => [key, 'v']));
+    expect(received).toContain('invalidate\r\n_\r\n');
+    expect(received).not.toContain('key:0\r\n');
+  },
+);
 
-test('INFO errorstats keeps 128 error codes', () => {
+test('INFO errorstats keeps at most 128 error codes and counts the rest as an overflow', () => {
   const client = new TestNode().connect();
   for (let i = 0; i < 130; i++) client.run('EVAL', 'return {err = ARGV[1]}', '0', `E${i} text`);
   const stats = client.cmd('INFO errorstats');
@@ -95,7 +101,7 @@ test('INFO errorstats keeps 128 error codes', () => {
   expect(stats).toContain('errorstat_ERRORSTATS_OVERFLOW:count=2');
 });
 
-test('a subscriber with many queued writes is closed before 64 KiB have been read', () => {
+test('queued writes to a stalled subscriber trigger the heap check before 64 KiB of input have been read', () => {
   const server = new TestNode();
   Object.assign(server.host.process.heap!, { limitBytes: 4_000_000 }); // clients below 70 kB are not closed
   const [publisher, stalled, caughtUp] = [server.connect(), server.connect(), server.connect()];
@@ -136,7 +142,7 @@ test.each([
   expect(empty.connect().cmd(second)).not.toMatch(/^-/);
 });
 
-test('a full script cache rejects new scripts and runs known ones', () => {
+test('a full script cache rejects new scripts but still runs cached ones', () => {
   const server = new TestNode();
   const client = server.connect();
   Object.assign(server.host.process.heap!, { maxMapSize: 1 });
@@ -154,7 +160,7 @@ test('only commands that create an object per argument are limited to the size o
 });
 
 test.each(['ACL LIST', 'ACL GETUSER huge', 'ACL SETUSER huge on', 'ACL SAVE'])(
-  '%s is rejected if a copy of a huge user does not fit',
+  '%s is rejected if a copy of a huge ACL user does not fit in the heap',
   (command) => {
     const server = new TestNode();
     const client = server.connect();

@@ -51,7 +51,7 @@ const DEFAULT_SECTIONS = 'Server Clients Memory Persistence Stats Replication CP
 const ALL =
   'Server Clients Memory Persistence Stats Replication CPU Modules Commandstats Errorstats Latencystats Cluster Keyspace';
 
-describe('sections', () => {
+describe('INFO sections', () => {
   test('have the same fields in the same order as Redis 7.0.15', () => {
     expect(namesIn(infoOf(new TestNode(), 'all'))).toEqual(golden('all-7.0.15.txt'));
   });
@@ -87,7 +87,7 @@ describe('sections', () => {
   });
 });
 
-describe('values', () => {
+describe('INFO values', () => {
   test('the sextet version matches package.json', () => {
     const { version } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8'));
     expect(SEXTET_VERSION).toBe(version);
@@ -117,7 +117,7 @@ describe('values', () => {
     ['maxmemory_human',             ['CONFIG SET maxmemory 10mb'],  '10.00M'],
     ['role',                        [],                             'master'],
     ['cluster_enabled',             [],                             '0'],
-  ])('%s after %j', (name, command, value) => {
+  ])('%s has the expected value after the commands %j', (name, command, value) => {
     const server = new TestNode();
     const client = server.connect();
     for (const line of command) client.cmd(line);
@@ -291,7 +291,7 @@ describe('Histogram', () => {
     [[3, 3, 57],     99,  57087],
     [[3, 57],        0,   2992],
     [[2_000_000],    100, 1002438655],
-  ])('for %j, percentile %f is %i ns', (micros, percent, ns) => {
+  ])('for the samples %j (in µs), percentile %f is %i ns', (micros, percent, ns) => {
     const histogram = new Histogram();
     for (const each of micros) histogram.record(each, 1);
     expect(histogram.atPercentile(percent)).toBe(ns);
@@ -312,7 +312,7 @@ describe('Histogram', () => {
     );
   });
 
-  test('sums are cumulative', () => {
+  test('sums() returns cumulative call counts per bucket', () => {
     const histogram = new Histogram();
     for (const micros of [0.5, 1, 1.5, 100, 1_000_000]) histogram.record(micros, 1);
     expect(histogram.sums()).toEqual([
@@ -330,9 +330,9 @@ test.each([
   [1024, '1.00K'],
   [1_138_576, '1.09M'],
   [25_276_510_208, '23.54G'],
-])('%i bytes are formatted as %s', (bytes, text) => expect(humanBytes(bytes)).toBe(text));
+])('humanBytes() formats %i bytes as %s', (bytes, text) => expect(humanBytes(bytes)).toBe(text));
 
-test('a rate is the mean of sixteen samples', () => {
+test('Rate.perSecond() returns the mean of the last 16 samples', () => {
   const rate = new Rate();
   for (let i = 1; i <= 8; i++) rate.sample(i * 50, i * 100);
   expect(rate.perSecond()).toBe(250);
@@ -340,7 +340,7 @@ test('a rate is the mean of sixteen samples', () => {
   expect(rate.perSecond()).toBe(500);
 });
 
-describe('in cluster mode', () => {
+describe('INFO and ROLE in cluster mode', () => {
   function primaryAndReplica(): TestNetwork {
     const sim = new TestNetwork(2, 1);
     sim.node(0).run('CLUSTER', 'ADDSLOTSRANGE', '0', '16383');

@@ -39,7 +39,7 @@ describe.each<[string, readonly string[], string, string]>([
   ['blocked',          ['BLPOP l 0'],                      '',                            'b -1 blpop'],
   ['postponed',        ['CLIENT PAUSE 9999 WRITE', 'SET k v'], '',                        'b -1 set'],
 ])('%s', (_, lines, reply, expected) => {
-  test(`CLIENT LIST shows ${expected}`, () => {
+  test(`CLIENT LIST shows the flags, multi and cmd values ${expected}`, () => {
     const server = new TestNode();
     const client = server.connect();
     const replies = lines.map((line) => client.cmd(line));
@@ -55,7 +55,7 @@ test.each<[string, string, string, string, string]>([
   ['-OOM',            'maxmemory 1',              'PING',                               'SET k v',       'N -1 set'],
   ['-NOREPLICAS',     'min-replicas-max-lag 9',   'CONFIG SET min-replicas-to-write 1', 'SET k v',       'N -1 set'],
   ['-ERR DEBUG',      'enable-debug-command no',  'PING',                               'DEBUG SLEEP 0', 'N -1 debug'],
-])('cmd names a command rejected with %s', (error, conf, before, line, expected) => {
+])('the cmd field of CLIENT LIST shows a command that was rejected with %s', (error, conf, before, line, expected) => {
   const server = new TestNode(conf);
   const observer = server.connect();
   expect(observer.cmd(before)).toMatch(/^\+/);
@@ -64,7 +64,7 @@ test.each<[string, string, string, string, string]>([
   expect(lineOf(observer, client.client?.id)).toBe(expected);
 });
 
-test('cmd names a command rejected by a replica', () => {
+test('the cmd field of CLIENT LIST shows a command that a replica rejected', () => {
   const { replica } = pair();
   const [writer, reader, observer] = [replica.connect(), replica.connect(), replica.connect()];
   expect(writer.cmd('SET k v')).toMatch(/^-READONLY/);
@@ -75,7 +75,7 @@ test('cmd names a command rejected by a replica', () => {
   expect(lineOf(observer, reader.client?.id)).toBe('N -1 get');
 });
 
-test('cmd names a command rejected with -LOADING', () => {
+test('the cmd field of CLIENT LIST shows a command that was rejected with -LOADING', () => {
   const conf = ['key-load-delay 100000', 'loading-process-events-interval-bytes 1024'];
   const big = new ServerWithFiles(new Map());
   big.cmd('DEBUG POPULATE 100 key 1000');
@@ -87,7 +87,7 @@ test('cmd names a command rejected with -LOADING', () => {
   expect(lineOf(server.connect(), client.client?.id)).toBe('N -1 get');
 });
 
-test('cmd names a command rejected with -MOVED or -CROSSSLOT', () => {
+test('the cmd field of CLIENT LIST shows a command that was rejected with -MOVED or -CROSSSLOT', () => {
   const sim = sixNodes(1);
   const [client, observer] = [sim.node(0).connect(), sim.node(0).connect()];
   expect(client.cmd('GET foo')).toMatch(/^-MOVED 12182 /);

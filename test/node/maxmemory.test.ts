@@ -48,7 +48,7 @@ describe('noeviction', () => {
     ['DISCARD', '+OK\r\n'],
     ['RESET',   '+RESET\r\n'],
     ['QUIT',    '+OK\r\n'],
-  ])('inside MULTI, only commands that end the transaction are accepted: %s', (command, reply) => {
+  ])('inside MULTI and over the limit, only commands that end the transaction are accepted: %s', (command, reply) => {
     const { server, client } = serverOf('noeviction');
     const other = server.connect();
     other.cmd('MULTI');
@@ -83,24 +83,27 @@ describe('eviction', () => {
 describe('a huge value that is freed incrementally counts as freed immediately', () => {
   const members = Array.from({ length: 20_000 }, (_, i) => `member:${i}`);
 
-  test.each(['DEL huge', 'PEXPIRE huge -1', 'XTRIM log MAXLEN 0'])('%s', (command) => {
-    const client = new TestNode('maxmemory-policy noeviction', 'stream-node-max-entries 1').connect();
-    client.run('SET', 'key', VALUE);
-    client.cmd('XGROUP CREATE log readers $ MKSTREAM');
-    const before = used(client);
-    if (command.includes('log')) for (const value of members) client.run('XADD', 'log', '*', 'f', value);
-    else client.run('SADD', 'huge', ...members);
-    client.cmd(`CONFIG SET maxmemory ${used(client)}`);
-    expect(client.cmd('SETRANGE other 99999 v')).toBe(':100000\r\n');
-    expect(client.cmd('SET more v')).toBe(OOM);
-    client.cmd(command);
-    expect(client.cmd('SET more v')).toBe('+OK\r\n');
-    client.cmd('DEL other more');
-    expect(used(client) - before).toBeLessThan(1000);
-    expect(client.cmd('INFO memory')).toMatch(/lazyfree_pending_objects:0\r\nlazyfreed_objects:0/);
-  });
+  test.each(['DEL huge', 'PEXPIRE huge -1', 'XTRIM log MAXLEN 0'])(
+    'a write succeeds again directly after %s',
+    (command) => {
+      const client = new TestNode('maxmemory-policy noeviction', 'stream-node-max-entries 1').connect();
+      client.run('SET', 'key', VALUE);
+      client.cmd('XGROUP CREATE log readers $ MKSTREAM');
+      const before = used(client);
+      if (command.includes('log')) for (const value of members) client.run('XADD', 'log', '*', 'f', value);
+      else client.run('SADD', 'huge', ...members);
+      client.cmd(`CONFIG SET maxmemory ${used(client)}`);
+      expect(client.cmd('SETRANGE other 99999 v')).toBe(':100000\r\n');
+      expect(client.cmd('SET more v')).toBe(OOM);
+      client.cmd(command);
+      expect(client.cmd('SET more v')).toBe('+OK\r\n');
+      client.cmd('DEL other more');
+      expect(used(client) - before).toBeLessThan(1000);
+      expect(client.cmd('INFO memory')).toMatch(/lazyfree_pending_objects:0\r\nlazyfreed_objects:0/);
+    },
+  );
 
-  test('evicting it causes no further evictions', () => {
+  test('evicting the huge value causes no further evictions', () => {
     const client = new TestNode('maxmemory-policy allkeys-random').connect();
     client.run('SADD', 'huge', ...members);
     client.cmd(`CONFIG SET maxmemory ${used(client) - 1000}`);
@@ -127,7 +130,7 @@ describe('choice of the evicted key', () => {
     return { client, evictOne, left: remaining };
   };
 
-  test('a policy change discards the candidates of the previous policy', () => {
+  test('changing maxmemory-policy discards the eviction candidates of the previous policy', () => {
     const { client, evictOne, left: remaining } = filled('volatile-lru');
     evictOne();
     expect(remaining()).toContain('mayfly');
@@ -138,7 +141,7 @@ describe('choice of the evicted key', () => {
     expect(remaining()).not.toContain('mayfly');
   });
 
-  test('old candidates are discarded even if the new policy does not sample them', () => {
+  test('a policy change discards old eviction candidates even if the new policy does not sample those keys', () => {
     const { client, evictOne, left: remaining } = filled('volatile-lru');
     evictOne();
     for (let i = 0; i < 1000; i++) client.run('SET', `brief:${i}`, VALUE.repeat(60), 'EX', '10');
@@ -147,7 +150,7 @@ describe('choice of the evicted key', () => {
     expect(remaining()).toHaveLength(2);
   });
 
-  test('a persistent key that reuses the address of a volatile candidate is not evicted', () => {
+  test('a key without a TTL that reuses the memory address of a volatile eviction candidate is not evicted', () => {
     const client = new TestNode('maxmemory-policy volatile-ttl').connect();
     client.run('SET', 'first', VALUE.repeat(200), 'EX', '10');
     client.run('SET', 'again', VALUE, 'EX', '20');
@@ -181,7 +184,7 @@ test('the slot directory of an empty database is freed within two minutes', () =
   expect(used(client)).toBe(before);
 });
 
-describe('small integers', () => {
+describe('shared small integers', () => {
   test.each([
     ['0', 'allkeys-lru', 2147483647],
     ['1gb', 'noeviction', 2147483647],

@@ -66,7 +66,7 @@ function runInline({ client }: { client: TestConnection }, ...lines: string[]): 
   return client.take();
 }
 
-describe('score of the server process', () => {
+describe('OOM score of the server process', () => {
   // biome-ignore format: a table
   test.each<[score: number, ...lines: string[]]>([
     [100,   `${VALUES} "10 20 30"`],
@@ -82,7 +82,7 @@ describe('score of the server process', () => {
     [1000,  `${VALUES} "2000 2000 2000"`, `${ON} yes`],
     [-1000, `${VALUES} "-2000 0 0"`, `${ON} yes`],
     [109,   'CONFIG SET oom-score-adj-values "9 9 9" oom-score-adj yes'],
-  ])('the commands result in score %i', (score, ...lines) => {
+  ])('a sequence of CONFIG SET and REPLICAOF commands sets the score to %i', (score, ...lines) => {
     const one = scored();
     expect(runInline(one, ...lines)).toBe(OK.repeat(lines.length));
     expect(own(one)).toBe(score);
@@ -106,12 +106,12 @@ describe('score of the server process', () => {
   });
 });
 
-describe('score of the file writer process', () => {
+describe('OOM score of the file writer process', () => {
   test.each([
     ['yes', ORIGIN + 30],
     ['absolute', 30],
     ['no', undefined],
-  ])('with oom-score-adj %s', (mode, score) => {
+  ])('follows the third oom-score-adj-values entry only if oom-score-adj is enabled: %s', (mode, score) => {
     const one = scored();
     runInline(one, `${VALUES} "10 20 30"`, `${ON} ${mode}`, 'BGSAVE');
     expect(one.scores.get(WRITER)).toBe(score);
@@ -124,7 +124,7 @@ describe('when the kernel rejects the score', () => {
     `-ERR CONFIG SET failed (possibly related to argument '${name}') - ` +
     'Failed to set current oom_score_adj. Check server logs.\r\n';
 
-  test('oom-score-adj is unchanged and the reason is logged', () => {
+  test('CONFIG SET oom-score-adj fails, keeps the old value and logs the reason', () => {
     const one = scored();
     one.floor = ORIGIN;
     expect(runInline(one, `${VALUES} "-1000 -1000 -1000"`, `${ON} yes`)).toBe(OK + failed('oom-score-adj'));
@@ -133,7 +133,7 @@ describe('when the kernel rejects the score', () => {
     expect(own(one)).toBe(ORIGIN);
   });
 
-  test('oom-score-adj-values is unchanged', () => {
+  test('CONFIG SET oom-score-adj-values fails and keeps the old values', () => {
     const one = scored();
     runInline(one, `${VALUES} "0 100 100"`, `${ON} yes`);
     one.floor = ORIGIN;
@@ -142,7 +142,7 @@ describe('when the kernel rejects the score', () => {
     expect(own(one)).toBe(ORIGIN);
   });
 
-  test('an unreadable score is left unchanged', () => {
+  test('CONFIG SET fails and leaves the score unchanged if the current score cannot be read', () => {
     const one = scored();
     one.canRead = false;
     expect(runInline(one, `${ON} yes`)).toBe(failed('oom-score-adj'));
@@ -150,7 +150,7 @@ describe('when the kernel rejects the score', () => {
     expect(own(one)).toBe(ORIGIN);
   });
 
-  test('without OOM scores, CONFIG SET fails without logging and REPLICAOF still works', () => {
+  test('on a host without OOM scores, CONFIG SET fails without logging and REPLICAOF still works', () => {
     const server = createNode();
     const client = server.connect();
     expect(runInline({ client }, `${ON} yes`, 'REPLICAOF 127.0.0.1 1')).toBe(failed('oom-score-adj') + OK);

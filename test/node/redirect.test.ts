@@ -52,14 +52,14 @@ test.each([
   ['moving.redirects.txt', 'moving.conf'],
   ['moving.asking.txt', 'moving.conf'],
   ['following.redirects.txt', 'following.conf'],
-])('%s, with %s', (file, conf) => {
+])('the replies match the Redis recording %s, with the cluster configuration %s', (file, conf) => {
   const client = clusterNode(golden(conf)).connect();
   const rows = golden(file).trimEnd().split('\n');
   const actual = rows.map((row) => row.split(' -> ')[0]!).map((request) => `${request} -> ${run(client, request)}`);
   expect(actual).toEqual(rows);
 });
 
-test('moving.migrate.txt, with moving.conf', () => {
+test('the replies match the Redis recording moving.migrate.txt, with the cluster configuration moving.conf', () => {
   const server = clusterNode(golden('moving.conf'));
   const client = server.connect();
   const rows = golden('moving.migrate.txt').trimEnd().split('\n');
@@ -70,7 +70,7 @@ test('moving.migrate.txt, with moving.conf', () => {
 test.each([
   ['moving.channels.txt', 'moving.conf'],
   ['following.channels.txt', 'following.conf'],
-])('%s, with %s', (file, conf) => {
+])('the Pub/Sub replies match the Redis recording %s, with the cluster configuration %s', (file, conf) => {
   const server = clusterNode(golden(conf));
   const client = server.connect();
   client.cmd('HELLO 3');
@@ -106,10 +106,13 @@ test.each([
   ['ZUNIONSTORE {b}a 1 foo', '-CLUSTERDOWN Hash slot not served'],
   ['ZDIFFSTORE {b}a 2 {b}a foo', "-CROSSSLOT Keys in request don't hash to the same slot"],
   ['SUNIONSTORE foo {b}a', '-CLUSTERDOWN Hash slot not served'],
-])('the first key decides the redirection, and a destination before numkeys counts last: %s', (request, expected) => {
-  const client = clusterNode(golden('moving.conf').replace('8192-16383', '8192-12000')).connect();
-  expect(run(client, request)).toBe(expected);
-});
+])(
+  'the first key decides the redirection error, and a destination key before numkeys is checked last: %s',
+  (request, expected) => {
+    const client = clusterNode(golden('moving.conf').replace('8192-16383', '8192-12000')).connect();
+    expect(run(client, request)).toBe(expected);
+  },
+);
 
 // Observed on redis-server 7.0.15: numkeys is parsed like C's atoi, and COPY checks the configured database count.
 test.each([
@@ -124,7 +127,7 @@ test.each([
   ['CLUSTER SETSLOT 1 NODE "x\\r\\n"', '-ERR Unknown node x'],
   ['CLUSTER MEET 127.0.0.1 "a\\r\\n"', '-ERR Invalid TCP base port specified: a'],
   ['COPY {b}a {b}a DB 0', '-ERR source and destination objects are the same'],
-])('%s', (request, expected) => {
+])('%s gets the same error as in Redis', (request, expected) => {
   const client = clusterNode(golden('moving.conf')).connect();
   client.send(Buffer.from(`${request}\r\n`, 'latin1'));
   expect(client.take()).toBe(`${expected}\r\n`);

@@ -82,7 +82,7 @@ describe('SHUTDOWN', () => {
   });
 });
 
-describe('signals', () => {
+describe('shutdown by signal', () => {
   test('SIGTERM shuts down at the next tick', () => {
     const { server, ends } = recordingExit();
     server.node.server.shutdown.signal('SIGTERM');
@@ -128,7 +128,7 @@ describe('signals', () => {
   });
 });
 
-describe('while a replica loads data from its primary', () => {
+describe('shutdown while a replica loads data from its primary', () => {
   const SCHEDULED = 'Received shutdown signal during loading, scheduling shutdown.';
 
   /** Returns a replica that has loaded some of the keys. */
@@ -146,14 +146,14 @@ describe('while a replica loads data from its primary', () => {
     return { replica, ends, pass: (ms) => all.advance(ms) };
   }
 
-  test.each(['SHUTDOWN', 'SHUTDOWN SAVE'])('%s saves nothing', (command) => {
+  test.each(['SHUTDOWN', 'SHUTDOWN SAVE'])('%s exits without writing an RDB file', (command) => {
     const { replica, ends } = loading();
     replica.run(...command.split(' '));
     expect(ends).toEqual([0]);
     expect([...replica.host.pages.keys()].filter((path) => path.endsWith('dump.rdb'))).toEqual([]);
   });
 
-  test('SIGTERM saves nothing and logs the message for loading', () => {
+  test('SIGTERM logs that it was received during loading and exits without writing an RDB file', () => {
     const { replica, ends, pass } = loading();
     replica.node.server.shutdown.signal('SIGTERM');
     expect(replica.log.at(-1)).toBe(`warning: ${SCHEDULED}`);

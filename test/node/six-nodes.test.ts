@@ -4,7 +4,7 @@ import { seeds } from '../support/tries.js';
 import { sixNodes } from '../support/six-nodes.js';
 
 describe.each(seeds(5))('seed %i', (seed) => {
-  test('six nodes agree on slots and roles, and serve', () => {
+  test('six nodes agree on slots and roles, and serve or redirect requests', () => {
     const sim = sixNodes(seed);
     for (const node of sim.nodes) {
       expect(node.text('CLUSTER', 'INFO')).toMatch(/^cluster_state:ok\r\ncluster_slots_assigned:16384\r\n/);
@@ -28,7 +28,7 @@ describe.each(seeds(5))('seed %i', (seed) => {
   });
 });
 
-test('the same seed gives the same logs, byte for byte', () => {
+test('two runs with the same seed produce identical logs', () => {
   const logsOf = (seed: number): string => JSON.stringify(sixNodes(seed).nodes.map(({ log }) => log));
   expect(logsOf(7)).toBe(logsOf(7));
 });

@@ -1,4 +1,6 @@
-/** The time that commands see: it is cached per read, updated after a slow command, and frozen during EXEC. */
+/**
+ * The time that commands see. It is cached for each socket read, updated after a slow command, and frozen during EXEC.
+ */
 import { describe, expect, test } from 'vitest';
 import { TestNode } from '../support/test-node.js';
 
@@ -32,7 +34,7 @@ test('a key does not expire during a slow EXEC, only after it (as in Redis 7.0.1
   expect(client.run('GET', 'k')).toBe('$-1\r\n');
 });
 
-test('MEMORY USAGE and DEBUG OBJECT inside EXEC do not expire the key either', () => {
+test('MEMORY USAGE and DEBUG OBJECT do not expire a key during a slow EXEC', () => {
   const client = newServer().connect();
   client.run('MULTI');
   client.run('SET', 'k', 'v', 'PX', '50');
@@ -63,8 +65,8 @@ function times(server: TestNode): Record<string, number> {
   return { ...reported, EXPIREAT: reported.TIME + 100 - numberIn(client.cmd('TTL k'), /:(-?\d+)/) };
 }
 
-describe('a wall clock jump', () => {
-  test.each([3_600_000, -3_600_000])('is reflected by all commands: %d ms', (byMs) => {
+describe('when the wall clock jumps', () => {
+  test.each([3_600_000, -3_600_000])('all commands report the new time after a jump of %d ms', (byMs) => {
     const server = new TestNode();
     server.advance(5000);
     const before = times(server);
@@ -75,7 +77,7 @@ describe('a wall clock jump', () => {
     expect(Object.values(times(server))).toEqual(Object.values(before).fill(now));
   });
 
-  test('forwards expires keys immediately', () => {
+  test('a forward jump expires keys immediately', () => {
     const server = new TestNode();
     const client = server.connect();
     client.cmd('SET k v PX 60000');
@@ -84,7 +86,7 @@ describe('a wall clock jump', () => {
     expect(client.cmd('GET k')).toBe('$-1\r\n');
   });
 
-  test('backwards does not delay save points', () => {
+  test('a backward jump does not delay save points', () => {
     const server = new TestNode('save 10 1');
     server.host.wallOffsetMs = -3_600_000;
     server.connect().cmd('SET k v');

@@ -3,8 +3,8 @@
  *
  * The dispatcher skips these checks for unrestricted clients, which is the usual case without ACL users.
  *
- * A queued command is checked by MULTI and again by EXEC, because permissions may change in between. The commands of
- * scripts and of blocked clients are also checked when they run.
+ * A command in a transaction is checked when it is queued and again by EXEC, because permissions may change in between.
+ * Commands called by scripts are checked too, and a blocked command is checked again when it is served.
  */
 import type { Host, LogLevel } from '../../base/host.js';
 import { CommandCatalog } from '../../acl/command-catalog.js';

@@ -12,7 +12,7 @@ const MAX_SEARCHED_ENTRIES = 10;
 /** Longer strings are truncated, because any client can cause an entry with a key or client name of many megabytes. */
 const MAX_TEXT_LENGTH = 1024;
 
-/** Copies the prefix, because a sliced string would keep the whole original in memory. */
+/** Truncates a long string. The prefix is copied, because a sliced string would keep the whole original in memory. */
 function truncate(text: string): string {
   return text.length <= MAX_TEXT_LENGTH
     ? text

@@ -17,7 +17,10 @@ export type AclConfig = Pick<Config, 'users' | 'aclfile' | 'requirepass'>;
 
 type LogLine = readonly [level: LogLevel, text: string];
 
-/** If `startupErrors` is not null, the server logs it and exits. `startupLog` is logged otherwise. */
+/**
+ * The result of loading users. If `startupErrors` is not null, the server logs those errors and exits. Otherwise it
+ * logs the lines in `startupLog`.
+ */
 export interface LoadedUsers {
   readonly users: Users;
   readonly startupErrors: readonly string[] | null;
@@ -77,9 +80,11 @@ export function readUsers({ aclfile }: AclConfig, files: Pick<Files, 'read'>, ac
 }
 
 /**
- * Reconciles `requirepass` with the rules of the default user, and returns a warning or null. In Redis, `nopass`
- * overrides `requirepass`, and CONFIG REWRITE adds such a rule to every file. An operator who later adds a password to
- * that file would get a server without authentication.
+ * Reconciles `requirepass` with the rules of the default user, and returns a warning or null.
+ *
+ * Unlike in Redis, `requirepass` overrides `nopass`. CONFIG REWRITE adds a `nopass` rule to the file of a server
+ * without a password. With Redis' behaviour, an operator who later adds `requirepass` to that file would get a server
+ * without authentication.
  */
 export function applyRequirePass({ requirepass }: AclConfig, users: Users): string | null {
   if (requirepass === '' || users.default.hasPassword(requirepass)) return null;

@@ -23,9 +23,12 @@ const NO_FILE =
   'users in the Redis configuration.';
 const NOT_SAVED = 'There was an error trying to save the ACLs. Please check the server logs for more information';
 
-/** Copies up to this size always fit in the heap reserve. */
+/** Copying users up to this size needs no heap check, because the copy always fits in the heap reserve. */
 const SMALL_COPY_BYTES = 1024 * 1024;
-/** Keeps descriptions below V8's maximum string length (512 MiB), and rules below the size limit of a Map. */
+/**
+ * The size limit for copying users. It keeps descriptions below V8's maximum string length (512 MiB), and the number of
+ * rules below the size limit of a Map.
+ */
 const MAX_COPY_BYTES = 1024 * 1024 * 1024;
 
 export interface UserListOwner {

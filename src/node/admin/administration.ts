@@ -139,7 +139,7 @@ export class Administration implements ServerApi {
     return this.totalErrors - this.errorsBefore;
   }
 
-  /** CONFIG RESETSTAT. */
+  /** Implements CONFIG RESETSTAT. */
   resetStatistics(): void {
     const { clientEviction, clients, dispatcher, dumps, engine, requestHandler, memory, replyQueue, replication } =
       this.node;

@@ -20,7 +20,7 @@ const STATES = {
   online: 'online',
 } as const;
 
-/** The offset that Redis reports for a replica that has no offset to resume from. */
+/** The offset that Redis reports on a replica that cannot attempt a partial resync. */
 const NOTHING_APPLIED = 1;
 
 export function replicationFields(node: Node): readonly Field[] {

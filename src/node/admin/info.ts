@@ -51,7 +51,10 @@ export function infoText(node: Node, requested: readonly string[]): string {
   return selected.map((section) => `# ${section.title}\r\n${formatFields(section.fields(node))}`).join('\r\n');
 }
 
-/** A path, a host name or an address that a replica announced may contain a line break, which would start a field. */
+/**
+ * Replaces line breaks with spaces. A path, a host name or an address announced by a replica may contain a line break,
+ * and clients would parse the text after it as a new INFO field.
+ */
 function oneLine(value: string): string {
   return value.replace(/[\r\n]/g, ' ');
 }

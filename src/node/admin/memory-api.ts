@@ -9,9 +9,12 @@ import { type DatabaseOverhead, type MemoryReport, reportMemory } from './memory
 
 /** MEMORY DOCTOR gives no advice below this memory usage. */
 const MIN_USED_BYTES = 5 * 1024 * 1024;
-/** Fragmentation is not reported up to two arena segments: one is being filled, and one may just have been emptied. */
+/**
+ * MEMORY DOCTOR ignores fragmentation up to the size of two arena segments, because one segment is always being filled
+ * and another may just have been emptied.
+ */
 const TOLERATED_GAP = 32 * 1024 * 1024;
-/** Allowance for the memory of Node.js itself, with some margin. */
+/** MEMORY DOCTOR ignores this much extra RSS, which covers the memory of Node.js itself with some margin. */
 const TOLERATED_RSS = 100 * 1024 * 1024;
 const MAX_BYTES_PER_CLIENT = 200 * 1024;
 

@@ -37,7 +37,10 @@ export class OomScore {
     return score !== null && this.write(host.process.pid, score);
   }
 
-  /** Sets the score of a child process that writes a file for this node. The child inherits the node's score. */
+  /**
+   * Sets the score of a child process that writes a file for this node. Otherwise the child would keep the score that
+   * it inherited from the node.
+   */
   writerStarted(pid: number): void {
     const { config, host } = this.node;
     if (host.oomScores === undefined || config.oomScoreAdj === 'no') return;

@@ -67,7 +67,7 @@ export class Shutdown implements ShutdownApi {
     return true;
   }
 
-  /** INFO shutdown_in_milliseconds; null while no shutdown is waiting. */
+  /** The time left to wait for replicas (`shutdown_in_milliseconds` in INFO), or null if no shutdown is waiting. */
   get leftMs(): number | null {
     if (this.waiting === null) return null;
     return Math.max(0, Math.ceil(this.waiting.deadline - this.node.host.monotonicMs()));

@@ -65,7 +65,7 @@ export class AwaitedKeys<W> {
     this.byWaiter.set(waiter, own);
   }
 
-  /** Makes an already blocked client wake up when one of its streams is deleted or overwritten. */
+  /** Marks a blocked client so that it is unblocked when one of its streams is deleted or overwritten. */
   unblockOnDelete(waiter: W): void {
     this.groupReaders.add(waiter);
   }

@@ -29,7 +29,9 @@ import { type AwaitedKey, NO_TYPE } from './awaited-keys.js';
 
 /** The maximum delay that `setTimeout` accepts. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
-/** Heap bytes of an awaited key without its name: an `AwaitedKey`, a `Set` and a `Map` entry. */
+/**
+ * The heap size of a key that a client is blocked on, excluding its name: an `AwaitedKey`, a `Set` and a `Map` entry.
+ */
 const KEY_HEAP_BYTES = 300;
 
 interface Waiter {
@@ -42,7 +44,10 @@ interface Waiter {
   timer: Timer | null;
 }
 
-/** Checks whether a client may stay blocked on the key in argument `i` at this node. Returns null, or the error. */
+/**
+ * Checks whether a client may stay blocked at this node on the key in argument `i`. Returns null if it may, or else the
+ * error reply.
+ */
 interface SlotChecker {
   refuseToWait(request: Request, i: number, client: Client): string | null;
 }
@@ -54,19 +59,19 @@ export class Blocking {
 
   constructor(private readonly node: Node) {}
 
-  /** INFO blocked_clients. */
+  /** The number of blocked clients (part of `blocked_clients` in INFO). */
   get count(): number {
     return this.waiters.size;
   }
 
-  /** INFO clients_in_timeout_table. */
+  /** The number of blocked clients that have a timeout (`clients_in_timeout_table` in INFO). */
   get timedCount(): number {
     let count = 0;
     for (const { wait } of this.waiters.values()) if (wait.timeoutMs > 0) count++;
     return count;
   }
 
-  /** Returns the size of the request that the client is blocked in. */
+  /** Returns the size in bytes of the client's blocked request. */
   bytesOf(client: Client): number {
     return this.waiters.get(client)?.request.buf.length ?? 0;
   }
@@ -108,8 +113,8 @@ export class Blocking {
   // ── keys ──────────────────────────────────────────────────────────────────
 
   /**
-   * Called when the ready queue becomes non-empty. `serveReady` normally runs after the current command, but a key can
-   * also expire between commands.
+   * Called when the ready queue becomes non-empty. `serveReady` normally runs after the current command. If no command
+   * is running, for example when a key expires, it is scheduled for the end of the event-loop iteration.
    */
   keyReady(): void {
     const { dispatcher, checks, host } = this.node;
@@ -181,7 +186,10 @@ export class Blocking {
 
   // ── other ways to unblock ─────────────────────────────────────────────────
 
-  /** CLIENT UNBLOCK. Returns false if the client does not exist or is not blocked. A paused client is not blocked. */
+  /**
+   * Implements CLIENT UNBLOCK. Returns false if the client does not exist or is not blocked. A client postponed by
+   * CLIENT PAUSE does not count as blocked.
+   */
   unblock(id: number, withError: boolean, by: Request): boolean {
     const client = this.node.clients.all.get(id);
     const waiter = client === undefined ? undefined : this.waiters.get(client);
@@ -197,7 +205,10 @@ export class Blocking {
     return true;
   }
 
-  /** Unblocks a client whose condition is met, as for WAIT. The `timedOut` callback writes the reply. */
+  /**
+   * Unblocks a client whose condition is met, such as a WAIT with enough acknowledgements. The reply is the same as on
+   * a timeout, so the `timedOut` callback writes it.
+   */
   end(client: Client): void {
     const waiter = this.waiters.get(client);
     if (waiter !== undefined) this.unblockWith(client, (reply) => waiter.wait.timedOut(reply));

@@ -1,8 +1,8 @@
 /**
  * The address and ports that a cluster node announces. They must fit into bus packets and nodes.conf.
  *
- * CONFIG SET refuses a value that does not fit. A configuration file may still have a bad `cluster-announce-ip`,
- * because earlier releases started with one: the node logs a warning and announces no address.
+ * CONFIG SET rejects a value that does not fit. An invalid `cluster-announce-ip` in the configuration file does not
+ * prevent startup, because earlier releases accepted it. The node logs a warning and announces no address.
  */
 import { IP_FIELD_SIZE } from '../../gossip/bus/packet-layout.js';
 import { isAddressText } from '../../gossip/bus/malformed.js';
@@ -35,7 +35,10 @@ export function checkAnnounced(name: string, config: ConfigFields): string | nul
   return `the port must be ${PORT_MAX - BUS_PORT_OFFSET} or less in cluster mode, unless cluster-port is set`;
 }
 
-/** The messages are those of Redis 8.8, which also refuses `_` and IPv6 zones. Both have always worked here. */
+/**
+ * Validates `cluster-announce-ip` and returns an error message or null. The messages match Redis 8.8. Redis also
+ * rejects `_` and IPv6 zone IDs, but sextet accepts them for compatibility with its earlier releases.
+ */
 export function checkAnnounceIp(ip: string): string | null {
   if (ip.length >= IP_FIELD_SIZE)
     return `Hostnames for cluster-announce-ip must be less than ${IP_FIELD_SIZE} characters`;

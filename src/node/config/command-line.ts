@@ -14,13 +14,13 @@ import { quote, splitArguments } from './setting.js';
 import { trim } from '../../base/quoting.js';
 import type { ConfigEnv } from './env.js';
 
-/** `notes` holds warnings to write once the log is open. */
+/** The result of parsing the command line. `notes` holds warnings to write once the log is open. */
 export type CommandLine =
   | { ok: true; run: true; config: Config; notes: readonly string[] }
   | { ok: true; run: false; print: string }
   | (LoadFailure & { notes: readonly string[] });
 
-/** Tools look for `v=`, `malloc=` and `bits=` in this line. */
+/** The output of `--version`. External tools look for `v=`, `malloc=` and `bits=` in this line. */
 const VERSION = 'Redis server v=7.0.15 sha=00000000:0 malloc=libc bits=64 build=0\n';
 
 const USAGE = `Usage: sextet-server [/path/to/redis.conf] [options] [-]

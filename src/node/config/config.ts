@@ -18,7 +18,10 @@ import type { ConfigEnv } from './env.js';
 import type { Act } from './table.js';
 import type { ConfigFields } from './fields.js';
 
-/** Applies new values. Returns null, or an error. Runs again with the old values if any hook fails. */
+/**
+ * Applies changed configuration values and returns null or an error message. If any hook fails, the hooks run again
+ * with the old values.
+ */
 export type ConfigHook = () => string | null;
 
 export interface ChangeRights {
@@ -121,7 +124,7 @@ export class Config extends Fields {
       if (!hidden && !found.has(name) && glob.matches(Buffer.from(name))) found.set(name, [name, setting.text()]);
   }
 
-  /** CONFIG SET name value name value …; `texts` has an even number of entries. */
+  /** Implements `CONFIG SET name value [name value …]`. `texts` holds the alternating names and values. */
   change(texts: readonly string[], rights: ChangeRights): Change {
     const pairs = this.pairsOf(texts, rights);
     if (!Array.isArray(pairs)) return pairs;

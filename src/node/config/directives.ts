@@ -47,7 +47,10 @@ function checkName(name: string, directive: string, what: string): string | null
   return isPath(name) ? `${directive} can't be a path, just a ${what}` : null;
 }
 
-/** Validates a title template. The sample `{title}` is empty, so a template must contain more than that variable. */
+/**
+ * Validates `proc-title-template` by expanding it with sample values. The sample for `{title}` is empty, so a template
+ * that contains only that variable is rejected.
+ */
 function checkTitle(template: string): string | null {
   const sample = expandTitle(template, (name) => SAMPLE_TITLE.get(name) ?? null);
   return sample === null || sample === '' ? 'template format is invalid or contains unknown variables' : null;

@@ -1,6 +1,6 @@
 /**
- * The environment that loading a configuration needs: files, a working directory and the command names. `server/`
- * provides the real one, and `inMemoryEnv` serves nodes without a file system.
+ * The environment needed to load a configuration: files, a working directory and the command names. `server/` provides
+ * the real environment, and `inMemoryEnv` provides one for nodes without a file system.
  *
  * Paths in this interface are ordinary JavaScript strings, not byte strings.
  */

@@ -21,7 +21,10 @@ export interface SavePoint {
   readonly changes: number;
 }
 
-/** A client is closed when its pending output exceeds `hard`, or `soft` for `softSeconds`. 0 means no limit. */
+/**
+ * A client is closed when its pending output exceeds `hard` bytes, or stays above `soft` bytes for `softSeconds`. A
+ * limit of 0 is disabled.
+ */
 export interface OutputLimit {
   readonly hard: number;
   readonly soft: number;

@@ -1,4 +1,7 @@
-/** Formats an argument for CONFIG REWRITE. Redis writes these unquoted, so quotes are added only when needed. */
+/**
+ * Formats an argument for CONFIG REWRITE. Redis writes these arguments without quotes, so sextet adds quotes only when
+ * the argument could not be read back otherwise.
+ */
 import { quote } from './setting.js';
 
 export function formatArgument(text: string): string {

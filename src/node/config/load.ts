@@ -19,7 +19,10 @@ import { cText, splitArguments } from './setting.js';
 import { textOf } from './file/text.js';
 import type { ConfigEnv } from './env.js';
 
-/** Holds a message for either stderr or the log; the other field is empty. The process exits with code 1. */
+/**
+ * A failure to load the configuration, after which the process exits with code 1. The message is in either `stderr` or
+ * `log`, and the other field is empty.
+ */
 export interface LoadFailure {
   readonly ok: false;
   readonly stderr: string;
@@ -29,7 +32,10 @@ export interface LoadFailure {
 /** Deprecated directives. They are accepted and ignored if they have exactly one argument. */
 const DEPRECATED = ['list-max-ziplist-entries', 'list-max-ziplist-value', 'lua-replicate-commands'];
 
-/** Detects a file that includes itself. Redis has no such limit and overflows its stack. */
+/**
+ * The limit on nested includes, which catches a file that includes itself. Redis has no such limit and overflows its
+ * stack.
+ */
 const INCLUDE_DEPTH_MAX = 100;
 
 const MEANT = 'If this is intended, put the value in straight quotes.';
@@ -97,7 +103,8 @@ export class ConfigLoader {
       if (wrong !== null) return wrong;
     }
     const wrong = this.checkConsistency();
-    // As in Redis, an include also clears the flag, so the lines after it follow the rules of CONFIG SET.
+    // As in Redis, the end of an included file also clears `inFile`, so the lines after an `include` follow the rules
+    // of CONFIG SET.
     this.inFile = false;
     return wrong === null ? null : fatal(wrong);
   }
@@ -111,8 +118,8 @@ export class ConfigLoader {
   }
 
   /**
-   * Loads a line that may contain look-alike characters, replacing them with ASCII. In a free-text value they may be
-   * intentional, so they are replaced only if the line is otherwise invalid.
+   * Loads a line that may contain look-alike characters, replacing them with ASCII. In a free-text value such
+   * characters may be intentional, so they are replaced only if the line is otherwise invalid.
    */
   private loadTyped(typed: string): LoadError {
     const raw = cText(typed);

@@ -22,7 +22,10 @@ export interface Line {
 
 /** Where a value comes from, which affects how some directives interpret it. */
 export interface SetContext {
-  /** In a file, `save` lines accumulate. CONFIG SET replaces the save points. */
+  /**
+   * True if the value comes from a configuration file. There, `save` lines accumulate, whereas CONFIG SET replaces the
+   * save points.
+   */
   readonly inFile: boolean;
 }
 

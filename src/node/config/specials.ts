@@ -59,7 +59,8 @@ export class Save extends Special<readonly SavePoint[]> {
 
   lines(name: string): readonly Line[] {
     if (this.value.length === 0) return [{ text: `${name} ""`, needed: true }];
-    // A count wraps to a signed 32-bit number, as in Redis, but a negative one cannot be loaded.
+    // As in Redis, the change count wraps to a signed 32-bit number. It is written as unsigned, because the loader
+    // rejects a negative count.
     return this.value.map((point) => ({ text: `${name} ${point.seconds} ${point.changes >>> 0}`, needed: true }));
   }
 
@@ -144,7 +145,10 @@ function sameLimit(a: ExactLimit, b: ExactLimit): boolean {
   return a.hard === b.hard && a.soft === b.soft && a.seconds === b.seconds;
 }
 
-/** Returns the new limits, or the start of an error message. An error leaves all classes unchanged. */
+/**
+ * Parses the arguments and returns the new limits, or the first part of an error message. After an error, no class has
+ * changed.
+ */
 function limits(args: readonly string[], before: ExactLimits): ExactLimits | string {
   if (args.length % 4 !== 0) return 'Wrong number of arguments in';
   const after = { ...before };
@@ -271,11 +275,11 @@ export class Bind extends Special<readonly string[]> {
     return this.value.join(' ');
   }
 
-  /** The default value is never written, even if the file contained it. */
+  /** Returns the line for CONFIG REWRITE. The default value is never written, even if the file contained it. */
   lines(name: string): readonly Line[] {
     if (this.text() === this.initial) return [];
     const text = formatArguments(this.value);
-    // The loader splits a single argument once more, so its quotes need quotes.
+    // The loader splits a single argument a second time, so a single address must be quoted twice.
     return [{ text: `${name} ${this.value.length > 1 ? text : formatArgument(text)}`, needed: true }];
   }
 }

@@ -322,7 +322,10 @@ export const DIRECTIVES = [
   ['tls-session-cache-timeout',            'signed',            300,           NATURAL,      'live',        'tls',         'Seconds for which a TLS session can be resumed.'],
 ] as const satisfies readonly DirectiveRow[];
 
-/** Aliases are accepted wherever a name is. CONFIG GET lists them, and CONFIG REWRITE replaces them. */
+/**
+ * Old names of directives. An alias is accepted wherever the current name is. CONFIG GET lists aliases, and CONFIG
+ * REWRITE replaces them with the current name.
+ */
 // biome-ignore format: a table
 export const ALIASES = [
   // old name                         name

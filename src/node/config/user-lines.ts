@@ -7,7 +7,7 @@ import { commandsOf } from '../../commands/table.js';
 import type { Config } from './config.js';
 import { cText } from './setting.js';
 
-/** Warnings are dropped here. The node applies the same rules again and logs them. */
+/** Discards warnings during validation. The node applies the same rules again at startup and logs the warnings then. */
 const SILENT = (): void => {};
 
 export class Declarations {

@@ -2,8 +2,8 @@
  * The state of a client connection, on any kind of server.
  *
  *   ready ──▶ waiting (BLPOP, MIGRATE) ─▶ ready     later requests stay in the client's own parser
- *     │       waiting and postponed (a pause)       so does the current request, which will run again
- *     └─────▶ closing                               QUIT, a protocol error, CLIENT KILL, a limit
+ *     │       waiting and postponed (a pause)       the current request also stays there, and runs on resume
+ *     └─────▶ closing                               after QUIT, a protocol error, CLIENT KILL or an exceeded limit
  */
 import type { User } from '../../acl/user.js';
 import type { TrackingState } from '../../commands/connection/tracking-api.js';
@@ -16,7 +16,10 @@ import type { Recipient, ReplyLink } from './reply-queue.js';
 
 /** The memory that a connection uses apart from its buffers. */
 const CLIENT_BYTES = 2048;
-/** The heap size of one write in a socket's queue: a Buffer and its queue entry. The bytes are outside the heap. */
+/**
+ * The heap size of one write in a socket's queue: a Buffer object and its queue entry. The Buffer's contents are
+ * outside the heap.
+ */
 export const QUEUED_WRITE_BYTES = 200;
 
 export interface Connection extends ReplyLink {
@@ -28,7 +31,7 @@ export interface Connection extends ReplyLink {
   readonly isSecure?: boolean;
   /** The file descriptor for CLIENT LIST, or -1 if there is none. */
   readonly descriptor: number;
-  /** The bytes that the kernel has not accepted yet. Decreases while the peer reads, however slowly. */
+  /** The number of bytes that the kernel has not accepted yet. It decreases as long as the peer reads, even slowly. */
   readonly unsentBytes: number;
   /** Enables Nagle's algorithm, so that the kernel merges small writes. */
   enableNagle?(): void;
@@ -43,7 +46,7 @@ export interface BaseClientOwner extends ConnectionApi {
 export class BaseClient implements ConnectionSession, Recipient {
   name = '';
   resp = 2;
-  /** Null for the primary's connection and for internal clients, which may run any command. */
+  /** The client's ACL user. Null for the primary's connection and for internal clients, which may run any command. */
   user: User | null = null;
   isUnrestricted = true;
   authenticated = true;
@@ -56,14 +59,19 @@ export class BaseClient implements ConnectionSession, Recipient {
   replies: ConnectionSession['replies'] = 'on';
   libraryName = '';
   libraryVersion = '';
-  /** The client's own parser, for a request that spans several reads or while the client is blocked. Usually null. */
+  /**
+   * The client's own parser, used while a request spans several socket reads or the client is blocked. Usually null.
+   */
   parser: RequestParser | null = null;
   waiting = false;
   /** True if the current request has not run yet and will run when the client is resumed. */
   postponed = false;
   pushed: Buffer[] | null = null;
   pushedBytes = 0;
-  /** The writes since the socket's queue was last empty: an upper bound on the writes that are still queued. */
+  /**
+   * The number of writes since the socket's queue was last empty. This is an upper bound on the writes that are still
+   * queued.
+   */
   private backlogWrites = 0;
   isSubscribed = false;
   closing = false;
@@ -78,7 +86,8 @@ export class BaseClient implements ConnectionSession, Recipient {
   /** The ID of the last command, or -1 before the first command. */
   lastCommand = -1;
 
-  // CLIENT LIST reports these on every server. They keep their defaults unless the server has commands that set them.
+  // CLIENT LIST reports the following fields on every kind of server. They keep their defaults unless the server has
+  // commands that set them.
   database = 0;
   readOnly = false;
   monitor = false;
@@ -123,7 +132,7 @@ export class BaseClient implements ConnectionSession, Recipient {
     return false;
   }
 
-  /** The replies and push messages that have not been sent yet. */
+  /** The size of the replies and push messages that have not been sent yet. */
   get outputBytes(): number {
     return this.link.queuedBytes() + this.pushedBytes;
   }
@@ -150,7 +159,8 @@ export class BaseClient implements ConnectionSession, Recipient {
   }
 
   /**
-   * Switches to the default user. As on a new connection, the client is authenticated only if that needs no password.
+   * Switches to the default user. As on a new connection, the client is authenticated only if that user needs no
+   * password.
    */
   resetUser(): void {
     const { requiresAuth, users } = this.node.access;

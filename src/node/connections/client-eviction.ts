@@ -3,9 +3,10 @@
  *
  *   update a client's share ─▶ total over the limit? ─▶ recount all ─▶ close the largest until the rest fit
  *
- * The total is updated after each read and each partial write. It can be too high, because clients may have read their
- * replies since, so all clients are recounted before any is closed. Clients are evicted between reads and before keys
- * are evicted, so that a client that does not read its replies causes no data loss.
+ * The total is updated after each socket read and each partial write. It can be too high, because clients may have
+ * received their replies since the last update, so all clients are recounted before any is closed. Clients are evicted
+ * between socket reads, and before any keys are evicted. A client that does not read its replies therefore causes no
+ * data loss.
  *
  * Queued commands, queued writes, watched keys and subscriptions live on the JavaScript heap, which has its own limit.
  * When the heap is nearly full, its largest users are closed even without `maxmemory-clients`. The slow log and the ACL
@@ -16,16 +17,21 @@ import { type BaseClient, QUEUED_WRITE_BYTES } from './base-client.js';
 import type { Clients } from './clients.js';
 import type { Config } from '../config/config.js';
 
-/** With a lower limit, no client could send a request. */
+/** The lowest effective value of `maxmemory-clients`. With a lower limit, no client could send a request. */
 const MIN_LIMIT_BYTES = 128 * 1024;
 
 /** The heap is checked each time this many bytes have been read, or used for queued writes. */
 const HEAP_CHECK_BYTES = 64 * 1024;
-/** Clients that are too small to be closed use at most this fraction of the heap together. */
+/**
+ * Small clients are never closed to free the heap. The size threshold is chosen so that all small clients together use
+ * at most this fraction of the heap.
+ */
 const SMALL_CLIENTS_SHARE = 0.1;
-/** A client or log above this size is never considered too small. */
+/** The upper bound on that threshold. A larger client can always be closed, and a larger log can always be cleared. */
 const MAX_SMALL_BYTES = 1024 * 1024;
-/** The fraction of the heap to free when it is nearly full. It exceeds what the heap can grow before the next check. */
+/**
+ * The fraction of the heap to free when it is nearly full. This is more than the heap can grow before the next check.
+ */
 const HEAP_FREE_SHARE = 0.15;
 
 /** A log on the JavaScript heap whose maximum length is configurable. */
@@ -47,7 +53,7 @@ export interface ClientEvictionOwner<C> {
 }
 
 export class ClientEviction<C extends BaseClient> {
-  /** INFO evicted_clients. */
+  /** The number of evicted clients (`evicted_clients` in INFO). */
   evicted = 0;
   /** The limit for all clients together in bytes, or 0 for no limit. */
   private limit = 0;
@@ -83,7 +89,7 @@ export class ClientEviction<C extends BaseClient> {
     if (this.total >= this.limit) this.schedule();
   }
 
-  /** Called after a read was served, which may have increased the client's memory and the heap usage. */
+  /** Called after a socket read was served, which may have increased the client's memory and the heap usage. */
   afterRead(client: C, bytes: number): void {
     if (!client.gone) this.update(client);
     this.bytesSinceHeapCheck += bytes;
@@ -91,8 +97,9 @@ export class ClientEviction<C extends BaseClient> {
   }
 
   /**
-   * Called after a write that the socket did not take in full. One small PUBLISH can queue a write for every
-   * subscriber, and expiry events need no read at all, so these writes also trigger the heap check.
+   * Called after a write that the socket did not accept in full. Queued writes also count towards the next heap check,
+   * because they can fill the heap with little or no input: one small PUBLISH can queue a write for every subscriber,
+   * and expiry notifications need no request at all.
    */
   afterQueuedWrite(client: C): void {
     this.update(client);
@@ -162,7 +169,7 @@ export class ClientEviction<C extends BaseClient> {
     this.owner.endOfIteration(() => this.evictIfScheduled());
   }
 
-  /** Called before a read is served, and at the end of an event-loop iteration. */
+  /** Runs a scheduled eviction. Called before a socket read is served, and at the end of an event-loop iteration. */
   evictIfScheduled(): void {
     if (!this.isScheduled) return;
     this.isScheduled = false;

@@ -21,7 +21,7 @@ const SAMPLE_BYTES = 64;
 /** When the machine is low on memory, a client with more pending output than this is closed even without a limit. */
 const HUGE_OUTPUT_BYTES = 128 * 1024 * 1024;
 const MIN_FREE_SHARE = 0.05;
-/** Rate-limits the warning, because HTTP clients tend to retry. */
+/** The minimum interval between warnings about HTTP requests. HTTP clients tend to retry and would flood the log. */
 const ATTACK_LOGGED_EVERY_MS = 60_000;
 
 const ATTACK =

@@ -1,8 +1,8 @@
 /**
  * Formats and filters clients for CLIENT LIST, CLIENT INFO and CLIENT KILL.
  *
- * The memory fields differ from Redis: clients share the read and write buffers, so an idle client has none of its own.
- * For the calling client, `qbuf` and `argv-mem` include the current request.
+ * The memory fields differ from Redis, because clients share the read and write buffers and an idle client has no
+ * buffers of its own. For the calling client, `qbuf` and `argv-mem` include the current request.
  */
 import type { ClientFilter, ClientKind, ClientsApi } from '../../commands/connection/client-api.js';
 import type { ConnectionSession } from '../../commands/handler.js';
@@ -106,7 +106,7 @@ export class ClientList implements ClientsApi {
   }
 }
 
-/** A monitor counts as a normal client. */
+/** Returns the client's type for the TYPE filter. A monitor counts as a normal client. */
 function kindOf(client: BaseClient): ClientKind {
   if (client.fromPrimary) return 'master';
   if (client.isReplica) return 'replica';

@@ -27,7 +27,8 @@ const DENIED =
 /** Output up to this size does not count towards the limits. It corresponds to Redis' static reply buffer. */
 export const STATIC_REPLY_BYTES = 16 * 1024;
 /**
- * Redis stores further output in blocks. Each holds BLOCK_BYTES of replies and counts as BLOCK_COST bytes in `omem`.
+ * Redis stores output beyond the static buffer in blocks. Each block holds BLOCK_BYTES of replies and counts as
+ * BLOCK_COST bytes in `omem`.
  */
 const BLOCK_BYTES = 20_456;
 const BLOCK_COST = 20_504;
@@ -47,7 +48,9 @@ export interface ClientsOwner<C> {
 
 export class Clients<C extends BaseClient> {
   readonly all = new Map<number, C>();
-  /** INFO total_connections_received and rejected_connections. */
+  /**
+   * The numbers of accepted and rejected connections (`total_connections_received` and `rejected_connections` in INFO).
+   */
   received = 0;
   rejected = 0;
   private nextId = 1;
@@ -76,7 +79,10 @@ export class Clients<C extends BaseClient> {
     return client;
   }
 
-  /** Whether another TLS handshake may start, given the pending ones. If not, counts a rejected connection. */
+  /**
+   * Returns true if `maxclients` leaves room for another TLS handshake besides the pending ones. Otherwise counts a
+   * rejected connection and returns false.
+   */
   allowsHandshake(pendingHandshakes: number): boolean {
     if (!this.isFull(pendingHandshakes)) return true;
     this.rejected++;
@@ -87,7 +93,7 @@ export class Clients<C extends BaseClient> {
     return this.all.size + this.owner.peerConnections + pendingHandshakes >= this.config.maxclients;
   }
 
-  /** Registers an outbound connection, the one to the primary, as a client. No admission checks apply. */
+  /** Registers the outbound connection to the primary as a client. No admission checks apply. */
   adopt(link: Connection, nowMs: number): C {
     const client = this.owner.createClient(this.nextId++, link, nowMs);
     this.all.set(client.id, client);
@@ -129,7 +135,8 @@ export class Clients<C extends BaseClient> {
     const bytes = Math.ceil(Math.max(0, waiting - STATIC_REPLY_BYTES) / BLOCK_BYTES) * BLOCK_COST;
     if (bytes > 0 && !client.authenticated) return true;
     const { hard, soft, softSeconds } = this.limitsOf(client.class);
-    // After a partial resync a replica can be `repl-backlog-size` behind, so its limit is at least that.
+    // After a partial resync, a replica can be `repl-backlog-size` bytes behind, so its hard limit is at least that
+    // large.
     const minLimit = client.isReplica ? this.config.replBacklogSize : 0;
     if (hard !== 0 && bytes >= Math.max(hard, minLimit)) return true;
     if (soft === 0 || bytes < soft) {

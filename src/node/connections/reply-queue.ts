@@ -4,19 +4,21 @@
  *   buf  |replies of A|replies of B|replies of C......|
  *                     ^ends[0]     ^from = ends[1]    ^pos
  *
- * Replies are sent at the end of the event-loop iteration, after all reads. Each write wakes a client. Written one at a
- * time, every write pays for a wake-up and the clients return one at a time. Written together, only the first write
- * pays, and the next iteration finds many requests (measured: 4–16 % less CPU per request with 50 clients and no
- * pipelining). With one client per iteration, replies are sent immediately, and every 64th read checks for other
- * clients again.
+ * Replies are sent at the end of the event-loop iteration, after all socket reads. A write to a socket wakes up the
+ * client process. If replies are written one at a time, every write pays for a wake-up, and the next requests also
+ * arrive one at a time. If they are written together, only the first write pays, and the next iteration finds many
+ * requests (measured: 4–16 % less CPU per request with 50 clients and no pipelining). While only one client is active
+ * per iteration, replies are sent immediately. Every 64th reply is still queued, to detect whether other clients have
+ * become active.
  *
- * A reply acknowledges a change, so the order is: AOF, replicas, replies. A process that is killed between two writes
- * has therefore not acknowledged a change that was not sent to its replicas.
+ * A reply acknowledges a change, so the change is written to the AOF first, then sent to the replicas, and only then
+ * acknowledged. A process that is killed between two of these steps has therefore never acknowledged a change that was
+ * not sent to its replicas.
  *
  * After a partial write, the link keeps the buffer and a new one is allocated. While that output is pending, the client
  * gets exact-size copies, so a slow client retains at most one large buffer.
  *
- * HOT. bench: all, at P = 1
+ * HOT path (benchmarks: all, without pipelining).
  */
 import type { Host } from '../../base/host.js';
 import { BASE_SIZE, type ReplyWriter } from '../../resp/writer.js';
@@ -24,9 +26,12 @@ import { BASE_SIZE, type ReplyWriter } from '../../resp/writer.js';
 const SEND_THRESHOLD = 64 * 1024;
 const PROBE_MASK = 63;
 const SINGLE_CLIENT_ITERATIONS = 16;
-/** Each pushed Buffer is a heap object and one command can create millions, so small ones are merged in batches. */
+/**
+ * Small push messages are merged in batches of this many. Each Buffer is a heap object, and one command can create
+ * millions of messages.
+ */
 const MERGE_COUNT = 1024;
-/** Smaller than any merged batch, so that a batch is not merged again. */
+/** Messages below this size are merged. Every merged batch is larger, so a batch is never merged again. */
 const SMALL_MESSAGE_BYTES = 4096;
 
 /** The part of a client that the reply queue uses. */
@@ -50,9 +55,9 @@ export interface ReplyLink {
 }
 
 export class ReplyQueue {
-  /** INFO total_net_output_bytes. */
+  /** The number of bytes sent to clients (part of `total_net_output_bytes` in INFO). */
   sentBytes = 0;
-  /** INFO total_writes_processed. */
+  /** The number of socket writes (`total_writes_processed` in INFO). */
   writes = 0;
   /** A one-shot hook that writes this iteration's changes to the AOF before anything is sent. */
   writeAof: (() => void) | null = null;
@@ -77,7 +82,10 @@ export class ReplyQueue {
     this.sentBytes = this.writes = 0;
   }
 
-  /** Queues the replies to one read. They are normally sent at the end of the event-loop iteration. */
+  /**
+   * Queues the replies to the requests of one socket read. They are normally sent at the end of the event-loop
+   * iteration.
+   */
   flush(to: Recipient): void {
     const { out } = this;
     if (out.spilledBytes > 0) return this.sendSpilled(to);
@@ -88,7 +96,7 @@ export class ReplyQueue {
     else this.arm();
   }
 
-  /** Sends all replies immediately, including those to the current read. */
+  /** Sends all replies immediately, including those to the socket read that is being served. */
   sendNow(to: Recipient): void {
     if (this.out.spilledBytes > 0) this.sendSpilled(to);
     else if (this.queued > 0) {
@@ -203,7 +211,10 @@ export class ReplyQueue {
     return waiting;
   }
 
-  /** Empties the buffer after the queued replies were sent. Replies to the current read move to its start. */
+  /**
+   * Empties the buffer after the queued replies were sent. Replies to the socket read that is still being served are
+   * moved to the start of the buffer.
+   */
   private resetBuffer(): void {
     const { out } = this;
     const rest = out.pos - out.from;

@@ -1,10 +1,10 @@
 /**
- * Turns each read from a client into executed commands.
+ * Parses the bytes of each socket read from a client and executes the commands in them.
  *
  *   socket ──▶ shared read buffer ──▶ parser ──▶ up to 64 requests ──▶ prefetch ──▶ dispatcher ──▶ reply queue
  *                                        └ an incomplete request moves to the client's own parser
  *
- * HOT. One read is served completely before the next one starts. bench: all
+ * HOT path (benchmarks: all). One socket read is served completely before the next one starts.
  */
 import type { Dispatcher } from '../../commands/dispatch.js';
 import { PROTOCOL_ERROR, type RequestLimits, RequestParser } from '../../resp/reader.js';
@@ -19,7 +19,7 @@ import type { ClientLimits } from './client-limits.js';
 const READ_BUFFER_BYTES = 64 * 1024;
 /** A request of this size may need more memory than the keyspace keeps in reserve (keyspace/arena.ts). */
 const LARGE_REQUEST_BYTES = 1024 * 1024;
-/** When the replies to one read exceed this size, they are sent before the read is fully served. */
+/** When the replies to one socket read exceed this size, they are sent before its remaining requests are executed. */
 const FLUSH_THRESHOLD = 192 * 1024;
 
 export interface InputLimits extends RequestLimits {
@@ -32,7 +32,7 @@ export interface RequestOwner<C extends BaseClient> {
   execute(request: Request, client: C): void;
   /** Called before and after serving a request that may need more memory than the keyspace reserves. */
   setLargeRequest(isLarge: boolean): void;
-  /** Called after a read in which at least one command ran. */
+  /** Called after a socket read in which at least one command ran. */
   afterCommands(client: C): void;
   close(client: C): void;
 }
@@ -40,17 +40,17 @@ export interface RequestOwner<C extends BaseClient> {
 export class RequestHandler<C extends BaseClient> {
   /** The read buffer of all clients. The transport fills it from offset 0 and then calls `received`. */
   readonly readBuffer: Buffer = Buffer.allocUnsafeSlow(READ_BUFFER_BYTES);
-  /** INFO total_net_input_bytes. */
+  /** The number of bytes read from clients (part of `total_net_input_bytes` in INFO). */
   receivedBytes = 0;
-  /** INFO total_reads_processed. */
+  /** The number of socket reads (`total_reads_processed` in INFO). */
   reads = 0;
-  /** The size of the read being served, including the remainder of the previous read. */
+  /** The size of the socket read being served, including the bytes left over from the client's previous read. */
   currentReadBytes = 0;
   /** The client whose requests are being served. */
   currentClient: C | null = null;
-  /** The number of processed commands when the current read began. */
+  /** The number of processed commands when the current socket read began. */
   private processedBefore = 0;
-  /** Reusable buffers for requests that span several reads, and for the replication stream. */
+  /** Reusable buffers for requests that span several socket reads, and for the replication stream. */
   readonly bufferPool = new BufferPool();
   private readonly parser: RequestParser;
 
@@ -136,7 +136,7 @@ export class RequestHandler<C extends BaseClient> {
     }
   }
 
-  /** Whether a command has completed since the current read began. */
+  /** Whether a command has completed since the current socket read began. */
   get hasRunCommands(): boolean {
     return this.owner.dispatcher.processed !== this.processedBefore;
   }
@@ -183,7 +183,8 @@ export class RequestHandler<C extends BaseClient> {
         }
       }
       if (parser.status === 1) continue;
-      // not per batch: an inline request is its own batch and costs less than reading the clock
+      // Timings are flushed once per socket read, not per batch. Each inline request is its own batch, and executing it
+      // costs less than reading the clock.
       dispatcher.flushTimings();
       return parser.status;
     }

@@ -8,7 +8,7 @@
  * A subclass provides its command groups, a dispatcher and its type of client. It may override the hooks at the end of
  * the class. Each component sees the server through a small interface that the component declares.
  *
- * HOT: `received` and `execute`. bench: all
+ * HOT path: `received` and `execute` (benchmarks: all).
  */
 import type { Host, LogLevel } from '../../base/host.js';
 import type { Dispatcher } from '../../commands/dispatch.js';
@@ -122,8 +122,8 @@ export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>>
   }
 
   /**
-   * An unexpected exception outside a command closes only this connection. Inside a command it is rethrown, because the
-   * command may be half applied.
+   * Serves one socket read. An unexpected exception outside a command closes only this connection. An exception inside
+   * a command is rethrown, because the command may be partially applied.
    */
   protected serveRead(client: C, length: number): void {
     try {
@@ -188,7 +188,7 @@ export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>>
     this.clientEviction.update(client);
   }
 
-  /** Moves the queued push messages of the client being served into its replies. */
+  /** Moves the queued push messages of the client being served into the output buffer, ahead of its next reply. */
   writeQueuedPushes(client: C): void {
     if (client.pushed !== null && getsReplies(client)) this.replyQueue.inlinePushes(client);
   }
@@ -241,7 +241,10 @@ export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>>
   protected onHeapShort(): void {}
 }
 
-/** False if CLIENT REPLY discards the output of the current command. Push messages must not be discarded with it. */
+/**
+ * Returns false if CLIENT REPLY discards the output of the current command. Push messages must then be queued
+ * separately, or they would be discarded too.
+ */
 function getsReplies({ replies }: BaseClient): boolean {
   return replies === 'on' || replies === 'skip-next';
 }

@@ -79,7 +79,10 @@ export class Diagnosis {
 
   private readonly recordCycle = (event: string, ms: number): void => this.events.addSample(event, ms);
 
-  /** Records an individually timed command. A command that blocked is checked for the slow log when it is unblocked. */
+  /**
+   * Records an individually timed command. If the command blocked, it is considered for the slow log only when it is
+   * unblocked.
+   */
   recordCommand(request: Request, id: number, client: Client, micros: number): void {
     const command = this.node.table.commands[id];
     if (command === undefined) return;

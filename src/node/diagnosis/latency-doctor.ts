@@ -10,7 +10,7 @@ import type { LatencyEvent, LatencySample } from '../../commands/server/latency.
 export interface DoctorContext {
   readonly thresholdMs: number;
   readonly nowSeconds: number;
-  /** slowlog-log-slower-than, µs. */
+  /** The value of `slowlog-log-slower-than`, in µs. */
   readonly slowerThan: number;
 }
 

@@ -38,7 +38,7 @@ class Series implements LatencyEvent {
 }
 
 export class LatencyMonitor {
-  /** latency-monitor-threshold in ms. 0 disables the monitor. */
+  /** The value of `latency-monitor-threshold`, in ms. 0 disables the monitor. */
   thresholdMs = 0;
   private readonly series = new Map<string, Series>();
 

@@ -3,7 +3,8 @@
  *
  *   AUTH ▪▪▪ ▪▪▪     HELLO 3 AUTH ▪▪▪ ▪▪▪ SETNAME x     CONFIG SET requirepass ▪▪▪ port 6379
  *
- * Redis redacts while it parses a command, so a HELLO that fails early exposes its password. sextet redacts it anyway.
+ * Redis redacts arguments while it parses a command, so a HELLO that fails before its AUTH option exposes the password.
+ * sextet redacts the password even if the command fails.
  */
 import type { Request } from '../../resp/request.js';
 

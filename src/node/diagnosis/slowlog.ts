@@ -16,12 +16,12 @@ import { hiddenArguments, type IsSecret, REDACTED } from './redaction.js';
 
 const MAX_ARGUMENTS = 32;
 const MAX_BYTES = 128;
-/** Heap bytes of an entry, and of the Buffer object of each argument. */
+/** The heap size of a slow log entry, and also of the Buffer object of each argument. */
 const OBJECT_BYTES = 120;
 
 export class SlowLog implements SlowLogApi {
   readonly name = 'slow log';
-  /** slowlog-log-slower-than in µs. A negative value disables the slow log. */
+  /** The value of `slowlog-log-slower-than`, in µs. A negative value disables the slow log. */
   slowerThan = -1;
   private maxLength = 0;
   private nextId = 0;

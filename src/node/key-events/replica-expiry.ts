@@ -26,11 +26,11 @@ const NOT_TRACKED =
   'Untracked keys read as expired on time, but active expiry does not free them.';
 
 export class ReplicaExpiry {
-  /** The keys by database, outside the JavaScript heap. */
+  /** The tracked keys by database. They are stored outside the JavaScript heap. */
   private readonly keys = new Map<number, KeyNumbers>();
-  /** Where the scan of each database continues. */
+  /** The scan cursor of each database. */
   private readonly cursors = new Map<number, number>();
-  /** True after the warning about a lack of memory, until a key is tracked again. */
+  /** True after the out-of-memory warning was logged, until a key is tracked successfully again. */
   private hasWarned = false;
 
   constructor(
@@ -38,7 +38,7 @@ export class ReplicaExpiry {
     private readonly warn: (text: string) => void,
   ) {}
 
-  /** INFO slave_expires_tracked_keys. */
+  /** The number of tracked keys (`slave_expires_tracked_keys` in INFO). */
   get size(): number {
     return [...this.keys.values()].reduce((sum, { count }) => sum + count, 0);
   }

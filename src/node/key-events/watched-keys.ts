@@ -15,7 +15,7 @@ interface Watch {
   readonly key: string; // latin1
 }
 
-/** Heap bytes of a watch without its key: a `Watch`, a `Set` and a `Map` entry. */
+/** The heap size of one watch, excluding the key name: a `Watch`, a `Set` and a `Map` entry. */
 const WATCH_HEAP_BYTES = 300;
 
 export class WatchedKeys<W extends Watcher> {
@@ -72,8 +72,8 @@ export class WatchedKeys<W extends Watcher> {
   }
 
   /**
-   * Called before a database is flushed or swapped with `other`. Touches each watched key that exists in either
-   * database.
+   * Called before a database is flushed or swapped with `other`. Each watched key that exists in either database counts
+   * as modified.
    */
   replacing(database: number, other: number | null): void {
     for (const [key, watchers] of this.byDatabase.get(database) ?? []) {

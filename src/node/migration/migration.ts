@@ -8,11 +8,13 @@
  *    │◀─ +OK       · -BUSYKEY ───────────────────── │       a is deleted, b stays
  *    └─▶ replicas: DEL a; client: the first error, or OK
  *
- * Redis blocks until all replies have arrived. Here the cluster bus and timers keep running and only clients are
- * paused. No client sees a key on both servers, and no key changes, expires or is evicted after it was sent. A key
- * without an acknowledgement stays on the source. As with Redis, it may then exist on both servers, but it is never
- * lost. (Redis sends all commands at once, so it restores keys even if AUTH or SELECT failed, possibly into the wrong
- * database.)
+ * Redis blocks the whole process until all replies have arrived. sextet pauses only the clients, so the cluster bus and
+ * timers keep running. No client sees a key on both servers, and no key changes, expires or is evicted after it was
+ * sent. A key that the target has not acknowledged stays on the source. As with Redis, it may then exist on both
+ * servers, but it is never lost.
+ *
+ * sextet waits for the replies to AUTH and SELECT before it sends any key. Redis sends all commands at once, so it
+ * restores keys even if AUTH or SELECT failed, possibly into the wrong database.
  *
  * If the connection breaks before the first RESTORE reply, the transfer is retried once, because the target may have
  * closed a cached connection. A role change aborts the transfer.
@@ -35,8 +37,8 @@ import type { Target, TargetUser } from './target.js';
 import { Targets } from './targets.js';
 
 /**
- * Redis reports a refused plain connection as a write error, because it treats any finished connection attempt as a
- * success. With TLS the handshake fails, which counts as a failure to connect.
+ * Redis reports a refused plaintext connection as a write error, because it treats any finished connection attempt as a
+ * success. With TLS, the handshake fails instead, which Redis reports as a connect error. sextet does the same.
  */
 const REFUSED = 'Connection refused';
 const CONNECTING_FAILED = 'IOERR error or timeout connecting to the client';
@@ -68,7 +70,8 @@ export class Migration implements MigrationApi {
       this.transfer = null;
       node.unpause('migrate');
       this.recordStats(requestCopy, client, (node.host.monotonicMs() - began) * 1000, error !== null);
-      // Reply later. If the transfer ends synchronously, the reply would otherwise overtake earlier replies.
+      // Reply at the end of the iteration. If the transfer ends synchronously, an immediate reply would be sent before
+      // the replies to the client's earlier requests.
       node.host.endOfIteration(() => this.reply(client, error, wantsReply));
     });
     this.transfer.attempt();
@@ -157,7 +160,7 @@ export class Migration implements MigrationApi {
   }
 }
 
-/** One MIGRATE, from blocking the client to its reply. */
+/** The state of one MIGRATE command, from blocking the client until its reply. */
 class Transfer implements TargetUser {
   private readonly database: Database;
   private target: Target | null = null;
@@ -211,7 +214,10 @@ class Transfer implements TargetUser {
     this.pendingSetup++;
   }
 
-  /** Called only after AUTH and SELECT succeeded. Otherwise a key could end up on both servers despite the error. */
+  /**
+   * Sends a RESTORE for each key. This must wait until AUTH and SELECT have succeeded, or a key could end up on both
+   * servers although MIGRATE reports an error.
+   */
   private sendKeys(target: Target): void {
     const { options, request, node, database } = this;
     node.selectClient(this.client); // update the time for the remaining TTLs

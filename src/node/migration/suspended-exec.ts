@@ -7,10 +7,11 @@
  *
  * Migrating the keys before the EXEC would be simpler but wrong: the transaction may modify them first.
  *
- * No client sees a partial transaction, except for messages that it published. All clients wait, including monitors and
- * replicas. So do the primary's replication stream, new snapshots, expiry and all periodic tasks except the cluster's.
- * Events that cannot wait (a role change, lost slots, a manual failover) make the EXEC finish immediately, which
- * preserves the order that Redis would have. The remaining commands run even if the client disconnects.
+ * No client sees a partial transaction, except for Pub/Sub messages that the transaction published. All clients wait,
+ * including monitors and replicas. The primary's replication stream, new snapshots, expiry and all periodic tasks
+ * except the cluster's also wait. Events that cannot wait (a role change, lost slots, a manual failover) make the EXEC
+ * finish immediately, so that it completes before the event, as it would in Redis. The remaining commands run even if
+ * the client disconnects.
  */
 import type { OpenUnit } from '../../commands/propagation.js';
 import { ALERT } from '../../commands/command-checks.js';
@@ -67,8 +68,8 @@ export class SuspendedExec {
   }
 
   /**
-   * Serves the requests that arrived in the meantime, starting with this client's. They are deferred to the end of the
-   * event-loop iteration, so that they do not run inside the code that resumed the EXEC.
+   * Serves the requests that arrived during the suspension, starting with those of this client. They are deferred to
+   * the end of the event-loop iteration, so that they do not run inside the code that resumed the EXEC.
    */
   private finish(waiting: readonly Client[]): void {
     const { node, client } = this;

@@ -13,7 +13,7 @@ export class Target {
   user: TargetUser | null = null;
   /** The database selected on the target server, or null if it is unknown. */
   database: string | null = null;
-  /** Monotonic time in ms. */
+  /** The monotonic time in ms at which the connection was last used. */
   usedAt = 0;
 
   constructor(host: Host, address: StreamAddress, onClose: (target: Target) => void) {

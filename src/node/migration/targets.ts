@@ -1,7 +1,8 @@
 /**
  * The cache of MIGRATE connections, keyed by the address that the client gave.
  *
- * Resharding sends thousands of MIGRATE commands to one server, and only the first has to connect.
+ * Resharding sends thousands of MIGRATE commands to one server. With the cache, only the first command has to open a
+ * connection.
  */
 import type { Node } from '../node.js';
 import { Target } from './target.js';

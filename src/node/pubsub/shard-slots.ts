@@ -3,8 +3,9 @@
  *
  *   slot 866 ──▶ { news, {news}:local }, owned by the local shard
  *
- * When such a slot changes owner, its subscribers receive `sunsubscribe`. As in Redis 7.0.15, this also happens within
- * a shard: after a failover, all clients must subscribe again at the node that now serves the slot.
+ * When such a slot changes owner, its subscribers receive `sunsubscribe`. As in Redis 7.0.15, this also happens when
+ * the new owner is in the same shard. After a failover, all clients must therefore subscribe again at the node that now
+ * serves the slot.
  */
 import { keySlot } from '../../slots/key-slot.js';
 

@@ -2,10 +2,10 @@
  * Builds the KEYS and ARGV tables of scripts and functions.
  *
  * A script cannot keep references after it returns, so the next script reuses the tables if they are still plain arrays
- * of the right length. Allocating and collecting two tables costs more than many commands do. Functions can keep
- * references, so they always get new tables.
+ * of the right length. Reuse matters because allocating and collecting two tables takes longer than many commands.
+ * Functions can keep references, so they always get new tables.
  *
- * HOT. bench: scripts
+ * HOT path (benchmark: scripts).
  */
 import type { Request } from '../../resp/request.js';
 import type { Interpreter } from '../../scripting/interpreter.js';
@@ -58,7 +58,10 @@ export function pushArguments(lua: Lua, state: number, request: Request, from: n
   fill(lua, state, -2, request, from, to);
 }
 
-/** Fills the table at stack `index`. A negative index must allow for the value being pushed. */
+/**
+ * Fills the table at stack position `index`. A negative index must account for the value that is pushed on top of the
+ * table.
+ */
 function fill(lua: Lua, state: number, index: number, request: Request, from: number, to: number): void {
   for (let i = from; i < to; i++) {
     lua.pushArgument(state, request, i);

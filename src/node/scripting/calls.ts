@@ -14,7 +14,7 @@ import type { CommandReply } from '../../scripting/redis-library.js';
 import { Client, NO_CONNECTION } from '../client.js';
 import type { Node } from '../node.js';
 
-/** Permissions of the running script, and what it has done so far. */
+/** The permissions of the running script, and its state so far: whether it has written and which slot it uses. */
 export interface RunContext {
   readonly caller: Client;
   readonly readsOnly: boolean;
@@ -78,8 +78,8 @@ export class Calls {
   }
 
   /**
-   * Calls the command; false if there was no memory for its reply. The reply is for Lua, so the caller's output buffer
-   * limit does not apply to it.
+   * Calls the command. Returns false if there was no memory for its reply. The reply goes to Lua, so the caller's
+   * output buffer limit does not apply to it.
    */
   private call(request: Request): boolean {
     const { out, dispatcher } = this.node;

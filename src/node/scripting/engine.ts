@@ -11,9 +11,15 @@ import type { Node } from '../node.js';
 
 /** Lua's memory limit. A script that exceeds it fails with "not enough memory". */
 const LUA_BYTES = 1024 * 1024 * 1024;
-/** Time limit for one call into C, which cannot be suspended. It is below the default cluster node timeout. */
+/**
+ * The time limit for one call from Lua into a C function, which cannot be suspended. The limit is below the default
+ * cluster node timeout.
+ */
 const HARD_LIMIT_MS = 10_000;
-/** WebAssembly memory never shrinks, so an instance of this size is replaced if most of it is unused. */
+/**
+ * WebAssembly memory never shrinks, so a Lua instance of at least this size is replaced if most of its memory is
+ * unused.
+ */
 const REPLACE_ABOVE_BYTES = 64 * 1024 * 1024;
 const USED_SHARE = 4;
 const STACK_OVERFLOW = 'ERR the script was aborted because it overflowed the process stack';

@@ -6,9 +6,9 @@
  * A batch of libraries loads atomically: if one fails to compile or reuses a function name, nothing changes. While a
  * library loads, it can call `redis.register_function` and `redis.log`, but no commands.
  *
- * Libraries keep state in their local variables, so this Lua is replaced only if it is broken or has no library left.
- * If Lua cannot be created, libraries from a file or a primary stay pending: they are saved and replicated as usual,
- * and are run when a command needs their functions.
+ * Libraries keep state in their local variables, so the Lua instance is replaced only if it is broken or has no library
+ * left. If the instance cannot be created, libraries from a file or a primary stay pending. Pending libraries are saved
+ * and replicated as usual, and their code is run when a command needs their functions.
  */
 import type { Library, LibraryCompiler, LibrarySource } from '../../persistence/functions/library.js';
 import type { SliceResult } from '../../scripting/interpreter.js';
@@ -21,9 +21,9 @@ import { NodeScriptApi } from './script-api.js';
 
 const CHUNK_NAME = '@user_function';
 /**
- * Time limits for loading one library. A library from a file or the primary was accepted before and must not be lost
- * because this machine is slower. The same applies to FUNCTION RESTORE, but a client must not be able to hang the
- * server with it.
+ * Time limits for loading one library. A library from a file or the primary has no limit, because it was accepted
+ * before and must not be lost on a slower machine. FUNCTION RESTORE has a generous limit for the same reason, but it
+ * needs one so that a client cannot hang the server.
  */
 const LOAD_LIMIT_MS: Readonly<Record<LibrarySource, number>> = {
   'function-load': 500,
@@ -45,7 +45,7 @@ export class Functions implements LibraryCompiler {
   /** Functions by their names in lower case. */
   private readonly byName = new Map<string, NamedFunction>();
   private readonly byLibrary = new Map<Library, readonly NamedFunction[]>();
-  /** Libraries that the server has, but that have not run in the current Lua. */
+  /** Libraries that are stored, but whose code has not run in the current Lua instance. */
   private readonly pending = new Set<Library>();
 
   constructor(
@@ -81,7 +81,7 @@ export class Functions implements LibraryCompiler {
 
   compile(added: readonly Library[], replaced: ReadonlySet<Library>, source: LibrarySource): string | null {
     if (added.length === 0) return null;
-    // The functions of pending libraries must be known before a name can be checked against them.
+    // Load the pending libraries first, so that new function names can be checked against theirs.
     const engine = this.loadPending() ?? this.engine();
     if (typeof engine !== 'string') {
       const error = this.loadAll(engine, added, replaced, source);
@@ -119,7 +119,10 @@ export class Functions implements LibraryCompiler {
     return error;
   }
 
-  /** Adds the function names to `names`. Returns an error if a name is already there or in a library that is kept. */
+  /**
+   * Adds the function names to `names`. Returns an error if a name is already in that set, or belongs to a library that
+   * is not being replaced.
+   */
   private claimNames(
     functions: readonly NamedFunction[],
     names: Set<string>,
@@ -201,7 +204,7 @@ export class Functions implements LibraryCompiler {
     return engine;
   }
 
-  /** Replaces a broken Lua. The libraries run again, so their local variables start afresh. */
+  /** Replaces a broken Lua instance. The code of all libraries runs again, which resets their local variables. */
   replaceEngine(): void {
     this.discardEngine();
     this.loadPending();

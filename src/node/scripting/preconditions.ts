@@ -2,7 +2,8 @@
  * Decides whether a script may start, by checking its shebang flags against the node's state. Corresponds to Redis'
  * `scriptPrepareForRun`.
  *
- * A script without a shebang is rejected only on a stale replica. Its commands are checked individually.
+ * A script without a shebang is rejected only on a stale replica. Otherwise it starts, and each command that it calls
+ * is checked individually.
  */
 import { aofWriteError, ERRORS } from '../../base/errors.js';
 import type { ScriptCall } from '../../commands/scripts/api.js';

@@ -1,16 +1,17 @@
 /**
- * Runs scripts and functions on this node. Lua is created on first use.
+ * Runs scripts and functions on this node. The Lua engine is created on first use.
  *
  *   EVAL ─▶ allowed? ─▶ run ─┬─ finished or failed ─▶ reply
  *                        ▲    └─ time slice used up ─▶ suspended, like an EXEC in MIGRATE (suspended-exec.ts)
  *                        │                                │ gossip and timers run; clients wait, and get
  *                        └──────────── resume ◀───────────┘ BUSY after busy-reply-threshold
  *
- * A long script blocks Redis' cluster bus. sextet keeps serving the bus between slices, so a long script does not cause
- * a failover. Scripts are still atomic: only one runs at a time, and no client sees partial results.
+ * In Redis, a long script blocks the cluster bus. sextet runs a script in time slices and serves the bus between them,
+ * so a long script does not cause a failover. Scripts are still atomic: only one runs at a time, and no client sees
+ * partial results.
  *
- * A script is not suspended when a slot or role change is waiting for its writes, or when it comes from the primary or
- * the AOF, whose next command must not overtake it.
+ * A script is not suspended while a slot or role change is waiting for it to finish. A script from the primary or the
+ * AOF is not suspended either, because the next command in that stream must not run before it ends.
  */
 import { TARGET } from '../../commands/propagation-targets.js';
 import type { KillCommand, RunningProgram, ScriptCall, ScriptingApi } from '../../commands/scripts/api.js';
@@ -33,7 +34,7 @@ import { NodeScriptApi } from './script-api.js';
 
 /** A script is suspended after this time so that the cluster bus can be served. */
 const SLICE_MS = 50;
-/** Time limit for a script that has not written yet while a slot or role change is waiting. */
+/** While a slot or role change is waiting, a script that has not written anything is aborted after this time. */
 const GRACE_MS = 500;
 const CHUNK_NAME = '@user_script';
 const DIGEST_LENGTH = 40;
@@ -44,7 +45,7 @@ const NOT_BUSY = 'NOTBUSY No scripts in execution right now.';
 const UNKILLABLE =
   'UNKILLABLE Sorry the script already executed write commands against the dataset. You can either wait the script ' +
   'termination or kill the server in a hard way using the SHUTDOWN NOSAVE command.';
-/** Redis uses the same message for functions. */
+/** Redis uses this message for FUNCTION KILL too. */
 const KILLED = 'ERR Script killed by user with SCRIPT KILL...';
 const TOO_LATE = 'ERR the script was aborted before its first write because the role or the slots of this node changed';
 
@@ -257,7 +258,10 @@ export class Scripting implements ScriptingApi {
     this.reclaim(engine);
   }
 
-  /** Writes a script's return value. Each forwarded command error counts as a failed call; other errors count once. */
+  /**
+   * Writes a script's return value. In the command statistics, each command error that the script forwards counts as a
+   * failed call. All other errors in the reply together count as one failed call.
+   */
   private answer({ engine, call }: Running, reply: ReplyWriter): void {
     const { errorCount, repeatedErrors } = reply;
     engine.toReply.resp = this.calls.client.resp;
@@ -268,7 +272,10 @@ export class Scripting implements ScriptingApi {
     this.node.dispatcher.stats.failed[call.request.command]! += failures - 1; // the dispatcher counts one
   }
 
-  /** Runs Lua. Returns an error message if the script left the instance unusable. Rethrows a command's exception. */
+  /**
+   * Runs Lua for one time slice. Returns an error message if the script left the Lua instance unusable. An exception
+   * from a called command is rethrown.
+   */
   private resumeSafely(engine: Engine, args: number): SliceResult | string {
     try {
       return engine.interpreter.resume(SLICE_MS, args);
@@ -366,13 +373,19 @@ export class Scripting implements ScriptingApi {
     return engine;
   }
 
-  /** Scripts keep no state in Lua, so their engine can be discarded. A suspended script keeps its own reference. */
+  /**
+   * Discards the engine for EVAL scripts, which is safe because scripts keep no state in Lua. A suspended script keeps
+   * its own reference to the old engine.
+   */
   private discardEngine(): void {
     this.engine = null;
     this.cache.forgetChunks();
   }
 
-  /** Frees the memory that a script or a function has left behind, so that the next one does not run out of it. */
+  /**
+   * Frees the Lua memory that a script or a function has left behind, so that the next script does not run out of
+   * memory.
+   */
   private reclaim(engine: Engine): void {
     const { lua } = engine;
     if (engine === this.engine && lua.hasRunOutOfMemory) this.discardEngine();

@@ -1,5 +1,6 @@
 /**
- * Schedules active expiry. As in Redis, it may use 25% of each tick, but here that time is split into slices.
+ * Schedules active expiry. As in Redis, expiry may use 25% of each tick. sextet splits that time into short time slices
+ * and serves clients between them.
  *
  *   Redis   │█████████ 25 ms│ clients …                       │ next tick
  *   sextet  │█│ clients │█│ clients │█│ …  until 25 ms are used or few expired keys remain
@@ -10,7 +11,7 @@ import type { Host } from '../../base/host.js';
 import type { Expiry } from '../../keyspace/maintenance/expiry.js';
 
 const SLICE_MS = 1;
-/** Expiry's share of the time. Each step of active-expire-effort increases it. */
+/** The fraction of each tick that active expiry may use. Each step of `active-expire-effort` increases the fraction. */
 const SHARE = 0.25;
 const SHARE_PER_EFFORT = 0.02;
 

@@ -5,12 +5,12 @@
  * is read at most once per millisecond, and the offset is adjusted to stay within the millisecond that it reports. This
  * gives microsecond resolution, avoids a second clock read per client, and still follows system clock changes promptly.
  *
- * HOT. Called for every client read. bench: all, at P = 1
+ * HOT path (benchmarks: all, without pipelining). The clock is read for every socket read from a client.
  */
 import type { Host } from '../../base/host.js';
 
 const SYNC_INTERVAL_MS = 1;
-/** The most by which a clock with millisecond resolution lags the true time. */
+/** The maximum amount by which a clock with millisecond resolution lags behind the true time. */
 const MAX_LAG_MS = 0.999;
 
 export class WallClock {

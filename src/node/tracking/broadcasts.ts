@@ -1,8 +1,8 @@
 /**
  * CLIENT TRACKING BCAST: invalidates every modified key that matches a prefix, whether or not the client read it.
  *
- * Keys modified in one event-loop iteration are sent together, in one message per prefix. Prefixes are latin1 strings,
- * like channel names; keys remain bytes.
+ * Keys modified in one event-loop iteration are sent together, in one message per prefix. Prefixes are stored as latin1
+ * strings, like channel names. Keys are stored as bytes.
  */
 import { sameBytes } from '../../base/bytes.js';
 import { ChangedKeys } from '../../keyspace/tracking/changed-keys.js';
@@ -41,7 +41,7 @@ export class Broadcasts {
     this.changed = new ChangedKeys(random);
   }
 
-  /** INFO tracking_total_prefixes. */
+  /** The number of registered prefixes (`tracking_total_prefixes` in INFO). */
   get count(): number {
     return this.prefixes.size;
   }

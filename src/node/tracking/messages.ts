@@ -10,7 +10,10 @@ const ON_CHANNEL = Buffer.from('*3\r\n$7\r\nmessage\r\n$20\r\n__redis__:invalida
 
 const ALL_KEYS = [Buffer.from('$-1\r\n'), Buffer.from('_\r\n')] as const;
 
-/** Returns the null that means "all keys". As in Redis, it uses the tracking client's protocol, even if redirected. */
+/**
+ * Returns the null reply that means "all keys". As in Redis, it is encoded in the protocol of the tracking client, even
+ * if the message is redirected to another client.
+ */
 export function allKeys(resp: number): Buffer {
   return ALL_KEYS[resp === 3 ? 1 : 0];
 }

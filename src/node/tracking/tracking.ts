@@ -26,14 +26,17 @@ import { allKeys, brokenRedirect, invalidation } from './messages.js';
 /** The heap is checked after this many deferred invalidations. */
 const DEFERRED_PER_CHECK = 4096;
 
-/** Keys evicted from the table per attempt. The batch grows by this amount each time the table stays too large. */
+/**
+ * The number of keys evicted from the tracking table per attempt. The batch grows by this amount after each attempt
+ * that leaves the table too large.
+ */
 const EVICTION_BATCH = 100;
 
 /** An invalidation that is deferred until the current client's command has replied. */
 interface DeferredInvalidation {
   readonly currentClient: Client;
   readonly reader: Client;
-  /** Null means all keys. */
+  /** The key to invalidate, or null for all keys. */
   readonly key: Buffer | null;
 }
 
@@ -64,7 +67,7 @@ export class Tracking implements TrackingApi {
     memory.usageOf.tracking = () => this.readKeys.usedBytes + this.broadcasts.usedBytes;
   }
 
-  /** INFO tracking_clients. */
+  /** The number of clients with tracking enabled (`tracking_clients` in INFO). */
   get count(): number {
     return this.clients.size;
   }
@@ -158,7 +161,10 @@ export class Tracking implements TrackingApi {
     this.readChanged(bytes, offset, length);
   }
 
-  /** Called when a key expires or is evicted. In BCAST mode, no client counts as the cause. */
+  /**
+   * Called when a key expires or is evicted. No client counts as the cause, so NOLOOP does not suppress the BCAST
+   * message.
+   */
   vanished(bytes: Uint8Array, offset: number, length: number): void {
     this.broadcasts.record(bytes, offset, length, 0);
     this.readChanged(bytes, offset, length);
@@ -190,7 +196,7 @@ export class Tracking implements TrackingApi {
     } else this.send(reader, key === null ? allKeys(reader.resp) : arrayOf([key]));
   }
 
-  /** Frees the heap: the deferred invalidations of each reader become one that invalidates all keys. */
+  /** Replaces each reader's deferred invalidations with a single invalidation of all keys, to free heap memory. */
   private collapseDeferred(): void {
     const collapsed: DeferredInvalidation[] = [];
     for (const { currentClient, reader } of this.deferred)

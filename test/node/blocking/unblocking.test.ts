@@ -1,5 +1,5 @@
 /**
- * Other ways in which a blocked client is released (CLIENT UNBLOCK, slot loss, role change, disconnect), and how INFO,
+ * Tests how a blocked client is released by CLIENT UNBLOCK, slot loss, a role change or a disconnect, and how INFO,
  * CLIENT LIST, the slow log and the latency monitor report blocking. Expected values come from Redis 7.0.15.
  */
 import { describe, expect, test } from 'vitest';
@@ -61,7 +61,7 @@ describe('CLIENT UNBLOCK', () => {
   });
 });
 
-describe('timeouts', () => {
+describe('timeouts of blocking commands', () => {
   test.each<[string, number]>([
     ['0.001', 1],
     ['1e-9', 1],
@@ -102,7 +102,7 @@ describe('timeouts', () => {
   });
 });
 
-describe('statistics', () => {
+describe('statistics for blocked clients', () => {
   test('INFO counts blocked clients and clients with a timeout', () => {
     const { waiter, other } = blocked('BLPOP', 'k', '10');
     expect(field(other, 'clients', 'blocked_clients')).toBe('1');
@@ -158,7 +158,7 @@ describe('statistics', () => {
     expect(field(other, 'stats', 'total_error_replies')).toBe('1');
   });
 
-  test('the error of a client that is unblocked counts once, and as a failure of both commands', () => {
+  test('CLIENT UNBLOCK ERROR counts one error reply, and a failed call for itself and for the blocked command', () => {
     const { other, id } = blocked('BLPOP', 'k', '0');
     other.run('CLIENT', 'UNBLOCK', String(id), 'ERROR');
     expect(field(other, 'errorstats', 'errorstat_UNBLOCKED')).toBe('count=1');
@@ -192,7 +192,7 @@ describe('statistics', () => {
   });
 });
 
-describe('streams', () => {
+describe('blocking stream commands', () => {
   test('XREADGROUP is unblocked when its stream expires between commands', () => {
     const { server, waiter, other } = blocked('BLPOP', 'other', '0.001');
     server.advance(10);

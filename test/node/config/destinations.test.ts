@@ -1,4 +1,7 @@
-/** A value that is accepted must fit every place it is written to: CONFIG REWRITE, INFO, bus packets, nodes.conf. */
+/**
+ * Checks that every accepted configuration value can be written safely to the configuration file, INFO, bus packets and
+ * nodes.conf.
+ */
 import { describe, expect, test } from 'vitest';
 import { restore } from '../../../src/gossip/members/restore.js';
 import { parseNodesConf } from '../../../src/gossip/nodes-conf.js';
@@ -71,7 +74,7 @@ describe('CONFIG REWRITE writes a file that loads with the same value', () => {
   });
 });
 
-test('a line break in a value does not start an INFO field', () => {
+test('a line break in a configuration value does not inject a field into INFO', () => {
   const machine = new Simulation(1).addMachine(7001, ['cluster-enabled no']);
   machine.boot();
   machine.command('REPLICAOF', 'a\r\nrole:master', '7000');
@@ -90,21 +93,24 @@ describe('cluster-announce-ip', () => {
     ['a'.repeat(46), tooLong],
     ['a,b', badCharacter],
     ['[::1]', badCharacter],
-  ])('CONFIG SET to %s', (value, reply) => {
+  ])('CONFIG SET validates the value %s like Redis 8.8', (value, reply) => {
     expect(new TestNode().connect().cmd(`CONFIG SET cluster-announce-ip ${value}`)).toBe(reply);
   });
 
-  test.each([POD_NAME, '"a b"'])('a cluster forms and restarts with %s in the file', (value) => {
-    const stage = new Stage({ seed: 1, primaries: 2, replicasEach: 0, conf: [`cluster-announce-ip ${value}`] });
-    stage.kill('7001', 100);
-    stage.pass(500);
-    expect(stage.sim.violation).toBeNull();
-    expect(stage.at('7001', 'CLUSTER', 'NODES')).toContain('10.0.0.1:7001@17001 myself');
-    expect(stage.sim.trace.lines.join('\n')).toContain('cluster-announce-ip is ignored');
-  });
+  test.each([POD_NAME, '"a b"'])(
+    'a cluster forms and a node restarts although the configuration file has the invalid value %s',
+    (value) => {
+      const stage = new Stage({ seed: 1, primaries: 2, replicasEach: 0, conf: [`cluster-announce-ip ${value}`] });
+      stage.kill('7001', 100);
+      stage.pass(500);
+      expect(stage.sim.violation).toBeNull();
+      expect(stage.at('7001', 'CLUSTER', 'NODES')).toContain('10.0.0.1:7001@17001 myself');
+      expect(stage.sim.trace.lines.join('\n')).toContain('cluster-announce-ip is ignored');
+    },
+  );
 });
 
-test('an address in nodes.conf that no packet can hold is dropped', () => {
+test('an address in nodes.conf that is too long for a bus packet is discarded on load', () => {
   const stage = new Stage({ seed: 1, primaries: 3, replicasEach: 0 });
   const nodesConf = Buffer.from(stage.sim.machine('7001').disk.inode('nodes.conf')!.bytes).toString();
   const saved = nodesConf.replaceAll(/10\.0\.0\.[13]/g, POD_NAME);

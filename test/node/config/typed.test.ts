@@ -44,7 +44,7 @@ describe('the encoding and line endings do not change the configuration', () => 
   });
 });
 
-describe('look-alike characters', () => {
+describe('Unicode look-alike characters in the configuration file', () => {
   // biome-ignore format: a table
   test.each<[string, string, string]>([
     // case                          line                                      directive and value
@@ -92,7 +92,7 @@ describe('look-alike characters', () => {
     'requirepass p\u00e0ssw\u00f6rd',
     'requirepass \u5bc6\u7801',
     '# \u201cquoted\u201d',
-  ])('a correct line causes no warning: %s', (line) => expect(opened(`${line}\n`).notes).toEqual([]));
+  ])('cause no warning in a correct line: %s', (line) => expect(opened(`${line}\n`).notes).toEqual([]));
 
   // biome-ignore format: a table
   test.each<[string, Buffer, string]>([
@@ -102,7 +102,7 @@ describe('look-alike characters', () => {
     expect(opened(line).notes).toEqual([expect.stringContaining(`WARNING: line 1 of the configuration ${note}`)]);
   });
 
-  test('are named in the hint if the line is invalid', () => {
+  test('are named in the error hint if the line is invalid', () => {
     expect(errorOf('timeout\u00a0five\n')).toContain(
       "\n>>> 'timeout\xc2\xa0five'\nargument couldn't be parsed into an integer\n" +
         'Hint: there is a no-break space (U+00A0) at column 8.',
@@ -110,7 +110,7 @@ describe('look-alike characters', () => {
   });
 });
 
-describe('an invalid line gets a hint', () => {
+describe('the error for an invalid configuration line includes a hint', () => {
   // biome-ignore format: a table
   test.each<[string, string]>([
     ['maxmemory=5mb',                 "separate 'maxmemory' from its value with a space, not with '='."],

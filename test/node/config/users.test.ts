@@ -55,7 +55,7 @@ describe('the default user', () => {
     expect(server.node.access.startupLog.join()).toContain('requirepass overrides');
   });
 
-  test('CONFIG SET requirepass replaces its passwords', () => {
+  test("CONFIG SET requirepass replaces the default user's passwords", () => {
     const server = new TestNode(`user default on >a >secret ${ALL}`);
     const admin = server.connect();
     admin.cmd('AUTH a');
@@ -68,7 +68,7 @@ describe('the default user', () => {
     expect(authReplies(server)).toBe(OPEN);
   });
 
-  test('a failed CONFIG SET keeps its passwords', () => {
+  test("a failed CONFIG SET leaves the default user's passwords unchanged", () => {
     const server = new TestNode(`user default on >secret ${ALL}`);
     server.node.config.onAct('maxclients', () => 'no');
     const admin = server.connect();

@@ -23,7 +23,7 @@ function withClients(sizes: readonly number[], ...conf: readonly string[]) {
   return { server, watcher, holders, open: () => holders.map((holder) => holder.open) };
 }
 
-describe('evicted clients', () => {
+describe('maxmemory-clients eviction', () => {
   test('no client is evicted without a limit', () => {
     const { open } = withClients([4000, 4000]);
     expect(open()).toEqual([true, true]);
@@ -40,7 +40,7 @@ describe('evicted clients', () => {
     expect(evictedBy(watcher)).toBe(0);
   });
 
-  test('the largest clients are evicted first, until the rest fit', () => {
+  test('the largest clients are evicted first, until the remaining clients fit within the limit', () => {
     const { open, watcher } = withClients([200, 1600, 400, 800]);
     expect(watcher.cmd('CONFIG SET maxmemory-clients 2mb')).toBe('+OK\r\n');
     expect(open()).toEqual([true, false, true, true]);
@@ -63,7 +63,7 @@ describe('evicted clients', () => {
   });
 });
 
-describe('counted memory', () => {
+describe('memory counted by maxmemory-clients', () => {
   test.each<[string, (client: TestConnection) => void]>([
     [
       'queued commands',
@@ -93,8 +93,8 @@ describe('counted memory', () => {
   });
 });
 
-describe('exemptions', () => {
-  test('a NO-EVICT client is kept, and the warning is logged once', () => {
+describe('maxmemory-clients exemptions and eviction order', () => {
+  test('a client with CLIENT NO-EVICT ON is not evicted, and the over-limit warning is logged once', () => {
     const server = new TestNode('maxmemory-clients 1mb');
     const client = server.connect();
     client.cmd('CLIENT NO-EVICT ON');
@@ -115,13 +115,13 @@ describe('exemptions', () => {
   });
 });
 
-describe('the JavaScript heap is nearly full', () => {
+describe('when the JavaScript heap is nearly full', () => {
   test.each([
     ['MULTI', 'PING'],
     ['PING', 'SUBSCRIBE channel'],
     ['PING', 'PSUBSCRIBE pattern'],
     ['PING', 'WATCH key'],
-  ])('the client that fills it is closed even without a limit: %s, %s', (first, line) => {
+  ])('the client that uses the most heap is closed even without maxmemory-clients: %s, then many %s', (first, line) => {
     const { server, open, watcher } = withClients([4000]);
     const filler = server.connect();
     filler.cmd(first);

@@ -56,8 +56,8 @@ class EventLoop {
   }
 }
 
-describe('replies', () => {
-  test('are sent to their clients at the end of the iteration', () => {
+describe('ReplyQueue', () => {
+  test('sends replies to their clients at the end of the event-loop iteration', () => {
     const [loop, a, b] = [new EventLoop(), new Peer(), new Peer()];
     loop.reply(a, '+1\r\n');
     loop.reply(b, '+2\r\n');
@@ -67,7 +67,7 @@ describe('replies', () => {
     expect([a.readAll(), b.readAll()]).toEqual(['+1\r\n+3\r\n', '+2\r\n']);
   });
 
-  test('are sent immediately with one client per iteration, until a second client appears', () => {
+  test('sends replies immediately while one client is active, and batches them when a second appears', () => {
     const [loop, a, b] = [new EventLoop(), new Peer(), new Peer()];
     for (let i = 0; i < 20; i++) {
       loop.reply(a, '.');
@@ -81,7 +81,7 @@ describe('replies', () => {
     expect(a.readAll().endsWith('y')).toBe(false);
   });
 
-  test('queued for a slow client are never overwritten', () => {
+  test('never overwrites a buffer that is still queued for a slow client', () => {
     const [loop, slow, quick] = [new EventLoop(), new Peer(), new Peer()];
     slow.isSlow = true;
     let sent = '';
@@ -97,7 +97,7 @@ describe('replies', () => {
     expect(quick.readAll()).toBe('other\r\n'.repeat(50));
   });
 
-  test('of several megabytes are sent in chunks, after the queued replies', () => {
+  test('sends a reply of several megabytes in chunks, after the replies already queued', () => {
     const [loop, a, b] = [new EventLoop(), new Peer(), new Peer()];
     loop.reply(a, 'first');
     loop.reply(b, 'second');
@@ -111,7 +111,7 @@ describe('replies', () => {
     expect(loop.out.buf.length).toBe(BASE_SIZE);
   });
 
-  test('are sent before push messages', () => {
+  test('sends replies before push messages', () => {
     const [loop, a] = [new EventLoop(), new Peer()];
     loop.queue.push(a, Buffer.from('>'));
     loop.reply(a, '+OK\r\n');
@@ -154,7 +154,7 @@ test('each client receives its own replies in order, for any mix of sizes and sp
   );
 });
 
-test('many pushed messages are kept in few buffers, and arrive in order', () => {
+test('ReplyQueue merges many push messages into a few buffers and delivers them in order', () => {
   const queue = new ReplyQueue(new ReplyWriter(), { endOfIteration: () => {} });
   const peer = new Peer();
   const messages = Array.from({ length: 10_300 }, (_, i) => `:${i}\r\n`);

@@ -73,8 +73,8 @@ function start(directives: Record<string, string> = {}) {
   return { host, node, connect };
 }
 
-describe('on a test host', () => {
-  test('a pipeline is answered in order, however it is split', () => {
+describe('a RespServer subclass on a test host', () => {
+  test('answers a pipeline in order, whether it arrives at once or byte by byte', () => {
     const client = start().connect();
     const pipeline = Buffer.from('TICKET\r\n*2\r\n$4\r\nECHO\r\n$2\r\nhi\r\nTICKET x\r\n*1\r\n$6\r\nticket\r\n');
     const arity = "-ERR wrong number of arguments for 'ticket' command\r\n";
@@ -84,7 +84,7 @@ describe('on a test host', () => {
     expect(client.take()).toBe(`:3\r\n$2\r\nhi\r\n${arity}:4\r\n`);
   });
 
-  test.each(['GET k', 'SELECT 1', 'MULTI', 'CLIENT TRACKING on'])('%s is unknown', (line) => {
+  test.each(['GET k', 'SELECT 1', 'MULTI', 'CLIENT TRACKING on'])('rejects %s as an unknown command', (line) => {
     expect(start().connect().cmd(line)).toMatch(/^-ERR unknown (sub)?command/);
   });
 
@@ -156,7 +156,7 @@ describe('on a test host', () => {
   });
 });
 
-test('on a real socket, it serves AUTH, pipelines, RESP3 and Pub/Sub', async () => {
+test('a RespServer subclass supports AUTH, pipelines, RESP3 and Pub/Sub on a real socket', async () => {
   const port = await freePort();
   const config = configWith({ port: String(port), bind: '127.0.0.1', requirepass: 'root' });
   const server = new TicketServer(new RealHost({ log: () => {} }, ''), config);

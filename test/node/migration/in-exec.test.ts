@@ -37,7 +37,7 @@ function streamOf(pair: Pair): () => string[] {
   return () => linesOf(Buffer.concat(propagated), 0);
 }
 
-describe('replies and resulting keys', () => {
+describe('MIGRATE inside EXEC gives the expected reply and leaves the expected keys on each server', () => {
   /** Columns: title, initial keys, queued commands, and `reply | keys on the source | keys on the target`. */
   test.each<[string, string, string[], string]>([
     ['a key written by the transaction', 'a', ['SET a new', `${MOVE} a 0 1000`, 'GET a'], '*3 +OK +OK $-1 |  | a'],
@@ -120,7 +120,7 @@ describe('replies and resulting keys', () => {
   });
 });
 
-describe('propagation to replicas', () => {
+describe('propagation of a transaction that contains MIGRATE', () => {
   test.each<[string, string[], string[]]>([
     [
       'the writes are wrapped in one MULTI',
@@ -145,7 +145,7 @@ describe('propagation to replicas', () => {
   });
 });
 
-describe('while EXEC is suspended', () => {
+describe('while EXEC is suspended in MIGRATE', () => {
   /** Suspends an EXEC in a MIGRATE that times out after five seconds. */
   function waiting(...hereConf: readonly string[]): Pair {
     const pair = new Pair([], hereConf);
@@ -257,7 +257,7 @@ describe('while EXEC is suspended', () => {
   });
 });
 
-describe('events that finish a suspended EXEC immediately', () => {
+describe('a suspended EXEC is finished immediately by', () => {
   function moving(): { pair: Pair; propagated: () => string[] } {
     const pair = new Pair();
     for (const key of ['a', 'b']) pair.a.cmd(`SET ${key} here`);
@@ -297,7 +297,7 @@ describe('events that finish a suspended EXEC immediately', () => {
   });
 });
 
-test('two nodes that migrate to each other both time out and keep serving', () => {
+test('two nodes that migrate keys to each other inside EXEC both time out and keep serving clients', () => {
   const pair = new Pair();
   pair.a.cmd('SET a 1');
   pair.b.cmd('SET b 2');
@@ -312,7 +312,7 @@ test('two nodes that migrate to each other both time out and keep serving', () =
   }
 });
 
-describe('on a replica', () => {
+describe('MIGRATE inside EXEC on a replica', () => {
   test('the replication stream waits for a suspended EXEC on a writable replica', () => {
     const { all, primary, replica } = copies('replica-read-only no');
     const client = replica.connect();
@@ -328,7 +328,7 @@ describe('on a replica', () => {
     expect(client.cmd('EXISTS x y')).toBe(':2\r\n');
   });
 
-  test('MIGRATE in a transaction from the primary is rejected, because the stream cannot wait', () => {
+  test('MIGRATE in a transaction from the primary is rejected, because it would block the replication stream', () => {
     const { all, primary, replica } = copies();
     for (const args of [['MULTI'], ['MIGRATE', '127.0.0.1', '1', 'k', '0', '100'], ['EXEC']])
       primary.run('DEBUG', 'REPLICATE', ...args);
@@ -340,7 +340,7 @@ describe('on a replica', () => {
     );
   });
 
-  test('a full sync that completes replaces the writes of the suspended EXEC', () => {
+  test('a full sync that completes during the suspension overwrites the writes of the EXEC', () => {
     const conf = ['replica-read-only no', 'repl-diskless-load swapdb', 'repl-backlog-size 16kb', 'key-load-delay 500'];
     const { all, primary, replica } = copies(...conf);
     all.breakLinks();
@@ -355,7 +355,7 @@ describe('on a replica', () => {
   });
 });
 
-test('in a migrating slot, the EXEC moves its key and the deletion is replicated', () => {
+test('MIGRATE inside EXEC moves a key of a migrating slot, and the deletion is replicated', () => {
   const sim = sixNodes(3);
   const [source, target, replica] = [sim.node(2), sim.node(0), sim.node(5)];
   source.run('SET', 'foo', 'old');

@@ -23,7 +23,7 @@ function withKeys(...keys: readonly string[]): Pair {
 }
 
 // biome-ignore format: a table
-describe('replies and resulting keys', () => {
+describe('MIGRATE gives the expected reply and leaves the expected keys on each server', () => {
   test.each<[string, string, string, string]>([
     // title                           source|target      arguments                        reply and keys
     ['one key',                        'a b|',            'a',                             `${OK}b | a`],
@@ -73,7 +73,7 @@ test('a key that is about to expire does not become persistent on the target', (
   }
 });
 
-test('no key is restored if AUTH or SELECT fails', () => {
+test('MIGRATE restores no key on the target if AUTH or SELECT fails', () => {
   const pair = withKeys('a');
   for (const args of ['a AUTH x', 'a AUTH2 x y']) expect(pair.migrate(args)).toContain('-ERR Target');
   pair.a.sendCommand(['MIGRATE', ...TARGET_ADDRESS, 'a', '99', '1000']);
@@ -87,7 +87,7 @@ describe('with a password on the target', () => {
     ['AUTH wrong', targetError('WRONGPASS invalid username-password pair or user is disabled.')],
     ['AUTH secret', OK],
     ['AUTH2 default secret', OK],
-  ])('MIGRATE with the options "%s"', (login, expected) => {
+  ])('MIGRATE succeeds only with valid credentials: options "%s"', (login, expected) => {
     const pair = new Pair(['requirepass secret']);
     pair.a.cmd('SET a here');
     expect(pair.migrate('a', login)).toBe(expected);
@@ -106,7 +106,7 @@ test('AUTH is sent again on a cached connection, so a changed password is detect
   expect(pair.network.opened).toBe(1);
 });
 
-test('the value and the TTL are transferred', () => {
+test('MIGRATE transfers both the value and the TTL', () => {
   const pair = new Pair();
   pair.a.cmd('RPUSH l 1 2 3');
   pair.a.cmd('PEXPIRE l 5000');
@@ -117,7 +117,7 @@ test('the value and the TTL are transferred', () => {
   expect(left).toBeLessThanOrEqual(5000);
 });
 
-describe('network faults', () => {
+describe('MIGRATE with network faults', () => {
   test('a refused connection gives a write error', () => {
     const pair = withKeys('a');
     pair.target.isUp = false;
@@ -172,7 +172,7 @@ describe('network faults', () => {
     expect(pair.migrate('"" KEYS a b')).toBe(targetError('BUSYKEY Target key name already exists.'));
   });
 
-  test('a single disconnect is retried', () => {
+  test('MIGRATE reconnects and retries after a single disconnect', () => {
     const pair = withKeys('a');
     pair.network.cutAfter = 0;
     pair.a.sendCommand(['MIGRATE', ...TARGET_ADDRESS, 'a', '0', '1000', 'REPLACE']);
@@ -184,7 +184,7 @@ describe('network faults', () => {
   });
 });
 
-test('commandstats and the slow log include the waiting time and failures', () => {
+test('commandstats and the slow log include failed MIGRATE calls and the time spent waiting for the target', () => {
   const pair = withKeys('a', 'b');
   pair.b.cmd('SET b there');
   pair.a.cmd('CONFIG RESETSTAT');
@@ -200,7 +200,7 @@ test('commandstats and the slow log include the waiting time and failures', () =
   expect(pair.a.cmd('SLOWLOG GET')).toContain('MIGRATE\r\n');
 });
 
-describe('cached connections', () => {
+describe('cached MIGRATE connections', () => {
   test('are closed ten seconds after their last use', () => {
     const pair = withKeys('a', 'b', 'c');
     pair.migrate('a');
@@ -239,7 +239,7 @@ describe('cached connections', () => {
   });
 });
 
-describe('during a transfer', () => {
+describe('during a MIGRATE transfer', () => {
   test('other clients wait and then see the key deleted', () => {
     const pair = withKeys('a');
     const other = pair.source.connect();
@@ -326,7 +326,7 @@ test('a large migrated value is freed lazily', () => {
   expect(pair.a.cmd('INFO memory')).toContain('lazyfreed_objects:1\r\n');
 });
 
-test('the migrated keys are propagated as one DEL', () => {
+test('MIGRATE propagates the deletion of the migrated keys as one DEL', () => {
   const pair = withKeys('a', 'b', 'c');
   const stream: string[] = [];
   const sink: ChangeSink = {

@@ -4,7 +4,7 @@ import type { PeerNode, TestNetwork } from '../../support/test-network.js';
 import type { TestConnection } from '../../support/test-node.js';
 import { sixNodes } from '../../support/six-nodes.js';
 
-/** Its slot belongs to node 2, whose replica is node 5. */
+/** A channel whose slot belongs to node 2. Node 5 is the replica of node 2. */
 const CHANNEL = 'foo';
 const SLOT = '12182';
 
@@ -81,7 +81,7 @@ describe('SPUBLISH', () => {
   });
 });
 
-describe('when the slot of a shard channel changes', () => {
+describe('when the slot of a shard channel changes its owner', () => {
   beforeEach(() => {
     sim = sixNodes(1);
   });
@@ -90,7 +90,7 @@ describe('when the slot of a shard channel changes', () => {
 
   const subscribers = (): TestConnection[] => [2, 5].map((i) => clientAfter(sim.node(i), 'SSUBSCRIBE', CHANNEL));
 
-  test('moving it unsubscribes clients on the primary and on its replica', () => {
+  test('moving the slot unsubscribes clients on the primary and on its replica', () => {
     const clients = subscribers();
     const target = sim.node(0).text('CLUSTER', 'MYID');
     for (const i of [0, 2]) expect(sim.node(i).run('CLUSTER', 'SETSLOT', SLOT, 'NODE', target)).toBe('+OK\r\n');
@@ -144,7 +144,7 @@ describe('when the slot of a shard channel changes', () => {
     expect(client.run('SUNSUBSCRIBE')).toBe('*3\r\n$12\r\nsunsubscribe\r\n$1\r\nx\r\n:0\r\n');
   });
 
-  test('its keys are deleted without notifications, as in Redis 7.0.15, but WATCH detects it', () => {
+  test("the slot's keys are deleted without notifications, as in Redis 7.0.15, but WATCH detects the deletion", () => {
     const [source, target] = [sim.node(2), sim.node(0)];
     source.run('CONFIG', 'SET', 'notify-keyspace-events', 'KEA');
     source.run('SET', CHANNEL, 'v');

@@ -13,7 +13,7 @@ function request(...args: readonly string[]): string {
 
 const message = (channel: string, text: string): string => `*3\r\n${bulks('message', channel, text)}`;
 
-/** Delivers the reads of several clients, in order, within one event-loop iteration. */
+/** Delivers the socket reads of several clients, in order, within one event-loop iteration. */
 function inOneIteration(server: TestNode, ...messagesOf: readonly (readonly [TestConnection, string])[]): void {
   const { node } = server;
   for (const [{ client }, text] of messagesOf) {
@@ -32,7 +32,7 @@ describe('within one event-loop iteration', () => {
     return { server, a, b };
   };
 
-  test('a message precedes the replies to later reads', () => {
+  test('a Pub/Sub message is sent before the replies to requests that arrived later', () => {
     const { server, a, b } = open();
     inOneIteration(server, [b, request('PUBLISH', 'c', '1')], [a, request('UNSUBSCRIBE', 'c')]);
     expect(a.take()).toBe(`${message('c', '1')}*3\r\n${bulks('unsubscribe', 'c')}:0\r\n`);
@@ -45,13 +45,13 @@ describe('within one event-loop iteration', () => {
     expect(a.take()).toBe(`${message('c', '1')}${message('c', '2')}${message('c', '3')}*2\r\n${bulks('pong', '')}`);
   });
 
-  test('a message follows the replies to earlier reads', () => {
+  test('a Pub/Sub message is sent after the replies to requests that arrived earlier', () => {
     const { server, a, b } = open();
     inOneIteration(server, [a, request('PING')], [b, request('PUBLISH', 'c', '1')]);
     expect(a.take()).toBe(`*2\r\n${bulks('pong', '')}${message('c', '1')}`);
   });
 
-  test('an unsubscribed client gets no further messages and is not counted', () => {
+  test('an unsubscribed client gets no further messages and is not counted in the PUBLISH reply', () => {
     const { server, a, b } = open();
     inOneIteration(
       server,

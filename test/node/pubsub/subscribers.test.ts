@@ -12,7 +12,7 @@ function subscribedClient(server: TestNode, ...subscribe: readonly string[]): Te
   return client;
 }
 
-describe('statistics', () => {
+describe('Pub/Sub statistics', () => {
   const open = () => {
     const server = new TestNode('save ""');
     const admin = server.connect();
@@ -81,7 +81,7 @@ describe('statistics', () => {
   });
 });
 
-describe('limits', () => {
+describe('limits for subscribed clients', () => {
   const LIMITS = 'client-output-buffer-limit pubsub 100kb 50kb 2';
   const message = 'x'.repeat(10_000);
 
@@ -179,7 +179,7 @@ describe('notify-keyspace-events', () => {
     expect(subscriber.take()).toContain('__keyevent@0__:set');
   });
 
-  test('evicted keys are published', () => {
+  test('evicting a key publishes an evicted event', () => {
     const server = new TestNode('save ""', 'notify-keyspace-events Ee', 'maxmemory-policy allkeys-lru');
     const [client, subscriber] = [server.connect(), subscribedClient(server, 'SUBSCRIBE', '__keyevent@0__:evicted')];
     client.run('SET', 'k', 'x'.repeat(100_000));
@@ -188,7 +188,7 @@ describe('notify-keyspace-events', () => {
     expect(subscriber.take()).toBe('*3\r\n$7\r\nmessage\r\n$22\r\n__keyevent@0__:evicted\r\n$1\r\nk\r\n');
   });
 
-  test('keys removed by active expiry are published', () => {
+  test('active expiry of a key publishes an expired event', () => {
     const server = new TestNode('save ""', 'notify-keyspace-events Ex');
     const [client, subscriber] = [server.connect(), subscribedClient(server, 'SUBSCRIBE', '__keyevent@0__:expired')];
     client.run('SET', 'k', 'v', 'PX', '50');

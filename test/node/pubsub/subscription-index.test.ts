@@ -8,7 +8,7 @@ import { ReplyWriter } from '../../../src/resp/writer.js';
 const CLIENTS = [{ name: 'A' }, { name: 'B' }, { name: 'C' }];
 const TOPICS = ['', 'a', 'b', '\xff\0'];
 
-test('both directions of the index match the model', () => {
+test('SubscriptionIndex matches the model for lookups by client and by topic', () => {
   const step = fc.tuple(
     fc.constantFrom('add', 'remove', 'leave'),
     fc.constantFrom(...CLIENTS),
@@ -38,7 +38,7 @@ test('both directions of the index match the model', () => {
   );
 });
 
-test('a frame has the same bytes as the reply writer produces, in RESP2 and RESP3', () => {
+test('Frame encodes a message to the same bytes as ReplyWriter, in RESP2 and RESP3', () => {
   fc.assert(
     fc.property(fc.array(fc.uint8Array({ maxLength: 300 }), { minLength: 1, maxLength: 4 }), (parts) => {
       const frame = new Frame(...parts.map((part, i) => (i % 2 === 0 ? part : Buffer.from(part).toString('latin1'))));

@@ -1,4 +1,7 @@
-/** Active expiry gets the same time budget as in Redis, in slices. Each clock read takes 0.25 ms in these tests. */
+/**
+ * Active expiry gets the same time budget as in Redis, split into short time slices. Each clock read takes 0.25 ms in
+ * these tests.
+ */
 import { expect, test } from 'vitest';
 import { Expiry } from '../../../src/keyspace/maintenance/expiry.js';
 import { ExpiryCycle } from '../../../src/node/time/expiry-cycle.js';
@@ -25,7 +28,7 @@ function withExpiredKeys(...counts: number[]) {
   return { cycle, expiry, slices, serveInTurnsOf, sizes };
 }
 
-test('expiry uses a quarter of a tick in short slices, and a large database does not starve a small one', () => {
+test('active expiry uses a quarter of a tick in short slices, and a large database does not starve a small one', () => {
   const { cycle, expiry, slices, serveInTurnsOf, sizes } = withExpiredKeys(4000, 30);
   cycle.tick(100);
   serveInTurnsOf(0);
@@ -34,14 +37,14 @@ test('expiry uses a quarter of a tick in short slices, and a large database does
   expect([sizes()[1], expiry.timeCapReached]).toEqual([0, 1]);
 });
 
-test('the cycle ends when no database has expired keys', () => {
+test('the active expiry cycle ends when no database has expired keys', () => {
   const { cycle, expiry, serveInTurnsOf, sizes } = withExpiredKeys(200, ...Array(15).fill(1));
   cycle.tick(100);
   serveInTurnsOf(0);
   expect([...sizes(), expiry.timeCapReached]).toEqual(Array(17).fill(0));
 });
 
-test('slices are longer after long event-loop iterations', () => {
+test('active expiry uses longer time slices after long event-loop iterations', () => {
   const { cycle, slices, serveInTurnsOf } = withExpiredKeys(4000);
   cycle.tick(100);
   serveInTurnsOf(30);

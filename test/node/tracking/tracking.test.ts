@@ -20,7 +20,7 @@ function trackingStats(client: TestConnection): number[] {
   return [...info.matchAll(/\r\ntracking_\w+:(\d+)/g)].map(([, figure]) => Number(figure));
 }
 
-describe('overhead', () => {
+describe('overhead of client tracking', () => {
   test('tracking is inactive before the first client enables it and after the last one disconnects', () => {
     const server = new TestNode('save ""');
     const { engine, checks, tracking } = server.node;

@@ -8,7 +8,7 @@
  * never changed.
  */
 
-/** `column` counts characters from 1. `at` and `length` are measured in bytes. */
+/** A look-alike character in a line. `column` counts characters from 1. `at` and `length` are measured in bytes. */
 export interface LookAlike {
   readonly name: string;
   readonly column: number;

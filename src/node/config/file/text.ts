@@ -9,7 +9,10 @@
 import { trim } from '../../../base/quoting.js';
 import { cText } from '../setting.js';
 
-/** Minimum number of code units for detecting UTF-16 without a BOM. In less text, zeros could be a coincidence. */
+/**
+ * The minimum number of code units for detecting UTF-16 without a BOM. In a shorter file, the zero bytes could be a
+ * coincidence.
+ */
 const PAIRS_MIN = 4;
 
 type Order = 'low byte first' | 'high byte first';
