@@ -21,8 +21,9 @@
  * segment is kept in reserve. While there is no reserve, `isShort` is true and commands that allocate are refused
  * (node/memory.ts). Call `canAllocate` before allocating more than the reserve; otherwise `OutOfMemoryError` is thrown.
  *
- * HOT. An address is valid until its block is freed or reallocated, a segment's typed array until the next `alloc`.
- * Page metadata is stored in typed arrays indexed by the global page number (address >>> 9). bench: SET
+ * HOT path (benchmark: SET). An address is valid until its block is freed or reallocated. A segment's typed array is
+ * valid until the next `alloc`. Page metadata is stored in typed arrays indexed by the global page number (address >>>
+ * 9).
  */
 import {
   CLASS_BYTES,
@@ -48,7 +49,7 @@ const CLASS_RUN = 254,
 
 /** Segment numbers that large blocks may not use, so that small allocations can continue. */
 const SPARE_SEGS = 2;
-/** A segment with this many free pages (8 MiB) can stand in for the reserve. */
+/** A segment with this many free pages (8 MiB) can be used in place of the reserve segment. */
 const ENOUGH_PAGES = SEG_PAGES / 2;
 
 const NO_I32 = new Int32Array(0),
@@ -66,12 +67,12 @@ export class Arena {
   readonly u8: Uint8Array[] = [];
   readonly f64: Float64Array[] = [];
   readonly view: DataView[] = [];
-  /** Bytes allocated (rounded up to size classes), and the total size of the segments in use. */
+  /** `used` is the bytes allocated, rounded up to size classes. `reserved` is the total size of the segments in use. */
   used = 0;
   reserved = 0;
   /**
-   * True while commands that allocate must be refused. `onShort` is called when it becomes true; `tryRecover` checks
-   * again.
+   * True while commands that allocate must be refused. `onShort` is called when this flag becomes true. `tryRecover`
+   * clears the flag once memory is available again.
    */
   isShort = false;
   onShort: () => void = () => {};
@@ -134,7 +135,7 @@ export class Arena {
     return c === CLASS_RUN ? this.runLen[s] * PAGE_BYTES : this.u8[addr >>> SEG_SHIFT].length;
   }
 
-  /** True when `bytes` fit at addr and would not waste more than half of it. */
+  /** True if `bytes` bytes fit in the block at `addr` without wasting more than half of the block. */
   fits(addr: number, bytes: number): boolean {
     const cap = this.capacity(addr);
     return bytes <= cap && (bytes * 2 >= cap || cap <= 32);
@@ -149,7 +150,7 @@ export class Arena {
     return fresh;
   }
 
-  /** Bytes of all segments, used or not. */
+  /** The total size of all segments in bytes, including the idle segments in the pool. */
   get held(): number {
     return this.reserved + this.pool.heldBytes;
   }
@@ -204,7 +205,7 @@ export class Arena {
     if (this.isShort && !wasShort) this.onShort();
   }
 
-  /** The reason for `isShort`. */
+  /** A message that explains why `isShort` is true. */
   get shortage(): string {
     return this.freeSegments < SPARE_SEGS ? NO_ADDRESSES : NO_MEMORY;
   }
@@ -252,7 +253,7 @@ export class Arena {
     return (s << PAGE_SHIFT) | 0;
   }
 
-  /** First fit over the free runs of the first segment that has one. */
+  /** Allocates `n` contiguous pages from the first free run that is long enough. Adds a segment if there is none. */
   private takePages(n: number, c: number): number {
     for (let seg = 0; seg < this.segFree.length; seg++) {
       if (this.segFree[seg] < n) continue;

@@ -4,7 +4,7 @@
  *   n = 6, half = 4      │ 0 │ 1 │ 2 │ 3 │ 4 │ 5 │       4 was split off 0, and 5 off 1
  *   scan order             0       2       1       3     reverse binary; 4 and 5 are visited with 0 and 1
  *
- * HOT. bench: SET, GET
+ * HOT path (benchmarks: SET, GET).
  */
 
 /** The largest power of two that is at most `n`, the number of buckets. */
@@ -18,7 +18,7 @@ export function bucketOf(hash: number, n: number): number {
   return i >= n ? i & (half - 1) : i;
 }
 
-/** The next cursor over `half` buckets, 0 at the end. */
+/** Returns the next scan cursor for a table of `half` buckets, or 0 when the scan is complete. */
 export function nextCursor(cursor: number, half: number): number {
   return reverse(reverse(cursor | ~(half - 1)) + 1) >>> 0;
 }

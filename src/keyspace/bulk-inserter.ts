@@ -6,7 +6,8 @@
  * As in read-ahead.ts, the CPU overlaps the memory loads of one stage, so the insertions hit the cache. This halves the
  * time to load two million keys.
  *
- * HOT. `e` is an entry that is not in a table. The inserter owns it from `add` until `flush`.
+ * HOT path. Variables: `e` is the address of an entry that is not yet in a table. The inserter owns each entry from
+ * `add` until `flush`.
  */
 import type { Engine } from './engine.js';
 import { HASH, NEXT, NONE, SEG_MASK, SEG_SHIFT } from './entry.js';
@@ -17,7 +18,7 @@ const BATCH = 64;
 export class BulkInserter {
   /** The entry with a duplicate key that made `flush` fail. It was not inserted and belongs to the caller. */
   duplicate = NONE;
-  /** Keeps the loads from being optimised away. */
+  /** Accumulates the prefetched words, so that V8 does not optimise the memory loads away. */
   sum = 0;
   private db: Database | null = null;
   private readonly entries = new Int32Array(BATCH);

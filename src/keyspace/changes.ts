@@ -23,13 +23,13 @@ export interface ArgsBuilder {
   slice(slice: Slice): ArgsBuilder;
 }
 
-/** Replicas and the AOF, or replicas only. */
+/** Where a command is propagated: 'all' means the replicas and the AOF, and 'replicas' means the replicas only. */
 export type PropagationScope = 'all' | 'replicas';
 
 export interface Changes {
   /**
-   * Starts a command with `count` arguments. It is propagated instead of the current command, after any started
-   * earlier.
+   * Starts a command with `count` arguments that is propagated instead of the current command. If this method is called
+   * several times, the commands are propagated in call order.
    */
   instead(database: number, count: number): ArgsBuilder;
   /** Propagates the arguments from index `i` on immediately, as a separate command without a SELECT. */

@@ -13,8 +13,9 @@
  * a change the handler calls `wrote`. A method that may move the entry (`setString`, `resize`, `setExpire`) returns the
  * new address. The hash, slot and table of the last lookup are cached, so a lookup and a write hash the key once.
  *
- * HOT. `e` is an entry, `t` a slot's table, `w` a segment's words, `i` an entry's first word in it. An address is valid
- * until the next write. bench: SET, GET, INCR
+ * HOT path (benchmarks: SET, GET, INCR). Variables: `e` is an entry address, `t` is a slot's hash table, `w` is the
+ * segment's word array, and `i` is the index of the entry's first word in `w`. An address is valid until the next
+ * write.
  */
 import { copyBytes } from '../base/bytes.js';
 import { ERRORS } from '../base/errors.js';
@@ -55,7 +56,7 @@ import { TABLE_BYTES } from './slot-table.js';
 export const GROUP_SHIFT = 7;
 const GROUP_COUNT = SLOT_COUNT >> GROUP_SHIFT;
 
-/** The size of the table records of one database. */
+/** The size in bytes of a database's slot directory, which holds one hash table record per slot. */
 export const DIRECTORY_BYTES = SLOT_COUNT * TABLE_BYTES;
 
 const NO_COUNTS = new Int32Array(0);
@@ -67,7 +68,8 @@ const NO_ARGUMENT = -1;
 const NO_BYTES = new Uint8Array(0);
 const NO_VIEW = new DataView(NO_BYTES.buffer);
 /**
- * Bits of `meta` that a value keeps under a new key (LAST_USE), and that a key keeps when its entry moves (INHERITED).
+ * Masks for `meta`. The LAST_USE bits are preserved when a value moves to another key. The INHERITED bits are preserved
+ * when a key's entry is reallocated.
  */
 const LAST_USE = ~0xff;
 const INHERITED = LAST_USE | EMITTED;
@@ -85,7 +87,10 @@ export class Database {
   volatileInSlot: Int32Array = NO_COUNTS;
   private directory = 0;
 
-  /** The value of the EMITTED bit that means "nothing to emit". New entries get it. See snapshot-scan.ts. */
+  /**
+   * The value of the EMITTED bit that means "the snapshot need not write this key". New entries are created with this
+   * value. See snapshot-scan.ts.
+   */
   mark = 0;
   /** The index under which the running snapshot writes the keys of this database. */
   snapshotIndex = NO_SNAPSHOT;
@@ -180,7 +185,10 @@ export class Database {
     return this.expireAt(e) < this.engine.expiredBefore;
   }
 
-  /** Deletes an expired key that a replica only hides, so that a write does not create a duplicate. */
+  /**
+   * Deletes an expired key on a replica, where it is normally only hidden. Otherwise a write would create a second
+   * entry for the same key.
+   */
   private removeHidden(request: Request, i: number): void {
     const hidden = this.peekIncludingExpired(request, i);
     if (hidden !== NONE) this.expireNow(hidden, this.table);
@@ -360,8 +368,9 @@ export class Database {
   }
 
   /**
-   * Stores a temporary value under the key in argument `k`, replacing any old value. An empty result only deletes the
-   * old key, even an expired one. Counts as one change, or as one per element with `countsEach`.
+   * Stores a temporary value under the key in argument `k`, replacing any old value. If the temporary value is empty,
+   * the old key is deleted instead, even if it has expired. The call counts as one change, or as one change per element
+   * if `countsEach` is true.
    * @returns the number of elements
    */
   store(temporary: number, request: Request, k: number, event: number, countsEach = false): number {
@@ -565,7 +574,7 @@ export class Database {
     return (t - this.directory) >> 1;
   }
 
-  /** Memory of the slot tables themselves. */
+  /** The memory used by the slot directory in bytes, excluding buckets and entries. */
   get directoryBytes(): number {
     return this.directory === 0 ? 0 : this.arena.capacity(this.directory);
   }
@@ -587,7 +596,7 @@ export class Database {
     return TYPE_OF_KIND[this.kind(this.lastEntry)];
   }
 
-  /** Links an entry under the key that was looked up last, which must not exist. */
+  /** Inserts an entry into the hash table, using the hash and slot of the last lookup. The key must not exist yet. */
   private link(e: number): void {
     if (this.directory === 0) this.makeDirectory();
     const t = this.table;
@@ -654,7 +663,10 @@ export class Database {
     if (this.lastEntry === e) this.lastEntry = fresh;
   }
 
-  /** Lets a snapshot emit a key before it is changed, if it has not yet. `find` and removals call this. */
+  /**
+   * Notifies the running snapshot before a key changes, so that the snapshot can write the old value first. `find` and
+   * the methods that remove keys call this.
+   */
   willChange(e: number): void {
     const { snapshot } = this.engine;
     if (snapshot !== null && e !== NONE) snapshot.willChange(this, e);
@@ -690,7 +702,7 @@ export class Database {
     this.lastArg = NO_ARGUMENT;
   }
 
-  /** Frees the records of the tables, once all of them are empty. */
+  /** Frees the slot directory. All hash tables in it must be empty. */
   freeDirectory(): void {
     if (this.directory !== 0) this.arena.free(this.directory);
     this.reset();
@@ -816,7 +828,7 @@ export class Database {
   }
 }
 
-/** Everything that two databases exchange. */
+/** The fields that `exchange` swaps between two databases. */
 interface Contents {
   readonly directory: number;
   readonly size: number;

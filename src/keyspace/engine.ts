@@ -59,7 +59,8 @@ export class Engine {
   /** The cached wall-clock time, in ms. */
   now = 0;
   /**
-   * Keys with an expire time before this are expired. It is the cached time, or -Infinity while expiry is suspended.
+   * A key is expired if its expire time is before this timestamp. The value is the cached time, or -Infinity while
+   * expiry is suspended.
    */
   expiredBefore = 0;
   /** The time used for expiry. It does not advance during a transaction or script. */
@@ -69,7 +70,7 @@ export class Engine {
   /** The LRU or LFU bits (8–31 of `meta`) for an entry that is accessed now. */
   usageBits = 0;
   private usageKind: UsageKind = 'lru';
-  /** What an access to a key updates: 'nothing' for a client with CLIENT NO-TOUCH. */
+  /** Selects the clock that is updated when a key is accessed. It is 'nothing' for a client with CLIENT NO-TOUCH. */
   touchMode: UsageKind | 'nothing' = 'lru';
   /** For OBJECT REFCOUNT: Redis shares small integers between keys unless the eviction policy needs a clock per key. */
   sharesIntegers = true;
@@ -80,7 +81,8 @@ export class Engine {
   maxStringBytes = 512 * 1024 * 1024;
 
   /**
-   * lazyfree-lazy-user-del, -expire and -server-del: the deletions that free large values incrementally, like UNLINK.
+   * The lazyfree-lazy-user-del, lazyfree-lazy-expire and lazyfree-lazy-server-del settings. Each makes one kind of
+   * deletion free large values incrementally, as UNLINK does.
    */
   readonly lazily = { userDelete: false, expire: false, serverDelete: false };
 
@@ -95,7 +97,10 @@ export class Engine {
   snapshotCount = 0;
   /** The scan of an aborted snapshot. It continues incrementally to mark the remaining keys. */
   private sweep: SnapshotScan | null = null;
-  /** Changes since the last save (`rdb_changes_since_last_save`). A command wrote if it increased this counter. */
+  /**
+   * The number of changes since the last save (`rdb_changes_since_last_save`). A command counts as a write if it
+   * increased this counter.
+   */
   dirty = 0;
 
   hits = 0;
@@ -210,7 +215,7 @@ export class Engine {
     this.changes?.endDeletions();
   }
 
-  /** SWAPDB: clients of either database see the keys of the other. */
+  /** Swaps the contents of two databases (SWAPDB). */
   swap(a: number, b: number): void {
     this.observer?.replacing(a, b);
     this.observer?.replacing(b, a);
@@ -253,10 +258,10 @@ export class Engine {
     const { tempDatabases } = this;
     if (tempDatabases === null) throw new Error('there are no temporary databases');
     for (const db of this.databases) {
-      this.observer?.replacing(db.index, null); // touches each watched key that existed before,
+      this.observer?.replacing(db.index, null); // touches watched keys that exist in the old data
       this.detachKeys(db);
       db.exchange(tempDatabases[db.index] as Database);
-      this.observer?.replacing(db.index, null); // and each that exists now
+      this.observer?.replacing(db.index, null); // touches watched keys that exist in the new data
     }
     this.tempDatabases = null;
     this.observer?.flushed?.();
@@ -298,7 +303,10 @@ export class Engine {
     return this.sweep !== null;
   }
 
-  /** Advances the scan of an aborted snapshot by one slice. Returns false if there is none. Called by LazyFree. */
+  /**
+   * Advances the scan of an aborted snapshot by one batch of buckets. Returns false if there is no such scan. Called by
+   * LazyFree.
+   */
   sweepSome(): boolean {
     const { sweep } = this;
     if (sweep === null) return false;

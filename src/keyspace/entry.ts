@@ -12,7 +12,8 @@
  * With LONG the record comes before the key, because an address cannot reach past a key longer than 16 MiB. An entry
  * moves when it outgrows its block, so an address is valid until the next write.
  *
- * HOT. `w` is the Int32Array of a segment, `i` the index of the entry's first word in it. bench: SET, GET
+ * HOT path (benchmarks: SET, GET). Variables: `w` is the Int32Array of a segment, and `i` is the index of the entry's
+ * first word in `w`.
  */
 
 export const SEG_SHIFT = 21;
@@ -79,8 +80,8 @@ interface KindInfo {
 }
 
 /**
- * Every kind of value. Each layer that treats kinds differently has a `Record<Kind, …>` or `Record<ValueType, …>`, so
- * after adding a row here the compiler names the tables that lack it.
+ * Describes every kind of value. Each layer that treats kinds differently has a `Record<Kind, …>` or `Record<ValueType,
+ * …>`. After you add a row here, the compiler reports every such table that needs a matching row.
  */
 // biome-ignore format: a table
 export const KINDS = {

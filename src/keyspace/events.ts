@@ -31,7 +31,7 @@ const ROWS = [
 
 export type EventName = (typeof ROWS)[number][1];
 
-/** Name → number: `EVENT.set`. */
+/** Maps an event name to its number, for example `EVENT.set`. */
 export const EVENT = Object.fromEntries(ROWS.map(([, name], id) => [name, id])) as Record<EventName, number>;
 export const EVENT_CLASS: readonly string[] = ROWS.map(([letter]) => letter);
 export const EVENT_NAME: readonly string[] = ROWS.map(([, name]) => name);

@@ -8,7 +8,7 @@
  * Combining the three needs one load per four bytes, and the CPU runs the three dependency chains in parallel. The hash
  * key is random per process, so clients cannot craft colliding keys.
  *
- * HOT. bench: SET, GET (26 ns for 16 bytes)
+ * HOT path (benchmarks: SET, GET). Hashing a 16-byte key takes 26 ns.
  */
 import { keySlot } from '../slots/key-slot.js';
 

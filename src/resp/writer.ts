@@ -5,22 +5,23 @@
  *                                  ^from                        ^pos
  *
  * The replies before `from` are queued until the end of the event-loop iteration, and node/connections/reply-queue.ts
- * tracks their recipients. The replies to the current read start at `from`. One read is served completely before the
- * next one, so a single buffer is enough.
+ * tracks their recipients. The replies to the commands of the current socket read start at `from`. Those commands all
+ * run before the next socket read is handled, so a single buffer is enough.
  *
  * Large replies are not copied into ever larger buffers. The full buffer is moved to `spilled` and writing continues in
  * a new one, so a reply has no size limit and needs at most one copy.
  *
  * `resp` is the current client's protocol version. The methods encode for it, so handlers need not check it.
  *
- * HOT. Call `reserve` once, then write without bounds checks. Small headers are one 32-bit store. bench: all
+ * HOT path (benchmarks: all). Methods call `reserve` once and then write without bounds checks. A small header is
+ * written with a single 32-bit store.
  */
 import { copyBytes, decimalLength, tryBuffer, viewOf, writeDigits, writeLatin1 } from '../base/bytes.js';
 import { formatScore } from '../base/numbers.js';
 import type { Slice } from '../base/slice.js';
 
 export const BASE_SIZE = 256 * 1024;
-/** A full buffer is spilled instead of grown once the replies to the current read reach this size. */
+/** Once the current client's replies reach this size, a full buffer is moved to `spilled` instead of being grown. */
 const SPILL_FROM = 512 * 1024;
 const SPILL_SIZE = 1024 * 1024;
 
@@ -41,10 +42,15 @@ export class ReplyWriter {
   from = 0;
   /** 2 or 3: the protocol of the client being served. */
   resp = 2;
-  /** The earlier chunks of the replies to the current read. The remainder is in `buf` from offset `from`. */
+  /**
+   * Full buffers that hold the first part of the current client's replies. The rest is in `buf`, starting at `from`.
+   */
   private spilled: Buffer[] = [];
   spilledBytes = 0;
-  /** Called after spilling. Returns false if the client's output limit is exceeded, which discards its replies. */
+  /**
+   * Called after a buffer is moved to `spilled`. Returns false if the client's output buffer limit is exceeded, and the
+   * writer then discards the client's replies.
+   */
   maySpill: (bytes: number) => boolean = () => true;
   /** Called before allocating a large buffer. Returns false if there is no memory for it. */
   canAllocate: (bytes: number) => boolean = () => true;
@@ -58,9 +64,12 @@ export class ReplyWriter {
   lastBulkLength = 0;
   /** The last error message, for INFO errorstats. */
   lastError = '';
-  /** True if the last error is already counted in these statistics. */
+  /** True if `lastError` has already been counted in INFO errorstats. */
   isRepeated = false;
-  /** The number of errors in `errorCount` that are already in the statistics. */
+  /**
+   * The number of errors in `errorCount` that were forwarded by scripts and have already been counted in INFO
+   * errorstats.
+   */
   repeatedErrors = 0;
 
   /**
@@ -108,7 +117,7 @@ export class ReplyWriter {
     this.dropFrom(0);
   }
 
-  /** Removes and returns all chunks of the replies to the current read. The caller then owns them. */
+  /** Removes and returns all chunks of the current client's replies. The caller then owns the chunks. */
   takeSpilled(): Buffer[] {
     if (this.pos > this.from) {
       this.spilled.push(this.buf.subarray(this.from, this.pos));
@@ -269,7 +278,10 @@ export class ReplyWriter {
     this.headerAt(mark, this.resp === 3 ? 126 : 42, n);
   }
 
-  /** Frames the raw text since `mark` as a bulk string, or in RESP3, where it starts with `txt:`, as verbatim. */
+  /**
+   * Turns the raw text written since `mark` into a bulk string, or into a verbatim string in RESP3. In RESP3 the text
+   * must already start with `txt:`.
+   */
   endVerbatim(mark: number): void {
     if (mark > this.mark()) return;
     const length = this.mark() - mark;

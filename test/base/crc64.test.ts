@@ -27,7 +27,7 @@ function referenceCrc(bytes: Uint8Array): string {
 test('the CRC of 123456789 is the standard check value', () =>
   expect(crcOf(Buffer.from('123456789'))).toBe('e9c6d914c4b8d9ca'));
 
-test('updating in chunks matches the bitwise implementation', () => {
+test('a CRC computed in several chunks matches the bitwise reference implementation', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 100 }), fc.array(fc.nat(100), { maxLength: 3 }), (bytes, cuts) => {
       const inside = cuts.filter((cut) => cut <= bytes.length);
@@ -36,7 +36,7 @@ test('updating in chunks matches the bitwise implementation', () => {
   );
 });
 
-test('write stores the CRC in little-endian order and isAt verifies it', () => {
+test('Crc64.write() stores the CRC in little-endian order, and isAt() verifies the stored CRC', () => {
   const crc = new Crc64();
   const bytes = Buffer.from('123456789');
   crc.update(bytes, viewOf(bytes), 0, 9);

@@ -7,7 +7,7 @@ import { Glob } from '../../src/base/glob.js';
 const bytes = (text: string): Buffer => Buffer.from(text, 'latin1');
 const matches = (pattern: string, text: string): boolean => new Glob(bytes(pattern)).matches(bytes(text));
 
-test('Glob agrees with 800 recorded results of stringmatchlen', () => {
+test('Glob agrees with 800 results recorded from stringmatchlen() in Redis', () => {
   const table = readFileSync(new URL('../golden/glob/stringmatchlen-7.0.15.txt', import.meta.url), 'latin1');
   const rows = table
     .trim()

@@ -64,7 +64,7 @@ test.each([
   ['.5',                                    '5.',                     '5.5'],
   ['1e5',                                   '1E-5',                   '100000.00001000000000317'],
   ['79228162514264337593543950336',         '1',                      '79228162514264337593543950336'],
-])('%j + %j = %s', (a, b, sum) => expect(increased(a, b)).toBe(sum));
+])('INCRBYFLOAT of %j by %j gives %s', (a, b, sum) => expect(increased(a, b)).toBe(sum));
 
 test('very large and very long numbers give the same sums as in Redis', () => {
   expect(increased('1e300', '1')).toHaveLength(301);
@@ -89,4 +89,4 @@ test.each([
   [1e22,                '10000000000000000000000'],
   [Number.POSITIVE_INFINITY, 'inf'],
   [Number.NEGATIVE_INFINITY, '-inf'],
-])('%d is printed as %s', (x, text) => expect(formatHuman(x)).toBe(text));
+])('formatHuman() formats %d as %s', (x, text) => expect(formatHuman(x)).toBe(text));

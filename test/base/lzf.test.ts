@@ -35,12 +35,12 @@ test('decompressing compressed data returns the input', () => {
   );
 });
 
-test('a long run compresses to three bytes per 264', () =>
+test('a long run of one byte compresses to 3 bytes for every 264 input bytes', () =>
   expect(compress(Buffer.alloc(26_401, 'x'))?.length).toBe(306));
-test('compress rejects input that does not get shorter', () =>
+test('compress() returns 0 if compression would not make the input shorter', () =>
   expect(compress(Buffer.from('abcdefghijklmnopqrstuvwxyz'))).toBeNull());
 
-test('the output does not depend on earlier calls', () => {
+test('the output of compress() does not depend on earlier calls', () => {
   const fresh = new LzfCompressor();
   const text = Buffer.from('abcabcabcabcabcabcabcabcabcabc');
   const n = fresh.compress(text, viewOf(text), 0, text.length, 26);

@@ -7,7 +7,7 @@ import { tries } from '../support/tries.js';
 const bytes = (text: string): Buffer => Buffer.from(text, 'latin1');
 const printed = (x: number): string | null => (Number.isNaN(x) ? null : formatScore(x));
 
-// INCRBY key 0 on a string
+// The expected values come from running `INCRBY key 0` on a key that holds the text.
 // biome-ignore format: a table
 const INTEGERS: [text: string, value: string | null][] = [
   ['0',                     '0'],
@@ -42,7 +42,7 @@ const INTEGERS: [text: string, value: string | null][] = [
   ['012',                   null],
 ];
 
-test.each(INTEGERS)('the integer %j parses as %j', (text, value) => {
+test.each(INTEGERS)('parseInt64() parses %j as %j', (text, value) => {
   const exact = parseInt64(bytes(text), 0, text.length);
   expect(exact === null ? null : String(exact)).toBe(value);
   const n = parseInteger(bytes(text), 0, text.length);
@@ -51,7 +51,7 @@ test.each(INTEGERS)('the integer %j parses as %j', (text, value) => {
   else expect(n).toBe(value.startsWith('-') ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY);
 });
 
-// ZADD key <text> member, then ZSCORE (with the skiplist encoding for -0)
+// The expected values come from `ZADD key <text> member` followed by ZSCORE. The -0 row used the skiplist encoding.
 // biome-ignore format: a table
 const SCORES: [text: string, printed: string | null][] = [
   ['0',                      '0'],
@@ -133,11 +133,11 @@ const SCORES: [text: string, printed: string | null][] = [
   ['1d',                     null],
 ];
 
-test.each(SCORES)('double %j prints as %j', (text, expected) => {
+test.each(SCORES)('parsing the score %j and formatting it again gives %j', (text, expected) => {
   expect(printed(parseDouble(bytes(text), 0, text.length))).toBe(expected);
 });
 
-// ZCOUNT key -inf <text>: range bounds are parsed more leniently
+// The expected values come from `ZCOUNT key -inf <text>`. Redis parses range bounds more leniently than scores.
 // biome-ignore format: a table
 const BOUNDS: [text: string, printed: string | null][] = [
   ['',         '0'],
@@ -177,7 +177,7 @@ describe('round trips', () => {
   });
 
   test('formatScore prints short binary fractions exactly', () => {
-    // printf("%.17g")
+    // These strings are the output of printf("%.17g") in C.
     const printedByC = [
       '0.5',
       '-0.015625',

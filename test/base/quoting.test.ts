@@ -10,7 +10,7 @@ const bytes = (text: string): Buffer => Buffer.from(text, 'latin1');
 const split = (line: string): string[] | null =>
   splitArguments(bytes(line))?.map((word) => word.toString('latin1')) ?? null;
 
-test('splitting and quoting agree with 350 recorded results of the C functions', () => {
+test('splitArguments() and quote() agree with 350 results recorded from sdssplitargs() and sdscatrepr()', () => {
   const table = readFileSync(new URL('../golden/quoting/sdssplitargs-7.0.15.txt', import.meta.url), 'latin1');
   const rows = table.trim().split('\n');
   expect(rows).toHaveLength(350);
@@ -45,9 +45,9 @@ test.each<[string, string[] | null]>([
   ['a\vb',                 ['a\vb']],
   ['a \v b',               ['a', 'b']],
   ['a\0b',                 ['a']],
-])('%j splits into %j', (line, args) => expect(split(line)).toEqual(args));
+])('splitArguments() splits %j into %j', (line, args) => expect(split(line)).toEqual(args));
 
-test('splitArguments reverses quote', () => {
+test('splitArguments() restores arguments that were quoted with quote()', () => {
   fc.assert(
     fc.property(fc.array(fc.uint8Array({ maxLength: 20 }), { maxLength: 5 }), (args) => {
       const back = splitArguments(bytes(args.map(quote).join(' ')));
@@ -57,7 +57,7 @@ test('splitArguments reverses quote', () => {
   );
 });
 
-test('a string that needs no quotes is read back unchanged', () => {
+test('splitArguments() returns a string unchanged if needsQuotes() is false for it', () => {
   fc.assert(
     fc.property(fc.string({ minLength: 1 }), (text) => {
       fc.pre(!needsQuotes(bytes(text)) && !text.includes("'"));

@@ -1,4 +1,4 @@
-/** Slices that refer to other buffers, and slices that hold their own digits. */
+/** Slice, which either refers to bytes in another buffer or stores the digits of a number in its own buffer. */
 import { expect, test } from 'vitest';
 import { Slice } from '../../src/base/slice.js';
 import { Request } from '../../src/resp/request.js';
@@ -14,9 +14,9 @@ test.each([
   [0x200000, 1, '9007199254740993'],
   [0x7fffffff, -1, '9223372036854775807'],
   [-0x80000000, 0, '-9223372036854775808'],
-])('int64(%d, %d) is %s', (hi, lo, text) => expect(new Slice().int64(hi, lo).toString()).toBe(text));
+])('Slice.int64(%d, %d) contains the digits %s', (hi, lo, text) => expect(new Slice().int64(hi, lo).toString()).toBe(text));
 
-test('a slice refers to the bytes of an argument, and copy() is independent of them', () => {
+test('Slice.argument() shares the bytes of the request, and copy() returns an independent copy', () => {
   const buf = Buffer.from('xxkeyxx');
   const request = {
     buf,
@@ -37,7 +37,7 @@ test('a slice refers to the bytes of an argument, and copy() is independent of t
   expect(new Slice().setFrom(a).toString()).toBe('yyy');
 });
 
-test('a slice keeps the precomputed hash of an argument until it is set again', () => {
+test('a Slice keeps the precomputed hash of an argument until the Slice is assigned another value', () => {
   const request = Request.of('SADD', 'k', 'm', 'n');
   request.memberArg = 2;
   request.memberHash = 77;
@@ -48,7 +48,7 @@ test('a slice keeps the precomputed hash of an argument until it is set again', 
   expect(new Slice().setFrom(a.argument(request, 2)).hashed).toBe(false);
 });
 
-test('setFrom copies digits, so they survive when the source slice is reused', () => {
+test('Slice.setFrom() copies the digits of a number, so reusing the source does not change them', () => {
   const a = new Slice().integer(-12);
   const b = new Slice().setFrom(a);
   a.integer(345);

@@ -4,7 +4,7 @@ import { byteString, decodeText, displayText, escapeControls } from '../../src/b
 
 const ANY_TEXT = fc.string({ unit: 'binary' });
 
-test('decodeText reverses byteString', () => {
+test('decodeText() restores any string that was encoded with byteString()', () => {
   fc.assert(fc.property(ANY_TEXT, (text) => decodeText(byteString(text)) === text));
 });
 
@@ -18,11 +18,11 @@ test.each([
   ['C0 controls', '\x1b[2J\r\0', '\\x1b[2J\\x0d\\x00'],
   ['C1 and bidirectional controls', byteString('\x9b\u202e'), '\\u009b\\u202e'],
   ['an overlong, a surrogate and a cut sequence', '\xc0\x9b\xed\xa0\x80\xc3', '\\xc0\\x9b\\xed\\xa0\\x80\\xc3'],
-])('displayText of %s', (_, bytes, shown) => {
+])('displayText() returns printable text for %s', (_, bytes, shown) => {
   expect(displayText(bytes)).toBe(shown);
 });
 
-test('escapeControls keeps the value of a JSON document', () => {
+test('escapeControls() does not change the value that a JSON document parses to', () => {
   const text = fc.string({ unit: fc.constantFrom(...'a\\"\x1b\x7f\x9b\u2028\u202e') });
   fc.assert(fc.property(text, (value) => JSON.parse(escapeControls(JSON.stringify(value))) === value));
 });

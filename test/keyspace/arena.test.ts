@@ -129,7 +129,7 @@ describe('reserved memory', () => {
     expect(bytesAt(arena, arena.alloc(2 * MIB), 1)).toEqual(Uint8Array.of(77));
   });
 
-  test('reset keeps standard segments for reuse and releases those of large blocks', () => {
+  test('reset() keeps standard segments for reuse and releases the segments of large blocks', () => {
     const arena = new Arena();
     for (let i = 0; i < 20; i++) arena.alloc(2 * MIB);
     arena.alloc(5 * MIB);
@@ -140,7 +140,7 @@ describe('reserved memory', () => {
     expect(arena.held).toBe(FIRST + 3 * SEGMENT + RESERVE);
   });
 
-  test('trim releases the segments that have been idle since the previous call', () => {
+  test('trim() releases the segments that have been idle since the previous call', () => {
     const arena = new Arena();
     const held = Array.from({ length: 20 }, () => arena.alloc(2 * MIB));
     arena.trim();

@@ -12,7 +12,7 @@ function entry(db: Database, key: string, at = NO_EXPIRY): number {
   return db.newEntry(bytes, viewOf(bytes), 0, bytes.length, STRING, at, 0);
 }
 
-test('BulkInserter inserts thousands of keys into two databases', () => {
+test('BulkInserter inserts 5,000 keys into the correct one of two databases', () => {
   const server = new CommandRunner();
   const inserter = new BulkInserter(server.engine);
   const random = seeded(7);
@@ -32,7 +32,7 @@ test('BulkInserter inserts thousands of keys into two databases', () => {
   expect([a.size + b.size, a.volatileCount + b.volatileCount]).toEqual([5000, 5000]);
 });
 
-test('flush stops at a duplicate key, keeps the earlier entries and frees the later ones', () => {
+test('BulkInserter.flush() stops at a duplicate key, keeps the earlier entries and frees the later ones', () => {
   for (const duplicate of ['old', 'k1']) {
     const server = new CommandRunner();
     const db = server.engine.database(0);
@@ -53,7 +53,7 @@ test('flush stops at a duplicate key, keeps the earlier entries and frees the la
   }
 });
 
-test('abandon frees the entries that were not flushed', () => {
+test('BulkInserter.abandon() frees the entries that were not flushed', () => {
   const server = new CommandRunner();
   const db = server.engine.database(0);
   const { used } = server.engine.arena;

@@ -62,7 +62,7 @@ function runModel(seed: number, steps: number): void {
   expect(kept, 'leaked bytes').toBe(fresh.arena.used);
 }
 
-describe('random operations give the same results as a Map', () => {
+describe('random Database operations give the same results as a Map', () => {
   test.each(seeds(4))('seed %i', (seed) => runModel(seed, 3000));
 });
 
@@ -102,7 +102,7 @@ describe('key and value sizes', () => {
     roundTrip('k'.repeat(17 << 20), 'v'.repeat(17 << 20)),
   );
 
-  test('a collection with a 17 MiB key keeps its record when it gets a TTL', () => {
+  test('a collection with a 17 MiB key keeps its value when a TTL is set', () => {
     const engine = newEngine();
     const db = engine.database(0);
     const push = request('LPUSH', 'k'.repeat(17 << 20));
@@ -183,7 +183,7 @@ describe('expiry', () => {
 });
 
 describe('databases', () => {
-  test('swap exchanges the keys and counters of two databases', () => {
+  test('Engine.swap() exchanges the keys and counters of two databases', () => {
     const engine = newEngine();
     const [a, b] = [new ModelledDatabase(engine, engine.database(0)), new ModelledDatabase(engine, engine.database(1))];
     for (let i = 0; i < 100; i++) a.set(`a${i}`, `${i}`, i % 3 === 0 ? START + 50 : NO_EXPIRY);
@@ -202,7 +202,7 @@ describe('databases', () => {
     expect(engine.database(0).volatileCount).toBe(1);
   });
 
-  test('flushAll resets the arena and leaves the databases usable', () => {
+  test('Engine.flushAll() resets the arena and leaves the databases usable', () => {
     const engine = newEngine();
     const twin = new ModelledDatabase(engine, engine.database(0));
     for (let i = 0; i < 1000; i++) twin.set(`k${i}`, 'v'.repeat(i * 20), i % 2 === 0 ? START + 50 : NO_EXPIRY);
@@ -215,7 +215,7 @@ describe('databases', () => {
     again.compareCounts();
   });
 
-  test('setKind changes the kind and keeps the expire time', () => {
+  test('setKind() changes the encoding of a string and keeps its expire time', () => {
     const engine = newEngine();
     const db = engine.database(0);
     const set = request('SET', 'k', '1');
@@ -232,7 +232,7 @@ describe('bulk deletion', () => {
       twin.set(i % 2 === 0 ? `{tag}${i}` : `k${i}`, 'v'.repeat(i), i % 3 ? NO_EXPIRY : START);
   };
 
-  test('clear frees all memory of a database and leaves it usable', () => {
+  test('Database.clear() frees all memory of a database and leaves it usable', () => {
     const engine = newEngine();
     const twin = new ModelledDatabase(engine, engine.database(0));
     new ModelledDatabase(engine, engine.database(1)).set('elsewhere', 'v', NO_EXPIRY);
@@ -247,7 +247,7 @@ describe('bulk deletion', () => {
     twin.compareCounts();
   });
 
-  test('dropSlot deletes only the keys of that slot', () => {
+  test('Engine.dropSlot() deletes only the keys of the given slot', () => {
     const engine = newEngine();
     const twin = new ModelledDatabase(engine, engine.database(0));
     fill(twin);

@@ -1,4 +1,4 @@
-/** Large values of every type are freed in slices with a bounded number of blocks. */
+/** Large values of every type are freed incrementally, and each step frees a bounded number of blocks. */
 import { describe, expect, test, vi } from 'vitest';
 import { CommandRunner } from '../support/command-runner.js';
 
@@ -21,7 +21,7 @@ const BIG: [string, (server: CommandRunner) => void][] = [
   ['a list',       (server) => void server.run('RPUSH', 'big', ...numbers.map((n) => n.repeat(500)))],
 ];
 
-/** Runs all pending lazy freeing, and returns the largest number of blocks freed in one slice. */
+/** Runs all pending lazy freeing, and returns the largest number of blocks freed in one step. */
 function maxBlocksPerSlice({ engine }: CommandRunner): number {
   const free = vi.spyOn(engine.arena, 'free');
   let max = 0;
@@ -64,7 +64,7 @@ describe.each(BIG)('%s', (_, fill) => {
   test.each<[string, () => void]>([
     ['UNLINK', () => server.run('UNLINK', 'big')],
     ['expiry with lazyfree-lazy-expire', () => server.run('EXISTS', 'big')],
-  ])('is freed in slices after %s', (what, end) => {
+  ])('is freed incrementally after %s', (what, end) => {
     const { engine } = server;
     const before = engine.arena.used;
     engine.lazily.expire = true;

@@ -1,4 +1,4 @@
-/** The results that prefetching stores in a request: the hash and slot of argument 1, and the hash of a member. */
+/** Prefetching stores the hash and slot of argument 1, and the hash of a collection member, in each request. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Slice } from '../../src/base/slice.js';
@@ -17,7 +17,7 @@ function requestOf(command: number, args: string[]): Request {
   return request;
 }
 
-test('keys() stores the hash and slot of each key argument, including repeated keys', () => {
+test('ReadAhead.keys() stores the hash and slot of each key argument, including repeated keys', () => {
   const key = fc.constantFrom('a', 'b', '{a}b', 'key:000000000001', 'key:000000000002', '');
   const anyRequest = fc.tuple(fc.integer({ min: -1, max: 3 }), fc.array(key, { minLength: 1, maxLength: 5 }));
   const engine = newEngine(1);
@@ -38,7 +38,7 @@ test('keys() stores the hash and slot of each key argument, including repeated k
   );
 });
 
-test('members() precomputes the member hash only for collections that are hash tables', () => {
+test('ReadAhead.members() precomputes the member hash only for collections that are hash tables', () => {
   const engine = newEngine(2);
   const { hasher, values } = engine;
   const db = engine.database(0);

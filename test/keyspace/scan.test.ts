@@ -49,12 +49,15 @@ function scanAll(db: Database, count: number, between: () => void): Map<string, 
 }
 
 describe('SCAN', () => {
-  test.each([1, 3, 10, 1000])('returns each key exactly once if nothing changes, COUNT %i', (count) => {
-    const db = newDatabase();
-    for (let i = 0; i < 500; i++) add(db, i % 2 === 0 ? `{one slot}${i}` : `key:${i}`);
-    const seen = scanAll(db, count, () => {});
-    expect([seen.size, Math.max(...seen.values())]).toEqual([500, 1]);
-  });
+  test.each([1, 3, 10, 1000])(
+    'returns each key exactly once with COUNT %i if the database does not change',
+    (count) => {
+      const db = newDatabase();
+      for (let i = 0; i < 500; i++) add(db, i % 2 === 0 ? `{one slot}${i}` : `key:${i}`);
+      const seen = scanAll(db, count, () => {});
+      expect([seen.size, Math.max(...seen.values())]).toEqual([500, 1]);
+    },
+  );
 
   const NAMES: Record<string, (i: number) => string> = {
     'in one slot': (i) => `{tag}${i}`,
@@ -62,7 +65,7 @@ describe('SCAN', () => {
     'in few slots': (i) => `{${i % 3}}${i}`,
   };
 
-  describe.each(Object.entries(NAMES))('returns every key that exists for the whole scan, %s', (_, name) => {
+  describe.each(Object.entries(NAMES))('returns every key that exists throughout the scan, with keys %s', (_, name) => {
     test.each(seeds(4))('seed %i', (seed) => {
       const db = newDatabase(seed);
       const random = seeded(seed);
@@ -98,7 +101,7 @@ describe('SCAN', () => {
     expect([scanAll(db, 10, () => {}).size, db.size]).toEqual([0, 100]);
   });
 
-  test('accepts arbitrary cursors', () => {
+  test('returns a valid next cursor for any input cursor', () => {
     const db = newDatabase();
     for (let i = 0; i < 100; i++) add(db, `{tag}${i}`);
     const scan = new KeyScan();
@@ -110,7 +113,7 @@ describe('SCAN', () => {
     }
   });
 
-  test('returns few keys per step after most keys of a table were deleted', () => {
+  test('still returns a small batch for COUNT 1 after most keys of a table were deleted', () => {
     const db = newDatabase();
     for (let i = 0; i < 4000; i++) add(db, `{tag}${i}`);
     for (let i = 0; i < 3000; i++) drop(db, `{tag}${i}`);
@@ -149,7 +152,7 @@ describe('keysOfSlot', () => {
 });
 
 describe('RANDOMKEY', () => {
-  test('weights slots by their number of keys', () => {
+  test('picks a slot with a probability proportional to its number of keys', () => {
     const db = newDatabase();
     for (let i = 0; i < 300; i++) add(db, `{big}${i}`);
     for (let i = 0; i < 100; i++) add(db, `small:${i}`);

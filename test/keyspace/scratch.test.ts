@@ -4,14 +4,14 @@ import { expect, test } from 'vitest';
 import { OutOfMemoryError } from '../../src/keyspace/memory/segment-pool.js';
 import { allocate, IntegerSet, indexes, NumberList, stableSort } from '../../src/keyspace/scratch.js';
 
-test('NumberList keeps its numbers while it grows', () => {
+test('NumberList preserves its contents when it grows', () => {
   const numbers = Array.from({ length: 100 }, (_, i) => i / 3 - 5);
   const list = new NumberList();
   for (const number of numbers) list.push(number);
   expect([...list]).toEqual(numbers);
 });
 
-test('IntegerSet behaves like Set', () => {
+test('IntegerSet gives the same results as a Set for random adds and deletes', () => {
   const value = fc.oneof(fc.integer(), fc.integer({ min: -20, max: 20 }));
   fc.assert(
     fc.property(fc.array(fc.tuple(fc.boolean(), value), { size: 'medium' }), (steps) => {
@@ -27,7 +27,7 @@ test('IntegerSet behaves like Set', () => {
   );
 });
 
-test('stableSort gives the order of Array.prototype.sort', () => {
+test('stableSort() produces the same order as Array.prototype.sort()', () => {
   fc.assert(
     fc.property(fc.array(fc.nat(20), { size: 'medium' }), (weights) => {
       const compare = (a: number, b: number): number => weights[a]! - weights[b]!;
@@ -36,6 +36,6 @@ test('stableSort gives the order of Array.prototype.sort', () => {
   );
 });
 
-test('a failed allocation throws OutOfMemoryError', () => {
+test('allocate() throws OutOfMemoryError if the array cannot be allocated', () => {
   expect(() => allocate(Float64Array, 2 ** 53)).toThrow(OutOfMemoryError);
 });

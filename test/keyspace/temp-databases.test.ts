@@ -19,7 +19,7 @@ function has(db: Database, key: string): boolean {
   return db.peek(Request.of('GET', key), 1) !== 0;
 }
 
-/** Runs all pending lazy freeing and returns the number of slices. */
+/** Runs all pending lazy freeing and returns the number of steps it took. */
 function freeAll(engine: Engine): number {
   let slices = 1;
   while (engine.lazyFree.work(() => true)) slices++;
@@ -27,7 +27,7 @@ function freeAll(engine: Engine): number {
 }
 
 describe('temporary databases', () => {
-  test('are invisible until they are swapped in, and then replace all keys', () => {
+  test('their keys are invisible until swapInTempDatabases() replaces the current keys with them', () => {
     const engine = newEngine();
     fill(engine.database(0), 0, 1000);
     fill(engine.database(2), 0, 10);
@@ -40,7 +40,7 @@ describe('temporary databases', () => {
     expect([has(engine.database(0), 'k0'), has(engine.database(0), 'k599')]).toEqual([false, true]);
   });
 
-  test('the replaced keys are freed in slices', () => {
+  test('the keys replaced by swapInTempDatabases() are freed incrementally', () => {
     const engine = newEngine();
     fill(engine.database(0), 0, 10);
     const before = engine.arena.used;
@@ -52,7 +52,7 @@ describe('temporary databases', () => {
     expect([engine.arena.used, engine.lazyFree.pending, engine.lazyFree.freed]).toEqual([before, 0, 2000]);
   });
 
-  test('a large collection in a replaced database is freed in slices', () => {
+  test('a large collection in a replaced database is freed incrementally', () => {
     const server = new CommandRunner();
     const before = server.engine.arena.used;
     server.run('SADD', 's', ...Array.from({ length: 5000 }, (_, i) => `m${i}`));
@@ -62,7 +62,7 @@ describe('temporary databases', () => {
     expect([server.engine.arena.used, server.engine.lazyFree.freed]).toEqual([before, 1]);
   });
 
-  test('FLUSHALL counts pending lazy frees as freed', () => {
+  test('FLUSHALL adds the objects that were waiting to be freed lazily to the count of freed objects', () => {
     const server = new CommandRunner();
     server.run('SADD', 's', ...Array.from({ length: 5000 }, (_, i) => `m${i}`));
     server.run('UNLINK', 's');
@@ -72,7 +72,7 @@ describe('temporary databases', () => {
     expect([lazyFree.pending, lazyFree.freed]).toEqual([0, 1]);
   });
 
-  test('a flushed database is fully freed when its snapshot ends while another is partly freed', () => {
+  test('two flushed databases are both freed completely if a snapshot of the first ends while the second is being freed', () => {
     const engine = newEngine();
     engine.freeEmptyDirectories();
     const { arena, lazyFree } = engine;
@@ -90,7 +90,7 @@ describe('temporary databases', () => {
     expect([arena.used, lazyFree.pending, lazyFree.freed]).toEqual([before, 0, 6000]);
   });
 
-  test('dropTempDatabases frees their memory and keeps the current keys', () => {
+  test('dropTempDatabases() frees the temporary databases and keeps the current keys', () => {
     const engine = newEngine();
     fill(engine.database(0), 0, 100);
     const before = engine.arena.used;
@@ -102,7 +102,7 @@ describe('temporary databases', () => {
     expect(engine.openTempDatabases().database(1).size).toBe(0);
   });
 
-  test('survive a flush', () => {
+  test('flushAll() does not delete the keys of the temporary databases', () => {
     const engine = newEngine();
     fill(engine.database(0), 0, 100);
     fill(engine.openTempDatabases().database(0), 0, 50);
@@ -112,7 +112,7 @@ describe('temporary databases', () => {
     expect([engine.size, has(engine.database(0), 'k49')]).toEqual([50, true]);
   });
 
-  test('swapInTempDatabases throws if there are none', () => {
+  test('swapInTempDatabases() throws if there are no temporary databases', () => {
     expect(() => newEngine().swapInTempDatabases()).toThrow('there are no temporary databases');
   });
 
@@ -121,20 +121,23 @@ describe('temporary databases', () => {
     ['exists only in the new data', 'new', true],
     ['exists in both', 'both', true],
     ['exists in neither', 'neither', false],
-  ])('swapping them in handles a watched key that %s', (_, key, touched) => {
-    const server = new TestNode();
-    const client = server.connect();
-    client.cmd('MSET old 1 both 1');
-    client.cmd(`WATCH ${key}`);
-    client.cmd('MULTI');
-    const temp = server.node.engine.openTempDatabases().database(0);
-    for (const name of ['new', 'both']) {
-      const set = Request.of('SET', name, '2');
-      temp.setString(temp.find(set, 1), set, 1, 2, NO_EXPIRY);
-    }
-    server.node.engine.swapInTempDatabases();
-    expect(client.cmd('EXEC')).toBe(touched ? '*-1\r\n' : '*0\r\n');
-  });
+  ])(
+    'swapInTempDatabases() aborts EXEC only if the watched key exists in the old or new data: the key %s',
+    (_, key, touched) => {
+      const server = new TestNode();
+      const client = server.connect();
+      client.cmd('MSET old 1 both 1');
+      client.cmd(`WATCH ${key}`);
+      client.cmd('MULTI');
+      const temp = server.node.engine.openTempDatabases().database(0);
+      for (const name of ['new', 'both']) {
+        const set = Request.of('SET', name, '2');
+        temp.setString(temp.find(set, 1), set, 1, 2, NO_EXPIRY);
+      }
+      server.node.engine.swapInTempDatabases();
+      expect(client.cmd('EXEC')).toBe(touched ? '*-1\r\n' : '*0\r\n');
+    },
+  );
 });
 
 describe('freeEmptyDirectories', () => {

@@ -1,4 +1,7 @@
-/** Model tests of the tables for client-side caching: the readers of each key, and the keys modified for BCAST. */
+/**
+ * Model tests of the tables for client-side caching. One table records which clients have read each key, and the other
+ * records the modified keys for BCAST mode.
+ */
 import { describe, expect, test } from 'vitest';
 import { viewOf } from '../../src/base/bytes.js';
 import { ChangedKeys } from '../../src/keyspace/tracking/changed-keys.js';
@@ -25,7 +28,7 @@ const take = (keys: TrackingTable, key: string): readonly number[] =>
   keys.take(Buffer.from(`.${key}`, 'latin1'), 1, key.length);
 
 describe('TrackingTable', () => {
-  test.each(seeds(4))('behaves like a Map under random reads and writes, seed %i', (seed) => {
+  test.each(seeds(4))('gives the same results as a Map for random reads and writes (seed %i)', (seed) => {
     const random = seeded(seed);
     const below = (n: number): number => Math.floor(random() * n);
     const keys = new TrackingTable(random);
@@ -50,7 +53,7 @@ describe('TrackingTable', () => {
     }
   });
 
-  test('clear frees all memory and leaves the table usable', () => {
+  test('clear() frees all memory and leaves the table usable', () => {
     const keys = new TrackingTable(seeded(1));
     expect(keys.takeRandom()).toBe(null);
     for (let round = 0; round < 2; round++) {
@@ -63,21 +66,24 @@ describe('TrackingTable', () => {
 });
 
 describe('ChangedKeys', () => {
-  test.each([10, 20_000])('takeAll returns each of %i keys once, sorted, with its last change', (count) => {
-    const changed = new ChangedKeys(seeded(1));
-    for (let turn = 0; turn < 2; turn++) {
-      const before = changed.changes;
-      for (const by of [1, 2])
-        for (let i = 0; i < count; i++) {
-          const key = Buffer.from(keyOf(i), 'latin1');
-          expect(changed.record(key, 0, key.length, by)).toBe(true);
-        }
-      const all = changed.takeAll();
-      const expected = Array.from({ length: count }, (_, i) => ({ key: keyOf(i), by: 2, at: before + count + i }));
-      expect(all.map(({ key, by, at }) => ({ key: key.toString('latin1'), by, at }))).toEqual(
-        expected.sort((a, b) => (a.key < b.key ? -1 : 1)),
-      );
-      expect(changed.takeAll()).toEqual([]);
-    }
-  });
+  test.each([10, 20_000])(
+    'takeAll() returns each of %i keys once, in sorted order, with its most recent change',
+    (count) => {
+      const changed = new ChangedKeys(seeded(1));
+      for (let turn = 0; turn < 2; turn++) {
+        const before = changed.changes;
+        for (const by of [1, 2])
+          for (let i = 0; i < count; i++) {
+            const key = Buffer.from(keyOf(i), 'latin1');
+            expect(changed.record(key, 0, key.length, by)).toBe(true);
+          }
+        const all = changed.takeAll();
+        const expected = Array.from({ length: count }, (_, i) => ({ key: keyOf(i), by: 2, at: before + count + i }));
+        expect(all.map(({ key, by, at }) => ({ key: key.toString('latin1'), by, at }))).toEqual(
+          expected.sort((a, b) => (a.key < b.key ? -1 : 1)),
+        );
+        expect(changed.takeAll()).toEqual([]);
+      }
+    },
+  );
 });

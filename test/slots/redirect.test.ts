@@ -1,4 +1,7 @@
-/** Truth tables for redirection. Each row varies a request that is normally served. The order of the checks matters. */
+/**
+ * Truth tables for redirection. Each row changes some properties of a request that the node would otherwise execute.
+ * Rows that combine several conditions verify the order of the checks.
+ */
 
 import { describe, expect, test } from 'vitest';
 import type { Endpoint } from '../../src/slots/endpoint.js';
@@ -160,7 +163,7 @@ describe('describeRedirect', () => {
     [UNBOUND,         PRIMARY,         'CLUSTERDOWN Hash slot not served'],
     [READ,            DOWN,            'CLUSTERDOWN The cluster is down'],
     [WRITE,           READS_WHEN_DOWN, 'CLUSTERDOWN The cluster is down and only accepts read commands'],
-  ])('%#: %o', (request, view, text) => {
+  ])('returns the Redis error reply for case %#: %o', (request, view, text) => {
     const verdict = decideRedirect(request, view);
     expect(verdict.serve ? 'served' : describeRedirect(verdict, endpointOf)).toBe(text);
   });

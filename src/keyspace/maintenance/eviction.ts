@@ -7,7 +7,8 @@
  * key by slot, hash and address. A key whose entry has moved must have been written since, and is skipped. The random
  * policies pick one of the samples at random.
  *
- * HOT: a full cache evicts on every write. `t` is a slot's table, `e` an entry. bench: --parts roles
+ * HOT path (benchmark: --parts roles), because a full cache evicts on every write. Variables: `t` is a slot's hash
+ * table, and `e` is an entry address.
  */
 import { SLOT_COUNT } from '../../slots/slot-set.js';
 import type { Engine } from '../engine.js';
@@ -17,7 +18,10 @@ import type { Database } from '../database.js';
 import { expireIfNeeded, nextSlot, randomSlot } from '../scan.js';
 
 const POOL_SIZE = 16;
-/** A slot with more than this share of all keys is crowded. In a large database, only hash tags cause that. */
+/**
+ * A slot counts as crowded if it holds more than this fraction of all keys. In a large database, this happens only when
+ * many keys share a hash tag.
+ */
 const CROWDED_SHARE = 1 / 1024;
 
 export type Policy =
@@ -40,7 +44,7 @@ class Candidate {
 
 export class Eviction {
   policy: Policy = 'noeviction';
-  /** maxmemory-samples. */
+  /** The number of keys to sample per database (`maxmemory-samples`). */
   samples = 5;
   /** The first `pooled` elements are in use, sorted with the best candidate last. */
   private readonly pool = Array.from({ length: POOL_SIZE }, () => new Candidate());
@@ -119,7 +123,8 @@ export class Eviction {
     if (count === 0) return false;
     for (let left = Math.min(this.samples, count); left > 0; ) {
       const slot = randomSlot(db);
-      // Keys that share a hash tag may be very similar, so take one sample per visit, unless every key is needed.
+      // Keys that share a hash tag may have very similar access times or TTLs. Take only one sample at a time from a
+      // crowded slot, unless every key has to be sampled.
       const isCrowded = left < count && db.keysInSlot(slot) > db.size * CROWDED_SHARE;
       left -= this.sampleNeighbours(db, slot, isCrowded ? 1 : left);
     }

@@ -44,7 +44,7 @@ describe.each([
   ['converted by field count', 8, 1000, null],
   ['converted by value length', 1000, 64, null],
 ])('a hash that is %s', (_, entries, length, kind) => {
-  test('behaves like a Map', () => {
+  test('gives the same results as a Map for random sets and deletes', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 120 }), (steps) => {
         const w = fixture();
@@ -74,7 +74,7 @@ describe.each([
   });
 });
 
-test('a hash is converted to a table above 512 fields or 64-byte values', () => {
+test('a hash is converted to a hash table when it has more than 512 fields or a value longer than 64 bytes', () => {
   const w = fixture();
   for (let n = 0; n < 512; n++) w.hash.set(w.e, slice(`f${n}`), slice('v'.repeat(64)));
   expect(kindOf(w.arena, w.e)).toBe(HASH_LISTPACK);
@@ -108,7 +108,7 @@ test('fields around 255 bytes and values around 16 MiB are stored intact', () =>
 test.each([
   [20, 'listpack'],
   [3000, 'table'],
-])('scan returns all of %d fields and sample returns distinct ones (%s)', (n) => {
+])('scan() returns all %d fields of a hash, and sample() returns distinct fields (%s)', (n) => {
   const w = fixture(7);
   const names = Array.from({ length: n }, (_, i) => `field ${i}`);
   for (const name of names) w.hash.set(w.e, slice(name), slice(name));
@@ -131,7 +131,7 @@ test.each([
   }
 });
 
-test.each([[12], [600]])('random picks uniformly among %d fields (seed 5)', (n) => {
+test.each([[12], [600]])('random() picks uniformly among the %d fields of a hash (seed 5)', (n) => {
   const w = fixture(5);
   for (let i = 0; i < n; i++) w.hash.set(w.e, slice(`f${i}`), slice('x'));
   if (n === 12) expect(kindOf(w.arena, w.e)).toBe(HASH_LISTPACK);

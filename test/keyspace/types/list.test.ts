@@ -183,7 +183,7 @@ describe.each([-1, -2, -5, 1, 3, 128])('list-max-listpack-size %d', (fill) => {
   });
 });
 
-test('multi-megabyte elements get their own nodes', () => {
+test('a list stores each multi-megabyte element in its own node', () => {
   const w = fixture(-2);
   const big = 'y'.repeat(5 * 1024 * 1024);
   for (const value of ['a', big, 'b', big + big]) {
@@ -200,7 +200,7 @@ test('multi-megabyte elements get their own nodes', () => {
   expect(contents(w).map((text) => text.length)).toEqual([1, big.length * 2]);
 });
 
-test('a node is full at the same size as in Redis', () => {
+test('a list node holds the same number of elements as a quicklist node in Redis', () => {
   const w = fixture(-1);
   for (let n = 0; n < 100; n++) w.list.push(w.e, RIGHT, slice('x'.repeat(100)));
   const { nodes } = w.list.lists;
@@ -209,7 +209,7 @@ test('a node is full at the same size as in Redis', () => {
   expect(nodes.count(first)).toBe(39);
 });
 
-test('a list used as a queue does not grow in memory', () => {
+test('the memory usage of a list stays bounded when it is used as a queue', () => {
   const w = fixture(-2);
   for (let n = 0; n < 10; n++) w.list.push(w.e, RIGHT, slice('job'));
   for (let n = 0; n < 10_000; n++) {
@@ -229,7 +229,7 @@ test('removing most elements of a list frees their memory', () => {
   checkChain(w);
 });
 
-test('a cursor iterates backwards, and a copy has the same elements', () => {
+test('a list cursor iterates from tail to head, and copy() preserves the elements', () => {
   const w = fixture(2);
   for (const value of ['a', '1', 'b', '2', 'c']) w.list.push(w.e, RIGHT, slice(value));
   const cursor = new ListCursor();
@@ -246,7 +246,7 @@ test('a cursor iterates backwards, and a copy has the same elements', () => {
   expect(contents({ ...w, e: other })).toEqual(['a', '1', 'b', '2', 'c']);
 });
 
-test('a copy has the same node sizes as the original and is independent of it', () => {
+test('a copied list has the same node sizes as the original and can be modified independently', () => {
   const w = fixture(4);
   for (let n = 0; n < 40; n++) w.list.push(w.e, n % 3 === 0 ? LEFT : RIGHT, slice(`element ${n}`));
   w.list.trim(w.e, 3, 3);

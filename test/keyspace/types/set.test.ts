@@ -42,7 +42,7 @@ describe.each([
   ['integers', integer, SET_INTSET],
   ['integers and strings', member, null],
 ])('a set of %s', (_, values, kind) => {
-  test('behaves like a Set', () => {
+  test('gives the same results as a JavaScript Set for random adds and deletes', () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(fc.constantFrom('add', 'add', 'delete'), values), { maxLength: 150 }), (steps) => {
         const w = fixture();
@@ -76,14 +76,14 @@ test.each([
   [['1', '-2147483648'],           4, 16],
   [['1', '2147483648', '-7'],      8, 32],
   [['1', '-2147483649'],           8, 24],
-])('the intset %j has width %d and size %d', (values, width, size) => {
+])('the intset %j uses %d bytes per member and %d bytes in total', (values, width, size) => {
   const w = fixture();
   for (const text of values) w.set.add(w.e, slice(text));
   expect(w.intsets.width(recordOf(w.arena, w.e))).toBe(width);
   expect(w.intsets.size(recordOf(w.arena, w.e))).toBe(size);
 });
 
-test('an intset is converted to a table above 512 members and is not converted back', () => {
+test('an intset is converted to a hash table when it exceeds 512 members, and is never converted back', () => {
   const w = fixture();
   for (let n = 0; n < 512; n++) w.set.add(w.e, slice(String(n)));
   expect(kindOf(w.arena, w.e)).toBe(SET_INTSET);
@@ -100,7 +100,7 @@ describe.each([
   ['intset', 100, ''],
   ['table', 100, 'member '],
   ['large table', 5000, 'member '],
-])('scans and random members: %s', (_, n, prefix) => {
+])('scanning and sampling a set (%s)', (_, n, prefix) => {
   const filled = (): Fixture => {
     const w = fixture(9);
     for (let k = 0; k < n; k++) w.set.add(w.e, slice(prefix + k));
@@ -129,7 +129,7 @@ describe.each([
     for (let stay = 0; stay < n; stay += 10) expect(seen.has(prefix + stay)).toBe(true);
   });
 
-  test('sample returns distinct members', () => {
+  test('sample() returns the requested number of distinct members', () => {
     const w = filled();
     for (const size of [0, 1, 10, n - 1, n]) {
       const out = new Collected();
@@ -140,7 +140,7 @@ describe.each([
     }
   });
 
-  test('pop returns each member exactly once', () => {
+  test('repeated pop() calls return each member exactly once', () => {
     const w = filled();
     const out = new Collected();
     const look = new Slice();

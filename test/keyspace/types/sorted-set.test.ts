@@ -77,7 +77,7 @@ describe.each([
   ['converted midway', 40, null],
   ['a tree', 0, ZSET_TREE],
 ])('a sorted set that is %s', (_, entries, kind) => {
-  test('behaves like a sorted array', () => {
+  test('gives the same results as a sorted array for random updates, deletes and pops', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
         const w = fixture();
@@ -128,7 +128,7 @@ describe.each([
   });
 });
 
-test.each(seeds(2))('a large tree matches the model while it grows and shrinks (seed %d)', (seed) => {
+test.each(seeds(2))('a large sorted set matches a sorted array while it grows and shrinks (seed %d)', (seed) => {
   const w = fixture(seed);
   const { zset, e, random } = w;
   const model = new Map<string, number>();
@@ -154,7 +154,7 @@ test.each(seeds(2))('a large tree matches the model while it grows and shrinks (
       }
     }
     checkAll(w, model, [0, 3.25, 3.3, 12.5], []);
-    // Allow for sparsely filled nodes, plus one path of nearly empty ones.
+    // The limit allows for sparsely filled nodes, plus one nearly empty node on each level of the tree.
     const r = recordOf(w.arena, e);
     expect(w.tree.memory(r)).toBeLessThan((model.size / 10 + 10) * 1024);
   }
@@ -164,7 +164,7 @@ test.each(seeds(2))('a large tree matches the model while it grows and shrinks (
   expect(w.arena.used).toBe(empty);
 });
 
-test('ascending inserts leave the leaves full, and descending inserts half full', () => {
+test('tree leaves are full after inserts in ascending score order, and half full after inserts in descending order', () => {
   for (const sign of [1, -1]) {
     const w = fixture();
     for (let n = 0; n < 5000; n++) w.zset.put(w.e, slice(`m${n}`), sign * n);
@@ -174,7 +174,7 @@ test('ascending inserts leave the leaves full, and descending inserts half full'
   }
 });
 
-test('members with lengths around the 255-byte limit of the short header sort correctly', () => {
+test('sorted set members sort correctly when their length is near the 255-byte limit of the short entry header', () => {
   const w = fixture();
   const model = new Map<string, number>();
   for (const n of [0, 1, 3, 4, 5, 63, 64, 65, 253, 254, 255, 256, 257, 70_000]) {
@@ -187,7 +187,7 @@ test('members with lengths around the 255-byte limit of the short header sort co
   checkAll(w, model, [1], ['k'.repeat(254), 'k'.repeat(255), 'kkl', 'k'.repeat(70_001)]);
 });
 
-test('a sorted set is converted to a tree above 128 members', () => {
+test('a sorted set is converted from a listpack to a tree when it exceeds 128 members', () => {
   const w = fixture();
   for (let n = 0; n < 128; n++) w.zset.put(w.e, slice('m'.repeat(61) + n), n);
   expect(kindOf(w.arena, w.e)).toBe(ZSET_LISTPACK);
@@ -210,7 +210,7 @@ test('a score of -0 is kept in a tree and becomes 0 in a listpack, as in Redis',
 test.each([
   [100, 128],
   [2000, 128],
-])('sample, scan and random return valid members of a set of %d', (n, entries) => {
+])('sample(), scan() and random() return valid members of a sorted set with %d members', (n, entries) => {
   const w = fixture(3);
   w.limits.zsetMaxListpackEntries = entries;
   for (let k = 0; k < n; k++) w.zset.put(w.e, slice(`m${k}`), k % 10);
@@ -259,7 +259,7 @@ describe('ScoreTreeLoader', () => {
     );
   });
 
-  test('fills the leaves of a multi-level tree', () => {
+  test('packs the leaves almost full when it builds a multi-level tree', () => {
     const w = built(Array.from({ length: 20_000 }, (_, i) => [`m${i}`, -i]));
     expect(w.tree.memory(recordOf(w.arena, w.e))).toBeLessThan((20_000 / 84) * 1024 * 1.1);
     expect(contents(w, RIGHT)[0]).toEqual(['m19999', -19_999]);

@@ -33,21 +33,21 @@ test.each<[text: string, first: string | null]>([
   ['5-6\0-7', '5-6'],
   [`5-${'0'.repeat(124)}7`, '5-7'],
   [`5-${'0'.repeat(125)}7`, null],
-])('parses or rejects %j as Redis does', (text, wanted) => {
+])('StreamId.parse() accepts or rejects %j as Redis does', (text, wanted) => {
   const id = new StreamId();
   const { u8, off, len } = slice(text);
   expect(id.parse(u8, off, len, 'first') ? String(id) : null).toBe(wanted);
   if (wanted !== null) expect(id.text(new Slice()).toString()).toBe(wanted);
 });
 
-test('an ID without a sequence number can mean the last ID of that millisecond', () => {
+test('StreamId.parse() in "last" mode fills in a missing sequence number with the maximum value', () => {
   const { u8, off, len } = slice('12');
   const id = new StreamId();
   expect(id.parse(u8, off, len, 'last')).toBe(true);
   expect(String(id)).toBe(`12-${MAX}`);
 });
 
-test('increment, decrement and compare work across 32-bit word boundaries', () => {
+test('StreamId increment(), decrement() and compare() are correct across 32-bit word boundaries', () => {
   const edges = [0n, 1n << 32n, 1n << 64n, 1n << 96n, (1n << 97n) + (1n << 64n), (1n << 128n) - 1n];
   for (const n of edges) {
     const id = idOf(n);

@@ -91,7 +91,7 @@ describe.each([
   ['of three entries', 4096, 3],
   ['of a few bytes', 60, 0],
 ])('a stream with nodes %s', (_, bytes, entries) => {
-  test('behaves like an array', () => {
+  test('gives the same results as an array for random appends, deletes and trims', () => {
     fc.assert(
       fc.property(fc.array(step, { minLength: 1, maxLength: 60 }), (steps) => {
         const w = fixture();

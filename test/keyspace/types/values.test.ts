@@ -17,7 +17,7 @@ test.each<[string, Kind, string, string, Fill]>([
   ['hash',       HASH_LISTPACK, 'listpack',  'hashtable', (v, e, n) => v.hashes.set(e, slice(`f${n}`), slice(`${n}`))],
   ['set',        SET_INTSET,    'intset',    'hashtable', (v, e, n) => v.sets.add(e, slice(String(n)))],
   ['sorted set', ZSET_LISTPACK, 'listpack',  'skiplist',  (v, e, n) => v.sortedSets.put(e, slice(`m${n}`), n)],
-])('a %s is counted, copied, measured and freed', (_, kind, small, big, fill) => {
+])('TypeValues counts, copies, measures and frees a %s', (_, kind, small, big, fill) => {
   const arena = new Arena();
   arena.alloc(8);
   const values = new TypeValues(arena, new TableOps(arena), new KeyHasher(1, 2));

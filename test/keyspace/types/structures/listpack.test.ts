@@ -51,7 +51,7 @@ test.each([
   ['+1',                   '822b3103'],
   ['1a',                   '82316103'],
   ['hello',                '8568656c6c6f06'],
-])('%s is stored as %s', (text, hex) => {
+])('the value "%s" is encoded as the listpack entry %s', (text, hex) => {
   const entry = encode(text);
   expect(entry.toString('hex')).toBe(hex);
   const out = new Slice();
@@ -88,7 +88,7 @@ test.each([
   [2_097_151, 4],
   [268_435_454, 4],
   [268_435_455, 5],
-])('the backlen for %d bytes takes %d bytes', (n, bytes) => expect(backlenBytes(n)).toBe(bytes));
+])('the backlen field of a %d-byte entry takes %d bytes', (n, bytes) => expect(backlenBytes(n)).toBe(bytes));
 
 const value = fc.oneof(
   fc.bigInt({ min: -(2n ** 64n), max: 2n ** 64n }).map(String),
