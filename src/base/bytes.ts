@@ -1,8 +1,8 @@
 /**
  * Helpers for bytes in typed arrays: views, copies, comparisons and decimal digits.
  *
- * HOT. Every function works in place on (array, offset, length) and allocates nothing, unless its comment says so.
- * bench: SET, GET
+ * HOT path (benchmarks: SET, GET). Every function works in place on (array, offset, length) and allocates nothing,
+ * unless its comment says otherwise.
  */
 
 /** Below this length, a loop that copies four bytes at a time is faster than a native copy with its fixed cost. */
@@ -23,8 +23,8 @@ export function tryBuffer(n: number): Buffer | null {
 }
 
 /**
- * Strings of at least this length, such as the replies of CLUSTER NODES and INFO, are written natively. A loop is slow
- * until V8 has optimised it, and these commands are rarely called often enough for that.
+ * Strings of at least this length, such as the replies of CLUSTER NODES and INFO, are written with `Buffer.write`. A
+ * JavaScript loop is slow until V8 has optimised it, and these commands rarely run often enough to be optimised.
  */
 const NATIVE_WRITE_FROM = 128;
 

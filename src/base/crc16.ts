@@ -1,7 +1,7 @@
 /**
  * The CRC16 of Redis Cluster: XMODEM, polynomial 0x1021, initial value 0, not reflected. "123456789" gives 0x31C3.
  *
- * HOT for keys with a hash tag. For other keys, `keyspace/hash.ts` computes the hash and the slot in one pass.
+ * HOT path for keys with a hash tag. For other keys, `keyspace/hash.ts` computes the hash and the slot in one pass.
  */
 
 const POLYNOMIAL = 0x1021;

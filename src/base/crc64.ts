@@ -5,7 +5,7 @@
  * JavaScript numbers cannot hold 64 bits, so a CRC is two 32-bit halves: TABLE[2i] is the high half and TABLE[2i + 1]
  * the low half. Eight tables of 256 pairs process eight bytes per step (slicing-by-8).
  *
- * HOT: every byte of a snapshot that is saved or loaded passes through here. 0.7 GB/s.
+ * HOT path: every byte of a snapshot is checksummed here when the snapshot is saved or loaded. Throughput is 0.7 GB/s.
  */
 
 /** The polynomial with its bits in reverse order. */

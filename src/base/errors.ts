@@ -7,8 +7,8 @@
 /* literal table */
 
 /**
- * The error for an unknown command or subcommand echoes at most this many characters of the name, and as many of the
- * arguments.
+ * The error for an unknown command or subcommand includes at most this many characters of the name. The same limit
+ * applies separately to the arguments.
  */
 const ECHO_MAX = 128;
 
@@ -257,7 +257,10 @@ export function aofWriteError(reason: string): string {
   return `MISCONF Errors writing to the AOF file: ${reason}`;
 }
 
-/** `command` is the full name from the command table, such as 'set' or 'config|get'. */
+/**
+ * The error for a wrong number of arguments. `command` is the full name from the command table, such as 'set' or
+ * 'config|get'.
+ */
 export function wrongArity(command: string): string {
   return `ERR wrong number of arguments for '${command}' command`;
 }

@@ -10,7 +10,7 @@
  * matches nothing, an unclosed class ends with the pattern, an escaped character in a class is case-sensitive, and
  * bytes above 127 are negative in a range.
  *
- * HOT for KEYS and SCAN: `matches` does not allocate.
+ * HOT path for KEYS and SCAN. `matches` does not allocate.
  */
 
 const STAR = 0x2a;
@@ -21,7 +21,7 @@ const NOT = 0x5e; //     ^
 const DASH = 0x2d;
 const ESCAPE = 0x5c; //  \
 
-/** Redis gives up at this recursion depth. */
+/** A pattern with more stars than this matches nothing, because Redis stops matching at this recursion depth. */
 const MAX_STARS = 1000;
 
 export class Glob {
@@ -109,7 +109,10 @@ export class Glob {
     return found !== negated;
   }
 
-  /** Like Redis, this orders the bounds before it folds their case, so a case-insensitive `[Z-a]` matches nothing. */
+  /**
+   * Like Redis, this sorts the two bounds of the range before converting them to lower case. As a result, a
+   * case-insensitive `[Z-a]` matches nothing.
+   */
   private matchesRange(from: number, to: number, c: number): boolean {
     const low = Math.min(from, to);
     const high = Math.max(from, to);

@@ -26,13 +26,16 @@ export interface Host {
   /** Opens a connection to a peer. The link accepts writes immediately and sends them once it is connected. */
   connect(address: StreamAddress, events: LinkEvents): ByteLink;
   readonly files: Files;
-  /** Starts a background writer for a new file. Absent, or returns null, if that is unsupported. Throws `FileError`. */
+  /**
+   * Starts a background writer for a new file. If background writing is unsupported, this method is absent or returns
+   * null. Throws `FileError`.
+   */
   readonly startWriter?: (options: WriterOptions, ended: (end: WriterResult) => void) => FileWriter | null;
   /** The WebAssembly build of stock Lua 5.1, compiled on first use. */
   luaModule(): WasmModule;
   readonly log: LogSink;
   readonly process: ProcessInfo;
-  /** Absent if the operating system has no OOM scores. */
+  /** Access to the OOM killer scores of processes. Absent if the operating system has none. */
   readonly oomScores?: OomScores;
 }
 
@@ -92,9 +95,9 @@ export interface Files {
   readPart(path: string, offset: number, length: number): Uint8Array;
   /** The size of a file in bytes, or null if it does not exist. */
   size(path: string): number | null;
-  /** Creates or replaces a file. Not durable before `sync`. */
+  /** Creates or replaces a file. The contents are not durable until `sync` is called. */
   write(path: string, bytes: Uint8Array): void;
-  /** Appends to a file, creating it if necessary. Not durable before `sync`. */
+  /** Appends to a file, creating it if necessary. The data is not durable until `sync` is called. */
   append(path: string, bytes: Uint8Array): void;
   /**
    * Overwrites a file in place, creating it if necessary, so that its links, mounts and locks are preserved. A crash
@@ -106,7 +109,7 @@ export interface Files {
   /** The modification time of a file as a Unix timestamp in ms, or null if it does not exist. */
   modifiedAt(path: string): number | null;
   rename(from: string, to: string): void;
-  /** Truncates a file to `length` bytes. Not durable before `sync`. */
+  /** Truncates a file to `length` bytes. The change is not durable until `sync` is called. */
   truncate(path: string, length: number): void;
   /** Opens a file for appending. 'new' discards any existing contents; 'append' keeps them. */
   openForAppend(path: string, mode: 'new' | 'append'): AppendFile;
@@ -132,7 +135,10 @@ export interface AppendFile {
   truncate(length: number): void;
   /** Makes all appended bytes durable before it returns. After one failure, every later call fails too. */
   sync(): void;
-  /** Like `sync`, but in the background and one at a time. `done` is called in a later event-loop iteration. */
+  /**
+   * Like `sync`, but runs in the background. Only one background sync may run at a time. `done` is called in a later
+   * event-loop iteration.
+   */
   syncInBackground(done: (error: FileError | null) => void): void;
   /** Closes the file after any sync in progress has finished. */
   close(): void;
@@ -246,9 +252,9 @@ export interface Heap {
   readonly limitBytes: number;
   /** The number of entries that a Map or Set can always hold. Adding more may throw a RangeError. */
   readonly maxMapSize: number;
-  /** Whether the heap is nearly full. Cheap enough to call after every read. */
+  /** Returns true if the heap is nearly full. This is cheap enough to call after every socket read. */
   isShort(): boolean;
-  /** Whether the heap would still not be nearly full after allocating this many bytes. */
+  /** Returns true if this many bytes can be allocated without leaving the heap nearly full. */
   canAllocate(bytes: number): boolean;
 }
 

@@ -5,7 +5,7 @@
  *
  * Redis prints 17 decimal places ("%.17Lf") and strips trailing zeros. With a 64-bit mantissa most decimal inputs then
  * print as they were typed: 0.1 + 0.2 gives 0.3. Doubles are not precise enough for that, so the sum is computed
- * exactly and rounded once, as the FPU does. COLD: uses BigInts and strings.
+ * exactly and rounded once, as the FPU does. This is a COLD path, so it can use BigInts and strings.
  */
 import { type NumberParts, splitNumber } from './number-syntax.js';
 import { isSpace, shiftHalfEven } from './numbers.js';
@@ -14,14 +14,17 @@ const MANTISSA_BITS = 64;
 /** The exponent of the lowest mantissa bit in the smallest and in the largest number. */
 const MIN_EXPONENT = -16_445;
 const MAX_EXPONENT = 16_320;
-/** A decimal exponent of greater magnitude overflows or underflows, whatever the digits are. */
+/** A number whose decimal exponent has a greater magnitude than this always overflows or underflows. */
 const MAX_DECIMAL_EXPONENT = 12_000;
 /** The size of the buffer in Redis' `string2ld`. The input must be shorter. */
 const MAX_TEXT = 5 * 1024;
 const PLACES = 17;
 const SCALE = 10n ** BigInt(PLACES);
 
-/** `m` carries the sign. `infinite` is the sign of an infinite value, or 0 for a finite one. */
+/**
+ * A long double with the value m × 2^e, where the mantissa `m` is signed. `infinite` is 1 or -1 for an infinite value,
+ * and 0 for a finite one.
+ */
 export interface LongDouble {
   readonly m: bigint;
   readonly e: number;

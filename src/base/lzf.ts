@@ -8,7 +8,8 @@
  * A hash table maps each three-byte sequence to its most recent position. The table is not cleared between calls:
  * positions keep increasing, and entries from before the current input are treated as empty.
  *
- * HOT. `p` is the input offset, `q` the output offset, and `run` the number of pending literals before `q`.
+ * HOT path. Variables: `p` is the input offset, `q` is the output offset, and `run` is the number of pending literal
+ * bytes before `q`.
  */
 import { viewOf } from './bytes.js';
 

@@ -6,7 +6,7 @@
  *   "+Infinity" → infinite
  *
  * The dot is optional, and at least one digit is required. `strtod` also accepts "nan", but every caller rejects it, so
- * it is not recognised here. COLD.
+ * it is not recognised here. This is a COLD path, so it may allocate.
  */
 
 export interface NumberParts {

@@ -7,8 +7,8 @@
  *   parseDouble     "3.0e3" "-inf" "0x1p4" ".5"   → a number; NaN if invalid ("nan", " 1", "1 ", "", "1e400", "1e-400")
  *   formatScore     0.1              → 0.10000000000000001
  *
- * HOT for up to 15 digits; longer input may allocate strings and BigInts. Each parser reads `len` bytes of `u8` at
- * `off`. bench: INCR, ZADD
+ * HOT path for numbers of up to 15 digits (benchmarks: INCR, ZADD). Longer input may allocate strings and BigInts. Each
+ * parser reads `len` bytes of `u8`, starting at `off`.
  */
 import { sameBytes } from './bytes.js';
 import { type NumberParts, splitNumber } from './number-syntax.js';
@@ -19,7 +19,7 @@ const DOT = 46;
 const ZERO = 48;
 /** Integers of up to this many digits are exact in a double, as are all intermediate results of parsing them. */
 const SAFE_DIGITS = 15;
-/** -9223372036854775808 has 20 characters. */
+/** The length of the longest 64-bit integer, -9223372036854775808. */
 const INT64_CHARS = 20;
 export const INT64_MAX = 2n ** 63n - 1n;
 const INT64_MIN = -(2n ** 63n);
@@ -121,7 +121,10 @@ export function parseWeight(u8: Uint8Array, off: number, len: number): number {
   return parsed !== 0 && Math.abs(parsed) < 2 ** -1022 ? Number.NaN : parsed;
 }
 
-/** The fast path for up to 15 digits and an optional dot. Both operands are exact, so the division rounds correctly. */
+/**
+ * The fast path for up to 15 digits and an optional dot. It divides the digits by a power of ten. Both are exact in a
+ * double, so the result is correctly rounded.
+ */
 function parseShortDecimal(u8: Uint8Array, off: number, len: number): number {
   let p = off;
   const end = off + len;
@@ -167,7 +170,7 @@ function doubleOf(text: string, parts: NumberParts): number {
 function scaleToDouble(m: bigint, exponent: number): number {
   if (m === 0n) return 0;
   const bits = m.toString(2).length;
-  // A subnormal keeps fewer bits: none below 2^-1074.
+  // A subnormal result has fewer than 53 bits, because bits below 2^-1074 cannot be represented.
   const drop = Math.max(bits - 53, -1074 - exponent);
   if (drop <= 0) return exponent > 2000 ? Number.POSITIVE_INFINITY : Number(m) * 2 ** exponent;
   if (drop > bits + 1) return 0;
@@ -208,9 +211,10 @@ export function formatScore(x: number): string {
 }
 
 /**
- * Corrects the 17th digit on a tie, which JavaScript rounds up and C rounds to even. A tie has exactly 18 significant
- * digits and ends in 5, with `places` of them after the dot. A double with exactly that many decimal places also has
- * exactly that many binary places.
+ * Corrects the 17th digit when the value is exactly halfway between two 17-digit results. JavaScript rounds such a tie
+ * up, but C rounds it to even. A tie has exactly 18 significant digits and ends in 5, and `places` of those digits
+ * follow the dot. A double has as many binary places as decimal places, so a tie is detected by checking that x ×
+ * 2^places is odd.
  */
 function halfToEven(x: number, exponent: number, digits: string): string {
   const places = SCORE_DIGITS - exponent;

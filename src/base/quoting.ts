@@ -166,7 +166,10 @@ function endsArgument(byte: number): boolean {
   return byte === 0x20 || byte === 0x0a || byte === 0x0d || byte === 0x09;
 }
 
-/** The value of a hex digit. Other bytes give a value below −15 × 16, so that a pair containing one is negative. */
+/**
+ * Returns the value of a hex digit. For any other byte it returns a large negative number, so that `high * 16 + low` is
+ * negative if either digit is invalid.
+ */
 function hexDigit(byte: number): number {
   if (byte >= 0x30 && byte <= 0x39) return byte - 0x30;
   const letter = byte | 0x20;

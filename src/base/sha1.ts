@@ -3,7 +3,8 @@
  *
  *   message ▸ padded to 64-byte blocks ▸ an 80-word schedule per block ▸ 80 rounds over five words ▸ 20 bytes
  *
- * All calls share their working memory, because a digest of two million keys makes fourteen million calls.
+ * All calls share the same working buffers, because DEBUG DIGEST calls `sha1` fourteen million times for two million
+ * keys.
  */
 
 const BLOCK = 64;
@@ -29,7 +30,7 @@ export function sha1(message: Uint8Array): Buffer {
   return digest;
 }
 
-/** Fills the tail and returns its length. */
+/** Copies the end of the message into `tail`, adds the padding, and returns the padded length. */
 function putTail(message: Uint8Array, from: number): number {
   const { length } = message;
   const rest = length - from;

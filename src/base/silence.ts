@@ -1,11 +1,9 @@
 /**
- * A time within which something must come, and the action if it does not.
+ * Calls `run` after a timeout of `ms`, but only once all pending socket input has been read.
  *
- *   timer ──▶ what has come by now is read ──▶ still nothing ──▶ run
- *
- * This process may be late itself: code that runs for the first time is compiled, a big value takes its time. The
- * event loop looks at its timers before its sockets, so an answer that was in time could lie there unread when its
- * time is up.
+ * This process can itself be delayed, for example by JIT compilation or by a large value. The event loop runs timers
+ * before it polls sockets, so a reply that arrived in time may still be unread when the timer fires. Reading the input
+ * first gives the caller a chance to cancel the timeout.
  */
 import type { Host, Timer } from './host.js';
 

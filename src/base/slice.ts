@@ -6,7 +6,7 @@
  * Arguments are passed to the keyspace, and elements are returned from it, as slices. An operation fills the slice that
  * it is given, so nothing is allocated. Values that are stored as integers are formatted into the slice's own 32 bytes.
  *
- * HOT. A slice is valid until the next write to the memory that it refers to. bench: HSET, LRANGE
+ * HOT path (benchmarks: HSET, LRANGE). A slice is valid until the next write to the memory that it refers to.
  */
 import { copyOf, sameBytes, viewOf, writeDigits } from './bytes.js';
 

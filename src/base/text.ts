@@ -32,7 +32,10 @@ export function byteString(text: string): string {
   return Buffer.from(text, 'utf8').toString('latin1');
 }
 
-/** Decodes a byte string as UTF-8. A byte that is not UTF-8 is read as Latin-1, as older Windows editors save it. */
+/**
+ * Decodes a byte string as UTF-8. A byte that is not valid UTF-8 is read as Latin-1, because older Windows editors save
+ * files in that encoding.
+ */
 export function decodeText(bytes: string): string {
   return decode(bytes, (byte) => byte);
 }
@@ -43,8 +46,8 @@ export function displayText(bytes: string): string {
 }
 
 /**
- * Escapes the characters that a terminal would act on. Those that `JSON.stringify` leaves alone get JSON's `\u` form,
- * so a JSON document keeps its value.
+ * Escapes the control characters that a terminal would interpret. Characters that `JSON.stringify` does not escape are
+ * written as `\uXXXX`, so escaping a JSON document does not change its value.
  */
 export function escapeControls(text: string): string {
   return text.replace(CONTROL, (control) =>

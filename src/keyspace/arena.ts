@@ -22,8 +22,8 @@
  * (node/memory.ts). Call `canAllocate` before allocating more than the reserve; otherwise `OutOfMemoryError` is thrown.
  *
  * HOT path (benchmark: SET). An address is valid until its block is freed or reallocated. A segment's typed array is
- * valid until the next `alloc`. Page metadata is stored in typed arrays indexed by the global page number (address >>>
- * 9).
+ * valid until the next `alloc`. Page metadata is stored in typed arrays indexed by the global page number
+ * (address >>> 9).
  */
 import {
   CLASS_BYTES,

@@ -80,8 +80,8 @@ interface KindInfo {
 }
 
 /**
- * Describes every kind of value. Each layer that treats kinds differently has a `Record<Kind, …>` or `Record<ValueType,
- * …>`. After you add a row here, the compiler reports every such table that needs a matching row.
+ * Describes every kind of value. Each layer that treats kinds differently has a `Record<Kind, …>` or
+ * `Record<ValueType, …>`. After you add a row here, the compiler reports every such table that needs a matching row.
  */
 // biome-ignore format: a table
 export const KINDS = {

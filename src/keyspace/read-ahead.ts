@@ -9,7 +9,7 @@
  * lookups run one after another. The overlap is greatest with few instructions between loads, so hashing is a separate
  * stage. Prefetching does not affect results. Only the hashes and the slot are kept, in the request.
  *
- * HOT. bench: SET, GET, ZADD at P = 16 and 64
+ * HOT path (benchmarks: SET, GET and ZADD with pipelines of 16 and 64 commands).
  */
 import { BATCH } from '../resp/reader.js';
 import type { Request } from '../resp/request.js';
@@ -18,8 +18,9 @@ import { HASH, hasMembers, LENS, NEXT, NONE, SEG_MASK, SEG_SHIFT } from './entry
 import type { Database } from './database.js';
 
 /**
- * Whether argument 1 of a command is a key, and whether the command may create it. With `declared`, the keys follow a
- * numkeys argument, as in EVAL, and only the first is prefetched.
+ * Describes how a command uses argument 1: it is not a key (`no`), a key that is looked up (`read`), or a key that may
+ * be created (`create`). With `declared`, the keys follow a numkeys argument, as in EVAL, and only the first key is
+ * prefetched.
  */
 export const KEYED = { no: 0, read: 1, create: 2, declared: 3 } as const;
 const CREATE = KEYED.create;
@@ -27,7 +28,7 @@ const DECLARED = KEYED.declared;
 export const FIRST_DECLARED = 3;
 
 export class ReadAhead {
-  /** Keeps the loads from being optimised away. */
+  /** Accumulates the prefetched words, so that V8 does not optimise the memory loads away. */
   sum = 0;
   /** For each request of the batch: the address reached so far, the hash, and the table that may grow. */
   private readonly at = new Int32Array(BATCH);
@@ -114,7 +115,7 @@ export class ReadAhead {
     if (found > 0) this.touch(n);
   }
 
-  /** Runs the stages, starting from the table records in `at`. */
+  /** Runs the prefetch stages shown in the file header, starting from the hash tables whose addresses are in `at`. */
   private touch(n: number): void {
     const { at, hashes, growing } = this;
     const { tables, arena } = this.engine;

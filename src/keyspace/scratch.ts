@@ -79,7 +79,7 @@ export class IntegerSet {
     if (slots[i] === 0) return false;
     slots[i] = 0;
     this.size--;
-    // The values that follow may have probed past the freed slot.
+    // Reinsert the values that follow, because a lookup for them could now stop early at the freed slot.
     while (slots[(i = (i + 1) % slots.length)] !== 0) {
       const stored = slots[i];
       slots[i] = 0;

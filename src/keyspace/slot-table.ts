@@ -14,9 +14,9 @@
  * cursor runs over 2^L buckets and visits both v and v + 2^L, so it keeps Redis' guarantees while the table grows and
  * shrinks.
  *
- * HOT. `t` is the address of a table record and `e` that of an entry; 0 means none. `tw`/`ti`, `bw`/`bi` and `w`/`i`
- * are the segment words and the index of a table, a bucket and an entry. Addresses are valid until the next write.
- * bench: SET, SADD
+ * HOT path (benchmarks: SET, SADD). Variables: `t` is the address of a table record, and `e` is the address of an
+ * entry, or 0 for none. `tw`, `bw` and `w` are the word arrays of the segments that hold the table, the buckets and the
+ * entry. `ti`, `bi` and `i` are the corresponding word indexes. Addresses are valid until the next write.
  */
 import type { Arena } from './arena.js';
 import { bucketOf, nextCursor, halfOf } from './buckets.js';
@@ -43,7 +43,8 @@ const MIN_BUCKETS = 4;
 /** A table with at least this many buckets checks for available memory before it grows. */
 const MANY_BUCKETS = 1 << 18;
 /**
- * The number of chain positions that `random` samples from. More would need more retries, and longer chains are rare.
+ * The number of chain positions that `random` samples from. A higher value would cause more retries, and longer chains
+ * are rare.
  */
 const RANDOM_DEPTH = 6;
 
@@ -169,7 +170,7 @@ export class TableOps {
     let w = i32[b >>> SEG_SHIFT],
       i = ((b & SEG_MASK) << 1) + bucketOf(hash, tw[ti + T_N]);
     while (w[i] !== e) {
-      // NEXT is word 0, so a bucket looks like an entry
+      // NEXT is word 0 of an entry, so the same code can follow a bucket head or an entry's link.
       const x = w[i];
       w = i32[x >>> SEG_SHIFT];
       i = (x & SEG_MASK) << 1;
@@ -185,7 +186,7 @@ export class TableOps {
     tw[ti + T_BUCKETS] = tw[ti + T_N] = tw[ti + T_CAP] = tw[ti + T_COUNT] = 0;
   }
 
-  /** Adds a bucket and moves the entries that belong in it from its buddy's chain. */
+  /** Adds one bucket. The entries that now hash to it are moved there from the bucket that is being split. */
   private split(t: number): void {
     const i32 = this.arena.i32;
     const tw = i32[t >>> SEG_SHIFT],
@@ -239,7 +240,7 @@ export class TableOps {
     return true;
   }
 
-  /** Removes a bucket: its chain is appended to its buddy's. */
+  /** Removes the last bucket and moves its entries back to the bucket that it was split from. */
   private merge(t: number): void {
     const i32 = this.arena.i32;
     const tw = i32[t >>> SEG_SHIFT],

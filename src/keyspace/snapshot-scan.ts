@@ -1,5 +1,6 @@
 /**
- * Tracks the keys that a snapshot has yet to emit, with one bit per entry and a scan that finds the unmarked ones.
+ * Tracks the keys that a snapshot has not yet emitted (serialized). Each entry has one mark bit, and a scan finds the
+ * unmarked entries.
  *
  *   start     Every database flips its `mark`, which unmarks all its keys without writing to them.
  *   running   An emitted key is marked. A new key is marked when it is linked, as it is not part of the snapshot.
@@ -22,7 +23,9 @@ import { nextSlot } from './scan.js';
 
 /** The number of cursor positions per step. Each covers one or two buckets. */
 const BATCH = 128;
-/** The last word of a 64-byte entry, which is usually in a second cache line. */
+/**
+ * The index of the last word of a 64-byte entry. It is prefetched too, because it is usually in a second cache line.
+ */
 const LAST_WORD = 15;
 
 export interface SnapshotProgress {
@@ -34,7 +37,7 @@ export interface SnapshotProgress {
   readonly peakBytes: number;
 }
 
-/** A running snapshot, as the keyspace sees it. */
+/** The interface through which the keyspace notifies a running snapshot of changes. */
 export interface SnapshotGuard {
   /** Bytes buffered outside the arena: keys that have been serialized but not yet consumed. */
   readonly heldBytes: number;
@@ -51,7 +54,9 @@ export interface SnapshotGuard {
 
 /**
  * A cursor over all keys that advances by batches of buckets. The chains of a batch are followed in parallel, so that
- * the CPU overlaps their cache misses (read-ahead.ts). HOT. bench: saving
+ * the CPU overlaps their cache misses (read-ahead.ts).
+ *
+ * HOT path (benchmark: saving).
  */
 export class SnapshotScan {
   /** The entries of the last batch that the snapshot has not emitted yet. Valid until the next write. */
@@ -60,7 +65,7 @@ export class SnapshotScan {
   foundCount = 0;
   /** The number of cursor positions in the last batch, as a measure of its cost. */
   positionCount = 0;
-  /** Keeps the loads from being optimised away. */
+  /** Accumulates the prefetched words, so that V8 does not optimise the memory loads away. */
   touched = 0;
   /** The database of the last batch, and its index when the snapshot started. */
   database: Database;
@@ -114,7 +119,7 @@ export class SnapshotScan {
     const { i32 } = this.engine.arena;
     const { mark } = this.database;
     let touched = 0;
-    // No branch depends on a loaded value, because a misprediction would discard the loads in flight.
+    // Avoid branching on the loaded values. A mispredicted branch would cancel the memory loads that are in progress.
     for (let k = 0; k < count; k++) {
       const w = i32[chains[k] >>> SEG_SHIFT];
       const i = (chains[k] & SEG_MASK) << 1;

@@ -25,7 +25,10 @@ export class BufferPool {
     return Buffer.from(spare ?? Buffer.allocUnsafeSlow(size).buffer, 0, length);
   }
 
-  /** Puts an unused buffer back. A full pool is emptied first, because it holds sizes that are not in demand. */
+  /**
+   * Returns a buffer to the pool. If the pool is full, it is emptied first, because the sizes that have accumulated in
+   * it are evidently not being requested.
+   */
   release({ buffer }: Buffer): void {
     const size = buffer.byteLength;
     if (size > MAX_POOLED_BYTES) return;

@@ -4,7 +4,8 @@
  *   connecting ──▶ open ──▶ closed          it never reconnects and never repeats a request
  *
  * Each request's callback is called exactly once, in request order: with the reply, or with the ConnectionError that
- * closed the connection. Nothing that the peer sends or fails to send throws. The address selects TLS.
+ * closed the connection. Invalid or missing replies never cause an exception. The address determines whether TLS is
+ * used.
  */
 import type { ByteLink, Host, StreamAddress, Timer } from '../base/host.js';
 import { afterSilence } from '../base/silence.js';
@@ -17,7 +18,7 @@ const DEFAULT_MAX_REPLY_BYTES = 1024 * 1024;
 export class ConnectionError {
   constructor(
     readonly kind: 'closed' | 'timeout' | 'protocol',
-    /** What the connection was waiting for. */
+    /** The operation that was in progress when the connection closed. */
     readonly phase: 'connecting' | 'writing' | 'reading',
     /** The message of the operating system or the parser, or '' if there is none. */
     readonly reason: string,
@@ -40,8 +41,8 @@ export interface RespConnectionOptions {
   /** Called once, after the callbacks of the pending requests. */
   onClose?(error: ConnectionError): void;
   /**
-   * Takes over the input, for a peer that also sends bytes other than replies. The handler passes the replies to
-   * `parseReply`. The bytes are only valid during the call.
+   * Receives the raw input in place of the reply parser. Use this if the peer also sends data that is not a reply. The
+   * handler must pass replies to `parseReply`. The bytes are only valid during the call.
    */
   onData?(bytes: Buffer): void;
 }
@@ -51,7 +52,10 @@ export class RespConnection {
   readonly link: ByteLink;
   private readonly requests = new Pipeline((bytes) => this.link.write(bytes));
   private readonly parser: ReplyParser;
-  /** The callbacks from index `answered` on are pending. `shift` would be quadratic for a long pipeline. */
+  /**
+   * The callbacks at index `answered` and above are still waiting for a reply. An index is used because calling `shift`
+   * would take quadratic time for a long pipeline.
+   */
   private callbacks: ReplyCallback[] = [];
   private answered = 0;
   private hasNewReplies = false;
@@ -84,8 +88,9 @@ export class RespConnection {
   }
 
   /**
-   * Closes the connection if it waits this long without progress: connecting, a complete reply, or a shrinking write
-   * queue. An idle connection does not time out. 0, the default, disables the timeout.
+   * Closes the connection if it makes no progress for `ms` milliseconds. Progress means that the connection is
+   * established, a complete reply arrives, or the write queue shrinks. An idle connection does not time out. Default:
+   * 0, which disables the timeout.
    */
   setTimeout(ms: number): void {
     this.timeoutMs = ms;

@@ -9,7 +9,7 @@
  * Escapes only shorten the text, so arguments are decoded in place and a line can be parsed only once. base/quoting.ts
  * implements the same rules for configuration files, and favours clarity over speed.
  *
- * HOT. bench: PING_INLINE
+ * HOT path (benchmark: PING_INLINE).
  */
 import type { Request } from './request.js';
 

@@ -5,15 +5,16 @@
  *                        ^commandStart ^off[0]     ^off[1]   ^off[2]     ^pos      end^
  *
  * Up to BATCH pipelined commands are parsed before the first one runs, so that their keys can be prefetched with
- * overlapping cache misses. Requests after one that could not run are parsed again later. An inline request cannot be
- * parsed twice, because it is decoded in place. It therefore forms its own batch and is retained.
+ * overlapping cache misses. If a request cannot run yet, it and the requests after it are parsed again later. An inline
+ * request cannot be parsed twice, because it is decoded in place. It therefore forms its own batch, and the parser
+ * keeps the decoded result.
  *
- * All clients share one parser on the shared read buffer. When a command spans two reads, its client gets a private
- * parser and buffer (`carryOver`). That parser keeps its state between reads, so a huge command that arrives in many
- * chunks is never parsed from the start again.
+ * All clients share one parser on the shared read buffer. When a command spans two socket reads, its client gets a
+ * private parser and buffer (`carryOver`). That parser keeps its state between socket reads, so a huge command that
+ * arrives in many chunks is never parsed from the start again.
  *
- * HOT. No input makes it throw. Limits and error messages match Redis 7.0.15, where a line ends at its first CR or LF,
- * but a line end after a NUL byte is never found. bench: all
+ * HOT path (benchmarks: all). The parser never throws on invalid input. Limits and error messages match Redis 7.0.15.
+ * As in Redis, a line ends at its first CR or LF, and a NUL byte stops the search for the line ending.
  */
 import { viewOf } from '../base/bytes.js';
 import { parseInlineArguments } from './inline.js';
@@ -38,16 +39,22 @@ const MAX_UNAUTHENTICATED_ARGS = 10;
 const MAX_UNAUTHENTICATED_BULK = 16384;
 /** The next request is inline, so it must start a new batch. */
 const ANOTHER_BATCH = 2;
-/** Results of `parseCount` that are not a number. */
+/** Special results of `parseCount`: more input is needed, or the number is invalid. */
 const COUNT_MORE = -2147483648;
 const COUNT_BAD = -2147483647;
-/** Half the maximum buffer size, which leaves space for the rest of the command. */
+/**
+ * The maximum length of a bulk string. It is half the maximum buffer size, which leaves space for the rest of the
+ * command.
+ */
 const BULK_MAX = 0x3fffffff;
 /** Request offsets are 32-bit integers, so a buffer cannot be longer than this, regardless of the configuration. */
 export const PRIVATE_MAX = 0x7fff0000;
 /** The digits of -2^63. */
 const LOWEST = Buffer.from('9223372036854775808');
-/** The initial size of a private buffer, and the most that it grows at once for many small arguments. */
+/**
+ * The initial size of a private buffer, and the maximum number of bytes by which it grows in one step for a command
+ * with many small arguments.
+ */
 const PRIVATE_MIN = 16 * 1024;
 const GROW_MAX = 64 << 20;
 /** Extra space for options after a long value. */
@@ -61,7 +68,7 @@ export interface RequestLimits {
 }
 
 export class RequestParser {
-  /** The commands parsed by `batch`, then the unfinished one. */
+  /** The commands parsed by `batch`, followed by the incomplete command, if there is one. */
   readonly reqs: Request[] = [];
   status = NEED_MORE;
   /** The message of the protocol error, as Redis words it. */
@@ -315,7 +322,8 @@ export class RequestParser {
   }
 
   /**
-   * Appends a read to a private parser, dropping completed commands. Returns false if the buffer would be too large.
+   * Appends newly received bytes to a private parser's buffer and discards the completed commands. Returns false if the
+   * buffer would be too large.
    */
   append(src: Buffer, length: number): boolean {
     const start = this.commandStart,
@@ -337,7 +345,10 @@ export class RequestParser {
     return true;
   }
 
-  /** Returns the buffer size needed to append `length` bytes, or 0 if they fit. A huge value takes few growth steps. */
+  /**
+   * Returns the buffer size needed to append `length` bytes, or 0 if they already fit. The buffer grows faster for a
+   * single huge value, so that the value is copied only a few times.
+   */
   capacityFor(length: number): number {
     const start = this.commandStart;
     const need = this.end - start + length;

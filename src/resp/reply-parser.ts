@@ -7,7 +7,8 @@
  *   * ~ >      ─▶ array                            %            ─▶ array of keys and values
  *   $-1 *-1 _  ─▶ null                             | attributes are skipped
  *
- * Any input is safe. Memory is allocated for the bytes that arrive, never for an announced length.
+ * The parser is safe for untrusted input. It allocates memory only for bytes that have arrived, never for a length that
+ * a header declares.
  */
 
 const CR = 13;
@@ -16,12 +17,12 @@ const RESP2_TYPES = '+-:$*';
 const RESP3_TYPES = `${RESP2_TYPES}_#,(!=%~|>`;
 /** The maximum length of a JavaScript array. */
 const MAX_LENGTH = 2 ** 32 - 1;
-/** Lets callers process a reply recursively. */
+/** The maximum nesting depth of a reply, so that callers can process replies recursively without a stack overflow. */
 const MAX_DEPTH = 4096;
 /** The length of the format prefix of a verbatim string, such as `txt:`. */
 const FORMAT_LENGTH = 4;
 
-/** An error reply. It is a value, because only the caller knows whether it is a failure. */
+/** An error reply. It is returned instead of thrown, because only the caller knows whether the error is expected. */
 export class ReplyError {
   constructor(readonly text: string) {}
 
@@ -35,7 +36,7 @@ export class ReplyError {
 export type Reply = Buffer | number | bigint | null | ReplyError | readonly Reply[];
 
 export interface ReplyParserOptions {
-  /** Whether RESP3 types are valid. */
+  /** True if RESP3 types are accepted. */
   readonly resp3: boolean;
   /** The maximum encoded size of one reply. */
   readonly maxReplyBytes: number;
@@ -60,7 +61,7 @@ export class ReplyParser {
   private type = '';
   /** The bytes received so far of the current line or bulk payload. */
   private parts: Buffer[] = [];
-  /** The missing bytes of a bulk payload including its CRLF, or 0 while reading a line. */
+  /** The number of bytes still expected for a bulk payload, including its CRLF. It is 0 while a line is being read. */
   private missing = 0;
   private readonly stack: Aggregate[] = [];
   private replyBytes = 0;
@@ -72,7 +73,10 @@ export class ReplyParser {
     return this.replyBytes > 0;
   }
 
-  /** Parses from `start` to the end of the next reply. It copies what it keeps, so the caller may reuse `bytes`. */
+  /**
+   * Parses from `start` to the end of the next reply. The parser copies any bytes that it keeps, so the caller may
+   * reuse `bytes`.
+   */
   parse(bytes: Buffer, start = 0): ParseResult {
     try {
       let end = start;
@@ -180,7 +184,7 @@ export class ReplyParser {
   }
 }
 
-/** A sign and the 20 digits of a 64-bit integer. */
+/** The maximum length of an integer: a sign and the 20 digits of a 64-bit value. */
 const MAX_INTEGER_LENGTH = 21;
 
 const isDigit = (byte: number): boolean => byte >= 0x30 && byte <= 0x39;

@@ -6,7 +6,7 @@
  *
  * Request objects are reused and are valid only until the handler returns. Use `copy` to keep one longer.
  *
- * HOT. bench: all
+ * HOT path (benchmarks: all).
  */
 import { copyBytes, copyOf, viewOf } from '../base/bytes.js';
 import { quotedLength, writeQuoted } from '../base/quoting.js';
@@ -100,7 +100,7 @@ export class Request {
     return true;
   }
 
-  /** Whether arguments i and k are equal. */
+  /** Returns true if arguments `i` and `k` have the same bytes. */
   same(i: number, k: number): boolean {
     const n = this.len[i];
     if (n !== this.len[k]) return false;
@@ -109,7 +109,7 @@ export class Request {
     return true;
   }
 
-  /** Whether argument i is equal in this request and another. */
+  /** Returns true if argument `i` has the same bytes in this request and in `other`. */
   sameAs(other: Request, i: number): boolean {
     const n = this.len[i];
     if (n !== other.len[i]) return false;

@@ -5,7 +5,7 @@
  *          ▔▔              so that related keys can share a slot.
  *    {}:name  {42:name     If the tag is empty or unclosed, the whole key is hashed.
  *
- * HOT. bench: SET, GET (keys in MULTI and in multi-key commands)
+ * HOT path (benchmarks: SET, GET). It runs for the keys of commands in MULTI and of multi-key commands.
  */
 
 import { crc16 } from '../base/crc16.js';

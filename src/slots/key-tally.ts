@@ -3,8 +3,8 @@
  *
  *    reset ─▶ add(key) ─▶ add(key) ─▶ …     slot · otherSlot · severalKeys
  *
- * HOT. A node reuses one instance for all requests. It references the bytes of the first key until the next `reset`.
- * bench: MSET
+ * HOT path (benchmark: MSET). A node reuses one KeyTally for all requests. The instance keeps a reference to the bytes
+ * of the first key until the next `reset`.
  */
 
 import { sameBytes } from '../base/bytes.js';

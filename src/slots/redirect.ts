@@ -26,15 +26,18 @@ export interface KeyedRequest {
   severalKeys: boolean;
   /** Counts the keys that exist on this node and those that do not. Called only for a migrating or importing slot. */
   countKeys(): { here: number; missing: number };
-  /** Shard channels (SSUBSCRIBE etc.) are not looked up as keys. MIGRATE is always served in an open slot. */
+  /**
+   * Shard channels (SSUBSCRIBE etc.) are not looked up as keys. MIGRATE always runs locally if its slot is migrating or
+   * importing.
+   */
   kind: 'ordinary' | 'shard-channel' | 'migrate';
   /** True for a write command. False for EXEC, because each queued command was already checked. */
   writes: boolean;
   /** True for a write command, and for an EXEC with a queued write command. */
   writesAnything: boolean;
-  /** True after ASKING, or a command that implies it (RESTORE-ASKING). */
+  /** True if the client has just sent ASKING, or if the command implies ASKING (RESTORE-ASKING). */
   asking: boolean;
-  /** True after READONLY. */
+  /** True if the client has sent READONLY. */
   readsFromReplicas: boolean;
 }
 
@@ -121,7 +124,8 @@ export function decideBlockedRedirect<Owner>(
   canReadHere: boolean,
   view: SlotView<Owner>,
 ): Redirect<Owner> {
-  // Unlike above, reads get no exception: only a write can unblock the client, and writes are refused.
+  // Unlike decideRedirect, this ignores cluster-allow-reads-when-down. Only a write can unblock the client, and writes
+  // are refused while the cluster is down.
   if (view.state !== 'ok') return { serve: false, why: 'cluster-down', slot };
   const owner = view.ownerOf(slot);
   const served = owner === view.me || (canReadHere && owner !== null && owner === view.primary);
@@ -142,7 +146,7 @@ export function describeRedirect<Owner>(
     case 'ask':
     case 'moved': {
       const { host, port } = endpointOf(refusal.to);
-      if (port === 0) return SLOT_NOT_SERVED; // a `noaddr` node: clients retry this error, but cannot follow `:0`
+      if (port === 0) return SLOT_NOT_SERVED; // `noaddr` node: clients retry CLUSTERDOWN but cannot follow port 0
       return `${refusal.why === 'ask' ? 'ASK' : 'MOVED'} ${refusal.slot} ${host}:${port}`;
     }
     case 'cross-slot':

@@ -56,7 +56,7 @@ export class SlotMap<Owner = string> {
     return [...this.byOwner.keys()];
   }
 
-  /** HOT: called for every command. */
+  /** HOT path: called for every command. */
   isMine(slot: number): boolean {
     return this.mine[slot] === 1;
   }

@@ -9,17 +9,19 @@
  *    assign      target   CLUSTER SETSLOT slot NODE target-id
  *    assign      source   CLUSTER SETSLOT slot NODE target-id
  *
- * The target goes first both times, so it already accepts a client when the source starts to redirect it.
+ * Both pairs of SETSLOT commands go to the target first, so that the target already accepts requests when the source
+ * starts to redirect clients to it.
  *
  * This module does no I/O. The caller sends each step and resumes the generator once the step has succeeded. After an
- * error it stops or starts again; the slots stay open in the meantime, and clients follow ASK redirections.
+ * error, the caller may stop or start again. The slots stay in the migrating and importing states in the meantime, and
+ * clients follow ASK redirections.
  */
 
 export type MigrationArg = string | Uint8Array;
 
 /** Node IDs and the target's address are read when a step is built, so they may change during a migration. */
 export interface MigrationPlan {
-  /** These slots are open at the same time. */
+  /** The slots to migrate. All of them are marked as migrating and importing before any key is moved. */
   readonly slots: readonly number[];
   readonly sourceId: string;
   readonly targetId: string;
@@ -35,7 +37,10 @@ export interface MigrationPlan {
 
 export type MigrationStep<Key extends MigrationArg> = {
   readonly node: 'source' | 'target';
-  /** These may be pipelined. A SETSLOT step has one command per slot; the other steps have one command. */
+  /**
+   * The commands to send, which may be pipelined. A SETSLOT step has one command per slot. Other steps have a single
+   * command.
+   */
   readonly commands: readonly (readonly (string | Key)[])[];
 } & (
   | { readonly kind: 'importing' | 'migrating' | 'assign' }

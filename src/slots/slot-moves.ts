@@ -20,7 +20,7 @@ export class SlotMoves<Owner = string> {
   private readonly sources = new Map<number, Owner>();
   private readonly moving = new Uint8Array(SLOT_COUNT);
 
-  /** HOT: called for every command. */
+  /** HOT path: called for every command. */
   isMoving(slot: number): boolean {
     return this.moving[slot] === 1;
   }

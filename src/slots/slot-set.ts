@@ -12,7 +12,7 @@ export const SLOT_COUNT = 16384;
 const BITMAP_SIZE = SLOT_COUNT / 8;
 const WORD_SIZE = 4;
 const WORD_COUNT = BITMAP_SIZE / WORD_SIZE;
-/** A word whose slots are all in the set. */
+/** The value of a 32-bit word in which all 32 slots are set. */
 const FULL_WORD = -1;
 
 /** An inclusive range of slots. */

@@ -1,4 +1,4 @@
-/** The buffer pool reuses a buffer for one caller at a time and has a size limit. */
+/** BufferPool reuses released buffers, never gives one buffer to two callers, and limits the memory that it keeps. */
 import { expect, test } from 'vitest';
 import { BufferPool } from '../../src/resp/buffer-pool.js';
 
@@ -22,7 +22,7 @@ test.each([
   ]);
 });
 
-test('the pool keeps at most 16 MiB, and the most recently released buffers', () => {
+test('BufferPool discards its older buffers when it would exceed 16 MiB, and keeps the most recently released ones', () => {
   const pool = new BufferPool();
   const twenty = () => Array.from({ length: 20 }, () => pool.take(MIB));
   const given = twenty();

@@ -57,15 +57,15 @@ function open(options: RespConnectionOptions = {}, connects = true) {
   return { peer, connection, results, closes, request };
 }
 
-test('requests go to the given address in one write, as byte strings', () => {
+test('RespConnection sends queued requests to the given address in one write, with one byte per character', () => {
   const { peer, request } = open();
   request('GET \xe4', 'PING');
   expect(peer.address).toEqual(ADDRESS);
   expect(peer.writes).toEqual(['*2\r\n$3\r\nGET\r\n$1\r\n\xe4\r\n*1\r\n$4\r\nPING\r\n']);
 });
 
-describe.each([1, 3, 1000])('with reads of %i bytes', (size) => {
-  test('each callback gets its own reply, and an error reply is a value', () => {
+describe.each([1, 3, 1000])('when replies arrive in chunks of %i bytes', (size) => {
+  test('each callback receives the reply to its request, and an error reply is passed as a ReplyError', () => {
     const { peer, connection, closes } = open();
     const results: unknown[] = [];
     for (const name of 'abcd') connection.send([name], (reply) => results.push([name, reply]));
@@ -89,14 +89,14 @@ describe.each([1, 3, 1000])('with reads of %i bytes', (size) => {
     ['verbatim string', '=6\r\ntxt:hi\r\n', bytes('hi')],
     ['map', '%2\r\n+a\r\n%0\r\n+b\r\n~1\r\n:7\r\n', [bytes('a'), [], bytes('b'), [7]]],
     ['attribute', '|1\r\n+ttl\r\n:1\r\n*1\r\n|0\r\n:2\r\n', [2]],
-  ])('RESP3 %s gets its RESP2 value', (_, wire, expected) => {
+  ])('a RESP3 %s reply is converted to its RESP2 equivalent', (_, wire, expected) => {
     const { peer, results, request } = open({ resp3: true });
     request('X');
     peer.reply(wire, size);
     expect(results).toEqual([expected]);
   });
 
-  test('a RESP3 push between replies does not answer a request', () => {
+  test('a RESP3 push between two replies is passed to onPush instead of to a request callback', () => {
     const pushes: Reply[] = [];
     const { peer, results, request } = open({ resp3: true, onPush: (message) => pushes.push(message) });
     request('A', 'B');
@@ -122,7 +122,7 @@ describe.each([1, 3, 1000])('with reads of %i bytes', (size) => {
     ['an endless line', `+${'x'.repeat(64)}`, 'reply is longer than 64 bytes'],
     ['an oversized payload', `$999\r\n${'x'.repeat(64)}`, 'reply is longer than 64 bytes'],
     ['an oversized array', `*99\r\n${':1\r\n'.repeat(16)}`, 'reply is longer than 64 bytes'],
-  ])('%s closes the connection after the valid replies', (_, wire, reason) => {
+  ])('%s closes the connection with a protocol error after the earlier replies are delivered', (_, wire, reason) => {
     const { peer, results, closes, request } = open({ maxReplyBytes: 64 });
     request('A', 'B', 'C');
     peer.reply(`:1\r\n${wire}`, size);
@@ -131,7 +131,7 @@ describe.each([1, 3, 1000])('with reads of %i bytes', (size) => {
     expect([results, closes, peer.isClosed]).toEqual([[1, error, error], [error], true]);
   });
 
-  test('onData can take over the bytes that follow a reply', () => {
+  test('an onData handler can parse one reply and then consume the following bytes itself', () => {
     let rest = '';
     const { peer, connection, results, request } = open({
       onData: (data) => {
@@ -161,14 +161,14 @@ test.each('string integer double bignum null array set map attrib verbatim true 
   },
 );
 
-test('the size limit applies to each reply, not to the stream', () => {
+test('maxReplyBytes limits the size of each reply, not the total size of all replies', () => {
   const { peer, results, request } = open({ maxReplyBytes: 4 });
   request('A', 'B', 'C');
   peer.reply(':1\r\n:2\r\n:3\r\n');
   expect(results).toEqual([1, 2, 3]);
 });
 
-test('a reply without a request closes a connection that has no onPush', () => {
+test('an unsolicited reply closes the connection with a protocol error if there is no onPush handler', () => {
   const { peer, closes } = open();
   peer.reply('+OK\r\n');
   expect(closes).toMatchObject([{ kind: 'protocol' }]);
@@ -183,7 +183,7 @@ test('a lost connection fails pending and later requests, and nothing more is wr
   expect([results, closes, peer.writes.length]).toEqual([[error, error], [error], 1]);
 });
 
-test('closing from a callback discards the rest of the read', () => {
+test('calling close() from a reply callback discards the remaining replies in the same chunk', () => {
   const { peer, connection, results, closes, request } = open();
   connection.send(['A'], () => connection.close());
   request('B');
@@ -191,12 +191,12 @@ test('closing from a callback discards the rest of the read', () => {
   expect([results, closes.length]).toEqual([[new ConnectionError('closed', 'reading', '')], 1]);
 });
 
-describe('timeout', () => {
+describe('RespConnection.setTimeout()', () => {
   test.each([
     ['connecting', false, 0],
     ['writing', true, 10],
     ['reading', true, 0],
-  ] as const)('reports the phase %s', (phase, connects, queued) => {
+  ] as const)('a timeout while %s fails the request with an error that names this phase', (phase, connects, queued) => {
     const { peer, connection, results, request } = open({}, connects);
     peer.queued = queued;
     connection.setTimeout(100);
@@ -207,7 +207,7 @@ describe('timeout', () => {
     expect([results, peer.isClosed]).toEqual([[new ConnectionError('timeout', phase, '')], true]);
   });
 
-  test('a reply restarts it, but a new request or a push does not', () => {
+  test('a reply restarts the timer, but a new request or a push does not', () => {
     const { peer, connection, request } = open({ resp3: true, onPush: () => {} });
     connection.setTimeout(100);
     request('A', 'B');
@@ -221,7 +221,7 @@ describe('timeout', () => {
     expect(connection.state).toBe('closed');
   });
 
-  test('a shrinking write queue restarts it', () => {
+  test('the timer restarts if the write queue has shrunk', () => {
     const { peer, connection, request } = open();
     connection.setTimeout(100);
     peer.queued = 20;

@@ -16,12 +16,12 @@ test.each([
   [0, 0],
   [10, 1],
   [1000, 2],
-])('%i requests of about 100 bytes take %i writes', (count, writes) => {
+])('Pipeline sends %i requests of about 100 bytes in %i writes', (count, writes) => {
   const requests = Array.from({ length: count }, (_, i) => ['SET', `key:${i}`, Buffer.alloc(80, i)]);
   expect(writesOf(requests)).toHaveLength(writes);
 });
 
-test('a long argument is written without being copied', () => {
+test('Pipeline writes a long argument without copying it', () => {
   const long = Buffer.alloc(100_000, 'x');
   expect(writesOf([['SET', 'k', long, 'y'.repeat(70_000), '5']])[1]).toBe(long);
 });

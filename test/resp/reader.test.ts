@@ -31,7 +31,7 @@ class Client {
       const parser = this.own ?? this.shared;
       if (this.own === null) this.shared.feed(length);
       else expect(this.own.append(this.buf, length)).toBe(true);
-      this.buf.fill(0xee, length); // stale bytes must not matter
+      this.buf.fill(0xee, length); // the parser must ignore bytes past the end of the chunk
       this.serve(parser, true);
     }
   }
@@ -128,8 +128,8 @@ const bytesOf = (stream: readonly Written[]): Buffer => Buffer.concat(stream.map
 const requestsIn = (stream: readonly Written[]): string[][] =>
   stream.flatMap(({ expected }) => (expected === null ? [] : [expected]));
 
-describe('any split of any stream gives the same requests', () => {
-  test('in a few chunks', () => {
+describe('RequestParser returns the same requests however the input is split', () => {
+  test('when the input arrives in a few chunks', () => {
     fc.assert(
       fc.property(streams, positions, (stream, ends) => {
         expect(read(cut(bytesOf(stream), ends))).toEqual({ requests: requestsIn(stream), error: '' });
@@ -137,7 +137,7 @@ describe('any split of any stream gives the same requests', () => {
     );
   });
 
-  test('byte by byte', () => {
+  test('when the input arrives one byte at a time', () => {
     fc.assert(
       fc.property(streams, (stream) => {
         const bytes = bytesOf(stream);
@@ -148,7 +148,7 @@ describe('any split of any stream gives the same requests', () => {
     );
   });
 
-  test('with the client blocking between requests', () => {
+  test('when the client blocks between requests', () => {
     fc.assert(
       fc.property(streams, positions, fc.array(fc.nat(70), { maxLength: 6 }), (stream, ends, pauses) => {
         expect(read(cut(bytesOf(stream), ends), new Set(pauses))).toEqual({ requests: requestsIn(stream), error: '' });
@@ -175,7 +175,7 @@ describe('any split of any stream gives the same requests', () => {
     );
   });
 
-  test('random bytes do not throw', () => {
+  test('random bytes never make the parser throw', () => {
     fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 400 }),
@@ -192,7 +192,7 @@ describe('long requests', () => {
     expect(read([Buffer.concat(stream.map(encodeRequest))]).requests).toEqual(stream);
   });
 
-  test('a request can have more arguments than the initial capacity', () => {
+  test('a request with 5,000 arguments is parsed completely', () => {
     const args = Array.from({ length: 5000 }, (_, i) => `argument ${i}`);
     expect(read(cut(encodeRequest(args), [3, 500, 999])).requests).toEqual([args]);
   });
@@ -204,7 +204,7 @@ describe('long requests', () => {
     expect(second).toEqual(['PING']);
   });
 
-  test('append rejects a buffer larger than 32-bit offsets allow', () => {
+  test('append() returns false if the buffer would be too large for 32-bit offsets', () => {
     const parser = new RequestParser(Buffer.alloc(16), LIMITS);
     const chunk = Buffer.alloc(16);
     parser.feed(1);
@@ -223,7 +223,7 @@ describe('parser state', () => {
     return parser;
   }
 
-  test('complete arguments do not count as unparsed', () => {
+  test('unparsedBytes excludes the arguments of a partial request that are already complete', () => {
     const parser = partial('*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$100\r\nhello');
     expect(parser.pendingBytes).toBe(31);
     expect(parser.unparsedBytes).toBe(5);
@@ -239,7 +239,7 @@ describe('parser state', () => {
     expect(waiting.carryOver().idle).toBe(false);
   });
 
-  test('unauthenticated clients get batches of one, so AUTH applies to the next request', () => {
+  test('requests of an unauthenticated client are parsed one at a time, so that AUTH takes effect for the next request', () => {
     const buf = Buffer.from('PING\r\n'.repeat(2) + '*1\r\n$4\r\nPING\r\n'.repeat(2));
     const parser = new RequestParser(buf, LIMITS);
     parser.unauthenticated = true;

@@ -20,7 +20,7 @@ function read(...chunks: Buffer[]): Result {
 
 const bytes = (text: string) => Buffer.from(text, 'latin1');
 
-describe('decoding', () => {
+describe('ReplyReader decoding', () => {
   test.each<[string, string, Reply[]]>([
     ['a simple string', '+OK\r\n', [bytes('OK')]],
     ['a bulk string', '$5\r\nhello\r\n', [bytes('hello')]],
@@ -37,12 +37,12 @@ describe('decoding', () => {
     ['an error in an array', '*2\r\n:1\r\n-ERR no\r\n', [[1, new ReplyError('ERR no')]]],
     ['nested arrays', '*2\r\n*1\r\n:1\r\n*1\r\n$1\r\na\r\n', [[[1], [bytes('a')]]]],
     ['consecutive replies', '+A\r\n:1\r\n', [bytes('A'), 1]],
-  ])('%s', (_, wire, expected) => {
+  ])('decodes %s', (_, wire, expected) => {
     expect(read(bytes(wire))).toEqual({ replies: expected, errors: [] });
     expect(read(...[...bytes(wire)].map((byte) => Buffer.from([byte])))).toEqual({ replies: expected, errors: [] });
   });
 
-  test('the code of an error is its first word', () => {
+  test('ReplyError.code is the first word of the error message', () => {
     expect(new ReplyError('MOVED 12182 127.0.0.1:7002').code).toBe('MOVED');
     expect(new ReplyError('EXECABORT').code).toBe('EXECABORT');
   });
@@ -69,7 +69,7 @@ describe('invalid input', () => {
     expect(() => read(Buffer.from(`:${'\xff'.repeat(60)}\r\n`, 'latin1'))).not.toThrow();
   });
 
-  test('random bytes never throw and report at most one error', () => {
+  test('random bytes never make the reader throw, and cause at most one protocol error', () => {
     fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 40 })), (chunks) => {
         expect(read(...chunks.map((chunk) => Buffer.from(chunk))).errors.length).toBeLessThanOrEqual(1);

@@ -2,13 +2,19 @@ import { describe, expect, test } from 'vitest';
 import { TestNode } from '../support/test-node.js';
 import { type GoldenStream, readStreams } from '../support/streams-file.js';
 
-/** Longer streams are not fed byte by byte. */
+/** The maximum length of a write in the streams that are also tested one byte at a time. */
 const SHORT = 400;
 
-/** With no reply to send, redis-server neither closes nor reads from these connections. sextet closes them. */
+/**
+ * In these cases redis-server has no reply to send, and leaves the connection open without reading from it. sextet
+ * closes the connection.
+ */
 const CLOSED_BY_US = new Set(['CLIENT REPLY OFF and an error of the protocol', 'CLIENT REPLY SKIP and QUIT']);
 
-/** Redis counts an empty line as the request whose reply is skipped. sextet ignores the line. */
+/**
+ * After CLIENT REPLY SKIP, Redis treats an empty line as the request whose reply is skipped. sextet ignores the empty
+ * line.
+ */
 const SKIPPED_BY_US = 'CLIENT REPLY SKIP and nothing at all';
 
 const GROUPS: readonly (readonly [string, readonly string[]])[] = [

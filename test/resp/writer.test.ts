@@ -58,7 +58,7 @@ test.each<[string, Write, string, string]>([
   ['a deferred array', (r) => headerLast(r, (at) => r.arrayAt(at, 1)), 'x*1\r\n$1\r\na\r\n', 'x*1\r\n$1\r\na\r\n'],
   ['a deferred map', (r) => headerLast(r, (at) => r.mapAt(at, 1)), 'x*2\r\n$1\r\na\r\n', 'x%1\r\n$1\r\na\r\n'],
   ['a deferred set', (r) => headerLast(r, (at) => r.setAt(at, 12)), 'x*12\r\n$1\r\na\r\n', 'x~12\r\n$1\r\na\r\n'],
-])('%s', (_, write, resp2, resp3) => {
+])('ReplyWriter encodes %s in RESP2 and RESP3', (_, write, resp2, resp3) => {
   expect(unspilled(write, 2)).toBe(resp2);
   expect(unspilled(write, 3)).toBe(resp3);
   expect(written(write, 3)).toBe(resp3);
@@ -71,7 +71,7 @@ function headerLast(reply: ReplyWriter, put: (mark: number) => void): void {
   put(mark);
 }
 
-test('bulk copies any slice of a buffer unchanged', () => {
+test('ReplyWriter.bulk() writes any range of a buffer unchanged as a bulk string', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 700 }), fc.nat(700), fc.nat(700), (bytes, a, b) => {
       const [from, to] = [Math.min(a, b, bytes.length), Math.min(Math.max(a, b), bytes.length)];
@@ -86,7 +86,10 @@ test('bulk copies any slice of a buffer unchanged', () => {
 describe('replies that outgrow the buffer', () => {
   const BIG = 300_000;
 
-  /** One operation of a handler with a large reply. Headers and drops refer to an earlier mark. */
+  /**
+   * One step in writing a large reply. The 'header' and 'drop' steps refer to a position saved by an earlier 'mark'
+   * step.
+   */
   type Step =
     | { kind: 'bulk'; size: number; letter: string }
     | { kind: 'mark' }
@@ -107,7 +110,7 @@ describe('replies that outgrow the buffer', () => {
     fc.record({ kind: fc.constant('drop' as const), which: fc.nat(9) }),
   );
 
-  test('match a string model when headers are inserted and parts are dropped', () => {
+  test('have the expected bytes after random calls of arrayAt() and dropFrom()', () => {
     fc.assert(
       fc.property(fc.nat(70_000), fc.array(step, { maxLength: 40 }), (queued, steps) => {
         const reply = new ReplyWriter();
@@ -135,7 +138,7 @@ describe('replies that outgrow the buffer', () => {
       } else if (s.kind === 'mark') marks.push(reply.mark());
       else {
         const mark = marks[s.which % marks.length] ?? 0;
-        marks = marks.filter((other) => other <= mark); // as with nested arrays, the inner marks are finished
+        marks = marks.filter((other) => other <= mark); // later marks are no longer valid, as with nested arrays
         if (s.kind === 'drop') reply.dropFrom(mark);
         else reply.arrayAt(mark, s.n);
         model = s.kind === 'drop' ? model.slice(0, mark) : `${model.slice(0, mark)}*${s.n}\r\n${model.slice(mark)}`;
@@ -144,7 +147,7 @@ describe('replies that outgrow the buffer', () => {
     return model;
   }
 
-  test('are returned in chunks, and the buffer shrinks afterwards', () => {
+  test('are returned in chunks by takeSpilled(), which also restores a small buffer', () => {
     const reply = new ReplyWriter();
     const value = Buffer.alloc(5_000_000, 'v');
     reply.arrayHeader(3);
@@ -174,12 +177,15 @@ describe('replies that outgrow the buffer', () => {
   });
 });
 
-test.each([0, 1, 127, 128, 5000])('raw writes %i latin1 characters without touching adjacent bytes', (length) => {
-  const text = Array.from({ length }, (_, i) => String.fromCharCode((i * 7) % 256)).join('');
-  const write: Write = (r) => {
-    r.raw('<');
-    r.raw(text);
-    r.raw('>');
-  };
-  expect(unspilled(write, 2)).toBe(`<${text}>`);
-});
+test.each([0, 1, 127, 128, 5000])(
+  'ReplyWriter.raw() writes %i Latin-1 characters without overwriting adjacent bytes',
+  (length) => {
+    const text = Array.from({ length }, (_, i) => String.fromCharCode((i * 7) % 256)).join('');
+    const write: Write = (r) => {
+      r.raw('<');
+      r.raw(text);
+      r.raw('>');
+    };
+    expect(unspilled(write, 2)).toBe(`<${text}>`);
+  },
+);

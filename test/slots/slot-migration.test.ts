@@ -27,7 +27,7 @@ function trace(migration: Migration<string>, keysBySlot: Record<number, string[]
   return lines;
 }
 
-test('migrateSlots moves keys in batches until the slot is empty, then assigns it on the target first', () => {
+test('migrateSlots() moves keys in batches until the slot is empty, then sends SETSLOT NODE to the target before the source', () => {
   expect(trace(migrateSlots(PLAN), { 7: ['a', 'b', 'c'] })).toEqual([
     'target: CLUSTER SETSLOT 7 IMPORTING A',
     'source: CLUSTER SETSLOT 7 MIGRATING B',
@@ -41,7 +41,7 @@ test('migrateSlots moves keys in batches until the slot is empty, then assigns i
   ]);
 });
 
-test('migrateSlots opens and assigns several slots together, and sends no MIGRATE for an empty slot', () => {
+test('migrateSlots() pipelines the SETSLOT commands of several slots, and sends no MIGRATE for an empty slot', () => {
   expect(trace(migrateSlots({ ...PLAN, slots: [7, 8] }), { 8: ['a'] })).toEqual([
     'target: CLUSTER SETSLOT 7 IMPORTING A; CLUSTER SETSLOT 8 IMPORTING A',
     'source: CLUSTER SETSLOT 7 MIGRATING B; CLUSTER SETSLOT 8 MIGRATING B',
@@ -58,7 +58,7 @@ test('migrateSlots throws instead of assigning the slot when the caller omits th
   expect(() => [...migrateSlots(PLAN)]).toThrow('must be resumed with the keys');
 });
 
-test('openSlots stops after IMPORTING and MIGRATING', () => {
+test('openSlots() sends only SETSLOT IMPORTING and SETSLOT MIGRATING, and moves no keys', () => {
   expect(trace(openSlots(PLAN), { 7: ['a'] })).toEqual([
     'target: CLUSTER SETSLOT 7 IMPORTING A',
     'source: CLUSTER SETSLOT 7 MIGRATING B',

@@ -78,7 +78,7 @@ describe('slot bitmaps', () => {
     [[5],                       '5'],
     [[0, 1, 2],                 '0-2'],
     [[7, 8, 10, 16383, 16382],  '7-8 10 16382-16383'],
-  ])('%j is formatted as %j', (members, text) => {
+  ])('formatRanges() formats the slots %j as %j', (members, text) => {
     expect(slotSet.formatRanges(slotSet.rangesIn(slotSet.bitmapOf(members)))).toBe(text);
   });
 
@@ -87,7 +87,7 @@ describe('slot bitmaps', () => {
   });
 });
 
-test('SlotMap behaves like a Map under random assignments', () => {
+test('SlotMap reports the same owners as a Map after random assignments', () => {
   const change = fc.tuple(fc.integer({ min: 0, max: 40 }), fc.constantFrom('me', 'b', 'c', null));
   fc.assert(
     fc.property(fc.array(change, { maxLength: 200 }), (changes) => {
@@ -113,7 +113,7 @@ test('SlotMap behaves like a Map under random assignments', () => {
   );
 });
 
-test('SlotMap moves all slots of an owner and renames owners', () => {
+test('SlotMap.moveAll() transfers all slots of an owner, and rename() keeps the slots under the new ID', () => {
   const map = new SlotMap('me');
   map.assignFree({ from: 0, to: 9 }, 'me');
   map.assignFree({ from: 10, to: 19 }, 'b');
@@ -158,7 +158,7 @@ test.each<[string[], number, number | 'none', boolean]>([
   [['foo', 'bar'],            12182,            5061,   true],
   [['foo', 'foo', 'bar'],     12182,            5061,   true],
   [['foo', 'bar', 'zap'],     12182,            5061,   true],
-])('KeyTally summarises the keys %j', (keys, slot, otherSlot, severalKeys) => {
+])('KeyTally reports the slots of the keys %j and whether the keys differ', (keys, slot, otherSlot, severalKeys) => {
   const tally = new KeyTally();
   tally.add(bytes('left over'), 0, 9);
   tally.reset();
@@ -166,7 +166,7 @@ test.each<[string[], number, number | 'none', boolean]>([
   expect(tally).toMatchObject({ slot, otherSlot: otherSlot === 'none' ? -1 : otherSlot, severalKeys });
 });
 
-test('preferredHost and clientPort choose the endpoint for a client', () => {
+test('preferredHost() returns the configured endpoint type, and clientPort() returns the port for the transport', () => {
   const node = { address: { ip: '10.0.0.1', port: 7000, plainPort: 0 }, hostname: 'one' };
   const secure = { address: { ip: '10.0.0.1', port: 7000, plainPort: 6000 }, hostname: '' };
   expect(preferredHost(node, 'ip')).toBe('10.0.0.1');
@@ -178,7 +178,7 @@ test('preferredHost and clientPort choose the endpoint for a client', () => {
   ]);
 });
 
-test('assignFree equals assigning slot by slot, for any byte alignment', () => {
+test('SlotMap.assignFree() has the same result as assigning each slot separately, wherever the range starts and ends', () => {
   const stateOf = (map: SlotMap) => ({
     counts: [map.assignedCount, map.countOf('me')],
     ranges: map.rangesOf('me'),

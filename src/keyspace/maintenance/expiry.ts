@@ -27,9 +27,9 @@ interface ScanPosition {
 }
 
 export class Expiry {
-  /** DEBUG SET-ACTIVE-EXPIRE 0 turns it off. */
+  /** False after DEBUG SET-ACTIVE-EXPIRE 0. */
   enabled = true;
-  /** active-expire-effort, 1 to 10. */
+  /** The `active-expire-effort` setting, from 1 to 10. */
   effort = 1;
   /** `expired_stale_perc` and `expired_time_cap_reached_count` in INFO. */
   stalePercent = 0;

@@ -33,7 +33,7 @@ export class FlushedDatabases {
     return keys;
   }
 
-  /** The first database that no snapshot needs any more. */
+  /** The first flushed database that is no longer needed by a snapshot and can be freed. */
   private get next(): Database | undefined {
     return this.databases.find((db) => db.snapshotIndex === NO_SNAPSHOT);
   }
@@ -42,7 +42,7 @@ export class FlushedDatabases {
     return this.entry !== NONE || this.next !== undefined;
   }
 
-  /** Frees one slice. Returns false if there was nothing to do. */
+  /** Frees one batch of entries. Returns false if there was nothing to free. */
   work(): boolean {
     const db = this.next;
     if (db === undefined && this.entry === NONE) return false;
@@ -69,7 +69,7 @@ export class FlushedDatabases {
     return false;
   }
 
-  /** Frees one slice of `entry`. Returns true once it is completely freed. */
+  /** Frees one batch of the blocks of `entry`. Returns true once the entry is completely freed. */
   private freeEntry(): boolean {
     const { arena, values } = this.engine;
     const e = this.entry;

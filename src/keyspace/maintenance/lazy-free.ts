@@ -1,15 +1,16 @@
 /**
  * Frees memory incrementally: for UNLINK, the `lazyfree-lazy-*` directives, and flushed or replaced databases.
  *
- *   unlinked entry   ──▶ queue    ──▶ one slice per event-loop iteration ──▶ finally the entry itself
- *   flushed database ──▶ flushed  ──▶ the same, key by key
- *   huge entry       ──▶ deferred ──▶ the same, or all at once when its memory is needed
+ *   unlinked entry   ──▶ queue    ──▶ one batch per event-loop iteration ──▶ finally the entry itself
+ *   flushed database ──▶ flushed  ──▶ freed in batches, key by key
+ *   huge entry       ──▶ deferred ──▶ freed in batches, or all at once when its memory is needed
  *
  * The key disappears immediately, and its memory is freed over the next iterations. Small values are freed at once. The
  * same background work finishes the scan of an aborted snapshot (snapshot-scan.ts).
  *
- * In Redis, DEL frees synchronously. Freeing a million blocks takes 100 ms here, so huge values are deferred even then.
- * Clients cannot observe this: `freeDeferred` frees the rest before memory usage is reported or runs short.
+ * In Redis, DEL frees a value synchronously. Freeing a million blocks takes 100 ms here, so even DEL defers freeing a
+ * huge value. Clients cannot observe the delay, because `freeDeferred` runs before memory usage is reported or memory
+ * runs short.
  */
 import Denque from 'denque';
 import type { Engine } from '../engine.js';
@@ -19,7 +20,10 @@ import { FlushedDatabases } from './flushed-databases.js';
 
 /** Only values with more blocks than this are freed lazily, as in Redis. */
 const LAZYFREE_THRESHOLD = 64;
-/** Freeing is deferred from this many blocks on. They take 1 ms to free, or several before the JIT has warmed up. */
+/**
+ * Freeing is deferred for values with at least this many blocks. Freeing that many takes 1 ms, or several ms before the
+ * JIT has warmed up.
+ */
 const DEFER_THRESHOLD = 4096;
 /** The number of blocks to free between two checks of the clock. */
 const SLICE = 1024;
@@ -65,7 +69,10 @@ export class LazyFree {
     this.onWork();
   }
 
-  /** Takes ownership of an unlinked entry and returns true if its value is huge. Statistics treat it as freed. */
+  /**
+   * If the value of an unlinked entry is huge, takes ownership of the entry and returns true. The statistics treat the
+   * value as already freed.
+   */
   deferIfHuge(e: number, kind: Kind, record: number): boolean {
     const { arena, values } = this.engine;
     if (kind <= STRING_EMBSTR || arena.isShort || values.freeEffort(kind, record) < DEFER_THRESHOLD) return false;
@@ -85,7 +92,7 @@ export class LazyFree {
     return true;
   }
 
-  /** Frees slices until `outOfTime` returns true. Returns true if work remains. */
+  /** Frees memory in batches until `outOfTime` returns true. Returns true if work remains. */
   work(outOfTime: () => boolean): boolean {
     for (;;) {
       const queue = this.deferred.isEmpty() ? this.queue : this.deferred;
@@ -105,7 +112,7 @@ export class LazyFree {
     return this.queue.length > 0 || this.deferred.length > 0 || this.flushed.hasWork || this.engine.mustSweep;
   }
 
-  /** Frees one slice of an entry's value. Returns true once the value is completely freed. */
+  /** Frees one batch of the blocks of an entry's value. Returns true once the value is completely freed. */
   private freeSlice(e: number): boolean {
     const db = this.engine.database(0);
     const kind = db.kind(e);

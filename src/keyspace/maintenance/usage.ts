@@ -17,7 +17,7 @@ const LFU_START = 5;
 const LFU_MAX = 255;
 
 export class Usage {
-  /** lfu-log-factor and lfu-decay-time (minutes). */
+  /** The `lfu-log-factor` and `lfu-decay-time` (in minutes) settings. */
   logFactor = 10;
   decayMinutes = 1;
   random: () => number = () => 0;
@@ -27,8 +27,8 @@ export class Usage {
   }
 
   /**
-   * The LRU bits of a key that has been idle for `seconds`. As in Redis, a time before the clock's zero is
-   * approximated.
+   * Returns the LRU bits for a key that has been idle for `seconds`. As in Redis, the result is only approximate if the
+   * last access was before the 24-bit clock last wrapped around.
    */
   idleBits(now: number, seconds: number): number {
     const clock = Math.floor(now / 1000) & CLOCK_MASK;

@@ -9,10 +9,11 @@
  * An ArrayBuffer uses no physical memory until it is touched. The only way to learn whether memory is available is to
  * allocate it.
  *
- * Data is stored outside the heap because Maps of strings reach only half of redis-server's throughput, with high tail
- * latency and twice the memory. V8 still counts ArrayBuffers and runs a 6 to 9 ms collection for every 64 MiB reserved.
- * SharedArrayBuffers are not counted, but copying to and from them takes twice as long. Idle memory is released all at
- * once; 300 MB occupy an OS thread for 20 ms.
+ * Data is stored outside the JavaScript heap because an implementation based on Maps of strings reaches only half of
+ * redis-server's throughput, with high tail latency and twice the memory. V8 still counts ArrayBuffers as external
+ * memory and runs a garbage collection of 6 to 9 ms for every 64 MiB reserved. SharedArrayBuffers are not counted, but
+ * copying to and from them takes twice as long. Idle memory is released all at once. Releasing 300 MB keeps an OS
+ * thread busy for 20 ms.
  */
 
 export const SEG_BYTES = 1 << 24;
@@ -27,7 +28,7 @@ export const NO_ADDRESSES = 'the limit of 32 GiB of data per server is reached';
 const MAX_OVERSIZE = 1.25;
 
 export class SegmentPool {
-  /** Checked before each allocation from the OS. */
+  /** Called before each allocation from the OS. The allocation fails if this returns false. */
   canAllocate: (bytes: number) => boolean = () => true;
   private readonly idle: ArrayBufferLike[] = [];
   private unusedCount = 0; // the segments that have been idle since the last `trim`
@@ -44,11 +45,14 @@ export class SegmentPool {
     return this.idle.length > 0;
   }
 
-  /** Returns a segment of the standard size, using the reserve as a last resort. Returns null if that is gone too. */
+  /**
+   * Returns a segment of the standard size, using the reserve as a last resort. Returns null if the OS refuses the
+   * memory and there is no reserve.
+   */
   takeSegment(): ArrayBufferLike | null {
     let memory = this.takeIdle() ?? this.allocate(SEG_BYTES);
     if (memory === null && this.preallocated !== null) {
-      this.preallocated = null; // release it and retry: it was set aside for this command
+      this.preallocated = null; // free the block preallocated for this command, then retry
       memory = this.allocate(SEG_BYTES);
     }
     if (memory !== null) return memory;

@@ -18,7 +18,7 @@ export const CLASSES = classBytes.length;
 export const CLASS_BYTES = Int32Array.from(classBytes);
 export const CLASS_PAGES = new Int32Array(CLASSES);
 export const CLASS_CAP = new Int32Array(CLASSES);
-/** Size class by (bytes + 7) >>> 3. */
+/** Maps `(bytes + 7) >>> 3` to the size class for a block of that many bytes. */
 export const CLASS_OF = new Uint8Array((SMALL_MAX >> 3) + 1);
 for (let c = 1; c < CLASSES; c++) {
   let best = 1,

@@ -5,7 +5,7 @@
  *
  * Each key is stored once, however often it is modified.
  *
- * HOT while a client uses BCAST mode.
+ * HOT path while any client uses BCAST mode.
  */
 import { KeyNumbers } from './key-numbers.js';
 

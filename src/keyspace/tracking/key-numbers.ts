@@ -5,7 +5,8 @@
  *
  * The map has its own arena, so that it can be cleared at once. The arena allocates nothing before the first key.
  *
- * HOT while clients track keys. `e` is an entry, or 0 for none. It is valid until the next `put` or `remove`.
+ * HOT path while any client has tracking enabled. Variables: `e` is an entry address, or 0 for none. An address is
+ * valid until the next `put` or `remove`.
  */
 import { viewOf } from '../../base/bytes.js';
 import { Slice } from '../../base/slice.js';
@@ -18,7 +19,7 @@ import { Members, TableCursor } from '../types/structures/members.js';
 const NUMBER_BYTES = 8;
 /** The initial size of the buffers for a copied key and for the numbers to be written. */
 const INITIAL_BYTES = 256;
-/** `empty` keeps the memory for reuse only if no more than this is in use. */
+/** `empty` keeps the memory for reuse only if at most this many bytes are in use. */
 const MAX_KEPT_BYTES = 1 << 19;
 const CLEAR_BATCH = 1000;
 

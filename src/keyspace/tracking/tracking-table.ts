@@ -5,7 +5,7 @@
  *
  * A disconnected client stays in the table until its keys are modified, because removing it would need a full scan.
  *
- * HOT while clients track keys.
+ * HOT path while any client has tracking enabled.
  */
 import type { Request } from '../../resp/request.js';
 import { NONE } from '../entry.js';

@@ -7,7 +7,8 @@
  * A hash starts as a listpack. It is converted to a hash table when it exceeds `hash-max-listpack-entries` or
  * `hash-max-listpack-value`, and is never converted back. The command handler deletes the key when the hash is empty.
  *
- * HOT. Returned slices are valid until the next write to the hash. Input slices must not point into it. bench: HSET
+ * HOT path (benchmark: HSET). Returned slices are valid until the next write to the hash. Input slices must not point
+ * into the hash's own memory.
  */
 import { Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';
@@ -22,7 +23,7 @@ import { kindOf, recordOf, setKind } from './record.js';
 export class HashCursor {
   readonly field = new Slice();
   readonly value = new Slice();
-  /** The record of the hash, and whether it is encoded as a hash table. */
+  /** `r` is the address of the hash's record. `isTable` is true if the hash is encoded as a hash table. */
   r = 0;
   isTable = false;
   p = 0;
@@ -92,12 +93,18 @@ export class HashType {
     return true;
   }
 
-  /** Converts a listpack before HSET writes anything, if the longest argument is too long (`hashTypeTryConversion`). */
+  /**
+   * Converts a listpack to a hash table if the longest HSET argument exceeds `hash-max-listpack-value`. Called before
+   * HSET writes anything (`hashTypeTryConversion`).
+   */
   convertIfTooLong(e: number, longest: number): void {
     if (longest > this.limits.hashMaxListpackValue && kindOf(this.arena, e) === HASH_LISTPACK) this.convertToTable(e);
   }
 
-  /** Converts a listpack that was loaded as a whole, if it exceeds `hash-max-listpack-entries`. */
+  /**
+   * Converts a listpack to a hash table if it exceeds `hash-max-listpack-entries`. Called after a whole listpack has
+   * been loaded.
+   */
   convertIfTooLarge(e: number): void {
     if (this.count(e) > this.limits.hashMaxListpackEntries && kindOf(this.arena, e) === HASH_LISTPACK)
       this.convertToTable(e);
@@ -192,7 +199,7 @@ export class HashType {
     listpacks.read(r, listpacks.read(r, p, cursor.field), cursor.value);
   }
 
-  /** Emits `n` distinct fields, chosen uniformly. `n` must not exceed the number of fields. */
+  /** Passes `n` distinct, uniformly chosen fields to `sink`. `n` must not exceed the number of fields. */
   sample(e: number, n: number, random: () => number, sink: FieldSink): void {
     const { iterator } = this;
     let left = this.count(e);

@@ -4,7 +4,7 @@
  * Indexes start at 0 at the head; the command handler resolves negative ones. It also deletes the key when the list is
  * empty.
  *
- * HOT. Returned slices are valid until the next write to the list. bench: LPUSH, LRANGE
+ * HOT path (benchmarks: LPUSH, LRANGE). Returned slices are valid until the next write to the list.
  */
 import { Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';
@@ -45,12 +45,12 @@ export class ListType {
     return nodes.bytes(nodes.end(recordOf(this.arena, e), side));
   }
 
-  /** Emits the element at one end and removes it. The list must not be empty. */
+  /** Passes the element at one end to `sink` and removes it. The list must not be empty. */
   pop(e: number, side: Side, sink: ElementSink): void {
     this.lists.pop(recordOf(this.arena, e), side, sink);
   }
 
-  /** Removes the element at one end without emitting it. */
+  /** Removes the element at one end without reading it. */
   dropEnd(e: number, side: Side): void {
     this.lists.dropEnd(recordOf(this.arena, e), side);
   }
@@ -62,7 +62,10 @@ export class ListType {
     return true;
   }
 
-  /** Emits `n` elements starting at `index`, in the direction `towards`. All of them must exist. */
+  /**
+   * Passes `n` elements to `sink`, starting at `index` and moving in the direction `towards`. All `n` elements must
+   * exist.
+   */
   range(e: number, index: number, n: number, towards: Side, sink: ElementSink): void {
     this.lists.range(recordOf(this.arena, e), index, n, towards, sink);
   }

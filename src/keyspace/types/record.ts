@@ -6,7 +6,7 @@
  *
  * All encodings of a type have the same record size, so a conversion rewrites the record in place and changes the kind.
  *
- * HOT. `e` is the address of an entry. A record address is valid until the entry moves. bench: HSET
+ * HOT path (benchmark: HSET). Variables: `e` is an entry address. A record address is valid until the entry moves.
  */
 import type { Arena } from '../arena.js';
 import {

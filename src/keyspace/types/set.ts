@@ -7,8 +7,8 @@
  * A set starts as an intset. It is converted to a hash table when a non-integer is added or it exceeds
  * `set-max-intset-entries`, and is never converted back. The command handler deletes the key when the set is empty.
  *
- * HOT. Returned slices are valid until the next write to the set. Input slices must not point into it.
- * bench: SADD, SPOP
+ * HOT path (benchmarks: SADD, SPOP). Returned slices are valid until the next write to the set. Input slices must not
+ * point into the set's own memory.
  */
 import { Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';
@@ -26,7 +26,7 @@ const MAX_INTSET = 1 << 30;
 /** An iterator over a set. Each step sets `member`. */
 export class SetCursor {
   readonly member = new Slice();
-  /** The record of the set, and whether it is encoded as a hash table. */
+  /** `r` is the address of the set's record. `isTable` is true if the set is encoded as a hash table. */
   r = 0;
   isTable = false;
   index = 0;
@@ -75,7 +75,10 @@ export class SetType {
     return true;
   }
 
-  /** Converts an intset that was loaded as a whole, if it exceeds `set-max-intset-entries`. */
+  /**
+   * Converts an intset to a hash table if it exceeds `set-max-intset-entries`. Called after a whole intset has been
+   * loaded.
+   */
   convertIfTooLarge(e: number): void {
     if (this.count(e) > this.limits.setMaxIntsetEntries && kindOf(this.arena, e) === SET_INTSET) this.convertToTable(e);
   }
@@ -160,7 +163,7 @@ export class SetType {
     else this.intsets.read(r, Math.floor(random() * this.intsets.count(r)), out);
   }
 
-  /** Emits a random member and removes it. The set must not be empty. */
+  /** Passes a random member to `sink` and removes it. The set must not be empty. */
   pop(e: number, random: () => number, sink: ElementSink): void {
     const r = recordOf(this.arena, e);
     if (kindOf(this.arena, e) === SET_TABLE) {
@@ -175,7 +178,7 @@ export class SetType {
     this.intsets.removeAt(r, index);
   }
 
-  /** Emits `n` distinct members, chosen uniformly. `n` must not exceed the size of the set. */
+  /** Passes `n` distinct, uniformly chosen members to `sink`. `n` must not exceed the size of the set. */
   sample(e: number, n: number, random: () => number, sink: ElementSink): void {
     const { iterator } = this;
     const { member } = iterator;

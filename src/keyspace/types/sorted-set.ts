@@ -8,8 +8,8 @@
  * set starts as a listpack. It is converted to a tree when it exceeds `zset-max-listpack-entries` or
  * `zset-max-listpack-value`, and is never converted back. The command handler deletes the key when it is empty.
  *
- * HOT. Returned slices are valid until the next write. Input slices must not point into the sorted set. Scores are
- * never NaN. bench: ZADD
+ * HOT path (benchmark: ZADD). Returned slices are valid until the next write. Input slices must not point into the
+ * sorted set's own memory. Scores are never NaN.
  */
 import { compareBytes } from '../../base/bytes.js';
 import { formatScore, parseDouble } from '../../base/numbers.js';
@@ -41,7 +41,7 @@ const MAX_INTEGER_SCORE = 2 ** 62;
 export class ScoreCursor {
   readonly member = new Slice();
   score = 0;
-  /** The record of the sorted set, and whether it is encoded as a tree. */
+  /** `r` is the address of the sorted set's record. `isTree` is true if the sorted set is encoded as a tree. */
   r = 0;
   isTree = false;
   /** In a listpack: the offsets of the current member and of the next one. */
@@ -192,7 +192,7 @@ export class SortedSetType {
     for (; n > 0; n--) this.members.remove(r, this.tree.takeAt(r, rank));
   }
 
-  /** Emits the lowest or highest member and removes it. The sorted set must not be empty. */
+  /** Passes the member with the lowest or highest score to `sink` and removes it. The sorted set must not be empty. */
   pop(e: number, side: Side, sink: ScoreSink): void {
     const r = recordOf(this.arena, e);
     const { iterator } = this;
@@ -208,7 +208,10 @@ export class SortedSetType {
     this.listpacks.remove(r, p, 2);
   }
 
-  /** Converts a listpack that was loaded as a whole, if it exceeds `zset-max-listpack-entries`. */
+  /**
+   * Converts a listpack to a tree if it exceeds `zset-max-listpack-entries`. Called after a whole listpack has been
+   * loaded.
+   */
   convertIfTooLarge(e: number): void {
     if (this.count(e) > this.limits.zsetMaxListpackEntries && kindOf(this.arena, e) === ZSET_LISTPACK)
       this.convertToTree(e);
@@ -352,7 +355,7 @@ export class SortedSetType {
     this.seek(e, Math.floor(random() * this.count(e)), cursor);
   }
 
-  /** Emits `n` distinct members, chosen uniformly. `n` must not exceed the number of members. */
+  /** Passes `n` distinct, uniformly chosen members to `sink`. `n` must not exceed the number of members. */
   sample(e: number, n: number, random: () => number, sink: ScoreSink): void {
     const { iterator } = this;
     let left = this.count(e);

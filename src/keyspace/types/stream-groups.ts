@@ -4,11 +4,12 @@
  *   group      │ last id │ entries read f64 │ consumers │ pending ┃ - │ - │ meta │ lens │ 0 │ name │
  *   consumer                          │ seen at f64 │ pending ┃ - │ - │ meta │ lens │ 0 │ name │
  *
- * From ┃ on, both have the layout of a sorted set member (entry.ts), so an ordered index (structures/ordered-index.ts)
- * can sort them by name. That is byte order, in which Redis lists them too.
+ * The part to the right of ┃ has the layout of a sorted set member (entry.ts), so an ordered index
+ * (structures/ordered-index.ts) can sort groups and consumers by name. Names are sorted in byte order, as in Redis.
  *
- * HOT. `g`, `c` and `p` are the addresses of a group, a consumer and a pending entry, valid until it is deleted. `e` is
- * the entry of the stream's key, valid until the next write. bench: XREADGROUP
+ * HOT path (benchmark: XREADGROUP). Variables: `g`, `c` and `p` are the addresses of a group, a consumer and a pending
+ * entry. Each is valid until that object is deleted. `e` is the entry address of the stream's key, valid until the next
+ * write.
  */
 import { copyBytes } from '../../base/bytes.js';
 import { extrapolate } from '../../base/numbers.js';
@@ -24,7 +25,9 @@ import { GROUPS, type StreamNodes } from './structures/stream-nodes.js';
 
 export { PendingCursor } from './stream-pending.js';
 
-/** The offsets of the fields before ┃, counted backwards in units of eight bytes. */
+/**
+ * The offsets of the fields to the left of ┃ in the diagram above, counted backwards from ┃ in units of eight bytes.
+ */
 const CONSUMERS = 4;
 const ENTRIES_READ = 5;
 const GROUP_PREFIX = 7;
@@ -215,7 +218,8 @@ export class StreamGroups extends PendingEntries {
   /** Frees up to `budget` blocks of a group. Returns the unused budget, or −1 if the group is not completely freed. */
   private clearGroup(g: number, budget: number): number {
     const { indexes } = this;
-    budget -= indexes.freeSome(g - PENDING, budget); // the consumers' indexes now dangle, but are never read again
+    // the consumers' indexes still point to the freed entries, but are not read
+    budget -= indexes.freeSome(g - PENDING, budget);
     if (this.pendingCount(g) > 0) return -1;
     for (let c = this.firstConsumer(g); c !== 0; c = this.firstConsumer(g)) {
       if (--budget < 0 || !indexes.clearSome(c - PENDING, budget)) return -1;

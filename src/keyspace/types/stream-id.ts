@@ -5,14 +5,14 @@
  *
  * Clients may use all 64 bits of both parts, so doubles are not enough. Instances are mutable and are reused.
  *
- * HOT. The result of `text` is valid until the next call on the same instance. bench: XADD
+ * HOT path (benchmark: XADD). The result of `text` is valid until the next call on the same instance.
  */
 import { viewOf, writeDigits } from '../../base/bytes.js';
 import type { Slice } from '../../base/slice.js';
 
 const TWO_32 = 0x100000000;
 const WORD_MAX = 0xffffffff;
-/** A number whose high word is below this is exact in a double. */
+/** A 64-bit number can be represented exactly as a double if its high word is below this value. */
 const SAFE_HIGH = 0x200000;
 const MINUS = 45;
 const PLUS = 43;
@@ -22,7 +22,7 @@ const SPACE = 32;
 const TEXT_BYTES = 41;
 /** The maximum length of an ID that Redis parses. */
 const PARSE_MAX = 127;
-/** Any number with this many digits is exact in a double. */
+/** Any integer with at most this many digits can be represented exactly as a double. */
 const SAFE_DIGITS = 15;
 const UINT64_MAX = 2n ** 64n - 1n;
 /** The magnitude of the smallest signed 64-bit integer. */

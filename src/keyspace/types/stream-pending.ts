@@ -7,8 +7,8 @@
  * (structures/ordered-index.ts), both sorted by ID: its group's and its consumer's. Groups and consumers store that
  * index at the same offset.
  *
- * HOT. `g`, `c` and `p` are the addresses of a group, a consumer and a pending entry, valid until it is deleted. bench:
- * XREADGROUP
+ * HOT path (benchmark: XREADGROUP). Variables: `g`, `c` and `p` are the addresses of a group, a consumer and a pending
+ * entry. Each is valid until that object is deleted.
  */
 import { Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';

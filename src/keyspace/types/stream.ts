@@ -4,7 +4,7 @@
  * Entries are stored in listpack nodes, as in Redis (structures/stream-nodes.ts). Consumer groups are in
  * stream-groups.ts. Unlike other collections, a stream is not deleted when it becomes empty.
  *
- * HOT. Returned slices are valid until the next write to the stream. bench: XADD, XRANGE
+ * HOT path (benchmarks: XADD, XRANGE). Returned slices are valid until the next write to the stream.
  */
 import type { Arguments, Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';

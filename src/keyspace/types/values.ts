@@ -31,7 +31,7 @@ import { Members } from './structures/members.js';
 import { Listpacks } from './structures/listpack-block.js';
 import { ScoreTree } from './structures/score-tree.js';
 
-/** The methods of TypeValues with the same names describe these operations. */
+/** The operations on one kind of value. See the TypeValues methods of the same names for their documentation. */
 interface ValueOps {
   freeEffort(r: number): number;
   freeSome(r: number, budget: number): boolean;
@@ -40,7 +40,7 @@ interface ValueOps {
   memory(r: number, samples: number): number;
 }
 
-/** The part of a value type that handles all of its encodings. */
+/** The methods of a value type that work for any of its encodings, selected by the `kind` argument. */
 interface EncodedType {
   copy(kind: Kind, from: number, to: number): void;
   countOf(kind: Kind, r: number): number;

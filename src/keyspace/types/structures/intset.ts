@@ -9,7 +9,8 @@
  * width never shrinks. Values are passed as a `ListpackValue` that holds an integer: `n` up to 32 bits, `hi` and `lo`
  * beyond.
  *
- * HOT. `r` is a record, `at` the offset of an integer in its segment. bench: SADD
+ * HOT path (benchmark: SADD). Variables: `r` is a record address, and `at` is the byte offset of an integer in its
+ * segment.
  */
 import type { Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';

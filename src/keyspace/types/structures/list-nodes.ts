@@ -10,8 +10,9 @@
  * `list-max-listpack-size`; after that a new node is started. `splice` makes all changes in the middle of a node: it
  * removes some bytes, opens a hole for new ones and moves the shorter side.
  *
- * HOT. `r` is a record, `w` the words of a node's segment, `i` the index of the node's first word, and `p` an offset
- * from the start of the node. An insert may move a node, so use the returned address. bench: LPUSH, LPOP
+ * HOT path (benchmarks: LPUSH, LPOP). Variables: `r` is a record address, `w` is the word array of a node's segment,
+ * `i` is the index of the node's first word in `w`, and `p` is a byte offset from the start of the node. An insert may
+ * move a node, so use the returned address.
  */
 import type { ListpackValue } from './listpack.js';
 import { entryBefore, LISTPACK_FRAME, readEntry, skipEntry, textEntryBytes } from './listpack.js';
@@ -35,7 +36,7 @@ const N_CAP = 5;
 const NODE_HEADER = 24;
 const NODE_MIN = 64;
 
-/** list-max-listpack-size −1 to −5, in bytes. */
+/** The maximum node sizes in bytes for `list-max-listpack-size` values −1 to −5. */
 const NODE_BYTES = Int32Array.of(4096, 8192, 16_384, 32_768, 65_536);
 /** The size limit of a node when `list-max-listpack-size` is a count (Redis' SIZE_SAFETY_LIMIT). */
 const SIZE_SAFETY_LIMIT = 8192;
@@ -164,7 +165,10 @@ export class ListNodes {
 
   // ---- both ends -----------------------------------------------------------
 
-  /** Pushes a measured value at one end of the list. Writes into the gap of the end node if the limits allow it. */
+  /**
+   * Pushes a value at one end of the list. Call `value.measure()` first. The value is written into the gap of the end
+   * node if the size limits allow it.
+   */
   push(r: number, side: Side, value: ListpackValue): void {
     const rw = this.arena.i32[r >>> SEG_SHIFT];
     const ri = (r & SEG_MASK) << 1;
@@ -192,7 +196,10 @@ export class ListNodes {
     this.addCount(r, node, 1);
   }
 
-  /** Emits the element at one end, using `out` as scratch, and removes it. The list must not be empty. */
+  /**
+   * Passes the element at one end to `sink` and removes it. `out` is used as a scratch slice. The list must not be
+   * empty.
+   */
   pop(r: number, side: Side, out: Slice, sink: ElementSink): void {
     const rw = this.arena.i32[r >>> SEG_SHIFT];
     const ri = (r & SEG_MASK) << 1;

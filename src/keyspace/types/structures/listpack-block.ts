@@ -9,7 +9,8 @@
  * The entries are in Redis' format, so serialization only adds the header and terminator; `size` includes both. `p` is
  * an offset from the start of the block and is valid until the next write.
  *
- * HOT. `r` is a record. Input slices must not point into the same block. bench: HSET
+ * HOT path (benchmark: HSET). Variables: `r` is a record address. Input slices must not point into the block that is
+ * being modified.
  */
 import type { Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';

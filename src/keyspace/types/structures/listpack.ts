@@ -12,7 +12,8 @@
  * search for "12" compares numbers. A complete listpack also has a 6-byte header (u32 size, u16 count) and the
  * terminator FF. They are added for serialization, and included in sizes wherever Redis includes them.
  *
- * HOT. `p` is the offset of an entry in the segment `u8`; `view` covers the same memory. bench: RPUSH, LRANGE, HSET
+ * HOT path (benchmarks: RPUSH, LRANGE, HSET). Variables: `u8` is the segment's byte array, `view` is a DataView of the
+ * same memory, and `p` is the offset of an entry in it.
  */
 import { copyBytes, sameBytes } from '../../../base/bytes.js';
 import type { Slice } from '../../../base/slice.js';
@@ -37,12 +38,15 @@ const INT_64 = 0xf4;
 const TWO_32 = 0x100000000;
 const MINUS = 45;
 const ZERO = 48;
-/** -9223372036854775808 has 20 characters. */
+/** The length of the longest 64-bit integer, -9223372036854775808. */
 const INT64_CHARS = 20;
-/** Any number with this many digits is exact in a double. */
+/** Any integer with at most this many digits can be represented exactly as a double. */
 const SAFE_DIGITS = 15;
 
-/** The size of the backlen for `n` bytes. The off-by-one limits (16383 takes three bytes) match Redis. */
+/**
+ * Returns the size of the backlen field for an entry of `n` bytes. The thresholds are off by one (16383 takes three
+ * bytes) to match Redis.
+ */
 export function backlenBytes(n: number): number {
   if (n <= 127) return 1;
   if (n < 16_383) return 2;
@@ -191,7 +195,7 @@ export class ListpackValue {
     return stop;
   }
 
-  /** Whether the entry at p holds this value. */
+  /** Returns true if the entry at offset `p` holds this value. */
   equals(u8: Uint8Array, view: DataView, p: number): boolean {
     const b = u8[p];
     if (b < INT_13 && b >= TEXT_6) return (b & 63) === this.length && this.sameText(u8, view, p + 1);
@@ -278,7 +282,10 @@ export class ListpackValue {
     return true;
   }
 
-  /** Parses the digits after the 15th, using two halves so that each stays exact. */
+  /**
+   * Parses the digits after the 15th. The value is accumulated in two 32-bit halves, because a single double would lose
+   * precision.
+   */
   private parseRest(n: number, u8: Uint8Array, p: number, end: number, negative: boolean): boolean {
     let hi = Math.floor(n / TWO_32);
     let lo = n - hi * TWO_32;

@@ -8,8 +8,8 @@
  *
  * See entry.ts for the header and for the two extra words of long fields and values.
  *
- * HOT. `t` is the address of a table record and `m` that of a member. Addresses and returned slices are valid until the
- * next write. bench: SADD, SPOP, HSET, ZADD
+ * HOT path (benchmarks: SADD, SPOP, HSET, ZADD). Variables: `t` is the address of a table record, and `m` is the
+ * address of a member. Addresses and returned slices are valid until the next write.
  */
 import { copyBytes } from '../../../base/bytes.js';
 import { extrapolate } from '../../../base/numbers.js';
@@ -42,7 +42,7 @@ export class Members {
   guard: MemberGuard | null = null;
   /** The hash computed by the last `find`, which `add` reuses. */
   private hash = 0;
-  /** Keeps the loads from being optimised away. */
+  /** Accumulates the prefetched words, so that V8 does not optimise the memory loads away. */
   touched = 0;
 
   constructor(
@@ -62,8 +62,8 @@ export class Members {
   }
 
   /**
-   * Adds the member that the last `find` did not find, with space for a value of `n` bytes. `extra` is SCORED or
-   * UNSCORED.
+   * Adds a member, with space for a value of `n` bytes. Call this only after `find` has returned 0 for the same key,
+   * because the hash from that call is reused. `extra` is SCORED or UNSCORED.
    */
   add(t: number, key: Slice, n: number, extra: number): number {
     const m = this.make(key, n, extra);
@@ -213,8 +213,8 @@ export class Members {
   }
 
   /**
-   * Visits `n` distinct random members, for a small `n`. Each pick probes about ten positions of the table;
-   * interleaving eight picks was measured and is no faster.
+   * Visits `n` distinct random members. Intended for a small `n`. Each pick probes about ten positions of the table.
+   * Interleaving eight picks to overlap their cache misses was no faster in measurements.
    */
   sample(t: number, n: number, random: () => number, visit: (m: number) => void): void {
     const drawn = new IntegerSet(n);

@@ -8,7 +8,8 @@
  *
  * Each block has the layout of a sorted set member (entry.ts). No two blocks in an index may compare equal.
  *
- * HOT. `o` is the address of an index and `m` that of a block in it. bench: XADD, XREADGROUP
+ * HOT path (benchmarks: XADD, XREADGROUP). Variables: `o` is the address of an index, and `m` is the address of a block
+ * in that index.
  */
 import type { Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';
@@ -22,7 +23,10 @@ const O_COUNT = 2;
 /** ScoreTree expects its root this many 8-byte units after the record address that it is given. */
 const TREE = 2;
 
-/** The sizes at which an array becomes a tree and a tree becomes an array. The gap prevents repeated conversions. */
+/**
+ * The sizes at which an array is converted to a tree, and a tree back to an array. They are far apart so that an index
+ * near one threshold is not converted repeatedly.
+ */
 const TO_TREE_SIZE = 64;
 const TO_ARRAY_SIZE = 16;
 

@@ -7,7 +7,7 @@
  * A write to the list invalidates its cursors, unless the method's comment says otherwise. Input slices must not point
  * into the list.
  *
- * HOT. `r` is the list's record. bench: LPUSH, RPUSH, LPOP, RPOP, LRANGE
+ * HOT path (benchmarks: LPUSH, RPUSH, LPOP, RPOP, LRANGE). Variables: `r` is the address of the list's record.
  */
 import { extrapolate } from '../../../base/numbers.js';
 import { Slice } from '../../../base/slice.js';
@@ -42,12 +42,12 @@ export class Quicklist {
     this.nodes.push(r, side, this.encoded);
   }
 
-  /** Emits the element at one end and removes it. The list must not be empty. */
+  /** Passes the element at one end to `sink` and removes it. The list must not be empty. */
   pop(r: number, side: Side, sink: ElementSink): void {
     this.nodes.pop(r, side, this.element, sink);
   }
 
-  /** Writes the value in `encoded` into the hole of a node. */
+  /** Writes the value in `encoded` into the space that `splice` or `open` has just made in a node. */
   private writeAt(r: number, node: number): void {
     const { arena } = this.nodes;
     const seg = node >>> SEG_SHIFT;
@@ -127,7 +127,10 @@ export class Quicklist {
     return cursor.node !== 0;
   }
 
-  /** Emits `n` elements starting at `index`, in the direction `towards`. All of them must exist. */
+  /**
+   * Passes `n` elements to `sink`, starting at `index` and moving in the direction `towards`. All `n` elements must
+   * exist.
+   */
   range(r: number, index: number, n: number, towards: Side, sink: ElementSink): void {
     const { scratchCursor, nodes, element } = this;
     if (n <= 0 || !this.seek(r, index, scratchCursor)) return;
@@ -200,7 +203,10 @@ export class Quicklist {
     this.insertAt(r, node, side === LEFT ? p : this.nodes.skip(node, p));
   }
 
-  /** Inserts the value in `encoded` at offset `p`. If the node is full, uses a neighbour, a new node or a split. */
+  /**
+   * Inserts the value in `encoded` at offset `p`. If the node is full, the value goes into a neighbouring node or a new
+   * node, or the node is split.
+   */
   private insertAt(r: number, node: number, p: number): void {
     const { nodes, encoded } = this;
     const n = encoded.bytes;
@@ -241,7 +247,7 @@ export class Quicklist {
     const nodes = this.nodes;
     const { node, p, index } = cursor;
     const cut = nodes.skip(node, p) - p;
-    const fromEnd = nodes.stop(node) - p - cut; // the distance from the end survives the splice and the shrink
+    const fromEnd = nodes.stop(node) - p - cut; // unlike `p`, this is unchanged by splice() and shrink()
     this.step(cursor, towards);
     if (towards === RIGHT) cursor.index = index;
     if (nodes.count(node) === 1) return nodes.drop(r, node);

@@ -10,7 +10,7 @@
 import { StreamId } from '../stream-id.js';
 
 const ID_BYTES = 16;
-/** The depth used for the root, when there is no fork above. */
+/** The depth that stands for the root of the tree, used when a node has no fork above it. */
 const ROOT = -1;
 
 export class RadixSize {
@@ -52,7 +52,10 @@ export class RadixSize {
   }
 }
 
-/** Counts a fork or leaf, plus the chain from the fork above if there are bytes between them. */
+/**
+ * Returns the number of radix tree nodes for a fork or leaf at `depth`: one for itself, plus one for the chain of
+ * shared bytes between it and its parent fork, if there is one.
+ */
 function nodesBelow(fork: number, depth: number): number {
   return depth - fork > 1 ? 2 : 1;
 }

@@ -4,7 +4,7 @@
  *
  *   … 7 8 9 10 ─▶ │ 7 8 9 10 │ before │ 11 12 13 14 │ …          a member that is out of order is inserted normally
  *
- * HOT. `r` is the address of a record and `m` that of a member. bench: saving
+ * HOT path (benchmark: saving). Variables: `r` is a record address, and `m` is a member address.
  */
 import type { ScoreTree } from './score-tree.js';
 import { LEAF_CAP } from './tree-nodes.js';

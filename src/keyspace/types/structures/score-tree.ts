@@ -9,8 +9,8 @@
  * A range query counts the members below its bound and then iterates from that rank. A node that is less than a quarter
  * full is merged with a sibling if both fit into three quarters of a node. Scores are never NaN; -0 equals 0, as in C.
  *
- * HOT. `r` is a record, `m` a member and `d` a depth: 0 for the root, height − 1 for leaves. The path of the last
- * descent is stored in `pathNode` and `pathIndex`. bench: ZADD, ZPOPMIN
+ * HOT path (benchmarks: ZADD, ZPOPMIN). Variables: `r` is a record address, `m` is a member address, and `d` is a depth
+ * (0 for the root, height − 1 for leaves). `pathNode` and `pathIndex` store the path of the last descent from the root.
  */
 import type { Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';
@@ -33,12 +33,16 @@ import {
 const R_ROOT = 4;
 const R_HEIGHT = 5;
 /**
- * A node that is less than 1/SPARSE full tries to merge. The result must leave a quarter free, to avoid a new split.
+ * A node that is less than 1/SPARSE full is merged with a sibling if the merged node would be at most three quarters
+ * full. The free space prevents an immediate split.
  */
 const SPARSE = 4;
-/** A tree of 2^31 members in half-full nodes has a height of 7. */
+/** An upper bound on the tree height. Even a tree of 2^31 members in half-full nodes has a height of only 7. */
 const MAX_HEIGHT = 16;
-/** The height of a tree that is being freed. Its root is then the first of the remaining linked leaves. */
+/**
+ * A special height that marks a tree whose inner nodes have been freed. The root field then points to the first
+ * remaining leaf.
+ */
 const ONLY_LEAVES = -1;
 
 /** A position in the tree. `leaf` is 0 past either end. */
@@ -182,7 +186,7 @@ export class ScoreTree {
     const leaf = this.descend(r, m, score, 1);
     const at = nodes.lowerBound(leaf, LEAF_SCORES, 0, m, score);
     if (nodes.count(leaf) < LEAF_CAP) return nodes.openGap(leaf, LEAF_SCORES, at, m, score);
-    // Appending to the last leaf leaves it full; any other insert splits the leaf in half.
+    // When appending to the last leaf, keep that leaf full and start a new one. Otherwise split the leaf in half.
     const keep = at === LEAF_CAP && nodes.word(leaf, NEXT) === 0 ? LEAF_CAP : LEAF_CAP >> 1;
     const right = nodes.split(leaf, LEAF_SCORES, keep);
     if (at < keep) nodes.openGap(leaf, LEAF_SCORES, at, m, score);
@@ -256,7 +260,7 @@ export class ScoreTree {
     this.insert(r, m, score);
   }
 
-  /** Whether (x, a) sorts before (y, b). */
+  /** Returns true if member `a` with score `x` sorts before member `b` with score `y`. */
   sortsBefore(x: number, a: number, y: number, b: number): boolean {
     return x < y || (x === y && this.nodes.lessMember(a, b));
   }

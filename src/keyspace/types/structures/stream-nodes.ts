@@ -12,7 +12,8 @@
  * The node header has the layout of a sorted set member, so that an ordered index can hold it. The first node starts
  * small and grows. Each node is shrunk to fit when the next one is created.
  *
- * HOT. `r` is a record, `node` a node header and `p` an offset from the start of its listpack. bench: XADD
+ * HOT path (benchmark: XADD). Variables: `r` is a record address, `node` is the address of a node header, and `p` is an
+ * offset from the start of the node's listpack.
  */
 import { extrapolate } from '../../../base/numbers.js';
 import { Slice } from '../../../base/slice.js';
@@ -60,8 +61,9 @@ export const MAX_ONE_BYTE = 127;
 export class StreamNodes {
   guard: StreamGuard | null = null;
   /**
-   * True once XSETID has lowered the last ID of any stream, which deleting entries makes possible. A node can then
-   * contain IDs below its master ID, and lookups need extra checks to find exactly what Redis finds.
+   * True once XSETID has lowered the last ID of any stream, which is allowed after the newest entries have been
+   * deleted. A node can then contain IDs below its master ID, and lookups need extra checks to return the same entries
+   * as Redis.
    */
   mayBeUnordered = false;
   /** Returns a zeroed stream record whose nodes will be freed incrementally. Null if lazy freeing is unavailable. */

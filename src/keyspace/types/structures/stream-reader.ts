@@ -6,7 +6,8 @@
  *
  * If an entry omits its field names, a second offset reads them from the master entry. Deleted entries are skipped.
  *
- * HOT. A cursor is valid until the next write to its stream. `p` is a byte offset in a segment. bench: XRANGE, XREAD
+ * HOT path (benchmarks: XRANGE, XREAD). Variables: `p` is a byte offset in a segment. A cursor is valid until the next
+ * write to its stream.
  */
 import type { Slice } from '../../../base/slice.js';
 import { SEG_MASK, SEG_SHIFT } from '../../entry.js';
@@ -18,7 +19,10 @@ import type { StreamNodes } from './stream-nodes.js';
 const TWO_32 = 0x100000000;
 const INT_64 = 0xf4;
 const END = 0xff;
-/** 64-bit numbers whose high word is below this are exact in a double, and so are their differences. */
+/**
+ * If the high words of 64-bit numbers are below this value, the numbers and their differences can be represented
+ * exactly as doubles.
+ */
 const SAFE_HIGH = 0x200000;
 /** The number of entries to check from the end of the last node before searching from its start. */
 const TAIL_TRIES = 16;

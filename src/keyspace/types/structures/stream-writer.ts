@@ -1,8 +1,9 @@
 /**
  * Appends entries to the nodes of a stream, producing the same bytes as Redis' `streamAppendItem`.
  *
- * HOT. `r` is a record, `p` a byte offset in a segment, and `base` the offset of the listpack. There are fast paths for
- * single-byte counts and for values that start with a letter, which are the usual cases. bench: XADD
+ * HOT path (benchmark: XADD). Variables: `r` is a record address, `p` is a byte offset in a segment, and `base` is the
+ * offset of the listpack. There are fast paths for the common cases: counts that fit in one byte, and values that start
+ * with a letter.
  */
 import { copyBytes } from '../../../base/bytes.js';
 import { type Arguments, Slice } from '../../../base/slice.js';

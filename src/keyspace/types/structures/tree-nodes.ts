@@ -9,8 +9,9 @@
  * node, first[i] (i > 0) is the first member under child i and score[i] is its score, so there are no separator keys to
  * allocate or free. first[0] is never read. size[i] is the number of members under child i.
  *
- * HOT. `node` and members are addresses, valid until the next write. `w`/`i` are the words of a node's segment and the
- * index of its first word; `f`/`s` are the doubles and the index of its first score. bench: ZADD
+ * HOT path (benchmark: ZADD). Variables: `node` and `m` are the addresses of a node and a member, valid until the next
+ * write. `w` and `f` view the node's segment as 32-bit words and as doubles. `i` is the index of the node's first word
+ * in `w`, and `s` is the index of its first score in `f`.
  */
 import { extrapolate } from '../../../base/numbers.js';
 import type { Slice } from '../../../base/slice.js';
