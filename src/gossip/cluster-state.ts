@@ -60,8 +60,8 @@ export interface VoteRecord {
 }
 
 /**
- * Whether a promoted replica is known to have its shard's data. `taken`: it was in sync with the primary that it
- * replaced. `seen`: it has also held keys since its promotion.
+ * Records whether a promoted replica is known to have its shard's data. `taken` means that it was in sync with the
+ * primary that it replaced. `seen` means that it has also held keys since its promotion.
  */
 export type Inheritance = 'unproven' | 'taken' | 'seen';
 
@@ -69,7 +69,7 @@ export type Inheritance = 'unproven' | 'taken' | 'seen';
 export interface Rescue {
   readonly since: Millis;
   readonly keysHeld: number;
-  /** The time up to which our data is complete. */
+  /** The last time at which our data was known to be up to date. */
   readonly dataAt: Millis;
 }
 
@@ -79,7 +79,8 @@ export interface Stall {
   readonly gapMs: Millis;
   readonly epoch: number; // our current epoch at that time
   /**
-   * Per node, the number of PONGs still due for pings sent before the stall ended. They do not count as confirmation.
+   * For each node, the number of outstanding PONGs for pings sent before the stall ended. These PONGs may be outdated,
+   * so they do not confirm that this node is still a primary.
    */
   readonly stalePongs: Map<NodeId, number>;
   readonly heard: Set<NodeId>;
@@ -100,7 +101,10 @@ export class ClusterState {
    * are still redirected to it, but any claim wins them and our UPDATE messages leave them out.
    */
   readonly abandoned = new Set<number>();
-  /** The source node and end time of finished imports. Packets in which the source claims the slot may be in flight. */
+  /**
+   * The source node and completion time of each finished slot import. They are kept because older packets, in which the
+   * source still claims the slot, may still arrive.
+   */
   readonly imported = new Map<number, { readonly sourceId: NodeId; readonly at: Millis }>();
   /**
    * For slots that we are importing: the node that claims the slot with a higher config epoch than its owner. Only
@@ -123,9 +127,15 @@ export class ClusterState {
   readonly sentCounts = new Array<number>(MESSAGES.length).fill(0);
   readonly receivedCounts = new Array<number>(MESSAGES.length).fill(0);
 
-  /** The primary that replication was told to connect to. Null on a primary, and until the address is known. */
+  /**
+   * The primary that replication was told to connect to. Null if this node is a primary, or if the primary's address is
+   * not known yet.
+   */
   following: { id: NodeId; ip: string; port: number } | null = null;
-  /** A pending VerifyPrimary: our link to the primary, and the number of earlier pings that are unanswered on it. */
+  /**
+   * The state of a pending VerifyPrimary request: our link to the primary, and the number of earlier pings on that link
+   * that have no reply yet.
+   */
   primaryCheck: { link: LinkId | null; stalePongs: number } | null = null;
   /** When replication last received data from our primary. */
   replicatedAt: Millis = NEVER;
@@ -144,16 +154,22 @@ export class ClusterState {
   halt: ReplicationHalt | null = null;
   /** The primary with which we last completed a sync. */
   syncedWith: NodeId | null = null;
-  /** For `of-shard` data: the config epoch of the primary that it came from. Infinite if unknown after a restart. */
+  /**
+   * When `data` is `of-shard`, the config epoch of the primary that the data came from. Infinity if the epoch is
+   * unknown, as it is after a restart.
+   */
   dataEpoch = Number.POSITIVE_INFINITY;
   /** On a primary: whether it is known to have all of its shard's data. See failover/rescue.ts. */
   inheritance: Inheritance = 'unproven';
   /** Our latest config epoch in which clients deleted all keys of the shard, or 0. */
   emptiedEpoch = 0;
-  /** Set when our primary restarted empty and we still have the data. We then run for election although it is up. */
+  /**
+   * Set when our primary restarted empty and this replica still has the data. The replica then starts an election even
+   * though the primary is up.
+   */
   rescue: Rescue | null = null;
   stall: Stall | null = null;
-  /** Since when our primary has been a replica itself. */
+  /** When we first saw that our primary is itself a replica, or NEVER. */
   subReplicaAt: Millis = NEVER;
   /** Time of the last tick. A long gap means that this process stalled. */
   tickedAt: Millis = NEVER;
@@ -184,7 +200,8 @@ export class ClusterState {
   }
 
   /**
-   * Assigns a slot. With its first slot, a primary becomes a target for replica migration if any primary has a replica.
+   * Assigns a slot to a node. A primary that gets its first slot becomes eligible to receive a migrating replica,
+   * provided that some primary in the cluster has a replica.
    */
   assignSlot(slot: number, node: Node): void {
     if (this.slots.ownerOf(slot) !== node.id) this.successors.delete(slot);
@@ -213,7 +230,7 @@ export class ClusterState {
     return id === undefined ? null : this.table.get(id);
   }
 
-  /** Whether any claim would win the slot. */
+  /** Returns true if the slot has no owner or its owner no longer claims it. Any node's claim wins such a slot. */
   isUnclaimed(slot: number): boolean {
     return this.slots.ownerOf(slot) === null || this.abandoned.has(slot);
   }

@@ -115,7 +115,10 @@ export class Cluster {
     const node = this.state.table.get(id);
     return node && this.state.failReportCount(node, contextAt(clocks).now);
   }
-  /** Summarizes in a few sentences why this node is not serving or not promoted, and how it voted. */
+  /**
+   * Returns the CLUSTER EXPLAIN summary: why the cluster is down, why this replica is not promoted, and how this node
+   * voted.
+   */
   explain(clocks: Clocks): string[] {
     return explain(this.state, contextAt(clocks).now);
   }
@@ -199,8 +202,9 @@ export class Cluster {
   private onReplicated({ offset, ageMs, synced, keysHeld, halt }: Replicated, ctx: StepContext): void {
     const { state } = this;
     state.me.replOffset = offset;
-    // Replication forgets a halt when the process restarts, so only a sync or a promotion ends it. Until a restarted
-    // replica follows its primary again, replication reports the state of a primary, which always counts as synced.
+    // The replication module does not remember a halt across a restart, so the halt is cleared only by a completed sync
+    // or a promotion. A restarted replica reports `synced` until it is told to follow its primary again, because the
+    // replication module starts out as a primary. Ignore `synced` during that time.
     const hasRecovered = synced && (state.me.role === 'primary' || state.following !== null);
     const wasHalted = state.halt !== null;
     state.halt = halt ?? (hasRecovered ? null : state.halt);
@@ -289,7 +293,10 @@ export class Cluster {
   }
 }
 
-/** Rounds the clocks down: the host's may have fractions, but log lines and packets use integer milliseconds. */
+/**
+ * Rounds the clocks down to whole milliseconds. The host's clocks may have fractions, but log lines and packets use
+ * integers.
+ */
 function contextAt({ nowMs, wallMs }: Clocks): StepContext {
   return new StepContext({ nowMs: Math.floor(nowMs), wallMs: Math.floor(wallMs) });
 }

@@ -27,7 +27,7 @@ export function adoptEpochs(
   state.currentEpoch = Math.max(state.currentEpoch, header.currentEpoch);
   if (header.configEpoch <= sender.configEpoch) return;
   sender.configEpoch = header.configEpoch;
-  // A config epoch matters only for a node with slots. Syncing the others would slow down the creation of a cluster.
+  // A config epoch matters only for a node with slots. An fsync for every other node would slow down cluster creation.
   if (state.isVoter(sender)) ctx.saveDurably('a newer config epoch');
   else ctx.save('a newer config epoch');
 }

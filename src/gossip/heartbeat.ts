@@ -65,7 +65,7 @@ function gossipTargets(state: ClusterState, receiver: Node | null): Node[] {
   const rest: Node[] = [];
   for (const node of state.table.all()) {
     if (node === state.me || node === receiver || node.inHandshake) continue;
-    if (node.noAddress && node.health !== 'failed') continue; // once it is FAIL, gossip informs nodes that missed that
+    if (node.noAddress && node.health !== 'failed') continue; // gossip about it only once it is FAIL
     if (node.health === 'suspected') suspects.push(node);
     else if (node.link !== null || state.slotCount(node) > 0) rest.push(node);
   }

@@ -30,7 +30,10 @@ export type LinkId = number;
 /** The timestamp of something that has not happened. The time elapsed since NEVER is infinite. */
 export const NEVER: Millis = Number.NEGATIVE_INFINITY;
 
-/** If `port` is a TLS port, `plainPort` is the plaintext port. Otherwise it is 0. */
+/**
+ * A node's IP address and ports. If `port` is a TLS port, `plainPort` is the plaintext port. Otherwise `plainPort` is
+ * 0.
+ */
 export interface BusAddress {
   ip: string;
   port: number;
@@ -38,7 +41,10 @@ export interface BusAddress {
   plainPort: number;
 }
 
-/** `unknown`: the node is in handshake, or has only been mentioned by another node. */
+/**
+ * A node's role. It is `unknown` while the node is in handshake, or if the node has only been mentioned by another
+ * node.
+ */
 export type Role = 'primary' | 'replica' | 'unknown';
 export type Health = 'ok' | 'suspected' | 'failed';
 
@@ -52,23 +58,23 @@ export interface Node {
   primarySince: Millis; // when we saw it become a primary, or NEVER
   health: Health;
   inHandshake: boolean;
-  meetPending: boolean; // our first packet to it must be a MEET, so that it adds us
-  metByCommand: boolean; // added by CLUSTER MEET: MEET is repeated until it connects back
-  noAddress: boolean; // another node replied at its address
-  noFailover: boolean; // it never starts an automatic failover
-  canBeOrphaned: boolean; // it has, had or should have replicas (Redis' MIGRATE_TO flag)
-  configEpoch: number; // the version of its slot claim; the higher one wins
+  meetPending: boolean; // the first packet must be a MEET, so that the node adds us
+  metByCommand: boolean; // added by CLUSTER MEET; we repeat MEET until the node connects back
+  noAddress: boolean; // a different node replied at this node's address
+  noFailover: boolean; // the node never starts an automatic failover
+  canBeOrphaned: boolean; // may receive a migrating replica (Redis' MIGRATE_TO flag)
+  configEpoch: number; // the version of the node's slot claim; the higher epoch wins
   replOffset: number;
-  heardEpoch: number; // the highest current epoch it has sent; a packet with a lower one is stale
+  heardEpoch: number; // the highest current epoch the node has sent, to detect stale packets
   createdAt: Millis;
   pingSentAt: Millis; // when the oldest unanswered ping was sent, or NEVER
   pongReceivedAt: Millis;
-  heardAt: Millis; // when any packet last arrived from it
+  heardAt: Millis; // when the last packet of any type arrived from the node
   failedAt: Millis;
   failedBy: NodeId | null; // the sender of the FAIL message; null if this node counted the quorum
   votedAt: Millis; // when we last voted for a replica of this primary
-  orphanedAt: Millis; // since when this primary has been orphaned, or NEVER
-  noInboundLinkSince: Millis; // since when it has replied to pings without opening an inbound link, or NEVER
+  orphanedAt: Millis; // when this primary became orphaned, or NEVER
+  noInboundLinkSince: Millis; // when the node began replying to pings with no inbound link, or NEVER
   link: LinkId | null; // outbound; may still be connecting
   linkCreatedAt: Millis;
   unanswered: number; // pings on the current outbound link that have no PONG yet
@@ -100,7 +106,7 @@ export interface SavedNode {
   noFailover: boolean;
   pingSentMs: number;
   pongReceivedMs: number;
-  configEpoch: number; // for a replica: its primary's
+  configEpoch: number; // for a replica, the config epoch of its primary
   connected: boolean;
   slots: readonly SlotRange[]; // ascending, with inclusive bounds
 }

@@ -38,7 +38,10 @@ const LINE_END = 0x0a;
 const EMPTIED_EPOCH = 'emptiedEpoch';
 const HALTED_OFFSET = 'haltedOffset';
 
-/** The caller treats an empty file as a new node, because Redis creates and locks the file before it writes to it. */
+/**
+ * Parses the content of nodes.conf. The caller must handle an empty file, which means a new node: Redis creates and
+ * locks the file before it first writes to it.
+ */
 export function parseNodesConf(text: Uint8Array): ReadConf {
   const reader = new ConfReader();
   let line = 0;
@@ -134,7 +137,8 @@ function repeatedMove(moves: readonly { slot: number }[]): ConfFault | null {
 }
 
 /**
- * A placeholder for a node that is mentioned, as a primary or a migration peer, but has no line. Gossip fills it in.
+ * Creates a placeholder for a node that nodes.conf mentions as a primary or a migration peer, but that has no line of
+ * its own. Gossip supplies the missing details later.
  */
 export function nodeWithoutLine(id: NodeId): SavedNode {
   return {
@@ -155,7 +159,10 @@ export function nodeWithoutLine(id: NodeId): SavedNode {
   };
 }
 
-/** This runs for every migrated slot, so each line's object is a plain literal instead of a slower spread. */
+/**
+ * Formats the content of nodes.conf. This runs for every migrated slot, so the fields of each line are copied
+ * explicitly. An object spread would be slower.
+ */
 export function formatNodesConf(saved: SavedCluster): string {
   let text = '';
   for (const node of saved.nodes) {
@@ -181,7 +188,10 @@ export function formatNodesConf(saved: SavedCluster): string {
   return `${text}vars currentEpoch ${saved.currentEpoch} lastVoteEpoch ${saved.lastVoteEpoch}${emptied}${halted}\n`;
 }
 
-/** The detail logged after Redis' message "Unrecoverable error: corrupted cluster config file.", which gives none. */
+/**
+ * Describes what is wrong with nodes.conf. The text is logged after Redis' message "Unrecoverable error: corrupted
+ * cluster config file.", which gives no details.
+ */
 export function describeConfFault(fault: ConfFault): string {
   switch (fault.why) {
     case 'bad-quotes':

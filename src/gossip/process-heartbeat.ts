@@ -35,10 +35,16 @@ import type { StepContext } from './step.js';
 
 export type Heartbeat = PacketOf<'PING'> | PacketOf<'PONG'> | PacketOf<'MEET'>;
 
-/** How far a gossiped PONG time may be ahead of our clock. Beyond that, a wrong clock could hide a dead node. */
+/**
+ * How far a gossiped PONG time may be ahead of our clock. Later times are ignored, because a peer with a wrong clock
+ * could otherwise make a dead node look alive.
+ */
 const CLOCK_TOLERANCE_MS = 500;
 
-/** Records what every packet from a known node carries: proof that it is alive, its epochs and its offset. */
+/**
+ * Processes the header of any packet from a known node: records that the sender is alive, and updates its epochs and
+ * replication offset.
+ */
 export function processHeader(
   state: ClusterState,
   sender: Node,
@@ -78,11 +84,12 @@ export function processHeartbeat(
 }
 
 /**
- * Whether a newer packet from the same node has already arrived on the other link.
+ * Returns true if a newer packet from the same node has already arrived on the other link.
  *
- * The sender's current epoch usually shows this, but it does not change between a replica's vote request and its
- * promotion. Believing that the winner still replicates its old primary would leave its slots unassigned, so such a
- * packet counts as stale for one node timeout. After that no old packet can be in flight, and the role is accepted.
+ * A lower current epoch in the header usually reveals a stale packet. However, the epoch does not change between a
+ * replica's vote request and its promotion. A packet from that period says that the winner is still a replica, and
+ * accepting it would leave the winner's slots unassigned. Such a packet therefore counts as stale for one node timeout
+ * after the promotion. By then no old packet can be in flight, so the announced role is accepted.
  */
 function isStale(state: ClusterState, member: Node, header: Sender, ctx: StepContext): boolean {
   if (header.currentEpoch < member.heardEpoch) return true;
@@ -191,7 +198,10 @@ function processGossipEntry(state: ClusterState, node: Node, entry: GossipEntry,
   moveTo(state, node, { ip, port, busPort, plainPort }, ctx);
 }
 
-/** Adopts a more recent PONG time from gossip. This saves a ping, and in a large cluster it saves most of them. */
+/**
+ * Adopts a more recent PONG time from a gossip entry, which postpones our own ping to that node. In a large cluster
+ * this avoids most pings.
+ */
 function adoptPongTime(state: ClusterState, node: Node, entry: GossipEntry, ctx: StepContext): void {
   if (node.pingSentAt !== NEVER || state.failReportCount(node, ctx.now) > 0) return;
   const pongAt = ctx.toMonotonic(entry.pongReceivedSec * 1000);

@@ -31,13 +31,16 @@ export interface SlotInfo {
   justImported: boolean; // we imported it from the claimant within the last node timeout
 }
 
-/** Decides a claim to one slot. With equal config epochs the owner keeps it, or two nodes would swap slots forever. */
+/**
+ * Decides whether a claim to one slot wins. With equal config epochs the current owner keeps the slot. Otherwise two
+ * nodes would take it from each other forever.
+ */
 export function judgeClaim(claimantId: NodeId, claimEpoch: number, slot: SlotInfo): SlotVerdict {
   if (slot.owner?.id === claimantId) return 'confirmed';
-  if (slot.owner === null) return 'wins'; // even if we are importing it: its owner was replaced meanwhile
+  if (slot.owner === null) return 'wins'; // even during an import, since the source has been replaced
   if (slot.abandoned) return 'wins'; // likewise, if the replaced owner still has other slots
   if (slot.importing) return 'operator-decides';
-  if (slot.justImported) return 'loses'; // otherwise we delete its keys and the source then releases it
+  if (slot.justImported) return 'loses'; // a win would delete keys that the source no longer has
   return claimEpoch > slot.owner.configEpoch ? 'wins' : 'loses';
 }
 
@@ -68,7 +71,8 @@ export function applyClaim(
   const outcome = redistribute(state, claimant, { epoch, bitmap }, ctx.now);
   if (outcome.won > 0) {
     state.healthIsStale = true;
-    // Heartbeats would repeat a change between other nodes, so only a change in our own shard is written immediately.
+    // Write immediately only if our own shard lost slots. If a change between other nodes is lost in a crash, their
+    // next heartbeats announce it again.
     if (outcome.lostByMe.length > 0 || outcome.wonFromShard > 0) ctx.saveWritten('slots changed their owner');
     else ctx.save('slots changed their owner');
   }
@@ -128,8 +132,8 @@ function dropSuccessor(state: ClusterState, slot: number, claimant: Node): void 
 }
 
 /**
- * Whether the claimant replaced our shard's primary. With replica migration disabled, that requires the claimant to own
- * only slots that it won from our shard.
+ * Returns true if the claimant has replaced our shard's primary by winning its last slots. If replica migration is
+ * disabled, the claimant must also own no slots other than those it won from our shard.
  */
 function isReplaced(
   state: ClusterState,
@@ -142,8 +146,8 @@ function isReplaced(
 }
 
 /**
- * If our primary has become a replica, replicates its primary instead. No slot changed owner in that case, so no other
- * rule would reconfigure this node.
+ * If our primary has itself become a replica, makes this node replicate our primary's new primary. No slot changes
+ * owner in that case, so no other rule would reconfigure this node. Returns true if this node was reconfigured.
  */
 function leaveSubReplica(state: ClusterState, ctx: StepContext): boolean {
   const primary = state.table.primaryOf(state.me);
@@ -173,8 +177,8 @@ export function checkSubReplica(state: ClusterState, ctx: StepContext): void {
 }
 
 /**
- * Sends an UPDATE to a node whose claim is outdated, since the new owner may be unable to reach it. Each heartbeat
- * triggers at most one UPDATE.
+ * Sends an UPDATE to a node that claims slots with an outdated config epoch. The new owner may be unable to reach that
+ * node, so any node that notices sends the correction. Each heartbeat triggers at most one UPDATE.
  */
 export function correctOldClaim(
   state: ClusterState,

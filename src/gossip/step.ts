@@ -63,13 +63,13 @@ export interface Replicated {
 }
 
 /**
- * How durable a save must be.
+ * How durable a save of nodes.conf must be.
  *
- * `soon`: written on the next tick. Other nodes would repeat the information if it were lost.
- * `written`: survives a killed process, but maybe not a power failure. Enough for a slot that we gave up, which its new
- * owner claims with a higher epoch.
- * `durable`: synced before any later packet is sent. For votes, epochs and claims, on which other nodes rely.
- * `confirmed`: also synced before the admin command's reply, as Redis does for new epochs.
+ * `soon`: written on the next tick. Used for information that other nodes would send again if it were lost.
+ * `written`: survives a killed process, but not necessarily a power failure. This is enough when we give up a slot,
+ * because the new owner claims the slot with a higher epoch.
+ * `durable`: synced before any later packet is sent. Used for votes, epochs and slot claims, which other nodes rely on.
+ * `confirmed`: like `durable`, and also synced before the admin command replies, as Redis does for new epochs.
  */
 export type Durability = 'soon' | 'written' | 'durable' | 'confirmed';
 
@@ -97,7 +97,8 @@ export type Effect =
 /**
  * The context of one `step` call: its clocks and the effects collected so far.
  *
- * The text of every log line, at any level, enters the checksum of a lab link. Rewording one changes that checksum.
+ * The checksum in a shared lab URL covers the text of every log line, at any level. Rewording a log line therefore
+ * changes that checksum.
  */
 export class StepContext {
   private readonly collected: Effect[] = [];
@@ -155,7 +156,10 @@ export class StepContext {
     this.save(reason);
   }
 
-  /** Makes any save of this step survive a crash of this process, as the reply to an admin command promises. */
+  /**
+   * Raises the durability of any save in this step to at least `written`. Once an admin command has replied, its change
+   * must survive a crash of this process.
+   */
   requireWritten(): void {
     if (this.durability === 'soon') this.durability = 'written';
   }

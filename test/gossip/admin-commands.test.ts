@@ -71,7 +71,7 @@ test.each<[string, number, AdminCommand, string]>([
   ['RESET with keys',                      7001, { name: 'RESET', hard: false, holdsKeys: true },   'reset-with-keys'],
   ['FORGET itself',                        7001, { name: 'FORGET', nodeId: one },                   'forget-myself'],
   ['FAILOVER on a primary',                7001, { name: 'FAILOVER', how: 'forced' }, 'failover-on-primary'],
-])('%s', (_, port, order, expected) => {
+])('a CLUSTER subcommand is accepted or refused as expected: %s', (_, port, order, expected) => {
   const answer = sixNodes(1).admin(port, order);
   expect(answer.ok ? answer.text : answer.refusal.why).toBe(expected);
 });
@@ -90,7 +90,7 @@ test.each<[AdminRefusal, string]>([
   [{ why: 'flush-with-keys' },                        'DB must be empty to perform CLUSTER FLUSHSLOTS.'],
   [{ why: 'forget-myself' },                          "I tried hard but I can't forget myself..."],
   [{ why: 'failover-primary-down' },                  'Master is down or failed, please use CLUSTER FAILOVER FORCE'],
-])('%o has the error text of Redis', (refusal, words) => {
+])("describeAdminRefusal(%o) returns Redis' error text", (refusal, words) => {
   expect(describeAdminRefusal(refusal)).toBe(words);
 });
 
@@ -99,7 +99,7 @@ function replyTo(sim: GossipSim, port: number, order: AdminCommand): string {
   return answer.ok ? answer.text : describeAdminRefusal(answer.refusal);
 }
 
-test('a command with several slots changes all of them or none', () => {
+test('CLUSTER ADDSLOTS and DELSLOTS change no slot if one of the given slots is refused', () => {
   const sim = sixNodes(1);
   expect(replyTo(sim, 7001, { name: 'DELSLOTS', slots: [0, 1, 2] })).toBe('OK');
   expect(replyTo(sim, 7001, { name: 'ADDSLOTS', slots: [0, 1, 6000] })).toBe('Slot 6000 is already busy');
@@ -108,7 +108,7 @@ test('a command with several slots changes all of them or none', () => {
   expect(sim.cluster(7001).slots.countOf(one)).toBe(5458);
 });
 
-test('a command gets one reply, after its change is saved', () => {
+test('a CLUSTER subcommand produces one Reply effect, which follows the Save effect', () => {
   const sim = sixNodes(1);
   const effects = sim.inject(7001, { kind: 'AdminCommand', command: { name: 'DELSLOTS', slots: [5] } });
   expect(effects.map((effect) => effect.kind)).toEqual(['Save', 'Reply', 'Log', 'StateChanged']);
@@ -126,7 +126,7 @@ test.each<[string, AdminCommand, Durability]>([
   ['the epoch is bumped',               { name: 'BUMPEPOCH' },                                            'confirmed'],
   ['SAVECONFIG runs',                   { name: 'SAVECONFIG' },                                           'confirmed'],
   ['the node is reset',                 { name: 'RESET', hard: false, holdsKeys: false },                 'confirmed'],
-])('the save has the required durability when %s', (_, command, durability) => {
+])('nodes.conf is saved with the required durability when %s', (_, command, durability) => {
   const sim = sixNodes(1);
   replyTo(sim, 7001, { name: 'DELSLOTS', slots: [5] });
   const saves = sim.inject(7001, { kind: 'AdminCommand', command }).filter(({ kind }) => kind === 'Save');
@@ -141,7 +141,7 @@ test('a primary that gives away its last slot becomes a replica of the new owner
   expect(sim.cluster(7001).shardPrimaryId).toBe(two);
 });
 
-test('SETSLOT records the peer of a migration, and STABLE clears it', () => {
+test('CLUSTER SETSLOT MIGRATING and IMPORTING record the other node, and STABLE clears the migration', () => {
   const sim = sixNodes(1);
   replyTo(sim, 7001, setSlot(3, { to: 'migrating', nodeId: two }));
   replyTo(sim, 7001, setSlot(6000, { to: 'importing', nodeId: two }));

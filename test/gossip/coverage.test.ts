@@ -45,7 +45,7 @@ test.each<[string, HealthInput, string]>([
   ['node timeout 1 ms, left 499 ms ago',     but({ sinceMinorityMs: 499, nodeTimeoutMs: 1 }),   'minority-just-left'],
   ['node timeout 1 ms, left 500 ms ago',     but({ sinceMinorityMs: 500, nodeTimeoutMs: 1 }),   'ok'],
   ['minority just left, but a replica',      but({ sinceMinorityMs: 0, ...REPLICA }),           'ok'],
-])('%s', (_, input, expected) => {
+])('judgeHealth() returns the expected cluster state: %s', (_, input, expected) => {
   const health = judgeHealth(input);
   expect(health.state === 'ok' ? 'ok' : health.why).toBe(expected);
 });
@@ -68,7 +68,7 @@ test('trace 6: a minority partition stops serving and resumes after it heals', a
 });
 
 test.each(SEEDS)(
-  'seed %i: a minority stops within 1.5 node timeouts + 200 ms, and delays serving after it rejoins',
+  'seed %i: a primary in a minority partition goes down within 1.5 node timeouts + 200 ms, and waits after rejoining',
   (seed) => {
     const sim = threePrimaries(seed);
     sim.partition([7003], [7001, 7002]);

@@ -1,4 +1,4 @@
-/** The example in docs/EXPLAIN.md is what a node replies. */
+/** Checks that the example in docs/EXPLAIN.md matches the actual reply of a node. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { parseOptions } from '../../src/cli/command-line.js';
@@ -9,7 +9,7 @@ import { FakeStream } from '../cli/fake-stream.js';
 /** `sextet sim` prints the time and the node before each line. */
 const PREFIX_WIDTH = 16;
 
-test('the lab link in EXPLAIN.md produces the documented reply', async () => {
+test('running the lab scenario linked in EXPLAIN.md produces the CLUSTER EXPLAIN reply shown there', async () => {
   const page = readFileSync('docs/EXPLAIN.md', 'utf8');
   const link = /^v1\/\S+$/m.exec(page)?.[0] ?? 'no link in the page';
   const out = new FakeStream(false);

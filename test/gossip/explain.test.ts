@@ -32,7 +32,7 @@ function failing(seed: number): GossipSim {
   return sim;
 }
 
-test('a healthy cluster is reported as served, with no ailing nodes', () => {
+test('CLUSTER EXPLAIN reports a healthy cluster as served and lists no unhealthy nodes', () => {
   expect(ask(threePrimaries(1), 7001)).toMatchObject({
     node: idOf(7001),
     role: 'primary',
@@ -45,7 +45,7 @@ test('a healthy cluster is reported as served, with no ailing nodes', () => {
   });
 });
 
-test('a cluster that is down is reported with the reason and the failed node', () => {
+test('CLUSTER EXPLAIN reports why the cluster is down and names the failed node', () => {
   const reply = ask(failing(2), 7002);
   expect(reply).toMatchObject({
     state: 'fail',
@@ -57,7 +57,7 @@ test('a cluster that is down is reported with the reason and the failed node', (
   );
 });
 
-test('a waiting replica reports its election delay and its replica rank', () => {
+test('CLUSTER EXPLAIN on a replica that waits for its election reports the wait and the replica rank', () => {
   const sim = failing(2);
   sim.run(200);
   expect(ask(sim, 7004)).toMatchObject({
@@ -68,7 +68,7 @@ test('a waiting replica reports its election delay and its replica rank', () => 
   });
 });
 
-test('a candidate lists the granted votes, and the silent voters with a reason', () => {
+test('CLUSTER EXPLAIN on a candidate lists the votes granted, and a reason for each missing vote', () => {
   const sim = failing(3);
   sim.kill(7002);
   sim.runUntil(() => healthOf(sim, 7004, 7002) === 'suspected', 8000);
@@ -95,7 +95,7 @@ test('a candidate lists the granted votes, and the silent voters with a reason',
   });
 });
 
-test('a voter reports a refused vote with the reason', () => {
+test('CLUSTER EXPLAIN on a voter reports a refused vote with the reason', () => {
   const sim = sixNodes(4);
   follow(sim, 7005, 7001);
   sim.run(2000);
@@ -110,7 +110,7 @@ test('a voter reports a refused vote with the reason', () => {
   expect(ask(sim, 7003, node(7005))).toMatchObject({ vote: { verdict: 'refused', reason: 'voted-recently' } });
 });
 
-test('a node is reported with its PFAIL or FAIL state and the eligibility of its replicas', () => {
+test("CLUSTER EXPLAIN <node-id> reports the node's health and whether its replicas can be promoted", () => {
   const sim = failing(5);
   sim.configure(7004, { noFailover: true });
   sim.run(100);
@@ -132,7 +132,7 @@ test('a node is reported with its PFAIL or FAIL state and the eligibility of its
   });
 });
 
-test('an expired failure report is neither listed nor deleted', () => {
+test('CLUSTER EXPLAIN omits an expired failure report but does not delete it', () => {
   const sim = threePrimaries(7);
   const reply = sim.cluster(7001).node(idOf(7003))!.failReports;
   reply.set(idOf(7002), Number.NEGATIVE_INFINITY);
@@ -140,7 +140,7 @@ test('an expired failure report is neither listed nor deleted', () => {
   expect(reply.size).toBe(1);
 });
 
-test('a slot is reported with its owner, or with the reason why it is not served', () => {
+test("CLUSTER EXPLAIN <slot> reports the slot's owner, or the reason why the slot is not served", () => {
   const sim = threePrimaries(6);
   const slot = (n: number): ExplainSubject => ({ kind: 'slot', slot: n });
   expect(ask(sim, 7001, slot(0))).toMatchObject({ slot: 0, owner: idOf(7001), reason: 'served', 'config-epoch': 1 });
@@ -155,6 +155,6 @@ test('a slot is reported with its owner, or with the reason why it is not served
   });
 });
 
-test('an unknown node ID returns null', () => {
+test('explainSubject() returns null for an unknown node ID', () => {
   expect(ask(threePrimaries(7), 7001, { kind: 'node', id: 'f'.repeat(40) })).toBeNull();
 });

@@ -18,7 +18,7 @@ import {
   traceOf,
 } from './stage/fixtures.js';
 
-/** 7001 has two replicas: 7004, and 7005 with less data. */
+/** Creates a cluster in which 7001 has two replicas, 7004 and 7005. Replica 7005 has less data. */
 function twoCandidates(seed: number): GossipSim {
   const sim = sixNodes(seed);
   follow(sim, 7005, 7001);
@@ -64,18 +64,21 @@ test('trace 5: the replica with more data replaces a failed primary, which rejoi
   await expect(traceOf(sim)).toMatchFileSnapshot('./traces/05-failover.txt');
 });
 
-test.each(SEEDS)('seed %i: exactly one replica wins, and the old primary becomes its replica', (seed) => {
-  const sim = twoCandidates(seed);
-  watch(sim);
-  sim.plug(7001, false);
-  const rest = SIX.filter((port) => port !== 7001);
-  expect(sim.runUntil(() => rest.every((port) => isOk(sim, port)) && elected(sim), 12_000)).toBe(true);
-  sim.plug(7001, true);
-  expect(sim.runUntil(() => agree(sim, SIX), 10_000)).toBe(true);
-  expect(traceOf(sim).match(/Failover election won/g)).toHaveLength(1);
-  expect(viewOf(sim, 7006)).toContain('7004 primary - 7 ok 0-5460');
-  expect(viewOf(sim, 7006)).toContain('7001 replica 7004 7 ok');
-});
+test.each(SEEDS)(
+  'seed %i: when a primary fails, exactly one replica is promoted and the old primary rejoins as its replica',
+  (seed) => {
+    const sim = twoCandidates(seed);
+    watch(sim);
+    sim.plug(7001, false);
+    const rest = SIX.filter((port) => port !== 7001);
+    expect(sim.runUntil(() => rest.every((port) => isOk(sim, port)) && elected(sim), 12_000)).toBe(true);
+    sim.plug(7001, true);
+    expect(sim.runUntil(() => agree(sim, SIX), 10_000)).toBe(true);
+    expect(traceOf(sim).match(/Failover election won/g)).toHaveLength(1);
+    expect(viewOf(sim, 7006)).toContain('7004 primary - 7 ok 0-5460');
+    expect(viewOf(sim, 7006)).toContain('7001 replica 7004 7 ok');
+  },
+);
 
 function elected(sim: GossipSim): boolean {
   return sim.cluster(7004).role === 'primary' || sim.cluster(7005).role === 'primary';
@@ -196,7 +199,7 @@ test('a node that has just been demoted can start a manual failover immediately'
 test.each([
   ['forced', 'Forced failover user request accepted.'],
   ['takeover', 'Taking over the master (user request).'],
-] as const)('a %s failover succeeds while the primary is down', (how, words) => {
+] as const)('CLUSTER FAILOVER (%s) succeeds while the primary is down', (how, words) => {
   const sim = sixNodes(9);
   sim.kill(7001);
   accept(sim.admin(7004, { name: 'FAILOVER', how }));

@@ -13,7 +13,7 @@ test.each([
   [9000, NEVER, 1000], // no packet has ever arrived
   [4000, 2000, 6000], // counted from the ping
   [4000, 9500, 500], // counted from a later packet
-])('ping sent at %s, last packet at %s: silent for %i ms', (pingSentAt, heardAt, silence) => {
+])('silenceOf() with a ping sent at %s and the last packet at %s is %i ms', (pingSentAt, heardAt, silence) => {
   expect(silenceOf({ pingSentAt, heardAt }, 10_000)).toBe(silence);
 });
 

@@ -30,19 +30,22 @@ test('trace 1: two nodes meet, and a third joins them', async () => {
   await expect(traceOf(sim)).toMatchFileSnapshot('./traces/01-meet-and-handshake.txt');
 });
 
-test.each(SEEDS)('seed %i: six nodes that meet in a chain agree on slots, roles and epochs', (seed) => {
-  const sim = sixNodes(seed);
-  expect(viewOf(sim, 7006)).toBe(
-    [
-      '7001 primary - 1 ok 0-5460',
-      '7002 primary - 2 ok 5461-10922',
-      '7003 primary - 3 ok 10923-16383',
-      '7004 replica 7001 1 ok',
-      '7005 replica 7002 2 ok',
-      '7006 replica 7003 3 ok',
-    ].join('\n'),
-  );
-});
+test.each(SEEDS)(
+  'seed %i: six nodes, each introduced to the next by MEET, agree on slots, roles and epochs',
+  (seed) => {
+    const sim = sixNodes(seed);
+    expect(viewOf(sim, 7006)).toBe(
+      [
+        '7001 primary - 1 ok 0-5460',
+        '7002 primary - 2 ok 5461-10922',
+        '7003 primary - 3 ok 10923-16383',
+        '7004 replica 7001 1 ok',
+        '7005 replica 7002 2 ok',
+        '7006 replica 7003 3 ok',
+      ].join('\n'),
+    );
+  },
+);
 
 test.each(SEEDS)('seed %i: nodes that all start in config epoch 0 end up with distinct epochs', (seed) => {
   const sim = new GossipSim(seed, { nodeTimeoutMs: NODE_TIMEOUT });
@@ -55,7 +58,7 @@ test.each(SEEDS)('seed %i: nodes that all start in config epoch 0 end up with di
   expect(agree(sim, SIX)).toBe(true);
 });
 
-test.each(SEEDS)('seed %i: new nodes that all meet each other serve within 500 ms', (seed) => {
+test.each(SEEDS)('seed %i: new nodes that all send MEET to each other form a working cluster within 500 ms', (seed) => {
   const sim = new GossipSim(seed, { nodeTimeoutMs: 15_000 });
   for (const port of SIX) sim.addNewNode(port);
   assignSlots(sim);
@@ -91,7 +94,7 @@ test('a handshake with an unreachable node is dropped after the node timeout', (
   expect(sim.view(7001).nodes).toHaveLength(1);
 });
 
-test('a node that meets itself learns its address and adds no node', () => {
+test('a node that sends MEET to itself learns its own address and does not add a second node', () => {
   const sim = new GossipSim(4, { nodeTimeoutMs: NODE_TIMEOUT });
   sim.addNode(7001);
   sim.meet(7001, 7001);

@@ -132,13 +132,13 @@ test('a hostname extension sets the hostname of the sender', () => {
   expect(node.node(ID[23402])?.hostname).not.toBe('');
 });
 
-test('a PING from a replica announces its primary', () => {
+test('a PING from a replica tells the receiver which primary the sender replicates', () => {
   const node = standIn(23402);
   node.receive('ping-from-replica');
   expect(node.node(ID[23404])).toMatchObject({ role: 'replica', primaryId: ID[23401], configEpoch: 4 });
 });
 
-test('a PFAIL gossip entry adds a failure report, and a FAIL message marks the node', () => {
+test('a PFAIL gossip entry adds a failure report, and a FAIL message marks the node as failed', () => {
   const node = standIn(23402);
   node.receive('ping-with-suspect');
   expect(node.reportsAbout(ID[23401])).toBe(1);
@@ -168,7 +168,7 @@ test('UPDATE moves the slots of the failed primary to the promoted replica', () 
   expect(node.node(ID[23401])?.slots).toEqual([]);
 });
 
-test('MFSTART pauses writes, and nothing is sent until the offset is final', () => {
+test('MFSTART makes the primary pause writes, and the primary sends no packet until its offset is final', () => {
   const node = standIn(23400);
   const effects = node.receive('mfstart');
   expect(effects.map(({ kind }) => kind)).toContain('WritesPaused');

@@ -72,7 +72,7 @@ test.each(SEEDS)('seed %i: all nodes learn the new port of a restarted node', (s
   }
 });
 
-test('replication follows its primary to the new address', () => {
+test('a replica reconnects to the new address of its primary after the primary restarts on another port', () => {
   const sim = sixNodes(3);
   sim.kill(7001);
   sim.restart(7001, { port: 7101, busPort: 17101 });
@@ -101,7 +101,7 @@ test('heartbeats propagate a hostname and its removal', () => {
   expect([nameAt(7001), nameAt(7003)]).toEqual(['', '']);
 });
 
-test('other nodes use the announced IP address', () => {
+test('other nodes use the address set with cluster-announce-ip', () => {
   const sim = threePrimaries(5);
   sim.configure(7002, { announceIp: '10.9.8.7' });
   sim.run(3000);

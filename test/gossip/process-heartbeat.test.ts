@@ -1,4 +1,4 @@
-/** How the core handles packets from unknown nodes, from itself, and from the past. */
+/** Tests how the core handles packets from unknown nodes, packets with its own node ID, and stale packets. */
 
 import { expect, test } from 'vitest';
 import type { Cluster } from '../../src/gossip/cluster.js';
@@ -103,14 +103,14 @@ test.each<[string, Packet]>([
   ['gossip about a noaddr node',                 ping(header(7002), [noAddress])],
   ['an unrequested vote',                        bare('FAILOVER_AUTH_ACK', header(7002))],
   ['MFSTART from another shard',                 bare('MFSTART', replica(7005))],
-])('%s changes nothing', (_, packet) => {
+])("%s does not change the receiver's view of the cluster", (_, packet) => {
   const sim = sixNodes(1);
   const before = observedState(sim.cluster(7001), sim);
   give(sim, packet);
   expect(observedState(sim.cluster(7001), sim)).toBe(before);
 });
 
-test('gossip from a known node adds a node, and an unknown sender needs a MEET', () => {
+test('a node named in gossip is added directly, and a MEET from an unknown sender starts one handshake', () => {
   const sim = sixNodes(1);
   give(sim, ping(header(7002), [about(UNKNOWN_ID)]));
   expect(sim.cluster(7001).node(UNKNOWN_ID)).toMatchObject({ role: 'primary', address: { port: 7050 } });
@@ -177,7 +177,7 @@ test('a packet on a closed link is ignored', () => {
   expect(sim.inject(7001, { kind: 'Received', link: -12345, packet, byteCount: 2256 })).toEqual([]);
 });
 
-test('granted and denied votes are logged with Redis messages', () => {
+test('granted and denied votes are logged with the same messages as in Redis', () => {
   const sim = sixNodes(1);
   const asks = (sender: Sender) => bare('FAILOVER_AUTH_REQUEST', sender);
   const texts = (...packets: Packet[]) =>
@@ -226,7 +226,7 @@ test('PUBLISH reaches all nodes, and SPUBLISH only the shard', () => {
   expect(heard).toEqual(['7004 true']);
 });
 
-test('a sharded message reaches a replica whose primary has not yet seen it change its role', () => {
+test('SPUBLISH reaches a new replica even before its primary has learned that the node is a replica', () => {
   const sim = sixNodes(1);
   sim.addNode(7007);
   sim.meet(7001, 7007);

@@ -26,7 +26,7 @@ test.each<[string, number, Partial<SlotInfo>, string]>([
   ['importing, and unassigned',                9, { importing: true, owner: null },            'wins'],
   ['importing, and no longer claimed',         1, { importing: true, abandoned: true },        'wins'],
   ['just imported from the claimant', 9, { justImported: true },                      'loses'],
-])('%s', (_, epoch, facts, verdict) => {
+])('judgeClaim() returns the expected verdict: %s', (_, epoch, facts, verdict) => {
   expect(judgeClaim('claimant', epoch, { ...FACTS, ...facts })).toBe(verdict);
 });
 
@@ -107,7 +107,7 @@ function range(from: number, to: number): number[] {
   return Array.from({ length: to - from + 1 }, (_, i) => from + i);
 }
 
-test('losing a slot is written immediately, and a change between other nodes on the next tick', () => {
+test('a node saves nodes.conf immediately when it loses a slot, but on the next tick for other slot changes', () => {
   const sim = threePrimaries(11);
   const take = (slot: number, from: number): void => {
     accept(sim.admin(7002, { name: 'SETSLOT', slot, move: { to: 'importing', nodeId: idOf(from) } }));

@@ -7,7 +7,7 @@ import { agree, FEW_SEEDS, isOk, NODE_TIMEOUT, SIX, sixNodes, traceOf } from './
 const MINORITY = [7001, 7005];
 const MAJORITY = SIX.filter((port) => !MINORITY.includes(port));
 
-/** Writes to both nodes of 7001's shard every 20 ms, and returns the times at which each accepted. */
+/** Tries a write on both nodes of 7001's shard every 20 ms, and returns the times at which each node accepted one. */
 function writesWhileCut(sim: GossipSim, ms: number): { old: number[]; promoted: number[] } {
   const taken = { old: [] as number[], promoted: [] as number[] };
   for (let at = 0; at < ms; at += 20) {
@@ -19,7 +19,7 @@ function writesWhileCut(sim: GossipSim, ms: number): { old: number[]; promoted: 
 }
 
 test.each(FEW_SEEDS)(
-  'seed %i: the minority primary stops accepting writes before the promoted replica starts',
+  'seed %i: in a partition, the old primary stops accepting writes before the promoted replica accepts any',
   (seed) => {
     const sim = sixNodes(seed);
     sim.partition(MINORITY, MAJORITY);
@@ -39,7 +39,7 @@ test.each(FEW_SEEDS)(
   },
 );
 
-test('trace 10: a split brain and its resolution', async () => {
+test('trace 10: writes accepted by the minority side of a partition are lost when the partition heals', async () => {
   const sim = sixNodes(4);
   const write = (port: number, key: string) =>
     sim.note(port, `a client writes ${key}: ${sim.writeKey(port, key) ? 'accepted' : 'refused'}`);

@@ -82,8 +82,8 @@ export const UPDATE_RULES: Rules = [
 export function faultIn(type: MessageName, record: object, rules: Rules): Malformed | null {
   for (const [field, rule] of rules) {
     const value = (record as Record<string, unknown>)[field];
-    // 2^53 bytes are nine petabytes of replication. A larger number is corruption or an attack, and an adopted epoch
-    // can never be lowered.
+    // A replication offset of 2^53 would mean nine petabytes of writes, so a larger number is corruption or an attack.
+    // It must be rejected, because a node can never lower an epoch that it has adopted.
     if (rule === 'safe' && !Number.isSafeInteger(value)) return { why: 'number-too-large', type, field };
     if (rule !== 'safe' && !isFit(value as string, rule)) return { why: 'bad-text', type, field };
   }

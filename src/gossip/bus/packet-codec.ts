@@ -47,7 +47,10 @@ import { copyOf, only, readRecord, readText, writeRecord, writeText } from './re
 
 export { describeMalformed, isNodeId, type Malformed } from './malformed.js';
 
-/** The header fields that are derived from the type and the body. One bit of `messageFlags` is, too. */
+/**
+ * The header fields that the encoder computes from the message type and body. This includes the `extensions` bit of
+ * `messageFlags`.
+ */
 const ENVELOPE = only(
   HEADER,
   ...(['signature', 'totalLength', 'version', 'type', 'count', 'extensionCount', 'messageFlags'] as const),
@@ -266,7 +269,8 @@ function readGossip(type: MessageName, envelope: Envelope, bytes: Uint8Array): R
 }
 
 /**
- * Reads the extensions. As in Redis, the count is valid only if its flag is set, because older versions lack the field.
+ * Reads the heartbeat extensions. As in Redis, the extension count is used only if the `extensions` flag is set,
+ * because older Redis versions do not have the count field.
  */
 function readExtensions(type: MessageName, envelope: Envelope, bytes: Uint8Array, entries: GossipEntry[]): Read {
   const extensions: PingExtension[] = [];

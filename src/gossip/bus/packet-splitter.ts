@@ -98,9 +98,9 @@ export class PacketSplitter {
     this.hold(chunk, taken, end);
     if (this.pendingLength === length) {
       packets.push(this.pending.subarray(0, length));
-      this.pending = NO_BYTES; // the caller has a view of it, so the next packet needs a new buffer
+      this.pending = NO_BYTES; // The caller holds a view of this buffer, so allocate a new one.
       this.pendingLength = 0;
-    } else this.lengthAt(this.pending, 0, this.pendingLength); // check again: the type may have arrived
+    } else this.lengthAt(this.pending, 0, this.pendingLength); // Validate again, now with the type.
     return end;
   }
 

@@ -93,7 +93,7 @@ export function copyOf(bytes: Uint8Array, from: number, to: number): Uint8Array 
   return new Uint8Array(bytes.subarray(from, to));
 }
 
-/** Up to this length, concatenating characters is faster than creating a Buffer. */
+/** For strings up to this length, concatenating characters is faster than creating a Buffer. */
 const SHORT_STRING = 12;
 
 /** Reads a Latin-1 string up to the first NUL. */

@@ -18,7 +18,10 @@ import { MESSAGE_FLAG } from '../bus/packet-layout.js';
 import type { StepContext } from '../step.js';
 import { endManualFailover } from './manual-failover.js';
 
-/** The interval at which the same reason is logged again. Nothing is logged while a failover may still be quick. */
+/**
+ * The same "unable to failover" reason is logged at most once per period. Nothing is logged during the grace time, in
+ * which a normal failover completes.
+ */
 const RELOG_PERIOD_MS = 5 * 60_000;
 const LOG_GRACE_MS = 5000; // plus the node timeout, counted from the FAIL
 
@@ -87,7 +90,10 @@ export function candidacy(state: Readonly<ClusterState>, now: Millis): Candidacy
   };
 }
 
-/** Records that another primary's failover is progressing, which restarts our wait for the primaries ahead. */
+/**
+ * Records that the failover of another primary is making progress. This restarts the time that we wait for the
+ * failovers that are ordered before ours.
+ */
 export function recordProgress(state: ClusterState, ctx: StepContext): void {
   if (state.election !== null) state.election.progressAt = ctx.now;
 }
@@ -112,7 +118,8 @@ function updateRank(state: ClusterState, rank: number, delayMs: Millis, ctx: Ste
 }
 
 /**
- * Starts the election in a new epoch. The election timeout runs from now, however long we waited for other replicas.
+ * Starts the election in a new epoch. The election timeout is measured from now, so time spent waiting for other
+ * replicas does not count.
  */
 function startElection(state: ClusterState, ctx: StepContext): void {
   state.currentEpoch++;
@@ -141,7 +148,10 @@ export function onVote(state: ClusterState, voter: Node, epochOfVoter: number, c
   advanceElection(state, ctx);
 }
 
-/** Promotes this replica after it won. It counts as having voted for itself, so it cannot vote again in this epoch. */
+/**
+ * Promotes this replica after it has won the election. The winner counts as having voted for itself, so it cannot vote
+ * for another replica in this epoch.
+ */
 function promoteByVotes(state: ClusterState, epoch: number, ctx: StepContext): void {
   state.lastVoteEpoch = Math.max(state.lastVoteEpoch, epoch);
   ctx.log('warning', "Failover election won: I'm the new master.");

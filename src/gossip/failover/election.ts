@@ -27,7 +27,7 @@ export const ELECTION = {
   minTimeoutMs: 2000,
   timeoutFactor: 2, // × node timeout: how long votes are accepted
   retryFactor: 2, // × election timeout: time from one attempt to the next
-  perPrimaryMs: 500, // per failed primary ahead of ours: five ticks, and an election needs two
+  perPrimaryMs: 500, // wait per failed primary ahead of ours: 5 ticks (an election takes 2)
 } as const;
 
 export interface Election {
@@ -41,8 +41,8 @@ export interface Election {
 }
 
 /**
- * Where a replica's data came from. `synced`: its current primary. `of-shard`: an earlier primary of the same shard.
- * `none`: it has no data, or data from another shard.
+ * Where a replica's data came from: its current primary (`synced`) or an earlier primary of the same shard
+ * (`of-shard`). `none` means that the replica has no data, or has data from another shard.
  */
 export type DataKind = 'synced' | 'of-shard' | 'none';
 
@@ -62,10 +62,11 @@ export interface Candidacy {
   data: DataKind;
   halt: ReplicationHalt | null;
   /**
-   * Set if we are not synced but a working sibling replica announces data. Includes the time since our primary failed.
+   * A healthy sibling replica that announces a non-zero offset, set only if this replica is not synced. `failedForMs`
+   * is the time since our primary failed.
    */
   betterSibling: { id: NodeId; offset: number; failedForMs: Millis } | null;
-  /** The number of failed primaries whose replicas go before us. */
+  /** The number of failed primaries whose replicas hold their elections before ours. */
   ahead: number;
   currentEpoch: number;
   /** The manual failover state. `agreed`: the replica has caught up with the paused primary, or FORCE was given. */

@@ -73,7 +73,7 @@ export function processPausedOffset(state: ClusterState, sender: Node, messageFl
   if ((messageFlags & MESSAGE_FLAG.paused) === 0 || manualFailover.primaryOffset !== null) return;
   manualFailover.primaryOffset = sender.replOffset;
   ctx.log('warning', `Received replication offset for paused master manual failover: ${sender.replOffset}`);
-  ctx.emit({ kind: 'OffsetWanted' }); // our own offset dates from the last tick
+  ctx.emit({ kind: 'OffsetWanted' }); // refresh our offset, which is from the last tick
 }
 
 /** On the replica: allows the election once the primary's whole replication stream is applied. */

@@ -21,12 +21,15 @@ import type { Millis, Node, NodeId } from '../node-table.js';
 import { NEVER } from '../node-table.js';
 import type { StepContext } from '../step.js';
 
-/** A replica that is about to attach to the primary announces itself within a heartbeat or two. */
+/**
+ * How long a primary must be orphaned before a replica migrates to it. A replica that is already about to attach
+ * announces itself within a heartbeat or two.
+ */
 const ORPHANED_FOR_MS = 5000;
 
 /**
- * How long each replica waits for the previous one, in node timeouts: one for all nodes to see the orphaned primary,
- * and one to learn that a replica has migrated to it.
+ * How long each candidate replica waits for the previous candidate to migrate, in node timeouts. It takes one timeout
+ * for all nodes to see the orphaned primary, and one more to learn that a replica has migrated to it.
  */
 const STAGGER_FACTOR = 2;
 
@@ -47,9 +50,12 @@ export interface Migration {
   /** The number of working replicas of our primary, and the highest such number of any primary. */
   siblings: number;
   maxSiblings: number;
-  /** The smallest ID among the working replicas of the primaries that have the most. */
+  /**
+   * The smallest ID among the candidates, which are the working replicas of the primaries with the most working
+   * replicas.
+   */
   firstId: NodeId | null;
-  /** How many of those replicas have a smaller ID than ours. */
+  /** The number of candidates with a smaller ID than ours. */
   before: number;
   nodeTimeoutMs: Millis;
   orphan: { id: NodeId; forMs: Millis } | null;
@@ -111,7 +117,7 @@ export function migrateIfNeeded(state: ClusterState, ctx: StepContext): void {
   becomeReplicaOf(state, state.table.get(verdict.to)!, 'none', ctx); // the verdict names a node from the table
 }
 
-/** Records since when each primary has been orphaned. */
+/** Records the time at which each primary became orphaned. */
 export function trackOrphans(state: ClusterState, ctx: StepContext): void {
   const working = workingReplicas(state);
   for (const node of state.table.all()) {

@@ -35,9 +35,12 @@ import type { NodeId } from '../node-table.js';
 import type { StepContext } from '../step.js';
 import { abortOnNewStream } from './manual-failover.js';
 
-/** A full sync that a primary offers, described once it is known whether the snapshot has any keys. */
+/**
+ * A full sync offered by a primary. The offer is evaluated as soon as the replica knows whether the snapshot contains
+ * any keys.
+ */
 export interface ResyncOffer {
-  /** `shared` if our replication ID is one of the primary's two. */
+  /** `shared` if our replication ID equals the primary's current or previous replication ID. */
   history: 'shared' | 'unknown';
   keysOffered: number;
   keysHeld: number;
@@ -82,8 +85,8 @@ export function judgeResync(input: ResyncInput): ResyncVerdict {
 }
 
 /**
- * Whether the primary is a promoted replica that has since lost the shard's data. It continued from the data that we
- * have and offsets only grow, so a lower offset means that it restarted.
+ * Returns true if our primary is a promoted replica that has since lost the shard's data. Its replication offset
+ * continued from ours and offsets only grow, so a lower offset means that it has restarted.
  */
 function isSuccessorThatLostData({ data, keysOffered, offsetOffered, offsetHeld }: ResyncInput): boolean {
   return data === 'of-shard' && keysOffered === 0 && offsetOffered < offsetHeld;
@@ -94,8 +97,9 @@ export function describeRescue({ keysHeld }: { keysHeld: number }): string {
 }
 
 /**
- * Records the config epoch in which clients deleted a primary's last key. Runs on every tick. The node must have held
- * keys since its promotion: otherwise it may have synced with a primary that had lost them.
+ * Records the config epoch in which clients deleted this primary's last key. Runs on every tick. Nothing is recorded
+ * unless the node has held keys since its promotion, because it might be empty only from syncing with a primary that
+ * had lost its data.
  */
 export function recordEmptied(state: ClusterState, keysHeld: number, ctx: StepContext): void {
   if (state.inheritance === 'taken') state.inheritance = keysHeld > 0 ? 'seen' : 'unproven';
@@ -123,7 +127,8 @@ export function onResyncOffered(state: ClusterState, offer: ResyncOffer, ctx: St
     return;
   }
   if (state.rescue !== null || verdict.why === 'primary-has-failed') return; // an election is already under way
-  // Data loaded from disk is dated at our startup. If both nodes restarted, it is the shard's only copy.
+  // Data loaded from disk counts as up to date at the time this node started. If the primary and the replica both
+  // restarted, that data is the shard's only copy.
   const dataAt = Math.max(state.replicatedAt, state.demotedAt, state.me.createdAt);
   state.rescue = { since: ctx.now, keysHeld: verdict.keysHeld, dataAt };
   const message = `My master ${verdict.primaryId} was restarted without data: I keep my ${verdict.keysHeld} keys`;

@@ -26,9 +26,9 @@ export function loseAddress(state: ClusterState, node: Node, ctx: StepContext): 
 }
 
 /**
- * Learns our own address from an inbound PING or MEET, unless one is configured. A MEET always sets it. A PING sets it
- * if we have none, or if a known node sent it and no inbound link uses the old address, as after a restart at a new
- * one.
+ * Learns our own IP address from an inbound PING or MEET, unless cluster-announce-ip is set. A MEET always sets the
+ * address. A PING sets it if we have none yet. A PING from a known node also sets it if no inbound link uses the old
+ * address, which happens when this node restarts at a new address.
  */
 export function learnMyAddress(state: ClusterState, packet: Packet, link: LinkRecord, ctx: StepContext): void {
   const { me, options } = state;
@@ -40,7 +40,10 @@ export function learnMyAddress(state: ClusterState, packet: Packet, link: LinkRe
   ctx.save('my address was learned');
 }
 
-/** Pings our primary. Replication is already connected, so a PONG proves that it is connected to the right node. */
+/**
+ * Pings our primary to verify its identity. The replication link is already open, so a PONG from the same address
+ * proves that the link goes to the right node.
+ */
 export function verifyPrimary(state: ClusterState, ctx: StepContext): void {
   const primary = state.table.primaryOf(state.me);
   if (primary === null) return;
@@ -48,7 +51,10 @@ export function verifyPrimary(state: ClusterState, ctx: StepContext): void {
   ping(state, primary, ctx);
 }
 
-/** Handles a PONG on an outbound link. A reply to an earlier ping proves nothing: its sender may have died since. */
+/**
+ * Completes the primary check when a PONG arrives on an outbound link. Replies to pings sent before the check are
+ * skipped, because the primary may have died after sending them.
+ */
 export function completePrimaryCheck(state: ClusterState, node: Node, pong: Packet, ctx: StepContext): void {
   const { primaryCheck: check, following } = state;
   if (check === null || node.id !== following?.id) return;

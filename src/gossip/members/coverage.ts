@@ -20,7 +20,7 @@ const COVERAGE = {
 export type NotServing =
   | { why: 'not-judged-yet' }
   | { why: 'just-started'; leftMs: Millis }
-  | { why: 'no-voters' } // no node serves a slot, so there is no cluster to be a minority of
+  | { why: 'no-voters' } // no node owns a slot, so there is no quorum to reach
   | { why: 'slots-unassigned'; count: number }
   | { why: 'slot-owner-failed'; nodeId: NodeId }
   | { why: 'in-minority'; reachable: number; quorum: number }

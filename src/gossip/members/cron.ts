@@ -52,9 +52,9 @@ function pingRandomNode(state: ClusterState, ctx: StepContext): void {
 }
 
 /**
- * Sends MEET again to a node that replies to pings but opens no link to us: it missed our MEET, or its side of the
- * handshake timed out. Retries stop once an inbound link has existed long enough for that handshake to be complete. If
- * the node forgets us after that, an operator asked it to.
+ * Sends MEET again to a node that replies to pings but opens no link to us. Such a node missed our MEET, or its side of
+ * the handshake timed out. Retries stop once an inbound link has existed long enough for that handshake to complete. If
+ * the node forgets us later, an operator removed us on purpose.
  */
 function retryMeet(state: ClusterState, node: Node, handshakeLimitMs: number, ctx: StepContext): void {
   const isUp = node.link !== null && state.links.get(node.link)?.up === true;
@@ -76,7 +76,8 @@ function checkNode(state: ClusterState, node: Node, ctx: StepContext): void {
 }
 
 /**
- * Whether to reopen a link. This happens at most once per node timeout; a node that is really down gets flagged PFAIL.
+ * Returns true if the link should be closed and reopened. A link is reopened at most once per node timeout. If the node
+ * itself is down, reopening does not help and the node is flagged PFAIL.
  */
 function linkLooksDead(node: Node, nodeTimeoutMs: number, now: number): boolean {
   const isOld = node.link !== null && now - node.linkCreatedAt > nodeTimeoutMs;

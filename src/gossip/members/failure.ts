@@ -23,13 +23,14 @@ import { countPongAfterStall } from './stall.js';
 const FAIL_UNDO_AFTER = 2;
 
 /**
- * A new PFAIL is sent immediately to this many voters, those with the smallest IDs, so that the reports collect at the
- * same nodes. In a small cluster that is every voter.
+ * When a voter flags a node PFAIL, it immediately notifies this many other voters. It picks those with the smallest
+ * IDs, so that all reports reach the same nodes. In a small cluster, every voter is notified.
  */
 const PFAIL_RECIPIENTS = 10;
 
 /**
- * How long a node has been silent while a ping is pending, or 0 if none is. Any packet from the node resets the time.
+ * Returns how long a node has been silent while a ping is pending, or 0 if no ping is pending. Any packet from the node
+ * resets the time.
  */
 export function silenceOf(node: Pick<Node, 'pingSentAt' | 'heardAt'>, now: Millis): Millis {
   return node.pingSentAt === NEVER ? 0 : Math.min(now - node.pingSentAt, now - node.heardAt);
@@ -63,9 +64,9 @@ function failIfQuorum(state: ClusterState, node: Node, ctx: StepContext): void {
 }
 
 /**
- * Marks a `noaddr` node FAIL once it has been silent for the node timeout. A quorum would never form, because Redis
- * does not flag such a node PFAIL. Valkey needs no quorum either and does not wait; waiting avoids a failover when the
- * node has only moved.
+ * Marks a `noaddr` node FAIL once it has been silent for the node timeout. No quorum is required, because Redis nodes
+ * never flag such a node PFAIL and a quorum would never form. Valkey marks the node FAIL immediately. We wait, to avoid
+ * a failover when the node has only changed its address.
  */
 export function failIfLost(state: ClusterState, node: Node, ctx: StepContext): void {
   if (node.pingSentAt === NEVER) node.pingSentAt = ctx.now; // no ping can be sent, but the timer starts

@@ -19,7 +19,7 @@ import { FLAG } from '../bus/packet-layout.js';
 import type { StepContext } from '../step.js';
 import { closeLinksOf } from './links.js';
 
-/** A handshake times out after the node timeout, or after this time if that is longer. */
+/** The minimum handshake timeout. The actual timeout is the larger of this value and the node timeout. */
 export const MIN_HANDSHAKE_MS = 1000;
 
 /** Starts a handshake for CLUSTER MEET, unless one with that address is already in progress. */

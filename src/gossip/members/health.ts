@@ -10,7 +10,7 @@ import type { Millis, Node, NodeId } from '../node-table.js';
 import type { StepContext } from '../step.js';
 import { type HealthInput, judgeHealth } from './coverage.js';
 
-/** Evaluates the cluster state again, and logs and emits a change. */
+/** Re-evaluates the cluster state. If the state has changed, logs it and emits StateChanged. */
 export function updateHealth(state: ClusterState, ctx: StepContext): void {
   state.healthIsStale = false;
   const input = healthInputOf(state, ctx.now);
@@ -23,14 +23,17 @@ export function updateHealth(state: ClusterState, ctx: StepContext): void {
   ctx.emit({ kind: 'StateChanged', state: health.state });
 }
 
-/** Whether a slot owner is marked FAIL and at least one of its slots has no successor that serves it. */
+/**
+ * Returns true if the owner is marked FAIL and at least one of its slots has not been taken over by a working primary.
+ */
 function hasUncoveredSlots(state: ClusterState, owner: NodeId): boolean {
   if (state.table.get(owner)?.health !== 'failed') return false;
   return !state.slots.slotsOf(owner).every((slot) => serves(state.successorOf(slot)));
 }
 
 /**
- * Counts the unassigned slots that a successor will claim in its next heartbeat. Their old owner rejoined as a replica.
+ * Counts the slots that are unassigned only because their old owner rejoined as a replica. The primary that took them
+ * over will claim them in its next heartbeat.
  */
 function claimedBySuccessors(state: ClusterState): number {
   const isWaiting = (slot: number): boolean => state.slots.ownerOf(slot) === null && serves(state.successorOf(slot));

@@ -22,7 +22,7 @@ export interface Adoption {
   import: { slot: number; from: NodeId }[];
 }
 
-/** Decides which of the slots that have keys to take and which to import. */
+/** Decides, for each slot that has keys, whether to assign it to this node or set it to importing. */
 export function reconcile(populatedSlots: readonly number[], myId: NodeId, record: SlotRecord): Adoption {
   const adoption: Adoption = { take: [], import: [] };
   for (const slot of populatedSlots) {

@@ -11,7 +11,7 @@ import type { Millis, NodeId, SavedCluster, SavedNode } from '../node-table.js';
 import { newNode } from '../node-table.js';
 import { IP_FIELD_SIZE } from '../bus/packet-layout.js';
 
-/** nodes.conf stores only the offset of a halt. */
+/** Placeholder details for a replication halt from before the restart. nodes.conf stores only the offset. */
 const EARLIER_HALT = { command: 'unknown', error: 'see the log from before the restart' };
 
 export function restore(saved: SavedCluster, options: ClusterOptions, random: () => number, now: Millis): ClusterState {
@@ -34,7 +34,8 @@ export function restore(saved: SavedCluster, options: ClusterOptions, random: ()
 
 function restoreNode(state: ClusterState, saved: SavedNode, now: Millis): void {
   const node = getOrAddNode(state, saved.id, now);
-  // Earlier releases saved a cluster-announce-ip of any length. One that no packet can hold has to be learned again.
+  // Earlier releases saved a cluster-announce-ip of any length. Discard an address that is too long for the packet's
+  // `ip` field, so that it is learned again.
   const ip = saved.address.ip.length > IP_FIELD_SIZE ? '' : saved.address.ip;
   node.address = saved.myself ? announcedAddress(state.options, ip) : { ...saved.address, ip };
   node.hostname = saved.myself ? state.options.hostname : saved.hostname;

@@ -23,10 +23,14 @@ import type { Node, NodeId } from '../node-table.js';
 import { NEVER } from '../node-table.js';
 import type { StepContext } from '../step.js';
 
-/** The shortest stall, in node timeouts. Other nodes need a full timeout to flag us PFAIL, so half is a safe margin. */
+/**
+ * A gap between ticks counts as a stall if it exceeds this fraction of the node timeout. Other nodes need a full
+ * timeout to flag us PFAIL, so half of it leaves a safe margin.
+ */
 const STALL_FACTOR = 1 / 2;
 /**
- * The lower bound for that limit: three ticks. No node is replaced faster, because a candidate waits at least 500 ms.
+ * A gap of up to three ticks never counts as a stall, however short the node timeout is. A primary cannot be replaced
+ * that quickly, because a replica waits at least 500 ms before its election.
  */
 const MIN_STALL_MS = 300;
 

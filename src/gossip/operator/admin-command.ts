@@ -1,9 +1,9 @@
 /**
- * Admin commands, the CLUSTER subcommands that change the core's state, and their replies.
+ * Admin commands are the CLUSTER subcommands that change the core's state. This file defines them and their replies.
  *
- * The arguments are already parsed, and slots are within 0–16,383. The caller adds what only the keyspace knows
- * (`keysInSlot`, `holdsKeys`). The core checks every other condition when it executes the command, and returns a
- * refusal as a value.
+ * The arguments are already parsed, and slots are within 0–16,383. The core cannot see the keyspace, so the caller
+ * fills in `keysInSlot` and `holdsKeys`. The core checks every other condition when it executes the command, and
+ * returns a refusal as a value.
  */
 
 import type { NodeId } from '../node-table.js';
@@ -33,7 +33,7 @@ export type AdminReply = { ok: true; text: string } | { ok: false; refusal: Admi
 export type AdminRefusal =
   | { why: 'bad-address'; ip: string; port: string }
   | { why: 'node-unknown'; nodeId: string }
-  | { why: 'node-not-heard-of'; nodeId: string } // the same error, as MIGRATING and IMPORTING word it
+  | { why: 'node-not-heard-of'; nodeId: string } // same as above, in the wording of MIGRATING and IMPORTING
   | { why: 'target-not-primary' }
   | { why: 'forget-myself' }
   | { why: 'forget-my-primary' }

@@ -36,7 +36,7 @@ export interface Reasons {
     | ('owner-failed' | 'owner-no-address' | 'owner-replaced' | 'owner-gave-up');
 }
 
-/** A reason code and its sentence. */
+/** A reason code and the sentence that explains it to the user. */
 type Because<Subject extends keyof Reasons> = [why: Reasons[Subject], words: string];
 
 /** Returns null if the subject is an unknown node. */
@@ -282,7 +282,10 @@ function slotReason(state: ClusterState, slot: number, owner: Node | null): Beca
 }
 
 // ── summary ─────────────────────────────────────────────────────────────────
-/** A summary in sentences, used in the recorded traces: what blocks serving, promotion or migration, and our votes. */
+/**
+ * Returns a short summary for the recorded test traces: why the cluster is down, why this replica is not promoted or
+ * does not migrate, and how this node voted.
+ */
 export function explain(state: ClusterState, now: Millis): string[] {
   const judgement = judgeCandidacy(candidacy(state, now), now);
   const votes = [...state.verdicts].map(([id, { verdict }]) =>

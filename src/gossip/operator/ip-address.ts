@@ -24,7 +24,7 @@ function parseOctet(text: string): number | null {
   return Number(text) <= 255 ? Number(text) : null;
 }
 
-/** `::` may appear once, and expands to the missing zero groups. */
+/** Parses an IPv6 address into eight groups. `::` may appear once, and expands to the missing zero groups. */
 function parseV6(text: string): number[] | null {
   const halves = text.split('::');
   if (halves.length > 2) return null;

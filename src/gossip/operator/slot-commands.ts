@@ -43,7 +43,10 @@ export function deleteSlots(state: ClusterState, slots: readonly number[], ctx: 
   return done(state);
 }
 
-/** Validates all slots first. One slot that cannot be changed or is listed twice fails the whole command. */
+/**
+ * Returns the refusal for the first slot that cannot be changed or is listed twice, or null. Such a slot fails the
+ * whole command, so this runs before any change is made.
+ */
 function firstRefusal(slots: readonly number[], judge: (slot: number) => AdminRefusal | null): AdminRefusal | null {
   const seen = new Set<number>();
   for (const slot of slots) {
@@ -66,7 +69,7 @@ export function setSlot(state: ClusterState, slot: number, move: SetSlotAction, 
   if (state.me.role === 'replica') return refuse({ why: 'setslot-on-replica' });
   const before = slotState(state, slot);
   const reply = moveSlot(state, slot, move, ctx);
-  if (!reply.ok || slotState(state, slot) === before) return reply; // unchanged: most nodes already know from gossip
+  if (!reply.ok || slotState(state, slot) === before) return reply; // nothing to save if gossip already made the change
   ctx.save('a slot was set');
   return done(state);
 }

@@ -1,5 +1,5 @@
 /**
- * The data behind the CLUSTER commands that only read. `commands/cluster/` formats the replies.
+ * Builds the data for the read-only CLUSTER subcommands. `commands/cluster/` formats the replies.
  *
  * A view is a copy and does not change with the cluster. Times are Unix milliseconds, and 0 means never.
  */
@@ -32,7 +32,10 @@ export interface ClusterView {
   linksOverLimit: number;
 }
 
-/** `name` is the one in CLUSTER INFO, such as `auth-req`. Lists are in type order and omit types with a count of 0. */
+/**
+ * The number of packets of one type. `name` is the type's name in CLUSTER INFO, such as `auth-req`. Lists of counts are
+ * sorted by type number and omit types with a count of 0.
+ */
 export interface MessageCount {
   name: string;
   count: number;

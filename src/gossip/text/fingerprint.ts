@@ -1,6 +1,6 @@
 /**
- * One node's view of the cluster as a canonical string. Nodes agree on the configuration if their strings are equal.
- * Returns null while the node's cluster state is `fail`.
+ * Returns one node's view of the cluster as a canonical string, or null while its cluster state is `fail`. Two nodes
+ * agree on the configuration if their strings are equal.
  */
 import type { Cluster } from '../cluster.js';
 

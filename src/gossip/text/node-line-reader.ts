@@ -152,7 +152,7 @@ export class NodeLineReader {
   }
 }
 
-/** Accepts a hostname followed by fields of later versions, such as `alpha,tls-port=0`. */
+/** Returns true for a hostname, optionally followed by fields from later Redis versions, as in `alpha,tls-port=0`. */
 function isNameText(text: string): boolean {
   const [name = '', ...fields] = text.split(',');
   return isAddressText(name) && fields.every((field) => FIELD.test(field));

@@ -45,8 +45,8 @@ describe('layout tables', () => {
   });
 });
 
-describe('golden packets', () => {
-  test('cover every message type', () => {
+describe('packets captured from Redis', () => {
+  test('the captured packets include every message type', () => {
     const types = new Set(GOLDEN.map((name) => goldenPacket(name).type));
     expect([...types].sort()).toEqual(layout.MESSAGES.map(([name]) => name as string).sort());
   });
@@ -101,7 +101,7 @@ describe('golden packets', () => {
   });
 });
 
-/** The fields of the decoding error as one string, or 'read' if the packet is valid. */
+/** Returns the fields of the decoding error as one string, or 'read' if the packet is valid. */
 function refusal(bytes: Uint8Array): string {
   const result = decodePacket(bytes);
   return result.ok ? 'read' : Object.values(result.malformed).join(' ');
@@ -132,7 +132,7 @@ test.each<[string, string, (packet: Uint8Array) => Uint8Array, string]>([
   ['a short PUBLISH body', 'publish', (p) => withTrueLength(p.slice(0, 2260)),    'wrong-length PUBLISH 2260 2264'],
   ['a short MODULE body',    'module',  (p) => withTrueLength(p.slice(0, 2260)),    'wrong-length MODULE 2260 2269'],
   ['a truncated payload',    'module',  (p) => withTrueLength(p.slice(0, -1)),      'wrong-length MODULE 2271 2272'],
-])('%s is rejected with a reason', (_, name, corruption, malformed) => {
+])('decodePacket() rejects %s and returns the reason', (_, name, corruption, malformed) => {
   expect(refusal(corruption(goldenBytes(name)))).toBe(malformed);
 });
 
@@ -155,7 +155,7 @@ function wrapped(packet: Uint8Array): Uint8Array {
   return packet;
 }
 
-describe('extensions', () => {
+describe('heartbeat extensions', () => {
   /** Encodes a MEET with these extension bytes. */
   const ping = (extensions: Uint8Array, count: number): Uint8Array => {
     const packet = new Uint8Array(HEADER_SIZE + extensions.length);
@@ -190,19 +190,19 @@ describe('extensions', () => {
     ['a hostname without a NUL',    extension(16, 0, 'alphabet'),              1, 'extension-unterminated MEET 0'],
     ['a zero-length hostname',      extension(8, 0, ''),                       1, 'extension-unterminated MEET 0'],
     ['a hostname with a newline',   extension(16, 0, 'al\npha\0\0'),           1, 'bad-text MEET hostname'],
-  ])('%s', (_, extensions, count, expected) => {
+  ])('decodePacket() validates extensions: %s', (_, extensions, count, expected) => {
     const packet = ping(extensions, count);
     expect(refusal(packet)).toBe(expected);
     if (expected === 'read') expect(hex(encodePacket(decoded(packet)))).toBe(hex(packet));
   });
 
-  test('the extension count is ignored without its flag, as in Redis', () => {
+  test('the extension count is ignored if the extensions flag is not set, as in Redis', () => {
     const packet = goldenBytes('meet').fill(7, 2214, 2216);
     expect(decodePacket(packet)).toMatchObject({ ok: true, packet: { body: { extensions: [] } } });
   });
 });
 
-test('errors that Redis also detects have its log messages', () => {
+test("describeMalformed() returns Redis' log message for errors that Redis also detects", () => {
   const described = (corruption: (packet: Uint8Array) => Uint8Array): string => {
     const result = decodePacket(corruption(goldenBytes('ping-with-suspect')));
     return result.ok ? 'read' : describeMalformed(result.malformed);
@@ -293,8 +293,8 @@ test('encodePacket throws if a field has the wrong size', () => {
   expect(() => encodePacket({ ...packet, sender: { ...packet.sender, slots: new Uint8Array(7) } })).toThrow('2048');
 });
 
-describe('the decoder never throws', () => {
-  test('on golden packets that are corrupted, truncated or extended', () => {
+describe('decodePacket() with invalid input', () => {
+  test('does not throw on captured packets that are corrupted, truncated or extended', () => {
     const corruption = fc.array(fc.tuple(fc.nat(6000), fc.integer({ min: 0, max: 255 })), { maxLength: 8 });
     fc.assert(
       fc.property(
@@ -326,7 +326,7 @@ describe('the decoder never throws', () => {
     8, 9, 12, 13, 14, 15, 16, 24, 32, 2214, 2215, 2253, 2256, 2257, 2258, 2259, 2260, 2263, 2264, 2268,
   ];
 
-  test('on random bytes after a valid header', () => {
+  test('does not throw on random bytes after a valid header', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 0, max: 12 }),

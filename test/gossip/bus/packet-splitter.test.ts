@@ -24,14 +24,17 @@ function split(splitter: PacketSplitter, stream: Uint8Array, cuts: readonly numb
   return found;
 }
 
-test.each([1, 7, 8, 1000, 2256, 100_000])('chunks of %i bytes yield the original packets', (size) => {
-  const cuts = Array.from({ length: Math.ceil(STREAM.length / size) - 1 }, (_, i) => (i + 1) * size);
-  const splitter = new PacketSplitter();
-  expect(split(splitter, STREAM, cuts)).toEqual(PACKETS);
-  expect([splitter.broken, splitter.heldBytes]).toEqual([null, 0]);
-});
+test.each([1, 7, 8, 1000, 2256, 100_000])(
+  'PacketSplitter returns the original packets from a stream cut into chunks of %i bytes',
+  (size) => {
+    const cuts = Array.from({ length: Math.ceil(STREAM.length / size) - 1 }, (_, i) => (i + 1) * size);
+    const splitter = new PacketSplitter();
+    expect(split(splitter, STREAM, cuts)).toEqual(PACKETS);
+    expect([splitter.broken, splitter.heldBytes]).toEqual([null, 0]);
+  },
+);
 
-test('random chunk boundaries yield the original packets', () => {
+test('PacketSplitter returns the original packets from a stream cut at random positions', () => {
   fc.assert(
     fc.property(fc.array(fc.nat(STREAM.length), { maxLength: 30 }), (cuts) => {
       const sorted = [...cuts].sort((a, b) => a - b);
@@ -57,7 +60,7 @@ function tooLong(stated: number, limit: number): BrokenStream {
   return { why: 'length-above-limit', stated, limit };
 }
 
-describe('stream validation', () => {
+describe('PacketSplitter stream validation', () => {
   const limits = PACKET_LIMIT.unknown;
   const M = limits.message;
 
@@ -75,7 +78,7 @@ describe('stream validation', () => {
     ['a message at its limit',  prefix('RCmb', limits.message, PUBLISH), null],
     ['a length without a type', prefix('RCmb', limits.message),  null],
     ['only 7 bytes',            prefix('XXXX', 0).slice(0, 7),   null],
-  ])('%s', (_, stream, broken) => {
+  ])('accepts or rejects the start of a stream: %s', (_, stream, broken) => {
     for (const cuts of [[], [1], [4], [1, 2, 3, 4, 5, 6, 7]]) {
       const splitter = new PacketSplitter();
       expect(split(splitter, stream, cuts.filter((cut) => cut < stream.length))).toEqual([]);
@@ -92,7 +95,7 @@ describe('stream validation', () => {
   });
 });
 
-test('a known node may send larger packets, but heartbeats stay limited', () => {
+test('after trust(), PacketSplitter accepts larger packets but still limits the size of heartbeats', () => {
   const large = Buffer.alloc(PACKET_LIMIT.unknown.gossip + 1);
   prefix('RCmb', large.length, PING).copy(large);
   const splitter = new PacketSplitter();
@@ -106,7 +109,7 @@ test('a known node may send larger packets, but heartbeats stay limited', () => 
   expect(gossiping.broken?.why).toBe('length-above-limit');
 });
 
-test('the buffer grows with the bytes received, not with the length field', () => {
+test('the PacketSplitter buffer grows with the bytes received, not with the length stated in the header', () => {
   const splitter = new PacketSplitter();
   splitter.trust();
   splitter.push(prefix('RCmb', 1_000_000_000, PUBLISH));

@@ -108,7 +108,7 @@ test.each<[string, Candidacy, string]>([
   ['manual, and never synced',               but({ manual: 'agreed', data: 'none' }),           'schedule'],
   ['manual, with failed primaries ahead',    but({ ...since(0), manual: 'agreed', ahead: 9 }),  'ask'],
   ['manual, with a worse rank',              but({ ...since(0), manual: 'agreed', rank: 1 }),   'ask'],
-])('%s', (_, candidacy, expected) => {
+])('judgeCandidacy() returns the expected step: %s', (_, candidacy, expected) => {
   const judgement = judgeCandidacy(candidacy, NOW);
   expect(judgement.next === 'wait' ? judgement.because.why : judgement.next).toBe(expected);
 });

@@ -9,7 +9,7 @@ const SHARDS = Number(process.env.SHARDS ?? 10);
 const NODE_TIMEOUT = 5000;
 
 test.each(FEW_SEEDS)(
-  'seed %i: every shard recovers, with at most one extra election in total',
+  'seed %i: when almost half of the primaries fail at once, all are replaced with at most one repeated election',
   (seed) => {
     const { sim, primaries, replicas } = bigCluster(seed, SHARDS, NODE_TIMEOUT);
     expect(sim.runUntil(() => [...primaries, ...replicas].every((port) => isOk(sim, port)), 20_000)).toBe(true);

@@ -40,7 +40,7 @@ test.each<[string, Migration, string]>([
   ['a sibling has a smaller ID',           but({ firstId: 'b', before: 1 }),            'another-goes'],
   ['that sibling has not migrated',        but({ firstId: 'b', before: 1, orphan: { id: 'p', forMs: 7001 } }), 'go'],
   ['orphaned for only five seconds',       but({ orphan: { id: 'p', forMs: 5000 } }),   'not-orphaned-for-long'],
-])('%s', (_, facts, expected) => {
+])('judgeMigration() returns the expected verdict: %s', (_, facts, expected) => {
   const verdict = judgeMigration(facts);
   expect(verdict.go ? 'go' : verdict.because.why).toBe(expected);
   if (!verdict.go) expect(describeNotMigrating(verdict.because)).not.toBe('');
@@ -111,7 +111,7 @@ test('a failed replica with the smallest ID does not block migration', () => {
   expect(sim.runUntil(() => traceOf(sim).includes('7007  Migrating to orphaned master ‹7002›'), 15_000)).toBe(true);
 });
 
-test('the next replica migrates if the one with the smallest ID stays', () => {
+test('the next replica migrates if the replica with the smallest ID has migration disabled', () => {
   const sim = withOrphan(3, [7004]);
   expect(sim.runUntil(() => traceOf(sim).includes('7007  Migrating to orphaned master ‹7002›'), 15_000)).toBe(true);
   expect(traceOf(sim)).not.toContain('7004  Migrating');

@@ -19,7 +19,10 @@ const EMPTY: ResyncInput = {
   dataEpoch: 3,
   noFailover: false,
 };
-/** The primary replaced us or our previous primary, and we have never synced with it. */
+/**
+ * A case in which the primary is a promoted replica that replaced this node or its previous primary. This node has
+ * never synced with it.
+ */
 const SUCCESSOR: ResyncInput = { ...EMPTY, syncedWith: null, data: 'of-shard' };
 const but = (change: Partial<ResyncInput>): ResyncInput => ({ ...EMPTY, ...change });
 
@@ -48,7 +51,7 @@ test.each<[string, ResyncInput, string]>([
   ['a FAIL primary with a shared history',        but({ primary: FAILED, history: 'shared' }),  'history-shared'],
   ['a FAIL primary, an empty replica',            but({ primary: FAILED, keysOffered: 1, keysHeld: 0 }), 'nothing-to-lose'],
   ['a FAIL primary, no failover',                 but({ primary: FAILED, keysOffered: 1, noFailover: true }), 'failover-switched-off'],
-])('%s', (_, facts, expected) => {
+])('judgeResync() returns the expected verdict: %s', (_, facts, expected) => {
   const verdict = judgeResync(facts);
   expect(verdict.may ? verdict.because : verdict.why).toBe(expected);
 });
@@ -91,28 +94,31 @@ test.each(FEW_SEEDS)(
   },
 );
 
-test.each(FEW_SEEDS)('seed %i: keys deleted on the promoted replica do not come back with the old primary', (seed) => {
-  const sim = sixNodes(seed);
-  for (const key of 'abc') expect(sim.writeKey(7001, key)).toBe(true);
-  sim.run(1000);
-  sim.partition(
-    [7001],
-    SIX.filter((port) => port !== 7001),
-  );
-  expect(sim.runUntil(() => sim.cluster(7004).role === 'primary', 15_000)).toBe(true);
-  sim.run(1000);
-  sim.data(7004).writes.length = 0; // DEL
-  sim.run(1000);
-  sim.kill(7004);
-  sim.run(200);
-  sim.heal();
-  expect(sim.runUntil(() => sim.cluster(7001).role === 'replica', 1000)).toBe(true);
-  sim.restart(7004);
-  expect(sim.runUntil(() => agree(sim, SIX), 15_000)).toBe(true);
-  sim.run(3000);
-  expect(sim.cluster(7004).role).toBe('primary');
-  for (const port of [7001, 7004]) expect(sim.data(port).writes).toEqual([]);
-});
+test.each(FEW_SEEDS)(
+  'seed %i: keys deleted on a promoted replica are not restored when the old primary rejoins',
+  (seed) => {
+    const sim = sixNodes(seed);
+    for (const key of 'abc') expect(sim.writeKey(7001, key)).toBe(true);
+    sim.run(1000);
+    sim.partition(
+      [7001],
+      SIX.filter((port) => port !== 7001),
+    );
+    expect(sim.runUntil(() => sim.cluster(7004).role === 'primary', 15_000)).toBe(true);
+    sim.run(1000);
+    sim.data(7004).writes.length = 0; // DEL
+    sim.run(1000);
+    sim.kill(7004);
+    sim.run(200);
+    sim.heal();
+    expect(sim.runUntil(() => sim.cluster(7001).role === 'replica', 1000)).toBe(true);
+    sim.restart(7004);
+    expect(sim.runUntil(() => agree(sim, SIX), 15_000)).toBe(true);
+    sim.run(3000);
+    expect(sim.cluster(7004).role).toBe('primary');
+    for (const port of [7001, 7004]) expect(sim.data(port).writes).toEqual([]);
+  },
+);
 
 test('trace 13: a primary restarts without its data', async () => {
   const sim = sixNodes(2);
@@ -129,7 +135,7 @@ test('trace 13: a primary restarts without its data', async () => {
   await expect(traceOf(sim)).toMatchFileSnapshot('../traces/13-an-empty-primary.txt');
 });
 
-test('the replica with more data wins the rescue, and its sibling syncs from it', () => {
+test('when a primary restarts empty, the replica with more data is promoted and its sibling syncs from it', () => {
   const sim = sixNodes(5);
   follow(sim, 7005, 7001);
   sim.writeKey(7001, 'a');
@@ -157,7 +163,7 @@ test('repeating CLUSTER REPLICATE makes a replica accept an empty primary', () =
   expect(sim.data(7004).writes).toEqual([]);
 });
 
-test('FLUSHALL on the primary does not trigger a rescue', () => {
+test('FLUSHALL on the primary empties the replica and does not trigger a failover', () => {
   const sim = sixNodes(7);
   sim.writeKey(7001, 'a');
   sim.run(1000);

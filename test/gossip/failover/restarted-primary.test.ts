@@ -1,4 +1,4 @@
-/** A primary that restarts during a manual failover is no longer paused. */
+/** Tests a manual failover during which the primary restarts. The restart ends the primary's write pause. */
 import { expect, test } from 'vitest';
 import { accept, sixNodes } from '../stage/fixtures.js';
 
@@ -14,12 +14,15 @@ const NEW_STREAM = {
 test.each([
   ['agreed', false],
   ['forced', true],
-] as const)('when the primary offers a new replication stream, the %s failover continues: %s', (how, goesOn) => {
-  const sim = sixNodes(1);
-  const { view } = sim.cluster(7004);
-  sim.partition([7004], [7002, 7003]); // keeps the election open
-  accept(sim.admin(7004, { name: 'FAILOVER', how }));
-  expect(sim.runUntil(() => view.manualFailover?.agreed === true, 1000)).toBe(true);
-  sim.inject(7004, { kind: 'ResyncOffered', offer: NEW_STREAM });
-  expect(view.manualFailover !== null).toBe(goesOn);
-});
+] as const)(
+  'when the primary restarts and offers a full sync during a manual failover (%s), the failover continues: %s',
+  (how, goesOn) => {
+    const sim = sixNodes(1);
+    const { view } = sim.cluster(7004);
+    sim.partition([7004], [7002, 7003]); // keeps the election open
+    accept(sim.admin(7004, { name: 'FAILOVER', how }));
+    expect(sim.runUntil(() => view.manualFailover?.agreed === true, 1000)).toBe(true);
+    sim.inject(7004, { kind: 'ResyncOffered', offer: NEW_STREAM });
+    expect(view.manualFailover !== null).toBe(goesOn);
+  },
+);

@@ -1,4 +1,4 @@
-/** Bounds each phase of a failover in virtual time. */
+/** Checks an upper limit on the duration of each failover phase, in virtual time. */
 
 import { expect, test } from 'vitest';
 import { idOf } from '../stage/lone-node.js';
@@ -19,7 +19,7 @@ interface Times {
   okAt: number; // when the last node serves again
 }
 
-/** Kills 7002 and returns times relative to that. */
+/** Kills node 7002 and returns the time of each failover phase, measured from the kill. */
 function lose7002(seed: number): Times {
   const sim = sixNodes(seed);
   for (const port of [7001, 7002, 7003]) sim.writeKey(port, 'k');

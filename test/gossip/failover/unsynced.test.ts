@@ -17,7 +17,7 @@ function withForeignData(seed: number): GossipSim {
 }
 
 test.each(FEW_SEEDS)(
-  'seed %i: a replica with a higher offset from another shard loses to the synced replica',
+  'seed %i: the synced replica is promoted, not a replica whose higher offset comes from another shard',
   (seed) => {
     const sim = withForeignData(seed);
     expect(sim.data(7005).offset).toBeGreaterThan(sim.data(7004).offset);
@@ -38,7 +38,7 @@ test('a replica that never synced is not promoted, even if it is the only one', 
   expect(traceOf(sim)).toContain('Currently unable to failover: Disconnected from master for longer than allowed.');
 });
 
-test('with a validity factor of 0, an unsynced replica is promoted, but only after synced ones', () => {
+test('with cluster-replica-validity-factor 0, an unsynced replica is promoted if no synced replica is left', () => {
   const sim = withForeignData(2);
   sim.configure(7005, { replicaValidityFactor: 0 });
   sim.kill(7001);
@@ -48,7 +48,7 @@ test('with a validity factor of 0, an unsynced replica is promoted, but only aft
   expect(sim.runUntil(() => sim.cluster(7005).role === 'primary', 20_000)).toBe(true);
 });
 
-test('a replica is promoted with the shard data if its new primary fails before the first sync', () => {
+test('a replica with data from the previous primary is promoted if its new primary fails before the first sync', () => {
   const sim = sixNodes(3);
   follow(sim, 7005, 7001);
   for (const key of 'abc') sim.writeKey(7001, key);

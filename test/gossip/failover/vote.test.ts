@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { NEVER } from '../../../src/gossip/node-table.js';
 import { type Ballot, decideVote, describeRefusal, type VoteRefusal } from '../../../src/gossip/failover/vote.js';
 
-/** A request that is granted. Each row below varies it. */
+/** A vote request that is granted. Each row of the table changes some of its inputs. */
 const BASE: Ballot = {
   voter: { role: 'primary', slotCount: 5461, currentEpoch: 7, lastVoteEpoch: 6 },
   candidate: { id: 'c'.repeat(40), role: 'replica' },
@@ -40,7 +40,7 @@ test.each<[string, Ballot, string]>([
   // precedence when several reasons apply
   ['already voted, and primary up',    but({ ...voter({ lastVoteEpoch: 7 }), ...primary(false, 0) }), 'already-voted'],
   ['primary up, and voted recently',   but(primary(false, 0)),                             'primary-is-up'],
-])('%s', (_, ballot, expected) => {
+])('decideVote() returns the expected verdict: %s', (_, ballot, expected) => {
   const verdict = decideVote(ballot);
   expect(verdict.granted ? 'granted' : verdict.refusal.why).toBe(expected);
 });
@@ -54,6 +54,6 @@ test.each<[VoteRefusal, string]>([
   [{ why: 'primary-is-up' },                                                  'its master is up'],
   [{ why: 'voted-recently', waitMs: 312 },        "can't vote about this master before 312 milliseconds"],
   [{ why: 'slot-claim-is-old', slot: 42, ownerEpoch: 5, requestEpoch: 3 },    'slot 42 epoch (5) > reqEpoch (3)'],
-])('%o has the log text of Redis', (refusal, words) => {
+])("describeRefusal(%o) returns Redis' log text", (refusal, words) => {
   expect(describeRefusal(refusal)).toBe(words);
 });

@@ -1,4 +1,4 @@
-/** Regression tests for upstream bugs in epochs and votes. The leading numbers identify the bugs. */
+/** Regression tests for Redis and Valkey bugs in epochs and votes. Each title starts with the number of the bug. */
 
 import { expect, test } from 'vitest';
 import { idOf } from '../stage/lone-node.js';
@@ -6,7 +6,7 @@ import type { GossipSim } from '../stage/gossip-sim.js';
 import { accept, agree, follow, healthOf, NODE_TIMEOUT, FEW_SEEDS, SIX, sixNodes, traceOf } from '../stage/fixtures.js';
 
 test.each(FEW_SEEDS)(
-  '5, seed %i: all nodes agree on all config epochs after CLUSTER FAILOVER (redis #4335)',
+  'bug 5, seed %i: all nodes agree on all config epochs after CLUSTER FAILOVER (redis #4335)',
   (seed) => {
     const sim = sixNodes(seed);
     accept(sim.admin(7004, { name: 'FAILOVER', how: 'agreed' }));
@@ -24,7 +24,7 @@ test.each(FEW_SEEDS)(
 );
 
 test.each(FEW_SEEDS)(
-  '6, seed %i: two primaries that fail at once are both replaced quickly (redis #5857, valkey #1018)',
+  'bug 6, seed %i: two primaries that fail at once are both replaced quickly (redis #5857, valkey #1018)',
   (seed) => {
     const sim = fivePrimaries(seed);
     sim.kill(7001);
@@ -59,7 +59,7 @@ function withStaleReplica(seed: number): GossipSim {
 }
 
 test.each(FEW_SEEDS)(
-  '7, seed %i: a replica with an outdated config epoch still wins its election (redis #9548)',
+  'bug 7, seed %i: a replica with an outdated config epoch still wins its election (redis #9548)',
   (seed) => {
     const sim = withStaleReplica(seed);
     expect(sim.runUntil(() => sim.cluster(7004).role === 'primary', NODE_TIMEOUT * 2 + 4000)).toBe(true);
@@ -67,7 +67,7 @@ test.each(FEW_SEEDS)(
   },
 );
 
-test('8: votes of one failover do not count for the next (redis #8753)', () => {
+test('bug 8: votes from one failover do not count towards the next failover (redis #8753)', () => {
   const sim = sixNodes(1);
   accept(sim.admin(7004, { name: 'FAILOVER', how: 'agreed' }));
   sim.run(3000);

@@ -1,4 +1,7 @@
-/** Regression tests for upstream bugs in membership and clocks. The leading numbers identify the bugs. */
+/**
+ * Regression tests for Redis and Valkey bugs in cluster membership and clock handling. Each title starts with the
+ * number of the bug.
+ */
 
 import { expect, test } from 'vitest';
 import { Cluster } from '../../../src/gossip/cluster.js';
@@ -27,7 +30,7 @@ const namesAt = (sim: GossipSim, port: number) =>
     .sort();
 
 test.each(FEW_SEEDS)(
-  '14, seed %i: a foreign node at a known address does not merge two clusters (redis #6174, #2472)',
+  'bug 14, seed %i: a node of another cluster at a known address does not merge the clusters (redis #6174, #2472)',
   (seed) => {
     const sim = threePrimaries(seed);
     for (const port of [7101, 7102]) sim.addNode(port);
@@ -43,7 +46,7 @@ test.each(FEW_SEEDS)(
 );
 
 test.each(FEW_SEEDS)(
-  '15, seed %i: a forgotten node is banned for a minute, and stays out if all nodes forget it (redis #3948)',
+  'bug 15, seed %i: CLUSTER FORGET bans a node for a minute, and removes it if run on all nodes (redis #3948)',
   (seed) => {
     const sim = sixNodes(seed);
     sim.kill(7006);
@@ -57,7 +60,7 @@ test.each(FEW_SEEDS)(
   },
 );
 
-test('15: a live node that only one node forgot is added again after a minute (as in 7.0.15)', () => {
+test('bug 15: a running node that only one node forgot is added again after a minute, as in Redis 7.0.15', () => {
   const sim = threePrimaries(1);
   accept(sim.admin(7001, { name: 'FORGET', nodeId: idOf(7003) }));
   sim.run(50_000);
@@ -66,7 +69,7 @@ test('15: a live node that only one node forgot is added again after a minute (a
   expect(namesAt(sim, 7001)).toContain('7003');
 });
 
-test('16: a node can be forgotten, met and forgotten again (redis #12701)', () => {
+test('bug 16: CLUSTER FORGET works again after CLUSTER MEET re-adds a forgotten node (redis #12701)', () => {
   const sim = threePrimaries(2);
   const forget = () => sim.admin(7001, { name: 'FORGET', nodeId: idOf(7003) });
   accept(forget());
@@ -78,7 +81,7 @@ test('16: a node can be forgotten, met and forgotten again (redis #12701)', () =
   expect(namesAt(sim, 7001)).toEqual(['7001', '7002']);
 });
 
-test('18: a wall clock jump of an hour does not change the cluster state (redis #6416)', () => {
+test('bug 18: a wall clock jump of an hour does not change the cluster state (redis #6416)', () => {
   let nowMs = 10_000;
   let wallMs = 1_700_000_000_000;
   const clocks = () => ({ nowMs, wallMs });
@@ -104,7 +107,7 @@ test('18: a wall clock jump of an hour does not change the cluster state (redis 
 });
 
 test.each(FEW_SEEDS)(
-  '25, seed %i: a MEET over unreliable links leaves no one-sided membership (valkey #461)',
+  'bug 25, seed %i: after MEET over unreliable links, either both nodes know each other or neither (valkey #461)',
   (seed) => {
     const sim = threePrimaries(seed);
     sim.addNode(7009);
@@ -121,17 +124,20 @@ test.each(FEW_SEEDS)(
   },
 );
 
-test.each(FEW_SEEDS)('25, seed %i: MEET is repeated to a node that replies but does not know us', (seed) => {
-  const sim = sixNodes(seed);
-  sim.addNode(7009);
-  sim.meet(7001, 7009);
-  expect(sim.runUntil(() => knows(sim, 7001, 7), 3000)).toBe(true);
-  accept(sim.admin(7009, { name: 'RESET', hard: false, holdsKeys: false })); // as if its handshake had timed out
-  expect(sim.runUntil(() => knows(sim, 7009, 7), 15_000)).toBe(true);
-  expect(traceOf(sim)).toContain('7001  Sending MEET packet to node ‹7009› because there is no inbound link for it');
-});
+test.each(FEW_SEEDS)(
+  'bug 25, seed %i: MEET is sent again to a node that replies to pings but does not know the sender',
+  (seed) => {
+    const sim = sixNodes(seed);
+    sim.addNode(7009);
+    sim.meet(7001, 7009);
+    expect(sim.runUntil(() => knows(sim, 7001, 7), 3000)).toBe(true);
+    accept(sim.admin(7009, { name: 'RESET', hard: false, holdsKeys: false })); // as if its handshake had timed out
+    expect(sim.runUntil(() => knows(sim, 7009, 7), 15_000)).toBe(true);
+    expect(traceOf(sim)).toContain('7001  Sending MEET packet to node ‹7009› because there is no inbound link for it');
+  },
+);
 
-test('26: a forgotten-node extension that names its own sender is ignored (valkey #4675)', () => {
+test('bug 26: a forgotten-node extension that names its own sender is ignored (valkey #4675)', () => {
   const sim = threePrimaries(4);
   const forgottenNode = {
     kind: 'unknown',

@@ -1,4 +1,4 @@
-/** Regression tests for upstream bugs in slot ownership. The leading numbers identify the bugs. */
+/** Regression tests for Redis, Valkey and Garnet bugs in slot ownership. Titles start with the number of the bug. */
 
 import { expect, test } from 'vitest';
 import { idOf } from '../stage/lone-node.js';
@@ -27,7 +27,7 @@ const assign = (sim: GossipSim, at: number, slot: number, to: number) =>
   accept(sim.admin(at, { name: 'SETSLOT', slot, move: { to: 'node', nodeId: idOf(to), keysInSlot: 0 } }));
 
 test.each(FEW_SEEDS)(
-  '1, seed %i: a slot claimed by two primaries in the same epoch ends up with one owner (redis #1799)',
+  'bug 1, seed %i: a slot claimed by two primaries in the same epoch ends up with one owner (redis #1799)',
   (seed) => {
     const sim = threePrimaries(seed);
     sim.partition([7001], [7002, 7003]);
@@ -47,7 +47,7 @@ test.each(FEW_SEEDS)(
 );
 
 test.each(FEW_SEEDS)(
-  '2, seed %i: a slot migration finished on the target only converges (redis #3776, #6339)',
+  'bug 2, seed %i: all nodes agree on the new owner if only the target gets SETSLOT NODE (redis #3776, #6339)',
   (seed) => {
     const sim = sixNodes(seed);
     startMove(sim, 7, 7001, 7002);
@@ -57,19 +57,22 @@ test.each(FEW_SEEDS)(
   },
 );
 
-test.each(FEW_SEEDS)('2, seed %i: a slot has one owner after the target dies during SETSLOT (redis #6339)', (seed) => {
-  const sim = sixNodes(seed);
-  startMove(sim, 7, 7001, 7002);
-  assign(sim, 7002, 7, 7002);
-  sim.kill(7002); // before other nodes are sure to know of the change
-  expect(sim.runUntil(() => sim.cluster(7005).role === 'primary', 12_000)).toBe(true);
-  sim.restart(7002);
-  expect(sim.runUntil(() => agree(sim, SIX), 20_000)).toBe(true);
-  expect(new Set(SIX.map((port) => ownerAt(sim, port, 7))).size).toBe(1);
-});
+test.each(FEW_SEEDS)(
+  'bug 2, seed %i: a slot has one owner if the target dies right after SETSLOT NODE (redis #6339)',
+  (seed) => {
+    const sim = sixNodes(seed);
+    startMove(sim, 7, 7001, 7002);
+    assign(sim, 7002, 7, 7002);
+    sim.kill(7002); // before other nodes are sure to know of the change
+    expect(sim.runUntil(() => sim.cluster(7005).role === 'primary', 12_000)).toBe(true);
+    sim.restart(7002);
+    expect(sim.runUntil(() => agree(sim, SIX), 20_000)).toBe(true);
+    expect(new Set(SIX.map((port) => ownerAt(sim, port, 7))).size).toBe(1);
+  },
+);
 
 test.each(FEW_SEEDS)(
-  '2, seed %i: the target of an open migration keeps serving after the source fails over',
+  'bug 2, seed %i: cluster_state is ok on the target of an unfinished migration after the source fails over',
   (seed) => {
     const sim = sixNodes(seed);
     startMove(sim, 7, 7001, 7002);
@@ -86,22 +89,25 @@ test.each(FEW_SEEDS)(
   },
 );
 
-test.each(FEW_SEEDS)('2, seed %i: the target keeps serving when the source rejoins as a replica', (seed) => {
-  const sim = sixNodes(seed);
-  startMove(sim, 7, 7001, 7002);
-  sim.kill(7001);
-  expect(sim.runUntil(() => sim.cluster(7004).role === 'primary' && isOk(sim, 7002), 15_000)).toBe(true);
-  const seen: string[] = [];
-  sim.onStep = (port, effects) => {
-    if (port === 7002) for (const effect of effects) if (effect.kind === 'StateChanged') seen.push(effect.state);
-  };
-  sim.restart(7001);
-  expect(sim.runUntil(() => agree(sim, SIX), 10_000)).toBe(true);
-  expect(ownerAt(sim, 7002, 7)).toBe(idOf(7004)); // the old owner released it; the import is still open
-  expect(seen).toEqual([]);
-});
+test.each(FEW_SEEDS)(
+  'bug 2, seed %i: cluster_state stays ok on the migration target when the source rejoins as a replica',
+  (seed) => {
+    const sim = sixNodes(seed);
+    startMove(sim, 7, 7001, 7002);
+    sim.kill(7001);
+    expect(sim.runUntil(() => sim.cluster(7004).role === 'primary' && isOk(sim, 7002), 15_000)).toBe(true);
+    const seen: string[] = [];
+    sim.onStep = (port, effects) => {
+      if (port === 7002) for (const effect of effects) if (effect.kind === 'StateChanged') seen.push(effect.state);
+    };
+    sim.restart(7001);
+    expect(sim.runUntil(() => agree(sim, SIX), 10_000)).toBe(true);
+    expect(ownerAt(sim, 7002, 7)).toBe(idOf(7004)); // the old owner released it; the import is still open
+    expect(seen).toEqual([]);
+  },
+);
 
-test('2: after SETSLOT STABLE, the slot belongs to the promoted replica', () => {
+test('bug 2: after the source fails over, SETSLOT STABLE on the target gives the slot to the promoted replica', () => {
   const sim = sixNodes(3);
   startMove(sim, 7, 7001, 7002);
   sim.kill(7001);
@@ -113,7 +119,7 @@ test('2: after SETSLOT STABLE, the slot belongs to the promoted replica', () => 
 });
 
 test.each(FEW_SEEDS)(
-  '3, seed %i: a migrated slot stays with the target when the source fails over (redis #12344)',
+  'bug 3, seed %i: a migrated slot stays with the target when the source fails over (redis #12344)',
   (seed) => {
     const sim = sixNodes(seed);
     startMove(sim, 7, 7001, 7002);
@@ -128,7 +134,7 @@ test.each(FEW_SEEDS)(
 );
 
 test.each(FEW_SEEDS)(
-  '3, seed %i: a migrated slot stays with the target when a third node first sees a newer source epoch',
+  'bug 3, seed %i: a migrated slot stays with the target even if the source then bumps its config epoch',
   (seed) => {
     const sim = sixNodes(seed);
     sim.partition([7002], [7003]);
@@ -144,7 +150,7 @@ test.each(FEW_SEEDS)(
   },
 );
 
-test('3: a node that joins right after a migration sees the new owner (redis #12344)', () => {
+test('bug 3: a node that joins right after a migration sees the new owner (redis #12344)', () => {
   const sim = threePrimaries(5);
   startMove(sim, 7, 7001, 7002);
   assign(sim, 7002, 7, 7002);
@@ -156,7 +162,7 @@ test('3: a node that joins right after a migration sees the new owner (redis #12
 });
 
 test.each([true, false])(
-  '4: a primary that loses its last slot becomes a replica if migration is allowed: %s (redis #3083)',
+  'bug 4: a primary that loses its last slot becomes a replica only if replica migration is on: %s (redis #3083)',
   (allowed) => {
     const sim = sixNodes(3);
     for (const port of SIX) sim.configure(port, { allowReplicaMigration: allowed });
@@ -172,7 +178,7 @@ test.each([true, false])(
   },
 );
 
-test('27: forgetting the target of a migration leaves the slot with the source (garnet #494)', () => {
+test('bug 27: CLUSTER FORGET of the migration target leaves the slot with the source (garnet #494)', () => {
   const sim = sixNodes(4);
   startMove(sim, 7, 7001, 7002);
   follow(sim, 7005, 7001);
@@ -183,7 +189,7 @@ test('27: forgetting the target of a migration leaves the slot with the source (
   expect(sim.cluster(7001).slots.isMine(7)).toBe(true);
 });
 
-test('27: forgetting the source of a migration ends the import and unassigns the slot', () => {
+test('bug 27: CLUSTER FORGET of the migration source ends the import and unassigns the slot', () => {
   const sim = threePrimaries(4);
   startMove(sim, 7, 7001, 7002);
   accept(sim.admin(7002, { name: 'FORGET', nodeId: idOf(7001) }));
@@ -213,7 +219,7 @@ test('a late claim from the source does not take back a slot that was just impor
   for (const port of PRIMARIES) expect(ownerAt(sim, port, 7)).toBe(idOf(7002));
 });
 
-test('a source that never gets SETSLOT NODE keeps the slot through its higher config epoch', () => {
+test('a migration source with a higher config epoch keeps the slot if it never receives SETSLOT NODE', () => {
   const sim = lateClaim();
   sim.run(3 * NODE_TIMEOUT);
   for (const port of PRIMARIES) expect(ownerAt(sim, port, 7)).toBe(idOf(7001));

@@ -1,6 +1,6 @@
 /**
- * Regression tests for upstream bugs with delayed packets and replication cycles. The leading numbers identify the
- * bugs.
+ * Regression tests for Redis and Valkey bugs with delayed packets and replication cycles. Each title starts with the
+ * number of the bug.
  */
 
 import { expect, test } from 'vitest';
@@ -27,24 +27,27 @@ function oldHeartbeat(type: 'PING' | 'PONG', changes: Partial<Sender> = {}): Pac
   return heartbeatOf(7001, type, { currentEpoch: 6, configEpoch: 1, slots: bitmapOf(slotsFrom(0, 5460)), ...changes });
 }
 
-test.each(FEW_SEEDS)('9, seed %i: heartbeats from before a failover do not undo it (valkey #2811)', (seed) => {
-  const sim = sixNodes(seed);
-  accept(sim.admin(7004, { name: 'FAILOVER', how: 'agreed' }));
-  sim.run(4000);
-  expect(agree(sim, SIX)).toBe(true);
-  sim.trace.length = 0;
-  for (const at of SIX.filter((port) => port !== 7001)) {
-    for (const type of ['PING', 'PONG'] as const) deliver(sim, at, oldHeartbeat(type));
-    expect(sim.cluster(at).node(idOf(7001))?.role).toBe('replica');
-    expect(sim.cluster(at).slots.ownerOf(0)).toBe(idOf(7004));
-  }
-  sim.run(3000);
-  expect(agree(sim, SIX)).toBe(true);
-  expect(traceOf(sim)).not.toMatch(/Reconfiguring|sub-replica|ROLE/);
-});
+test.each(FEW_SEEDS)(
+  'bug 9, seed %i: delayed heartbeats from before a failover do not undo the failover (valkey #2811)',
+  (seed) => {
+    const sim = sixNodes(seed);
+    accept(sim.admin(7004, { name: 'FAILOVER', how: 'agreed' }));
+    sim.run(4000);
+    expect(agree(sim, SIX)).toBe(true);
+    sim.trace.length = 0;
+    for (const at of SIX.filter((port) => port !== 7001)) {
+      for (const type of ['PING', 'PONG'] as const) deliver(sim, at, oldHeartbeat(type));
+      expect(sim.cluster(at).node(idOf(7001))?.role).toBe('replica');
+      expect(sim.cluster(at).slots.ownerOf(0)).toBe(idOf(7004));
+    }
+    sim.run(3000);
+    expect(agree(sim, SIX)).toBe(true);
+    expect(traceOf(sim)).not.toMatch(/Reconfiguring|sub-replica|ROLE/);
+  },
+);
 
 test.each(FEW_SEEDS)(
-  '9, seed %i: a delayed heartbeat that the winner sent as a candidate does not unassign its slots',
+  'bug 9, seed %i: a promoted replica keeps its slots when a heartbeat from before its promotion arrives late',
   (seed) => {
     const sim = sixNodes(seed);
     accept(sim.admin(7004, { name: 'FAILOVER', how: 'agreed' }));
@@ -61,17 +64,20 @@ test.each(FEW_SEEDS)(
   },
 );
 
-test.each(FEW_SEEDS)('9, seed %i: links that break during failovers leave no sub-replica (valkey #3084)', (seed) => {
-  const sim = twoReplicas(seed);
-  sim.linkBreakRate = 0.1;
-  for (const port of [7004, 7005, 7001]) {
-    sim.admin(port, { name: 'FAILOVER', how: 'forced' });
-    sim.run(6000);
-  }
-  sim.linkBreakRate = 0;
-  expect(sim.runUntil(() => agree(sim, SIX), 20_000)).toBe(true);
-  expectForest(sim);
-});
+test.each(FEW_SEEDS)(
+  'bug 9, seed %i: no node ends up replicating a replica when links break during failovers (valkey #3084)',
+  (seed) => {
+    const sim = twoReplicas(seed);
+    sim.linkBreakRate = 0.1;
+    for (const port of [7004, 7005, 7001]) {
+      sim.admin(port, { name: 'FAILOVER', how: 'forced' });
+      sim.run(6000);
+    }
+    sim.linkBreakRate = 0;
+    expect(sim.runUntil(() => agree(sim, SIX), 20_000)).toBe(true);
+    expectForest(sim);
+  },
+);
 
 function expectForest(sim: GossipSim): void {
   for (const port of SIX) {
@@ -83,7 +89,7 @@ function expectForest(sim: GossipSim): void {
 }
 
 test.each(FEW_SEEDS)(
-  '10, seed %i: two TAKEOVERs in separate partitions leave no replication cycle (redis #11263)',
+  'bug 10, seed %i: two TAKEOVERs in separate partitions leave no replication cycle (redis #11263)',
   (seed) => {
     const sim = twoReplicas(seed);
     const half = [7004, 7002];
@@ -100,7 +106,7 @@ test.each(FEW_SEEDS)(
   },
 );
 
-test('10: the cluster converges after a primary announces that it replicates its own replica (valkey #609)', () => {
+test('bug 10: the cluster converges after a primary announces that it replicates its own replica (valkey #609)', () => {
   const sim = sixNodes(5);
   // 7004 replicates 7001, which claims to replicate 7004.
   deliver(sim, 7004, oldHeartbeat('PING', { primaryId: idOf(7004), flags: FLAG.replica, slots: bitmapOf([]) }));

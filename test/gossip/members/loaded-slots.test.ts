@@ -21,11 +21,11 @@ test.each([
   ['owned by another node',        2, { take: [],  import: [{ slot: 2, from: 'other' }] }],
   ['unassigned',                   3, { take: [3], import: [] }],
   ['already importing',            4, { take: [],  import: [] }],
-])('reconcile handles a key in a slot that is %s', (_, slot, adoption) => {
+])('reconcile() decides whether to take or import a slot that has keys and is %s', (_, slot, adoption) => {
   expect(reconcile([slot], 'me', RECORD)).toEqual(adoption);
 });
 
-test('a primary takes or imports the slots of its loaded keys, and logs the Redis messages', () => {
+test('at startup, a primary takes or imports the slots of its loaded keys, and logs the same messages as Redis', () => {
   const sim = threePrimaries(1);
   sim.admin(7001, { name: 'DELSLOTS', slots: [100] });
   const effects = sim.inject(7001, { kind: 'Loaded', populatedSlots: [5, 100, 16000] });
@@ -38,7 +38,7 @@ test('a primary takes or imports the slots of its loaded keys, and logs the Redi
   );
 });
 
-test('a replica ignores the slots of its loaded keys', () => {
+test('at startup, a replica does not take or import the slots of its loaded keys', () => {
   const sim = sixNodes(1);
   expect(sim.inject(7004, { kind: 'Loaded', populatedSlots: [16000] })).toEqual([]);
 });

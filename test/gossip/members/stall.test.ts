@@ -1,4 +1,4 @@
-/** After a stall, a primary accepts no writes until it knows that it was not replaced. */
+/** After a process stall, a primary accepts no writes until it has confirmed that no replica has replaced it. */
 
 import { expect, test } from 'vitest';
 import { idOf } from '../stage/lone-node.js';
@@ -43,7 +43,7 @@ test.each(FEW_SEEDS)('seed %i: a primary that was replaced while stopped accepts
 });
 
 test.each(FEW_SEEDS)(
-  'seed %i: a primary stopped for most of the node timeout accepts writes after one round trip',
+  'seed %i: a primary stopped for 75 percent of the node timeout accepts writes one round trip after it resumes',
   (seed) => {
     const sim = sixNodes(seed);
     sim.stop(7001);
@@ -66,7 +66,7 @@ test('a stall shorter than half the node timeout keeps the cluster state ok', ()
 });
 
 test.each([1, 50, 100])(
-  'with a node timeout of %i ms, the interval between two ticks is not a stall',
+  'with a node timeout of %i ms, the normal interval between ticks is not treated as a process stall',
   (nodeTimeoutMs) => {
     const sim = threePrimaries(3);
     for (const port of [7001, 7002, 7003]) sim.configure(port, { nodeTimeoutMs });
@@ -77,7 +77,7 @@ test.each([1, 50, 100])(
   },
 );
 
-test('with a node timeout of 500 ms, four missed ticks are a stall', () => {
+test('with a node timeout of 500 ms, a pause of 400 ms is treated as a process stall', () => {
   const sim = threePrimaries(3);
   for (const port of [7001, 7002, 7003]) sim.configure(port, { nodeTimeoutMs: 500 });
   sim.stop(7001);
@@ -88,7 +88,7 @@ test('with a node timeout of 500 ms, four missed ticks are a stall', () => {
   expect(sim.cluster(7001).health).toMatchObject({ why: 'stalled', heard: 1, quorum: 2 });
 });
 
-test('the explanation of a stall includes its duration and the replies so far', () => {
+test("after a stall, CLUSTER EXPLAIN reports the stall's duration and how many primaries have replied", () => {
   const sim = threePrimaries(2);
   sim.stop(7001);
   sim.partition([7001], [7002, 7003]);
@@ -115,14 +115,17 @@ function stoppedDuringPing(seed: number): GossipSim {
   return sim;
 }
 
-test.each(FEW_SEEDS)('seed %i: a PONG sent before the stall ended does not count', (seed) => {
-  const sim = stoppedDuringPing(seed);
-  sim.run(1500);
-  sim.resume(7001);
-  expect(sim.cluster(7001).health).toMatchObject({ why: 'stalled', heard: 1 });
-  sim.run(500);
-  expect(isOk(sim, 7001)).toBe(false);
-});
+test.each(FEW_SEEDS)(
+  'seed %i: a PONG sent before a stall ended does not count towards the majority needed to accept writes',
+  (seed) => {
+    const sim = stoppedDuringPing(seed);
+    sim.run(1500);
+    sim.resume(7001);
+    expect(sim.cluster(7001).health).toMatchObject({ why: 'stalled', heard: 1 });
+    sim.run(500);
+    expect(isOk(sim, 7001)).toBe(false);
+  },
+);
 
 test.each(FEW_SEEDS)('seed %i: a node does not flag other nodes PFAIL because of its own stall', (seed) => {
   const sim = stoppedDuringPing(seed);
@@ -136,7 +139,7 @@ test.each(FEW_SEEDS)('seed %i: a node does not flag other nodes PFAIL because of
 test.each([
   ['our epoch, so the node serves', 3, { state: 'ok' }],
   ['a higher epoch, so the node waits', 4, { state: 'fail', why: 'minority-just-left' }],
-])('after a stall, a majority replies with %s', (_, currentEpoch, health) => {
+])("a stalled primary checks the current epoch in the majority's PONGs: %s", (_, currentEpoch, health) => {
   const sim = threePrimaries(5);
   sim.stop(7001);
   sim.partition([7001], [7002, 7003]);
@@ -151,7 +154,7 @@ test.each([
   expect(sim.cluster(7001).health).toMatchObject(health);
 });
 
-test('trace 12: a stalled primary', async () => {
+test('trace 12: a stalled primary refuses writes until it learns whether it was replaced', async () => {
   const sim = sixNodes(7);
   sim.writeKey(7001, 'a');
   sim.run(800);
@@ -173,7 +176,7 @@ test('trace 12: a stalled primary', async () => {
   await expect(traceOf(sim)).toMatchFileSnapshot('../traces/12-a-stalled-primary.txt');
 });
 
-test('the only primary serves immediately after a stall', () => {
+test('the only primary in a cluster accepts writes immediately after a stall', () => {
   const sim = threePrimaries(4);
   accept(sim.admin(7002, { name: 'RESET', hard: false, holdsKeys: false }));
   accept(sim.admin(7003, { name: 'RESET', hard: false, holdsKeys: false }));

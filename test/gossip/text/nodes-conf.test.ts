@@ -50,7 +50,7 @@ const VARS = 'vars currentEpoch 2 lastVoteEpoch 1';
 const NO_LINE_END =
   'the line has no newline and may be truncated. If it is complete, add a newline (Redis would accept it as is)';
 
-describe('forms that Redis reads but does not write', () => {
+describe('nodes.conf syntax that Redis 7.0 reads but does not write', () => {
   const lines = (...texts: string[]): string => `${texts.join('\n')}\n`;
   const me = (part: string, by: string): string => ME.replace(part, by);
   const LOWER = 'vars currentEpoch 1 lastVoteEpoch 0';
@@ -125,7 +125,7 @@ test.each<[string, number, string]>([
   [`${ME}\nvars currentEpoch\n`,                     2, 'the variable currentEpoch needs a numeric value'],
   [`${ME}\nvars currentEpoch x lastVoteEpoch 1\n`,   2, 'the variable currentEpoch needs a numeric value'],
   [`${ME}\n"${VARS}\n`,                              2, 'unbalanced quotes'],
-])('rejects %j at line %i: %s', (text, line, words) => {
+])('parseNodesConf() rejects %j at line %i: %s', (text, line, words) => {
   const read = parseNodesConf(bytes(text));
   expect(read.ok ? 'read' : [read.line, describeConfFault(read.fault)]).toEqual([line, words]);
 });
