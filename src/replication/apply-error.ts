@@ -1,11 +1,12 @@
 /**
  * Classifies the error of a command that fails in the replication stream or in an AOF.
  *
- * Only commands that succeeded are propagated, so an error normally means that a write is missing here. The exceptions
- * are listed. Every other error counts as a lost write, because a newer server can fail in ways that no list foresees.
+ * Only commands that succeeded are propagated, so an error normally means that this node has missed a write. This file
+ * lists the errors that are known to be harmless. Every other error counts as a lost write, because commands from a
+ * newer server can fail in ways that we cannot predict.
  */
 export interface FailedCommand {
-  /** Lower case, as in the command table. */
+  /** The command name in lowercase, as in the command table. */
   readonly name: string;
   /** The error reply, without the leading dash. */
   readonly error: string;
@@ -54,7 +55,8 @@ const UNSUPPORTED_IN_SCRIPT = [
 
 export function classifyApplyError({ name, error, changedData }: FailedCommand): ApplyError {
   if (NO_DATA.has(name)) return 'harmless';
-  // Before 7.0 a script was propagated verbatim once it had written, even if it then failed.
+  // Before Redis 7.0, a script that had made a write was propagated verbatim even if it failed afterwards. The same
+  // failure is then expected here.
   if (SCRIPTS.has(name) && changedData && !UNSUPPORTED_IN_SCRIPT.some((part) => error.includes(part)))
     return 'harmless';
   return CONFLICTS.some((start) => error.startsWith(start)) ? 'conflict' : 'unsupported';

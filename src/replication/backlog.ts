@@ -12,7 +12,7 @@
  *
  * Offsets are 0-based: the byte at offset p has p bytes of the stream before it.
  *
- * HOT: append, read. bench: SET with one replica
+ * HOT path: `append` and `read` (benchmark: SET with one replica).
  */
 import { copyBytes, viewOf } from '../base/bytes.js';
 import { BufferPool } from '../resp/buffer-pool.js';
@@ -25,7 +25,10 @@ interface Block {
   isPinned: boolean;
 }
 
-/** The minimum block size is the same as in Redis. A block is 1/16 of the limit, so the excess stays below 7 %. */
+/**
+ * The minimum block size is the same as in Redis. Within these bounds a block is 1/16 of the backlog limit, so the
+ * backlog exceeds its limit by less than 7 %.
+ */
 const MIN_BLOCK_BYTES = 16 * 1024;
 const MAX_BLOCK_BYTES = 1024 * 1024;
 const BLOCKS = 16;

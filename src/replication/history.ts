@@ -26,7 +26,7 @@ export class History {
     this.id = generateId();
   }
 
-  /** Starts a new history that no other server shares. */
+  /** Generates a new replication ID and clears the secondary ID, so that no replica can partially resync. */
   renew(): void {
     this.id = this.generateId();
     this.clearSecondId();

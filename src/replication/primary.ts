@@ -10,7 +10,10 @@
  */
 export type ReplicaStage = 'none' | 'waiting' | 'loading' | 'sending' | 'sent' | 'online';
 
-/** What to leave out of the RDB (REPLCONF rdb-filter-only). Replicas with different filters need separate snapshots. */
+/**
+ * The parts to leave out of the RDB (REPLCONF rdb-filter-only). Replicas with different filters need separate
+ * snapshots.
+ */
 export interface RdbFilter {
   readonly withoutKeys: boolean;
   readonly withoutFunctions: boolean;
@@ -34,7 +37,7 @@ export class ReplicaState {
   /** The backlog offset of the next byte to send, or null if the replica has no position in the stream. */
   sendOffset: number | null = null;
   ackedOffset = 0;
-  /** Monotonic ms. */
+  /** The monotonic time of the last ACK, in milliseconds. */
   ackedAt = 0;
   requestedAt = 0;
   /** When the socket last accepted bytes of the RDB. */

@@ -55,7 +55,10 @@ export type FollowEffect =
   | { kind: 'FailoverResult'; accepted: boolean };
 
 const ID_DIGITS = 40;
-/** Consecutive failures that are retried immediately. One or two are usually transient, such as a primary restart. */
+/**
+ * The number of consecutive failures that are retried immediately. One or two failures usually have a transient cause,
+ * such as a restart of the primary.
+ */
 const IMMEDIATE_RETRIES = 2;
 const FIRST_BACKOFF_MS = 1000;
 const MAX_BACKOFF_MS = 60_000;
@@ -65,8 +68,8 @@ export class Follower {
   host = '';
   port = 0;
   /**
-   * Why the link is down: the primary's error reply or a local message, or '' if there is no error. Kept until the next
-   * attempt has a result.
+   * The reason why the link is down: the primary's error reply or a local message. Empty if there is no error. The
+   * value is kept until the next connection attempt succeeds or fails.
    */
   lastError = '';
   /** True if `lastError` was set during the current attempt. */
@@ -77,7 +80,7 @@ export class Follower {
   retryAt = 0;
   /** Consecutive failed full syncs. */
   private failedSyncs = 0;
-  /** Halts since the stream last ran for MAX_BACKOFF_MS. */
+  /** The number of consecutive halts. It is reset when replication has run for MAX_BACKOFF_MS without a halt. */
   private halts = 0;
   private syncedAt = 0;
   private isFailover = false;
@@ -345,7 +348,8 @@ export class Follower {
       case 'transfer':
         this.log('warning', `I/O error trying to sync with MASTER: ${reason === '' ? 'connection lost' : reason}`);
         this.recordError('the connection was lost during the full sync; see the log of the primary');
-        // Redis' test 'diskless loading short read' cuts 100 diskless loads in a row and expects each retry at once.
+        // Do not back off after an interrupted diskless load. Redis' test 'diskless loading short read' interrupts 100
+        // loads in a row and expects an immediate retry each time.
         return this.retry(wasLoading ? 0 : ++this.failedSyncs, now);
       case 'connected':
         return this.reconnect(now);

@@ -25,7 +25,7 @@ function read(text: string, sizes: readonly number[]): string[] {
   return rest === '' ? actual : [...actual, `rest ${rest}`];
 }
 
-describe('parses the same in one chunk and byte by byte', () => {
+describe('BulkReader', () => {
   // biome-ignore format: a table
   test.each<[string, string, string[]]>([
     ['a known size',           '$5\r\nhelloPING',               ['header 5', 'end of hello', 'rest PING']],
@@ -37,7 +37,7 @@ describe('parses the same in one chunk and byte by byte', () => {
     ['an error',               '-NOAUTH no\r\n',                ['refused: -NOAUTH no']],
     ['another protocol',       'HTTP/1.1 400\r\n',              ['refused: HTTP/1.1 400']],
     ['a non-numeric size',     '$x\r\n',                        ['refused: $x']],
-  ])('%s', (_, text, expected) => {
+  ])('produces the same events for one chunk and for single bytes: %s', (_, text, expected) => {
     expect(read(text, [100_000])).toEqual(expected);
     expect(read(text, [1])).toEqual(expected);
   });
@@ -47,7 +47,7 @@ test('a zero-length RDB ends right after its header line', () => {
   expect(read('$0\r\n', [100])).toEqual(['header 0', 'end of ']);
 });
 
-test('the payload is the same for any chunk sizes', () => {
+test('BulkReader delivers the same payload for any chunk sizes', () => {
   const body = fc.string({ minLength: 0, maxLength: 300, unit: fc.constantFrom('m', '!', '\n', 'x') });
   const sizes = fc.array(fc.integer({ min: 1, max: 90 }), { minLength: 1 });
   fc.assert(

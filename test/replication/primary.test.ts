@@ -35,7 +35,7 @@ describe('decideFullSync', () => {
     ['replicas with different filters',      [feed(), feed({ filter: NO_KEYS })],  {},     '1 to sockets'],
     ['a filter forces a diskless sync',      [feed({ filter: NO_KEYS })],           { diskless: false }, '1 to sockets'],
     ['all replicas have their RDB',          [feed({ stage: 'online' }), feed({ stage: 'sent' })], {}, 'none-waiting'],
-  ])('%s', (_, feeds, options, expected) => {
+  ])('returns the expected decision: %s', (_, feeds, options, expected) => {
     const verdict = decideFullSync(feeds, { ...OPTIONS, ...options }, NOW);
     expect(verdict.start ? `${verdict.replicas.length} to ${verdict.target}` : verdict.why).toBe(expected);
   });
@@ -52,7 +52,9 @@ describe('checkTimeout', () => {
     ['loading, stalled',                { stage: 'loading', progressAt: NOW - 60_001 },                'full sync'],
     ['receiving an RDB file',           { stage: 'sending', ackedAt: 0, progressAt: 0, requestedAt: 0 },   null],
     ['waits for its snapshot',          { stage: 'waiting', ackedAt: 0, progressAt: 0, requestedAt: 0 },   null],
-  ])('%s', (_, parts, expected) => expect(checkTimeout(feed(parts), 60_000, NOW)).toBe(expected));
+  ])('returns the phase that timed out, or null: %s', (_, parts, expected) =>
+    expect(checkTimeout(feed(parts), 60_000, NOW)).toBe(expected),
+  );
 });
 
 test('countAcks counts only online replicas, and an acknowledged offset never decreases', () => {

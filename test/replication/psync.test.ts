@@ -1,4 +1,4 @@
-/** PSYNC decisions: a valid request, and the effect of changing one thing at a time. */
+/** Tests for PSYNC decisions. The table starts with a valid request and varies one input at a time. */
 import { describe, expect, test } from 'vitest';
 import { History, NO_ID } from '../../src/replication/history.js';
 import { describePsync, decidePsync, type BacklogRange, type PsyncRequest } from '../../src/replication/psync.js';
@@ -34,7 +34,7 @@ describe('decidePsync', () => {
     ['an explicit full sync request',           { id: '?', offset: -1 },      KEPT, 'requested'],
     ['no backlog',                              { id: OURS, offset: 801 },    null, 'no-backlog'],
     ['no backlog, and an offset ahead',         { id: OURS, offset: 1002 },   null, 'offset-ahead'],
-  ])('%s', (_, request, kept, expected) => {
+  ])('chooses between a partial resync and a full sync: %s', (_, request, kept, expected) => {
     const verdict = decidePsync(request, ours(), kept);
     expect(verdict.partial ? `from ${verdict.from}` : verdict.why).toBe(expected);
   });
@@ -46,7 +46,7 @@ describe('decidePsync', () => {
   });
 });
 
-describe('describePsync returns the log lines of Redis', () => {
+describe('describePsync()', () => {
   const words = (request: PsyncRequest, kept: BacklogRange): string[] => {
     const verdict = decidePsync(request, ours(), kept);
     return describePsync(verdict, request, ours(), kept, '10.0.0.9:7001').map(({ level, text }) => `${level}: ${text}`);
@@ -83,7 +83,9 @@ describe('describePsync returns the log lines of Redis', () => {
           'replication offset.',
       ],
     ],
-  ])('%o', (request, expected) => expect(words(request, KEPT)).toEqual(expected));
+  ])("returns Redis' log lines for the request %o", (request, expected) =>
+    expect(words(request, KEPT)).toEqual(expected),
+  );
 });
 
 test('a full sync clears the secondary replication ID', () => {

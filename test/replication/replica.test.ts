@@ -74,7 +74,7 @@ function argsOf(effect: FollowEffect): string[] {
   }
 }
 
-describe('a full sync', () => {
+describe('a replica that starts a full sync', () => {
   test('sends PING, REPLCONF and PSYNC when no password is set', () => {
     const scenario = new Scenario();
     expect(scenario.follow()).toEqual(['connect 10.0.0.1:7000']);
@@ -148,13 +148,13 @@ describe('error replies in the handshake', () => {
     ['without its primary', {},                     ['-NOMASTERLINK no'],         'connect', 'NOMASTERLINK no'],
     ['an old server',      {},                      ['-ERR unknown command'],     'transfer', 'ERR unknown command'],
     ['nonsense',           {},                      [`+FULLRESYNC ${ID}`],        'transfer', ''],
-  ])('%s', (_, info, lines, state, error) => {
+  ])("the replica's state and last error after an unexpected reply to PSYNC: %s", (_, info, lines, state, error) => {
     const scenario = new Scenario(info).reachPsync();
     scenario.receive(...lines);
     expect([scenario.follower.state, scenario.follower.lastError]).toEqual([state, error]);
   });
 
-  test('falls back to SYNC if PSYNC is not supported', () => {
+  test('the replica falls back to SYNC if the primary does not support PSYNC', () => {
     const scenario = new Scenario().reachPsync();
     expect(scenario.receive("-ERR unknown command 'PSYNC'")).toEqual(['> SYNC', 'transfer null 0']);
   });
@@ -171,7 +171,7 @@ describe('error replies in the handshake', () => {
   });
 });
 
-describe('passwords', () => {
+describe('authentication with the primary', () => {
   test('a wrong password is logged as a warning and retried on the next tick', () => {
     const scenario = new Scenario({ password: 'wrong' });
     scenario.follow();
@@ -196,7 +196,7 @@ describe('passwords', () => {
   });
 });
 
-describe('lastError', () => {
+describe('Follower.lastError', () => {
   const asked = (): Scenario => {
     const scenario = new Scenario();
     scenario.follow();
@@ -222,7 +222,7 @@ describe('lastError', () => {
   });
 });
 
-describe('a lost link', () => {
+describe('a lost connection to the primary', () => {
   test('is retried on the next tick if the connection was refused', () => {
     const scenario = new Scenario();
     scenario.follow();
@@ -270,19 +270,19 @@ describe('repl-timeout', () => {
     return scenario.on({ kind: 'Tick' });
   };
 
-  test('applies while connecting', () => {
+  test('closes the link and reconnects if the primary is silent while the replica connects', () => {
     const scenario = new Scenario();
     scenario.follow();
     expect(silent(scenario)).toEqual(['close', '! Timeout connecting to the MASTER...', 'connect 10.0.0.1:7000']);
   });
 
-  test('applies during the RDB transfer', () => {
+  test('aborts the sync if the primary is silent during the RDB transfer', () => {
     const scenario = new Scenario().reachPsync();
     scenario.receive(`+FULLRESYNC ${ID} 0`);
     expect(silent(scenario)[1]).toMatch(/^! Timeout receiving bulk data from MASTER\.\.\./);
   });
 
-  test('applies while streaming', () => {
+  test('closes the link and reconnects if the primary is silent after the sync', () => {
     const scenario = new Scenario().reachPsync();
     scenario.receive('+CONTINUE');
     expect(silent(scenario)).toEqual([
@@ -322,7 +322,7 @@ describe('PSYNC FAILOVER', () => {
   });
 });
 
-test('Leave closes the link and stops reconnecting', () => {
+test('the Leave event closes the link to the primary and stops reconnection attempts', () => {
   const scenario = new Scenario().reachPsync();
   scenario.receive('+CONTINUE');
   expect(scenario.on({ kind: 'Leave' })).toEqual(['! Connection with master lost.', 'lost', 'close']);

@@ -15,7 +15,7 @@ function waiting(): WaitList<string> {
   return list;
 }
 
-test('satisfied() returns clients with their ACK count, oldest first', () => {
+test('WaitList.satisfied() returns the clients that have enough ACKs, oldest first, with their ACK counts', () => {
   const list = waiting();
   expect(list.satisfied(acks())).toEqual([]);
   expect(list.satisfied(acks(10, 9))).toEqual([{ client: 'one at 10', replicas: 1 }]);
@@ -26,7 +26,7 @@ test('satisfied() returns clients with their ACK count, oldest first', () => {
   expect(list.size).toBe(0);
 });
 
-test('satisfied() does not return a removed client', () => {
+test('WaitList.satisfied() does not return a removed client', () => {
   const list = waiting();
   list.remove('one at 10');
   expect(list.satisfied(acks(10)).map(({ client }) => client)).toEqual([]);

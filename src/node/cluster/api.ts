@@ -13,7 +13,7 @@ import { type Client, transportOf } from '../client.js';
 import type { Config } from '../config/config.js';
 import type { Membership } from './membership.js';
 
-/** Directives without the prefix `cluster-` that the core uses. */
+/** The directives that the cluster core uses in addition to the `cluster-*` directives. */
 const ALSO_USED = ['port', 'tls-port', 'repl-ping-replica-period'];
 
 /** Passes changes of cluster-related directives to the core. */

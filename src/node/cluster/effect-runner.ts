@@ -16,20 +16,23 @@ import type { NodesFile } from './nodes-file.js';
 /** The callbacks through which the cluster core affects the rest of the node. */
 export interface ClusterHooks {
   roleChanged(primary: { id: string; ip: string; port: number } | null): void;
-  /** The primary has replied at the address that replication is connected to. */
+  /** Called when our primary has replied over the cluster bus from the address that replication is connected to. */
   primaryVerified(): void;
   slotsLost(slots: readonly number[]): void;
   keysOutdated(): void;
   writesPaused(untilMs: number): void;
   writesResumed(): void;
-  /** The core needs the current replication state now. */
+  /** Called when the core needs the current replication state immediately. */
   offsetWanted(): void;
   published(channel: Uint8Array, message: Uint8Array, sharded: boolean): void;
   /** Called after each step. Slot owners and node roles may have changed. */
   stepDone(): void;
-  /** True from a promotion until it is persisted. Client writes must be paused meanwhile. */
+  /**
+   * Called with true when this node is promoted, and with false once the promotion is on disk. Client writes must be
+   * paused in between.
+   */
   promotionPending(isPromotionPending: boolean): void;
-  /** The cluster state cannot be persisted, so the node must stop. */
+  /** Called when the cluster state cannot be persisted. The node must then stop. */
   saveFailed(reason: string): void;
 }
 
@@ -41,7 +44,7 @@ export interface Links {
 
 interface HeldSend {
   readonly sinceMs: number;
-  /** The sequence number of the state that must be on disk first. */
+  /** The sequence number of the saved state that must be on disk before this packet is sent. */
   readonly state: number;
   readonly links: readonly LinkId[];
   readonly bytes: Uint8Array;

@@ -33,7 +33,10 @@ interface Listener {
   down(peer: PeerLink, reason: string): void;
 }
 
-/** A link and its packet splitter. It allocates no closures, because 500 simulated nodes have half a million links. */
+/**
+ * A bus link and its packet splitter. The event handlers are methods instead of closures to save memory, because a
+ * simulation of 500 nodes has half a million links.
+ */
 class PeerLink implements LinkEvents {
   readonly splitter = new PacketSplitter();
   readonly link: ByteLink;
@@ -66,13 +69,15 @@ export class Membership {
   private readonly effectRunner: EffectRunner;
   private readonly lastHeader = new LastHeader();
   private accepted = 0;
-  /** True if the last admin command is one to which Redis replies only after an fsync. */
+  /** True if the reply to the last admin command must wait for an fsync, as it does in Redis. */
   private mustConfirm = false;
   /** The packet type set by DEBUG DROP-CLUSTER-PACKET-FILTER, or -1. */
   droppedType = -1;
   /** The deadline for the next tick. Missing it means that the process stalled (gossip/members/stall.ts). */
   private lateAt = Number.POSITIVE_INFINITY;
-  /** Called with each event and its effects before they run. The simulator checks invariants with it. */
+  /**
+   * Called with each event and its effects, before the effects run. The simulator uses this hook to check invariants.
+   */
   onStep: ((event: Event, effects: readonly Effect[]) => void) | null = null;
 
   private constructor(
@@ -119,7 +124,10 @@ export class Membership {
 
   // ── ticks, admin commands, configuration ──────────────────────────────────
 
-  /** Called before a client is served, so that a node detects a stall before it replies. */
+  /**
+   * Runs an overdue tick. Called before a client command is executed, so that the node detects a stall before it
+   * replies.
+   */
   wakeIfLate(now: number): void {
     if (now > this.lateAt) this.tick();
   }
@@ -165,13 +173,19 @@ export class Membership {
     this.step({ kind: 'Replicated', ...facts });
   }
 
-  /** Whether a full sync may replace our data. Called once it is known whether the snapshot has any keys. */
+  /**
+   * Asks the core whether a full sync may replace our data. Called as soon as the replica knows whether the snapshot
+   * contains any keys.
+   */
   mayResync(offer: ResyncOffer): boolean {
     const effects = this.step({ kind: 'ResyncOffered', offer });
     return effects.some((effect) => effect.kind === 'Resync' && effect.verdict.may);
   }
 
-  /** Asks the primary to prove over the bus that it still has its address. `primaryVerified` reports success. */
+  /**
+   * Checks over the cluster bus that our primary is still at the address that replication uses. On success, the
+   * `primaryVerified` hook is called.
+   */
   verifyPrimary(): void {
     this.step({ kind: 'VerifyPrimary' });
   }

@@ -5,14 +5,14 @@
  *    written    appended now ───────────────┼──▶ nodes.conf.log ──background fsync──▶ checkpoint to nodes.conf
  *    durable    appended now and synced ────┘                     (`syncedUpTo`)       at most ten times a second
  *
- * A checkpoint overwrites nodes.conf in place, as Redis does, so links, mounts and locks on the file stay valid. A
- * crash can tear that write, so it starts only when the log has the same state on disk. A clean shutdown leaves only
- * nodes.conf.
+ * A checkpoint overwrites nodes.conf in place, as Redis does, so that links, mounts and locks on the file stay valid. A
+ * crash can leave that write incomplete, so a checkpoint starts only after the same state has been synced to the log. A
+ * clean shutdown removes the log.
  *
- * At startup, if nodes.conf matches a state in the log or is a torn mix of them, the newest state in the log is used.
- * Otherwise the file was edited by hand, and it wins.
+ * At startup, the newest state in the log is used if nodes.conf matches a logged state or is a partial overwrite of one
+ * by another. Otherwise nodes.conf was edited by hand, and it takes precedence over the log.
  *
- * Checkpoints take at most a twentieth of the time, so a slow disk gets fewer of them.
+ * Checkpoints are limited to about 5 % of the elapsed time, so they are less frequent on a slow disk.
  */
 import { FileError, type Files, type Host, type AppendFile } from '../../base/host.js';
 import type { SavedCluster } from '../../gossip/node-table.js';
@@ -169,7 +169,7 @@ export class NodesFile {
     const { synced: number, syncedText: text } = log;
     if (text === null) return;
     const begunAt = host.monotonicMs();
-    // no duplicates: retries must not fill the disk
+    // Add each text only once. Otherwise repeated retries would grow the log and fill the disk.
     if (!log.inPlace.includes(text)) log.inPlace = [...log.inPlace, text];
     const file = this.overwrite(text);
     if (file === null) return;
@@ -184,7 +184,10 @@ export class NodesFile {
     file.close();
   }
 
-  /** Overwrites nodes.conf in place. Returns null if the disk is full; the log has the state, so a retry can wait. */
+  /**
+   * Overwrites nodes.conf in place. Returns null if the disk is full. The checkpoint can be retried later, because the
+   * state is already in the log.
+   */
   private overwrite(text: Uint8Array): AppendFile | null {
     try {
       return this.files.overwrite(this.path, text);
@@ -196,8 +199,8 @@ export class NodesFile {
   }
 
   /**
-   * Handles a failed fsync, which Linux reports only once. The next checkpoint rewrites the whole file, and a second
-   * failure stops the node.
+   * Handles a failed fsync of nodes.conf. Linux reports such a failure only once, so the next checkpoint rewrites the
+   * whole file. A second consecutive failure stops the node.
    */
   private noteFailure(error: FileError): void {
     if (this.hasFailedOnce) this.onFailed(error.message);

@@ -1,6 +1,7 @@
 /**
- * Recovers `nodes.conf.new`, the temporary file that earlier releases wrote before updating nodes.conf. A process
- * killed between the two writes leaves it behind. It is used if it is complete, continues nodes.conf, and is not older.
+ * Recovers `nodes.conf.new`, the temporary file that earlier releases wrote before updating nodes.conf. A process that
+ * was killed between the two writes leaves the file behind. The file is used only if it is complete, is not older than
+ * nodes.conf, and has the same node ID and no lower epochs.
  */
 import type { Files } from '../../base/host.js';
 import type { SavedCluster } from '../../gossip/node-table.js';
@@ -30,14 +31,18 @@ function nameOf(path: string): string {
   return `${path}.new`;
 }
 
-/** Whether the file is complete: the `vars` line comes last, and unwritten blocks would read as zeros. */
+/**
+ * Returns true if the file was written completely: it ends with the `vars` line and has no zero bytes. Blocks that
+ * never reached the disk read as zeros.
+ */
 function isComplete(bytes: Uint8Array): boolean {
   const lastLine = Buffer.from(bytes.subarray(bytes.lastIndexOf(LINE_END, bytes.length - 2) + 1));
   return lastLine.toString('latin1').startsWith('vars ') && !bytes.includes(0);
 }
 
 /**
- * Whether the newer state has the same node ID and no lower epoch. If not, an operator has replaced nodes.conf since.
+ * Returns true if the newer state has the same node ID as the older one and neither epoch is lower. Otherwise an
+ * operator has replaced nodes.conf since the temporary file was written.
  */
 function continues(older: SavedCluster, newer: SavedCluster): boolean {
   const clocks = newer.currentEpoch >= older.currentEpoch && newer.lastVoteEpoch >= older.lastVoteEpoch;

@@ -4,7 +4,7 @@
  *   one key, in a stable slot of ours, cluster up ──▶ execute          the fast path reads three bytes
  *   anything else ──▶ KeyTally ──▶ decideRedirect ──▶ execute, or reply with an error
  *
- * HOT. bench: GET, SET in cluster mode
+ * HOT path (benchmarks: GET and SET in cluster mode).
  */
 import { findKeys, KeyPositions } from '../../commands/keys.js';
 import { FLAG, KEY_FLAG } from '../../commands/row.js';
@@ -32,10 +32,13 @@ export class Redirector implements SlotView<NodeId> {
   private readonly places = new KeyPositions();
   private readonly singleKey: Uint8Array;
   private readonly keyless: Uint8Array;
-  /** By command ID: 1 for commands such as SSUBSCRIBE, whose shard channels are routed like keys. */
+  /**
+   * Indexed by command ID. The value is 1 for commands such as SSUBSCRIBE, whose shard channels are routed like keys.
+   */
   private readonly onShardChannels: Uint8Array;
   /**
-   * By command ID: 1 for commands such as ZUNIONSTORE, for which Redis checks the source keys before the destination.
+   * Indexed by command ID. The value is 1 for commands such as ZUNIONSTORE, for which Redis checks the source keys
+   * before the destination key.
    */
   private readonly sourcesFirst: Uint8Array;
   private readonly execId: number;

@@ -14,9 +14,12 @@ import { formatRecord, LOG_SUFFIXES, type RecordedState, statesInLogs } from './
 
 /** Above this size, the log switches to the other file if that one is free. */
 const MAX_FILE_BYTES = 1 << 20;
-/** The number of fsyncs per tick that run without a pause. An election needs several in quick succession. */
+/** The number of fsyncs per tick that may run back to back. An election needs several fsyncs in quick succession. */
 const QUICK_SYNCS = 10;
-/** The pause between further fsyncs. It batches the saves of a resharding and leaves the disk to other programs. */
+/**
+ * The pause between fsyncs once QUICK_SYNCS is used up. The pause batches the many saves of a resharding, and leaves
+ * disk bandwidth for other programs.
+ */
 const PAUSE_MS = 5;
 
 interface Events {
@@ -29,15 +32,18 @@ export class StateLog {
   /** The sequence numbers of the latest state added and of the latest state on disk. */
   written = 0;
   synced = 0;
-  /** The text of state `synced`, or null if nodes.conf already has it. */
+  /** The text of the latest synced state, or null if nodes.conf already contains that state. */
   syncedText: Uint8Array | null = null;
-  /** The texts that nodes.conf may currently contain. */
+  /** The possible contents of nodes.conf on disk. There are several while a checkpoint has not completed. */
   inPlace: readonly Uint8Array[] = [];
   private text: Uint8Array | null = null;
   private file: AppendFile | null = null;
   private fileIndex = 0;
   private bytes = 0;
-  /** The sequence number of the first state in the current file. Once it is synced, the other file is free. */
+  /**
+   * The sequence number of the first state in the current log file. Once that state is synced, the other log file can
+   * be reused.
+   */
   private first = 0;
   /** True if the other file is no longer needed for recovery. */
   private isOtherFree = true;
@@ -148,7 +154,7 @@ export class StateLog {
     if (this.wanted > this.synced) this.sync();
   }
 
-  /** Called ten times a second. */
+  /** Resets the allowance of back-to-back fsyncs. Called ten times a second. */
   tick(): void {
     this.quickSyncs = QUICK_SYNCS;
   }

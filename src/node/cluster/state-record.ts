@@ -52,8 +52,8 @@ function readRecords(bytes: Uint8Array): RecordedState[] {
 }
 
 /**
- * Returns the states in the logs, oldest first. Returns null if nodes.conf is neither one of them nor a torn mix of
- * them, which means that it was edited by hand.
+ * Returns the states in the log files, oldest first. Returns null if nodes.conf is neither a logged state nor a partial
+ * overwrite of one by another. In that case nodes.conf was edited by hand.
  */
 export function statesInLogs(file: Uint8Array, logs: readonly (Uint8Array | null)[]): RecordedState[] | null {
   const states = logs.flatMap((log) => (log === null ? [] : readRecords(log)));
@@ -63,8 +63,9 @@ export function statesInLogs(file: Uint8Array, logs: readonly (Uint8Array | null
 }
 
 /**
- * Whether a file is one of these texts, or a torn write of one over another: sectors from either, newline or zero
- * padding after the shorter one, and possibly a truncated end.
+ * Returns true if the file equals one of the texts, or could result from an interrupted write of one text over another.
+ * In such a file each sector comes from one of the texts. Newlines or zeros may follow the shorter text, and the end
+ * may be truncated.
  */
 function isMadeOf(file: Uint8Array, texts: readonly Uint8Array[]): boolean {
   if (file.length === 0) return texts.some((text) => text.length === 0);

@@ -18,7 +18,10 @@ export interface UnappliedWrite {
 }
 
 export interface ApplyPolicy {
-  /** Whether a key may have a different value here than it had at the source. */
+  /**
+   * Returns true if a key may have a different value on this node than it had where the command first ran, as on a
+   * writable replica.
+   */
   allowsConflicts(): boolean;
   /** Called for every error, including those that are tolerated. */
   onError(commandId: number, error: string): void;
@@ -35,7 +38,8 @@ export class ApplyGuard {
 
   /** Call before a command runs. */
   begin(): void {
-    // `errorCount` would also count the errors sent to blocked clients that the command wakes.
+    // Errors are detected through `lastError`. `errorCount` is unsuitable, because it also counts errors sent to
+    // blocked clients that this command unblocks.
     this.node.out.lastError = '';
     this.dirty = this.node.engine.dirty;
   }

@@ -24,7 +24,7 @@ interface Written {
 
 export class FileSync extends FullSync {
   private readonly file: SnapshotFile;
-  /** The complete file, while it is being sent. */
+  /** The finished RDB file. Set while the file is being sent. */
   private written: Written | null = null;
   private length = 0;
   /** Bytes of the file sent to each replica. */
@@ -55,14 +55,20 @@ export class FileSync extends FullSync {
     return true;
   }
 
-  /** True if some replica holds the backlog at the snapshot's offset. An rdb-only replica does not. */
+  /**
+   * True if a replica of this sync keeps the backlog from being trimmed past the snapshot's offset. An rdb-only replica
+   * does not do that.
+   */
   private get isStreamKept(): boolean {
     for (const { replicaState } of this.clients)
       if (replicaState !== null && replicaState.sendOffset !== null) return true;
     return false;
   }
 
-  /** If save points are configured, the snapshot continues without replicas and counts as a save. */
+  /**
+   * Called when the last replica has disconnected. If save points are configured, an unfinished snapshot continues and
+   * counts as a regular save.
+   */
   protected onLastReplicaGone(): void {
     if (this.written !== null) this.releaseFile(this.written);
     else if (this.node.config.save.length === 0) {
@@ -108,8 +114,8 @@ export class FileSync extends FullSync {
   }
 
   /**
-   * Runs `work` and fails the sync if it throws. An unreadable file could not be loaded at startup either, so it is
-   * deleted instead of replacing dbfilename.
+   * Runs `work` and fails the sync if it throws. The RDB file is then deleted instead of being renamed to dbfilename,
+   * because a file that is unreadable now could not be loaded at startup either.
    */
   private tryFile(work: () => void): void {
     try {

@@ -1,5 +1,5 @@
 /**
- * The base class of full syncs on the primary. A sync runs in time slices, and each slice schedules the next.
+ * The base class of full syncs on the primary. A sync runs incrementally: each short time slice schedules the next one.
  *
  *   socket-sync.ts   diskless: streams the RDB to all replicas at the speed of the slowest
  *   file-sync.ts     disk-based: saves the RDB, then sends it to each replica at its own speed

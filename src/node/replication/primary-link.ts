@@ -29,7 +29,10 @@ export class PrimaryLink {
   isSynced = false;
   /** Monotonic time at which the link went down. Null while it is up, or if it has never been up. */
   downAt: number | null = null;
-  /** The write that is missing from the dataset. Only a completed full sync or a promotion clears it. */
+  /**
+   * The write from the primary that could not be applied, or null. Only a completed full sync or a promotion clears
+   * this field.
+   */
   halt: ReplicationHalt | null = null;
   loader: SyncLoader | null = null;
   stream: PrimaryStream | null = null;
@@ -123,7 +126,7 @@ export class PrimaryLink {
     return this.connection?.link ?? null;
   }
 
-  /** The state machine matches replies to its requests and has its own timeouts. */
+  /** Forwards every reply to the state machine, which matches replies to requests and handles timeouts itself. */
   private readonly onReply = (reply: Reply | ConnectionError): void => {
     if (!(reply instanceof ConnectionError)) this.step({ kind: 'Reply', line: lineOf(reply) });
   };
@@ -256,15 +259,16 @@ export class PrimaryLink {
   }
 
   /**
-   * Discards the replication offset: a partial resync would only deliver the same write again, and the dataset may hold
-   * part of a transaction. PSYNC, the RDB file and the cluster bus then report no offset.
+   * Records a halt and discards the replication offset. A partial resync would only deliver the failed write again, and
+   * the dataset may contain part of a transaction. From now on, PSYNC, the RDB file and the cluster bus report no
+   * offset.
    */
   private recordHalt(write: UnappliedWrite, offset: number): void {
     const { node } = this;
     this.halt = { ...write, offset };
     this.canResume = this.isSynced = false;
-    node.replication.replicas.disconnectAll(); // they cannot sync until our link is up again
-    node.offsetWanted(); // a vote may arrive before the next tick
+    node.replication.replicas.disconnectAll(); // sub-replicas cannot sync until our link is up again
+    node.offsetWanted(); // report now, or a vote before the next tick could promote this replica
   }
 
   /** Discards the state needed for a partial resync (Redis: replicationDiscardCachedMaster). */

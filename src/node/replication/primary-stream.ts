@@ -31,13 +31,13 @@ const INLINE_PROTOCOL_WARNING =
 
 /** Receives the progress and the failures of the stream. */
 export interface StreamListener {
-  /** The stream has been applied up to this offset. */
+  /** Called when the stream has been applied up to `offset`. */
   reached(offset: number): void;
-  /** Bytes that were applied, in order. */
+  /** Receives the bytes of the applied commands, in stream order. */
   applied(bytes: Uint8Array, from: number, to: number): void;
-  /** The stream has a protocol error. */
+  /** Called when the stream contains a protocol error. */
   protocolError(reason: string): void;
-  /** A write failed. Nothing after it was applied. */
+  /** Called when a write could not be applied. No later command has been applied. */
   halted(write: UnappliedWrite): void;
 }
 
@@ -75,7 +75,10 @@ class PrimaryConnection implements Connection {
 
 export class PrimaryStream {
   readonly client: Client;
-  /** Monotonic time of a local close (CLIENT KILL). The link may report the close much later. */
+  /**
+   * The monotonic time at which this node closed the link itself, as with CLIENT KILL. The link's close event may
+   * arrive much later.
+   */
   endedAt: number | null = null;
   private parser: RequestParser;
   private readonly guard: ApplyGuard;
@@ -84,7 +87,10 @@ export class PrimaryStream {
   /** The offset up to which bytes have been forwarded to the backlog. */
   private forwardedOffset: number;
   private appliedOffset: number;
-  /** Ends with the bytes that have been received but not yet forwarded. */
+  /**
+   * Buffers the bytes that have been received but not yet forwarded to the backlog. Forwarded bytes may remain at the
+   * front.
+   */
   private readonly pending: Backlog;
 
   constructor(
@@ -190,7 +196,10 @@ export class PrimaryStream {
     return this.guard.check(request);
   }
 
-  /** Forwards the applied bytes. A new chunk is copied only if part of it cannot be forwarded yet. */
+  /**
+   * Forwards the bytes of the applied commands to the backlog. The chunk is copied into `pending` only if it cannot be
+   * forwarded directly and in full.
+   */
   private forward(bytes: Buffer): void {
     if (this.forwardedOffset + bytes.length === this.readOffset && this.appliedOffset === this.readOffset) {
       this.listener.applied(bytes, 0, bytes.length);

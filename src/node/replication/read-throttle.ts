@@ -1,9 +1,10 @@
 /**
- * Pauses reading from the primary, either at the loader's request or for the rest of a long event-loop iteration.
+ * Pauses reading from the primary. Reading pauses when the RDB loader requests it, or when the current event-loop
+ * iteration has spent too long on the primary's data.
  *
  *   chunk ──▶ processed and timed ──▶ over LOAD_SLICE_MS in this iteration ──▶ paused until the iteration ends
  *
- * Node reads up to 2 MiB from a socket in one iteration, which can be tens of thousands of keys or commands.
+ * Node.js reads up to 2 MiB from a socket in one iteration, which can be tens of thousands of keys or commands.
  */
 import type { ByteLink, Host } from '../../base/host.js';
 import { LOAD_SLICE_MS } from '../persistence/load.js';

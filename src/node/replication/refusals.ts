@@ -15,7 +15,10 @@ import { FLAG } from '../../commands/row.js';
 import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 
-/** The flags that a command has and lacks. For EXEC, each is the union over the queued commands. */
+/**
+ * The flags that a command has (`flags`) and does not have (`lacks`). For EXEC, each field is the union over the queued
+ * commands.
+ */
 export interface FlagSummary {
   readonly flags: number;
   readonly lacks: number;

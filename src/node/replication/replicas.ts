@@ -10,7 +10,10 @@ import { countAcks, countGood, type ReplicaState, checkTimeout, lowestSendOffset
 import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 
-/** Maximum bytes queued in a socket. More only wastes memory; with less, a fast link runs dry within a millisecond. */
+/**
+ * The maximum number of bytes queued in a replica's socket. A higher limit only wastes memory. With a lower limit, a
+ * fast link would empty its queue before the retry 1 ms later.
+ */
 const MAX_QUEUED_BYTES = 1024 * 1024;
 /** Maximum bytes written to one replica at a time, so that a replica catching up does not block the event loop. */
 const MAX_WRITE_BYTES = 1024 * 1024;
@@ -19,9 +22,12 @@ const NEWLINE = Buffer.from('\n');
 
 export class Replicas {
   readonly clients = new Set<Client>();
-  /** Monotonic time since which no replica has been connected. */
+  /** The monotonic time at which the last replica disconnected, or the startup time. */
   noneSince: number;
-  /** The replicas whose reply to PSYNC has been sent. Only they may get the stream ahead of the queued replies. */
+  /**
+   * The replicas whose PSYNC reply has already been sent. Only these may be sent stream bytes before the reply queue is
+   * flushed, because the stream must not overtake that reply.
+   */
   private ready: Client[] = [];
   private isScheduled = false;
   private isRetrying = false;
@@ -96,7 +102,10 @@ export class Replicas {
     this.node.host.endOfIteration(this.pump);
   }
 
-  /** Runs while the reply queue is being flushed, so it must not disconnect a replica. `pump` checks the limits. */
+  /**
+   * Writes the stream to the replicas ahead of the client replies. This runs while the reply queue is being flushed, so
+   * it must not disconnect a replica. `pump` checks the output buffer limits later.
+   */
   private readonly writeAhead = (): void => {
     for (const client of this.ready) this.write(client);
   };

@@ -33,7 +33,10 @@ const SYNTHESIZED =
 
 export class Replication implements ChangeSink {
   readonly history: History;
-  /** Null until the first sync, and again after repl-backlog-ttl without replicas. */
+  /**
+   * The replication backlog. It is null until the first sync, and is freed after repl-backlog-ttl seconds without
+   * replicas.
+   */
   backlog: Backlog | null = null;
   /** The address of this node's primary, or null if this node is a primary. */
   primary: { readonly host: string; readonly port: number } | null = null;
@@ -44,7 +47,7 @@ export class Replication implements ChangeSink {
   readonly waits = new WaitList<Client>();
   /** Bytes of replication stream and RDB transferred, for INFO. */
   readonly traffic = { sent: 0, received: 0 };
-  /** INFO unexpected_error_replies. */
+  /** The `unexpected_error_replies` counter in INFO. */
   unexpectedErrors = 0;
   private tickedAt = Number.NEGATIVE_INFINITY;
   private seconds = 0;
@@ -73,7 +76,7 @@ export class Replication implements ChangeSink {
     });
   }
 
-  /** CONFIG RESETSTAT. */
+  /** Resets the replication counters, for CONFIG RESETSTAT. */
   resetStatistics(): void {
     const { counts } = this.scheduler;
     counts.full = counts.partial = counts.refused = 0;
@@ -202,7 +205,8 @@ export class Replication implements ChangeSink {
     primaryLink.step({ kind: 'Leave' });
     primaryLink.discardResumeState();
     primaryLink.downAt = null;
-    // A halted replica may hold part of a transaction, so no other server shares its history.
+    // A halted replica may hold part of a transaction, so its data matches no offset of the old stream. Drop the old
+    // replication ID instead of keeping it as the secondary ID.
     if (primaryLink.halt === null) this.branch();
     else this.history.renew();
     primaryLink.halt = null;
@@ -248,7 +252,10 @@ export class Replication implements ChangeSink {
 
   // ── history ───────────────────────────────────────────────────────────────
 
-  /** Ends the current history before a full sync replaces the dataset. Sub-replicas cannot continue from it. */
+  /**
+   * Discards the backlog and the partial resync state before a full sync replaces the dataset. Sub-replicas are
+   * disconnected and need a full sync too.
+   */
   beginNewHistory(): void {
     this.primaryLink.discardResumeState();
     this.primaryLink.isSynced = false;
@@ -308,7 +315,8 @@ export class Replication implements ChangeSink {
   }
 
   /**
-   * Propagates the deletion of an expired key that a primary skips while loading, for replicas that resync partially.
+   * Propagates the deletion of an expired key that a primary skips while loading an RDB file. Replicas that reconnect
+   * with a partial resync still have the key.
    */
   expiredWhileLoading(database: number, key: Uint8Array, aux: ReadonlyMap<string, string>): void {
     this.restore(aux);
@@ -356,8 +364,8 @@ export class Replication implements ChangeSink {
   }
 
   /**
-   * Called ten times a second. The work runs once a second, or on every call during a FAILOVER (Redis:
-   * replicationCron).
+   * Runs the periodic replication work (Redis: replicationCron). Called ten times a second, but does the work only once
+   * a second, or on every call during a FAILOVER.
    */
   tick(): void {
     const now = this.node.host.monotonicMs();
@@ -375,8 +383,8 @@ export class Replication implements ChangeSink {
   }
 
   /**
-   * Pings let replicas tell an idle primary from a broken link. They are skipped during a FAILOVER to keep the offset
-   * fixed.
+   * Sends PING to the replicas, so that they can tell an idle primary from a broken link. No PING is sent during a
+   * FAILOVER, because it would advance the replication offset.
    */
   private pingReplicas(): void {
     const isPaused = this.node.checks.isPausedFor('failover');

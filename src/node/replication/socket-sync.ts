@@ -24,7 +24,7 @@ export class SocketSync extends FullSync {
   readonly isSavingToFile = false;
   private readonly mark: Buffer;
   private readonly writer: RdbWriter;
-  /** Null if the filter excludes keys. */
+  /** The snapshot of the keyspace, or null if the RDB filter excludes keys. */
   private readonly snapshot: Snapshot | null;
   private readonly throttle: KeyThrottle;
   private readonly timeShare: TimeShare;
@@ -49,7 +49,9 @@ export class SocketSync extends FullSync {
     host.endOfIteration(this.run);
   }
 
-  /** Always false, because the start of the RDB has already been sent. */
+  /**
+   * Always returns false. A replica cannot join a diskless sync, because the start of the RDB has already been sent.
+   */
   join(): boolean {
     return false;
   }

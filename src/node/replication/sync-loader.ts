@@ -6,8 +6,8 @@
  *   on-empty-db            load directly if the databases are empty           –
  *   swapdb                 load into temporary databases                      swap them with the old ones
  *
- * All work is done in slices of one received chunk or one part of the file. Loading ends the old replication history,
- * so sub-replicas are disconnected and need a full sync too.
+ * The work is done incrementally, one received chunk or one part of the file at a time. Loading discards the old
+ * replication ID and backlog, so sub-replicas are disconnected and need a full sync too.
  */
 import { type FileError, messageOf } from '../../base/host.js';
 import type { ResyncOffer } from '../../gossip/failover/rescue.js';
@@ -26,8 +26,8 @@ import { keepsFiles, TempRdbFile } from './temp-rdb-file.js';
 import type { ReadThrottle } from './read-throttle.js';
 
 /**
- * Bytes read from the file at a time. A file of up to this size is loaded in a single slice, so that clients never see
- * LOADING for a tiny dataset, as in Redis.
+ * The number of bytes read from the file at a time. A file of up to this size is loaded without yielding to the event
+ * loop. As in Redis, clients then never see LOADING for a tiny dataset.
  */
 const CHUNK_BYTES = 32 * 1024;
 /** The read size while key-load-delay is set: about one or two keys. */
@@ -56,7 +56,7 @@ export class SyncLoader {
   totalBytes = -1;
   private endsWithMark = false;
   lastIoAt: number;
-  /** True during the dry run of the received file. */
+  /** True while the received file is being validated by a dry run, which parses it without loading any keys. */
   isChecking = false;
   private mode: Mode = 'disk';
   private keys: KeyLoad | null = null;
@@ -206,7 +206,7 @@ export class SyncLoader {
     if (this.loaderIsDone) return this.fail('Replication stream EOF marker is broken');
     const progress = keys.tryFeed(bytes);
     this.loadedBytes += bytes.length;
-    this.node.replication.primaryLink.step({ kind: 'Received' }); // no timeout while the link is not being read
+    this.node.replication.primaryLink.step({ kind: 'Received' }); // avoid a timeout while reading is paused
     if (progress.kind === 'broken') this.failLoading(progress.reason);
     else if (progress.kind === 'done') {
       this.loaderIsDone = true;
@@ -246,7 +246,7 @@ export class SyncLoader {
     if (this.isFinished) return;
     const { host, replication } = this.node;
     const deadline = host.monotonicMs() + LOAD_SLICE_MS;
-    replication.primaryLink.step({ kind: 'Received' }); // no timeout while the link is not being read
+    replication.primaryLink.step({ kind: 'Received' }); // avoid a timeout while reading is paused
     let at = position;
     do {
       const chunk = this.tryFile('Read error on', ({ path }) => host.files.readPart(path, at, CHUNK_BYTES));
@@ -265,7 +265,8 @@ export class SyncLoader {
     this.isChecking = false;
     const file = this.peekIntoFile();
     if (file === null) return;
-    // Ask even if the RDB has keys, so that an election started because of an empty primary is called off.
+    // Consult the cluster core even if the RDB has keys. If this replica started an election because its primary was
+    // empty, the call cancels that election.
     if (!this.mayReplace(file.content === 'none' ? 0 : 1, file.aux) || this.isFinished) return;
     this.startLoading();
     this.loadSlice();
@@ -327,7 +328,10 @@ export class SyncLoader {
     this.throttle.resume();
   }
 
-  /** Keeps the loaded keys but does not start streaming, because the primary's function libraries failed to load. */
+  /**
+   * Fails the sync because the primary's function libraries could not be loaded. The loaded keys are kept, but the
+   * replication stream is not started.
+   */
   private failLibraries(reason: string): void {
     this.log('warning', `Failed loading the function libraries of the primary: ${reason}`);
     this.cleanUp();
@@ -335,7 +339,8 @@ export class SyncLoader {
   }
 
   /**
-   * Renames the temp file to dbfilename if persistence is enabled. It has the same contents as a save would write now.
+   * Renames the temp file to dbfilename if persistence is enabled. No separate save is needed, because the file matches
+   * the dataset that was just loaded.
    */
   private installFile(): void {
     const { node, tempFile } = this;

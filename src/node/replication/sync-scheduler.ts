@@ -17,7 +17,7 @@ import { SocketSync } from './socket-sync.js';
 const CANNOT_ATTACH = "Can't attach the replica to the current BGSAVE.";
 
 export class SyncScheduler {
-  /** INFO sync_full, sync_partial_ok, sync_partial_err. */
+  /** The INFO counters sync_full, sync_partial_ok and sync_partial_err. */
   readonly counts = { full: 0, partial: 0, refused: 0 };
   /** The full sync whose snapshot is being generated. */
   private sync: FullSync | null = null;

@@ -11,8 +11,8 @@ import type { Config } from '../config/config.js';
 const BUFFER_BYTES = 256 * 1024;
 
 /**
- * Whether the RDB file of a sync is kept. Without save points and AOF it is deleted, because after a restart the node
- * would load stale data from it and replicate that data.
+ * Returns true if the RDB file of a full sync should be kept. If the node has neither save points nor an AOF, the file
+ * is deleted. Otherwise a restart would load stale data from the file and send that data to the replicas.
  */
 export function keepsFiles(config: Config): boolean {
   return config.save.length > 0 || config.appendonly;

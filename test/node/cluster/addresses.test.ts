@@ -25,7 +25,7 @@ test.each([
   ['CLUSTER MYID is allowed, after a power loss', [], true],
   ['the replication user may not run CLUSTER MYID', LIMITED_USER, false],
   ['the replication user may not run CLUSTER MYID, after a power loss', LIMITED_USER, true],
-])('a replica keeps its keys and replaces a primary whose address is reused: %s', (_, conf, power) => {
+])("a replica keeps its keys and is promoted when another node takes its primary's address: %s", (_, conf, power) => {
   const stage = cluster(['cluster-node-timeout 4000', ...conf]);
   reuseAddress(stage, FOREVER_MS, power);
   stage.waitForPrimary('7004', 10_000);
@@ -33,7 +33,7 @@ test.each([
   expect(stage.at('7004', 'GET', KEY_OF_7001)).toBe('$4 kept');
 });
 
-test('until the failover, clients are told to retry and CLUSTER EXPLAIN gives the reason', () => {
+test("after a primary's address is reused, clients get CLUSTERDOWN and CLUSTER EXPLAIN gives the reason", () => {
   const stage = cluster(['cluster-node-timeout 10000']);
   const [lost, found] = [stage.id('7001'), stage.id('7002')];
   reuseAddress(stage);

@@ -12,7 +12,8 @@ const SYNC_MS = 5;
 const MAX_HELD_MS = 1000;
 
 /**
- * Records file and link operations in order. Background fsyncs take SYNC_MS. Operations that start with `fails` fail.
+ * Creates an EffectRunner and records its file and link operations in order. Background fsyncs take SYNC_MS. An
+ * operation fails if its description starts with the `fails` string.
  */
 function setUp({ path = 'nodes.conf', fails = 'nothing' } = {}) {
   const host = new TestHost();
@@ -88,7 +89,7 @@ test('packets after a durable save wait for the fsync, and other effects do not'
   expect(calls.at(-1)).toBe('sent');
 });
 
-test('saves made while an fsync is running share the next one', () => {
+test('durable saves made while an fsync is running are covered by a single following fsync', () => {
   const { one: runner, host, diary: calls } = setUp();
   runner.run([save('durable'), SEND]);
   host.advance(SYNC_MS);
@@ -99,7 +100,7 @@ test('saves made while an fsync is running share the next one', () => {
   expect(calls.indexOf('sent')).toBeLessThan(calls.lastIndexOf('synced nodes.conf.log'));
 });
 
-test('a `written` save reaches the log immediately, and nodes.conf after the next tick', () => {
+test('a save with durability `written` reaches the log immediately, and nodes.conf after the next tick', () => {
   const { one: runner, host, diary: calls, tick } = setUp();
   runner.run([save('written'), SEND]);
   runner.run([save('written')]);
@@ -110,7 +111,7 @@ test('a `written` save reaches the log immediately, and nodes.conf after the nex
   expect(calls.slice(3)).toEqual([...SYNCED, ...CHECKPOINTED]);
 });
 
-test('`soon` saves are merged into one write on the next tick', () => {
+test('saves with durability `soon` are merged into one write on the next tick', () => {
   const { one: runner, host, diary: calls, tick } = setUp();
   for (let i = 0; i < 5; i++) runner.run([save('soon')]);
   expect(calls).toEqual([]);
@@ -119,7 +120,7 @@ test('`soon` saves are merged into one write on the next tick', () => {
   expect(calls).toEqual([...ADDED, ...SYNCED, ...CHECKPOINTED]);
 });
 
-test('the pause between checkpoints delays neither the log nor shutdown', () => {
+test('the pause between checkpoints does not delay writes to the log or the final checkpoint at shutdown', () => {
   const { one: runner, host, diary: calls, tick } = setUp();
   runner.run([save('durable')]);
   host.advance(3 * SYNC_MS); // the checkpoint took 5 ms, so the next is due in 100 ms
@@ -167,14 +168,14 @@ test.each([
   ['nodes.conf', '.'],
   ['/data/7000/nodes.conf', '/data/7000'],
   ['/nodes.conf', '/'],
-])('the parent directory of %s is synced', (path, folder) => {
+])('a durable save of %s also syncs the parent directory', (path, folder) => {
   const { one: runner, host, diary: calls } = setUp({ path });
   runner.run([save('durable')]);
   host.advance(100);
   expect(calls).toContain(`synced folder ${folder}`);
 });
 
-test('if the log cannot be written, nodes.conf is; if that fails too, the save fails', () => {
+test('a save writes nodes.conf directly if the log cannot be written, and fails if both writes fail', () => {
   const { one: runner, diary: calls } = setUp({ fails: 'add' });
   runner.run([save('durable')]);
   expect(calls).toEqual([...ADDED, 'overwrite nodes.conf', 'wait for nodes.conf']); // the state fit in place

@@ -1,4 +1,7 @@
-/** What clients see during a failover, a stall and the restart of an empty primary, with complete nodes. */
+/**
+ * Tests what clients see during a failover, a process stall and the restart of an empty primary. The tests run complete
+ * nodes, not just the cluster core.
+ */
 
 import { expect, test } from 'vitest';
 import { libraryOf } from '../../persistence/functions/samples.js';
@@ -45,7 +48,7 @@ test('CLUSTER FAILOVER keeps every acknowledged write on both nodes', () => {
   expect(set(sim, 0, 'c')).toMatch(/^-MOVED 1584 127.0.0.1:7003/);
 });
 
-test('the first client after a stall gets CLUSTERDOWN, and is served shortly afterwards', () => {
+test('after a process stall, a primary replies CLUSTERDOWN to the first command and accepts writes 20 ms later', () => {
   const sim = fourNodes();
   expect(set(sim, 0, 'a')).toBe('+OK\r\n');
   sim.node(0).host.nowMs += 700; // more than half of the node timeout
@@ -70,7 +73,7 @@ test('CLUSTER EXPLAIN replies with a map in RESP3 and a flat array in RESP2', ()
 });
 
 test.each([10, 200_000])(
-  'a replica refuses a full sync without keys, even if it has a function library of %d bytes',
+  'a replica that has keys refuses a full sync with no keys, even if the RDB has a function library of %d bytes',
   (bytes) => {
     const sim = fourNodes('rdbcompression no');
     const [primary, replica] = [sim.node(0), sim.node(3)];

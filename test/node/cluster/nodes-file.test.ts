@@ -83,7 +83,7 @@ function work(host: DiskHost, file: NodesFile, random: Random, saved: SavedEpoch
 }
 
 test.each(Array.from({ length: 60 }, (_, step) => step))(
-  'a crash at I/O step %i keeps written states, and a power failure keeps durable ones',
+  'saved states survive a process crash at I/O step %i, and durable states also survive a power failure',
   (step) => {
     for (let seed = 0; seed < 20; seed++) {
       const random = new Random(seed, 1);
@@ -142,7 +142,7 @@ test('a clean shutdown leaves only nodes.conf, with the latest state', () => {
   expect(Buffer.from(host.files.read('nodes.conf') ?? []).toString()).toBe(formatNodesConf(stateOf(3)));
 });
 
-test('on a full disk, only a state that fits in place is saved, until space is free again', () => {
+test('on a full disk, NodesFile.write() succeeds only if the state fits into the existing nodes.conf', () => {
   const disk = emptyDisk();
   const host = new DiskHost(disk);
   const file = new NodesFile(host, 'nodes.conf');
@@ -158,7 +158,7 @@ test('on a full disk, only a state that fits in place is saved, until space is f
   expect(epochOn(disk)).toBe(4);
 });
 
-test('the log switches files to stay bounded under continuous saves', () => {
+test('under continuous saves, the log alternates between two files so that its size stays bounded', () => {
   const disk = emptyDisk();
   const host = new DiskHost(disk);
   const file = new NodesFile(host, 'nodes.conf');
@@ -203,7 +203,7 @@ describe('fsync failures', () => {
     return { host, file, failures };
   }
 
-  test('one failure on the log is recovered through the other log file', () => {
+  test('after one failed fsync of the log, the state is saved to the other log file', () => {
     const { host, file, failures } = failing('nodes.conf.log', 1);
     const state = file.saveDurably(stateOf(1));
     host.advance(100);
@@ -211,7 +211,7 @@ describe('fsync failures', () => {
     expect(file.syncedUpTo).toBeGreaterThanOrEqual(state);
   });
 
-  test('one failure on nodes.conf is recovered by rewriting it', () => {
+  test('after one failed fsync of nodes.conf, the next checkpoint rewrites the file', () => {
     const { host, file, failures } = failing('nodes.conf', 1);
     file.saveDurably(stateOf(1));
     host.advance(100);
@@ -266,12 +266,15 @@ test('a hand-edited nodes.conf is used and its log is discarded', () => {
   expect(host.files.read('nodes.conf.log')).toBeNull();
 });
 
-test.each([3, 40, 200])('a log that lost its last %i bytes yields the previous state', (missing) => {
-  const host = killed();
-  const log = host.files.read('nodes.conf.log') ?? new Uint8Array(0);
-  host.files.write('nodes.conf.log', log.slice(0, -missing));
-  expect(new NodesFile(host, 'nodes.conf').read()).toMatchObject({ saved: { currentEpoch: 5 } });
-});
+test.each([3, 40, 200])(
+  'if the last %i bytes of the log are missing, NodesFile.read() returns the previous state',
+  (missing) => {
+    const host = killed();
+    const log = host.files.read('nodes.conf.log') ?? new Uint8Array(0);
+    host.files.write('nodes.conf.log', log.slice(0, -missing));
+    expect(new NodesFile(host, 'nodes.conf').read()).toMatchObject({ saved: { currentEpoch: 5 } });
+  },
+);
 
 // biome-ignore format: a table
 test.each<[string, Uint8Array, number]>([
@@ -320,19 +323,22 @@ test('a missing, empty or corrupt nodes.conf is not replaced from the log or nod
   expect(new NodesFile(host, 'nodes.conf').read()).toMatchObject({ ok: false, line: 1 });
 });
 
-test.each(['read', 'overwrite'])('an I/O error in %s at startup is reported with the message of Redis', (step) => {
-  const server = new TestNode('cluster-enabled yes', 'save ""');
-  const { files, pages } = server.host;
-  pages.set('nodes.conf', text(stateOf(1)));
-  pages.set('nodes.conf.new', text(stateOf(2)));
-  const fail = (): never => {
-    throw new FileError('EIO', 'Input/output error');
-  };
-  Object.assign(files, { [step]: fail });
-  expect(server.node.join()).toEqual(['Loading the cluster node config from nodes.conf: Input/output error']);
-});
+test.each(['read', 'overwrite'])(
+  "an I/O error during the %s of nodes.conf at startup is reported with Redis' log message",
+  (step) => {
+    const server = new TestNode('cluster-enabled yes', 'save ""');
+    const { files, pages } = server.host;
+    pages.set('nodes.conf', text(stateOf(1)));
+    pages.set('nodes.conf.new', text(stateOf(2)));
+    const fail = (): never => {
+      throw new FileError('EIO', 'Input/output error');
+    };
+    Object.assign(files, { [step]: fail });
+    expect(server.node.join()).toEqual(['Loading the cluster node config from nodes.conf: Input/output error']);
+  },
+);
 
-test('a corrupt nodes.conf keeps its log, which applies again once the file is restored', () => {
+test('the log is kept when nodes.conf is corrupt, and is used again once nodes.conf is restored', () => {
   const host = killed();
   const before = host.files.read('nodes.conf') ?? new Uint8Array(0);
   host.files.write('nodes.conf', Buffer.from('nonsense\n'));

@@ -96,7 +96,7 @@ describe('a writable replica', () => {
   });
 });
 
-describe('errors on the link', () => {
+describe('errors on the replication link', () => {
   const critical = (text: string, name: string) =>
     `warning: == CRITICAL == This replica is sending an error to its master: '${text}' after processing the command ` +
     `'${name}'`;
@@ -105,7 +105,7 @@ describe('errors on the link', () => {
     [['fake-command-1'], critical("unknown command 'fake-command-1', with args beginning with: ", '<unknown>')],
     [['INCR', 'k'], critical('value is not an integer or out of range', 'incr')],
     [['LPUSH', 'k', 'x'], critical('-WRONGTYPE Operation against a key holding the wrong kind of value', 'lpush')],
-  ])('%j is logged and counted, and a full sync follows', (command, line) => {
+  ])('a failure of %j on the replica is logged and counted, and causes a full sync', (command, line) => {
     const { all, primary, replica } = pair();
     primary.run('DEBUG', 'REPLICATE', ...command);
     primary.run('SET', 'after', 'v');
@@ -121,15 +121,18 @@ describe('errors on the link', () => {
     ['panic-on-replicas', 'yes', true],
     ['ignore', 'yes', false],
     ['panic', 'no', false],
-  ])('propagation-error-behavior %s, replica-read-only %s', (behavior, readOnly, stops) => {
-    const { all, primary, replica } = pair(`propagation-error-behavior ${behavior}`, `replica-read-only ${readOnly}`);
-    const fatal: string[] = [];
-    replica.node.fatal = (reason) => void fatal.push(reason);
-    primary.run('DEBUG', 'REPLICATE', 'INCR', 'k');
-    all.advance(10);
-    const text = "This replica panicked sending an error to its master after processing the command 'incr'";
-    expect(fatal).toEqual(stops ? [text] : []);
-  });
+  ])(
+    'a failed write stops the replica only if configured: propagation-error-behavior %s, replica-read-only %s',
+    (behavior, readOnly, stops) => {
+      const { all, primary, replica } = pair(`propagation-error-behavior ${behavior}`, `replica-read-only ${readOnly}`);
+      const fatal: string[] = [];
+      replica.node.fatal = (reason) => void fatal.push(reason);
+      primary.run('DEBUG', 'REPLICATE', 'INCR', 'k');
+      all.advance(10);
+      const text = "This replica panicked sending an error to its master after processing the command 'incr'";
+      expect(fatal).toEqual(stops ? [text] : []);
+    },
+  );
 
   test.each([
     ['PING', []],
@@ -192,24 +195,27 @@ describe('a replica with a disk error', () => {
   test.each([
     ['no', ['Replica was unable to write command to disk.'], 0],
     ['yes', [], 1],
-  ])('replica-ignore-disk-write-errors %s', (ignores, ends, lines) => {
-    const { all, primary, replica } = pair('save 3600 1', `replica-ignore-disk-write-errors ${ignores}`);
-    const fatal: string[] = [];
-    replica.node.fatal = (reason) => void fatal.push(reason);
-    replica.node.storage.saving.notSaved({ kind: 'failed', path: 'temp-1.rdb', step: 'write', reason: 'No space' });
-    expect(replica.run('PING')).toMatch(/^-MISCONF/);
-    primary.run('PING');
-    primary.run('SET', 'after', 'v');
-    all.advance(10);
-    expect(fatal).toEqual(ends);
-    expect(replica.log.filter((line) => line.includes('even though it is unable to write'))).toHaveLength(lines);
-    expect(replica.run('GET', 'after')).toBe('$1\r\nv\r\n');
-    expect(replica.log.filter((line) => line.includes('CRITICAL'))).toEqual([]);
-  });
+  ])(
+    'exits on a write from the primary unless configured to continue: replica-ignore-disk-write-errors %s',
+    (ignores, ends, lines) => {
+      const { all, primary, replica } = pair('save 3600 1', `replica-ignore-disk-write-errors ${ignores}`);
+      const fatal: string[] = [];
+      replica.node.fatal = (reason) => void fatal.push(reason);
+      replica.node.storage.saving.notSaved({ kind: 'failed', path: 'temp-1.rdb', step: 'write', reason: 'No space' });
+      expect(replica.run('PING')).toMatch(/^-MISCONF/);
+      primary.run('PING');
+      primary.run('SET', 'after', 'v');
+      all.advance(10);
+      expect(fatal).toEqual(ends);
+      expect(replica.log.filter((line) => line.includes('even though it is unable to write'))).toHaveLength(lines);
+      expect(replica.run('GET', 'after')).toBe('$1\r\nv\r\n');
+      expect(replica.log.filter((line) => line.includes('CRITICAL'))).toEqual([]);
+    },
+  );
 });
 
 describe("Nagle's algorithm on the replica's socket", () => {
-  test.each(['yes', 'no'])('repl-disable-tcp-nodelay %s', (gathers) => {
+  test.each(['yes', 'no'])('is enabled only if configured: repl-disable-tcp-nodelay %s', (gathers) => {
     const all = standaloneNodes(2, `repl-disable-tcp-nodelay ${gathers}`);
     const [primary, replica] = all.nodes as [PeerNode, PeerNode];
     let told = 0;
@@ -222,11 +228,11 @@ describe("Nagle's algorithm on the replica's socket", () => {
   });
 });
 
-describe('memory', () => {
+describe('memory limits on a replica', () => {
   test.each([
     ['yes', true],
     ['no', false],
-  ])('replica-ignore-maxmemory %s', (ignores, keepsAll) => {
+  ])('a replica evicts keys only if it observes maxmemory: replica-ignore-maxmemory %s', (ignores, keepsAll) => {
     const { all, primary, replica } = pair(`replica-ignore-maxmemory ${ignores}`, 'maxmemory-policy allkeys-lru');
     replica.run('CONFIG', 'SET', 'maxmemory', '3mb');
     for (let i = 0; i < 300; i++) primary.run('SET', `k${i}`, 'x'.repeat(10_000));

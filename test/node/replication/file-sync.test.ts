@@ -94,7 +94,7 @@ describe('while an RDB file is being sent to a slow replica', () => {
     expect(new ServerWithFiles(primary.host.pages).cmd('EXISTS later')).toBe(':1\r\n');
   };
 
-  test('a second replica gets its own file without waiting', () => {
+  test('a second replica syncs from a new RDB file without waiting for the slow replica', () => {
     const { all, primary, slow, other, letGo: unblock } = sending();
     primary.run('CONFIG', 'SET', 'rdb-key-save-delay', '10000'); // only the second replica gets keepalives meanwhile
     follow(other, primary);
@@ -133,7 +133,7 @@ describe('while an RDB file is being sent to a slow replica', () => {
     expect(field(primary, 'connected_slaves')).toBe('0');
   });
 
-  test('a concurrent BGSAVE does not count changes twice', () => {
+  test('a concurrent BGSAVE leaves rdb_changes_since_last_save correct', () => {
     const { all, primary, slow, letGo: unblock } = sending();
     primary.run('CONFIG', 'SET', 'rdb-key-save-delay', '1000');
     primary.run('BGSAVE');
@@ -149,23 +149,26 @@ describe('while an RDB file is being sent to a slow replica', () => {
 });
 
 describe('an unreadable RDB file on the primary', () => {
-  test.each(['size', 'readPart'] as const)('if %s fails, the file is deleted and the replica syncs again', (call) => {
-    const { all, primary, replica } = copying(2);
-    const { files } = primary.host;
-    const before = files[call];
-    const broken = (): never => {
-      throw new FileError('EIO', 'Input/output error');
-    };
-    Object.assign(files, { [call]: broken });
-    primary.run('CONFIG', 'SET', 'rdb-key-save-delay', '0');
-    all.advance(30);
-    expect(primary.log).toContain('warning: SYNC failed. Input/output error');
-    expect(filesOf(primary)).not.toContain('dump.rdb');
-    Object.assign(files, { [call]: before });
-    all.advance(3000);
-    expectSame(primary, replica);
-    expect(filesOf(primary)).toEqual(['dump.rdb']);
-  });
+  test.each(['size', 'readPart'] as const)(
+    'if files.%s() fails, the RDB file is deleted and the replica syncs again',
+    (call) => {
+      const { all, primary, replica } = copying(2);
+      const { files } = primary.host;
+      const before = files[call];
+      const broken = (): never => {
+        throw new FileError('EIO', 'Input/output error');
+      };
+      Object.assign(files, { [call]: broken });
+      primary.run('CONFIG', 'SET', 'rdb-key-save-delay', '0');
+      all.advance(30);
+      expect(primary.log).toContain('warning: SYNC failed. Input/output error');
+      expect(filesOf(primary)).not.toContain('dump.rdb');
+      Object.assign(files, { [call]: before });
+      all.advance(3000);
+      expectSame(primary, replica);
+      expect(filesOf(primary)).toEqual(['dump.rdb']);
+    },
+  );
 });
 
 describe('a disk error on the replica', () => {

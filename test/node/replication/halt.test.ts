@@ -19,7 +19,7 @@ const ID = 'a'.repeat(40);
 const EMPTY_RDB = Buffer.from(`REDIS0010\xff${'\0'.repeat(8)}`, 'latin1');
 const resp = (...lines: string[]): string => lines.map((line) => encodeRequest(line.split(' '))).join('');
 
-/** A replica for which the test plays the primary. */
+/** Creates a replica whose primary is simulated by the test. */
 function replicaOfTest(...conf: string[]) {
   const { host, node } = connectedReplica(...conf);
   const handshake = (): void => {
@@ -73,7 +73,7 @@ describe('streams recorded from Valkey 9.1 and Redis 8.8', () => {
     'atomic migration from the primary': 'cluster',
   };
 
-  test.each(recorded)('$server: $name', ({ name, stream }) => {
+  test.each(recorded)('the replica halts at the first unsupported write from $server: $name', ({ name, stream }) => {
     for (const chunkBytes of [stream.length, 7]) {
       const { host, node, sync, info } = replicaOfTest('databases 1');
       sync();
@@ -93,7 +93,7 @@ describe('streams recorded from Valkey 9.1 and Redis 8.8', () => {
   });
 });
 
-test('a halted replica claims no offset in ACK, PSYNC, RDB or gossip, and has priority 0 for Sentinel', () => {
+test('a halted replica reports no offset in ACK, PSYNC, RDB or gossip, and reports slave_priority 0', () => {
   const { host, node, handshake, sync, info } = replicaOfTest();
   sync();
   host.sent = '';
@@ -112,7 +112,7 @@ test('a halted replica claims no offset in ACK, PSYNC, RDB or gossip, and has pr
   expect(host.lines.filter((line) => line.includes('HSETEX'))).toHaveLength(1);
 });
 
-test('a promoted halted replica shares no history, because it may hold part of a transaction', () => {
+test('a halted replica drops the old replication ID on promotion, because it may hold part of a transaction', () => {
   const { host, node, sync } = replicaOfTest();
   sync();
   host.receive(resp('MULTI', 'SET a 1', 'SET a 2 IFEQ 1', 'EXEC'));
@@ -129,15 +129,18 @@ test.each([
   ['a conflict', 'yes', ['INCR', 'a'], false],
   ['a conflict', 'no', ['INCR', 'a'], true],
   ['an unknown option', 'no', ['SET', 'a', '1', 'IFEQ', 'x'], false],
-])('%s with replica-read-only %s', (_, readOnly, command, keepsFollowing) => {
-  const { all, primary } = pair(`replica-read-only ${readOnly}`);
-  primary.run('SET', 'a', 'text');
-  primary.run('DEBUG', 'REPLICATE', ...command);
-  all.advance(100);
-  expect(field(primary, 'sync_full')).toBe(keepsFollowing ? '1' : '2');
-});
+])(
+  'a failed command causes a full sync only if a write may be lost: %s, with replica-read-only %s',
+  (_, readOnly, command, keepsFollowing) => {
+    const { all, primary } = pair(`replica-read-only ${readOnly}`);
+    primary.run('SET', 'a', 'text');
+    primary.run('DEBUG', 'REPLICATE', ...command);
+    all.advance(100);
+    expect(field(primary, 'sync_full')).toBe(keepsFollowing ? '1' : '2');
+  },
+);
 
-test('WAIT does not count a halted replica, its sub-replica gets nothing more, and both recover', () => {
+test('WAIT does not count a halted replica, its sub-replica receives no further writes, and both sync again', () => {
   const all = standaloneNodes(3);
   const [primary, replica, subReplica] = all.nodes as [PeerNode, PeerNode, PeerNode];
   follow(replica, primary);
@@ -157,7 +160,7 @@ test('WAIT does not count a halted replica, its sub-replica gets nothing more, a
   expect([field(replica, 'slave_halted_command'), field(replica, 'slave_priority')]).toEqual(['', '100']);
 });
 
-test('CLUSTER EXPLAIN names the command at once, and the replica announces no offset', () => {
+test('when a replica halts, CLUSTER EXPLAIN immediately names the failed command and the announced offset is 0', () => {
   const all = sixNodes(1);
   all.advance(10_000);
   const replica = all.nodes.find(({ node }) => node.isReplica) as PeerNode;
@@ -185,7 +188,7 @@ test('a function library that fails to load in a full sync halts the replica unt
   expect(info()).toMatchObject({ master_link_status: 'up', slave_priority: 100 });
 });
 
-test('a halted replica stays ineligible after a restart, until it has synced', () => {
+test('a halted replica stays ineligible for failover after a restart, until it completes a sync', () => {
   const all = sixNodes(1);
   const [primary, replica] = [all.node(0), all.node(3)];
   all.advance(10_000);
@@ -212,8 +215,8 @@ test('a halted replica stays ineligible after a restart, until it has synced', (
   expect(savedText()).not.toContain('haltedOffset');
 });
 
-describe('back-off', () => {
-  test('repeated halts back off up to a minute, and a minute of replication resets that', () => {
+describe('back-off between full syncs', () => {
+  test('the retry delay doubles up to 60 s with repeated halts, and resets after 60 s without a halt', () => {
     const { host, sync, waitForRetry } = replicaOfTest('repl-timeout 600');
     const haltAfter = (ms: number): number => {
       sync();
@@ -242,14 +245,17 @@ describe('back-off', () => {
   test.each([
     ['disabled', [0, 0, 1, 2]],
     ['swapdb', [0, 0, 0, 0]],
-  ])('retry delays when the primary keeps aborting the transfer: repl-diskless-load %s', (mode, expected) => {
-    const { host, handshake, waitForRetry } = replicaOfTest(`repl-diskless-load ${mode}`);
-    const delays = Array.from({ length: 4 }, () => {
-      handshake();
-      host.receive(`+FULLRESYNC ${ID} 0\r\n$100\r\nREDIS0010`);
-      host.events?.onDown('');
-      return waitForRetry();
-    });
-    expect(delays).toEqual(expected);
-  });
+  ])(
+    'repeated aborted transfers cause a back-off, except during a diskless load: repl-diskless-load %s',
+    (mode, expected) => {
+      const { host, handshake, waitForRetry } = replicaOfTest(`repl-diskless-load ${mode}`);
+      const delays = Array.from({ length: 4 }, () => {
+        handshake();
+        host.receive(`+FULLRESYNC ${ID} 0\r\n$100\r\nREDIS0010`);
+        host.events?.onDown('');
+        return waitForRetry();
+      });
+      expect(delays).toEqual(expected);
+    },
+  );
 });

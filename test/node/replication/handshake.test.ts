@@ -5,8 +5,8 @@ import { connectedReplica } from '../../support/one-link.js';
 const ID = 'a'.repeat(40);
 const HANDSHAKE = '+PONG\r\n+OK\r\n+OK\r\n';
 
-describe.each([1, 2, 3, 4, 5, 6, 7, 8])('chunks of %i bytes', (size) => {
-  test('the handshake replies and keepalives parse without a protocol error', () => {
+describe.each([1, 2, 3, 4, 5, 6, 7, 8])('a replica that receives the handshake in chunks of %i bytes', (size) => {
+  test('parses the replies and keepalives without a protocol error', () => {
     const { host } = connectedReplica();
     const answers = Buffer.from('+PONG\r\n+OK\r\n+OK\r\n');
     for (let at = 0; at < answers.length; at += size) host.events?.onBytes(answers.subarray(at, at + size));
@@ -18,7 +18,7 @@ describe.each([1, 2, 3, 4, 5, 6, 7, 8])('chunks of %i bytes', (size) => {
   });
 });
 
-test('a fully received but truncated RDB causes a new sync', () => {
+test('a replica reconnects and syncs again if the transfer completes but the RDB is truncated', () => {
   const { host, node } = connectedReplica();
   host.receive(HANDSHAKE);
   host.events?.onBytes(Buffer.from(`+FULLRESYNC ${ID} 5\r\n$14\r\nREDIS0010\xffcut!`, 'latin1'));

@@ -19,7 +19,7 @@ test.each(['of-7.4.rdb', 'of-valkey-9.rdb'])('a full sync from a newer primary s
   expect([node.replication.isConnected, node.engine.size]).toEqual([true, 11]);
 });
 
-test('a hash with field TTLs fails the sync, and the log names the key', () => {
+test('a full sync fails if the RDB contains a hash with field TTLs, and the log names the key', () => {
   const { host, node } = synced('of-7.4-mortal.rdb');
   expect([node.replication.isConnected, node.engine.size]).toEqual([false, 0]);
   const words = /Failed trying to load the MASTER synchronization DB from disk: 2 of the 4 fields of this hash.*'big'/;

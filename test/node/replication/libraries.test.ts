@@ -50,7 +50,7 @@ describe.each(FULL_SYNCS)('a full sync, %s', (_, conf) => {
   });
 });
 
-test('an aborted full sync keeps the old libraries only if it keeps the old keys', () => {
+test('after an aborted full sync, the replica has its old function libraries only if it also has its old keys', () => {
   for (const [load, left] of [
     ['swapdb', 1],
     ['on-empty-db', 0],

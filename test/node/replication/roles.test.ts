@@ -4,7 +4,7 @@ import { ERRORS } from '../../../src/base/errors.js';
 import { expectSame, primaryWithReplicas, field, follow, standaloneNodes } from '../../support/replication.js';
 import type { PeerNode, TestNetwork } from '../../support/test-network.js';
 
-describe('a promotion', () => {
+describe('after REPLICAOF NO ONE on a replica', () => {
   test('the old primary and the other replicas resync partially with the new primary', () => {
     const { all, nodes } = primaryWithReplicas(3);
     const [old, fresh, other] = nodes as [PeerNode, PeerNode, PeerNode];
@@ -33,7 +33,7 @@ describe('a promotion', () => {
     expect(old.log).toContain(lost);
   });
 
-  test('an old primary with extra writes needs a full sync', () => {
+  test('the old primary needs a full sync if it accepted writes after the promotion', () => {
     const { all, nodes } = primaryWithReplicas(2);
     const [old, fresh] = nodes as [PeerNode, PeerNode];
     fresh.run('REPLICAOF', 'NO', 'ONE');
@@ -115,7 +115,7 @@ describe('a replica', () => {
     expect(replica.run('INFO', 'replication')).toMatch(/^\$/);
   });
 
-  test('accepts or rejects a script by its declared flags', () => {
+  test('accepts or rejects a script according to the flags in its shebang line', () => {
     const { all, nodes } = primaryWithReplicas(2);
     const [primary, replica] = nodes as [PeerNode, PeerNode];
     primary.isUp = false;
@@ -129,7 +129,7 @@ describe('a replica', () => {
     expect(answers()).toEqual([readOnly, down, ':1\r\n', readOnly]);
   });
 
-  test('measures the link downtime from CLIENT KILL, not from the close event', () => {
+  test('measures master_link_down_since_seconds from CLIENT KILL, not from the later socket close event', () => {
     const { all, nodes } = primaryWithReplicas(2, 'enable-debug-command yes');
     const [primary, replica] = nodes as [PeerNode, PeerNode];
     primary.run('CLIENT', 'PAUSE', '60000');
@@ -148,7 +148,7 @@ describe('a replica', () => {
     expect(Number(field(replica, 'master_link_down_since_seconds'))).toBeGreaterThanOrEqual(20);
   });
 
-  test('times out an unresponsive primary', () => {
+  test('disconnects from a primary that is silent for repl-timeout', () => {
     const { all, nodes } = primaryWithReplicas(2, 'repl-timeout 3', 'repl-ping-replica-period 1');
     const [primary, replica] = nodes as [PeerNode, PeerNode];
     all.advance(10_000);
@@ -172,7 +172,7 @@ describe('a replica', () => {
   });
 });
 
-describe('passwords', () => {
+describe('masterauth', () => {
   function guarded(masterauth: string): { all: TestNetwork; primary: PeerNode; replica: PeerNode } {
     const all = standaloneNodes(2);
     const [primary, replica] = all.nodes as [PeerNode, PeerNode];
@@ -216,7 +216,7 @@ describe('passwords', () => {
 });
 
 describe('min-replicas-to-write', () => {
-  test('rejects writes from startup, also in a transaction', () => {
+  test('rejects writes with NOREPLICAS before any replica has connected, including inside MULTI', () => {
     const server = standaloneNodes(1, 'min-replicas-to-write 1').nodes[0] as PeerNode;
     expect(server.run('SET', 'k', 'x')).toBe('-NOREPLICAS Not enough good replicas to write.\r\n');
     server.run('MULTI');
@@ -264,7 +264,7 @@ describe('FAILOVER', () => {
     ['rejects a timeout of 0', ['TIMEOUT', '0'], 'FAILOVER timeout must be greater than 0'],
     ['nothing to abort', ['ABORT'], 'No failover in progress.'],
     ['nonsense', ['NOW'], 'syntax error'],
-  ])('%s', (_, args, text) => {
+  ])('replies with an error to invalid arguments: %s', (_, args, text) => {
     expect(primaryWithReplicas(2).nodes[0]?.run('FAILOVER', ...args)).toBe(`-ERR ${text}\r\n`);
   });
 
@@ -315,7 +315,7 @@ describe('SHUTDOWN', () => {
     const { all, primary, replica, ends } = ending();
     expect(Number(field(primary, 'shutdown_in_milliseconds'))).toBeGreaterThan(9000);
     replica.isUp = true;
-    all.advance(1500); // the reply to GETACK excludes GETACK itself; the next ACK includes it
+    all.advance(1500); // the first ACK does not cover the GETACK command, so wait for the next
     expect(ends[0]).toBe(0);
     expect(primary.log.join('\n')).toContain('1 of 1 replicas are in sync when shutting down.');
   });
@@ -329,7 +329,7 @@ describe('SHUTDOWN', () => {
     expect(log).toContain('0 of 1 replicas are in sync when shutting down.');
   });
 
-  test('ABORT cancels the wait and resumes writes', () => {
+  test('SHUTDOWN ABORT cancels the wait for replicas and resumes writes', () => {
     const { primary, ends } = ending();
     expect(primary.run('SHUTDOWN', 'ABORT')).toBe('+OK\r\n');
     expect(primary.run('SET', 'k', 'y')).toBe('+OK\r\n');
@@ -364,13 +364,13 @@ describe('a lagging replica', () => {
     expect(field(primary, 'connected_slaves')).toBe('1');
   });
 
-  test('holds the stream only in the shared backlog', () => {
+  test('uses memory only in the shared backlog, not in a separate output buffer', () => {
     const { primary } = lagging('replica 0 0 0', 4_000_000);
     expect(Number(field(primary, 'repl_backlog_histlen'))).toBeGreaterThan(4_000_000);
     expect(Number(field(primary, 'mem_total_replication_buffers'))).toBeLessThan(5_500_000);
   });
 
-  test('does not have its queued socket bytes counted in addition to the backlog', () => {
+  test('does not add its queued socket bytes to used_memory, because the backlog already counts them', () => {
     const { primary } = lagging('replica 0 0 0', 0);
     const buffers = Number(field(primary, 'mem_total_replication_buffers'));
     expect(Number(field(primary, 'used_memory')) - buffers).toBeLessThan(2 ** 21);

@@ -1,6 +1,6 @@
 /**
- * Replication must not block the event loop for long. The tests assign a simulated cost to each byte and command and
- * measure the work done in each iteration.
+ * Replication must not block the event loop for long. The tests assign a simulated cost to each byte and command, and
+ * measure the work done in each event-loop iteration.
  */
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { encodeRequest } from '../../../src/resp/reply-reader.js';
@@ -70,7 +70,7 @@ describe('a replica', () => {
   const file = populated(KEYS);
 
   test.each(['disabled', 'on-empty-db', 'swapdb'])(
-    'loads the RDB in short slices with repl-diskless-load %s',
+    'loads the RDB incrementally, without blocking the event loop, with repl-diskless-load %s',
     (mode) => {
       const { host, node } = connectedReplica(`repl-diskless-load ${mode}`);
       host.hasManualIterations = true;
@@ -86,7 +86,7 @@ describe('a replica', () => {
     },
   );
 
-  test('pauses reading until the received RDB is loaded', () => {
+  test('stops reading from the primary until the received RDB is loaded', () => {
     const { host, node } = connectedReplica();
     host.hasManualIterations = true;
     host.receive('+PONG\r\n');
@@ -103,7 +103,7 @@ describe('a replica', () => {
     expect([host.isPaused, node.engine.size]).toEqual([false, 10]);
   });
 
-  test('applies a long replication stream in short slices', () => {
+  test('applies a long replication stream incrementally, without blocking the event loop', () => {
     const { host, node } = connectedReplica();
     host.hasManualIterations = true;
     host.receive('+PONG\r\n');
@@ -120,7 +120,7 @@ describe('a replica', () => {
 });
 
 describe('a primary', () => {
-  test('sends a lagging replica a bounded amount per iteration, even over a fast link', () => {
+  test('limits the bytes sent to a lagging replica in each event-loop iteration, even over a fast link', () => {
     const { all, nodes } = primaryWithReplicas(2, 'repl-backlog-size 30mb', 'client-output-buffer-limit replica 0 0 0');
     const [primary] = nodes as [PeerNode, PeerNode];
     const [replica] = primary.node.replication.replicas.clients;

@@ -41,7 +41,7 @@ describe.each(FULL_SYNCS)('a full sync, %s', (_, conf) => {
     );
   });
 
-  test('stays consistent with concurrent writes', () => {
+  test('leaves the replica identical to the primary when clients write during the sync', () => {
     const all = standaloneNodes(2, ...conf);
     const [primary, replica] = all.nodes as [PeerNode, PeerNode];
     fill(primary);
@@ -57,7 +57,7 @@ describe.each(FULL_SYNCS)('a full sync, %s', (_, conf) => {
   });
 });
 
-test('a small RDB is loaded in one slice, so clients never see LOADING, even on a slow machine', () => {
+test('a replica loads a small RDB without yielding, so clients never get LOADING, even on a slow machine', () => {
   const all = standaloneNodes(2);
   const [primary, replica] = all.nodes as [PeerNode, PeerNode];
   fill(primary);
@@ -101,7 +101,7 @@ describe.each([
     return { all, primary, replica };
   }
 
-  test('reports the current and then the final duration of the snapshot', () => {
+  test('reports the elapsed time of a running snapshot, and its total duration once it ends', () => {
     const { all, primary, replica } = slowly();
     expect(stats(primary)).toEqual(['1', '0', '-1', saves]);
     all.advance(2000);
@@ -171,7 +171,7 @@ describe('the RDB file of a disk-based sync', () => {
     expect(filesOf(replica)).toEqual([]);
   });
 
-  test('is shared with a replica that arrives during the save, and continues if the first one leaves', () => {
+  test('is shared with a replica that connects during the save, even if the first replica then disconnects', () => {
     const all = standaloneNodes(3, 'repl-diskless-sync no', 'rdb-key-save-delay 5000');
     const [primary, one, other] = all.nodes as [PeerNode, PeerNode, PeerNode];
     fill(primary);
@@ -254,7 +254,7 @@ test.each(['disabled', 'on-empty-db', 'swapdb'])(
 test.each([
   ['allkeys-lru', 'IDLETIME', 100],
   ['allkeys-lfu', 'FREQ', 10],
-])('a full sync preserves the usage data of maxmemory-policy %s', (policy, word, least) => {
+])('a full sync preserves the LRU or LFU data of keys with maxmemory-policy %s', (policy, word, least) => {
   const all = standaloneNodes(2, `maxmemory-policy ${policy}`, 'lfu-log-factor 0');
   const [primary, replica] = all.nodes as [PeerNode, PeerNode];
   primary.run('SET', 'k', 'v');
@@ -267,7 +267,7 @@ test.each([
   expect(replica.run('OBJECT', word, 'k')).toBe(used);
 });
 
-describe('a broken link', () => {
+describe('after the replication link breaks', () => {
   function synced(...conf: readonly string[]): { all: TestNetwork; primary: PeerNode; replica: PeerNode } {
     const all = standaloneNodes(2, ...conf);
     const [primary, replica] = all.nodes as [PeerNode, PeerNode];
@@ -278,7 +278,7 @@ describe('a broken link', () => {
     return { all, primary, replica };
   }
 
-  test('is followed by a partial resync', () => {
+  test('the replica reconnects with a partial resync', () => {
     const { all, primary, replica } = synced();
     all.breakLinks();
     primary.run('SET', 'meanwhile', 'x');
@@ -291,7 +291,7 @@ describe('a broken link', () => {
     expect(log).toContain('MASTER <-> REPLICA sync: Master accepted a Partial Resynchronization.');
   });
 
-  test('does not apply any part of a transaction twice', () => {
+  test('the replica does not apply any part of a transaction twice', () => {
     const { all, primary, replica } = synced();
     for (let i = 0; i < 30; i++) {
       primary.run('MULTI');
@@ -308,7 +308,7 @@ describe('a broken link', () => {
     expectSame(primary, replica);
   });
 
-  test('needs a full sync if the backlog has been overrun', () => {
+  test('the replica needs a full sync if its offset is no longer in the backlog', () => {
     const { all, primary, replica } = synced('repl-backlog-size 16kb');
     replica.isUp = false;
     all.breakLinks();
@@ -322,7 +322,7 @@ describe('a broken link', () => {
     expect(primary.log.join('\n')).toMatch(/Unable to partial resync with replica 127.0.0.1:7001 for lack of backlog/);
   });
 
-  test('does not let the backlog grow without replicas', () => {
+  test('the primary keeps trimming the backlog while no replica is connected', () => {
     const { all, primary, replica } = synced('repl-backlog-size 16kb');
     replica.isUp = false;
     all.breakLinks();
@@ -332,17 +332,20 @@ describe('a broken link', () => {
     expect(Number(field(primary, 'repl_backlog_histlen'))).toBeLessThan(40_000);
   });
 
-  test.each(some(Array.from({ length: 20 }, (_, ms) => ms)))('recovers when it breaks %i ms after REPLICAOF', (ms) => {
-    const all = standaloneNodes(2);
-    const [primary, replica] = all.nodes as [PeerNode, PeerNode];
-    fill(primary);
-    follow(replica, primary);
-    all.advance(ms);
-    all.breakLinks();
-    all.advance(1500);
-    expect(field(replica, 'master_link_status')).toBe('up');
-    expectSame(primary, replica);
-  });
+  test.each(some(Array.from({ length: 20 }, (_, ms) => ms)))(
+    'the replica completes its sync if the link broke %i ms after REPLICAOF',
+    (ms) => {
+      const all = standaloneNodes(2);
+      const [primary, replica] = all.nodes as [PeerNode, PeerNode];
+      fill(primary);
+      follow(replica, primary);
+      all.advance(ms);
+      all.breakLinks();
+      all.advance(1500);
+      expect(field(replica, 'master_link_status')).toBe('up');
+      expectSame(primary, replica);
+    },
+  );
 });
 
 test('a sub-replica gets the same stream and replication ID', () => {

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { TestNode, type TestConnection } from '../../support/test-node.js';
 
-/** A primary with one online replica, and the order in which it writes to the connections. */
+/** Creates a primary with one online replica, and records the order in which the primary writes to its connections. */
 function primaryWithReplica() {
   const server = new TestNode('repl-diskless-sync no');
   const writes: string[] = [];
@@ -22,7 +22,7 @@ function primaryWithReplica() {
   return { server, connect, writes };
 }
 
-test('the stream is written before the reply, even when a single client gets an immediate reply', () => {
+test('a write is sent to the replica before the reply to the client, even with only one client', () => {
   const { connect, writes } = primaryWithReplica();
   const client = connect('client');
   for (let i = 0; i < 100; i++) {
@@ -32,7 +32,7 @@ test('the stream is written before the reply, even when a single client gets an 
   }
 });
 
-test('the stream is written before a Pub/Sub message about the change', () => {
+test('a write is sent to the replica before its keyspace notification is sent to subscribers', () => {
   const { connect, writes } = primaryWithReplica();
   const [client, subscriber] = [connect('client'), connect('subscriber')];
   client.cmd('CONFIG SET notify-keyspace-events KEA');
@@ -42,7 +42,7 @@ test('the stream is written before a Pub/Sub message about the change', () => {
   expect(writes).toEqual(['replica', 'client', 'subscriber']);
 });
 
-test('+CONTINUE precedes the stream', () => {
+test('in a partial resync, the +CONTINUE reply is sent before the replication stream', () => {
   const { server, connect } = primaryWithReplica();
   const { id, offset } = server.node.replication.history;
   connect('client').cmd('SET k v');
