@@ -14,7 +14,7 @@ test.each([
   [0x200000, 1, '9007199254740993'],
   [0x7fffffff, -1, '9223372036854775807'],
   [-0x80000000, 0, '-9223372036854775808'],
-])('Slice.int64(%d, %d) contains the digits %s', (hi, lo, text) => expect(new Slice().int64(hi, lo).toString()).toBe(text));
+])('Slice.int64(%d, %d) formats as %s', (hi, lo, text) => expect(new Slice().int64(hi, lo).toString()).toBe(text));
 
 test('Slice.argument() shares the bytes of the request, and copy() returns an independent copy', () => {
   const buf = Buffer.from('xxkeyxx');

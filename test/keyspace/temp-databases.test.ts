@@ -72,7 +72,7 @@ describe('temporary databases', () => {
     expect([lazyFree.pending, lazyFree.freed]).toEqual([0, 1]);
   });
 
-  test('two flushed databases are both freed completely if a snapshot of the first ends while the second is being freed', () => {
+  test('two flushed databases are fully freed if a snapshot of one ends while the other is being freed', () => {
     const engine = newEngine();
     engine.freeEmptyDirectories();
     const { arena, lazyFree } = engine;

@@ -22,7 +22,7 @@ test.each([
   ]);
 });
 
-test('BufferPool discards its older buffers when it would exceed 16 MiB, and keeps the most recently released ones', () => {
+test('BufferPool discards its older buffers when it would exceed 16 MiB', () => {
   const pool = new BufferPool();
   const twenty = () => Array.from({ length: 20 }, () => pool.take(MIB));
   const given = twenty();

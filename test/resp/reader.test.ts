@@ -239,7 +239,7 @@ describe('parser state', () => {
     expect(waiting.carryOver().idle).toBe(false);
   });
 
-  test('requests of an unauthenticated client are parsed one at a time, so that AUTH takes effect for the next request', () => {
+  test('unauthenticated requests are parsed one at a time, so that AUTH applies to the next request', () => {
     const buf = Buffer.from('PING\r\n'.repeat(2) + '*1\r\n$4\r\nPING\r\n'.repeat(2));
     const parser = new RequestParser(buf, LIMITS);
     parser.unauthenticated = true;

@@ -27,7 +27,7 @@ function trace(migration: Migration<string>, keysBySlot: Record<number, string[]
   return lines;
 }
 
-test('migrateSlots() moves keys in batches until the slot is empty, then sends SETSLOT NODE to the target before the source', () => {
+test('migrateSlots() moves all keys in batches, then sends SETSLOT NODE to the target before the source', () => {
   expect(trace(migrateSlots(PLAN), { 7: ['a', 'b', 'c'] })).toEqual([
     'target: CLUSTER SETSLOT 7 IMPORTING A',
     'source: CLUSTER SETSLOT 7 MIGRATING B',

@@ -166,7 +166,7 @@ test.each<[string[], number, number | 'none', boolean]>([
   expect(tally).toMatchObject({ slot, otherSlot: otherSlot === 'none' ? -1 : otherSlot, severalKeys });
 });
 
-test('preferredHost() returns the configured endpoint type, and clientPort() returns the port for the transport', () => {
+test('preferredHost() follows the endpoint type, and clientPort() selects the TLS or non-TLS port', () => {
   const node = { address: { ip: '10.0.0.1', port: 7000, plainPort: 0 }, hostname: 'one' };
   const secure = { address: { ip: '10.0.0.1', port: 7000, plainPort: 6000 }, hostname: '' };
   expect(preferredHost(node, 'ip')).toBe('10.0.0.1');
@@ -178,7 +178,7 @@ test('preferredHost() returns the configured endpoint type, and clientPort() ret
   ]);
 });
 
-test('SlotMap.assignFree() has the same result as assigning each slot separately, wherever the range starts and ends', () => {
+test('SlotMap.assignFree() has the same result as calling assign() for each slot of the range', () => {
   const stateOf = (map: SlotMap) => ({
     counts: [map.assignedCount, map.countOf('me')],
     ranges: map.rangesOf('me'),

@@ -218,7 +218,7 @@ export class StreamGroups extends PendingEntries {
   /** Frees up to `budget` blocks of a group. Returns the unused budget, or −1 if the group is not completely freed. */
   private clearGroup(g: number, budget: number): number {
     const { indexes } = this;
-    // the consumers' indexes still point to the freed entries, but are not read
+    // The consumers' indexes will still point to the freed entries, but those pointers are never followed.
     budget -= indexes.freeSome(g - PENDING, budget);
     if (this.pendingCount(g) > 0) return -1;
     for (let c = this.firstConsumer(g); c !== 0; c = this.firstConsumer(g)) {

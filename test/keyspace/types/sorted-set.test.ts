@@ -164,7 +164,7 @@ test.each(seeds(2))('a large sorted set matches a sorted array while it grows an
   expect(w.arena.used).toBe(empty);
 });
 
-test('tree leaves are full after inserts in ascending score order, and half full after inserts in descending order', () => {
+test('tree leaves are full after inserting ascending scores, and half full after descending scores', () => {
   for (const sign of [1, -1]) {
     const w = fixture();
     for (let n = 0; n < 5000; n++) w.zset.put(w.e, slice(`m${n}`), sign * n);

@@ -148,7 +148,7 @@ function apply(w: Fixture, model: Groups, each: Step): void {
   }
 }
 
-test('consumer groups match a Map model after random operations, copying and moving, and are freed without leaks', () => {
+test('consumer groups match a Map model after random changes, copying and moving, and leak no memory', () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), fc.bigInt({ min: 0n, max: 1n << 71n }), (steps, from) => {
       const w = fixture();
