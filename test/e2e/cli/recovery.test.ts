@@ -7,9 +7,11 @@ import { expect, test } from 'vitest';
 import { isAlive } from '../../../src/tools/launch.js';
 import { until } from '../../../src/tools/wait.js';
 import { ENVIRONMENT, isWindows, ROOT, RunningProcess, CliRunner, CLI_PATH } from './cli-runner.js';
+import { LONG } from '../../support/tries.js';
 
 const cli = new CliRunner();
 const onPosix = test.skipIf(isWindows);
+const slowOnPosix = test.skipIf(isWindows || !LONG);
 const SMALL = ['--port', '0', '--nodes', '3', '--replicas', '0'];
 const POLLING = { everyMs: 50, atMostMs: 20_000 };
 
@@ -26,7 +28,7 @@ function kill(child: ChildProcess): void {
   child.kill('SIGKILL');
 }
 
-onPosix('the nodes exit when up is killed, and the next up restarts the cluster', async () => {
+slowOnPosix('the nodes exit when up is killed, and the next up restarts the cluster', async () => {
   const foreground = await cli.up(...SMALL);
   const pids = pidsOf();
   kill(foreground.child);
@@ -46,7 +48,7 @@ onPosix('the nodes exit when the parent process of up is killed', async () => {
   expect(await waitForExit(pids)).toEqual([]);
 });
 
-onPosix('status reports nodes whose directory was removed, and up and down stop them', () => {
+slowOnPosix('status reports nodes whose directory was removed, and up and down stop them', () => {
   const start = () => cli.run('up', ...SMALL, '--detach', '--config', 'save=""');
   expect(start().code).toBe(0);
   const before = pidsOf();
@@ -64,7 +66,7 @@ onPosix('status reports nodes whose directory was removed, and up and down stop 
   expect(after.filter(isAlive)).toEqual([]);
 });
 
-onPosix('a foreground up whose directory was removed gives way to a new up', async () => {
+slowOnPosix('a foreground up whose directory was removed gives way to a new up', async () => {
   const foreground = await cli.up(...SMALL);
   rmSync(cli.dir, { recursive: true });
   const next = await cli.up(...SMALL);
@@ -74,7 +76,7 @@ onPosix('a foreground up whose directory was removed gives way to a new up', asy
   expect(await next.ended).toBe(0);
 });
 
-onPosix('up restarts a killed node of a detached cluster in the background', () => {
+slowOnPosix('up restarts a killed node of a detached cluster in the background', () => {
   expect(cli.run('up', ...SMALL, '--detach').code).toBe(0);
   const [first, ...others] = cli.status().nodes;
   process.kill(first!.pid!, 'SIGKILL');
@@ -84,7 +86,7 @@ onPosix('up restarts a killed node of a detached cluster in the background', () 
   expect(same).toEqual(others);
 });
 
-onPosix('down on a copy of the directory does not stop the original cluster', () => {
+slowOnPosix('down on a copy of the directory does not stop the original cluster', () => {
   expect(cli.run('up', ...SMALL, '--detach').code).toBe(0);
   const copy = cli.newDir('copy');
   cpSync(cli.dir, copy, { recursive: true });
@@ -92,7 +94,7 @@ onPosix('down on a copy of the directory does not stop the original cluster', ()
   expect(cli.status().state).toBe('ok');
 });
 
-onPosix('the redis.conf of a node starts that node from any working directory', () => {
+slowOnPosix('the redis.conf of a node starts that node from any working directory', () => {
   expect(cli.run('up', ...SMALL, '--detach').code).toBe(0);
   const [, second] = cli.status().nodes;
   process.kill(second!.pid!, 'SIGKILL');

@@ -15,6 +15,7 @@ const LIBRARY = join(import.meta.dirname, '..', '..', '..', 'lib', 'sextet.cjs')
 const { startCluster, startServer }: typeof api = createRequire(import.meta.url)(LIBRARY);
 const isolation = 'process';
 const onPosix = test.skipIf(process.platform === 'win32');
+const slowOnPosix = test.skipIf(process.platform === 'win32' || !LONG);
 const POLLING = { everyMs: 20, atMostMs: 60_000 };
 
 async function pidOf(server: api.Server): Promise<number> {
@@ -56,7 +57,7 @@ test('a subprocess server supports the Server API, and close() removes its proce
   expect(server.log.filter((line) => line.includes('Ready to accept connections'))).toHaveLength(3);
 });
 
-onPosix('a subprocess cluster supports pause(), failover() and moveSlot(), and rejects advance()', async () => {
+slowOnPosix('a subprocess cluster supports pause(), failover() and moveSlot(), and rejects advance()', async () => {
   const cluster = await startCluster({ isolation, replicas: 1, config: { 'cluster-node-timeout': 3000 } });
   onTestFinished(() => cluster.close());
   await cluster.fill({ k: 'v', '{cart}:1': 'apple' });

@@ -4,8 +4,9 @@
  */
 import { expect, test } from 'vitest';
 import { KNOWN_BUGS, playScenario } from '../../../src/sim/scenarios/table.js';
+import { some } from '../../support/tries.js';
 
-test.each(KNOWN_BUGS.map((bug) => [bug.name, bug.title, bug] as const))('%s, %s', (_name, _title, bug) => {
+test.each(some(KNOWN_BUGS).map((bug) => [bug.name, bug.title, bug] as const))('%s, %s', (_name, _title, bug) => {
   const { violation } = playScenario(bug).sim;
   expect(violation === null ? '' : `sextet sim story ${bug.name}\n${violation.invariant}: ${violation.message}`).toBe(
     '',

@@ -4,4 +4,4 @@ import { testSeeds } from './test-seeds.js';
 
 const FOUND = [222, 348, 444, 458, 615, 826, 887, 60_606, 60_677, 60_757, 61_280, 61_307, 61_591, 61_855, 61_935];
 
-for (const seed of some(FOUND, 5)) testSeeds(seed, seed);
+for (const seed of some(FOUND, FOUND.length)) testSeeds(seed, seed);
