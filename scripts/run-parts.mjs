@@ -40,6 +40,8 @@ if (list) printList(parts, ci);
 else {
   // The lanes share the official suite, so it is downloaded before they start.
   if (ci && parts.some(({ name }) => name.startsWith('official-'))) getSuite();
+  // One lane must not rebuild dist/ while the other copies it.
+  if (ci) process.env.SEXTET_SKIP_BUILD = '1';
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, stopParts);
   const options = { ci, cwd: ROOT, logDirectory: join(ROOT, 'build', 'parts'), print: console.log };
   const { passed, failed } = await runParts(parts, options);

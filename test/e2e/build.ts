@@ -12,6 +12,7 @@ function build(script: string): void {
 
 /** vitest calls this function by name. */
 export function setup({ vitest }: TestProject): void {
+  if (process.env.SEXTET_SKIP_BUILD) return;
   build('build.mjs');
   if (vitest.state.getPaths().some((path) => /\/e2e\/(lab\/|cli\/lab)/.test(path))) build('build-lab.mjs');
 }
