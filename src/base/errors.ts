@@ -4,7 +4,6 @@
  * `ERRORS` holds the fixed texts, and the functions below it build those that contain a name or a number. Texts used by
  * a single command are here too, so that a reported error can be found by searching this file.
  */
-/* literal table */
 
 /**
  * The error for an unknown command or subcommand includes at most this many characters of the name. The same limit

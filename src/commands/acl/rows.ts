@@ -1,5 +1,4 @@
 /** The command table rows for ACL commands. See row.ts for the columns. */
-/* literal table */
 import type { ConnectionHandler } from '../handler.js';
 import type { Row } from '../row.js';
 import { aclCat, aclGenPass, aclHelp, aclLoad, aclLog, aclSave } from './tools.js';

@@ -1,5 +1,4 @@
 /** The command table rows for bitmap commands. See row.ts for the columns. Bitmaps are ordinary strings. */
-/* literal table */
 import type { Row } from '../row.js';
 import { bitfield, bitfieldReadOnly } from './bitfield.js';
 import { bitop } from './bitop.js';

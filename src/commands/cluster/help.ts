@@ -1,5 +1,4 @@
 /** CLUSTER HELP. The text matches Redis, with sextet's extensions at the end. */
-/* literal table */
 import { inCluster } from './in-cluster.js';
 
 // biome-ignore format: a table

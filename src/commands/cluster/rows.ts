@@ -3,7 +3,6 @@
  *
  * None of them has key specs, not even CLUSTER KEYSLOT, so they are never redirected.
  */
-/* literal table */
 import type { Row } from '../row.js';
 import { asking, readOnly, readWrite } from './connection.js';
 import { explain } from './explain.js';

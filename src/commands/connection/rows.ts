@@ -3,7 +3,6 @@
  *
  * Commands flagged no_auth are allowed before authentication.
  */
-/* literal table */
 import type { ConnectionHandler } from '../handler.js';
 import type { Row } from '../row.js';
 import {

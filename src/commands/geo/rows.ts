@@ -1,5 +1,4 @@
 /** The command table rows for geo commands. See row.ts for the columns. Positions are stored as sorted set scores. */
-/* literal table */
 import type { Row } from '../row.js';
 import { geoadd, geodist, geohash, geopos } from './members.js';
 import {

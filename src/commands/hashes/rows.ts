@@ -1,5 +1,4 @@
 /** The command table rows for hash commands. See row.ts for the columns. */
-/* literal table */
 import type { Row } from '../row.js';
 import { hdel, hexists, hget, hincrby, hincrbyfloat, hlen, hmget, hmset, hset, hsetnx, hstrlen } from './fields.js';
 import { hgetall, hkeys, hrandfield, hscan, hvals } from './iterate.js';

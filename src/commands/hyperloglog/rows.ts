@@ -1,5 +1,4 @@
 /** The command table rows for HyperLogLog commands. See row.ts for the columns. HyperLogLogs are ordinary strings. */
-/* literal table */
 import type { Row } from '../row.js';
 import { pfdebug, pfselftest } from './debug.js';
 import { pfadd, pfcount, pfmerge } from './hyperloglog.js';

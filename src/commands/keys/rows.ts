@@ -1,5 +1,4 @@
 /** The command table rows for commands on keys of any type. See row.ts for the columns. */
-/* literal table */
 import type { Row } from '../row.js';
 import { dump, restore } from './dump.js';
 import { del, exists, touch, type, unlink } from './exist.js';

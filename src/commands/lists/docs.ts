@@ -1,5 +1,4 @@
 /** COMMAND DOCS data for the commands in rows.ts, built on first use. See docs-syntax.ts for the notation. */
-/* literal table */
 import type { DocExtras, DocRow } from '../docs-syntax.js';
 
 const FRACTIONS: DocExtras = { history: [['6.0.0', 'Accepts a fractional timeout.']] };

@@ -1,5 +1,4 @@
 /** The command table rows for list commands. See row.ts for the columns. */
-/* literal table */
 import type { Row } from '../row.js';
 import { lmove, lmpop, lpop, lpush, lpushx, rpop, rpoplpush, rpush, rpushx } from './push-pop.js';
 import { lindex, linsert, llen, lpos, lrange, lrem, lset, ltrim } from './elements.js';

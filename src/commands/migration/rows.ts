@@ -3,7 +3,6 @@
  *
  * The keys can be in either of two positions, and ../keys.ts decides which applies.
  */
-/* literal table */
 import type { Row } from '../row.js';
 import { migrate } from './migrate.js';
 

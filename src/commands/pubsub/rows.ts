@@ -3,7 +3,6 @@
  *
  * Shard channels are not keys, but they hash to slots in the same way.
  */
-/* literal table */
 import type { ConnectionHandler } from '../handler.js';
 import type { Row } from '../row.js';
 import {

@@ -3,7 +3,6 @@
  *
  * WAIT has its own table, because COMMAND DOCS lists it in the generic group.
  */
-/* literal table */
 import type { Row } from '../row.js';
 import { failover } from './failover.js';
 import { psync, sync } from './psync.js';

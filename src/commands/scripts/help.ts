@@ -1,5 +1,4 @@
 /** SCRIPT HELP and FUNCTION HELP. The text matches Redis. */
-/* literal table */
 import type { Handler } from '../handler.js';
 
 // biome-ignore format: a table

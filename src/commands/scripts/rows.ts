@@ -1,5 +1,4 @@
 /** The command table rows for scripts and functions. See row.ts for the columns. */
-/* literal table */
 import type { Row } from '../row.js';
 import {
   evaluate,

@@ -1,5 +1,4 @@
 /** COMMAND DOCS data for the commands in rows.ts, built on first use. See docs-syntax.ts for the notation. */
-/* literal table */
 import type { DocRow } from '../docs-syntax.js';
 import { RESTORE_COMPLEXITY, RESTORE_HISTORY, RESTORE_SYNTAX } from '../keys/docs.js';
 

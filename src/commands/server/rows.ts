@@ -1,5 +1,4 @@
 /** The command table rows for server commands. See row.ts for the columns. */
-/* literal table */
 import type { Row } from '../row.js';
 import { COMMAND_ROWS } from './command-rows.js';
 import { configGet, configHelp, configResetStat, configRewrite, configSet } from './config.js';

@@ -1,5 +1,4 @@
 /** The command table rows for set commands. See row.ts for the columns. */
-/* literal table */
 import type { Row } from '../row.js';
 import { spop, srandmember } from './random.js';
 import { sdiff, sdiffstore, sinter, sintercard, sinterstore, sunion, sunionstore } from './combine.js';

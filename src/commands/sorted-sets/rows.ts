@@ -1,5 +1,4 @@
 /** The command table rows for sorted set commands. See row.ts for the columns. */
-/* literal table */
 import type { Row } from '../row.js';
 import { zadd, zincrby } from './add.js';
 import { zrandmember } from './random.js';

@@ -3,7 +3,6 @@
  *
  * Unlike other collections, an empty stream is not deleted. It keeps its last ID and its groups.
  */
-/* literal table */
 import type { Row } from '../row.js';
 import { xadd, xdel, xsetid, xtrim } from './add.js';
 import { xautoclaim, xclaim } from './claim.js';

@@ -1,5 +1,4 @@
 /** The command table rows for string commands. See row.ts for the columns. */
-/* literal table */
 import type { Row } from '../row.js';
 import { decr, decrby, incr, incrby, incrbyfloat } from './counters.js';
 import { get, getdel, getrange, getset, strlen } from './get.js';

@@ -1,5 +1,4 @@
 /** COMMAND DOCS data for the commands in rows.ts, built on first use. See docs-syntax.ts for the notation. */
-/* literal table */
 import type { DocRow } from '../docs-syntax.js';
 
 export const transactionDocs = (): readonly DocRow[] => [

@@ -3,7 +3,6 @@
  *
  * Except for UNWATCH, they run immediately inside MULTI instead of being queued.
  */
-/* literal table */
 import type { Row } from '../row.js';
 import { discard, exec, multi, unwatch, watch } from './transactions.js';
 

@@ -1,5 +1,4 @@
 /** The DEBUG subcommands and their arities. As in Redis, DEBUG is a single entry in the command table. */
-/* literal table */
 import { wrongSubcommand } from '../../../base/errors.js';
 import type { Handler } from '../../handler.js';
 import { debugClusterLink, debugDropPackets } from './bus.js';
