@@ -21,10 +21,10 @@ function repliesTo(...chunks: readonly string[]): string {
 test.each<[string, readonly string[], string]>([
   ['no other request', [WAIT], '|:0 '],
   ['a request before it', [INCR + WAIT], ':1 |:0 '],
-  ['a request after it in the same read', [WAIT + INCR], '|:0 :1 '],
-  ['requests in later reads', [WAIT, INCR, INCR], '|:0 :1 :2 '],
-  ['a request split across two reads', [WAIT + INCR.slice(0, 9), INCR.slice(9)], '|:0 :1 '],
-  ['a request split across two later reads', [WAIT, INCR.slice(0, 9), INCR.slice(9) + INCR], '|:0 :1 :2 '],
+  ['a request after it in the same socket read', [WAIT + INCR], '|:0 :1 '],
+  ['requests in later socket reads', [WAIT, INCR, INCR], '|:0 :1 :2 '],
+  ['a request split across two socket reads', [WAIT + INCR.slice(0, 9), INCR.slice(9)], '|:0 :1 '],
+  ['a request split across two later socket reads', [WAIT, INCR.slice(0, 9), INCR.slice(9) + INCR], '|:0 :1 :2 '],
   ['a second WAIT', [WAIT + WAIT + INCR], '|:0 :0 :1 '],
   ['inline requests', ['WAIT 1 100\r\nINCR n\r\n', 'INCR n\r\n'], '|:0 :1 :2 '],
   [
@@ -38,6 +38,6 @@ test.each<[string, readonly string[], string]>([
     `${Array.from({ length: 31 }, (_, i) => `:${i + 1} `).join('')}|:0 :32 `,
   ],
   ['a request before it and an inline one after it', [`${INCR + WAIT}PING\r\n`], ':1 |:0 +PONG '],
-])('a pipeline with a blocking WAIT is answered in order: %s', (_, chunks, expected) =>
+])('replies stay in order when a blocking WAIT is sent with %s', (_, chunks, expected) =>
   expect(repliesTo(...chunks)).toBe(expected),
 );

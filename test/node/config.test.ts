@@ -32,7 +32,7 @@ function failureOf(file: string, ...argv: string[]): string {
   return line.stderr + line.log;
 }
 
-describe('Config fields', () => {
+describe('the fields of a Config', () => {
   test('start with the typed default values', () => {
     const config = newConfig();
     expect(config).toMatchObject({
@@ -82,11 +82,11 @@ describe('Config fields', () => {
 describe('CONFIG GET', () => {
   test.each<[string, string[], string[]]>([
     ['a pattern also matches aliases', ['*list*size'], ['list-max-listpack-size', 'list-max-ziplist-size']],
-    ['hidden directives need their exact name', ['key-load-del*', 'rdb-key-save-delay'], ['rdb-key-save-delay']],
+    ['hidden directives match only by exact name', ['key-load-del*', 'rdb-key-save-delay'], ['rdb-key-save-delay']],
     ['duplicates are removed', ['timeout', 'TIMEOUT', 'timeou?'], ['timeout']],
     ['patterns are case-insensitive', ['MAXMEMORY-S*'], ['maxmemory-samples']],
     ['unknown names match nothing', ['nope', 'nope*'], []],
-    ['the log-format extension needs its exact name', ['log*', 'log-format'], ['logfile', 'loglevel', 'log-format']],
+    ['log-format matches only by exact name', ['log*', 'log-format'], ['logfile', 'loglevel', 'log-format']],
   ])('%s', (_, patterns, names) => {
     const found = newConfig().show(patterns);
     expect(found.map(([name]) => name)).toEqual(names);
@@ -149,11 +149,11 @@ describe('CONFIG SET hooks and checks', () => {
   });
 
   test.each<[string, string, boolean, string]>([
-    ['no', 'enable-protected-configs no', true, "can't set protected config"],
-    ['local, for a local client', 'enable-protected-configs local', true, 'OK'],
+    ['no, a protected directive is rejected', 'enable-protected-configs no', true, "can't set protected config"],
+    ['local, a local client can set dbfilename', 'enable-protected-configs local', true, 'OK'],
     ['local, for a remote client', 'enable-protected-configs local', false, "can't set protected config"],
-    ['yes, for a remote client', 'enable-protected-configs yes', false, 'OK'],
-  ])('protected directive with enable-protected-configs %s', (_, file, isLocal, expected) => {
+    ['yes, a remote client can set dbfilename', 'enable-protected-configs yes', false, 'OK'],
+  ])('with enable-protected-configs %s', (_, file, isLocal, expected) => {
     const change = configOf(file).change(['dbfilename', 'x'], { isLocal, isLoading: false });
     expect(change.ok ? 'OK' : change.error).toContain(expected);
   });
@@ -193,13 +193,13 @@ describe('startup', () => {
   });
 
   test.each<[string, string[], string]>([
-    ['version', ['--version'], 'Redis server v=7.0.15 sha=00000000:0 malloc=libc bits=64 build='],
-    ['v', ['-v'], 'Redis server v=7.0.15'],
-    ['help', ['--help'], 'Usage: sextet-server [/path/to/redis.conf] [options] [-]'],
-    ['h', ['-h'], 'Usage: sextet-server'],
-    ['sentinel', ['x.conf', '--sentinel'], 'has no --sentinel mode'],
-    ['memory test', ['--test-memory', '5'], 'has no --test-memory mode'],
-  ])('the %s option prints a message instead of starting', (_, argv, text) => {
+    ['--version', ['--version'], 'Redis server v=7.0.15 sha=00000000:0 malloc=libc bits=64 build='],
+    ['-v', ['-v'], 'Redis server v=7.0.15'],
+    ['--help', ['--help'], 'Usage: sextet-server [/path/to/redis.conf] [options] [-]'],
+    ['-h', ['-h'], 'Usage: sextet-server'],
+    ['--sentinel', ['x.conf', '--sentinel'], 'has no --sentinel mode'],
+    ['--test-memory', ['--test-memory', '5'], 'has no --test-memory mode'],
+  ])('the %s option prints a message instead of starting the server', (_, argv, text) => {
     const line = parseCommandLine(
       argv,
       inMemoryEnv(() => null),
@@ -235,7 +235,7 @@ describe('startup', () => {
     expect(absolutePath(path, folder)).toBe(expected),
   );
 
-  test('arbitrary text in a file or in CONFIG SET never throws', () => {
+  test('parsing arbitrary text from a file or from CONFIG SET never throws', () => {
     const text = fc.string({ unit: 'binary', maxLength: 60 });
     const names = newConfig()
       .show(['*'])

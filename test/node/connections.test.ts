@@ -45,8 +45,8 @@ describe('maxclients', () => {
 
 describe('QUIT', () => {
   test.each([
-    ['has read the reply is removed', false, '1'],
-    ['has not read the reply is kept', true, '2'],
+    ['has read the reply is no longer counted as connected', false, '1'],
+    ['has not read the reply is still counted as connected', true, '2'],
   ])('while the socket is still closing, a client that %s', (_, isDeaf, left) => {
     const server = new TestNode();
     const [a, b] = [server.connect(), server.connect()];
@@ -68,7 +68,7 @@ describe('protected mode', () => {
     ['other 127/8 address',  '127.0.0.2:5000',      [],                       false],
     ['remote',               '10.0.0.9:5000',       [],                       false],
     ['remote IPv6',          '[fd00::9]:5000',      [],                       false],
-    ['loopback prefix',      '127.0.0.11:5000',     [],                       false],
+    ['prefix 127.0.0.1',     '127.0.0.11:5000',     [],                       false],
     ['unknown address',      '?:0',                 [],                       false],
     ['remote',               '10.0.0.9:5000',       ['protected-mode no'],    true],
     ['remote',               '10.0.0.9:5000',       ['requirepass secret'],   true],
@@ -120,7 +120,7 @@ describe('requirepass', () => {
   });
 });
 
-describe('timeout', () => {
+describe('the idle timeout', () => {
   test('idle clients are closed, but paused clients and monitors are not', () => {
     const server = new TestNode('timeout 10', 'loglevel verbose');
     const [silent, active, waiting, monitor] = Array.from({ length: 4 }, () => server.connect());
@@ -327,7 +327,7 @@ describe('connection logging', () => {
     expect(attack()).toEqual([line]);
   });
 
-  test('the verbose level logs connects, protocol errors and disconnects', () => {
+  test('loglevel verbose logs new connections, protocol errors and disconnections', () => {
     const server = new TestNode('loglevel verbose');
     const client = server.connect('127.0.0.1:5000');
     client.send(Buffer.from('*1\r\n$4\r\nPING\r\n*1\r\n!x\r\n\x01'));

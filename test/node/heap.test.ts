@@ -25,7 +25,7 @@ test.each([
   ['ACL', 'SETUSER', 'u'],
   ['SCRIPT', 'LOAD', 'return 1'],
   ['EVAL', 'return 1', '0'],
-])('%s is rejected until the heap has free space', (...command) => {
+])('%s is rejected while the JavaScript heap is nearly full', (...command) => {
   const server = new TestNode();
   const client = server.connect();
   fillHeap(server);

@@ -117,7 +117,7 @@ describe('INFO values', () => {
     ['maxmemory_human',             ['CONFIG SET maxmemory 10mb'],  '10.00M'],
     ['role',                        [],                             'master'],
     ['cluster_enabled',             [],                             '0'],
-  ])('%s has the expected value after the commands %j', (name, command, value) => {
+  ])('INFO reports %s correctly after the commands %j', (name, command, value) => {
     const server = new TestNode();
     const client = server.connect();
     for (const line of command) client.cmd(line);
@@ -179,7 +179,7 @@ describe('INFO values', () => {
     expect(exceeded()).toEqual(['0', '0']);
   });
 
-  test('dump_payload_sanitizations counts compact values loaded with sanitization enabled', () => {
+  test('dump_payload_sanitizations counts compactly encoded values loaded with sanitization enabled', () => {
     const server = new TestNode('enable-debug-command yes');
     const client = server.connect();
     for (const line of ['HSET h a b', 'SADD s 1 2', 'RPUSH l a b', 'SET k v']) client.cmd(line);
@@ -297,7 +297,7 @@ describe('Histogram', () => {
     expect(histogram.atPercentile(percent)).toBe(ns);
   });
 
-  test('any percentile is accurate to within 1/128', () => {
+  test('every percentile has a relative error of at most 1/128', () => {
     const calls = fc.array(fc.double({ min: 0, max: 900_000, noNaN: true }), { minLength: 1, maxLength: 50 });
     fc.assert(
       fc.property(calls, fc.integer({ min: 1, max: 100 }), (micros, percent) => {

@@ -48,7 +48,7 @@ describe('noeviction', () => {
     ['DISCARD', '+OK\r\n'],
     ['RESET',   '+RESET\r\n'],
     ['QUIT',    '+OK\r\n'],
-  ])('inside MULTI and over the limit, only commands that end the transaction are accepted: %s', (command, reply) => {
+  ])('above maxmemory, %s is accepted inside MULTI only if it ends the transaction', (command, reply) => {
     const { server, client } = serverOf('noeviction');
     const other = server.connect();
     other.cmd('MULTI');
@@ -84,7 +84,7 @@ describe('a huge value that is freed incrementally counts as freed immediately',
   const members = Array.from({ length: 20_000 }, (_, i) => `member:${i}`);
 
   test.each(['DEL huge', 'PEXPIRE huge -1', 'XTRIM log MAXLEN 0'])(
-    'a write succeeds again directly after %s',
+    'writes are accepted again immediately after %s',
     (command) => {
       const client = new TestNode('maxmemory-policy noeviction', 'stream-node-max-entries 1').connect();
       client.run('SET', 'key', VALUE);
@@ -199,7 +199,7 @@ describe('shared small integers', () => {
   });
 });
 
-test('lowering maxmemory inside EXEC evicts keys afterwards, without a further command', () => {
+test('lowering maxmemory inside EXEC evicts keys after the transaction, without waiting for another command', () => {
   const { server, client } = serverOf('allkeys-random');
   for (const line of ['MULTI', 'SET a 1', 'CONFIG SET maxmemory 1', 'GET a']) client.cmd(line);
   expect(client.cmd('EXEC')).toBe('*3\r\n+OK\r\n+OK\r\n$1\r\n1\r\n');
@@ -229,7 +229,7 @@ describe.each(['allkeys-lru', 'volatile-lru', 'volatile-ttl'])('%s evicts the ol
 });
 
 test.each(['allkeys-lru', 'allkeys-random'])(
-  '%s: an expired key with a blocked client counts as expired, not evicted',
+  'with %s, an expired key with a blocked client counts as expired, not evicted',
   (policy) => {
     const server = new TestNode(`maxmemory-policy ${policy}`, 'enable-debug-command yes');
     const [client, reader] = [server.connect(), server.connect()];

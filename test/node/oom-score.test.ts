@@ -88,7 +88,7 @@ describe('OOM score of the server process', () => {
     expect(own(one)).toBe(score);
   });
 
-  test('disabling the directive restores the score that was set externally', () => {
+  test('disabling oom-score-adj restores the score that was set externally', () => {
     const one = scored();
     one.scores.set(one.server.host.process.pid, 22);
     runInline(one, `${ON} yes`, `${ON} no`);
@@ -98,7 +98,7 @@ describe('OOM score of the server process', () => {
     expect(own(one)).toBe(33);
   });
 
-  test('directives from the configuration file apply after loading', () => {
+  test('the OOM score from the configuration file is applied after loading', () => {
     const one = scored('oom-score-adj absolute', 'oom-score-adj-values 5 6 7');
     expect(own(one)).toBe(ORIGIN);
     expect(one.server.node.server.oomScore.apply()).toBe(true);

@@ -107,7 +107,7 @@ test.each([
   ['ZDIFFSTORE {b}a 2 {b}a foo', "-CROSSSLOT Keys in request don't hash to the same slot"],
   ['SUNIONSTORE foo {b}a', '-CLUSTERDOWN Hash slot not served'],
 ])(
-  'the first key decides the redirection error, and a destination key before numkeys is checked last: %s',
+  'the first key determines the redirection error, and a destination key before numkeys is checked last: %s',
   (request, expected) => {
     const client = clusterNode(golden('moving.conf').replace('8192-16383', '8192-12000')).connect();
     expect(run(client, request)).toBe(expected);
@@ -133,7 +133,7 @@ test.each([
   expect(client.take()).toBe(`${expected}\r\n`);
 });
 
-test('a transaction with a modified watched key queues nothing, so EXEC is not redirected', () => {
+test('after a watched key is modified, MULTI queues no commands, so EXEC is not redirected', () => {
   const client = clusterNode(golden('moving.conf')).connect();
   const requests = ['WATCH {b}a', 'SET {b}a 1', 'MULTI', 'MGET {b}a', 'ZUNIONSTORE {b}z 1 {b}y', 'GET {b}a', 'EXEC'];
   client.send(Buffer.from(requests.map((request) => `${request}\r\n`).join(''), 'latin1'));

@@ -83,7 +83,7 @@ describe('SHUTDOWN', () => {
 });
 
 describe('shutdown by signal', () => {
-  test('SIGTERM shuts down at the next tick', () => {
+  test('SIGTERM shuts the server down at the next cron tick', () => {
     const { server, ends } = recordingExit();
     server.node.server.shutdown.signal('SIGTERM');
     expect(ends).toEqual([]);

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { seeds } from '../support/tries.js';
 import { sixNodes } from '../support/six-nodes.js';
 
-describe.each(seeds(5))('seed %i', (seed) => {
+describe.each(seeds(5))('a simulated six-node cluster with seed %i', (seed) => {
   test('six nodes agree on slots and roles, and serve or redirect requests', () => {
     const sim = sixNodes(seed);
     for (const node of sim.nodes) {

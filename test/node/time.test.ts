@@ -15,7 +15,7 @@ function newServer(): TestNode {
   return server;
 }
 
-test('a key expires after a slow command in the same pipeline', () => {
+test('a key whose TTL elapses during a slow command is expired for the next command in the pipeline', () => {
   const client = newServer().connect();
   client.run('SET', 'k', 'v', 'PX', '50');
   client.send(Buffer.from('DEBUG SLEEP 0.2\r\nGET k\r\n'));

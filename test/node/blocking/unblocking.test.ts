@@ -30,10 +30,10 @@ function blocked(...request: readonly string[]) {
 
 describe('CLIENT UNBLOCK', () => {
   test.each<[string, readonly string[], string]>([
-    ['as a timeout by default', [], '*-1\r\n'],
-    ['with TIMEOUT', ['TIMEOUT'], '*-1\r\n'],
-    ['with an error', ['error'], '-UNBLOCKED client unblocked via CLIENT UNBLOCK\r\n'],
-  ])('unblocks a client: %s', (_, how, expected) => {
+    ['with a timeout reply by default', [], '*-1\r\n'],
+    ['with a timeout reply when TIMEOUT is given', ['TIMEOUT'], '*-1\r\n'],
+    ['with an error reply when ERROR is given', ['error'], '-UNBLOCKED client unblocked via CLIENT UNBLOCK\r\n'],
+  ])('unblocks a client %s', (_, how, expected) => {
     const { waiter, other, id } = blocked('BLPOP', 'k', '0');
     expect(other.run('CLIENT', 'UNBLOCK', String(id), ...how)).toBe(':1\r\n');
     expect(waiter.take()).toBe(expected);
@@ -158,7 +158,7 @@ describe('statistics for blocked clients', () => {
     expect(field(other, 'stats', 'total_error_replies')).toBe('1');
   });
 
-  test('CLIENT UNBLOCK ERROR counts one error reply, and a failed call for itself and for the blocked command', () => {
+  test('CLIENT UNBLOCK ERROR counts one error reply, and both it and the blocked command count as failed calls', () => {
     const { other, id } = blocked('BLPOP', 'k', '0');
     other.run('CLIENT', 'UNBLOCK', String(id), 'ERROR');
     expect(field(other, 'errorstats', 'errorstat_UNBLOCKED')).toBe('count=1');

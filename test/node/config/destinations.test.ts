@@ -98,7 +98,7 @@ describe('cluster-announce-ip', () => {
   });
 
   test.each([POD_NAME, '"a b"'])(
-    'a cluster forms and a node restarts although the configuration file has the invalid value %s',
+    'the invalid value %s in the configuration file is ignored, so the cluster forms and a node can restart',
     (value) => {
       const stage = new Stage({ seed: 1, primaries: 2, replicasEach: 0, conf: [`cluster-announce-ip ${value}`] });
       stage.kill('7001', 100);

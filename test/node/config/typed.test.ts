@@ -29,9 +29,9 @@ const utf16 = (text: string): Buffer => Buffer.from(text, 'utf16le');
 describe('the encoding and line endings do not change the configuration', () => {
   // biome-ignore format: a table
   test.each<[string, string | Uint8Array]>([
-    ['with a byte-order mark',         `\ufeff${PLAIN}`],
-    ['with CRLF line endings',         PLAIN.replaceAll('\n', '\r\n')],
-    ['with CR line endings',           PLAIN.replaceAll('\n', '\r')],
+    ['UTF-8 with a BOM',               `\ufeff${PLAIN}`],
+    ['CRLF line endings',              PLAIN.replaceAll('\n', '\r\n')],
+    ['CR line endings',                PLAIN.replaceAll('\n', '\r')],
     ['UTF-16',                         utf16(`\ufeff${PLAIN}`)],
     ['UTF-16BE',                       utf16(`\ufeff${PLAIN}`).swap16()],
     ['UTF-16 without a BOM',           utf16(PLAIN)],
@@ -49,9 +49,9 @@ describe('Unicode look-alike characters in the configuration file', () => {
   test.each<[string, string, string]>([
     // case                          line                                      directive and value
     ['a no-break space',             'maxmemory\u00a05mb',                     'maxmemory 5242880'],
-    ['one after a space',            'maxmemory \u00a05mb',                    'maxmemory 5242880'],
-    ['one at the end',               'maxmemory 5mb\u00a0',                    'maxmemory 5242880'],
-    ['one at the start',             '\u00a0 timeout 5',                       'timeout 5'],
+    ['a space and a no-break space', 'maxmemory \u00a05mb',                    'maxmemory 5242880'],
+    ['a trailing no-break space',    'maxmemory 5mb\u00a0',                    'maxmemory 5242880'],
+    ['a leading no-break space',     '\u00a0 timeout 5',                       'timeout 5'],
     ['a full-width space',           'timeout\u30005',                         'timeout 5'],
     ['a zero-width space',           'time\u200bout 5\u200b',                  'timeout 5'],
     ['a long dash in a name',        'maxmemory\u2013policy allkeys-lru',      'maxmemory-policy allkeys-lru'],
@@ -96,8 +96,8 @@ describe('Unicode look-alike characters in the configuration file', () => {
 
   // biome-ignore format: a table
   test.each<[string, Buffer, string]>([
-    ['a variable',          Buffer.from('requirepass $REDIS_PASSWORD'),   "sets 'requirepass' to a variable name"],
-    ['not UTF-8',           Buffer.from('masterauth \xfc', 'latin1'),      "is not valid UTF-8"],
+    ['a shell variable',    Buffer.from('requirepass $REDIS_PASSWORD'),   "sets 'requirepass' to a variable name"],
+    ['invalid UTF-8',       Buffer.from('masterauth \xfc', 'latin1'),      "is not valid UTF-8"],
   ])('a suspicious value causes a warning: %s', (_, line, note) => {
     expect(opened(line).notes).toEqual([expect.stringContaining(`WARNING: line 1 of the configuration ${note}`)]);
   });
@@ -133,7 +133,7 @@ describe('an unknown directive', () => {
     ['maxmemory_policy noeviction',        "Hint: did you mean 'maxmemory-policy'?"],
     ['renam-command GET ""',               "Hint: did you mean 'rename-command'?"],
     ['set-max-listpack-entries 128',       "Hint: 'set-max-listpack-entries' is a directive of Redis 7.2 and later"],
-  ])('gets a hint: %s', (line, hint) => expect(errorOf(line)).toContain(`Bad directive or wrong number of arguments\n${hint}`));
+  ])('gets a hint in the error message: %s', (line, hint) => expect(errorOf(line)).toContain(`Bad directive or wrong number of arguments\n${hint}`));
 
   test('gets no hint if no name is similar', () => expect(errorOf('vm-enabled no')).not.toContain('Hint'));
 });

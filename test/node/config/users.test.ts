@@ -28,7 +28,7 @@ describe('the default user', () => {
   test.each<[string, string[], string]>([
     // case                      lines                                                             replies
     ['no configuration',         [],                                                               OPEN],
-    ['the rewritten default', [`user default on nopass ${ALL}`],                                OPEN],
+    ['the line from CONFIG REWRITE', [`user default on nopass ${ALL}`],                                OPEN],
     ['requirepass',              ['requirepass secret'],                                           LOCKED],
     ['a password',               [`user default on >secret ${ALL}`],                               LOCKED],
     ['a password hash',          [`user default on #${SECRET} ${ALL}`],                            LOCKED],
@@ -90,7 +90,7 @@ describe('the default user', () => {
     ]);
   });
 
-  test('the startup log warns about disabled users and when no client can authenticate', () => {
+  test('the startup log warns if a user is disabled or if no client can authenticate', () => {
     const notes = (...lines: string[]) => new TestNode(...lines).node.access.startupLog.map(([, text]) => text);
     expect(notes('user alice on >pw ~* &* +@all', 'user bob')).toEqual([
       expect.stringContaining("The user 'bob' is disabled"),
@@ -161,9 +161,9 @@ describe('aclfile', () => {
   test.each<[string, string | null, string]>([
     ['a missing file',      null,                             "Error loading ACLs, opening file '/u.acl': No such file or directory"],
     ['several errors',      'user a bogus\nuser b +@x\n\nuser a\nuser\n', `/u.acl:1: Syntax error. /u.acl:2: Error in applying operation '+@x': Unknown command or category name in ACL. WARNING: Duplicate user 'a' found on line 4. /u.acl:5 should start with user keyword followed by the username.${END}`],
-    ['two spaces',          'user  default on\n',             `/u.acl:1: Syntax error.${END}`],
+    ['a double space',      'user  default on\n',             `/u.acl:1: Syntax error.${END}`],
     ['a tab in a name',     'user a\ton\n',                   `'/u.acl:1: username 'a\ton' contains invalid characters.${END}`],
-  ])('startup fails with %s', (_, file, error) => expect(refusalOf('aclfile /u.acl\n', file)).toBe(ABORTED + error));
+  ])('startup fails on %s', (_, file, error) => expect(refusalOf('aclfile /u.acl\n', file)).toBe(ABORTED + error));
 
   test('cannot be combined with user directives', () => {
     expect(refusalOf('aclfile /u.acl\nuser a on\n', '')).toMatch(/^Configuring Redis with users defined in redis.conf/);

@@ -56,7 +56,7 @@ describe('maxmemory-clients eviction', () => {
     expect(open().filter((isOpen) => isOpen)).toHaveLength(1);
   });
 
-  test('a tiny limit is raised so that clients can still send commands', () => {
+  test('a very small limit is raised to a minimum so that clients can still send commands', () => {
     const { watcher, open } = withClients([20], 'maxmemory-clients 1');
     expect(watcher.cmd('PING')).toBe('+PONG\r\n');
     expect(open()).toEqual([true]);
@@ -121,7 +121,7 @@ describe('when the JavaScript heap is nearly full', () => {
     ['PING', 'SUBSCRIBE channel'],
     ['PING', 'PSUBSCRIBE pattern'],
     ['PING', 'WATCH key'],
-  ])('the client that uses the most heap is closed even without maxmemory-clients: %s, then many %s', (first, line) => {
+  ])('a client that sends %s and then many %s commands is closed, even without maxmemory-clients', (first, line) => {
     const { server, open, watcher } = withClients([4000]);
     const filler = server.connect();
     filler.cmd(first);

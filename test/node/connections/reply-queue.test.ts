@@ -120,7 +120,7 @@ describe('ReplyQueue', () => {
   });
 });
 
-test('each client receives its own replies in order, for any mix of sizes and speeds', () => {
+test('each client receives its own replies in order, for any mix of reply sizes and client speeds', () => {
   const step = fc.record({
     who: fc.nat(4),
     length: fc.oneof({ weight: 5, arbitrary: fc.nat(200) }, fc.nat(100_000), fc.nat(1_500_000)),

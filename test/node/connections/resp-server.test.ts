@@ -127,7 +127,7 @@ describe('a RespServer subclass on a test host', () => {
     expect(publisher.cmd('PUBLISH tickets b')).toBe(':0\r\n');
   });
 
-  test('CLIENT LIST and COMMAND describe this server', () => {
+  test('CLIENT LIST and COMMAND report the clients and commands of the subclass', () => {
     const client = start().connect();
     client.cmd('CLIENT SETNAME me');
     expect(client.cmd('CLIENT LIST')).toMatch(/id=1 addr=127.0.0.1:50000 .* name=me .* flags=N .* cmd=client\|list /);

@@ -257,7 +257,7 @@ describe('while EXEC is suspended in MIGRATE', () => {
   });
 });
 
-describe('a suspended EXEC is finished immediately by', () => {
+describe('an EXEC that is suspended in MIGRATE finishes immediately', () => {
   function moving(): { pair: Pair; propagated: () => string[] } {
     const pair = new Pair();
     for (const key of ['a', 'b']) pair.a.cmd(`SET ${key} here`);
@@ -271,7 +271,7 @@ describe('a suspended EXEC is finished immediately by', () => {
   const UNIT = ['SELECT 0', 'MULTI', 'SET foo 1', 'INCR n', 'INCR n', 'EXEC'];
   const ENDED = `*5 +OK ${READING} :1 ${READING} :2`;
 
-  test('a manual failover, which needs the final replication offset', () => {
+  test('on a manual failover, which needs the final replication offset', () => {
     const { pair, propagated } = moving();
     pair.source.node.writesPaused(1000);
     expect(propagated()).toEqual(UNIT);
@@ -279,7 +279,7 @@ describe('a suspended EXEC is finished immediately by', () => {
     expect(repliesOf(pair.a)).toBe(ENDED);
   });
 
-  test('losing a slot that the transaction wrote to', () => {
+  test('when the node loses a slot that the transaction wrote to', () => {
     const { pair, propagated } = moving();
     pair.source.node.slotsLost([12182]);
     expect(propagated()).toEqual([...UNIT, 'DEL foo']);
@@ -287,7 +287,7 @@ describe('a suspended EXEC is finished immediately by', () => {
     expect(repliesOf(pair.a)).toBe(ENDED);
   });
 
-  test('discarding the whole keyspace', () => {
+  test('when the whole keyspace is discarded', () => {
     const { pair, propagated } = moving();
     pair.source.node.keysOutdated();
     expect(propagated().slice(0, UNIT.length)).toEqual(UNIT);
@@ -340,7 +340,7 @@ describe('MIGRATE inside EXEC on a replica', () => {
     );
   });
 
-  test('a full sync that completes during the suspension overwrites the writes of the EXEC', () => {
+  test('a full sync that completes while EXEC is suspended overwrites the writes of the transaction', () => {
     const conf = ['replica-read-only no', 'repl-diskless-load swapdb', 'repl-backlog-size 16kb', 'key-load-delay 500'];
     const { all, primary, replica } = copies(...conf);
     all.breakLinks();

@@ -118,13 +118,13 @@ test('MIGRATE transfers both the value and the TTL', () => {
 });
 
 describe('MIGRATE with network faults', () => {
-  test('a refused connection gives a write error', () => {
+  test('a refused connection is reported as a write error', () => {
     const pair = withKeys('a');
     pair.target.isUp = false;
     expect(pair.migrate('a') + pair.keys()).toBe(`${WRITING}a | `);
   });
 
-  test('an unresponsive host gives a connect error after the timeout', () => {
+  test('an unresponsive host is reported as a connection error after the timeout', () => {
     const pair = withKeys('a');
     pair.network.silent.add('10.0.0.9');
     pair.a.sendCommand(['MIGRATE', '10.0.0.9', '7001', 'a', '0', '50']);
@@ -134,20 +134,20 @@ describe('MIGRATE with network faults', () => {
     expect(pair.a.take() + pair.keys()).toBe(`${CONNECTING}a | `);
   });
 
-  test('an out-of-range port gives a connect error', () => {
+  test('an out-of-range port is reported as a connection error', () => {
     const pair = withKeys('a');
     pair.a.sendCommand(['MIGRATE', '127.0.0.1', '70000', 'a', '0', '50']);
     pair.pass(10);
     expect(pair.a.take() + pair.keys()).toBe(`${CONNECTING}a | `);
   });
 
-  test('a target that does not read gives a write error', () => {
+  test('a target that does not read from its socket causes a write error', () => {
     const pair = withKeys('a');
     pair.network.blocksWrites = true;
     expect(pair.migrate('a') + pair.keys()).toBe(`${WRITING}a | `);
   });
 
-  test('lost replies leave the key on both servers', () => {
+  test('the key exists on both servers if the replies of the target are lost', () => {
     const pair = withKeys('a', 'b');
     pair.migrate('b');
     pair.network.dropsReplies = true;
@@ -267,7 +267,7 @@ describe('during a MIGRATE transfer', () => {
     expect(pair.a.take()).toBe(`${OK}:0\r\n+PONG\r\n`);
   });
 
-  test('a node that migrates to itself times out and keeps the key', () => {
+  test('a node that migrates a key to itself times out and keeps the key', () => {
     const pair = withKeys('a');
     pair.a.sendCommand(['MIGRATE', '127.0.0.1', '7000', 'a', '0', '200']);
     pair.pass(500);

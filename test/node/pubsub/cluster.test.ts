@@ -81,7 +81,7 @@ describe('SPUBLISH', () => {
   });
 });
 
-describe('when the slot of a shard channel changes its owner', () => {
+describe('when the slot of a shard channel moves to another node', () => {
   beforeEach(() => {
     sim = sixNodes(1);
   });
@@ -122,7 +122,7 @@ describe('when the slot of a shard channel changes its owner', () => {
     expect(messagesOf(atReplica as TestConnection)).toEqual(GONE);
   });
 
-  test('a subscription made during an import survives the end of the import', () => {
+  test('a subscription made while the slot is importing is kept when the import ends', () => {
     const [source, target] = [sim.node(2), sim.node(0)];
     target.run('CLUSTER', 'SETSLOT', SLOT, 'IMPORTING', source.text('CLUSTER', 'MYID'));
     const client = target.connect();

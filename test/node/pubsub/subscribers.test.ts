@@ -34,7 +34,7 @@ describe('Pub/Sub statistics', () => {
     ['SUBSCRIBE', 'UNSUBSCRIBE'],
     ['PSUBSCRIBE', 'PUNSUBSCRIBE'],
     ['SSUBSCRIBE', 'SUNSUBSCRIBE'],
-  ])('%s makes a client a pubsub client, and %s makes it normal again', (begin, end) => {
+  ])('%s changes the client type to pubsub, and %s changes it back to normal', (begin, end) => {
     const { server, admin } = open();
     const client = subscribedClient(server, begin, 'x');
     expect(admin.run('CLIENT', 'LIST', 'TYPE', 'normal').match(/id=/g)).toHaveLength(1);
@@ -151,7 +151,7 @@ describe('limits for subscribed clients', () => {
 });
 
 describe('notify-keyspace-events', () => {
-  test('the engine has no observer while notifications are disabled', () => {
+  test('no keyspace observer is registered while notifications are disabled', () => {
     const server = new TestNode('save ""');
     const client = server.connect();
     const { engine } = server.node;

@@ -122,7 +122,7 @@ describe('errors on the replication link', () => {
     ['ignore', 'yes', false],
     ['panic', 'no', false],
   ])(
-    'a failed write stops the replica only if configured: propagation-error-behavior %s, replica-read-only %s',
+    'the replica exits on a failed write only if configured to (propagation-error-behavior %s, replica-read-only %s)',
     (behavior, readOnly, stops) => {
       const { all, primary, replica } = pair(`propagation-error-behavior ${behavior}`, `replica-read-only ${readOnly}`);
       const fatal: string[] = [];
@@ -215,7 +215,7 @@ describe('a replica with a disk error', () => {
 });
 
 describe("Nagle's algorithm on the replica's socket", () => {
-  test.each(['yes', 'no'])('is enabled only if configured: repl-disable-tcp-nodelay %s', (gathers) => {
+  test.each(['yes', 'no'])('is enabled only if TCP_NODELAY is disabled (repl-disable-tcp-nodelay %s)', (gathers) => {
     const all = standaloneNodes(2, `repl-disable-tcp-nodelay ${gathers}`);
     const [primary, replica] = all.nodes as [PeerNode, PeerNode];
     let told = 0;
@@ -232,7 +232,7 @@ describe('memory limits on a replica', () => {
   test.each([
     ['yes', true],
     ['no', false],
-  ])('a replica evicts keys only if it observes maxmemory: replica-ignore-maxmemory %s', (ignores, keepsAll) => {
+  ])('a replica evicts keys only if it enforces maxmemory (replica-ignore-maxmemory %s)', (ignores, keepsAll) => {
     const { all, primary, replica } = pair(`replica-ignore-maxmemory ${ignores}`, 'maxmemory-policy allkeys-lru');
     replica.run('CONFIG', 'SET', 'maxmemory', '3mb');
     for (let i = 0; i < 300; i++) primary.run('SET', `k${i}`, 'x'.repeat(10_000));

@@ -123,7 +123,7 @@ describe('while an RDB file is being sent to a slow replica', () => {
     expectSaved(primary);
   });
 
-  test('aborting all syncs deletes their files', () => {
+  test('aborting all syncs deletes their RDB files', () => {
     const { all, primary, other } = sending();
     fillNextLink(primary);
     follow(other, primary);

@@ -31,7 +31,7 @@ describe('REPLCONF', () => {
     expect(server.log.join('\n')).toMatch(/rdb only replica \(.*\) should be disconnected asap/);
   });
 
-  test('a replica cannot attach to an rdb-only snapshot, because the backlog is not held for it', () => {
+  test('a replica cannot attach to an rdb-only snapshot, because the writes after it are not retained', () => {
     const conf = ['repl-diskless-sync no', 'repl-backlog-size 16kb', 'rdb-key-save-delay 20000'];
     const server = new TestNode(...conf);
     const [writer, dumper, replica] = [server.connect(), server.connect(), server.connect()];

@@ -93,7 +93,7 @@ describe('streams recorded from Valkey 9.1 and Redis 8.8', () => {
   });
 });
 
-test('a halted replica reports no offset in ACK, PSYNC, RDB or gossip, and reports slave_priority 0', () => {
+test('after a failed write, a replica reports slave_priority 0 and no offset in ACK, PSYNC, RDB or gossip', () => {
   const { host, node, handshake, sync, info } = replicaOfTest();
   sync();
   host.sent = '';
@@ -112,7 +112,7 @@ test('a halted replica reports no offset in ACK, PSYNC, RDB or gossip, and repor
   expect(host.lines.filter((line) => line.includes('HSETEX'))).toHaveLength(1);
 });
 
-test('a halted replica drops the old replication ID on promotion, because it may hold part of a transaction', () => {
+test('a replica promoted after a failed write drops its replication ID, as it may hold a partial transaction', () => {
   const { host, node, sync } = replicaOfTest();
   sync();
   host.receive(resp('MULTI', 'SET a 1', 'SET a 2 IFEQ 1', 'EXEC'));
@@ -140,7 +140,7 @@ test.each([
   },
 );
 
-test('WAIT does not count a halted replica, its sub-replica receives no further writes, and both sync again', () => {
+test('WAIT ignores a replica that failed to apply a write; its sub-replica gets no more writes; both resync', () => {
   const all = standaloneNodes(3);
   const [primary, replica, subReplica] = all.nodes as [PeerNode, PeerNode, PeerNode];
   follow(replica, primary);
@@ -160,7 +160,7 @@ test('WAIT does not count a halted replica, its sub-replica receives no further 
   expect([field(replica, 'slave_halted_command'), field(replica, 'slave_priority')]).toEqual(['', '100']);
 });
 
-test('when a replica halts, CLUSTER EXPLAIN immediately names the failed command and the announced offset is 0', () => {
+test('a replica that fails to apply a write immediately announces offset 0 and names it in CLUSTER EXPLAIN', () => {
   const all = sixNodes(1);
   all.advance(10_000);
   const replica = all.nodes.find(({ node }) => node.isReplica) as PeerNode;
@@ -173,7 +173,7 @@ test('when a replica halts, CLUSTER EXPLAIN immediately names the failed command
   expect(replica.node.membership?.cluster.view.announcedOffset()).toBe(0);
 });
 
-test('a function library that fails to load in a full sync halts the replica until a sync succeeds', () => {
+test('a replica that cannot load a function library in a full sync stops replicating until a sync succeeds', () => {
   const { host, sync, info } = replicaOfTest();
   const code = '#!lua name=future\nredis.future_api()';
   const library = `\xf5${String.fromCharCode(code.length)}${code}`;
@@ -188,7 +188,7 @@ test('a function library that fails to load in a full sync halts the replica unt
   expect(info()).toMatchObject({ master_link_status: 'up', slave_priority: 100 });
 });
 
-test('a halted replica stays ineligible for failover after a restart, until it completes a sync', () => {
+test('a replica that failed to apply a write cannot fail over until it resyncs, even after a restart', () => {
   const all = sixNodes(1);
   const [primary, replica] = [all.node(0), all.node(3)];
   all.advance(10_000);
@@ -216,7 +216,7 @@ test('a halted replica stays ineligible for failover after a restart, until it c
 });
 
 describe('back-off between full syncs', () => {
-  test('the retry delay doubles up to 60 s with repeated halts, and resets after 60 s without a halt', () => {
+  test('the retry delay doubles with each failed write, up to 60 s, and resets after 60 s without a failure', () => {
     const { host, sync, waitForRetry } = replicaOfTest('repl-timeout 600');
     const haltAfter = (ms: number): number => {
       sync();

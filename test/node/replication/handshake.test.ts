@@ -35,7 +35,7 @@ test('a replica reconnects and syncs again if the transfer completes but the RDB
 });
 
 test.each(['abc 5', `${ID} five`, ''])(
-  'with a malformed +FULLRESYNC %s, the RDB is loaded under a new replication ID',
+  'after the malformed reply "+FULLRESYNC %s", the RDB is loaded under a new replication ID',
   (words) => {
     const { host, node } = connectedReplica();
     host.receive(HANDSHAKE);

@@ -37,7 +37,7 @@ describe.each(FULL_SYNCS)('a full sync, %s', (_, conf) => {
     expect(replica.run('GET', 'k')).toBe('$1\r\nv\r\n');
   });
 
-  test('a FUNCTION DELETE during the sync arrives through the stream', () => {
+  test('a FUNCTION DELETE during the sync reaches the replica through the replication stream', () => {
     const { all, primary, replica } = synced(...conf);
     replica.run('REPLICAOF', 'NO', 'ONE');
     primary.run('SET', 'more', 'v');

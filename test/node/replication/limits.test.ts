@@ -59,7 +59,7 @@ test('a replica over its client-output-buffer-limit is disconnected and syncs ag
   expectSame(primary, replica);
 });
 
-test('the backlog held for a lagging replica does not cause evictions', () => {
+test('backlog memory retained for a lagging replica does not cause evictions', () => {
   const limits = ['maxmemory 3mb', 'maxmemory-policy allkeys-random', 'client-output-buffer-limit replica 0 0 0'];
   const { all, primary } = pair('repl-backlog-size 16kb', ...limits);
   const [client] = primary.node.replication.replicas.clients;

@@ -5,7 +5,7 @@ import { expectSame, primaryWithReplicas, field, follow, standaloneNodes } from 
 import type { PeerNode, TestNetwork } from '../../support/test-network.js';
 
 describe('after REPLICAOF NO ONE on a replica', () => {
-  test('the old primary and the other replicas resync partially with the new primary', () => {
+  test('the old primary and the other replicas perform a partial resync with the new primary', () => {
     const { all, nodes } = primaryWithReplicas(3);
     const [old, fresh, other] = nodes as [PeerNode, PeerNode, PeerNode];
     const former = field(old, 'master_replid');
@@ -204,7 +204,7 @@ describe('masterauth', () => {
     expect(replica.log.join('\n')).toContain("'masterauth' is not set");
   });
 
-  test.each(['', 'wrong'])('master_link_error stays set during retries: password "%s"', (password) => {
+  test.each(['', 'wrong'])('master_link_error stays set during retries with password "%s"', (password) => {
     const { all, replica } = guarded(password);
     const silent: number[] = [];
     for (let ms = 0; ms < 3000; ms++) {
@@ -351,13 +351,13 @@ describe('a lagging replica', () => {
     return { all, primary };
   }
 
-  test('is disconnected above its output buffer limit', () => {
+  test('is disconnected when it exceeds its output buffer limit', () => {
     const { primary } = lagging('replica 3mb 0 0', 4_000_000);
     expect(field(primary, 'connected_slaves')).toBe('0');
     expect(primary.log.join('\n')).toContain('scheduled to be closed ASAP for overcoming of output buffer limits.');
   });
 
-  test('is not disconnected for lag within repl-backlog-size', () => {
+  test('stays connected while its lag is within repl-backlog-size', () => {
     const { primary } = lagging('replica 100kb 0 0', 0);
     primary.run('CONFIG', 'SET', 'repl-backlog-size', '10mb');
     for (let i = 0; i < 20; i++) primary.run('SET', 'big', 'x'.repeat(100_000));

@@ -165,7 +165,7 @@ describe('the RDB file of a disk-based sync', () => {
     expect(later.cmd('EXISTS later')).toBe(':1\r\n');
   });
 
-  test.each(['yes', 'no'])('is deleted if persistence is disabled: rdb-del-sync-files %s', (removes) => {
+  test.each(['yes', 'no'])('is deleted without persistence only if configured (rdb-del-sync-files %s)', (removes) => {
     const { primary, replica } = synced(`rdb-del-sync-files ${removes}`);
     expect(filesOf(primary)).toEqual([]);
     expect(filesOf(replica)).toEqual([]);
@@ -208,7 +208,7 @@ describe('the RDB file of a disk-based sync', () => {
     expect(filesOf(primary)).toEqual([]);
   });
 
-  test('is not started until a running BGSAVE ends', () => {
+  test('is not written until a running BGSAVE ends', () => {
     const all = standaloneNodes(2, 'repl-diskless-sync no', 'save 3600 1', 'rdb-key-save-delay 1000');
     const [primary, replica] = all.nodes as [PeerNode, PeerNode];
     fill(primary);
@@ -220,7 +220,7 @@ describe('the RDB file of a disk-based sync', () => {
     expectSame(primary, replica);
   });
 
-  test('aborts a BGSAVE of the old data on the replica', () => {
+  test('causes the replica to abort a running BGSAVE of its old data', () => {
     const { all, primary, replica } = synced('save 3600 1');
     replica.run('REPLICAOF', 'NO', 'ONE');
     replica.run('CONFIG', 'SET', 'rdb-key-save-delay', '10000');
@@ -363,7 +363,7 @@ test('a sub-replica gets the same stream and replication ID', () => {
   expect(field(bottom, 'master_replid')).toBe(field(top, 'master_replid'));
 });
 
-test('two replicas that arrive within repl-diskless-sync-delay share one snapshot', () => {
+test('two replicas that connect within repl-diskless-sync-delay share one snapshot', () => {
   const all = standaloneNodes(3, 'repl-diskless-sync-delay 2');
   const [primary, one, other] = all.nodes as [PeerNode, PeerNode, PeerNode];
   fill(primary);

@@ -14,7 +14,7 @@ describe('WAIT', () => {
     expect(primary.run('WAIT', '2', '0')).toBe(':2\r\n');
   });
 
-  test('returns the current count at the timeout', () => {
+  test('returns the number of replicas that have acknowledged when the timeout expires', () => {
     const { all, nodes } = primaryWithReplicas(3);
     const [primary, , other] = nodes as [PeerNode, PeerNode, PeerNode];
     other.isUp = false;

@@ -28,7 +28,7 @@ function withExpiredKeys(...counts: number[]) {
   return { cycle, expiry, slices, serveInTurnsOf, sizes };
 }
 
-test('active expiry uses a quarter of a tick in short slices, and a large database does not starve a small one', () => {
+test('active expiry runs in short steps for 25% of a tick, and a large database does not starve a small one', () => {
   const { cycle, expiry, slices, serveInTurnsOf, sizes } = withExpiredKeys(4000, 30);
   cycle.tick(100);
   serveInTurnsOf(0);

@@ -86,7 +86,7 @@ describe('keys that the server deletes', () => {
     expect(client.run('SET', 'new', 'x'.repeat(100_000))).toBe(`${invalid('old')}+OK\r\n`);
   });
 
-  test('the keys of a lost slot are invalidated', () => {
+  test('tracked keys are invalidated when the node loses their slot', () => {
     const server = new TestNode('save ""');
     const client = reader(server);
     client.cmd('SET a 1');
@@ -108,7 +108,7 @@ test('a REDIRECT target gets invalidations for its own writes after the reply, a
   expect(listener.cmd('EXEC')).toBe(`*2\r\n+OK\r\n+PONG\r\n${invalid('b')}`);
 });
 
-test('BCAST enabled within a pipeline invalidates only later writes', () => {
+test('enabling BCAST within a pipeline sends invalidations only for later writes', () => {
   const server = new TestNode('save ""');
   const client = server.connect();
   client.cmd('HELLO 3');
