@@ -28,7 +28,7 @@ export const ASK: Lesson = {
       ...FIXED_DURATION,
     },
     {
-      text: '7001 does not have {tea}:white, so the key may have migrated. It replies with ASK: send this one request to 7002.',
+      text: '7001 does not have {tea}:white, which may have migrated. 7001 replies with ASK to redirect this one request to 7002.',
       actions: [type('7001', 'GET {tea}:white')],
       ...FIXED_DURATION,
     },
@@ -38,7 +38,7 @@ export const ASK: Lesson = {
       ...until((snapshot) => lastReplyIs(snapshot, 'OK'), 4000),
     },
     {
-      text: 'The remaining keys migrate. When 7001 has none left, 7002 becomes the owner of the slot and announces it.',
+      text: 'The remaining keys migrate. When 7001 has none left, 7002 becomes the owner of the slot and announces the change.',
       actions: [{ kind: 'move', from: '7001', to: '7002', slots: [SLOT, SLOT] }],
       ...until((snapshot) => owns(snapshot, '7002', SLOT) && !owns(snapshot, '7001', SLOT), 8000),
     },

@@ -21,12 +21,12 @@ export const ELECTION: Lesson = {
   setup: { ...THREE_PRIMARIES, replicasEach: 1, clients: 2 },
   scenes: [
     {
-      text: 'Two clients are writing. A third sets user:1 on 7002, which replicates the write to its replica, 7005.',
+      text: 'Two clients are writing. A third client sets user:1 on 7002, which replicates the write to its replica, 7005.',
       actions: [visit('7002', 'SET user:1 Ada')],
       ...FIXED_DURATION,
     },
     {
-      text: '7002 is killed and stops replying to pings. When two of the three primaries agree, it is marked FAIL.',
+      text: '7002 is killed and stops replying to pings. When two of the three primaries report the failure, 7002 is marked FAIL.',
       actions: [{ kind: 'kill', node: '7002' }],
       ...until((snapshot) => nodeOf(snapshot, '7005').failed.includes('7002'), 8000),
     },

@@ -30,7 +30,7 @@ export const EMPTY: Lesson = {
       ...until((snapshot) => isServingPrimary(snapshot, '7004'), 6000),
     },
     {
-      text: 'The primaries, including 7001, granted their votes. 7001 becomes a replica of 7004 and gets its keys back.',
+      text: 'The primaries, including 7001, voted for 7004. 7001 becomes a replica of 7004 and gets its keys back.',
       actions: [],
       ...until((snapshot) => nodeOf(snapshot, '7001').keys === 3, 6000),
     },

@@ -8,7 +8,7 @@ import { FIXED_DURATION, owns, THREE_PRIMARIES, type, until } from './helpers.js
 export const GOSSIP: Lesson = {
   name: 'gossip',
   title: 'Heartbeats and gossip',
-  summary: 'PING and PONG packets carry gossip: every node discovers a new node that met only one of them.',
+  summary: 'PING and PONG packets carry gossip, so a new node that meets one member becomes known to all members.',
   setup: { ...THREE_PRIMARIES, replicasEach: 1 },
   scenes: [
     {
@@ -37,10 +37,10 @@ export const GOSSIP: Lesson = {
       ...FIXED_DURATION,
     },
     {
-      text: '7003 took no part in the migration. It still redirects a request for opal, a key in slot 5, to 7007.',
+      text: '7003 took no part in the migration. Even so, it redirects a request for the key “opal” (slot 5) to 7007.',
       actions: [type('7003', 'GET opal')],
       ...FIXED_DURATION,
     },
   ],
-  task: 'Pause 7003 for one second, and then for four. When do the other nodes mark it PFAIL?',
+  task: 'Pause 7003 for one second, and then for four seconds. When do the other nodes mark it PFAIL?',
 };

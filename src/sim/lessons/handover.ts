@@ -26,7 +26,7 @@ export const HANDOVER: Lesson = {
       ...FIXED_DURATION,
     },
     {
-      text: '7004 receives CLUSTER FAILOVER and asks 7001 to pause writes. Once it has caught up with 7001, it requests votes.',
+      text: '7004 receives CLUSTER FAILOVER and asks 7001 to pause writes. Once 7004 has caught up, it requests votes.',
       actions: [{ kind: 'failover', node: '7004', how: 'PLAIN' }],
       ...until((snapshot) => nodeOf(snapshot, '7004').election !== null || isServingPrimary(snapshot, '7004'), 5000),
     },

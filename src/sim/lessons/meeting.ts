@@ -18,7 +18,7 @@ import {
 export const MEETING: Lesson = {
   name: 'meeting',
   title: 'Creating a cluster',
-  summary: 'Four nodes form a cluster: they meet, divide the hash slots, and one becomes a replica.',
+  summary: 'Four nodes meet and form a cluster. Three divide the hash slots, and the fourth becomes a replica.',
   setup: { ...THREE_PRIMARIES, primaries: 0, loners: 4 },
   scenes: [
     {

@@ -8,7 +8,7 @@ import { FIXED_DURATION, nodeOf, THREE_PRIMARIES, type, until, visit, lastReplyI
 export const SLOTS: Lesson = {
   name: 'slots',
   title: 'Hash slots',
-  summary: 'Each key maps to a hash slot, and each slot to a node: MOVED, CROSSSLOT and hash tags.',
+  summary: 'Each key maps to a hash slot, and each slot to a node. This lesson covers MOVED, CROSSSLOT and hash tags.',
   setup: THREE_PRIMARIES,
   scenes: [
     {
@@ -27,7 +27,7 @@ export const SLOTS: Lesson = {
       ...until((snapshot) => lastReplyIs(snapshot, 'OK'), 3000),
     },
     {
-      text: 'This command has two keys. 7002 owns both, but they are in different slots, so it replies with CROSSSLOT.',
+      text: 'This command has two keys. 7002 owns both, but they are in different slots, so 7002 replies with CROSSSLOT.',
       actions: [type('7002', 'MSET user:1 Ada user:2 Grace')],
       ...FIXED_DURATION,
     },
@@ -37,5 +37,5 @@ export const SLOTS: Lesson = {
       ...until((snapshot) => nodeOf(snapshot, '7002').keys === 3, 3000),
     },
   ],
-  task: 'Run CLUSTER KEYSLOT with your name on any node. Which node owns that slot? Check by running SET with your name there.',
+  task: 'Run CLUSTER KEYSLOT on any node, with your name as the key. Which node owns that slot? To check, SET the key there.',
 };

@@ -15,7 +15,7 @@ function replicasOf({ nodes }: Snapshot, primary: string): NodeSnapshot[] {
 export const SPARE: Lesson = {
   name: 'spare',
   title: 'Replica migration',
-  summary: 'A primary that has lost its replicas gets one from a primary that has two.',
+  summary: 'A primary that has lost its replicas receives a spare replica from a primary that has two.',
   setup: { ...THREE_PRIMARIES, replicasEach: 2 },
   scenes: [
     {

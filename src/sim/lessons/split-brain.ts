@@ -22,7 +22,7 @@ const MAJORITY = ['7002', '7003', '7004', '7005', '7006'];
 export const SPLIT_BRAIN: Lesson = {
   name: 'split-brain',
   title: 'Split brain',
-  summary: 'A partitioned primary accepts writes for a while. They are lost when the partition heals.',
+  summary: 'A partitioned primary accepts writes for a while. Those writes are lost when the partition heals.',
   setup: { ...THREE_PRIMARIES, replicasEach: 1, clients: 4 },
   scenes: [
     {
@@ -31,7 +31,7 @@ export const SPLIT_BRAIN: Lesson = {
       ...FIXED_DURATION,
     },
     {
-      text: 'A partition separates 7001 from the other nodes, but not from the clients. It accepts SET score 11 and replies with OK.',
+      text: 'A partition separates 7001 from the other nodes, but not from the clients. 7001 still replies to SET score 11 with OK.',
       actions: [...split(MINORITY, MAJORITY), type('7001', 'SET score 11')],
       ...until((snapshot) => nodeOf(snapshot, '7001').state === 'fail', 8000),
     },
@@ -41,7 +41,7 @@ export const SPLIT_BRAIN: Lesson = {
       ...until((snapshot) => isServingPrimary(snapshot, '7004'), 8000),
     },
     {
-      text: 'Two nodes now claim the same slots, but only 7004 serves them. It never received the 11, so it returns 10.',
+      text: 'Two nodes now claim the same slots, but only 7004 serves them. 7004 never received SET score 11, so it returns 10.',
       actions: [type('7004', 'GET score')],
       ...FIXED_DURATION,
     },
@@ -51,7 +51,7 @@ export const SPLIT_BRAIN: Lesson = {
       ...until((snapshot) => replicates(snapshot, '7001', '7004'), 8000),
     },
     {
-      text: 'The score is 10: the acknowledged write of 11 is lost. The client counters show other lost writes.',
+      text: 'The score is 10: SET score 11 was acknowledged but is lost. The client counters show other lost writes.',
       actions: [visit('7002', 'GET score')],
       ...FIXED_DURATION,
     },

@@ -31,7 +31,7 @@ export const SUSPICION: Lesson = {
       ...until(({ nodes }) => nodes.every(({ suspects }) => suspects.length === 0), 4000),
     },
     {
-      text: '7002 is killed. Now both 7001 and 7003 report it. Two of three primaries are a quorum, so it is marked FAIL.',
+      text: '7002 is killed. Both 7001 and 7003 report the failure. Two of three primaries form a quorum, so 7002 is marked FAIL.',
       actions: [{ kind: 'kill', node: '7002' }],
       ...until((snapshot) => ['7001', '7003'].every((name) => nodeOf(snapshot, name).failed.includes('7002')), 8000),
     },

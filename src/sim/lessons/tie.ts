@@ -16,7 +16,7 @@ function isTie(snapshot: Snapshot): boolean {
 export const TIE: Lesson = {
   name: 'tie',
   title: 'A split vote',
-  summary: 'Two replicas request votes in the same epoch and get one each. The next epoch decides.',
+  summary: 'Two replicas request votes in the same epoch and get one vote each. A new election picks the winner.',
   setup: { ...THREE_PRIMARIES, seed: 7, replicasEach: 2, conf: ['cluster-node-timeout 1000'] },
   scenes: [
     {
@@ -25,12 +25,12 @@ export const TIE: Lesson = {
       ...FIXED_DURATION,
     },
     {
-      text: '7001 is killed. Each replica waits for a random delay, which usually keeps them from requesting votes together.',
+      text: '7001 is killed. Each replica waits for a random delay, which usually keeps them from requesting votes at the same time.',
       actions: [{ kind: 'kill', node: '7001' }],
       ...until(isTie, 5000),
     },
     {
-      text: 'This time the requests overlap. 7002 voted for one replica and 7003 for the other, but the quorum is two.',
+      text: 'This time the requests overlap. 7002 voted for one replica and 7003 for the other, but a replica needs two votes.',
       actions: [],
       ...FIXED_DURATION,
     },
@@ -40,7 +40,7 @@ export const TIE: Lesson = {
       ...until((snapshot) => CANDIDATES.some((name) => isServingPrimary(snapshot, name)), 12_000),
     },
     {
-      text: 'This time one replica was first and got both votes. The other one becomes its replica.',
+      text: 'This time one replica sent its request first and got both votes. The other replica now replicates the winner.',
       actions: [],
       ...until(
         (snapshot) =>

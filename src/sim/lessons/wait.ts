@@ -8,7 +8,7 @@ import { FIXED_DURATION, isServingPrimary, THREE_PRIMARIES, type, until, visit }
 export const WAIT: Lesson = {
   name: 'wait',
   title: 'Asynchronous replication and WAIT',
-  summary: 'OK means that the primary has a write. WAIT reports how many replicas have it too.',
+  summary: 'OK means that the primary has applied a write. WAIT reports how many replicas have acknowledged it.',
   setup: { ...THREE_PRIMARIES, replicasEach: 1 },
   scenes: [
     {
@@ -31,7 +31,7 @@ export const WAIT: Lesson = {
       ...until((snapshot) => isServingPrimary(snapshot, '7004'), 8000),
     },
     {
-      text: 'GET moon returns “full”. The write that WAIT confirmed has survived, and the other one is lost.',
+      text: 'GET moon returns “full”. The write that WAIT confirmed has survived, but the unconfirmed write is lost.',
       actions: [visit('7002', 'GET moon')],
       ...FIXED_DURATION,
     },
