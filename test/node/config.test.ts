@@ -149,11 +149,11 @@ describe('CONFIG SET hooks and checks', () => {
   });
 
   test.each<[string, string, boolean, string]>([
-    ['no, a protected directive is rejected', 'enable-protected-configs no', true, "can't set protected config"],
-    ['local, a local client can set dbfilename', 'enable-protected-configs local', true, 'OK'],
-    ['local, for a remote client', 'enable-protected-configs local', false, "can't set protected config"],
-    ['yes, a remote client can set dbfilename', 'enable-protected-configs yes', false, 'OK'],
-  ])('with enable-protected-configs %s', (_, file, isLocal, expected) => {
+    ['no rejects a protected directive', 'enable-protected-configs no', true, "can't set protected config"],
+    ['local allows a local client', 'enable-protected-configs local', true, 'OK'],
+    ['local rejects a remote client', 'enable-protected-configs local', false, "can't set protected config"],
+    ['yes allows a remote client', 'enable-protected-configs yes', false, 'OK'],
+  ])('enable-protected-configs %s', (_, file, isLocal, expected) => {
     const change = configOf(file).change(['dbfilename', 'x'], { isLocal, isLoading: false });
     expect(change.ok ? 'OK' : change.error).toContain(expected);
   });

@@ -152,7 +152,7 @@ test('a full script cache rejects new scripts but still runs cached ones', () =>
   expect(client.cmd('EVAL return(1) 0')).toBe(':1\r\n');
 });
 
-test('only commands that create an object per argument are limited to the size of a Map', () => {
+test('the maximum Map size limits only commands that create one object per argument', () => {
   const server = new TestNode();
   Object.assign(server.host.process.heap!, { maxMapSize: 5000 });
   expect(server.connect().run('SINTER', ...MANY)).toBe(`-${ERRORS.MAP_FULL}\r\n`);

@@ -19,26 +19,26 @@ function lineOf(observer: TestConnection, id: number | undefined): string {
 
 // biome-ignore format: a table
 describe.each<[string, readonly string[], string, string]>([
-  // commands                             start of the reply             flags, multi, cmd
-  ['wrong arity',      ['GET'],                            '-ERR wrong number of argume', 'N -1 get'],
-  ['subcommand arity', ['CONFIG GET'],                     '-ERR wrong number of argume', 'N -1 config|get'],
-  ['container arity',  ['CONFIG'],                         '-ERR wrong number of argume', 'N -1 config'],
-  ['after an unknown command', ['SET k v', 'NOSUCH k'],            '-ERR unknown command',        'N -1 NULL'],
-  ['after an unknown subcommand', ['SET k v', 'CONFIG NOSUCH'],       '-ERR unknown subcommand',     'N -1 NULL'],
-  ['after a syntax error', ['SET k v oops'],                   '-ERR syntax error',           'N -1 set'],
-  ['after a queued command', ['MULTI', 'SET k v'],               '+QUEUED',                     'x 1 set'],
-  ['after an arity error in MULTI', ['MULTI', 'SET k'],                 '-ERR wrong number of argume', 'x 0 set'],
-  ['unknown in MULTI', ['MULTI', 'NOSUCH'],                '-ERR unknown command',        'x 0 NULL'],
-  ['not in MULTI',     ['MULTI', 'SYNC'],                  '-ERR Command not allowed in', 'x 0 sync'],
-  ['WATCH in MULTI',   ['MULTI', 'WATCH k'],               '-ERR WATCH inside MULTI',     'x 0 watch'],
-  ['successful EXEC',  ['MULTI', 'SET k v', 'EXEC'],       '*1\r\n+OK',                   'N -1 exec'],
-  ['aborted EXEC',     ['MULTI', 'SET k', 'EXEC'],         '-EXECABORT',                  'N -1 exec'],
-  ['EXEC without MULTI', ['EXEC'],                           '-ERR EXEC without MULTI',     'N -1 exec'],
-  ['subscribed',       ['SUBSCRIBE c', 'GET k'],           "-ERR Can't execute 'get'",    'P -1 get'],
-  ['RESET',            ['MULTI', 'RESET'],                 '+RESET',                      'N -1 reset'],
-  ['blocked',          ['BLPOP l 0'],                      '',                            'b -1 blpop'],
-  ['postponed',        ['CLIENT PAUSE 9999 WRITE', 'SET k v'], '',                        'b -1 set'],
-])('%s', (_, lines, reply, expected) => {
+  // case                       commands                         start of the reply             flags, multi, cmd
+  ['an arity error',            ['GET'],                         '-ERR wrong number of argume', 'N -1 get'],
+  ['a subcommand arity error',  ['CONFIG GET'],                  '-ERR wrong number of argume', 'N -1 config|get'],
+  ['a missing subcommand',      ['CONFIG'],                      '-ERR wrong number of argume', 'N -1 config'],
+  ['an unknown command',        ['SET k v', 'NOSUCH k'],         '-ERR unknown command',        'N -1 NULL'],
+  ['an unknown subcommand',     ['SET k v', 'CONFIG NOSUCH'],    '-ERR unknown subcommand',     'N -1 NULL'],
+  ['a syntax error',            ['SET k v oops'],                '-ERR syntax error',           'N -1 set'],
+  ['a queued command',          ['MULTI', 'SET k v'],            '+QUEUED',                     'x 1 set'],
+  ['an arity error in MULTI',   ['MULTI', 'SET k'],              '-ERR wrong number of argume', 'x 0 set'],
+  ['an unknown name in MULTI',  ['MULTI', 'NOSUCH'],             '-ERR unknown command',        'x 0 NULL'],
+  ['SYNC in MULTI',             ['MULTI', 'SYNC'],               '-ERR Command not allowed in', 'x 0 sync'],
+  ['WATCH in MULTI',            ['MULTI', 'WATCH k'],            '-ERR WATCH inside MULTI',     'x 0 watch'],
+  ['a successful EXEC',         ['MULTI', 'SET k v', 'EXEC'],    '*1\r\n+OK',                   'N -1 exec'],
+  ['an aborted EXEC',           ['MULTI', 'SET k', 'EXEC'],      '-EXECABORT',                  'N -1 exec'],
+  ['EXEC without MULTI',        ['EXEC'],                        '-ERR EXEC without MULTI',     'N -1 exec'],
+  ['GET while subscribed',      ['SUBSCRIBE c', 'GET k'],        "-ERR Can't execute 'get'",    'P -1 get'],
+  ['RESET',                     ['MULTI', 'RESET'],              '+RESET',                      'N -1 reset'],
+  ['a blocking command',        ['BLPOP l 0'],                   '',                            'b -1 blpop'],
+  ['a postponed command',       ['CLIENT PAUSE 9999 WRITE', 'SET k v'], '',                            'b -1 set'],
+])('after %s', (_, lines, reply, expected) => {
   test(`CLIENT LIST shows the flags, multi and cmd values ${expected}`, () => {
     const server = new TestNode();
     const client = server.connect();

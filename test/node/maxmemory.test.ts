@@ -209,11 +209,11 @@ test('lowering maxmemory inside EXEC evicts keys after the transaction, without 
 
 describe.each(['allkeys-lru', 'volatile-lru', 'volatile-ttl'])('%s evicts the older keys first', (policy) => {
   test.each([
-    ['in all slots', 'old', 'new'],
-    ['in one slot', '{a}old', '{a}new'],
-    ['the old ones in one slot', '{a}old', 'new'],
-    ['the new ones in one slot', 'old', '{a}new'],
-  ])('with keys %s', (_, old, fresh) => {
+    ['the keys are spread over all slots', 'old', 'new'],
+    ['all keys are in one slot', '{a}old', '{a}new'],
+    ['the old keys are in one slot', '{a}old', 'new'],
+    ['the new keys are in one slot', 'old', '{a}new'],
+  ])('when %s', (_, old, fresh) => {
     const server = new TestNode(`maxmemory-policy ${policy}`);
     const client = server.connect();
     const keysOf = (prefix: string) => Array.from({ length: 500 }, (_, i) => `${prefix}:${i}`);

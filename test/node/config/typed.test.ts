@@ -59,12 +59,12 @@ describe('Unicode look-alike characters in the configuration file', () => {
     ['a Unicode minus sign',         'oom-score-adj-values \u22125 0 7',       'oom-score-adj-values -5 0 7'],
     ['curly quotes around a word',   'loglevel \u201cwarning\u201d',           'loglevel warning'],
     ['empty curly quotes',           'save \u201c\u201d',                      'save '],
-    ['quotes of Windows-1252',       'loglevel \x93warning\x94',               'loglevel warning'],
-    ['a space of Windows-1252',      'timeout\xa07',                           'timeout 7'],
-    ['two addresses',                'bind 127.0.0.1\u00a0::1',                'bind 127.0.0.1 ::1'],
-    ['before a password', 'requirepass\u00a0secret',                'requirepass secret'],
+    ['Windows-1252 quotes',          'loglevel \x93warning\x94',               'loglevel warning'],
+    ['a Windows-1252 space',         'timeout\xa07',                           'timeout 7'],
+    ['a space between addresses',    'bind 127.0.0.1\u00a0::1',                'bind 127.0.0.1 ::1'],
+    ['a space before a password', 'requirepass\u00a0secret',                'requirepass secret'],
     ['curly quotes around a space',  'requirepass \u201cmy secret\u201d',      'requirepass my secret'],
-    ['before a comment',             '\u200b# timeout 9',                      'timeout 0'],
+    ['a space before a comment',     '\u200b# timeout 9',                      'timeout 0'],
   ])('are read as ASCII: %s', (_, line, expected) => {
     const isWindows = /[\x80-\xff]/.test(line) && !/[\u0100-\uffff]/.test(line) && _.includes('1252');
     const { config, notes } = opened(Buffer.from(`${line}\n`, isWindows ? 'latin1' : 'utf8'));

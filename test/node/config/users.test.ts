@@ -37,16 +37,16 @@ describe('the default user', () => {
     ['nopass, then a password',  [`user default on nopass >secret ${ALL}`],                        LOCKED],
     ['a password, then nopass',  [`user default on >secret nopass ${ALL}`],                        OPEN],
     ['a different requirepass',  ['requirepass other', `user default on >secret ${ALL}`],          LOCKED],
-    ['removal by hash',          [`user default on >secret !${SECRET} ${ALL}`],                    SHUT],
+    ['a password removed by hash', [`user default on >secret !${SECRET} ${ALL}`],                    SHUT],
     ['resetpass',                [`user default on >secret resetpass ${ALL}`],                     SHUT],
     ['reset',                    [`user default on >secret reset ${ALL}`],                         SHUT],
-    ['off',                      ['user default off'],                                             SHUT],
+    ['a disabled default user',  ['user default off'],                                             SHUT],
     ['no "on" rule',             ['user default >secret'],                                         SHUT],
     ['off and nopass',           ['user default off nopass'],  '-NOAUTH -ERR -WRONGPASS -NOAUTH'],
     ['an upper-case name',       [`user DEFAULT on >secret ${ALL}`],                               OPEN],
     ['a re-added category',      [`user default on >secret ${ALL} -@dangerous +@dangerous`],       LOCKED],
     ['%R and %W patterns',       ['user default on >secret %R~* %W~* &* +@all'],                   LOCKED],
-    ['default allchannels',      ['user default on >secret ~* +@all', 'acl-pubsub-default allchannels'], LOCKED],
+    ['acl-pubsub-default',       ['user default on >secret ~* +@all', 'acl-pubsub-default allchannels'], LOCKED],
   ])('authentication with %s', (_, lines, expected) => expect(authReplies(new TestNode(...lines))).toBe(expected));
 
   test('requirepass overrides nopass, unlike in Redis', () => {
@@ -184,7 +184,7 @@ describe('aclfile', () => {
   // biome-ignore format: a table
   test.each<[string, string, string]>([
     ['a password',              `user default on >secret ${ALL}\r\nuser a on\r\n`,  LOCKED],
-    ['off',                     'user default off\n',                               SHUT],
+    ['a disabled default user', 'user default off\n',                               SHUT],
     ['an empty file',           '',                                                 OPEN],
     ['only other users',        `user alice on >secret ${ALL}`,                     OPEN],
   ])('authentication with %s', (_, file, expected) => expect(authReplies(withFile(file))).toBe(expected));

@@ -296,9 +296,9 @@ describe('during a MIGRATE transfer', () => {
   });
 
   test.each<[string, (node: Node) => void, string]>([
-    ['a role change aborts it', (node) => node.migration.abort(), READING],
-    ['a manual failover aborts it, because its DEL could not be replicated', (node) => node.writesPaused(1), READING],
-    ['losing slots does not abort it', (node) => node.slotsLost([0]), ''],
+    ['a role change aborts the transfer', (node) => node.migration.abort(), READING],
+    ['a manual failover aborts the transfer, as its DEL cannot be replicated', (node) => node.writesPaused(1), READING],
+    ['losing slots does not abort the transfer', (node) => node.slotsLost([0]), ''],
   ])('%s', (_, change, expected) => {
     const pair = withKeys('a');
     pair.network.dropsReplies = true;

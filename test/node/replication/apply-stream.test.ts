@@ -122,7 +122,7 @@ describe('errors on the replication link', () => {
     ['ignore', 'yes', false],
     ['panic', 'no', false],
   ])(
-    'the replica exits on a failed write only if configured to (propagation-error-behavior %s, replica-read-only %s)',
+    'a failed write crashes the replica only if configured (propagation-error-behavior %s, replica-read-only %s)',
     (behavior, readOnly, stops) => {
       const { all, primary, replica } = pair(`propagation-error-behavior ${behavior}`, `replica-read-only ${readOnly}`);
       const fatal: string[] = [];

@@ -73,7 +73,7 @@ describe('streams recorded from Valkey 9.1 and Redis 8.8', () => {
     'atomic migration from the primary': 'cluster',
   };
 
-  test.each(recorded)('the replica halts at the first unsupported write from $server: $name', ({ name, stream }) => {
+  test.each(recorded)('replication stops at an unsupported write from $server: $name', ({ name, stream }) => {
     for (const chunkBytes of [stream.length, 7]) {
       const { host, node, sync, info } = replicaOfTest('databases 1');
       sync();
@@ -160,7 +160,7 @@ test('WAIT ignores a replica that failed to apply a write; its sub-replica gets 
   expect([field(replica, 'slave_halted_command'), field(replica, 'slave_priority')]).toEqual(['', '100']);
 });
 
-test('a replica that fails to apply a write immediately announces offset 0 and names it in CLUSTER EXPLAIN', () => {
+test('a replica that fails to apply a write announces offset 0 at once, and CLUSTER EXPLAIN names the command', () => {
   const all = sixNodes(1);
   all.advance(10_000);
   const replica = all.nodes.find(({ node }) => node.isReplica) as PeerNode;

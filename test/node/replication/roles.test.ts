@@ -259,11 +259,11 @@ describe('FAILOVER', () => {
   });
 
   test.each<[string, string[], string]>([
-    ['rejects an unknown target', ['TO', '127.0.0.1', '9'], 'FAILOVER target HOST and PORT is not a replica.'],
-    ['force without a target', ['FORCE'], 'FAILOVER with force option requires both a timeout and target HOST and IP.'],
-    ['rejects a timeout of 0', ['TIMEOUT', '0'], 'FAILOVER timeout must be greater than 0'],
-    ['nothing to abort', ['ABORT'], 'No failover in progress.'],
-    ['nonsense', ['NOW'], 'syntax error'],
+    ['an unknown target', ['TO', '127.0.0.1', '9'], 'FAILOVER target HOST and PORT is not a replica.'],
+    ['FORCE without a target', ['FORCE'], 'FAILOVER with force option requires both a timeout and target HOST and IP.'],
+    ['a timeout of 0', ['TIMEOUT', '0'], 'FAILOVER timeout must be greater than 0'],
+    ['ABORT with no failover in progress', ['ABORT'], 'No failover in progress.'],
+    ['an unknown option', ['NOW'], 'syntax error'],
   ])('replies with an error to invalid arguments: %s', (_, args, text) => {
     expect(primaryWithReplicas(2).nodes[0]?.run('FAILOVER', ...args)).toBe(`-ERR ${text}\r\n`);
   });
