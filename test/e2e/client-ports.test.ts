@@ -50,7 +50,7 @@ test('CONFIG SET bind fails for a non-local address and keeps the listener', asy
   expect(await ask(port, 'ping')).toBe('+PONG');
 });
 
-test('CONFIG SET bind accepts a host name and skips a missing optional address', async () => {
+test('CONFIG SET bind accepts a host name and skips an optional address that is unavailable', async () => {
   for (const places of ['localhost', '"127.0.0.1 -192.0.2.1"']) {
     expect(await ask(port, `config set bind ${places}`)).toBe('+OK');
     expect(await ask(port, 'ping')).toBe('+PONG');

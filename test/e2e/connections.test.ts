@@ -37,8 +37,8 @@ async function isAlive(): Promise<boolean> {
   return (await connect().call('PING')) === 'PONG';
 }
 
-describe('pipelines keep their order', () => {
-  test('10,000 commands in one write', async () => {
+describe('pipelining', () => {
+  test('10,000 commands sent in one write are answered in order', async () => {
     const client = connect();
     const numbers = Array.from({ length: 10_000 }, (_, i) => String(i));
     const replies = Buffer.from(numbers.map((n) => `$${n.length}\r\n${n}\r\n`).join(''));
@@ -46,7 +46,7 @@ describe('pipelines keep their order', () => {
     expect((await client.readBytes(replies.length)).equals(replies)).toBe(true);
   });
 
-  test('64 MiB of requests sent before any reply is read', async () => {
+  test('replies stay in order when a client sends 64 MiB of requests before reading any reply', async () => {
     const client = connect();
     client.socket.pause();
     const value = Buffer.alloc(1000, 'v');
@@ -65,7 +65,7 @@ describe('pipelines keep their order', () => {
 });
 
 describe('big values', () => {
-  test.runIf(LONG)('a 512 MiB value can be set and read, and one more byte is rejected', async () => {
+  test.runIf(LONG)('a 512 MiB value can be set and read, but a value one byte longer is rejected', async () => {
     const client = connect();
     const value = Buffer.alloc(512 * MIB, 'abcdefg');
     void client.write(`*3\r\n$3\r\nSET\r\n$3\r\nbig\r\n$${value.length}\r\n`);
@@ -161,7 +161,7 @@ describe('listeners and client limits', () => {
     await small.stop();
   });
 
-  test('a client over maxclients gets an error, and a disconnect frees a slot', async () => {
+  test('a client that exceeds maxclients gets an error, and can connect after another client leaves', async () => {
     const small = await startServer({ config: { maxclients: 3 } });
     const three = Array.from({ length: 3 }, () => connect({ port: small.port }));
     for (const client of three) expect(await client.call('PING')).toBe('PONG');

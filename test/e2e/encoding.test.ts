@@ -31,7 +31,7 @@ afterEach(async () => {
   rmSync(parent, { recursive: true, force: true });
 });
 
-test('files have the configured names, and the names of earlier releases still load', async () => {
+test('files are created with the configured names, and files named by earlier releases still load', async () => {
   const options = { dir, config: { ...FILES, pidfile: 'é.pid', loglevel: 'notice' } };
   const id = await withServer(options, async (server, client) => {
     await client.call('CLUSTER', 'ADDSLOTSRANGE', 0, 16383);
@@ -56,7 +56,7 @@ test('files have the configured names, and the names of earlier releases still l
   });
 });
 
-test.skipIf(process.platform === 'win32')('a Unix socket has the configured name, and is removed', async () => {
+test.skipIf(process.platform === 'win32')('a Unix socket has the configured name and is removed on exit', async () => {
   const path = join(parent, 'é');
   await withServer({ config: { unixsocket: path } }, async () => expect(existsSync(path)).toBe(true));
   expect(existsSync(path)).toBe(false);
@@ -75,7 +75,7 @@ test('a replica and MIGRATE authenticate with a non-ASCII user and password', as
   await until(async () => (await client.tryCall('GET', 'k')) === 'v', { describe: () => source.logTail() });
 });
 
-test('redis.log keeps UTF-8, escapes control characters and cannot forge a line', async () => {
+test('redis.log() preserves UTF-8 and escapes control characters, so a script cannot forge a log line', async () => {
   await withServer({}, async (server, client) => {
     const message = `${byteString('clé 鍵')}\n1:M forged\x1b[2J\xff`;
     await client.call('EVAL', 'redis.log(redis.LOG_WARNING, ARGV[1])', 0, message);

@@ -38,20 +38,20 @@ const placesOf = ({ listening }: Outcome): string[] =>
   listening.ok ? listening.servers.map((server) => (server.address() as { address: string }).address) : [];
 
 describe('bind', () => {
-  test('* binds all IPv4 addresses', async () => {
+  test('"bind *" listens on all IPv4 addresses', async () => {
     expect(placesOf(await listenTo(['*'], await freePort()))).toEqual(['0.0.0.0']);
   });
 
   const hasIpv6 = Object.values(networkInterfaces()).some((all) => all?.some(({ family }) => family === 'IPv6'));
-  test.runIf(hasIpv6)('* and ::* can be combined, each binding its own IP family', async () => {
+  test.runIf(hasIpv6)('"bind * ::*" listens on both IPv4 and IPv6', async () => {
     expect(placesOf(await listenTo(['*', '-::*'], await freePort()))).toEqual(['0.0.0.0', '::']);
   });
 
-  test('a host name is resolved to IPv4', async () => {
+  test('a host name is resolved to an IPv4 address', async () => {
     expect(placesOf(await listenTo(['localhost'], await freePort()))).toEqual(['127.0.0.1']);
   });
 
-  test('a missing address with a - prefix is logged and skipped', async () => {
+  test('an unavailable address with a "-" prefix is logged and skipped', async () => {
     const port = await freePort();
     const outcome = await listenTo([`-${NOT_OURS}`, '127.0.0.1'], port);
     expect(placesOf(outcome)).toEqual(['127.0.0.1']);
@@ -61,14 +61,14 @@ describe('bind', () => {
     ]);
   });
 
-  test('a missing address without a - prefix fails and closes the other listeners', async () => {
+  test('an unavailable address without a "-" prefix causes an error and closes the other listeners', async () => {
     const port = await freePort();
     const { listening } = await listenTo(['127.0.0.1', NOT_OURS], port);
     expect(listening).toEqual({ ok: false, line: `Failed listening on port ${port} (TCP), aborting.` });
     expect(placesOf(await listenTo(['127.0.0.1'], port))).toEqual(['127.0.0.1']); // released
   });
 
-  test('a port in use fails even for an optional address', async () => {
+  test('listening fails if the port is in use, even if the address is optional', async () => {
     const port = await freePort();
     await listenTo(['127.0.0.1'], port);
     const { listening, notes } = await listenTo(['-127.0.0.1'], port);
@@ -78,7 +78,7 @@ describe('bind', () => {
   });
 });
 
-describe.skipIf(process.platform === 'win32')('a Unix socket', () => {
+describe.skipIf(process.platform === 'win32')('listening on a Unix socket', () => {
   async function listenToPath(unixsocket: string, unixsocketperm: number): Promise<Listening> {
     const config = stubOf<Config>('the configuration', { unixsocket, unixsocketperm, tcpBacklog: BACKLOG });
     const listening = await listenOnPath(config, createServer(), () => {});
@@ -93,7 +93,7 @@ describe.skipIf(process.platform === 'win32')('a Unix socket', () => {
     return now;
   };
 
-  test('gets the mode of unixsocketperm and leaves the umask unchanged', async () => {
+  test('sets the file mode to unixsocketperm and leaves the umask unchanged', async () => {
     const before = umask();
     for (const rights of [0o700, 0o660, 0o777]) {
       const path = join(dir, `s${rights}`);
@@ -102,19 +102,19 @@ describe.skipIf(process.platform === 'win32')('a Unix socket', () => {
     }
   });
 
-  test('gets the default mode if unixsocketperm is 0', async () => {
+  test('uses the default file mode if unixsocketperm is 0', async () => {
     const path = join(dir, 'usual');
     await listenToPath(path, 0);
     expect(rightsOf(path)).toBe(0o777 & ~umask());
   });
 
-  test('replaces a stale file', async () => {
+  test('replaces a stale file at the socket path', async () => {
     const path = join(dir, 'left');
     writeFileSync(path, '');
     expect((await listenToPath(path, 0)).ok).toBe(true);
   });
 
-  test('fails if its directory does not exist', async () => {
+  test('fails if the parent directory does not exist', async () => {
     expect(await listenToPath(join(dir, 'none', 's'), 0)).toEqual({
       ok: false,
       line: 'Failed opening Unix socket: bind: No such file or directory',
@@ -133,7 +133,7 @@ describe.skipIf(process.platform === 'win32')('a Unix socket', () => {
     },
   );
 
-  test('does not replace a directory', async () => {
+  test('does not replace a directory at the socket path', async () => {
     const path = join(dir, 'folder');
     mkdirSync(path);
     expect(await listenToPath(path, 0)).toEqual({

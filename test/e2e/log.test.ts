@@ -88,7 +88,7 @@ test.skipIf(process.platform !== 'linux')(
   },
 );
 
-test.skipIf(process.platform === 'win32')('SIGABRT logs a crash report and exits with 1', async () => {
+test.skipIf(process.platform === 'win32')('SIGABRT logs a crash report and exits with code 1', async () => {
   const server = spawn(process.execPath, [BIN, '--port', String(await freePort()), '--save', '']);
   let log = '';
   server.stdout.on('data', (bytes: Buffer) => {
@@ -100,7 +100,7 @@ test.skipIf(process.platform === 'win32')('SIGABRT logs a crash report and exits
   expect(log).toContain('crashed by signal: 6');
 });
 
-test('log-format json writes one object per line', async () => {
+test('with "log-format json", each log line is a JSON object', async () => {
   const objects = (await linesOf('--log-format', 'json')).map((line) => JSON.parse(line));
   expect(objects.at(-1)).toEqual({
     level: 'notice',
@@ -128,13 +128,13 @@ test.each([
     ['--port', '0', '--aclfile', '/nonexistent/u.acl'],
     /:M .* # Aborting Redis startup because of ACL errors: Error/,
   ],
-])('%s aborts startup with a log line', (_, options, line) => {
+])('the server logs an error and exits when started with %s', (_, options, line) => {
   const { status, stdout, stderr } = spawnSync(process.execPath, [BIN, ...options], { encoding: 'utf8' });
   expect([status, stderr]).toEqual([1, '']);
   expect(stdout).toMatch(line);
 });
 
-test('an error in a configuration from stdin quotes the line byte for byte', () => {
+test('the error for an invalid configuration read from stdin quotes the offending line byte for byte', () => {
   const input = Buffer.from('port 0\nfoo\xe9 bar\n', 'latin1');
   const { status, stdout, stderr } = spawnSync(process.execPath, [BIN, '-'], { input });
   expect(status).toBe(1);
@@ -166,9 +166,9 @@ describe('unwritable output', () => {
   const fullDisk = process.platform === 'linux' ? '/dev/full' : '';
 
   test.each<[string, string[]]>([
-    ['on a closed pipe', []],
-    ['on a full disk', ['--logfile', fullDisk]],
-  ])('a server keeps running with a log %s', async (_, options) => {
+    ['to a closed pipe', []],
+    ['to a full disk', ['--logfile', fullDisk]],
+  ])('the server keeps running when it logs %s', async (_, options) => {
     const port = await freePort();
     const place = ['--port', String(port), '--bind', '127.0.0.1', '--save', ''];
     const server = spawn(process.execPath, [BIN, ...place, ...options]);
@@ -184,7 +184,7 @@ describe('unwritable output', () => {
 
   /** `script` provides a terminal that disappears when it is killed. The shell in between records the exit code. */
   const hasScript = process.platform === 'linux' && spawnSync('script', ['--version']).status === 0;
-  test.runIf(hasScript)('a server survives the loss of its terminal and later exits with 0', async () => {
+  test.runIf(hasScript)('the server survives the loss of its terminal and later exits with code 0', async () => {
     const port = await freePort();
     const dir = mkdtempSync(join(tmpdir(), 'sextet-log-'));
     const server = `${process.execPath} ${BIN} --port ${port} --bind 127.0.0.1 --save ''`;

@@ -26,7 +26,7 @@ afterAll(() => {
   rmSync(tempDir, { recursive: true });
 });
 
-onPosix('up, redis-cli, status, doctor and down succeed in the order of the README', () => {
+onPosix('the README commands (up, redis-cli, status, doctor and down) succeed when run in order', () => {
   const hasRedisCli = spawnSync('redis-cli', ['--version']).status === 0;
   const commands = readmeCommands().filter((line) => /^(redis-cli|npx sextet (up|status|doctor|down))/.test(line));
   expect(commands).toHaveLength(5);

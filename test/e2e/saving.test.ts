@@ -57,7 +57,7 @@ afterAll(async () => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-test('SAVE survives a kill and leaves no temporary files', async () => {
+test('data written by SAVE is restored after the server is killed, and no temporary files remain', async () => {
   const first = await begin();
   const digest = await fill(first.port);
   expect(await send(first.port, 'SAVE')).toBe('+OK');

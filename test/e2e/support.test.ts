@@ -29,7 +29,7 @@ describe('RESP', () => {
     ['|1\r\n+k\r\n+v\r\n:1\r\n',       1,                        ['|', '+k', '+v', ':1']],
   ];
 
-  test.each(FRAMES)('%j is decoded, and ends at its last byte when fed byte by byte', (text, value, tagged) => {
+  test.each(FRAMES)('%j is decoded, and FrameScanner finds its end byte by byte', (text, value, tagged) => {
     const frame = bytes(text);
     expect(decode(frame)).toEqual(value);
     expect(decodeTagged(frame)).toEqual(tagged);
@@ -38,7 +38,7 @@ describe('RESP', () => {
     expect(splitFrames(bytes(`${text}$3\r\na`))).toEqual({ frames: [frame], rest: bytes('$3\r\na') });
   });
 
-  test('invalid input throws', () => {
+  test('splitFrames() and encode() throw on invalid input', () => {
     expect(() => splitFrames(bytes('HTTP/1.1 200\r\n'))).toThrow('Invalid RESP');
     expect(() => encode('€')).toThrow('Not a byte string');
   });
@@ -54,7 +54,7 @@ describe('Client', () => {
     expect(existsSync(server.dir)).toBe(false);
   });
 
-  test('concurrent calls get their own replies, and pushes are set aside', async () => {
+  test('concurrent calls get their own replies, and push messages are stored separately', async () => {
     const client = await server.connect();
     await client.call('HELLO', 3);
     client.send('SUBSCRIBE', 'c');
@@ -74,7 +74,7 @@ describe('Client', () => {
     await expect(Client.connect(await freePort())).rejects.toThrow('ECONNREFUSED');
   });
 
-  test('TLS verifies the certificate', async () => {
+  test('a TLS client verifies the server certificate', async () => {
     const authority = makeAuthority('test', Date.now(), 2);
     const { certificate, key } = certify(authority, 'node', ['127.0.0.1'], Date.now(), 2);
     const port = await freePort();
@@ -87,12 +87,12 @@ describe('Client', () => {
   });
 });
 
-test('startServer reports the output of a server that does not start', async () => {
+test('startServer() reports the output of a server that fails to start', async () => {
   await expect(startServer({ config: { nonsense: 1 } })).rejects.toThrow(/exit 1.*Bad directive/s);
 });
 
 describe('freePort', () => {
-  test('another process gets neither our ports nor one whose bus port is in use', async () => {
+  test('skips ports reserved by another process and ports whose cluster bus port is in use', async () => {
     const ours = await Promise.all(Array.from({ length: 50 }, freePort));
     // The child goes round the whole range. Its first port is released on the way, but the bus port stays in use.
     const script = `
@@ -111,7 +111,7 @@ describe('freePort', () => {
   });
 });
 
-test('until returns the first truthy value, or describes the last state', async () => {
+test('until() returns the first truthy value, or rejects with a description of the state on timeout', async () => {
   let count = 0;
   expect(await until(() => ++count > 2 && count, { intervalMs: 0 })).toBe(3);
   await expect(until(() => false, { timeoutMs: 0, describe: () => 'still down' })).rejects.toThrow('still down');

@@ -105,7 +105,7 @@ test('monitor() records the commands that a client sends', async () => {
   expect(recorded).toEqual(['"set" "k" "a \\"word\\""']);
 });
 
-test('cut() from a replica to its primary stops replication without a failover', async () => {
+test('cutting the link from a replica to its primary with cut() stops replication without a failover', async () => {
   const cluster = closeAfterTest(await startCluster({ replicas: 1 }));
   const primary = cluster.primaryOf('k');
   const [replica = primary] = cluster.replicasOf(primary);

@@ -40,7 +40,7 @@ test('killing a primary emits a state event and one failover event, and restarti
   expect(events.findLast((event) => event.startsWith('state 0'))).toBe('state 0 ok');
 });
 
-test('moveSlot() emits a moved event and migrates keys with binary names', async () => {
+test('moveSlot() emits a "moved" event and migrates keys with binary names', async () => {
   const cluster = await start();
   const key = Buffer.from('{b}\xff', 'latin1');
   const to = cluster.nodes[1]!;

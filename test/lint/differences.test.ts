@@ -26,7 +26,7 @@ describe('configuration', () => {
     expect(change).toMatchObject({ ok: false, error: expect.stringContaining('Invalid latency-tracking-info-') });
   });
 
-  test('a line of redis.conf ends at its first NUL byte', () => {
+  test('a line in redis.conf is truncated at its first NUL byte', () => {
     const file = Buffer.from('timeout 33\0 x\nmaxclients 77\n');
     const line = parseCommandLine(
       ['/r.conf'],
@@ -99,7 +99,7 @@ describe('connections', () => {
     expect(output.indexOf('subscribe')).toBeGreaterThan(output.indexOf('pong'));
   });
 
-  test('CLIENT PAUSE with an end time beyond 64 bits lasts until CLIENT UNPAUSE', () => {
+  test('CLIENT PAUSE with an end time that overflows 64 bits lasts until CLIENT UNPAUSE', () => {
     const server = new TestNode();
     const client = server.connect();
     expect(client.cmd('CLIENT PAUSE 9223372036854775807 WRITE')).toBe('+OK\r\n');
@@ -134,7 +134,7 @@ describe('failure detection', () => {
 
   const address = (port: number) => loneNode(port).nodes[0]!.address;
 
-  test('a wall clock that jumps an hour ahead does not flag a node as PFAIL', () => {
+  test('no node is flagged PFAIL when the wall clock jumps an hour ahead', () => {
     const { step, health } = withUnansweredPing();
     step('Tick', 200, 3_600_200);
     expect(health()).toBe('ok');
@@ -148,7 +148,7 @@ describe('failure detection', () => {
 });
 
 describe('DEBUG', () => {
-  test('DEBUG REPLYBUFFER accepts only RESIZING', () => {
+  test('DEBUG REPLYBUFFER accepts only the RESIZING subcommand', () => {
     const client = new TestNode('enable-debug-command yes').connect();
     expect(client.cmd('DEBUG REPLYBUFFER RESIZING 0')).toBe('+OK\r\n');
     expect(client.cmd('DEBUG REPLYBUFFER PEAK-RESET-TIME 1')).toMatch(

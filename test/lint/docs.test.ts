@@ -42,7 +42,7 @@ function anchors(text: string): string[] {
 describe.each(PAGES)('%s', (path) => {
   const text = read(path);
 
-  test('names only paths that exist', () => {
+  test('mentions only paths that exist', () => {
     const paths = captures(text, /`((?:src|test|docs|bench|scripts)\/[\w./-]*)`/g);
     expect(paths.filter((name) => !existsSync(new URL(name, ROOT)))).toEqual([]);
   });
@@ -59,7 +59,7 @@ describe.each(PAGES)('%s', (path) => {
     expect(text.split('\n').filter((line) => !line.startsWith('|') && [...line].length > 120)).toEqual([]);
   });
 
-  test.each(captures(text, /```conf\n([\s\S]*?)```/g))('configuration %# loads without warnings', (config) => {
+  test.each(captures(text, /```conf\n([\s\S]*?)```/g))('example config %# loads without warnings', (config) => {
     const { log } = new TestNode(...config.trim().split('\n'));
     expect(log.filter((line) => line.startsWith('warning'))).toEqual([]);
   });
@@ -101,7 +101,7 @@ describe('DIFFERENCES.md', () => {
     expect(names.filter((name) => !extensions.includes(name))).toEqual([]);
   });
 
-  test('lists as ignored only directives that no code reads', () => {
+  test('lists a directive as ignored only if no code reads it', () => {
     const [list = ''] = captures(text, /nothing for them to control:([^:]*?)\.\n/g);
     const names = captures(list, /`([^`]+)`/g);
     expect(names.length).toBeGreaterThan(10);

@@ -9,7 +9,7 @@ import { EXEMPT, type Exemption } from './config.js';
 import * as rules from './rules.js';
 import { readDirectory, readSource, type SourceFile } from './source.js';
 
-describe('the lint rules report', () => {
+describe('the lint rules', () => {
   // biome-ignore format: a table
   test.each<[string, rules.Rule, string, string]>([
     ['an upward import',         rules.importsPointDown, 'src/base/a.ts',     "import { n } from '../node/node.js';"],
@@ -26,29 +26,29 @@ describe('the lint rules report', () => {
     ['a timer',                  rules.isPure,           'src/gossip/a.ts',   'setTimeout(() => 1, 1);'],
     ['an async function',        rules.isPure,           'src/node/a.ts',     'export async function f() {}'],
     ['a promise',                rules.isPure,           'src/node/a.ts',     'export type P = Promise<void>;'],
-    ['the console',              rules.isPure,           'src/commands/a.ts', "console.log('x');"],
+    ['use of the console',       rules.isPure,           'src/commands/a.ts', "console.log('x');"],
     ['a regular expression',     rules.noTextEngines,    'src/commands/a.ts', 'export const R = /a+/;'],
     ['new RegExp()',             rules.noTextEngines,    'src/commands/a.ts', "export const R = new RegExp('a');"],
     ['JSON.parse()',             rules.noTextEngines,    'src/resp/a.ts',     "export const J = JSON.parse('1');"],
     ['a default export',         rules.namedExports,     'src/base/a.ts',     'export default 1;'],
-    ['any',                      rules.noAny,            'src/base/a.ts',     'export let x: any;'],
+    ['the `any` type',           rules.noAny,            'src/base/a.ts',     'export let x: any;'],
     ['an index file',            rules.noIndexFiles,     'src/base/index.ts', 'export const A = 1;'],
     ['a long function',          rules.shortFunctions,   'src/base/a.ts',     `function f() {${'\n'.repeat(70)}}`],
     ['a switch without default', rules.exhaustiveSwitches,    'src/base/a.ts',     'function f() { switch (x) {} }'],
     ['a long line',              rules.shortLines,       'src/base/a.ts',     `// ${'x'.repeat(118)}`],
-    ['unfinished work',          rules.noUnfinishedWork,  'src/base/a.ts',     `// ${'TO' + 'DO'}: later`],
-  ])('%s', (_, rule, path, text) => expect(rule([readSource(path, text)])).toHaveLength(1));
+    ['a to-do comment',          rules.noUnfinishedWork,  'src/base/a.ts',     `// ${'TO' + 'DO'}: later`],
+  ])('report %s', (_, rule, path, text) => expect(rule([readSource(path, text)])).toHaveLength(1));
 
   test.each([
     ["import { Node } from '../node/node.js';", 1],
     ["import { Engine } from '../keyspace/engine.js';", 1],
     ["import type { Engine } from '../keyspace/engine.js';", 0],
-  ])('the connection layer indirectly depending on %s', (text, count) => {
+  ])('check an indirect dependency of the connection layer (%s yields %i findings)', (text, count) => {
     const layer = readSource('src/node/connections/a.ts', "import { b } from '../../commands/b.js';");
     expect(rules.connectionLayerLoadsNoKeyspace([layer, readSource('src/commands/b.ts', text)])).toHaveLength(count);
   });
 
-  test('a run-time import cycle', () => {
+  test('report a run-time import cycle, but not a type-only cycle', () => {
     const a = readSource('src/base/a.ts', "import { b } from './b.js';\nexport const a = b;");
     const b = readSource('src/base/b.ts', "import { a } from './a.js';\nexport const b = a;");
     const b2 = readSource('src/base/b.ts', "import type { A } from './a.js';\nexport let b: A;");
@@ -56,7 +56,7 @@ describe('the lint rules report', () => {
     expect(rules.noCycles([a, b2])).toHaveLength(0);
   });
 
-  test('nothing for a valid file', () => {
+  test('report nothing for a valid file', () => {
     const text =
       "import { a } from '../base/a.js';\nexport class Clock {\n  process(): Date {\n    return new Date(a);\n  }\n}\n";
     const good = [readSource('src/node/clock.ts', text)];
@@ -90,11 +90,11 @@ describe('the project passes the lint rules', () => {
     return open.map(({ path, line, message }) => `${path}:${line} ${message}`).join('\n');
   }
 
-  test.each(ALL)('src: %s', (name, rule) => expect(findings(name, rule, src)).toBe(''));
-  test.each(FOR_TOOLS)('bench and scripts: %s', (name, rule) => expect(findings(name, rule, tools)).toBe(''));
-  test.each(FOR_TESTS)('test: %s', (name, rule) => expect(findings(name, rule, tests)).toBe(''));
+  test.each(ALL)('%s passes in src', (name, rule) => expect(findings(name, rule, src)).toBe(''));
+  test.each(FOR_TOOLS)('%s passes in tooling', (name, rule) => expect(findings(name, rule, tools)).toBe(''));
+  test.each(FOR_TESTS)('%s passes in test', (name, rule) => expect(findings(name, rule, tests)).toBe(''));
 
-  test('every exemption is used', () => {
+  test('every lint exemption is still needed', () => {
     expect(EXEMPT.filter((exemption) => !used.has(exemption))).toEqual([]);
   });
 });

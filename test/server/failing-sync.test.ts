@@ -29,7 +29,7 @@ function failOnce(): void {
 const dir = mkdtempSync(join(tmpdir(), 'sextet-sync-'));
 afterEach(() => rmSync(dir, { recursive: true, force: true }));
 
-test('after one failed sync, every later sync of the file fails', async () => {
+test('after one fsync fails, every later fsync of the same file also fails', async () => {
   const log = new RealFiles().openForAppend(join(dir, 'log'), 'new');
   log.append(Buffer.from('what may be lost'));
   failOnce();
@@ -42,7 +42,7 @@ test('after one failed sync, every later sync of the file fails', async () => {
 
 /** Syncing a FIFO always fails, which simulates a disk failure during the write. */
 test.skipIf(process.platform === 'win32').each([
-  ['a process', true],
+  ['a child process', true],
   ['threads', false],
 ])('a background writer that uses %s fails as soon as an incremental sync fails', async (_, forks) => {
   const pipe = join(mkdtempSync(join(tmpdir(), 'sextet-sync-')), 'pipe');

@@ -19,7 +19,7 @@ function started(forks: boolean, ended: (end: WriterResult) => void): FileWriter
 }
 
 describe.each<[string, boolean]>([
-  ['a process', true],
+  ['a child process', true],
   ['threads', false],
 ])('a background file writer that uses %s', (_, forks) => {
   test.skipIf(forks && process.platform === 'win32')('the file contains all chunks in order', async () => {
@@ -66,7 +66,7 @@ describe.each<[string, boolean]>([
   );
 });
 
-test('startWriter throws the strerror() text if the file cannot be created', () => {
+test('startWriter() throws an error with the strerror() text if the file cannot be created', () => {
   writeFileSync(join(dir, 'file'), '');
   const order = { nameOf: () => join(dir, 'file', 'below'), syncsIncrementally: false };
   expect(() => startWriter(order, () => {}, false)).toThrow(

@@ -11,11 +11,11 @@ const files = new RealFiles();
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
 test.each([
-  ['longer', 'a\n', 'one\ntwo\nthree\n'],
-  ['shorter', 'one\ntwo\nthree\n', 'a\n'],
-  ['the first', '', 'one\n'],
-  ['nothing', 'one\n', ''],
-])('overwrite() keeps the inode, so a hard link shows the new content: %s', (name, before, after) => {
+  ['longer content', 'a\n', 'one\ntwo\nthree\n'],
+  ['shorter content', 'one\ntwo\nthree\n', 'a\n'],
+  ['first write', '', 'one\n'],
+  ['empty content', 'one\n', ''],
+])('overwrite() keeps the inode, so a hard link shows the new content (%s)', (name, before, after) => {
   const path = join(dir, name);
   writeFileSync(path, before);
   linkSync(path, `${path} too`);

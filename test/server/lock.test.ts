@@ -36,7 +36,7 @@ test.runIf(hasFlock)('the lock is released when its holder is killed', async () 
   expect(new RealFiles().lock(path)).toBe(true);
 });
 
-test.runIf(hasFlock)('lockByChild throws if the flock program times out', () => {
+test.runIf(hasFlock)('lockByChild() throws if the flock program times out', () => {
   const { PATH } = process.env;
   writeFileSync(join(dir, 'flock'), '#!/bin/sh\nexec /bin/sleep 20\n', { mode: 0o755 });
   process.env.PATH = dir;

@@ -114,10 +114,10 @@ test.each([
 );
 
 test.each([
-  ['that is missing causes a TLS alert', {}, ['ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED']],
-  ['from an unknown CA closes the connection without an alert', tlsOptionsOf(untrusted), []],
-  ['that has expired closes the connection without an alert', tlsOptionsOf(expired), []],
-])('a client certificate %s', async (_, tlsOptions, alerts) => {
+  ['with a TLS alert if the client sends no certificate', {}, ['ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED']],
+  ['without an alert if the client certificate is from an unknown CA', tlsOptionsOf(untrusted), []],
+  ['without an alert if the client certificate has expired', tlsOptionsOf(expired), []],
+])('the server closes the connection %s', async (_, tlsOptions, alerts) => {
   const { port } = await start();
   const socket = connect({ port, host: '127.0.0.1', ca: ours.certificate, ...tlsOptions });
   sockets.push(socket);
@@ -155,7 +155,7 @@ test('queuedBytes() of a TLS connection excludes data that the OS has already ac
   server.close();
 });
 
-test('CONFIG SET tls-cert-file applies to new connections and keeps existing ones', async () => {
+test('CONFIG SET tls-cert-file applies to new connections and leaves existing connections open', async () => {
   const { server, port } = await start({ 'tls-auth-clients': 'no' });
   expect(await send(port, 'SET k 1\r\n')).toBe('+OK\r\n');
   const [first] = sockets;
@@ -170,7 +170,7 @@ test('CONFIG SET tls-cert-file applies to new connections and keeps existing one
 test.each([
   ['yes', true],
   ['no', false],
-])('with tls-session-caching %s, session resumption is %s', async (caching, isKnown) => {
+])('with "tls-session-caching %s", a TLS session can be resumed: %s', async (caching, isKnown) => {
   const { port } = await start({ 'tls-auth-clients': 'no', 'tls-session-caching': caching });
   const options = { port, host: '127.0.0.1', ca: ours.certificate, maxVersion: 'TLSv1.2' } as const;
   const first = connect(options);
@@ -232,7 +232,7 @@ test.skipIf(process.platform === 'win32')('a dangling link in tls-ca-cert-dir is
   expect(server.log.join('\n')).toContain('00000000.0 of tls-ca-cert-dir: No such file or directory');
 });
 
-test.each(['TLSv1.2', 'TLSv1.3'] as const)('an IANA name in tls-ciphers does not break %s', async (maxVersion) => {
+test.each(['TLSv1.2', 'TLSv1.3'] as const)('%s works if tls-ciphers has an IANA cipher name', async (maxVersion) => {
   const ciphers = 'TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256:ECDHE-ECDSA-AES256-GCM-SHA384';
   const { port } = await start({ 'tls-ciphers': ciphers });
   expect(await send(port, 'PING\r\n', { ...tlsOptionsOf(known), maxVersion })).toBe('+PONG\r\n');

@@ -37,7 +37,7 @@ Expected '1' to be equal to '2'
 Expected '1' to be equal to '2'
 `;
 
-describe('parsing the output of the official suite', () => {
+describe('parsing the output of the official Redis test suite', () => {
   test('counts each result once', () => {
     const parsed = readOutput(SUITE_OUTPUT);
     expect(parsed.passed).toEqual(['SET and GET an item', 'a name (with 2 brackets)', 'SET and GET an item']);
@@ -48,7 +48,7 @@ describe('parsing the output of the official suite', () => {
     expect(parsed.ending).toBe('');
   });
 
-  test('reports why a unit ended early', () => {
+  test('reports why a test file ended early', () => {
     expect(readOutput('[ok]: a (1 ms)\n[exception]: Executing test client: I/O error\n').ending).toContain('I/O error');
     expect(readOutput('[ok]: a (1 ms)\n').ending).toBe('ended without a word');
   });
@@ -93,21 +93,21 @@ const lists = {
 describe('findProblems', () => {
   // biome-ignore format: a table
   test.each<[string, Run, string[]]>([
-    ['the baseline passes',               run('abbr'),              []],
-    ['a new test passes',                 run('abbrn'),             []],
-    ['tests with a reason fail',          run('abbr', 'xy'),        []],
-    ['a baseline test fails',             run('bbr', 'a'),          ['failed u :: a']],
-    ['a baseline test does not run',      run('bbr'),               ['lost u :: a']],
-    ['one of two equal names is missing', run('abr'),               ['lost u :: b']],
-    ['a test without a reason fails',     run('abbr', 'n'),         ['failed u :: n']],
-    ['a test of Redis does not run',      run('abb'),               ['not run u :: r']],
-    ['the unit times out',                run('abbr', '', 'late'),  ['aborted u :: late']],
-    ['a reason is for another unit',      run('c', 'x', '', 'v'),   ['failed v :: x']],
+    ['accepts a run that matches the baseline',      run('abbr'),              []],
+    ['accepts a new passing test',                   run('abbrn'),             []],
+    ['accepts failures with a listed reason',        run('abbr', 'xy'),        []],
+    ['reports a baseline test that fails',           run('bbr', 'a'),          ['failed u :: a']],
+    ['reports a baseline test that did not run',     run('bbr'),               ['lost u :: a']],
+    ['reports a missing test with a duplicate name', run('abr'),               ['lost u :: b']],
+    ['reports a failure without a listed reason',    run('abbr', 'n'),         ['failed u :: n']],
+    ['reports a Redis test that did not run',        run('abb'),               ['not run u :: r']],
+    ['reports a test file that timed out',           run('abbr', '', 'late'),  ['aborted u :: late']],
+    ['ignores a reason listed for another file',     run('c', 'x', '', 'v'),   ['failed v :: x']],
   ])('%s', (_, result, problems) => {
     expect(findProblems(result, lists).map(({ kind, key }) => `${kind} ${key}`)).toEqual(problems);
   });
 
-  test('a loop that is bounded by time needs one pass and no failure', () => {
+  test('accepts fewer iterations of a time-limited test loop, provided that none fails', () => {
     const unit = 'integration/psync2';
     const cycles = (n: number) => Array.from({ length: n }, (_, i) => [`--- CYCLE ${i + 1} ---`, 'a']).flat();
     const baseline = countNames(unit, cycles(5));
@@ -116,7 +116,7 @@ describe('findProblems', () => {
   });
 });
 
-test('a baseline only grows', () => {
+test('grown() adds newly passing tests to the baseline and never removes any', () => {
   expect(grown(lists.baseline, countNames('u', ['d', 'b']))).toEqual(new Map([...lists.baseline, ['u :: d', 1]]));
 });
 
@@ -125,9 +125,9 @@ describe('runWithRetries', () => {
 
   // biome-ignore format: a table
   test.each<[string, Run[], string[]]>([
-    ['does not repeat a good run',                   [good],                   []],
-    ['does not retry an unlisted test',              [unlisted],               ['u :: b']],
-    ['retries a listed test',                        [listed, good],           []],
+    ['does not repeat a successful run',             [good],                   []],
+    ['does not retry a test missing from retry.txt', [unlisted],               ['u :: b']],
+    ['retries a test listed in retry.txt',           [listed, good],           []],
     ['retries when a listed test breaks later ones', [run('br', 'ab'), good],  []],
     ['does not retry after an unlisted failure',     [run('br', 'ba')],        ['u :: b', 'u :: a']],
     ['does not combine the passes of two runs',      [listed, unlisted],       ['u :: b']],
@@ -149,7 +149,7 @@ describe('the checked-in lists', () => {
     ['', 'skip'],
     ['-cluster', 'skip'],
     ['-spawned', 'skip-spawned'],
-  ])('each name of real%s.txt is either on the baseline or has a reason', (mode, skips) => {
+  ])('each test in real%s.txt is either in the baseline or has a listed reason for its absence', (mode, skips) => {
     const baseline = readList(path(`passing${mode}`));
     const reasons = [...missing, ...readReasons(path(skips))];
     const keys = [...readList(path(`real${mode}`)).keys(), ...baseline.keys()];
@@ -157,7 +157,7 @@ describe('the checked-in lists', () => {
     expect(keys.filter((key) => baseline.has(key) === (reasonFor(reasons, key) !== undefined))).toEqual([]);
   });
 
-  test('each entry of retry.txt matches a test on a baseline', () => {
+  test('each entry in retry.txt matches a test in a baseline', () => {
     const keys = ['passing-spawned', 'passing-runtest-cluster'].flatMap((name) => [...readList(path(name)).keys()]);
     const entries = readReasons(path('retry')).filter(({ name }) => !name.startsWith('/^exception: '));
     expect(entries.filter((entry) => !keys.some((key) => reasonFor([entry], key) !== undefined))).toEqual([]);
@@ -169,7 +169,7 @@ describe('list files', () => {
   afterAll(() => rmSync(dir, { recursive: true }));
   const path = join(dir, 'list.txt');
 
-  test('readList returns what writeList wrote', () => {
+  test('readList() returns the entries that writeList() wrote', () => {
     const counts = new Map([
       ['u :: # of ×3 things', 1],
       ['u :: b', 2],
@@ -179,7 +179,7 @@ describe('list files', () => {
     expect(readList(join(dir, 'none.txt'))).toEqual(new Map());
   });
 
-  test('readReasons rejects an entry without a reason', () => {
+  test('readReasons() rejects an entry without a reason', () => {
     writeFileSync(path, '# head\n\n# waits\nu :: BLPOP\n');
     expect(readReasons(path)).toEqual([{ unit: 'u', name: 'BLPOP', reason: 'waits' }]);
     writeFileSync(path, '# waits\nu :: BLPOP\n\nu :: BRPOP\n');

@@ -19,7 +19,7 @@ function directoryWith(files: Record<string, string>): string {
   return dir;
 }
 
-describe('the runner of parts', () => {
+describe('the test suite runner', () => {
   async function run(programs: readonly string[], limitSeconds = 200) {
     const cwd = directoryWith(Object.fromEntries(programs.map((text, i) => [`${i}.cjs`, text])));
     const parts = [{ name: 'part', about: '', long: programs.map((_, i) => `COUNT=7 ${i}.cjs`) }];
@@ -30,26 +30,26 @@ describe('the runner of parts', () => {
   }
 
   test.each([
-    ['the last summary', "console.log('9 passed, 9 failed\\n' + process.env.COUNT + ' passed, 0 failed')", 7, 0],
-    ['a summary of vitest', "console.log('      Tests  2 failed | 40 passed (42)'); process.exitCode = 1", 40, 2],
-    ['failures with exit code 0', "console.log('3 passed, 2 failed')", 3, 2],
-    ['a crash after the summary', "console.log('3 passed, 0 failed'); process.exitCode = 1", 3, 1],
-    ['a run of no test', "console.log('0 passed, 0 failed')", 0, 1],
-  ])('counts %s', async (_, program, passed, failed) => {
+    ['uses the last summary', "console.log('9 passed, 9 failed\\n' + process.env.COUNT + ' passed, 0 failed')", 7, 0],
+    ['parses a Vitest summary', "console.log('      Tests  2 failed | 40 passed (42)'); process.exitCode = 1", 40, 2],
+    ['counts failures even if the exit code is 0', "console.log('3 passed, 2 failed')", 3, 2],
+    ['counts a crash after the summary as a failure', "console.log('3 passed, 0 failed'); process.exitCode = 1", 3, 1],
+    ['counts a run without tests as a failure', "console.log('0 passed, 0 failed')", 0, 1],
+  ])('runParts() %s', async (_, program, passed, failed) => {
     expect(await run([program])).toMatchObject({ passed, failed });
   });
 
-  test('a silent command fails, and does not inherit the summary of the previous one', async () => {
+  test('a command that prints nothing fails, even if the previous command printed a summary', async () => {
     const result = await run(["console.log('3 passed, 0 failed')", '']);
     expect(result).toMatchObject({ passed: 3, failed: 1, output: expect.stringContaining('ran no test') });
   });
 
-  test('a command that hangs is ended and fails', async () => {
+  test('a command that hangs is terminated and counts as a failure', async () => {
     const result = await run(['setInterval(() => {}, 1000)'], 0.05);
     expect(result).toMatchObject({ failed: 1, output: expect.stringContaining('timed out') });
   });
 
-  test('a name selects a part or a group, and an unknown name is an error', () => {
+  test('selectParts() selects suites by name or group prefix, and throws for an unknown name', () => {
     const parts = [{ name: 'rdb-fuzz' }, { name: 'rdb-memory' }, { name: 'browser' }];
     expect(selectParts(parts, ['rdb'])).toEqual(parts.slice(0, 2));
     expect(selectParts(parts, ['browser'])).toEqual(parts.slice(2));
@@ -57,15 +57,15 @@ describe('the runner of parts', () => {
   });
 });
 
-describe('the table of parts', () => {
+describe('the PARTS table of test suites', () => {
   const commands = PARTS.flatMap(({ long, ci }) => [...long, ...(ci?.commands ?? [])]);
   const programs = new Set(commands.map((command) => /\S+\.(mjs|ts)/.exec(command)![0]));
 
-  test('names programs that exist', () => {
+  test('refers only to programs that exist', () => {
     expect([...programs].filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
   });
 
-  test('has every runner under test/conformance', () => {
+  test('includes every runner in test/conformance', () => {
     // The first is run by `official-external`. The others only measure.
     const exempt = ['cluster/run.mjs', 'replication/measure.mjs', 'replication/stalls.mjs'];
     const files = readdirSync(join(ROOT, 'test/conformance'), { recursive: true, encoding: 'utf8' })
@@ -79,7 +79,7 @@ describe('the table of parts', () => {
   });
 });
 
-describe('the tests affected by a change', () => {
+describe('affectedTests()', () => {
   const PROJECT = {
     'src/a.ts': '',
     'src/embed/start.ts': "import { a } from '../a.js';",
@@ -92,16 +92,16 @@ describe('the tests affected by a change', () => {
   const affectedBy = (path: string, files: Record<string, string> = PROJECT) =>
     affectedTests([path], Object.keys(files), directoryWith(files));
 
-  test('include those that import it and those that spawn dist/', () => {
+  test('selects tests that import the changed file and tests that run the built server', () => {
     const selected = ['test/direct.test.ts', 'test/e2e/spawns.test.ts'];
     expect(affectedBy('src/a.ts')).toEqual({ selected, deferred: [] });
   });
 
-  test('include those that read a data file', () => {
+  test('selects tests that read a changed data file', () => {
     expect(affectedBy('test/golden/reply.txt').selected).toEqual(['test/reader.test.ts']);
   });
 
-  test('are deferred beyond the budget, the most distant first', () => {
+  test('defers the least directly affected tests when the selection exceeds the budget', () => {
     const many = Array.from({ length: 50 }, (_, i) => [`test/${i}.test.ts`, PROJECT['test/direct.test.ts']]);
     const { selected, deferred } = affectedBy('src/a.ts', { ...PROJECT, ...Object.fromEntries(many) });
     expect(selected.length + deferred.length).toBe(52);

@@ -79,7 +79,7 @@ slowOnPosix('a subprocess cluster supports pause(), failover() and moveSlot(), a
   expect(() => cluster.partition([first])).toThrow("partition() is not supported with isolation: 'process'");
 });
 
-test.runIf(LONG)('starting a server that accepts no user fails after the 20-second timeout', async () => {
+test.runIf(LONG)('startServer() rejects after 20 seconds if the default user is disabled', async () => {
   await expect(startServer({ isolation, config: { user: 'default off' } })).rejects.toThrow('is not responding');
 });
 

@@ -13,7 +13,7 @@ inBrowser('the page', (lab) => {
 
   const open = (rest: string): Promise<Page> => lab().open(`${lab().address}#${SIX}/${rest}`);
 
-  test('shows role, epoch and offset at laptop size, steps to a heartbeat and opens the packet', async () => {
+  test('on a laptop screen, nodes show role, epoch and offset, and a heartbeat can be inspected', async () => {
     const page = await lab().open(lab().address, { viewport: { width: 1366, height: 768 } });
     expect(await page.getByRole('button', { name: /^Node \d+: primary, \d+ slots/ }).count()).toBe(3);
     expect(await node(page, '7004').innerText()).toMatch(/replica of 7001\s+epoch \d+, 0 keys\s+offset \d+/);
@@ -31,7 +31,7 @@ inBrowser('the page', (lab) => {
     await moment(page, before).waitFor({ state: 'detached' });
   });
 
-  test('a replica is promoted, and rewinding and killing it replaces that history', async () => {
+  test('rewinding to before a failover and killing the replica removes its election from the timeline', async () => {
     const page = await open('atMs=0');
     await node(page, '7001').click();
     await button(page, 'Kill').click();
@@ -88,7 +88,7 @@ inBrowser('the page', (lab) => {
     await expectSameUnderNode(page);
   });
 
-  test('a click selects a link, and a drag partitions the network', async () => {
+  test('clicking selects a link, and dragging partitions the network', async () => {
     const page = await open('atMs=0');
     for (const look of ['ping', 'pong', 'stream']) await button(page, look).click();
     const [left, right, low] = await Promise.all(

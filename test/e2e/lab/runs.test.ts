@@ -59,7 +59,7 @@ inBrowser('runs in the browser', (lab) => {
     expect(await expectSameUnderNode(page)).toMatchObject({ lesson: lesson.name });
   });
 
-  test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])('seed %i has the same checksum as under Node', async (seed) => {
+  test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])('seed %i gives the same checksum as in Node.js', async (seed) => {
     const scenario = { ...SIX, seed, steps: FAULTS };
     const atMs = 10_000 + seed; // a distinct time shows that this run has replaced the last one
     await follow(page, linkOf(scenario, atMs));
@@ -67,7 +67,7 @@ inBrowser('runs in the browser', (lab) => {
     expect(await expectSameUnderNode(page)).toEqual(scenario);
   });
 
-  test('commands of each group, including scripts, get the same replies as under Node', async () => {
+  test('commands from every group, including scripts, get the same replies in the browser and Node.js', async () => {
     const scenario: Scenario = {
       ...SIX,
       steps: LINES.map((line) => ({ atMs: 0, action: { kind: 'type', node: '7001', line } })),

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { PROJECT } from '../../support/programs.mjs';
 
-test('a failed warm-up costs only the code cache', () => {
+test('the build succeeds without a code cache if the warm-up run fails', () => {
   const copy = mkdtempSync(join(tmpdir(), 'sextet-build-test-'));
   onTestFinished(() => rmSync(copy, { recursive: true, force: true }));
   for (const name of ['bin', 'scripts', 'src', 'package.json', 'LICENSE'])

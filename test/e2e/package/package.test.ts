@@ -20,7 +20,7 @@ beforeAll(() => {
 
 afterAll(() => rmSync(parentDir, { recursive: true, force: true }));
 
-test('the package has no dependencies and contains no paths of the build machine', () => {
+test('the package has no dependencies and contains no paths from the build machine', () => {
   expect(readdirSync(join(installed, '..')).filter((name) => !name.startsWith('.'))).toEqual(['sextet']);
   const pages = ['CHANGELOG.md', 'LICENSE', 'README.md', 'SECURITY.md'];
   expect(readdirSync(installed).sort()).toEqual([...pages, 'bin', 'dist', 'docs', 'lib', 'package.json']);

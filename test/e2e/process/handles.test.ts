@@ -17,9 +17,9 @@ const POLLING = { timeout: 60_000 };
 describe.each([
   ['with default options', [], !hasHandles],
   ['without process.binding', [first('delete process.binding')], true],
-  ['with an incomplete binding', [first(LACKING)], true],
+  ['with an incomplete process.binding', [first(LACKING)], true],
   ['with --pending-deprecation', ['--pending-deprecation'], true],
-])('Node %s', (_, options, hasSockets) => {
+])('client connections on Node.js %s', (_, options, hasSockets) => {
   let server: Server;
   let other: Client;
 
@@ -90,7 +90,7 @@ describe.each([
     await untilAlone();
   });
 
-  test('reset connections are removed, with or without a queued reply', async () => {
+  test('a connection that the client resets is removed, whether or not a reply is queued', async () => {
     const [slow, quick] = [await slowClient(), new Client(server.port)];
     await quick.call('PING');
     for (const { socket } of [slow, quick]) socket.resetAndDestroy();

@@ -19,7 +19,7 @@ onPosix('SIGHUP and SIGALRM are ignored', async () => {
   expect(server.process.signalCode).toBeNull();
 });
 
-onPosix('SIGUSR1 terminates the process as in Redis and opens no debugger', async () => {
+onPosix('SIGUSR1 terminates the process, as in Redis, and does not start the Node.js inspector', async () => {
   server = await startServer();
   const ended = new Promise((resolve) => server?.process.once('exit', resolve));
   server.process.kill('SIGUSR1');
@@ -27,7 +27,7 @@ onPosix('SIGUSR1 terminates the process as in Redis and opens no debugger', asyn
   expect(server.log()).not.toContain('Debugger');
 });
 
-onPosix('SIGTERM is logged in the regular line format', async () => {
+onPosix('the SIGTERM message is logged in the same format as other log lines', async () => {
   server = await startServer();
   const ended = new Promise((resolve) => server?.process.once('exit', resolve));
   server.process.kill('SIGTERM');

@@ -34,7 +34,7 @@ afterEach(async () => {
 
 const received = (): string[] => (existsSync(outputPath) ? readFileSync(outputPath, 'utf8').split('\n') : []);
 
-onPosix.each(['systemd', 'auto'])('supervised %s notifies systemd of readiness and shutdown', async (who) => {
+onPosix.each(['systemd', 'auto'])('"supervised %s" notifies systemd of readiness and shutdown', async (who) => {
   process.env.NOTIFY_SOCKET = '@nobody-listens-there';
   server = await startServer({ args: ['--supervised', who, '--daemonize', 'yes'] });
   await expect.poll(received).toContain('READY=1');
@@ -44,7 +44,7 @@ onPosix.each(['systemd', 'auto'])('supervised %s notifies systemd of readiness a
   await expect.poll(received).toContain('STOPPING=1');
 });
 
-onPosix('supervised systemd without NOTIFY_SOCKET logs an error and keeps serving', async () => {
+onPosix('with "supervised systemd" but no NOTIFY_SOCKET, the server logs an error and keeps running', async () => {
   delete process.env.NOTIFY_SOCKET;
   server = await startServer({ args: ['--supervised', 'systemd'] });
   expect(server.log()).toContain('systemd supervision error: NOTIFY_SOCKET not found!');
@@ -52,7 +52,7 @@ onPosix('supervised systemd without NOTIFY_SOCKET logs an error and keeps servin
   expect(received()).toEqual([]);
 });
 
-test.runIf(process.platform === 'linux')('supervised upstart stops the process until SIGCONT', async () => {
+test.runIf(process.platform === 'linux')('"supervised upstart" suspends the process until SIGCONT', async () => {
   process.env.UPSTART_JOB = 'sextet';
   const options = ['--port', String(await freePort()), '--dir', dir, '--save', '', '--supervised', 'upstart'];
   const child = (stopped = spawn(process.execPath, [SEXTET_SERVER, ...options], {

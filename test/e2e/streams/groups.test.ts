@@ -58,7 +58,7 @@ describe('ioredis', () => {
 
   afterAll(() => client.disconnect());
 
-  test('a group distributes entries, and XAUTOCLAIM transfers a pending one', async () => {
+  test('a consumer group distributes entries, and XAUTOCLAIM transfers a pending entry', async () => {
     const take = (consumer: string) => client.xreadgroup('GROUP', 'shop', consumer, 'COUNT', 2, 'STREAMS', KEY, '>');
     expect(await client.xgroup('CREATE', KEY, 'shop', '$', 'MKSTREAM')).toBe('OK');
     await expect(client.xgroup('CREATE', KEY, 'shop', '$')).rejects.toThrow('BUSYGROUP');
@@ -98,7 +98,7 @@ describe('node-redis', () => {
 
   afterAll(() => client.destroy());
 
-  test('a group distributes entries, and XAUTOCLAIM transfers a pending one', async () => {
+  test('a consumer group distributes entries, and XAUTOCLAIM transfers a pending entry', async () => {
     const take = (consumer: string) => client.xReadGroup('shop', consumer, { key: KEY, id: '>' }, { COUNT: 2 });
     expect(await client.xGroupCreate(KEY, 'shop', '$', { MKSTREAM: true })).toBe('OK');
     await expect(client.xGroupCreate(KEY, 'shop', '$')).rejects.toThrow('BUSYGROUP');
