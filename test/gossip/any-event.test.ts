@@ -283,7 +283,7 @@ function checkSelf(t: EventDriver, highest: number, effects: Effect[]): number {
   return view.currentEpoch;
 }
 
-test('the core keeps its invariants for any sequence of up to 100 events', () => {
+test('the cluster core keeps its invariants for any sequence of up to 100 events', () => {
   fc.assert(fc.property(fc.boolean(), fc.array(plan, { minLength: 20, maxLength: 100 }), runPlans), {
     numRuns: tries(60),
   });

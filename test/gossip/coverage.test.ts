@@ -34,30 +34,30 @@ test.each<[string, HealthInput, string]>([
   ['two of four voters reachable',           but({ reachableVoters: 2, voters: 4 }),            'in-minority'],
   ['a minority, coverage optional',          but({ reachableVoters: 1, ...LAX }),               'in-minority'],
   ['no node has a slot',                     but({ reachableVoters: 0, voters: 0 }),            'no-voters'],
-  ['1,999 ms after the start',               but({ sinceStartMs: 1999 }),                       'just-started'],
-  ['2,000 ms after the start',               but({ sinceStartMs: 2000 }),                       'ok'],
-  ['just started, but a replica',            but({ sinceStartMs: 0, ...REPLICA }),              'ok'],
-  ['just started, and already ok',           but({ sinceStartMs: 0, before: 'ok' }),            'ok'],
-  ['minority left 4,999 ms ago',             but({ sinceMinorityMs: 4999 }),                    'minority-just-left'],
-  ['minority left 5,000 ms ago',             but({ sinceMinorityMs: 5000 }),                    'ok'],
-  ['node timeout 1 s, left 999 ms ago',      but({ sinceMinorityMs: 999, nodeTimeoutMs: 1000 }), 'minority-just-left'],
-  ['node timeout 1 s, left 1,000 ms ago',    but({ sinceMinorityMs: 1000, nodeTimeoutMs: 1000 }), 'ok'],
-  ['node timeout 1 ms, left 499 ms ago',     but({ sinceMinorityMs: 499, nodeTimeoutMs: 1 }),   'minority-just-left'],
-  ['node timeout 1 ms, left 500 ms ago',     but({ sinceMinorityMs: 500, nodeTimeoutMs: 1 }),   'ok'],
-  ['minority just left, but a replica',      but({ sinceMinorityMs: 0, ...REPLICA }),           'ok'],
+  ['1,999 ms after startup',                 but({ sinceStartMs: 1999 }),                       'just-started'],
+  ['2,000 ms after startup',                 but({ sinceStartMs: 2000 }),                       'ok'],
+  ['a replica that has just started',        but({ sinceStartMs: 0, ...REPLICA }),              'ok'],
+  ['just started, but the state is already ok', but({ sinceStartMs: 0, before: 'ok' }),            'ok'],
+  ['rejoined the majority 4,999 ms ago',     but({ sinceMinorityMs: 4999 }),                    'minority-just-left'],
+  ['rejoined the majority 5,000 ms ago',     but({ sinceMinorityMs: 5000 }),                    'ok'],
+  ['node timeout 1 s, rejoined 999 ms ago',  but({ sinceMinorityMs: 999, nodeTimeoutMs: 1000 }), 'minority-just-left'],
+  ['node timeout 1 s, rejoined 1,000 ms ago', but({ sinceMinorityMs: 1000, nodeTimeoutMs: 1000 }), 'ok'],
+  ['node timeout 1 ms, rejoined 499 ms ago', but({ sinceMinorityMs: 499, nodeTimeoutMs: 1 }),   'minority-just-left'],
+  ['node timeout 1 ms, rejoined 500 ms ago', but({ sinceMinorityMs: 500, nodeTimeoutMs: 1 }),   'ok'],
+  ['a replica that just rejoined the majority', but({ sinceMinorityMs: 0, ...REPLICA }),           'ok'],
 ])('judgeHealth() returns the expected cluster state: %s', (_, input, expected) => {
   const health = judgeHealth(input);
   expect(health.state === 'ok' ? 'ok' : health.why).toBe(expected);
 });
 
-test('describeNotServing includes the reachable count and the quorum', () => {
+test('describeNotServing() includes the number of reachable primaries and the quorum', () => {
   const health = judgeHealth(but({ reachableVoters: 1 }));
   expect(health.state === 'fail' && describeNotServing(health)).toBe(
     'this node reaches 1 of the primaries with slots, and the quorum is 2',
   );
 });
 
-test('trace 6: a minority partition stops serving and resumes after it heals', async () => {
+test('trace 6: a minority partition stops serving requests until the partition heals', async () => {
   const sim = threePrimaries(7);
   sim.partition([7003], [7001, 7002]);
   sim.run(6000);
@@ -84,7 +84,7 @@ test.each(SEEDS)(
   },
 );
 
-test('with cluster-require-full-coverage no, the majority keeps serving after a primary fails', () => {
+test('with cluster-require-full-coverage no, the majority keeps serving requests after a primary fails', () => {
   const sim = threePrimaries(5);
   for (const port of PRIMARIES) {
     sim.configure(port, { requireFullCoverage: false });

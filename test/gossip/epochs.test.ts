@@ -18,7 +18,7 @@ test.each([
   [claimant('a', 0),               claimant('b', 0),             true],  // every new node starts at 0
   [claimant('a', 3, 'replica'),    claimant('b', 3),             false], // a replica only repeats its primary's epoch
   [claimant('a', 3),               claimant('b', 3, 'replica'),  false],
-])('mustBumpEpoch(%o, %o) is %s', (me, other, moves) => {
+])('mustBumpEpoch(%o, %o) returns %s', (me, other, moves) => {
   expect(mustBumpEpoch(me, other)).toBe(moves);
 });
 

@@ -32,7 +32,7 @@ function failing(seed: number): GossipSim {
   return sim;
 }
 
-test('CLUSTER EXPLAIN reports a healthy cluster as served and lists no unhealthy nodes', () => {
+test('CLUSTER EXPLAIN reports that a healthy cluster serves requests and lists no unhealthy nodes', () => {
   expect(ask(threePrimaries(1), 7001)).toMatchObject({
     node: idOf(7001),
     role: 'primary',
@@ -57,7 +57,7 @@ test('CLUSTER EXPLAIN reports why the cluster is down and names the failed node'
   );
 });
 
-test('CLUSTER EXPLAIN on a replica that waits for its election reports the wait and the replica rank', () => {
+test('CLUSTER EXPLAIN on a replica reports the election delay and the replica rank before the election', () => {
   const sim = failing(2);
   sim.run(200);
   expect(ask(sim, 7004)).toMatchObject({

@@ -199,7 +199,7 @@ test('a node that has just been demoted can start a manual failover immediately'
 test.each([
   ['forced', 'Forced failover user request accepted.'],
   ['takeover', 'Taking over the master (user request).'],
-] as const)('CLUSTER FAILOVER (%s) succeeds while the primary is down', (how, words) => {
+] as const)('CLUSTER FAILOVER in %s mode succeeds while the primary is down', (how, words) => {
   const sim = sixNodes(9);
   sim.kill(7001);
   accept(sim.admin(7004, { name: 'FAILOVER', how }));

@@ -17,7 +17,7 @@ test.each([
   expect(silenceOf({ pingSentAt, heardAt }, 10_000)).toBe(silence);
 });
 
-test('trace 2: a node fails and recovers', async () => {
+test('trace 2: an unreachable node is marked FAIL, and the flag is cleared when it recovers', async () => {
   const sim = threePrimaries(7);
   sim.kill(7003);
   sim.run(5000);
@@ -28,7 +28,7 @@ test('trace 2: a node fails and recovers', async () => {
 });
 
 test.each(SEEDS)(
-  'seed %i: a killed node is flagged PFAIL, then FAIL by a quorum, and is cleared after a restart',
+  'seed %i: a killed node is flagged PFAIL, then FAIL by a quorum, and the flag is cleared after a restart',
   (seed) => {
     const sim = threePrimaries(seed);
     const others = [7001, 7002];
@@ -67,7 +67,7 @@ test.each(SEEDS)('seed %i: an outage shorter than the node timeout does not caus
   expect(agree(sim, PRIMARIES)).toBe(true);
 });
 
-test('one PFAIL report out of three primaries does not cause FAIL', () => {
+test('a PFAIL report from only one of three primaries does not cause FAIL', () => {
   const sim = threePrimaries(2);
   sim.partition([7001], [7003]); // 7002 reaches both
   sim.run(10_000);

@@ -19,7 +19,7 @@ import {
   traceOf,
 } from './stage/fixtures.js';
 
-test('trace 1: two nodes meet, and a third joins them', async () => {
+test('trace 1: CLUSTER MEET connects two nodes and then adds a third', async () => {
   const sim = new GossipSim(7, { nodeTimeoutMs: NODE_TIMEOUT });
   sim.showHeartbeats = true;
   for (const port of PRIMARIES) sim.addNode(port);

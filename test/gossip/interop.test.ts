@@ -168,7 +168,7 @@ test('UPDATE moves the slots of the failed primary to the promoted replica', () 
   expect(node.node(ID[23401])?.slots).toEqual([]);
 });
 
-test('MFSTART makes the primary pause writes, and the primary sends no packet until its offset is final', () => {
+test('after MFSTART, the primary pauses writes and sends no packet until its replication offset is final', () => {
   const node = standIn(23400);
   const effects = node.receive('mfstart');
   expect(effects.map(({ kind }) => kind)).toContain('WritesPaused');

@@ -40,7 +40,7 @@ test.each(SEEDS)('seed %i: a node that all nodes forget within a minute is remov
   expect(agree(sim, rest)).toBe(true);
 });
 
-test('CLUSTER FORGET refuses the node itself, its primary and an unknown node', () => {
+test('CLUSTER FORGET is refused for the node itself, its primary and an unknown node', () => {
   const sim = sixNodes(1);
   const forget = (port: number, nodeId: string) => {
     const answer = sim.admin(port, { name: 'FORGET', nodeId });
@@ -51,7 +51,7 @@ test('CLUSTER FORGET refuses the node itself, its primary and an unknown node', 
   expect(forget(7004, idOf(9999))).toBe('node-unknown');
 });
 
-test('trace 8: a node restarts on another port and rejoins', async () => {
+test('trace 8: a node rejoins the cluster after it restarts on another port', async () => {
   const sim = threePrimaries(7);
   sim.kill(7003);
   sim.run(1000);

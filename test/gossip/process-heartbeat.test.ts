@@ -210,7 +210,7 @@ test('a link over the send buffer limit is closed, counted and reopened', () => 
   expect(sim.cluster(7001).describeLinks(sim.clocks())).toHaveLength(10);
 });
 
-test('PUBLISH reaches all nodes, and SPUBLISH only the shard', () => {
+test('PUBLISH reaches all nodes, and SPUBLISH reaches only the nodes of the shard', () => {
   const sim = sixNodes(1);
   const [channel, message] = [new Uint8Array([99]), new Uint8Array([109])];
   const heard: string[] = [];

@@ -17,15 +17,15 @@ const FACTS: SlotInfo = {
 test.each<[string, number, Partial<SlotInfo>, string]>([
   // case                                  epoch  slot                                         verdict
   ['the slot is unassigned',                   1, { owner: null },                             'wins'],
-  ['a higher config epoch',                    4, {},                                          'wins'],
-  ['an equal config epoch',                    3, {},                                          'loses'],
-  ['a lower config epoch',                     2, {},                                          'loses'],
-  ['the owner no longer claims it',            1, { abandoned: true },                         'wins'],
-  ['the claimant already owns it',             1, { owner: { id: 'claimant', configEpoch: 1 } }, 'confirmed'],
-  ['the slot is importing',                    9, { importing: true },                         'operator-decides'],
+  ['the claim has a higher config epoch',      4, {},                                          'wins'],
+  ['the claim has an equal config epoch',      3, {},                                          'loses'],
+  ['the claim has a lower config epoch',       2, {},                                          'loses'],
+  ['the owner no longer claims the slot',      1, { abandoned: true },                         'wins'],
+  ['the claimant already owns the slot',       1, { owner: { id: 'claimant', configEpoch: 1 } }, 'confirmed'],
+  ['the slot is being imported',               9, { importing: true },                         'operator-decides'],
   ['importing, and unassigned',                9, { importing: true, owner: null },            'wins'],
   ['importing, and no longer claimed',         1, { importing: true, abandoned: true },        'wins'],
-  ['just imported from the claimant', 9, { justImported: true },                      'loses'],
+  ['the slot was just imported from the claimant', 9, { justImported: true },                      'loses'],
 ])('judgeClaim() returns the expected verdict: %s', (_, epoch, facts, verdict) => {
   expect(judgeClaim('claimant', epoch, { ...FACTS, ...facts })).toBe(verdict);
 });
@@ -83,7 +83,7 @@ test('a primary that loses some of its slots to a newer claim deletes their keys
   expect(isOk(sim, 7001)).toBe(true);
 });
 
-test('a primary that loses its last slot becomes a replica of the winner', () => {
+test('a primary that loses its last slot becomes a replica of the new owner', () => {
   const sim = threePrimaries(9);
   accept(sim.admin(7003, { name: 'DELSLOTS', slots: range(10924, 16383) }));
   accept(sim.admin(7002, { name: 'SETSLOT', slot: 10923, move: { to: 'importing', nodeId: idOf(7003) } }));

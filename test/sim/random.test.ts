@@ -22,8 +22,8 @@ describe('random', () => {
   });
 
   test.each([
-    ['another seed', new Random(2, 1)],
-    ['another stream', new Random(1, 2)],
+    ['a different seed', new Random(2, 1)],
+    ['a different stream number', new Random(1, 2)],
   ])('%s produces a different sequence', (_, other) => {
     expect(numbers(other)).not.toEqual(numbers(new Random(1, 1)));
   });

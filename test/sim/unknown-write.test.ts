@@ -13,14 +13,14 @@ const options = { ...USUAL, seed: 1, chaosMs: 6000, faults, isTraced: true };
 
 afterEach(() => vi.restoreAllMocks());
 
-test('a replica that stopped at an unknown write is not elected when its primary dies, and the cluster recovers', () => {
+test('a replica that failed to apply a write is not elected when its primary dies, and the cluster recovers', () => {
   const { violation, trace } = run(options);
   expect(violation).toBeNull();
   expect(trace.join('\n')).toContain('Replication stopped at offset');
   expect(trace.join('\n')).not.toContain('Failover election won');
 });
 
-test('invariant 41 reports a replica that skips a write it cannot apply', () => {
+test('the simulator reports an invariant violation for a replica that skips a write it cannot apply', () => {
   vi.spyOn(ApplyGuard.prototype, 'check').mockReturnValue(true);
   expect(run(options).violation?.invariant).toBe('41: no write is skipped');
 });

@@ -64,38 +64,38 @@ function mustNotCount(): never {
 const CASES: [string, KeyedRequest, SlotView<string>, string][] = [
   ['a read',                                   READ,                                 PRIMARY,         'serve'],
   ['a write',                                  WRITE,                                PRIMARY,         'serve'],
-  ['no keys',                                  { ...READ, slot: null },              DOWN,            'serve'],
-  ['a slot of B',                              ELSEWHERE,                            PRIMARY,         'moved 8 B'],
+  ['a command without keys',                   { ...READ, slot: null },              DOWN,            'serve'],
+  ['a slot of node B',                         ELSEWHERE,                            PRIMARY,         'moved 8 B'],
   ['ASKING for a slot that is not importing',  ASKING,                               PRIMARY,         'moved 8 B'],
-  ['unassigned slot',                          UNBOUND,                              PRIMARY,         'slot-unbound'],
+  ['an unassigned slot',                       UNBOUND,                              PRIMARY,         'slot-unbound'],
   ['unassigned slot, keys across slots',       { ...UNBOUND, otherSlot: 8 },         PRIMARY,         'slot-unbound'],
   ['keys across slots',                        ACROSS,                               PRIMARY,         'cross-slot 7 8'],
   ['keys across slots, first slot owned by B', { ...ACROSS, slot: 8, otherSlot: 7 }, PRIMARY,         'cross-slot 8 7'],
   ['several keys in one slot',                 { ...READ, severalKeys: true },       PRIMARY,         'serve'],
   // ── the cluster is down ──────────────────────────────────────────────────
-  ['down',                                     READ,                                 DOWN,            'cluster-down'],
-  ['down, a slot of B',                        ELSEWHERE,                            DOWN,            'cluster-down'],
-  ['down, keys across slots',                  ACROSS,                               DOWN,            'cross-slot 7 8'],
-  ['down, unassigned slot',                    UNBOUND,                              DOWN,            'slot-unbound'],
-  ['down, reads allowed: a read',              READ,                                 READS_WHEN_DOWN, 'serve'],
-  ['down, reads allowed: a slot of B',         ELSEWHERE,                            READS_WHEN_DOWN, 'moved 8 B'],
-  ['down, reads allowed: a write',             WRITE,                                READS_WHEN_DOWN, 'read-only-when-down'],
-  ['down, reads allowed: EXEC with a write',   EXEC_WITH_WRITE,                      READS_WHEN_DOWN, 'serve'],
-  ['down, a shard channel',                    CHANNEL,                              DOWN,            'serve'],
-  ['down, shard channels not allowed',         CHANNEL, { ...DOWN, allowShardChannelsWhenDown: false },     'cluster-down'],
-  ['down, reads allowed but not shard channels', CHANNEL, { ...READS_WHEN_DOWN, allowShardChannelsWhenDown: false }, 'cluster-down'],
+  ['cluster down',                             READ,                                 DOWN,            'cluster-down'],
+  ['cluster down, a slot of node B',           ELSEWHERE,                            DOWN,            'cluster-down'],
+  ['cluster down, keys across slots',          ACROSS,                               DOWN,            'cross-slot 7 8'],
+  ['cluster down, unassigned slot',            UNBOUND,                              DOWN,            'slot-unbound'],
+  ['cluster down, reads allowed: a read',      READ,                                 READS_WHEN_DOWN, 'serve'],
+  ['cluster down, reads allowed: a slot of node B', ELSEWHERE,                            READS_WHEN_DOWN, 'moved 8 B'],
+  ['cluster down, reads allowed: a write', WRITE, READS_WHEN_DOWN, 'read-only-when-down'],
+  ['cluster down, reads allowed: EXEC with a write', EXEC_WITH_WRITE,                      READS_WHEN_DOWN, 'serve'],
+  ['cluster down, a shard channel',            CHANNEL,                              DOWN,            'serve'],
+  ['cluster down, shard channels not allowed', CHANNEL, { ...DOWN, allowShardChannelsWhenDown: false }, 'cluster-down'],
+  ['cluster down, only reads allowed: a channel', CHANNEL, { ...READS_WHEN_DOWN, allowShardChannelsWhenDown: false }, 'cluster-down'],
   // ── slot 7 is migrating to B ─────────────────────────────────────────────
   ['migrating, key exists',                    READ,                                 MIGRATING,       'serve'],
   ['migrating, key missing',                   GONE,                                 MIGRATING,       'ask 7 B'],
   ['migrating, key missing, after ASKING',     { ...GONE, asking: true },            MIGRATING,       'ask 7 B'],
   ['migrating, one of two keys missing',       HALF_GONE,                            MIGRATING,       'try-again 7'],
-  ['migrating, both missing',                  { ...GONE, severalKeys: true },       MIGRATING,       'ask 7 B'],
+  ['migrating, both keys missing',             { ...GONE, severalKeys: true },       MIGRATING,       'ask 7 B'],
   ['migrating to itself, key missing',        GONE,                                 TO_MYSELF,       'serve'],
   ['migrating to itself, one of two missing', HALF_GONE,                            TO_MYSELF,       'try-again 7'],
-  ['migrating, MIGRATE itself',                { ...HALF_GONE, kind: 'migrate' },    MIGRATING,       'serve'],
+  ['migrating, the MIGRATE command',           { ...HALF_GONE, kind: 'migrate' },    MIGRATING,       'serve'],
   ['migrating, a shard channel',               CHANNEL,                              MIGRATING,       'serve'],
-  ['migrating, but a slot of B',               { ...GONE, slot: 8 },                 MIGRATING,       'moved 8 B'],
-  ['migrating, but down',                      GONE,               { ...MIGRATING, state: 'fail' },     'cluster-down'],
+  ['migrating, but a slot of node B',          { ...GONE, slot: 8 },                 MIGRATING,       'moved 8 B'],
+  ['migrating, but the cluster is down',       GONE,               { ...MIGRATING, state: 'fail' },     'cluster-down'],
   // ── importing slot 8 from B ──────────────────────────────────────────────
   ['importing, without ASKING',                ELSEWHERE,                            IMPORTING,       'moved 8 B'],
   ['importing, ASKING',                        ASKING,                               IMPORTING,       'serve'],
@@ -104,15 +104,15 @@ const CASES: [string, KeyedRequest, SlotView<string>, string][] = [
   ['importing, ASKING, both keys missing',     { ...ASKING, ...missing(2, 2) },      IMPORTING,       'try-again 8'],
   ['importing, ASKING, both keys exist',       { ...ASKING, ...missing(2, 0) },      IMPORTING,       'serve'],
   ['importing, MIGRATE without ASKING',        { ...ELSEWHERE, kind: 'migrate' },    IMPORTING,       'serve'],
-  ['MIGRATE, slot is not open',                { ...ELSEWHERE, kind: 'migrate' },    PRIMARY,         'moved 8 B'],
+  ['MIGRATE, slot is not being migrated',      { ...ELSEWHERE, kind: 'migrate' },    PRIMARY,         'moved 8 B'],
   ['importing, a channel, ASKING',             { ...CHANNEL, slot: 8, asking: true }, IMPORTING,      'serve'],
   ['importing a slot that this node owns',     READ,                                 IMPORTING,       'serve'],
   // ── this node is a replica of A ──────────────────────────────────────────
-  ['replica',                                  READ,                                 REPLICA,         'moved 7 A'],
+  ['a read on a replica',                      READ,                                 REPLICA,         'moved 7 A'],
   ['replica after READONLY',                   readonly(READ),                       REPLICA,         'serve'],
   ['replica after READONLY, a write',          readonly(WRITE),                      REPLICA,         'moved 7 A'],
   ['replica after READONLY, EXEC with write',  readonly(EXEC_WITH_WRITE),            REPLICA,         'moved 7 A'],
-  ['replica after READONLY, a slot of B',      readonly(ELSEWHERE),                  REPLICA,         'moved 8 B'],
+  ['replica after READONLY, a slot of node B', readonly(ELSEWHERE),                  REPLICA,         'moved 8 B'],
   ['replica, a shard channel',                 CHANNEL,                              REPLICA,         'serve'],
   ['replica, a shard channel of B',            { ...CHANNEL, slot: 8 },              REPLICA,         'moved 8 B'],
   ['primary after READONLY',                   readonly(ELSEWHERE),                  PRIMARY,         'moved 8 B'],
@@ -126,7 +126,7 @@ function readonly(request: KeyedRequest): KeyedRequest {
   return { ...request, readsFromReplicas: true };
 }
 
-test.each(CASES)('decideRedirect: %s', (_, request, view, expected) => {
+test.each(CASES)('decideRedirect() returns the expected decision: %s', (_, request, view, expected) => {
   const verdict = decideRedirect(request, view);
   const parts: (string | number)[] = [verdict.serve ? 'serve' : verdict.why];
   if (!verdict.serve && (verdict.why === 'moved' || verdict.why === 'ask')) parts.push(verdict.slot, verdict.to);
@@ -137,15 +137,15 @@ test.each(CASES)('decideRedirect: %s', (_, request, view, expected) => {
 
 // biome-ignore format: a table
 test.each<[string, number, boolean, SlotView<string>, string]>([
-  ['own slot',                           7, false, PRIMARY,   'serve'],
-  ['a slot of B',                        8, false, PRIMARY,   'moved'],
-  ['importing slot',                     8, false, IMPORTING, 'serve'],
-  ['unassigned slot',                    9, false, PRIMARY,   'slot-unbound'],
-  ['unassigned slot, importing',         9, false, IMPORTING, 'serve'],
-  ['down, although reads are allowed',   7, true,  READS_WHEN_DOWN, 'cluster-down'],
+  ['a slot of this node',                7, false, PRIMARY,   'serve'],
+  ['a slot of node B',                   8, false, PRIMARY,   'moved'],
+  ['a slot being imported',              8, false, IMPORTING, 'serve'],
+  ['an unassigned slot',                 9, false, PRIMARY,   'slot-unbound'],
+  ['an unassigned slot being imported',  9, false, IMPORTING, 'serve'],
+  ['cluster down, although reads are allowed', 7, true,  READS_WHEN_DOWN, 'cluster-down'],
   ['replica, read-only client',          7, true,  REPLICA,   'serve'],
   ['replica, client may write',          7, false, REPLICA,   'moved'],
-])('decideBlockedRedirect: %s', (_, slot, canReadHere, view, expected) => {
+])('decideBlockedRedirect() returns the expected decision for %s', (_, slot, canReadHere, view, expected) => {
   const verdict = decideBlockedRedirect(slot, canReadHere, view);
   expect(verdict.serve ? 'serve' : verdict.why).toBe(expected);
 });

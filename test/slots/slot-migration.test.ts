@@ -54,7 +54,7 @@ test('migrateSlots() pipelines the SETSLOT commands of several slots, and sends 
   ]);
 });
 
-test('migrateSlots throws instead of assigning the slot when the caller omits the GETKEYSINSLOT reply', () => {
+test('migrateSlots() throws instead of assigning the slot when the caller omits the GETKEYSINSLOT reply', () => {
   expect(() => [...migrateSlots(PLAN)]).toThrow('must be resumed with the keys');
 });
 
@@ -65,7 +65,7 @@ test('openSlots() sends only SETSLOT IMPORTING and SETSLOT MIGRATING, and moves 
   ]);
 });
 
-test('migrateCommand puts REPLACE and credentials before KEYS, and keeps binary keys unchanged', () => {
+test('migrateCommand() puts REPLACE and credentials before KEYS, and keeps binary keys unchanged', () => {
   const key = Uint8Array.of(0xff, 0);
   const args = migrateCommand({ ...PLAN, auth: ['AUTH2', 'user', 'secret'] }, [key], { replace: true });
   expect(args.slice(6)).toEqual(['REPLACE', 'AUTH2', 'user', 'secret', 'KEYS', key]);

@@ -15,7 +15,7 @@ const bytes = (text: string): Buffer => Buffer.from(text, 'latin1');
 const slotOf = (text: string): number => keySlot(bytes(text), 0, text.length);
 
 describe('keySlot', () => {
-  test('crc16 gives the check value of CRC16/XMODEM', () => {
+  test('crc16() returns the standard check value of CRC16/XMODEM', () => {
     expect(crc16(bytes('123456789'), 0, 9)).toBe(0x31c3);
     expect(crc16(bytes('xx123456789yy'), 2, 9)).toBe(0x31c3);
   });
@@ -56,7 +56,7 @@ describe('keySlot', () => {
 describe('slot bitmaps', () => {
   const slots = fc.uniqueArray(fc.integer({ min: 0, max: slotSet.SLOT_COUNT - 1 }), { maxLength: 300 });
 
-  test('slotsIn, countSlots and rangesIn agree with the input slots', () => {
+  test('slotsIn(), countSlots() and rangesIn() report the slots that were set in the bitmap', () => {
     fc.assert(
       fc.property(slots, (members) => {
         const sorted = [...members].sort((a, b) => a - b);

@@ -111,7 +111,7 @@ function refusal(bytes: Uint8Array): string {
 test.each<[string, string, (packet: Uint8Array) => Uint8Array, string]>([
   ['a truncated header',     'fail',    (p) => p.slice(0, 100),              'too-short 100'],
   ['a wrong signature',      'fail',    (p) => p.fill(0x58, 0, 1),           'wrong-signature'],
-  ['another version',        'fail',    (p) => p.fill(9, 9, 10),             'wrong-version 9'],
+  ['an unsupported version', 'fail',    (p) => p.fill(9, 9, 10),             'wrong-version 9'],
   ['an unknown type',        'fail',    (p) => p.fill(77, 13, 14),           'unknown-type 77'],
   ['a truncated packet',     'fail',    (p) => p.slice(0, -1),               'wrong-length FAIL 2296 2295'],
   ['an oversized body',      'fail',    (p) => longer(p, 1),                 'wrong-length FAIL 2297 2296'],
@@ -122,13 +122,13 @@ test.each<[string, string, (packet: Uint8Array) => Uint8Array, string]>([
   ['a huge UPDATE epoch', 'update',  (p) => p.fill(255, 2256, 2264),      'number-too-large UPDATE configEpoch'],
   ['an ID with a newline', 'fail',    (p) => p.fill(10, 50, 51),           'bad-text FAIL senderId'],
   ['a truncated ID',         'fail',    (p) => p.fill(0, 60, 80),            'bad-text FAIL senderId'],
-  ['an address of spaces',   'fail',    (p) => p.fill(32, 2168, 2170),       'bad-text FAIL ip'],
+  ['a blank IP address',     'fail',    (p) => p.fill(32, 2168, 2170),       'bad-text FAIL ip'],
   ['a FAIL without an ID',   'fail',    (p) => p.fill(0, 2256),              'bad-text FAIL nodeId'],
-  ['gossip count 65,535',    'ping-with-suspect', (p) => p.fill(255, 14, 16), 'entries-outside PING 2672 65535'],
-  ['an entry without ID',    'ping-with-suspect', (p) => p.fill(0, 2256, 2296), 'bad-text PING nodeId'],
+  ['65,535 gossip entries',  'ping-with-suspect', (p) => p.fill(255, 14, 16), 'entries-outside PING 2672 65535'],
+  ['an entry with no ID',    'ping-with-suspect', (p) => p.fill(0, 2256, 2296), 'bad-text PING nodeId'],
   ['a low gossip count',   'ping-with-suspect', (p) => p.fill(2, 15, 16),  'wrong-length PING 2672 2464'],
   ['a channel of 4 GB',      'publish', (p) => p.fill(255, 2256, 2260),      'wrong-length PUBLISH 2278 4294969569'],
-  ['lengths that wrap',      'publish', (p) => wrapped(p),                   'wrong-length PUBLISH 2278 4294969574'],
+  ['lengths that overflow',  'publish', (p) => wrapped(p),                   'wrong-length PUBLISH 2278 4294969574'],
   ['a short PUBLISH body', 'publish', (p) => withTrueLength(p.slice(0, 2260)),    'wrong-length PUBLISH 2260 2264'],
   ['a short MODULE body',    'module',  (p) => withTrueLength(p.slice(0, 2260)),    'wrong-length MODULE 2260 2269'],
   ['a truncated payload',    'module',  (p) => withTrueLength(p.slice(0, -1)),      'wrong-length MODULE 2271 2272'],
@@ -175,18 +175,18 @@ describe('heartbeat extensions', () => {
 
   // biome-ignore format: a table
   test.each<[string, Uint8Array, number, string]>([
-    ['the flag with no extension',  new Uint8Array(0),                         0, 'read'],
+    ['the flag is set without extensions', new Uint8Array(0),                         0, 'read'],
     ['a hostname',                  extension(16, 0, 'alpha\0\0\0'),           1, 'read'],
     ['an unknown type',             extension(16, 3, '\xff234567\xfe'),        1, 'read'],
-    ['an empty unknown type',       extension(8, 9, ''),                       1, 'read'],
-    ['counted but missing',         new Uint8Array(0),                         1, 'extension-outside MEET 2256'],
-    ['present but not counted',     extension(16, 0, 'alpha\0\0\0'),           0, 'wrong-length MEET 2272 2256'],
-    ['one, with a count of 255',    extension(16, 0, 'alpha\0\0\0'),         255, 'extension-outside MEET 2272'],
+    ['an empty extension of unknown type', extension(8, 9, ''),                       1, 'read'],
+    ['a counted extension is missing', new Uint8Array(0),                         1, 'extension-outside MEET 2256'],
+    ['an extension is not counted', extension(16, 0, 'alpha\0\0\0'),           0, 'wrong-length MEET 2272 2256'],
+    ['one extension with a count of 255', extension(16, 0, 'alpha\0\0\0'),         255, 'extension-outside MEET 2272'],
     ['length 0',                    extension(0, 0, 'alpha\0\0\0'),          255, 'extension-length MEET 0'],
     ['length not a multiple of 8',  extension(15, 0, 'alpha\0\0'),             1, 'extension-length MEET 15'],
     ['length beyond the packet',    extension(24, 0, 'alpha\0\0\0'),           1, 'extension-outside MEET 2272'],
     ['length 2^32 - 8',             extension(2 ** 32 - 8, 0, 'alpha\0\0\0'),  1, 'extension-outside MEET 2272'],
-    ['length 2^16: 0 in 16 bits',   extension(65536, 0, 'alpha\0\0\0'),        1, 'extension-outside MEET 2272'],
+    ['a length that overflows 16 bits', extension(65536, 0, 'alpha\0\0\0'),        1, 'extension-outside MEET 2272'],
     ['a hostname without a NUL',    extension(16, 0, 'alphabet'),              1, 'extension-unterminated MEET 0'],
     ['a zero-length hostname',      extension(8, 0, ''),                       1, 'extension-unterminated MEET 0'],
     ['a hostname with a newline',   extension(16, 0, 'al\npha\0\0'),           1, 'bad-text MEET hostname'],
@@ -287,7 +287,7 @@ test('any packet round-trips through encode and decode, with zeros in its reserv
   );
 });
 
-test('encodePacket throws if a field has the wrong size', () => {
+test('encodePacket() throws if a field has the wrong size', () => {
   const packet = goldenPacket('fail');
   expect(() => encodePacket({ ...packet, sender: { ...packet.sender, senderId: 'x'.repeat(41) } })).toThrow('longer');
   expect(() => encodePacket({ ...packet, sender: { ...packet.sender, slots: new Uint8Array(7) } })).toThrow('2048');

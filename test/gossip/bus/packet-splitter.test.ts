@@ -72,10 +72,10 @@ describe('PacketSplitter stream validation', () => {
     ['a length of 0',           prefix('RCmb', 0),               { why: 'length-below-header', stated: 0 }],
     ['a length of 4 GB',        prefix('RCmb', 2 ** 32 - 1),     tooLong(2 ** 32 - 1, limits.message)],
     ['an oversized heartbeat',  prefix('RCmb', limits.gossip + 1, PING), tooLong(limits.gossip + 1, limits.gossip)],
-    ['a large unknown type',    prefix('RCmb', limits.gossip + 1, 99),   tooLong(limits.gossip + 1, limits.gossip)],
+    ['an oversized unknown type', prefix('RCmb', limits.gossip + 1, 99), tooLong(limits.gossip + 1, limits.gossip)],
     ['an oversized message',    prefix('RCmb', M + 1, PUBLISH), tooLong(M + 1, M)],
-    ['a heartbeat at its limit', prefix('RCmb', limits.gossip, PING),     null],
-    ['a message at its limit',  prefix('RCmb', limits.message, PUBLISH), null],
+    ['a heartbeat of the maximum size', prefix('RCmb', limits.gossip, PING),     null],
+    ['a message of the maximum size', prefix('RCmb', limits.message, PUBLISH), null],
     ['a length without a type', prefix('RCmb', limits.message),  null],
     ['only 7 bytes',            prefix('XXXX', 0).slice(0, 7),   null],
   ])('accepts or rejects the start of a stream: %s', (_, stream, broken) => {

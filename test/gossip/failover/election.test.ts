@@ -65,40 +65,40 @@ test.each<[string, Candidacy, string]>([
   ['the primary is only PFAIL',              but(primary('suspected', 1)),                      'primary-is-up'],
   ['the primary has no slots',               but(primary('failed', 0)),                         'primary-has-no-slots'],
   ['automatic failover is disabled',         but({ noFailover: true }),                         'failover-switched-off'],
-  ['data too old',                           but({ dataAgeMs: 60_001 }),                        'data-too-old'],
+  ['the replica data is too old',            but({ dataAgeMs: 60_001 }),                        'data-too-old'],
   ['data age exactly at the limit',          but({ dataAgeMs: 60_000 }),                        'schedule'],
   ['the election delay is running',          but(since(-1)),                                    'waiting-for-delay'],
   ['the election delay has elapsed',         but(since(0)),                                     'ask'],
   ['a sibling replica has more data',        but({ ...since(-1), rank: 1 }),                    'yield'],
   ['the rank worsens after the request',     but({ ...since(100, 8), rank: 1 }),                'waiting-for-votes'],
-  ['one of two required votes',              but(since(100, 8, ['a'])),                         'waiting-for-votes'],
-  ['two of two required votes',              but(since(100, 8, ['a', 'b'])),                    'promote'],
-  ['votes came too late',                    but(since(10_001, 8, ['a', 'b'])),                 'election-expired'],
+  ['one of two required votes arrived',      but(since(100, 8, ['a'])),                         'waiting-for-votes'],
+  ['both required votes arrived',            but(since(100, 8, ['a', 'b'])),                    'promote'],
+  ['the votes arrived too late',             but(since(10_001, 8, ['a', 'b'])),                 'election-expired'],
   ['the retry delay has elapsed',            but(since(20_001, 8, ['a'])),                      'schedule'],
   ['short node timeout, 2 s after the delay', but({ ...since(2000, 8, ['a', 'b']), ...SHORT }),     'promote'],
   ['short node timeout, 2.001 s after',      but({ ...since(2001, 8, ['a', 'b']), ...SHORT }),      'election-expired'],
   // a write that could not be applied
-  ['replication halted',                     but({ halt: HALT }),                               'replication-halted'],
+  ['the replica failed to apply a write',    but({ halt: HALT }),                               'replication-halted'],
   ['halted, with no data age limit',         but({ halt: HALT, ...ANY_AGE }),                   'replication-halted'],
   ['halted, and the failover is forced',     but({ halt: HALT, manual: 'agreed' }),             'schedule'],
   // data that is not synced
-  ['never synced',                           but({ data: 'none' }),                             'never-synced'],
+  ['the replica never synced',               but({ data: 'none' }),                             'never-synced'],
   ['never synced, with no data age limit',   but({ data: 'none', ...ANY_AGE }),                 'schedule'],
   ['data from the previous primary',         but({ data: 'of-shard' }),                         'schedule'],
   ['old data, and a synced sibling',         but({ data: 'of-shard', betterSibling: sibling(0) }), 'fellow-has-data'],
   ['a synced sibling, no data age limit',    but({ ...ANY_AGE, data: 'none', betterSibling: sibling(1) }), SIBLING],
   ['the synced sibling timed out',           but({ data: 'of-shard', betterSibling: sibling(20_000) }), 'schedule'],
   // several primaries failed
-  ['two failed primaries are ahead',         but({ ...since(0), ahead: 2 }),                    'others-go-first'],
-  ['two ahead, no progress for a second',    but({ ...since(1000), ahead: 2 }),                 'ask'],
-  ['two ahead, with recent progress',        but({ ...JUST_NOW, ahead: 2 }),                    'others-go-first'],
-  ['no failed primary is ahead any more',    but({ ...since(10), ahead: 0 }),                   'ask'],
-  ['the current epoch moved on',             but({ ...since(100, 8, ['a']), currentEpoch: 9 }), 'election-overtaken'],
+  ['two other shards fail over first',       but({ ...since(0), ahead: 2 }),                    'others-go-first'],
+  ['earlier failovers stalled for 1 s',      but({ ...since(1000), ahead: 2 }),                 'ask'],
+  ['earlier failovers are progressing',      but({ ...JUST_NOW, ahead: 2 }),                    'others-go-first'],
+  ['no earlier failover is pending',         but({ ...since(10), ahead: 0 }),                   'ask'],
+  ['the current epoch increased',            but({ ...since(100, 8, ['a']), currentEpoch: 9 }), 'election-overtaken'],
   ['a newer epoch, but a quorum of votes',   but({ ...since(100, 8, ['a', 'b']), currentEpoch: 9 }), 'promote'],
   ['a newer epoch, after the timeout',       but({ ...since(10_001, 8, ['a']), currentEpoch: 9 }), 'schedule'],
   ['the claimed config epoch was outdated',  but({ ...since(100, 8), ...primary('failed', 1, 4) }), 'ask-again'],
   // the primary is up but empty
-  ['rescue of an empty primary',             but({ ...UP, rescue: true }),                      'schedule'],
+  ['the primary restarted empty',            but({ ...UP, rescue: true }),                      'schedule'],
   ['rescue, with failover disabled',         but({ ...UP, rescue: true, noFailover: true }),    'failover-switched-off'],
   // manual failover
   ['manual, and the primary is up',          but({ ...UP, manual: 'agreed' }),                  'schedule'],
@@ -113,11 +113,11 @@ test.each<[string, Candidacy, string]>([
   expect(judgement.next === 'wait' ? judgement.because.why : judgement.next).toBe(expected);
 });
 
-test('a worse replica rank adds one second of delay per rank', () => {
+test('the election delay grows by one second per replica rank', () => {
   expect(judgeCandidacy(but({ ...since(-1), rank: 2 }), NOW)).toEqual({ next: 'yield', rank: 2, delayMs: 2000 });
 });
 
-test('cantFailoverMessage returns the text that Redis logs, or null', () => {
+test('cantFailoverMessage() returns the text that Redis logs, or null', () => {
   expect(cantFailoverMessage({ why: 'election-expired', votes: 1, quorum: 2, retryInMs: 10 })).toBe(
     'Failover attempt expired.',
   );

@@ -28,18 +28,18 @@ const but = (change: Partial<Migration>): Migration => ({ ...BASE, ...change });
 // biome-ignore format: a table
 test.each<[string, Migration, string]>([
   // case                                  input                                        verdict
-  ['a spare replica and an orphan',        BASE,                                        'go'],
+  ['a spare replica and an orphaned primary', BASE,                                        'go'],
   ['this node is a primary',               but({ isReplica: false }),                   'not-a-replica'],
   ['no primary is orphaned',               but({ orphan: null }),                       'nobody-is-orphaned'],
   ['migration is disabled',                but({ isAllowed: false }),                   'switched-off'],
   ['the cluster is down',                  but({ clusterIsOk: false }),                 'cluster-is-down'],
   ['no primary has two replicas',          but({ siblings: 1, maxSiblings: 1 }),         'nobody-to-spare'],
   ['another primary has more replicas',    but({ maxSiblings: 3 }),                     'others-have-more'],
-  ['barrier 2, two replicas',              but({ barrier: 2 }),                         'too-few-would-stay'],
-  ['barrier 2, three replicas',            but({ barrier: 2, siblings: 3, maxSiblings: 3 }), 'go'],
+  ['two replicas, migration barrier of 2', but({ barrier: 2 }),                         'too-few-would-stay'],
+  ['three replicas, migration barrier of 2', but({ barrier: 2, siblings: 3, maxSiblings: 3 }), 'go'],
   ['a sibling has a smaller ID',           but({ firstId: 'b', before: 1 }),            'another-goes'],
-  ['that sibling has not migrated',        but({ firstId: 'b', before: 1, orphan: { id: 'p', forMs: 7001 } }), 'go'],
-  ['orphaned for only five seconds',       but({ orphan: { id: 'p', forMs: 5000 } }),   'not-orphaned-for-long'],
+  ['the chosen sibling never migrated',    but({ firstId: 'b', before: 1, orphan: { id: 'p', forMs: 7001 } }), 'go'],
+  ['the primary was orphaned only 5 s ago', but({ orphan: { id: 'p', forMs: 5000 } }),   'not-orphaned-for-long'],
 ])('judgeMigration() returns the expected verdict: %s', (_, facts, expected) => {
   const verdict = judgeMigration(facts);
   expect(verdict.go ? 'go' : verdict.because.why).toBe(expected);

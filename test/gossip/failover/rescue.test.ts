@@ -31,26 +31,26 @@ test.each<[string, ResyncInput, string]>([
   // case                                         input                                         verdict
   ['an empty primary',                            EMPTY,                                        'primary-is-empty'],
   ['this node is not a replica',                  but({ primary: null }),                       'not-a-replica'],
-  ['a shared history, as after FLUSHALL',         but({ history: 'shared' }),                   'history-shared'],
+  ['a shared replication history (FLUSHALL)',     but({ history: 'shared' }),                   'history-shared'],
   ['the primary loaded one key',                  but({ keysOffered: 1 }),                      'keys-offered'],
   ['the replica is empty too',                    but({ keysHeld: 0 }),                         'nothing-to-lose'],
   ['a newly elected primary',                     but({ syncedWith: 'q' }),                     'another-primary'],
   ['a primary set by CLUSTER REPLICATE',          but({ syncedWith: null }),                    'another-primary'],
-  ['an empty successor',                          SUCCESSOR,                                         'primary-is-empty'],
-  ['an empty successor at our offset',            { ...SUCCESSOR, offsetOffered: 5000 },             'another-primary'],
-  ['a successor emptied by its clients',          { ...SUCCESSOR, emptiedEpoch: 4 },                 'rightly-empty'],
-  ['a successor emptied before our epoch',        { ...SUCCESSOR, emptiedEpoch: 2 },                 'primary-is-empty'],
-  ['our own primary, emptied earlier',            but({ emptiedEpoch: 4 }),                     'primary-is-empty'],
-  ['a successor with an older file',              { ...SUCCESSOR, keysOffered: 1 },                  'keys-offered'],
-  ['a FAIL successor with an older file',         { ...SUCCESSOR, primary: FAILED, keysOffered: 1 }, 'another-primary'],
-  ['an empty FAIL successor',                     { ...SUCCESSOR, primary: FAILED },                 'primary-has-failed'],
+  ['an empty new primary', SUCCESSOR, 'primary-is-empty'],
+  ['an empty new primary at the same offset',     { ...SUCCESSOR, offsetOffered: 5000 },             'another-primary'],
+  ['a new primary emptied by its clients',        { ...SUCCESSOR, emptiedEpoch: 4 },                 'rightly-empty'],
+  ['a new primary emptied in an older epoch', { ...SUCCESSOR, emptiedEpoch: 2 }, 'primary-is-empty'],
+  ['the same primary, emptied earlier',           but({ emptiedEpoch: 4 }),                     'primary-is-empty'],
+  ['a new primary with older data',               { ...SUCCESSOR, keysOffered: 1 },                  'keys-offered'],
+  ['a failed new primary with older data',        { ...SUCCESSOR, primary: FAILED, keysOffered: 1 }, 'another-primary'],
+  ['an empty, failed new primary', { ...SUCCESSOR, primary: FAILED }, 'primary-has-failed'],
   ['a primary of another shard',                  { ...SUCCESSOR, data: 'none' },                    'another-primary'],
   ['a primary without slots',                     but({ primary: { ...P, slotCount: 0 } }),     'primary-has-no-slots'],
   ['automatic failover is disabled',              but({ noFailover: true }),                    'failover-switched-off'],
-  ['a FAIL primary with an older file',           but({ primary: FAILED, keysOffered: 1 }),     'primary-has-failed'],
-  ['a FAIL primary with a shared history',        but({ primary: FAILED, history: 'shared' }),  'history-shared'],
-  ['a FAIL primary, an empty replica',            but({ primary: FAILED, keysOffered: 1, keysHeld: 0 }), 'nothing-to-lose'],
-  ['a FAIL primary, no failover',                 but({ primary: FAILED, keysOffered: 1, noFailover: true }), 'failover-switched-off'],
+  ['a failed primary with older data',            but({ primary: FAILED, keysOffered: 1 }),     'primary-has-failed'],
+  ['a failed primary with a shared history',      but({ primary: FAILED, history: 'shared' }),  'history-shared'],
+  ['a failed primary and an empty replica', but({ primary: FAILED, keysOffered: 1, keysHeld: 0 }), 'nothing-to-lose'],
+  ['a failed primary, no failover', but({ primary: FAILED, keysOffered: 1, noFailover: true }), 'failover-switched-off'],
 ])('judgeResync() returns the expected verdict: %s', (_, facts, expected) => {
   const verdict = judgeResync(facts);
   expect(verdict.may ? verdict.because : verdict.why).toBe(expected);
@@ -120,7 +120,7 @@ test.each(FEW_SEEDS)(
   },
 );
 
-test('trace 13: a primary restarts without its data', async () => {
+test('trace 13: a replica is promoted when its primary restarts without data', async () => {
   const sim = sixNodes(2);
   for (const key of 'abc') sim.writeKey(7001, key);
   sim.run(1000);

@@ -15,7 +15,7 @@ test.each([
   ['agreed', false],
   ['forced', true],
 ] as const)(
-  'when the primary restarts and offers a full sync during a manual failover (%s), the failover continues: %s',
+  'only a forced manual failover continues after the primary restarts and offers a full sync (%s, continues: %s)',
   (how, goesOn) => {
     const sim = sixNodes(1);
     const { view } = sim.cluster(7004);

@@ -5,26 +5,23 @@ import { idOf } from '../stage/lone-node.js';
 import type { GossipSim } from '../stage/gossip-sim.js';
 import { accept, agree, follow, healthOf, NODE_TIMEOUT, FEW_SEEDS, SIX, sixNodes, traceOf } from '../stage/fixtures.js';
 
-test.each(FEW_SEEDS)(
-  'bug 5, seed %i: all nodes agree on all config epochs after CLUSTER FAILOVER (redis #4335)',
-  (seed) => {
-    const sim = sixNodes(seed);
-    accept(sim.admin(7004, { name: 'FAILOVER', how: 'agreed' }));
-    expect(sim.runUntil(() => sim.cluster(7004).role === 'primary', 3000)).toBe(true);
-    sim.run(4000);
-    expect(agree(sim, SIX)).toBe(true);
-    const epochs = SIX.map((port) =>
-      sim
-        .view(port)
-        .nodes.map(({ id, configEpoch }) => `${id} ${configEpoch}`)
-        .sort(),
-    );
-    for (const seen of epochs) expect(seen).toEqual(epochs[0]);
-  },
-);
+test.each(FEW_SEEDS)('seed %i: all nodes agree on all config epochs after CLUSTER FAILOVER (redis #4335)', (seed) => {
+  const sim = sixNodes(seed);
+  accept(sim.admin(7004, { name: 'FAILOVER', how: 'agreed' }));
+  expect(sim.runUntil(() => sim.cluster(7004).role === 'primary', 3000)).toBe(true);
+  sim.run(4000);
+  expect(agree(sim, SIX)).toBe(true);
+  const epochs = SIX.map((port) =>
+    sim
+      .view(port)
+      .nodes.map(({ id, configEpoch }) => `${id} ${configEpoch}`)
+      .sort(),
+  );
+  for (const seen of epochs) expect(seen).toEqual(epochs[0]);
+});
 
 test.each(FEW_SEEDS)(
-  'bug 6, seed %i: two primaries that fail at once are both replaced quickly (redis #5857, valkey #1018)',
+  'seed %i: two primaries that fail at once are both replaced quickly (redis #5857, valkey #1018)',
   (seed) => {
     const sim = fivePrimaries(seed);
     sim.kill(7001);
@@ -59,7 +56,7 @@ function withStaleReplica(seed: number): GossipSim {
 }
 
 test.each(FEW_SEEDS)(
-  'bug 7, seed %i: a replica with an outdated config epoch still wins its election (redis #9548)',
+  'seed %i: a replica with an outdated config epoch still wins its election (redis #9548)',
   (seed) => {
     const sim = withStaleReplica(seed);
     expect(sim.runUntil(() => sim.cluster(7004).role === 'primary', NODE_TIMEOUT * 2 + 4000)).toBe(true);
@@ -67,7 +64,7 @@ test.each(FEW_SEEDS)(
   },
 );
 
-test('bug 8: votes from one failover do not count towards the next failover (redis #8753)', () => {
+test('votes from one failover do not count towards the next failover (redis #8753)', () => {
   const sim = sixNodes(1);
   accept(sim.admin(7004, { name: 'FAILOVER', how: 'agreed' }));
   sim.run(3000);

@@ -30,7 +30,7 @@ const namesAt = (sim: GossipSim, port: number) =>
     .sort();
 
 test.each(FEW_SEEDS)(
-  'bug 14, seed %i: a node of another cluster at a known address does not merge the clusters (redis #6174, #2472)',
+  'seed %i: a node of another cluster at a known address does not merge the clusters (redis #6174, #2472)',
   (seed) => {
     const sim = threePrimaries(seed);
     for (const port of [7101, 7102]) sim.addNode(port);
@@ -46,7 +46,7 @@ test.each(FEW_SEEDS)(
 );
 
 test.each(FEW_SEEDS)(
-  'bug 15, seed %i: CLUSTER FORGET bans a node for a minute, and removes it if run on all nodes (redis #3948)',
+  'seed %i: CLUSTER FORGET bans a node for a minute, and removes it if run on all nodes (redis #3948)',
   (seed) => {
     const sim = sixNodes(seed);
     sim.kill(7006);
@@ -60,7 +60,7 @@ test.each(FEW_SEEDS)(
   },
 );
 
-test('bug 15: a running node that only one node forgot is added again after a minute, as in Redis 7.0.15', () => {
+test('a running node that only one node forgot is added again after a minute, as in Redis 7.0.15', () => {
   const sim = threePrimaries(1);
   accept(sim.admin(7001, { name: 'FORGET', nodeId: idOf(7003) }));
   sim.run(50_000);
@@ -69,7 +69,7 @@ test('bug 15: a running node that only one node forgot is added again after a mi
   expect(namesAt(sim, 7001)).toContain('7003');
 });
 
-test('bug 16: CLUSTER FORGET works again after CLUSTER MEET re-adds a forgotten node (redis #12701)', () => {
+test('CLUSTER FORGET works again after CLUSTER MEET re-adds a forgotten node (redis #12701)', () => {
   const sim = threePrimaries(2);
   const forget = () => sim.admin(7001, { name: 'FORGET', nodeId: idOf(7003) });
   accept(forget());
@@ -81,7 +81,7 @@ test('bug 16: CLUSTER FORGET works again after CLUSTER MEET re-adds a forgotten 
   expect(namesAt(sim, 7001)).toEqual(['7001', '7002']);
 });
 
-test('bug 18: a wall clock jump of an hour does not change the cluster state (redis #6416)', () => {
+test('a wall clock jump of an hour does not change the cluster state (redis #6416)', () => {
   let nowMs = 10_000;
   let wallMs = 1_700_000_000_000;
   const clocks = () => ({ nowMs, wallMs });
@@ -107,7 +107,7 @@ test('bug 18: a wall clock jump of an hour does not change the cluster state (re
 });
 
 test.each(FEW_SEEDS)(
-  'bug 25, seed %i: after MEET over unreliable links, either both nodes know each other or neither (valkey #461)',
+  'seed %i: after MEET over unreliable links, either both nodes know each other or neither (valkey #461)',
   (seed) => {
     const sim = threePrimaries(seed);
     sim.addNode(7009);
@@ -125,7 +125,7 @@ test.each(FEW_SEEDS)(
 );
 
 test.each(FEW_SEEDS)(
-  'bug 25, seed %i: MEET is sent again to a node that replies to pings but does not know the sender',
+  'seed %i: MEET is sent again to a node that replies to pings but does not know the sender',
   (seed) => {
     const sim = sixNodes(seed);
     sim.addNode(7009);
@@ -137,7 +137,7 @@ test.each(FEW_SEEDS)(
   },
 );
 
-test('bug 26: a forgotten-node extension that names its own sender is ignored (valkey #4675)', () => {
+test('a forgotten-node extension that names its own sender is ignored (valkey #4675)', () => {
   const sim = threePrimaries(4);
   const forgottenNode = {
     kind: 'unknown',

@@ -47,10 +47,10 @@ test.each<[string, string, string[], unknown[]]>([
   ['a new node',                   'ping',               [SHARD_ID],                        [3]],
   ['a replica',                    'ping-from-replica',  [SHARD_ID],                        [3]],
   ['a node with a hostname',       'ping-with-hostname', [SHARD_ID],                        [HOST_NAME, 3]],
-  ['a node with both names',       'ping-with-hostname', [HUMAN_NAME, SHARD_ID],            [HOST_NAME, 1, 3]],
+  ['a node with a hostname and a node name', 'ping-with-hostname', [HUMAN_NAME, SHARD_ID], [HOST_NAME, 1, 3]],
   ['a node that ran FORGET',       'ping-with-suspect',  [FORGOTTEN, SHARD_ID],             [2, 3]],
   ['a node that sends MEET',       'meet',               [HUMAN_NAME, FORGOTTEN, SHARD_ID], [1, 2, 3]],
-])('bug 17: a Redis 7.2 heartbeat from %s round-trips byte for byte', (_, golden, extensions, understood) => {
+])('a Redis 7.2 heartbeat from %s round-trips byte for byte', (_, golden, extensions, understood) => {
   const bytes = asLater(golden, extensions);
   const packet = decoded(bytes);
   expect(typesOf(packet)).toEqual(understood);
@@ -66,11 +66,11 @@ test.each<[string, string, string[], unknown[]]>([
 test.each([
   ['one digit short', `0000002f 0003 0000 ${hexOf(SHARD.slice(1))}`, 'extension-length'],
   ['longer than the packet', `00000038 0003 0000 ${hexOf(SHARD)}`, 'extension-outside'],
-])('bug 17: a shard ID extension that is %s is rejected', (_, extension, why) => {
+])('a shard ID extension that is %s is rejected', (_, extension, why) => {
   expect(decodePacket(asLater('ping', [extension]))).toMatchObject({ ok: false, malformed: { why } });
 });
 
-test('bug 17: a shard ID extension in a PING changes no roles and is not copied into the PONG', () => {
+test('a shard ID extension in a PING changes no roles and is not copied into the PONG', () => {
   const sim = sixNodes(6);
   const before = JSON.stringify(SIX.map((port) => sim.view(port).nodes.map(({ id, primaryId }) => [id, primaryId])));
   const replica = { flags: FLAG.replica, primaryId: idOf(7001), currentEpoch: 6, configEpoch: 1 };

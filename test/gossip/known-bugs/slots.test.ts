@@ -27,7 +27,7 @@ const assign = (sim: GossipSim, at: number, slot: number, to: number) =>
   accept(sim.admin(at, { name: 'SETSLOT', slot, move: { to: 'node', nodeId: idOf(to), keysInSlot: 0 } }));
 
 test.each(FEW_SEEDS)(
-  'bug 1, seed %i: a slot claimed by two primaries in the same epoch ends up with one owner (redis #1799)',
+  'seed %i: a slot claimed by two primaries in the same epoch ends up with one owner (redis #1799)',
   (seed) => {
     const sim = threePrimaries(seed);
     sim.partition([7001], [7002, 7003]);
@@ -47,7 +47,7 @@ test.each(FEW_SEEDS)(
 );
 
 test.each(FEW_SEEDS)(
-  'bug 2, seed %i: all nodes agree on the new owner if only the target gets SETSLOT NODE (redis #3776, #6339)',
+  'seed %i: all nodes agree on the new owner if only the target gets SETSLOT NODE (redis #3776, #6339)',
   (seed) => {
     const sim = sixNodes(seed);
     startMove(sim, 7, 7001, 7002);
@@ -58,7 +58,7 @@ test.each(FEW_SEEDS)(
 );
 
 test.each(FEW_SEEDS)(
-  'bug 2, seed %i: a slot has one owner if the target dies right after SETSLOT NODE (redis #6339)',
+  'seed %i: a slot has one owner if the target dies right after SETSLOT NODE (redis #6339)',
   (seed) => {
     const sim = sixNodes(seed);
     startMove(sim, 7, 7001, 7002);
@@ -72,7 +72,7 @@ test.each(FEW_SEEDS)(
 );
 
 test.each(FEW_SEEDS)(
-  'bug 2, seed %i: cluster_state is ok on the target of an unfinished migration after the source fails over',
+  'seed %i: cluster_state is ok on the target of an unfinished migration after the source fails over',
   (seed) => {
     const sim = sixNodes(seed);
     startMove(sim, 7, 7001, 7002);
@@ -90,7 +90,7 @@ test.each(FEW_SEEDS)(
 );
 
 test.each(FEW_SEEDS)(
-  'bug 2, seed %i: cluster_state stays ok on the migration target when the source rejoins as a replica',
+  'seed %i: cluster_state stays ok on the migration target when the source rejoins as a replica',
   (seed) => {
     const sim = sixNodes(seed);
     startMove(sim, 7, 7001, 7002);
@@ -107,7 +107,7 @@ test.each(FEW_SEEDS)(
   },
 );
 
-test('bug 2: after the source fails over, SETSLOT STABLE on the target gives the slot to the promoted replica', () => {
+test('after the source fails over, SETSLOT STABLE on the target gives the slot to the promoted replica', () => {
   const sim = sixNodes(3);
   startMove(sim, 7, 7001, 7002);
   sim.kill(7001);
@@ -119,7 +119,7 @@ test('bug 2: after the source fails over, SETSLOT STABLE on the target gives the
 });
 
 test.each(FEW_SEEDS)(
-  'bug 3, seed %i: a migrated slot stays with the target when the source fails over (redis #12344)',
+  'seed %i: a migrated slot stays with the target when the source fails over (redis #12344)',
   (seed) => {
     const sim = sixNodes(seed);
     startMove(sim, 7, 7001, 7002);
@@ -134,7 +134,7 @@ test.each(FEW_SEEDS)(
 );
 
 test.each(FEW_SEEDS)(
-  'bug 3, seed %i: a migrated slot stays with the target even if the source then bumps its config epoch',
+  'seed %i: a migrated slot stays with the target even if the source then bumps its config epoch',
   (seed) => {
     const sim = sixNodes(seed);
     sim.partition([7002], [7003]);
@@ -150,7 +150,7 @@ test.each(FEW_SEEDS)(
   },
 );
 
-test('bug 3: a node that joins right after a migration sees the new owner (redis #12344)', () => {
+test('a node that joins right after a migration sees the new owner (redis #12344)', () => {
   const sim = threePrimaries(5);
   startMove(sim, 7, 7001, 7002);
   assign(sim, 7002, 7, 7002);
@@ -162,7 +162,7 @@ test('bug 3: a node that joins right after a migration sees the new owner (redis
 });
 
 test.each([true, false])(
-  'bug 4: a primary that loses its last slot becomes a replica only if replica migration is on: %s (redis #3083)',
+  'a primary that loses its last slot becomes a replica only with replica migration (enabled: %s) (redis #3083)',
   (allowed) => {
     const sim = sixNodes(3);
     for (const port of SIX) sim.configure(port, { allowReplicaMigration: allowed });
@@ -178,7 +178,7 @@ test.each([true, false])(
   },
 );
 
-test('bug 27: CLUSTER FORGET of the migration target leaves the slot with the source (garnet #494)', () => {
+test('CLUSTER FORGET of the migration target leaves the slot with the source (garnet #494)', () => {
   const sim = sixNodes(4);
   startMove(sim, 7, 7001, 7002);
   follow(sim, 7005, 7001);
@@ -189,7 +189,7 @@ test('bug 27: CLUSTER FORGET of the migration target leaves the slot with the so
   expect(sim.cluster(7001).slots.isMine(7)).toBe(true);
 });
 
-test('bug 27: CLUSTER FORGET of the migration source ends the import and unassigns the slot', () => {
+test('CLUSTER FORGET of the migration source ends the import and unassigns the slot', () => {
   const sim = threePrimaries(4);
   startMove(sim, 7, 7001, 7002);
   accept(sim.admin(7002, { name: 'FORGET', nodeId: idOf(7001) }));

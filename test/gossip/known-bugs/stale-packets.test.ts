@@ -28,7 +28,7 @@ function oldHeartbeat(type: 'PING' | 'PONG', changes: Partial<Sender> = {}): Pac
 }
 
 test.each(FEW_SEEDS)(
-  'bug 9, seed %i: delayed heartbeats from before a failover do not undo the failover (valkey #2811)',
+  'seed %i: delayed heartbeats from before a failover do not undo the failover (valkey #2811)',
   (seed) => {
     const sim = sixNodes(seed);
     accept(sim.admin(7004, { name: 'FAILOVER', how: 'agreed' }));
@@ -47,7 +47,7 @@ test.each(FEW_SEEDS)(
 );
 
 test.each(FEW_SEEDS)(
-  'bug 9, seed %i: a promoted replica keeps its slots when a heartbeat from before its promotion arrives late',
+  'seed %i: a promoted replica keeps its slots when a heartbeat from before its promotion arrives late',
   (seed) => {
     const sim = sixNodes(seed);
     accept(sim.admin(7004, { name: 'FAILOVER', how: 'agreed' }));
@@ -65,7 +65,7 @@ test.each(FEW_SEEDS)(
 );
 
 test.each(FEW_SEEDS)(
-  'bug 9, seed %i: no node ends up replicating a replica when links break during failovers (valkey #3084)',
+  'seed %i: no node ends up replicating a replica when links break during failovers (valkey #3084)',
   (seed) => {
     const sim = twoReplicas(seed);
     sim.linkBreakRate = 0.1;
@@ -89,7 +89,7 @@ function expectForest(sim: GossipSim): void {
 }
 
 test.each(FEW_SEEDS)(
-  'bug 10, seed %i: two TAKEOVERs in separate partitions leave no replication cycle (redis #11263)',
+  'seed %i: two TAKEOVERs in separate partitions leave no replication cycle (redis #11263)',
   (seed) => {
     const sim = twoReplicas(seed);
     const half = [7004, 7002];
@@ -106,7 +106,7 @@ test.each(FEW_SEEDS)(
   },
 );
 
-test('bug 10: the cluster converges after a primary announces that it replicates its own replica (valkey #609)', () => {
+test('the cluster converges after a primary announces that it replicates its own replica (valkey #609)', () => {
   const sim = sixNodes(5);
   // 7004 replicates 7001, which claims to replicate 7004.
   deliver(sim, 7004, oldHeartbeat('PING', { primaryId: idOf(7004), flags: FLAG.replica, slots: bitmapOf([]) }));

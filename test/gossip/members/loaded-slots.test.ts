@@ -20,12 +20,12 @@ test.each([
   ['owned by this node',           1, { take: [],  import: [] }],
   ['owned by another node',        2, { take: [],  import: [{ slot: 2, from: 'other' }] }],
   ['unassigned',                   3, { take: [3], import: [] }],
-  ['already importing',            4, { take: [],  import: [] }],
-])('reconcile() decides whether to take or import a slot that has keys and is %s', (_, slot, adoption) => {
+  ['already being imported',       4, { take: [],  import: [] }],
+])('reconcile() decides whether to claim or import a slot that has keys and is %s', (_, slot, adoption) => {
   expect(reconcile([slot], 'me', RECORD)).toEqual(adoption);
 });
 
-test('at startup, a primary takes or imports the slots of its loaded keys, and logs the same messages as Redis', () => {
+test('at startup, a primary claims or imports the slots of its loaded keys, with the same log lines as Redis', () => {
   const sim = threePrimaries(1);
   sim.admin(7001, { name: 'DELSLOTS', slots: [100] });
   const effects = sim.inject(7001, { kind: 'Loaded', populatedSlots: [5, 100, 16000] });
@@ -38,7 +38,7 @@ test('at startup, a primary takes or imports the slots of its loaded keys, and l
   );
 });
 
-test('at startup, a replica does not take or import the slots of its loaded keys', () => {
+test('at startup, a replica does not claim or import the slots of its loaded keys', () => {
   const sim = sixNodes(1);
   expect(sim.inject(7004, { kind: 'Loaded', populatedSlots: [16000] })).toEqual([]);
 });

@@ -137,9 +137,9 @@ test.each(FEW_SEEDS)('seed %i: a node does not flag other nodes PFAIL because of
 });
 
 test.each([
-  ['our epoch, so the node serves', 3, { state: 'ok' }],
-  ['a higher epoch, so the node waits', 4, { state: 'fail', why: 'minority-just-left' }],
-])("a stalled primary checks the current epoch in the majority's PONGs: %s", (_, currentEpoch, health) => {
+  ['the same epoch, so the primary serves requests', 3, { state: 'ok' }],
+  ['a higher epoch, so the primary keeps waiting', 4, { state: 'fail', why: 'minority-just-left' }],
+])("after a stall, the majority's PONGs carry %s", (_, currentEpoch, health) => {
   const sim = threePrimaries(5);
   sim.stop(7001);
   sim.partition([7001], [7002, 7003]);

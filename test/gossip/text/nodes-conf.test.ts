@@ -68,10 +68,10 @@ describe('nodes.conf syntax that Redis 7.0 reads but does not write', () => {
     ['a vars line that comes first',        lines(VARS, ME),                       lines(ME, VARS)],
     ['a file without a vars line',          lines(ME, OTHER),                      lines(ME, OTHER, RAISED)],
     ['a current epoch that is too low',     lines(ME, OTHER, LOWER),               lines(ME, OTHER, RAISED)],
-    ['no bus port, as in Redis 3',          lines(me('@17000', ''), VARS),         lines(ME, VARS)],
+    ['a Redis 3 address (no bus port)',     lines(me('@17000', ''), VARS),         lines(ME, VARS)],
     ['uppercase names',                     lines(CAPITALS, VARS.toUpperCase()),   lines(ME, VARS)],
     ['extra spaces',                        `${ME.replaceAll(' ', '  ')} \n${VARS}\r\n`, lines(ME, VARS)],
-    ['one slot as a range',                 lines(me('0-5460', '7-7'), VARS),      lines(me('0-5460', '7'), VARS)],
+    ['a single slot written as a range',    lines(me('0-5460', '7-7'), VARS),      lines(me('0-5460', '7'), VARS)],
     ['a node in handshake',                 lines(ME, MADE_UP, VARS),              lines(ME, VARS)],
     ['a node without an address',           lines(NOWHERE, VARS),                  lines(NOWHERE, VARS)],
     ['fields of Redis 7.2 and later',       lines(me('@17000', LATER), VARS),      lines(me('@17000', LATER), VARS)],
@@ -174,7 +174,7 @@ const anyCluster: fc.Arbitrary<SavedCluster> = fc
     return { nodes, currentEpoch, lastVoteEpoch: 3, ...emptied, migrating: moves(leaving), importing };
   });
 
-test('any saved cluster round-trips through format and parse', () => {
+test('any cluster state is unchanged after it is formatted and parsed', () => {
   fc.assert(
     fc.property(anyCluster, (cluster) => {
       expect(saved(formatNodesConf(cluster))).toEqual(cluster);

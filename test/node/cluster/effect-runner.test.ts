@@ -78,7 +78,7 @@ const ADDED = ['add to nodes.conf.log'];
 const SYNCED = ['synced nodes.conf.log', 'synced folder .'];
 const CHECKPOINTED = ['overwrite nodes.conf', 'synced nodes.conf', 'empty nodes.conf.log'];
 
-test('packets after a durable save wait for the fsync, and other effects do not', () => {
+test('packets that follow a `durable` save are held until the fsync completes, but other effects are not', () => {
   const { one: runner, host, diary: calls } = setUp();
   runner.run([save('durable'), SEND, { kind: 'KeysOutdated' }]);
   runner.run([SEND]);
@@ -89,7 +89,7 @@ test('packets after a durable save wait for the fsync, and other effects do not'
   expect(calls.at(-1)).toBe('sent');
 });
 
-test('durable saves made while an fsync is running are covered by a single following fsync', () => {
+test('`durable` saves made while an fsync is running are covered by a single following fsync', () => {
   const { one: runner, host, diary: calls } = setUp();
   runner.run([save('durable'), SEND]);
   host.advance(SYNC_MS);
@@ -100,7 +100,7 @@ test('durable saves made while an fsync is running are covered by a single follo
   expect(calls.indexOf('sent')).toBeLessThan(calls.lastIndexOf('synced nodes.conf.log'));
 });
 
-test('a save with durability `written` reaches the log immediately, and nodes.conf after the next tick', () => {
+test('a save with durability `written` updates nodes.conf.log immediately and nodes.conf after the next tick', () => {
   const { one: runner, host, diary: calls, tick } = setUp();
   runner.run([save('written'), SEND]);
   runner.run([save('written')]);
@@ -120,7 +120,7 @@ test('saves with durability `soon` are merged into one write on the next tick', 
   expect(calls).toEqual([...ADDED, ...SYNCED, ...CHECKPOINTED]);
 });
 
-test('the pause between checkpoints does not delay writes to the log or the final checkpoint at shutdown', () => {
+test('the interval between nodes.conf rewrites delays neither nodes.conf.log nor the rewrite at shutdown', () => {
   const { one: runner, host, diary: calls, tick } = setUp();
   runner.run([save('durable')]);
   host.advance(3 * SYNC_MS); // the checkpoint took 5 ms, so the next is due in 100 ms
@@ -168,14 +168,14 @@ test.each([
   ['nodes.conf', '.'],
   ['/data/7000/nodes.conf', '/data/7000'],
   ['/nodes.conf', '/'],
-])('a durable save of %s also syncs the parent directory', (path, folder) => {
+])('a `durable` save of %s also fsyncs the parent directory', (path, folder) => {
   const { one: runner, host, diary: calls } = setUp({ path });
   runner.run([save('durable')]);
   host.advance(100);
   expect(calls).toContain(`synced folder ${folder}`);
 });
 
-test('a save writes nodes.conf directly if the log cannot be written, and fails if both writes fail', () => {
+test('a save writes nodes.conf directly if nodes.conf.log cannot be written, and fails if both writes fail', () => {
   const { one: runner, diary: calls } = setUp({ fails: 'add' });
   runner.run([save('durable')]);
   expect(calls).toEqual([...ADDED, 'overwrite nodes.conf', 'wait for nodes.conf']); // the state fit in place

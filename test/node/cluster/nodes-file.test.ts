@@ -83,7 +83,7 @@ function work(host: DiskHost, file: NodesFile, random: Random, saved: SavedEpoch
 }
 
 test.each(Array.from({ length: 60 }, (_, step) => step))(
-  'saved states survive a process crash at I/O step %i, and durable states also survive a power failure',
+  'written states survive a process crash at I/O step %i, and fsynced states also survive a power failure',
   (step) => {
     for (let seed = 0; seed < 20; seed++) {
       const random = new Random(seed, 1);
@@ -158,7 +158,7 @@ test('on a full disk, NodesFile.write() succeeds only if the state fits into the
   expect(epochOn(disk)).toBe(4);
 });
 
-test('under continuous saves, the log alternates between two files so that its size stays bounded', () => {
+test('under continuous saves, nodes.conf.log alternates between two files so that its size stays bounded', () => {
   const disk = emptyDisk();
   const host = new DiskHost(disk);
   const file = new NodesFile(host, 'nodes.conf');
@@ -203,7 +203,7 @@ describe('fsync failures', () => {
     return { host, file, failures };
   }
 
-  test('after one failed fsync of the log, the state is saved to the other log file', () => {
+  test('after one failed fsync of nodes.conf.log, the state is saved to the other log file', () => {
     const { host, file, failures } = failing('nodes.conf.log', 1);
     const state = file.saveDurably(stateOf(1));
     host.advance(100);
@@ -222,7 +222,7 @@ describe('fsync failures', () => {
     expect(failures).toEqual([]);
   });
 
-  test.each(['nodes.conf.log', 'nodes.conf'])('repeated failures on %s stop the node, as in Redis', (path) => {
+  test.each(['nodes.conf.log', 'nodes.conf'])('repeated fsync failures on %s stop the node, as in Redis', (path) => {
     const { host, file, failures } = failing(path, 5);
     file.saveDurably(stateOf(1));
     for (let i = 0; i < 20; i++) {
@@ -251,7 +251,7 @@ function killed(): DiskHost {
   return host;
 }
 
-test('a hand-edited nodes.conf is used and its log is discarded', () => {
+test('a hand-edited nodes.conf is loaded and nodes.conf.log is discarded', () => {
   const host = killed();
   expect(parseNodesConf(host.files.read('nodes.conf') ?? new Uint8Array(0))).toMatchObject({
     saved: { currentEpoch: 5 },
@@ -267,7 +267,7 @@ test('a hand-edited nodes.conf is used and its log is discarded', () => {
 });
 
 test.each([3, 40, 200])(
-  'if the last %i bytes of the log are missing, NodesFile.read() returns the previous state',
+  'if the last %i bytes of nodes.conf.log are missing, NodesFile.read() returns the previous state',
   (missing) => {
     const host = killed();
     const log = host.files.read('nodes.conf.log') ?? new Uint8Array(0);
@@ -285,7 +285,7 @@ test.each<[string, Uint8Array, number]>([
   ['missing its last line',   withoutLastLine(text(stateOf(9))),   5],
   ['partly zeroed',           text(stateOf(9)).fill(0, 60, 70),    5],
   ['empty',                   new Uint8Array(0),                   5],
-])('recovery picks the right state if nodes.conf.new from an earlier release is %s', (_, tempText, epoch) => {
+])('recovery loads the latest valid state if nodes.conf.new from an earlier release is %s', (_, tempText, epoch) => {
   const host = new DiskHost(emptyDisk());
   host.files.write('nodes.conf', text(stateOf(5)));
   host.files.write('nodes.conf.new', tempText);
@@ -312,7 +312,7 @@ function withoutLastLine(bytes: Uint8Array): Uint8Array {
   return bytes.slice(0, bytes.lastIndexOf(0x0a, bytes.length - 2) + 1);
 }
 
-test('a missing, empty or corrupt nodes.conf is not replaced from the log or nodes.conf.new', () => {
+test('a missing, empty or corrupt nodes.conf is not restored from nodes.conf.log or nodes.conf.new', () => {
   const host = killed();
   host.files.remove('nodes.conf');
   expect(new NodesFile(host, 'nodes.conf').read()).toBeNull();
@@ -338,7 +338,7 @@ test.each(['read', 'overwrite'])(
   },
 );
 
-test('the log is kept when nodes.conf is corrupt, and is used again once nodes.conf is restored', () => {
+test('nodes.conf.log is kept when nodes.conf is corrupt, and is used again once nodes.conf is restored', () => {
   const host = killed();
   const before = host.files.read('nodes.conf') ?? new Uint8Array(0);
   host.files.write('nodes.conf', Buffer.from('nonsense\n'));
@@ -347,7 +347,7 @@ test('the log is kept when nodes.conf is corrupt, and is used again once nodes.c
   expect(epochOnHost(host)).toBe(7);
 });
 
-test('the first log file stays in use if the second cannot be opened', () => {
+test('nodes.conf.log stays in use if the second log file cannot be opened', () => {
   const host = new DiskHost(emptyDisk());
   const file = new NodesFile(host, 'nodes.conf');
   file.read();

@@ -14,7 +14,7 @@ describe('lessons', () => {
     for (const name of names) expect(name).toMatch(/^[a-z]+(-[a-z]+)*$/);
   });
 
-  it.each(LESSONS)('$name has four to eight scenes of at most three short sentences', ({ scenes, task }) => {
+  it.each(LESSONS)('lesson $name has four to eight scenes of at most three short sentences', ({ scenes, task }) => {
     expect(scenes.length).toBeGreaterThanOrEqual(4);
     expect(scenes.length).toBeLessThanOrEqual(8);
     for (const { text } of scenes) {

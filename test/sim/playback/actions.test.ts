@@ -149,6 +149,6 @@ it.each<[string, Action]>([
   ['there is no node or client x', { kind: 'cut', from: ['x'], to: ['7001'] }],
   ['7001 does not own slot 16000', { kind: 'move', from: '7001', to: '7002', slots: [16_000, 16_001] }],
   ['You should send CLUSTER FAILOVER to a replica', { kind: 'failover', node: '7001', how: 'PLAIN' }],
-])('an invalid action is refused: %s', (refusal, action) => {
+])('an invalid action is refused with the message "%s"', (refusal, action) => {
   expect(seen(0, action).texts('refusal')).toEqual([refusal]);
 });

@@ -29,7 +29,7 @@ test.each<[string, Partial<Scenario>]>([
     'actions must be in chronological order and within the first hour',
     { steps: [{ atMs: 1e9, action: { kind: 'add' } }] },
   ],
-])('an invalid scenario is rejected: %s', (text, change) => {
+])('an invalid scenario is rejected with the message "%s"', (text, change) => {
   expect(() => new Playback({ ...SCENARIO, ...change }, OPTIONS)).toThrow(text);
 });
 

@@ -29,7 +29,7 @@ const RELEASED = [
   ['863381a2', 'v1/seed=7/primaries=3/replicasEach=1/steps=500:type:7001:CLUSTER_EXPLAIN/atMs=2000'],
 ] as const;
 
-test.each(RELEASED)('the checksum is still %s for the released link %s', (checksum, link) => {
+test.each(RELEASED)('a lab link from an earlier release still produces checksum %s: %s', (checksum, link) => {
   const parsed = readLink(link);
   if (!('scenario' in parsed)) throw new Error(`Cannot parse ${link}`);
   const playback = new Playback(parsed.scenario, { lessons: LESSONS, lua: null });
