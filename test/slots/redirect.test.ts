@@ -83,7 +83,8 @@ const CASES: [string, KeyedRequest, SlotView<string>, string][] = [
   ['cluster down, reads allowed: EXEC with a write', EXEC_WITH_WRITE,                      READS_WHEN_DOWN, 'serve'],
   ['cluster down, a shard channel',            CHANNEL,                              DOWN,            'serve'],
   ['cluster down, shard channels not allowed', CHANNEL, { ...DOWN, allowShardChannelsWhenDown: false }, 'cluster-down'],
-  ['cluster down, only reads allowed: a channel', CHANNEL, { ...READS_WHEN_DOWN, allowShardChannelsWhenDown: false }, 'cluster-down'],
+  ['cluster down, only reads allowed: a channel',
+    CHANNEL, { ...READS_WHEN_DOWN, allowShardChannelsWhenDown: false }, 'cluster-down'],
   // ── slot 7 is migrating to B ─────────────────────────────────────────────
   ['migrating, key exists',                    READ,                                 MIGRATING,       'serve'],
   ['migrating, key missing',                   GONE,                                 MIGRATING,       'ask 7 B'],

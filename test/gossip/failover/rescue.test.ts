@@ -50,7 +50,7 @@ test.each<[string, ResyncInput, string]>([
   ['a failed primary with older data',            but({ primary: FAILED, keysOffered: 1 }),     'primary-has-failed'],
   ['a failed primary with a shared history',      but({ primary: FAILED, history: 'shared' }),  'history-shared'],
   ['a failed primary and an empty replica', but({ primary: FAILED, keysOffered: 1, keysHeld: 0 }), 'nothing-to-lose'],
-  ['a failed primary, no failover', but({ primary: FAILED, keysOffered: 1, noFailover: true }), 'failover-switched-off'],
+  ['failed primary, no failover', but({ primary: FAILED, keysOffered: 1, noFailover: true }), 'failover-switched-off'],
 ])('judgeResync() returns the expected verdict: %s', (_, facts, expected) => {
   const verdict = judgeResync(facts);
   expect(verdict.may ? verdict.because : verdict.why).toBe(expected);
