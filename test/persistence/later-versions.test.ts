@@ -60,7 +60,7 @@ describe('hashes from the Redis 7.4 release candidates', () => {
 
   test.each<[string, number[]]>([
     ['a listpack without expire times', [23, 1, 104, 13, 13, 0, 0, 0, 2, 0, 0x81, 97, 2, 0x81, 120, 2, 255]],
-    ['a field twice', [22, 1, 104, 2, 0, 1, 97, 1, 120, 0, 1, 97, 1, 121]],
+    ['a duplicate field', [22, 1, 104, 2, 0, 1, 97, 1, 120, 0, 1, 97, 1, 121]],
   ])('%s is reported as corrupt', (_, bytes) => {
     const { loader } = startLoading();
     expect([loader.feed(handMade(bytes)).kind, loader.isUnsupported]).toEqual(['broken', false]);
@@ -90,7 +90,7 @@ test.each([
   ['VALKEY079', false, false],
   ['VALKEY083', false, true],
   ['REDIS001\xb0', false, false],
-])('the RDB header %s is classified as readable: %s, too new: %s', (magic, isRead, isNew) => {
+])('readHeader() and isTooNew() classify the RDB header %s (readable: %s, too new: %s)', (magic, isRead, isNew) => {
   const bytes = Buffer.from(magic, 'latin1').subarray(0, 9);
   expect([typeof readHeader(bytes) !== 'string', isTooNew(bytes)]).toEqual([isRead, isNew]);
 });

@@ -257,7 +257,7 @@ describe('snapshot steps', () => {
     expect(recorder.content[0]?.get('small')).toBe('string Infinity before');
   });
 
-  test('a step visits a limited number of buckets even if all keys have already been written', () => {
+  test('a step visits a limited number of hash buckets even if all keys have already been written', () => {
     const made = server(3000);
     const { recorder, snapshot } = begun(made);
     for (let i = 0; i < 3000; i++) made.run('APPEND', `k${i}`, 'x');

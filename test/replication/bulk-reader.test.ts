@@ -31,13 +31,13 @@ describe('BulkReader', () => {
     ['a known size',           '$5\r\nhelloPING',               ['header 5', 'end of hello', 'rest PING']],
     ['leading keepalives',     '\n\n\n$2\r\nhi',                ['header 2', 'end of hi']],
     ['an EOF mark',            `$EOF:${MARK}\r\nhello${MARK}`,  ['header null', 'end of hello']],
-    ['empty, with EOF mark',   `$EOF:${MARK}\r\n${MARK}`,       ['header null', 'end of ']],
+    ['an empty RDB with an EOF mark', `$EOF:${MARK}\r\n${MARK}`,       ['header null', 'end of ']],
     ['a partial EOF mark',     `$EOF:${MARK}\r\n${'m'.repeat(60)}${MARK}`, ['header null', `end of ${'m'.repeat(60)}`]],
     ['a size of 0',            '$0\r\nPING',                    ['header 0', 'end of ', 'rest PING']],
-    ['an error',               '-NOAUTH no\r\n',                ['refused: -NOAUTH no']],
-    ['another protocol',       'HTTP/1.1 400\r\n',              ['refused: HTTP/1.1 400']],
+    ['an error reply',         '-NOAUTH no\r\n',                ['refused: -NOAUTH no']],
+    ['an HTTP response',       'HTTP/1.1 400\r\n',              ['refused: HTTP/1.1 400']],
     ['a non-numeric size',     '$x\r\n',                        ['refused: $x']],
-  ])('produces the same events for one chunk and for single bytes: %s', (_, text, expected) => {
+  ])('produces the same events for %s whether it is fed at once or byte by byte', (_, text, expected) => {
     expect(read(text, [100_000])).toEqual(expected);
     expect(read(text, [1])).toEqual(expected);
   });

@@ -25,17 +25,17 @@ describe('decideFullSync', () => {
     ['no replica is waiting',                [],                                         {},                'none-waiting'],
     ['the delay has passed',                 [feed()],                                   {},                '1 to sockets'],
     ['the delay has not passed',             [feed({ requestedAt: NOW - 4999 })],            {},                'delayed'],
-    ['the delay has passed for one of two',  [feed({ requestedAt: NOW }), feed()],           {},                '2 to sockets'],
+    ['one of two replicas has waited enough', [feed({ requestedAt: NOW }), feed()],           {},                '2 to sockets'],
     ['max-replicas is reached',              [feed({ requestedAt: NOW })],                   { maxReplicas: 1 },     '1 to sockets'],
     ['max-replicas is not reached',          [feed({ requestedAt: NOW })],                   { maxReplicas: 2 },     'delayed'],
     ['the delay is 0',                       [feed({ requestedAt: NOW })],                   { delayMs: 0 },    '1 to sockets'],
     ['diskless sync is off',                 [feed({ requestedAt: NOW })],                   { diskless: false }, '1 to disk'],
     ['one replica lacks EOF support',        [feed({ supportsEofMark: false }), feed()], {},                '2 to disk'],
-    ['no EOF support skips the delay',       [feed({ supportsEofMark: false, requestedAt: NOW })], {},          '1 to disk'],
-    ['replicas with different filters',      [feed(), feed({ filter: NO_KEYS })],  {},     '1 to sockets'],
-    ['a filter forces a diskless sync',      [feed({ filter: NO_KEYS })],           { diskless: false }, '1 to sockets'],
+    ['a new replica lacks EOF support',      [feed({ supportsEofMark: false, requestedAt: NOW })], {},          '1 to disk'],
+    ['replicas have different filters',      [feed(), feed({ filter: NO_KEYS })],  {},     '1 to sockets'],
+    ['a filter requires a diskless sync',    [feed({ filter: NO_KEYS })],           { diskless: false }, '1 to sockets'],
     ['all replicas have their RDB',          [feed({ stage: 'online' }), feed({ stage: 'sent' })], {}, 'none-waiting'],
-  ])('returns the expected decision: %s', (_, feeds, options, expected) => {
+  ])('decides whether and how to start a full sync when %s', (_, feeds, options, expected) => {
     const verdict = decideFullSync(feeds, { ...OPTIONS, ...options }, NOW);
     expect(verdict.start ? `${verdict.replicas.length} to ${verdict.target}` : verdict.why).toBe(expected);
   });
@@ -51,7 +51,7 @@ describe('checkTimeout', () => {
     ['loading, making progress',        { stage: 'loading', progressAt: NOW - 60_000 },                null],
     ['loading, stalled',                { stage: 'loading', progressAt: NOW - 60_001 },                'full sync'],
     ['receiving an RDB file',           { stage: 'sending', ackedAt: 0, progressAt: 0, requestedAt: 0 },   null],
-    ['waits for its snapshot',          { stage: 'waiting', ackedAt: 0, progressAt: 0, requestedAt: 0 },   null],
+    ['waiting for a snapshot',          { stage: 'waiting', ackedAt: 0, progressAt: 0, requestedAt: 0 },   null],
   ])('returns the phase that timed out, or null: %s', (_, parts, expected) =>
     expect(checkTimeout(feed(parts), 60_000, NOW)).toBe(expected),
   );

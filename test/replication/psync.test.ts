@@ -21,20 +21,20 @@ const KEPT: BacklogRange = { first: 400, end: 1000 };
 describe('decidePsync', () => {
   // biome-ignore format: a table
   test.each<[string, PsyncRequest, BacklogRange, string]>([
-    ['our id, in the middle',                   { id: OURS, offset: 801 },    KEPT, 'from 800'],
-    ['the very next byte',                      { id: OURS, offset: 1001 },   KEPT, 'from 1000'],
-    ['the oldest byte',                         { id: OURS, offset: 401 },    KEPT, 'from 400'],
-    ['one byte before the backlog',             { id: OURS, offset: 400 },    KEPT, 'too-old'],
-    ['one byte past the end',                   { id: OURS, offset: 1002 },   KEPT, 'offset-ahead'],
+    ['an offset inside the backlog',            { id: OURS, offset: 801 },    KEPT, 'from 800'],
+    ['the next offset of the stream',           { id: OURS, offset: 1001 },   KEPT, 'from 1000'],
+    ['the oldest offset in the backlog',        { id: OURS, offset: 401 },    KEPT, 'from 400'],
+    ['an offset just before the backlog',       { id: OURS, offset: 400 },    KEPT, 'too-old'],
+    ['an offset just ahead of the stream',      { id: OURS, offset: 1002 },   KEPT, 'offset-ahead'],
     ['an uppercase ID',                         { id: OURS.toUpperCase(), offset: 801 }, KEPT, 'from 800'],
     ['the secondary ID, at its last offset',    { id: FORMER, offset: 501 },  KEPT, 'from 500'],
     ['the secondary ID, at an earlier offset',  { id: FORMER, offset: 450 },  KEPT, 'from 449'],
     ['the secondary ID, past its last offset',  { id: FORMER, offset: 502 },  KEPT, 'diverged'],
-    ['an unknown id',                           { id: STRANGE, offset: 801 }, KEPT, 'id-mismatch'],
+    ['an unknown replication ID',               { id: STRANGE, offset: 801 }, KEPT, 'id-mismatch'],
     ['an explicit full sync request',           { id: '?', offset: -1 },      KEPT, 'requested'],
-    ['no backlog',                              { id: OURS, offset: 801 },    null, 'no-backlog'],
-    ['no backlog, and an offset ahead',         { id: OURS, offset: 1002 },   null, 'offset-ahead'],
-  ])('chooses between a partial resync and a full sync: %s', (_, request, kept, expected) => {
+    ['a primary without a backlog',             { id: OURS, offset: 801 },    null, 'no-backlog'],
+    ['a future offset without a backlog',       { id: OURS, offset: 1002 },   null, 'offset-ahead'],
+  ])('chooses between a partial resync and a full sync for %s', (_, request, kept, expected) => {
     const verdict = decidePsync(request, ours(), kept);
     expect(verdict.partial ? `from ${verdict.from}` : verdict.why).toBe(expected);
   });

@@ -144,11 +144,11 @@ describe('error replies in the handshake', () => {
   // biome-ignore format: a table
   test.each<[string, Partial<FollowerInfo>, string[], string, string]>([
 
-    ['loading',            {},                      ['-LOADING not yet'],         'connect', 'LOADING not yet'],
-    ['without its primary', {},                     ['-NOMASTERLINK no'],         'connect', 'NOMASTERLINK no'],
-    ['an old server',      {},                      ['-ERR unknown command'],     'transfer', 'ERR unknown command'],
-    ['nonsense',           {},                      [`+FULLRESYNC ${ID}`],        'transfer', ''],
-  ])("the replica's state and last error after an unexpected reply to PSYNC: %s", (_, info, lines, state, error) => {
+    ['-LOADING',           {},                      ['-LOADING not yet'],         'connect', 'LOADING not yet'],
+    ['-NOMASTERLINK', {},                     ['-NOMASTERLINK no'],         'connect', 'NOMASTERLINK no'],
+    ['-ERR unknown command', {},                      ['-ERR unknown command'],     'transfer', 'ERR unknown command'],
+    ['+FULLRESYNC without an offset', {},                      [`+FULLRESYNC ${ID}`],        'transfer', ''],
+  ])("the replica retries or starts a transfer when the reply to PSYNC is %s", (_, info, lines, state, error) => {
     const scenario = new Scenario(info).reachPsync();
     scenario.receive(...lines);
     expect([scenario.follower.state, scenario.follower.lastError]).toEqual([state, error]);

@@ -100,8 +100,8 @@ const ENDED: [string, string][] = [
   ['sort with a function',           'table.sort({3, 1, 2}, function() while true do end end)'],
   ['a metamethod',                   'return setmetatable({}, {__index = function() while true do end end}).x'],
   ['a backtracking pattern',         `${LETTERS} return s:find(('a*'):rep(20) .. 'b')`],
-  ['such a pattern in gsub',         `${LETTERS} return s:gsub(('a*'):rep(20) .. 'b', '')`],
-  ['such a pattern under pcall',     `${LETTERS} while true do pcall(s.find, s, ('a*'):rep(20) .. 'b') end`],
+  ['backtracking in gsub',           `${LETTERS} return s:gsub(('a*'):rep(20) .. 'b', '')`],
+  ['backtracking under pcall',       `${LETTERS} while true do pcall(s.find, s, ('a*'):rep(20) .. 'b') end`],
   ['a quadratic plain search', "local s = ('a'):rep(5e6) return s:find(('a'):rep(1e5) .. 'b', 1, true)"],
 ];
 

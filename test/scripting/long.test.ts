@@ -81,7 +81,7 @@ test('the cluster timer keeps running during a long script', () => {
 });
 
 test.each<[string, (client: TestConnection, other: TestConnection) => void]>([
-  ['whose client leaves', (client) => client.close()],
+  ['whose client disconnects', (client) => client.close()],
   ['whose client is killed', (client, other) => void other.run('CLIENT', 'KILL', 'ID', String(client.client?.id))],
 ])('a script %s runs to completion, and other clients are then served', (_, leave) => {
   const { server, client, other } = started();

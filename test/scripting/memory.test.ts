@@ -43,7 +43,7 @@ describe('when Lua runs out of memory', () => {
   test.each([
     ['local variables', `local keep = {false} ${FILL}`],
     ['ARGV', `local keep = ARGV ${FILL}`],
-    ['ARGV, and catches the error', `local keep = ARGV pcall(function() ${FILL} end) return 'not enough memory'`],
+    ['ARGV inside pcall', `local keep = ARGV pcall(function() ${FILL} end) return 'not enough memory'`],
   ])('the next script runs normally after a script has filled the memory through %s', (_, script) => {
     const client = start();
     const sha = client.run('SCRIPT', 'LOAD', 'return #ARGV[1]').split('\r\n')[1] ?? '';
@@ -110,7 +110,7 @@ describe('when Lua runs out of memory', () => {
   });
 });
 
-test('a function that briefly uses 40 MB does not reset the local variables of libraries', () => {
+test('library state is preserved after a function temporarily allocates 40 MB', () => {
   const server = new TestNode();
   const client = server.connect();
   client.run('FUNCTION', 'LOAD', LIBRARY);

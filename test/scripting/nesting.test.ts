@@ -9,8 +9,8 @@ describe("a script's nested or cyclic return value", () => {
 
   test.each([
     ['an array', 'local a = {} a[1] = {a} return a', '*1\r\n', 7995, 1],
-    ['a value of a map', 'local a = {map={}} a.map.x = a return a', '*2\r\n$1\r\nx\r\n', 2664, 2],
-    ['a numbered value', 'local a = {map={}} a.map[1] = a return a', '*2\r\n:1\r\n', 2664, 2],
+    ['a map value', 'local a = {map={}} a.map.x = a return a', '*2\r\n$1\r\nx\r\n', 2664, 2],
+    ['a map value with an integer key', 'local a = {map={}} a.map[1] = a return a', '*2\r\n:1\r\n', 2664, 2],
     ['an element of a set', 'local a = {set={}} a.set[a] = true return a', '*1\r\n', 2665, 1],
   ])('a cycle through %s is cut off at the same depth as in Redis', (_what, script, head, times, errors) => {
     const reply = run(script);

@@ -107,7 +107,7 @@ test.each([
   ['redis.log(0/0, 1)',                                 '-ERR Invalid debug level.'],
   ["return {verbatim_string = {string = 'a'}}",         '*0\r\n'],
   ["return {set = {a = 1}, big_number = '7'}",          '$1\r\n7\r\n'],
-])('EVAL gives the expected reply for: %s', (script, answer) => {
+])('the reply to EVAL "%s" contains %j', (script, answer) => {
   expect(new TestNode().connect().run('EVAL', script, '0')).toContain(answer);
 });
 

@@ -47,7 +47,7 @@ describe('a suspended script that has already written data', () => {
     expect(server.connect().run('GET', 'k')).toBe(value);
   });
 
-  test('completes with the rest of its transaction before a slot is lost', () => {
+  test('runs to completion, along with the rest of its transaction, before a slot is lost', () => {
     const { server, client, told: propagated } = started();
     client.send(Buffer.from(`MULTI\r\nEVAL "${LONG}" 0\r\nEVAL "${LONG}" 0\r\nGET k\r\nEXEC\r\n`));
     client.take();

@@ -12,19 +12,19 @@ const latin = (text: string): Buffer => Buffer.from(text, 'latin1');
 test.each<[string, Buffer, string | null]>([
   ['gzip',             gzipSync(dump),                    'F is compressed with gzip. To decompress it: mv F F.gz && gunzip F.gz'],
   ['zstd',             latin('\x28\xb5\x2f\xfd..'),       'F is compressed with zstd. To decompress it: mv F F.zst && unzstd --rm F.zst'],
-  ['nothing',          latin(''),                         'F is empty'],
-  ['commands',         latin('*2\r\n$6\r\nSELECT'),       'F is an AOF, not an RDB file'],
-  ['annotations',      latin('#TS:17\r\n'),               'F is an AOF, not an RDB file'],
-  ['a manifest',       latin('file a.aof seq 1 type i'),  'F is an AOF, not an RDB file'],
-  ['UTF-16',           Buffer.from('\ufeffREDIS0012\xfa', 'utf16le'), 'F was corrupted by a text conversion (UTF-16'],
-  ['UTF-8',            Buffer.from(dump.toString('latin1')), 'F was corrupted by a text conversion (UTF-8)'],
-  ['UTF-8, replaced',  Buffer.from(dump.toString('utf8')),   'F was corrupted by a text conversion (UTF-8)'],
-  ['line ends of FTP', latin(dump.toString('latin1').replaceAll('\n', '\r\n')), 'text conversion (line'],
-  ['Valkey LZ4', latin('VCS\x01\x01\x00\x01'),      'F uses Valkey\'s whole-file LZ4'],
-  ['a later version',  latin('REDIS0099\xfa'),            'F has a newer RDB version than sextet supports'],
-  ['a dump',           dump,                              null],
-  ['anything',         latin('GIF89a'),                   null],
-])('diagnoseFile() gives the right diagnosis for an RDB path that contains: %s', (_, head, words) => {
+  ['an empty file',    latin(''),                         'F is empty'],
+  ['an AOF',           latin('*2\r\n$6\r\nSELECT'),       'F is an AOF, not an RDB file'],
+  ['an AOF with annotations', latin('#TS:17\r\n'),               'F is an AOF, not an RDB file'],
+  ['an AOF manifest',  latin('file a.aof seq 1 type i'),  'F is an AOF, not an RDB file'],
+  ['a UTF-16 RDB', Buffer.from('\ufeffREDIS0012\xfa', 'utf16le'), 'F was corrupted by a text conversion (UTF-16'],
+  ['an RDB converted to UTF-8', Buffer.from(dump.toString('latin1')), 'F was corrupted by a text conversion (UTF-8)'],
+  ['an RDB with U+FFFD characters', Buffer.from(dump.toString('utf8')), 'F was corrupted by a text conversion (UTF-8)'],
+  ['an RDB with CRLF line endings', latin(dump.toString('latin1').replaceAll('\n', '\r\n')), 'text conversion (line'],
+  ['a Valkey LZ4 file', latin('VCS\x01\x01\x00\x01'),      'F uses Valkey\'s whole-file LZ4'],
+  ['a newer RDB version', latin('REDIS0099\xfa'),            'F has a newer RDB version than sextet supports'],
+  ['no problem in a valid RDB', dump,                              null],
+  ['no known format in a GIF', latin('GIF89a'),                   null],
+])('when an RDB file is expected, diagnoseFile() identifies %s', (_, head, words) => {
   const actual = diagnoseFile('F', head, 'rdb');
   if (words === null) expect(actual).toBeNull();
   else expect(actual).toContain(words);
@@ -32,12 +32,12 @@ test.each<[string, Buffer, string | null]>([
 
 // biome-ignore format: a table
 test.each<[string, Buffer, string | null]>([
-  ['a dump',                dump,                          'F is an RDB file, not an AOF'],
-  ['line feeds alone',      latin('*2\n$6\nSELECT\n'),     'F was corrupted by a text conversion (line endings changed)'],
-  ['line ends twice',       latin('*2\r\r\n$6\r\r\n'),     'F was corrupted by a text conversion (line endings changed)'],
-  ['a marked manifest',     latin('\xef\xbb\xbffile a.aof'), 'F begins with a byte-order mark'],
-  ['a log',                 latin('*2\r\n$6\r\nSELECT'),   null],
-])('diagnoseFile() gives the right diagnosis for an AOF path that contains: %s', (_, head, words) => {
+  ['an RDB file',           dump,                          'F is an RDB file, not an AOF'],
+  ['LF line endings',       latin('*2\n$6\nSELECT\n'),     'F was corrupted by a text conversion (line endings changed)'],
+  ['CRCRLF line endings',   latin('*2\r\r\n$6\r\r\n'),     'F was corrupted by a text conversion (line endings changed)'],
+  ['a byte-order mark',     latin('\xef\xbb\xbffile a.aof'), 'F begins with a byte-order mark'],
+  ['no problem in a valid AOF', latin('*2\r\n$6\r\nSELECT'),   null],
+])('when an AOF is expected, diagnoseFile() identifies %s', (_, head, words) => {
   const actual = diagnoseFile('F', head, 'log');
   if (words === null) expect(actual).toBeNull();
   else expect(actual).toContain(words);

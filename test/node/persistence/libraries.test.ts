@@ -73,7 +73,7 @@ describe('function libraries in the RDB file', () => {
     );
   });
 
-  test('make startup fail if one is invalid, and the file stays unchanged', () => {
+  test('make startup fail if a library is invalid, and the RDB file stays unchanged', () => {
     const server = new ServerWithFiles(new Map([['dump.rdb', handMade([245, 1, 120])]]));
     server.pass(1);
     expect(server.exits).toEqual([1]);

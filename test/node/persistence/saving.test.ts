@@ -127,7 +127,7 @@ describe('BGSAVE', () => {
   test.each([
     [`append ${TEMP}`, 'rdbSaveRio'],
     [`sync ${TEMP}`, 'fsync'],
-  ])('logs a failure of the file operation "%s" as step %s', (step, name) => {
+  ])('logs a failure of the file operation "%s" under the name "%s"', (step, name) => {
     const error = new FileError('EIO', 'Input/output error');
     const server = new ServerWithFiles(NOTHING, { fails: (each) => each === step, error });
     server.cmd('SET k v');
@@ -211,7 +211,7 @@ describe('save points', () => {
     [11_500, 3, true],
     [10_500, 3, false],
     [11_500, 2, false],
-  ])('with "save 10 3", after %i ms and %i changes, a save has happened: %s', (ms, changes, isSaved) => {
+  ])('"save 10 3" saves only if both limits are reached (%i ms, %i changes, saved: %s)', (ms, changes, isSaved) => {
     const server = new ServerWithFiles(NOTHING, { conf: ['save 10 3'] });
     for (let i = 0; i < changes; i++) server.cmd(`SET k${i} v`);
     server.pass(ms);
@@ -226,7 +226,7 @@ describe('SHUTDOWN saves according to its options and the save points', () => {
     [['save 10 3'], 'SHUTDOWN NOSAVE', false],
     [['save ""'], 'SHUTDOWN', false],
     [['save ""'], 'SHUTDOWN SAVE', true],
-  ])('with config %j and command %s', (conf, how, isSaved) => {
+  ])('with the configuration %j, %s writes an RDB file: %s', (conf, how, isSaved) => {
     const server = filled(conf);
     server.cmd(how);
     expect(server.exits).toEqual([0]);
@@ -297,7 +297,7 @@ describe('loading the RDB file at startup', () => {
       (file) => Buffer.concat([file.subarray(0, file.length - 8), Buffer.from('foobar00')]),
       'RDB CRC error',
     ],
-    ['a file cut short', (file) => file.subarray(0, file.length - 20), 'Unexpected EOF reading RDB file'],
+    ['a truncated file', (file) => file.subarray(0, file.length - 20), 'Unexpected EOF reading RDB file'],
     [
       'a wrong signature',
       () => Buffer.from('HELLO WORLD, how are you'),
@@ -334,7 +334,7 @@ describe('loading the RDB file at startup', () => {
 
   test.each([
     ['without a checksum', 'yes', true],
-    ['without a checksum silently if rdbchecksum is no', 'no', false],
+    ['without a checksum and logs no warning if rdbchecksum is no', 'no', false],
   ])('loads a file %s', (_, rdbchecksum, isTold) => {
     const maker = new ServerWithFiles(NOTHING, { conf: ['rdbchecksum no'] });
     maker.cmd('SET a 1');

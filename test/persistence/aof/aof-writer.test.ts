@@ -83,7 +83,7 @@ test.each<[string, string[], string]>([
   ['a set',                ['SADD k a'],                      '*3 $4 SADD $1 k $1 a'],
   ['a hash',               ['HSET k f v g 2'],                '*6 $5 HMSET $1 k $1 f $1 v $1 g $1 2'],
   ['a sorted set',         ['ZADD k 0.5 a -inf b'],           '*6 $4 ZADD $1 k $4 -inf $1 b $3 0.5 $1 a'],
-  ['an odd score',         ['ZADD k 0.1 a'],                  '*4 $4 ZADD $1 k $19 0.10000000000000001 $1 a'],
+  ['an inexact score',     ['ZADD k 0.1 a'],                  '*4 $4 ZADD $1 k $19 0.10000000000000001 $1 a'],
   ['a volatile list', ['RPUSH k a', `PEXPIREAT k ${EXPIRE_AT}`], `*3 $5 RPUSH $1 k $1 a ${PEXPIREAT}`],
 ])('AofWriter writes the expected commands for %s', (_, commands, expected) => {
   const server = quietServer();

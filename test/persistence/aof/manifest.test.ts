@@ -54,28 +54,28 @@ describe('parseManifest', () => {
     ['a final comment without a newline', `${INCR}# and that is all`,                     INCR],
     ['nothing but a comment',                '#\n',                                           ''],
     ['whitespace around a line',             ` \t${INCR.trim()} \r\n`,                         INCR],
-    ['other fields, in any order and case',  'TYPE i Seq 3 later 1 FILE x\n',                 'file x seq 3 type i\n'],
+    ['unknown, reordered or mixed-case fields', 'TYPE i Seq 3 later 1 FILE x\n', 'file x seq 3 type i\n'],
     ['a type longer than one character',     'file x seq 3 type incremental\n',               'file x seq 3 type i\n'],
     ['characters after a number',            'file x seq 3x type i\n',                        'file x seq 3 type i\n'],
-    ['a number with a plus and spaces',      'file x seq " +3" type i\n',                     'file x seq 3 type i\n'],
+    ['a space and a plus sign before a number', 'file x seq " +3" type i\n', 'file x seq 3 type i\n'],
     ['a number that is too big', `file x seq ${BIG} type i\n`, 'file x seq 9223372036854775807 type i\n'],
-    ['a base below zero',                    'file x seq -3 type b\n',                        'file x seq -3 type b\n'],
-    ['a base far below zero', `file x seq -${BIG} type b\n`, 'file x seq -9223372036854775808 type b\n'],
+    ['a negative base file seq',             'file x seq -3 type b\n',                        'file x seq -3 type b\n'],
+    ['a huge negative base seq', `file x seq -${BIG} type b\n`, 'file x seq -9223372036854775808 type b\n'],
     ['a name in quotes', 'file "a b\\"\\x01" seq 1 type i\n', 'file "a b\\"\\x01" seq 1 type i\n'],
     ['a name in single quotes', "file 'a b' seq 1 type i\n", 'file "a b" seq 1 type i\n'],
     ['an empty name',                        'file "" seq 1 type i\n',                        'file "" seq 1 type i\n'],
     ['a name with a single quote',           'file "it\'s" seq 1 type i\n', 'file "it\'s" seq 1 type i\n'],
     ['a name with a zero byte',              'file "ab\\x00c" seq 1 type i\n',                'file ab seq 1 type i\n'],
-    ['a name beyond ASCII', 'file \xe9 seq 1 type i\n', 'file "\\xe9" seq 1 type i\n'],
-    ['a field twice: the last one counts',   'file a file b seq 1 type i\n',                  'file b seq 1 type i\n'],
-    ['history in no order',           HISTORY,                          HISTORY],
-    ['the base at the end',                  INCR + BASE,                                     BASE + INCR],
+    ['a non-ASCII name', 'file \xe9 seq 1 type i\n', 'file "\\xe9" seq 1 type i\n'],
+    ['a repeated field (the last value wins)', 'file a file b seq 1 type i\n', 'file b seq 1 type i\n'],
+    ['unordered history files',       HISTORY,                          HISTORY],
+    ['the base file on the last line',       INCR + BASE,                                     BASE + INCR],
     ['a line of 1024 bytes',          LONGEST,                          LONGEST],
-  ])('accepts a manifest with: %s', (_, manifest, canonical) => expect(text(parsed(manifest))).toBe(canonical));
+  ])('accepts a manifest with %s', (_, manifest, canonical) => expect(text(parsed(manifest))).toBe(canonical));
 
   // biome-ignore format: a table
   test.each<[string, string, string]>([
-    ['an empty file',                 '',                                             'empty'],
+    ['no content',                    '',                                             'empty'],
     ['a missing final newline',       BASE.trim(),                                    'noEnd'],
     ['a line that is too long',       `file ${'x'.repeat(1006)} seq 1 type i\n`,      'longLine'],
     ['a comment that is too long',    `#${'x'.repeat(1024)}\n`,                       'format 2 x'],
@@ -84,21 +84,21 @@ describe('parseManifest', () => {
     ['a whitespace-only line',        ' \t \n',                                       'format 1 '],
     ['a missing value',               'file a seq 1 type\n',                          'format 1 file a seq 1 type'],
     ['an odd number of words', 'file a seq 1 type i more\n', 'format 1 file a seq 1 type i more'],
-    ['quotes that do not close',      'file "a seq 1 type i\n',                       'format 1 file "a seq 1 type i'],
-    ['no name',                       'fiel a seq 1 type i\n',                        'format 1 fiel a seq 1 type i'],
-    ['no number',                     'file a sqe 1 type i\n',                        'format 1 file a sqe 1 type i'],
+    ['an unterminated quote',         'file "a seq 1 type i\n',                       'format 1 file "a seq 1 type i'],
+    ['no file field',                 'fiel a seq 1 type i\n',                        'format 1 fiel a seq 1 type i'],
+    ['no seq field',                  'file a sqe 1 type i\n',                        'format 1 file a sqe 1 type i'],
     ['a non-numeric seq',             'file a seq x type i\n',                        'format 1 file a seq x type i'],
-    ['number zero',                   'file a seq 0 type i\n',                        'format 1 file a seq 0 type i'],
+    ['a seq of 0',                    'file a seq 0 type i\n',                        'format 1 file a seq 0 type i'],
     ['an empty type',                 'file a seq 1 type ""\n',                       'format 1 file a seq 1 type ""'],
-    ['a path', 'file /etc/passwd seq 1 type i\n', 'path 1 file /etc/passwd seq 1 type i'],
+    ['a path as the file name', 'file /etc/passwd seq 1 type i\n', 'path 1 file /etc/passwd seq 1 type i'],
     ['a path with a backslash',       'file a\\b seq 1 type i\n',                     'path 1 file a\\b seq 1 type i'],
-    ['a path, and no number',         'file a/b what 1 type i\n',                     'path 1 file a/b what 1 type i'],
-    ['two bases',                     BASE + BASE,                                    `secondBase 2 ${BASE.trim()}`],
-    ['the same number twice',         INCR + INCR,                                    `order 2 ${INCR.trim()}`],
-    ['a number below zero',           'file a seq -1 type i\n',                       'order 1 file a seq -1 type i'],
+    ['a path and no seq field',       'file a/b what 1 type i\n',                     'path 1 file a/b what 1 type i'],
+    ['two base files',                BASE + BASE,                                    `secondBase 2 ${BASE.trim()}`],
+    ['a duplicate seq',               INCR + INCR,                                    `order 2 ${INCR.trim()}`],
+    ['a negative seq',                'file a seq -1 type i\n',                       'order 1 file a seq -1 type i'],
     ['a lower seq after a comment', `${INCR}#\nfile a seq 1 type i\n`,           'order 3 file a seq 1 type i'],
     ['an unknown type',               'file a seq 1 type x\n',                        'type 1 file a seq 1 type x'],
-  ])('rejects a manifest with: %s', (_, manifest, error) => {
+  ])('rejects a manifest with %s', (_, manifest, error) => {
     const result = parseManifest(Buffer.from(manifest, 'latin1'));
     if (result.ok) throw new Error('was read');
     const { why, lineNumber, line } = result.error;
@@ -160,7 +160,7 @@ describe('manifest operations', () => {
     expect(withHistory(EMPTY_MANIFEST, 'last')).toBe(EMPTY_MANIFEST);
   });
 
-  test('withLegacyFile() makes a single-file AOF from before Redis 7.0 the base file', () => {
+  test('withLegacyFile() adds a single-file AOF from before Redis 7.0 as the base file', () => {
     expect(text(withLegacyFile(EMPTY_MANIFEST, NAME))).toBe('file appendonly.aof seq 1 type b\n');
   });
 });
@@ -171,14 +171,14 @@ describe('needsUpgrade() decides whether a single-file AOF must be moved into th
 
   // biome-ignore format: a table
   test.each<[string, Manifest, typeof FAIR, boolean]>([
-    ['no manifest',                          EMPTY_MANIFEST,  FAIR,                               true],
-    ['no old file',                          EMPTY_MANIFEST,  { ...FAIR, oldFile: false },        false],
-    ['no dir',                            EMPTY_MANIFEST,  { ...FAIR, dir: false },         true],
-    ['a manifest of something else',         parsed(BASE),    FAIR,                               false],
-    ['a manifest without a base',            parsed(INCR),    FAIR,                               false],
-    ['a crash before it was moved',          HALF_WAY,        FAIR,                               true],
-    ['a crash after it was moved, and another file', HALF_WAY, { ...FAIR, oldFileInDir: true }, false],
-    ['a manifest with newer files',          withNewIncr(HALF_WAY, NAME), FAIR,                   false],
+    ['yes if there is no manifest',          EMPTY_MANIFEST,  FAIR,                               true],
+    ['no if there is no single-file AOF',    EMPTY_MANIFEST,  { ...FAIR, oldFile: false },        false],
+    ['yes if the AOF directory is missing', EMPTY_MANIFEST,  { ...FAIR, dir: false },         true],
+    ['no if the manifest has another base file', parsed(BASE),    FAIR,                               false],
+    ['no if the manifest has no base file',  parsed(INCR),    FAIR,                               false],
+    ['yes after a crash before the move',    HALF_WAY,        FAIR,                               true],
+    ['no if the directory already has that file', HALF_WAY, { ...FAIR, oldFileInDir: true }, false],
+    ['no if the manifest has newer files',   withNewIncr(HALF_WAY, NAME), FAIR,                   false],
   ])('%s', (_, manifest, found, expected) => expect(needsUpgrade(manifest, NAME, found)).toBe(expected));
 });
 

@@ -65,15 +65,15 @@ describe('a library in the format of the Redis 7.0 release candidates loads', ()
   });
 });
 
-describe('an invalid library makes the RDB load fail', () => {
+describe('loading an RDB file fails if a function library has', () => {
   const twice = [245, ...text('#!lua name=a\n'), 245, ...text('#!lua name=a\nx')];
   // biome-ignore format: a table
   const cases: [string, number[], string][] = [
     ['no shebang line',   [245, ...text('f')],                                 'Missing library metadata'],
-    ['another language',  [246, ...text('a'), ...text('js'), 0, ...text('f')], "Engine 'js' not found"],
-    ['a duplicate',       twice,                                               "Library 'a' already exists"],
-    ['no string',         [245, 0x82],                                         'Invalid length.'],
-    ['no length',         [246, ...text('a'), ...text('lua'), 0xc0, 1],        'Invalid length.'],
+    ['an unknown engine', [246, ...text('a'), ...text('js'), 0, ...text('f')], "Engine 'js' not found"],
+    ['a duplicate name',  twice,                                               "Library 'a' already exists"],
+    ['an invalid code length', [245, 0x82],                                         'Invalid length.'],
+    ['an invalid description flag', [246, ...text('a'), ...text('lua'), 0xc0, 1],        'Invalid length.'],
   ];
 
   test.each(cases)('%s', (_, bytes, reason) => {
@@ -114,10 +114,10 @@ describe('a FUNCTION DUMP payload', () => {
   });
 
   test.each([
-    ['a value', [0, 1, 97], 'given type is not a function'],
-    ['a part', [245, 5, 35], 'Failed loading library payload'],
-    ['an invalid one', [245, 1, 35], 'Missing library metadata'],
-    ['a duplicate', [245, ...text('#!lua name=a\n'), 245, ...text('#!lua name=a\n')], "Library 'a' already exists"],
+    ['a key', [0, 1, 97], 'given type is not a function'],
+    ['a truncated library', [245, 5, 35], 'Failed loading library payload'],
+    ['an invalid library', [245, 1, 35], 'Missing library metadata'],
+    ['duplicate names', [245, ...text('#!lua name=a\n'), 245, ...text('#!lua name=a\n')], "Library 'a' already exists"],
   ])('is rejected if it contains %s', (_, bytes, why) => {
     expect(dumps.librariesOf(Slice.of(Buffer.from([...bytes, ...Array<number>(10).fill(0)])))).toBe(why);
   });

@@ -86,8 +86,8 @@ describe('the inspector reports non-key and module data, then continues with the
   const text = [5, 3, 97, 98, 99];
   // biome-ignore format: a table
   const cases: [string, number[], string][] = [
-    ['a module\'s value',         [7, 1, 115, ...MODULE_ID, 1, 5, 2, 0x41, 0, 3, 0, 0, 0, 0, 4, 0, 0, 0, 0, 0, 0, 0, 0, ...text, 0],                           'ABAAAAAP_ of null, 0 s 7'],
-    ['a module\'s value of none', [7, 1, 115, ...MODULE_ID, 0],                                                                                                'ABAAAAAP_ of null, 0 s 7'],
+    ['a module value',            [7, 1, 115, ...MODULE_ID, 1, 5, 2, 0x41, 0, 3, 0, 0, 0, 0, 4, 0, 0, 0, 0, 0, 0, 0, 0, ...text, 0],                           'ABAAAAAP_ of null, 0 s 7'],
+    ['an empty module value', [7, 1, 115, ...MODULE_ID, 0],                                                                                                'ABAAAAAP_ of null, 0 s 7'],
     ['module aux data', [247, ...MODULE_ID, 2, 2, ...text, 0],                                                                                       'module ABAAAAAP_'],
     ['functions',                 [245, 16, ...Buffer.from('#!lua name=mine\n')],                                                                              'function mine'],
     ['pre-GA functions',          [246, 4, ...Buffer.from('mine'), 3, ...Buffer.from('lua'), 1, 1, 100, 1, 120],                                               'function mine'],
@@ -104,8 +104,8 @@ describe('the inspector reports non-key and module data, then continues with the
 });
 
 describe.each([
-  ['its value', [7, 1, 115, ...MODULE_ID]],
-  ['the aux data', [247, ...MODULE_ID, 2, 2]],
+  ['a module value', [7, 1, 115, ...MODULE_ID]],
+  ['module aux data', [247, ...MODULE_ID, 2, 2]],
 ])('module data (%s)', (_, head) => {
   test('is parsed only once, even if it spans many chunks', () => {
     const parts = 20_000;
@@ -131,28 +131,28 @@ describe('the inspector reports the step and key at which a truncated or corrupt
   // biome-ignore format: a table
   const cases: [string, number[], 'more' | 'broken', string, string | null, number][] = [
     // bytes                                      result    step                 key   bytes read
-    ['nothing',         [],                              'more',   'read-type',         null, 9],
-    ['a time',          [252, 1, 2],                     'more',   'read-expire',       null, 9],
-    ['seconds',         [253, 1],                        'more',   'read-expire',       null, 9],
-    ['a database',      [254, 0xc0],                     'broken', 'read-len',          null, 11],
-    ['sizes',           [251, 1],                        'more',   'read-len',          null, 9],
-    ['an aux field',    [250, 1, 97],                    'more',   'read-aux',          null, 9],
-    ['a module ID',     [247, 0x81],                     'more',   'read-module-aux',   null, 9],
-    ['module aux data', [247, ...MODULE_ID, 2, 2, 5, 9], 'more',   'read-module-aux',   null, 22],
-    ['a module opcode', [247, ...MODULE_ID, 2, 2, 9],    'broken', 'read-module-aux',   null, 22],
-    ['functions',       [245, 5],                        'more',   'read-functions',    null, 9],
-    ['old functions',   [246, 5],                        'more',   'read-functions',    null, 9],
-    ['wrong functions', [245, 1, 120],                   'broken', 'read-functions',    null, 12],
-    ['a key',           [0, 5, 97],                      'more',   'read-key',          null, 10],
-    ['a value',         [0, 1, 97, 5, 98],               'more',   'read-object-value', 'a',  10],
-    ['a broken value',  [16, 1, 97, 3, 98, 98, 98],      'broken', 'read-object-value', 'a',  16],
-    ['an element',      [2, 1, 97, 2, 1, 98],            'more',   'read-object-value', 'a',  15],
-    ['a duplicate',     [2, 1, 97, 2, 1, 98, 1, 98],     'broken', 'read-object-value', 'a',  17],
-    ['a stream',        [15, 1, 97, 0, 0xc0],            'broken', 'read-object-value', 'a',  14],
-    ['an old module',   [6, 1, 97, 0],                   'broken', 'read-object-value', 'a',  12],
+    ['nothing after the header', [],                              'more',   'read-type',         null, 9],
+    ['a truncated expiry time in ms', [252, 1, 2],                     'more',   'read-expire',       null, 9],
+    ['a truncated expiry time in seconds', [253, 1],                        'more',   'read-expire',       null, 9],
+    ['an invalid database index', [254, 0xc0],                     'broken', 'read-len',          null, 11],
+    ['a truncated RESIZEDB', [251, 1],                        'more',   'read-len',          null, 9],
+    ['a truncated aux field', [250, 1, 97],                    'more',   'read-aux',          null, 9],
+    ['a truncated module ID', [247, 0x81],                     'more',   'read-module-aux',   null, 9],
+    ['truncated module aux data', [247, ...MODULE_ID, 2, 2, 5, 9], 'more',   'read-module-aux',   null, 22],
+    ['an unknown module opcode', [247, ...MODULE_ID, 2, 2, 9],    'broken', 'read-module-aux',   null, 22],
+    ['a truncated library', [245, 5],                        'more',   'read-functions',    null, 9],
+    ['a truncated pre-GA library', [246, 5],                        'more',   'read-functions',    null, 9],
+    ['an invalid library', [245, 1, 120],                   'broken', 'read-functions',    null, 12],
+    ['a truncated key', [0, 5, 97],                      'more',   'read-key',          null, 10],
+    ['a truncated value', [0, 1, 97, 5, 98],               'more',   'read-object-value', 'a',  10],
+    ['a corrupt value', [16, 1, 97, 3, 98, 98, 98],      'broken', 'read-object-value', 'a',  16],
+    ['a set with a missing member', [2, 1, 97, 2, 1, 98],            'more',   'read-object-value', 'a',  15],
+    ['a duplicate set member', [2, 1, 97, 2, 1, 98, 1, 98],     'broken', 'read-object-value', 'a',  17],
+    ['a corrupt stream', [15, 1, 97, 0, 0xc0],            'broken', 'read-object-value', 'a',  14],
+    ['a pre-GA module value', [6, 1, 97, 0],                   'broken', 'read-object-value', 'a',  12],
     ['an unknown type', [99, 1, 97, 0],                  'broken', 'read-type',         null, 10],
-    ['a checksum',      [255, 1, 2],                     'more',   'check-sum',         null, 10],
-    ['an invalid one',  [255, 1, 2, 3, 4, 5, 6, 7, 8],   'broken', 'check-sum',         null, 10],
+    ['a truncated checksum', [255, 1, 2],                     'more',   'check-sum',         null, 10],
+    ['a wrong checksum', [255, 1, 2, 3, 4, 5, 6, 7, 8],   'broken', 'check-sum',         null, 10],
   ];
 
   test.each(cases)('input: %s', (_, bytes, kind, doing, key, read) => {

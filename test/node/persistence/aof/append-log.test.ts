@@ -97,11 +97,11 @@ describe('appendfsync always', () => {
   });
 
   test.each<[string, readonly string[], string, readonly string[]]>([
-    ['a blocked client', ['BLPOP l 0'], 'RPUSH l x', ['*2\r\n$1\r\nl\r\n$1\r\nx', ':1']],
+    ['the reply to a blocked client', ['BLPOP l 0'], 'RPUSH l x', ['*2\r\n$1\r\nl\r\n$1\r\nx', ':1']],
     ['a keyspace notification', ['SUBSCRIBE __keyevent@0__:set'], 'SET k v', ['message', '+OK']],
     ['PUBLISH in a transaction', ['SUBSCRIBE c'], 'MULTI|SET k v|PUBLISH c m|EXEC', ['message', ':1']],
     ['MONITOR', ['MONITOR'], 'SET k v', ['"SET" "k" "v"', '+OK']],
-  ])('no client sees a change before the fsync: %s', (_, asked, lines, received) => {
+  ])('a change is not revealed before the fsync through %s', (_, asked, lines, received) => {
     const server = serverWithAof(['appendfsync always', 'notify-keyspace-events EA']);
     const [other, client] = [server.connect(), server.connect()];
     for (const line of asked) other.cmd(line);

@@ -170,18 +170,18 @@ const OLD_FILE = [1, 2, 3].flatMap((i) => transaction(i).map(written)).join('');
 
 // biome-ignore format: a table
 const SCENARIOS: readonly (readonly [string, Scenario])[] = [
-  ['always, bases of RDB',      { conf: ['appendfsync always'], history: WRITTEN, atLeast: acknowledged }],
-  ['always, bases of commands', { conf: ['appendfsync always', 'aof-use-rdb-preamble no', 'aof-timestamp-enabled yes'],
+  ['always, RDB base files',    { conf: ['appendfsync always'], history: WRITTEN, atLeast: acknowledged }],
+  ['always, AOF base files',    { conf: ['appendfsync always', 'aof-use-rdb-preamble no', 'aof-timestamp-enabled yes'],
                                   history: WRITTEN, atLeast: acknowledged }],
-  ['everysec',                  { conf: ['appendfsync everysec'], history: SLOWLY, atLeast: untilTwoSecondsAgo }],
-  ['no',                        { conf: ['appendfsync no'], history: SLOWLY,
+  ['appendfsync everysec',      { conf: ['appendfsync everysec'], history: SLOWLY, atLeast: untilTwoSecondsAgo }],
+  ['appendfsync no',            { conf: ['appendfsync no'], history: SLOWLY,
                                   atLeast: (witness, _, how) => (how === 'killed' ? witness.acknowledged : 0) }],
-  ['turned on',                 { conf: ['appendonly no', 'appendfsync always'], later: ['appendfsync always'],
+  ['AOF enabled at runtime',    { conf: ['appendonly no', 'appendfsync always'], later: ['appendfsync always'],
                                   history: TURNED_ON, atLeast: kept }],
-  ['turned off and on',         { conf: ['appendfsync always'],
+  ['AOF disabled and re-enabled', { conf: ['appendfsync always'],
                                   history: TURNED_OFF_AND_ON,
                                   atLeast: kept }],
-  ['of an old version',         { conf: ['appendfsync always'], before: (disk) => oldFile(disk),
+  ['upgrade from a single-file AOF', { conf: ['appendfsync always'], before: (disk) => oldFile(disk),
                                   already: 3,
                                   history: WRITTEN, atLeast: (witness) => Math.max(3, witness.acknowledged) }],
 ];

@@ -99,9 +99,9 @@ describe('with appendfsync everysec, a failed fsync', () => {
   });
 
   test.each([
-    ['1', 'that rewrite repairs it', '1'],
-    ['2', 'the next rewrite repairs it', '2'],
-  ])('is repaired if it hits incremental file %s during a rewrite: %s', (file, _, rewrites) => {
+    ['1', 'the running rewrite', '1'],
+    ['2', 'the next rewrite', '2'],
+  ])('of incremental file %s during a rewrite is repaired by %s', (file, _, rewrites) => {
     const { server, disk } = serverOn('appendfsync everysec', 'rdb-key-save-delay 200000');
     server.cmd('SET k 1');
     server.cmd('BGREWRITEAOF');

@@ -76,10 +76,10 @@ describe('a truncated last AOF file', () => {
     ['inside a command', SET_AB + written('SET c 3').slice(0, -4), 2],
     ['inside a line', `${SET_AB}*3\r\n$`, 2],
     ['inside a transaction', SET_AB + MULTI, 2],
-    ['with trailing zeros', SET_AB + '\0'.repeat(10_000), 2],
-    ['in zeros inside a command', `${SET_AB}${written('SET c 3').slice(0, 20)}\0\0\0`, 2],
+    ['with zero bytes', SET_AB + '\0'.repeat(10_000), 2],
+    ['with zero bytes inside a command', `${SET_AB}${written('SET c 3').slice(0, 20)}\0\0\0`, 2],
     ['inside a command in a transaction', `${SET_AB}${MULTI}*3\r\n$3\r\nSE`, 2],
-  ])('is cut after its last complete command if it ends %s', (_, text, keys) => {
+  ])('is loaded up to its last complete command if it ends %s', (_, text, keys) => {
     const server = serverWithAof([], incrOnly(text));
     expect(server.exits).toEqual([]);
     expect(server.cmd('DBSIZE')).toBe(`:${keys}\r\n`);
@@ -105,7 +105,7 @@ describe('a truncated last AOF file', () => {
       /Unexpected end of file reading the append only/,
     ],
     [
-      'in an annotation',
+      'inside an annotation',
       ['aof-load-truncated no'],
       `${SET_AB}#TS:17`,
       /Unexpected end of file reading the append only/,
@@ -118,12 +118,12 @@ describe('a truncated last AOF file', () => {
   });
 });
 
-describe('startup fails and leaves the AOF files unchanged if it finds', () => {
+describe('startup fails and leaves the AOF files unchanged if the server finds', () => {
   const first = SET_AB.slice(0, -3);
 
   test.each<[string, Readonly<Record<string, string>>, string]>([
     [
-      'no command',
+      'text that is not a command',
       { [INCR]: `${SET_AB}hello\r\n` },
       'Bad file format reading the append only file appendonly.aof.1.incr.aof: make a',
     ],
@@ -134,7 +134,7 @@ describe('startup fails and leaves the AOF files unchanged if it finds', () => {
     ],
     ['an unknown option', { [INCR]: SET_AB + written('SET a 2 IFEQ 1') }, "Cannot apply 'set' reading the append only"],
     ['SELECT of a missing database', { [INCR]: SET_AB + written('SELECT 99') }, "Cannot apply 'select' reading"],
-    ['RESTORE of an unknown payload', { [INCR]: SET_AB + written('RESTORE c 0 x') }, "Cannot apply 'restore' reading"],
+    ['RESTORE with a bad payload', { [INCR]: SET_AB + written('RESTORE c 0 x') }, "Cannot apply 'restore' reading"],
     [
       'an unknown option in a transaction',
       { [INCR]: SET_AB + written('MULTI') + written('SET a 2 IFEQ 1') + written('EXEC') },
@@ -151,11 +151,11 @@ describe('startup fails and leaves the AOF files unchanged if it finds', () => {
       'Fatal error: the truncated file is not the last file',
     ],
     [
-      'a file that is missing',
+      'that a file in the manifest is missing',
       { [MANIFEST]: TWO_INCRS, [INCR]: SET_AB },
       'Unable to obtain the AOF file appendonly.aof.2.incr.aof length. stat: No such file or directory',
     ],
-    ['a manifest without lines', { [MANIFEST]: '' }, 'Found an empty AOF manifest'],
+    ['an empty manifest', { [MANIFEST]: '' }, 'Found an empty AOF manifest'],
     ['a malformed manifest', { [MANIFEST]: 'nonsense\n' }, 'Invalid AOF manifest file format'],
     ['a truncated RDB', { [INCR]: 'REDIS0010' }, 'Terminating server after rdb file reading failure.'],
   ])('%s', (_, pages, line) => {
@@ -170,7 +170,7 @@ describe('startup fails and leaves the AOF files unchanged if it finds', () => {
 });
 
 describe('a single-file AOF from before Redis 7.0', () => {
-  test('is moved into the AOF directory and becomes the base', () => {
+  test('is moved into the AOF directory and used as the base file', () => {
     const disk = diskWith({ 'appendonly.aof': SET_AB });
     const server = serverWithAof([], disk);
     expect(server.cmd('DBSIZE')).toBe(':2\r\n');
@@ -197,8 +197,8 @@ describe('a single-file AOF from before Redis 7.0', () => {
     ['nothing', '', 1],
     ['zeros', '\0'.repeat(10_000), 1],
     ['commands', SET_AB, 3],
-    ['commands and zeros', `${SET_AB}\0\0`, 3],
-    ['zeros inside a command', `${SET_AB}${written('SET c 3').slice(0, 20)}\0\0\0`, 3],
+    ['commands and zero bytes', `${SET_AB}\0\0`, 3],
+    ['a command that ends in zero bytes', `${SET_AB}${written('SET c 3').slice(0, 20)}\0\0\0`, 3],
   ])('is loaded if its RDB preamble ends in zero bytes and is followed by %s', (_, tail, keys) => {
     const server = serverWithAof(['appendonly no', 'rdbchecksum no']);
     server.cmd('SET inside 1');

@@ -36,7 +36,7 @@ function synced(appendfsync: 'no' | 'always' = 'no') {
   return { all, primary, replica };
 }
 
-describe.each(['SET', 'MULTI'])('the AOF of a replica, written with %s', (how) => {
+describe.each(['SET', 'MULTI'])('the AOF of a replica whose primary writes with %s', (how) => {
   test("restores the primary's data after a restart, and contains no PING, REPLCONF or PUBLISH", () => {
     const { all, primary, replica } = synced();
     expect(afterStart(replica)).toBe(digest(primary));

@@ -157,7 +157,7 @@ describe('an automatic AOF rewrite', () => {
 });
 
 describe('CONFIG SET appendonly', () => {
-  test('setting it to yes sends writes to a temporary incremental file until the base file is ready', () => {
+  test('enabling the AOF sends writes to a temporary incremental file until the base file is ready', () => {
     const server = serverWithAof(['appendonly no', 'rdb-key-save-delay 20000', 'appendfsync no']);
     for (const key of ['a', 'b', 'c']) server.cmd(`SET ${key} 1`);
     expect(server.cmd('CONFIG SET appendonly yes')).toBe('+OK\r\n');
@@ -171,7 +171,7 @@ describe('CONFIG SET appendonly', () => {
     expectSameAfterStart(server);
   });
 
-  test('setting it to no stops appending and aborts a running rewrite', () => {
+  test('disabling the AOF stops appending and aborts a running rewrite', () => {
     const server = filled(['rdb-key-save-delay 20000', 'appendfsync no']);
     server.cmd('BGREWRITEAOF');
     expect(server.cmd('CONFIG SET appendonly no')).toBe('+OK\r\n');
@@ -188,7 +188,7 @@ describe('CONFIG SET appendonly', () => {
     ['in a transaction', ['MULTI', 'CONFIG SET appendonly yes', 'EXEC'], 'during a transaction'],
     ['during a BGSAVE', ['BGSAVE', 'CONFIG SET appendonly yes'], 'but there is already another background operation'],
     ['during a rewrite', ['BGREWRITEAOF', 'CONFIG SET appendonly yes'], 'but there is already an AOF rewriting in'],
-  ])('setting it to yes %s starts the first rewrite as soon as possible', (_, lines, why) => {
+  ])('enabling the AOF %s starts the first rewrite as soon as possible', (_, lines, why) => {
     const server = serverWithAof(['appendonly no', 'rdb-key-save-delay 20000', 'appendfsync no']);
     for (const key of ['a', 'b', 'c']) server.cmd(`SET ${key} 1`);
     const client = server.connect();
@@ -201,7 +201,7 @@ describe('CONFIG SET appendonly', () => {
     expectSameAfterStart(server);
   });
 
-  test('if the first rewrite after setting it to yes fails, the next one includes the intervening writes', () => {
+  test('if the initial AOF rewrite fails, the next rewrite includes the writes made in between', () => {
     const server = serverWithAof(['appendonly no', 'rdb-key-save-delay 20000', 'appendfsync no']);
     for (const key of ['a', 'b', 'c']) server.cmd(`SET ${key} 1`);
     const { files } = server.host;
@@ -219,7 +219,7 @@ describe('CONFIG SET appendonly', () => {
     expectSameAfterStart(server);
   });
 
-  test('setting it to yes returns an error if the AOF directory cannot be created', () => {
+  test('enabling the AOF returns an error if the AOF directory cannot be created', () => {
     const server = serverWithAof(['appendonly no']);
     const { files } = server.host;
     files.hasDirectory = () => false;
