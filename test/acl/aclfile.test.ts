@@ -40,13 +40,13 @@ test('ACL LOAD restores the users that ACL SAVE wrote', () => {
 const COMMENTED = `# Users of the caché\n  #user zoe on nopass\n#\nuser joe on >a#b +ping\n\n# no line end`;
 
 test.each([
-  ['LF', Buffer.from(COMMENTED)],
-  ['CRLF', Buffer.from(COMMENTED.replaceAll('\n', '\r\n'))],
-  ['CR', Buffer.from(COMMENTED.replaceAll('\n', '\r'))],
-  ['a BOM', Buffer.from(`\ufeff${COMMENTED}`)],
-  ['UTF-16', Buffer.from(`\ufeff${COMMENTED}`, 'utf16le')],
-  ['Latin-1', Buffer.from(COMMENTED, 'latin1')],
-])('comment lines are skipped at startup and by ACL LOAD: %s', (_, bytes) => {
+  ['LF line endings', Buffer.from(COMMENTED)],
+  ['CRLF line endings', Buffer.from(COMMENTED.replaceAll('\n', '\r\n'))],
+  ['CR line endings', Buffer.from(COMMENTED.replaceAll('\n', '\r'))],
+  ['a byte order mark', Buffer.from(`\ufeff${COMMENTED}`)],
+  ['UTF-16 encoding', Buffer.from(`\ufeff${COMMENTED}`, 'utf16le')],
+  ['Latin-1 encoding', Buffer.from(COMMENTED, 'latin1')],
+])('comment lines are skipped at startup and by ACL LOAD in a file with %s', (_, bytes) => {
   const server = withFile(bytes);
   const admin = server.connect();
   expect(admin.cmd('ACL USERS')).toBe('*2\r\n$7\r\ndefault\r\n$3\r\njoe\r\n');
@@ -75,7 +75,7 @@ test('ACL LOAD changes no users if the file is invalid or missing', () => {
   expect([admin.cmd('ACL LIST'), joe.open]).toEqual([users, true]);
 });
 
-test('ACL LOAD closes the clients of all users except default', () => {
+test('ACL LOAD disconnects the clients of all users except the default user', () => {
   const server = withFile(`user joe on >a +@all\n${OPEN}`);
   const [admin, joe, asking] = [server.connect(), server.connect(), server.connect()];
   joe.cmd('AUTH joe a');
@@ -84,7 +84,7 @@ test('ACL LOAD closes the clients of all users except default', () => {
   expect([admin.open, joe.open, asking.open]).toEqual([true, false, false]);
 });
 
-test('requirepass also applies after ACL LOAD', () => {
+test('requirepass still applies after ACL LOAD', () => {
   const server = withFile(OPEN, 'requirepass secret');
   const admin = server.connect();
   admin.cmd('AUTH secret');
@@ -104,7 +104,7 @@ test('permissions are checked again when a blocked client is served', () => {
   expect(admin.cmd('LLEN q')).toBe(':1\r\n');
 });
 
-test('each rule that allows a first argument logs a deprecation warning', () => {
+test('each rule that allows a specific first argument (+command|arg) logs a deprecation warning', () => {
   const server = new TestNode('user al +select|0');
   server.connect().cmd('ACL SETUSER joe +get +config|get +SET|Key (+select|1)');
   expect(
@@ -112,7 +112,7 @@ test('each rule that allows a first argument logs a deprecation warning', () => 
   ).toEqual(['(offender: +select|0)', '(offender: +SET|Key)', '(offender: +select|1)']);
 });
 
-test('a RESP3 subscriber that revokes its own permission for a subscribed channel is closed', () => {
+test('a RESP3 subscriber that revokes its own permission for a subscribed channel is disconnected', () => {
   const server = new TestNode();
   const [admin, listener] = [server.connect(), server.connect()];
   admin.cmd('ACL SETUSER joe on nopass +@all &a');

@@ -130,7 +130,7 @@ function mayRun(user: User, command: string, args: readonly string[]): boolean {
   return user.checkRequest(createCheck(commandNamed(command), request, 0, new KeyPositions())) === null;
 }
 
-test('permissions match the model, and survive a round trip through describe()', () => {
+test('ACL permissions match a reference model and survive a round trip through describe()', () => {
   const asked = fc.tuple(fc.constantFrom(...REQUESTS), fc.array(NAME, { minLength: 4, maxLength: 4 }), START);
   const run = fc.property(fc.array(RULES, { minLength: 1, maxLength: 3 }), fc.array(asked), (parts, requests) => {
     const selectors = parts.map((rules) => {

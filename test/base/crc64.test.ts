@@ -24,7 +24,7 @@ function referenceCrc(bytes: Uint8Array): string {
   return crc.toString(16).padStart(16, '0');
 }
 
-test('the CRC of 123456789 is the standard check value', () =>
+test('the CRC-64 of "123456789" is the standard check value', () =>
   expect(crcOf(Buffer.from('123456789'))).toBe('e9c6d914c4b8d9ca'));
 
 test('a CRC computed in several chunks matches the bitwise reference implementation', () => {

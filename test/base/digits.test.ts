@@ -13,11 +13,11 @@ function written(n: number): string {
   return bytes.toString('latin1', 3, end);
 }
 
-test.each([...EDGES, 2 ** 31 - 1, 2 ** 31, Number.MAX_SAFE_INTEGER])('writeDigits formats %i and its negative', (n) => {
+test.each([...EDGES, 2 ** 31 - 1, 2 ** 31, Number.MAX_SAFE_INTEGER])('writeDigits() formats ±%i in decimal', (n) => {
   expect(written(n)).toBe(String(n));
   expect(written(-n)).toBe(String(n === 0 ? 0 : -n));
 });
 
-test('writeDigits matches String() for random safe integers', () => {
+test('writeDigits() matches String() for random safe integers', () => {
   fc.assert(fc.property(fc.maxSafeInteger(), (n) => written(n) === String(n)));
 });

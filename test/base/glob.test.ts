@@ -46,7 +46,7 @@ test.each<[string, string, boolean]>([
   ['[\\]]',       ']',        true],
   ['[]',          'a',        false],
   ['[^]',         'a',        true],
-])('pattern %j matches %j: %s', (pattern, text, expected) => expect(matches(pattern, text)).toBe(expected));
+])('glob %j tested on %j returns %s', (pattern, text, expected) => expect(matches(pattern, text)).toBe(expected));
 
 describe('matching a range of a buffer', () => {
   test('ignores the bytes outside the range', () => {

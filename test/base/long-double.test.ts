@@ -64,7 +64,7 @@ test.each([
   ['.5',                                    '5.',                     '5.5'],
   ['1e5',                                   '1E-5',                   '100000.00001000000000317'],
   ['79228162514264337593543950336',         '1',                      '79228162514264337593543950336'],
-])('INCRBYFLOAT of %j by %j gives %s', (a, b, sum) => expect(increased(a, b)).toBe(sum));
+])('INCRBYFLOAT on the value %j with the increment %j gives "%s"', (a, b, sum) => expect(increased(a, b)).toBe(sum));
 
 test('very large and very long numbers give the same sums as in Redis', () => {
   expect(increased('1e300', '1')).toHaveLength(301);

@@ -20,7 +20,7 @@ function compress(bytes: Uint8Array): Uint8Array | null {
   return n === 0 ? null : compressor.out.slice(0, n);
 }
 
-test('decompressing compressed data returns the input', () => {
+test('decompress() restores the data that was passed to compress()', () => {
   fc.assert(
     fc.property(fc.oneof(repetitive, fc.uint8Array({ maxLength: 600 })), (bytes) => {
       const compressed = compress(bytes);

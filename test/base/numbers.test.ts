@@ -176,7 +176,7 @@ describe('round trips', () => {
     );
   });
 
-  test('formatScore prints short binary fractions exactly', () => {
+  test('formatScore() prints short binary fractions exactly', () => {
     // These strings are the output of printf("%.17g") in C.
     const printedByC = [
       '0.5',
@@ -205,7 +205,7 @@ describe('round trips', () => {
     );
   });
 
-  test('parseDouble agrees with Number() on long decimals', () => {
+  test('parseDouble() agrees with Number() on long decimals', () => {
     fc.assert(
       fc.property(fc.stringMatching(/^[+-]?[0-9]{0,20}\.?[0-9]{0,20}$/), (text) => {
         const valid = /[0-9]/.test(text);
@@ -216,7 +216,7 @@ describe('round trips', () => {
   });
 });
 
-test('addInt64 returns null on overflow', () => {
+test('addInt64() returns null on overflow', () => {
   expect(addInt64(2n ** 63n - 2n, 1n)).toBe(2n ** 63n - 1n);
   expect(addInt64(2n ** 63n - 1n, 1n)).toBe(null);
   expect(addInt64(-(2n ** 63n), -1n)).toBe(null);

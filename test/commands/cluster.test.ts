@@ -85,7 +85,7 @@ describe('after a PING from a replica', () => {
   });
 });
 
-test('CLUSTER GETKEYSINSLOT still lists a local key after CLUSTER SETSLOT NODE is called with another node', () => {
+test('CLUSTER GETKEYSINSLOT still lists a local key after CLUSTER SETSLOT NODE names another node as the owner', () => {
   const node = new OfflineClusterNode(golden('six.conf'));
   node.run('SET {5460}x y');
   const slot = Number(node.run('CLUSTER KEYSLOT {5460}x').slice(1));
@@ -128,7 +128,7 @@ test.each([
   ['replica', 'CLUSTER FAILOVER',          '-ERR Master is down or failed, please use CLUSTER FAILOVER FORCE'],
   ['replica', 'cluster failover force',    '+OK'],
   ['replica', 'CLUSTER FAILOVER TAKEOVER', '+OK'],
-])('CLUSTER FAILOVER checks the role and options (config "%s"): %s', (conf, line, reply) => {
+])('CLUSTER FAILOVER validates the node role and its options (config "%s", command "%s")', (conf, line, reply) => {
   expect(new OfflineClusterNode(conf === '' ? '' : golden(`${conf}.conf`)).run(line)).toBe(reply);
 });
 

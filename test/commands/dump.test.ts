@@ -59,14 +59,14 @@ describe('keyspace events, dirty counter and propagation of RESTORE', () => {
 test.each<[string, string[]]>([
   ['0', ['new 0 k', 'restore 0 k']],
   [PAST, ['del 0 k']],
-])('RESTORE REPLACE over an expired key emits no expired event (ttl %s)', (ttl, events) => {
+])('RESTORE REPLACE of an expired key does not emit an "expired" event (TTL %s)', (ttl, events) => {
   const { server, payload } = serverWith('SET k w PX 5');
   server.now += 6;
   server.run('RESTORE', 'k', ttl, payload, 'REPLACE', 'ABSTTL');
   expect(server.events).toEqual(events);
 });
 
-test('RESTORE on a replica stores an already expired key but hides it', () => {
+test('RESTORE on a replica stores an already expired key but hides it from reads', () => {
   const { server, payload } = serverWith();
   server.engine.mayExpire = false;
   expect(server.run('RESTORE', 'k', PAST, payload, 'ABSTTL')).toBe('+OK\r\n');

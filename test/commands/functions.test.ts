@@ -57,7 +57,7 @@ const namesOf = (client: TestConnection): string[] =>
   [...client.run('FUNCTION', 'LIST').matchAll(/library_name\r\n\$\d+\r\n(\w+)/g)].map(([, name = '']) => name);
 
 describe('function libraries', () => {
-  test('FUNCTION LIST works in both protocols and includes the code with WITHCODE', () => {
+  test('FUNCTION LIST works in RESP2 and RESP3, and includes the code with WITHCODE', () => {
     const client = having('a');
     const head = '$12\r\nlibrary_name\r\n$1\r\na\r\n$6\r\nengine\r\n$3\r\nLUA\r\n$9\r\nfunctions\r\n*1\r\n';
     const f = (map: string, set: string, nil: string): string =>
@@ -74,20 +74,20 @@ describe('function libraries', () => {
     ['*', ['ab', 'b']],
     ['a*', ['ab']],
     ['c', []],
-  ])('FUNCTION LIST filters by LIBRARYNAME %s', (pattern, expected) => {
+  ])('FUNCTION LIST LIBRARYNAME %s returns only the matching libraries', (pattern, expected) => {
     const reply = having('ab', 'b').run('FUNCTION', 'LIST', 'LIBRARYNAME', pattern);
     expect(reply.startsWith(`*${expected.length}\r\n`)).toBe(true);
     for (const name of expected) expect(reply).toContain(`\r\n${name}\r\n`);
   });
 
-  test('FUNCTION DUMP returns the payload that was restored', () => {
+  test('FUNCTION DUMP returns the same payload that was passed to FUNCTION RESTORE', () => {
     const client = having('a', 'b');
     const payload = Buffer.from(client.run('FUNCTION', 'DUMP').split('\r\n').slice(1, -1).join('\r\n'), 'latin1');
     expect(payload).toEqual(Buffer.from(payloadOf('a', 'b')));
     expect(new TestNode().node.dumps.verify(Slice.of(payload))).toBe(true);
   });
 
-  test('FUNCTION DELETE removes one library and FUNCTION FLUSH removes all', () => {
+  test('FUNCTION DELETE removes one library and FUNCTION FLUSH removes all libraries', () => {
     const client = having('a', 'b', 'c');
     expect(client.run('FUNCTION', 'DELETE', 'b')).toBe(OK);
     expect(namesOf(client)).toEqual(['a', 'c']);
@@ -145,7 +145,7 @@ describe('FUNCTION LOAD', () => {
     expect(Buffer.concat(log).toString('latin1')).toContain('FUNCTION\r\n$4\r\nLOAD');
   });
 
-  test('rejects a function name that another library uses and changes nothing', () => {
+  test('fails without changing anything if another library already uses the function name', () => {
     const client = having('a');
     const other = Buffer.from("#!lua name=b\nredis.register_function('f_a', function() end)");
     expect(client.run('FUNCTION', 'LOAD', other)).toBe('-ERR Function f_a already exists\r\n');

@@ -30,7 +30,7 @@ describe('keyspace events and the dirty counter', () => {
     ['COPY none b',        [],                               ['keymiss 0 none'],                            0],
     ['SUNIONSTORE a b',    ['SET a 1', 'SADD b x'],          ['sunionstore 0 a'],                           1],
     ['MOVE a 1',           ['SET a 1'],                      ['new 1 a', 'move_from 0 a', 'move_to 1 a'],   1],
-  ])('%s after %j emits the expected events and change count', (command, before, events, changes) => {
+  ])('%s emits the expected events and change count after the commands %j', (command, before, events, changes) => {
     const server = new CommandRunner();
     for (const line of before) server.run(...line.split(' '));
     const { dirty } = server.engine;
@@ -40,7 +40,7 @@ describe('keyspace events and the dirty counter', () => {
 });
 
 describe('expiry and idle time', () => {
-  test('TTL rounds half up, PTTL is exact, and both are 0 in the last millisecond', () => {
+  test('TTL rounds to the nearest second, PTTL is exact, and both return 0 in the last millisecond', () => {
     const server = new CommandRunner();
     server.run('SET', 'k', 'v', 'PX', '2000');
     const actual: string[] = [];
@@ -77,7 +77,7 @@ describe('expiry and idle time', () => {
     ['ZRANGESTORE gone z 5 6',     'del 0 gone',                 1],
     ['ZRANGESTORE gone z 0 6',     'expired 0 gone',             1], // a non-empty result looks up the destination
     ['ZRANGESTORE gone gone 0 6',  'expired 0 gone',             0], // a source is always looked up
-  ])('an expired destination key emits del if the result is empty, and expired if it is looked up: %s', (command, event, changes) => {
+  ])('%s emits "del" if it only deletes its expired destination, or "expired" if it looks it up', (command, event, changes) => {
     const server = new CommandRunner();
     server.run('ZADD', 'z', '1', 'a');
     server.run('SET', 'gone', 'v', 'PX', '5');

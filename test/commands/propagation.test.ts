@@ -85,7 +85,7 @@ describe('an extension command that writes', () => {
 });
 
 describe('encoding of the replication stream', () => {
-  test('inline commands and requests with malformed line ends are re-encoded as canonical RESP', () => {
+  test('inline commands and requests with malformed line endings are re-encoded as canonical RESP', () => {
     const { client, reader: sink } = started();
     client.cmd('SET k 0');
     sink.take();
@@ -158,7 +158,7 @@ describe('the AOF and the replication stream', () => {
     return { client, propagation, stream: lines, log: () => linesOf(log.take(), server.node.engine.now) };
   };
 
-  test('each target tracks its own selected database', () => {
+  test('the AOF and the stream each track their own selected database', () => {
     const { client, propagation, stream, log } = both();
     client.cmd('SET k v');
     expect([stream(), log()]).toEqual([
@@ -185,7 +185,7 @@ describe('the AOF and the replication stream', () => {
       ['MULTI', 'SELECT 2', 'SET b 2', 'EXEC'],
     ],
     ['FLUSHALL', ['FLUSHALL'], ['FLUSHALL']],
-  ])('each target receives the expected commands for %s', (input, actual, logged) => {
+  ])('the AOF and the stream each receive the expected commands for %s', (input, actual, logged) => {
     const { client, stream, log } = both();
     client.cmd('SET k v');
     stream();
@@ -202,7 +202,7 @@ describe('the AOF and the replication stream', () => {
     expect([stream(), log()]).toEqual([[], ['SELECT 0', 'SET k v']]);
   });
 
-  test('neither target gets changes while propagation is muted', () => {
+  test('neither the AOF nor the stream receives changes while propagation is muted', () => {
     const { client, propagation, stream, log } = both();
     propagation.mute(true);
     client.cmd('SET k v');
@@ -220,7 +220,7 @@ describe('propagation of keys that the server deletes', () => {
   test.each([
     ['no', 'DEL'],
     ['yes', 'UNLINK'],
-  ])('active expiry with lazyfree-lazy-expire %s propagates %s', (lazily, word) => {
+  ])('with "lazyfree-lazy-expire %s", active expiry propagates %s', (lazily, word) => {
     const { server, client, lines } = started(`lazyfree-lazy-expire ${lazily}`);
     for (const key of ['a', 'b', 'c']) client.cmd(`SET ${key} v PX 50`);
     client.cmd('SELECT 3');
@@ -238,7 +238,7 @@ describe('propagation of keys that the server deletes', () => {
   test.each([
     ['no', 'DEL'],
     ['yes', 'UNLINK'],
-  ])('eviction with lazyfree-lazy-eviction %s propagates %s', (lazily, word) => {
+  ])('with "lazyfree-lazy-eviction %s", eviction propagates %s', (lazily, word) => {
     const { client, lines } = started('maxmemory-policy allkeys-lru', `lazyfree-lazy-eviction ${lazily}`);
     const value = 'x'.repeat(10_000);
     client.cmd('CONFIG SET maxmemory 3mb');
@@ -255,7 +255,7 @@ describe('propagation of keys that the server deletes', () => {
     expect(alive.size).toBeLessThan(300);
   });
 
-  test('eviction triggered inside a transaction is propagated after it', () => {
+  test('eviction triggered inside a transaction is propagated after the transaction', () => {
     const { client, lines } = started('maxmemory-policy allkeys-lru');
     const value = 'x'.repeat(100_000);
     for (let i = 0; i < 20; i++) client.run('SET', `k${i}`, value);
@@ -283,7 +283,7 @@ describe('propagation of keys that the server deletes', () => {
     expect(client.cmd('EXEC')).toBe('*1\r\n+OK\r\n');
   });
 
-  test('losing a slot propagates DEL for each of its keys', () => {
+  test('a node that loses a slot propagates DEL for each key in the slot', () => {
     const { server, client, lines } = started();
     client.cmd('SET {a}1 v');
     client.cmd('SET {a}2 v');

@@ -83,7 +83,7 @@ describe.each([
     expect(seen.size).toBeGreaterThan(count * 0.9);
   });
 
-  test('ZRANDMEMBER with a negative count allows repeats', () => {
+  test('ZRANDMEMBER with a negative count may return the same member more than once', () => {
     const picked = elements(filled().run('ZRANDMEMBER', 'z', `-${count * 3}`));
     expect(picked.length).toBe(count * 3);
     expect(new Set(picked).size).toBeLessThanOrEqual(count);

@@ -44,7 +44,7 @@ describe('keyspace events and the dirty counter', () => {
     ['PFCOUNT h h',                  ['PFADD h a'],        [],                                       0],
     ['PFMERGE h g',                  ['PFADD g a'],        ['keymiss 0 h', 'new 0 h', 'pfadd 0 h'],  1],
     ['PFDEBUG TODENSE h',            ['PFADD h a'],        [],                                       1],
-  ])('%s after %j emits the expected events and change count', (command, before, events, changes) => {
+  ])('%s emits the expected events and change count after the commands %j', (command, before, events, changes) => {
     const server = new CommandRunner();
     for (const line of before) server.run(...line.split(' '));
     const { dirty } = server.engine;
@@ -52,7 +52,7 @@ describe('keyspace events and the dirty counter', () => {
     expect([server.events, server.engine.dirty - dirty]).toEqual([events, changes]);
   });
 
-  test('the expired event comes before the events of a write to the same key', () => {
+  test('a write to an expired key emits the "expired" event before its own events', () => {
     const server = new CommandRunner();
     server.run('SET', 'k', '5', 'PX', '10');
     server.now += 11;
@@ -117,7 +117,7 @@ describe('large strings', () => {
 });
 
 describe('expire times near and beyond 2^53 ms', () => {
-  test('are reported with at least whole-second accuracy', () => {
+  test('are reported accurately to the second', () => {
     const server = new CommandRunner();
     server.run('SET', 'k', 'v', 'EXAT', '9223372036854775');
     expect(server.run('EXPIRETIME', 'k')).toBe(':9223372036854775\r\n');

@@ -25,7 +25,7 @@ function found(table: CommandTable, ...args: string[]): string | number {
 describe('rename-command', () => {
   const bytes = (text: string): Buffer => Buffer.from(text);
 
-  test('lookup finds the new name and not the old one', () => {
+  test('a renamed command is found under its new name but not its old name', () => {
     const table = tableOf(['get', idle], ['config', null], ['config|get', idle]);
     table.rename(bytes('GET'), bytes('Fetch'));
     table.rename(bytes('config'), bytes('b840fc02d524045429941cc15f59e41cb7be6c52'));
@@ -137,7 +137,7 @@ describe('table construction', () => {
     expect([found(table, 'here'), found(table, 'gone'), table.commands.length]).toEqual(['here', UNKNOWN_COMMAND, 1]);
   });
 
-  test('keeps a container only if one of its subcommands has a handler', () => {
+  test('keeps a container command only if one of its subcommands has a handler', () => {
     const table = tableOf(['box', null], ['box|a', idle], ['box|b', null], ['empty', null], ['empty|a', null]);
     expect(table.commands.map(({ name }) => name)).toEqual(['box', 'box|a']);
     expect(found(table, 'box', 'b')).toBe(UNKNOWN_SUBCOMMAND);
@@ -175,14 +175,14 @@ test.each<[column: string, flags: string, categories: string]>([
   ['admin',                 'admin',           '@admin @slow @dangerous'],
   ['pubsub blocking',       'pubsub blocking', '@pubsub @slow @blocking'],
   ['fast protected',        'fast',            '@fast'],
-])('parseFlags derives the flags and categories of %j', (column, flags, categories) => {
+])('parseFlags() derives the command flags and ACL categories from %j', (column, flags, categories) => {
   const read = parseFlags(column);
   expect(flagNames(read.flags).join(' ')).toBe(flags);
   expect(categoryNames(read.categories).join(' ')).toBe(categories);
 });
 
 describe('command rows', () => {
-  test('every row has a docs row, and vice versa', () => {
+  test('every command has a documentation row, and every documentation row has a command', () => {
     for (const { rows, docs } of GROUPS) {
       expect(
         docs()
@@ -219,7 +219,7 @@ describe('command rows', () => {
     ]);
   });
 
-  test('every row except a container has a handler', () => {
+  test('every command except container commands has a handler', () => {
     const containers = new Set(ALL.commands.flatMap(({ container }) => (container === null ? [] : [container.name])));
     const rows = GROUPS.flatMap(({ rows }) => rows);
     expect(rows.filter(([name, , , , , run]) => run === null && !containers.has(name))).toEqual([]);

@@ -9,12 +9,12 @@ playDialogues('watch');
 const QUEUED_ONE = '*1\r\n+PONG\r\n';
 
 test.each<[string, string[], string]>([
-  ['nothing else', [], '*-1\r\n'],
+  ['no other command', [], '*-1\r\n'],
   ['an EXEC with an argument', ['EXEC x'], QUEUED_ONE],
   ['an EXEC without MULTI', ['EXEC'], '*-1\r\n'],
   ['a DISCARD with an argument', ['DISCARD x'], '*-1\r\n'],
   ['an EXEC with an argument inside MULTI', ['MULTI', 'EXEC x'], QUEUED_ONE],
-])('EXEC aborts only if the modified key is still watched, after the client sent %s', (_, input, expected) => {
+])('EXEC aborts only if the modified key is still watched (WATCH followed by %s)', (_, input, expected) => {
   const server = new TestNode();
   const [client, other] = [server.connect(), server.connect()];
   client.cmd('WATCH k');

@@ -85,7 +85,7 @@ test('random alloc, realloc and free calls never corrupt another block and leak 
 });
 
 describe('reserved memory', () => {
-  test('only the short first segment is reserved until it is full', () => {
+  test('the arena reserves only its small first segment until that segment is full', () => {
     const arena = new Arena();
     expect(arena.reserved).toBe(0);
     for (let i = 0; i < 10; i++) arena.alloc(100 * KIB);
@@ -111,7 +111,7 @@ describe('reserved memory', () => {
     expect(bytesAt(arena, arena.alloc(100), 100)).toHaveLength(100);
   });
 
-  test('a block that fits no free run of the first segment goes into a new segment', () => {
+  test('a block is placed in a new segment if the first segment has too little contiguous free space', () => {
     const arena = new Arena();
     const held = Array.from({ length: 10 }, () => arena.alloc(100 * KIB));
     for (let i = 0; i < 10; i += 2) arena.free(held[i]!);
@@ -184,7 +184,7 @@ describe('running out of memory', () => {
     expect(arena.alloc(20 * MIB)).not.toBe(0);
   });
 
-  test('onShort is called when the reserve is used up, and a running command can still allocate', () => {
+  test('onShort() is called when memory runs low, and the running command can still allocate', () => {
     const arena = new Arena();
     arena.alloc(2 * MIB);
     const notified: boolean[] = [];

@@ -12,7 +12,7 @@ function entry(db: Database, key: string, at = NO_EXPIRY): number {
   return db.newEntry(bytes, viewOf(bytes), 0, bytes.length, STRING, at, 0);
 }
 
-test('BulkInserter inserts 5,000 keys into the correct one of two databases', () => {
+test('BulkInserter inserts each of 5,000 keys into the correct database', () => {
   const server = new CommandRunner();
   const inserter = new BulkInserter(server.engine);
   const random = seeded(7);

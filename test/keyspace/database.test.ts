@@ -167,7 +167,7 @@ describe('expiry', () => {
     expect(textOf(db, db.find(set, 1))).toBe('new');
   });
 
-  test('setExpire and adopt preserve the LRU clock when they move an entry', () => {
+  test('setExpire() and adopt() preserve the LRU clock when they move an entry', () => {
     const engine = newEngine();
     const db = engine.database(0);
     const set = request('SET', 'k', 'v', 'to');

@@ -11,7 +11,7 @@ const hasher = new KeyHasher(0x1234_5678, 0x0fed_cba9);
 /** Keys from a small alphabet, so that hash tags are common. */
 const keys = fc.array(fc.constantFrom(...Buffer.from('{}ab\x00\xff', 'latin1')), { maxLength: 12 });
 
-test('the slot of a key does not depend on the surrounding bytes', () => {
+test('the slot of a key does not depend on the bytes around the key in the buffer', () => {
   fc.assert(
     fc.property(keys, keys, keys, (before, key, after) => {
       const buf = Buffer.from([...before, ...key, ...after]);
@@ -22,7 +22,7 @@ test('the slot of a key does not depend on the surrounding bytes', () => {
   );
 });
 
-test.each(['x{y', '{', 'abcd{}ef', '{x}y'])('hashing %s does not read past the end of the key', (key) => {
+test.each(['x{y', '{', 'abcd{}ef', '{x}y'])('hashing the key "%s" does not read past the end of the key', (key) => {
   let last = -1;
   const buf = Buffer.from(`${key}and} more`);
   const watched = new Proxy(buf, {

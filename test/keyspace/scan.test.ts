@@ -61,8 +61,8 @@ describe('SCAN', () => {
 
   const NAMES: Record<string, (i: number) => string> = {
     'in one slot': (i) => `{tag}${i}`,
-    'in all slots': (i) => `key:${i}`,
-    'in few slots': (i) => `{${i % 3}}${i}`,
+    'spread over all slots': (i) => `key:${i}`,
+    'in three slots': (i) => `{${i % 3}}${i}`,
   };
 
   describe.each(Object.entries(NAMES))('returns every key that exists throughout the scan, with keys %s', (_, name) => {

@@ -27,7 +27,7 @@ function freeAll(engine: Engine): number {
 }
 
 describe('temporary databases', () => {
-  test('their keys are invisible until swapInTempDatabases() replaces the current keys with them', () => {
+  test('keys in temporary databases are invisible until swapInTempDatabases() is called', () => {
     const engine = newEngine();
     fill(engine.database(0), 0, 1000);
     fill(engine.database(2), 0, 10);
@@ -62,7 +62,7 @@ describe('temporary databases', () => {
     expect([server.engine.arena.used, server.engine.lazyFree.freed]).toEqual([before, 1]);
   });
 
-  test('FLUSHALL adds the objects that were waiting to be freed lazily to the count of freed objects', () => {
+  test('FLUSHALL counts objects that were still queued for lazy freeing as freed', () => {
     const server = new CommandRunner();
     server.run('SADD', 's', ...Array.from({ length: 5000 }, (_, i) => `m${i}`));
     server.run('UNLINK', 's');

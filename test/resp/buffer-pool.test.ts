@@ -10,7 +10,7 @@ test.each([
   [100_000, 65_536, false],
   [100_000, 131_073, false],
   [5 * MIB, 5 * MIB, false],
-])('a released buffer of %i bytes is reused for %i bytes: %s', (given, wanted, serves) => {
+])('BufferPool reuses a released %i-byte buffer for a %i-byte request (expected: %s)', (given, wanted, serves) => {
   const pool = new BufferPool();
   const first = pool.take(given);
   pool.release(first);

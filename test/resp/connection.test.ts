@@ -82,7 +82,7 @@ describe.each([1, 3, 1000])('when replies arrive in chunks of %i bytes', (size) 
 
   test.each<[string, string, Reply]>([
     ['null', '_\r\n', null],
-    ['booleans', '*2\r\n#t\r\n#f\r\n', [1, 0]],
+    ['boolean', '*2\r\n#t\r\n#f\r\n', [1, 0]],
     ['double', ',-inf\r\n', bytes('-inf')],
     ['big number', '(123456789012345678901234567890\r\n', bytes('123456789012345678901234567890')],
     ['bulk error', '!6\r\nERR no\r\n', new ReplyError('ERR no')],
@@ -104,7 +104,7 @@ describe.each([1, 3, 1000])('when replies arrive in chunks of %i bytes', (size) 
     expect([results, pushes]).toEqual([[1, 2], [[bytes('invalidate'), null]]]);
   });
 
-  test('RESP2 messages after SUBSCRIBE go to onPush', () => {
+  test('RESP2 messages that arrive after SUBSCRIBE are passed to onPush', () => {
     const pushes: Reply[] = [];
     const { peer, connection } = open({ onPush: (message) => pushes.push(message) });
     connection.send(['SUBSCRIBE', 'c']);
@@ -114,12 +114,12 @@ describe.each([1, 3, 1000])('when replies arrive in chunks of %i bytes', (size) 
   });
 
   test.each([
-    ['an unknown type', 'HTTP/1.1 400', 'got "H" as reply type byte'],
-    ['RESP3 that was not enabled', '_\r\n', 'got "_" as reply type byte'],
+    ['an unknown type byte', 'HTTP/1.1 400', 'got "H" as reply type byte'],
+    ['a RESP3 reply on a RESP2 connection', '_\r\n', 'got "_" as reply type byte'],
     ['an invalid integer', ':1x\r\n', 'invalid integer'],
     ['a negative length', '$-2\r\n', 'invalid length'],
     ['a payload without CRLF', '$1\r\nabc', 'expected CRLF'],
-    ['an endless line', `+${'x'.repeat(64)}`, 'reply is longer than 64 bytes'],
+    ['an oversized line without CRLF', `+${'x'.repeat(64)}`, 'reply is longer than 64 bytes'],
     ['an oversized payload', `$999\r\n${'x'.repeat(64)}`, 'reply is longer than 64 bytes'],
     ['an oversized array', `*99\r\n${':1\r\n'.repeat(16)}`, 'reply is longer than 64 bytes'],
   ])('%s closes the connection with a protocol error after the earlier replies are delivered', (_, wire, reason) => {
@@ -174,7 +174,7 @@ test('an unsolicited reply closes the connection with a protocol error if there 
   expect(closes).toMatchObject([{ kind: 'protocol' }]);
 });
 
-test('a lost connection fails pending and later requests, and nothing more is written', () => {
+test('after the connection is lost, pending and new requests fail and nothing more is written', () => {
   const { peer, results, closes, request } = open();
   request('A');
   peer.events.onDown('Connection reset by peer');

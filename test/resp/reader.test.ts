@@ -156,7 +156,7 @@ describe('RequestParser returns the same requests however the input is split', (
     );
   });
 
-  test('invalid input gives the same error for any split, and never throws', () => {
+  test('invalid input produces the same error however it is split, and the parser never throws', () => {
     const letters = fc.constantFrom(
       ...'*$-0123459 \r\n"\'\\xq\0P',
       '\r\n',

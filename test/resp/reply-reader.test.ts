@@ -55,7 +55,7 @@ describe('invalid input', () => {
     expect(result.errors).toEqual(['Protocol error, got "H" as reply type byte']);
   });
 
-  test('an impossible array length is a protocol error', () => {
+  test('an out-of-range array length is a protocol error', () => {
     expect(read(bytes('*99999999999\r\n')).errors).toHaveLength(1);
   });
 
@@ -63,7 +63,7 @@ describe('invalid input', () => {
     expect(read(bytes('*1\r\n'.repeat(200_000))).errors).toHaveLength(1);
   });
 
-  test('an integer with non-digit bytes does not throw', () => {
+  test('the reader does not throw on an integer reply that contains non-digit bytes', () => {
     const junk = Array.from({ length: 40 }, (_, i) => Buffer.from([58, 255 - i, 255, 250, 255, 240, 255, 255, 13, 10]));
     expect(() => read(...junk)).not.toThrow();
     expect(() => read(Buffer.from(`:${'\xff'.repeat(60)}\r\n`, 'latin1'))).not.toThrow();
@@ -78,7 +78,7 @@ describe('invalid input', () => {
   });
 });
 
-test('encodeRequest counts lengths in bytes, not characters', () => {
+test('encodeRequest() counts lengths in bytes, not characters', () => {
   expect(encodeRequest(['SET', 'ä', Buffer.from([0, 255])]).toString('latin1')).toBe(
     '*3\r\n$3\r\nSET\r\n$2\r\n\xc3\xa4\r\n$2\r\n\x00\xff\r\n',
   );

@@ -33,7 +33,7 @@ describe.each(GROUPS)('raw byte streams get the same replies as from redis-serve
   const short = streams.filter(
     ({ title, writes }) => title !== SKIPPED_BY_US && writes.every((bytes) => bytes.length <= SHORT),
   );
-  test.each(short.map((stream) => [stream.title, stream] as const))('byte by byte: %s', (title, stream) => {
+  test.each(short.map((stream) => [stream.title, stream] as const))('sent one byte at a time: %s', (title, stream) => {
     if (title.startsWith('HTTP: ') || title === 'HTTP')
       return expect(converse(conf, stream, 1).closes).toBe(stream.closes);
     const closes = stream.closes || CLOSED_BY_US.has(title);

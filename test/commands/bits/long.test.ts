@@ -44,7 +44,7 @@ test('BITCOUNT matches a bytewise count, with and without a range', () => {
   );
 });
 
-test('BITOP matches a bytewise result, even if the destination is a source', () => {
+test('BITOP matches a bytewise computation, even if the destination is also a source key', () => {
   const strings = fc.array(aString, { minLength: 1, maxLength: 4 });
   const operations = fc.constantFrom(...(Object.keys(OPERATIONS) as (keyof typeof OPERATIONS)[]));
   fc.assert(
@@ -76,7 +76,7 @@ describe('the JavaScript bit kernel', () => {
     for (let i = 0; i < bytes.length; i++) bytes[i] = (i * seed) >> 2;
   };
 
-  test.each(['and', 'or', 'xor'] as const)('computes %s and the bit count like the WebAssembly kernel', (operation) => {
+  test.each(['and', 'or', 'xor'] as const)('matches the WebAssembly kernel for "%s" and bit counts', (operation) => {
     const results = [fast, plain].map((kernel) => {
       if (kernel === null) throw new Error('the WebAssembly kernel is unavailable');
       fill(kernel.into, 7);

@@ -171,7 +171,7 @@ describe('CLIENT KILL', () => {
     ['ID 1',                                       0],
     ['ID 1 SKIPME no',                             1],
     ['ID 2 ID 3',                                  1],
-  ])('filter %s kills %i clients', (filter, count) => {
+  ])('with the filter "%s", kills %i client(s)', (filter, count) => {
     const server = new TestNode();
     const [me] = [server.connect(), server.connect(), server.connect()];
     expect(me?.cmd(`CLIENT KILL ${filter}`)).toBe(`:${count}\r\n`);
@@ -206,13 +206,13 @@ describe('CLIENT REPLY', () => {
 
   // As in Redis 7.0.15, the array header and each element follow the reply mode in effect when they are written.
   test.each<[string, string[], string[], string]>([
-    ['OFF in EXEC', [], ['PING 1', 'CLIENT REPLY OFF', 'PING 2'], '*3\r\n$1\r\n1\r\n'],
-    ['SKIP in EXEC', [], ['PING 1', 'CLIENT REPLY SKIP', 'PING 2'], '*3\r\n$1\r\n1\r\n$1\r\n2\r\n'],
-    ['ON in EXEC', ['CLIENT REPLY OFF'], ['PING 1', 'CLIENT REPLY ON', 'PING 2'], '+OK\r\n$1\r\n2\r\n+PONG\r\n'],
-    ['SKIP and ON in EXEC', [], ['CLIENT REPLY SKIP', 'CLIENT REPLY ON'], '*2\r\n+OK\r\n'],
-    ['SKIP and SUBSCRIBE in EXEC', [], ['CLIENT REPLY SKIP', 'SUBSCRIBE c'], `*2\r\n${CONFIRMED}`],
-    ['OFF and ON in EXEC', [], ['CLIENT REPLY OFF', 'PING 1', 'CLIENT REPLY ON'], '*3\r\n+OK\r\n+PONG\r\n'],
-  ])('%s suppresses the same replies as in Redis', (_, before, queued, received) => {
+    ['OFF in MULTI', [], ['PING 1', 'CLIENT REPLY OFF', 'PING 2'], '*3\r\n$1\r\n1\r\n'],
+    ['SKIP in MULTI', [], ['PING 1', 'CLIENT REPLY SKIP', 'PING 2'], '*3\r\n$1\r\n1\r\n$1\r\n2\r\n'],
+    ['ON in MULTI', ['CLIENT REPLY OFF'], ['PING 1', 'CLIENT REPLY ON', 'PING 2'], '+OK\r\n$1\r\n2\r\n+PONG\r\n'],
+    ['SKIP and ON in MULTI', [], ['CLIENT REPLY SKIP', 'CLIENT REPLY ON'], '*2\r\n+OK\r\n'],
+    ['SKIP and SUBSCRIBE in MULTI', [], ['CLIENT REPLY SKIP', 'SUBSCRIBE c'], `*2\r\n${CONFIRMED}`],
+    ['OFF and ON in MULTI', [], ['CLIENT REPLY OFF', 'PING 1', 'CLIENT REPLY ON'], '*3\r\n+OK\r\n+PONG\r\n'],
+  ])('using %s suppresses the same replies as in Redis', (_, before, queued, received) => {
     const client = new TestNode().connect();
     for (const input of [...before, 'MULTI', ...queued]) client.cmd(input);
     expect(client.cmd('EXEC') + client.cmd('PING')).toBe(received);
@@ -276,7 +276,7 @@ describe('CLIENT PAUSE', () => {
     expect(b.take()).toBe('+OK\r\n');
   });
 
-  test('CLIENT UNPAUSE does not end the write pause of a failover', () => {
+  test('CLIENT UNPAUSE does not end a write pause that was started by a failover', () => {
     const server = new TestNode();
     const [a, b] = [server.connect(), server.connect()];
     server.node.writesPaused(1000);
@@ -290,7 +290,7 @@ describe('CLIENT PAUSE', () => {
     expect(b.take()).toBe('+OK\r\n');
   });
 
-  test('keeps expired keys from being deleted', () => {
+  test('prevents the deletion of expired keys', () => {
     const server = new TestNode();
     const client = server.connect();
     client.cmd('SET k v PX 50');

@@ -21,7 +21,7 @@ describe('an argument longer than 16 MiB', () => {
     expect(client.cmd('PING')).toBe('+PONG\r\n');
   });
 
-  test('works as a key but triggers no keyspace event', () => {
+  test('is accepted as a key name but triggers no keyspace event', () => {
     const server = new TestNode('notify-keyspace-events KEA');
     const [client, listener] = [server.connect(), server.connect()];
     listener.cmd('PSUBSCRIBE *');

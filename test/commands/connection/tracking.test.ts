@@ -46,6 +46,6 @@ test.each<[string, Partial<TrackingOptions>, TrackingState | null, string | null
     stateWith({ broadcast: true, prefixes: ['a'] }),
     prefixesOverlap('a', 'an existing', 'a'),
   ],
-])('checkTracking() accepts or rejects the options correctly: %s', (_, options, state, expected) => {
+])('checkTracking() rejects only conflicting CLIENT TRACKING options: %s', (_, options, state, expected) => {
   expect(checkTracking({ ...PLAIN, ...options }, state)).toBe(expected);
 });

@@ -45,13 +45,13 @@ test('SORT counts a keyspace hit or miss for each key it looks up, and one chang
   expect(client.cmd('INFO')).toMatch(/since_last_save:7\r.*keyspace_hits:2\r\nkeyspace_misses:2\r/s);
 });
 
-test('SORT ALPHA compares the bytes after a zero byte', () => {
+test('SORT ALPHA also compares the bytes that follow a NUL byte', () => {
   const client = new TestNode().connect();
   client.run('RPUSH', 'l', 'a\0b', 'a\0a', 'B');
   expect(client.cmd('SORT l ALPHA')).toBe('*3\r\n$1\r\nB\r\n$3\r\na\0a\r\n$3\r\na\0b\r\n');
 });
 
-test('BITFIELD counts one change if all operations fail but the string grows', () => {
+test('BITFIELD adds 1 to the dirty counter if all operations fail but the string grows', () => {
   const client = new TestNode().connect();
   for (let i = 0; i < 2; i++) client.cmd('BITFIELD b OVERFLOW FAIL INCRBY u2 0 9 INCRBY u2 0 9');
   expect(client.cmd('INFO persistence')).toContain('since_last_save:1\r');

@@ -73,7 +73,7 @@ describe('DEBUG OBJECT', () => {
     ['SET k 100000',     / encoding:int serializedlength:5 /],
     ['SET k 5000000000', / encoding:int serializedlength:11 /],
     ['ZADD k 1 a',       / encoding:listpack serializedlength:13 /],
-  ])('describes the value after %s', (setup, line) => {
+  ])('reports the metadata of the value created by %s', (setup, line) => {
     const client = testServer().connect();
     client.cmd(setup);
     expect(client.cmd('DEBUG OBJECT k')).toMatch(line);
@@ -108,6 +108,6 @@ describe('DEBUG HTSTATS', () => {
   });
 });
 
-test('DEBUG STRINGMATCH-TEST terminates', () => {
+test('DEBUG STRINGMATCH-TEST runs to completion', () => {
   expect(testServer().connect().cmd('DEBUG STRINGMATCH-TEST')).toBe('+Apparently Redis did not crash: test passed\r\n');
 });

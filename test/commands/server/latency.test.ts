@@ -31,7 +31,7 @@ describe('latency events', () => {
     expect(client.cmd('LATENCY LATEST')).toBe('*0\r\n');
   });
 
-  test('commands that reach the threshold are recorded as command or fast-command', () => {
+  test('a command that reaches the threshold is recorded as a "command" or "fast-command" event', () => {
     const { client, slow } = serverOf();
     slow(19.9, 'KEYS *');
     slow(20, 'KEYS *');
@@ -60,7 +60,7 @@ describe('latency events', () => {
     expect(client.cmd('LATENCY LATEST')).toBe(`*1\r\n*4\r\n$7\r\ncommand\r\n:${now}\r\n:20\r\n:900\r\n`);
   });
 
-  test('expiry and eviction record cycle and deletion events', () => {
+  test('expiry and eviction record the latency of their cycles and of key deletions', () => {
     const { server, client } = serverOf('maxmemory-policy allkeys-lru');
     client.cmd('SET volatile v PX 50');
     server.host.clockReadMicros = 30_000;
@@ -108,7 +108,7 @@ describe('LATENCY GRAPH', () => {
   });
   const RULE = '-'.repeat(80);
 
-  test('matches redis-server for samples of 100, 300 and 50 ms', () => {
+  test('draws the same graph as redis-server for samples of 100, 300 and 50 ms', () => {
     expect(drawLatency(eventOf([10, 100], [11, 300], [12, 50]), 13).split('\n')).toEqual([
       'command - high 300 ms, low 50 ms (all time high 300 ms)',
       RULE,
@@ -145,7 +145,7 @@ describe('LATENCY GRAPH', () => {
     expect(lines.slice(-8)).toEqual(['#', '|', '|', '|', ' ', '1', 's', '']);
   });
 
-  test('is a verbatim string in RESP3', () => {
+  test('replies with a verbatim string in RESP3', () => {
     const { client, slow } = serverOf();
     slow(30, 'KEYS *');
     client.cmd('HELLO 3');
@@ -177,7 +177,7 @@ describe('LATENCY DOCTOR', () => {
   test.each([
     ['-1', 'The slow log is disabled'],
     ['30000', 'threshold is too high'],
-  ])('gives slow log advice with slowlog-log-slower-than %s', (slowerThan, expected) => {
+  ])('gives advice about the slow log when slowlog-log-slower-than is %s', (slowerThan, expected) => {
     const { client, slow } = serverOf(`slowlog-log-slower-than ${slowerThan}`);
     slow(25, 'KEYS *');
     expect(doctor(client)).toContain(expected);

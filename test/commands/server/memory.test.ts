@@ -47,7 +47,7 @@ describe('MEMORY STATS', () => {
     expect(metric('peak.allocated')).toBeGreaterThanOrEqual(metric('total.allocated'));
   });
 
-  test('is a map of maps in RESP3', () => {
+  test('replies with nested maps in RESP3', () => {
     const client = new TestNode().connect();
     client.cmd('HELLO 3');
     client.cmd('SET k v');

@@ -7,7 +7,7 @@ test.each([
   ['MODULE LOAD /tmp/any.so', '-ERR Error loading the extension. Please check the server logs.\r\n'],
   ['MODULE LOADEX /tmp/any.so', '-ERR Error loading the extension. Please check the server logs.\r\n'],
   ['MODULE UNLOAD any', '-ERR Error unloading module: no such module with that name\r\n'],
-])('%s replies as Redis does when no module can be loaded', (line, reply) => {
+])('%s returns the same reply as a Redis server that cannot load any module', (line, reply) => {
   expect(new TestNode('enable-module-command yes').connect().cmd(line)).toBe(reply);
 });
 

@@ -134,7 +134,7 @@ describe('monitor mode', () => {
     expect(monitor.cmd('MONITOR')).toBe('');
   });
 
-  test.each(['GET k', 'SET k v', 'DEL k', 'KEYS *', 'TOUCH k'])('a monitor may not access keys: %s', (input) => {
+  test.each(['GET k', 'SET k v', 'DEL k', 'KEYS *', 'TOUCH k'])('a monitor is not allowed to run %s', (input) => {
     const { monitor } = watched();
     expect(monitor.cmd(input)).toBe("-ERR Replica can't interact with the keyspace\r\n");
     expect(monitor.cmd('PING')).toContain('+PONG');
@@ -142,7 +142,7 @@ describe('monitor mode', () => {
     expect(monitor.cmd(input)).not.toContain('Replica');
   });
 
-  test('CLIENT PAUSE does not postpone a monitor', () => {
+  test('CLIENT PAUSE does not postpone the commands of a monitor', () => {
     const { client, monitor } = watched();
     client.cmd('CLIENT PAUSE 1000 ALL');
     expect(client.cmd('PING')).toBe('');
@@ -150,7 +150,7 @@ describe('monitor mode', () => {
     expect(monitor.cmd('PING')).toContain('+PONG');
   });
 
-  test('MONITOR is rejected inside EXEC', () => {
+  test('MONITOR is rejected inside a transaction', () => {
     const { client } = watched();
     client.cmd('MULTI');
     client.cmd('MONITOR');
@@ -158,7 +158,7 @@ describe('monitor mode', () => {
     expect(client.cmd('GET k')).toBe('$-1\r\n');
   });
 
-  test('RESET, QUIT and a disconnect end monitor mode', () => {
+  test('monitor mode ends on RESET, QUIT or disconnection', () => {
     const { server, client, monitor } = watched();
     expect(monitor.cmd('RESET')).toBe('+RESET\r\n');
     client.cmd('PING');

@@ -53,7 +53,7 @@ describe('a server that is out of memory', () => {
     expect(stateOf(client)).toBe(before);
   });
 
-  test('fails only the command that needs memory inside EXEC, and runs the others', () => {
+  test('fails only the command that needs memory in a transaction, and runs the others', () => {
     const { client } = full();
     client.cmd('MULTI');
     client.cmd('COPY big:0 new');
@@ -75,7 +75,7 @@ describe('a reply that is too large to buffer', () => {
     ['SADD k member', 'SRANDMEMBER k -9223372036854775807'],
     ['HSET k field v', 'HRANDFIELD k -4611686018427387903 WITHVALUES'],
     ['ZADD k 1 member', 'ZRANDMEMBER k -4611686018427387903'],
-  ])('disconnects the client at its output buffer limit: %s, then %s', (setup, command) => {
+  ])('disconnects the client at its output buffer limit (after %s, the client sends %s)', (setup, command) => {
     const client = new TestNode('client-output-buffer-limit normal 1mb 0 0').connect();
     client.cmd(setup);
     expect([client.cmd(command), client.open]).toEqual(['', false]);

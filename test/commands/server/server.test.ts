@@ -47,13 +47,13 @@ describe('WATCH with FLUSHDB, FLUSHALL and SWAPDB', () => {
     ['is swapped by SWAPDB 3 0',         'SET k 1', 'WATCH k', 'SWAPDB 3 0', TOUCHED],
     ['is missing during SWAPDB',         'PING',    'WATCH k', 'SWAPDB 0 3', UNTOUCHED],
     ['is outside the swapped databases', 'SET k 1', 'WATCH k', 'SWAPDB 2 3', UNTOUCHED],
-  ])('EXEC aborts only if the watched key changed: the key %s', (_, before, watching, command, outcome) => {
+  ])('EXEC aborts only if the watched key changed (the key %s)', (_, before, watching, command, outcome) => {
     const client = new TestNode().connect();
     for (const line of [before, watching, command, 'MULTI', 'PING']) client.cmd(line);
     expect(client.cmd('EXEC')).toBe(outcome);
   });
 
-  test('EXEC succeeds if FLUSHDB flushed a different database from that of the watched key', () => {
+  test('EXEC succeeds after FLUSHDB on a database that does not hold the watched key', () => {
     const client = new TestNode().connect();
     for (const line of ['SET k 1', 'WATCH k', 'SELECT 1', 'SET k 2', 'FLUSHDB', 'MULTI', 'PING']) client.cmd(line);
     expect(client.cmd('EXEC')).toBe(UNTOUCHED);

@@ -68,7 +68,7 @@ describe('the slow log', () => {
     expect(entriesOf(client, '1')).toEqual([[2, 1_700_000_005, 700, ['GET', 'k'], '127.0.0.1:50000', 'me']]);
   });
 
-  test('drops the oldest entries first and keeps counting IDs after SLOWLOG RESET', () => {
+  test('drops the oldest entries first and does not restart entry IDs after SLOWLOG RESET', () => {
     const { client } = serverOf('slowlog-max-len 3');
     for (let i = 0; i < 5; i++) client.cmd(`GET ${i}`);
     expect(entriesOf(client).map(([id]) => id)).toEqual([4, 3, 2]);
@@ -112,10 +112,10 @@ describe('argument truncation in the slow log', () => {
   test.each<[string, string[], string[]]>([
     ['32 arguments', ['SADD', 's', ...many(30)], ['SADD', 's', ...many(30)]],
     ['33 arguments', ['SADD', 's', ...many(31)], ['SADD', 's', ...many(29), '... (2 more arguments)']],
-    ['128 bytes', ['GET', 'x'.repeat(128)], ['GET', 'x'.repeat(128)]],
-    ['129 bytes', ['GET', 'x'.repeat(129)], ['GET', `${'x'.repeat(128)}... (1 more bytes)`]],
+    ['a 128-byte key', ['GET', 'x'.repeat(128)], ['GET', 'x'.repeat(128)]],
+    ['a 129-byte key', ['GET', 'x'.repeat(129)], ['GET', `${'x'.repeat(128)}... (1 more bytes)`]],
     ['binary data', ['GET', '\x00\r\n'], ['GET', '\x00\r\n']],
-  ])('keeps at most 32 arguments of 128 bytes each: %s', (_, input, expected) => {
+  ])('logs at most 32 arguments and 128 bytes per argument, given %s', (_, input, expected) => {
     const { client } = serverOf();
     client.run(...input);
     expect(entriesOf(client)[0]?.[3]).toEqual(expected);

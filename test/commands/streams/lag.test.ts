@@ -77,7 +77,7 @@ describe.each(['XREAD BLOCK 0 STREAMS s $', 'XREADGROUP GROUP g c BLOCK 0 STREAM
   test.each([
     ['trimmed', ['XADD s MAXLEN 0 1-1 f v']],
     ['deleted', ['MULTI', 'XADD s 1-1 f v', 'XDEL s 1-1', 'EXEC']],
-  ])('stays blocked when the new entry is already %s', (_, commands) => {
+  ])('stays blocked if the new entry is %s before the client is served', (_, commands) => {
     const server = new TestNode();
     const [reader, writer] = [server.connect(), server.connect()];
     writer.cmd('XGROUP CREATE s g $ MKSTREAM');

@@ -39,10 +39,10 @@ const step = fc.oneof(
 );
 
 describe.each([
-  ['a listpack', 1000, 1000, HASH_LISTPACK],
-  ['a table', 0, 0, HASH_TABLE],
-  ['converted by field count', 8, 1000, null],
-  ['converted by value length', 1000, 64, null],
+  ['encoded as a listpack', 1000, 1000, HASH_LISTPACK],
+  ['encoded as a hash table', 0, 0, HASH_TABLE],
+  ['converted when it has too many fields', 8, 1000, null],
+  ['converted when a value is too long', 1000, 64, null],
 ])('a hash that is %s', (_, entries, length, kind) => {
   test('gives the same results as a Map for random sets and deletes', () => {
     fc.assert(
@@ -87,7 +87,7 @@ test('a hash is converted to a hash table when it has more than 512 fields or a 
   expect(kindOf(long.arena, long.e)).toBe(HASH_TABLE);
 });
 
-test('fields around 255 bytes and values around 16 MiB are stored intact', () => {
+test('hash fields of about 255 bytes and values of about 16 MiB are stored intact', () => {
   const w = fixture();
   const out = new Slice();
   const names = ['k'.repeat(254), 'k'.repeat(255), 'k'.repeat(256), 'k'.repeat(70_000)];
@@ -107,7 +107,7 @@ test('fields around 255 bytes and values around 16 MiB are stored intact', () =>
 
 test.each([
   [20, 'listpack'],
-  [3000, 'table'],
+  [3000, 'hash table'],
 ])('scan() returns all %d fields of a hash, and sample() returns distinct fields (%s)', (n) => {
   const w = fixture(7);
   const names = Array.from({ length: n }, (_, i) => `field ${i}`);

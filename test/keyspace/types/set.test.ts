@@ -98,8 +98,8 @@ test('an intset is converted to a hash table when it exceeds 512 members, and is
 
 describe.each([
   ['intset', 100, ''],
-  ['table', 100, 'member '],
-  ['large table', 5000, 'member '],
+  ['hash table', 100, 'member '],
+  ['large hash table', 5000, 'member '],
 ])('scanning and sampling a set (%s)', (_, n, prefix) => {
   const filled = (): Fixture => {
     const w = fixture(9);

@@ -73,9 +73,9 @@ const step = fc.oneof(
 );
 
 describe.each([
-  ['a listpack', 10_000, ZSET_LISTPACK],
-  ['converted midway', 40, null],
-  ['a tree', 0, ZSET_TREE],
+  ['encoded as a listpack', 10_000, ZSET_LISTPACK],
+  ['converted from a listpack to a tree as it grows', 40, null],
+  ['encoded as a tree', 0, ZSET_TREE],
 ])('a sorted set that is %s', (_, entries, kind) => {
   test('gives the same results as a sorted array for random updates, deletes and pops', () => {
     fc.assert(
@@ -164,7 +164,7 @@ test.each(seeds(2))('a large sorted set matches a sorted array while it grows an
   expect(w.arena.used).toBe(empty);
 });
 
-test('tree leaves are full after inserting ascending scores, and half full after descending scores', () => {
+test('tree leaves are full if scores are inserted in ascending order, and half full in descending order', () => {
   for (const sign of [1, -1]) {
     const w = fixture();
     for (let n = 0; n < 5000; n++) w.zset.put(w.e, slice(`m${n}`), sign * n);

@@ -87,10 +87,10 @@ const step = fc.oneof(
 );
 
 describe.each([
-  ['of the default size', 4096, 100],
-  ['of three entries', 4096, 3],
-  ['of a few bytes', 60, 0],
-])('a stream with nodes %s', (_, bytes, entries) => {
+  ['the default size', 4096, 100],
+  ['three entries', 4096, 3],
+  ['60 bytes', 60, 0],
+])('a stream whose nodes are limited to %s', (_, bytes, entries) => {
   test('gives the same results as an array for random appends, deletes and trims', () => {
     fc.assert(
       fc.property(fc.array(step, { minLength: 1, maxLength: 60 }), (steps) => {

@@ -51,7 +51,7 @@ test.each([
   ['+1',                   '822b3103'],
   ['1a',                   '82316103'],
   ['hello',                '8568656c6c6f06'],
-])('the value "%s" is encoded as the listpack entry %s', (text, hex) => {
+])('the value "%s" is encoded in a listpack as the hex bytes %s', (text, hex) => {
   const entry = encode(text);
   expect(entry.toString('hex')).toBe(hex);
   const out = new Slice();
