@@ -20,7 +20,7 @@ function compress(bytes: Uint8Array): Uint8Array | null {
   return n === 0 ? null : compressor.out.slice(0, n);
 }
 
-test('decompress() restores the data that was passed to compress()', () => {
+test('LZF decompression restores the data that was compressed', () => {
   fc.assert(
     fc.property(fc.oneof(repetitive, fc.uint8Array({ maxLength: 600 })), (bytes) => {
       const compressed = compress(bytes);

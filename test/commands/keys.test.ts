@@ -77,7 +77,7 @@ describe('expiry and idle time', () => {
     ['ZRANGESTORE gone z 5 6',     'del 0 gone',                 1],
     ['ZRANGESTORE gone z 0 6',     'expired 0 gone',             1], // a non-empty result looks up the destination
     ['ZRANGESTORE gone gone 0 6',  'expired 0 gone',             0], // a source is always looked up
-  ])('%s emits "del" if it only deletes its expired destination, or "expired" if it looks it up', (command, event, changes) => {
+  ])('%s emits "del" or "expired" when its destination key has expired', (command, event, changes) => {
     const server = new CommandRunner();
     server.run('ZADD', 'z', '1', 'a');
     server.run('SET', 'gone', 'v', 'PX', '5');
