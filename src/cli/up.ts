@@ -163,7 +163,7 @@ function settingsOf({ settings, password }: UpOptions): readonly Setting[] {
   return password === null ? settings : [...settings, ['requirepass', inQuotes(password)]];
 }
 
-const PARENT_EXITED = 'The parent process has exited. Use --detach to keep the nodes running in this case.';
+const PARENT_EXITED = 'The parent process has exited. Use --detach to keep the nodes running after the parent exits.';
 
 function serverOf(root: string): ServerCommand {
   return serverCommand(root, process.env);
@@ -277,7 +277,7 @@ function printCluster(cluster: RunningCluster, tookMs: number, terminal: Termina
   const summary = `${counted(members.length, 'node', 'nodes')}, ${counted(primaries, 'primary', 'primaries')}, all 16384 slots`;
   const state = cluster.isNew ? 'ready' : 'running again';
   terminal.print(
-    `\n  ${terminal.paint('green', '●')} ${terminal.paint('bold', `The cluster is ${state}`)}: ${summary}, ${(tookMs / 1000).toFixed(2)} s\n`,
+    `\n  ${terminal.paint('green', '●')} ${terminal.paint('bold', `The cluster is ${state}`)}: ${summary} (took ${(tookMs / 1000).toFixed(2)} s)\n`,
   );
   terminal.print(clusterTable(terminal, rows));
   const examples = connectionExamples(cluster, cwd).map(([line, comment]) =>

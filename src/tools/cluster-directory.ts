@@ -161,7 +161,7 @@ export class ClusterDirectory {
       makeDirectory(this.path);
     } catch (error) {
       const isForbidden = ['EACCES', 'EPERM', 'EROFS'].some((code) => isCode(error, code));
-      const other = isForbidden ? '. Use --dir to choose another' : '';
+      const other = isForbidden ? '. Use --dir to choose another directory' : '';
       throw new UserError(
         `Cannot use ${this.displayPath} as the data directory: ${asFileError(error).message}${other}`,
       );

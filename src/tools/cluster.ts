@@ -239,7 +239,7 @@ async function reservePorts(
   const from = wanted ?? before[0] ?? DEFAULT_PORT;
   const { ports, taken } = await choosePorts(from, shape.nodes, take);
   for (const port of taken.slice(0, 3)) progress.note(`Port ${port} is in use by ${await describePortOwner(port)}.`);
-  if (taken.length > 3) progress.note(`Other ports in use: ${taken.length - 3}.`);
+  if (taken.length > 3) progress.note(`${counted(taken.length - 3, 'more port is', 'more ports are')} in use.`);
   if (taken.length > 0)
     progress.note(`Using ports ${ports[0]}-${ports.at(-1)} instead of ${from}-${portsFrom(from, shape.nodes).at(-1)}.`);
   const members = ports.map((port, i) => ({ name: previous?.members[i]?.name ?? `node-${i + 1}`, port }));

@@ -30,7 +30,7 @@ export async function describePortOwner(port: number): Promise<string> {
   const launcher = await launcherAt(port);
   if (launcher !== null) return launcher;
   if (process.platform === 'darwin' && AIRPLAY_PORTS.includes(port)) {
-    return "macOS' AirPlay Receiver, most likely (turn it off in System Settings > General > AirDrop & Handoff)";
+    return 'another process, probably the macOS AirPlay Receiver (turn it off in System Settings > General > AirDrop & Handoff)';
   }
   return process.platform === 'win32'
     ? 'another process (see "netstat -ano")'

@@ -111,7 +111,7 @@ function argsOf(line: string): string[] {
 export function parseSetting(text: string): Setting {
   const at = text.indexOf('=');
   const name = text.slice(0, Math.max(at, 0)).trim().toLowerCase();
-  if (!/^[a-z][a-z0-9-]*$/.test(name)) throw new UserError(`--config takes name=value, not "${text}"`);
+  if (!/^[a-z][a-z0-9-]*$/.test(name)) throw new UserError(`--config expects name=value, got "${text}"`);
   const value = text.slice(at + 1).trim();
   if (/[\r\n]/.test(value)) throw new UserError(`--config ${name} must not contain a line break`);
   if (MANAGED_DIRECTIVES.has(name))

@@ -297,7 +297,7 @@ test.each<[AofErrorReason, string | null]>([
   [{ why: 'wrong-prefix', found: 0x1b }, "Expected prefix '$', got: '\\x1b'"],
   [{ why: 'wrong-length', stated: -1 }, `Expected to read string of -1 bytes, ${RANGE}`],
   [{ why: 'wrong-length', stated: 1e30 }, `Expected to read string of 9223372036854775807 bytes, ${RANGE}`],
-  [{ why: 'wrong-count', stated: 0 }, 'Expected a command of at least one argument, got 0'],
+  [{ why: 'wrong-count', stated: 0 }, 'Expected an argument count of at least 1, got 0'],
   [{ why: 'nested-multi' }, 'Unexpected MULTI in AOF /log'],
   [{ why: 'stray-exec' }, 'Unexpected EXEC in AOF /log'],
   [{ why: 'truncated', missing: 'exec' }, 'Reached EOF before reading EXEC for MULTI'],

@@ -78,9 +78,9 @@ describe('parseSetting', () => {
   ])('parses %s', (text, expected) => expect(parseSetting(text)).toEqual(expected));
 
   test.each<[string, string]>([
-    ['maxmemory', 'takes name=value'],
-    ['=5', 'takes name=value'],
-    ['a b=5', 'takes name=value'],
+    ['maxmemory', 'expects name=value'],
+    ['=5', 'expects name=value'],
+    ['a b=5', 'expects name=value'],
     ['save=1\nport 1', 'line break'],
     ['port=7000', 'use --port'],
   ])('rejects %j', (text, why) => expect(() => parseSetting(text)).toThrow(why));

@@ -42,7 +42,7 @@ function messageFor(
     case 'wrong-length':
       return `Expected to read string of ${integer(corruption.stated)} bytes, which is not in the suitable range`;
     case 'wrong-count':
-      return `Expected a command of at least one argument, got ${integer(corruption.stated)}`;
+      return `Expected an argument count of at least 1, got ${integer(corruption.stated)}`;
     case 'nested-multi':
       return `Unexpected MULTI in AOF ${path}`;
     case 'stray-exec':

@@ -84,7 +84,7 @@ export class ForegroundSupervisor {
 function describeFailover({ name }: Member, failover: FailoverOutcome): string {
   switch (failover.kind) {
     case 'taken-over':
-      return `${failover.by.name} on port ${failover.by.port} took over slots ${failover.slots} of ${name}.`;
+      return `${failover.by.name} on port ${failover.by.port} took over slots ${failover.slots} from ${name}.`;
     case 'no-replica':
       return `${name} had no replica, so no node serves slots ${failover.slots}.`;
     case 'was-replica':

@@ -25,13 +25,13 @@ export const versions: Rule = (report) => [
     (list) =>
       hint(
         `servers run different versions: ${list}`,
-        'expected during an upgrade; until it is complete, use only features of the oldest version',
+        'this is expected during an upgrade; until it is complete, use only features of the oldest version',
       ),
   ),
   ...differing(
     report,
     (server) => field(server.info, 'sextet_version'),
-    (list) => hint(`nodes run different sextet versions: ${list}`, 'expected during an upgrade'),
+    (list) => hint(`nodes run different sextet versions: ${list}`, 'this is expected during an upgrade'),
   ),
 ];
 
@@ -76,6 +76,6 @@ export const clocks: Rule = (report) => {
   const apartMs = fastest.aheadMs - slowest.aheadMs - fastest.errorMs - slowest.errorMs;
   if (apartMs < CLOCK_MS) return [];
   const seconds = (apartMs / 1000).toFixed(1);
-  const what = `its clock is ${seconds} s ahead of ${slowest.location}, so keys expire at different times`;
+  const what = `its clock is ${seconds} s ahead of the clock of ${slowest.location}, so keys expire at different times`;
   return [{ ...wrong(what, 'synchronize both hosts with NTP (chrony, timesyncd)'), at: [fastest.location] }];
 };

@@ -32,7 +32,7 @@ export const failedNodes: Rule = (report) => {
     const suspected = seen.filter(({ flags }) => flags.includes('fail?')).length;
     if (failed + suspected === 0) continue;
     const status = failed > 0 ? 'is marked as failed' : 'is marked as possibly failing (PFAIL)';
-    const what = `${status} by ${failed || suspected} of ${report.open.length}`;
+    const what = `${status} by ${failed || suspected} of ${report.open.length} nodes`;
     const location = shownAt(line, report);
     findings.push({ ...wrong(...remedyOf(what, isReachableAt(location, report), line.busPort)), at: [location] });
   }
@@ -52,7 +52,7 @@ function remedyOf(what: string, isReachable: boolean, busPort: number): readonly
     ];
   return [
     `is unreachable and ${what}`,
-    'restart it, or remove it permanently with redis-cli --cluster del-node <any> <its id>',
+    'restart it, or remove it permanently with redis-cli --cluster del-node <live-host:port> <node-id>',
   ];
 }
 
@@ -81,10 +81,10 @@ export const handshakes: Rule = forEach(({ view }, report) => {
 
 // biome-ignore format: a table
 const DISPUTE_REMEDIES: Partial<Record<Difference, string>> = {
-  unknown:  'join the two with CLUSTER MEET; to remove the node instead, run CLUSTER FORGET on all nodes within a minute',
+  unknown:  'connect the two nodes with CLUSTER MEET; to remove the node instead, run CLUSTER FORGET on all nodes within a minute',
   unlinked: 'check that it can reach the bus port of the other node (client port + 10000, or cluster-port)',
   role:     'gossip should resolve this within seconds; if not, check CLUSTER LINKS on both nodes',
-  slots:    'gossip should resolve this within seconds; if not, run redis-cli --cluster fix <any>',
+  slots:    'gossip should resolve this within seconds; if not, run redis-cli --cluster fix <host:port>',
 };
 
 /**
@@ -127,7 +127,7 @@ export const epochsThatDiffer: Rule = (report) => {
     if (same.length < 2) continue;
     const what = `have the same config epoch ${epoch}, so a slot that both claim has no clear owner`;
     findings.push({
-      ...wrong(what, 'run CLUSTER BUMPEPOCH on one of them'),
+      ...wrong(what, 'run CLUSTER BUMPEPOCH on one of these nodes'),
       at: same.map((line) => shownAt(line, report)),
     });
   }
@@ -157,7 +157,7 @@ export const failoverQuorum: Rule = (report) => {
   const size = report.topology.members.size;
   if (size < 2 || serving.length === 0) return [];
   if (serving.length < PRIMARIES_FOR_FAILOVER && report.topology.unqueried.length === 0) {
-    const what = `${serving.length} primaries with slots: if one fails, no majority remains for a failover`;
+    const what = `only ${serving.length} primaries serve slots: if one fails, no majority remains for a failover`;
     return [{ ...hint(what, 'use at least three primaries'), at: [] }];
   }
   const hosts = groupSizes(serving.map(({ host }) => host));

@@ -38,7 +38,7 @@ export const linkDown: Rule = forEach((server) => {
     const where = `stopped replicating from its primary ${primary} at offset ${field(info, 'slave_halted_offset')}`;
     return wrong(
       `${where} and will not fail over: it cannot apply '${command}' (${field(info, 'slave_halted_error')})`,
-      'stop using that command on the primary, or run the server version of the primary on this replica; it retries a full sync automatically',
+      'stop using that command on the primary, or run the same server version on the replica as on the primary; the replica retries a full sync automatically',
     );
   }
   if (field(info, 'master_sync_in_progress') === '1') {
@@ -50,7 +50,7 @@ export const linkDown: Rule = forEach((server) => {
   }
   const error = field(info, 'master_link_error');
   const since = count(info, 'master_link_down_since_seconds');
-  const span = since > 0 ? `, for ${since} s` : '';
+  const span = since > 0 ? ` (link down for ${since} s)` : '';
   const remedy = LINK_REMEDIES.find(([part]) => error.includes(part))?.[1] ?? LOOK_AT_LINK;
   return wrong(`cannot replicate from its primary ${primary}${span}${error ? `: ${error}` : ''}`, remedy);
 });
@@ -98,7 +98,8 @@ export const withoutReplica: Rule = (report) => {
   const bare = serving.filter(({ id }) => !healthy.some(({ primaryId }) => primaryId === id));
   if (bare.length === 0) return [];
   const at = bare.map((line) => shownAt(line, report));
-  const remedy = 'redis-cli --cluster add-node <new> <any> --cluster-slave --cluster-master-id <its id>';
+  const remedy =
+    'run redis-cli --cluster add-node <new-host:port> <existing-host:port> --cluster-slave --cluster-master-id <primary-id>';
   return healthy.length === 0
     ? [{ ...hint('no primary has a replica, so the slots of a failed primary become unavailable', remedy), at: [] }]
     : [{ ...wrong('has no replica to take over its slots if it fails', remedy), at }];

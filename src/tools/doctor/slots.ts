@@ -27,15 +27,15 @@ export const withoutOwner: Rule = (report) => {
   for (const line of topology.unqueried.filter(({ role }) => role === 'primary')) {
     const lost = slotsIn(line.slots).filter((slot) => missing.delete(slot));
     if (lost.length === 0 || !isFailing(line)) continue;
-    const what = `has failed with slots ${formatRanges(rangesOf(lost))}, and no replica has taken over${effect}`;
+    const what = `has failed, and no replica has taken over its slots ${formatRanges(rangesOf(lost))}${effect}`;
     const remedy =
-      'restart it; if its data is lost, run CLUSTER FAILOVER TAKEOVER on its replica, or else redis-cli --cluster fix <any>';
+      'restart it; if its data is lost, run CLUSTER FAILOVER TAKEOVER on its replica, or else redis-cli --cluster fix <host:port>';
     findings.push({ ...wrong(what, remedy), at: [shownAt(line, report)] });
   }
   if (missing.size > 0) {
     const what = `slots ${formatRanges(rangesOf(missing))} have no owner${effect}`;
     findings.push({
-      ...wrong(what, 'run redis-cli --cluster fix <any>, or CLUSTER ADDSLOTSRANGE on a primary'),
+      ...wrong(what, 'run redis-cli --cluster fix <host:port>, or CLUSTER ADDSLOTSRANGE on a primary'),
       at: [],
     });
   }
@@ -59,7 +59,7 @@ export const twoOwners: Rule = (report) => {
       if (both.length === 0) continue;
       const at = [one, other].map((line) => shownAt(line, report));
       const epochs = `${one.configEpoch} and ${other.configEpoch}`;
-      const remedy = `the higher config epoch (${epochs}) wins once they are connected; otherwise run redis-cli --cluster fix <any>`;
+      const remedy = `the higher config epoch (${epochs}) wins once the two nodes are connected; otherwise run redis-cli --cluster fix <host:port>`;
       findings.push({ ...wrong(`both claim slots ${formatRanges(rangesOf(both))}`, remedy), at });
     }
   }
@@ -90,6 +90,6 @@ export const primaryWithoutSlots: Rule = (report) => {
   const empty = primariesOf(report).filter(({ slots }) => slots.length === 0);
   if (report.topology.slotsCovered === 0 || empty.length === 0) return [];
   const remedy =
-    'run redis-cli --cluster rebalance <any> --cluster-use-empty-masters, or make it a replica with CLUSTER REPLICATE';
+    'run redis-cli --cluster rebalance <host:port> --cluster-use-empty-masters, or make it a replica with CLUSTER REPLICATE';
   return [{ rank: 'hint', what: 'is a primary without slots', remedy, at: empty.map((line) => shownAt(line, report)) }];
 };

@@ -181,10 +181,7 @@ function common(said: string, dir: string, path: string): string {
 }
 
 /** Corruption that redis-check-aof misses, although redis-server refuses to load such a file. */
-const SEXTET_ONLY_ERRORS = [
-  'Expected a command of at least one argument',
-  'Reached EOF before the end of an annotation',
-];
+const SEXTET_ONLY_ERRORS = ['Expected an argument count of at least 1', 'Reached EOF before the end of an annotation'];
 
 async function compareCheckers(seed: number, dir: string, path: string, options: readonly string[]): Promise<void> {
   const theirDir = `${dir}-theirs`;

@@ -67,7 +67,7 @@ slowOnPosix('up reports a killed node and its failover, and a second up restarts
     state: 'degraded',
     problems: expect.arrayContaining([expect.stringContaining('node-1')]),
   });
-  await foreground.waitForOutput(`took over slots 0-5460 of node-1.`);
+  await foreground.waitForOutput(`took over slots 0-5460 from node-1.`);
 
   const again = cli.run('up');
   expect(again).toMatchObject({ code: 0, err: expect.stringContaining('Restarted node-1') });

@@ -103,8 +103,8 @@ const ROWS: readonly Row[] = [
       w.dead(27105);
       w.dead(27100);
     },
-    'wrong 27100: has failed with slots 0-5460, and no replica has taken over; no slots are served',
-    'wrong 27100 27105: is unreachable and is marked as failed by 4 of 4',
+    'wrong 27100: has failed, and no replica has taken over its slots 0-5460; no slots are served',
+    'wrong 27100 27105: is unreachable and is marked as failed by 4 of 4 nodes',
   ],
   [
     'reports a slot with two owners',
@@ -135,7 +135,7 @@ const ROWS: readonly Row[] = [
   [
     'reports a failed replica',
     (w) => w.dead(27105),
-    'wrong 27105: is unreachable and is marked as failed by 5 of 5',
+    'wrong 27105: is unreachable and is marked as failed by 5 of 5 nodes',
     'wrong 27100: has no replica to take over its slots if it fails',
   ],
   [
@@ -143,7 +143,7 @@ const ROWS: readonly Row[] = [
     (w) => {
       for (const port of [27101, 27102]) w.at(port).change('nodes', /(:27100@\d+) master/, '$1 master,fail');
     },
-    'wrong 27100: is marked as failed by 2 of 6, but is reachable from this host',
+    'wrong 27100: is marked as failed by 2 of 6 nodes, but is reachable from this host',
   ],
   [
     'reports a failed node that also denies access',
@@ -152,13 +152,13 @@ const ROWS: readonly Row[] = [
       refuses(27104, 'NOAUTH Authentication required.')(w);
     },
     'wrong 27104: requires a password',
-    'wrong 27104: is marked as failed by 5 of 5, but is reachable from this host',
+    'wrong 27104: is marked as failed by 5 of 5 nodes, but is reachable from this host',
     'wrong 27102: has no replica',
   ],
   [
     'reports a node that is flagged PFAIL',
     (w) => w.at(27101).change('nodes', /(:27100@\d+) master/, '$1 master,fail?'),
-    'wrong 27100: is marked as possibly failing (PFAIL) by 1 of 6, but is reachable from this host',
+    'wrong 27100: is marked as possibly failing (PFAIL) by 1 of 6 nodes, but is reachable from this host',
   ],
   [
     'reports a node without an address',
@@ -239,7 +239,7 @@ const ROWS: readonly Row[] = [
       w.everywhere(/ 5461-10922/, '');
       w.everywhere(/ 0-5460/, ' 0-10922');
     },
-    'hint : 2 primaries with slots: if one fails, no majority remains',
+    'hint : only 2 primaries serve slots: if one fails, no majority remains',
     'hint 27101: is a primary without slots',
   ],
 

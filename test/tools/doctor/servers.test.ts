@@ -27,7 +27,7 @@ const ROWS: readonly Row[] = [
   [
     'reports how long a replication link has been down',
     withValues(27104, { info: { master_link_status: 'down', master_link_down_since_seconds: '70' } }),
-    'wrong 27104: cannot replicate from its primary 127.0.0.1:27102, for 70 s',
+    'wrong 27104: cannot replicate from its primary 127.0.0.1:27102 (link down for 70 s)',
   ],
   [
     'hints at a full sync in progress',
@@ -118,7 +118,7 @@ const ROWS: readonly Row[] = [
   [
     'reports clock skew between servers',
     (w) => (w.at(27104).rest = { clock: { aheadMs: 2600, errorMs: 50 } }),
-    'wrong 27104: its clock is 2.5 s ahead of 127.0.0.1:27100',
+    'wrong 27104: its clock is 2.5 s ahead of the clock of 127.0.0.1:27100',
   ],
   [
     'ignores clock skew within the measurement error',
