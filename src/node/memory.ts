@@ -285,10 +285,10 @@ export class Memory {
     if (now - this.warnedAt < WARNING_INTERVAL_MS) return;
     this.warnedAt = now;
     const { arena } = this.engine;
-    const overhead = `${Math.round(arena.used / MIB)} MiB of keys`;
+    const used = `${Math.round(arena.used / MIB)} MiB in use`;
     this.host.log.log(
       'warning',
-      `Out of memory with ${overhead}: ${arena.shortage}. Commands that need more are refused.`,
+      `Out of memory (${used}): ${arena.shortage}. Commands that allocate memory are rejected.`,
     );
   }
 

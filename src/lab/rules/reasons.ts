@@ -111,7 +111,7 @@ export const RULES: { readonly [S in Subject]: Readonly<Record<Reasons[S], Rule>
     'myself':          ['processFail',       FAILURE,                   'A node never marks itself PFAIL or FAIL.'],
     'handshake':       ['completeHandshake', 'node-handshake',          'A node joins the cluster through CLUSTER MEET, or through gossip from a member.'],
     'no-address':      ['loseAddress',       'cluster-node-attributes', 'A node is identified by its ID. Its address can change.'],
-    'answers':         ['processPong',       HEARTBEATS,                'Every node is pinged at least once per half node timeout.'],
+    'answers':         ['processPong',       HEARTBEATS,                'Every node is pinged at least twice within the node timeout.'],
     'ping-unanswered': ['silenceOf',         FAILURE,                   'Failure detection measures how long a ping has gone unanswered.'],
     'silent':          ['clusterCron',       FAILURE,                   'A node that does not reply within the node timeout is marked PFAIL. PFAIL reflects the view of a single node.'],
     'quorum':          ['failIfQuorum',      FAILURE,                   'PFAIL becomes FAIL when a majority of the primaries report the failure within two node timeouts.'],

@@ -34,7 +34,7 @@ const STALE = 'ERR Can not execute the command on a stale replica';
 const READS_ONLY = 'ERR Write commands are not allowed from read-only scripts.';
 const OUT_OF_MEMORY = "OOM command not allowed when used memory > 'maxmemory'.";
 const OTHER_SLOT = 'ERR Script attempted to access keys that do not hash to the same slot';
-const NO_MEMORY_FOR_REPLY = 'ERR not enough memory for the reply of the command';
+const NO_MEMORY_FOR_REPLY = 'ERR not enough memory for a command reply';
 
 const NO_LIMIT = (): boolean => true;
 

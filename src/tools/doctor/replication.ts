@@ -60,10 +60,10 @@ export const farBehind: Rule = forEach((server, report) => {
   const primary = primaryOf(server, report);
   if (!primary || field(server.info, 'master_link_status') !== 'up') return null;
   const behind = count(primary.info, 'master_repl_offset') - count(server.info, 'slave_repl_offset');
-  const kept = Math.max(count(primary.info, 'repl_backlog_size'), FAR_BYTES);
-  if (behind <= kept) return null;
+  const backlogBytes = count(primary.info, 'repl_backlog_size');
+  if (behind <= Math.max(backlogBytes, FAR_BYTES)) return null;
   return wrong(
-    `is ${mib(behind)} behind its primary ${formatAddress(primary.address)}, whose backlog is ${mib(kept)}: a disconnect would force a full sync`,
+    `is ${mib(behind)} behind its primary ${formatAddress(primary.address)}, whose backlog is ${mib(backlogBytes)}: a disconnect would force a full sync`,
     'check its CPU, disk and network, or raise repl-backlog-size on the primary',
   );
 });
