@@ -20,7 +20,7 @@ export { describeManifestError, type Manifest, type ManifestPart } from '../pers
 export type { Request } from '../resp/request.js';
 
 const CHUNK_BYTES = 1 << 20;
-/** A manifest is recognised by this prefix on its first non-comment line. No other file type has it. */
+/** The first non-comment line of a manifest starts with this prefix, which distinguishes it from AOF and RDB files. */
 const MANIFEST_PREFIX = 'file';
 const HEAD_BYTES = 64 * 1024;
 
@@ -40,7 +40,7 @@ export class AofFile {
   private at: number;
   private isClosed = false;
 
-  /** Starts reading at `offset`, which skips an RDB preamble. */
+  /** Opens the file for reading from `offset`. Callers use the offset to skip an RDB preamble. */
   constructor(
     private readonly path: string,
     offset: number,
@@ -53,12 +53,14 @@ export class AofFile {
     this.reader.onAnnotation = (text, at) => listener.annotation(text, at);
   }
 
-  /** True if a transaction is open at the end of the file. */
+  /** True if the commands read so far include a MULTI without its EXEC. */
   get isInMulti(): boolean {
     return this.reader.isInMulti;
   }
 
-  /** The end offset of the last record outside an open transaction. */
+  /**
+   * The length of the valid prefix: the offset after the last complete command that is not inside an unfinished MULTI.
+   */
   get validUpTo(): number {
     return this.reader.okUpTo;
   }
@@ -110,7 +112,9 @@ export function kindOfFile(path: string): 'manifest' | 'rdb' | 'commands' {
   return lines.find((line) => !line.startsWith('#'))?.startsWith(MANIFEST_PREFIX) ? 'manifest' : 'commands';
 }
 
-/** Describes the type of a file that is not an AOF. Returns null if the type is not recognised. */
+/**
+ * Describes a file that was mistaken for an AOF, for use in error messages. Returns null if its type is not recognised.
+ */
 export function otherKindOf(path: string): string | null {
   return diagnoseFile(path, headOf(path), 'log');
 }

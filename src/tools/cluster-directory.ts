@@ -64,7 +64,9 @@ export class ClusterDirectory {
     this.path = resolve(path);
   }
 
-  /** The path for messages: relative if it is inside the working directory, otherwise absolute. */
+  /**
+   * The path to show in messages: relative if the data directory is inside the working directory, otherwise absolute.
+   */
   get displayPath(): string {
     const fromHere = relative(process.cwd(), this.path);
     return fromHere === '' ? '.' : fromHere.startsWith('..') ? this.path : fromHere;
@@ -127,7 +129,9 @@ export class ClusterDirectory {
     return isOld ? without(conf, 'dir') : conf;
   }
 
-  /** Reads the password and TLS files needed to connect to the nodes from the first node's configuration. */
+  /**
+   * Returns the password and TLS settings for connecting to the nodes, as configured in the first node's redis.conf.
+   */
   loginOf(description: ClusterDescription): Login {
     const [first] = description.members;
     if (!first || !existsSync(this.confOf(first))) return { password: null, tls: null };
@@ -172,7 +176,7 @@ export class ClusterDirectory {
     replaceFile(join(this.path, 'running.json'), `${JSON.stringify(running, null, 2)}\n`);
   }
 
-  /** Removes running.json, and the directory too if it is then empty. */
+  /** Removes running.json. Also removes the data directory if that leaves it empty. */
   clearRunning(): void {
     rmSync(join(this.path, 'running.json'), { force: true });
     if (existsSync(this.path) && readdirSync(this.path).length === 0) rmdirSync(this.path);
@@ -190,8 +194,8 @@ export class ClusterDirectory {
 }
 
 /**
- * Creates a directory and its parents. Node's `recursive` option loops forever if mkdir returns ENOENT although the
- * parent exists.
+ * Creates a directory and its parents. `mkdirSync` with `recursive` is not used, because it loops forever when mkdir
+ * fails with ENOENT although the parent exists.
  */
 function makeDirectory(path: string): void {
   if (isDirectory(path)) return;

@@ -41,7 +41,7 @@ export interface StartOptions {
 export interface RunningCluster {
   readonly dir: ClusterDirectory;
   readonly description: ClusterDescription;
-  /** The latest process of each node. A restarted process replaces the one that exited. */
+  /** The current process of each node. Restarting a node replaces its entry. */
   readonly processes: readonly NodeProcess[];
   readonly topology: Topology;
   readonly login: Login;
@@ -58,8 +58,8 @@ export interface RunningCluster {
 export const DEFAULT_SHAPE: Shape = { nodes: 6, replicas: 1 };
 
 /**
- * Starts the cluster stored in the data directory, or creates a new one there. The caller must ensure that none of its
- * nodes is running and that no other launcher is starting it. If the start fails, all nodes are stopped.
+ * Starts the cluster stored in the data directory, or creates a new one there. The caller must ensure that no node is
+ * running and that no other launcher is using the directory. If startup fails, all nodes are stopped.
  */
 export async function startCluster(
   dir: ClusterDirectory,
@@ -246,7 +246,7 @@ async function reservePorts(
   return { replicas: shape.replicas, members };
 }
 
-/** Connects to all nodes and forms the cluster. `processes` were just started; `others` were already running. */
+/** Connects to all nodes and forms the cluster from the newly started `processes` and the already running `others`. */
 async function connectAndForm(
   dir: ClusterDirectory,
   description: ClusterDescription,
@@ -268,7 +268,7 @@ async function connectAndForm(
   }
 }
 
-/** Rejects as soon as a process exits, because the cluster can then no longer form. */
+/** Rejects as soon as any node exits, so that startup fails without waiting for a timeout. */
 async function firstExit(processes: readonly NodeProcess[]): Promise<never> {
   const exited = await Promise.race(processes.map(async (node) => node.ended.then(() => node)));
   throw new UserError(

@@ -64,7 +64,8 @@ export class Connection {
   /** Connects without authenticating. Rejects if the connection fails, with a `TlsError` if TLS is the cause. */
   static async reach(address: ClientAddress, tls: Tls | null): Promise<Connection> {
     if (tls === null) return new Connection(address, await connected(address), null);
-    // A Node.js server verifies the client certificate after the handshake and closes without sending an alert.
+    // A Node.js server verifies the client certificate after the handshake and rejects it by closing the connection
+    // without an alert, so an early close is reported as a rejected certificate.
     const earlyCloseError = new TlsError(
       'refuses the certificate',
       `${address.host}:${address.port} closed the connection without a reply`,
@@ -145,7 +146,8 @@ export class Connection {
 }
 
 /**
- * Strips the echoed arguments from an error. If AUTH was renamed, the "unknown command" error contains the password.
+ * Strips the echoed arguments from an error reply. Otherwise, if AUTH was renamed, the "unknown command" error would
+ * reveal the password.
  */
 export function withoutArguments({ text }: ReplyError): string {
   return text.replace(/, with args beginning with: .*/s, '');

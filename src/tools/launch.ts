@@ -34,19 +34,19 @@ export interface NodeProcess {
   readonly member: Member;
   /** The working directory of the process. */
   readonly home: string;
-  /** The path of its log file. */
+  /** The path of the node's log file. */
   readonly log: string;
   readonly pid: number;
   readonly ended: Promise<ExitStatus>;
   /** Returns the exit status, or null while the process is running. */
   exitStatus(): ExitStatus | null;
-  /** Returns the last lines that this process logged. */
+  /** Returns the last lines that the node has logged since it was started. */
   logTail(lines: number): string;
-  /** Lets the node keep running after this process exits. */
+  /** Lets the node keep running after the launcher exits. */
   detach(): void;
   /**
-   * Lets this process exit without waiting for the node. When this process exits, the node deletes its directory and
-   * exits without saving.
+   * Marks the node as temporary. It no longer keeps the launcher's event loop alive, and when the launcher exits, the
+   * node deletes its directory and exits without saving.
    */
   lend(): void;
 }
@@ -92,7 +92,7 @@ export function startNode(dir: ClusterDirectory, member: Member, command: Server
     windowsHide: true,
   });
   closeSync(output);
-  child.stdin?.on('error', () => {}); // reported by `exit`
+  child.stdin?.on('error', () => {}); // a dead child is reported by the `exit` event
   let exitStatus: ExitStatus | null = null;
   const ended = new Promise<ExitStatus>((resolve, reject) => {
     child.once('error', (error) => reject(new UserError(`Cannot start ${command.program}: ${error.message}`)));
@@ -131,7 +131,10 @@ export class PortInUseError extends StartupError {
   }
 }
 
-/** Waits until the node is ready and connects to it. Rejects with its last log lines if it exits or times out. */
+/**
+ * Waits until the node is ready and connects to it. If the node exits or the wait times out, rejects with an error that
+ * includes the last log lines.
+ */
 export async function whenReady(node: NodeProcess, login: Login | null): Promise<Connection> {
   const { port, name } = node.member;
   const connection = await until(async () => {
@@ -146,14 +149,14 @@ export async function whenReady(node: NodeProcess, login: Login | null): Promise
 }
 
 /**
- * Connects to the node if it is ready, and otherwise returns null. A different server may be using the port and may
- * reject the password. That is not reported as an error here, because the node will then fail to bind and exit.
+ * Connects to the node, or returns null if it is not ready. An authentication error may come from an unrelated server
+ * on the same port. Our node then fails to bind and exits, so the error is thrown only if the node keeps running.
  */
 async function openIfListening({ ended, member, home }: NodeProcess, login: Login | null): Promise<Connection | null> {
   try {
     const connection = await Connection.open({ host: LOCALHOST, port: member.port }, login);
     const [reply, server] = await Promise.all([connection.ask('PING'), connection.ask('INFO', 'server')]);
-    const isReady = Buffer.isBuffer(reply); // otherwise -LOADING
+    const isReady = Buffer.isBuffer(reply); // a loading node replies with an error
     if (isReady && runsFrom(home, fieldOf(String(server), 'config_file'))) return connection;
     connection.close();
     return null;
@@ -178,7 +181,10 @@ export interface StopTarget {
   readonly pid: number;
 }
 
-/** Asks a node to shut down and kills it after a timeout. Returns false if it had to be killed. */
+/**
+ * Asks a node to shut down, and sends SIGKILL if it has not exited within the timeout. Returns false if SIGKILL was
+ * needed.
+ */
 export async function stopNode(target: StopTarget, login: Login | null): Promise<boolean> {
   if (!isAlive(target.pid)) return true;
   await askToStop(target, login);

@@ -129,7 +129,7 @@ async function untilAllAgree(nodes: readonly ManagedNode[], primaries: number, p
 }
 
 /**
- * Adds pending handshakes between members to the list of remaining problems. Handshakes with nodes outside the cluster
+ * Adds pending handshakes between the cluster's nodes to the list of remaining problems. Handshakes with outside nodes
  * are ignored.
  */
 function withHandshakes(verdict: Verdict): Verdict {
@@ -149,7 +149,10 @@ async function forget(obsolete: readonly NodeLine[], nodes: readonly ManagedNode
   await Promise.all(requests); // errors for unknown ids are ignored
 }
 
-/** Repeats CLUSTER MEET where a node has a stale view of another node's role or slots, rate-limited per pair. */
+/**
+ * Resends CLUSTER MEET when a node has outdated information about another node's role or slots. Retries are
+ * rate-limited per pair of nodes.
+ */
 class MeetRetries {
   private readonly sentAt = new Map<string, number>();
 

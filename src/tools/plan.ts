@@ -17,7 +17,7 @@ export interface Shape {
   readonly replicas: number;
 }
 
-/** With fewer than three primaries, one failure leaves no majority for an automatic failover. */
+/** The minimum number of primaries for automatic failover. With fewer, one failure leaves no majority. */
 export const PRIMARIES_FOR_FAILOVER = 3;
 
 export function primaryCountOf(shape: Shape): number {

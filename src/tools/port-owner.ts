@@ -49,8 +49,8 @@ function processListeningOn(port: number): string | null {
 }
 
 /**
- * Returns the name of a process. Redis and similar servers append their address to the name. The address is removed
- * because the kernel truncates it.
+ * Returns the name of a process. Redis and similar servers append their listening address to the name, but the kernel
+ * truncates it, so the address is stripped.
  */
 function nameOf(pid: string): string {
   return readText(`/proc/${pid}/comm`)
@@ -58,7 +58,7 @@ function nameOf(pid: string): string {
     .replace(/^(\S+-server) .*$/, '$1');
 }
 
-/** Returns the listening sockets in the format of the links in /proc/<pid>/fd: `socket:[12345]`. */
+/** Returns the sockets listening on `port`, formatted like the link targets in /proc/<pid>/fd: `socket:[12345]`. */
 function inodesListening(table: string, port: number): string[] {
   const wanted = port.toString(16).toUpperCase().padStart(4, '0');
   return readText(table)

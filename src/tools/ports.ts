@@ -21,7 +21,7 @@ export const LOCALHOST = '127.0.0.1';
 
 export interface Chosen {
   readonly ports: readonly number[];
-  /** The ports found in use, in the order in which their ranges were tried. */
+  /** The ports that were found to be in use, in the order they were tried. */
   readonly taken: readonly number[];
 }
 

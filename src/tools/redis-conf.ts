@@ -32,8 +32,8 @@ export function isSecure(config: string): boolean {
 }
 
 /**
- * Prepends the node's port to the settings unless the file already has it. Uses `tls-port` if the file or the settings
- * enable TLS.
+ * Prepends a `port` directive to `settings`, unless the file already has the right port. Uses `tls-port` if the file or
+ * the settings enable TLS.
  */
 export function withPort(config: string, settings: readonly Setting[], port: number): readonly Setting[] {
   const isTls = isSecure(withSettings(config, settings));
@@ -54,7 +54,7 @@ export function configText(bytes: Uint8Array): string {
 
 /**
  * Appends the settings and removes existing lines for the same directives. Setting `requirepass` also removes the `user
- * default` line. CONFIG REWRITE stores the old password in that line, and it would take precedence over the new one.
+ * default` line, because CONFIG REWRITE stores the old password there and that would override the new one.
  */
 export function withSettings(config: string, settings: readonly Setting[]): string {
   const replaced = new Set(settings.map(([name]) => name));
@@ -91,7 +91,10 @@ export function passwordIn(config: string): string {
   return ownPassword(config) ?? valueIn(config, 'requirepass') ?? '';
 }
 
-/** Returns the unquoted value of a directive's last line, or null if the directive is absent. */
+/**
+ * Returns a directive's unquoted value, or null if the directive is absent. If it occurs more than once, the last line
+ * wins.
+ */
 export function valueIn(config: string, name: string): string | null {
   const line = config
     .split('\n')
@@ -129,8 +132,8 @@ const MANAGED_DIRECTIVES = new Map([
 ]);
 
 /**
- * Adds `masterauth` if the settings have a password but no `masterauth`. Without it, the cluster looks healthy, but
- * replicas never sync and failover does not work.
+ * Adds `masterauth` if the settings have a password but no `masterauth`. Otherwise the cluster would look healthy, but
+ * replicas would never sync and failover would not work.
  */
 export function withReplicaPassword(settings: readonly Setting[]): readonly Setting[] {
   const requirepass = settings.findLast(([name]) => name === 'requirepass')?.[1];

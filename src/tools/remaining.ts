@@ -101,8 +101,8 @@ function overlap(a: SlotRange, b: SlotRange): SlotRange[] {
 
 /**
  * Returns the CLUSTER MEET commands that are still needed. One per pair is enough, because a handshake introduces both
- * nodes. The node with the higher index sends it, because those nodes become replicas and must know their primaries
- * first.
+ * nodes. The node with the higher index sends the MEET, because the last nodes become replicas and must know their
+ * primary before CLUSTER REPLICATE.
  */
 function missingMeets(views: readonly View[], ports: readonly number[]): Remaining['meetings'] {
   const meetings: { from: number; to: number }[] = [];

@@ -60,8 +60,8 @@ const WITHOUT_TLS: Readonly<Record<TlsErrorKind, readonly [what: string, remedy:
 };
 
 /**
- * Reports servers that are unreachable or deny access. `members.ts` reports unreachable nodes that the cluster has also
- * flagged as failing.
+ * Reports servers that are unreachable or deny access. Unreachable nodes that the cluster has flagged as failing are
+ * skipped, because `members.ts` reports them.
  */
 export const inaccessibleServers: Rule = ({ servers, topology }) =>
   servers.flatMap(({ address, access }): Finding[] => {
@@ -144,7 +144,10 @@ export const passwordNotRequired: Rule = ({ open }) => {
   return [{ ...(all ? hint(what, remedy) : wrong(what, remedy)), at }];
 };
 
-/** Reports nodes that announce a loopback address, which redirects remote clients to their own host. */
+/**
+ * Reports nodes that announce a loopback address. Remote clients that follow a redirect to such a node end up
+ * connecting to localhost.
+ */
 export const announcedAsLoopback: Rule = (report) => {
   const isRemote = report.open.some((server) => !isLoopback(server.address.host)) || hasRemote(report);
   if (!isRemote) return [];

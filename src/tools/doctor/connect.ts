@@ -8,7 +8,9 @@ import { type Tls, TlsError, tlsOf } from '../tls/secure.js';
 import { within } from '../wait.js';
 import type { AccessFailure } from './server-report.js';
 
-/** The reply timeout. It leaves a healthy server enough time even on an intercontinental link. */
+/**
+ * The timeout for connecting and for each reply. It is long enough for a healthy server on an intercontinental link.
+ */
 export const REPLY_TIMEOUT_MS = 3_000;
 
 /** Credentials and TLS files for one server. */
@@ -47,7 +49,10 @@ export async function whyLost(error: unknown, address: ClientAddress, tls: Tls |
   return access.kind === 'unreachable' && tls === null && (await usesTls(address)) ? ASKS_FOR_TLS : access;
 }
 
-/** Returns true if the server uses TLS. A TLS server closes plaintext connections without a reply. */
+/**
+ * Returns true if the server uses TLS. This takes a separate TLS connection attempt, because a TLS server closes
+ * plaintext connections without saying why.
+ */
 async function usesTls(address: ClientAddress): Promise<boolean> {
   const insecureTls = tlsOf({ cacert: null, cert: null, key: null, insecure: true });
   const opened = await open(address, insecureTls);
@@ -56,8 +61,8 @@ async function usesTls(address: ClientAddress): Promise<boolean> {
 }
 
 /**
- * Returns true if the server replies in plaintext. Redis parses a TLS ClientHello as the start of a request, and then
- * waits for the rest or closes the connection.
+ * Returns true if the server replies to a plaintext PING. A failed TLS handshake is inconclusive, because Redis parses
+ * the ClientHello as the start of a request and then waits for more data or closes the connection.
  */
 async function usesPlaintext(address: ClientAddress): Promise<boolean> {
   const opened = await open(address, null);

@@ -65,7 +65,7 @@ function differing(
   return [{ ...describe([...addresses].map(([value, where]) => `${value} (${some(where)})`).join(', ')), at: [] }];
 }
 
-/** Reports clock skew. Each measurement has an uncertainty of half its round-trip time. */
+/** Reports clock skew between servers, allowing an error of half the round-trip time for each clock reading. */
 export const clocks: Rule = (report) => {
   const readings = report.open.flatMap(({ address, clock }) =>
     clock ? [{ location: formatAddress(address), ...clock }] : [],

@@ -1,6 +1,7 @@
 /**
- * A result of `sextet doctor`: the problem, the affected servers and the fix. Rank `wrong` means that clients or the
- * next failover are affected; `hint` is a recommendation. `doctor --json` prints `Finding` as it is.
+ * Defines the findings of `sextet doctor`. Each has a problem, the affected servers and a fix. The rank is `wrong` if
+ * the problem affects clients or the next failover, and `hint` for a recommendation. `doctor --json` prints `Finding`
+ * objects unchanged.
  */
 import type { ClientAddress } from '../connection.js';
 import type { NodeLine, Topology } from '../topology.js';
@@ -17,14 +18,14 @@ export interface Finding {
 /** The reports of all inspected servers, and their merged topology. */
 export interface ClusterReport {
   readonly servers: readonly ServerReport[];
-  /** The servers that granted access and reported their state. */
+  /** The servers that the doctor could connect to and query. */
   readonly open: readonly ServerReport[];
   readonly topology: Topology;
 }
 
 export type Rule = (report: ClusterReport) => Finding[];
 
-/** Builds a rule that checks each accessible server. The check returns null if it finds nothing. */
+/** Builds a rule that runs `check` on each accessible server. `check` returns null if there is no problem. */
 export function forEach(check: (server: ServerReport, report: ClusterReport) => Omit<Finding, 'at'> | null): Rule {
   return (report) =>
     report.open.flatMap((server) => {

@@ -57,7 +57,7 @@ function discoveredBy(keys: ReadonlyMap<ServerReport, Credentials>, knownIds: Re
   return [...named.values()];
 }
 
-/** Returns the addresses of the nodes in this server's view whose ids have not been inspected yet. */
+/** Returns the addresses from this server's CLUSTER NODES output, skipping nodes that have already been inspected. */
 function membersOf({ view, address }: ServerReport, knownIds: ReadonlySet<string>): ClientAddress[] {
   return [...(view?.lines.values() ?? [])].flatMap(({ id, host, port, flags }) => {
     if (knownIds.has(id) || host === '' || flags.includes('noaddr') || flags.includes('handshake')) return [];
@@ -65,7 +65,7 @@ function membersOf({ view, address }: ServerReport, knownIds: ReadonlySet<string
   });
 }
 
-/** Returns the primary and the replicas of a standalone server. */
+/** Returns the addresses of a standalone server's primary and replicas. */
 function replicationPeersOf(server: ServerReport): ClientAddress[] {
   if (server.view !== null || server.access.kind !== 'open') return [];
   const primary = primaryAddressOf(server);

@@ -1,6 +1,6 @@
 /**
- * Checks cluster membership: failed nodes, nodes that do not know each other, and the quorum for failover. Each node's
- * view of another node is compared with that node's view of itself.
+ * Checks cluster membership: failed nodes, nodes that do not know each other, and the quorum for failover. What each
+ * node reports about itself in CLUSTER NODES is compared with what the other nodes report about it.
  */
 import { PRIMARIES_FOR_FAILOVER, SLOT_COUNT } from '../plan.js';
 import { describeDispute, type Difference, type Dispute } from '../topology.js';
@@ -105,8 +105,8 @@ function describeWithoutViewer(dispute: Dispute): string {
 }
 
 /**
- * Reports config epochs that differ between views or are shared by two primaries. The config epoch decides which claim
- * to a slot wins.
+ * Reports a config epoch that the nodes disagree on, or that two primaries share. This matters because the higher
+ * config epoch wins when two primaries claim the same slot.
  */
 export const epochsThatDiffer: Rule = (report) => {
   const findings = primariesOf(report).flatMap((self): Finding[] => {
@@ -176,8 +176,8 @@ function groupSizes(names: readonly string[]): Map<string, number> {
 }
 
 /**
- * Reports a node with `cluster_state:fail` although all slots are served. The node is on the minority side of a
- * partition or has just joined.
+ * Reports a node with `cluster_state:fail` although all slots are served. This usually means that the node is on the
+ * minority side of a partition or has just joined.
  */
 export const stateFail: Rule = forEach((server, report) => {
   if (field(server.cluster, 'cluster_state') !== 'fail') return null;

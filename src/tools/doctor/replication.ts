@@ -8,7 +8,8 @@ import { primaryAddressOf, forEach, hint, mib, primariesOf, primaryOf, type Rule
 /** A replica is reported if its last ACK is older than this. A healthy replica sends REPLCONF ACK every second. */
 const LATE_ACK_S = 10;
 /**
- * A replication lag below this size is considered transient and is not reported, even if it exceeds the backlog size.
+ * Replication lag of up to this many bytes is considered transient and is not reported, even if it exceeds the backlog
+ * size.
  */
 const FAR_BYTES = 1024 * 1024;
 const SET_MASTERAUTH =
@@ -55,7 +56,10 @@ export const linkDown: Rule = forEach((server) => {
   return wrong(`cannot replicate from its primary ${primary}${span}${error ? `: ${error}` : ''}`, remedy);
 });
 
-/** Reports replicas that lag by more than the primary's backlog, so that a disconnect would force a full sync. */
+/**
+ * Reports replicas that lag by more than the size of the primary's backlog. Such a replica needs a full sync if it
+ * disconnects.
+ */
 export const farBehind: Rule = forEach((server, report) => {
   const primary = primaryOf(server, report);
   if (!primary || field(server.info, 'master_link_status') !== 'up') return null;
@@ -130,7 +134,10 @@ export const sameHost: Rule = (report) => {
   })(report);
 };
 
-/** Warns about a primary without persistence: it restarts empty, and its replicas then sync the empty dataset. */
+/**
+ * Warns about a primary without persistence. Such a primary restarts empty, and its replicas then lose their data in
+ * the full sync.
+ */
 export const noPersistence: Rule = forEach((server: ServerReport) => {
   const { settings, info } = server;
   const isPersistent =

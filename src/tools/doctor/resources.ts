@@ -8,10 +8,10 @@ import { counted } from '../user-error.js';
 import { forEach, hint, mib, type Rule, wrong } from './finding.js';
 
 const DAY_MS = 86_400_000;
-/** The number of days before expiry at which to start warning. Getting a new certificate signed can take a while. */
+/** Warn this many days before a certificate expires, which leaves time to get a new one signed. */
 const RENEWAL_DAYS = 30;
 
-/** The share of system memory above which swapping or the OOM killer is likely. */
+/** The fraction of system memory above which a server risks swapping or being killed by the OOM killer. */
 const MEMORY_SHARE = 0.9;
 
 /** Reports a failed save. With `stop-writes-on-bgsave-error`, writes are rejected until a save succeeds. */

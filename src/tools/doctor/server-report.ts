@@ -42,7 +42,7 @@ export interface ServerReport {
   /** The lines of ACL LIST. */
   readonly users: readonly string[];
   readonly view: View | null;
-  /** The server's clock offset from the local clock, and the uncertainty of that measurement. */
+  /** How far the server's clock is ahead of the local clock, with the measurement's margin of error. */
   readonly clock: { readonly aheadMs: number; readonly errorMs: number } | null;
   /**
    * The time until the server's certificate expires. Negative if it has expired, and null if there is no certificate.
@@ -90,7 +90,10 @@ export function replicasOf(info: Fields): Fields[] {
   return Array.from({ length: count(info, 'connected_slaves') }, (_, i) => pairsOf(field(info, `slave${i}`)));
 }
 
-/** Resolves an address reported by a server. A loopback address refers to that server's host, not to this one. */
+/**
+ * Makes an address reported by a server usable from this host, by replacing a loopback host with the host of
+ * `reporter`.
+ */
 export function resolveLoopback(named: ClientAddress, reporter: ClientAddress): ClientAddress {
   return isLoopback(named.host) ? { ...named, host: reporter.host } : named;
 }

@@ -1,6 +1,6 @@
 /**
- * Checks that each slot has exactly one live owner and is not left migrating or importing. The slots of a primary are
- * taken from its own CLUSTER NODES output. If the primary is unreachable, the output of the other nodes is used.
+ * Checks that each slot has exactly one live owner and is not left migrating or importing. A primary's slots are read
+ * from its own CLUSTER NODES output, or from the other nodes' output if the primary is unreachable.
  */
 import { formatRanges, rangesOf, slotsIn } from '../plan.js';
 import { uncoveredSlots } from '../topology.js';

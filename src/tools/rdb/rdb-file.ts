@@ -29,9 +29,9 @@ export interface RdbListener {
 /** The first error in a file. Reading stops there. */
 export interface RdbDamage {
   readonly reason: string;
-  /** The offset up to which the file is valid, or the end of a truncated file. */
+  /** The offset at which the error was detected. For a truncated file, this is the end of the data. */
   readonly offset: number;
-  /** The read step that failed, as redis-check-rdb names it. */
+  /** The operation that failed, using redis-check-rdb's name for it. */
   readonly doing: string;
   /** The key whose value was being read. */
   readonly key: FoundKey | null;
@@ -46,7 +46,7 @@ export function isHeaderError({ reason }: RdbDamage): boolean {
   return Object.values(HEADER_ERRORS).some((prefix) => reason.startsWith(prefix));
 }
 
-/** Formats a value type as its number in the file and its name in redis-check-rdb. */
+/** Formats an RDB value type as its numeric code followed by the name that redis-check-rdb uses. */
 export function describeType(rdbType: number): string {
   return `${typeInFile(rdbType)} (${formName(rdbType)})`;
 }
@@ -81,7 +81,9 @@ export class RdbFile {
     return this.inspector.bytesLoaded;
   }
 
-  /** A description of the file's type if it is not an RDB file, or null if the type is not recognised. */
+  /**
+   * Describes a file that was mistaken for an RDB file, for use in error messages. Null if its type is not recognised.
+   */
   get otherKind(): string | null {
     return this.isCompressed ? null : diagnoseFile(this.path, this.head, 'rdb');
   }
@@ -138,7 +140,8 @@ export class RdbFile {
         offset,
         checksumMissing ? 'RDB file was saved with checksum disabled: no check performed.' : 'Checksum OK',
       );
-    // The size of a pipe or of compressed content is unknown.
+    // fstat cannot give the size of piped or decompressed data, so in those cases only the rest of this chunk is
+    // counted.
     this.trailingBytes = Math.max(fed.rest, this.decompressed === null ? fstatSync(this.file).size - offset : 0);
     this.end(null);
   }

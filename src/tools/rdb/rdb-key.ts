@@ -12,15 +12,15 @@ import { RedisMemory } from './redis-memory.js';
 export interface RdbKey extends FoundKey {
   readonly slot: number;
   readonly type: string;
-  /** OBJECT ENCODING after loading; null if sextet cannot load the value. */
+  /** The OBJECT ENCODING that sextet would report after loading the key; null if sextet cannot load the value. */
   readonly encoding: string | null;
   /** The name of the RDB value type, as redis-check-rdb prints it. */
   readonly form: string;
   /** The byte length of a string or the element count of other types; null if unknown. */
   readonly length: number | null;
-  /** MEMORY USAGE after loading; null if sextet cannot load the value. */
+  /** The MEMORY USAGE that sextet would report after loading the key; null if sextet cannot load the value. */
   readonly memory: number | null;
-  /** MEMORY USAGE of redis-server 7.0 after loading. */
+  /** The MEMORY USAGE that redis-server 7.0 would report after loading the key. */
   readonly redisMemory: number;
   /** True if `redisMemory` is only an estimate, as for module values and hashes with field TTLs. */
   readonly isEstimate: boolean;

@@ -95,7 +95,9 @@ export class RedisMemory {
     return TABLE_ENTRY + sdsBytes(db.keyLength(e)) + OBJECT + this.valueBytes[db.kind(e)](db, e);
   }
 
-  /** Estimates the size of a key that sextet cannot load: its content plus an overhead per string. */
+  /**
+   * Estimates the memory usage of a key that sextet cannot load, as the content size plus a fixed overhead per string.
+   */
   estimate(keyLength: number, { bytes, texts }: Readonly<ContentSize>): number {
     return TABLE_ENTRY + sdsBytes(keyLength) + OBJECT + bytes + STRING_OVERHEAD * texts;
   }

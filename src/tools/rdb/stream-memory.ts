@@ -14,7 +14,8 @@ const GROUP = 40;
 const CONSUMER = 24;
 const PENDING = 24;
 /**
- * The sizes that Redis assumes for a stream ID in a radix tree, and for a tree node (its header plus 30 machine words).
+ * Redis' MEMORY USAGE counts `ID` bytes for each stream ID in a radix tree, and `NODE` bytes (a header plus 30 machine
+ * words) for each tree node.
  */
 const ID = 16;
 const NODE = 4 + 30 * 8;

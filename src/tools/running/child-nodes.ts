@@ -36,7 +36,7 @@ export class ChildNodes {
     });
   }
 
-  /** The members whose process has exited. */
+  /** The nodes whose process has exited. */
   get missing(): readonly Member[] {
     return this.processes.filter(({ exitStatus }) => exitStatus() !== null).map(({ member }) => member);
   }
@@ -47,7 +47,7 @@ export class ChildNodes {
     await Promise.all(
       this.alive.map(async ({ pid, member, ended }) => {
         if (!this.dir.hasDirOf(member))
-          sendSignal(pid, 'SIGKILL'); // cannot save, so would ignore SIGTERM
+          sendSignal(pid, 'SIGKILL'); // without its directory, the node cannot save and would ignore SIGTERM
         else if (!(await stopNode({ pid, port: member.port }, login))) killed.push(member.name);
         await ended;
       }),

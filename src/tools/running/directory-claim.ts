@@ -15,7 +15,7 @@ import { within } from '../wait.js';
 import { acquireLock, connectToHolder } from './named-lock.js';
 
 export interface DirectoryClaim {
-  /** Sets the handler for requests from other launchers. Requests wait until it is set. */
+  /** Sets the handler for requests from other launchers. Requests that arrive earlier are queued. */
   serve(restartStopped: () => Promise<readonly string[]>): void;
   drop(): void;
 }
@@ -59,7 +59,10 @@ const REPLY_TIMEOUT_MS = 10_000;
 const SUSPENDED =
   'Another "sextet up" is using this data directory but is not responding. Was it suspended with Ctrl-Z?';
 
-/** Waits until the other launcher's cluster is up. Returns null if no launcher holds the directory. */
+/**
+ * Asks the launcher that holds the directory to restart any stopped nodes, and waits until its cluster is up. Returns
+ * null if no launcher holds the directory.
+ */
 export async function askLauncher(path: string, onPid: (pid: number) => void): Promise<LauncherResponse | null> {
   const socket = await connectToHolder(nameOf(path));
   if (socket === null) return null;

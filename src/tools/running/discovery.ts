@@ -31,7 +31,7 @@ export function isRunning({ pid, connection }: DiscoveredNode): boolean {
   return pid !== null || connection !== null;
 }
 
-/** Checks whether each node's process exists and whether the node responds on its port. */
+/** Checks each node for a running process and for a response on its port. */
 export async function discoverNodes(dir: ClusterDirectory, description: ClusterDescription): Promise<DiscoveredNode[]> {
   const pids = dir.running()?.pids ?? {};
   const login = dir.loginOf(description);
@@ -85,7 +85,7 @@ function runsElsewhere(configFile: string, home: string): boolean {
   return other !== null && other !== realPathOf(home);
 }
 
-/** Checks whether a process has this working directory. Returns null on systems other than Linux. */
+/** Returns true if `dir` is the working directory of process `pid`. Returns null on systems other than Linux. */
 export function worksIn(pid: number, dir: string): boolean | null {
   if (process.platform !== 'linux') return null;
   try {

@@ -46,7 +46,8 @@ export async function failoverOutcomeOf(
   );
   if (candidates.length === 0) return { kind: 'no-replica', slots };
   const outcome = await until(async () => {
-    if (left().length === 0 || left().some(({ name }) => name === exited.name)) return 'settled'; // restarted
+    // all nodes have stopped, or the exited node was restarted
+    if (left().length === 0 || left().some(({ name }) => name === exited.name)) return 'settled';
     const view = await viewOf(left(), login);
     const owner = [...(view?.lines.values() ?? [])].find((line) => owns(line, first.from));
     const by = all.find(({ port }) => port === owner?.port);
@@ -67,7 +68,7 @@ function owns({ slots }: NodeLine, slot: number): boolean {
   return slots.some(({ from, to }) => from <= slot && slot <= to);
 }
 
-/** Returns the view of the first member that responds. */
+/** Returns the parsed CLUSTER NODES output of the first node that responds. */
 async function viewOf(members: readonly Member[], login: Login | null): Promise<View | null> {
   for (const { port } of members) {
     const connection = await Connection.open({ host: LOCALHOST, port }, login).catch(() => null);
