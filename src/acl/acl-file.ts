@@ -30,7 +30,7 @@ interface LineLocation {
   readonly number: number;
 }
 
-/** Adds the user on one line and returns the line's errors. Fields are separated by single spaces. */
+/** Parses one line, adds its user to `users`, and returns any errors. Fields are separated by single spaces. */
 function readLine(
   line: string,
   { path, number }: LineLocation,

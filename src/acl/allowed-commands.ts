@@ -45,7 +45,7 @@ export class AllowedCommands {
     for (const args of this.firstArguments.values()) yield* args.keys();
   }
 
-  /** Whether the command that starts at argument `from` is allowed. */
+  /** Returns true if the command is allowed. `from` is the index of the command name in the request. */
   allows(id: number, request: Request, from: number): boolean {
     if (this.isAll || this.bits?.[id] === 1) return true;
     const args = this.firstArguments.get(id);
@@ -124,8 +124,8 @@ export class AllowedCommands {
   // ── description ───────────────────────────────────────────────────────────
 
   /**
-   * Returns equivalent rules: first the best-fitting categories, then individual commands for the remaining
-   * differences.
+   * Returns ACL rules that recreate these permissions. The best-matching categories come first, followed by individual
+   * commands for the remaining differences.
    */
   describe(): string {
     const adds = !this.allowsFutureCommands;

@@ -6,7 +6,10 @@
 import { CATEGORIES } from '../commands/row.js';
 import type { Command } from '../commands/table.js';
 
-/** Which arguments are channels: only the first, or all of them, as names or as patterns. */
+/**
+ * Describes a command's channel arguments: only the first argument is a channel, all arguments are channel names, or
+ * all arguments are patterns.
+ */
 export type ChannelArguments = 'first' | 'names' | 'patterns';
 
 const CHANNELS: ReadonlyMap<string, ChannelArguments> = new Map([

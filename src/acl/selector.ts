@@ -30,7 +30,7 @@ const PERMISSIONS = new Map([
 ]);
 const WRITING = KEY_FLAG.INSERT | KEY_FLAG.DELETE | KEY_FLAG.UPDATE;
 
-/** A request being checked. Its command starts at argument `from`, which is not 0 for ACL DRYRUN. */
+/** The state of one permission check. `from` is the index of the command name, which is nonzero for ACL DRYRUN. */
 export interface AclCheck {
   readonly request: Request;
   readonly command: Command;
@@ -56,7 +56,10 @@ interface KeyPattern {
 
 const globOf = (text: string): Glob => new Glob(Buffer.from(text, 'latin1'));
 
-/** Returns the permissions that a command needs for a key. Reading only metadata, such as existence, needs neither. */
+/**
+ * Returns the permissions that a command needs for a key. A command that reads only metadata, such as whether the key
+ * exists, needs neither READS nor WRITES.
+ */
 function requiredPermissions(keyFlags: number): number {
   return ((keyFlags & KEY_FLAG.ACCESS) !== 0 ? READS : 0) | ((keyFlags & WRITING) !== 0 ? WRITES : 0);
 }
@@ -81,8 +84,8 @@ export class Selector {
   }
 
   /**
-   * Yields the selector's key patterns, channel patterns and allowed first arguments, for estimating its memory. Their
-   * number and length are unlimited.
+   * Yields the selector's key patterns, channel patterns and allowed first arguments. These can be arbitrarily many and
+   * long, so they are used to estimate the selector's memory usage.
    */
   *ruleTexts(): Iterable<string> {
     yield* this.keys.keys();
@@ -145,7 +148,7 @@ export class Selector {
 
   // ── descriptions ──────────────────────────────────────────────────────────
 
-  /** The rules as ACL GETUSER shows them. */
+  /** The key patterns, formatted as in ACL GETUSER. */
   get keyRules(): string {
     return this.allKeys
       ? '~*'

@@ -20,10 +20,13 @@ const isDigest = (text: string): boolean =>
 /** Hashes a password, which is a byte string. */
 const digestOf = (password: string): string => sha256(Buffer.from(password, 'latin1'));
 
-/** The estimated heap size of a copy of one rule (excluding its text) and of a copy of one selector. */
+/** The estimated heap overhead of copying one rule, excluding its text. */
 const RULE_COPY_BYTES = 128;
 const SELECTOR_COPY_BYTES = 2048;
-/** The text of a rule is copied into the descriptions of its selector, its user and the whole list. */
+/**
+ * How many copies of a rule's text to allow for. The text is repeated in the selector's description, the user's
+ * description and the full user list.
+ */
 const TEXT_COPIES = 4;
 
 const RANK: Readonly<Record<DeniedResource, number>> = { command: 1, key: 2, channel: 3 };
@@ -31,7 +34,7 @@ const RANK: Readonly<Record<DeniedResource, number>> = { command: 1, key: 2, cha
 /** The server state that is needed to create selectors. */
 export interface AclContext {
   readonly catalog: CommandCatalog;
-  /** Whether a new user may use all channels: `acl-pubsub-default`. */
+  /** True if `acl-pubsub-default` gives new users access to all channels. */
   readonly allChannelsByDefault: boolean;
 }
 
@@ -204,8 +207,9 @@ export class User implements UserInfo {
   }
 
   /**
-   * Returns null if any selector allows the whole request. Otherwise returns the kind of resource that was denied by
-   * the selector that passed the most checks (the order is command, keys, channels).
+   * Returns null if any selector allows the whole request. Otherwise returns the kind of resource that was denied. Each
+   * selector checks the command, then the keys, then the channels, and the denial from the selector that got furthest
+   * is reported.
    */
   checkRequest(check: AclCheck): DeniedResource | null {
     let denied = this.root.checkRequest(check);

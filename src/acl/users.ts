@@ -1,5 +1,5 @@
 /**
- * The ACL users of a server, by name. The user `default` always exists, and every connection starts with it.
+ * A server's ACL users, keyed by name. The `default` user always exists and is the initial user of every connection.
  *
  * Clients hold references to User objects, so a user is updated in place. Rules are first applied to a draft, so that
  * an invalid rule changes nothing.

@@ -1,4 +1,4 @@
-/** A client of a node. It adds transactions, WATCH, blocking, tracking and replication to the connection state. */
+/** A client connected to a node. Extends `BaseClient` with transactions, WATCH, blocking, tracking and replication. */
 import { viewOf } from '../base/bytes.js';
 import type { NodeApi, Session, Transaction } from '../commands/handler.js';
 import type { Wait } from '../commands/blocking.js';
@@ -14,7 +14,7 @@ import type { WatchedKeys } from './key-events/watched-keys.js';
 import type { Dispatcher } from '../commands/dispatch.js';
 import { BaseClient, type BaseClientOwner, type Connection } from './connections/base-client.js';
 
-/** The approximate memory of a watched key, in the indexes by key and by client. */
+/** The approximate memory overhead per watched key, covering both the by-key and the by-client index. */
 const WATCH_BYTES = 100;
 /** The heap size of a queued command, excluding its arguments. */
 const QUEUED_BYTES = 400;
@@ -25,12 +25,12 @@ const PADDING = 8;
 const MIN_BUFFER_BYTES = 256;
 const MAX_BUFFER_BYTES = 64 * 1024;
 
-/** Selects which ports the client sees in cluster replies: the TLS ports or the plaintext ports. */
+/** Returns the client's transport, which determines whether cluster replies list TLS or plaintext ports. */
 export function transportOf({ link }: Client): 'plain' | 'tls' {
   return link.isSecure === true ? 'tls' : 'plain';
 }
 
-/** The connection of an internal client, whose commands come from the AOF or a script. */
+/** A no-op connection for internal clients, whose commands come from the AOF or a script. */
 export const NO_CONNECTION: Connection = {
   kind: 'unix',
   remote: '',
@@ -116,8 +116,8 @@ export class Client extends BaseClient implements Session {
   /** The memory used by the client's CLIENT TRACKING prefixes. */
   prefixBytes = 0;
   /**
-   * Set on the clients that apply the replication stream and the AOF. It stops a transaction at the first write that
-   * fails.
+   * Stops a transaction at the first write that fails. Set only on the clients that apply the replication stream and
+   * the AOF.
    */
   applyGuard: ApplyGuard | null = null;
   isScript = false;
@@ -182,7 +182,10 @@ export class Client extends BaseClient implements Session {
     this.runningTransaction = null;
   }
 
-  /** Runs a queued command unless the user lost the permission after MULTI queued it. */
+  /**
+   * Runs a queued command. ACL permissions are checked again, because they may have changed since the command was
+   * queued.
+   */
   private runQueued(request: Request): void {
     const { access, dispatcher, out } = this.node;
     const error = this.isUnrestricted ? null : access.checkQueued(request, this);

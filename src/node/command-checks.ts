@@ -27,7 +27,10 @@ interface Pause {
 export class NodeCommandChecks extends ClientChecks<Client> implements CommandChecks<Client> {
   declare protected readonly node: Node;
   alert = 0;
-  /** The active pauses by cause, with end times in monotonic ms. Ending one pause does not affect the others. */
+  /**
+   * The active pauses, keyed by cause. End times are monotonic timestamps in ms. Ending one pause does not affect the
+   * others.
+   */
   private readonly pauses = new Map<PauseCause, Pause>();
   private readonly waiting: Client[] = [];
   /** True while an EXEC is suspended. Unlike other pauses, this one also applies to monitors and replicas. */
@@ -58,7 +61,7 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
       this.wasOutOfMemory = !memory.performEvictions();
       if (this.wasOutOfMemory) return false;
     }
-    this.node.tracking.flushDeferred(client); // invalidate evicted keys before the client reads again
+    this.node.tracking.flushDeferred(client); // Sends invalidations for evicted keys before the command runs.
     return memory.canAllocate(bytes) || client.fromPrimary;
   }
 
@@ -125,7 +128,7 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
     return all.some((each) => (this.flagsOf(each) & flags) !== 0);
   }
 
-  /** Returns a command's flags. For a script that declares flags, these replace the flags of EVAL or FCALL. */
+  /** Returns a command's flags. If a script declares its own flags, they override the flags of EVAL or FCALL. */
   private flagsOf(request: Request): number {
     const flags = this.node.table.flags[request.command] ?? 0;
     const declared = this.node.scripting.declaredBy(request);
@@ -176,7 +179,7 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
   postpone(request: Request, client: Client): boolean {
     const { pause } = this;
     if (pause === null || ((client.monitor || client.isReplica) && !this.isExecSuspended)) return false;
-    if (this.node.scripting.busyReply !== null) return false; // BUSY has already rejected the disallowed commands
+    if (this.node.scripting.busyReply !== null) return false; // The BUSY check has already filtered the commands.
     if (pause.kind === 'writes' && !this.wouldRun(FLAG.WRITE | FLAG.MAY_REPLICATE, request, client)) return false;
     client.waiting = client.postponed = true;
     this.waiting.push(client);

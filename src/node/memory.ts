@@ -16,9 +16,15 @@ import type { Clients } from './connections/clients.js';
 import type { Config } from './config/config.js';
 import { ExpiryCycle } from './time/expiry-cycle.js';
 
-/** The memory reported for an empty server. It stands for the command and directive tables and the shared buffers. */
+/**
+ * The baseline memory usage reported for an empty server. It approximates the command table, the directive table and
+ * the shared buffers.
+ */
 const BASE_BYTES = 1024 * 1024;
-/** Limits the cost of measuring client memory: a measurement is reused for one millisecond per this many clients. */
+/**
+ * Measuring client memory iterates over all clients, so the result is cached. The cache lifetime in ms is the number of
+ * clients divided by this value.
+ */
 const CLIENTS_PER_MS = 200;
 /** The time limit for lazy freeing in one event-loop iteration. */
 const FREE_SLICE_MS = 1;
@@ -26,16 +32,13 @@ const FREE_SLICE_MS = 1;
 const FREE_DIRECTORIES_TICKS = 600;
 /** Unused memory is released every ten seconds, like `dirty_decay_ms` in Redis' allocator. */
 const TRIM_TICKS = 100;
-/**
- * When the system refuses an allocation, this many bytes (two arena segments) are evicted in addition to the requested
- * size.
- */
+/** When a system allocation fails, eviction frees the requested size plus this many bytes (two arena segments). */
 const EXTRA_EVICTION_BYTES = 32 * 1024 * 1024;
 const MIB = 1024 * 1024;
 const WARNING_INTERVAL_MS = 60_000;
 /**
- * System memory that the keyspace leaves free for client buffers. When memory runs out, a write command then gets an
- * OOM error instead of a closed connection.
+ * The keyspace leaves this much system memory free for client buffers, so that a write command gets an OOM error
+ * instead of a closed connection when memory runs out.
  */
 const BUFFER_BYTES = 128 * MIB;
 
@@ -51,9 +54,12 @@ export class Memory {
   peakBytes = BASE_BYTES;
   /** The total time spent on active expiry. */
   expiryMs = 0;
-  /** Receives the duration of each expiry or eviction cycle while the latency monitor is enabled. */
+  /** Called with the duration of each expiry or eviction cycle. Null while the latency monitor is disabled. */
   onCycle: ((event: string, ms: number) => void) | null = null;
-  /** Each component installs a function that returns its memory usage. */
+  /**
+   * One callback per component, which returns that component's memory usage in bytes. Each component sets its own
+   * entry.
+   */
   readonly usageOf: Record<MemoryUser, () => number> = {
     backlog: zero,
     libraries: zero,
@@ -154,8 +160,8 @@ export class Memory {
   }
 
   /**
-   * Returns the memory of clients and bus links. Every write command needs this value, so it is cached for a
-   * millisecond, or longer with many clients. Pending push messages are excluded, because notifications about evicted
+   * Returns the bytes used by clients and cluster bus links. Every write command needs this value, so it is cached for
+   * a millisecond, or longer with many clients. Pending push messages are excluded, because notifications about evicted
    * keys would otherwise cause more evictions.
    */
   private recentLinkBytes(): number {
@@ -169,8 +175,8 @@ export class Memory {
   }
 
   /**
-   * The memory of the keyspace. An empty keyspace counts as one slot directory, so that the reported usage does not
-   * jump when the first key is added after FLUSHALL.
+   * Returns the bytes used by the keyspace. An empty keyspace is reported as the size of one slot directory, so that
+   * usage does not jump when the first key is added after FLUSHALL.
    */
   private dataBytes(): number {
     return this.engine.arena.used || DIRECTORY_BYTES;
@@ -195,7 +201,10 @@ export class Memory {
     return Math.min(this.usageOf.backlog(), this.config.replBacklogSize);
   }
 
-  /** The memory that never causes eviction: replication output beyond the backlog size, and the AOF buffer. */
+  /**
+   * Returns the bytes that do not count towards `maxmemory`: replication output beyond the backlog size, and the AOF
+   * buffer.
+   */
   uncountedBytes(): number {
     return this.usageOf.backlog() - this.countedBacklogBytes() + this.usageOf.appendLog();
   }
@@ -230,7 +239,10 @@ export class Memory {
     this.exceededAt = this.exceededAt === null ? this.host.monotonicMs() : null;
   }
 
-  /** The time in ms that usage has been above `maxmemory`: in the current period and in total. */
+  /**
+   * How long memory usage has exceeded `maxmemory`, in ms. `current` covers the ongoing period and `total` covers all
+   * periods.
+   */
   get exceeded(): { current: number; total: number } {
     const current = this.exceededAt === null ? 0 : this.host.monotonicMs() - this.exceededAt;
     return { current, total: this.exceededMs + current };
@@ -292,7 +304,7 @@ export class Memory {
     );
   }
 
-  /** Whether the system can provide this much memory, after evicting keys if necessary. */
+  /** Returns true if the system can allocate `bytes` bytes. Evicts keys first if necessary. */
   canAllocate(bytes: number): boolean {
     const { arena, lazyFree } = this.engine;
     const fits =

@@ -71,7 +71,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   membership: Membership | null = null;
   clusterApi: NodeCluster | null = null;
   redirector: Redirector | null = null;
-  /** Stops the process after an error that could make the node serve wrong data. */
+  /** Stops the process after an error that could make the node serve incorrect data. */
   fatal: (reason: string) => void = (reason) => {
     throw new Error(reason);
   };
@@ -182,7 +182,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   }
 
   protected override serveRead(client: Client, length: number): void {
-    // A replica that is loading sends empty lines as a keepalive, so any data from a replica counts as a sign of life.
+    // A replica sends empty lines as a keepalive while it is loading, so any data from a replica resets its timeout.
     if (client.replicaState !== null) client.replicaState.ackedAt = client.lastActiveAt;
     super.serveRead(client, length);
   }
@@ -316,7 +316,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   }
 
   writesPaused(untilMs: number): void {
-    this.migration.abort(); // the offset reported below must be final
+    this.migration.abort(); // No more writes may follow the offset reported below.
     this.pause('failover', 'writes', untilMs);
     this.offsetWanted();
   }

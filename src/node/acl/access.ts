@@ -46,7 +46,7 @@ export class Access implements AuthApi {
   readonly users: Users;
   readonly aclLog: AclLog;
   readonly aclContext: AclContext;
-  /** The log lines that explain why the server must not start, or null. */
+  /** Errors that prevent the server from starting, or null if there are none. */
   readonly startupErrors: readonly string[] | null;
   readonly startupLog: readonly (readonly [level: LogLevel, text: string])[];
   private readonly keys = new KeyPositions();
@@ -125,7 +125,7 @@ export class Access implements AuthApi {
     return denied === null ? null : `ERR The user executing the script ${NOT_IN_SCRIPT[denied]}`;
   }
 
-  /** Whether the client may run a request. A denial is not logged. */
+  /** Returns true if the client may run the request. Does not record denials in the ACL log. */
   mayRun(request: Request, id: number, { user }: BaseClient): boolean {
     return user === null || user.checkRequest(this.prepareCheck(request, id, 0)) === null;
   }

@@ -23,11 +23,11 @@ const NO_FILE =
   'users in the Redis configuration.';
 const NOT_SAVED = 'There was an error trying to save the ACLs. Please check the server logs for more information';
 
-/** Copying users up to this size needs no heap check, because the copy always fits in the heap reserve. */
+/** Copies up to this size skip the heap check, because they always fit in the heap reserve. */
 const SMALL_COPY_BYTES = 1024 * 1024;
 /**
- * The size limit for copying users. It keeps descriptions below V8's maximum string length (512 MiB), and the number of
- * rules below the size limit of a Map.
+ * The maximum estimated size of a copy of ACL users. This limit keeps descriptions below V8's maximum string length
+ * (512 MiB), and the number of rules below the maximum Map size.
  */
 const MAX_COPY_BYTES = 1024 * 1024 * 1024;
 

@@ -22,7 +22,7 @@ import { Shutdown } from './shutdown.js';
 
 const SECOND_MS = 1000;
 
-/** Maps the states of the link to the primary to the names that ROLE reports. */
+/** Maps each replication link state to the name that ROLE reports. */
 const LINK_STATES: Readonly<Record<FollowState, PrimaryLinkState>> = {
   none: 'none',
   connect: 'connect',
@@ -119,7 +119,7 @@ export class Administration implements ServerApi {
     this.rates.replicationOutput.sample(replication.traffic.sent, now);
     if (now - this.memorySampledAt >= SECOND_MS) {
       this.memorySampledAt = now;
-      this.node.memory.usedBytes(); // updates the peak
+      this.node.memory.usedBytes(); // Called for its side effect of updating peak memory usage.
     }
     this.shutdown.tick();
   }
@@ -128,7 +128,9 @@ export class Administration implements ServerApi {
     return infoText(this.node, requested);
   }
 
-  /** Total number of error replies. An error that a script forwards is counted once, when the command fails. */
+  /**
+   * Total number of error replies. If a script returns the error of a command that it called, the error counts once.
+   */
   private get totalErrors(): number {
     const { out } = this.node;
     return out.errorCount - out.repeatedErrors;

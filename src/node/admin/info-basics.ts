@@ -1,7 +1,7 @@
 /**
  * The server, clients, cpu, cluster and keyspace sections of INFO.
  *
- * Fields about the compiler and the event loop describe sextet and Node.js, so their values differ from Redis'.
+ * The compiler and event loop fields describe sextet and Node.js, so they have different values than in Redis.
  */
 import { REDIS_VERSION, SEXTET_VERSION } from '../../base/version.js';
 import type { Node } from '../node.js';

@@ -39,7 +39,10 @@ export function latencyFields({ config, dispatcher, table }: Node): readonly Fie
   return fields;
 }
 
-/** Replaces characters that would break the INFO format. A script can return any error code. */
+/**
+ * Replaces characters that would break the INFO format. This is needed because scripts can return arbitrary error
+ * codes.
+ */
 function safeName(name: string): string {
   let safe = '';
   for (const c of name) safe += c === '#' || c === ':' || c === '\n' || c === '\r' ? '_' : c;

@@ -1,6 +1,6 @@
 /**
- * The memory section of INFO. The `allocator_*` fields cover the arena and all other accounted memory. The RSS is that
- * of the whole process, including Node.js itself.
+ * The memory section of INFO. The `allocator_*` fields cover the arena and all other memory that sextet tracks. The RSS
+ * fields cover the whole process, including Node.js itself.
  */
 import type { Node } from '../node.js';
 import type { Field } from './info.js';

@@ -10,7 +10,7 @@ import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 import type { Field } from './info.js';
 
-/** Maps replica stages to the state names that INFO reports. */
+/** Maps a replica's sync stage to the state name that INFO reports. */
 const STATES = {
   none: '',
   waiting: 'wait_bgsave',
@@ -62,7 +62,7 @@ function replicaFields(node: Node, host: string, port: number, feed: PrimaryLink
     ...syncFields(node, now),
     ...(isUp ? [] : downFields(node, now)),
     ...haltFields(node),
-    // Sentinel never promotes a replica whose priority is 0.
+    // Sentinel never promotes a replica with priority 0, so a halted replica reports 0.
     ['slave_priority', primaryLink.halt === null ? config.replicaPriority : 0],
     ['slave_read_only', config.replicaReadOnly ? 1 : 0],
     ['replica_announced', config.replicaAnnounced ? 1 : 0],

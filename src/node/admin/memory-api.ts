@@ -14,7 +14,7 @@ const MIN_USED_BYTES = 5 * 1024 * 1024;
  * and another may just have been emptied.
  */
 const TOLERATED_GAP = 32 * 1024 * 1024;
-/** MEMORY DOCTOR ignores this much extra RSS, which covers the memory of Node.js itself with some margin. */
+/** MEMORY DOCTOR tolerates this many bytes of unaccounted RSS, enough for Node.js itself plus a margin. */
 const TOLERATED_RSS = 100 * 1024 * 1024;
 const MAX_BYTES_PER_CLIENT = 200 * 1024;
 

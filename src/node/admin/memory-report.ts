@@ -12,14 +12,14 @@ import { HEADER_BYTES } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
 import type { Node } from '../node.js';
 
-/** Size of the expiry time in an entry. */
+/** The number of bytes that an expiry time adds to a keyspace entry. */
 const EXPIRE_BYTES = 8;
 
 export interface DatabaseOverhead {
   readonly index: number;
-  /** Bytes used by the slot tables and the entry headers. */
+  /** Bytes used by the per-slot hash tables and the entry headers. */
   readonly main: number;
-  /** Bytes used by expire times. */
+  /** Bytes used by expiry times. */
   readonly expires: number;
 }
 
@@ -43,7 +43,7 @@ export interface MemoryReport {
   readonly keyCount: number;
   readonly databases: readonly DatabaseOverhead[];
   readonly rss: number;
-  /** `allocated` is the memory in use. `active` also includes the free space in the arena's segments. */
+  /** Bytes in use. The `active` field is this amount plus the free space in the arena's segments. */
   readonly allocated: number;
   readonly active: number;
 }

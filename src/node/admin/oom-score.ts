@@ -21,7 +21,7 @@ const ROLE_INDEX = { primary: 0, replica: 1, child: 2 } as const;
 type ProcessRole = keyof typeof ROLE_INDEX;
 
 export class OomScore {
-  /** The score before the directive was enabled, or null while it is disabled. */
+  /** The process's original OOM score, or null while `oom-score-adj` is disabled. */
   private before: number | null = null;
 
   constructor(private readonly node: Node) {

@@ -11,7 +11,7 @@ export class Rate {
   private lastTotal = 0;
   private lastMs = 0;
 
-  /** Records a sample of a counter. The counter only increases, unless it is reset to zero. */
+  /** Records a sample. `total` is the counter's current value, which decreases only when the statistics are reset. */
   sample(total: number, nowMs: number): void {
     const ms = nowMs - this.lastMs;
     const grown = Math.max(0, total - this.lastTotal);

@@ -157,15 +157,15 @@ export class Shutdown implements ShutdownApi {
   }
 
   /**
-   * Decides whether to save: SAVE or NOSAVE if given, otherwise only if save points are configured. A partially loaded
-   * dataset is never saved, because it would replace a complete RDB file.
+   * Decides whether to save before exiting. An explicit SAVE or NOSAVE takes precedence; the default is to save if save
+   * points are configured. A partially loaded dataset is never saved, because it would overwrite a complete RDB file.
    */
   private saves({ save }: ShutdownOptions): boolean {
     const { config, replication } = this.node;
     return replication.loading === null && (save ?? config.save.length > 0);
   }
 
-  /** Decides whether to exit after the save has failed. */
+  /** Decides whether to exit even though the final save failed. */
   private mayExitUnsaved({ force }: ShutdownOptions): boolean {
     const { node } = this;
     if (force) {

@@ -14,15 +14,18 @@ import type { Engine } from '../../keyspace/engine.js';
 import { TYPE_STREAM } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 
-/** The type of a key that does not exist. */
+/** The type code returned for a key that does not exist. */
 export const NO_TYPE = -1;
 
-/** Events that make an existing stream ready. `none` is the event for a key that is deleted because its slot moved. */
+/**
+ * Events that mark an existing stream as ready. The `none` event is emitted when a key is deleted because its slot
+ * moved to another node.
+ */
 const SIGNALS: ReadonlySet<number> = new Set([EVENT.xadd, EVENT['xgroup-destroy'], EVENT.none]);
 
 export interface AwaitedKey {
   readonly database: number;
-  /** The name of the key, in latin1. */
+  /** The key name as a latin1 string. */
   readonly key: string;
 }
 
@@ -40,7 +43,7 @@ export class AwaitedKeys<W> {
     private readonly wake: () => void,
   ) {}
 
-  /** The number of distinct keys in all databases. */
+  /** The number of distinct keys that clients are blocked on, across all databases. */
   get keyCount(): number {
     let count = 0;
     for (const keys of this.byDatabase.values()) count += keys.size;

@@ -30,7 +30,8 @@ import { type AwaitedKey, NO_TYPE } from './awaited-keys.js';
 /** The maximum delay that `setTimeout` accepts. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
 /**
- * The heap size of a key that a client is blocked on, excluding its name: an `AwaitedKey`, a `Set` and a `Map` entry.
+ * The approximate heap overhead per key that a client is blocked on: an `AwaitedKey`, a `Set` and a `Map` entry. The
+ * key name is not included.
  */
 const KEY_HEAP_BYTES = 300;
 
@@ -45,8 +46,8 @@ interface Waiter {
 }
 
 /**
- * Checks whether a client may stay blocked at this node on the key in argument `i`. Returns null if it may, or else the
- * error reply.
+ * Checks whether a client blocked on the key in argument `i` can stay blocked on this node. Returns null if so, or the
+ * error reply to send.
  */
 interface SlotChecker {
   refuseToWait(request: Request, i: number, client: Client): string | null;
@@ -76,7 +77,7 @@ export class Blocking {
     return this.waiters.get(client)?.request.buf.length ?? 0;
   }
 
-  /** Estimates the heap bytes of the keys that the client waits for. */
+  /** Estimates the heap bytes used to track the keys that the client is blocked on. */
   heapBytesOf(client: Client): number {
     const request = this.waiters.get(client)?.request;
     return request === undefined ? 0 : request.buf.length + request.argc * KEY_HEAP_BYTES;
@@ -163,7 +164,8 @@ export class Blocking {
     const db = engine.database(database);
     const i = argumentOf(request, keys, key);
     if (keys.isReady?.(request, i, db, db.peek(request, i)) === false) return;
-    const refusal = client.isUnrestricted ? null : access.check(request, client); // the ACL may have changed
+    // Permissions may have changed while the client was blocked.
+    const refusal = client.isUnrestricted ? null : access.check(request, client);
     if (refusal !== null) return this.completeCommand(waiter, (reply) => reply.error(refusal));
     this.completeCommand(waiter, (reply) =>
       dispatcher.propagation.serveBlocked(database, request, () =>
@@ -200,7 +202,8 @@ export class Blocking {
     });
     const { dispatcher, checks } = this.node;
     dispatcher.stats.recordUnblocked(waiter.request.command, 0, true, checks.latencyTracking);
-    // As in Redis, the error also counts as a failure of CLIENT UNBLOCK, although another client receives it.
+    // As in Redis, the error also counts as a failed CLIENT UNBLOCK call, even though it is sent to the unblocked
+    // client.
     if (withError) dispatcher.stats.recordUnblocked(by.command, 0, true, false);
     return true;
   }

@@ -22,12 +22,12 @@ export function busPortOf(config: ConfigFields): number {
   return config.clusterPort || mainPortOf(config) + BUS_PORT_OFFSET;
 }
 
-/** Whether an address can be written to a packet and to nodes.conf, and read from them again. */
+/** Returns true if `ip` can be stored in a bus packet and in nodes.conf, and parsed back unchanged. */
 export function isAnnounceable(ip: string): boolean {
   return ip.length <= IP_FIELD_SIZE && isAddressText(ip);
 }
 
-/** Validates a directive that CONFIG SET has changed. Returns null, or the reason for rejecting it. */
+/** Validates a directive that CONFIG SET has changed. Returns an error message, or null if the value is valid. */
 export function checkAnnounced(name: string, config: ConfigFields): string | null {
   if (name === 'cluster-announce-ip') return checkAnnounceIp(config.clusterAnnounceIp);
   const setsBusPort = config.clusterEnabled && ['port', 'tls-port', 'tls-cluster'].includes(name);

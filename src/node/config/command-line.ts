@@ -103,7 +103,8 @@ class OptionLines {
 /** Resolves a path like Redis' `getAbsolutePath`: trims whitespace and resolves only leading `../` segments. */
 export function absolutePath(path: string, cwd: string): string {
   let relative = trim(path);
-  if (/^(\/|\\\\|.:)/.test(relative)) return relative; // on Windows also \\server\share and C:\redis.conf
+  // Also matches absolute Windows paths, such as \\server\share and C:\redis.conf.
+  if (/^(\/|\\\\|.:)/.test(relative)) return relative;
   let base = cwd.endsWith('/') ? cwd : `${cwd}/`;
   while (relative.startsWith('../')) {
     relative = relative.slice(3);

@@ -3,7 +3,9 @@ import { GROUPS } from '../../commands/groups.js';
 
 let names: ReadonlySet<string> | null = null;
 
-/** Whether a command has this lower-case name. A subcommand is written as `config|get`. */
+/**
+ * Returns true if `name` is a known command. `name` must be lower case, and a subcommand is written as `config|get`.
+ */
 export function isCommandName(name: string): boolean {
   names ??= new Set(GROUPS.flatMap(({ rows }) => rows.map((row) => row[0])));
   return names.has(name);

@@ -25,7 +25,7 @@ import type { ConfigFields } from './fields.js';
 export type ConfigHook = () => string | null;
 
 export interface ChangeRights {
-  /** True if the client is on this machine, as `enable-protected-configs local` requires. */
+  /** True if the client is connected locally, which `enable-protected-configs local` requires. */
   readonly isLocal: boolean;
   /** True while a dataset is loading. */
   readonly isLoading: boolean;
@@ -45,7 +45,10 @@ const Fields = class {} as new () => ConfigFields;
 export class Config extends Fields {
   /** Absolute path of the file that CONFIG REWRITE writes. */
   file: string | null = null;
-  /** Configuration lines that are not in the directive table. Other modules interpret them. */
+  /**
+   * The arguments of the `user` lines. These and the lines in the next three fields are not in the directive table, so
+   * they are stored for other modules to interpret.
+   */
   readonly users: (readonly string[])[] = [];
   readonly modules: (readonly string[])[] = [];
   readonly moduleSettings: (readonly string[])[] = [];
@@ -64,7 +67,7 @@ export class Config extends Fields {
     const fields: PropertyDescriptorMap = {};
     for (const { field, setting } of this.directives.values())
       fields[field] = { value: setting.field(), writable: true, enumerable: true };
-    // Adding 180 fields one by one would put the object in V8's slow dictionary mode.
+    // Define all fields in one call. Adding 180 fields one by one would put the object in V8's slow dictionary mode.
     Object.defineProperties(this, fields);
   }
 
@@ -82,7 +85,7 @@ export class Config extends Fields {
     return this.directives.get(name.toLowerCase());
   }
 
-  /** Whether the value of this directive must be redacted in logs. */
+  /** Returns true if the directive's value must be redacted in logs. */
   isSecret(name: string): boolean {
     return this.find(name)?.secret ?? false;
   }

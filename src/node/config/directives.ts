@@ -129,7 +129,7 @@ function settingOf(row: DirectiveRow, workingDir: WorkingDirectory): Setting {
   }
 }
 
-/** `hash-max-listpack-entries` becomes `hashMaxListpackEntries`. */
+/** Converts a directive name to camel case: `hash-max-listpack-entries` becomes `hashMaxListpackEntries`. */
 function fieldName(name: string): string {
   return name.replace(/[-_]./g, (gap) => gap[1]!.toUpperCase());
 }
@@ -152,7 +152,7 @@ function infoOf(row: DirectiveRow): Omit<Directive, 'setting'> {
   };
 }
 
-/** The parsed rows, shared by all nodes in the process. */
+/** Metadata and aliases for each directive, computed once and shared by all nodes in the process. */
 const READ = DIRECTIVES.map((row) => ({
   info: infoOf(row),
   oldNames: ALIASES.filter((alias) => alias[1] === row[0]).map((alias) => alias[0]),

@@ -11,18 +11,21 @@ export type FileRead = { ok: true; bytes: Uint8Array } | { ok: false; error: str
 export interface ConfigEnv {
   /** Returns the working directory, against which relative paths are resolved. */
   cwd(): string;
-  /** Changes the working directory. Returns null, or the error. */
+  /** Changes the working directory. Returns null on success, or an error message. */
   chdir(cwd: string): string | null;
   read(path: string): FileRead;
   /** Returns the paths that match a glob pattern, in order. */
   matching(pattern: string): readonly string[];
-  /** Checks that a log file can be opened for appending. Returns null, or the error. */
+  /** Checks that a log file can be opened for appending. Returns null on success, or an error message. */
   tryAppend(path: string): string | null;
   standardInput(): Uint8Array;
   knowsCommand(name: string): boolean;
 }
 
-/** Creates an environment backed only by `read`. Every directory and log file is accepted, and no glob matches. */
+/**
+ * Creates an environment that reads files through `read`. `chdir` and `tryAppend` always succeed, and glob patterns
+ * match no files.
+ */
 export function inMemoryEnv(read: (path: string) => Uint8Array | null): ConfigEnv {
   let cwd = '/';
   return {

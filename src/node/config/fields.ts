@@ -22,8 +22,8 @@ export interface SavePoint {
 }
 
 /**
- * A client is closed when its pending output exceeds `hard` bytes, or stays above `soft` bytes for `softSeconds`. A
- * limit of 0 is disabled.
+ * A client is disconnected when its pending output exceeds `hard` bytes, or stays above `soft` bytes for `softSeconds`.
+ * A value of 0 disables that limit.
  */
 export interface OutputLimit {
   readonly hard: number;
@@ -38,7 +38,7 @@ export interface SpecialFields {
   readonly 'client-output-buffer-limit': Readonly<Record<ClientClass, OutputLimit>>;
   readonly dir: string;
   readonly 'latency-tracking-info-percentiles': readonly number[];
-  /** A mask of `NOTIFY_BITS`. 0 disables notifications. */
+  /** A bitmask of `NOTIFY_BITS` values. 0 disables notifications. */
   readonly 'notify-keyspace-events': number;
   readonly 'oom-score-adj-values': readonly number[];
   readonly replicaof: { readonly host: string; readonly port: number } | null;

@@ -9,7 +9,7 @@ import type { DirectiveRow, Kind, Range } from './table.js';
 import { memory, octal, roundMemory, wholeNumber } from './numbers.js';
 import { cText, type Line, quote, type SetContext, refused, type Setting, type SetResult, taken } from './setting.js';
 
-/** Validates a value. Returns null, or the reason for rejecting it. */
+/** Validates a value. Returns an error message, or null if the value is valid. */
 export type Check = (value: string) => string | null;
 
 export class YesNo implements Setting {
@@ -161,7 +161,7 @@ function choicesOf(row: DirectiveRow): readonly string[] {
 const invalidChoice = (choices: readonly string[]): SetResult =>
   refused(`argument(s) must be one of the following: ${choices.join(', ')}`);
 
-/** Synonyms among enum values: oom-score-adj reports `relative` as `yes`. */
+/** Maps enum synonyms to their canonical values. For example, `oom-score-adj relative` is reported as `yes`. */
 const SYNONYMS = new Map([['relative', 'yes']]);
 
 export class OneOf implements Setting {
@@ -202,7 +202,10 @@ export class OneOf implements Setting {
   }
 }
 
-/** A set of flags, kept in table order. The first allowed value stands for the empty set. */
+/**
+ * A setting that holds any combination of flags, in table order. The first choice (`default`) means that no flag is
+ * set.
+ */
 export class SomeOf implements Setting {
   private value: readonly string[] = [];
   private readonly choices: readonly string[];

@@ -36,7 +36,7 @@ export interface RewriteOptions {
 export function rewriteConfig(old: string, config: Config, options: RewriteOptions): string {
   const buffer = new RewriteBuffer(old, config, options.force);
   for (const { name, setting } of config.all()) {
-    const isForbidden = name === 'replicaof' && config.clusterEnabled; // a cluster assigns replicas itself
+    const isForbidden = name === 'replicaof' && config.clusterEnabled; // `replicaof` is not allowed in cluster mode.
     buffer.put(name, isForbidden ? [] : setting.lines(name));
   }
   const users = options.users.map((user) => ({ text: `user ${formatArguments(user.split(' '))}`, needed: true }));
@@ -80,7 +80,10 @@ class RewriteBuffer {
     this.lines.push(line);
   }
 
-  /** Writes a directive's lines over its old ones, and clears any old lines that remain. */
+  /**
+   * Replaces a directive's old lines with `lines`. Extra new lines are appended if needed, and extra old lines are
+   * blanked.
+   */
   put(name: string, lines: readonly Line[]): void {
     const lineIndexes = this.lineIndexes.get(name) ?? [];
     for (const { text, needed } of lines) {
@@ -105,8 +108,8 @@ class RewriteBuffer {
 }
 
 /**
- * Replaces the configuration file atomically, so that a crash leaves either the old or the new version. Returns null,
- * or the system's error message.
+ * Replaces the configuration file atomically, so that a crash leaves either the old or the new version. Returns null on
+ * success, or the system's error message.
  */
 export function rewriteConfigFile(files: Files, config: Config, options: RewriteOptions): string | null {
   const path = config.file;

@@ -35,7 +35,7 @@ export interface Setting {
   /** Returns the lines for CONFIG REWRITE. An empty list removes the directive from the file. */
   lines(name: string): readonly Line[];
   field(): unknown;
-  /** Returns a function that restores the current value. */
+  /** Saves the current value and returns a function that restores it. */
   checkpoint(): () => void;
 }
 
@@ -52,7 +52,7 @@ export interface Directive {
   readonly busy: boolean;
   readonly hidden: boolean;
   readonly secret: boolean;
-  /** True if the value may contain any character, as a password, a path or a title may. */
+  /** True for values that may contain any character, such as passwords, paths and titles. */
   readonly isFreeText: boolean;
 }
 

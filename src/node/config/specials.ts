@@ -121,7 +121,7 @@ export class OutputLimits extends Special<ExactLimits> {
     return `normal ${one('normal')} slave ${one('replica')} pubsub ${one('pubsub')}`;
   }
 
-  /** Returns one line per client class. A line is required only if it differs from the default. */
+  /** Returns one line per client class. A line is marked as needed only if its limits differ from the defaults. */
   lines(name: string): readonly Line[] {
     const { value, initial } = this;
     return CLASSES.map((of) => ({
@@ -146,8 +146,8 @@ function sameLimit(a: ExactLimit, b: ExactLimit): boolean {
 }
 
 /**
- * Parses the arguments and returns the new limits, or the first part of an error message. After an error, no class has
- * changed.
+ * Parses `client-output-buffer-limit` arguments without modifying `before`. Returns the new limits, or the first part
+ * of an error message.
  */
 function limits(args: readonly string[], before: ExactLimits): ExactLimits | string {
   if (args.length % 4 !== 0) return 'Wrong number of arguments in';
@@ -340,7 +340,7 @@ export class Percentiles extends Special<readonly number[]> {
   }
 }
 
-/** Access to the working directory. `chdir` returns null, or the system's error message. */
+/** Reads and changes the working directory. `chdir` returns null on success, or the system's error message. */
 export interface WorkingDirectory {
   cwd(): string;
   chdir(cwd: string): string | null;

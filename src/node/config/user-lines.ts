@@ -27,7 +27,8 @@ export class Declarations {
     const user = new User(args[0]!, this.origin);
     for (const [i, rule] of rules.entries()) {
       const error = user.apply(rule, this.origin);
-      if (error === RULE_ERRORS.unknown) return `Error in user declaration '${cText(rule)}': ${error}`; // no module can add the command
+      // Modules are unsupported, so an unknown command cannot be defined later.
+      if (error === RULE_ERRORS.unknown) return `Error in user declaration '${cText(rule)}': ${error}`;
       if (error !== null) return wrong(i, error);
     }
     return null;

@@ -14,7 +14,7 @@ import type { ClientClass } from '../config/fields.js';
 import type { PubSub } from '../pubsub/pubsub.js';
 import type { Recipient, ReplyLink } from './reply-queue.js';
 
-/** The memory that a connection uses apart from its buffers. */
+/** The fixed memory overhead of a connection, excluding its buffers. */
 const CLIENT_BYTES = 2048;
 /**
  * The heap size of one write in a socket's queue: a Buffer object and its queue entry. The Buffer's contents are
@@ -76,7 +76,7 @@ export class BaseClient implements ConnectionSession, Recipient {
   isSubscribed = false;
   closing = false;
   gone = false;
-  /** Monotonic timestamps in ms. */
+  /** When the connection was created, as a monotonic timestamp in ms. `lastActiveAt` uses the same clock. */
   readonly createdAt: number;
   lastActiveAt: number;
   /** The value of `link.unsentBytes` at the last idle check. */
@@ -121,7 +121,7 @@ export class BaseClient implements ConnectionSession, Recipient {
     return (this.parser?.capacity ?? 0) + output + this.node.pubsub.bytesOf(this);
   }
 
-  /** Estimates the client's share of the JavaScript heap. Does not run in constant time. */
+  /** Estimates the JavaScript heap bytes used by this client. Does not run in constant time. */
   get heapBytes(): number {
     const names = this.name.length + this.libraryName.length + this.libraryVersion.length;
     const queuedWrites = Math.min(this.backlogWrites, this.link.queuedBytes());
@@ -155,7 +155,7 @@ export class BaseClient implements ConnectionSession, Recipient {
 
   closeAfterReply(): void {
     this.closing = true;
-    if (this.inExec) this.replies = 'off'; // the remaining commands run without replies
+    if (this.inExec) this.replies = 'off'; // The rest of the transaction still runs, but sends no replies.
   }
 
   /**

@@ -35,7 +35,8 @@ export class ClientChecks<C extends BaseClient> implements ConnectionChecks<C> {
   checkAcl(request: Request, client: C): string | null {
     const flags = this.node.table.flags[request.command] ?? 0;
     if (!client.authenticated && (flags & FLAG.NO_AUTH) === 0) return 'NOAUTH Authentication required.';
-    if (client.transaction !== null && (flags & FLAG.NO_MULTI) !== 0) return null; // the dispatcher rejects it
+    // The dispatcher rejects this command inside MULTI.
+    if (client.transaction !== null && (flags & FLAG.NO_MULTI) !== 0) return null;
     return this.node.access.check(request, client);
   }
 

@@ -17,17 +17,19 @@ import { type BaseClient, QUEUED_WRITE_BYTES } from './base-client.js';
 import type { Clients } from './clients.js';
 import type { Config } from '../config/config.js';
 
-/** The lowest effective value of `maxmemory-clients`. With a lower limit, no client could send a request. */
+/** The minimum effective value of `maxmemory-clients`. With a lower limit, no client could send a request. */
 const MIN_LIMIT_BYTES = 128 * 1024;
 
-/** The heap is checked each time this many bytes have been read, or used for queued writes. */
+/** Heap usage is checked each time client input and queued-write overhead add up to this many bytes. */
 const HEAP_CHECK_BYTES = 64 * 1024;
 /**
  * Small clients are never closed to free the heap. The size threshold is chosen so that all small clients together use
  * at most this fraction of the heap.
  */
 const SMALL_CLIENTS_SHARE = 0.1;
-/** The upper bound on that threshold. A larger client can always be closed, and a larger log can always be cleared. */
+/**
+ * The upper bound on the small-client size threshold. A client or log above this size can always be closed or cleared.
+ */
 const MAX_SMALL_BYTES = 1024 * 1024;
 /**
  * The fraction of the heap to free when it is nearly full. This is more than the heap can grow before the next check.
@@ -55,13 +57,15 @@ export interface ClientEvictionOwner<C> {
 export class ClientEviction<C extends BaseClient> {
   /** The number of evicted clients (`evicted_clients` in INFO). */
   evicted = 0;
-  /** The limit for all clients together in bytes, or 0 for no limit. */
+  /** The combined memory limit for all clients in bytes, or 0 for no limit. */
   private limit = 0;
   private total = 0;
   private readonly counted = new Map<C, number>();
   private isScheduled = false;
   private bytesSinceHeapCheck = 0;
-  /** True after logging that no more clients can be evicted, until the total is below the limit again. */
+  /**
+   * Suppresses repeats of the warning that no more clients can be evicted. Reset when the total drops below the limit.
+   */
   private hasWarned = false;
 
   constructor(
@@ -89,7 +93,7 @@ export class ClientEviction<C extends BaseClient> {
     if (this.total >= this.limit) this.schedule();
   }
 
-  /** Called after a socket read was served, which may have increased the client's memory and the heap usage. */
+  /** Called after a client's input has been processed, which may have increased its memory usage and the heap usage. */
   afterRead(client: C, bytes: number): void {
     if (!client.gone) this.update(client);
     this.bytesSinceHeapCheck += bytes;
@@ -97,9 +101,9 @@ export class ClientEviction<C extends BaseClient> {
   }
 
   /**
-   * Called after a write that the socket did not accept in full. Queued writes also count towards the next heap check,
-   * because they can fill the heap with little or no input: one small PUBLISH can queue a write for every subscriber,
-   * and expiry notifications need no request at all.
+   * Called after a partial socket write. Queued writes count towards the next heap check, because they can fill the
+   * heap with little or no input. For example, one small PUBLISH can queue a write for every subscriber, and expiry
+   * notifications need no request at all.
    */
   afterQueuedWrite(client: C): void {
     this.update(client);
@@ -150,7 +154,7 @@ export class ClientEviction<C extends BaseClient> {
     this.counted.delete(client);
   }
 
-  /** Recounts all clients ten times per second, because no event reports that their output has been sent. */
+  /** Recomputes every client's memory usage ten times per second, because no event fires when queued output drains. */
   tick(): void {
     this.countAll();
     if (this.limit > 0 && this.total >= this.limit) this.schedule();

@@ -1,10 +1,10 @@
 /**
  * Closes clients that violate the protocol, exceed a buffer limit or stay idle for too long.
  *
- *   protocol error                         ▸ send the error, then close
- *   query or output buffer limit, HTTP     ▸ close immediately and discard pending output
+ * After a protocol error, the error reply is sent before the connection is closed. A client that exceeds a buffer limit
+ * or sends HTTP is closed immediately, and its pending output is discarded.
  *
- * The log lines match those of Redis. Verbose lines are only formatted if the log level shows them.
+ * The log messages match Redis. Verbose messages are formatted only if the log level includes them.
  */
 import { quote } from '../../base/quoting.js';
 import type { RequestParser } from '../../resp/reader.js';
@@ -18,7 +18,10 @@ import type { Clients } from './clients.js';
 
 /** The number of bytes logged from each end of an invalid request. */
 const SAMPLE_BYTES = 64;
-/** When the machine is low on memory, a client with more pending output than this is closed even without a limit. */
+/**
+ * When system memory is low, a client with more pending output than this is closed even if no output limit is
+ * configured.
+ */
 const HUGE_OUTPUT_BYTES = 128 * 1024 * 1024;
 const MIN_FREE_SHARE = 0.05;
 /** The minimum interval between warnings about HTTP requests. HTTP clients tend to retry and would flood the log. */
@@ -90,7 +93,9 @@ export class ClientLimits<C extends BaseClient> {
     this.node.drop(client);
   }
 
-  /** Checks a client's pending output against its limits. Closes the client and returns false if it is too large. */
+  /**
+   * Checks a client's pending output against its limits. If a limit is exceeded, closes the client and returns false.
+   */
   checkOutput(client: C, bytes: number): boolean {
     if (client.gone) return false;
     if (bytes > HUGE_OUTPUT_BYTES && this.isSystemMemoryLow) {

@@ -13,7 +13,7 @@ import type { CommandTable } from '../../commands/table.js';
 import type { Access } from '../acl/access.js';
 import type { PubSub } from '../pubsub/pubsub.js';
 
-/** Redis' name for the user of the primary's connection. */
+/** The user name that Redis reports for a client without an ACL user, such as the primary's connection. */
 const NO_USER = '(superuser)';
 
 export interface ClientListOwner {

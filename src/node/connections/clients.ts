@@ -1,5 +1,5 @@
 /**
- * The set of connected clients, with the rules for admitting them and for their output and idle limits.
+ * Holds the connected clients, and implements the admission checks, the output buffer limits and the idle timeout.
  *
  *   accept ──▶ maxclients, protected mode ──▶ client ──▶ output limits, idle timeout ──▶ removed
  *
@@ -48,10 +48,9 @@ export interface ClientsOwner<C> {
 
 export class Clients<C extends BaseClient> {
   readonly all = new Map<number, C>();
-  /**
-   * The numbers of accepted and rejected connections (`total_connections_received` and `rejected_connections` in INFO).
-   */
+  /** The number of accepted connections (`total_connections_received` in INFO). */
   received = 0;
+  /** The number of rejected connections (`rejected_connections` in INFO). */
   rejected = 0;
   private nextId = 1;
 
@@ -80,8 +79,8 @@ export class Clients<C extends BaseClient> {
   }
 
   /**
-   * Returns true if `maxclients` leaves room for another TLS handshake besides the pending ones. Otherwise counts a
-   * rejected connection and returns false.
+   * Returns true if another TLS handshake can start without exceeding `maxclients`, counting the handshakes in
+   * progress. Otherwise increments `rejected` and returns false.
    */
   allowsHandshake(pendingHandshakes: number): boolean {
     if (!this.isFull(pendingHandshakes)) return true;
@@ -128,8 +127,8 @@ export class Clients<C extends BaseClient> {
   }
 
   /**
-   * Whether the pending output exceeds the hard limit, or has exceeded the soft limit for too long. An unauthenticated
-   * client may have no output beyond the static buffer (CVE-2025-21605).
+   * Returns true if the client's pending output (`waiting` bytes) exceeds the hard limit, or has exceeded the soft
+   * limit for too long. An unauthenticated client is limited to the static buffer size (CVE-2025-21605).
    */
   exceedsLimit(client: C, waiting: number, nowMs: number): boolean {
     const bytes = Math.ceil(Math.max(0, waiting - STATIC_REPLY_BYTES) / BLOCK_BYTES) * BLOCK_COST;
@@ -166,7 +165,7 @@ export class Clients<C extends BaseClient> {
   }
 }
 
-/** True if the client is on this machine. */
+/** Returns true if the client is connected over loopback or a Unix socket. */
 export function isLocal(client: BaseClient): boolean {
   return client.link.kind === 'unix' || isLoopback(client.link.remote);
 }

@@ -27,11 +27,11 @@ const SEND_THRESHOLD = 64 * 1024;
 const PROBE_MASK = 63;
 const SINGLE_CLIENT_ITERATIONS = 16;
 /**
- * Small push messages are merged in batches of this many. Each Buffer is a heap object, and one command can create
- * millions of messages.
+ * Small push messages are concatenated in batches of this size, because each Buffer is a heap object and one command
+ * can create millions of messages.
  */
 const MERGE_COUNT = 1024;
-/** Messages below this size are merged. Every merged batch is larger, so a batch is never merged again. */
+/** Messages smaller than this are merged. A merged batch always exceeds this size, so it is never merged again. */
 const SMALL_MESSAGE_BYTES = 4096;
 
 /** The part of a client that the reply queue uses. */
@@ -67,9 +67,9 @@ export class ReplyQueue {
   private readonly ends: number[] = [];
   private readonly pushTargets: Recipient[] = [];
   private queued = 0;
-  private armed = false; // endOfIteration will be called
+  private armed = false; // True while an `endOfIteration` callback is scheduled.
   private isBufferRetained = false; // a link still references the buffer
-  private isSingleClient = false; // one client per iteration, so batching would not help
+  private isSingleClient = false; // True if one client is active, so batching would not help.
   private singleClientCount = 0; // consecutive iterations with one client
   private reads = 0;
 
@@ -96,7 +96,7 @@ export class ReplyQueue {
     else this.arm();
   }
 
-  /** Sends all replies immediately, including those to the socket read that is being served. */
+  /** Sends all replies immediately, including the replies to the requests that are currently being processed. */
   sendNow(to: Recipient): void {
     if (this.out.spilledBytes > 0) this.sendSpilled(to);
     else if (this.queued > 0) {
@@ -212,8 +212,8 @@ export class ReplyQueue {
   }
 
   /**
-   * Empties the buffer after the queued replies were sent. Replies to the socket read that is still being served are
-   * moved to the start of the buffer.
+   * Empties the buffer after the queued replies have been sent. Any replies that the current client has produced but
+   * not yet queued are moved to the start of the buffer.
    */
   private resetBuffer(): void {
     const { out } = this;

@@ -1,10 +1,10 @@
 /**
- * Parses the bytes of each socket read from a client and executes the commands in them.
+ * Parses the data received from clients and executes the commands in it.
  *
  *   socket ──▶ shared read buffer ──▶ parser ──▶ up to 64 requests ──▶ prefetch ──▶ dispatcher ──▶ reply queue
  *                                        └ an incomplete request moves to the client's own parser
  *
- * HOT path (benchmarks: all). One socket read is served completely before the next one starts.
+ * HOT path (benchmarks: all). The data from one socket read is fully processed before the next read starts.
  */
 import type { Dispatcher } from '../../commands/dispatch.js';
 import { PROTOCOL_ERROR, type RequestLimits, RequestParser } from '../../resp/reader.js';
@@ -19,7 +19,7 @@ import type { ClientLimits } from './client-limits.js';
 const READ_BUFFER_BYTES = 64 * 1024;
 /** A request of this size may need more memory than the keyspace keeps in reserve (keyspace/arena.ts). */
 const LARGE_REQUEST_BYTES = 1024 * 1024;
-/** When the replies to one socket read exceed this size, they are sent before its remaining requests are executed. */
+/** If the pending replies exceed this size, they are sent before the remaining pipelined requests are executed. */
 const FLUSH_THRESHOLD = 192 * 1024;
 
 export interface InputLimits extends RequestLimits {
@@ -38,13 +38,13 @@ export interface RequestOwner<C extends BaseClient> {
 }
 
 export class RequestHandler<C extends BaseClient> {
-  /** The read buffer of all clients. The transport fills it from offset 0 and then calls `received`. */
+  /** The read buffer shared by all clients. The transport fills it from offset 0 and then calls `received`. */
   readonly readBuffer: Buffer = Buffer.allocUnsafeSlow(READ_BUFFER_BYTES);
   /** The number of bytes read from clients (part of `total_net_input_bytes` in INFO). */
   receivedBytes = 0;
   /** The number of socket reads (`total_reads_processed` in INFO). */
   reads = 0;
-  /** The size of the socket read being served, including the bytes left over from the client's previous read. */
+  /** The number of input bytes being processed, including any left over from the client's previous socket read. */
   currentReadBytes = 0;
   /** The client whose requests are being served. */
   currentClient: C | null = null;
@@ -72,7 +72,7 @@ export class RequestHandler<C extends BaseClient> {
     this.receivedBytes = this.reads = 0;
   }
 
-  /** Handles `length` bytes that were read from the client into the start of the read buffer. */
+  /** Processes `length` bytes received from the client. The bytes are at the start of `readBuffer`. */
   received(client: C, length: number): void {
     if (client.closing || client.gone) return;
     this.receivedBytes += length;
@@ -124,7 +124,8 @@ export class RequestHandler<C extends BaseClient> {
     } else this.checkLimit(client, parser);
     if (client.gone) return this.abandon(parser);
     this.replyQueue.flush(client);
-    if (client.closing && !client.gone && !client.waiting) this.owner.close(client); // a suspended EXEC ends first
+    // A suspended EXEC must finish before the client is closed.
+    if (client.closing && !client.gone && !client.waiting) this.owner.close(client);
   }
 
   private serveLarge(client: C, parser: RequestParser): number {
@@ -190,7 +191,10 @@ export class RequestHandler<C extends BaseClient> {
     }
   }
 
-  /** Sends large replies early. If an output limit applies, checks their total size against it instead. */
+  /**
+   * Called when the buffered replies grow large. Sends them early, unless an output limit applies, in which case their
+   * total size is checked against the limit.
+   */
   private onLargeOutput(client: C): void {
     const { out } = this;
     if (client.authenticated && this.limits.clientOutputBufferLimit.normal.hard === 0) this.replyQueue.sendNow(client);

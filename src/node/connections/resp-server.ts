@@ -1,12 +1,13 @@
 /**
- * The client connection layer: a RESP server without a keyspace. `Node` extends it, and so can any other server.
+ * The client connection layer: a RESP server without a keyspace. It is the base class of `Node` and of any other server
+ * type.
  *
  *   accept ─▶ Clients             received ─▶ RequestHandler ─▶ Dispatcher ─▶ handler ─▶ ReplyQueue
  *             ClientLimits                                      Access (ACL)  PubSub
  *             ClientEviction                                                  ClientList
  *
- * A subclass provides its command groups, a dispatcher and its type of client. It may override the hooks at the end of
- * the class. Each component sees the server through a small interface that the component declares.
+ * A subclass provides the command groups, the dispatcher and the client class, and may override the hooks at the end of
+ * this class. Each component accesses the server through a small interface that the component declares.
  *
  * HOT path: `received` and `execute` (benchmarks: all).
  */
@@ -106,7 +107,7 @@ export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>>
     return client;
   }
 
-  /** Handles `length` bytes that were read from the client into the start of `requestHandler.readBuffer`. */
+  /** Processes `length` bytes received from the client. The bytes are at the start of `requestHandler.readBuffer`. */
   received(client: C, length: number): void {
     this.selectClient(client);
     this.serveRead(client, length);
@@ -122,8 +123,8 @@ export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>>
   }
 
   /**
-   * Serves one socket read. An unexpected exception outside a command closes only this connection. An exception inside
-   * a command is rethrown, because the command may be partially applied.
+   * Processes the data from one socket read. An unexpected exception outside a command closes only this connection. An
+   * exception inside a command is rethrown, because the command may be partially applied.
    */
   protected serveRead(client: C, length: number): void {
     try {
@@ -137,7 +138,7 @@ export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>>
     }
   }
 
-  /** Called when the client has closed its side. Pending replies are still sent. */
+  /** Called when the client half-closes the connection. Pending replies are still sent. */
   ended(client: C): void {
     this.clientLimits.logClosed(client);
     this.close(client);
@@ -176,9 +177,9 @@ export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>>
   }
 
   /**
-   * Sends a push message. The client being served gets it between its own replies, even inside an EXEC reply, as in
-   * Redis 7.0. Other clients get it at the end of the event-loop iteration, after their replies. The output buffer
-   * limit is checked immediately.
+   * Sends a push message. If the recipient is the current client, the message is written inline with its replies, even
+   * inside an EXEC reply, as in Redis 7.0. Other clients receive the message at the end of the event-loop iteration,
+   * after their replies. The output buffer limit is checked immediately.
    */
   deliver(client: C, message: Buffer): void {
     if (client.closing || client.gone) return;
@@ -188,7 +189,7 @@ export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>>
     this.clientEviction.update(client);
   }
 
-  /** Moves the queued push messages of the client being served into the output buffer, ahead of its next reply. */
+  /** Moves the current client's queued push messages into the output buffer, ahead of its next reply. */
   writeQueuedPushes(client: C): void {
     if (client.pushed !== null && getsReplies(client)) this.replyQueue.inlinePushes(client);
   }
@@ -228,7 +229,7 @@ export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>>
   /** Called with the monotonic time before a client's commands run. */
   protected beforeCommands(_client: C, _nowMs: number): void {}
 
-  /** Whether bytes appended to the reply writer now go to this client. */
+  /** Returns true if data written to the shared reply writer currently goes to this client. */
   protected ownsOutput(client: C): boolean {
     return this.requestHandler.currentClient === client;
   }

@@ -91,7 +91,7 @@ export class Diagnosis {
     this.events.recordCommand(command, wholeMicros);
   }
 
-  /** Records a command that suspended all other clients. The whole suspension counts as its execution time. */
+  /** Records a command that paused all other clients while it ran. The whole pause counts as its execution time. */
   onSuspendedCommand(request: Request, client: Client, micros: number): void {
     const command = this.node.table.commands[request.command];
     if (command === undefined) return;

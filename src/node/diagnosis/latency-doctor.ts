@@ -6,7 +6,7 @@
  */
 import type { LatencyEvent, LatencySample } from '../../commands/server/latency.js';
 
-/** The settings and the current time, on which the report depends. */
+/** The inputs to the report besides the events: the relevant settings and the current time. */
 export interface DoctorContext {
   readonly thresholdMs: number;
   readonly nowSeconds: number;

@@ -54,7 +54,7 @@ function drawBlock(columns: readonly Column[]): string {
   return text;
 }
 
-/** Returns the character for a column of height `steps` in the given line. Line 0 is the bottom. */
+/** Returns the character to draw in row `line` for a column of height `steps`. Row 0 is the bottom row. */
 function cell(steps: number, line: number): string {
   const left = steps - line * TOPS.length;
   return left < 0 ? ' ' : (TOPS[left] ?? '|');

@@ -1,6 +1,6 @@
 /**
- * The latency monitor: records events that reach `latency-monitor-threshold`. For each event it keeps the worst sample
- * per second, up to 160 samples.
+ * The latency monitor records events whose duration reaches `latency-monitor-threshold`. For each event, it keeps the
+ * worst sample per second, up to 160 samples.
  *
  *   command, fast-command       executing a command
  *   expire-cycle                one round of active expiry
@@ -8,7 +8,7 @@
  *   expire-del, eviction-del    freeing one key
  *   aof-…                       AOF file operations
  *
- * Redis has further events, such as `fork`, for operations that do not delay clients in sextet.
+ * Redis has additional events, such as `fork`, for operations that do not delay clients in sextet.
  */
 import { FLAG } from '../../commands/row.js';
 import type { LatencyEvent, LatencySample } from '../../commands/server/latency.js';

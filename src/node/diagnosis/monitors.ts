@@ -71,7 +71,10 @@ export class Monitors {
     }
   }
 
-  /** Formats the line for a command. It is a Buffer because an argument may exceed V8's maximum string length. */
+  /**
+   * Formats the MONITOR line for a command, or returns null if allocation fails. The line is a Buffer because an
+   * argument may exceed V8's maximum string length.
+   */
   private line(command: Command, request: Request, client: Client): Buffer | null {
     const now = this.wallMicros();
     const micros = `${now % MICROS}`.padStart(6, '0');

@@ -16,7 +16,7 @@ import { hiddenArguments, type IsSecret, REDACTED } from './redaction.js';
 
 const MAX_ARGUMENTS = 32;
 const MAX_BYTES = 128;
-/** The heap size of a slow log entry, and also of the Buffer object of each argument. */
+/** The approximate heap overhead per object. Counted once for each slow log entry and once for each argument Buffer. */
 const OBJECT_BYTES = 120;
 
 export class SlowLog implements SlowLogApi {

@@ -86,7 +86,7 @@ export class KeyEvents implements KeyObserver {
       if (event === EVENT.evicted) this.tracker.vanished(bytes, offset, length);
       else this.tracker.changed(bytes, offset, length);
     }
-    if (length > MAX_TEXT_BYTES) return; // too long to be watched or blocked on
+    if (length > MAX_TEXT_BYTES) return; // A key this long cannot be watched or blocked on.
     if (!NON_MODIFYING_EVENTS.has(event)) this.watchedKeys.touched(database, bytes, offset, length);
     if (!this.awaited.isEmpty) this.awaited.onKeyEvent(database, bytes, offset, length, event);
     if (this.replicaExpiry !== null) this.replicaExpiry.onKeyEvent(database, bytes, offset, length, event);

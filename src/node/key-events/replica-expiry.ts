@@ -1,8 +1,8 @@
 /**
  * Expires keys whose TTL was set by a client of a writable replica. Corresponds to Redis' `expireSlaveKeys`.
  *
- * A replica normally waits for the primary's DEL, but the primary does not know these keys. Each tick checks a few of
- * them: a key that has expired is deleted, and a key that no longer has a TTL is no longer tracked.
+ * A replica normally waits for a DEL from the primary, but the primary does not know about these keys. Each tick checks
+ * a few tracked keys, deletes those that have expired, and stops tracking those that no longer have a TTL.
  */
 import type { Engine } from '../../keyspace/engine.js';
 import { EXTRA, NONE } from '../../keyspace/entry.js';
@@ -30,7 +30,7 @@ export class ReplicaExpiry {
   private readonly keys = new Map<number, KeyNumbers>();
   /** The scan cursor of each database. */
   private readonly cursors = new Map<number, number>();
-  /** True after the out-of-memory warning was logged, until a key is tracked successfully again. */
+  /** Suppresses repeats of the out-of-memory warning. Reset when a key is tracked successfully. */
   private hasWarned = false;
 
   constructor(
@@ -59,7 +59,7 @@ export class ReplicaExpiry {
     this.keys.delete(database);
   }
 
-  /** Removes some of the keys that have expired. */
+  /** Scans a batch of tracked keys in each database and deletes the expired ones. */
   expire(): void {
     for (const [database, keys] of this.keys.entries()) {
       let cursor = this.cursors.get(database) ?? 0;

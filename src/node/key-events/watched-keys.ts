@@ -15,7 +15,9 @@ interface Watch {
   readonly key: string; // latin1
 }
 
-/** The heap size of one watch, excluding the key name: a `Watch`, a `Set` and a `Map` entry. */
+/**
+ * The approximate heap overhead per watched key: a `Watch`, a `Set` and a `Map` entry. The key name is not included.
+ */
 const WATCH_HEAP_BYTES = 300;
 
 export class WatchedKeys<W extends Watcher> {
@@ -24,7 +26,7 @@ export class WatchedKeys<W extends Watcher> {
 
   constructor(private readonly engine: Engine) {}
 
-  /** The number of distinct keys in all databases. */
+  /** The number of distinct watched keys across all databases. */
   get keyCount(): number {
     let count = 0;
     for (const keys of this.byDatabase.values()) count += keys.size;

@@ -98,7 +98,7 @@ export class Migration implements MigrationApi {
     return result;
   }
 
-  /** Suspends an EXEC and holds back the replies written since `mark`. */
+  /** Suspends an EXEC and withholds the replies written since `mark`. */
   suspendExec(request: Request, client: Client, mark: number): void {
     this.suspended = new SuspendedExec(this.node, request, client, mark);
   }
@@ -116,7 +116,7 @@ export class Migration implements MigrationApi {
   }
 
   private resumeExec(suspended: SuspendedExec): void {
-    this.node.selectClient(suspended.client); // may detect a stall and finish the EXEC
+    this.node.selectClient(suspended.client); // This call may detect an event-loop stall and finish the EXEC.
     if (this.suspended !== suspended) return;
     this.suspended = null;
     suspended.resume();
@@ -143,14 +143,17 @@ export class Migration implements MigrationApi {
     this.targets.closeUnused(nowMs);
   }
 
-  /** Finishes a suspended EXEC before keys that it wrote or may still read are deleted. */
+  /**
+   * Finishes a suspended EXEC immediately. Call this before deleting keys that the transaction has written or may still
+   * read.
+   */
   finishExec(): void {
     if (this.suspended !== null) this.abort();
   }
 
   /**
-   * Aborts a running MIGRATE because this node may no longer move keys or propagate changes. A suspended EXEC finishes
-   * immediately.
+   * Aborts a running MIGRATE. Called when this node is no longer allowed to move keys or propagate changes. A suspended
+   * EXEC finishes immediately.
    */
   abort(): void {
     this.mustFinishExec = true;
@@ -220,7 +223,7 @@ class Transfer implements TargetUser {
    */
   private sendKeys(target: Target): void {
     const { options, request, node, database } = this;
-    node.selectClient(this.client); // update the time for the remaining TTLs
+    node.selectClient(this.client); // Refreshes the cached time, so that the TTLs are current.
     target.database = options.database;
     const command = node.isCluster ? 'RESTORE-ASKING' : 'RESTORE';
     for (let i = options.firstKey; i < options.firstKey + options.keyCount; i++) {
@@ -285,7 +288,8 @@ class Transfer implements TargetUser {
   // ── completion ────────────────────────────────────────────────────────────
 
   private finish(): void {
-    if (this.target !== null && this.error !== null) this.target.database = null; // unknown after an error
+    // The selected database is unknown after an error.
+    if (this.target !== null && this.error !== null) this.target.database = null;
     this.releaseTarget();
     this.end(this.error);
   }

@@ -57,14 +57,15 @@ export class SuspendedExec {
     requestHandler.currentClient = client;
     dispatcher.call(this.request, client);
     if (client.suspension === null) {
-      node.updateTime(dispatcher.startedMs); // the time used for expiry was frozen until now
+      node.updateTime(dispatcher.startedMs); // The expiry clock was frozen during the EXEC.
       checks.afterRequest(this.request.command, client);
     }
     requestHandler.currentClient = null;
     if (client.gone) requestHandler.dropReplies();
     else replyQueue.flush(client);
     if (client.suspension === null) this.finish(waiting);
-    else node.host.endOfIteration(() => node.blocking.resumeClients(waiting)); // they are postponed again, in order
+    // The clients are postponed again in the same order.
+    else node.host.endOfIteration(() => node.blocking.resumeClients(waiting));
   }
 
   /**
@@ -73,7 +74,7 @@ export class SuspendedExec {
    */
   private finish(waiting: readonly Client[]): void {
     const { node, client } = this;
-    if (client.gone) node.gone(client); // the EXEC may have subscribed it after it disconnected
+    if (client.gone) node.gone(client); // The EXEC may have added subscriptions after the disconnect.
     client.waiting = true;
     node.host.endOfIteration(() => node.blocking.resumeClients([client, ...waiting]));
     node.replication.primaryLink.stream?.resume();

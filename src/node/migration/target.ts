@@ -1,4 +1,4 @@
-/** A cached MIGRATE connection to another server, with the state that outlives one MIGRATE. */
+/** A cached MIGRATE connection to another server, and the state that is kept between MIGRATE commands. */
 import type { Host, StreamAddress } from '../../base/host.js';
 import { type ConnectionError, RespConnection } from '../../resp/connection.js';
 

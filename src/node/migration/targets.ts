@@ -7,7 +7,7 @@
 import type { Node } from '../node.js';
 import { Target } from './target.js';
 
-/** The cache size and the idle time after which a connection is closed. Both match Redis 7.0. */
+/** The maximum number of cached connections. This limit and the idle timeout below match Redis 7.0. */
 const MAX_CACHED = 64;
 const IDLE_TIMEOUT_MS = 10_000;
 const PORT_MAX = 65_535;

@@ -21,7 +21,7 @@ export interface PubSubOwner {
   deliver(client: BaseClient, message: Buffer): void;
   /** Forwards a published message to other servers. */
   propagateMessage(channel: Buffer, message: Buffer, scope: MessageScope): void;
-  /** The slot owners, or null unless cluster mode is enabled. */
+  /** Slot ownership information, or null if cluster mode is disabled. */
   readonly shard: ShardView | null;
 }
 
@@ -135,7 +135,7 @@ export class PubSub implements PubSubApi {
     return receivers;
   }
 
-  /** Sends a message to the local subscribers and returns their number. */
+  /** Sends a message to the local subscribers and returns the number of recipients. */
   broadcast(channel: string, message: Uint8Array): number {
     let receivers = this.send(this.indexes.channel.subscribers(channel), ['message', channel, message]);
     if (this.globs.size === 0) return receivers;
@@ -184,12 +184,12 @@ export class PubSub implements PubSubApi {
     return KINDS.flatMap((kind) => this.indexes[kind].topicsOf(client).map((topic) => ({ kind, topic })));
   }
 
-  /** Returns the number of a client's subscriptions of one kind. */
+  /** Returns how many subscriptions of the given kind the client has. */
   countOf(kind: TopicKind, client: BaseClient): number {
     return client.isSubscribed ? this.indexes[kind].countOf(client) : 0;
   }
 
-  /** Returns the approximate memory of a client's subscriptions. */
+  /** Returns the approximate number of bytes used by a client's subscriptions. */
   bytesOf(client: BaseClient): number {
     if (!client.isSubscribed) return 0;
     const { channel, pattern, shard } = this.indexes;

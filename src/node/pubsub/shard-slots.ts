@@ -19,7 +19,7 @@ export interface ShardView {
 interface SlotChannels {
   readonly channels: Set<string>;
   owner: string | null;
-  /** True if the owner was the primary of this node's shard. */
+  /** True if this node's shard owned the slot at the last check. */
   isLocal: boolean;
 }
 
@@ -30,7 +30,7 @@ export class ShardSlots {
     return this.bySlot.size === 0;
   }
 
-  /** Adds a channel that got its first subscriber. */
+  /** Starts tracking a channel. Called when the channel gets its first subscriber. */
   add(channel: string, view: ShardView): void {
     const slot = slotOf(channel);
     let entry = this.bySlot.get(slot);
@@ -42,7 +42,7 @@ export class ShardSlots {
     entry.channels.add(channel);
   }
 
-  /** Removes a channel that lost its last subscriber. */
+  /** Stops tracking a channel. Called when the channel loses its last subscriber. */
   remove(channel: string): void {
     const slot = slotOf(channel);
     const channels = this.bySlot.get(slot)?.channels;
@@ -50,14 +50,17 @@ export class ShardSlots {
     if (channels?.size === 0) this.bySlot.delete(slot);
   }
 
-  /** Returns the channels whose slot belonged to this node's shard and has since changed owner or shard. */
+  /**
+   * Returns the channels whose slot belonged to this node's shard at the last check and has since moved to another node
+   * or shard.
+   */
   lost(view: ShardView): string[] {
     const lost: string[] = [];
     for (const [slot, entry] of this.bySlot) {
       const owner = view.ownerOf(slot);
       const isLocal = owner === view.shardPrimaryId;
       if (entry.isLocal && !(isLocal && owner === entry.owner)) for (const name of entry.channels) lost.push(name);
-      entry.owner = owner; // a slot that is being imported may become local later
+      entry.owner = owner; // Update every entry, because an importing slot may become local later.
       entry.isLocal = isLocal;
     }
     return lost;

@@ -7,7 +7,7 @@
  * short-lived channels leave nothing behind.
  */
 
-/** The approximate memory of a subscription in both maps, excluding the topic name. */
+/** The approximate overhead of one subscription in both maps, excluding the topic name. */
 const ENTRY_BYTES = 100;
 
 interface ClientTopics {
@@ -46,7 +46,7 @@ export class SubscriptionIndex<C extends object> {
     return this.byClient.get(client)?.topics.size ?? 0;
   }
 
-  /** Returns the approximate memory of a client's subscriptions. */
+  /** Returns the approximate number of bytes used by a client's subscriptions. */
   bytesOf(client: C): number {
     return this.byClient.get(client)?.bytes ?? 0;
   }

@@ -12,7 +12,7 @@ import type { Interpreter } from '../../scripting/interpreter.js';
 import { type Lua, TYPE } from '../../scripting/lua.js';
 import { LuaValues } from '../../scripting/lua-values.js';
 
-/** The KEYS or ARGV global of scripts. */
+/** Manages one of the Lua global tables KEYS and ARGV. */
 export class ScriptArguments {
   private readonly lua: Lua;
   private readonly values: LuaValues;

@@ -14,7 +14,7 @@ import type { CommandReply } from '../../scripting/redis-library.js';
 import { Client, NO_CONNECTION } from '../client.js';
 import type { Node } from '../node.js';
 
-/** The permissions of the running script, and its state so far: whether it has written and which slot it uses. */
+/** The running script's permissions and state: whether it has written, and which hash slot it uses. */
 export interface RunContext {
   readonly caller: Client;
   readonly readsOnly: boolean;
@@ -51,7 +51,7 @@ export class Calls {
 
   constructor(private readonly node: Node) {
     this.client = new Client(-1, node, NO_CONNECTION, node.host.monotonicMs());
-    this.client.isScript = this.client.inExec = true; // commands never block
+    this.client.isScript = this.client.inExec = true; // As inside EXEC, blocking commands return immediately.
     this.migrateId = node.table.byName(Buffer.from('migrate'))?.id ?? -1;
   }
 
@@ -64,7 +64,7 @@ export class Calls {
     if (refusal !== null) {
       if (request.command >= 0) dispatcher.stats.rejected[request.command]!++;
       dispatcher.countBlockedError(refusal);
-      out.lastError = refusal; // a replica must see that a script of its primary has skipped a command
+      out.lastError = refusal; // Lets a replica detect that a command in a replicated script was rejected.
       return refusal;
     }
     if ((table.flags[request.command]! & FLAG.WRITE) !== 0) context.hasWritten = true;

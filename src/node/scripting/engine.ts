@@ -31,7 +31,9 @@ export interface Engine {
   readonly toReply: ToReply;
 }
 
-/** Creates an engine with the parts that `extend` adds. Returns the error text if Lua cannot be created. */
+/**
+ * Creates an engine and adds the properties that `extend` returns. Returns an error message if Lua cannot be started.
+ */
 export function makeEngine<Parts>(
   node: Node,
   api: ScriptApi,
@@ -42,7 +44,8 @@ export function makeEngine<Parts>(
     const engine = assemble(node, api, kind);
     return { ...engine, ...extend(engine) };
   } catch (error) {
-    // V8 reserves about 10 GiB of address space for a WebAssembly memory, and has no WebAssembly with --jitless.
+    // Creation can fail under `ulimit -v`, because V8 reserves about 10 GiB of address space per WebAssembly memory. It
+    // also fails with --jitless, which disables WebAssembly.
     const reason = error instanceof Error ? error.message : String(error);
     return `Cannot create the Lua interpreter: ${reason}. Check the server's memory limits (ulimit -v).`;
   }
@@ -69,8 +72,9 @@ function assemble(node: Node, api: ScriptApi, kind: 'scripts' | 'functions'): En
 }
 
 /**
- * Returns the error for a script that left Lua unusable through an endless loop in C, a panic, or too deep recursion in
- * C (a V8 RangeError or a WebAssembly trap). Returns null if the exception is a bug in this program.
+ * Returns the error reply for a script that left Lua unusable. The cause is an endless loop in C code, a Lua panic, or
+ * a C stack overflow (a V8 RangeError or a WebAssembly trap). Returns null for any other exception, which indicates a
+ * bug in sextet.
  */
 export function causeOfBreak({ lua }: Engine, thrown: unknown): string | null {
   if (!lua.isBroken) return null;

@@ -21,9 +21,9 @@ import { NodeScriptApi } from './script-api.js';
 
 const CHUNK_NAME = '@user_function';
 /**
- * Time limits for loading one library. A library from a file or the primary has no limit, because it was accepted
- * before and must not be lost on a slower machine. FUNCTION RESTORE has a generous limit for the same reason, but it
- * needs one so that a client cannot hang the server.
+ * Time limits for loading one library. A library from a file or the primary has no limit, because it has already been
+ * accepted once and must not be lost on a slower machine. The FUNCTION RESTORE limit is generous for the same reason,
+ * but finite so that a client cannot hang the server.
  */
 const LOAD_LIMIT_MS: Readonly<Record<LibrarySource, number>> = {
   'function-load': 500,
@@ -42,7 +42,7 @@ interface FunctionEngine extends Engine {
 
 export class Functions implements LibraryCompiler {
   private engineOrNone: FunctionEngine | null = null;
-  /** Functions by their names in lower case. */
+  /** The registered functions, keyed by lower-case name. */
   private readonly byName = new Map<string, NamedFunction>();
   private readonly byLibrary = new Map<Library, readonly NamedFunction[]>();
   /** Libraries that are stored, but whose code has not run in the current Lua instance. */
@@ -62,12 +62,12 @@ export class Functions implements LibraryCompiler {
     return this.byName.get(name.toLowerCase()) ?? null;
   }
 
-  /** Functions of a library, in the order in which they were registered. */
+  /** Returns a library's functions in registration order. */
   of(library: Library): readonly NamedFunction[] {
     return this.byLibrary.get(library) ?? [];
   }
 
-  /** Runs the pending libraries. Returns null, or the reason why some are still pending. */
+  /** Loads the pending libraries into Lua. Returns null on success, or an error message. */
   loadPending(): string | null {
     if (this.pending.size === 0) return null;
     const engine = this.engine();
@@ -85,7 +85,7 @@ export class Functions implements LibraryCompiler {
     const engine = this.loadPending() ?? this.engine();
     if (typeof engine !== 'string') {
       const error = this.loadAll(engine, added, replaced, source);
-      this.loadPending(); // a library that broke Lua has made the others pending
+      this.loadPending(); // If a library broke the Lua instance, reload the other libraries.
       return error;
     }
     if (source !== 'trusted') return engine;
@@ -94,7 +94,7 @@ export class Functions implements LibraryCompiler {
     return null;
   }
 
-  /** Loads all of the libraries and returns null, or loads none and returns the error. */
+  /** Loads the `added` libraries atomically. Returns null on success, or an error message if nothing was loaded. */
   private loadAll(
     engine: FunctionEngine,
     added: readonly Library[],
@@ -144,7 +144,7 @@ export class Functions implements LibraryCompiler {
 
   drop(library: Library): void {
     for (const each of this.of(library)) {
-      // The library that replaces this one may have taken over the name.
+      // The replacement library may already have registered this name, in which case the entry must stay.
       if (this.find(each.name) === each) this.byName.delete(each.name.toLowerCase());
       this.engineOrNone?.interpreter.forget(each.chunk);
     }
@@ -153,14 +153,14 @@ export class Functions implements LibraryCompiler {
     this.engineOrNone?.lua.expectGarbage();
   }
 
-  /** Runs a library's code once. Returns the functions that it registered, or the error. */
+  /** Runs a library's code once. Returns the functions that it registered, or an error message. */
   private run(engine: FunctionEngine, library: Library, limitMs: number): NamedFunction[] | string {
     const { interpreter, registration } = engine;
     const { code } = library;
     const chunk = interpreter.compile(code.subarray(code.indexOf(LF)), CHUNK_NAME);
     if (typeof chunk === 'string') return `Error compiling function: ${chunk}`;
     const failure = interpreter.begin(chunk, this.node.host.monotonicMs(), () => interpreter.limitNames(true));
-    interpreter.forget(chunk); // the thread's stack refers to it now
+    interpreter.forget(chunk); // Safe, because the Lua thread's stack now references the chunk.
     if (failure !== null) return `Error registering functions: ERR ${failure}`;
     registration.isOpen = true;
     const pass = this.resumeSafely(engine, limitMs);
@@ -175,7 +175,9 @@ export class Functions implements LibraryCompiler {
     return `Error registering functions: ${pass.kind === 'suspended' ? 'ERR FUNCTION LOAD timeout' : pass.error.text}`;
   }
 
-  /** Runs Lua. Returns an error message if the library left the instance unusable. */
+  /**
+   * Runs the library's code for up to `limitMs`. Returns an error message if the code left the Lua instance unusable.
+   */
   private resumeSafely(engine: Engine, limitMs: number): SliceResult | string {
     try {
       return engine.interpreter.resume(limitMs, 0);
@@ -188,7 +190,7 @@ export class Functions implements LibraryCompiler {
 
   // ── the engine ────────────────────────────────────────────────────────────
 
-  /** Returns the engine for functions, or the reason why it cannot be created. */
+  /** Returns the engine for functions, creating it on first use. Returns an error message if creation fails. */
   engine(): FunctionEngine | string {
     this.engineOrNone?.lua.collectGarbage(); // frees deleted libraries
     if (this.engineOrNone !== null) return this.engineOrNone;

@@ -32,9 +32,12 @@ import { Functions } from './functions.js';
 import { refusalOf } from './preconditions.js';
 import { NodeScriptApi } from './script-api.js';
 
-/** A script is suspended after this time so that the cluster bus can be served. */
+/** A script is suspended after running for this long, so that the node can process cluster bus messages. */
 const SLICE_MS = 50;
-/** While a slot or role change is waiting, a script that has not written anything is aborted after this time. */
+/**
+ * While a slot or role change is pending, a script that has not written anything is aborted after running for this
+ * long.
+ */
 const GRACE_MS = 500;
 const CHUNK_NAME = '@user_script';
 const DIGEST_LENGTH = 40;
@@ -175,7 +178,7 @@ export class Scripting implements ScriptingApi {
     this.pass(this.running, isFunction ? 2 : 0, reply);
   }
 
-  /** Prepares a script and its KEYS and ARGV. Returns null, or the error. */
+  /** Prepares a script to run and sets KEYS and ARGV. Returns null on success, or an error message. */
   private beginScript(engine: ScriptEngine, { program, request, keys }: ScriptCall): string | null {
     const script = program as Script;
     if (script.chunk === NOT_COMPILED) {
@@ -269,7 +272,8 @@ export class Scripting implements ScriptingApi {
     const ofCommands = reply.repeatedErrors - repeatedErrors;
     if (ofCommands === 0) return;
     const failures = Math.min(ofCommands + 1, reply.errorCount - errorCount);
-    this.node.dispatcher.stats.failed[call.request.command]! += failures - 1; // the dispatcher counts one
+    // The dispatcher records the remaining failure.
+    this.node.dispatcher.stats.failed[call.request.command]! += failures - 1;
   }
 
   /**
@@ -313,7 +317,7 @@ export class Scripting implements ScriptingApi {
     if (!running.isBusy && limit > 0 && ranMs >= limit) this.becomeBusy(running, ranMs);
     client.waiting = true;
     if (client.inExec)
-      node.writeQueuedPushes(client); // they must not overtake the EXEC's earlier messages
+      node.writeQueuedPushes(client); // Keeps push messages in order with those from earlier commands in the EXEC.
     else client.suspension = { next: 0, replies: Buffer.alloc(0) };
     node.pause('migrate', 'all', Number.POSITIVE_INFINITY);
     node.migration.resumeExecSoon();
@@ -357,7 +361,7 @@ export class Scripting implements ScriptingApi {
 
   // ── the engine ────────────────────────────────────────────────────────────
 
-  /** Returns the engine for scripts, or the reason why it cannot be created. */
+  /** Returns the engine for EVAL scripts, creating it on first use. Returns an error message if creation fails. */
   private start(): ScriptEngine | string {
     if (this.engine !== null) return this.engine;
     const engine = makeEngine(

@@ -10,7 +10,7 @@ import type { Client } from '../client.js';
 
 interface Prefix {
   readonly bytes: Buffer;
-  /** The change count when the prefix was registered. Earlier changes are not sent. */
+  /** The value of the change counter when the prefix was registered. Earlier changes are not sent for this prefix. */
   readonly since: number;
   readonly clients: Set<Client>;
 }
@@ -24,9 +24,9 @@ export interface BroadcastHooks {
   endOfIteration(run: () => void): void;
 }
 
-/** Heap bytes for one changed key while its message is built. */
+/** The approximate heap bytes needed per changed key while the invalidation messages are built. */
 const KEY_HEAP_BYTES = 400;
-/** Up to this many keys fit in the heap reserve, so they need no heap check. */
+/** Batches of up to this many keys skip the heap check, because they fit in the heap reserve. */
 const FEW_KEYS = 1024;
 
 export class Broadcasts {

@@ -22,7 +22,7 @@ export function invalidation(what: Buffer, resp: number): Buffer {
   return Buffer.concat([resp === 3 ? PUSH : ON_CHANNEL, what]);
 }
 
-/** Returns the push that reports that a client's REDIRECT target has disconnected. */
+/** Returns the push message that tells a client that its REDIRECT target has disconnected. */
 export function brokenRedirect(id: number): Buffer {
   return Buffer.from(`>2\r\n$21\r\ntracking-redir-broken\r\n:${id}\r\n`);
 }

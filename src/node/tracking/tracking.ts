@@ -23,7 +23,7 @@ import { arrayOf } from '../pubsub/frames.js';
 import { Broadcasts } from './broadcasts.js';
 import { allKeys, brokenRedirect, invalidation } from './messages.js';
 
-/** The heap is checked after this many deferred invalidations. */
+/** Heap usage is checked each time this many invalidations have been deferred. */
 const DEFERRED_PER_CHECK = 4096;
 
 /**
@@ -32,7 +32,7 @@ const DEFERRED_PER_CHECK = 4096;
  */
 const EVICTION_BATCH = 100;
 
-/** An invalidation that is deferred until the current client's command has replied. */
+/** An invalidation that is deferred until the reply to the current client's command has been written. */
 interface DeferredInvalidation {
   readonly currentClient: Client;
   readonly reader: Client;
@@ -119,8 +119,8 @@ export class Tracking implements TrackingApi {
   // ── reads ─────────────────────────────────────────────────────────────────
 
   /**
-   * Remembers the keys of a read-only command. For a command in a script, the caller tracks both the keys that the
-   * command reads (as in Valkey) and the keys that the script declares (as in Redis 7.0).
+   * Records the keys that a read-only command has read. If the command was called by a script, the script's caller
+   * tracks both the command's keys (as in Valkey) and the script's declared keys (as in Redis 7.0).
    */
   hasRun(request: Request, client: Client): void {
     const { scripting, table } = this.node;
@@ -162,8 +162,8 @@ export class Tracking implements TrackingApi {
   }
 
   /**
-   * Called when a key expires or is evicted. No client counts as the cause, so NOLOOP does not suppress the BCAST
-   * message.
+   * Called when a key expires or is evicted. The change is not attributed to any client, so NOLOOP does not suppress
+   * the BCAST message.
    */
   vanished(bytes: Uint8Array, offset: number, length: number): void {
     this.broadcasts.record(bytes, offset, length, 0);
@@ -186,7 +186,10 @@ export class Tracking implements TrackingApi {
     }
   }
 
-  /** Invalidates one key, or all keys if `key` is null. Deferred if the recipient's own command has not replied yet. */
+  /**
+   * Invalidates one key, or all keys if `key` is null. If the recipient is running a command, the message is deferred
+   * until after the reply.
+   */
   private invalidateFor(reader: Client, key: Buffer | null): void {
     const { currentClient } = this;
     if (currentClient !== null && (reader === currentClient || reader.tracking?.redirect === currentClient.id)) {
@@ -226,7 +229,7 @@ export class Tracking implements TrackingApi {
     return result;
   }
 
-  /** Sends the invalidations that were deferred until this client's command replied. */
+  /** Sends the invalidations that were deferred while this client's command was running. */
   flushDeferred(client: Client): void {
     if (this.deferred.length === 0) return;
     const due = this.deferred.filter(({ currentClient }) => currentClient === client);

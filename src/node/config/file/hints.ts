@@ -36,7 +36,7 @@ interface BadLine {
   readonly config: Config;
 }
 
-/** Each function recognises one mistake and returns advice, or null if the mistake does not apply. */
+/** Each function checks for one kind of mistake. It returns a hint, or null if the line does not have that mistake. */
 const GUESSES: readonly ((badLine: BadLine) => string | null)[] = [
   ({ line }) => (/^(?:;|\/\/)/.test(line) ? 'a comment begins with #.' : null),
   trailingComment,

@@ -13,7 +13,7 @@ export function nearest(word: string, names: Iterable<string>): string | null {
   return found;
 }
 
-/** Computes the edit distance. An insertion, a deletion, a substitution and a transposition each count as one. */
+/** Computes the minimum number of insertions, deletions, substitutions and transpositions that turn `a` into `b`. */
 function editDistance(a: string, b: string): number {
   let twoAbove: number[] = [];
   let above = Array.from({ length: b.length + 1 }, (_, j) => j);

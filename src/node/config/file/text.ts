@@ -10,8 +10,8 @@ import { trim } from '../../../base/quoting.js';
 import { cText } from '../setting.js';
 
 /**
- * The minimum number of code units for detecting UTF-16 without a BOM. In a shorter file, the zero bytes could be a
- * coincidence.
+ * UTF-16 without a BOM is detected only in files with at least this many code units. In a shorter file, the zero bytes
+ * could be a coincidence.
  */
 const PAIRS_MIN = 4;
 
@@ -23,7 +23,7 @@ export function textOf(bytes: Uint8Array): string {
   return text.includes('\n') ? text : text.replaceAll('\r', '\n');
 }
 
-/** Returns the file's lines, each cut at the first zero byte and trimmed. */
+/** Returns the file's lines, each truncated at its first zero byte and trimmed. */
 export function linesOf(bytes: Uint8Array): string[] {
   return textOf(bytes)
     .split('\n')
