@@ -11,7 +11,7 @@ export interface Capabilities {
 export interface Backend {
   readonly capabilities: Capabilities;
   open(scenario: Scenario): Promise<void>;
-  /** Returns the view at a time, simulating up to it if necessary. */
+  /** Returns the snapshot and new marks at `atMs`, simulating up to that time if necessary. */
   view(atMs: number): Promise<View>;
   /** Returns the time of the next event or heartbeat. */
   next(afterMs: number, what: 'event' | 'heartbeat'): Promise<number>;
@@ -19,6 +19,6 @@ export interface Backend {
   act(atMs: number, action: Action): Promise<Scenario>;
   packet(id: number): Promise<PacketDetails | null>;
   ask(atMs: number, question: Question): Promise<Answer | null>;
-  /** Returns the checksum of the run up to a time. It is the same on every platform. */
+  /** Returns the run's checksum at `atMs`. The checksum is the same on every platform. */
   checksum(atMs: number): Promise<string>;
 }

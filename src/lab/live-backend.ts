@@ -1,9 +1,7 @@
 /**
- * The backend for a live cluster. `sextet lab --port 7000` polls the nodes, streams views to the page and executes its
- * requests. It cannot rewind or capture packets.
- *
- *   server ──▶ views, as server-sent events ──▶ view()
- *   act() after a confirmation, and ask() ──▶ POST ──▶ server
+ * The backend for a live cluster. The server (`sextet lab --port 7000`) polls the nodes and streams snapshots to the
+ * page as server-sent events. Actions and CLUSTER EXPLAIN queries are sent to the server as POST requests, and each
+ * action needs the user's confirmation. This backend cannot rewind or capture packets.
  */
 import { actionText } from '../sim/playback/link.js';
 import type { Answer, Action, Mark, PacketDetails, Scenario, Question, View } from '../sim/playback/types.js';
@@ -25,7 +23,7 @@ export interface LiveTransport {
   confirm(question: string): boolean;
 }
 
-/** Returns the transport for the live cluster in a URL fragment, or null if the fragment names none. */
+/** Returns the transport for the live cluster that a URL fragment refers to, or null for any other fragment. */
 export function transportFor(fragment: string): LiveTransport | null {
   const key = FRAGMENT.exec(fragment)?.[1];
   if (key === undefined) return null;
@@ -58,8 +56,8 @@ export class LiveBackend implements Backend {
   private marks: Mark[] = [];
   private markedUntilMs = -1;
   /**
-   * True until the first view of a connection has arrived. That view repeats all earlier marks, so after a reconnect
-   * the marks that are already known must be skipped.
+   * True until the first message on a connection has arrived. That message repeats all earlier marks, so the marks that
+   * are already known must be skipped after a reconnect.
    */
   private isFirst = true;
   private readonly ready: Promise<void>;
@@ -135,7 +133,10 @@ export class LiveBackend implements Backend {
   }
 }
 
-/** Returns the confirmation prompt for an action, which cannot be undone on a live cluster. */
+/**
+ * Returns the confirmation prompt for an action. Actions need confirmation because they cannot be undone on a live
+ * cluster.
+ */
 function questionOf(action: Action): string {
   switch (action.kind) {
     case 'kill':

@@ -1,4 +1,7 @@
-/** The worker side of the RPC: runs each call on the playback and returns its result or its error message. */
+/**
+ * The worker side of the RPC protocol. Forwards each call to the `Playback` instance and returns the result or an error
+ * message.
+ */
 import type { PlaybackOptions } from '../sim/playback/scenario-run.js';
 import { Playback } from '../sim/playback/playback.js';
 import type { Call, CallResult } from './worker-backend.js';

@@ -1,4 +1,6 @@
-/** The Web Worker that runs the simulation. It only responds to calls, so virtual time advances only on request. */
+/**
+ * The Web Worker that runs the simulation. The worker only responds to calls, so virtual time advances only on request.
+ */
 import { LESSONS } from '../sim/lessons/table.js';
 import { luaFrom } from '../sim/playback/lua.js';
 import { PlaybackHost } from './playback-host.js';

@@ -1,9 +1,9 @@
 /**
- * A seeded pseudorandom number generator that gives the same sequence on every platform.
+ * A seeded pseudorandom number generator that produces the same sequence on every platform.
  *
- * The algorithm is sfc32 ("small fast counter"). 32 of its 128 state bits are a counter, which rules out short cycles.
- * It uses only integer arithmetic and a division by a power of two, so there are no rounding differences. It is not
- * cryptographically secure.
+ * The algorithm is sfc32 ("small fast counter"). Its 128-bit state includes a 32-bit counter, which rules out short
+ * cycles. The implementation uses only integer arithmetic and a division by a power of two, so rounding cannot differ
+ * between platforms. The generator is not cryptographically secure.
  */
 
 export class Random {
@@ -29,7 +29,7 @@ export class Random {
     return sum;
   }
 
-  /** Returns a number in [0, 1). It is an arrow function so that it can be passed as a callback. */
+  /** Returns a number in [0, 1). Defined as an arrow function so that it can be passed as a callback. */
   readonly next = (): number => (this.bits() >>> 0) / 0x1_0000_0000;
 
   /** Returns an integer in [0, n). */

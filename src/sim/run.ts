@@ -43,14 +43,17 @@ const CLIENTS = 3;
 const SETTLE_MS = 3000;
 const MOVES_MS = 30_000;
 /**
- * The time allowed for replica migration: failure detection, plus the 5 s for which a primary must be orphaned, plus a
- * margin for ticks and heartbeats.
+ * The time allowed for replica migration. It covers failure detection, the 5 s for which a primary must stay orphaned,
+ * and a margin for timer ticks and heartbeats.
  */
 const ADOPTION_MS = 2.5 * NODE_TIMEOUT_MS + 5000 + 1000;
 /** The fraction of runs that end by permanently killing as many primaries as the cluster tolerates. */
 const MASS_FAILURE_SHARE = 0.25;
 
-/** The time limit of invariant 37: two node timeouts plus 5 s, and 2 s for each primary after the first. */
+/**
+ * Returns the convergence time limit for invariant 37: two node timeouts plus 5 s, plus 2 s for each primary after the
+ * first.
+ */
 function convergenceMs(primaries: number): number {
   return 2 * NODE_TIMEOUT_MS + 5000 + 2000 * (primaries - 1);
 }
@@ -137,15 +140,17 @@ function orphan(sim: Simulation, injector: FaultInjector): void {
     sim.violate('39: an orphaned primary gets a replica', `${primary.name} has none`);
 }
 
-/** Returns the IDs of a primary's replicas according to its own node table. Empty for a replica. */
+/**
+ * Returns the IDs of a primary's replicas, as listed in the primary's node table. Returns an empty array for a replica.
+ */
 function replicasOf({ node }: Machine): string[] {
   const view = node?.membership?.cluster.view;
   return view?.me.role === 'primary' ? view.table.replicasOf(view.me).map(({ id }) => id) : [];
 }
 
 /**
- * Checks invariant 40 by killing as many primaries as possible while a majority remains. Their replicas must replace
- * them.
+ * Checks invariant 40 by killing as many primaries as possible without losing the majority. A replica must then replace
+ * each killed primary.
  */
 function killMinorityOfPrimaries(sim: Simulation, injector: FaultInjector, ledger: Ledger, data: DataWatcher): void {
   if (sim.violation !== null) return;

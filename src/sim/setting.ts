@@ -1,13 +1,16 @@
 /**
- * Chooses the cluster size and the configuration of a run.
+ * Chooses a run's cluster size and configuration.
  *
- * Each is derived from the seed with its own random generator, so changing the configuration does not change the
+ * Both are derived from the seed with separate random generators, so changing the configuration does not change the
  * faults.
  */
 import { Random } from './random.js';
 
 export const NODE_TIMEOUT_MS = 1000;
-/** Timeouts are scaled down along with the node timeout. A full sync starts without waiting for other replicas. */
+/**
+ * The base configuration. Replication timeouts are scaled down to match the short node timeout, and a full sync starts
+ * without waiting for other replicas.
+ */
 export const CONF: readonly string[] = [
   `cluster-node-timeout ${NODE_TIMEOUT_MS}`,
   'repl-timeout 4',
@@ -40,7 +43,7 @@ export function usualFor(seed: number): RunShape {
   return { ...USUAL, seed, ...drawRow(SHAPES, new Random(seed, 3)) };
 }
 
-/** A run writes only tens of KiB, so these thresholds are needed to trigger AOF rewrites. */
+/** A run writes only tens of KiB, so these low thresholds are needed to trigger AOF rewrites. */
 const REWRITTEN_OFTEN = ['auto-aof-rewrite-min-size 4kb', 'auto-aof-rewrite-percentage 50'];
 
 /** Persistence settings. Half of all runs use the AOF. */

@@ -1,8 +1,8 @@
 /**
  * Shrinks a failing run to a small set of faults that violates the same invariant.
  *
- * Uses delta debugging: it tries to remove halves, then quarters, and finally single faults. Each attempt is a full
- * run, so the number of attempts is limited.
+ * The algorithm is delta debugging: it tries removing half of the faults, then a quarter, and finally single faults.
+ * Each attempt is a full run, so the number of attempts is limited.
  */
 import type { Fault } from './faults/fault.js';
 import { type RunResult, type RunOptions, run } from './run.js';

@@ -38,8 +38,8 @@ const KEYS: readonly KeyRow[] = [
 ];
 
 /**
- * Returns the available shortcuts. A live cluster has no playback controls, so the playback shortcuts are omitted for
- * it.
+ * Returns the available shortcuts. The playback shortcuts are omitted for a live cluster, which has no playback
+ * controls.
  */
 export function keysOf(lab: Lab): readonly KeyRow[] {
   return lab.backend.capabilities.time ? [...TIME_KEYS, ...KEYS] : KEYS;

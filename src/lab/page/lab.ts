@@ -1,6 +1,6 @@
 /**
- * The state of the page: the scenario, the playback time, the marks and the selection. Components read it and call its
- * methods, and every change re-renders the page.
+ * The page state: the scenario, the playback time, the recorded events and the selection. Components read this state
+ * and call its methods, and every change re-renders the page.
  */
 import type {
   Action,

@@ -1,9 +1,9 @@
 /**
- * Maps each CLUSTER EXPLAIN reason code to the function that decides it, a section of the Redis Cluster specification,
+ * Maps each CLUSTER EXPLAIN reason code to the function that produces it, a section of the Redis Cluster specification,
  * and a one-sentence summary of the rule.
  *
- * The tables are typed with the core's reason codes, so a missing or extra row does not compile. A rule that is not in
- * the specification says so and links to the closest section.
+ * The tables are typed with the cluster core's reason codes, so a missing or extra row is a compile error. If a rule is
+ * not in the specification, its summary says so and the link points to the closest section.
  */
 import type { Reasons } from '../../sim/playback/explain.js';
 

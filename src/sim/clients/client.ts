@@ -26,7 +26,7 @@ const KINDS: readonly KeyKind[] = ['register', 'register', 'list', 'list', 'dele
 export interface ClientOptions {
   /** The number of replicas to pass to WAIT. With 0, the client never sends WAIT. */
   readonly waitFor: number;
-  /** Returns the number of replicas of a machine, including failed ones. */
+  /** Returns how many replicas a machine has, including failed replicas. */
   readonly replicasOf: (machine: string) => number;
   /** Called when WAIT reports that `count` replicas have received the write. */
   readonly onWaited: (write: Write, count: number, sentAtMs: number) => void;
@@ -41,7 +41,7 @@ interface ClientRequest {
   /** The ledger entry of the write, or null if the request is a read. */
   readonly write: Write | null;
   tries: number;
-  /** The connection on which a reply is pending. Null while no node can be executing the request. */
+  /** The connection on which a reply is pending, or null while no node could be executing the request. */
   sentOn: SimConnection | null;
 }
 
@@ -77,7 +77,7 @@ export class SimClient implements Party {
     this.scheduleNext();
   }
 
-  /** Stops issuing new requests. The current one is completed. */
+  /** Stops issuing new requests. A request that is in progress still completes. */
   stop(): void {
     this.isStopped = true;
   }
@@ -128,7 +128,10 @@ export class SimClient implements Party {
 
   // ── sending a request ─────────────────────────────────────────────────────
 
-  /** If `reader` is given, the request goes to that node after READONLY, so a replica of the owner may serve it. */
+  /**
+   * Starts a request. If `reader` is given, the client sends READONLY and the request to that address, so a replica may
+   * serve the read.
+   */
   private begin(args: readonly string[], key: Key, write: Write | null, reader: string | null = null): void {
     const request: ClientRequest = { args, key, write, tries: 0, sentOn: null };
     this.request = request;

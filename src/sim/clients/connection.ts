@@ -37,8 +37,8 @@ export class SimConnection {
   }
 
   /**
-   * Sends a command. `about` is the write that the command performs, if any. It is stored on the connection, so that
-   * invariants can tell which write a node is executing.
+   * Sends a command. `about` is the write that the command performs, or null. The write is stored on the connection so
+   * that invariant checks can tell which write a node is executing.
    */
   send(args: readonly string[], about: Write | null, onReply: OnReply): void {
     this.end.tag = about;
@@ -60,7 +60,7 @@ export class SimConnection {
   }
 }
 
-/** Returns the write that the client last sent on a connection, given the node's end of it. */
+/** Returns the write that the client last sent on a connection. `end` is the server's end of the connection. */
 export function pendingWriteOf(end: Endpoint): Write | null {
   const tag = end.peer?.tag ?? null;
   return tag as Write | null;

@@ -40,7 +40,7 @@ export interface Write {
   served: WriteOrigin | null;
   /** True if WAIT reported that all replicas have the write. */
   isReplicated: boolean;
-  /** The reason why losing this write is allowed, or null if the write must survive. Setting it "excuses" the write. */
+  /** The reason why losing this write is allowed, or null if the write must survive. */
   excuse: string | null;
 }
 
@@ -97,7 +97,7 @@ export class Ledger {
   }
 }
 
-/** Returns true if `found`, the value of the write's key, reflects the write. */
+/** Returns true if `found`, the value read from the key, shows that `write` was applied. */
 export function isIn(found: string | null, write: Write): boolean {
   const { key, token } = write;
   if (key.kind === 'volatile') return true; // a missing volatile key may simply have expired
@@ -114,7 +114,10 @@ export function newestIn(found: string, key: Key): number {
   return key.writes.findIndex(({ token }) => token === last);
 }
 
-/** Returns an error if no loss of writes can explain the value: a token is unknown, duplicated or out of order. */
+/**
+ * Returns an error message if `found` contains an unknown, duplicated or out-of-order token. Lost writes cannot explain
+ * such a value.
+ */
 export function whyImpossible(found: string | null, key: Key): string | null {
   if (found === null) return null;
   const possible = key.writes.filter((write) => write.state !== 'refused').map((write) => write.token);

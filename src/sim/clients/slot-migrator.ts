@@ -21,8 +21,8 @@ import { SimConnection } from './connection.js';
 interface Move {
   readonly slot: number;
   /**
-   * The slot's owner when the migration began. A replica that is promoted in its place does not know about the
-   * migration.
+   * The slot's owner when the migration began. If a replica has replaced this node since, the replica does not know
+   * about the migration.
    */
   source: Machine;
   from: Machine;
@@ -72,7 +72,7 @@ export class SlotMigrator implements Party {
     if (this.current === null) this.next();
   }
 
-  /** Restarts unfinished migrations, between the current primaries of the two shards. */
+  /** Restarts unfinished migrations, using the current primaries of the source and target shards. */
   finish(): void {
     for (const move of this.moving.values()) this.queue.push({ ...move, refusals: 0 });
     if (this.current === null) this.next();
@@ -151,7 +151,7 @@ export class SlotMigrator implements Party {
     this.migrate(attempt, others, migrateCommand(plan, others, { replace: true }));
   }
 
-  /** Returns the node with the newer value, or `source` if the values are equal or one is missing. */
+  /** Returns which node has the newer value. Returns `source` if the values are equal or either value is missing. */
   private newerOf(move: Move, name: string): 'source' | 'target' | 'unknown' {
     if (move.from.node === null || move.to.node === null) return 'unknown';
     const both = this.valuesOf(move, name);
@@ -162,8 +162,9 @@ export class SlotMigrator implements Party {
   }
 
   /**
-   * Marks writes that only the discarded value contains as allowed losses. The two values can diverge when a promoted
-   * replica of the source, unaware of the migration, serves all keys of the slot.
+   * Allows the loss of writes that appear only in the discarded value. The source and target values can diverge after a
+   * failover of the source, because the promoted replica does not know about the migration and serves every key in the
+   * slot.
    */
   private excuseDiscarded(move: Move, name: string, keepsTarget: boolean): void {
     const { from, to, source } = move;
@@ -194,8 +195,8 @@ export class SlotMigrator implements Party {
   }
 
   /**
-   * Marks writes as allowed losses if the source restarted without them before the migration. The source's replicas may
-   * still have these writes, but their shard no longer owns the slot.
+   * Allows the loss of writes that the source lost in a restart before the migration. The source's replicas may still
+   * have these writes, but their shard no longer owns the slot, so a failover cannot restore them.
    */
   private excuseLostInRestart(key: Key, { from, to }: Move): void {
     if (to.node === null) return;
@@ -211,7 +212,7 @@ export class SlotMigrator implements Party {
     this.next();
   }
 
-  /** Records that the target is now responsible for the writes to these keys. */
+  /** Updates the ledger after `keys` have migrated, so that their writes count as executed by the target. */
   private noteMoved(keys: readonly string[], move: Move): void {
     const { to } = move;
     const origin = { machine: to.name, instance: to.instanceCount, atMs: this.sim.clock.now };
@@ -236,7 +237,7 @@ export class SlotMigrator implements Party {
     });
   }
 
-  /** Sends a command. The reply is null after a timeout or a disconnect. */
+  /** Sends a command. `onReply` receives null after a timeout or a disconnect. */
   private send(machine: Machine, args: readonly string[], onReply: (reply: Reply) => void): void {
     let isSettled = false;
     const settle = (reply: Reply): void => {

@@ -1,8 +1,8 @@
 /**
- * Faults as plain data. A run's faults are drawn before it starts, so they can be printed, and `shrink.ts` can remove
- * them until only those that cause a failure remain.
+ * Faults, represented as plain data. A run's faults are generated before the run starts, so they can be printed, and
+ * `shrink.ts` can reduce the list to the faults that cause a failure.
  *
- * Every fault is temporary. Anything that is still broken after the last one has ended is a bug.
+ * Every fault is temporary, so anything that is still broken after the last fault has ended is a bug.
  */
 
 export type Fault = { readonly atMs: number } & (
@@ -31,7 +31,9 @@ export type Fault = { readonly atMs: number } & (
       readonly downMs: number;
       readonly other: string;
       readonly otherDownMs: number;
-      /** True if `other` loses power, so that its connections are not closed. */
+      /**
+       * True if `other` loses power instead of being killed. A power failure does not close the machine's connections.
+       */
       readonly power: boolean;
     }
   | { readonly kind: 'crash'; readonly machine: string; readonly steps: number; readonly power: boolean }

@@ -1,8 +1,8 @@
 /**
- * Randomly generates the faults of a run from its seed. It first picks the kinds of fault, then a few faults of each
+ * Generates a run's faults from its seed. The generator first picks the fault kinds, then creates a few faults of each
  * kind.
  *
- * A run gets only some of the kinds, because too many simultaneous faults mask each other's effects.
+ * Each run uses only some of the kinds, because too many simultaneous faults mask each other's effects.
  */
 import { SLOT_COUNT } from '../../slots/slot-set.js';
 import type { Random } from '../random.js';
@@ -21,7 +21,7 @@ export interface FaultContext {
   readonly hasAof: boolean;
 }
 
-/** A single kind of fault, or a combination of faults that is generated together. */
+/** A single fault kind, or a combination of faults that are generated together. */
 type PlanKind =
   | Exclude<FaultKind, 'unknown-write'>
   | 'swizzle'
@@ -31,7 +31,7 @@ type PlanKind =
   | 'old-data'
   | 'blink';
 
-/** For each kind: the probability that a run includes it, and the maximum count in one run. */
+/** Each row has a fault kind, the probability that a run includes it, and its maximum number of occurrences per run. */
 // biome-ignore format: a table
 const KINDS: readonly (readonly [PlanKind, number, number])[] = [
   ['split',     0.45, 3],
@@ -65,8 +65,8 @@ const KINDS: readonly (readonly [PlanKind, number, number])[] = [
 const LIKELY = 0.8;
 
 /**
- * True if the configuration makes this kind especially useful: a power failure tests the AOF, and a stale replica tests
- * the ranking among several replicas.
+ * True if this fault kind is especially useful with the run's configuration. A power failure is useful when the AOF is
+ * enabled, and a stale replica is useful when a primary has several replicas to rank.
  */
 function isFavoured(kind: PlanKind, context: FaultContext): boolean {
   if (kind === 'power') return context.hasAof;
@@ -109,10 +109,12 @@ type ClusterKind = Exclude<PlanKind, NetworkKind | MachineKind>;
 interface CommonDraws {
   readonly atMs: number;
   readonly machine: string;
-  /** `a` and `b` are two different machines. */
+  /** A random machine that differs from `b`. */
   readonly a: string;
   readonly b: string;
-  /** Draws a duration of up to `maxMs` that ends within the fault phase. */
+  /**
+   * Returns a random duration of up to `maxMs`, shortened if necessary so that the fault ends within the fault phase.
+   */
   readonly span: (maxMs: number) => number;
 }
 
@@ -243,14 +245,16 @@ function simultaneousCommands(random: Random, { machines }: FaultContext, atMs: 
   );
 }
 
-/** Two replicas that cannot reach each other request votes in the same epoch. */
+/** Makes two replicas that cannot reach each other request votes in the same epoch. */
 function competingElections(random: Random, context: FaultContext, atMs: number): Fault[] {
   const [a = '', b = ''] = random.shuffle(replicasOf(context));
   const failovers = [a, b].map((machine) => failover(machine, 'FORCE', atMs + 100));
   return [{ kind: 'split', atMs, forMs: 2000, here: [a], there: [b] }, ...failovers];
 }
 
-/** A replica misses its primary's new config epoch, and the primary dies before it can announce the epoch again. */
+/**
+ * Makes a replica miss its primary's new config epoch, then kills the primary before it can announce the epoch again.
+ */
 function missedEpoch(random: Random, context: FaultContext, atMs: number): Fault[] {
   const [primary, replica] = pickPair(random, context);
   const there = context.machines.filter((name) => name !== replica);
@@ -261,7 +265,7 @@ function missedEpoch(random: Random, context: FaultContext, atMs: number): Fault
   ];
 }
 
-/** A replica is disconnected from its primary for a long time before the primary dies, so its data is stale. */
+/** Disconnects a replica from its primary until the replica's data is stale, then kills the primary. */
 function staleReplica(random: Random, context: FaultContext, atMs: number): Fault[] {
   const [primary, replica] = pickPair(random, context);
   const forMs = roundMs(random.between(1000, context.nodeTimeoutMs * 8));

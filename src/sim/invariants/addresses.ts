@@ -1,4 +1,4 @@
-/** Invariants about addresses that change or are reused (parts of invariants 16 and 37). */
+/** Checks invariants 16 and 37 for node addresses that change or are reused. */
 import type { Endpoint } from '../simulation/endpoint.js';
 import { Instance } from '../simulation/instance.js';
 import type { Machine } from '../simulation/machine.js';

@@ -61,7 +61,8 @@ export function watchInvariants(
   ];
   const data = new DataWatcher(sim, ledger, migrator, options.nodeTimeoutMs);
   const serving = new ServingWatcher(sim, options.nodeTimeoutMs);
-  // must run before `data` marks the writes lost in a restart as allowed
+  // Register this watcher before `data`, which would otherwise mark the writes lost in a restart as allowed losses
+  // first.
   sim.watchers.push(new PersistenceWatcher(sim, ledger));
   sim.watchers.push(
     new CoreWatcher(sim, stepInvariants, options.nodeTimeoutMs),

@@ -12,7 +12,7 @@ import { SLOT_COUNT } from '../../slots/slot-set.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Watcher, Simulation } from '../simulation/simulation.js';
 
-/** An entry of the observing node's node table. */
+/** A copy of one entry in a node's table of known nodes. */
 export interface NodeEntry {
   readonly role: Role;
   readonly primaryId: NodeId | null;

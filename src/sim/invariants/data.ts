@@ -17,15 +17,15 @@ import type { Watcher, Simulation } from '../simulation/simulation.js';
 import { readDirectly } from './read-directly.js';
 
 /**
- * The suffix that marks an excuse (see `Write.excuse`) as provisional. The excuse is withdrawn if a promoted replica
- * still has the write.
+ * The suffix that marks a `Write.excuse` as provisional. Such an excuse is cleared if a promoted replica still has the
+ * write.
  */
 const FORGOTTEN = '(restarted)';
 
 /** The cluster core rounds time down to milliseconds, so the data ages it computes can be up to 1 ms too low. */
 const CLOCK_MS = 1;
 
-/** The way in which a node became the primary that serves its slots. */
+/** How a node became the primary for its slots. */
 export type PromotionCause = 'restarted' | 'elected' | 'plain' | 'forced' | 'takeover';
 
 interface Source {
@@ -44,7 +44,8 @@ export class DataWatcher implements Watcher {
   /** Each machine's `ClusterState.data` before the current step. */
   private readonly dataStates = new Map<Machine, string>();
   /**
-   * For each machine, true if it was a failover candidate before the current step because its primary restarted empty.
+   * For each machine, true if the node was already trying to replace a primary that restarted empty before the current
+   * step.
    */
   private readonly rescues = new Map<Machine, boolean>();
   /** The last time at which each machine's current instance was a primary. */
@@ -55,7 +56,10 @@ export class DataWatcher implements Watcher {
   private readonly copies = new Map<Machine, Source>();
   /** Each replica's current or most recent primary. */
   private readonly followed = new Map<Machine, string>();
-  /** When a node last exited, started or changed its role. A WAIT that was pending at that time is not checked. */
+  /**
+   * The last time at which any node exited, started or changed its role. A WAIT that was pending at that time is not
+   * checked.
+   */
   private topologyChangedAt = 0;
 
   constructor(
@@ -78,7 +82,8 @@ export class DataWatcher implements Watcher {
     this.agreed.delete(machine);
     this.promotions.delete(machine);
     this.copies.delete(machine);
-    // A restart ends the primary's write pause for a manual failover, and a disconnected replica cannot know that.
+    // A restart ends the primary's write pause, and a disconnected replica cannot detect that. A manual failover in
+    // progress may then lose writes, so treat it as forced.
     for (const replica of this.manualFailovers.keys())
       if (this.followed.get(replica) === machine.name) this.manualFailovers.set(replica, 'forced');
   }
@@ -175,7 +180,7 @@ export class DataWatcher implements Watcher {
 
   private newerOwner(machine: Machine, slot: number): Machine | null {
     const own = machine.node?.membership?.cluster.view;
-    // the slot's owner sent the client here with ASK
+    // The node is importing the slot, so the slot's owner redirected the client here with ASK.
     if (own === undefined || own.moves.importingFrom(slot) !== null) return null;
     const mine = own.me.configEpoch;
     const isNewer = (other: Machine): boolean => {
@@ -231,8 +236,8 @@ export class DataWatcher implements Watcher {
   }
 
   /**
-   * Returns the time since the node was last a primary, or since it loaded its files. This age applies only if the
-   * node's primary restarted empty. Otherwise the result is infinity.
+   * Returns the milliseconds since the node was last a primary, or since it loaded its files. Returns Infinity unless
+   * the node's primary restarted empty.
    */
   private ageOfOwnData(machine: Machine): number {
     if (this.rescues.get(machine) !== true) return Number.POSITIVE_INFINITY;
@@ -265,7 +270,10 @@ export class DataWatcher implements Watcher {
       );
   }
 
-  /** Makes writes mandatory again if a restarted primary lost them but the promoted replica still has them. */
+  /**
+   * Clears `Write.excuse` for writes that a restarted primary lost but the promoted replica still has. These writes
+   * must survive from now on.
+   */
   private withdrawExcuses(machine: Machine): void {
     const { node } = machine;
     if (node === null) return;
@@ -293,15 +301,15 @@ export class DataWatcher implements Watcher {
     });
   }
 
-  /** True if `owner` is a primary that has the write. This happens when the key has moved to another shard. */
+  /** True if `owner` is a primary that has the write, as is the case after the key has migrated to another shard. */
   private isWith(owner: Machine | null, { name }: Key, write: Write): boolean {
     const node = owner?.node ?? null;
     return node !== null && !node.isReplica && isIn(readDirectly(node, name), write);
   }
 
   /**
-   * True if the key's slot is being migrated and a node of another shard has the write. `shard` names the new and the
-   * old primary. Their replicas do not count, because the next sync overwrites their data.
+   * True if the key's slot is being migrated and a node in another shard has the write. `shard` holds the names of the
+   * new and the old primary. Their replicas are ignored, because the next sync overwrites the replicas' data.
    */
   private isBeingMigrated(key: Key, write: Write, shard: readonly string[]): boolean {
     if (!this.migrator.moving.has(key.slot)) return false;
@@ -356,7 +364,7 @@ export class DataWatcher implements Watcher {
     return this.sim.machines.some(({ wallErrorMs }) => Math.abs(wallErrorMs) > TTL_MS);
   }
 
-  /** Checks the value of every key on the owner of its slot. */
+  /** Reads every key from the node that owns its slot and checks the value. */
   checkAll(): void {
     const map = this.sim.running[0]?.node?.membership?.cluster.view.slots;
     for (const key of this.ledger.keys) {

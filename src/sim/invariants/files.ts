@@ -14,7 +14,9 @@ import { readDirectly } from './read-directly.js';
 
 const EVERYSEC_MS = 2000;
 const SLACK_MS = 200;
-/** How long after a slow-disk fault the disk still counts as slow. This is longer than the slowest simulated fsync. */
+/**
+ * How long the disk still counts as slow after a slow-disk fault ends. The period exceeds the slowest simulated fsync.
+ */
 const SLOW_FOR_MS = 6000;
 
 /** Describes the exit of a primary that had the AOF enabled. */

@@ -17,12 +17,12 @@ import type { Machine } from '../simulation/machine.js';
 import type { Watcher, Simulation } from '../simulation/simulation.js';
 
 const SLACK_MS = 200;
-/** A pong time in a gossip entry is ignored if it lies more than this far in the future. */
+/** A pong time in a gossip entry is ignored if it is more than this many milliseconds in the future. */
 const CLOCK_TOLERANCE_MS = 500;
 
 /**
- * A node's config epoch (null for a replica), the time at which it got that epoch, and a flag that is true if an admin
- * command created the epoch.
+ * Records a node's config epoch (null for a replica) and when the node got it. `byCommand` is true if an admin command
+ * created the epoch.
  */
 interface Claim {
   readonly epoch: number | null;
@@ -54,7 +54,7 @@ export class ServingWatcher implements Watcher {
     const epoch = view.me.role === 'primary' ? view.me.configEpoch : null;
     const before = this.claims.get(view.me.id);
     if (before?.epoch === epoch) return;
-    const hasCollided = before?.byCommand === true && before.epoch !== null; // a later epoch also had no vote
+    const hasCollided = before?.byCommand === true && before.epoch !== null; // later epochs were not elected either
     this.claims.set(view.me.id, { epoch, sinceMs: now, byCommand: event.kind === 'AdminCommand' || hasCollided });
   }
 
@@ -67,8 +67,8 @@ export class ServingWatcher implements Watcher {
   }
 
   /**
-   * Returns the last time at which the slot was being migrated. A migration changes the slot's owner without a
-   * failover.
+   * Returns the last time at which the slot was being migrated. The ownership check needs this time because a migration
+   * changes the slot's owner without a failover.
    */
   private movedAt(slot: number): number {
     const view = this.sim.running.map(({ node }) => node?.membership?.cluster.view);
@@ -77,8 +77,8 @@ export class ServingWatcher implements Watcher {
   }
 
   /**
-   * Records contact with the sender and with the nodes in its gossip section. Gossip counts as contact because a node
-   * may adopt the pong times in it and then postpone its own pings.
+   * Records contact with the sender and with the nodes in the packet's gossip section. Gossip counts as contact because
+   * the receiver may adopt the reported pong times and postpone its own pings.
    */
   private recordContact(machine: Machine, { sender, body }: Packet): void {
     const lastContact = this.lastContact.get(machine);
@@ -135,13 +135,13 @@ export class ServingWatcher implements Watcher {
   }
 
   /**
-   * Invariant 24: reports a write to a slot that another node has owned with a higher config epoch for too long. An
-   * epoch created by an admin command was not approved by a majority, so in that case the old owner may accept writes
-   * until it learns of the epoch.
+   * Invariant 24: reports a violation if a node accepts a write more than `windowMs` after another node claimed the
+   * slot with a higher config epoch. An epoch created by an admin command was not approved by a majority, so in that
+   * case the old owner may accept writes until it learns of the epoch.
    */
   private checkOwner(machine: Machine, slot: number): void {
     const view = machine.node?.membership?.cluster.view;
-    // the slot's owner sent the client here with ASK
+    // The node is importing the slot, so the slot's owner redirected the client here with ASK.
     if (view === undefined || view.moves.importingFrom(slot) !== null) return;
     const mine = view.me.configEpoch;
     for (const other of this.sim.machines) {

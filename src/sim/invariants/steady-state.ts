@@ -15,7 +15,10 @@ import type { Watcher, Simulation } from '../simulation/simulation.js';
 import { staleAddress } from './addresses.js';
 import { readDirectly } from './read-directly.js';
 
-/** A replica notices a primary's power failure only after repl-timeout (4 s) and must then resync. */
+/**
+ * The time allowed for replicas to catch up. A replica notices its primary's power failure only after repl-timeout (4
+ * s) and must then resync.
+ */
 const CATCH_UP_MS = 6000;
 
 /**
@@ -99,8 +102,9 @@ function primaryOf(sim: Simulation, node: Node): Machine | null {
 }
 
 /**
- * True if a replica holds data that its primary lost, but the data is too old or incomplete for an election. The
- * replica then waits for an operator, or until the primary gets a key (see gossip/failover/rescue.ts).
+ * True if a replica holds data that its primary lost, but the data is too old or incomplete for an election. Such a
+ * replica does not sync until an operator intervenes or a key is written to the primary (see
+ * gossip/failover/rescue.ts).
  */
 function keepsOldData(sim: Simulation, { membership }: Node): boolean {
   const view = membership?.cluster.view;

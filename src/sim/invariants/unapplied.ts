@@ -1,6 +1,6 @@
 /**
- * Invariant 41: a replica stops at a write that it cannot apply. Only a full sync moves its offset past that write, and
- * until then it cannot win an election.
+ * Invariant 41: a replica stops replicating at a write that it cannot apply. Only a full sync advances the replica's
+ * offset past that write, and the replica cannot win an election before that sync.
  */
 import type { Effect } from '../../gossip/step.js';
 import type { Node } from '../../node/node.js';
@@ -18,8 +18,8 @@ interface UnknownWrite {
 export class SkippedWriteWatcher implements Watcher {
   private readonly writes: UnknownWrite[] = [];
   /**
-   * Replicas that have received an unknown write since their last full sync. The set is derived from their log lines,
-   * so that it does not depend on the state under test.
+   * Replicas that have received an unsupported write command since their last full sync. The set is derived from log
+   * lines, so that it does not depend on the state under test.
    */
   private readonly incomplete = new Set<Machine>();
   private readonly forced = new Set<Machine>();

@@ -133,8 +133,8 @@ export class Elections {
   private readonly winners = new Map<number, string>();
 
   /**
-   * Checks a promotion by election. A promotion by an admin command is skipped, because it needs no votes and its epoch
-   * may collide with another node's.
+   * Checks a promotion by election. A promotion by an admin command is skipped, because it needs no votes and the
+   * resulting epoch may collide with another node's epoch.
    */
   readonly isWon = (step: CoreStep): string | null => {
     const packet = packetOf(step);

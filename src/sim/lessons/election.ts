@@ -1,6 +1,6 @@
 /**
- * A primary fails and its replica is elected. One scene ends when the replica requests votes, so that the requests are
- * visible in flight.
+ * A lesson in which a primary fails and its replica is elected. One scene ends when the replica requests votes, so that
+ * the student sees the requests in flight.
  */
 import type { Lesson } from './lesson.js';
 import {

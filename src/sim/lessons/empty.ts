@@ -1,6 +1,6 @@
 /**
- * A primary without persistence restarts empty before any node detects the failure. Redis loses the data in this case,
- * which the task reproduces.
+ * A lesson in which a primary without persistence restarts empty before any node detects the failure. Redis loses the
+ * data in this case, and the final exercise reproduces that loss.
  */
 import type { Lesson } from './lesson.js';
 import { isServingPrimary, nodeOf, THREE_PRIMARIES, until, visit, lastReplyIs } from './helpers.js';

@@ -37,12 +37,12 @@ export function join(here: readonly string[], there: readonly string[]): readonl
 type EndCondition = Pick<Scene, 'until' | 'withinMs'>;
 
 /**
- * This is long enough for a request to get its reply, and for every pair of nodes to exchange a heartbeat, which they
- * do every half node timeout.
+ * The duration of a fixed-length scene. It is long enough for a request to get its reply and for every pair of nodes to
+ * exchange a heartbeat, which happens every half node timeout.
  */
 const FIXED_DURATION_MS = 1500;
 
-/** Ends the scene after a fixed time. */
+/** An end condition that ends the scene after `FIXED_DURATION_MS`. */
 export const FIXED_DURATION: EndCondition = {
   until: (_snapshot, sinceMs) => sinceMs >= FIXED_DURATION_MS,
   withinMs: FIXED_DURATION_MS + 100,
@@ -79,7 +79,7 @@ export function isServingPrimary(snapshot: Snapshot, name: string): boolean {
   return role === 'primary' && slots.length > 0;
 }
 
-/** Returns true if the last `visit` request received this reply. */
+/** Returns true if the last request sent with `visit()` received the reply `answer`. */
 export function lastReplyIs({ clients }: Snapshot, answer: string): boolean {
   return clients.find(({ name }) => name === 'visitor')?.answer === answer;
 }

@@ -1,6 +1,6 @@
 /**
- * Replica migration: a spare replica moves to an orphaned primary. The texts do not name the replica, because the
- * choice depends on the random node IDs.
+ * A lesson on replica migration, in which a spare replica moves to an orphaned primary. The scene texts do not name the
+ * replica, because the choice depends on the random node IDs.
  */
 import type { NodeSnapshot, Snapshot } from '../playback/types.js';
 import type { Lesson } from './lesson.js';

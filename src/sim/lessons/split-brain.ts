@@ -1,6 +1,6 @@
 /**
- * A partitioned primary accepts writes until the node timeout, and those writes are lost. The clients can reach both
- * sides, so they keep writing to it as long as it replies with OK.
+ * A lesson in which a partitioned primary accepts writes until the node timeout and then loses them. The clients can
+ * reach both sides of the partition, so they keep writing to the isolated primary as long as it replies with OK.
  */
 import type { Lesson } from './lesson.js';
 import {

@@ -1,6 +1,7 @@
 /**
- * Two replicas request votes in the same epoch, and each gets half of them. About one seed in five produces such a tie.
- * If a change to the simulator removes the tie from this seed, use the next seed that has one.
+ * A lesson in which two replicas request votes in the same epoch and each gets half of the votes. About one seed in
+ * five produces such a tie. If a simulator change removes the tie from this seed, use the next seed that produces a
+ * tie.
  */
 import type { Snapshot } from '../playback/types.js';
 import type { Lesson } from './lesson.js';

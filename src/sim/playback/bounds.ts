@@ -1,6 +1,6 @@
 /**
- * Limits on scenarios and actions. Both can come from an untrusted link, which must not be able to freeze the browser.
- * link.ts checks the syntax; this file checks the values.
+ * Limits on scenarios and actions. Both can come from an untrusted URL, which must not be able to freeze the browser.
+ * link.ts checks the syntax, and this file checks the values.
  */
 import type { Lesson } from '../lessons/lesson.js';
 import { parseCommandLine } from '../../node/config/command-line.js';

@@ -1,10 +1,9 @@
 /**
- * Computes a node's CLUSTER EXPLAIN reply as plain data.
+ * Computes a node's CLUSTER EXPLAIN reply as plain data. Maps in the reply become lists of name-value pairs, and node
+ * IDs become node names.
  *
- *   Question ──▶ explainSubject, on the node's own clocks ──▶ maps become lists of facts, IDs become names
- *
- * It reads the node's state directly instead of sending a command. A question therefore does not change the run, and it
- * works on a paused node too.
+ * The reply is computed directly from the node's state and clocks instead of by sending a command, so a query does not
+ * change the run and also works on a paused node.
  */
 import type { ExplainSubject, ExplainValue } from '../../gossip/operator/explain.js';
 import type { Membership } from '../../node/cluster/membership.js';
@@ -39,7 +38,7 @@ function factsOf(explained: ReadonlyMap<string, ExplainValue>, nameOf: NameOf): 
   return [...explained].map(([name, value]) => ({ name, value: toFactValue(value, nameOf) }));
 }
 
-/** Converts a value of the reply to a fact value. A nested map becomes a list with one element. */
+/** Converts a reply field to the format of `Fact.value`. A nested map becomes a list with one element. */
 function toFactValue(explained: ExplainValue, nameOf: NameOf): Fact['value'] {
   if (explained === null || typeof explained === 'number') return explained;
   if (typeof explained === 'string') return readable(explained, nameOf);

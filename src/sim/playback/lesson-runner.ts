@@ -1,10 +1,11 @@
 /**
- * Runs a lesson. It applies each scene's actions when the scene starts, and checks the end condition every 100 ms.
+ * Runs a lesson. The runner applies a scene's actions when the scene starts, and checks its end condition every 100 ms.
  *
- *   mark 'scene' 0 ──▶ … ──▶ mark 'scene' n, one past the last scene: the student's task
+ * The start of each scene is recorded as a `scene` mark with the scene's index. An index equal to the number of scenes
+ * marks the start of the final exercise.
  *
- * A scene that times out aborts the lesson. That happens when the user changes the run so that the condition cannot
- * hold.
+ * A scene that times out aborts the lesson. This happens when the user changes the run so that the condition can no
+ * longer be met.
  */
 import type { Lesson } from '../lessons/lesson.js';
 import type { Recording } from './recording/recording.js';
@@ -21,7 +22,7 @@ export class LessonRunner {
     private readonly act: (action: Action) => void,
   ) {}
 
-  /** Called every 100 ms, starting at time 0. */
+  /** Starts the next scene if the current scene has ended. Must be called every 100 ms, starting at time 0. */
   tick(atMs: number): void {
     if (this.isOver) return;
     const scene = this.lesson.scenes[this.scene];

@@ -16,7 +16,7 @@ interface LinkFields extends Scenario {
 const VERSION = 'v1';
 const MAX_LENGTH = 60_000;
 const MAX_NAME = 300;
-/** The cluster bus is a full mesh, so more nodes than this overload a browser. */
+/** The cluster bus is a full mesh, so simulating more nodes than this would overload a browser. */
 export const MAX_NODES = 30;
 export const MAX_CLIENTS = 100;
 const MAX_SEED = 0xffff_ffff;

@@ -15,7 +15,7 @@ import { ScenarioRun, type PlaybackOptions } from './scenario-run.js';
 import type { Answer, Action, PacketDetails, Scenario, Question, View } from './types.js';
 import { answerTo } from './explain.js';
 
-/** How far ahead `next()` searches for an event. */
+/** How many milliseconds ahead `next()` searches for an event. */
 const SEARCH_MS = 60_000;
 
 export class Playback {
@@ -87,7 +87,7 @@ export class Playback {
     return bytes && dissect(flight, bytes, recording.named);
   }
 
-  /** Returns the checksum at the last tick at or before `atMs`. It is the same on every platform. */
+  /** Returns the trace checksum at the last tick at or before `atMs`. The checksum is the same on every platform. */
   checksum(atMs: number): string {
     this.reach(clampTime(atMs));
     return this.run.checksum(atMs);

@@ -27,7 +27,7 @@ export interface PlaybackOptions {
   readonly lua: WasmModule | null;
 }
 
-/** Network latency in ms, high enough to watch a packet travel. */
+/** The network latency range in milliseconds. The latency is high enough for the user to watch a packet travel. */
 const LAG: Lag = [30, 90];
 const FORMED_IN_MS = 20_000;
 const FIRST_PORT = 7001;
@@ -37,8 +37,8 @@ const CONF: readonly string[] = [
   'repl-timeout 10',
   'repl-diskless-sync-delay 0',
   'appendonly no',
-  // The lab never reuses an address, so this check is not needed. Its extra request would change the checksum of every
-  // v1 lab link.
+  // The lab never reuses an address, so this check is not needed. Enabling it would add a request and change the
+  // checksum of every v1 lab link.
   'cluster-verify-primary-id no',
   // The order in which a node writes to its sockets determines the simulated latencies, so this setting affects the
   // checksum too.
@@ -88,7 +88,7 @@ export class ScenarioRun {
     return machine;
   }
 
-  /** The playback time. */
+  /** The playback time in milliseconds, which is negative while the initial cluster forms. */
   get now(): number {
     return this.sim.clock.now - FORMED_IN_MS;
   }

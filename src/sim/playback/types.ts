@@ -1,13 +1,14 @@
 /**
- * The plain data types through which the lab, links and tests use the simulator.
+ * The plain data types that the lab, lab links and tests use to interact with the simulator.
  *
  *   Scenario ──▶ Playback ──▶ Snapshots, Marks, packets, Answers of CLUSTER EXPLAIN
  *      ▲                         │
  *      └──────── Action ◀────────┘   an action creates a new scenario that diverges from that time
  *
- * A scenario produces the same run, byte for byte, on every machine. All types survive `structuredClone` and, except
- * for packet bytes, JSON. The live mode sends them over HTTP, so their field names are fixed. Nodes are named by their
- * port. Times are milliseconds since the start of the run, at which the cluster is already formed.
+ * A scenario produces the same run, byte for byte, on every machine. All types can be copied with `structuredClone`
+ * and, except for packet bytes, serialized as JSON. Live mode sends them over HTTP, so their field names must not
+ * change. Nodes are named after their ports. Times are milliseconds since the start of the run, when the cluster has
+ * already been formed.
  */
 
 // ── scenarios ───────────────────────────────────────────────────────────────
@@ -23,7 +24,7 @@ export interface Scenario {
   readonly clients: number;
   /** Additional redis.conf lines for all nodes. */
   readonly conf: readonly string[];
-  /** The id of the lesson to run. Its actions are not in `steps`. */
+  /** The name of the lesson to run, or null. The lesson's actions are not included in `steps`. */
   readonly lesson: string | null;
   /** The user's actions, in chronological order. */
   readonly steps: readonly Step[];
@@ -40,7 +41,7 @@ export type Action =
   | { readonly kind: 'start'; readonly node: string }
   | { readonly kind: 'pause'; readonly node: string }
   | { readonly kind: 'resume'; readonly node: string }
-  /** Blocks traffic in one direction. A partition needs two of these. */
+  /** Blocks traffic in one direction. A full partition needs one `cut` action for each direction. */
   | { readonly kind: 'cut'; readonly from: readonly string[]; readonly to: readonly string[] }
   | { readonly kind: 'mend'; readonly from: readonly string[]; readonly to: readonly string[] }
   /** Adds up to `ms` of latency in one direction; 0 removes it. */
@@ -85,9 +86,9 @@ export interface NodeSnapshot {
   readonly life: 'runs' | 'paused' | 'dead';
   /** Null while the node is down. */
   readonly role: 'primary' | 'replica' | null;
-  /** The name of its primary, if it is a replica. */
+  /** The name of this node's primary, or null if this node is not a replica. */
   readonly primary: string | null;
-  /** The cluster state as this node sees it. `why` is the reason for CLUSTERDOWN. */
+  /** The cluster state as this node sees it. When the state is `fail`, `why` gives the reason. */
   readonly state: 'ok' | 'fail';
   readonly why: string | null;
   readonly currentEpoch: number;
@@ -98,7 +99,7 @@ export interface NodeSnapshot {
   readonly keys: number;
   /** The other known nodes, excluding those still in handshake. */
   readonly knows: readonly string[];
-  /** The nodes that this node has marked PFAIL (`suspects`) and FAIL (`failed`). */
+  /** The names of the nodes that this node has marked PFAIL. Nodes marked FAIL are listed in `failed`. */
   readonly suspects: readonly string[];
   readonly failed: readonly string[];
   /** The election that this replica is running, if any. */
@@ -109,7 +110,7 @@ export interface NodeSnapshot {
 
 export interface ClientSnapshot {
   readonly name: string;
-  /** The last request, its target node, and its reply (null while pending). */
+  /** The last request. It was sent to `node`, and `answer` is null until the reply arrives. */
   readonly request: string;
   readonly node: string;
   readonly answer: string | null;
@@ -127,7 +128,9 @@ export interface LinkFault {
   readonly lossShare: number;
 }
 
-/** The kind of a flight, which determines how it is drawn. The first nine are cluster bus packets. */
+/**
+ * The kind of a network transmission, which determines how it is drawn. The first nine kinds are cluster bus packets.
+ */
 export type FlightKind =
   | 'ping'
   | 'pong'
@@ -149,11 +152,11 @@ export interface Flight {
   readonly to: string;
   readonly look: FlightKind;
   readonly leftAtMs: number;
-  /** The scheduled arrival time. A cut link holds the flight back until it is restored. */
+  /** The scheduled arrival time. If the link is cut, delivery is delayed until the link is restored. */
   readonly dueAtMs: number;
 }
 
-/** A decoded flight. */
+/** A network transmission with its decoded contents. */
 export interface PacketDetails extends Flight {
   /** A one-line summary. */
   readonly words: string;
@@ -180,15 +183,15 @@ export interface Mark {
 }
 
 export type MarkKind =
-  /** An action of the user or the lesson. */
+  /** An action performed by the user or the lesson. */
   | 'deed'
   /** The reason why an action failed. */
   | 'refusal'
-  /** A log line of a simulated node, or a keyspace event of a live node. */
+  /** A log line from a simulated node, or a keyspace event from a live node. */
   | 'log'
   /** A state transition: PFAIL, FAIL, election, promotion, cluster down or up. */
   | 'turn'
-  /** A console command (`typed`) and its reply as redis-cli prints it (`answer`). */
+  /** A console command. The reply follows as an `answer` mark, formatted as redis-cli prints it. */
   | 'typed'
   | 'answer'
   /** The start of a lesson's scene. The text is the zero-based scene index. */
@@ -221,8 +224,8 @@ export interface Fact {
 export interface View {
   readonly picture: Snapshot;
   /**
-   * The marks that no earlier view has returned. They can be later than the snapshot. Applying an action invalidates
-   * all marks after the time of the action.
+   * The marks that have not been returned in an earlier `View`. Their timestamps can be later than the snapshot.
+   * Applying an action invalidates all marks after the time of the action.
    */
   readonly marks: readonly Mark[];
   /** The time up to which the run has been simulated. */

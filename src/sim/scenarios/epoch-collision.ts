@@ -1,6 +1,6 @@
 /**
- * Two primaries run CLUSTER BUMPEPOCH during a partition and get the same config epoch. The one with the smaller node
- * ID then takes a new epoch, so that conflicting slot claims can always be ordered.
+ * Two primaries run CLUSTER BUMPEPOCH during a partition and get the same config epoch. After the partition heals, the
+ * primary with the smaller node ID takes a new epoch, so that conflicting slot claims can always be ordered.
  */
 import type { Stage } from './stage.js';
 

@@ -1,6 +1,6 @@
 /**
- * Election and replication bugs of Redis and Valkey, as scenarios (see known-bug.ts). Most of them lost data silently,
- * so most scenarios end by reading a key.
+ * Regression scenarios for known Redis and Valkey election and replication bugs (see known-bug.ts). Most of these bugs
+ * lost data silently, so most scenarios end by reading a key.
  */
 import type { KnownBug } from './known-bug.js';
 import type { Stage } from './stage.js';
@@ -176,7 +176,10 @@ function emptyPromotedReplicaReturnsLate(stage: Stage): void {
   stage.waitForAgreement(5000);
 }
 
-/** The promoted replica restarts empty because clients deleted every key. The old primary must discard its copy. */
+/**
+ * Clients delete every key on the promoted replica, which then restarts empty. The old primary must discard its
+ * outdated keys.
+ */
 function allKeysDeleted(stage: Stage): void {
   stage.client('7001', 'SET', '{b}', 'deleted');
   stage.pass(1000);

@@ -1,6 +1,6 @@
 /**
- * Persistence bugs of Redis, as scenarios (see known-bug.ts). Acknowledged writes must survive a power failure of the
- * whole shard.
+ * Regression scenarios for known Redis persistence bugs (see known-bug.ts). Acknowledged writes must survive a power
+ * failure that affects the whole shard.
  */
 import type { KnownBug } from './known-bug.js';
 import type { Stage } from './stage.js';

@@ -1,4 +1,4 @@
-/** Membership and nodes.conf bugs of Redis and Valkey, as scenarios (see known-bug.ts). */
+/** Regression scenarios for known Redis and Valkey bugs in cluster membership and nodes.conf (see known-bug.ts). */
 import type { Machine } from '../simulation/machine.js';
 import { CONF } from '../setting.js';
 import { addMachines, formCluster } from '../simulation/formation.js';
@@ -29,8 +29,8 @@ function addressIsReused(stage: Stage): void {
 }
 
 /**
- * All nodes forget a dead node, one after another. Gossip from nodes that still know the dead node must not re-add it
- * on the others.
+ * All nodes forget a dead node, one after another. Gossip from nodes that still know the dead node must not add it back
+ * to the other nodes' tables.
  */
 function forgottenStaysAway(stage: Stage): void {
   const id = stage.id('7006');
@@ -80,7 +80,7 @@ function diskIsFull(stage: Stage): void {
   stage.waitForAgreement(8000);
 }
 
-/** The power fails at each I/O step of saving nodes.conf. The file must stay valid. */
+/** The power fails at each I/O step in turn while nodes.conf is being saved. The file must stay valid. */
 function powerFailsWhileSaving(stage: Stage): void {
   for (let steps = 1; steps <= 6; steps++) {
     stage.fault({ kind: 'crash', atMs: 0, machine: '7001', steps, power: true });

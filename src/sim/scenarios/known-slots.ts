@@ -1,6 +1,6 @@
 /**
- * Slot and epoch bugs of Redis, Valkey and Garnet, as scenarios (see known-bug.ts). Each one reproduces the conditions
- * of the bug and then checks the correct result.
+ * Regression scenarios for known Redis, Valkey and Garnet slot and epoch bugs (see known-bug.ts). Each scenario
+ * reproduces the conditions that triggered the bug and checks that sextet behaves correctly.
  */
 import type { ClusterState } from '../../gossip/cluster-state.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
@@ -36,7 +36,7 @@ function twoOwners(stage: Stage): void {
   stage.expectOnAll('slot 7', stage.view('7003').slots.ownerOf(7) ?? '', ownerOf(7));
 }
 
-/** Only the target receives SETSLOT NODE, and it dies before it can announce the change. */
+/** Only the migration target receives SETSLOT NODE, and the target dies before it can announce the change. */
 function crashInSetslot(stage: Stage): void {
   const [fromId, toId] = [stage.id('7001'), stage.id('7002')];
   stage.at('7002', 'CLUSTER', 'SETSLOT', '7', 'IMPORTING', fromId);
@@ -87,7 +87,7 @@ function replacedSourceLivesOn(stage: Stage): void {
 }
 
 /**
- * The source of a migration is replaced by a replica that still has a key that was already migrated. That copy is older
+ * The migration source is replaced by a replica that still has an already migrated key. The replica's value is older
  * than the target's, so a restarted migration must not overwrite the target's value. In this situation, redis-cli stops
  * and asks the user.
  */
@@ -123,7 +123,7 @@ function valueAt(stage: Stage, name: string): string | null {
   return node === null ? null : readDirectly(node, '{b}');
 }
 
-/** A replica of the old owner that is promoted after a migration must not reclaim the slot. */
+/** The old owner's replica is promoted after a slot migration. It must not reclaim the migrated slot. */
 function moveSurvivesFailover(stage: Stage): void {
   moveSlot(stage, 7, '7001', '7002');
   stage.pass(1000);
@@ -169,7 +169,10 @@ function staleCandidate(stage: Stage): void {
   stage.waitForPrimary('7004', 15_000);
 }
 
-/** CLUSTER FORGET of a migration's target must cancel the migration and leave the slot with its owner. */
+/**
+ * Running CLUSTER FORGET on the source for the migration target must cancel the migration and leave the slot's owner
+ * unchanged.
+ */
 function forgottenTarget(stage: Stage): void {
   stage.at('7001', 'CLUSTER', 'SETSLOT', '7', 'MIGRATING', stage.id('7002'));
   stage.at('7001', 'CLUSTER', 'FORGET', stage.id('7002'));
@@ -178,7 +181,7 @@ function forgottenTarget(stage: Stage): void {
   stage.expect('slot 7 is no longer migrating', moves.migratingTo(7) === null);
 }
 
-/** The keys of a lost slot must also be deleted on the old owner's replica. */
+/** When a primary loses a slot, the keys in that slot must also be deleted on the primary's replica. */
 function keysAreDeletedOnReplica(stage: Stage): void {
   stage.client('7001', 'SET', '{b}1', 'x'); // 7001 owns slot 3300
   stage.pass(500);

@@ -82,7 +82,10 @@ export class Stage {
     this.faults.schedule(faults);
   }
 
-  /** Adds an extension, built from the sender's ID, to all future heartbeats of these machines. */
+  /**
+   * Adds an extension to all future heartbeats from the named machines. `extensionOf` builds the extension from the
+   * sender's node ID.
+   */
   addExtension(names: readonly string[], extensionOf: (senderId: string) => { type: number; bytes: Uint8Array }): void {
     this.sim.network.translate = ({ party }, bytes) => {
       const decoded = decodePacket(bytes);
@@ -124,7 +127,7 @@ export class Stage {
     this.expect(`${key} has ${part}`, this.client('7002', 'GET', key).includes(part));
   }
 
-  /** Checks that `view` returns the expected value on every running node. */
+  /** Checks that the `view` callback returns `expected` for the cluster state of every running node. */
   expectOnAll(what: string, expected: string, view: (view: Readonly<ClusterState>) => string): void {
     for (const { name, node } of this.sim.running) {
       const facts = node?.membership?.cluster.view;

@@ -1,6 +1,6 @@
 /**
- * The named scenarios of `sextet sim story <name>`. The traces of the four tutorial scenarios are also snapshot tests
- * (test/sim/traces), so a change in behaviour appears as a diff.
+ * The named scenarios that `sextet sim story <name>` runs. The traces of the four tutorial scenarios also serve as
+ * snapshot tests (test/sim/traces), so a change in behaviour appears as a diff.
  */
 import { epochCollision } from './epoch-collision.js';
 import { failover } from './failover.js';
@@ -44,7 +44,7 @@ const KNOWN: readonly KnownBug[] = [
   ...KNOWN_FILE_BUGS,
 ];
 
-/** Regression scenarios for bugs of other servers, sorted by number. */
+/** Regression scenarios for known bugs in other servers, sorted by number. */
 export const KNOWN_BUGS: readonly Scenario[] = [...KNOWN]
   .sort((a, b) => a[0] - b[0])
   .map(([number, name, title, play, setting]) => ({

@@ -38,7 +38,8 @@ export class Clock {
   }
 
   /**
-   * Runs all entries that are due by `end`. Returns early if `stop`, which is called before each entry, returns true.
+   * Runs all entries that are due at or before `end`. `stop` is called before each entry, and returning true ends the
+   * loop early.
    */
   runUntil(end: number, stop: () => boolean): void {
     for (;;) {

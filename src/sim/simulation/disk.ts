@@ -19,11 +19,14 @@ const NOTHING = new Uint8Array(0);
 const SECTOR = 512;
 const LINE_END = 0x0a;
 
-/** A file. `bytes` is what a read returns. `durable` is what survives a power failure, or null if never synced. */
+/**
+ * A file. Reads return `bytes`. `durable` holds the contents that survive a power failure, or null if the file was
+ * never fsynced.
+ */
 interface Inode {
   bytes: Uint8Array;
   durable: Uint8Array | null;
-  /** True if an fsync has failed. */
+  /** True if an fsync has failed. Later fsyncs then no longer make the file's data durable. */
   hasHole?: boolean;
 }
 
@@ -35,7 +38,7 @@ export class Disk {
   syncMs = 0;
   /** The time at which fsync becomes fast again, even if the process is still blocked in an earlier call. */
   slowUntil = Number.POSITIVE_INFINITY;
-  /** The number of I/O steps until the process crashes, or null if no crash is scheduled. */
+  /** The number of I/O steps left until the process crashes, or null if no crash is scheduled. */
   crashIn: number | null = null;
   steps = 0;
   private readonly directories = new Set<string>();
@@ -123,7 +126,7 @@ export class Disk {
     if (this.names.has(path)) this.change((names) => names.delete(path));
   }
 
-  /** Makes the pending changes of all directories durable, since they share one journal. */
+  /** Makes the pending changes in every directory durable, because all directories share one journal. */
   syncNames(): void {
     for (const change of this.pending.splice(0)) change(this.durableNames);
   }
@@ -159,7 +162,10 @@ export class Disk {
     }
   }
 
-  /** Builds a torn write: new sectors first, then old sectors, or zeros where the file has grown. */
+  /**
+   * Returns the file contents after a torn write. The first sectors have the new data. The rest have the old data, or
+   * zeros where the file has grown.
+   */
   private torn(before: Uint8Array, after: Uint8Array): Uint8Array {
     const length = this.random.chance(0.5) ? before.length : after.length;
     const mixed = new Uint8Array(length);
@@ -170,7 +176,10 @@ export class Disk {
   }
 }
 
-/** Implements `Files` on a simulated disk. `step` may crash the process instead of returning. */
+/**
+ * Implements `Files` on a simulated disk. The `step` callback runs at each I/O step and throws if the process crashes
+ * there.
+ */
 export class DiskFiles implements Files {
   constructor(
     private readonly disk: Disk,
@@ -287,14 +296,14 @@ export class DiskFiles implements Files {
   }
 }
 
-/** The process that has the file open. */
+/** The callbacks into the process that has the file open. */
 interface FileOwner {
   step(what: string): void;
   stall(ms: number): void;
   after(ms: number, run: () => void): void;
 }
 
-/** An open file. It is unaffected by renaming or removing its path. */
+/** An open file handle, which stays valid if the file is renamed or removed. */
 class DiskAppendFile implements AppendFile {
   constructor(
     private readonly disk: Disk,
@@ -332,7 +341,10 @@ class DiskAppendFile implements AppendFile {
     }
   }
 
-  /** Syncs without blocking the process. The bytes written before the call are durable when `done` is called. */
+  /**
+   * Runs an fsync without blocking the process. On success, the bytes written before the call are durable when `done`
+   * is called.
+   */
   syncInBackground(done: (error: FileError | null) => void): void {
     const { bytes } = this.inode;
     this.owner.after(this.disk.syncMs, () => {

@@ -29,7 +29,7 @@ export class Endpoint implements ByteLink {
   events: EndpointEvents | null = null;
   isClosed = false;
   skew: { id: number; ms: number } | null = null;
-  /** Set by the connecting side to describe its current request. */
+  /** The request that is in progress on this connection. The client sets this field, and invariant checks read it. */
   tag: unknown = null;
   private readonly early: Uint8Array[] = [];
   private inbox: Chunk[] = [];
@@ -126,7 +126,7 @@ export class Endpoint implements ByteLink {
 
   // ── receiving ─────────────────────────────────────────────────────────────
 
-  /** Queues a chunk for delivery. It never overtakes an earlier chunk. */
+  /** Queues a chunk for delivery at `due`, or later if necessary to keep the chunks in order. */
   enqueue(bytes: Buffer | null, due: number): void {
     this.lastDue = Math.max(this.lastDue, due);
     this.inbox.push({ bytes, due: this.lastDue });
@@ -170,7 +170,10 @@ export class Endpoint implements ByteLink {
     else this.close();
   }
 
-  /** Delivers a chunk and then overwrites its buffer, to expose receivers that keep the bytes without copying them. */
+  /**
+   * Delivers a chunk and then overwrites its buffer. This exposes bugs in receivers that keep a reference to the bytes
+   * instead of copying them.
+   */
   private lend(bytes: Buffer): void {
     this.events?.onBytes(bytes);
     this.network.buffers.release(bytes.fill(0xff));

@@ -1,8 +1,8 @@
 /**
- * One instance of a node's process, from start to exit. It implements the `Host` that the node runs on.
+ * One run of a node's process, from start to exit. This class implements the `Host` interface that the node runs on.
  *
- * When the instance exits, its timers, connections and callbacks are discarded. A process can also crash during an I/O
- * step. A `Halt` error then unwinds the stack: earlier I/O steps keep their effect, and later ones fail.
+ * When the process exits, its timers, connections and callbacks are discarded. A process can also crash during an I/O
+ * step. A `Halt` error then unwinds the stack, so earlier I/O steps keep their effect and later steps fail.
  */
 import type {
   ByteLink,
@@ -28,8 +28,9 @@ export class Halt extends Error {}
 const START_WALL_MS = 1_700_000_000_000;
 const GIGABYTE = 1024 ** 3;
 /**
- * Once Lua is loaded, only this many clock reads per event are free. Each further read advances virtual time by 1 ms. A
- * script is interrupted only when enough time has elapsed, so an infinite loop would otherwise hang the simulation.
+ * The number of clock reads per event that take no virtual time once Lua is loaded. Each further read advances virtual
+ * time by 1 ms. A script is interrupted only after enough time has elapsed, so an infinite loop would otherwise hang
+ * the simulation.
  */
 const FREE_CLOCK_READS = 32;
 

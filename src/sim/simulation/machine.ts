@@ -31,13 +31,14 @@ export class Machine implements Site {
   /** The offset of this machine's wall clock from the simulation's time. */
   wallErrorMs: number;
   instanceCount = 0;
-  /** The name of the cluster that the machine belongs to. It matters only in scenarios with several clusters. */
+  /** The name of the cluster that the machine belongs to. Only scenarios with several clusters change this name. */
   cluster = 'ours';
   private busyUntil = 0;
   isExecuting = false;
   private readonly queued: (() => void)[] = [];
   /**
-   * The time of the next attempt to run the queued events. It is rescheduled if a pause ends earlier than scheduled.
+   * The time of the next attempt to run the queued events. The attempt is moved to an earlier time if a pause ends
+   * early.
    */
   private wakeAt = Number.POSITIVE_INFINITY;
   /** The time at which the most recent pause or blocking call ends. */
@@ -48,7 +49,7 @@ export class Machine implements Site {
     readonly index: number,
     public port: number,
     private readonly conf: readonly string[],
-    /** The machine's address; another machine may have had it before. */
+    /** The machine's IP address, which may previously have belonged to another machine. */
     public address: string,
   ) {
     this.name = String(port);

@@ -31,14 +31,17 @@ export interface Party {
   deliver(run: () => void): void;
 }
 
-/** `onEnd` is called when the peer half-closes the connection. Without that handler, the connection is closed. */
+/**
+ * The event handlers for an endpoint. `onEnd` is called when the peer half-closes the connection. If `onEnd` is not
+ * defined, the connection is closed instead.
+ */
 export interface EndpointEvents extends LinkEvents {
   onEnd?(): void;
 }
 
 export type Acceptor = (end: Endpoint) => EndpointEvents | null;
 
-/** The network's view of a machine. */
+/** The machine properties that the network needs to route connections. */
 export interface Site {
   readonly name: string;
   readonly isPowered: boolean;
@@ -60,7 +63,7 @@ export type Lag = readonly [minMs: number, maxMs: number];
 export const DEFAULT_LAG: Lag = [0.1, 1.5];
 const SYN_RETRY_MS = 200;
 const RETRANSMIT_MS = 200;
-/** The maximum number of consecutive losses of one packet. The last retransmission is sent after 51 s. */
+/** The maximum number of times that one packet can be lost in a row. The last retransmission is sent after 51 s. */
 const MAX_LOSSES = 8;
 const FIRST_PORT = 32_768;
 const PORTS = 28_000;
@@ -108,7 +111,7 @@ export class Network {
 
   // ── faults ────────────────────────────────────────────────────────────────
 
-  /** Blocks traffic from `from` to `to`. Calls are counted, and each needs its own `heal`. */
+  /** Blocks traffic from `from` to `to`. Each call must be undone by its own `heal` call. */
   cut(from: string, to: string): void {
     const direction = directionOf(from, to);
     this.cuts.set(direction, (this.cuts.get(direction) ?? 0) + 1);
@@ -138,8 +141,8 @@ export class Network {
   }
 
   /**
-   * Drops the fraction `share` of the chunks in one direction. They are retransmitted later. Pass 0 to end the packet
-   * loss.
+   * Simulates packet loss in one direction. `share` is the fraction of chunks that are dropped and retransmitted later.
+   * Pass 0 to end the packet loss.
    */
   lose(from: string, to: string, share: number): void {
     if (share === 0) this.losses.delete(directionOf(from, to));

@@ -1,8 +1,9 @@
 /**
- * The server side of a client connection over the simulated network, the counterpart of `src/server/net/sockets.ts`.
+ * The server side of a client connection over the simulated network. This is the simulator's counterpart to
+ * `src/server/net/sockets.ts`.
  *
- * As with a real socket, bytes are copied into the shared read buffer before `received` is called. `console` creates a
- * connection without a network, for commands that are run on the machine itself.
+ * As with a real socket, bytes are copied into the shared read buffer before `received` is called. `console()` creates
+ * a connection that bypasses the network, for commands that run on the machine itself.
  */
 import type { Client } from '../../node/client.js';
 import type { Connection } from '../../node/connections/base-client.js';

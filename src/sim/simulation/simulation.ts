@@ -25,7 +25,7 @@ export interface Watcher {
   sent?(machine: Machine, to: string, bytes: Uint8Array, end: Endpoint): void;
   /** Called after a node has executed requests. `changes` is the number of changes that they made to the keyspace. */
   served?(machine: Machine, node: Node, end: Endpoint, changes: number): void;
-  /** Called after a primary has appended a write that no replica can apply to its replication stream. */
+  /** Called after a primary has appended a write command to its replication stream that its replicas cannot apply. */
   replicatedUnknownWrite?(node: Node): void;
   /** Called when a node writes a line to its log. */
   logged?(machine: Machine, level: LogLevel, text: string): void;

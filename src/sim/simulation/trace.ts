@@ -1,14 +1,14 @@
 /**
- * The trace of a run, and a checksum of its events.
+ * A run's trace, and a checksum of its events.
  *
  *      12.345  7004  Starting a failover election for epoch 7.            a log line
  *      12.345  7004  FAILOVER_AUTH_REQUEST epoch 7 → 7001 7002            a bus packet (heartbeats are omitted)
  *      12.000   ·    7001 is killed, for 6.0 s                            a note from the simulator
  *
- * Formatting lines costs more than the run itself, so it is off by default. Rerun a seed to get its trace.
+ * Formatting trace lines takes longer than the run itself, so tracing is off by default. Rerun a seed to get its trace.
  *
- * Log lines and notes enter the checksum, which lab links contain. Rewording one that a lab run can produce breaks
- * existing links.
+ * Log lines and notes are included in the checksum. Rewording a line that a lab run can produce therefore changes the
+ * checksum of existing lab links.
  */
 import type { LogLevel } from '../../base/host.js';
 import { decodePacket, type Packet } from '../../gossip/bus/packet-codec.js';

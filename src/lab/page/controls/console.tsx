@@ -1,4 +1,4 @@
-/** A redis-cli console for a node. Its history is part of the run, so rewinding hides later commands. */
+/** A redis-cli console for a node. The command history is part of the run, so rewinding hides later commands. */
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Lab } from '../lab.js';

@@ -1,4 +1,6 @@
-/** The panel of the selected node: its state and its controls. Actions that the backend does not support are hidden. */
+/**
+ * The panel that shows the selected node's state and controls. Actions that the backend does not support are hidden.
+ */
 import type { JSX } from 'preact';
 import type { Action, NodeSnapshot } from '../../../sim/playback/types.js';
 import type { Lab } from '../lab.js';

@@ -1,6 +1,6 @@
 /**
- * The dialog that lists the keyboard shortcuts. The digit keys select nodes in name order. They are not in the shortcut
- * table in keys.ts, so their row is added here.
+ * The dialog that lists the keyboard shortcuts. The digit keys, which select nodes in name order, are not in the
+ * shortcut table in keys.ts, so their row is added here.
  */
 import type { JSX } from 'preact';
 import { Dialog } from '../dialog.js';

@@ -1,5 +1,6 @@
 /**
- * The list of lessons and the text of the current one. Playback pauses at each new scene until the student continues.
+ * Shows the list of lessons and the current lesson's text. Playback pauses at each new scene until the student
+ * continues.
  */
 import type { JSX } from 'preact';
 import type { Lesson } from '../../../sim/lessons/lesson.js';

@@ -1,6 +1,6 @@
 /**
- * Renders a CLUSTER EXPLAIN reply: the summary, its rule, the other fields and the related nodes. Empty fields are
- * omitted. docs/EXPLAIN.md documents the fields.
+ * Renders a CLUSTER EXPLAIN reply: the summary, the rule that applies, the remaining fields and the related nodes.
+ * Empty fields are omitted. docs/EXPLAIN.md documents the fields.
  */
 import type { JSX } from 'preact';
 import type { Answer, Fact, Question } from '../../../sim/playback/types.js';
@@ -12,8 +12,8 @@ type Facts = readonly Fact[];
 const SUBJECTS: Readonly<Record<Question['about'], Subject>> = { cluster: 'service', node: 'health', slot: 'slot' };
 
 /**
- * Fields that contain nested records. Each entry gives the rule table for the records' reason codes, and a section
- * heading.
+ * Reply fields that contain nested maps. Each entry names the rule table that explains the nested reason codes, and the
+ * section heading.
  */
 // biome-ignore format: a table
 const PARTS: ReadonlyMap<string, readonly [subject: Subject, title: string]> = new Map([
@@ -27,12 +27,12 @@ const PARTS: ReadonlyMap<string, readonly [subject: Subject, title: string]> = n
   ['replicas',  ['replica',   'Replicas that could take over']],
 ]);
 
-/** Sections that hold one record instead of a list. */
+/** Reply fields that hold a single nested map instead of a list. */
 const SINGLE = ['failover', 'migration'];
 
 /** Fields that hold a one-word verdict, which is shown before the summary. */
 const VERDICTS = ['state', 'health', 'verdict'];
-/** Fields that are left out of the list because the summary or the question covers them. */
+/** Fields that are omitted from the field list, because the summary or the query already shows them. */
 const SUMMARY_FIELDS = [...VERDICTS, 'reason', 'words', 'next', 'node', 'slot'];
 
 export function AnswerText({ answer }: { answer: Answer }): JSX.Element {

@@ -1,5 +1,5 @@
 /**
- * The panel of the selected packet: a summary, its fields and a hex dump. The hovered or focused field is highlighted
+ * The panel that shows the selected packet's summary, fields and hex dump. The hovered or focused field is highlighted
  * in the dump.
  */
 import type { JSX } from 'preact';

@@ -1,6 +1,6 @@
 /**
- * The dialog that explains a reason code: a summary of the rule, a link to the Redis Cluster specification, and the
- * source of the function that decides, with the relevant line highlighted.
+ * The dialog that explains a reason code. It shows a summary of the rule, a link to the Redis Cluster specification,
+ * and the source code of the function that makes the decision, with the relevant line highlighted.
  */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';

@@ -1,13 +1,13 @@
 /**
- * Formats marks (the notable events of a run) as sentences. State transitions and log lines are prefixed with the
- * node's name. The text of an action already contains the name.
+ * Formats marks (a run's notable events) as sentences. State transitions and log lines are prefixed with the node's
+ * name. Actions need no prefix, because their text already contains the name.
  */
 import type { Mark, MarkKind } from '../../../sim/playback/types.js';
 
 /** The kinds of marks that are always shown. Log lines are optional. */
 export const SHOWN_KINDS: readonly MarkKind[] = ['deed', 'refusal', 'turn', 'loss', 'typed', 'answer'];
 
-/** Longer replies are truncated. The node's console shows them in full. */
+/** The maximum length of a reply in the event log and the caption. The node's console shows longer replies in full. */
 const MAX_REPLY_LENGTH = 80;
 
 export function sentenceOf({ kind, who, text }: Mark): string {

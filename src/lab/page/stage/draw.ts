@@ -13,7 +13,7 @@ export interface Frame {
   readonly flights: readonly Flight[];
   readonly atMs: number;
   readonly hidden: ReadonlySet<FlightKind>;
-  /** The selected nodes and flight. */
+  /** The names of the selected nodes: one name for a node, or two for a link. */
   readonly chosen: readonly string[];
   readonly chosenFlight: number | null;
   readonly stroke: readonly Point[];

@@ -32,7 +32,7 @@ export interface Layout {
 export const SLOTS = 16384;
 /**
  * The width reserved for clients beside the ring. On a narrow screen, clients are placed in rows below the ring
- * instead. All sizes in the following constants are multiples of `unit`.
+ * instead. This width and the lengths below are multiples of `Layout.unit`.
  */
 const SIDE = 11;
 const CLIENT_ROW = 3.6;

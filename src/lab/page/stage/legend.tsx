@@ -1,4 +1,6 @@
-/** The legend of packet kinds. Clicking a kind hides or shows it, without affecting the simulation. */
+/**
+ * The legend of packet types. Clicking an entry hides or shows packets of that type without affecting the simulation.
+ */
 import type { JSX } from 'preact';
 import type { Lab } from '../lab.js';
 import { PACKET_STYLES, type PacketStyle } from './packet-styles.js';

@@ -52,7 +52,7 @@ function nodeCount(count: number): string {
   return `${count} ${count === 1 ? 'node' : 'nodes'}`;
 }
 
-/** Returns the most important status of the node. */
+/** Returns the node's status label. An election takes priority, followed by FAIL, PFAIL and the cluster being down. */
 function statusOf(node: NodeSnapshot, nodes: readonly NodeSnapshot[]): { text: string; isBad: boolean } {
   const { election, name } = node;
   if (election) return { text: `${election.votes} of ${election.needed} votes`, isBad: false };

@@ -9,22 +9,27 @@
  */
 import type { Flight, Snapshot, View } from '../../../sim/playback/types.js';
 
-/** Ratios of virtual time to real time. A packet takes 30 to 90 ms, and a failover takes seconds. */
+/**
+ * The playback speeds, as ratios of virtual time to real time. The range is wide because a packet takes 30 to 90 ms and
+ * a failover takes seconds.
+ */
 export const SPEEDS = [0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10];
 
-/** How far to prefetch, in real time: two or three frames. */
+/** How far ahead snapshots are prefetched, in milliseconds of real time (two or three frames). */
 const LEAD_MS = 50;
 /**
- * The maximum real time that one frame can advance. Without it, playback would jump ahead when a hidden tab becomes
- * visible again.
+ * The maximum real time by which one frame can advance playback. Without this limit, playback would jump ahead when a
+ * hidden tab becomes visible again.
  */
 const MAX_STEP_MS = 100;
 
 export interface PlayerEvents {
   view(atMs: number): Promise<View>;
-  /** Called with every view, so that its marks can be stored. */
+  /** Called with every result of `view()`, so that the caller can store the new marks. */
   onView(view: View): void;
-  /** Called when the page's components must re-render, as opposed to only the canvas. */
+  /**
+   * Called when the page's components must re-render. Changes that affect only the canvas do not trigger this callback.
+   */
   onChange(): void;
   /** Returns the next time at which playback pauses for the student. */
   haltAfter(atMs: number): number;
@@ -39,7 +44,7 @@ export class Player {
   private snapshots: Snapshot[] = [];
   private wantedMs: number | null = null;
   private isFetching = false;
-  /** The number of changes to the run that are in progress. Playback does not advance while this is above 0. */
+  /** The number of pending `during()` calls. Playback does not advance while this count is above 0. */
   private holds = 0;
 
   constructor(private readonly events: PlayerEvents) {}
@@ -101,9 +106,7 @@ export class Player {
     this.ask();
   }
 
-  /**
-   * Holds playback while a change to the run is in progress, then reloads the snapshots that the change invalidated.
-   */
+  /** Suspends playback while `action` changes the run, then reloads the snapshots that the change invalidated. */
   async during<T>(action: () => Promise<T>): Promise<T> {
     this.holds++;
     try {
@@ -115,7 +118,7 @@ export class Player {
     }
   }
 
-  /** Simulates up to a time without displaying it. */
+  /** Simulates up to `atMs` without changing the displayed time. */
   async explore(atMs: number): Promise<void> {
     try {
       this.receive(await this.events.view(atMs));
@@ -124,7 +127,7 @@ export class Player {
     }
   }
 
-  /** Advances playback by an amount of real time. */
+  /** Advances playback by `passedMs` of real time, scaled by the playback speed. */
   tick(passedMs: number): void {
     if (!this.isPlaying || this.isHeld || this.isSeeking) return;
     const halt = this.events.haltAfter(this.atMs);
@@ -177,7 +180,7 @@ export class Player {
     this.wantedMs = null;
   }
 
-  /** Returns true if a snapshot is still needed, because it is being displayed or lies in the future. */
+  /** Returns true if a snapshot is still needed, because it is being displayed or is later than the displayed time. */
   private isNear(snapshot: Snapshot): boolean {
     return snapshot.atMs > this.atMs || snapshot === this.snapshot;
   }

@@ -1,4 +1,4 @@
-/** The playback controls: play, step, speed and the timeline. Their logic is in `player.ts`. */
+/** The playback controls: play, step, speed and the timeline. `player.ts` implements their behaviour. */
 import type { JSX } from 'preact';
 import type { Lab } from '../lab.js';
 import { BACK_MS, timeText, speedText } from './format.js';

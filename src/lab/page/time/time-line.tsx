@@ -8,7 +8,7 @@ import { type Lab, NOTABLE_KINDS } from '../lab.js';
 import { timeText } from './format.js';
 
 const LENGTHS_S = [10, 20, 30, 60, 120, 180, 300, 600, 1200, 1800, 3600];
-/** Ticks closer than this fraction of the timeline are merged. */
+/** Ticks that are closer together than this fraction of the timeline's length are merged. */
 const GRAIN = 1 / 300;
 
 export function TimeLine({ lab }: { lab: Lab }): JSX.Element | null {

@@ -1,6 +1,6 @@
 /**
- * Applies actions to the simulation. Actions can come from untrusted lab links, so an invalid action does not throw. It
- * is refused, and the reason is recorded.
+ * Applies actions to the simulation. Actions can come from untrusted lab URLs, so an invalid action is refused and the
+ * reason is recorded instead of thrown.
  */
 import { splitArguments } from '../../../base/quoting.js';
 import type { Machine } from '../../simulation/machine.js';
@@ -166,7 +166,7 @@ function start(machine: Machine): null {
   return null;
 }
 
-/** Runs a command directly on the machine. Any reply other than OK is returned as the refusal. */
+/** Runs a command directly on the machine. Returns null if the reply is OK, or the error text otherwise. */
 function runCommand(machine: Machine, ...args: readonly string[]): Refusal {
   const reply = machine
     .command(...args)

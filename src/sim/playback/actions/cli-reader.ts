@@ -33,7 +33,7 @@ const CR = 0x0d;
 const INCOMPLETE = new Error('incomplete reply');
 
 export class CliReader {
-  /** For each pending request, whether its reply is printed raw. */
+  /** One flag per pending request, which is true if the reply must be printed raw. */
   private readonly pendingIsRaw: boolean[] = [];
   private rest: Buffer = Buffer.alloc(0);
   private at = 0;

@@ -25,7 +25,10 @@ export class ConsoleSession {
     return this.machine.instance !== this.life;
   }
 
-  /** Parses a line like redis-cli and sends it. Returns redis-cli's error message if the line is invalid, else null. */
+  /**
+   * Parses a line as redis-cli does and sends the command. Returns redis-cli's error message if the line is invalid, or
+   * null otherwise.
+   */
   type(line: string): string | null {
     const args = splitArguments(Buffer.from(line));
     if (args === null) return 'Invalid argument(s)';

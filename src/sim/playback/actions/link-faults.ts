@@ -1,6 +1,6 @@
 /**
- * Tracks the faults of each directed network link. `Network` counts how often a link has been cut and needs as many
- * `heal` calls, whereas a link in the lab is either cut or intact.
+ * Tracks the faults on each directed network link. `Network` needs one `heal` call for every `cut` call, but a link in
+ * the lab is simply cut or intact, so this class forwards only changes of that state.
  */
 import type { Network } from '../../simulation/network.js';
 import type { LinkFault } from '../types.js';

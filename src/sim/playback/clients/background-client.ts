@@ -1,7 +1,7 @@
 /**
- * A background client that sends random GETs and SETs. Client 1 uses the keys `user:10` to `user:19` and writes
- * increasing numbers. It caches slot owners like a cluster client library, and falls back to a random node after an
- * error.
+ * A background client that sends random GET and SET commands. Each client has ten keys (`user:10` to `user:19` for
+ * client 1) and writes increasing numbers to them. The client caches slot owners as a cluster client library does, and
+ * falls back to a random node after an error.
  */
 import { keySlot } from '../../../slots/key-slot.js';
 import { Random } from '../../random.js';

@@ -39,7 +39,10 @@ export class RedirectingClient implements Party {
     run();
   }
 
-  /** Sends a request to `host:port` and follows redirections. `onStep` gets every reply, `onReply` only the last. */
+  /**
+   * Sends a request to `endpoint` (`host:port`) and follows redirections. `onStep` is called with every reply, and
+   * `onReply` with the final reply.
+   */
   follow(args: Args, endpoint: string, onStep: OnReply, onReply: OnReply): void {
     let redirections = 0;
     const handleReply: OnReply = (answer, from) => {

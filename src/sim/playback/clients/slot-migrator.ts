@@ -34,7 +34,7 @@ export class SlotMigrator {
     this.client = new RedirectingClient(sim, NAME, '10.0.8.1');
   }
 
-  /** Queues a migration behind any that are in progress. */
+  /** Queues a migration, which starts after the earlier migrations have finished. */
   migrate({ from, to, slots: [first, last] }: SlotBatch): void {
     for (let at = first; at <= last; at += SLOTS_PER_BATCH)
       this.batches.push({ from, to, slots: [at, Math.min(last, at + SLOTS_PER_BATCH - 1)] });
@@ -64,8 +64,8 @@ export class SlotMigrator {
   }
 
   /**
-   * Sends the next step of the migration. Keys are listed directly on the source instead of over the network, so an
-   * empty slot costs no round trip.
+   * Sends the next step of the migration. Keys are listed directly on the source instead of over the network, so
+   * listing an empty slot needs no round trip.
    */
   private resume(migration: Migration<Uint8Array>, batch: SlotBatch): void {
     let next = migration.next();

@@ -1,6 +1,6 @@
 /**
- * Manages the clients of a run: the background clients, the redis-cli client and the slot migrator. Checks once per
- * second for lost writes.
+ * Manages a run's clients: the background clients, the redis-cli client and the slot migrator. Also checks for lost
+ * writes once per second.
  */
 import type { Machine } from '../../simulation/machine.js';
 import type { Simulation } from '../../simulation/simulation.js';
@@ -58,7 +58,7 @@ export class Workload {
     this.migrator.migrate({ from, to, slots });
   }
 
-  /** Called every 100 ms. */
+  /** Reports lost writes once per second. Must be called every 100 ms. */
   tick(atMs: number): void {
     if (atMs % CHECK_MS !== 0) return;
     for (const { client, key, count, node } of this.writeTracker.check()) {

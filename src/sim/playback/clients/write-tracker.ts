@@ -16,7 +16,7 @@ interface TrackedKey {
   readonly client: string;
   readonly key: string;
   readonly slot: number;
-  /** The last verified value, and the values acknowledged since. */
+  /** The last verified value, followed by the values acknowledged since that check. */
   values: number[];
   /** The node process that last held the values, as `name/instance`. */
   holder: string;

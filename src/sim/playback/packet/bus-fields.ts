@@ -42,7 +42,9 @@ export function fieldsOfPacket(bytes: Uint8Array, readable: Readable): PacketFie
   }
 }
 
-/** Returns the fields of a gossip entry, each prefixed with the name of the node that the entry describes. */
+/**
+ * Returns the fields of a gossip entry. Each field name is prefixed with the name of the node that the entry describes.
+ */
 function entryFields(bytes: Uint8Array, index: number, readable: Readable): PacketField[] {
   const fields = fieldsIn(GOSSIP_ENTRY, bytes, HEADER_SIZE + index * GOSSIP_ENTRY_SIZE, readable);
   return fields.map((field) => ({ ...field, name: `${fields[0]?.value ?? index} ${field.name}` }));

@@ -27,7 +27,9 @@ function contentOf(flight: Flight, bytes: Uint8Array, readable: Readable): Conte
   return { words: text, fields: [{ name: 'bytes', value: text, from: 0, length: bytes.length }] };
 }
 
-/** Formats client replies like redis-cli. Data between nodes can be a whole RDB file, so it is truncated. */
+/**
+ * Formats client replies as redis-cli does. Data sent between nodes can be a whole RDB file, so such data is truncated.
+ */
 function replyText(flight: Flight, bytes: Uint8Array): string {
   if (flight.look === 'reply') return new CliReader().read(Buffer.from(bytes)).join('\n');
   const text = Buffer.from(bytes).toString('latin1');

@@ -44,7 +44,7 @@ function numberAfter(mark: string, bytes: Uint8Array, at: number): { value: numb
   return Number.isInteger(value) && value >= 0 ? { value, end: end + 2 } : null;
 }
 
-/** Returns printable text as is and anything else quoted. Long values are truncated. */
+/** Returns printable text unchanged, and quotes anything else. Long values are truncated. */
 export function textOf(bytes: Uint8Array): string {
   const quoted = quote(bytes.subarray(0, MAX_SHOWN_BYTES));
   const isPlain = !quoted.includes('\\');

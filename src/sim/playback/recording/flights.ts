@@ -17,7 +17,7 @@ interface Tick {
   readonly inFlight: readonly number[];
 }
 
-/** A flight whose bytes have not all arrived. */
+/** A transmission that has not fully arrived yet. `missing` is the number of outstanding bytes. */
 interface Expected {
   readonly id: number;
   missing: number;
@@ -26,7 +26,7 @@ interface Expected {
 export const TICK_MS = 100;
 const BYTES_KEPT_MS = 60_000;
 
-/** The kind of flight for each cluster bus packet type, indexed by type number. */
+/** The `FlightKind` for each cluster bus packet type, indexed by type number. */
 const PACKET_KINDS: readonly FlightKind[] = [
   'ping',
   'pong',
@@ -104,14 +104,14 @@ export class Flights {
     }
   }
 
-  /** Drops the flights to a closed endpoint. They stay visible until their due time. */
+  /** Drops the transmissions addressed to a closed endpoint. They stay visible until their scheduled arrival time. */
   private drop(end: Endpoint): void {
     for (const { id } of this.expected.get(end) ?? [])
       this.endedAt[id] = Math.max(this.now(), (this.flights[id] as Flight).dueAtMs);
     this.expected.delete(end);
   }
 
-  /** Called every 100 ms. */
+  /** Adds an index entry with the transmissions that are in flight. Must be called every 100 ms. */
   tick(): void {
     const now = this.now();
     for (const id of this.inFlight) if ((this.endedAt[id] as number) <= now) this.inFlight.delete(id);
@@ -131,7 +131,10 @@ export class Flights {
     return found;
   }
 
-  /** Returns the departure time of the next matching flight, or null if none is recorded yet. */
+  /**
+   * Returns the departure time of the first transmission after `afterMs` that matches `isWanted`, or null if none has
+   * been recorded yet.
+   */
   nextDeparture(afterMs: number, isWanted: (flight: Flight) => boolean): number | null {
     const from = this.ticks[Math.floor(afterMs / TICK_MS)]?.next ?? this.flights.length;
     for (let id = from; id < this.flights.length; id++) {
@@ -141,7 +144,7 @@ export class Flights {
     return null;
   }
 
-  /** Returns the earliest arrival time of the flights in progress. */
+  /** Returns the earliest arrival time among the transmissions that are in flight at `afterMs`. */
   nextArrival(afterMs: number): number {
     return Math.min(...this.at(afterMs).map(({ id }) => this.endedAt[id] as number));
   }
@@ -150,7 +153,7 @@ export class Flights {
     return this.flights[id] ?? null;
   }
 
-  /** Returns the payload of a flight, or null if the payload has been discarded. */
+  /** Returns a transmission's payload, or null if the payload has been discarded. */
   bytesOf(id: number): Uint8Array | null {
     return this.bytes[id] ?? null;
   }

@@ -86,7 +86,7 @@ function electionOf(view: Readonly<ClusterState>): Election {
   return { epoch: election.epoch, votes: election.votes.size, needed: view.quorum() };
 }
 
-/** Deep equality for plain data. It runs after every event, so it avoids allocating key and value arrays. */
+/** Deep equality for plain data. This function runs after every event, so it avoids allocating key and value arrays. */
 function isSame(a: unknown, b: unknown): boolean {
   if (a === b) return true;
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false;

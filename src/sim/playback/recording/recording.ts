@@ -1,9 +1,9 @@
 /**
- * Records the state of a run over time, with its notable events. The simulation runs only forward; rewinding reads from
- * this recording.
+ * Records a run's state and notable events over time. The simulation only runs forward, so rewinding reads from this
+ * recording.
  *
- *   after each event ──▶ snapshot of that node ──▶ changed? ──▶ store it, and mark any state transition
- *   network traffic  ──▶ Flights
+ * After each event, the affected node's snapshot is stored if it has changed, and any state transition is added to
+ * `marks`. `Flights` records the network traffic.
  */
 import { displayText } from '../../../base/text.js';
 import type { LogLevel } from '../../../base/host.js';

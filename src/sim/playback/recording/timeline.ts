@@ -30,7 +30,7 @@ export class Timeline<T> {
     return this.cursor === 0 ? this.before : (this.values[this.cursor - 1] as T);
   }
 
-  /** Returns true if exactly `cursor` values had been stored by `atMs`. */
+  /** Returns true if exactly `cursor` values have a timestamp at or before `atMs`. */
   private isAt(cursor: number, atMs: number): boolean {
     const [since, until] = [this.times[cursor - 1] ?? Number.NEGATIVE_INFINITY, this.times[cursor]];
     return cursor <= this.times.length && since <= atMs && (until === undefined || atMs < until);

@@ -1,6 +1,6 @@
 /**
- * Describes the state transitions between two snapshots of a node, for the timeline. A FAIL is reported only for the
- * first node that sets the flag.
+ * Describes the state transitions between two snapshots of a node, for display on the timeline. A FAIL flag is reported
+ * only for the first node that sets it.
  */
 import type { NodeSnapshot } from '../types.js';
 
