@@ -3,7 +3,7 @@ import { flagOption, stringOption, withDefault } from './subcommand.js';
 
 export const DEFAULT_DIR = 'sextet-data';
 /**
- * The maximum number of nodes. Every node connects to every other node, so a larger cluster does not fit on one
+ * The maximum number of nodes. The cluster bus is a full mesh, so a larger cluster needs too many connections for one
  * machine.
  */
 export const MAX_NODES = 1000;
@@ -14,5 +14,5 @@ export const DIR_OPTION = withDefault(
   DEFAULT_DIR,
 );
 
-/** main.ts applies this option, because the terminal is created before the command line is parsed. */
+/** This option is handled in main.ts, because the terminal is created before the command line is parsed. */
 export const NO_COLOR_OPTION = flagOption('--no-color', 'disable colored output');

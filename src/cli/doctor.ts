@@ -46,8 +46,8 @@ export const doctorCommand: Subcommand<typeof OPTIONS> = {
 };
 
 /**
- * The delay before problems are checked again. Gossip spreads a recent change within this time, so transient problems
- * are not reported.
+ * How long to wait before checking a second time. This gives gossip time to spread a recent change, so that transient
+ * problems are not reported.
  */
 const RECHECK_DELAY_MS = 1_500;
 

@@ -49,7 +49,7 @@ export function parseEndpoints(options: EndpointOptions): {
   return { endpoints, others, key };
 }
 
-/** Returns the credentials given by options. Any TLS option implies --tls. */
+/** Builds the credentials from the command-line options. Any TLS option implies --tls. */
 function credentialsOf(options: EndpointOptions): Credentials {
   const { user, password, tls, insecure, cacert, cert, key } = options;
   const usesTls = tls || insecure || [cacert, cert, key].some((file) => file !== null);

@@ -13,13 +13,13 @@ import { widthOf } from './text-width.js';
 
 const UTF_8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const ELLIPSIS = '…';
-/** Characters that start a spreadsheet formula, including their full-width forms. */
+/** Characters that make a spreadsheet treat a cell as a formula, including their full-width forms. */
 const FORMULA_PREFIXES = new Set('=+-@＝＋－＠');
 /** The maximum length of a UTF-8 sequence. */
 const MAX_CHAR_BYTES = 4;
 const FIRST_NON_ASCII = 0x80;
 
-/** Matches a printable character. U+FFFD is excluded because it replaces invalid bytes. */
+/** Matches a printable character. U+FFFD is excluded because the decoder substitutes it for invalid bytes. */
 const PRINTABLE = /^(?![\ufffd\p{C}\p{Z}\p{Default_Ignorable_Code_Point}])./u;
 const EMOJI_SELECTOR = '\ufe0f';
 
@@ -34,7 +34,10 @@ export function jsonKey(key: Uint8Array): string {
   return `"key":null,"keyBase64":"${Buffer.from(key.buffer, key.byteOffset, key.length).toString('base64')}"`;
 }
 
-/** Like `JSON.stringify`, but also escapes the non-ASCII characters that terminals or line readers interpret. */
+/**
+ * Like `JSON.stringify`, but also escapes non-printable Unicode characters, which a terminal or line reader might treat
+ * as control codes or line breaks.
+ */
 export function jsonText(text: string): string {
   const json = JSON.stringify(text);
   return isAscii(json)
@@ -42,7 +45,7 @@ export function jsonText(text: string): string {
     : json.replace(/[^\x20-\x7e]/gu, (char) => (isPrintable(char) ? char : unicodeEscape(char)));
 }
 
-/** Escapes the non-printable characters of a message, which may contain key or file names. */
+/** Escapes non-printable characters in a message. Key names and file names in the message may contain them. */
 export function printable(text: string): string {
   if (isAscii(text)) return text;
   return text.replace(/[^\x20-\x7e]/gu, (char) => {
@@ -92,12 +95,18 @@ function hexOf(char: string): string {
   return Array.from(Buffer.from(char), hex).join('');
 }
 
-/** Returns a prefix of the key that is long enough for `formatKey` to fill `columns` and detect truncation. */
+/**
+ * Shortens a key to the bytes that `formatKey` needs in order to fill `columns` and to tell whether the key was
+ * truncated.
+ */
 export function keyPrefix(key: Uint8Array, columns: number): Uint8Array {
   return key.subarray(0, MAX_CHAR_BYTES * (columns + 2));
 }
 
-/** Formats a key for a table. A key wider than `columns` is truncated after a complete character or escape. */
+/**
+ * Formats a key for a table. A key wider than `columns` is truncated, but never in the middle of a character or escape
+ * sequence.
+ */
 export function formatKey(key: Uint8Array, columns: number): string {
   const head = keyPrefix(key, columns);
   let text = '';

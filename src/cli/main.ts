@@ -15,7 +15,8 @@ declare const SEXTET_VERSION: string; // defined by scripts/build.mjs
 
 /** Called by bin/sextet.js with the root directory of the package. */
 export async function main(root: string): Promise<void> {
-  // A reader that closes the pipe early (`sextet up | head`) must not crash this process and stop the nodes.
+  // Ignore write errors. Otherwise a pipe that closes early (`sextet up | head`) would crash this process and stop the
+  // nodes.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
   process.exitCode = await runCommand(process.argv.slice(2), root);
 }

@@ -11,7 +11,7 @@ import type { Mark, Scenario } from '../sim/playback/types.js';
 import { UsageError } from './subcommand.js';
 import type { Terminal } from './terminal.js';
 
-/** Distinguishes a lab link from the name of a scenario. */
+/** Returns true if the argument is a lab link rather than a scenario name. */
 export function isLink(arg: string): boolean {
   return /#|^v\d+\//.test(arg);
 }

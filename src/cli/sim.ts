@@ -14,7 +14,7 @@ import type { Terminal } from './terminal.js';
 const PROGRESS_EVERY = 50;
 const LAST_LINES = 60;
 const MINUTE = 60_000;
-/** With fewer primaries, the remaining ones are not a majority after one fails, so failover is impossible. */
+/** The minimum number of primaries for failover. With fewer, one failure leaves no majority. */
 const MIN_PRIMARIES = 3;
 
 /** Seeds are 32-bit integers. */
@@ -113,7 +113,10 @@ interface Plan {
   readonly commandFor: (seed: number) => string;
 }
 
-/** Returns the simulation options for each seed. Options that the user did not give are derived from the seed. */
+/**
+ * Returns a function that builds the simulation options for a seed. Options that the user did not give are derived from
+ * the seed.
+ */
 function optionsOf({ nodes, replicas, minutes }: SimOptions): OptionsFor {
   const fixedShape = nodes === null ? null : shapeOf(nodes, replicas ?? USUAL.replicasEach);
   return (seed) => {

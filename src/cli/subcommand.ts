@@ -1,11 +1,11 @@
 /**
- * The types and helpers with which a `sextet` subcommand declares its options and help. To add a subcommand, export a
+ * Types and helpers for declaring a `sextet` subcommand with its options and help text. To add a subcommand, export a
  * `Subcommand` from a new file, list it in subcommands.ts and describe it in docs/CLI.md. `down.ts` is the smallest
  * example.
  */
 import type { Terminal } from './terminal.js';
 
-/** An invalid command line. The exit code is 2. */
+/** Thrown for an invalid command line. The CLI then exits with code 2. */
 export class UsageError extends Error {
   override readonly name = 'UsageError';
 }
@@ -17,29 +17,29 @@ export interface Subcommand<Table extends OptionTable = OptionTable> {
    * must validate them.
    */
   readonly args?: string;
-  /** One line for the list of commands. */
+  /** A one-line description, shown in the command list of `sextet --help`. */
   readonly summary: string;
   readonly description: string;
   readonly options: Table;
-  /** Command lines without the leading `sextet`. */
+  /** Example command lines for the help, without the leading `sextet`. */
   readonly examples: readonly string[];
-  /** Resolves to the exit code. `root` is the root directory of this package. */
+  /** Runs the subcommand and resolves to its exit code. `root` is the root directory of this package. */
   run(options: ParsedOptions<Table>, terminal: Terminal, root: string): Promise<number>;
 }
 
 export type OptionTable = Readonly<Record<string, OptionSpec<unknown>>>;
 
-/** The value of each option in a table, and the positional arguments. */
+/** The parsed value of each option in `Table`, plus the positional arguments. */
 export type ParsedOptions<Table extends OptionTable> = {
   readonly [Key in keyof Table]: ReturnType<Table[Key]['parse']>;
 } & { readonly args: readonly string[] };
 
 export interface OptionSpec<Value> extends OptionDetails {
-  /** The option's flags in the syntax of the commander package, such as `--detach` or `--port <port>`. */
+  /** The option's flags in commander syntax, such as `--detach` or `--port <port>`. */
   readonly flags: string;
   readonly description: string;
   /**
-   * Converts the values given for the option, in command-line order, to its result. Throws a UsageError if a value is
+   * Parses the option. `values` has one string per occurrence, in command-line order. Throws a UsageError if a value is
    * invalid.
    */
   parse(values: readonly string[]): Value;
@@ -54,12 +54,12 @@ interface OptionDetails {
   readonly envDisabledBy?: readonly string[];
 }
 
-/** An option without a value. Its environment variable enables it with `yes`, `true`, `1` or `on`. */
+/** Declares a boolean flag. Setting its environment variable to `yes`, `true`, `1` or `on` also enables the flag. */
 export function flagOption(flags: string, description: string, details: OptionDetails = {}): OptionSpec<boolean> {
   return { flags, description, ...details, parse: (values) => /^(yes|true|1|on)$/i.test(values.at(-1) ?? '') };
 }
 
-/** An option with a value. The last occurrence wins. */
+/** Declares an option that takes a string. If the option is repeated, the last value wins. */
 export function stringOption(
   flags: string,
   description: string,
@@ -68,7 +68,9 @@ export function stringOption(
   return { flags, description, ...details, parse: (values) => values.at(-1) ?? null };
 }
 
-/** An option with a decimal integer in a range. The last occurrence wins. */
+/**
+ * Declares an option that takes a decimal integer from `min` to `max`. If the option is repeated, the last value wins.
+ */
 export function integerOption(
   flags: string,
   description: string,

@@ -9,7 +9,7 @@ import { statusCommand } from './status.js';
 import type { Subcommand } from './subcommand.js';
 import { upCommand } from './up.js';
 
-/** The subcommands of `sextet`, in the order of the help. */
+/** The subcommands of `sextet`, in the order that `--help` lists them. */
 export const SUBCOMMANDS: readonly Subcommand[] = [
   upCommand,
   statusCommand,

@@ -66,7 +66,7 @@ export class Terminal {
     this.err.write(`${this.escape(text)}\n`);
   }
 
-  /** True if stdout is a TTY, whose content can be redrawn. */
+  /** True if stdout is a terminal, in which case the output can be redrawn. */
   get isTTY(): boolean {
     return this.out.isTTY === true;
   }
@@ -104,7 +104,7 @@ export class Terminal {
     return this.err.isTTY ? new Spinner(this.err) : new PlainProgress(this.err);
   }
 
-  /** Escapes control characters, except for the style codes of `paint`. */
+  /** Escapes control characters, but keeps the ANSI style codes that `paint` adds. */
   private escape(text: string): string {
     if (!this.useColor) return escapeControls(text);
     return text
@@ -178,7 +178,10 @@ class Spinner implements ProgressIndicator {
   }
 }
 
-/** Prints one line per step. The details after a colon are omitted because they change too often for a log. */
+/**
+ * Reports progress when stderr is not a TTY, by printing one line per step. Any text after a colon is omitted, because
+ * it changes too often for a log.
+ */
 class PlainProgress implements ProgressIndicator {
   private last = '';
 

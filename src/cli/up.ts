@@ -179,8 +179,8 @@ async function withProgress<T>(terminal: Terminal, work: (progress: Progress) =>
 }
 
 /**
- * Stops nodes whose data directory was removed. Users delete the directory to start over, sometimes while the nodes are
- * still running.
+ * Stops nodes that are still running although their data directory was removed. This happens when a user deletes the
+ * directory to start over without stopping the cluster first.
  */
 async function clearOrphans(clusterDir: ClusterDirectory, progress: Progress): Promise<void> {
   const orphans = await orphansOf(clusterDir.path);
@@ -191,10 +191,12 @@ async function clearOrphans(clusterDir: ClusterDirectory, progress: Progress): P
   await killOrphans(orphans);
 }
 
-/** How long to wait for another `sextet up` before printing a message about it. */
+/** How long to wait for another `sextet up` before showing a "waiting" message. */
 const SILENT_WAIT_MS = 300;
 
-/** Claims the directory. If another `sextet up` owns it, asks that process to restart any stopped nodes instead. */
+/**
+ * Claims the directory. If another `sextet up` already owns it, asks that process to restart any stopped nodes instead.
+ */
 async function claimOrDelegate(
   clusterDir: ClusterDirectory,
   progress: Progress,
@@ -207,7 +209,8 @@ async function claimOrDelegate(
     for (let attempts = 1; ; attempts++) {
       const claim = await claimDirectory(clusterDir.path);
       if (claim !== null) return claim;
-      const isEmpty = clusterDir.describe() === null; // not created yet, or removed and its owner is about to exit
+      // the directory is new, or was removed and its owner is about to exit
+      const isEmpty = clusterDir.describe() === null;
       const owner =
         isEmpty && attempts < MAX_ATTEMPTS_WHILE_EMPTY ? null : await askLauncher(clusterDir.path, reportWaiting);
       if (owner?.trouble) throw new UserError(owner.trouble);
@@ -266,7 +269,7 @@ async function reportAlreadyRunning(
     `A cluster is already running in ${clusterDir.displayPath}${foreground}. Run "${down}" to stop it.`,
   );
   const code = await printStatus();
-  return options.detach ? code : 1; // with --detach, a running cluster is the requested result
+  return options.detach ? code : 1; // with --detach, an already running cluster is not an error
 }
 
 function printCluster(cluster: RunningCluster, tookMs: number, terminal: Terminal, cwd: string): void {

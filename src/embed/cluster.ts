@@ -24,11 +24,15 @@ const MAX_ATTEMPTS = 3;
 /** The interval at which the nodes are polled. */
 const POLL_INTERVAL_MS = 100;
 /**
- * The polling interval during start-up. It is longer because a primary waits two seconds before it accepts commands.
+ * The polling interval during startup. It is longer than usual, because a new primary waits two seconds before it
+ * accepts commands.
  */
 const STARTUP_POLL_INTERVAL_MS = 550;
 const SETTLE_TIMEOUT_MS = 60_000;
-/** CLUSTER FAILOVER is repeated at this interval, because its 5-second timeout can expire on a busy machine. */
+/**
+ * The interval for retrying CLUSTER FAILOVER. A manual failover times out after 5 seconds, which can happen on a busy
+ * machine.
+ */
 const FAILOVER_RETRY_MS = 6000;
 /** The maximum number of keys in one MIGRATE. */
 const MIGRATE_BATCH_SIZE = 100;
@@ -43,11 +47,11 @@ export interface TestClusterNode extends SlotClaimer {
   readonly primaryId: string | null;
   rawCommand(...args: readonly CommandArg[]): Promise<RawReply>;
   /**
-   * Returns the node's view of the cluster as a comparable string. Returns null while the node is not in state `ok`, is
-   * disconnected from its primary, or has not marked all of `downIds` as FAIL.
+   * Returns this node's view of the cluster as a string that is equal on all nodes once they agree. Returns null if the
+   * node is not in state `ok`, is disconnected from its primary, or has not yet marked all of `downIds` as FAIL.
    */
   clusterView(downIds: readonly string[]): string | null;
-  /** Writes the node's nodes.conf. Call it before `start`. */
+  /** Writes the node's nodes.conf. Must be called before `start`. */
   writeNodesConf(nodesConf: string): void;
   start(): Promise<void>;
   clearDisturbances(): void;
@@ -63,7 +67,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   protected readonly ids: readonly string[];
   private readonly primaries: number;
   private readonly listeners = new EventEmitter().setMaxListeners(0);
-  /** Null until the first listener is added. */
+  /** The event poller and its timer. Null until the first listener is added. */
   private polling: { poller: EventPoller; timer: Timer } | null = null;
 
   constructor(
@@ -82,12 +86,12 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   abstract heal(): void;
   /** The current time on the nodes' clock. */
   protected abstract nowMs(): number;
-  /** Lets `ms` pass on the nodes' clock, then refreshes the state of the nodes. */
+  /** Waits for `ms` milliseconds on the nodes' clock, then refreshes each node's state. */
   protected abstract elapse(ms: number): Promise<void>;
-  /** Calls `poll` every `ms` on the nodes' clock, and keeps the state of the nodes up to date. */
+  /** Calls `poll` every `ms` milliseconds on the nodes' clock, and keeps each node's state up to date. */
   protected abstract pollEvery(ms: number, poll: () => void): Timer;
 
-  /** Starts the cluster. Retries with other ports if another process takes a port after it was found to be free. */
+  /** Starts the cluster. Retries with different ports if another process takes one of them before the node binds it. */
   async start(): Promise<void> {
     for (let attempt = 1; ; attempt++) {
       const failures = await this.startNodes();
@@ -141,7 +145,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
 
   primaryOf(key: string): N {
     const slot = slotOf(key);
-    // A former owner may still claim the slot, so the highest config epoch wins.
+    // A former owner may still claim the slot, so pick the claimant with the highest config epoch.
     const owners = this.nodes.filter(({ slots }) => slots.some(({ from, to }) => from <= slot && slot <= to));
     const [owner] = owners.sort((a, b) => b.epoch - a.epoch);
     if (owner === undefined) throw new TestError(`No running node serves slot ${slot}`);
@@ -173,7 +177,10 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
     return () => void this.listeners.off(name, listener);
   }
 
-  /** Emits events only after the poll has finished, because a listener may cause further changes. */
+  /**
+   * Polls the nodes and emits the resulting events. The events are collected first, because a listener could change the
+   * cluster in the middle of the poll.
+   */
   private emitEvents(): void {
     const events: [string, unknown][] = [];
     this.polling?.poller.poll((...event) => void events.push(event));

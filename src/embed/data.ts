@@ -8,7 +8,7 @@ import type { Data, Server } from './public.js';
 
 type CommandArg = string | number;
 
-/** Writes each key to the server that `ownerOf` returns. Empty collections are skipped. */
+/** Writes each key to the server that `ownerOf` returns for it. Empty collections are skipped. */
 export async function fill(data: Data, ownerOf: (key: string) => Pick<Server, 'command'>): Promise<void> {
   for (const [key, value] of Object.entries(data)) {
     const [command, ...args] = commandFor(value);

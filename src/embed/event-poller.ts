@@ -22,7 +22,9 @@ export class EventPoller {
   private owners = new Array<SlotClaimer | null>(SLOT_COUNT).fill(null);
   private replicas = new Set<SlotClaimer>();
   private readonly states = new Map<SlotClaimer, NodeState>();
-  /** The serialized epochs and slots of the previous poll. While they are unchanged, the slot scan is skipped. */
+  /**
+   * The epochs and slots from the previous poll, as JSON. `poll` skips comparing slot owners if they have not changed.
+   */
   private claims = '';
 
   constructor(private readonly nodes: readonly SlotClaimer[]) {

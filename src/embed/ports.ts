@@ -1,8 +1,8 @@
 /**
  * Finds free ports below the ephemeral range.
  *
- * Operating systems assign ports from 32768 upwards to outgoing connections. Such a port could be taken before the last
- * node of a cluster has started, or while a server restarts.
+ * Operating systems assign ports from 32768 upwards to outgoing connections. An outgoing connection could therefore
+ * take such a port before the node binds it, or while the node restarts.
  */
 import { couldListen } from '../server/net/port-probe.js';
 import { TestError } from './error.js';
@@ -11,7 +11,7 @@ export const HOST = '127.0.0.1';
 const FIRST_PORT = 10_000;
 const PORT_COUNT = 10_000;
 
-/** Scans from a random port, so that parallel test workers rarely collide. */
+/** Returns `count` free ports. The search starts at a random port, so that parallel test workers rarely collide. */
 export async function freePorts(count: number, random: () => number): Promise<number[]> {
   const from = Math.floor(random() * PORT_COUNT);
   const ports: number[] = [];

@@ -1,8 +1,6 @@
 /**
- * The base class of embedded servers. A server runs any number of instances in sequence, all with the same port and
- * files.
- *
- *   start ▸ instance ▸ kill ▸ restart ▸ instance ▸ close
+ * The base class of embedded servers. Each start or restart creates a new `Instance`, which uses the same port and
+ * files as the previous one.
  *
  * The subclasses are in `in-process/` and `subprocess/`.
  */
@@ -26,10 +24,10 @@ export interface Instance {
   onStop: () => void;
   /** Executes a command and resolves with the undecoded reply. */
   execute(args: readonly CommandArg[]): Promise<RawReply>;
-  /** Resolves once MONITOR is active. */
+  /** Sends MONITOR and passes each line of its output to `onLine`. Resolves once monitoring is active. */
   monitor(onLine: (line: string) => void): Promise<unknown>;
   disturb(command: string, disturbance: Disturbance): void;
-  /** Cancels pending `disturb` calls. */
+  /** Removes the faults that `disturb` injected. */
   clearDisturbances(): void;
   pause(): void;
   resume(): void;
@@ -57,7 +55,7 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
     this.port = options.port ?? 0;
   }
 
-  /** Resolves with a new instance once it listens, or rejects with the reason it cannot start. */
+  /** Starts a new instance and resolves once it is listening. Rejects if startup fails. */
   protected abstract startInstance(conf: string): Promise<I>;
 
   abstract advance(ms: number): Promise<void>;
@@ -66,7 +64,7 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
     return `redis://${this.host}:${this.port}`;
   }
 
-  /** Extra redis.conf lines. They precede the user's, which can therefore override them. */
+  /** Extra redis.conf lines. They come before the user's configuration, so the user can override them. */
   protected get extraConfig(): readonly string[] {
     return [];
   }
@@ -81,8 +79,8 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
   }
 
   /**
-   * Starts the server. Retries if the port is in use, because a child process that is being spawned briefly holds
-   * copies of sockets that this process has already closed.
+   * Starts the server, retrying if the port is in use. A port can stay in use briefly after it is closed, because a
+   * child process that is being spawned holds copies of this process's sockets.
    */
   async start(): Promise<void> {
     const isAnyPort = this.port === 0;
@@ -206,7 +204,10 @@ export function isPortInUse(error: unknown): boolean {
   return String(error).includes('Address already in use');
 }
 
-/** Keeps the process alive until `work` settles. All other timers and sockets of an embedded server are unref'd. */
+/**
+ * Keeps the process alive until `work` settles. This is needed because an embedded server unrefs all of its timers and
+ * sockets.
+ */
 export async function keepAlive<T>(work: Promise<T>): Promise<T> {
   const timer = setInterval(() => {}, 1000);
   try {

@@ -22,7 +22,7 @@ export const startCluster: typeof api.startCluster = (options = {}) =>
 
 let realHost: RealHost | null = null;
 
-/** All servers in the process share one `RealHost`, so Lua is compiled only once. */
+/** Returns the `RealHost` that all servers in this process share, so that the Lua module is compiled only once. */
 function sharedRealHost(): RealHost {
   realHost ??= new RealHost({ log: () => {} }, '');
   return realHost;

@@ -17,12 +17,12 @@ export interface NodeLine {
   readonly busPort: number;
   readonly flags: readonly string[];
   readonly role: 'primary' | 'replica';
-  /** The id of a replica's primary. */
+  /** The id of this node's primary, or null if it has none. */
   readonly primaryId: string | null;
   readonly configEpoch: number;
   readonly linked: boolean;
   readonly slots: readonly SlotRange[];
-  /** Migrating and importing slots. They appear only on a node's own line. */
+  /** The slots that this node is migrating or importing. CLUSTER NODES lists them only on the `myself` line. */
   readonly moves: readonly SlotMove[];
 }
 
@@ -52,11 +52,11 @@ export interface Dispute {
 export type Difference = 'unknown' | 'handshake' | 'failed' | 'suspected' | 'unlinked' | 'role' | 'slots';
 
 export interface Topology {
-  /** The members by id, in the order in which their views were given. */
+  /** Each queried node's own CLUSTER NODES line, keyed by node id, in the order the views were passed in. */
   readonly members: ReadonlyMap<string, NodeLine>;
-  /** Empty if the cluster is healthy and all views agree. */
+  /** The disagreements between nodes. Empty if the cluster is healthy and all nodes agree. */
   readonly disputes: readonly Dispute[];
-  /** Handshakes in progress between members, including members that already know each other. */
+  /** Handshakes in progress between the queried nodes, including pairs that already know each other. */
   readonly handshakes: readonly Dispute[];
   /** Nodes that other nodes list in CLUSTER NODES, but whose own CLUSTER NODES output was not provided. */
   readonly unqueried: readonly NodeLine[];
@@ -120,8 +120,8 @@ export function mergeViews(views: readonly View[]): Topology {
 }
 
 /**
- * Returns a node's pending handshakes with other members. A node in a handshake has a random temporary id, so it is
- * matched by its port.
+ * Returns the viewing node's pending handshakes with other queried nodes. Peers are matched by port, because they have
+ * a random temporary id during a handshake.
  */
 function handshakesOf(view: View, members: ReadonlyMap<string, NodeLine>): Dispute[] {
   const viewer = members.get(view.viewer);
@@ -172,7 +172,7 @@ function sameRanges(a: readonly SlotRange[], b: readonly SlotRange[]): boolean {
   return a.length === b.length && a.every(({ from, to }, i) => from === b[i]?.from && to === b[i]?.to);
 }
 
-/** Returns the ranges of slots that no member owns. */
+/** Returns the slot ranges that no queried node owns. */
 export function uncoveredSlots(topology: Topology): SlotRange[] {
   const free = new Set(slotsIn([{ from: 0, to: SLOT_COUNT - 1 }]));
   for (const node of topology.members.values()) {

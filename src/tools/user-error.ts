@@ -25,7 +25,7 @@ export function counted(count: number, one: string, many: string): string {
 
 const FEW = 8;
 
-/** Formats the first few items of a list, one per line, followed by the number omitted. */
+/** Formats the first few items of a list, one per line, followed by "and N more" if any were omitted. */
 export function firstFew(list: readonly string[]): string {
   const lines = list.slice(0, FEW);
   if (list.length > FEW) lines.push(`and ${list.length - FEW} more`);

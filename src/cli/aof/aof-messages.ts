@@ -6,7 +6,7 @@
 import type { AofError } from '../../tools/aof-file.js';
 import { printableBytes } from '../key-text.js';
 
-/** C's LONG_MAX, at which `strtol` saturates. */
+/** C's LONG_MAX, which `strtol` returns on overflow. */
 const LONG_MAX = 0x7fff_ffff_ffff_ffffn;
 
 const NO_EXEC = 'Reached EOF before reading EXEC for MULTI';
@@ -19,8 +19,8 @@ export interface AofFileInfo {
 }
 
 /**
- * Returns the error message for corrupt data. Returns null if the file ends just before an argument, because
- * redis-check-aof then reports only the length of the valid part.
+ * Returns the error message for a corrupt AOF. Returns null if the file ends just before an argument, because
+ * redis-check-aof prints no error in that case, only the length of the valid prefix.
  */
 export function describeCorruption(corruption: AofError, part: AofFileInfo): string | null {
   if (corruption.why === 'no-record') return `AOF ${part.name} format error`;
@@ -68,7 +68,7 @@ function lineEndMessage(found: readonly [number, number]): string {
   return `Expected \\r\\n, got: ${found.map(signedHex).join('')}`;
 }
 
-/** Formats a byte as C's `%02x` formats a signed char: values from 0x80 are sign-extended to 32 bits. */
+/** Formats a byte as `printf("%02x")` formats a signed char: values of 0x80 and above are sign-extended to 32 bits. */
 function signedHex(byte: number): string {
   return byte < 0x80 ? byte.toString(16).padStart(2, '0') : `ffffff${byte.toString(16)}`;
 }

@@ -1,13 +1,15 @@
 /**
- * Counts the commands in append-only files and their bytes, by file, database and command name. A SELECT counts toward
- * the database that it selects. The database is unknown before the first SELECT.
+ * Totals the number and size of the commands in append-only files, grouped by file, database and command name. A SELECT
+ * counts toward the database that it selects. The database is unknown before the first SELECT.
  */
 import type { Request } from '../../tools/aof-file.js';
 import { printable, printableBytes } from '../key-text.js';
 import type { Cell, Terminal } from '../terminal.js';
 
 const HEADER = ['file', 'database', 'command', 'count', 'bytes'];
-/** Limits the rows of the table. In a file that is not an AOF, every command name may be different. */
+/**
+ * The maximum number of table rows. Without a limit, a file that is not an AOF could produce a row for every command.
+ */
 const MAX_ROWS = 200;
 const NAME_CHARS = 32;
 

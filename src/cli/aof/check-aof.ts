@@ -81,7 +81,7 @@ async function promptOnStdin(question: string): Promise<string> {
   return '';
 }
 
-/** The offset of a timestamp annotation that is past the limit or cannot be parsed. */
+/** The position of a timestamp annotation that is later than --truncate-to-timestamp or cannot be parsed. */
 interface TruncationPoint {
   readonly at: number;
   readonly why: 'later' | 'unreadable';
@@ -218,7 +218,7 @@ class AofChecker {
     this.print(`AOF analyzed: filename=${part.name}, ${summary}`);
     if (lost === 0) return 'valid';
     const other = validUpTo === 0 ? otherKindOf(part.path) : null;
-    // --fix would truncate a file of another format to zero bytes.
+    // Refuse to repair a file in another format, because --fix would truncate it to zero bytes.
     if (other !== null) return this.failed(`${other} It cannot be repaired.`);
     if (this.shouldFix) return this.fix(part, bytes, validUpTo);
     return this.failed(`AOF ${part.name} is not valid. Use the --fix option to try fixing it.`);

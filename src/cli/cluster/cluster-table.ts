@@ -13,12 +13,12 @@ export interface NodeRow {
   readonly member: Member;
   readonly pid: number | null;
   readonly line: NodeLine | null;
-  /** The node ID stored in the node's directory. Identifies a node that is unreachable. */
+  /** The node ID from the node's nodes.conf, used to identify the node when it is unreachable. */
   readonly id?: string | null;
 }
 
 const HEADER = ['node', 'address', 'role', 'slots', 'id', 'pid'];
-/** The number of characters of a node ID to show. It is enough to find the node in a log. */
+/** How many characters of a node ID to show. This is enough to search for the node in a log. */
 const SHORT_ID = 8;
 
 export function clusterTable(terminal: Terminal, nodes: readonly NodeRow[]): string {

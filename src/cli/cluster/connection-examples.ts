@@ -10,7 +10,7 @@ import { shellQuote, displayPath } from './shell-command.js';
 /** A line of code and an optional comment that names the client library. */
 export type ConnectionExample = readonly [line: string, comment: string];
 
-/** File paths in the examples are relative to `cwd` where possible. */
+/** Returns the connection examples for a cluster. File paths are relative to `cwd` where possible. */
 export function connectionExamples(
   { description, dir, login }: RunningCluster,
   cwd: string,

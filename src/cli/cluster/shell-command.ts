@@ -10,7 +10,7 @@ import { existsSync, realpathSync } from 'node:fs';
 import { delimiter, dirname, isAbsolute, join, relative, resolve } from 'node:path';
 import { DEFAULT_DIR } from '../common-options.js';
 
-/** The shell from which the user started this program. */
+/** The environment of the shell in which the user started this program. */
 export interface ShellContext {
   readonly cwd: string;
   readonly environment: NodeJS.ProcessEnv;
@@ -22,12 +22,18 @@ export function currentShell(root: string): ShellContext {
   return { cwd: invocationDir(process.cwd(), process.env), environment: process.env, root };
 }
 
-/** Returns the user's working directory. `npm start` runs in the directory of package.json and sets INIT_CWD. */
+/**
+ * Returns the directory in which the user typed the command. npm runs scripts in the directory of package.json and
+ * saves the original directory in INIT_CWD.
+ */
 export function invocationDir(current: string, { npm_package_json, INIT_CWD }: NodeJS.ProcessEnv): string {
   return INIT_CWD && npm_package_json && dirname(npm_package_json) === current ? INIT_CWD : current;
 }
 
-/** Formats a subcommand for a cluster directory, for example `npx sextet down --dir 'my data'`. */
+/**
+ * Formats the command line that runs a subcommand on the cluster in `dir`, for example `npx sextet down --dir 'my
+ * data'`.
+ */
 export function formatCommand(shell: ShellContext, command: string, dir: string): string {
   const isDefault = !shell.environment.SEXTET_DIR && resolve(shell.cwd, DEFAULT_DIR) === dir;
   const dirOption = isDefault ? '' : ` --dir ${shellQuote(displayPath(dir, shell.cwd))}`;

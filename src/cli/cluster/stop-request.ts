@@ -1,6 +1,6 @@
 /**
- * Detects when a foreground command should stop: on a signal, or when its parent process exits. The second case is
- * needed because a killed test runner or `npm start` cannot forward a signal.
+ * Detects when a foreground command should stop: on a signal, or when its parent process exits. The parent is watched
+ * because a test runner or `npm start` that is killed cannot forward the signal.
  */
 import { readFileSync } from 'node:fs';
 
@@ -13,8 +13,8 @@ const SAME_KEYPRESS_MS = 500;
 const PARENT_POLL_MS = 500;
 
 /**
- * Installs handlers for the stop signals and returns an AbortController. The first signal aborts it to request a
- * graceful stop. A second signal exits the process immediately.
+ * Installs handlers for the stop signals and returns an AbortController. The first signal aborts the controller to
+ * request a graceful stop. A second signal exits the process immediately.
  */
 export function catchStopSignals(): AbortController {
   const controller = new AbortController();

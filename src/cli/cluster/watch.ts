@@ -14,7 +14,7 @@ import { catchStopSignals } from './stop-request.js';
 
 export interface StatusFormatters {
   full(status: Status): string;
-  /** Null without --json. */
+  /** Formats the status as JSON. Null unless --json was given. */
   readonly json: ((status: Status) => string) | null;
 }
 
@@ -31,7 +31,7 @@ export async function watch(
   const redraws = terminal.isTTY && formatters.json === null;
   let before: Status | null = null;
   let lastOutput = '';
-  let last = await getStatus(); // throws before the screen is switched if there is no cluster
+  let last = await getStatus(); // call before switching screens, because this throws if there is no cluster
   if (redraws) terminal.openScreen();
   try {
     while (!signal.aborted && !terminal.isStdoutClosed) {

@@ -33,7 +33,8 @@ export class LiveApi implements RouteHandler {
       return sendError(response, 403, 'Missing or invalid access key. Open the full URL printed in the terminal.');
     if (method === 'GET') return this.stream(response);
     if (method !== 'POST') return sendError(response, 405, 'Only GET and POST are allowed.');
-    // Browsers send Origin with every POST. PageServer has already rejected foreign origins.
+    // Browsers send an Origin header with every POST. PageServer has already rejected other origins, so only its
+    // presence is checked here.
     if (headers.origin === undefined || headers['content-type'] !== JSON_TYPE)
       return sendError(response, 403, 'Only the lab page may send POST requests.');
     const body = await read(request);

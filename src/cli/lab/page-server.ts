@@ -53,7 +53,7 @@ const HEADERS: OutgoingHttpHeaders = {
   'Cache-Control': 'no-store',
 };
 
-/** A handler for a path that is not a static file. */
+/** Handles requests for one dynamic path instead of serving a static file. */
 export interface RouteHandler {
   readonly path: string;
   handle(request: IncomingMessage, response: ServerResponse): Promise<void>;

@@ -113,9 +113,7 @@ export class RdbReport implements RdbListener {
     return terminal.table(['memory', 'share', 'keys', 'slot'], rows);
   }
 
-  /**
-   * The total memory usage of all keys. If the memory usage of a key is unknown, its size in the file is used instead.
-   */
+  /** The total memory usage of all keys. A key whose memory usage is unknown is counted with its size in the file. */
   private get total(): number {
     let sum = 0;
     for (const { memory } of this.stats.groups.values()) sum += memory;

@@ -19,7 +19,7 @@ export interface Sum {
   redisMemory: number;
 }
 
-/** Totals for keys with the same database, type and encoding, and one such key as an example. */
+/** The totals for keys with the same database, type and encoding. `example` is the first such key. */
 type Group = Sum & { readonly example: RdbKey };
 
 const MAX_PREFIXES = 20_000;
@@ -29,7 +29,9 @@ const OTHERS = '(others)';
 const NO_PREFIX = '(no colon)';
 
 const HOUR = 3_600_000;
-/** TTL buckets. A key belongs to the first bucket whose limit, in milliseconds, is greater than its TTL. */
+/**
+ * The TTL buckets, each with its exclusive upper bound in milliseconds. A key is counted in the first bucket that fits.
+ */
 // biome-ignore format: a table
 export const TTL_BUCKETS: readonly (readonly [upTo: number, name: string])[] = [
   [0,           'already expired'],
@@ -102,7 +104,7 @@ export class RdbStats {
   }
 }
 
-/** Returns the memory usage of a key. If the memory usage is unknown, returns the key's size in the file. */
+/** Returns a key's memory usage, or its size in the file if the memory usage is unknown. */
 export function sizeOf({ memory, bytes }: RdbKey): number {
   return memory ?? bytes;
 }
@@ -161,7 +163,10 @@ export function statsTable(stats: RdbStats, terminal: Terminal): string {
   return terminal.table(HEADER, rows);
 }
 
-/** Returns warnings about keys that prevent loading: unsupported types, and databases other than 0 in a cluster. */
+/**
+ * Returns warnings about keys that would prevent the file from loading: keys of unsupported types, and keys outside
+ * database 0, which cluster mode rejects.
+ */
 export function describeUnloadable(stats: RdbStats): string[] {
   const groups = [...stats.groups.values()];
   const unsupported = groups.filter(({ example }) => example.memory === null);
@@ -177,7 +182,7 @@ export function describeUnloadable(stats: RdbStats): string[] {
 }
 
 const TABLE_ENTRY = 32;
-/** The bytes by which jemalloc's allocation for a dict entry exceeds what MEMORY USAGE reports. */
+/** The extra bytes that jemalloc allocates for each dict entry, beyond the size that MEMORY USAGE counts. */
 const ENTRY_OVERHEAD = 8;
 
 /** Estimates the memory that redis-server 7.0 needs for these keys, including the main and expires dicts. */

@@ -68,7 +68,7 @@ const COLUMNS: readonly (readonly [name: string, cellOf: (key: RdbKey) => Value]
   ['offset',      ({ offset }) => offset],
 ];
 
-/** Columns after `key`. Add new columns here, so that existing CSV columns keep their positions. */
+/** The columns that follow `key`. Add new columns here, so that existing CSV columns keep their positions. */
 // biome-ignore format: a table
 const COLUMNS_AFTER_KEY: typeof COLUMNS = [
   ['redisMemory', ({ redisMemory }) => redisMemory],

@@ -14,12 +14,12 @@ import { VirtualClock } from './virtual-clock.js';
 
 /** The virtual clock advances in at least this many steps per node timeout, so that heartbeats arrive in time. */
 const STEPS_PER_NODE_TIMEOUT = 20;
-/** The default of `cluster-node-timeout`. */
+/** The default value of `cluster-node-timeout`. */
 const NODE_TIMEOUT_MS = 15_000;
 
 class EmbeddedNode extends EmbeddedServer implements TestClusterNode {
   group = 0;
-  /** Nodes that this node cannot reach even if they are in its partition. */
+  /** The nodes that `cut` has made unreachable from this node, even if they are in the same partition. */
   readonly cutFrom = new Set<ClusterNode>();
   busPort = 0;
 

@@ -7,7 +7,10 @@ import type { Host } from '../../base/host.js';
 import type { Connection } from '../../node/connections/base-client.js';
 
 export class DelayedConnection implements Connection {
-  /** Queued writes and barriers, in order. A barrier returns false and stays queued until its delay ends. */
+  /**
+   * The queued writes and barriers, in order. Each function returns true when it is done; a barrier returns false until
+   * its delay has elapsed.
+   */
   private readonly steps: (() => boolean)[] = [];
 
   constructor(
@@ -15,7 +18,7 @@ export class DelayedConnection implements Connection {
     private readonly host: Host,
   ) {}
 
-  /** Holds back all further writes for `ms`. */
+  /** Delays all subsequent writes until `ms` milliseconds from now. */
   delay(ms: number): void {
     let isDone = false;
     this.steps.push(() => isDone);

@@ -1,5 +1,6 @@
 /**
- * The client behind `Server.command`. It calls the node directly, so it needs no port and partitions do not affect it.
+ * The client that `Server.command` uses. It calls the node directly instead of through a socket, so network partitions
+ * do not affect it.
  */
 import type { Client } from '../../node/client.js';
 import type { Connection } from '../../node/connections/base-client.js';
@@ -21,7 +22,7 @@ export class DirectClient implements Connection {
   readonly local: string;
   readonly descriptor = -1;
   readonly unsentBytes = 0;
-  /** Called with messages that do not answer a request, that is, with MONITOR output. */
+  /** Receives messages that are not replies to a command, such as MONITOR output. */
   onMessage: (message: Reply) => void = () => {};
   private readonly client: Client | null;
   /**
@@ -35,7 +36,7 @@ export class DirectClient implements Connection {
     onProtocolError: (reason) => this.rejectPending(`The server sent an invalid RESP2 reply: ${reason}`),
   });
 
-  /** `whenActive` defers a request while the node is paused. */
+  /** Requests are run through `whenActive`, which defers them while the node is paused. */
   constructor(
     private readonly node: Node,
     private readonly whenActive: (run: () => void) => void,
@@ -43,7 +44,7 @@ export class DirectClient implements Connection {
     const { port, requirepass } = node.config;
     this.local = `127.0.0.1:${port}`;
     this.client = node.accept(this);
-    // If AUTH fails, every later command reports NOAUTH.
+    // An AUTH error can be ignored here, because every later command then fails with NOAUTH.
     if (requirepass !== '') this.execute(['AUTH', Buffer.from(requirepass, 'latin1')]).catch(() => {});
   }
 

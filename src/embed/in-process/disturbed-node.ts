@@ -13,7 +13,7 @@ import { TestError } from '../error.js';
 import type { Disturbance } from '../public.js';
 
 export class DisturbedNode extends Node {
-  /** The replaced handlers, by command ID. */
+  /** The original handlers of the commands with injected faults, keyed by command ID. */
   private readonly originalHandlers = new Map<number, Handler>();
 
   override accept(link: Connection): Client | null {
@@ -37,7 +37,7 @@ export class DisturbedNode extends Node {
     };
   }
 
-  /** Restores all replaced handlers. */
+  /** Removes all injected faults by restoring the original handlers. */
   clearDisturbances(): void {
     for (const [id, run] of this.originalHandlers) this.table.handlers[id] = run;
     this.originalHandlers.clear();

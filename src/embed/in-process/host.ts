@@ -23,7 +23,7 @@ import type { VirtualClock } from './virtual-clock.js';
 export interface NodeContext {
   readonly realHost: RealHost;
   readonly clock: VirtualClock;
-  /** Returns true if the node can reach the port, given the current `partition` and `cut` calls. */
+  /** Returns true if the node can reach `port`, that is, if no simulated partition or cut blocks it. */
   reaches(port: number): boolean;
 }
 
@@ -51,7 +51,10 @@ export class EmbeddedHost implements Host {
   tls: Tls | null = null;
   private isStopped = false;
   private isPaused = false;
-  /** Callbacks deferred during a pause, in order. A repeating timer appears once, however often it fired. */
+  /**
+   * The callbacks deferred during a pause, in order. A repeating timer is queued only once, no matter how often it
+   * fires.
+   */
   private readonly deferred = new Set<() => void>();
   private readonly timers = new Set<Timer>();
   private readonly links = new Map<ByteLink, number>();

@@ -1,7 +1,7 @@
 /**
  * One run of an in-process node, with its listeners and client sockets.
  *
- *   parse config ▸ create node ▸ join cluster ▸ listen ▸ load data ▸ ready ▸ … ▸ stop
+ * Startup parses the configuration, creates the node, joins the cluster, opens the ports and finally loads the data.
  */
 import type { Server as Listener, Socket } from 'node:net';
 import { displayText } from '../../base/text.js';
@@ -51,7 +51,10 @@ export class InProcessInstance implements Instance {
     };
   }
 
-  /** Resolves once the node listens. On failure, releases everything and rejects with the reason. */
+  /**
+   * Starts an instance and resolves once it is listening. If startup fails, stops the instance and rejects with the
+   * error.
+   */
   static async start(host: EmbeddedHost, conf: string, sleep: (ms: number) => void): Promise<InProcessInstance> {
     const instance = new InProcessInstance(host, conf, sleep);
     try {
@@ -95,7 +98,7 @@ export class InProcessInstance implements Instance {
     this.listeners.push(listener.unref());
     listener.on('connection', (socket) => {
       this.sockets.add(socket.unref());
-      // Node.js starts reading later in this tick
+      // Node.js starts reading from the socket later in this tick, so pause it in the next tick.
       if (this.isPaused) process.nextTick(() => this.isPaused && socket.pause());
       socket.once('close', () => this.sockets.delete(socket));
     });
@@ -124,7 +127,7 @@ export class InProcessInstance implements Instance {
     this.node.clearDisturbances();
   }
 
-  /** Behaves like SIGSTOP: the kernel still accepts connections and buffers their data. */
+  /** Pauses the node as SIGSTOP would. The kernel still accepts connections and buffers incoming data. */
   pause(): void {
     this.isPaused = true;
     this.host.pause();

@@ -1,14 +1,14 @@
 /**
- * An in-memory file system for in-process nodes. It outlives an instance, so a restarted node finds its data.
+ * An in-memory file system for in-process nodes. The files outlive each instance, so a restarted node finds its data.
  *
- * Every write is durable at once, so syncing does nothing.
+ * Writes survive a simulated crash without an fsync, so the sync methods do nothing.
  */
 import { FileError, type Files, type AppendFile } from '../../base/host.js';
 
 export class MemoryFiles implements Files {
   private readonly directories = new Set<string>();
   private readonly logs = new Set<MemoryLog>();
-  /** The number of bytes in use in each buffer that has spare capacity. */
+  /** The used length of each buffer that `append` allocated with spare capacity. */
   private readonly ends = new WeakMap<ArrayBufferLike, number>();
 
   constructor(
@@ -54,8 +54,8 @@ export class MemoryFiles implements Files {
   }
 
   /**
-   * Appends in place if the file's buffer has spare capacity that belongs to the file. Arrays returned by earlier reads
-   * keep their length.
+   * Appends to a file. The data is written in place if an earlier append left enough spare capacity; otherwise the file
+   * is copied to a larger buffer. Arrays returned by earlier reads are not affected.
    */
   append(path: string, bytes: Uint8Array): void {
     let content = this.contents.get(path) ?? new Uint8Array(0);
@@ -105,7 +105,7 @@ export class MemoryFiles implements Files {
   }
 }
 
-/** An open file. Like a file descriptor, it follows the file across a rename. */
+/** A file opened for appending. Like a file descriptor, it stays valid when the file is renamed. */
 class MemoryLog implements AppendFile {
   constructor(
     private readonly files: Files,

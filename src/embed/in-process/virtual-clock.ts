@@ -14,11 +14,11 @@ import type { Timer } from '../../base/host.js';
  */
 const DEFAULT_STEPS = 100;
 /**
- * Extra time added by `advance(ms)`. Clocks are truncated to milliseconds, and a key with a TTL of exactly `ms` must
- * have expired afterwards.
+ * Extra time that `advance(ms)` adds to make up for clock readings being truncated to milliseconds. It ensures that a
+ * key with a TTL of exactly `ms` has expired afterwards.
  */
 const ROUNDING_MARGIN_MS = 2;
-/** The event-loop iterations needed for one request and its reply between two nodes. */
+/** The number of event loop iterations that a round trip between two nodes takes. */
 const ITERATIONS_PER_ROUND_TRIP = 4;
 
 interface VirtualTimer {
@@ -34,7 +34,8 @@ export class VirtualClock {
   private readonly timers = new Set<VirtualTimer>();
 
   /**
-   * `maxStepMs` limits one step of `advance`. With longer gaps between heartbeats, nodes would flag each other PFAIL.
+   * `maxStepMs` is the maximum size of one step in `advance`. Larger steps would delay heartbeats until the nodes flag
+   * each other as PFAIL.
    */
   constructor(private readonly maxStepMs = Number.POSITIVE_INFINITY) {}
 
@@ -85,8 +86,8 @@ export class VirtualClock {
   }
 
   /**
-   * Moves the clock ahead by `ms` and fires due timers in order. Takes about `steps` steps, or more if `maxStepMs`
-   * requires it.
+   * Moves the clock ahead by `ms` and fires due timers in order. The interval is divided into about `steps` increments,
+   * or more if they would exceed `maxStepMs`.
    */
   async advance(ms: number, steps = DEFAULT_STEPS): Promise<void> {
     const end = this.monotonicMs() + ms + ROUNDING_MARGIN_MS;

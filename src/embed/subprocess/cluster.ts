@@ -18,7 +18,7 @@ const POLL_COMMANDS = [['CLUSTER', 'NODES'], ['CLUSTER', 'INFO'], ['INFO']];
 
 class ProcessNode extends ProcessServer implements TestClusterNode {
   busPort = 0;
-  /** True while a poll waits for its replies. */
+  /** True while a poll is in progress. */
   isPolling = false;
   private view: View | null = null;
   private serves = false;
@@ -40,7 +40,7 @@ class ProcessNode extends ProcessServer implements TestClusterNode {
     this.writeFile('nodes.conf', nodesConf);
   }
 
-  /** Refreshes the node's view of the cluster. A paused node keeps its last view. */
+  /** Refreshes the cached cluster state from the node. A paused node is not queried and keeps its cached state. */
   async poll(): Promise<void> {
     if (!this.isRunning) this.view = null;
     if (!this.isActive) return;
@@ -112,7 +112,8 @@ export class ProcessCluster extends TestCluster<ProcessNode> {
   protected override pollEvery(ms: number, poll: () => void): Timer {
     const timer = setInterval(() => {
       poll();
-      for (const node of this.nodes) if (!node.isPolling) void node.poll(); // a paused node must not delay the others
+      // not awaited, so a paused node cannot delay the others
+      for (const node of this.nodes) if (!node.isPolling) void node.poll();
     }, ms).unref();
     return { cancel: () => clearInterval(timer) };
   }

@@ -20,7 +20,8 @@ import type { Instance, CommandArg } from '../server.js';
 import { unsupportedError } from './unsupported.js';
 
 /**
- * How long to wait for a server to exit after it has stopped accepting connections. This can be slow on a busy machine.
+ * How long to wait for a server to exit after it has stopped accepting connections. Exiting can be slow on a busy
+ * machine.
  */
 const EXIT_TIMEOUT_MS = 10_000;
 
@@ -46,7 +47,7 @@ export class ProcessInstance implements Instance {
     this.loaded = this.client.then(() => {});
   }
 
-  /** The contents of the log file, including earlier instances. */
+  /** The contents of the log file, including the output of earlier instances. */
   get log(): string {
     return readFileSync(this.node.log, 'utf8');
   }
@@ -57,7 +58,10 @@ export class ProcessInstance implements Instance {
     return this.ask(await this.client, args);
   }
 
-  /** Kills a server that never became ready. The test never receives this server, so it could not stop it. */
+  /**
+   * Kills a server that failed to become ready, and rethrows the error. The test never gets a reference to this server,
+   * so it cannot stop the server itself.
+   */
   private giveUp(error: unknown): never {
     this.stop();
     return fail(error);
@@ -83,8 +87,8 @@ export class ProcessInstance implements Instance {
   }
 
   /**
-   * Rejects with the reason for a lost connection. If the server no longer responds, this waits for it to exit, because
-   * a server that shuts down closes its connections first.
+   * Rejects with the reason for a lost connection. A server closes its connections before it exits, so if it no longer
+   * responds, this waits for the exit in order to report "The server has stopped".
    */
   private async explain(error: unknown): Promise<Reply> {
     if (await this.isResponding()) return fail(error);
@@ -134,12 +138,15 @@ export class ProcessInstance implements Instance {
   }
 
   stop(): void {
-    if (this.isStopped) return; // the PID may have been reused
+    if (this.isStopped) return; // do not signal again, because the PID may have been reused
     sendSignal(this.node.pid, 'SIGKILL');
     this.onExit();
   }
 
-  /** Removes the directory when the test process exits. It retries because a killed server may still be writing. */
+  /**
+   * Removes the server's directory when the test process exits. The removal is retried because a killed server may
+   * still be writing.
+   */
   private readonly removeDirectory = (): void =>
     rmSync(this.node.home, { recursive: true, force: true, maxRetries: 9 });
 
@@ -176,7 +183,8 @@ function unref(connection: Connection): Connection {
 }
 
 /**
- * Spawns a shell that sends SIGCONT to `pid` once its stdin closes. It is detached, so Ctrl-C does not kill it first.
+ * Spawns a shell that sends SIGCONT to `pid` when the shell's stdin closes. The shell is detached, so that Ctrl-C does
+ * not kill it along with the test process.
  */
 function spawnWatchdog(pid: number): ChildProcess {
   const watchdog = spawn('sh', ['-c', 'read -r _; kill -CONT "$1"', 'sh', String(pid)], {

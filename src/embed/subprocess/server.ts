@@ -13,7 +13,7 @@ import { unsupportedError } from './unsupported.js';
 export class ProcessServer extends TestServer<ProcessInstance> {
   private dir: string | null = null;
   private last: ProcessInstance | null = null;
-  /** The log, kept after `close` has removed the file. */
+  /** A copy of the log, so that it can still be read after `close` has removed the file. */
   private savedLog = '';
 
   constructor(
@@ -23,7 +23,7 @@ export class ProcessServer extends TestServer<ProcessInstance> {
     super(Math.random, options);
   }
 
-  /** Writes a file to the server's directory, which is created on first use. Returns the directory. */
+  /** Writes a file to the server's directory, creating the directory on first use. Returns the directory's path. */
   protected writeFile(name: string, text: string): string {
     this.dir ??= mkdtempSync(join(tmpdir(), 'sextet-'));
     writeFileSync(join(this.dir, name), text);

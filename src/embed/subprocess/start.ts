@@ -1,6 +1,6 @@
 /**
- * `startServer` and `startCluster` for `isolation: 'process'`. Few tests need them, so they are bundled in dist/cli.cjs
- * and not in dist/server.cjs, which every test loads.
+ * Implements `startServer` and `startCluster` for `isolation: 'process'`. Few tests need this mode, so it is bundled in
+ * dist/cli.cjs rather than in dist/server.cjs, which every test loads.
  */
 import { serverCommand } from '../../tools/launch.js';
 import type * as api from '../public.js';

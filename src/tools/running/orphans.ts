@@ -47,7 +47,10 @@ function homeGivenTo(pid: string): string | null {
   }
 }
 
-/** True if the process's working directory was deleted. Linux then appends " (deleted)" to the link target. */
+/**
+ * True if the process's working directory was deleted, which Linux shows by appending " (deleted)" to the target of
+ * /proc/<pid>/cwd.
+ */
 function hasDeletedCwd(pid: string): boolean {
   try {
     const dir = readlinkSync(`/proc/${pid}/cwd`);
@@ -78,7 +81,7 @@ async function askFor(port: number): Promise<{ home: string; pid: number } | nul
   return file === '' ? null : { home: dirname(file), pid: Number(fieldOf(server ?? '', 'process_id')) };
 }
 
-/** Kills orphans. They cannot save without their directory, so they would refuse to shut down. */
+/** Kills orphans with SIGKILL. A graceful shutdown would fail, because they have no directory to save their data in. */
 export async function killOrphans(orphans: readonly Orphan[]): Promise<void> {
   for (const { pid } of orphans) sendSignal(pid, 'SIGKILL');
   await until(async () => !orphans.some(({ pid }) => isAlive(pid)) || null, { everyMs: 10, atMostMs: 10_000 });

@@ -34,8 +34,8 @@ export class PortClaims {
 }
 
 /**
- * Locks the ports in ascending order. With a fixed order, two competing launchers cannot each end up holding a part of
- * the range.
+ * Locks the ports in ascending order. The fixed order prevents two competing launchers from each holding part of the
+ * range.
  */
 async function lockAll(ports: readonly number[]): Promise<NamedLock[] | { unavailable: number }> {
   const locks: NamedLock[] = [];

@@ -73,7 +73,7 @@ export function makeAuthority(name: string, nowMs: number, days: number): Author
   return { name, signer: privateKey, keyId, certificate, key: pemOf(privateKey) };
 }
 
-/** Issues a certificate for these hosts, valid for both server and client authentication. */
+/** Issues a certificate for `hosts` that is valid for both server and client authentication. */
 export function certify(authority: Authority, name: string, hosts: string[], nowMs: number, days: number): Identity {
   const { privateKey, publicKey } = newKeys();
   const uses = [OID.serverAuth, OID.clientAuth].map((use) => der(TAG.oid, Buffer.from(use, 'hex')));

@@ -17,7 +17,10 @@ const DAYS = 3650;
 const MONTH_MS = 30 * 86_400_000;
 const HOSTS = ['localhost', '127.0.0.1', '::1'];
 
-/** The TLS directives for each node, with paths relative to its directory. Clients need no certificate. */
+/**
+ * The TLS directives for each node. Paths are relative to the node's directory, and client certificates are not
+ * required.
+ */
 // biome-ignore format: a table
 export const WITH_TLS: readonly Setting[] = [
   ['tls-cert-file', '../tls/node.crt'],

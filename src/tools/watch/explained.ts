@@ -7,7 +7,7 @@ import type { Fact } from '../../sim/playback/types.js';
 import { type Reply, textOf } from '../../resp/reply-reader.js';
 import type { NameOf } from './names.js';
 
-/** The fields whose array value is a list of node ids instead of a map. */
+/** Fields whose array value is a list of node ids rather than a flattened map. */
 const ID_LISTS = ['granted-by'];
 
 export function factsIn(reply: Reply, nameOf: NameOf): Fact[] {
@@ -27,7 +27,7 @@ function plain(name: string, reply: Reply, nameOf: NameOf): Fact['value'] {
   return Array.isArray(reply[0]) ? reply.map((item) => factsIn(item, nameOf)) : [factsIn(reply, nameOf)];
 }
 
-/** Replaces every node id in a text with the node's short name. */
+/** Replaces every node id in `text` with the node's short name. */
 export function readable(text: string, nameOf: NameOf): string {
   return text.replace(/\b[0-9a-f]{40}\b/g, nameOf);
 }

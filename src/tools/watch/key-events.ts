@@ -17,10 +17,13 @@ export class KeyEvents {
   private isConnecting = false;
   private isWanted = false;
 
-  /** `connect` resolves to an authenticated connection. Any other value means failure. */
+  /** `connect` should resolve to an authenticated `Connection`. Any other result is treated as a connection failure. */
   constructor(private readonly connect: () => Promise<unknown>) {}
 
-  /** Returns the events since the last call, such as `set user:1`, and subscribes if necessary. */
+  /**
+   * Returns the events received since the last call, such as `set user:1`. Also subscribes if there is no active
+   * subscription.
+   */
   take(): string[] {
     this.isWanted = true;
     if (!this.isConnecting && (this.connection?.isLost ?? true)) void this.subscribe();

@@ -1,4 +1,7 @@
-/** Chooses short node names: the port if ports are unique, otherwise the host if hosts are unique, otherwise both. */
+/**
+ * Chooses short display names for nodes. It uses the port if all ports are unique, the host if all hosts are unique,
+ * and `host:port` otherwise.
+ */
 import { formatAddress } from '../doctor/server-report.js';
 import type { ClientAddress } from '../connection.js';
 

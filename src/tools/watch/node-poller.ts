@@ -24,9 +24,9 @@ export interface NodeState {
   readonly view: View;
   readonly cluster: Fields;
   readonly info: Fields;
-  /** The node's clock offset from the local clock. */
+  /** How far the node's clock is ahead of the local clock. */
   readonly aheadMs: number;
-  /** The CLUSTER EXPLAIN reply, if the node sees a problem and supports the command. */
+  /** The CLUSTER EXPLAIN reply. Null if the node reports no problem or does not support the command. */
   readonly explained: Reply;
 }
 
@@ -60,7 +60,9 @@ export class NodePoller {
     if (this.result.kind === 'told') this.id = this.result.view.viewer;
   }
 
-  /** Closes the connection permanently, including one that a pending poll is still opening. */
+  /**
+   * Stops polling and closes the connection. A connection that is still being opened is closed once it is established.
+   */
   close(): void {
     this.isClosed = true;
     this.keyEvents.unsubscribe();

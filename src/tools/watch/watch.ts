@@ -27,12 +27,12 @@ import { buildSnapshot } from './snapshot.js';
 const IDLE_POLL_MS = 1_000;
 const BUSY_POLL_MS = 250;
 /**
- * How long to keep polling at the fast rate after a change. With the default node timeout, this covers failure
+ * How long to keep polling every `BUSY_POLL_MS` after a change. With the default node timeout, this covers failure
  * detection and the election.
  */
 const BUSY_FOR_MS = 20_000;
 const MAX_MARKS = 2_000;
-/** Matches command lines that may contain a password. They are not echoed. */
+/** Matches command lines that may contain a password, so that they can be hidden from the timeline. */
 const SECRET = /\b(auth2?|requirepass|masterauth|setuser|\w*-pass)\b/i;
 
 export type Listener = (view: View) => void;
@@ -129,7 +129,7 @@ export class Watch {
     );
   }
 
-  /** Keeps exactly one poller per known node. Returns true if new nodes were discovered. */
+  /** Adds pollers for newly discovered nodes and closes duplicate or obsolete ones. Returns true if any were added. */
   private discoverNodes(): boolean {
     const lines = this.lines();
     const isKnown = ({ id, result }: NodePoller) => result.kind === 'told' || id === null || lines.has(id);
@@ -175,8 +175,8 @@ export class Watch {
   }
 
   /**
-   * Sends new timeline events to the listeners and stores them. Keyspace events are not stored, because they would
-   * displace more important events and keep polling at the fast rate.
+   * Sends new timeline events to the listeners and adds them to the history. Keyspace events are left out of the
+   * history, because they would push out more important events and prevent polling from slowing down.
    */
   private publish(...marks: readonly Mark[]): void {
     this.marks = [...this.marks, ...marks.filter(({ kind }) => kind !== 'log')].slice(-MAX_MARKS);
