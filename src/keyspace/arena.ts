@@ -67,7 +67,9 @@ export class Arena {
   readonly u8: Uint8Array[] = [];
   readonly f64: Float64Array[] = [];
   readonly view: DataView[] = [];
-  /** `used` is the bytes allocated, rounded up to size classes. `reserved` is the total size of the segments in use. */
+  /**
+   * `used` counts the allocated bytes, rounded up to size classes. `reserved` is the total size of the segments in use.
+   */
   used = 0;
   reserved = 0;
   /**
@@ -120,7 +122,8 @@ export class Arena {
     this.freeObj[s] = addr;
     const left = --this.inUse[s];
     if (left === CLASS_CAP[c] - 1) this.link(s, c);
-    // Keep the last slab of a class, so that alternating alloc and free stays cheap.
+    // Keep the last slab of a size class. Otherwise alternating `alloc` and `free` calls would create and release a
+    // slab each time.
     if (left === 0 && (this.next[s] !== 0 || this.prev[s] !== 0)) {
       this.unlink(s, c);
       this.releasePages(s);
@@ -141,7 +144,7 @@ export class Arena {
     return bytes <= cap && (bytes * 2 >= cap || cap <= 32);
   }
 
-  /** Moves a block to one of a new size, keeping the first `keep` bytes. The old address becomes invalid. */
+  /** Allocates a block of `bytes` bytes, copies the first `keep` bytes from `addr` into it, and frees `addr`. */
   realloc(addr: number, bytes: number, keep: number): number {
     const fresh = this.alloc(bytes);
     const from = (addr & SEG_MASK) << 3;
@@ -178,13 +181,17 @@ export class Arena {
   }
 
   /**
-   * Throws `OutOfMemoryError` unless `bytes` can be allocated. For commands that delete something before they write.
+   * Throws `OutOfMemoryError` unless `bytes` can be allocated. A command that deletes data before it writes calls this
+   * first, so that it cannot fail half-way.
    */
   claim(bytes: number): void {
     if (!this.canAllocate(bytes)) throw new OutOfMemoryError(this.shortage);
   }
 
-  /** Returns true if memory is available again. Asks the OS only if memory has been freed since it last refused. */
+  /**
+   * Returns true if memory is available again. Retries the OS allocation only if memory has been freed since the last
+   * failure.
+   */
   tryRecover(): boolean {
     if (this.pool.hasIdle || this.reserved < this.reservedWhenRefused) this.refillReserve();
     else this.updateShortage();
@@ -198,7 +205,7 @@ export class Arena {
     this.updateShortage();
   }
 
-  /** Updates `isShort`. A segment with enough free pages counts as a reserve. */
+  /** Updates `isShort`. A segment with at least ENOUGH_PAGES free pages can substitute for the reserve segment. */
   private updateShortage(): void {
     const wasShort = this.isShort;
     this.isShort = !this.hasReserve && !this.segFree.some((pages) => pages >= ENOUGH_PAGES);
@@ -272,7 +279,7 @@ export class Arena {
       if (firstFree !== 0) this.segHint[seg] = firstFree;
     }
     this.addSegment();
-    return this.takePages(n, c); // the first segment may be too short, but the second is not
+    return this.takePages(n, c); // recurses at most twice, as only the first segment can be too short
   }
 
   private carve(seg: number, p: number, n: number, c: number): number {
@@ -312,8 +319,8 @@ export class Arena {
   // ---- segments ----------------------------------------------------------
 
   /**
-   * Adds a segment as one free run of pages. Page 0 is skipped, because address 0 means null. The pages that the short
-   * first segment lacks are marked as allocated.
+   * Adds a segment as one free run of pages. In the first segment, page 0 is skipped because address 0 means null. That
+   * segment is also shorter than the others, so the page numbers past its end are marked as allocated.
    */
   private addSegment(): void {
     const isFirst = this.u8.length === 0;
@@ -358,7 +365,7 @@ export class Arena {
     return seg;
   }
 
-  /** Returns memory to the OS that has been unused since the previous call. Called periodically. */
+  /** Releases pooled memory that has been unused since the previous call. Called periodically. */
   trim(): void {
     this.pool.trim(this.isNearlyEmpty);
     if (this.isShort) this.refillReserve();

@@ -23,7 +23,7 @@ export function nextCursor(cursor: number, half: number): number {
   return reverse(reverse(cursor | ~(half - 1)) + 1) >>> 0;
 }
 
-/** The bits of a number in reverse order. */
+/** Reverses the bits of a 32-bit integer. */
 export function reverse(x: number): number {
   x = ((x >>> 1) & 0x55555555) | ((x & 0x55555555) << 1);
   x = ((x >>> 2) & 0x33333333) | ((x & 0x33333333) << 2);

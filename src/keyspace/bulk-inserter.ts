@@ -29,7 +29,10 @@ export class BulkInserter {
 
   constructor(private readonly engine: Engine) {}
 
-  /** Takes ownership of an entry. Returns false if this triggered a flush that failed. */
+  /**
+   * Queues an entry for insertion and takes ownership of it. Returns false if the previous batch had to be flushed and
+   * contained a duplicate key.
+   */
   add(db: Database, e: number): boolean {
     const { hasher } = this.engine;
     const ok = (db === this.db && this.count < BATCH) || this.flush();

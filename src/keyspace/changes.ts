@@ -32,12 +32,15 @@ export interface Changes {
    * several times, the commands are propagated in call order.
    */
   instead(database: number, count: number): ArgsBuilder;
-  /** Propagates the arguments from index `i` on immediately, as a separate command without a SELECT. */
+  /** Immediately propagates the arguments from index `i` onward as a separate command, without a preceding SELECT. */
   verbatim(request: Request, i: number): void;
   prevent(): void;
   force(scope: PropagationScope): void;
   /** Propagates the expiry or eviction of a key as DEL or UNLINK. */
   removed(database: number, bytes: Uint8Array, view: DataView, offset: number, length: number, lazily: boolean): void;
-  /** Ends a series of deletions made outside any command. Each is propagated separately, without MULTI. */
+  /**
+   * Ends a series of deletions made outside any command. The deletions are propagated individually, not wrapped in
+   * MULTI/EXEC.
+   */
   endDeletions(): void;
 }

@@ -60,7 +60,7 @@ const GROUP_COUNT = SLOT_COUNT >> GROUP_SHIFT;
 export const DIRECTORY_BYTES = SLOT_COUNT * TABLE_BYTES;
 
 const NO_COUNTS = new Int32Array(0);
-/** `snapshotIndex` of databases that no snapshot covers. */
+/** The value of `snapshotIndex` for a database that is not part of a running snapshot. */
 export const NO_SNAPSHOT = -1;
 /** The value of `lastArg` after a lookup of a key that was not a request argument. */
 const NO_ARGUMENT = -1;
@@ -92,7 +92,7 @@ export class Database {
    * value. See snapshot-scan.ts.
    */
   mark = 0;
-  /** The index under which the running snapshot writes the keys of this database. */
+  /** The database number that the running snapshot uses for these keys, or NO_SNAPSHOT. */
   snapshotIndex = NO_SNAPSHOT;
 
   private hash = 0;
@@ -117,7 +117,7 @@ export class Database {
     return e;
   }
 
-  /** Like `lookup`, but leaves the LRU clock alone: EXISTS, TTL, TYPE, OBJECT. */
+  /** Like `lookup`, but does not update the LRU clock. Used by EXISTS, TTL, TYPE and OBJECT. */
   lookupNoTouch(request: Request, i: number): number {
     const { engine } = this;
     const e = this.peek(request, i);
@@ -186,8 +186,8 @@ export class Database {
   }
 
   /**
-   * Deletes an expired key on a replica, where it is normally only hidden. Otherwise a write would create a second
-   * entry for the same key.
+   * Deletes the key in argument `i` if it has expired. A replica normally only hides expired keys, so a write would
+   * otherwise create a second entry for the same key.
    */
   private removeHidden(request: Request, i: number): void {
     const hidden = this.peekIncludingExpired(request, i);
@@ -213,7 +213,7 @@ export class Database {
 
   /**
    * Creates the key in argument `k`, which must not exist, with space for a string of `n` bytes. For a collection, `n`
-   * is ignored and the record is zeroed.
+   * is ignored and the collection's fixed-size record (see entry.ts) is zeroed.
    */
   create(request: Request, k: number, kind: Kind, n: number): number {
     return this.createWithExpiry(request, k, kind, n, NO_EXPIRY);
@@ -349,7 +349,7 @@ export class Database {
     this.freeDirectory();
   }
 
-  /** Frees an entry that is in no table, and its value. */
+  /** Frees an unlinked entry and its value. */
   release(e: number): void {
     const kind = this.kind(e);
     if (kind > STRING_EMBSTR) this.engine.values.free(kind, this.record(e));
@@ -390,7 +390,7 @@ export class Database {
     return 0;
   }
 
-  /** Replaces the value of an existing key, without a `new` event. */
+  /** Moves the value of `temporary` to the existing key `before`. No `new` keyspace event is emitted. */
   private replaceBy(temporary: number, before: number): void {
     const fresh = this.move(before, this.kind(temporary), NO_EXPIRY, 0);
     this.moveValue(temporary, fresh);
@@ -415,7 +415,10 @@ export class Database {
 
   // ── expire times ──────────────────────────────────────────────────────────
 
-  /** Sets the expire time, or removes it with NO_EXPIRY. The entry moves when it gains or loses that field. */
+  /**
+   * Sets the expire time, or removes it if `at` is NO_EXPIRY. Adding or removing an expire time reallocates the entry,
+   * so use the returned address.
+   */
   setExpire(e: number, at: number): number {
     this.willChange(e);
     const has = (this.meta(e) & EXTRA) !== 0;
@@ -449,7 +452,7 @@ export class Database {
         .argument(request, i);
   }
 
-  /** Records `changes` modifications of the key in argument `i` and reports the keyspace event (events.ts). */
+  /** Adds `changes` to the dirty counter and emits a keyspace event (events.ts) for the key in argument `i`. */
   wrote(request: Request, i: number, event: number, changes: number): void {
     const { engine } = this;
     engine.dirty += changes;
@@ -484,7 +487,7 @@ export class Database {
     w[at] = (w[at] & 0xff) | bits;
   }
 
-  /** The segment that contains an entry. Key and value offsets are relative to it. */
+  /** Returns the bytes of the segment that contains `e`. `keyOffset` and `valueOffset` are offsets into this array. */
   bytes(e: number): Uint8Array {
     return this.arena.u8[e >>> SEG_SHIFT];
   }
@@ -505,25 +508,28 @@ export class Database {
     return (w[i + META] & LONG) === 0 ? w[i + LENS] & 255 : w[i + 4 + ((w[i + META] & EXTRA) >> 2)];
   }
 
-  /** A view of the key's bytes, valid until the next write. It allocates, so avoid it on the hot path. */
+  /**
+   * Returns the key as a subarray that is valid until the next write. This allocates an object, so avoid it on the hot
+   * path.
+   */
   keyBytes(e: number): Uint8Array {
     const from = this.keyOffset(e);
     return this.bytes(e).subarray(from, from + this.keyLength(e));
   }
 
-  /** For strings: the offset of the value. */
+  /** The offset of a string value within `bytes(e)`. */
   valueOffset(e: number): number {
     return this.keyOffset(e) + this.keyLength(e);
   }
 
-  /** For strings: the length of the value in bytes. */
+  /** The length of a string value in bytes. */
   valueLength(e: number): number {
     const w = this.arena.i32[e >>> SEG_SHIFT];
     const i = (e & SEG_MASK) << 1;
     return (w[i + META] & LONG) === 0 ? w[i + LENS] >>> 8 : w[i + 5 + ((w[i + META] & EXTRA) >> 2)];
   }
 
-  /** For collections: the address of the record, valid until the entry moves. */
+  /** The address of a collection's fixed-size record (see entry.ts). Valid until the entry is reallocated. */
   record(e: number): number {
     const m = this.meta(e);
     if ((m & LONG) !== 0) return e + ((HEADER_BYTES + (m & EXTRA) + LONG_BYTES) >> 3);
@@ -565,7 +571,7 @@ export class Database {
 
   // ── slot tables ───────────────────────────────────────────────────────────
 
-  /** The table of a slot, or 0 before the first write to the database. */
+  /** The address of a slot's hash table, or 0 if the database has not been written to yet. */
   slotTable(slot: number): number {
     return this.directory === 0 ? 0 : this.directory + slot * 2;
   }
@@ -583,7 +589,7 @@ export class Database {
     return this.directory === 0 ? 0 : this.engine.tables.count(this.directory + slot * 2);
   }
 
-  /** The table that contains an entry: cached from the last lookup, or found by hashing the key again. */
+  /** Returns the hash table that contains `e`. Hashes the key again unless `e` is the result of the last lookup. */
   tableOf(e: number): number {
     if (e === this.lastEntry) return this.table;
     const { hasher } = this.engine;
@@ -591,7 +597,7 @@ export class Database {
     return this.directory + hasher.slot * 2;
   }
 
-  /** The type of the entry that was found or linked last. */
+  /** The value type of the most recently found or inserted entry. */
   get lastType(): number {
     return TYPE_OF_KIND[this.kind(this.lastEntry)];
   }
@@ -631,7 +637,7 @@ export class Database {
     return true;
   }
 
-  /** Takes an entry out of its table without freeing it. */
+  /** Removes entry `e` from hash table `t` without freeing the entry. */
   unlink(e: number, t: number): void {
     this.willChange(e);
     this.countVolatile(t, e, -1);
@@ -642,8 +648,8 @@ export class Database {
   }
 
   /**
-   * Unlinks and returns any entry of a non-empty slot. Only for flushed databases: the counts of volatile keys are not
-   * updated.
+   * Unlinks and returns an arbitrary entry from a non-empty slot. The volatile key counts are not updated, so use this
+   * only on a flushed database.
    */
   takeAny(slot: number): number {
     const { tables } = this.engine;
@@ -745,7 +751,10 @@ export class Database {
 
   // ── allocating entries ────────────────────────────────────────────────────
 
-  /** Allocates an entry that is in no table. Pass it to `insert` or `link`, or free it with `release`. */
+  /**
+   * Allocates an entry without adding it to a hash table. Pass the entry to `insert` or `link`, or free it with
+   * `release`.
+   */
   newEntry(
     src: Uint8Array,
     view: DataView,

@@ -23,12 +23,12 @@ import { Usage, type UsageKind } from './maintenance/usage.js';
 
 export interface EngineOptions {
   readonly databaseCount: number;
-  /** Two random 32-bit numbers: the key of the hash function. */
+  /** The secret key of the hash function, as two random 32-bit integers. */
   readonly hashKey: readonly [number, number];
   readonly random: () => number;
 }
 
-/** Databases by their index. */
+/** Provides access to databases by index. */
 export interface Databases {
   readonly databaseCount: number;
   database(index: number): Database;
@@ -67,14 +67,14 @@ export class Engine {
   private expiryClock = 0;
   /** True while a command from the primary executes. */
   isExpirySuspended = false;
-  /** The LRU or LFU bits (8–31 of `meta`) for an entry that is accessed now. */
+  /** Bits 8–31 of `meta` for a new entry: the current LRU clock, or the initial LFU value. */
   usageBits = 0;
   private usageKind: UsageKind = 'lru';
   /** Selects the clock that is updated when a key is accessed. It is 'nothing' for a client with CLIENT NO-TOUCH. */
   touchMode: UsageKind | 'nothing' = 'lru';
   /** For OBJECT REFCOUNT: Redis shares small integers between keys unless the eviction policy needs a clock per key. */
   sharesIntegers = true;
-  /** False on replicas, where expired keys are hidden until the primary deletes them. */
+  /** Whether this server deletes expired keys. False on a replica, which hides them until the primary deletes them. */
   mayExpire = true;
 
   /** proto-max-bulk-len: the longest string that a command may create. */
@@ -87,9 +87,9 @@ export class Engine {
   readonly lazily = { userDelete: false, expire: false, serverDelete: false };
 
   observer: KeyObserver | null = null;
-  /** Times the freeing of expired and evicted keys. Null while the latency monitor is off. */
+  /** Measures how long it takes to free an expired or evicted key. Null while the latency monitor is off. */
   stopwatch: Stopwatch | null = null;
-  /** Propagates changes to replicas and the AOF. Null while there are neither. */
+  /** Propagates changes to replicas and the AOF. Null while there are no replicas and the AOF is off. */
   changes: Changes | null = null;
   /** The snapshot in progress. It is notified before each change. */
   snapshot: SnapshotGuard | null = null;
@@ -141,7 +141,10 @@ export class Engine {
     this.dropAll();
   }
 
-  /** Deletes all keys of a database and returns their number. Resets the arena if the other databases are empty. */
+  /**
+   * Deletes all keys of a database and returns how many were deleted. Resets the arena if the other databases are
+   * empty.
+   */
   flushDatabase(index: number): number {
     const db = this.database(index);
     const count = db.size;
@@ -290,7 +293,9 @@ export class Engine {
     return new SnapshotScan(this);
   }
 
-  /** Ends a snapshot. If it was aborted, `sweepSome` finishes its scan. */
+  /**
+   * Ends a snapshot. If the snapshot was aborted, later calls to `sweepSome` mark the keys that the scan did not reach.
+   */
   endSnapshot(scan: SnapshotScan, isComplete: boolean): void {
     this.snapshot = null;
     for (const db of this.lazyFree.flushed.databases) db.snapshotIndex = NO_SNAPSHOT;

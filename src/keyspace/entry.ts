@@ -26,10 +26,16 @@ export const META = 2;
 export const LENS = 3;
 export const HEADER_BYTES = 16;
 
-/** Bits of `meta`. EXTRA and LONG are chosen so that they turn into byte counts by a shift. */
+/**
+ * Flag bits in `meta`. EXTRA equals the size in bytes of its optional field, so `meta & EXTRA` can be used as an
+ * offset.
+ */
 export const LONG = 4;
 export const EXTRA = 8;
-/** Marks keys that the current snapshot need not emit. Its meaning flips with each snapshot (snapshot-scan.ts). */
+/**
+ * The bit that marks keys the running snapshot need not write. The value that means "marked" alternates with each
+ * snapshot (snapshot-scan.ts).
+ */
 export const EMITTED = 2;
 /** The size of the two 32-bit lengths of a LONG entry. */
 export const LONG_BYTES = 8;
@@ -49,7 +55,9 @@ export const ZSET_LISTPACK = 8;
 export const ZSET_TREE = 9;
 export const STREAM = 10;
 
-/** Value types, numbered as Redis numbers them (OBJ_STRING and so on): DEBUG DIGEST hashes the number. */
+/**
+ * Value types. The numbers match Redis' OBJ_STRING, OBJ_LIST and so on, because DEBUG DIGEST includes them in its hash.
+ */
 export const TYPE_STRING = 0;
 export const TYPE_LIST = 1;
 export const TYPE_SET = 2;
@@ -57,7 +65,7 @@ export const TYPE_ZSET = 3;
 export const TYPE_HASH = 4;
 export const TYPE_STREAM = 6;
 
-/** The reply of TYPE. */
+/** The type names that the TYPE command returns. */
 export const TYPE_NAMES = {
   [TYPE_STRING]: 'string',
   [TYPE_LIST]: 'list',
@@ -71,11 +79,13 @@ export type ValueType = keyof typeof TYPE_NAMES;
 
 interface KindInfo {
   readonly type: ValueType;
-  /** The reply of OBJECT ENCODING. For strings, `encodingOf` refines it from the bytes. */
+  /** The name that OBJECT ENCODING returns. For strings, `encodingOf` may choose another name based on the value. */
   readonly encoding: string;
-  /** Size of the record. 0 for strings, whose bytes are stored in the entry. */
+  /**
+   * The size in bytes of a collection's fixed-size record. It is 0 for strings, which are stored directly in the entry.
+   */
   readonly recordBytes: number;
-  /** True if the record starts with a hash table in which each member is an entry of its own. */
+  /** True if the collection's record starts with a hash table that stores each member as a separate entry. */
   readonly hasMembers: boolean;
 }
 
@@ -99,7 +109,7 @@ export const KINDS = {
 } as const satisfies Record<number, KindInfo>;
 
 export type Kind = keyof typeof KINDS;
-/** The kinds with `hasMembers`. */
+/** The kinds for which `hasMembers` is true. */
 export type MemberKind = { [K in Kind]: (typeof KINDS)[K]['hasMembers'] extends true ? K : never }[Kind];
 
 /** Copies one column of KINDS into a typed array for the hot path. */
@@ -129,5 +139,8 @@ export const NO_EXPIRY = Number.POSITIVE_INFINITY;
 
 /** The null address. */
 export const NONE = 0;
-/** Lookup result: the key holds another type, and WRONGTYPE has been written to the reply. */
+/**
+ * Returned by a lookup when the key holds a value of the wrong type. The WRONGTYPE error has already been written to
+ * the reply.
+ */
 export const WRONG = -1;

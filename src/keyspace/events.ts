@@ -41,15 +41,15 @@ export const NON_MODIFYING_EVENTS: ReadonlySet<number> = new Set(
   EVENT_NAME.flatMap((name, id) => (name === 'xsetid' || name.startsWith('xgroup-') ? [id] : [])),
 );
 
-/** Receives all changes of keys. The bytes are only valid during the call. */
+/** A listener for all changes to keys. The `bytes` argument is valid only during the call. */
 export interface KeyObserver {
   keyChanged(database: number, bytes: Uint8Array, offset: number, length: number, event: number): void;
   /** Called after an expired key has been deleted. */
   keyExpired(database: number, bytes: Uint8Array, offset: number, length: number): void;
   /** Called when a read finds no key. */
   keyMissed?(database: number, bytes: Uint8Array, offset: number, length: number): void;
-  /** Called before all keys of a database are dropped, or exchanged with those of another. */
+  /** Called before a database is emptied, or before it is swapped with database `other`. */
   replacing(database: number, other: number | null): void;
-  /** Called once when one or all databases were emptied, even if they had no keys. */
+  /** Called once per flush of one or all databases, even if they have no keys. */
   flushed?(): void;
 }

@@ -35,7 +35,10 @@ function makeCrcTable(): Uint16Array {
 }
 
 export class KeyHasher {
-  /** The slot of the key hashed last. A field avoids allocating a second return value. */
+  /**
+   * The slot of the most recently hashed key. It is a field so that `hash` need not allocate an object to return two
+   * values.
+   */
   slot = 0;
 
   constructor(

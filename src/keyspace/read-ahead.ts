@@ -30,7 +30,10 @@ export const FIRST_DECLARED = 3;
 export class ReadAhead {
   /** Accumulates the prefetched words, so that V8 does not optimise the memory loads away. */
   sum = 0;
-  /** For each request of the batch: the address reached so far, the hash, and the table that may grow. */
+  /**
+   * Parallel arrays with one element per key being prefetched. `at` holds the next address to load, `hashes` holds the
+   * key's hash, and `growing` holds the hash table that may grow if the key is inserted.
+   */
   private readonly at = new Int32Array(BATCH);
   private readonly hashes = new Int32Array(BATCH);
   private readonly growing = new Int32Array(BATCH);
@@ -67,7 +70,8 @@ export class ReadAhead {
   }
 
   /**
-   * Prefetches the keys of a single request (MSET, MGET, DEL): arguments `from`, `from + step` and so on, up to BATCH.
+   * Prefetches up to BATCH keys of a multi-key command such as MSET, MGET or DEL. The keys are the arguments at `from`,
+   * `from + step` and so on.
    */
   keysOf(request: Request, from: number, step: number, db: Database, mayCreate = false): void {
     const { at, growing } = this;
@@ -81,7 +85,9 @@ export class ReadAhead {
     this.touch(n);
   }
 
-  /** Starts prefetch number `k` at the table of the key in argument `i`. */
+  /**
+   * Hashes the key in argument `i`. Stores the hash in `hashes[k]` and the address of the slot's hash table in `at[k]`.
+   */
   private startAt(k: number, request: Request, i: number, db: Database): void {
     const { hasher } = this.engine;
     this.hashes[k] = hasher.hash(request.buf, request.view, request.off[i], request.len[i]);

@@ -19,7 +19,7 @@ const GROUP_SLOTS = 1 << GROUP_SHIFT;
 /** On a replica whose keys are all volatile, RANDOMKEY returns an expired key after this many tries. */
 const RANDOM_TRIES = 100;
 
-/** Performs the steps of SCAN. One instance is reused for all databases. */
+/** Implements the iteration for SCAN. One instance is reused for all databases. */
 export class KeyScan {
   /** The entries found by the last step, including expired ones (see `expireIfNeeded`). Valid until the next write. */
   readonly found = new NumberList();
@@ -27,7 +27,7 @@ export class KeyScan {
     this.found.push(e);
   };
 
-  /** Continues from a cursor until `count` keys are found; returns the next cursor. */
+  /** Scans from `cursor` and collects about `count` keys in `found`. Returns the next cursor, or 0 at the end. */
   step(db: Database, cursor: number, count: number): number {
     const { tables } = db.engine;
     this.found.length = 0;
@@ -61,7 +61,7 @@ export function nextSlot(db: Database, slot: number): number {
   return SLOT_COUNT;
 }
 
-/** Returns true if the entry has expired. A primary also deletes it. */
+/** Returns true if the key has expired. On a primary, the expired key is also deleted. */
 export function expireIfNeeded(db: Database, e: number): boolean {
   if (!db.isExpired(e)) return false;
   if (db.engine.mayExpire) db.expireNow(e, db.tableOf(e));

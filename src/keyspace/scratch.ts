@@ -8,7 +8,7 @@
 import { NO_MEMORY, OutOfMemoryError } from './memory/segment-pool.js';
 
 const INITIAL_CAPACITY = 8;
-/** Runs up to this length are sorted by insertion. */
+/** Ranges with at most this many items are sorted with insertion sort. */
 const SHORT_RUN = 8;
 
 /** Allocates a zeroed typed array. */
@@ -20,7 +20,7 @@ export function allocate<T>(Type: new (length: number) => T, length: number): T 
   }
 }
 
-/** The numbers from 0 to `count` − 1. */
+/** Returns an array of the integers from 0 to `count` − 1. */
 export function indexes(count: number): Uint32Array {
   const all = allocate(Uint32Array, count);
   for (let i = 0; i < count; i++) all[i] = i;
@@ -52,7 +52,7 @@ export class NumberList {
 /** A set of 32-bit integers, with linear probing. At most half of the slots are in use. */
 export class IntegerSet {
   size = 0;
-  /** Each value as an unsigned integer plus 1; 0 marks a free slot. */
+  /** Each value is stored as an unsigned integer plus 1, so that 0 can mark a free slot. */
   private slots: Float64Array;
 
   constructor(expected = INITIAL_CAPACITY / 2) {
@@ -88,7 +88,7 @@ export class IntegerSet {
     return true;
   }
 
-  /** The slot that holds a stored value, or the free slot where it belongs. */
+  /** Returns the index of the slot that holds `stored`, or of the free slot where it would be inserted. */
   private find(stored: number): number {
     const { slots } = this;
     let i = Math.floor(((Math.imul(stored, 0x9e3779b1) >>> 0) / 2 ** 32) * slots.length); // Fibonacci hashing
@@ -109,7 +109,7 @@ export class IntegerSet {
 
 export type Compare = (a: number, b: number) => number;
 
-/** Sorts in place, keeping equal items in their order (merge sort). */
+/** Sorts `items` in place with a stable merge sort. */
 export function stableSort(items: Uint32Array, compare: Compare): Uint32Array {
   if (items.length <= SHORT_RUN) insertionSort(items, 0, items.length, compare);
   else mergeSort(items, allocate(Uint32Array, items.length >>> 1), 0, items.length, compare);

@@ -43,8 +43,8 @@ const MIN_BUCKETS = 4;
 /** A table with at least this many buckets checks for available memory before it grows. */
 const MANY_BUCKETS = 1 << 18;
 /**
- * The number of chain positions that `random` samples from. A higher value would cause more retries, and longer chains
- * are rare.
+ * `random` picks one of this many positions in a bucket's chain. Longer chains are rare, and a higher value would cause
+ * more retries.
  */
 const RANDOM_DEPTH = 6;
 
@@ -178,7 +178,7 @@ export class TableOps {
     w[i] = to;
   }
 
-  /** Frees the bucket array of a table whose entries are gone. */
+  /** Frees a table's bucket array and resets the table to empty. Does not free the entries. */
   drop(t: number): void {
     const tw = this.arena.i32[t >>> SEG_SHIFT],
       ti = (t & SEG_MASK) << 1;
@@ -272,7 +272,7 @@ export class TableOps {
     }
   }
 
-  /** Calls visit for every entry of the cursor's buckets; returns the next cursor, 0 at the end. */
+  /** Calls `visit` for every entry in the one or two buckets at `cursor`. Returns the next cursor, or 0 at the end. */
   scan(t: number, cursor: number, visit: (entry: number) => void): number {
     const tw = this.arena.i32[t >>> SEG_SHIFT],
       ti = (t & SEG_MASK) << 1;
@@ -296,7 +296,7 @@ export class TableOps {
     const b = i32[t >>> SEG_SHIFT][((t & SEG_MASK) << 1) + T_BUCKETS];
     let e = i32[b >>> SEG_SHIFT][((b & SEG_MASK) << 1) + bucket];
     while (e !== 0) {
-      const next = i32[e >>> SEG_SHIFT][(e & SEG_MASK) << 1]; // visit may free e
+      const next = i32[e >>> SEG_SHIFT][(e & SEG_MASK) << 1]; // read first, because `visit` may free `e`
       visit(e);
       e = next;
     }
@@ -314,9 +314,9 @@ export class TableOps {
   }
 
   /**
-   * Returns a random entry, or 0 if the table is empty. It picks a bucket and a chain position below RANDOM_DEPTH, and
-   * retries if no entry is there. The choice is uniform, except that entries beyond the last position share that
-   * position's probability. That affects at most 1 entry in 5,000.
+   * Returns a random entry, or 0 if the table is empty. Picks a bucket and a chain position below RANDOM_DEPTH, and
+   * retries if no entry is there. The choice is uniform, except in a chain longer than RANDOM_DEPTH: the entries from
+   * position RANDOM_DEPTH - 1 onward share the probability of one entry. This affects at most 1 entry in 5,000.
    */
   random(t: number, random: () => number): number {
     const i32 = this.arena.i32;

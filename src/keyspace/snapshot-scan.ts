@@ -33,7 +33,7 @@ export interface SnapshotProgress {
   readonly keysAtBegin: number;
   /** The number of keys emitted ahead of the scan because they were about to be modified. */
   readonly keysAhead: number;
-  /** The highest `heldBytes` so far. */
+  /** The peak value of `SnapshotGuard.heldBytes`. */
   readonly peakBytes: number;
 }
 
@@ -44,7 +44,7 @@ export interface SnapshotGuard {
   readonly progress: SnapshotProgress;
   /** Emits a key that is about to be modified, unless it was emitted already. The entry does not move. */
   willChange(db: Database, e: number): void;
-  /** Called when the record of a collection has moved. */
+  /** Called when a collection's record (see entry.ts) has moved from address `from` to address `to`. */
   recordMoved(from: number, to: number): void;
   /**
    * Called before an unlinked entry is freed. Returns true if the guard still needs the entry and will free it later.
@@ -61,13 +61,16 @@ export interface SnapshotGuard {
 export class SnapshotScan {
   /** The entries of the last batch that the snapshot has not emitted yet. Valid until the next write. */
   readonly found: number[] = [];
-  /** The used length of `found`. Truncating the array would reallocate it for every batch. */
+  /**
+   * The number of valid elements in `found`. The array is not truncated, because that would reallocate it for every
+   * batch.
+   */
   foundCount = 0;
   /** The number of cursor positions in the last batch, as a measure of its cost. */
   positionCount = 0;
   /** Accumulates the prefetched words, so that V8 does not optimise the memory loads away. */
   touched = 0;
-  /** The database of the last batch, and its index when the snapshot started. */
+  /** `database` holds the keys of the last batch. `index` is the number that database had when the snapshot started. */
   database: Database;
   index = 0;
   private slot = -1;
@@ -94,7 +97,10 @@ export class SnapshotScan {
     return true;
   }
 
-  /** Advances the cursor by one batch in table `t`. Returns the number of non-empty buckets in it. */
+  /**
+   * Advances the cursor by one batch in table `t`, and stores the first entry of each non-empty bucket in `chains`.
+   * Returns the number of entries stored.
+   */
   private takeHeads(t: number): number {
     const { chains } = this;
     const { tables } = this.engine;
@@ -113,7 +119,10 @@ export class SnapshotScan {
     return count;
   }
 
-  /** Advances each chain by one entry. Returns the number of chains that continue. */
+  /**
+   * Adds the current entry of each chain to `found` if the entry is unmarked, then advances the chain. Returns the
+   * number of chains that have more entries.
+   */
   private followChains(count: number): number {
     const { chains, found } = this;
     const { i32 } = this.engine.arena;
@@ -140,7 +149,7 @@ export class SnapshotScan {
     return left;
   }
 
-  /** Rewinds to the start of the last batch, when not all of its keys could be emitted. */
+  /** Moves the cursor back to the start of the last batch. Used when only some keys of the batch could be emitted. */
   rewind(): void {
     this.slot = this.lastSlot;
     this.cursor = this.lastCursor;

@@ -19,7 +19,10 @@ export interface NodeAddresses {
   readonly hostname: string;
 }
 
-/** Returns '' for an unknown endpoint, as in MOVED, and '?' if a hostname is preferred but the node has none. */
+/**
+ * Returns the host that clients should use for a node. The result is '' for `unknown-endpoint`, and '?' if a hostname
+ * is preferred but the node has none.
+ */
 export function preferredHost(node: NodeAddresses, preferred: EndpointType): string {
   switch (preferred) {
     case 'ip':
@@ -31,7 +34,7 @@ export function preferredHost(node: NodeAddresses, preferred: EndpointType): str
   }
 }
 
-/** In a TLS cluster, a non-TLS client is redirected to the non-TLS port. */
+/** Returns the port that a client should connect to. In a TLS cluster, a non-TLS client gets the non-TLS port. */
 export function clientPort(node: NodeAddresses, transport: 'plain' | 'tls'): number {
   const { port, plainPort } = node.address;
   return transport === 'plain' && plainPort !== 0 ? plainPort : port;

@@ -24,7 +24,10 @@ export function keySlot(bytes: Uint8Array, at: number, length: number): number {
   return crc16(bytes, at, length) % SLOT_COUNT;
 }
 
-/** Returns `end` if the byte is not found. The native `indexOf` is not used because it would search past `end`. */
+/**
+ * Returns the index of byte `wanted`, or `end` if it is not found. The native `indexOf` is not used because it would
+ * search past `end`.
+ */
 function indexOf(bytes: Uint8Array, wanted: number, from: number, end: number): number {
   let i = from;
   while (i < end && bytes[i] !== wanted) i++;

@@ -16,7 +16,7 @@
 
 import type { Endpoint } from './endpoint.js';
 
-/** The properties of a request that the decision uses. In MULTI they cover all queued commands. */
+/** The request properties that determine redirection. For a transaction, they cover all queued commands. */
 export interface KeyedRequest {
   /** The slot of the first key. Null if there are no keys, in which case the other fields are ignored. */
   slot: number | null;
@@ -27,8 +27,8 @@ export interface KeyedRequest {
   /** Counts the keys that exist on this node and those that do not. Called only for a migrating or importing slot. */
   countKeys(): { here: number; missing: number };
   /**
-   * Shard channels (SSUBSCRIBE etc.) are not looked up as keys. MIGRATE always runs locally if its slot is migrating or
-   * importing.
+   * Marks the two special cases. Shard channels (SSUBSCRIBE etc.) are not looked up as keys, and MIGRATE always runs
+   * locally if its slot is migrating or importing.
    */
   kind: 'ordinary' | 'shard-channel' | 'migrate';
   /** True for a write command. False for EXEC, because each queued command was already checked. */
@@ -41,10 +41,10 @@ export interface KeyedRequest {
   readsFromReplicas: boolean;
 }
 
-/** The cluster state that the decision uses, as this node sees it. */
+/** This node's view of the cluster state, limited to what redirection needs. */
 export interface SlotView<Owner> {
   readonly me: Owner;
-  /** The primary that this node replicates, null for a primary. */
+  /** The primary that this node replicates, or null if this node is a primary. */
   readonly primary: Owner | null;
   readonly state: 'ok' | 'fail';
   readonly allowReadsWhenDown: boolean;
@@ -89,7 +89,9 @@ function refusalWhenDown<Owner>(
   return request.writes ? 'read-only-when-down' : null;
 }
 
-/** Decides for a migrating or importing slot. Returns null if the normal ownership rules apply. */
+/**
+ * Decides how to handle a request for a migrating or importing slot. Returns null if the normal ownership rules apply.
+ */
 function decideOpenSlot<Owner>(
   request: KeyedRequest,
   slot: number,

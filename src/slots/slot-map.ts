@@ -25,7 +25,7 @@ import {
 interface OwnedSlots {
   readonly bitmap: Uint8Array;
   count: number;
-  /** The ranges of the bitmap, cached for writing nodes.conf. Null until computed. */
+  /** The owner's slots as ranges, cached for writing nodes.conf. Null until computed. */
   ranges: readonly SlotRange[] | null;
   /** A copy of the bitmap, cached for outgoing packets. Null until computed. */
   copy: Uint8Array | null;
@@ -42,7 +42,7 @@ export class SlotMap<Owner = string> {
 
   constructor(private me: Owner) {}
 
-  /** Increases with every change of ownership. Use it to invalidate data derived from the map. */
+  /** A counter that increases whenever slot ownership changes. Use it to invalidate data derived from the map. */
   get version(): number {
     return this.changes;
   }
@@ -69,7 +69,10 @@ export class SlotMap<Owner = string> {
     return this.byOwner.get(owner)?.count ?? 0;
   }
 
-  /** The live bitmap of an owner's slots. Copy it if it is needed after the next change. */
+  /**
+   * Returns an owner's slot bitmap without copying it, so later assignments may modify the result. Use `snapshotOf` for
+   * a stable copy.
+   */
   bitmapOf(owner: Owner): Uint8Array {
     return this.byOwner.get(owner)?.bitmap ?? NO_SLOTS;
   }
@@ -102,7 +105,10 @@ export class SlotMap<Owner = string> {
     this.changes++;
   }
 
-  /** Assigns a range of unassigned slots in one step, which speeds up loading all 16,384 at startup. */
+  /**
+   * Assigns a range of unassigned slots to `owner`. This is faster than calling `assign` for each of the 16,384 slots
+   * at startup.
+   */
   assignFree(range: SlotRange, owner: Owner): void {
     const { from, to } = range;
     const owned = this.ownedForUpdate(owner);
@@ -119,7 +125,7 @@ export class SlotMap<Owner = string> {
     for (const slot of this.slotsOf(from)) this.assign(slot, to);
   }
 
-  /** Changes the ID of an owner: after a handshake, or for this node after CLUSTER RESET HARD. */
+  /** Changes an owner's ID. This happens after a handshake, and to this node's own ID after CLUSTER RESET HARD. */
   rename(from: Owner, to: Owner): void {
     this.moveAll(from, to);
     if (from === this.me) this.becomeOwner(to);

@@ -19,13 +19,16 @@
 
 export type MigrationArg = string | Uint8Array;
 
-/** Node IDs and the target's address are read when a step is built, so they may change during a migration. */
+/**
+ * The parameters of a migration. The node IDs and the target address are read again for each step, so the caller may
+ * change them during the migration.
+ */
 export interface MigrationPlan {
   /** The slots to migrate. All of them are marked as migrating and importing before any key is moved. */
   readonly slots: readonly number[];
   readonly sourceId: string;
   readonly targetId: string;
-  /** The address at which the source reaches the target. */
+  /** The address that the source node uses to connect to the target node. */
   readonly target: { readonly host: string; readonly port: number };
   /** The maximum number of keys in one MIGRATE. */
   readonly batchSize: number;
@@ -48,7 +51,10 @@ export type MigrationStep<Key extends MigrationArg> = {
   | { readonly kind: 'move-keys'; readonly keys: readonly Key[] }
 );
 
-/** After a `list-keys` step, pass the keys in the reply to `next()`. After any other step, pass nothing. */
+/**
+ * A generator of migration steps. After a `list-keys` step, pass the keys from the reply to `next()`. After any other
+ * step, pass nothing.
+ */
 export type Migration<Key extends MigrationArg> = Generator<MigrationStep<Key>, void, readonly Key[] | undefined>;
 
 export function* migrateSlots<Key extends MigrationArg>(plan: MigrationPlan): Migration<Key> {
@@ -58,7 +64,9 @@ export function* migrateSlots<Key extends MigrationArg>(plan: MigrationPlan): Mi
   yield { kind: 'assign', node: 'source', commands: setSlots(plan, 'NODE', plan.targetId) };
 }
 
-/** The first two steps only: marks the slots as importing and migrating, and moves no keys. */
+/**
+ * Yields only the first two steps of a migration, which mark the slots as importing and migrating. No keys are moved.
+ */
 export function* openSlots<Key extends MigrationArg>(plan: MigrationPlan): Migration<Key> {
   yield { kind: 'importing', node: 'target', commands: setSlots(plan, 'IMPORTING', plan.sourceId) };
   yield { kind: 'migrating', node: 'source', commands: setSlots(plan, 'MIGRATING', plan.targetId) };
@@ -74,7 +82,9 @@ function* moveKeys<Key extends MigrationArg>(plan: MigrationPlan, slot: number):
   }
 }
 
-/** Builds a MIGRATE command. A caller that has resolved a BUSYKEY error repeats the command with `replace`. */
+/**
+ * Builds a MIGRATE command. Set `replace` to overwrite existing keys on the target when retrying after a BUSYKEY error.
+ */
 export function migrateCommand<Key extends MigrationArg>(
   { target, timeoutMs, auth = [] }: MigrationPlan,
   keys: readonly Key[],

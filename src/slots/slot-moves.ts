@@ -70,7 +70,8 @@ export class SlotMoves<Owner = string> {
   }
 
   /**
-   * Updates the entries for a node whose ID has changed. If `to` is null, the node was forgotten and they are removed.
+   * Replaces node `from` with `to` in all migrations and imports. If `to` is null, the node was forgotten, so those
+   * migrations and imports are removed.
    */
   rename(from: Owner, to: Owner | null): void {
     for (const { slot } of this.migrations().filter((move) => move.with === from)) this.migrate(slot, to);

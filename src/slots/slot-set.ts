@@ -94,7 +94,7 @@ export function countSlots(bitmap: Uint8Array): number {
   return count;
 }
 
-/** The ranges of consecutive slots, in ascending order. Words that contain no range boundary are skipped. */
+/** Returns the ranges of consecutive slots in a bitmap, in ascending order. */
 export function rangesIn(bitmap: Uint8Array): SlotRange[] {
   const ranges: SlotRange[] = [];
   let from = -1; // the start of the current range

@@ -72,7 +72,8 @@ export class Eviction {
   }
 
   private evict(db: Database, e: number, lazily: boolean): void {
-    // Handle an expired key first. Otherwise an observer that looks it up would delete it during the eviction.
+    // If the key has already expired, expire it instead of evicting it. Otherwise an observer's lookup would delete the
+    // key in the middle of the eviction.
     if (this.engine.mayExpire && expireIfNeeded(db, e)) return void this.engine.lazyFree.freeDeferred();
     const { lazyFree, observer, stopwatch } = this.engine;
     this.engine.evictedKeys++;
@@ -132,7 +133,8 @@ export class Eviction {
   }
 
   /**
-   * Samples keys from adjacent buckets and slots, which is much faster than picking each at random. Returns the count.
+   * Samples at least `enough` keys from adjacent buckets, starting in slot `first`. This is much faster than picking
+   * each key at random. Returns the number of keys sampled.
    */
   private sampleNeighbours(db: Database, first: number, enough: number): number {
     for (let slot = first, skipped = this.engine.random(), seen = 0; ; skipped = 0) {
@@ -144,8 +146,8 @@ export class Eviction {
   }
 
   /**
-   * Skips the fraction `skipped` of a slot's buckets, then samples whole buckets up to `enough` keys. Returns the
-   * count.
+   * Samples whole buckets of a slot until at least `enough` keys are seen or the buckets run out. `skipped` is the
+   * fraction of the buckets to skip first. Returns the number of keys sampled.
    */
   private sampleSlot(db: Database, slot: number, skipped: number, enough: number): number {
     const { tables } = this.engine;

@@ -36,7 +36,7 @@ export class Expiry {
   timeCapReached = 0;
   private readonly positions: ScanPosition[] = [];
   private readonly expiredEntries: number[] = [];
-  /** The next database to visit, and the number of databases left in this cycle. */
+  /** `next` is the index of the next database to visit. `unvisited` is the number of databases left in this cycle. */
   private next = 0;
   private unvisited = 0;
   private seen = 0;
@@ -80,7 +80,7 @@ export class Expiry {
     this.stalePercent = now * 0.05 + this.stalePercent * 0.95;
   }
 
-  /** Scans until enough volatile keys are sampled. Deletes the expired ones and returns their number. */
+  /** Samples one batch of volatile keys and deletes those that have expired. Returns the number of keys deleted. */
   private sample(db: Database, position: ScanPosition): number {
     const wanted = SAMPLE + SAMPLE_PER_EFFORT * (this.effort - 1);
     const { tables } = this.engine;

@@ -26,7 +26,7 @@ export class FlushedDatabases {
     private readonly onFreed: () => void,
   ) {}
 
-  /** The number of keys that are not freed yet. */
+  /** The number of keys waiting to be freed. */
   get pending(): number {
     let keys = this.entry === NONE ? 0 : 1;
     for (const db of this.databases) keys += db.size;
@@ -54,7 +54,10 @@ export class FlushedDatabases {
     return true;
   }
 
-  /** Unlinks the next entry of a database into `entry`. If there is none, frees the database and returns false. */
+  /**
+   * Unlinks the next entry from `db` and stores its address in `this.entry`. If `db` is empty, frees `db` and returns
+   * false.
+   */
   private takeFrom(db: Database): boolean {
     if (db !== this.current) this.slot = 0;
     this.current = db;
@@ -69,7 +72,7 @@ export class FlushedDatabases {
     return false;
   }
 
-  /** Frees one batch of the blocks of `entry`. Returns true once the entry is completely freed. */
+  /** Frees part of the value of `this.entry`. Returns true once the value and the entry are completely freed. */
   private freeEntry(): boolean {
     const { arena, values } = this.engine;
     const e = this.entry;

@@ -31,7 +31,7 @@ const SLICE = 1024;
 export class LazyFree {
   /** `lazyfreed_objects` in INFO. */
   freed = 0;
-  /** Called when there is something to free. The node must then schedule calls of `work`. */
+  /** Called when there is something to free. The node responds by scheduling calls to `work`. */
   onWork: () => void = () => {};
   readonly flushed: FlushedDatabases;
   private readonly queue = new Denque<number>();
@@ -112,7 +112,7 @@ export class LazyFree {
     return this.queue.length > 0 || this.deferred.length > 0 || this.flushed.hasWork || this.engine.mustSweep;
   }
 
-  /** Frees one batch of the blocks of an entry's value. Returns true once the value is completely freed. */
+  /** Frees up to one batch of memory blocks from an entry's value. Returns true once the value is completely freed. */
   private freeSlice(e: number): boolean {
     const db = this.engine.database(0);
     const kind = db.kind(e);

@@ -53,7 +53,7 @@ export class Usage {
     return this.lfuBits(now, count);
   }
 
-  /** OBJECT FREQ: the count, after applying the decay since the last access. */
+  /** Returns the LFU counter, reduced by the decay since the last access (OBJECT FREQ). */
   frequency(bits: number, now: number): number {
     const value = bits >>> 8;
     const minutes = (minuteOf(now) - (value >>> 8)) & MINUTE_MASK;
@@ -61,7 +61,7 @@ export class Usage {
     return Math.max(0, (value & 0xff) - periods);
   }
 
-  /** OBJECT IDLETIME, in seconds. */
+  /** Returns the number of seconds since the last access (OBJECT IDLETIME). */
   idleSeconds(bits: number, now: number): number {
     return (Math.floor(now / 1000) - (bits >>> 8)) & CLOCK_MASK;
   }

@@ -24,18 +24,18 @@ export class OutOfMemoryError extends Error {}
 export const NO_MEMORY = 'the operating system refused to allocate more memory';
 export const NO_ADDRESSES = 'the limit of 32 GiB of data per server is reached';
 
-/** A preallocated block is used if it exceeds the requested size by less than this factor. */
+/** A preallocated block satisfies a request only if the block is smaller than the requested size times this factor. */
 const MAX_OVERSIZE = 1.25;
 
 export class SegmentPool {
   /** Called before each allocation from the OS. The allocation fails if this returns false. */
   canAllocate: (bytes: number) => boolean = () => true;
   private readonly idle: ArrayBufferLike[] = [];
-  private unusedCount = 0; // the segments that have been idle since the last `trim`
+  private unusedCount = 0; // how many segments have been idle since the last `trim`
   private reserve: ArrayBufferLike | null = null;
   private preallocated: ArrayBufferLike | null = null;
 
-  /** The bytes that the pool holds and the arena does not use. */
+  /** The total size in bytes of the idle, reserve and preallocated segments. */
   get heldBytes(): number {
     const setAside = (this.reserve?.byteLength ?? 0) + (this.preallocated?.byteLength ?? 0);
     return this.idle.length * SEG_BYTES + setAside;
@@ -76,13 +76,16 @@ export class SegmentPool {
     return this.reserve !== null;
   }
 
-  /** Sets aside `bytes` for the next `takeLarge`, until the next `trim`. Returns false if the OS refuses the memory. */
+  /**
+   * Allocates `bytes` in advance for the next `takeLarge` call. `trim` releases the block if it is still unused.
+   * Returns false if the OS refuses the memory.
+   */
   preallocate(bytes: number): boolean {
     if (this.preallocated === null || this.preallocated.byteLength < bytes) this.preallocated = this.allocate(bytes);
     return this.preallocated !== null;
   }
 
-  /** Takes back a segment. Only segments of the standard size are kept for reuse. */
+  /** Returns a segment to the pool. Only segments of the standard size are kept for reuse. */
   release(memory: ArrayBufferLike): void {
     if (memory.byteLength === SEG_BYTES) this.idle.push(memory);
   }

@@ -17,7 +17,7 @@ import { TABLE_BYTES, TableOps } from '../slot-table.js';
 import { Members, TableCursor } from '../types/structures/members.js';
 
 const NUMBER_BYTES = 8;
-/** The initial size of the buffers for a copied key and for the numbers to be written. */
+/** The initial size in bytes of the `copy` and `staged` buffers. */
 const INITIAL_BYTES = 256;
 /** `empty` keeps the memory for reuse only if at most this many bytes are in use. */
 const MAX_KEPT_BYTES = 1 << 19;
@@ -52,7 +52,7 @@ export class KeyNumbers {
 
   // ── the current key ───────────────────────────────────────────────────────
 
-  /** Makes a key the current key and returns its entry, or 0. */
+  /** Sets the key that `canStore` and `put` operate on. Returns the key's entry, or 0 if the key is not in the map. */
   select(u8: Uint8Array, view: DataView, offset: number, length: number): number {
     this.key.set(u8, view, offset, length);
     return this.table === NONE ? NONE : this.members.find(this.table, this.key);
@@ -73,7 +73,7 @@ export class KeyNumbers {
     return this.arena.canAllocate(this.key.len + n * NUMBER_BYTES);
   }
 
-  /** Replaces the numbers of the current key with the first `n` numbers written to `prepare`'s buffer. */
+  /** Stores the first `n` numbers from the buffer returned by `prepare` as the value of the current key. */
   put(n: number): void {
     this.value.set(this.staged, this.stagedView, 0, n * NUMBER_BYTES);
     this.members.setField(this.ensureTable(), this.key, this.value);
@@ -98,7 +98,7 @@ export class KeyNumbers {
 
   // ── entries ───────────────────────────────────────────────────────────────
 
-  /** Selects an entry for `numberAt` and returns the count of its numbers. */
+  /** Selects the entry that `numberAt` reads from. Returns how many numbers the entry holds. */
   open(e: number): number {
     this.members.value(e, this.value);
     return this.value.len / NUMBER_BYTES;
@@ -108,7 +108,7 @@ export class KeyNumbers {
     return this.value.view.getFloat64(this.value.off + i * NUMBER_BYTES);
   }
 
-  /** A copy of the key of an entry. */
+  /** Returns a copy of an entry's key. */
   keyOf(e: number): Buffer {
     this.members.key(e, this.key);
     return this.key.copy();
@@ -123,7 +123,7 @@ export class KeyNumbers {
     return this.table === NONE ? NONE : this.members.random(this.table, this.random);
   }
 
-  /** One step of a scan, as in SSCAN: visits about `count` entries and returns the next cursor, 0 at the end. */
+  /** Visits about `count` entries starting at `cursor`, as SSCAN does. Returns the next cursor, or 0 at the end. */
   scan(cursor: number, count: number, visit: (e: number) => void): number {
     return this.count === 0 ? 0 : this.members.scan(this.table, cursor, count, visit);
   }

@@ -15,7 +15,7 @@ import { NO_MEMORY, OutOfMemoryError } from '../memory/segment-pool.js';
 import { allocate } from '../scratch.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 
-/** Initial estimates: the bytes per element, the number of elements, and a cap on the first buffer. */
+/** Estimates that size the initial buffers. The byte buffer starts with at most MAX_INITIAL_BYTES. */
 const TYPICAL_BYTES = 12;
 const TYPICAL_COUNT = 7;
 const MAX_INITIAL_BYTES = 1 << 20;
@@ -70,7 +70,7 @@ export class Copies {
     reply.bulk(this.bytes, this.view, at, this.offsets[i + 1] - at);
   }
 
-  /** Writes all copies as an array reply. */
+  /** Writes all elements as an array reply. */
   writeAll(reply: ReplyWriter): void {
     reply.arrayHeader(this.count);
     for (let i = 0; i < this.count; i++) this.write(i, reply);

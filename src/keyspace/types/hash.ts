@@ -23,7 +23,7 @@ import { kindOf, recordOf, setKind } from './record.js';
 export class HashCursor {
   readonly field = new Slice();
   readonly value = new Slice();
-  /** `r` is the address of the hash's record. `isTable` is true if the hash is encoded as a hash table. */
+  /** The address of the hash's fixed-size record (see record.ts). */
   r = 0;
   isTable = false;
   p = 0;
@@ -73,7 +73,7 @@ export class HashType {
       : this.members.find(r, field) !== 0;
   }
 
-  /** Sets a field. Returns true if it is new. */
+  /** Sets the value of a field. Returns true if the field is new. */
   set(e: number, field: Slice, value: Slice): boolean {
     const { limits, listpacks } = this;
     const r = recordOf(this.arena, e);
@@ -172,7 +172,10 @@ export class HashType {
     this.members.value(m, cursor.value);
   }
 
-  /** HSCAN: emits about `count` fields of a table, or a whole listpack. Returns the next cursor, or 0 at the end. */
+  /**
+   * Implements HSCAN. Passes about `count` fields to `sink`, or all fields if the hash is a listpack. Returns the next
+   * cursor, or 0 at the end.
+   */
   scan(e: number, cursor: number, count: number, sink: FieldSink): number {
     const r = recordOf(this.arena, e);
     const { iterator } = this;
@@ -190,7 +193,7 @@ export class HashType {
 
   // ---- random fields -------------------------------------------------------
 
-  /** Points the slices of `cursor` at a random field. The hash must not be empty. */
+  /** Sets `cursor.field` and `cursor.value` to a random field and its value. The hash must not be empty. */
   random(e: number, random: () => number, cursor: HashCursor): void {
     const { listpacks } = this;
     const r = recordOf(this.arena, e);

@@ -6,9 +6,12 @@
  */
 
 export class TypeLimits {
-  /** list-max-listpack-size: −1 to −5 limit a node to 4 to 64 KiB; a positive value limits its number of elements. */
+  /**
+   * The `list-max-listpack-size` setting. Values from −1 to −5 limit a list node to 4, 8, 16, 32 or 64 KiB. A positive
+   * value limits the number of elements per node.
+   */
   listMaxListpackSize = -2;
-  /** DEBUG QUICKLIST-PACKED-THRESHOLD: an element of at least this size gets its own node. */
+  /** A list element of at least this many bytes is stored in its own node. Set by DEBUG QUICKLIST-PACKED-THRESHOLD. */
   listPackedThreshold = 1 << 30;
   hashMaxListpackEntries = 512;
   hashMaxListpackValue = 64;
@@ -17,7 +20,10 @@ export class TypeLimits {
   zsetMaxListpackValue = 64;
   /** The maximum size of a HyperLogLog in the sparse encoding, including its header. */
   hllSparseMaxBytes = 3000;
-  /** The maximum size and number of entries of a stream node, including deleted entries. 0 means no limit. */
+  /**
+   * The `stream-node-max-bytes` and `stream-node-max-entries` settings. Deleted entries count towards both limits, and
+   * 0 means no limit.
+   */
   streamNodeMaxBytes = 4096;
   streamNodeMaxEntries = 100;
 }

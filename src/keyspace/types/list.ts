@@ -39,18 +39,18 @@ export class ListType {
     this.lists.push(recordOf(this.arena, e), side, value);
   }
 
-  /** An upper bound on the size of the element at one end. */
+  /** Returns an upper bound on the size in bytes of the first (LEFT) or last (RIGHT) element. */
   bytesAtEnd(e: number, side: Side): number {
     const { nodes } = this.lists;
     return nodes.bytes(nodes.end(recordOf(this.arena, e), side));
   }
 
-  /** Passes the element at one end to `sink` and removes it. The list must not be empty. */
+  /** Removes the first (LEFT) or last (RIGHT) element and passes it to `sink`. The list must not be empty. */
   pop(e: number, side: Side, sink: ElementSink): void {
     this.lists.pop(recordOf(this.arena, e), side, sink);
   }
 
-  /** Removes the element at one end without reading it. */
+  /** Removes the first (LEFT) or last (RIGHT) element without reading it. */
   dropEnd(e: number, side: Side): void {
     this.lists.dropEnd(recordOf(this.arena, e), side);
   }
@@ -88,7 +88,8 @@ export class ListType {
   // ---- searching -----------------------------------------------------------
 
   /**
-   * LPOS: starts a search from one end that compares at most `maxCompared` elements. Call `nextFound` for each match.
+   * Starts an LPOS search for `value` at the `from` end of the list. The search compares at most `maxCompared`
+   * elements. Call `nextFound` to get each match.
    */
   search(e: number, value: Slice, from: Side, maxCompared: number): void {
     const r = recordOf(this.arena, e);
@@ -113,7 +114,7 @@ export class ListType {
 
   // ---- modification --------------------------------------------------------
 
-  /** LSET: returns false if the index is out of range. */
+  /** Replaces the element at `index` (LSET). Returns false if the index is out of range. */
   set(e: number, index: number, value: Slice): boolean {
     const r = recordOf(this.arena, e);
     if (!this.lists.seek(r, index, this.cursor)) return false;

@@ -22,7 +22,10 @@ import {
   SEG_SHIFT,
 } from '../entry.js';
 
-/** The offset of the key within a member, or within an entry without a long key, computed from its `meta` word. */
+/**
+ * Returns the byte offset of the key within an entry, given the entry's `meta` word. Valid for all member entries, and
+ * for key entries that do not have the LONG flag.
+ */
 export function keyStart(meta: number): number {
   return HEADER_BYTES + (meta & EXTRA) + ((meta & LONG) << 1);
 }

@@ -26,7 +26,7 @@ const MAX_INTSET = 1 << 30;
 /** An iterator over a set. Each step sets `member`. */
 export class SetCursor {
   readonly member = new Slice();
-  /** `r` is the address of the set's record. `isTable` is true if the set is encoded as a hash table. */
+  /** The address of the set's fixed-size record (see record.ts). */
   r = 0;
   isTable = false;
   index = 0;
@@ -136,7 +136,10 @@ export class SetType {
     return true;
   }
 
-  /** SSCAN: emits about `count` members of a table, or a whole intset. Returns the next cursor, or 0 at the end. */
+  /**
+   * Implements SSCAN. Passes about `count` members to `sink`, or all members if the set is an intset. Returns the next
+   * cursor, or 0 at the end.
+   */
   scan(e: number, cursor: number, count: number, sink: ElementSink): number {
     const { iterator } = this;
     const { member } = iterator;

@@ -34,17 +34,20 @@ export const SAME = 0;
 export const ADDED = 1;
 export const UPDATED = 2;
 
-/** Integral scores up to this magnitude are stored in a listpack as integers, even if %.17g would use an exponent. */
+/**
+ * Whole-number scores up to this magnitude are stored in a listpack as integers, even if the `%.17g` format would print
+ * them with an exponent.
+ */
 const MAX_INTEGER_SCORE = 2 ** 62;
 
 /** An iterator over a sorted set. `seek` and `step` set `member` and `score`. */
 export class ScoreCursor {
   readonly member = new Slice();
   score = 0;
-  /** `r` is the address of the sorted set's record. `isTree` is true if the sorted set is encoded as a tree. */
+  /** The address of the sorted set's fixed-size record (see record.ts). */
   r = 0;
   isTree = false;
-  /** In a listpack: the offsets of the current member and of the next one. */
+  /** In the listpack encoding, `p` is the offset of the current member and `q` is the offset of the next member. */
   p = 0;
   q = 0;
   readonly tree = new TreeCursor();
@@ -130,7 +133,10 @@ export class SortedSetType {
     return ADDED;
   }
 
-  /** Adds a member while a tree is being loaded; `loader` inserts it into the tree. Returns false for a duplicate. */
+  /**
+   * Adds a member to the hash table during loading, and passes it to `loader` for insertion into the tree. Returns
+   * false if the member already exists.
+   */
   build(e: number, member: Slice, score: number, loader: ScoreTreeLoader): boolean {
     const r = recordOf(this.arena, e);
     if (this.members.find(r, member) !== 0) return false;
@@ -303,7 +309,9 @@ export class SortedSetType {
     return true;
   }
 
-  /** Moves a cursor by one rank and reads that member. Returns false past either end. */
+  /**
+   * Moves a cursor to the adjacent member and reads it. Returns false if there are no more members in that direction.
+   */
   step(cursor: ScoreCursor, towards: Side): boolean {
     if (cursor.isTree) {
       const m = towards === RIGHT ? this.tree.next(cursor.tree) : this.tree.previous(cursor.tree);
@@ -334,7 +342,10 @@ export class SortedSetType {
     cursor.q = listpacks.skip(cursor.r, at);
   }
 
-  /** ZSCAN: emits about `count` members of a table, or a whole listpack. Returns the next cursor, or 0 at the end. */
+  /**
+   * Implements ZSCAN. Passes about `count` members to `sink`, or all members if the sorted set is a listpack. Returns
+   * the next cursor, or 0 at the end.
+   */
   scan(e: number, cursor: number, count: number, sink: ScoreSink): number {
     const { iterator } = this;
     if (kindOf(this.arena, e) === ZSET_LISTPACK) {

@@ -26,7 +26,8 @@ import { GROUPS, type StreamNodes } from './structures/stream-nodes.js';
 export { PendingCursor } from './stream-pending.js';
 
 /**
- * The offsets of the fields to the left of ┃ in the diagram above, counted backwards from ┃ in units of eight bytes.
+ * Offsets of the fields to the left of ┃ in the diagram above. Each offset is in 8-byte units and is subtracted from
+ * the address of the group or consumer.
  */
 const CONSUMERS = 4;
 const ENTRIES_READ = 5;
@@ -80,7 +81,7 @@ export class StreamGroups extends PendingEntries {
     return !isKept;
   }
 
-  /** Moves a group to another stream, such as a temporary one that is then freed lazily. */
+  /** Moves group `g` from stream `e` to stream `to`, for example to a temporary stream that is then freed lazily. */
   moveTo(e: number, g: number, to: number): void {
     if (this.unlink(e, g)) this.adopt(to, g);
   }
@@ -109,7 +110,7 @@ export class StreamGroups extends PendingEntries {
     return this.key;
   }
 
-  /** The name of a group or a consumer. */
+  /** Points `out` at the name of a group or consumer. */
   name(g: number, out: Slice): void {
     this.members.key(g, out);
   }
@@ -168,7 +169,7 @@ export class StreamGroups extends PendingEntries {
     return c;
   }
 
-  /** Deletes a consumer and its pending entries. Returns the number of those entries. */
+  /** Deletes a consumer and its pending entries. Returns the number of pending entries deleted. */
   removeConsumer(g: number, c: number): number {
     const count = this.pendingCount(c);
     for (let n = count; n > 0; n--) this.acknowledge(g, this.indexes.last(c - PENDING, this.cursor));
@@ -229,7 +230,7 @@ export class StreamGroups extends PendingEntries {
     return budget;
   }
 
-  /** Copies all groups into a record that has none. */
+  /** Copies all consumer groups from stream record `from` to stream record `to`, which must have no groups. */
   copy(from: number, to: number): void {
     const groups = new IndexCursor();
     for (let g = this.indexes.first(from + GROUPS, groups); g !== 0; g = this.indexes.next(groups))
@@ -254,7 +255,7 @@ export class StreamGroups extends PendingEntries {
     }
   }
 
-  /** Estimates the memory used by all groups from the first `samples` of them. */
+  /** Estimates the memory used by all groups by sampling the first `samples` groups. */
   memory(r: number, samples: number): number {
     const { arena, indexes } = this;
     const iterator = new IndexCursor();

@@ -6,18 +6,21 @@
  * stream, its groups and its consumers have no hooks; they are small, so the snapshot copies them at the start.
  */
 export interface StreamGuard {
-  /** A node was added. It is the last node, unless XSETID has lowered the stream's last ID. */
+  /** Called after a node is added. The new node is the last one, unless XSETID has lowered the stream's last ID. */
   nodeAdded(r: number, node: number): void;
-  /** A node is about to gain or lose an entry. */
+  /** Called before an entry is added to or deleted from a node. */
   nodeChanging(r: number, node: number): void;
-  /** A node is about to be removed. Returns true if the guard takes ownership of it and will call `release`. */
+  /**
+   * Called before a node is removed. Returns true if the guard takes ownership of the node and will call `release`
+   * later.
+   */
   nodeRemoving(r: number, node: number): boolean;
-  /** A pending entry was added to a consumer. */
+  /** Called after pending entry `p` is added to consumer `c`. */
   pendingAdded(c: number, p: number): void;
-  /** A pending entry is about to be redelivered or claimed (`pendingChanging`), or acknowledged (`pendingRemoving`). */
+  /** Called before a pending entry is redelivered or claimed. */
   pendingChanging(c: number, p: number): void;
   pendingRemoving(c: number, p: number): void;
   consumerAdded(g: number, c: number): void;
-  /** A group is about to be removed. Returns true if the guard takes ownership of it. */
+  /** Called before a group is removed. Returns true if the guard takes ownership of the group. */
   groupRemoving(g: number): boolean;
 }

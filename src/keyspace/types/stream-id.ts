@@ -18,7 +18,7 @@ const MINUS = 45;
 const PLUS = 43;
 const ZERO = 48;
 const SPACE = 32;
-/** Two numbers of up to 20 digits, and a dash. */
+/** The maximum length of a formatted ID: two 20-digit numbers and a dash. */
 const TEXT_BYTES = 41;
 /** The maximum length of an ID that Redis parses. */
 const PARSE_MAX = 127;
@@ -35,7 +35,7 @@ export class StreamId {
   seqLow = 0;
   private readonly digits = new Uint8Array(TEXT_BYTES);
   private readonly digitsView = viewOf(this.digits);
-  /** The result of `parseHalf`. */
+  /** `parseHalf` stores its 64-bit result in `high` and `low`. */
   private high = 0;
   private low = 0;
 
@@ -51,7 +51,7 @@ export class StreamId {
     return this.set(other.msHigh, other.msLow, other.seqHigh, other.seqLow);
   }
 
-  /** Sets this to the lowest possible ID. */
+  /** Sets this ID to 0-0, the lowest possible value. */
   min(): this {
     return this.set(0, 0, 0, 0);
   }
@@ -60,12 +60,12 @@ export class StreamId {
     return this.set(WORD_MAX, WORD_MAX, WORD_MAX, WORD_MAX);
   }
 
-  /** Sets this to the first ID of a Unix time in ms. */
+  /** Sets this ID to `<ms>-0`, the first ID of the given millisecond. */
   time(ms: number): this {
     return this.set(Math.floor(ms / TWO_32), ms % TWO_32, 0, 0);
   }
 
-  /** The time as a double, rounded beyond 2^53. */
+  /** The millisecond part as a double. Values above 2^53 are rounded. */
   get ms(): number {
     return this.msHigh * TWO_32 + this.msLow;
   }

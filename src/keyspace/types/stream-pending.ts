@@ -17,7 +17,7 @@ import type { StreamId } from './stream-id.js';
 import { type OrderedIndex, IndexCursor } from './structures/ordered-index.js';
 import { ID_BYTES, type StreamNodes } from './structures/stream-nodes.js';
 
-/** The index of pending entries is stored this many 8-byte units before the address of a group or consumer. */
+/** The offset of the PEL index in a group or consumer. The index is at `address - PENDING`, in 8-byte units. */
 export const PENDING = 2;
 
 const P_OWNER = 0;
@@ -25,7 +25,10 @@ const P_DELIVERIES = 1;
 const P_DELIVERED_AT = 5;
 const P_ID = 24;
 export const PENDING_BYTES = 48;
-/** The bits of the delivery count above 32 are stored in the high bits of `meta`, which the index ignores. */
+/**
+ * A delivery count can exceed 32 bits. Its high bits are stored in `meta` starting at this bit, where the ordered index
+ * ignores them.
+ */
 const DELIVERIES_SHIFT = 8;
 const TWO_32 = 0x100000000;
 
@@ -57,7 +60,7 @@ export class PendingEntries {
     return this.indexes.count(gOrC - PENDING);
   }
 
-  /** Returns the pending entry of a group with this ID, or 0. */
+  /** Returns the entry with this ID in the group's PEL, or 0 if there is none. */
   findPending(g: number, id: StreamId): number {
     id.write(this.sought.view, 0);
     return this.indexes.find(g - PENDING, id.ms, this.sought);
@@ -133,7 +136,7 @@ export class PendingEntries {
     return this.key.set(this.arena.u8[seg], this.arena.view[seg], ((p & SEG_MASK) << 3) + P_ID, ID_BYTES);
   }
 
-  /** Removes a pending entry of a group. */
+  /** Removes a pending entry from the PELs of its group and its consumer, and frees it. */
   acknowledge(g: number, p: number): void {
     const { guard } = this.nodes;
     if (guard !== null) guard.pendingRemoving(this.owner(p), p);

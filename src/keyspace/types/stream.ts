@@ -65,7 +65,7 @@ export class StreamType {
     return this.nodes.length(recordOf(this.arena, e));
   }
 
-  /** The last generated ID. Like `firstId` and `maxDeletedId`, it is 0-0 if there is none. */
+  /** Reads the last generated ID into `out`. The ID is 0-0 if none has been generated. */
   lastId(e: number, out: StreamId): StreamId {
     return this.nodes.readId(recordOf(this.arena, e), LAST_ID, out);
   }
@@ -117,7 +117,10 @@ export class StreamType {
     if (length === 1) nodes.writeId(r, FIRST_ID, id);
   }
 
-  /** XDEL: deletes an entry and updates the first and the maximum deleted ID. Returns false if it does not exist. */
+  /**
+   * Deletes an entry (XDEL) and updates the stream's first ID and maximum deleted ID. Returns false if the entry does
+   * not exist.
+   */
   remove(e: number, id: StreamId): boolean {
     const { nodes, iterator } = this;
     if (!this.has(e, id)) return false;
@@ -145,7 +148,7 @@ export class StreamType {
     nodes.setCounts(node, live - 1, nodes.deleted(node) + 1);
   }
 
-  /** Updates the recorded ID of the first entry. */
+  /** Recomputes the stream's first ID after a deletion. */
   private updateFirstId(e: number): void {
     const { iterator } = this;
     this.seek(e, this.minId, this.maxId, RIGHT, iterator);
@@ -253,7 +256,10 @@ export class StreamType {
     return this.reader.next(cursor);
   }
 
-  /** Reads the next field and value of the current entry. Call it `fieldCount` times. Valid until the next write. */
+  /**
+   * Reads the next field name and value of the current entry. Call this `fieldCount` times per entry. The slices are
+   * valid until the next write.
+   */
   field(cursor: StreamCursor, name: Slice, value: Slice): void {
     this.reader.field(cursor, name, value);
   }

@@ -125,7 +125,7 @@ export class TypeValues {
     this.ops = opsOfKinds(this);
   }
 
-  /** Frees everything that a record points to. */
+  /** Frees all memory owned by the collection at `r`. */
   free(kind: Kind, r: number): void {
     this.freeSome(kind, r, Number.MAX_SAFE_INTEGER);
   }
@@ -140,7 +140,7 @@ export class TypeValues {
     return this.ops[kind].freeSome(r, budget);
   }
 
-  /** Fills the zeroed record `to` with a deep copy of the record `from`. */
+  /** Makes a deep copy of the collection at `from`. The destination record `to` must be zeroed. */
   copy(kind: Kind, from: number, to: number): void {
     this.ops[kind].copy(from, to);
   }

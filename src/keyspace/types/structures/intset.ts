@@ -26,7 +26,7 @@ export const INTSET_HEADER = 8;
 const SMALL_BLOCK = 32;
 
 export class Intsets {
-  /** The index of the value that was searched for last, or its insertion point. */
+  /** Set by `has` to the index of the value, or to its insertion point if the value was not found. */
   private index = 0;
 
   constructor(readonly arena: Arena) {}
@@ -35,7 +35,7 @@ export class Intsets {
     return this.arena.i32[r >>> SEG_SHIFT][((r & SEG_MASK) << 1) + COUNT];
   }
 
-  /** The bytes per integer. 0 until the first integer is added. */
+  /** The size of each integer in bytes, or 0 if no integer has been added yet. */
   width(r: number): number {
     return this.arena.i32[r >>> SEG_SHIFT][((r & SEG_MASK) << 1) + WIDTH];
   }
@@ -146,7 +146,7 @@ export class Intsets {
     this.put(r, block, count, width);
   }
 
-  /** Sets `out` to the decimal digits of the integer at `index`. */
+  /** Converts the integer at `index` to a decimal string in `out`. */
   read(r: number, index: number, out: Slice): void {
     const block = this.block(r);
     const width = this.width(r);
@@ -164,7 +164,10 @@ export class Intsets {
     out.set(this.arena.u8[seg], this.arena.view[seg], (block & SEG_MASK) << 3, bytes);
   }
 
-  /** Fills an empty record with a copy of validated integers, which must be sorted and of this width. */
+  /**
+   * Initializes the empty intset `r` with a copy of `count` integers from `u8`. The integers must be validated, sorted
+   * and `width` bytes each.
+   */
   adopt(r: number, u8: Uint8Array, off: number, count: number, width: number): void {
     const { arena } = this;
     const bytes = count * width;
@@ -186,7 +189,10 @@ export class Intsets {
     this.put(r, 0, 0, 0);
   }
 
-  /** Empties the record and returns its block, for conversion to a hash table. The caller frees the block. */
+  /**
+   * Resets the intset to empty and returns its data block, which the caller must free. Used when converting to a hash
+   * table.
+   */
   detach(r: number): number {
     const block = this.block(r);
     this.put(r, 0, 0, 0);

@@ -46,7 +46,7 @@ const ENTRY_OVERHEAD = 8;
 const MERGED_OVERHEAD = 11;
 
 export class ListNodes {
-  /** The offset within the node of the hole that `splice` or `open` made. */
+  /** The byte offset, from the start of the node, of the space that the last `splice` or `open` call reserved. */
   hole = 0;
 
   constructor(
@@ -132,12 +132,15 @@ export class ListNodes {
     return fill >= 0 ? SIZE_SAFETY_LIMIT : NODE_BYTES[Math.min(-fill, NODE_BYTES.length) - 1];
   }
 
-  /** Returns true if `node` is not 0 and can take another value (`_quicklistNodeAllowInsert`). */
+  /** Returns true if `node` is not 0 and has room for `value` (`_quicklistNodeAllowInsert`). */
   allows(node: number, value: ListpackValue): boolean {
     return node !== 0 && this.admits(this.bytes(node), this.count(node), value);
   }
 
-  /** Returns true if a node with this size and count can take a value, within both Redis' limit and the block size. */
+  /**
+   * Returns true if `value` can be added to a node that holds `count` entries in `bytes` bytes. Checks both Redis' node
+   * limits and the maximum block size.
+   */
   private admits(bytes: number, count: number, value: ListpackValue): boolean {
     const fill = this.limits.listMaxListpackSize;
     const max =
@@ -197,8 +200,8 @@ export class ListNodes {
   }
 
   /**
-   * Passes the element at one end to `sink` and removes it. `out` is used as a scratch slice. The list must not be
-   * empty.
+   * Removes the first (LEFT) or last (RIGHT) element and passes it to `sink`. `out` is used as a scratch slice. The
+   * list must not be empty.
    */
   pop(r: number, side: Side, out: Slice, sink: ElementSink): void {
     const rw = this.arena.i32[r >>> SEG_SHIFT];
@@ -223,7 +226,10 @@ export class ListNodes {
 
   // ---- modifying a node ----------------------------------------------------
 
-  /** Opens a hole of `n` bytes at one end of a node and sets `hole`. Returns the node, which may have moved. */
+  /**
+   * Reserves `n` bytes at one end of a node and stores their offset in `hole`. Returns the node's address, which may
+   * have changed.
+   */
   open(r: number, node: number, side: Side, n: number): number {
     const w = this.arena.i32[node >>> SEG_SHIFT];
     const i = (node & SEG_MASK) << 1;
@@ -240,7 +246,10 @@ export class ListNodes {
     return node;
   }
 
-  /** Replaces `cut` bytes at `p` with a hole of `put` bytes. The caller updates the counts. */
+  /**
+   * Replaces `cut` bytes at offset `p` with `put` uninitialized bytes, and stores their offset in `hole`. Returns the
+   * node's address, which may have changed. The caller updates the element counts.
+   */
   splice(r: number, node: number, p: number, cut: number, put: number): number {
     const w = this.arena.i32[node >>> SEG_SHIFT];
     const i = (node & SEG_MASK) << 1;
@@ -264,7 +273,10 @@ export class ListNodes {
     return node;
   }
 
-  /** Like `splice`, but into a new block. The gap goes on the side where further pushes are expected. */
+  /**
+   * Like `splice`, but copies the node into a new block. The free space is placed on the side where further pushes are
+   * expected.
+   */
   private rebuild(r: number, node: number, p: number, cut: number, put: number): number {
     const arena = this.arena;
     const bytes = this.bytes(node) + put - cut;
@@ -324,7 +336,10 @@ export class ListNodes {
     return node;
   }
 
-  /** Points a link of `neighbour` at `to`. If `neighbour` is 0, sets the head or tail of the list instead. */
+  /**
+   * Sets the previous or next pointer of `neighbour` to `to`. If `neighbour` is 0, sets the tail or head of the list
+   * instead.
+   */
   private setLink(r: number, neighbour: number, link: number, to: number): void {
     if (neighbour !== 0) this.arena.i32[neighbour >>> SEG_SHIFT][((neighbour & SEG_MASK) << 1) + link] = to;
     else this.arena.i32[r >>> SEG_SHIFT][((r & SEG_MASK) << 1) + (link === N_NEXT ? R_HEAD : R_TAIL)] = to;
@@ -359,7 +374,10 @@ export class ListNodes {
     this.arena.free(node);
   }
 
-  /** Moves the `count` elements from offset `p` on into a new node on the right. */
+  /**
+   * Splits a node at offset `p`. The `count` elements after that offset move to a new node, which is linked after
+   * `node`.
+   */
   split(r: number, node: number, p: number, count: number): void {
     const n = this.stop(node) - p;
     const right = this.add(r, node, RIGHT, n);

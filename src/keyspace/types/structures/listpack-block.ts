@@ -147,7 +147,10 @@ export class Listpacks {
     this.splice(r, p, q - p, 0, -n);
   }
 
-  /** Fills an empty record with a copy of entries that `checkListpack` has validated. */
+  /**
+   * Initializes the empty listpack `r` with a copy of `count` entries from `u8`. The entries must have passed
+   * `checkListpack`.
+   */
   adopt(r: number, u8: Uint8Array, off: number, bytes: number, count: number): void {
     if (count === 0) return;
     this.splice(r, 0, 0, bytes, count);
@@ -162,7 +165,7 @@ export class Listpacks {
     this.adopt(to, this.arena.u8[block >>> SEG_SHIFT], off, this.end(from), this.count(from));
   }
 
-  /** Replaces `cut` bytes at `p` with a hole of `put` bytes, and adds `by` to the count. */
+  /** Replaces `cut` bytes at offset `p` with `put` uninitialized bytes, and adds `by` to the entry count. */
   private splice(r: number, p: number, cut: number, put: number, by: number): void {
     const { arena } = this;
     const used = this.end(r);
@@ -185,7 +188,7 @@ export class Listpacks {
     w[i + COUNT] += by;
   }
 
-  /** Frees the block and resets the record to empty. */
+  /** Frees the data block and resets the listpack to empty. */
   clear(r: number): void {
     const w = this.arena.i32[r >>> SEG_SHIFT];
     const i = (r & SEG_MASK) << 1;
@@ -193,7 +196,10 @@ export class Listpacks {
     w[i + BLOCK] = w[i + USED] = w[i + COUNT] = 0;
   }
 
-  /** Empties the record and returns its block, for conversion to another encoding. The caller frees the block. */
+  /**
+   * Resets the listpack to empty and returns its data block, which the caller must free. Used when converting to
+   * another encoding.
+   */
   detach(r: number): number {
     const w = this.arena.i32[r >>> SEG_SHIFT];
     const i = (r & SEG_MASK) << 1;
@@ -202,7 +208,7 @@ export class Listpacks {
     return block;
   }
 
-  /** The arena bytes used in addition to the record. */
+  /** The number of bytes allocated for the listpack's data block. */
   memory(r: number): number {
     const block = this.block(r);
     return block === 0 ? 0 : this.arena.capacity(block);

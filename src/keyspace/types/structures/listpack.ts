@@ -18,11 +18,14 @@
 import { copyBytes, sameBytes } from '../../../base/bytes.js';
 import type { Slice } from '../../../base/slice.js';
 
-/** The size of a listpack's header, and of the header plus the terminator. */
+/** LISTPACK_HEADER is the size of the header in bytes. LISTPACK_FRAME also includes the terminator. */
 export const LISTPACK_HEADER = 6;
 export const LISTPACK_FRAME = 7;
 const LISTPACK_END = 0xff;
-/** The count in the header when there are too many entries for 16 bits. The reader must then count them. */
+/**
+ * The header stores this count when the number of entries does not fit in 16 bits. A reader must then count the entries
+ * itself.
+ */
 const LISTPACK_COUNT_UNKNOWN = 65_535;
 
 const TEXT_6 = 0x80;
@@ -71,13 +74,13 @@ function contentBytes(u8: Uint8Array, view: DataView, p: number): number {
   return b === INT_64 ? 9 : b - TEXT_32 + 2;
 }
 
-/** The offset after the entry at p. */
+/** Returns the offset just after the entry at `p`. */
 export function skipEntry(u8: Uint8Array, view: DataView, p: number): number {
   const n = contentBytes(u8, view, p);
   return p + n + backlenBytes(n);
 }
 
-/** The offset of the entry that ends at p. */
+/** Returns the offset of the entry that ends at `p`. */
 export function entryBefore(u8: Uint8Array, p: number): number {
   let q = p - 1;
   let n = u8[q] & 127;
@@ -86,7 +89,7 @@ export function entryBefore(u8: Uint8Array, p: number): number {
 }
 
 /**
- * Sets `out` to the string in the entry at `p`, or to the digits of its integer. Returns the offset after the entry.
+ * Reads the entry at `p` into `out`. An integer is converted to a decimal string. Returns the offset after the entry.
  */
 export function readEntry(u8: Uint8Array, view: DataView, p: number, out: Slice): number {
   const b = u8[p];
@@ -142,7 +145,7 @@ export class ListpackValue {
   /** The length of the value as a string. */
   length = 0;
   isInteger = false;
-  /** The integer as a double (rounded beyond 2^53), and exactly as two 32-bit halves. */
+  /** `n` is the integer as a double, rounded above 2^53. `hi` and `lo` hold the exact value as two 32-bit halves. */
   n = 0;
   hi = 0;
   lo = 0;
@@ -179,7 +182,7 @@ export class ListpackValue {
     return (this.bytes = this.content + 1);
   }
 
-  /** Writes the entry at p; returns the offset after it. */
+  /** Writes the encoded entry at offset `p`. Returns the offset after the entry. */
   write(u8: Uint8Array, view: DataView, p: number): number {
     const stop = p + this.bytes;
     if (this.isInteger) this.writeInteger(u8, view, p);

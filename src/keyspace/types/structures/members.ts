@@ -30,7 +30,10 @@ export class TableCursor {
   next = 0;
 }
 
-/** Observes changes to a large collection while a snapshot writes it incrementally. `t` is the table record. */
+/**
+ * Observes changes to a large collection while a snapshot writes it incrementally. `t` is the address of the
+ * collection's hash table.
+ */
 export interface MemberGuard {
   memberAdded(t: number, m: number): void;
   memberChanging(t: number, m: number): void;
@@ -92,7 +95,7 @@ export class Members {
     return m;
   }
 
-  /** Points `out` at the member, or at the field name in a hash. */
+  /** Points `out` at the bytes of a set or sorted set member, or at the name of a hash field. */
   key(m: number, out: Slice): void {
     const seg = m >>> SEG_SHIFT;
     const w = this.arena.i32[seg];
@@ -199,14 +202,17 @@ export class Members {
     this.touched = sum;
   }
 
-  /** A step of SSCAN, HSCAN or ZSCAN: visits about `count` members; returns the next cursor, 0 at the end. */
+  /**
+   * Performs one step of SSCAN, HSCAN or ZSCAN, visiting about `count` members. Returns the next cursor, or 0 at the
+   * end.
+   */
   scan(t: number, cursor: number, count: number, visit: (m: number) => void): number {
     let visited = 0;
     const counted = (m: number): void => {
       visited++;
       visit(m);
     };
-    let rounds = count * 10; // as in Redis, so that a sparse table does not block the server
+    let rounds = count * 10; // Redis' limit, so that a sparse table cannot block the server
     do cursor = this.tables.scan(t, cursor, counted);
     while (cursor !== 0 && --rounds > 0 && visited < count);
     return cursor;
@@ -224,7 +230,7 @@ export class Members {
     }
   }
 
-  /** Copies all members, with value and score, into the empty table of another record. */
+  /** Copies all members, including their values or scores, from hash table `from` to the empty hash table `to`. */
   copy(from: number, to: number, cursor: TableCursor): void {
     const { arena } = this;
     this.start(cursor);
@@ -237,7 +243,7 @@ export class Members {
     }
   }
 
-  /** The used size of a member's entry, in bytes. */
+  /** The size of a member's entry in bytes, excluding unused capacity. */
   private bytes(m: number): number {
     const w = this.arena.i32[m >>> SEG_SHIFT];
     const i = (m & SEG_MASK) << 1;
@@ -248,7 +254,7 @@ export class Members {
 
   /** Estimates the memory used by the members and buckets from the first `samples` members. */
   memory(t: number, cursor: TableCursor, samples = Number.POSITIVE_INFINITY): number {
-    const buckets = this.arena.i32[t >>> SEG_SHIFT][(t & SEG_MASK) << 1]; // the first word of a table's record
+    const buckets = this.arena.i32[t >>> SEG_SHIFT][(t & SEG_MASK) << 1]; // word 0 holds the address of the buckets
     if (buckets === 0) return 0;
     let sum = 0;
     let seen = 0;

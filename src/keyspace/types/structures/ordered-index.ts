@@ -20,7 +20,10 @@ import { CHILD, COUNT, INNER_SCORES, KEYS, LEAF_SCORES, TreeNodes } from './tree
 const O_BLOCK = 0;
 const O_HEIGHT = 1;
 const O_COUNT = 2;
-/** ScoreTree expects its root this many 8-byte units after the record address that it is given. */
+/**
+ * ScoreTree reads its root pointer at `r + TREE` (in 8-byte units), so the index at address `o` is passed to ScoreTree
+ * as `o - TREE`.
+ */
 const TREE = 2;
 
 /**
@@ -153,7 +156,7 @@ export class OrderedIndex {
     return this.seekPosition(o, this.count(o) - 1, cursor);
   }
 
-  /** Advances to the next block. Like `previous`, it returns 0 at the end, and the cursor is then invalid. */
+  /** Advances the cursor and returns the next block. At the end, returns 0 and leaves the cursor invalid. */
   next(cursor: IndexCursor): number {
     if (cursor.leaf !== 0) return this.tree.next(cursor);
     return this.word(cursor.o, O_HEIGHT) > 0 ? 0 : this.arrayAt(cursor.o, ++cursor.at);
@@ -245,8 +248,8 @@ export class OrderedIndex {
   // ---- freeing and measuring ---------------------------------------------------
 
   /**
-   * Frees up to `budget` blocks of the index's own memory, and returns true when done. The index is unusable
-   * afterwards.
+   * Frees the index's array or tree nodes, but not the indexed blocks. Frees at most `budget` leaves per call and
+   * returns true when done. The index cannot be used afterwards.
    */
   clearSome(o: number, budget: number): boolean {
     const block = this.word(o, O_BLOCK);

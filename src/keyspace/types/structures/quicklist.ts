@@ -42,7 +42,7 @@ export class Quicklist {
     this.nodes.push(r, side, this.encoded);
   }
 
-  /** Passes the element at one end to `sink` and removes it. The list must not be empty. */
+  /** Removes the first (LEFT) or last (RIGHT) element and passes it to `sink`. The list must not be empty. */
   pop(r: number, side: Side, sink: ElementSink): void {
     this.nodes.pop(r, side, this.element, sink);
   }
@@ -55,7 +55,7 @@ export class Quicklist {
     this.nodes.addCount(r, node, 1);
   }
 
-  /** Removes the element at one end. The list must not be empty. */
+  /** Removes the first (LEFT) or last (RIGHT) element. The list must not be empty. */
   dropEnd(r: number, side: Side): void {
     const nodes = this.nodes;
     const node = nodes.end(r, side);
@@ -105,7 +105,10 @@ export class Quicklist {
     this.readAt(cursor.node, cursor.p, out);
   }
 
-  /** Moves a cursor by one element. Past either end, it returns false and sets `node` to 0. */
+  /**
+   * Moves a cursor by one element. If there are no more elements in that direction, sets `cursor.node` to 0 and returns
+   * false.
+   */
   step(cursor: ListCursor, towards: Side): boolean {
     const nodes = this.nodes;
     const { node, p } = cursor;
@@ -274,7 +277,7 @@ export class Quicklist {
     return removed;
   }
 
-  /** Removes `n` elements at one end. `n` must not exceed the length of the list. */
+  /** Removes the first (LEFT) or last (RIGHT) `n` elements. `n` must not exceed the length of the list. */
   cutEnd(r: number, side: Side, n: number): void {
     const nodes = this.nodes;
     while (n > 0) {
@@ -301,7 +304,7 @@ export class Quicklist {
     nodes.addCount(r, node, count);
   }
 
-  /** Copies a list into the empty record `to`, node by node. */
+  /** Copies the list `from` into the empty list `to`, node by node. */
   copy(from: number, to: number): void {
     const { element, nodes } = this;
     for (let node = nodes.end(from, LEFT); node !== 0; node = nodes.neighbour(node, RIGHT)) {
@@ -310,7 +313,7 @@ export class Quicklist {
     }
   }
 
-  /** Estimates the arena bytes used in addition to the record, from the first `samples` nodes. */
+  /** Estimates the memory used by all list nodes by sampling the first `samples` nodes. */
   memory(r: number, samples = Number.POSITIVE_INFINITY): number {
     const { nodes } = this;
     let sum = 0;

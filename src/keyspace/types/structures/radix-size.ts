@@ -10,7 +10,7 @@
 import { StreamId } from '../stream-id.js';
 
 const ID_BYTES = 16;
-/** The depth that stands for the root of the tree, used when a node has no fork above it. */
+/** A sentinel depth that is used as the parent of the topmost fork. */
 const ROOT = -1;
 
 export class RadixSize {
@@ -31,7 +31,10 @@ export class RadixSize {
     this.keys++;
   }
 
-  /** Records that the next ID diverges from the last at `depth`, and counts the nodes below, which are now final. */
+  /**
+   * Records that the new ID first differs from the previous ID at byte `depth`. Later IDs cannot change the subtree
+   * below that depth, so its nodes are added to `count`.
+   */
   private diverge(depth: number): void {
     const { forks } = this;
     this.count += nodesBelow(Math.max(depth, forks.at(-1) ?? ROOT), ID_BYTES);

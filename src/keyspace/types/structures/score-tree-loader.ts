@@ -13,7 +13,7 @@ export class ScoreTreeLoader {
   /** The members for the next leaf, in descending order. */
   private readonly pending = new Int32Array(LEAF_CAP);
   private count = 0;
-  /** The lowest member so far. */
+  /** The address of the lowest-sorting member added so far, or 0. */
   private lowest = 0;
 
   constructor(private readonly tree: ScoreTree) {}

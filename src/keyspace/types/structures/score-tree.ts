@@ -86,7 +86,10 @@ export class ScoreTree {
 
   // ---- ranks ---------------------------------------------------------------
 
-  /** Descends to the leaf for (score, m), and adds `by` to the subtree sizes on the path. */
+  /**
+   * Returns the leaf where member `m` with `score` belongs, and adds `by` to each subtree size on the path from the
+   * root.
+   */
   private descend(r: number, m: number, score: number, by: number): number {
     const { nodes } = this;
     let node = this.root(r);
@@ -195,8 +198,8 @@ export class ScoreTree {
   }
 
   /**
-   * Adds a first leaf with `n` members, given in descending order. Their scores must be set, and they must sort before
-   * all members in the tree.
+   * Inserts `n` members as a new leftmost leaf. `members` is in descending order. Their scores must already be set, and
+   * they must sort before all members in the tree.
    */
   prepend(r: number, members: Int32Array, n: number): void {
     const { nodes } = this;
@@ -235,7 +238,10 @@ export class ScoreTree {
     if (sibling !== 0) this.addChild(r, d - 1, this.pathNode[d], sibling, INNER_SCORES);
   }
 
-  /** Changes the score of a member, in place if its position stays the same. */
+  /**
+   * Changes a member's score. The update is done in place when possible. Otherwise the member is removed and
+   * reinserted.
+   */
   update(r: number, m: number, score: number): void {
     const { nodes } = this;
     const old = this.score(m);
@@ -313,7 +319,10 @@ export class ScoreTree {
     if (n * SPARSE < LEAF_CAP) this.rebalance(r, d, leaf);
   }
 
-  /** Records the new first member of a subtree in its ancestors, starting at depth `d` of the path. */
+  /**
+   * Updates the separator key after `m` has become the first member of a subtree. Searches the path upwards from depth
+   * `d` for the ancestor that stores this key.
+   */
   private newFirst(d: number, m: number, score: number): void {
     for (; d >= 0; d--) {
       const at = this.pathIndex[d];
@@ -325,7 +334,10 @@ export class ScoreTree {
     }
   }
 
-  /** Merges a sparse node at depth `d` of the path with a sibling, or frees an empty one, and continues upwards. */
+  /**
+   * Rebalances the underfull `node` at depth `d`. An empty node is freed, and any other is merged with a sibling if
+   * they fit. The parent may then be rebalanced too.
+   */
   private rebalance(r: number, d: number, node: number): void {
     const { nodes } = this;
     if (d === 0) return this.lowerRoot(r);
@@ -345,13 +357,13 @@ export class ScoreTree {
     if (left !== 0 && n + nodes.count(left) <= maxMerged) this.merge(r, d, at);
   }
 
-  /** Merges child `at` of the path's node at depth `d` − 1 into its left sibling. */
+  /** Merges child `at` of `pathNode[d - 1]` into its left sibling. */
   private merge(r: number, d: number, at: number): void {
     this.nodes.merge(this.pathNode[d - 1], at, d === this.height(r) - 1 ? LEAF_SCORES : INNER_SCORES);
     this.dropChild(r, d - 1, at);
   }
 
-  /** Removes child `at` from the inner node at depth `d` of the path. */
+  /** Removes child `at` from the inner node `pathNode[d]`. */
   private dropChild(r: number, d: number, at: number): void {
     const { nodes } = this;
     const node = this.pathNode[d];

@@ -25,13 +25,13 @@ import { StreamId } from '../stream-id.js';
 import { entryNumber, LISTPACK_FRAME, LISTPACK_HEADER, ListpackValue, skipEntry } from './listpack.js';
 import { type OrderedIndex, IndexCursor } from './ordered-index.js';
 
-/** Record fields, as indexes of doubles. */
+/** Offsets of the 64-bit float fields in a stream's record, in 8-byte units. */
 const R_LENGTH = 0;
 const R_ADDED = 1;
-/** Record fields, as indexes of 32-bit words. */
+/** Offsets of the node pointers in a stream's record, in 32-bit words. */
 const R_TAIL = 7;
 const R_HEAD = 11;
-/** The IDs in a record, as indexes of 32-bit words. */
+/** Offsets of the three IDs in a stream's record, in 32-bit words. */
 export const LAST_ID = 12;
 export const FIRST_ID = 16;
 export const MAX_DELETED_ID = 20;
@@ -44,11 +44,14 @@ const N_PREV = 1;
 const N_LISTPACK = 10;
 const N_TRIMMED = 11;
 const NODE_BYTES = 48;
-/** The byte offset of the ID in a node header, and the size of an ID. */
+/** The byte offset of the master ID in a node header. */
 const N_ID = 24;
 export const ID_BYTES = 16;
 
-/** The capacity of the first node doubles up to this size. Later nodes start with it. */
+/**
+ * The first node's capacity doubles until it reaches this many bytes. Later nodes are allocated at this size from the
+ * start.
+ */
 const MAX_PREALLOC = 4096;
 /** Shrinking a node is worth the copy only if it saves at least this many bytes. */
 const MIN_SHRINK_BYTES = 16;
@@ -111,7 +114,7 @@ export class StreamNodes {
     this.arena.f64[r >>> SEG_SHIFT][(r & SEG_MASK) + R_ADDED] = n;
   }
 
-  /** Reads an ID stored at word `at` of a record or a group. */
+  /** Reads the stream ID that is stored `at` 32-bit words after address `r`. */
   readId(r: number, at: number, out: StreamId): StreamId {
     const w = this.arena.i32[r >>> SEG_SHIFT];
     const i = ((r & SEG_MASK) << 1) + at;
@@ -179,7 +182,10 @@ export class StreamNodes {
     return this.number(node, this.skip(node, LISTPACK_HEADER));
   }
 
-  /** An offset before which all entries are known to be deleted, or 0. Trimming and iteration resume there. */
+  /**
+   * The offset in the listpack before which all entries are known to be deleted, or 0. Trimming and forward iteration
+   * start at this offset.
+   */
   trimmedOffset(node: number): number {
     return this.arena.i32[node >>> SEG_SHIFT][((node & SEG_MASK) << 1) + N_TRIMMED];
   }
@@ -188,7 +194,9 @@ export class StreamNodes {
     this.arena.i32[node >>> SEG_SHIFT][((node & SEG_MASK) << 1) + N_TRIMMED] = p;
   }
 
-  /** Sets the live and deleted counts. The rest of the listpack moves if their encoded size changes. */
+  /**
+   * Sets a node's live and deleted entry counts. If their encoded size changes, the rest of the listpack is shifted.
+   */
   setCounts(node: number, live: number, deleted: number): void {
     let shift = this.setInteger(node, LISTPACK_HEADER, live);
     shift += this.setInteger(node, this.skip(node, LISTPACK_HEADER), deleted);
@@ -225,7 +233,10 @@ export class StreamNodes {
     return this.arena.capacity(this.listpack(node));
   }
 
-  /** Ensures a capacity of `n` bytes. Allocates twice that, up to MAX_PREALLOC. */
+  /**
+   * Ensures that a node's listpack can hold `n` bytes. Below MAX_PREALLOC, up to twice that size is allocated to leave
+   * room for growth.
+   */
   reserve(node: number, n: number): void {
     if (n <= this.capacity(node)) return;
     const size = n >= MAX_PREALLOC ? n : Math.min(MAX_PREALLOC, n * 2);
@@ -289,7 +300,10 @@ export class StreamNodes {
     this.indexes.insert(r + NODES, node, this.idBytes(node, this.key));
   }
 
-  /** Points a link of `neighbour` at `to`. If `neighbour` is 0, sets the head or tail of the stream instead. */
+  /**
+   * Sets the previous or next pointer of `neighbour` to `to`. If `neighbour` is 0, sets the tail or head of the stream
+   * instead.
+   */
   private setLink(r: number, neighbour: number, link: number, to: number): void {
     if (neighbour !== 0) this.arena.i32[neighbour >>> SEG_SHIFT][((neighbour & SEG_MASK) << 1) + link] = to;
     else this.arena.i32[r >>> SEG_SHIFT][((r & SEG_MASK) << 1) + (link === N_NEXT ? R_HEAD : R_TAIL)] = to;
@@ -309,7 +323,10 @@ export class StreamNodes {
     return true;
   }
 
-  /** Returns the last node with a master ID <= `id`. If there is none, returns the first node for RIGHT, else 0. */
+  /**
+   * Returns the last node whose master ID is <= `id`. If there is no such node, returns the first node when `towards`
+   * is RIGHT, and 0 otherwise.
+   */
   find(r: number, id: StreamId, towards: Side): number {
     const tail = this.tail(r);
     if (tail === 0 || this.id(tail, this.seen).compare(id) <= 0) return tail;
@@ -362,7 +379,7 @@ export class StreamNodes {
 
   // ---- whole streams -----------------------------------------------------------
 
-  /** Copies all nodes and counters into a zeroed record. */
+  /** Copies the nodes, counters and IDs of stream `from` into the empty stream `to`. */
   copy(from: number, to: number): void {
     for (let node = this.head(from); node !== 0; node = this.next(node)) {
       const lp = this.listpack(node);
@@ -387,7 +404,7 @@ export class StreamNodes {
     return node === 0 && this.indexes.clearSome(r + NODES, budget);
   }
 
-  /** Estimates the memory used by all nodes from the first `samples` of them. */
+  /** Estimates the memory used by all nodes by sampling the first `samples` nodes. */
   memory(r: number, samples: number): number {
     let sum = 0;
     let seen = 0;

@@ -31,7 +31,7 @@ const TAIL_TRIES = 16;
 export const DELETED = 1;
 export const SAME_FIELDS = 2;
 
-/** An iterator over a range of a stream, with the current entry. */
+/** An iterator over a range of stream entries. `id` and `fieldCount` describe the current entry. */
 export class StreamCursor {
   readonly id = new StreamId();
   fieldCount = 0;
@@ -39,13 +39,19 @@ export class StreamCursor {
   readonly from = new StreamId();
   readonly to = new StreamId();
   towards: Side = RIGHT;
-  /** The current node, its master ID, the number and offset of its master fields, and the offset of its first entry. */
+  /**
+   * The state of the current node. `master` is its master ID, `masterCount` is the number of master fields, `names` is
+   * the offset of their names, and `first` is the offset of the first entry.
+   */
   node = 0;
   readonly master = new StreamId();
   masterCount = 0;
   names = 0;
   first = 0;
-  /** The current entry: its flags, its offset, the offset of its next field, and the number of unread fields. */
+  /**
+   * The state of the current entry. `start` is the entry's offset, `field` is the offset of the next field, and `left`
+   * is the number of unread fields.
+   */
   flags = 0;
   start = 0;
   field = 0;
@@ -59,7 +65,7 @@ export class StreamReader {
   private u8: Uint8Array = new Uint8Array(0);
   private view: DataView = new DataView(this.u8.buffer);
   private readonly last = new StreamCursor();
-  /** The result of `add`. */
+  /** `add` stores its 64-bit result in `high` and `low`. */
   private high = 0;
   private low = 0;
 
@@ -67,7 +73,9 @@ export class StreamReader {
 
   // ---- the node --------------------------------------------------------------
 
-  /** Selects the segment of a node's listpack and returns the listpack's offset in it. */
+  /**
+   * Points `u8` and `view` at the segment that holds a node's listpack. Returns the listpack's offset in that segment.
+   */
   private open(node: number): number {
     const lp = this.nodes.listpack(node);
     this.u8 = this.nodes.arena.u8[lp >>> SEG_SHIFT];
@@ -213,7 +221,7 @@ export class StreamReader {
     return out.setFrom(last.id);
   }
 
-  /** The start of the entry that ends at p. */
+  /** Returns the offset of the stream entry that ends at `p`. */
   private before(p: number): number {
     p = entryBefore(this.u8, p);
     for (let n = entryNumber(this.u8, this.view, p); n > 0; n--) p = entryBefore(this.u8, p);
@@ -252,7 +260,10 @@ export class StreamReader {
     cursor.left = cursor.fieldCount;
   }
 
-  /** Adds the delta at `p` to a 64-bit number, modulo 2^64. */
+  /**
+   * Adds the delta at offset `p` to the 64-bit number (`high`, `low`), modulo 2^64. Stores the sum in `this.high` and
+   * `this.low`.
+   */
   private add(p: number, high: number, low: number): void {
     const { u8, view } = this;
     const n = entryNumber(u8, view, p);

@@ -18,7 +18,10 @@ const END = 0xff;
 const COUNT_UNKNOWN = 65_535;
 /** Redis' size limit for a node when none is configured: 1 GiB. */
 const BYTES_MAX = 1 << 30;
-/** The maximum overhead of a new node with one entry, of an entry, and of a single name or value. */
+/**
+ * Upper bounds on the encoding overhead in bytes: per new node (NODE_FRAME_BYTES), per entry (FRAME_BYTES), and per
+ * field name or value (TEXT_FRAME_BYTES).
+ */
 const NODE_FRAME_BYTES = 32;
 const FRAME_BYTES = 40;
 const TEXT_FRAME_BYTES = 10;
@@ -31,7 +34,10 @@ export class StreamWriter {
   private readonly master = new StreamId();
   private readonly value = new Slice();
   private readonly other = new Slice();
-  /** The listpack being written, and the write offset. */
+  /**
+   * The segment that holds the listpack being written. `base` is the listpack's offset in the segment, and `p` is the
+   * write offset.
+   */
   private u8: Uint8Array = new Uint8Array(0);
   private view: DataView = new DataView(this.u8.buffer);
   private base = 0;
@@ -81,7 +87,7 @@ export class StreamWriter {
 
   // ---- the node --------------------------------------------------------------
 
-  /** Selects a node and moves the write offset to its end. */
+  /** Prepares to append to a node by moving the write offset to the end of its listpack. */
   private open(node: number): void {
     const { arena } = this.nodes;
     const lp = this.nodes.listpack(node);
@@ -92,7 +98,8 @@ export class StreamWriter {
   }
 
   /**
-   * Applies Redis' node limits: returns true if the open node can take an entry with `total` bytes of names and values.
+   * Returns true if the node limits allow appending an entry whose field names and values add up to `total` bytes. Call
+   * `open(node)` first.
    */
   private canAppend(node: number, total: number): boolean {
     const { u8, base, nodes } = this;

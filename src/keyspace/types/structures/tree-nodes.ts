@@ -18,7 +18,7 @@ import type { Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';
 import { LENS, LONG, META, SEG_MASK, SEG_SHIFT } from '../../entry.js';
 
-/** Node fields, as indexes of 32-bit words. */
+/** Offsets of the node fields, in 32-bit words. */
 export const COUNT = 0;
 export const NEXT = 1;
 export const PREV = 2;
@@ -28,12 +28,18 @@ export const SIZE = 104;
 
 export const LEAF_CAP = 84;
 export const INNER_CAP = 50;
-/** The offset of the scores in a node, in doubles. Methods also use it to distinguish leaves from inner nodes. */
+/**
+ * The offset of the score array in a leaf and in an inner node, in 8-byte units. The `scores` parameter takes one of
+ * these values, so it also identifies the node type.
+ */
 export const LEAF_SCORES = 44;
 export const INNER_SCORES = 77;
 const NODE_BYTES = 1024;
 
-/** The offset of a member's bytes in words, after the header and the score. A LONG member has its lengths here. */
+/**
+ * The offset of a member's bytes within its entry, in 32-bit words. A LONG member stores two length words at this
+ * offset, followed by its bytes.
+ */
 const MEMBER_WORD = 6;
 
 /** Whether a search stops before (LOWER_BOUND) or after (UPPER_BOUND) the members that equal the key. */
@@ -108,7 +114,7 @@ export class TreeNodes {
 
   // ---- searching one node ----------------------------------------------------
 
-  /** The first index from `low` on whose (score, member) is >= the given pair. */
+  /** Returns the first index >= `low` whose (score, member) pair does not sort before (`score`, `m`). */
   lowerBound(node: number, scores: number, low: number, m: number, score: number): number {
     const w = this.arena.i32[node >>> SEG_SHIFT];
     const f = this.arena.f64[node >>> SEG_SHIFT];
@@ -125,7 +131,7 @@ export class TreeNodes {
     return low;
   }
 
-  /** The first index from `low` on whose score is >= `score` (LOWER_BOUND) or > `score` (UPPER_BOUND). */
+  /** Returns the first index >= `low` whose score is >= `score` (LOWER_BOUND) or > `score` (UPPER_BOUND). */
   indexOfScore(node: number, scores: number, low: number, score: number, bound: Bound): number {
     const f = this.arena.f64[node >>> SEG_SHIFT];
     const s = (node & SEG_MASK) + scores;
@@ -139,7 +145,7 @@ export class TreeNodes {
     return low;
   }
 
-  /** The first index from `low` on whose member is >= `bytes` (LOWER_BOUND) or > `bytes` (UPPER_BOUND). */
+  /** Returns the first index >= `low` whose member is >= `bytes` (LOWER_BOUND) or > `bytes` (UPPER_BOUND). */
   indexOfBytes(node: number, low: number, bytes: Slice, bound: Bound): number {
     const w = this.arena.i32[node >>> SEG_SHIFT];
     const i = ((node & SEG_MASK) << 1) + KEYS;
@@ -231,7 +237,10 @@ export class TreeNodes {
 
   // ---- two nodes ---------------------------------------------------------------
 
-  /** Moves everything from index `keep` on into a new node and returns it. A new leaf is linked after the old one. */
+  /**
+   * Moves the items from index `keep` onward into a new node, and returns the new node. A new leaf is linked after the
+   * old leaf.
+   */
   split(node: number, scores: number, keep: number): number {
     const right = this.create();
     this.moveTail(node, keep, right, scores);
@@ -254,7 +263,7 @@ export class TreeNodes {
     w[i + SIZE + at - 1] += w[i + SIZE + at];
   }
 
-  /** Moves everything from index `keep` on to the end of another node. */
+  /** Moves the items of node `from`, starting at index `keep`, to the end of node `to`. */
   private moveTail(from: number, keep: number, to: number, scores: number): void {
     const w = this.arena.i32[from >>> SEG_SHIFT];
     const i = (from & SEG_MASK) << 1;
