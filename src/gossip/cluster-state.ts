@@ -30,9 +30,9 @@ export interface ClusterOptions {
   requireFullCoverage: boolean;
   allowReplicaMigration: boolean;
   noFailover: boolean; // cluster-replica-no-failover
-  replicaValidityFactor: number; // 0 = no limit on the age of a candidate's data
+  replicaValidityFactor: number; // 0 disables the replica data age check
   replicaPingPeriodMs: Millis;
-  migrationBarrier: number; // working replicas that a primary must keep when one migrates away
+  migrationBarrier: number; // replicas that a primary must keep after a replica migration
 }
 
 export interface LinkRecord {
@@ -60,12 +60,12 @@ export interface VoteRecord {
 }
 
 /**
- * Records whether a promoted replica is known to have its shard's data. `taken` means that it was in sync with the
- * primary that it replaced. `seen` means that it has also held keys since its promotion.
+ * Tracks whether a promoted replica is known to have its shard's data. `taken`: it was in sync with the old primary
+ * when promoted. `seen`: it has also held keys since the promotion.
  */
 export type Inheritance = 'unproven' | 'taken' | 'seen';
 
-/** An election against a primary that restarted without its data. See failover/rescue.ts. */
+/** The state of an election that replaces a primary that restarted without its data. See failover/rescue.ts. */
 export interface Rescue {
   readonly since: Millis;
   readonly keysHeld: number;
@@ -97,29 +97,29 @@ export class ClusterState {
   readonly slots: SlotMap<NodeId>;
   readonly moves = new SlotMoves<NodeId>();
   /**
-   * Slots that their owner no longer claims and no other node claims yet. They stay assigned to the owner, so clients
-   * are still redirected to it, but any claim wins them and our UPDATE messages leave them out.
+   * Slots that no node claims any more. Each stays assigned to its last owner, so clients are still redirected there.
+   * Any node that claims such a slot wins it, and our UPDATE messages omit these slots.
    */
   readonly abandoned = new Set<number>();
   /**
-   * The source node and completion time of each finished slot import. They are kept because older packets, in which the
-   * source still claims the slot, may still arrive.
+   * The source node and completion time of each finished slot import. Used to ignore delayed packets in which the
+   * source still claims the slot.
    */
   readonly imported = new Map<number, { readonly sourceId: NodeId; readonly at: Millis }>();
   /**
-   * For slots that we are importing: the node that claims the slot with a higher config epoch than its owner. Only
-   * CLUSTER SETSLOT changes the owner of such a slot, but the slot counts as covered.
+   * Maps a slot that we are importing to the node that claims it with a higher config epoch than the current owner's.
+   * The slot counts as covered, although only CLUSTER SETSLOT can change its owner.
    */
   readonly successors = new Map<number, NodeId>();
   readonly links = new Map<LinkId, LinkRecord>();
-  /** Nodes removed by CLUSTER FORGET, each with the time until which gossip may not add it again. */
+  /** Maps each node removed by CLUSTER FORGET to the time at which gossip may add it again. */
   readonly forgotten = new Map<NodeId, Millis>();
 
   currentEpoch = 0; // the highest epoch seen: the cluster's logical clock
   lastVoteEpoch = 0;
   health: ClusterHealth = { state: 'fail', why: 'not-judged-yet' };
   healthIsStale = true;
-  startedAt: Millis | null = null; // time of the first tick; NEVER for a new node, which cannot have been replaced
+  startedAt: Millis | null = null; // first tick; NEVER for a new node, which skips the startup delay
   inMinorityAt: Millis = NEVER;
   tickCount = 0;
   linksOpened = 0;
@@ -128,13 +128,13 @@ export class ClusterState {
   readonly receivedCounts = new Array<number>(MESSAGES.length).fill(0);
 
   /**
-   * The primary that replication was told to connect to. Null if this node is a primary, or if the primary's address is
-   * not known yet.
+   * The primary that this node is currently configured to replicate from. Null if this node is a primary or does not
+   * know its primary's address yet.
    */
   following: { id: NodeId; ip: string; port: number } | null = null;
   /**
-   * The state of a pending VerifyPrimary request: our link to the primary, and the number of earlier pings on that link
-   * that have no reply yet.
+   * Set while a VerifyPrimary request is pending. `link` is our link to the primary, and `stalePongs` is the number of
+   * earlier pings on that link that are still unanswered.
    */
   primaryCheck: { link: LinkId | null; stalePongs: number } | null = null;
   /** When replication last received data from our primary. */
@@ -143,25 +143,25 @@ export class ClusterState {
   demotedAt: Millis = NEVER;
   election: Election | null = null;
   manualFailover: ManualFailover | null = null;
-  /** The latest "Currently unable to failover" reason, and when a reason was last logged. */
+  /** The latest "Currently unable to failover" reason. Used to avoid logging the same reason repeatedly. */
   cantFailoverReason: string | null = null;
   cantFailoverLoggedAt: Millis = NEVER;
   /** Our verdict on the latest vote request of each candidate, kept for CLUSTER EXPLAIN. */
   readonly verdicts = new Map<NodeId, VoteRecord>();
   /** Where a replica's data came from. Always `synced` on a primary. */
   data: DataKind = 'synced';
-  /** On a replica: the write from its primary that it could not apply. */
+  /** Set on a replica that stopped replicating because it could not apply a write from its primary. */
   halt: ReplicationHalt | null = null;
   /** The primary with which we last completed a sync. */
   syncedWith: NodeId | null = null;
   /**
-   * When `data` is `of-shard`, the config epoch of the primary that the data came from. Infinity if the epoch is
-   * unknown, as it is after a restart.
+   * The config epoch of the primary that our data came from, used when `data` is `of-shard`. Infinity if unknown, for
+   * example after a restart.
    */
   dataEpoch = Number.POSITIVE_INFINITY;
   /** On a primary: whether it is known to have all of its shard's data. See failover/rescue.ts. */
   inheritance: Inheritance = 'unproven';
-  /** Our latest config epoch in which clients deleted all keys of the shard, or 0. */
+  /** The most recent config epoch in which clients deleted this shard's last key, or 0 if that never happened. */
   emptiedEpoch = 0;
   /**
    * Set when our primary restarted empty and this replica still has the data. The replica then starts an election even
@@ -235,7 +235,7 @@ export class ClusterState {
     return this.slots.ownerOf(slot) === null || this.abandoned.has(slot);
   }
 
-  /** The slot bitmap of a node, without the slots that it no longer claims. */
+  /** Returns a node's slot bitmap, excluding the slots that the node no longer claims. */
   claimsOf(node: Node): Uint8Array {
     const claims = this.slots.bitmapOf(node.id).slice();
     for (const slot of this.abandoned) clearSlot(claims, slot);
@@ -247,7 +247,8 @@ export class ClusterState {
   }
 
   /**
-   * The replication offset for our packet header. It is 0 on a replica that has not synced with its current primary.
+   * Returns the replication offset to announce in packet headers. A replica announces 0 until it has synced with its
+   * current primary.
    */
   announcedOffset(): number {
     return this.me.role === 'replica' && this.data !== 'synced' ? 0 : this.me.replOffset;
@@ -293,13 +294,13 @@ export class ClusterState {
   }
 }
 
-/** The address that this node announces. `learntIp` applies unless cluster-announce-ip is set. */
+/** Returns the address that this node announces. The IP is cluster-announce-ip if set, and `learntIp` otherwise. */
 export function announcedAddress(options: ClusterOptions, learntIp: string): BusAddress {
   const { port, busPort, plainPort, announceIp } = options;
   return { ip: announceIp || learntIp, port, busPort, plainPort };
 }
 
-/** Generates a node ID: 40 hexadecimal digits. Nodes in handshake get one as a temporary name. */
+/** Generates a random node ID of 40 hexadecimal digits. Also used for the temporary IDs of nodes in handshake. */
 export function randomId(random: () => number): NodeId {
   let id = '';
   for (let i = 0; i < 40; i++) id += Math.floor(random() * 16).toString(16);

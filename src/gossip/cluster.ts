@@ -93,7 +93,7 @@ export class Cluster {
     return this.state.table.shardPrimary().id;
   }
 
-  /** The complete state, read-only. The simulator checks its invariants against it. */
+  /** Read-only access to the full cluster state, so that the simulator can check invariants. */
   get view(): Readonly<ClusterState> {
     return this.state;
   }
@@ -187,7 +187,7 @@ export class Cluster {
       advanceElection(state, ctx);
       migrateIfNeeded(state, ctx);
     }
-    if (state.health.state === 'fail') state.healthIsStale = true; // a delay may have elapsed
+    if (state.health.state === 'fail') state.healthIsStale = true; // a startup or rejoin delay may have elapsed
   }
 
   private onLinkUp(id: LinkId, ctx: StepContext): void {
@@ -231,14 +231,18 @@ export class Cluster {
     ctx.save('the configuration changed');
   }
 
-  /** Broadcasts a pub/sub message. A sharded message goes only to our shard, which serves the channel's slot. */
+  /**
+   * Broadcasts a pub/sub message. A sharded message is sent only to the nodes of our shard, because only they serve the
+   * channel's slot.
+   */
   private publish(channel: Uint8Array, message: Uint8Array, sharded: boolean, ctx: StepContext): void {
     const { state } = this;
     const { table } = state;
     const body = { kind: 'publish', channel, message } as const;
     if (!sharded) return sendTo(state, table.members(), packetFrom(state, 'PUBLISH', body), ctx);
     const shard = [table.shardPrimary(), ...table.replicasOf(table.shardPrimary())];
-    // A primary without slots may have joined this shard by CLUSTER REPLICATE since its last heartbeat.
+    // Include primaries without slots, because one may have joined this shard (CLUSTER REPLICATE) since its last
+    // heartbeat.
     const mayHaveJoined = (node: Node) => node.role === 'primary' && state.slotCount(node) === 0;
     const others = table.members().filter((node) => shard.includes(node) || mayHaveJoined(node));
     sendTo(state, others, packetFrom(state, 'PUBLISHSHARD', body), ctx);

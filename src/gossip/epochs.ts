@@ -33,8 +33,8 @@ export function adoptEpochs(
 }
 
 /**
- * Takes a new config epoch without an election (Redis' `clusterBumpConfigEpochWithoutConsensus`). Returns false if ours
- * is already the highest.
+ * Assigns this node a new config epoch without an election (Redis' `clusterBumpConfigEpochWithoutConsensus`). Returns
+ * false if our config epoch is already the highest.
  */
 export function bumpEpochWithoutConsensus(state: ClusterState, ctx: StepContext): boolean {
   const { me } = state;
@@ -46,7 +46,10 @@ export function bumpEpochWithoutConsensus(state: ClusterState, ctx: StepContext)
   return true;
 }
 
-/** Whether two primaries have the same config epoch and this node, having the smaller ID, must take a new one. */
+/**
+ * Returns true if both nodes are primaries with the same config epoch and `me` has the smaller ID, so `me` must bump
+ * its epoch.
+ */
 export function mustBumpEpoch(me: Claimant, other: Claimant): boolean {
   const collide = me.role === 'primary' && other.role === 'primary' && me.configEpoch === other.configEpoch;
   return collide && me.id < other.id;

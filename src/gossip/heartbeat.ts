@@ -34,7 +34,7 @@ function buildHeader(state: ClusterState): Sender {
   const shardPrimary = table.shardPrimary();
   const paused = me.role === 'primary' && state.manualFailover?.paused === true;
   return {
-    ip: options.announceIp, // '' = the receiver uses the connection's address
+    ip: options.announceIp, // if empty, the receiver uses the connection's address
     port: options.port,
     plainPort: options.plainPort,
     busPort: options.busPort,
@@ -65,7 +65,7 @@ function gossipTargets(state: ClusterState, receiver: Node | null): Node[] {
   const rest: Node[] = [];
   for (const node of state.table.all()) {
     if (node === state.me || node === receiver || node.inHandshake) continue;
-    if (node.noAddress && node.health !== 'failed') continue; // gossip about it only once it is FAIL
+    if (node.noAddress && node.health !== 'failed') continue; // gossip about a `noaddr` node only if it is FAIL
     if (node.health === 'suspected') suspects.push(node);
     else if (node.link !== null || state.slotCount(node) > 0) rest.push(node);
   }
@@ -102,8 +102,8 @@ function gossipAbout(node: Node, me: Node, ctx: StepContext): GossipEntry {
 }
 
 /**
- * Sends a PING. The time of an earlier unanswered ping is kept, so that a retry does not postpone PFAIL. While the link
- * is connecting, this only starts the timer; `sendFirstPacket` pings once the link is up.
+ * Sends a PING. If an earlier ping is unanswered, `pingSentAt` is not updated, so a retry does not postpone PFAIL. If
+ * the link is still connecting, this only starts the ping timer, and `sendFirstPacket` sends the PING later.
  */
 export function ping(state: ClusterState, node: Node, ctx: StepContext): void {
   if (node.link === null) return;
@@ -136,8 +136,8 @@ export function sendPongs(state: ClusterState, nodes: readonly Node[], ctx: Step
 }
 
 /**
- * Builds an UPDATE about a node. It leaves out the slots that the node no longer claims, so that old claims do not
- * spread.
+ * Builds an UPDATE message about a node. Slots that the node no longer claims are omitted, so that outdated claims do
+ * not spread.
  */
 export function updatePacket(state: ClusterState, about: Node): Packet {
   const { id: nodeId, configEpoch } = about;

@@ -23,11 +23,12 @@ import { FLAG } from './bus/packet-layout.js';
 export type NodeId = string;
 export type Millis = number;
 /**
- * Identifies a bus link. The core numbers outbound links up from 1, and the host numbers inbound links down from −1.
+ * Identifies a cluster bus link. Outbound links have positive IDs, assigned by the core. Inbound links have negative
+ * IDs, assigned by the host.
  */
 export type LinkId = number;
 
-/** The timestamp of something that has not happened. The time elapsed since NEVER is infinite. */
+/** The timestamp of an event that has not happened. `now - NEVER` is Infinity. */
 export const NEVER: Millis = Number.NEGATIVE_INFINITY;
 
 /**
@@ -41,10 +42,7 @@ export interface BusAddress {
   plainPort: number;
 }
 
-/**
- * A node's role. It is `unknown` while the node is in handshake, or if the node has only been mentioned by another
- * node.
- */
+/** A node's role. `unknown` means that the node is in handshake or has only been mentioned by another node. */
 export type Role = 'primary' | 'replica' | 'unknown';
 export type Health = 'ok' | 'suspected' | 'failed';
 
@@ -54,7 +52,7 @@ export interface Node {
   hostname: string;
   role: Role;
   primaryId: NodeId | null; // for a replica: its primary, or null if we do not know that node
-  formerPrimaryId: NodeId | null; // for a primary: the node that it replicated before
+  formerPrimaryId: NodeId | null; // for a promoted replica: its previous primary
   primarySince: Millis; // when we saw it become a primary, or NEVER
   health: Health;
   inHandshake: boolean;
@@ -71,10 +69,10 @@ export interface Node {
   pongReceivedAt: Millis;
   heardAt: Millis; // when the last packet of any type arrived from the node
   failedAt: Millis;
-  failedBy: NodeId | null; // the sender of the FAIL message; null if this node counted the quorum
+  failedBy: NodeId | null; // sender of the FAIL message; null if we marked the node FAIL ourselves
   votedAt: Millis; // when we last voted for a replica of this primary
   orphanedAt: Millis; // when this primary became orphaned, or NEVER
-  noInboundLinkSince: Millis; // when the node began replying to pings with no inbound link, or NEVER
+  noInboundLinkSince: Millis; // start of the period in which the node replies but has no inbound link
   link: LinkId | null; // outbound; may still be connecting
   linkCreatedAt: Millis;
   unanswered: number; // pings on the current outbound link that have no PONG yet
@@ -145,7 +143,7 @@ export class NodeTable {
     return node;
   }
 
-  /** Removes a node. Its slots must be unassigned first: see `forgetNode`. */
+  /** Removes a node. The caller must unassign the node's slots first, as `forgetNode` does. */
   remove(node: Node): void {
     if (node === this.me) throw new Error('a node cannot remove itself');
     for (const other of this.byId.values()) {
@@ -194,7 +192,7 @@ export class NodeTable {
     if (before !== node.primaryId) this.clearMigrationTarget(before);
   }
 
-  /** A primary whose last replica was removed on purpose is no longer a target for replica migration. */
+  /** Stops replicas from migrating to a primary whose last replica was removed on purpose. */
   private clearMigrationTarget(primaryId: NodeId | null): void {
     const primary = primaryId === null ? null : this.get(primaryId);
     if (primary && this.replicasOf(primary).length === 0) primary.canBeOrphaned = false;

@@ -64,7 +64,7 @@ class ConfReader {
   private readonly slotsSeen = new Uint8Array(SLOT_COUNT);
   private readonly saved: SavedCluster = { nodes: [], currentEpoch: 0, lastVoteEpoch: 0, migrating: [], importing: [] };
 
-  /** Empty lines are skipped. They pad the file when a shorter text is written over a longer one. */
+  /** Parses one line. Empty lines are skipped, because the file is padded with newlines when its content shrinks. */
   readLine(line: Uint8Array): ConfFault | null {
     if (line.length === 0) return null;
     const bytes = splitArguments(line);
@@ -74,13 +74,13 @@ class ConfReader {
     return fields[0]!.toLowerCase() === 'vars' ? this.readVariables(fields) : this.readNode(fields);
   }
 
-  /** Returns null if no line was flagged `myself`. */
+  /** Returns the parsed configuration, or null if no node is flagged `myself`. */
   finish(): SavedCluster | null {
     const { nodes, saved, mentioned } = this;
     if (![...nodes.values()].some((node) => node.myself)) return null;
     for (const id of mentioned) if (!nodes.has(id)) nodes.set(id, nodeWithoutLine(id));
     saved.nodes = [...nodes.values()];
-    // Only a hand-edited file has a current epoch below one of its config epochs.
+    // Raise the current epoch to the highest config epoch, in case the file was edited by hand.
     for (const node of saved.nodes) saved.currentEpoch = Math.max(saved.currentEpoch, node.configEpoch);
     return saved;
   }
@@ -104,7 +104,7 @@ class ConfReader {
     const read = new NodeLineReader(fields).read();
     if (!read.ok) return read.fault;
     const { node, inHandshake, migrating, importing } = read;
-    if (inHandshake && !node.myself) return null; // its ID is temporary and matches no real node
+    if (inHandshake && !node.myself) return null; // a temporary ID matches no real node
     if (this.nodes.has(node.id)) return { why: 'node-repeated', id: node.id };
     if (node.myself && [...this.nodes.values()].some((other) => other.myself)) return { why: 'two-myselves' };
     const repeated = this.noteSlots(node.slots);
@@ -160,8 +160,8 @@ export function nodeWithoutLine(id: NodeId): SavedNode {
 }
 
 /**
- * Formats the content of nodes.conf. This runs for every migrated slot, so the fields of each line are copied
- * explicitly. An object spread would be slower.
+ * Formats the content of nodes.conf. This runs once per migrated slot, so fields are copied explicitly instead of with
+ * the slower object spread.
  */
 export function formatNodesConf(saved: SavedCluster): string {
   let text = '';

@@ -60,7 +60,7 @@ export function processHeader(
   processPausedOffset(state, sender, packet.sender.messageFlags, ctx);
 }
 
-/** `sender` is null if the sending node is unknown. */
+/** Processes a PING, PONG or MEET. `sender` is null if the sending node is unknown. */
 export function processHeartbeat(
   state: ClusterState,
   packet: Heartbeat,
@@ -158,7 +158,8 @@ function processKnownSender(
 }
 
 /**
- * Updates a node's address to the one that it announces or connects from. The next tick reconnects the outbound link.
+ * Updates a node's address if it has changed. The outbound link is then closed, and the next tick reconnects to the new
+ * address.
  */
 function updateAddress(state: ClusterState, node: Node, address: BusAddress, ctx: StepContext): void {
   const same = sameAddress(node.address, address) && node.address.plainPort === address.plainPort;
@@ -208,7 +209,10 @@ function adoptPongTime(state: ClusterState, node: Node, entry: GossipEntry, ctx:
   if (pongAt <= ctx.now + CLOCK_TOLERANCE_MS && pongAt > node.pongReceivedAt) node.pongReceivedAt = pongAt;
 }
 
-/** Stores the sender's hostname, or clears it if the packet has none. Logs the unknown extensions of later versions. */
+/**
+ * Stores the sender's hostname, or clears it if the packet has none. Unknown extensions, sent by later Redis versions,
+ * are logged and ignored.
+ */
 function processHostname(packet: Heartbeat, sender: Node, ctx: StepContext): void {
   let hostname = '';
   for (const extension of packet.body.extensions) {

@@ -32,15 +32,15 @@ export interface SlotInfo {
 }
 
 /**
- * Decides whether a claim to one slot wins. With equal config epochs the current owner keeps the slot. Otherwise two
- * nodes would take it from each other forever.
+ * Decides whether a claim to a slot wins. If the config epochs are equal, the current owner keeps the slot. Otherwise
+ * the two nodes would keep taking the slot from each other.
  */
 export function judgeClaim(claimantId: NodeId, claimEpoch: number, slot: SlotInfo): SlotVerdict {
   if (slot.owner?.id === claimantId) return 'confirmed';
   if (slot.owner === null) return 'wins'; // even during an import, since the source has been replaced
-  if (slot.abandoned) return 'wins'; // likewise, if the replaced owner still has other slots
+  if (slot.abandoned) return 'wins'; // also during an import, for the same reason
   if (slot.importing) return 'operator-decides';
-  if (slot.justImported) return 'loses'; // a win would delete keys that the source no longer has
+  if (slot.justImported) return 'loses'; // losing the slot would delete the only copy of its keys
   return claimEpoch > slot.owner.configEpoch ? 'wins' : 'loses';
 }
 
@@ -84,7 +84,7 @@ export function applyClaim(
   }
 }
 
-/** Applies a claim. Visits only the slots in which the claimed bitmap differs from our record of the claimant. */
+/** Applies a slot claim. Only slots where `bitmap` differs from the claimant's known slots are visited. */
 function redistribute(state: ClusterState, claimant: Node, { epoch, bitmap }: Claim, now: Millis): ClaimOutcome {
   const outcome: ClaimOutcome = { won: 0, wonFromShard: 0, lostByMe: [] };
   const shardPrimary = state.table.shardPrimary();
@@ -112,7 +112,7 @@ function redistribute(state: ClusterState, claimant: Node, { epoch, bitmap }: Cl
   return outcome;
 }
 
-/** Whether we imported a slot from this node within the last node timeout, and are not migrating it back. */
+/** Returns true if we imported `slot` from `source` within the last node timeout and are not migrating it back. */
 function isJustImported(state: ClusterState, slot: number, source: Node, now: Millis): boolean {
   const arrival = state.imported.get(slot);
   if (arrival?.sourceId !== source.id || state.moves.migratingTo(slot) === source.id) return false;
@@ -159,8 +159,8 @@ function leaveSubReplica(state: ClusterState, ctx: StepContext): boolean {
 }
 
 /**
- * How long a replica waits after its primary was made a replica by CLUSTER REPLICATE. Such a primary loses no slots, so
- * no slot claim triggers the reconfiguration.
+ * How long a replica waits before leaving a primary that CLUSTER REPLICATE turned into a replica. No slots change owner
+ * in that case, so only this timer triggers the reconfiguration.
  */
 const SUB_REPLICA_FOR_MS = 1000;
 
@@ -203,7 +203,8 @@ export function correctOldClaim(
 }
 
 /**
- * Handles an UPDATE message. It is ignored unless its config epoch is higher than the one that we have for the node.
+ * Handles an UPDATE message. The message is ignored unless it has a higher config epoch than we have recorded for that
+ * node.
  */
 export function processUpdate(
   state: ClusterState,

@@ -21,7 +21,10 @@ import type { LinkId, Millis, NodeId, SavedCluster } from './node-table.js';
 import type { AdminCommand, AdminReply } from './operator/admin-command.js';
 import type { Malformed, Packet } from './bus/packet-codec.js';
 
-/** Timeouts use the monotonic `nowMs`. Timestamps in packets and files use `wallMs`. */
+/**
+ * The current time on both clocks. Timeouts use the monotonic `nowMs`, and timestamps in packets and files use
+ * `wallMs`.
+ */
 export interface Clocks {
   nowMs: Millis;
   wallMs: Millis;
@@ -32,7 +35,7 @@ export type Event =
   | { kind: 'Tick' } // ten times a second
   | { kind: 'LinkAccepted'; link: LinkId; remoteIp: string; localIp: string }
   | { kind: 'LinkUp'; link: LinkId } // the result of a Connect effect
-  | { kind: 'LinkDown'; link: LinkId; reason: string } // inbound or outbound, or a failed Connect
+  | { kind: 'LinkDown'; link: LinkId; reason: string } // a link closed, or a Connect failed
   | { kind: 'LinkCongested'; link: LinkId; queuedBytes: number } // over cluster-link-sendbuf-limit
   | { kind: 'Received'; link: LinkId; packet: Packet; byteCount: number }
   | { kind: 'ReceivedMalformed'; link: LinkId; malformed: Malformed }
@@ -85,9 +88,9 @@ export type Effect =
   | { kind: 'PrimaryVerified' } // at most once, for the latest VerifyPrimary
   | { kind: 'SlotsLost'; slots: readonly number[] } // we remain a primary; delete the keys in these slots
   | { kind: 'KeysOutdated' } // a replica was reset; delete all keys
-  | { kind: 'WritesPaused'; untilMs: Millis } // monotonic; the host then reports the final offset in Replicated
+  | { kind: 'WritesPaused'; untilMs: Millis } // monotonic time; the host responds with Replicated
   | { kind: 'WritesResumed' }
-  | { kind: 'OffsetWanted' } // the host must send Replicated now
+  | { kind: 'OffsetWanted' } // the host must respond with Replicated
   | { kind: 'Resync'; verdict: ResyncVerdict } // exactly one per ResyncOffered
   | { kind: 'StateChanged'; state: 'ok' | 'fail' }
   | { kind: 'Published'; channel: Uint8Array; message: Uint8Array; sharded: boolean } // deliver to local subscribers
@@ -138,19 +141,19 @@ export class StepContext {
     if (!this.saveReasons.includes(reason)) this.saveReasons.push(reason);
   }
 
-  /** Requests a save that is synced to disk before any further packet is sent. */
+  /** Requests a save that is fsynced before any further packet is sent. */
   saveDurably(reason: string): void {
     if (this.durability !== 'confirmed') this.durability = 'durable';
     this.save(reason);
   }
 
-  /** Requests a durable save that also delays the reply to the admin command. */
+  /** Requests a save that is fsynced before any further packet is sent and before the admin command replies. */
   saveAndConfirm(reason: string): void {
     this.durability = 'confirmed';
     this.save(reason);
   }
 
-  /** Requests a save that survives a crash of this process. */
+  /** Requests a save that is written immediately without waiting for an fsync, so it survives a process crash. */
   saveWritten(reason: string): void {
     this.requireWritten();
     this.save(reason);

@@ -14,8 +14,9 @@ export interface FailedCommand {
 }
 
 /**
- * `harmless`: the data is the same as at the source. `conflict`: the command is supported, but a key has a different
- * value than it had at the source. `unsupported`: this server cannot run the command.
+ * The kind of failure. `harmless` means that no write was lost. `conflict` means that the command is supported, but a
+ * key's value differs from its value when the command first ran. `unsupported` means that this server cannot run the
+ * command.
  */
 export type ApplyError = 'harmless' | 'conflict' | 'unsupported';
 
@@ -23,7 +24,7 @@ export type ApplyError = 'harmless' | 'conflict' | 'unsupported';
 const NO_DATA: ReadonlySet<string> = new Set(['ping', 'replconf', 'publish', 'spublish']);
 const SCRIPTS: ReadonlySet<string> = new Set(['eval', 'evalsha']);
 
-/** Prefixes of the errors that depend on the value of a key. */
+/** Prefixes of the error replies that indicate a conflict with the existing data. */
 const CONFLICTS: readonly string[] = [
   'WRONGTYPE ',
   'BUSYKEY ',
@@ -44,7 +45,7 @@ const CONFLICTS: readonly string[] = [
   'ERR Library not found',
 ];
 
-/** Substrings of the errors which show that a script used a feature that this server lacks. */
+/** Error substrings that indicate that a script used a feature that this server does not support. */
 const UNSUPPORTED_IN_SCRIPT = [
   'Unknown Redis command',
   'Wrong number of args',

@@ -26,8 +26,8 @@ interface Block {
 }
 
 /**
- * The minimum block size is the same as in Redis. Within these bounds a block is 1/16 of the backlog limit, so the
- * backlog exceeds its limit by less than 7 %.
+ * Bounds on the block size. The minimum is the same as in Redis. Within these bounds, a block is 1/16 of the backlog
+ * limit, so the backlog exceeds its limit by less than 7%.
  */
 const MIN_BLOCK_BYTES = 16 * 1024;
 const MAX_BLOCK_BYTES = 1024 * 1024;
@@ -93,7 +93,10 @@ export class Backlog {
     return block;
   }
 
-  /** Returns the bytes from `offset` to the end of its block. The result is empty at the end of the stream. */
+  /**
+   * Returns the bytes from `offset` to the end of the block that contains it, without copying. Returns an empty buffer
+   * if `offset` is the end of the stream.
+   */
   read(offset: number): Buffer {
     if (offset < this.firstOffset || offset > this.endOffset)
       throw new Error(`offset ${offset} is outside the backlog`);
@@ -101,7 +104,10 @@ export class Backlog {
     return block === undefined ? EMPTY : block.bytes.subarray(offset - block.from, block.used);
   }
 
-  /** Prevents reuse of the block that contains `offset`, because a socket still references it. */
+  /**
+   * Prevents the block that contains `offset` from being reused. Call this when a socket's write queue still references
+   * the block.
+   */
   pin(offset: number): void {
     this.blocks[this.indexOf(offset)].isPinned = true;
   }
@@ -120,7 +126,10 @@ export class Backlog {
     return low;
   }
 
-  /** Drops old blocks. `needed` is the lowest offset that a replica still has to read. */
+  /**
+   * Drops the oldest blocks that exceed the size limit. Bytes from offset `needed` onwards are kept, because a replica
+   * has yet to read them.
+   */
   trim(needed: number): void {
     let count = 0;
     for (; count < this.blocks.length; count++) {

@@ -14,9 +14,9 @@ const LF = 10;
 const MAX_LINE_LENGTH = 1024;
 
 export interface BulkEvents {
-  /** `size` is null if the RDB ends with an EOF mark. */
+  /** Called with the RDB size in bytes, or with null if the RDB is terminated by an EOF mark. */
   onHeader(size: number | null): void;
-  /** Receives a chunk of the RDB. The buffer is valid only during the call. */
+  /** Called with each chunk of the RDB. The buffer is valid only during the call. */
   onBody(bytes: Buffer): void;
   /** Called after the last chunk of the RDB. */
   onEnd(): void;
@@ -32,7 +32,7 @@ export class BulkReader {
 
   constructor(private readonly events: BulkEvents) {}
 
-  /** Returns the number of bytes consumed. The remaining bytes belong to the replication stream. */
+  /** Parses a chunk and returns the number of bytes consumed. Any remaining bytes belong to the replication stream. */
   feed(bytes: Buffer): number {
     let at = 0;
     while (at < bytes.length && this.phase === 'line') at = this.readLine(bytes, at);

@@ -24,7 +24,7 @@ const NO_FILTER: RdbFilter = { withoutKeys: false, withoutFunctions: false };
 /** The state of a replica, or of a client that has sent REPLCONF and is about to become one. */
 export class ReplicaState {
   stage: ReplicaStage = 'none';
-  /** The address, port and capabilities announced with REPLCONF. '' and 0 mean not announced. */
+  /** The address announced with REPLCONF, or '' if none. The port and capabilities below also come from REPLCONF. */
   announcedAddress = '';
   listeningPort = 0;
   supportsEofMark = false;
@@ -34,13 +34,13 @@ export class ReplicaState {
   filter: RdbFilter = NO_FILTER;
   /** True if the replica used SYNC instead of PSYNC (redis-cli --replica). Such a replica never sends ACKs. */
   isPrePsync = false;
-  /** The backlog offset of the next byte to send, or null if the replica has no position in the stream. */
+  /** The backlog offset of the next byte to send. Null until a sync starts, and always null for an rdb-only replica. */
   sendOffset: number | null = null;
   ackedOffset = 0;
   /** The monotonic time of the last ACK, in milliseconds. */
   ackedAt = 0;
   requestedAt = 0;
-  /** When the socket last accepted bytes of the RDB. */
+  /** The last time at which the RDB transfer made progress. Used for the full sync timeout. */
   progressAt = 0;
 
   get isReplica(): boolean {
@@ -111,7 +111,10 @@ export function countGood(replicas: Iterable<ReplicaState>, maxLagMs: number, no
   return count;
 }
 
-/** Whether INFO reports the replica as online: the whole RDB has been sent, but the replica may still be loading it. */
+/**
+ * Returns true once the whole RDB has been sent. INFO then reports the replica as online, although the replica may
+ * still be loading.
+ */
 function hasReceivedRdb({ stage }: ReplicaState): boolean {
   return stage === 'online' || stage === 'sent';
 }
@@ -132,7 +135,7 @@ export function checkTimeout(
   return replica.stage === 'loading' && nowMs - replica.progressAt > timeoutMs ? 'full sync' : null;
 }
 
-/** Returns the lowest backlog offset that a replica still has to read, or `end` if there is none. */
+/** Returns the lowest backlog offset that any replica still needs, or `end` if all replicas are caught up. */
 export function lowestSendOffset(replicas: Iterable<ReplicaState>, end: number): number {
   let lowest = end;
   for (const { sendOffset } of replicas) if (sendOffset !== null && sendOffset < lowest) lowest = sendOffset;

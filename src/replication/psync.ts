@@ -21,7 +21,7 @@ export type PsyncVerdict =
   | { partial: true; from: number }
   | { partial: false; why: 'requested' }
   | { partial: false; why: 'id-mismatch' }
-  | { partial: false; why: 'diverged'; at: number } // the replica is past the end of our secondary ID
+  | { partial: false; why: 'diverged'; at: number } // the requested offset is past `history.secondOffset`
   | { partial: false; why: 'no-backlog' | 'too-old' | 'offset-ahead' };
 
 export function decidePsync(request: PsyncRequest, history: History, backlog: BacklogRange): PsyncVerdict {

@@ -23,7 +23,10 @@ export interface FollowerInfo {
   readonly user: string;
   readonly password: string;
   readonly timeoutMs: number;
-  /** In a cluster, the node ID that the primary must have. Another node may have taken over its address. */
+  /**
+   * In cluster mode, the primary's expected node ID. It is checked because another node may have taken over the
+   * primary's address.
+   */
   readonly primaryId?: string | undefined;
   /** The replication ID and offset to request in PSYNC, or null if a partial resync is not possible. */
   readonly resume: { readonly id: string; readonly offset: number } | null;
@@ -38,8 +41,8 @@ export type FollowEvent =
   | { kind: 'Received' } // RDB bytes, stream bytes or a keepalive
   | { kind: 'Synced' } // the RDB is loaded
   | { kind: 'SyncFailed' } // the reason has already been logged
-  | { kind: 'SyncRefused' } // the cluster protects the local data from this RDB; retried on the next tick
-  | { kind: 'Halted'; offset: number } // a write of the stream could not be applied
+  | { kind: 'SyncRefused' } // the cluster core rejected this RDB; retry on the next tick
+  | { kind: 'Halted'; offset: number } // a replicated write could not be applied
   | { kind: 'Down'; reason: string; wasLoading?: boolean } // wasLoading: during a diskless load
   | { kind: 'Tick' }; // once a second
 
@@ -68,19 +71,24 @@ export class Follower {
   host = '';
   port = 0;
   /**
-   * The reason why the link is down: the primary's error reply or a local message. Empty if there is no error. The
-   * value is kept until the next connection attempt succeeds or fails.
+   * The reason why the link is down: an error reply from the primary or a local error message. Empty if there is no
+   * error. The value is kept until the next connection attempt succeeds or fails.
    */
   lastError = '';
   /** True if `lastError` was set during the current attempt. */
   private hasRecordedError = false;
-  /** Monotonic time of the last byte from the primary, or of the last connection attempt. */
+  /**
+   * The monotonic time at which data last arrived from the primary, or at which the last connection attempt started.
+   */
   lastIoAt = 0;
-  /** Monotonic time before which no new attempt starts. */
+  /** The earliest monotonic time for the next connection attempt. */
   retryAt = 0;
   /** Consecutive failed full syncs. */
   private failedSyncs = 0;
-  /** The number of consecutive halts. It is reset when replication has run for MAX_BACKOFF_MS without a halt. */
+  /**
+   * The number of consecutive times that replication stopped on a write that could not be applied. Reset after
+   * MAX_BACKOFF_MS without such a failure.
+   */
   private halts = 0;
   private syncedAt = 0;
   private isFailover = false;
@@ -212,7 +220,10 @@ export class Follower {
     if (this.pendingReplies.length === 0) this.sendPsync();
   }
 
-  /** Handles the reply to CLUSTER MYID. The replication user may lack the permission, or CLUSTER may be renamed. */
+  /**
+   * Handles the reply to CLUSTER MYID. The command fails if the replication user lacks permission or CLUSTER is
+   * renamed, so an error falls back to verifying the primary over the cluster bus.
+   */
   private onNodeIdReply(line: string): void {
     const { primaryId } = this.info();
     if (primaryId === undefined || line === `+${primaryId}`) return this.sendPsync();
@@ -328,7 +339,7 @@ export class Follower {
 
   // ── failures ──────────────────────────────────────────────────────────────
 
-  /** Records why this attempt failed. Only the first error is kept, because later ones are its consequences. */
+  /** Records why this connection attempt failed. Only the first error is kept, because later errors result from it. */
   recordError(reason: string): void {
     if (this.hasRecordedError) return;
     this.lastError = reason;

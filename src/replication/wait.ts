@@ -1,5 +1,6 @@
 /**
- * The clients blocked in WAIT until enough replicas acknowledge their offset. The caller handles timeouts.
+ * Tracks the clients that are blocked in WAIT until enough replicas acknowledge their writes. The caller handles
+ * timeouts.
  *
  *   WAIT 2 1000 ──▶ offset after the client's last command ──▶ two replicas acknowledge it ──▶ reply with the count
  */
@@ -26,7 +27,10 @@ export class WaitList<Client> {
     this.waiters.push({ client, offset, replicas });
   }
 
-  /** Removes and returns the clients whose offset enough replicas have acknowledged, oldest first. */
+  /**
+   * Removes and returns the clients whose WAIT condition is now met, oldest first. `countAt` returns the number of
+   * replicas that have acknowledged an offset.
+   */
   satisfied(countAt: (offset: number) => number): WaitResult<Client>[] {
     const done: WaitResult<Client>[] = [];
     this.waiters = this.waiters.filter(({ client, offset, replicas }) => {

@@ -1,9 +1,9 @@
 /**
- * The ways in which a packet can be malformed, and their log messages.
+ * Defines the ways in which a packet can be malformed, and the log message for each.
  *
- * Besides lengths, two kinds of content are checked that Redis does not check. A number above 2^53 cannot be
- * represented exactly, and as an epoch it would spread through the cluster. IDs, hostnames and addresses are written to
- * nodes.conf and to replies, one node per line, so characters that could break a line are rejected.
+ * In addition to lengths, we validate two things that Redis does not. Numbers above 2^53 are rejected, because
+ * JavaScript cannot represent them exactly and an inexact epoch would spread through the cluster. IDs, hostnames and
+ * addresses may contain only safe characters, because they are written to line-based formats such as nodes.conf.
  */
 
 import { MESSAGES, type MessageName } from './packet-layout.js';
@@ -101,7 +101,10 @@ function isFit(text: string, rule: Exclude<Rule, 'safe'>): boolean {
   }
 }
 
-/** Redis generates hexadecimal IDs, but accepts any lowercase letter. */
+/**
+ * Returns true for 40 lowercase letters or digits. Redis only generates hexadecimal IDs, but it accepts any lowercase
+ * letter, so we do too.
+ */
 export function isNodeId(text: string): boolean {
   if (text.length !== 40) return false;
   for (let i = 0; i < 40; i++) {
@@ -111,7 +114,10 @@ export function isNodeId(text: string): boolean {
   return true;
 }
 
-/** Whether a string has only characters that occur in hostnames, IPv4 addresses, and IPv6 addresses with a zone. */
+/**
+ * Returns true if `text` contains only characters that are valid in a hostname or an IP address (including an IPv6
+ * zone).
+ */
 export function isAddressText(text: string): boolean {
   for (let i = 0; i < text.length; i++) {
     const c = text.charCodeAt(i);

@@ -119,7 +119,10 @@ export function encodePacket({ type, sender, body }: Packet): Uint8Array {
   return packet;
 }
 
-/** Caches the header of the last pub/sub packet. In a burst, consecutive headers differ only in their length field. */
+/**
+ * Caches the decoded header of the last pub/sub packet. Consecutive headers in a burst differ only in their length
+ * field, so the header is decoded just once.
+ */
 export class LastHeader {
   private readonly bytes = Buffer.alloc(HEADER_SIZE);
   private sender: Sender | null = null;
@@ -184,7 +187,10 @@ function entriesSize(count: number): number {
   return count * GOSSIP_ENTRY_SIZE;
 }
 
-/** The size of an extension, padded to a multiple of eight. A hostname includes its NUL terminator. */
+/**
+ * Returns an extension's size in bytes, padded to a multiple of eight. The size of a hostname includes the NUL
+ * terminator.
+ */
 function extensionSize(extension: PingExtension): number {
   const length = extension.kind === 'hostname' ? extension.hostname.length + 1 : extension.bytes.length;
   return EXTENSION_HEAD_SIZE + Math.ceil(length / 8) * 8;

@@ -26,7 +26,7 @@ export type FieldType = 'u8' | 'u16' | 'u32' | 'u64' | 'text' | 'bytes';
 export type Row = readonly [offset: number, type: FieldType, size: number, name: string, cName: string];
 export type Layout = readonly Row[];
 
-/** The JavaScript type of each field type. `text` is NUL-padded on the wire only. */
+/** Maps each wire type to its JavaScript type. Decoded `text` fields do not include the NUL padding. */
 interface ValueOf {
   u8: number;
   u16: number;
@@ -36,7 +36,7 @@ interface ValueOf {
   bytes: Uint8Array;
 }
 
-/** The record type that a layout describes, derived from the table. */
+/** The object type that results from decoding layout `L`, with one property per row. */
 export type RecordOf<L extends Layout> = { [R in L[number] as R[3]]: ValueOf[R[1]] };
 
 // biome-ignore format: a table
@@ -78,7 +78,7 @@ export const GOSSIP_ENTRY = [
   [    102, 'u16',      2, 'reserved',        'notused1'     ],
 ] as const satisfies Layout;
 
-/** Precedes each heartbeat extension. The length includes this header and is a multiple of eight. */
+/** The header of a heartbeat extension. `length` includes this header and is a multiple of eight. */
 // biome-ignore format: a table
 export const EXTENSION_HEAD = [
   [      0, 'u32',      4, 'length',          'length'       ],
@@ -91,7 +91,7 @@ export const FAIL_BODY = [
   [      0, 'text',    40, 'nodeId',          'nodename'     ],
 ] as const satisfies Layout;
 
-/** The channel and the message follow, without padding. */
+/** The fixed-size start of a PUBLISH body. The channel name and the message follow it, without padding. */
 // biome-ignore format: a table
 export const PUBLISH_HEAD = [
   [      0, 'u32',      4, 'channelLength',   'channel_len'  ],
@@ -105,7 +105,10 @@ export const UPDATE_BODY = [
   [     48, 'bytes', 2048, 'slots',           'slots'        ],
 ] as const satisfies Layout;
 
-/** The payload follows immediately, without the C struct's three bytes of padding. The module ID is opaque. */
+/**
+ * The fixed-size start of a MODULE body. The payload follows directly, without the C struct's three padding bytes. The
+ * module ID is opaque.
+ */
 // biome-ignore format: a table
 export const MODULE_HEAD = [
   [      0, 'bytes',    8, 'moduleId',        'module_id'    ],
@@ -116,7 +119,10 @@ export const MODULE_HEAD = [
 /** Kinds of bodies that follow the header. */
 export type BodyKind = 'gossip' | 'fail' | 'publish' | 'empty' | 'update' | 'module';
 
-/** The index in this list is the type number on the wire. The last column is the name in logs and in CLUSTER INFO. */
+/**
+ * All message types. A row's index is its type number on the wire, and the last column is the name used in logs and in
+ * CLUSTER INFO.
+ */
 // biome-ignore format: a table
 export const MESSAGES = [
   /*  0 */ ['PING',                  'gossip',  'ping'        ],
@@ -163,7 +169,10 @@ export const STATE = { ok: 0, fail: 1 } as const;
 export const SIGNATURE = 'RCmb';
 export const PROTOCOL_VERSION = 1;
 export const HEADER_SIZE = sizeOf(HEADER); //                   2,256
-/** The size of the signature and length fields, which is enough to know the size of the packet. */
+/**
+ * The combined size of the signature and length fields. A packet's total size is known once this many bytes have
+ * arrived.
+ */
 export const PREFIX_SIZE = 8;
 /** Size of the `ip` fields (NET_IP_STR_LEN). Redis needs the last byte for a NUL. */
 export const IP_FIELD_SIZE = GOSSIP_ENTRY[3][2];
@@ -174,7 +183,9 @@ export const PUBLISH_HEAD_SIZE = sizeOf(PUBLISH_HEAD); //           8
 export const UPDATE_BODY_SIZE = sizeOf(UPDATE_BODY); //         2,096
 export const MODULE_HEAD_SIZE = sizeOf(MODULE_HEAD); //            13
 
-/** Returns the size of a layout. Throws when the module loads if an offset contradicts the sizes above it. */
+/**
+ * Returns a layout's size in bytes. Throws at module load time if a row's offset is not the sum of the preceding sizes.
+ */
 function sizeOf(layout: Layout): number {
   return layout.reduce((end, [offset, , size, name]) => {
     if (offset !== end) throw new Error(`layout: ${name} is at ${offset}, but the rows above end at ${end}`);

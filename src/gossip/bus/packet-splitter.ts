@@ -16,7 +16,7 @@ import { SLOT_COUNT } from '../../slots/slot-set.js';
 import { GOSSIP_ENTRY_SIZE, HEADER_SIZE, MESSAGES, PREFIX_SIZE, SIGNATURE } from './packet-layout.js';
 import { readText } from './record.js';
 
-/** Whether the peer has been identified as a known node. This decides the size limit of its packets. */
+/** `member` once the peer has been identified as a known node. Known nodes may send larger packets. */
 export type PeerKind = 'unknown' | 'member';
 
 /**
@@ -40,9 +40,9 @@ export type BrokenStream =
   | { why: 'length-below-header'; stated: number }
   | { why: 'length-above-limit'; stated: number; limit: number };
 
-/** The size of the header up to and including the type, which selects the size limit. */
+/** The number of header bytes up to and including the type field. The size limit depends on the packet type. */
 const PREFIX_WITH_TYPE = 14;
-/** The body kinds whose size a client controls. */
+/** Body kinds that carry client data and therefore have the larger size limit. */
 const MESSAGE_KINDS: readonly string[] = ['publish', 'module'];
 const FIRST_CAPACITY = 4096;
 const NO_BYTES = new Uint8Array(0);
@@ -59,12 +59,15 @@ export class PacketSplitter {
     this.limits = PACKET_LIMIT.member;
   }
 
-  /** The size of the buffer for an incomplete packet. */
+  /** The number of bytes currently allocated for buffering an incomplete packet. */
   get heldBytes(): number {
     return this.pending.length;
   }
 
-  /** Returns the packets that end in this chunk. They are views, valid until the chunk is reused or the next `push`. */
+  /**
+   * Returns the packets that this chunk completes. They are not copied, so they are valid only until the chunk is
+   * reused or `push` is called again.
+   */
   push(chunk: Uint8Array): readonly Uint8Array[] {
     if (this.broken) return NO_PACKETS;
     const packets: Uint8Array[] = [];
@@ -84,7 +87,7 @@ export class PacketSplitter {
     return packets;
   }
 
-  /** Appends bytes from the chunk to the pending packet, and returns how many it consumed. */
+  /** Appends bytes from `chunk` to the pending packet. Returns the number of bytes consumed. */
   private complete(chunk: Uint8Array, packets: Uint8Array[]): number {
     let taken = 0;
     if (this.pendingLength < PREFIX_SIZE) {
@@ -100,7 +103,7 @@ export class PacketSplitter {
       packets.push(this.pending.subarray(0, length));
       this.pending = NO_BYTES; // The caller holds a view of this buffer, so allocate a new one.
       this.pendingLength = 0;
-    } else this.lengthAt(this.pending, 0, this.pendingLength); // Validate again, now with the type.
+    } else this.lengthAt(this.pending, 0, this.pendingLength); // Recheck, as the type may now be known.
     return end;
   }
 

@@ -1,13 +1,14 @@
 /**
- * Reads and writes records. This is the only code that knows the wire encoding of the field types in packet-layout.ts.
+ * Reads and writes the fixed-size structs defined in packet-layout.ts. Only this file knows how each field type is
+ * encoded.
  *
- * Reads are not bounds-checked: the caller ensures that the record is inside the packet. A 64-bit number above 2^53 is
- * rounded but stays unsafe, so the codec rejects it.
+ * Reads are not bounds-checked, so the caller must ensure that the struct lies inside the packet. A 64-bit number above
+ * 2^53 is rounded, but the result still fails `Number.isSafeInteger`, so the codec rejects the packet.
  */
 
 import type { FieldType, Layout, RecordOf } from './packet-layout.js';
 
-/** Selects rows of a layout, in layout order. Reading only these is cheaper than discarding the others afterwards. */
+/** Returns the named rows of a layout, in layout order, so that unused fields are never decoded. */
 export function only<L extends Layout, Name extends L[number][3]>(
   layout: L,
   ...names: Name[]
@@ -77,7 +78,10 @@ export function writeRecord<L extends Layout>(
   }
 }
 
-/** Reads a big-endian number of up to four bytes. Creating a DataView would cost more than reading the whole record. */
+/**
+ * Reads a big-endian integer of up to four bytes. This avoids a DataView, which costs more to create than reading a
+ * whole struct.
+ */
 function readNumber(bytes: Uint8Array, at: number, size: number): number {
   let n = 0;
   for (let i = 0; i < size; i++) n = (n << 8) | bytes[at + i]!;
@@ -88,7 +92,7 @@ function writeNumber(n: number, bytes: Uint8Array, at: number, size: number): vo
   for (let i = size - 1, rest = n; i >= 0; i--, rest >>>= 8) bytes[at + i] = rest;
 }
 
-/** Copies bytes. `Buffer.slice` would return a view of memory that the next chunk overwrites. */
+/** Copies a byte range. `Buffer.slice` would share memory with the input, which the next chunk overwrites. */
 export function copyOf(bytes: Uint8Array, from: number, to: number): Uint8Array {
   return new Uint8Array(bytes.subarray(from, to));
 }

@@ -1,11 +1,9 @@
 /**
- * Runs a replica's election. election.ts decides the next step, and this file executes it.
+ * Runs a replica's failover election. election.ts decides the next step, and this file executes it.
  *
- *   wait       log the reason, rate-limited
- *   schedule   set the start time, and send our offset to the sibling replicas
- *   yield      add delay for a worse replica rank
- *   ask        increment the current epoch, Save, broadcast FAILOVER_AUTH_REQUEST
- *   promote    take the slots, Save, RoleChanged, broadcast PONG
+ * The replica first schedules the election and sends its offset to the other replicas of its primary. At the start
+ * time, it increments and persists the current epoch, then broadcasts FAILOVER_AUTH_REQUEST. With a quorum of votes, it
+ * takes over the slots, persists the new configuration and announces it with a PONG.
  */
 
 import type { ClusterState } from '../cluster-state.js';
@@ -18,16 +16,13 @@ import { MESSAGE_FLAG } from '../bus/packet-layout.js';
 import type { StepContext } from '../step.js';
 import { endManualFailover } from './manual-failover.js';
 
-/**
- * The same "unable to failover" reason is logged at most once per period. Nothing is logged during the grace time, in
- * which a normal failover completes.
- */
+/** The minimum interval between two log lines with the same "unable to failover" reason. */
 const RELOG_PERIOD_MS = 5 * 60_000;
-const LOG_GRACE_MS = 5000; // plus the node timeout, counted from the FAIL
+const LOG_GRACE_MS = 5000; // logging starts this long plus one node timeout after FAIL
 
 /**
- * Advances the election. A manual failover is scheduled and requests votes in one call. An automatic one advances by
- * one step per tick or vote.
+ * Advances the election. For a manual failover, one call both schedules the election and requests votes. An automatic
+ * failover advances one step per tick or received vote.
  */
 export function advanceElection(state: ClusterState, ctx: StepContext): void {
   for (;;) {
@@ -77,7 +72,7 @@ export function candidacy(state: Readonly<ClusterState>, now: Millis): Candidacy
     ahead: primariesAhead(state, primary),
     currentEpoch: state.currentEpoch,
     manual: manualFailover === null ? 'none' : manualFailover.agreed ? 'agreed' : 'wanted',
-    // Detecting the failure takes one node timeout, so that much does not count towards the data age.
+    // Detecting the failure takes one node timeout, so subtract that from the data age.
     dataAgeMs: silentMs > nodeTimeoutMs ? silentMs - nodeTimeoutMs : silentMs,
     dataAgeLimitMs:
       replicaValidityFactor === 0
@@ -91,8 +86,8 @@ export function candidacy(state: Readonly<ClusterState>, now: Millis): Candidacy
 }
 
 /**
- * Records that the failover of another primary is making progress. This restarts the time that we wait for the
- * failovers that are ordered before ours.
+ * Records that another shard's failover is making progress. This restarts our wait for the failovers that are ordered
+ * before ours.
  */
 export function recordProgress(state: ClusterState, ctx: StepContext): void {
   if (state.election !== null) state.election.progressAt = ctx.now;
@@ -108,7 +103,7 @@ function scheduleElection(state: ClusterState, ctx: StepContext): void {
   state.election = { startsAt, rank, ahead, progressAt: ctx.now, epoch: null, claimEpoch: 0, votes: new Set() };
   const { replOffset } = state.me;
   ctx.log('warning', `Start of election delayed for ${delayMs} milliseconds (rank #${rank}, offset ${replOffset}).`);
-  sendPongs(state, siblingReplicas(state), ctx); // they compute their ranks from our offset
+  sendPongs(state, siblingReplicas(state), ctx); // siblings need our offset to compute their ranks
 }
 
 function updateRank(state: ClusterState, rank: number, delayMs: Millis, ctx: StepContext): void {
@@ -138,8 +133,8 @@ function requestVotes(state: ClusterState, ctx: StepContext): void {
 }
 
 /**
- * Counts a FAILOVER_AUTH_ACK. A voter sends it in the step that grants the vote, so the header has the epoch of the
- * vote. An ACK from any other epoch belongs to another election.
+ * Counts a FAILOVER_AUTH_ACK as a vote. The ACK's header carries the epoch in which the vote was granted, so an ACK
+ * with any other epoch belongs to another election and is ignored.
  */
 export function onVote(state: ClusterState, voter: Node, epochOfVoter: number, ctx: StepContext): void {
   const epoch = state.election?.epoch ?? null;
@@ -187,7 +182,8 @@ function siblingReplicas(state: Readonly<ClusterState>): Node[] {
 }
 
 /**
- * The replica rank: the number of sibling replicas with a higher offset. Our offset counts as 0 until we have synced.
+ * Returns this replica's rank: the number of sibling replicas with a higher replication offset. Our own offset is
+ * treated as 0 until we have synced.
  */
 function rankOf(state: Readonly<ClusterState>): number {
   const offset = state.announcedOffset();
@@ -202,8 +198,8 @@ function betterSibling(state: Readonly<ClusterState>, now: Millis): Candidacy['b
 }
 
 /**
- * Counts the unreachable primaries that have a smaller ID than ours and an eligible replica. PFAIL counts too, because
- * FAIL is likely to follow.
+ * Counts the unreachable primaries that have an eligible replica and a smaller ID than our primary. PFAIL primaries are
+ * included, because they are likely to be marked FAIL soon.
  */
 function primariesAhead(state: Readonly<ClusterState>, mine: Node | null): number {
   if (mine === null) return 0;

@@ -25,16 +25,16 @@ export const ELECTION = {
   jitterMs: 500, // keeps replicas of equal rank from starting together
   perRankMs: 1000,
   minTimeoutMs: 2000,
-  timeoutFactor: 2, // × node timeout: how long votes are accepted
-  retryFactor: 2, // × election timeout: time from one attempt to the next
-  perPrimaryMs: 500, // wait per failed primary ahead of ours: 5 ticks (an election takes 2)
+  timeoutFactor: 2, // the election timeout, in node timeouts
+  retryFactor: 2, // the time between two attempts, in election timeouts
+  perPrimaryMs: 500, // delay for each failover ahead of ours (an election takes about 200 ms)
 } as const;
 
 export interface Election {
   startsAt: Millis;
   rank: number;
   ahead: number; // failed primaries ahead of ours at the last check
-  progressAt: Millis; // when that number last fell, or a replica of another primary requested votes
+  progressAt: Millis; // when `ahead` last decreased, or another shard's replica requested votes
   epoch: number | null; // null until votes are requested
   claimEpoch: number; // the config epoch in our vote request
   readonly votes: Set<NodeId>; // a set, so that a repeated ACK is not a second vote
@@ -46,7 +46,7 @@ export interface Election {
  */
 export type DataKind = 'synced' | 'of-shard' | 'none';
 
-/** A write of the primary that this replica could not apply, and the offset at which it stopped following. */
+/** Describes a replicated write that this replica could not apply, and the offset at which replication stopped. */
 export interface ReplicationHalt {
   readonly command: string;
   readonly error: string;
@@ -100,7 +100,7 @@ export type ElectionStep =
   | { next: 'schedule' }
   | { next: 'yield'; rank: number; delayMs: Millis } // our rank got worse
   | { next: 'ask' }
-  | { next: 'ask-again' } // in the same epoch, with the higher config epoch that we have since learned
+  | { next: 'ask-again' } // same epoch, but our primary's config epoch has increased
   | { next: 'promote'; epoch: number };
 
 export function judgeCandidacy(c: Candidacy, now: Millis): ElectionStep {

@@ -23,7 +23,7 @@ import type { StepContext } from '../step.js';
 
 const MANUAL_FAILOVER = {
   timeoutMs: 5000,
-  pauseFactor: 2, // × timeout: writes stay paused while the election may still be running
+  pauseFactor: 2, // writes stay paused for this multiple of `timeoutMs`, to outlast the election
 } as const;
 
 const INITIAL_STATE = { by: null, paused: false, primaryOffset: null, agreed: false } as const;
@@ -73,7 +73,7 @@ export function processPausedOffset(state: ClusterState, sender: Node, messageFl
   if ((messageFlags & MESSAGE_FLAG.paused) === 0 || manualFailover.primaryOffset !== null) return;
   manualFailover.primaryOffset = sender.replOffset;
   ctx.log('warning', `Received replication offset for paused master manual failover: ${sender.replOffset}`);
-  ctx.emit({ kind: 'OffsetWanted' }); // refresh our offset, which is from the last tick
+  ctx.emit({ kind: 'OffsetWanted' }); // our recorded offset may be up to one tick old
 }
 
 /** On the replica: allows the election once the primary's whole replication stream is applied. */
@@ -86,14 +86,14 @@ export function agreeIfCaughtUp(state: ClusterState, ctx: StepContext): void {
 }
 
 /**
- * Aborts a manual failover when the primary offers a new replication stream. The primary has restarted, so it is no
- * longer paused, and promoting this replica would lose the writes that it accepts.
+ * Aborts a manual failover when the primary offers a full sync. The primary has restarted and is no longer paused, so
+ * promoting this replica would lose new writes.
  */
 export function abortOnNewStream(state: ClusterState, ctx: StepContext): void {
   if (!state.manualFailover?.agreed || state.manualFailover.primaryOffset === null) return;
   ctx.log('warning', 'Manual failover given up: the master has lost the replication stream that it had paused.');
   endManualFailover(state, ctx);
-  state.election = null; // the votes were granted for that manual failover
+  state.election = null; // discard votes granted for the aborted failover
 }
 
 export function abortOnTimeout(state: ClusterState, ctx: StepContext): void {

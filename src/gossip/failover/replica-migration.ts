@@ -22,8 +22,8 @@ import { NEVER } from '../node-table.js';
 import type { StepContext } from '../step.js';
 
 /**
- * How long a primary must be orphaned before a replica migrates to it. A replica that is already about to attach
- * announces itself within a heartbeat or two.
+ * How long a primary must be orphaned before a replica migrates to it. The delay gives a replica that is already
+ * attaching a heartbeat or two to announce itself.
  */
 const ORPHANED_FOR_MS = 5000;
 
@@ -33,10 +33,10 @@ const ORPHANED_FOR_MS = 5000;
  */
 const STAGGER_FACTOR = 2;
 
-/** A primary needs at least this many replicas to give one up. */
+/** A replica migrates only if its current primary has at least this many replicas. */
 const MIN_REPLICAS_TO_SPARE = 2;
 
-/** Working replicas by primary ID. No list is empty. */
+/** Maps a primary's ID to its working replicas. Primaries without a working replica have no entry. */
 type ReplicasByPrimary = ReadonlyMap<NodeId, readonly Node[]>;
 
 const NO_REPLICAS: readonly Node[] = [];
@@ -47,12 +47,12 @@ export interface Migration {
   isAllowed: boolean;
   clusterIsOk: boolean;
   barrier: number;
-  /** The number of working replicas of our primary, and the highest such number of any primary. */
+  /** The number of working replicas that our primary has, including this one. */
   siblings: number;
   maxSiblings: number;
   /**
-   * The smallest ID among the candidates, which are the working replicas of the primaries with the most working
-   * replicas.
+   * The smallest node ID among the migration candidates, which are the working replicas of the primaries with the most
+   * working replicas.
    */
   firstId: NodeId | null;
   /** The number of candidates with a smaller ID than ours. */
@@ -108,13 +108,13 @@ export function describeNotMigrating(reason: NotMigrating): string {
   }
 }
 
-/** Migrates this replica to an orphaned primary if it is the chosen one. Runs on every tick. */
+/** Migrates this replica to an orphaned primary if `judgeMigration` selects it. Runs on every tick. */
 export function migrateIfNeeded(state: ClusterState, ctx: StepContext): void {
   if (state.table.all().every(({ orphanedAt }) => orphanedAt === NEVER)) return; // the common case
   const verdict = judgeMigration(migration(state, ctx.now));
   if (!verdict.go) return;
   ctx.log('warning', `Migrating to orphaned master ${verdict.to}`);
-  becomeReplicaOf(state, state.table.get(verdict.to)!, 'none', ctx); // the verdict names a node from the table
+  becomeReplicaOf(state, state.table.get(verdict.to)!, 'none', ctx); // `verdict.to` is always a known node
 }
 
 /** Records the time at which each primary became orphaned. */
@@ -157,7 +157,8 @@ function isOrphaned(state: ClusterState, node: Node, working: ReplicasByPrimary)
 }
 
 /**
- * Groups the working replicas by primary in one pass. This runs on every tick, and a cluster may have a thousand nodes.
+ * Groups the working replicas by primary. Uses a single pass, because this runs on every tick and a cluster may have a
+ * thousand nodes.
  */
 function workingReplicas(state: ClusterState): ReplicasByPrimary {
   const groups = new Map<NodeId, Node[]>();

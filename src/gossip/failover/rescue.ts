@@ -85,8 +85,8 @@ export function judgeResync(input: ResyncInput): ResyncVerdict {
 }
 
 /**
- * Returns true if our primary is a promoted replica that has since lost the shard's data. Its replication offset
- * continued from ours and offsets only grow, so a lower offset means that it has restarted.
+ * Returns true if our primary is a promoted replica that has since lost the shard's data. A promoted replica continues
+ * the shard's replication offset, so an offset lower than ours means that the node has restarted.
  */
 function isSuccessorThatLostData({ data, keysOffered, offsetOffered, offsetHeld }: ResyncInput): boolean {
   return data === 'of-shard' && keysOffered === 0 && offsetOffered < offsetHeld;
@@ -98,8 +98,8 @@ export function describeRescue({ keysHeld }: { keysHeld: number }): string {
 
 /**
  * Records the config epoch in which clients deleted this primary's last key. Runs on every tick. Nothing is recorded
- * unless the node has held keys since its promotion, because it might be empty only from syncing with a primary that
- * had lost its data.
+ * unless the node has held keys since its promotion, because otherwise it may be empty only because it synced from a
+ * primary that had lost its data.
  */
 export function recordEmptied(state: ClusterState, keysHeld: number, ctx: StepContext): void {
   if (state.inheritance === 'taken') state.inheritance = keysHeld > 0 ? 'seen' : 'unproven';

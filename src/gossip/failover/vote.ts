@@ -43,8 +43,9 @@ export type VoteVerdict = { granted: true; epoch: number } | { granted: false; r
 const REVOTE_PAUSE = 2;
 
 /**
- * The order of the checks decides which reason is given when several apply. Safety depends on `already-voted`: one vote
- * per epoch means at most one winner per epoch. `voted-recently` only avoids needless elections.
+ * Grants or refuses a vote. If several refusal reasons apply, the first one is returned. Safety depends on the
+ * `already-voted` check, because one vote per epoch means at most one winner per epoch. The `voted-recently` check only
+ * avoids needless elections.
  */
 export function decideVote(ballot: Ballot): VoteVerdict {
   const { voter, candidate, primary, request, newerOwner } = ballot;

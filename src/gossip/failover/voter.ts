@@ -31,8 +31,8 @@ export function onVoteRequest(state: ClusterState, candidate: Node, packet: Pack
 }
 
 /**
- * Logs a refused vote. A candidate that claims slots with an old config epoch can never win until it learns the newer
- * one, so it is sent an UPDATE.
+ * Logs a refused vote. A candidate that claims slots with an outdated config epoch cannot win until it learns the newer
+ * epoch, so we also send it an UPDATE.
  */
 function denyVote(state: ClusterState, candidate: Node, refusal: VoteRefusal, ctx: StepContext): void {
   if (refusal.why === 'voter-has-no-vote') return;

@@ -26,9 +26,9 @@ export function loseAddress(state: ClusterState, node: Node, ctx: StepContext): 
 }
 
 /**
- * Learns our own IP address from an inbound PING or MEET, unless cluster-announce-ip is set. A MEET always sets the
- * address. A PING sets it if we have none yet. A PING from a known node also sets it if no inbound link uses the old
- * address, which happens when this node restarts at a new address.
+ * Learns our own IP address from an inbound PING or MEET, unless cluster-announce-ip is set. A MEET always updates the
+ * address. A PING updates it only if we have no address yet, or if the sender is a known node and no link uses the old
+ * address (as after a restart with a new IP).
  */
 export function learnMyAddress(state: ClusterState, packet: Packet, link: LinkRecord, ctx: StepContext): void {
   const { me, options } = state;

@@ -13,7 +13,7 @@ import type { Millis, NodeId, Role } from '../node-table.js';
 
 const COVERAGE = {
   afterStartMs: 2000,
-  afterMinorityMinMs: 500, // the delay is the node timeout, clamped to this range
+  afterMinorityMinMs: 500, // the rejoin delay is the node timeout, clamped to this range
   afterMinorityMaxMs: 5000,
 } as const;
 
@@ -30,7 +30,7 @@ export type NotServing =
 export type ClusterHealth = { state: 'ok' } | ({ state: 'fail' } & NotServing);
 
 export interface HealthInput {
-  role: Role; // of this node
+  role: Role; // this node's role
   before: 'ok' | 'fail';
   sinceStartMs: Millis;
   sinceMinorityMs: Millis;

@@ -52,9 +52,9 @@ function pingRandomNode(state: ClusterState, ctx: StepContext): void {
 }
 
 /**
- * Sends MEET again to a node that replies to pings but opens no link to us. Such a node missed our MEET, or its side of
- * the handshake timed out. Retries stop once an inbound link has existed long enough for that handshake to complete. If
- * the node forgets us later, an operator removed us on purpose.
+ * Resends MEET to a node that replies to pings but has not connected back to us. Such a node either missed our MEET or
+ * timed out its side of the handshake. Retries stop for good once an inbound link has outlasted the handshake timeout,
+ * so that they do not undo a later CLUSTER FORGET.
  */
 function retryMeet(state: ClusterState, node: Node, handshakeLimitMs: number, ctx: StepContext): void {
   const isUp = node.link !== null && state.links.get(node.link)?.up === true;

@@ -30,13 +30,16 @@ const PFAIL_RECIPIENTS = 10;
 
 /**
  * Returns how long a node has been silent while a ping is pending, or 0 if no ping is pending. Any packet from the node
- * resets the time.
+ * counts as a sign of life.
  */
 export function silenceOf(node: Pick<Node, 'pingSentAt' | 'heardAt'>, now: Millis): Millis {
   return node.pingSentAt === NEVER ? 0 : Math.min(now - node.pingSentAt, now - node.heardAt);
 }
 
-/** Flags nodes that timed out as PFAIL. Reports from other nodes may already complete the quorum for FAIL. */
+/**
+ * Flags the nodes that timed out as PFAIL, and marks them FAIL right away if the existing failure reports make a
+ * quorum.
+ */
 export function markPfail(state: ClusterState, silent: readonly Node[], ctx: StepContext): void {
   const news = silent.filter(({ health }) => health === 'ok');
   if (news.length === 0) return;

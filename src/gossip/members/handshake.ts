@@ -19,7 +19,7 @@ import { FLAG } from '../bus/packet-layout.js';
 import type { StepContext } from '../step.js';
 import { closeLinksOf } from './links.js';
 
-/** The minimum handshake timeout. The actual timeout is the larger of this value and the node timeout. */
+/** The minimum handshake timeout, used when the node timeout is shorter. */
 export const MIN_HANDSHAKE_MS = 1000;
 
 /** Starts a handshake for CLUSTER MEET, unless one with that address is already in progress. */
@@ -40,8 +40,8 @@ export function acceptMeet(state: ClusterState, packet: Packet, link: LinkRecord
 }
 
 /**
- * Gives a node its real ID from its first reply. Returns false if that ID is already known; the caller then removes the
- * duplicate.
+ * Replaces a node's temporary ID with the real ID from its first reply. Returns false if the real ID is already known,
+ * in which case the caller removes the duplicate node.
  */
 export function completeHandshake(state: ClusterState, node: Node, packet: Packet, ctx: StepContext): boolean {
   const { senderId, flags } = packet.sender;
@@ -73,7 +73,7 @@ export function addFromGossip(state: ClusterState, entry: GossipEntry, ctx: Step
   state.healthIsStale = true;
 }
 
-/** Removes a node with its slots, slot migrations, links and failure reports. */
+/** Removes a node along with its slot assignments, slot migrations, links and failure reports. */
 export function forgetNode(state: ClusterState, node: Node, ctx: StepContext): void {
   closeLinksOf(state, node, ctx);
   state.unassignSlots(node);
@@ -88,7 +88,7 @@ function isForgotten(state: ClusterState, id: string, ctx: StepContext): boolean
   return state.forgotten.has(id);
 }
 
-/** The address in a packet header. If the header has no IP, the link's remote IP is used. */
+/** Returns the sender's address from a packet header, falling back to the link's remote IP if the header has no IP. */
 export function statedAddress({ sender }: Packet, link: LinkRecord): BusAddress {
   const { ip, port, busPort, plainPort } = sender;
   return { ip: ip || link.remoteIp, port, busPort, plainPort };

@@ -32,7 +32,7 @@ export function acceptLink(state: ClusterState, id: LinkId, remoteIp: string, lo
   state.links.set(id, { id, inbound: true, node: null, up: true, remoteIp, localIp });
 }
 
-/** Attributes an inbound link to its sender. A previous inbound link of that node is stale and is closed. */
+/** Associates an inbound link with the node that sent a packet on it, and closes that node's previous inbound link. */
 export function attachInboundLink(state: ClusterState, link: LinkRecord, sender: Node, ctx: StepContext): void {
   if (!link.inbound || link.node === sender) return;
   if (link.node?.inboundLink === link.id) link.node.inboundLink = null;
@@ -91,14 +91,17 @@ function dropLink(state: ClusterState, id: LinkId): void {
   if (link.node?.inboundLink === id) link.node.inboundLink = null;
 }
 
-/** Sends a packet over outbound links. A node without one is skipped; a later heartbeat brings it up to date. */
+/**
+ * Sends a packet to each node over its outbound link. Nodes without a link are skipped, and catch up from a later
+ * heartbeat.
+ */
 export function sendTo(state: ClusterState, nodes: readonly Node[], packet: Packet, ctx: StepContext): void {
   const links = nodes.flatMap((node) => (node.link === null ? [] : [node.link]));
   state.countSent(packet.type, links.length);
   ctx.send(links, packet);
 }
 
-/** Replies on the link on which a packet arrived. */
+/** Sends a reply over the link on which the request arrived. */
 export function sendBack(state: ClusterState, link: LinkRecord, packet: Packet, ctx: StepContext): void {
   state.countSent(packet.type, 1);
   ctx.send([link.id], packet);

@@ -1,7 +1,7 @@
 /**
- * Role changes, of other nodes and of this one.
+ * Handles role changes between primary and replica, both for this node and for other nodes.
  *
- * Gossip never changes the role of a known node. Only its own heartbeat or an UPDATE about it does.
+ * Gossip entries never change a known node's role. Only a heartbeat from that node or an UPDATE message about it does.
  */
 
 import type { ClusterState } from '../cluster-state.js';
@@ -44,10 +44,10 @@ export function becomeReplicaOf(state: ClusterState, primary: Node, data: 'of-sh
   state.healthIsStale = true;
   ctx.saveDurably('my primary changed');
   followPrimary(state, primary, ctx);
-  endManualFailover(state, ctx); // last, so that clients resume on a node that is already a replica
+  endManualFailover(state, ctx); // last, so that paused clients resume only after the role change
 }
 
-/** Points replication at a primary. Called again whenever that primary's address changes. */
+/** Tells the replication module to replicate from `primary`. Called again whenever the primary's address changes. */
 export function followPrimary(state: ClusterState, primary: Node, ctx: StepContext): void {
   const { ip, port } = primary.address;
   state.following = { id: primary.id, ip, port };
@@ -61,7 +61,7 @@ export function followWhenPossible(state: ClusterState, ctx: StepContext): void 
   followPrimary(state, primary, ctx);
 }
 
-/** Applies the role in a sender's heartbeat. A primary that became a replica loses its slots. */
+/** Updates a node's role from its heartbeat. If a primary has become a replica, its slots are unassigned. */
 export function onRoleChange(state: ClusterState, sender: Node, primaryId: NodeId | '', ctx: StepContext): void {
   if (primaryId === '') return becomePrimary(state, sender, ctx);
   if (sender.role !== 'replica') {

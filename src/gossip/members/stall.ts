@@ -34,7 +34,10 @@ const STALL_FACTOR = 1 / 2;
  */
 const MIN_STALL_MS = 300;
 
-/** Runs first in every step, so that a stall is detected before the first event after it is handled. */
+/**
+ * Checks whether this process has stalled. Runs at the start of every step, so that no event is handled before a stall
+ * is detected.
+ */
 export function detectStall(state: ClusterState, ctx: StepContext): void {
   const gapMs = ctx.now - state.tickedAt;
   const limitMs = Math.max(state.options.nodeTimeoutMs * STALL_FACTOR, MIN_STALL_MS);

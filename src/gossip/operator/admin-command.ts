@@ -33,7 +33,7 @@ export type AdminReply = { ok: true; text: string } | { ok: false; refusal: Admi
 export type AdminRefusal =
   | { why: 'bad-address'; ip: string; port: string }
   | { why: 'node-unknown'; nodeId: string }
-  | { why: 'node-not-heard-of'; nodeId: string } // same as above, in the wording of MIGRATING and IMPORTING
+  | { why: 'node-not-heard-of'; nodeId: string } // `node-unknown` as worded by SETSLOT MIGRATING and IMPORTING
   | { why: 'target-not-primary' }
   | { why: 'forget-myself' }
   | { why: 'forget-my-primary' }

@@ -17,12 +17,12 @@ import type { Millis, Node, NodeId } from '../node-table.js';
 import { NEVER } from '../node-table.js';
 import { describeRefusal, type VoteRefusal } from '../failover/vote.js';
 
-/** A value in the reply. A Map keeps its fields in order. */
+/** A value in the CLUSTER EXPLAIN reply. Objects are Maps, which preserve field order. */
 export type ExplainValue = string | number | null | readonly ExplainValue[] | Map<string, ExplainValue>;
 
 export type ExplainSubject = { kind: 'cluster' } | { kind: 'node'; id: NodeId } | { kind: 'slot'; slot: number };
 
-/** Every `reason` code, grouped by what it explains. Programs read these codes, so they never change. */
+/** All `reason` codes, grouped by subject. Programs depend on these codes, so they must not change. */
 export interface Reasons {
   readonly service: 'served' | 'owner-no-address' | NotServing['why'];
   readonly candidacy: Exclude<ElectionStep['next'], 'wait'> | NotPromoted['why'];
@@ -39,7 +39,7 @@ export interface Reasons {
 /** A reason code and the sentence that explains it to the user. */
 type Because<Subject extends keyof Reasons> = [why: Reasons[Subject], words: string];
 
-/** Returns null if the subject is an unknown node. */
+/** Builds the CLUSTER EXPLAIN reply for the cluster, a node or a slot. Returns null for an unknown node. */
 export function explainSubject(state: ClusterState, subject: ExplainSubject, now: Millis): ExplainValue {
   switch (subject.kind) {
     case 'cluster':
@@ -90,7 +90,7 @@ function summarizeHealth(state: ClusterState, node: Node, now: Millis): ExplainV
   ]);
 }
 
-/** Explains this replica's candidacy. Returns null on a primary. */
+/** Explains the state of this replica's failover election. Returns null on a primary. */
 function explainFailover(state: ClusterState, now: Millis): ExplainValue {
   if (state.me.role !== 'replica') return null;
   const facts = candidacy(state, now);
@@ -119,7 +119,7 @@ function describeStep(state: ClusterState, judgement: ElectionStep): string {
   );
 }
 
-/** Lists the voters that have not granted our request, each with the likely reason. */
+/** Lists the voters that have not voted for us, each with the likely reason. */
 function silentVoters(state: ClusterState, epoch: number, votes: ReadonlySet<NodeId>): ExplainValue[] {
   return state
     .voters()
@@ -190,7 +190,7 @@ function explainNode(state: ClusterState, node: Node, now: Millis): ExplainValue
   ]);
 }
 
-/** Describes a replica as a failover candidate, from what this node knows about it. */
+/** Explains whether a replica could be promoted, based on what this node knows about it. */
 function explainReplica(state: ClusterState, replica: Node, now: Millis): ExplainValue {
   const siblings = state.table.all().filter((node) => node !== replica && node.primaryId === replica.primaryId);
   const rank = siblings.filter((node) => !node.noFailover && node.replOffset > replica.replOffset).length;

@@ -54,7 +54,8 @@ export function replicate(state: ClusterState, nodeId: string, holdsKeys: boolea
 }
 
 /**
- * CLUSTER SET-CONFIG-EPOCH lets a new cluster start without epoch collisions. The node must not know any other node.
+ * Implements CLUSTER SET-CONFIG-EPOCH, which lets a new cluster start without epoch collisions. Fails if this node
+ * already knows other nodes.
  */
 export function setConfigEpoch(state: ClusterState, epoch: number, ctx: StepContext): AdminReply {
   if (epoch < 0) return refuse({ why: 'epoch-negative', epoch });

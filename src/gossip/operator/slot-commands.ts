@@ -74,7 +74,7 @@ export function setSlot(state: ClusterState, slot: number, move: SetSlotAction, 
   return done(state);
 }
 
-/** A slot's owner and migration state as one string, to detect a change. */
+/** Serializes a slot's owner and migration state, so that the caller can detect a change by comparing strings. */
 function slotState({ slots, moves, abandoned }: ClusterState, slot: number): string {
   return `${slots.ownerOf(slot)} ${moves.migratingTo(slot)} ${moves.importingFrom(slot)} ${abandoned.has(slot)}`;
 }

@@ -20,8 +20,8 @@ export interface ClusterView {
   myId: NodeId;
   nodes: NodeView[]; // in the order in which they were added
   health: ClusterHealth;
-  slots: { assigned: number; ok: number; suspected: number; failed: number }; // by the health of their owners
-  size: number; // primaries with slots
+  slots: { assigned: number; ok: number; suspected: number; failed: number }; // slot counts, by the owner's health
+  size: number; // the number of primaries with slots
   currentEpoch: number;
   myEpoch: number; // for a replica: its primary's config epoch
   lastVoteEpoch: number;
@@ -45,7 +45,7 @@ export interface LinkView {
   link: LinkId;
   direction: 'to' | 'from';
   nodeId: NodeId;
-  createdMs: Millis; // wall time
+  createdMs: Millis; // Unix time
 }
 
 export function viewCluster(state: ClusterState, ctx: StepContext): ClusterView {
@@ -85,7 +85,7 @@ export function viewLinks(state: ClusterState, ctx: StepContext): LinkView[] {
   });
 }
 
-/** The content of nodes.conf. Nodes in handshake are left out, because their IDs are temporary. */
+/** Returns the state to save in nodes.conf. Nodes in handshake are omitted, because their IDs are temporary. */
 export function snapshot(state: ClusterState, ctx: StepContext): SavedCluster {
   const known = state.table.all().filter((node) => !node.inHandshake);
   return { nodes: known.map((node) => savedNode(state, node, ctx)), ...movesAndEpochs(state) };

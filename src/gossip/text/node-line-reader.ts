@@ -1,7 +1,7 @@
 /**
- * Parses the fields of one node line in nodes.conf. An invalid field is reported by name.
+ * Parses one node line of nodes.conf. Errors name the invalid field.
  *
- * Numbers consist of digits only. An epoch is below 2^53, a port below 2^16, and a slot below 16,384.
+ * Numbers may contain only digits. Epochs must be below 2^53, ports below 2^16, and slots below 16,384.
  */
 
 import type { SlotMove } from '../../slots/slot-moves.js';
@@ -23,10 +23,13 @@ export type ReadLine =
   | { ok: false; fault: LineFault };
 
 const FIELD_COUNT = 8;
-/** Files from Redis 3 and older have no bus port. It is the client port plus this offset. */
+/**
+ * The default bus port is the client port plus this offset. Used for files from Redis 3 and older, which do not store
+ * the bus port.
+ */
 const BUS_PORT_OFFSET = 10_000;
 const PORT_MAX = 65_535;
-/** A `name=value` pair whose characters need no quoting. */
+/** Matches a `name=value` pair that contains no spaces, quotes or backslashes. */
 const FIELD = /^[a-z-]+=[!#-&(-[\]-~]*$/;
 
 export class NodeLineReader {
@@ -63,7 +66,7 @@ export class NodeLineReader {
     return { ok: true, node, inHandshake: (flags & FLAG.handshake) !== 0, migrating, importing };
   }
 
-  /** Records the first error only, because later ones may be caused by it. */
+  /** Records a parse error. Only the first error is kept, because later ones may be consequences of it. */
   private refuse(fault: LineFault): void {
     this.fault ??= fault;
   }

@@ -18,7 +18,7 @@ export interface NodeLine {
   readonly port: number; // the TLS or plaintext port, to match the client's connection
   readonly busPort: number;
   readonly hostname: string;
-  /** Bits of FLAG. */
+  /** A bitmask of FLAG values. */
   readonly flags: number;
   readonly primaryId: NodeId | null;
   readonly pingSentMs: number; // wall time; 0 = no ping is pending
@@ -28,7 +28,7 @@ export interface NodeLine {
   readonly slots: readonly SlotRange[];
 }
 
-/** Redis' flag names, in the order in which it writes them. */
+/** Redis' flag names, in the order in which Redis prints them. */
 // biome-ignore format: a table
 export const FLAG_NAMES = [
   ['myself',     FLAG.myself],
@@ -43,7 +43,10 @@ export const FLAG_NAMES = [
 
 export const NO_FLAGS = 'noflags';
 
-/** Caches formatted flags. nodes.conf is formatted for every migrated slot, and few combinations of flags occur. */
+/**
+ * Caches the text for each combination of flags. Only a few combinations occur, and nodes.conf is rewritten for every
+ * migrated slot.
+ */
 const knownFlags = new Map<number, string>();
 
 function formatFlags(flags: number): string {
@@ -70,14 +73,17 @@ export function formatNodeLine(
   return `${who} ${pingSentMs} ${pongReceivedMs} ${configEpoch} ${link}${slots}${moves}`;
 }
 
-/** Sorted by slot. As in Redis, a slot that is in both lists is shown as migrating only. */
+/**
+ * Formats the migrating and importing slots in slot order. As in Redis, a slot that is in both lists is shown only as
+ * migrating.
+ */
 function formatMoves(migrating: readonly SlotMove<NodeId>[], importing: readonly SlotMove<NodeId>[]): string[] {
   const bySlot = new Map(importing.map((move) => [move.slot, `[${move.slot}-<-${move.with}]`]));
   for (const move of migrating) bySlot.set(move.slot, `[${move.slot}->-${move.with}]`);
   return [...bySlot].sort(([a], [b]) => a - b).map(([, text]) => text);
 }
 
-/** The flag bits of a saved node, limited to those that have a name in FLAG_NAMES. */
+/** Returns a saved node's flags as a bitmask. Only the flags listed in FLAG_NAMES are included. */
 export function flagsOfNode(node: SavedNode & { inHandshake?: boolean }): number {
   return (
     (node.myself ? FLAG.myself : 0) |

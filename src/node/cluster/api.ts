@@ -1,5 +1,5 @@
 /**
- * Implements `ClusterApi` for the CLUSTER commands, by combining the core's state with the host and the configuration.
+ * Implements `ClusterApi`, the interface through which the CLUSTER command handlers query and control the cluster core.
  */
 import type { ClusterApi, LinkReport } from '../../commands/cluster/api.js';
 import type { Session } from '../../commands/handler.js';
@@ -13,10 +13,10 @@ import { type Client, transportOf } from '../client.js';
 import type { Config } from '../config/config.js';
 import type { Membership } from './membership.js';
 
-/** The directives that the cluster core uses in addition to the `cluster-*` directives. */
+/** The directives, other than `cluster-*`, that affect the cluster core. */
 const ALSO_USED = ['port', 'tls-port', 'repl-ping-replica-period'];
 
-/** Passes changes of cluster-related directives to the core. */
+/** Reconfigures the cluster core whenever a directive that it uses changes. */
 export function watchClusterConfig(config: Config, membership: Membership): void {
   for (const act of ['cluster-flags', 'cluster-hostname', 'cluster-ip', 'cluster-ports'] as const)
     config.onAct(act, () => {

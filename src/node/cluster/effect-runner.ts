@@ -16,7 +16,7 @@ import type { NodesFile } from './nodes-file.js';
 /** The callbacks through which the cluster core affects the rest of the node. */
 export interface ClusterHooks {
   roleChanged(primary: { id: string; ip: string; port: number } | null): void;
-  /** Called when our primary has replied over the cluster bus from the address that replication is connected to. */
+  /** Called when a PONG on the cluster bus confirms that the replication link is connected to the right primary. */
   primaryVerified(): void;
   slotsLost(slots: readonly number[]): void;
   keysOutdated(): void;
@@ -28,8 +28,8 @@ export interface ClusterHooks {
   /** Called after each step. Slot owners and node roles may have changed. */
   stepDone(): void;
   /**
-   * Called with true when this node is promoted, and with false once the promotion is on disk. Client writes must be
-   * paused in between.
+   * Called with true when this node is promoted, and with false once the promotion has been fsynced. Client writes must
+   * be paused in between.
    */
   promotionPending(isPromotionPending: boolean): void;
   /** Called when the cluster state cannot be persisted. The node must then stop. */
@@ -44,7 +44,7 @@ export interface Links {
 
 interface HeldSend {
   readonly sinceMs: number;
-  /** The sequence number of the saved state that must be on disk before this packet is sent. */
+  /** The sequence number of the save that must be fsynced before this packet is sent. */
   readonly state: number;
   readonly links: readonly LinkId[];
   readonly bytes: Uint8Array;
@@ -59,7 +59,7 @@ export class EffectRunner {
   private held: HeldSend[] = [];
   private heldBytes = 0;
   private isPromotionPending = false;
-  /** Callbacks to run once every durable save is on disk. */
+  /** Callbacks to run once all pending durable saves have been fsynced. */
   private waiters: (() => void)[] = [];
 
   constructor(
@@ -103,9 +103,9 @@ export class EffectRunner {
         return hooks.keysOutdated();
       case 'Reply':
       case 'Resync':
-        return; // the caller of `step` picks these out of the effects
+        return; // the caller of `step` handles these effects
       case 'StateChanged':
-        return; // the redirector reads the state for each command
+        return; // not needed: the redirector checks the state on every command
       case 'WritesPaused':
         return hooks.writesPaused(effect.untilMs);
       case 'WritesResumed':
@@ -130,12 +130,12 @@ export class EffectRunner {
 
   // ── waiting for the fsync ─────────────────────────────────────────────────
 
-  /** Whether every durable save is on disk. */
+  /** True if no durable save is waiting for an fsync. */
   get isSynced(): boolean {
     return this.file.syncedUpTo >= this.needed;
   }
 
-  /** Calls `run` once every durable save is on disk. */
+  /** Calls `run` after the pending durable saves have been fsynced. */
   whenSynced(run: () => void): void {
     this.waiters.push(run);
   }
@@ -155,7 +155,7 @@ export class EffectRunner {
     for (const id of links) this.links.linkOf(id)?.write(bytes);
   }
 
-  /** Blocks until everything written is on disk. */
+  /** Fsyncs the pending saves synchronously, blocking the event loop. */
   syncNow(): void {
     this.attempt(() => this.file.syncNow());
   }
@@ -181,8 +181,8 @@ export class EffectRunner {
   }
 
   /**
-   * Runs the periodic work of nodes.conf. If a packet has been held for longer than `maxHeldMs`, the node blocks on the
-   * fsync as Redis does, and may be failed over meanwhile.
+   * Runs the periodic nodes.conf writes and checkpoints. If a packet has been held for longer than `maxHeldMs`, this
+   * blocks on the fsync as Redis does, even though the node may then be failed over.
    */
   tick(maxHeldMs: number): void {
     this.attempt(() => this.file.tick());

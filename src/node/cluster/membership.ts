@@ -21,12 +21,12 @@ import { busPortOf, checkAnnounceIp, isAnnounceable, mainPortOf } from '../confi
 import { NodesFile } from './nodes-file.js';
 import { type ClusterHooks, EffectRunner } from './effect-runner.js';
 
-/** The memory accounted for an idle link, the same as for a client. */
+/** The estimated memory usage of an idle link, in bytes. Clients use the same estimate. */
 const LINK_BYTES = 2048;
 
 export type OpenResult = { ok: true; membership: Membership } | { ok: false; log: readonly string[] };
 
-/** Receives the events of all links. */
+/** The event handlers shared by all bus links. */
 interface Listener {
   up(peer: PeerLink): void;
   bytes(peer: PeerLink, bytes: Uint8Array): void;
@@ -95,7 +95,10 @@ export class Membership {
     });
   }
 
-  /** Locks and reads nodes.conf, then starts the core. On failure, returns the lines to log in Redis' wording. */
+  /**
+   * Locks and reads nodes.conf, then starts the cluster core. On failure, returns the error messages to log, worded as
+   * in Redis.
+   */
   static open(host: Host, config: Config, hooks: ClusterHooks): OpenResult {
     const path = config.clusterConfigFile;
     const locked = attempt(() => host.files.lock(path));
@@ -158,12 +161,12 @@ export class Membership {
     return true;
   }
 
-  /** Blocks until nodes.conf's pending changes are on disk. */
+  /** Fsyncs the pending cluster state changes synchronously, blocking the event loop. */
   syncNow(): void {
     this.effectRunner.syncNow();
   }
 
-  /** Publishes a message to all nodes, or to those of our shard. */
+  /** Publishes a message to all nodes, or only to the nodes in our shard if `sharded` is true. */
   publish(channel: Uint8Array, message: Uint8Array, sharded: boolean): void {
     this.step({ kind: 'Publish', channel, message, sharded });
   }
@@ -204,12 +207,12 @@ export class Membership {
     this.effectRunner.finish();
   }
 
-  /** The size of a link's send queue. */
+  /** Returns the number of bytes in a link's send queue. */
   queuedBytes(link: LinkId): number {
     return this.links.get(link)?.link.queuedBytes() ?? 0;
   }
 
-  /** The memory of all links, including their send queues. */
+  /** The estimated memory usage of all links in bytes, including their send queues. */
   get linkBytes(): number {
     let sum = 0;
     for (const { link } of this.links.values()) sum += LINK_BYTES + link.queuedBytes();
@@ -273,7 +276,7 @@ export class Membership {
     peer.link.close();
   }
 
-  /** Closes a link as a network failure would: the core gets a LinkDown event. */
+  /** Simulates a network failure by closing a link. The core receives a LinkDown event. */
   cut(id: LinkId): void {
     this.links.get(id)?.link.close();
   }
@@ -306,7 +309,10 @@ function alreadyUsed(path: string): string {
   );
 }
 
-/** The ports announced to other nodes. The cluster-announce-* directives override them, for a proxy or a container. */
+/**
+ * Returns the ports to announce to other nodes. The cluster-announce-* directives override the listening ports, for
+ * nodes behind a proxy or in a container.
+ */
 function announcedPorts(config: Config, ownBusPort: number): Pick<ClusterOptions, 'port' | 'plainPort' | 'busPort'> {
   const { tlsCluster, clusterAnnouncePort, clusterAnnounceTlsPort } = config;
   const busPort = config.clusterAnnounceBusPort || ownBusPort;

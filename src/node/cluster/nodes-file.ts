@@ -21,9 +21,9 @@ import { dropReplacement, readReplacement } from './older-replacement.js';
 import { StateLog } from './state-log.js';
 import type { RecordedState } from './state-record.js';
 
-/** The pause after a checkpoint, as a multiple of the time that the checkpoint took. */
+/** After a checkpoint, the next one is delayed by this multiple of the checkpoint's duration. */
 const PAUSE_FACTOR = 20;
-/** The pause before a checkpoint is retried on a full disk. */
+/** How long to wait before retrying a checkpoint that failed because the disk was full. */
 const DISK_FULL_PAUSE_MS = 1000;
 
 export class NodesFile {
@@ -35,7 +35,7 @@ export class NodesFile {
   private readonly dir: string;
   private readonly log: StateLog;
   private waiting: SavedCluster | null = null;
-  /** The sequence number of the state that nodes.conf has on disk. */
+  /** The sequence number of the last state that was written to nodes.conf and fsynced. */
   private checkpointed = 0;
   private isCheckpointing = false;
   private hasFailedOnce = false;
@@ -56,7 +56,10 @@ export class NodesFile {
 
   // ── startup ───────────────────────────────────────────────────────────────
 
-  /** Reads the saved cluster. Returns null if there is none. */
+  /**
+   * Reads the saved cluster configuration, recovering it from the log if necessary. Returns null if nothing has been
+   * saved.
+   */
   read(): ReadConf | null {
     const { files, log, path } = this;
     const inPlace = files.read(path);
@@ -66,7 +69,7 @@ export class NodesFile {
     if (newest !== undefined && newest.text.length > 0) return this.recoverFromLog(newest);
     if (inPlace.length === 0) return this.startFresh();
     const read = parseNodesConf(inPlace);
-    if (!read.ok) return read; // keep the log: it may match a restored nodes.conf
+    if (!read.ok) return read; // keep the log, in case the operator restores nodes.conf
     log.remove();
     log.inPlace = [inPlace];
     if (states === null) read.warnings.push(`${path} was modified after its log was written, so the log is discarded`);
@@ -80,7 +83,7 @@ export class NodesFile {
     return null;
   }
 
-  /** Checkpoints the last state that a killed process left in the log. */
+  /** Recovers after a crash by writing the newest logged state to nodes.conf. */
   private recoverFromLog({ number, text }: RecordedState): ReadConf {
     this.log.syncExisting();
     this.log.written = number;
@@ -112,12 +115,13 @@ export class NodesFile {
     } catch (error) {
       if (!(error instanceof FileError)) throw error;
       this.log.written++;
-      this.checkpointNow(text); // a full disk has no space for the log, but nodes.conf can be overwritten
+      this.checkpointNow(text); // the disk is full, but overwriting nodes.conf may still work
     }
   }
 
   /**
-   * Saves a state and returns its sequence number. It survives a power failure once `syncedUpTo` reaches that number.
+   * Appends a state to the log, requests an fsync, and returns the state's sequence number. The state is durable once
+   * `syncedUpTo` reaches that number.
    */
   saveDurably(state: SavedCluster): number {
     this.write(state);
@@ -129,7 +133,7 @@ export class NodesFile {
     return this.log.synced;
   }
 
-  /** Blocks until everything written is on disk. */
+  /** Fsyncs the log synchronously, blocking the event loop. */
   syncNow(): void {
     this.log.syncNow();
   }

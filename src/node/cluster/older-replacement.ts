@@ -21,7 +21,10 @@ export function readReplacement(files: Files, path: string, inPlace: SavedCluste
   return null;
 }
 
-/** Deletes nodes.conf.new durably, once its state is in nodes.conf. */
+/**
+ * Deletes nodes.conf.new and fsyncs the directory. Call this only after the file's content has been written to
+ * nodes.conf.
+ */
 export function dropReplacement(files: Files, path: string, dir: string): void {
   files.remove(nameOf(path));
   files.syncDirectory(dir);

@@ -92,7 +92,10 @@ export class Redirector implements SlotView<NodeId> {
 
   // ── redirection ───────────────────────────────────────────────────────────
 
-  /** Returns null if this node serves the request, or else the error text. */
+  /**
+   * Returns null if this node can serve the request. Otherwise returns the error reply, such as MOVED, ASK or
+   * CLUSTERDOWN.
+   */
   redirect(request: Request, id: number, client: Client): string | null {
     if (this.keyless[id] === 1 && id !== this.execId) return null;
     const { cluster, tally } = this;
@@ -109,14 +112,17 @@ export class Redirector implements SlotView<NodeId> {
     return verdict.serve ? null : describeRedirect(verdict, (owner) => this.endpointOf(owner, client));
   }
 
-  /** The slot of a request's keys, or -1 if it has no keys. */
+  /** Returns the hash slot of a request's keys, or -1 if the request has no keys. */
   slotOf(request: Request, id: number): number {
     this.tally.reset();
     this.addKeys(request, id);
     return this.tally.slot;
   }
 
-  /** Returns null if a client may stay blocked on the key in argument `i`, or else the error text. */
+  /**
+   * Returns null if the client may stay blocked on the key in argument `i`. Otherwise returns the error reply to
+   * unblock the client with.
+   */
   refuseToWait(request: Request, i: number, client: Client): string | null {
     const slot = keySlot(request.buf, request.off[i] ?? 0, request.len[i] ?? 0);
     const isRead = ((this.table.flags[request.command] ?? 0) & FLAG.WRITE) === 0;
@@ -141,7 +147,7 @@ export class Redirector implements SlotView<NodeId> {
     }
   }
 
-  /** Finds the arguments that decide which node serves the request: keys or shard channels. */
+  /** Stores the argument positions of the request's keys or shard channels in `places`, and returns their count. */
   private findKeyPositions(request: Request, id: number): number {
     const { places } = this;
     const command = this.table.commands[id];
@@ -173,7 +179,7 @@ export class Redirector implements SlotView<NodeId> {
     };
   }
 
-  /** Counts how many keys of these requests exist on this node and how many are missing. */
+  /** Counts how many of the requested keys exist on this node and how many are missing. */
   private countKeys(requests: readonly Request[]): { here: number; missing: number } {
     const db = this.engine.database(0);
     let here = 0;
@@ -188,7 +194,7 @@ export class Redirector implements SlotView<NodeId> {
     return { here, missing };
   }
 
-  /** The host and port at which this client can reach a node. */
+  /** Returns the host and port at which `client` can reach the node `owner`. */
   private endpointOf(owner: NodeId, client: Client): Endpoint {
     const node = this.cluster.node(owner);
     if (node === null) throw new Error(`slots are assigned to the unknown node ${owner}`);

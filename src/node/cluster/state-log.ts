@@ -12,9 +12,12 @@
 import { FileError, type Host, type AppendFile } from '../../base/host.js';
 import { formatRecord, LOG_SUFFIXES, type RecordedState, statesInLogs } from './state-record.js';
 
-/** Above this size, the log switches to the other file if that one is free. */
+/** Once a log file exceeds this size, logging switches to the other file, provided that recovery no longer needs it. */
 const MAX_FILE_BYTES = 1 << 20;
-/** The number of fsyncs per tick that may run back to back. An election needs several fsyncs in quick succession. */
+/**
+ * The number of fsyncs per tick that may run without a pause. This keeps elections fast, because they need several
+ * fsyncs in a row.
+ */
 const QUICK_SYNCS = 10;
 /**
  * The pause between fsyncs once QUICK_SYNCS is used up. The pause batches the many saves of a resharding, and leaves
@@ -29,12 +32,14 @@ interface Events {
 }
 
 export class StateLog {
-  /** The sequence numbers of the latest state added and of the latest state on disk. */
+  /** `written` is the sequence number of the last appended state, and `synced` that of the last fsynced state. */
   written = 0;
   synced = 0;
-  /** The text of the latest synced state, or null if nodes.conf already contains that state. */
+  /** The content of the last fsynced state, or null if nodes.conf already contains that state. */
   syncedText: Uint8Array | null = null;
-  /** The possible contents of nodes.conf on disk. There are several while a checkpoint has not completed. */
+  /**
+   * Every content that nodes.conf could have after a crash. There is more than one while a checkpoint is incomplete.
+   */
   inPlace: readonly Uint8Array[] = [];
   private text: Uint8Array | null = null;
   private file: AppendFile | null = null;
@@ -52,7 +57,7 @@ export class StateLog {
   private isBusy = false;
   private quickSyncs = QUICK_SYNCS;
   private readonly paths: readonly string[];
-  /** For each log file that exists, whether its directory entry is synced. */
+  /** Maps each existing log file to whether its directory entry has been fsynced. */
   private readonly isEntrySynced = new Map<string, boolean>();
 
   constructor(
@@ -64,7 +69,10 @@ export class StateLog {
     this.paths = LOG_SUFFIXES.map((ending) => path + ending);
   }
 
-  /** Reads the states that an earlier process left. Returns null if they do not belong to this nodes.conf. */
+  /**
+   * Reads the states logged by a previous process. Returns null if the log does not match `inPlace`, the current
+   * content of nodes.conf.
+   */
   read(inPlace: Uint8Array): RecordedState[] | null {
     return statesInLogs(
       inPlace,
@@ -72,7 +80,7 @@ export class StateLog {
     );
   }
 
-  /** Syncs the log files that were read, so that nodes.conf can be overwritten safely. */
+  /** Fsyncs the log files left by a previous process, so that nodes.conf can be overwritten safely. */
   syncExisting(): void {
     for (const path of this.paths) if (this.host.files.size(path) !== null) this.host.files.sync(path);
     this.host.files.syncDirectory(this.dir);
@@ -117,8 +125,8 @@ export class StateLog {
   }
 
   /**
-   * Requests an fsync of everything added so far. It starts after the replies of this event-loop iteration, and the
-   * `synced` event reports its completion.
+   * Requests a background fsync of all states appended so far. The fsync starts after this event-loop iteration's
+   * replies have been sent, and `events.synced` is called when it completes.
    */
   sync(): void {
     this.wanted = this.written;
@@ -159,7 +167,7 @@ export class StateLog {
     this.quickSyncs = QUICK_SYNCS;
   }
 
-  /** Syncs the log and blocks until that is done. */
+  /** Fsyncs the log synchronously, blocking the event loop. */
   syncNow(): void {
     const { file, written, text } = this;
     if (file === null || this.synced === written) return;
@@ -192,7 +200,7 @@ export class StateLog {
     }
   }
 
-  /** Empties the log. Called once nodes.conf has the latest state on disk. */
+  /** Truncates the log. Called once the latest state has been written to nodes.conf and fsynced. */
   clear(): void {
     if (this.bytes > 0) this.file?.truncate(0);
     this.bytes = 0;
@@ -203,7 +211,7 @@ export class StateLog {
     this.syncedText = this.text = null;
   }
 
-  /** Removes both files of the log. */
+  /** Deletes both log files. */
   remove(): void {
     this.file?.close();
     this.file = null;

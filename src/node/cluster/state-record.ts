@@ -13,14 +13,14 @@ export interface RecordedState {
   readonly text: Uint8Array;
 }
 
-/** The suffixes that the two log files add to the name of nodes.conf. */
+/** The two log files are named by appending these suffixes to the nodes.conf path. */
 export const LOG_SUFFIXES = ['.log', '.log2'] as const;
 
 const LINE_END = 0x0a;
 /** The maximum length of a record's header line. */
 const HEAD_MAX = 64;
 const HEAD = /^state (\d{1,15}) (\d{1,9}) ([0-9a-f]{16})$/;
-/** A disk writes a block of this size atomically. */
+/** The disk sector size in bytes. Writing a single sector is assumed to be atomic. */
 const SECTOR = 512;
 
 const crc = new Crc64();
@@ -52,8 +52,8 @@ function readRecords(bytes: Uint8Array): RecordedState[] {
 }
 
 /**
- * Returns the states in the log files, oldest first. Returns null if nodes.conf is neither a logged state nor a partial
- * overwrite of one by another. In that case nodes.conf was edited by hand.
+ * Returns the logged states, oldest first. Returns null if nodes.conf was edited by hand, that is, if it is neither a
+ * logged state nor the result of an interrupted checkpoint.
  */
 export function statesInLogs(file: Uint8Array, logs: readonly (Uint8Array | null)[]): RecordedState[] | null {
   const states = logs.flatMap((log) => (log === null ? [] : readRecords(log)));
@@ -63,9 +63,9 @@ export function statesInLogs(file: Uint8Array, logs: readonly (Uint8Array | null
 }
 
 /**
- * Returns true if the file equals one of the texts, or could result from an interrupted write of one text over another.
- * In such a file each sector comes from one of the texts. Newlines or zeros may follow the shorter text, and the end
- * may be truncated.
+ * Returns true if `file` equals one of `texts`, or could result from an interrupted write of one text over another.
+ * Each sector must match one of the texts. A shorter text may be padded with newlines or zeros, and the file may be
+ * truncated.
  */
 function isMadeOf(file: Uint8Array, texts: readonly Uint8Array[]): boolean {
   if (file.length === 0) return texts.some((text) => text.length === 0);

@@ -1,8 +1,9 @@
 /**
- * Checks the commands of the replication stream or of an AOF, and records the first write that was not applied.
+ * Checks the result of each command from the replication stream or an AOF, and records the first write that could not
+ * be applied.
  *
- * EXEC checks after each queued command and stops at a failure: after a failed SELECT, the rest of the transaction
- * would change the wrong database. The commands before the failure stay applied.
+ * Inside a transaction, EXEC runs this check after each queued command and stops at the first failure. Otherwise a
+ * failed SELECT would make the remaining commands change the wrong database. Earlier commands are not rolled back.
  */
 import { classifyApplyError } from '../../replication/apply-error.js';
 import type { Request } from '../../resp/request.js';
@@ -11,17 +12,14 @@ import type { Node } from '../node.js';
 const MAX_NAME_LENGTH = 64;
 const MAX_ERROR_LENGTH = 200;
 
-/** A write that was not applied. Both strings are short and printable, so that INFO can show them. */
+/** Describes a write that could not be applied. Both strings are truncated and sanitized for display in INFO. */
 export interface UnappliedWrite {
   readonly command: string;
   readonly error: string;
 }
 
 export interface ApplyPolicy {
-  /**
-   * Returns true if a key may have a different value on this node than it had where the command first ran, as on a
-   * writable replica.
-   */
+  /** Returns true if errors caused by differing data are tolerated, as they are on a writable replica. */
   allowsConflicts(): boolean;
   /** Called for every error, including those that are tolerated. */
   onError(commandId: number, error: string): void;
@@ -44,7 +42,10 @@ export class ApplyGuard {
     this.dirty = this.node.engine.dirty;
   }
 
-  /** Call after a command has run. Returns false if nothing more may be applied. */
+  /**
+   * Call after a command has run. Returns false if a write has failed, in which case the caller must stop applying
+   * commands.
+   */
   check(request: Request): boolean {
     const error = this.node.out.lastError;
     if (error !== '') this.failed(request, error);

@@ -1,8 +1,7 @@
 /**
- * A disk-based full sync: saves an RDB file as BGSAVE does, then sends it to each replica at that replica's speed.
- *
- *   temp-….rdb, fsynced ▸ $<length> ▸ file contents ▸ online
- *                           └─ sent to all replicas ─▶ renamed to dbfilename if persistence is enabled
+ * Implements a disk-based full sync. The primary saves the RDB to a temp file as BGSAVE does, then sends the file to
+ * each replica at that replica's own pace. Afterwards, the file is renamed to dbfilename if persistence is enabled and
+ * no newer save exists. Otherwise it is deleted.
  */
 import { FileError, messageOf } from '../../base/host.js';
 import type { Client } from '../client.js';
@@ -18,7 +17,7 @@ const SLICE_MS = 1;
 
 interface Written {
   readonly path: string;
-  /** The number of changes since startup that the file includes. */
+  /** The value of the keyspace change counter when the snapshot was taken. */
   readonly changes: number;
 }
 
@@ -46,8 +45,8 @@ export class FileSync extends FullSync {
   }
 
   /**
-   * Attaches a replica to the running snapshot. This requires that the backlog retains the stream from the snapshot's
-   * offset, unless the replica wants only the RDB.
+   * Adds a replica to the running snapshot. Returns false if the snapshot has finished, or if the replica needs the
+   * replication stream and the backlog may have been trimmed past the snapshot's offset.
    */
   join(client: Client): boolean {
     if (!this.isGenerating || (!this.isStreamKept && client.replicaState?.rdbOnly !== true)) return false;
@@ -56,8 +55,8 @@ export class FileSync extends FullSync {
   }
 
   /**
-   * True if a replica of this sync keeps the backlog from being trimmed past the snapshot's offset. An rdb-only replica
-   * does not do that.
+   * True if the backlog is guaranteed to still contain the snapshot's offset. Any replica in this sync guarantees that,
+   * except an rdb-only replica.
    */
   private get isStreamKept(): boolean {
     for (const { replicaState } of this.clients)
@@ -158,7 +157,7 @@ export class FileSync extends FullSync {
     return false;
   }
 
-  /** Ends the sync after the last replica is done. The file is renamed to dbfilename or deleted. */
+  /** Finishes the sync once no replica needs the file any more. The file is renamed to dbfilename or deleted. */
   private releaseFile({ path, changes }: Written): void {
     const { node } = this;
     const { saving } = node.storage;

@@ -8,7 +8,7 @@ import type { Timer } from '../../base/host.js';
 import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 
-/** A socket with more queued bytes than this counts as full and is checked again after RETRY_MS. */
+/** A socket counts as full when more than this many bytes are queued. Sending is retried after RETRY_MS. */
 export const MAX_QUEUED_BYTES = 512 * 1024;
 export const RETRY_MS = 1;
 
@@ -24,9 +24,9 @@ export abstract class FullSync {
     private readonly done: () => void,
   ) {}
 
-  /** True while the snapshot is being saved to a file, during which replicas receive none of it. */
+  /** True while the snapshot is being saved to a file. Replicas receive no RDB data during that time. */
   abstract readonly isSavingToFile: boolean;
-  /** Attaches another replica to the snapshot. Returns false if it is too late. */
+  /** Adds a replica to the running snapshot. Returns false if the replica must wait for the next one. */
   abstract join(client: Client): boolean;
   protected abstract slice(): void;
   /** Called when the last replica has disconnected. */

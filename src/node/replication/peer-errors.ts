@@ -30,7 +30,10 @@ function asLogged(error: string): string {
   return error.startsWith('ERR ') ? error.slice('ERR '.length) : `-${error}`;
 }
 
-/** Executes a command from a current or future replica. If a replica's command produces a reply, it is disconnected. */
+/**
+ * Executes a command from a replica, or from a client that is about to become one. A replica is disconnected if its
+ * command produces a reply.
+ */
 export function serveReplica(node: Node, client: Client, request: Request): void {
   const { out, dispatcher } = node;
   const wasReplica = client.isReplica;

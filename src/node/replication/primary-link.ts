@@ -29,10 +29,7 @@ export class PrimaryLink {
   isSynced = false;
   /** Monotonic time at which the link went down. Null while it is up, or if it has never been up. */
   downAt: number | null = null;
-  /**
-   * The write from the primary that could not be applied, or null. Only a completed full sync or a promotion clears
-   * this field.
-   */
+  /** The replicated write that could not be applied, or null. Cleared only by a completed full sync or a promotion. */
   halt: ReplicationHalt | null = null;
   loader: SyncLoader | null = null;
   stream: PrimaryStream | null = null;
@@ -41,7 +38,7 @@ export class PrimaryLink {
   /** Identifies the current connection, so that events from closed connections are ignored. */
   private serial = 0;
   private database = 0;
-  /** False if the primary does not support PSYNC. Such a primary is not sent ACKs. */
+  /** False if the primary does not support PSYNC, in which case we do not send REPLCONF ACK. */
   private sendsAcks = true;
   private syncOffset = 0;
   private syncId: string | null = null;
@@ -268,7 +265,7 @@ export class PrimaryLink {
     this.halt = { ...write, offset };
     this.canResume = this.isSynced = false;
     node.replication.replicas.disconnectAll(); // sub-replicas cannot sync until our link is up again
-    node.offsetWanted(); // report now, or a vote before the next tick could promote this replica
+    node.offsetWanted(); // tell the cluster core now, or a vote could still promote this replica
   }
 
   /** Discards the state needed for a partial resync (Redis: replicationDiscardCachedMaster). */
@@ -294,13 +291,15 @@ export class PrimaryLink {
     return this.stream?.database ?? this.database;
   }
 
-  /** Sets the database that is selected when the stream resumes, after a demotion or after loading an RDB file. */
+  /**
+   * Sets the database in which the replication stream resumes. Called after a demotion and after loading an RDB file.
+   */
   setStreamDatabase(index: number): void {
     this.database = index;
   }
 }
 
-/** Converts a parsed handshake reply back to a line. */
+/** Converts a parsed handshake reply back to the raw line that the state machine expects. */
 function lineOf(reply: Reply): string {
   if (reply instanceof ReplyError) return `-${byteString(reply.text)}`;
   return Buffer.isBuffer(reply) ? `+${reply.toString('latin1')}` : `:${String(reply)}`;

@@ -24,16 +24,19 @@ const BUFFER_BYTES = 64 * 1024;
 /** A parser buffer that has grown beyond this size is released once it is idle. */
 const MAX_IDLE_BUFFER_BYTES = 4 << 20;
 const EMPTY = Buffer.alloc(0);
-/** A primary sends only arrays and newlines. An inline command means that the stream is corrupt. */
+/**
+ * Logged when the primary sends an inline command. A primary sends only RESP arrays and newlines, so the stream must be
+ * corrupt.
+ */
 const INLINE_PROTOCOL_WARNING =
   'WARNING: Receiving inline protocol from master, master stream corruption? Closing the master connection and ' +
   'discarding the cached master.';
 
-/** Receives the progress and the failures of the stream. */
+/** Callbacks for applied commands and for errors in the replication stream. */
 export interface StreamListener {
   /** Called when the stream has been applied up to `offset`. */
   reached(offset: number): void;
-  /** Receives the bytes of the applied commands, in stream order. */
+  /** Called with the raw bytes of the applied commands, in stream order. */
   applied(bytes: Uint8Array, from: number, to: number): void;
   /** Called when the stream contains a protocol error. */
   protocolError(reason: string): void;
@@ -76,8 +79,8 @@ class PrimaryConnection implements Connection {
 export class PrimaryStream {
   readonly client: Client;
   /**
-   * The monotonic time at which this node closed the link itself, as with CLIENT KILL. The link's close event may
-   * arrive much later.
+   * The monotonic time at which this node closed the link, for example through CLIENT KILL. It is recorded here because
+   * the link's close event may arrive much later.
    */
   endedAt: number | null = null;
   private parser: RequestParser;
@@ -88,8 +91,8 @@ export class PrimaryStream {
   private forwardedOffset: number;
   private appliedOffset: number;
   /**
-   * Buffers the bytes that have been received but not yet forwarded to the backlog. Forwarded bytes may remain at the
-   * front.
+   * Holds received bytes until they are forwarded to the backlog. It is trimmed in whole blocks, so it may still start
+   * with bytes that were already forwarded.
    */
   private readonly pending: Backlog;
 
@@ -177,7 +180,10 @@ export class PrimaryStream {
     return true;
   }
 
-  /** Handles a write during a disk error: panics unless replica-ignore-disk-write-errors is set. */
+  /**
+   * Handles a replicated command while the disk is failing. A write causes a panic unless
+   * replica-ignore-disk-write-errors is set.
+   */
   private checkDiskError({ command }: Request): void {
     const { node } = this;
     if (((node.table.commands[command]?.flags ?? 0) & FLAG.WRITE) === 0) return;
@@ -185,7 +191,7 @@ export class PrimaryStream {
     node.replication.warnAboutDiskError();
   }
 
-  /** Returns false if the command is a write that was not applied. */
+  /** Executes one command and discards its reply. Returns false if the command is a write that could not be applied. */
   private runOne(request: Request): boolean {
     const { node } = this;
     const { out } = node;

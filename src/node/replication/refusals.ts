@@ -16,8 +16,8 @@ import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 
 /**
- * The flags that a command has (`flags`) and does not have (`lacks`). For EXEC, each field is the union over the queued
- * commands.
+ * Summarizes command flags. `flags` has the bits that the command has, and `lacks` has the bits that it does not have.
+ * For EXEC, each field is the union over the queued commands.
  */
 export interface FlagSummary {
   readonly flags: number;

@@ -11,8 +11,8 @@ import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 
 /**
- * The maximum number of bytes queued in a replica's socket. A higher limit only wastes memory. With a lower limit, a
- * fast link would empty its queue before the retry 1 ms later.
+ * Writing to a replica pauses while this many bytes are queued in its socket. A higher limit would only waste memory,
+ * and a lower one would let a fast link run dry before the retry 1 ms later.
  */
 const MAX_QUEUED_BYTES = 1024 * 1024;
 /** Maximum bytes written to one replica at a time, so that a replica catching up does not block the event loop. */
@@ -77,7 +77,7 @@ export class Replicas {
     return countAcks(this.states, offset);
   }
 
-  /** True if every replica has acknowledged the current offset, so a shutdown would lose nothing. */
+  /** True if every replica has acknowledged the current offset, so a shutdown would lose no writes. */
   get areCaughtUp(): boolean {
     return this.states.every(({ ackedOffset }) => ackedOffset === this.node.replication.history.offset);
   }
@@ -112,7 +112,7 @@ export class Replicas {
 
   private readonly pump = (): void => {
     this.isScheduled = false;
-    this.node.replyQueue.sendAll(); // +CONTINUE precedes the stream
+    this.node.replyQueue.sendAll(); // +CONTINUE must be sent before the stream
     this.node.replyQueue.prepare();
     if (this.ready.length !== this.clients.size) this.ready = [...this.clients];
     let isBehind = false;

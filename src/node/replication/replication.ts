@@ -45,7 +45,7 @@ export class Replication implements ChangeSink {
   readonly scheduler: SyncScheduler;
   readonly failover: Failover;
   readonly waits = new WaitList<Client>();
-  /** Bytes of replication stream and RDB transferred, for INFO. */
+  /** Total replication bytes sent and received, including RDB transfers. Reported by INFO. */
   readonly traffic = { sent: 0, received: 0 };
   /** The `unexpected_error_replies` counter in INFO. */
   unexpectedErrors = 0;
@@ -83,7 +83,7 @@ export class Replication implements ChangeSink {
     this.traffic.sent = this.traffic.received = this.unexpectedErrors = 0;
   }
 
-  /** Counts bytes of the stream or of a snapshot that were written to a replica. */
+  /** Adds to the count of replication bytes sent, which covers both the stream and RDB transfers. */
   sent(bytes: number): void {
     this.traffic.sent += bytes;
   }
@@ -92,7 +92,7 @@ export class Replication implements ChangeSink {
     this.traffic.received += bytes;
   }
 
-  /** Counts an error reply to a command from the primary or from a replica. */
+  /** Increments `unexpected_error_replies` when a command from the primary or from a replica fails. */
   countUnexpectedError(): void {
     this.unexpectedErrors++;
   }
@@ -128,7 +128,10 @@ export class Replication implements ChangeSink {
     this.sendOrTrim(this.backlog);
   }
 
-  /** Schedules sending to the replicas. Without replicas nothing else trims the backlog, so it is trimmed here. */
+  /**
+   * Schedules the backlog to be sent to the replicas, which also trims it. If there are no replicas, trims the backlog
+   * directly.
+   */
   private sendOrTrim(backlog: Backlog): void {
     if (this.replicas.size > 0) this.replicas.wake();
     else backlog.trim(backlog.end);
@@ -272,7 +275,8 @@ export class Replication implements ChangeSink {
   }
 
   /**
-   * Continues after a partial resync. If the ID changed, sub-replicas are disconnected so that they learn the new one.
+   * Updates the replication state after a partial resync. If the replication ID changed, sub-replicas are disconnected
+   * so that they learn the new ID when they reconnect.
    */
   continueHistory(id: string | null): void {
     if (id !== null && this.history.continueAs(id)) {
@@ -315,8 +319,8 @@ export class Replication implements ChangeSink {
   }
 
   /**
-   * Propagates the deletion of an expired key that a primary skips while loading an RDB file. Replicas that reconnect
-   * with a partial resync still have the key.
+   * Propagates the deletion of an expired key that this primary skipped while loading an RDB file. Otherwise replicas
+   * that reconnect with a partial resync would keep the key.
    */
   expiredWhileLoading(database: number, key: Uint8Array, aux: ReadonlyMap<string, string>): void {
     this.restore(aux);
@@ -392,8 +396,8 @@ export class Replication implements ChangeSink {
   }
 
   /**
-   * Frees the backlog after repl-backlog-ttl without replicas. The offset then stops advancing while the data changes,
-   * so the replication ID must change too.
+   * Frees the backlog after repl-backlog-ttl seconds without replicas. Without a backlog, writes no longer advance the
+   * offset, so a new replication ID is generated to prevent an incorrect partial resync.
    */
   private freeUnusedBacklog(now: number): void {
     const seconds = this.node.config.replBacklogTtl;

@@ -1,7 +1,7 @@
 /**
- * A diskless full sync: generates the RDB incrementally and streams it to the replicas while commands keep running.
- *
- *   $EOF:<mark> ▸ RDB bytes ▸ <mark> ▸ the replica's first ACK ▸ online
+ * Implements a diskless full sync. The RDB is generated incrementally and streamed to the replicas while commands keep
+ * running. The payload starts with `$EOF:<mark>` and ends with the same mark. A replica goes online when it sends its
+ * first ACK.
  *
  * The slowest replica sets the speed: generation pauses while any socket is full, which bounds memory use. Writes made
  * after the snapshot started wait in the backlog until the replica is online.
@@ -74,7 +74,10 @@ export class SocketSync extends FullSync {
     return this.snapshot === null ? 0 : this.throttle.aheadMs(this.snapshot.progress.keys);
   }
 
-  /** Marks replicas whose sockets are not full as making progress, so that a slow snapshot does not time them out. */
+  /**
+   * Resets the sync timeout of each replica whose socket is not full, so that a slow snapshot does not get healthy
+   * replicas disconnected.
+   */
   private recordProgress(): void {
     const now = this.node.host.monotonicMs();
     for (const { link, replicaState } of this.clients)

@@ -30,7 +30,7 @@ import type { ReadThrottle } from './read-throttle.js';
  * loop. As in Redis, clients then never see LOADING for a tiny dataset.
  */
 const CHUNK_BYTES = 32 * 1024;
-/** The read size while key-load-delay is set: about one or two keys. */
+/** The number of bytes read at a time while key-load-delay is set, enough for about one or two keys. */
 const THROTTLED_CHUNK_BYTES = 64;
 
 type Mode = 'disk' | 'direct' | 'swap';
@@ -87,7 +87,9 @@ export class SyncLoader {
     });
   }
 
-  /** Returns the number of bytes consumed. The remaining bytes belong to the replication stream. */
+  /**
+   * Processes a chunk and returns the number of bytes consumed. Any remaining bytes belong to the replication stream.
+   */
   feed(bytes: Buffer): number {
     this.lastIoAt = this.node.host.monotonicMs();
     return this.reader.feed(bytes);
@@ -241,7 +243,10 @@ export class SyncLoader {
     this.checkSlice(new RdbDryRun(engine.databaseCount, { checksum, now: engine.now, isPrimary: false }), 0);
   }
 
-  /** Continues the dry run at `position`. The old dataset is not flushed until the RDB is known to be loadable. */
+  /**
+   * Validates the temp file for one time slice, starting at byte `position`. The old dataset is flushed only after the
+   * whole file has passed this dry run.
+   */
   private checkSlice(dryRun: RdbDryRun, position: number): void {
     if (this.isFinished) return;
     const { host, replication } = this.node;
@@ -272,7 +277,10 @@ export class SyncLoader {
     this.loadSlice();
   }
 
-  /** Reads up to the first key, past function libraries of any size. Returns null on a read error. */
+  /**
+   * Reads the start of the temp file to find out whether the RDB has any keys. Function libraries come first and can be
+   * large, so the read size grows as needed. Returns null on a read error.
+   */
   private peekIntoFile(): Peek | null {
     for (let bytes = CHUNK_BYTES; ; bytes *= 4) {
       const head = this.tryFile('Read error on', ({ path }) => this.node.host.files.readPart(path, 0, bytes));
@@ -356,7 +364,10 @@ export class SyncLoader {
     }
   }
 
-  /** Whether this RDB may replace the dataset. In cluster mode the cluster core can refuse it. */
+  /**
+   * Returns true if this RDB may replace the dataset. In cluster mode, the cluster core can refuse, in which case this
+   * method also ends the sync.
+   */
   private mayReplace(keysOffered: number, aux: ReadonlyMap<string, string>): boolean {
     const { membership, engine, replication } = this.node;
     const { history } = replication;

@@ -21,7 +21,10 @@ export class SyncScheduler {
   readonly counts = { full: 0, partial: 0, refused: 0 };
   /** The full sync whose snapshot is being generated. */
   private sync: FullSync | null = null;
-  /** Full syncs that are only sending a finished file. They do not block a new snapshot. */
+  /**
+   * Full syncs that have finished their snapshot and are still sending the file. These do not prevent a new snapshot
+   * from starting.
+   */
   private readonly sending = new Set<FullSync>();
   /** The replication offset of the current snapshot. */
   private syncOffset = 0;
@@ -146,7 +149,10 @@ export class SyncScheduler {
     this.sync = sync;
   }
 
-  /** Called when the current snapshot has been saved. The next one can start while this file is being sent. */
+  /**
+   * Called when the current snapshot has been saved to a file. The next snapshot can start while that file is being
+   * sent.
+   */
   onFileSaved(sync: FullSync): void {
     this.sync = null;
     this.sending.add(sync);

@@ -11,14 +11,18 @@ import type { Config } from '../config/config.js';
 const BUFFER_BYTES = 256 * 1024;
 
 /**
- * Returns true if the RDB file of a full sync should be kept. If the node has neither save points nor an AOF, the file
- * is deleted. Otherwise a restart would load stale data from the file and send that data to the replicas.
+ * Returns true if the RDB file from a full sync should be kept, which is the case if save points or the AOF are
+ * enabled. Without persistence, a leftover file would make a restarted node load stale data and send it to its
+ * replicas.
  */
 export function keepsFiles(config: Config): boolean {
   return config.save.length > 0 || config.appendonly;
 }
 
-/** Returns a temp file name. The random part keeps it unique within one second and one process. */
+/**
+ * Returns a temp file name. The random suffix prevents collisions between files that one process creates in the same
+ * second.
+ */
 export function syncFileName(host: Host, pid: number): string {
   return `temp-${Math.floor(host.wallMs() / 1000)}.${pid}.${Math.floor(host.random() * 1e6)}.rdb`;
 }
