@@ -64,8 +64,8 @@ export function readDatabase(request: Request, i: number, databaseCount: number,
 }
 
 /**
- * Parses an integer of at least `min`, such as `numkeys` or COUNT. For any other argument, replies with the given error
- * and returns NaN.
+ * Parses an integer that must be at least `min`, such as `numkeys` or COUNT. If the argument is invalid or too small,
+ * replies with `error` and returns NaN.
  */
 export function readAtLeast(request: Request, i: number, min: number, error: string, reply: ReplyWriter): number {
   const n = integerAt(request, i);
@@ -132,8 +132,8 @@ export function rangeEnd(index: number, n: number): number {
 const ELEMENT_BYTES = 64;
 
 /**
- * For each command listed, the index of the first argument that is never converted to a JavaScript string. Other
- * commands that access no keys may convert all of their arguments.
+ * Maps a command to the index of its first argument that is never converted to a JavaScript string. Keyless commands
+ * that are not listed may convert all of their arguments.
  */
 const BYTES_FROM: ReadonlyMap<string, number> = new Map([
   ['echo', 1],
@@ -152,7 +152,7 @@ export function estimateMemory(request: Request): number {
   return sizeOf(request) + request.argc * ELEMENT_BYTES;
 }
 
-/** The index after the last argument that a command may turn into a JavaScript string. */
+/** Returns the exclusive end index of the arguments that the command may convert to JavaScript strings. */
 export function textArgumentsEnd(request: Request, name: string, flags: number): number {
   if ((flags & (FLAG.WRITE | FLAG.READONLY)) !== 0 && (flags & FLAG.BLOCKING) === 0) return 0;
   return Math.min(request.argc, BYTES_FROM.get(name) ?? request.argc);
@@ -174,7 +174,9 @@ export function isRecoverable(error: unknown, flags: number): boolean {
   return (flags & FLAG.WRITE) === 0 && error instanceof RangeError;
 }
 
-/** Whether the request is really HTTP, as when a malicious web page makes a browser connect to this port. */
+/**
+ * Returns true if the request looks like HTTP, for example from a browser that a malicious page directed to this port.
+ */
 export function isHttp(request: Request): boolean {
   return request.is(0, 'post') || request.is(0, 'host:');
 }

@@ -39,7 +39,7 @@ export function isAwaitable(type: number): boolean {
   return (AWAITABLE_TYPES as readonly number[]).includes(type);
 }
 
-/** Waits until any one of several keys is ready. */
+/** Describes a wait that ends when any one of several keys becomes ready. */
 export interface KeyWait {
   /** The value type that the client waits for. A key of another type does not unblock the client. */
   readonly type: AwaitableType;
@@ -58,10 +58,13 @@ export interface KeyWait {
 }
 
 const SECOND_MS = 1000;
-/** The smallest timeout that overflows a signed 64-bit integer in Redis. */
+/** The smallest timeout that overflows the signed 64-bit integer in which Redis stores timeouts. */
 const TOO_LONG_MS = 2 ** 63;
 
-/** Parses a timeout in fractional seconds and returns ms. Replies with an error and returns NaN if invalid. */
+/**
+ * Parses a timeout in seconds, which may be fractional, and returns it in milliseconds. Replies with an error and
+ * returns NaN if the timeout is invalid.
+ */
 export function readTimeout(request: Request, i: number, reply: ReplyWriter): number {
   const seconds = parseDouble(request.buf, request.off[i], request.len[i]);
   if (Number.isNaN(seconds)) reply.error(ERRORS.TIMEOUT_NOT_FLOAT);
@@ -98,14 +101,14 @@ export function replyNilArray(reply: ReplyWriter): void {
 
 // ── popping from either end ─────────────────────────────────────────────────
 
-/** Describes a value type to the generic pop commands. Each pair is indexed by LEFT or RIGHT. */
+/** The type-specific operations that the generic pop commands need. Each tuple is indexed by LEFT or RIGHT. */
 export interface TwoEnded {
   readonly type: AwaitableType;
   /** The number of reply elements per popped value: 1, or 2 if it has a score. ZMPOP nests each pair in an array. */
   readonly width: 1 | 2;
   /** The keywords for the two ends, such as LEFT and RIGHT, or MIN and MAX. */
   readonly ends: readonly [string, string];
-  /** The command to propagate and the keyspace event for each end. */
+  /** `commands` holds the command to propagate for each end, and `events` holds the matching keyspace events. */
   readonly commands: readonly [string, string];
   readonly events: readonly [number, number];
   count(db: Database, e: number): number;
@@ -180,7 +183,7 @@ function readMultiPopArgs(of: TwoEnded, request: Request, i: number, reply: Repl
   return Number.isNaN(count) ? null : { last: where - 1, side: side === LEFT ? LEFT : RIGHT, count };
 }
 
-/** Returns a `take` that pops up to `count` elements and replies with the key and the elements. */
+/** Returns a `take` callback that pops up to `count` elements and replies with the key and the elements. */
 function popUpTo(of: TwoEnded, { side, count }: MultiPopArgs): KeyWait['take'] {
   return (request, key, reply, db, e) => {
     const n = Math.min(count, of.count(db, e));

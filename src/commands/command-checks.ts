@@ -22,15 +22,15 @@ export const ALERT = {
   heap: 4096, // the JavaScript heap is nearly full
 } as const;
 
-/** Checks that return `string | null` return an error message, or null if the command may run. */
+/** The hooks that every server provides. A check returns an error message, or null if the command may run. */
 export interface ConnectionChecks<S> {
   /** Checks the ACL rules for a session whose user is restricted. */
   checkAcl(request: Request, session: S): string | null;
   /** Rejects DEBUG and MODULE as configured, and commands that only the primary may send. */
   checkProtected(name: string, session: S): string | null;
-  /** Whether this many more bytes fit on the JavaScript heap. */
+  /** Returns true if the JavaScript heap has room for `bytes` more bytes. */
   hasHeap(bytes: number): boolean;
-  /** Whether this many more entries fit in an index, or in a new Map if `index` is null. */
+  /** Returns true if the given index, or a new Map if `index` is null, has room for `entries` more entries. */
   hasMapRoom(index: IndexName | null, entries: number): boolean;
   /** Closes a connection that sent `POST` or `Host:` as a command, which suggests a cross-protocol attack. */
   rejectHttp(session: S): void;
@@ -38,19 +38,22 @@ export interface ConnectionChecks<S> {
   readonly latencyTracking: boolean;
 }
 
-/** The additional hooks of a server with a keyspace. */
+/** The additional hooks that a server with a keyspace provides. */
 export interface CommandChecks<S extends Session> extends ConnectionChecks<S> {
   alert: number;
   /** In cluster mode, returns the error that redirects the client to another node, if any. */
   redirect(request: Request, id: number, session: S): string | null;
   /**
-   * Frees memory for a command that may need `bytes`, and returns false if that fails. As in Redis, only `maxmemory`
-   * applies to commands from the primary.
+   * Tries to make room for a command that may need `bytes` bytes. Returns false on failure. As in Redis, commands from
+   * the primary are subject to no limit other than `maxmemory`.
    */
   ensureMemory(bytes: number, session: S): boolean;
-  /** Whether the request has any of these flags, including those of its script or of the commands that EXEC runs. */
+  /**
+   * Returns true if the request has any of the given flags. For a script or EXEC, the flags of the script or of the
+   * queued commands are included.
+   */
   wouldRun(flags: number, request: Request, session: S): boolean;
-  /** Stops the node because it has no memory for a command from its primary. */
+  /** Stops the node when there is not enough memory to apply a command from its primary. */
   failPrimaryCommand(command: string, why: string): void;
   /** Blocks the session and returns true if the request must wait for a client pause to end. */
   postpone(request: Request, session: S): boolean;

@@ -1,4 +1,4 @@
-/** The command groups that need no keyspace. A server without a keyspace adds its own groups to these. */
+/** The command groups that need no keyspace. A server without a keyspace combines these with its own groups. */
 import { aclDocs } from './acl/docs.js';
 import { ACL_ROWS } from './acl/rows.js';
 import { connectionDocs } from './connection/docs.js';

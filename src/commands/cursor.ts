@@ -39,7 +39,7 @@ export function readCursor(request: Request, i: number, reply: ReplyWriter): num
   return Number((text.startsWith('-') ? -n : n) & CURSOR_MASK);
 }
 
-/** The reply of SSCAN, HSCAN and ZSCAN for a missing key. The options are not validated in that case. */
+/** Writes the reply of SSCAN, HSCAN or ZSCAN for a missing key. The options are not validated in that case. */
 export function writeEmptyScan(reply: ReplyWriter): void {
   reply.arrayHeader(2);
   reply.bulkInteger(0);

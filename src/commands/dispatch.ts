@@ -2,7 +2,8 @@
  * The dispatcher checks each request in the order of Redis' processCommand, calls the handler and updates the
  * statistics.
  *
- *   known ▸ arity ▸ protected ▸ ACL ▸ the checks of the subclass ▸ call
+ * The dispatcher first checks that the command exists and has the right arity, then applies the protected-command and
+ * ACL checks. The subclass adds its own checks before the handler is called.
  *
  * A node uses KeyspaceDispatcher. A server without a keyspace uses ConnectionDispatcher.
  *
@@ -24,9 +25,9 @@ import { ARGUMENT_HEAP_BYTES, heapBytesOf, type IndexName, indexGrownBy, KEEPS_O
 import { FLAG } from './row.js';
 import { type CommandTable, UNKNOWN_COMMAND } from './table.js';
 
-/** The maximum request and reply size of a quick command. The command must also be SET or flagged FAST. */
+/** The maximum request and reply size, in bytes, for a command to count as quick (see the file header). */
 const QUICK_BYTES = 64 * 1024;
-/** A request with at most this many arguments and QUICK_BYTES bytes always fits in the heap reserve. */
+/** Requests with at most this many arguments and at most QUICK_BYTES bytes always fit in the heap reserve. */
 const FEW_ARGUMENTS = 1024;
 /** The commands allowed for a subscribed RESP2 client. */
 const WHILE_SUBSCRIBED: ReadonlySet<string> = new Set(
@@ -69,7 +70,7 @@ export abstract class Dispatcher<S extends ConnectionSession> {
     this.execId = table.byName(Buffer.from('exec'))?.id ?? UNKNOWN_COMMAND;
   }
 
-  /** True while a command runs. Stays true if the command throws, because it may be half applied. */
+  /** True while a command runs. Stays true if the command throws, because its changes may be only partly applied. */
   abstract get inCommand(): boolean;
 
   /** Applies the server's own checks to a request that passed the ACL check, then calls `call`. */
@@ -78,7 +79,7 @@ export abstract class Dispatcher<S extends ConnectionSession> {
   /** Invokes the handler, whose reply starts at `mark`. Returns false if the command was suspended. */
   protected abstract run(request: Request, session: S, isTimedAlone: boolean, mark: number): boolean;
 
-  /** Called after a command's reply is written and before CLIENT REPLY may drop it. */
+  /** Called after a command's reply is written, but before the reply is dropped for CLIENT REPLY OFF or SKIP. */
   protected afterCommand(_request: Request, _session: S): void {}
 
   /** Called by CONFIG RESETSTAT. */
@@ -92,7 +93,7 @@ export abstract class Dispatcher<S extends ConnectionSession> {
     this.startedMs = nowMs;
   }
 
-  /** Looks up the commands of a batch. */
+  /** Looks up the command ID for each of the first `n` requests. */
   prepare(reqs: readonly Request[], n: number, _session: S): void {
     const { table } = this;
     for (let k = 0; k < n; k++) reqs[k].command = k > 0 ? table.findAfter(reqs[k], reqs[k - 1]) : table.find(reqs[k]);
@@ -134,7 +135,7 @@ export abstract class Dispatcher<S extends ConnectionSession> {
     const bytes = heapBytesOf(request, this.table.commands[id]);
     if (!keeps && bytes <= QUICK_BYTES) return null;
     if (!this.checks.hasHeap(bytes)) return ERRORS.HEAP_FULL;
-    // Commands such as SINTER put their arguments in a Set.
+    // Commands such as SINTER put their arguments in a JavaScript Set, so the argument count must fit its size limit.
     const hasManyObjects = request.argc > FEW_ARGUMENTS && bytes >= request.argc * ARGUMENT_HEAP_BYTES;
     return hasManyObjects && !this.checks.hasMapRoom(null, request.argc) ? ERRORS.MAP_FULL : null;
   }
@@ -189,8 +190,8 @@ export abstract class Dispatcher<S extends ConnectionSession> {
   }
 
   /**
-   * Records the duration of one command. If a quick command is timed individually because its reply was long, the quick
-   * commands before it are timed together with those after it.
+   * Records the duration of one individually timed command. This includes a quick command with a long reply. In that
+   * case, the quick commands before it and after it are still timed as one group.
    */
   protected recordDuration(_request: Request, id: number, session: S, micros: number): void {
     this.stats.recordCalls(id, 1, micros, this.checks.latencyTracking && !session.waiting);
@@ -241,7 +242,7 @@ export abstract class Dispatcher<S extends ConnectionSession> {
   }
 }
 
-/** The dispatcher of a server without a keyspace. Its handlers receive no database. */
+/** The dispatcher for a server without a keyspace. Handlers receive null as their database. */
 export class ConnectionDispatcher<S extends ConnectionSession> extends Dispatcher<S> {
   private readonly handlers: readonly ConnectionHandler<S>[];
   private isRunning = false;

@@ -11,7 +11,8 @@
  *
  *   suffixes: ? optional · * repeated · + repeated with its token · @6.2.0 since · <2.8.12 deprecated since
  *
- * The docs cost nothing at startup: each table is a function, and a syntax is parsed whenever it is printed.
+ * The docs add no startup cost, because each table is built lazily and a syntax string is parsed only when it is
+ * printed.
  */
 
 export interface DocExtras {

@@ -1,8 +1,8 @@
 /**
  * Helpers for expire times, which a client gives either as a TTL or as a Unix timestamp.
  *
- * Up to 2⁵³ a double is exact, so the common path uses numbers. Larger values use BigInt to detect the 64-bit overflow
- * that Redis rejects.
+ * A double is exact up to 2⁵³, so ordinary times are computed as numbers. Larger values use BigInt to detect the 64-bit
+ * overflow that Redis rejects.
  */
 import type { ArgsBuilder } from '../keyspace/changes.js';
 import { EVENT } from '../keyspace/events.js';

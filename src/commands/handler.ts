@@ -1,6 +1,6 @@
 /**
- * The signature of a command handler, and the interfaces through which it reaches the node. Tests replace the node with
- * a fake.
+ * The command handler signature, and the interfaces that handlers use to access the node. Tests replace the node with a
+ * fake.
  *
  *   handler(request, reply, db, session)
  *           │        │      │   └ the client's connection, and the node as `session.node`
@@ -33,7 +33,7 @@ import type { Wait } from './blocking.js';
 
 export type Handler = (request: Request, reply: ReplyWriter, db: Database, session: Session) => void;
 
-/** A handler that needs no keyspace, so any server can run it. It is also a valid `Handler`. */
+/** A handler that needs no keyspace, so it can run on any server. This type is assignable to `Handler`. */
 export type ConnectionHandler<S = ConnectionSession> = (
   request: Request,
   reply: ReplyWriter,
@@ -55,16 +55,16 @@ export interface ConnectionSession {
   readonly isUnrestricted: boolean;
   /** Set by CLIENT NO-EVICT. */
   noEvict: boolean;
-  /** The client library from CLIENT SETINFO as a byte string, or '' if not set. */
+  /** The client library's name from CLIENT SETINFO as a byte string, or '' if not set. */
   libraryName: string;
   libraryVersion: string;
   /** The CLIENT REPLY mode. CLIENT REPLY SKIP sets `skip-next`, which becomes `skip` for the next command. */
   replies: 'on' | 'off' | 'skip-next' | 'skip';
-  /** True while the client has a subscription. RESP2 then allows only a few commands. */
+  /** True while the client has at least one subscription. A subscribed RESP2 client may run only a few commands. */
   readonly isSubscribed: boolean;
   /** True if the client is a replica of this node. It receives the replication stream and no replies. */
   readonly isReplica: boolean;
-  /** True if the client is this node's primary. Its commands skip the usual checks and get no reply (dispatch.ts). */
+  /** True if the client is this node's primary. Commands from the primary skip the usual checks and get no reply. */
   readonly fromPrimary: boolean;
   /**
    * True while EXEC runs the queued commands. During that time, only MIGRATE may block, and each command must write
@@ -103,13 +103,15 @@ export interface Session extends ConnectionSession {
   readonly node: NodeApi;
   /** The index of the selected database. */
   database: number;
-  /** Whether the user may run this request with read access to every key, not only the keys it names. */
+  /**
+   * Returns true if the user's ACL rules allow this request and grant read access to all keys, not only the named ones.
+   */
   mayReadAllKeys(request: Request): boolean;
   /** Set by READONLY: a replica may serve reads for its primary's slots. */
   readOnly: boolean;
-  /** Set by ASKING, for the next command only. */
+  /** Set by ASKING. The flag applies only to the next command. */
   asking: boolean;
-  /** Set by CLIENT NO-TOUCH: the client's reads do not update the LRU/LFU data of keys. */
+  /** Set by CLIENT NO-TOUCH. The client's reads then do not update the keys' LRU/LFU data. */
   noTouch: boolean;
   /** The CLIENT TRACKING state, or null while tracking is off. */
   readonly tracking: TrackingState | null;
@@ -143,19 +145,19 @@ export interface Session extends ConnectionSession {
   commandDone(id: number): void;
 }
 
-/** The commands that MULTI queues. */
+/** An open transaction, which holds the commands queued since MULTI. */
 export interface Transaction {
   readonly queued: Request[];
   /** The union of the queued commands' flags. */
   flags: number;
   queue(request: Request): void;
-  /** The total size of the queued arguments. */
+  /** The total size of the queued arguments, in bytes. */
   readonly bytes: number;
   /** True if a command was rejected while queuing. EXEC then fails with EXECABORT. */
   hasErrors: boolean;
 }
 
-/** The node's services for command handlers, with one member per command group. */
+/** The services that the node provides to command handlers, with one property per command group. */
 export interface NodeApi extends ConnectionApi {
   readonly engine: Engine;
   readonly isCluster: boolean;

@@ -1,9 +1,9 @@
 /**
  * Estimates how much JavaScript heap a command needs. V8 aborts the process when the heap is full, so the dispatcher
- * checks before it runs a command that could fill it.
+ * checks the available heap before it runs a command that could exhaust it.
  *
- * Most data commands read their arguments in place and use keyspace/scratch.ts for anything that grows with the data.
- * They need no heap. The runner test/conformance/limits/heap.mjs checks that.
+ * Most data commands need no heap, because they read their arguments in place and use keyspace/scratch.ts for anything
+ * that grows with the data. test/conformance/limits/heap.mjs verifies this.
  */
 import type { Request } from '../resp/request.js';
 import { textArgumentsEnd } from './arguments.js';
@@ -12,7 +12,10 @@ import type { Command } from './table.js';
 
 /** An upper bound on the heap used per argument. PSUBSCRIBE and the GET patterns of SORT need the most. */
 export const ARGUMENT_HEAP_BYTES = 640;
-/** An argument that becomes a string may also exist in lower case and inside a reply or error text. */
+/**
+ * An argument that is converted to a string may be copied twice more: in lower case, and into a reply or an error
+ * message.
+ */
 const TEXT_COPIES = 3;
 
 /** Data commands that allocate objects for each argument. All blocking commands do so as well. */
@@ -45,7 +48,9 @@ const INDEXES: ReadonlyMap<string, IndexName> = new Map([
   ['acl|setuser', 'users'],
 ]);
 
-/** Returns the index to which a command adds up to one entry per argument, or null if there is none. */
+/**
+ * Returns the server-wide index that the command can grow by up to one entry per argument, or null if there is none.
+ */
 export function indexGrownBy({ name, flags }: Command): IndexName | null {
   return (flags & FLAG.BLOCKING) !== 0 ? 'blocked-keys' : (INDEXES.get(name) ?? null);
 }

@@ -11,8 +11,8 @@
  * an option that a later option overrides. Cluster routing therefore parses the options as the handler does. ACL checks
  * cover both the keys that the specs find and the keys that the handler uses.
  *
- * A request with an invalid key count (zero, or more than its arguments) has no keys. Its handler rejects it before
- * touching any.
+ * A request with an invalid key count (zero, or more than the number of arguments) is treated as having no keys. The
+ * handler rejects such a request before it accesses any key.
  *
  * HOT path: `findKeys` allocates only for requests with very many keys. Commands with one simple key range can skip
  * this file, because the command table stores their range.
@@ -59,7 +59,7 @@ const BY_OPTIONS: ReadonlyMap<string, (request: Request, from: number, keys: Key
   ['georadiusbymember', addRadiusKeys],
 ]);
 
-/** Fills `keys` with the keys that the handler will use, and returns their number. */
+/** Fills `keys` with the keys that the handler will use, and returns the key count. */
 export function findKeys(command: Command, request: Request, keys: KeyPositions): number {
   const add = BY_OPTIONS.get(command.name);
   if (add === undefined) return findBySpecs(command, request, 0, keys);
@@ -131,7 +131,7 @@ function findMigrateKeys(spec: KeySpec, request: Request, from: number, keys: Ke
   return 1;
 }
 
-/** The destination of SORT follows the last STORE that is not an argument of another option. */
+/** Adds SORT's destination key, which follows the last STORE that is not an argument of another option. */
 function findSortKeys(request: Request, from: number, keys: KeyPositions): number {
   let store = 0;
   for (let i = from + 2; i < request.argc; i++) {
@@ -143,7 +143,7 @@ function findSortKeys(request: Request, from: number, keys: KeyPositions): numbe
   return keys.count;
 }
 
-/** The destination of GEORADIUS follows the last STORE or STOREDIST. */
+/** Adds GEORADIUS' source key and its destination key, which follows the last STORE or STOREDIST. */
 function addRadiusKeys(request: Request, from: number, keys: KeyPositions): void {
   let store = 0;
   for (let i = from + 5; i < request.argc - 1; i++)
@@ -152,7 +152,7 @@ function addRadiusKeys(request: Request, from: number, keys: KeyPositions): void
   if (store > 0) keys.push(store, STORED);
 }
 
-/** The keys and IDs of XREAD follow the first STREAMS that is not an argument of another option. */
+/** Adds the keys of XREAD or XREADGROUP. They follow the first STREAMS that is not an argument of another option. */
 function addStreams(request: Request, from: number, keys: KeyPositions): void {
   let i = from + 1;
   for (; i < request.argc && !request.is(i, 'streams'); i++) {
@@ -169,7 +169,7 @@ export function hasKeys(command: Command): boolean {
   return command.keySpecs.some((spec) => (spec.flags & KEY_FLAG.NOT_KEY) === 0);
 }
 
-/** Adds the keys of one spec. Returns false if the arguments do not fit the spec. */
+/** Adds the keys that one key spec selects. Returns false if the arguments do not match the spec. */
 function applySpec(spec: KeySpec, request: Request, from: number, keys: KeyPositions): boolean {
   let first = spec.at + from;
   if (spec.begin === 'keyword') {
@@ -210,8 +210,8 @@ function lastOfRange(spec: KeySpec, first: number, end: number): number {
 }
 
 /**
- * Returns the index after the spec's keyword, or -1 if the keyword is absent. As in Redis, the search stops one
- * argument before the end of its range.
+ * Returns the argument index after the spec's keyword, or -1 if the keyword is absent. As in Redis, the last argument
+ * in the search range is not examined.
  */
 function indexAfterKeyword(spec: KeySpec, request: Request, from: number): number {
   const { argc } = request;
@@ -252,20 +252,22 @@ function wrappedCount(digits: Uint8Array, isNegative: boolean): number {
   return Number(BigInt.asIntN(32, isNegative ? -count : count));
 }
 
-/** The key flags of SET and BITFIELD depend on their options. Their rows list all possible flags. */
+/**
+ * Returns the key flags for SET or BITFIELD, which depend on the options. The command table lists all possible flags.
+ */
 function keyFlagsOf(command: Command, request: Request, key: number): number {
   if (command.name === 'bitfield' && onlyReads(request, key)) return READ;
   if (command.name === 'set' && !readsOld(request, key)) return STORED;
   return KEY_FLAG.RW | KEY_FLAG.ACCESS | KEY_FLAG.UPDATE;
 }
 
-/** SET reads the old value only with the GET option. */
+/** Returns true if SET has the GET option and therefore reads the old value. */
 function readsOld(request: Request, key: number): boolean {
   for (let i = key + 2; i < request.argc; i++) if (request.is(i, 'get')) return true;
   return false;
 }
 
-/** BITFIELD is read-only if all its operations are GET. Invalid syntax counts as a write. */
+/** Returns true if all BITFIELD operations are GET. Invalid syntax is treated as a write. */
 function onlyReads(request: Request, key: number): boolean {
   for (let i = key + 1; i < request.argc; i++) {
     const left = request.argc - i - 1;

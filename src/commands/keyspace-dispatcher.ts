@@ -1,9 +1,10 @@
 /**
- * The dispatcher of a node. It adds prefetching, propagation and these checks to those of dispatch.ts:
+ * The dispatcher for a server with a keyspace. It extends dispatch.ts with prefetching, propagation and more checks.
  *
- *   allowed in MULTI ▸ slot ownership ▸ memory ▸ role ▸ pause ▸ queue or call
+ * The checks run in this order: whether the command is allowed in MULTI, slot ownership, memory, replication role and
+ * CLIENT PAUSE. A command that passes is queued if a transaction is open, and executed otherwise.
  *
- * Usually `checks.alert` is 0 and all of them are skipped. Cluster mode, maxmemory, CLIENT PAUSE, MONITOR and similar
+ * Usually `checks.alert` is 0 and these checks are skipped. Cluster mode, maxmemory, CLIENT PAUSE, MONITOR and similar
  * features each set a bit that enables the slower path.
  *
  * HOT path (all benchmarks).
@@ -31,11 +32,11 @@ const RUNS_OTHERS: ReadonlySet<string> = new Set('exec eval eval_ro evalsha eval
 const RUN_AT_ONCE: ReadonlySet<string> = new Set('exec discard multi watch quit reset'.split(' '));
 /** Commands that run in MULTI even when memory is full. */
 const LEAVES_MULTI: ReadonlySet<string> = new Set(['exec', 'discard', 'quit', 'reset']);
-/** A command that takes longer than this updates the cached time used for expiry. */
+/** After a command that takes longer than this, the cached time used for key expiry is refreshed. */
 const LONG_MICROS = 500;
 /** Alerts that do not force ordinary clients off the fast path. */
 const FAST_PATH_ALERTS = ALERT.replicas | ALERT.timeEach;
-/** The alerts that need a hook after each command (AFTER_COMMAND) and after each top-level request (AFTER_REQUEST). */
+/** The ALERT bits that require the `afterCommand` hook. AFTER_REQUEST holds those that require `afterRequest`. */
 const AFTER_COMMAND = ALERT.monitored | ALERT.tracked;
 const AFTER_REQUEST = ALERT.ready | ALERT.tracked;
 
@@ -89,7 +90,7 @@ export class KeyspaceDispatcher<S extends Session> extends Dispatcher<S> {
     return alert === 0 || !session.isReplica;
   }
 
-  /** The slow-path checks. Returns false if the request was rejected, queued or postponed. */
+  /** Runs the slow-path checks. Returns false if the request was rejected, queued or postponed. */
   private mayRun(request: Request, id: number, session: S): boolean {
     const { checks } = this;
     const flags = this.table.flags[id];
@@ -142,7 +143,10 @@ export class KeyspaceDispatcher<S extends Session> extends Dispatcher<S> {
     return false;
   }
 
-  /** Checks a command from the primary, which has already validated it. Only MULTI and the memory limit apply. */
+  /**
+   * Checks a command received from the primary. The primary has already validated the command, so only the memory limit
+   * and MULTI queuing apply.
+   */
   private mayRunFromPrimary(request: Request, id: number, session: S): boolean {
     if (!this.hasMemoryFor(request, id, session)) {
       this.reject(request, session, ERRORS.OUT_OF_MEMORY, id);
@@ -241,7 +245,8 @@ export class KeyspaceDispatcher<S extends Session> extends Dispatcher<S> {
 
   /** Replays a command from the AOF, without checks, statistics or propagation. */
   replay(request: Request, session: S): void {
-    if (this.runsOthers[request.command] === 1) this.startedMs = this.checks.monotonicMs(); // scripts need a start time
+    // A script measures its run time from `startedMs`.
+    if (this.runsOthers[request.command] === 1) this.startedMs = this.checks.monotonicMs();
     this.handlers[request.command](request, this.out, this.engine.database(session.database), session);
   }
 
@@ -281,7 +286,7 @@ export class KeyspaceDispatcher<S extends Session> extends Dispatcher<S> {
     if ((this.checks.alert & ALERT.monitored) !== 0) this.checks.feedMonitors(request, session);
   }
 
-  /** Replies with an error and marks an open transaction as failed, so that its EXEC aborts. */
+  /** Replies with an error and marks any open transaction as failed, so that EXEC aborts. */
   protected override replyError(request: Request, session: S, text: string, id: number): void {
     super.replyError(request, session, text, id);
     if (session.transaction !== null) session.transaction.hasErrors = true;

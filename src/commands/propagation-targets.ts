@@ -1,16 +1,16 @@
 /**
- * Splits a propagation unit whose commands have different targets: the AOF, the replicas, both or neither.
+ * Splits a batch of propagated commands that have different targets: the AOF, the replicas, both or neither.
  *
  *   MULTI · SET a 1 · SET b 1 · EXEC      the first SET ran after redis.set_repl(redis.REPL_AOF)
  *   AOF:       MULTI · SET a 1 · SET b 1 · EXEC
  *   replicas:  MULTI · SET b 1 · EXEC
  *
- * As in Redis, both targets get MULTI and EXEC if two or more commands go to any target, even if that leaves one of
- * them with an empty transaction. A target gets a SELECT only before a command or a MULTI in another database.
+ * As in Redis, both targets get MULTI and EXEC if two or more commands are propagated in total, even if one target then
+ * receives an empty transaction. SELECT is sent to a target only when its next command or MULTI uses another database.
  */
 import { viewOf } from '../base/bytes.js';
 
-/** Propagation targets as bits. The values match the redis.REPL_* constants. */
+/** Bit flags for the propagation targets. The values match the redis.REPL_* constants. */
 export const TARGET = { NONE: 0, AOF: 1, REPLICAS: 2, ALL: 3 } as const;
 
 export const MULTI = Buffer.from('*1\r\n$5\r\nMULTI\r\n');
@@ -25,7 +25,7 @@ export interface ChangeSink {
   append(bytes: Uint8Array, from: number, to: number, view: DataView): void;
 }
 
-/** A target's sink, null if none is attached, and the database that the target has selected. */
+/** A propagation target: its sink (null if none is attached) and its currently selected database. */
 interface Target {
   readonly sink: ChangeSink | null;
   selected: number;
@@ -43,9 +43,9 @@ interface Unit {
   readonly isWrapped: boolean;
 }
 
-/** Records the offset and targets of each command in a unit that does not go to all targets. */
+/** Records the byte offset and the targets of each command that is propagated to fewer than all targets. */
 export class CommandTargets {
-  /** The targets of the commands added next. */
+  /** The TARGET bits that apply to subsequently recorded commands. */
   current: number = TARGET.ALL;
   private marks: number[] = [];
 
@@ -61,7 +61,7 @@ export class CommandTargets {
     if (this.marks.length > 0) this.marks = [];
   }
 
-  /** Returns a copy for a suspended unit. Commands propagated in the meantime go to all targets. */
+  /** Returns a copy of the current state for `resume` to restore. Until then, commands go to all targets. */
   suspend(): CommandTargets {
     const kept = new CommandTargets();
     kept.resume(this);
@@ -79,7 +79,7 @@ export class CommandTargets {
     return this.marks.filter((targets, i) => i % 2 === 1 && targets === TARGET.NONE).length;
   }
 
-  /** Appends to a target's sink the commands that have its bit set. */
+  /** Appends the commands whose targets include `bit` to the target's sink. */
   appendTo(target: Target, bit: number, unit: Unit): void {
     if (target.sink === null) return;
     const part = this.partOf(target, bit, unit);

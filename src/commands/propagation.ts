@@ -8,9 +8,9 @@
  *   MULTI SET a 1 · GET a · SET b 2 EXEC         MULTI · SET a 1 · SET b 2 · EXEC
  *   eviction or active expiry                    DEL k1 · UNLINK k2 · …          never wrapped in MULTI
  *
- * A "unit" is everything that one top-level command propagates. It is collected in one buffer with free space at the
- * front, because only a complete unit shows whether it needs a MULTI. If a unit is just the client's own request in
- * canonical RESP, it is not copied, and the sinks receive the socket's read buffer directly.
+ * A "unit" is everything that one top-level command propagates. A unit is collected in one buffer with free space at
+ * the front, because the need for a leading MULTI is known only when the unit is complete. If a unit is just the
+ * client's own request in canonical RESP, it is not copied, and the sinks receive the socket's read buffer directly.
  *
  * The replication stream and the AOF can be attached at different times, so each has its own selected database. A
  * replica propagates only to its AOF, because it forwards its primary's stream unchanged. PUBLISH and PING go only to
@@ -28,7 +28,7 @@ import { TARGET, CommandTargets, type ChangeSink, EXEC, MULTI, SELECT } from './
 /** The two propagation targets: the replication stream and the AOF. */
 export type TargetName = 'stream' | 'log';
 
-/** The unfinished unit of a suspended EXEC or script. */
+/** The commands that a suspended EXEC or script has collected for propagation so far. */
 export interface OpenUnit {
   readonly bytes: Buffer;
   readonly count: number;
@@ -75,7 +75,7 @@ export class Propagation implements Changes, ArgsBuilder {
   private readonly commandTargets = new CommandTargets();
   /** True if the handler has replaced or suppressed the propagation of the current command. */
   private isOverridden = false;
-  /** The targets that get the current command even if it changed nothing. */
+  /** The targets to which the current command is propagated even if it changed nothing. */
   private forced: 'no' | PropagationScope = 'no';
 
   constructor(private readonly engine: Engine) {}
@@ -84,7 +84,10 @@ export class Propagation implements Changes, ArgsBuilder {
     return this.targets[target].sink;
   }
 
-  /** Attaches a sink, or detaches it if null. Without any sink, nothing is encoded. */
+  /**
+   * Attaches a sink to a target, or detaches the current one if `sink` is null. While no sink is attached, commands are
+   * not encoded.
+   */
   setSink(target: TargetName, sink: ChangeSink | null): void {
     this.targets[target].sink = sink;
     this.updateActive();
@@ -253,7 +256,7 @@ export class Propagation implements Changes, ArgsBuilder {
   // ── called by handlers (Changes) ──────────────────────────────────────────
 
   instead(database: number, count: number): ArgsBuilder {
-    this.isOverridden = this.inCommand; // outside a command there is nothing to replace
+    this.isOverridden = this.inCommand; // outside a handler, there is no client command to replace
     return this.begin(database, count);
   }
 
@@ -394,7 +397,7 @@ function endOf({ argc, off, len }: Request): number {
  */
 function isCanonical(request: Request): boolean {
   const { buf, start, argc, off, len } = request;
-  if (buf[start] !== STAR || off[0] - start < FRAME_BYTES) return false; // inline, or copied by MULTI
+  if (buf[start] !== STAR || off[0] - start < FRAME_BYTES) return false; // an inline request, or a copy queued by MULTI
   let p = start + 1 + decimalLength(argc);
   for (let i = 0; i < argc; i++) {
     if (buf[p] !== CR || buf[p + 1] !== LF) return false;

@@ -119,7 +119,7 @@ export interface KeySpec {
   readonly find: 'range' | 'keynum' | 'unknown';
   /** For a range: the offset of the last key from the first key, or from the end if negative. */
   readonly last: number;
-  /** For a range: only 1/limit of the remaining arguments are keys. 0 and 1 mean all of them. */
+  /** For a range: only the first 1/`limit` of the remaining arguments are keys. With 0 or 1, all of them are keys. */
   readonly limit: number;
   readonly step: number;
 }

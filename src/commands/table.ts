@@ -16,7 +16,7 @@ import type { DocRow } from './docs-syntax.js';
 import type { Handler } from './handler.js';
 import { FLAG, type Flags, KEY_FLAG, type KeySpec, parseFlags, parseKeys, type Row } from './row.js';
 
-/** The results of `find` for an unknown name. */
+/** Returned by `find` when the command or subcommand name is unknown. */
 export const UNKNOWN_COMMAND = -1;
 export const UNKNOWN_SUBCOMMAND = -2;
 
@@ -74,7 +74,7 @@ export class CommandTable<H = Handler> {
   /** The handlers by command ID. Fault injection can replace an entry temporarily. */
   readonly handlers: H[];
 
-  /** Command properties by ID, for the checks before a command runs. */
+  /** Command properties, indexed by command ID. The dispatcher reads them before it runs a command. */
   readonly arity: Int16Array;
   readonly flags: Int32Array;
   readonly firstKey: Uint8Array;
@@ -236,7 +236,7 @@ function lowerCase(buf: Uint8Array, at: number, length: number): string {
 
 function hashName(container: number, buf: Uint8Array, at: number, length: number): number {
   if (length > NAME_MAX) return 0;
-  let hash = length + container * 7919; // any prime; separates equal names in different containers
+  let hash = length + container * 7919; // any prime works; makes equal names in different containers hash differently
   for (let i = 0; i < length; i++) hash = Math.imul(hash, 31) + (buf[at + i] | 0x20);
   return (hash ^ (hash >>> 11)) & (BUCKETS - 1);
 }
@@ -256,7 +256,7 @@ export function commandsOf(groups: readonly CommandGroup<unknown>[]): readonly C
 
 class RowReader {
   readonly commands: Command[] = [];
-  /** The most recent top-level row, and its command once that has been created. */
+  /** `container` is the most recent top-level row. `made` is the command built from that row, or null until then. */
   private container: Row<unknown> | null = null;
   private made: Command | null = null;
   // Many rows have identical columns, so each distinct column is parsed once.

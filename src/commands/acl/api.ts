@@ -20,7 +20,7 @@ export interface UserInfo {
   readonly digests: ReadonlySet<string>;
   readonly root: SelectorInfo;
   readonly others: readonly SelectorInfo[];
-  /** Formats the whole user as ACL rules. */
+  /** Returns the user's complete configuration, formatted as ACL rules. */
   describe(): string;
 }
 
@@ -37,7 +37,7 @@ export interface Denial {
   readonly user: string;
   /** Unix time in milliseconds. */
   readonly at: number;
-  /** The client as CLIENT LIST shows it. */
+  /** The client's description, in CLIENT LIST format. */
   readonly client: string;
 }
 

@@ -1,7 +1,8 @@
 /**
  * ACL CAT, GENPASS, LOAD, SAVE, LOG and HELP.
  *
- * GENPASS uses the host's random source, so its passwords are only as unpredictable as that source. Tests seed it.
+ * ACL GENPASS uses the host's random number generator, so passwords are only as unpredictable as that generator. Tests
+ * use a seeded generator.
  */
 import { ERRORS, quoted, wrongSubcommand } from '../../base/errors.js';
 import { readInteger } from '../arguments.js';

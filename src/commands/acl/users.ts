@@ -89,7 +89,7 @@ export const aclDryRun: ConnectionHandler = (request, reply, _db, session) => {
     reply.bulkText(`This user has no permissions to ${DENIED_ACTION[denied.lack](command.name, request, denied.at)}`);
 };
 
-/** The index at which the tested command starts in ACL DRYRUN. */
+/** The argument index at which the tested command starts in an ACL DRYRUN request. */
 const FIRST = 3;
 
 const DENIED_ACTION: Readonly<Record<DeniedResource, (command: string, request: Request, at: number) => string>> = {

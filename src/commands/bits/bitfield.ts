@@ -21,7 +21,7 @@ type Overflow = 'wrap' | 'sat' | 'fail';
 interface Field {
   readonly isSigned: boolean;
   readonly width: number;
-  /** The bit offset. */
+  /** The field's offset from the start of the string, in bits. */
   readonly at: number;
 }
 

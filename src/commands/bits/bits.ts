@@ -17,8 +17,8 @@ import { type BitRange, growString, rangeOf, readOffset, readUnit } from './offs
 import { popcount, CHUNK_BYTES, getKernel } from './kernel.js';
 
 /**
- * Strings of at least this length are counted by the kernel in kernel.ts. For shorter strings, copying the bytes into
- * the kernel costs more than it saves.
+ * Byte ranges of at least this length are counted by the optimized loop in kernel.ts. For shorter ranges, copying the
+ * bytes into that loop's buffer takes more time than the loop saves.
  */
 const LONG_BYTES = 512;
 
@@ -123,7 +123,7 @@ export function bitpos(request: Request, reply: ReplyWriter, db: Database): void
   const range = rangeOf(start, end, length, unit === 'bit');
   if (range.from > range.to) return reply.integer(-1);
   const found = findBit(db, e, bit, range);
-  // Without an end argument, the string counts as padded with zeros.
+  // Without an end argument, the string is treated as zero-padded, so the first clear bit may be past its end.
   reply.integer(found < 0 && bit === 0 && request.argc < 5 ? length * 8 : found);
 }
 

@@ -4,9 +4,9 @@
  *   key a ──copy──▶ into ─┐
  *   key b ──copy──▶ from ─┴─ and, or, xor ──▶ into ──copy──▶ the result, in chunks of 16 KiB
  *
- * WebAssembly has the 64-bit words and popcount instruction that JavaScript lacks. With them, counting 1 MiB takes a
- * quarter of Redis' time. The module is compiled on first use. Its memory reserves gigabytes of address space; if the
- * OS refuses that, a JavaScript fallback uses 32-bit words.
+ * WebAssembly has the 64-bit words and popcount instruction that JavaScript lacks. With them, counting the bits in 1
+ * MiB takes a quarter of the time that Redis needs. The module is compiled on first use. WebAssembly memory reserves
+ * gigabytes of address space. If the OS refuses the reservation, a JavaScript fallback with 32-bit words is used.
  *
  * HOT path (benchmarks: BITCOUNT_1M, BITOP_1M).
  */
@@ -26,7 +26,10 @@ export interface BitKernel {
   ones(length: number): number;
 }
 
-/** The bytes per loop iteration, and the offsets of the 64-bit words and 128-bit vectors within them. */
+/**
+ * Each loop iteration processes this many bytes, as 64-bit words at the offsets in `WORDS` or as 128-bit vectors at the
+ * offsets in `VECTORS`.
+ */
 const STEP_BYTES = 32;
 const WORDS = [0, 8, 16, 24];
 const VECTORS = [0, 16];

@@ -12,9 +12,9 @@ import type { EndpointType } from '../../slots/endpoint.js';
 import type { SlotMap } from '../../slots/slot-map.js';
 import type { Session } from '../handler.js';
 
-/** The cluster core's view of a cluster bus link, plus the host's buffer statistics. */
+/** The state of a cluster bus link as the cluster core reports it, plus the size of the link's send queue. */
 export interface LinkReport extends LinkView {
-  /** The bytes waiting to be sent. */
+  /** The number of bytes waiting to be sent. */
   readonly queuedBytes: number;
 }
 
@@ -23,7 +23,7 @@ export interface ClusterApi {
   readonly role: 'primary' | 'replica';
   readonly slots: SlotMap;
   readonly preferredEndpoint: EndpointType;
-  /** Set by `tls-cluster`: the ports that nodes announce are TLS ports. */
+  /** True if `tls-cluster` is enabled, in which case the ports that nodes announce are TLS ports. */
   readonly usesTls: boolean;
   transportOf(session: Session): 'plain' | 'tls';
   describe(): ClusterView;

@@ -1,4 +1,4 @@
-/** ASKING, READONLY and READWRITE. Each only sets a session flag, which slots/redirect.ts evaluates. */
+/** ASKING, READONLY and READWRITE. Each command only updates a session flag, which slots/redirect.ts reads. */
 import type { Handler } from '../handler.js';
 import { inCluster } from './in-cluster.js';
 

@@ -24,7 +24,7 @@ export const explain: Handler = inCluster((call) => {
   write(value, reply);
 });
 
-/** A node ID has 40 characters, so it cannot be mistaken for a slot number. */
+/** Parses the optional argument as a slot or a node ID. A node ID has 40 characters, so the two cannot be confused. */
 function subjectOf(request: Request): ExplainSubject {
   if (request.argc === 2) return { kind: 'cluster' };
   const slot = integerAt(request, 2);

@@ -29,7 +29,7 @@ function linesOf(view: ClusterView): [string, string | number][] {
   ];
 }
 
-/** Returns one line per message type seen, followed by the total. */
+/** Returns one line for each message type with a nonzero count, followed by the total. */
 function messageLines(counts: readonly MessageCount[], way: 'sent' | 'received'): [string, number][] {
   const sum = counts.reduce((total, { count }) => total + count, 0);
   const lines = counts.map(({ name, count }): [string, number] => [`cluster_stats_messages_${name}_${way}`, count]);

@@ -1,4 +1,6 @@
-/** CLUSTER NODES, REPLICAS, MYID, COUNT-FAILURE-REPORTS and LINKS. They format this node's view of the cluster. */
+/**
+ * CLUSTER NODES, REPLICAS, MYID, COUNT-FAILURE-REPORTS and LINKS, which report the cluster state known to this node.
+ */
 import { ERRORS, quotedLast } from '../../base/errors.js';
 import type { NodeView } from '../../gossip/operator/views.js';
 import { flagsOfNode, formatNodeLine, type NodeLine } from '../../gossip/text/node-line.js';

@@ -46,7 +46,10 @@ function changeRanges(call: ClusterCall, name: Change): void {
   runAdminCommand(call, { name, slots });
 }
 
-/** Validates each slot while parsing, so that an error in one range is reported before a later syntax error. */
+/**
+ * Replies with an error and returns true if the slot cannot be added or deleted. Slots are validated during parsing, so
+ * that an error in one range is reported before a syntax error in a later range.
+ */
 function rejectsSlot({ reply, cluster }: ClusterCall, name: Change, slot: number, seen: Set<number>): boolean {
   const ownerId = cluster.slots.ownerOf(slot);
   if (name === 'ADDSLOTS' && ownerId !== null) return refuse(describeAdminRefusal({ why: 'slot-busy', slot, ownerId }));

@@ -6,8 +6,8 @@ export interface AuthApi {
   /** Whether the default user has a password. If not, AUTH with only a password is an error. */
   readonly hasPassword: boolean;
   /**
-   * Authenticates the session as `user` if the password matches. Both are byte strings. The comparison takes the same
-   * time for every wrong password.
+   * Authenticates the session as `user` if the password matches. `user` and `password` are byte strings. Passwords are
+   * compared in constant time.
    */
   authenticate(session: ConnectionSession, request: Request, user: string, password: string): boolean;
 }

@@ -1,5 +1,6 @@
 /**
- * The node interface for the CLIENT commands. Handlers select clients with a filter and the node iterates over them.
+ * The node interface for the CLIENT commands. A handler passes a filter, and the node applies the operation to each
+ * matching client.
  */
 import type { Request } from '../../resp/request.js';
 import type { ConnectionSession } from '../handler.js';
@@ -7,7 +8,7 @@ import type { ConnectionSession } from '../handler.js';
 /** The client types of CLIENT LIST TYPE and CLIENT KILL TYPE. A monitor counts as normal. */
 export type ClientKind = 'normal' | 'replica' | 'pubsub' | 'master';
 
-/** Selects clients. A null field matches any client. Addresses have the format of CLIENT LIST. */
+/** A filter that selects clients. A null field matches any client. Addresses use the CLIENT LIST format. */
 export interface ClientFilter {
   id: number | null;
   kind: ClientKind | null;
@@ -29,7 +30,7 @@ export interface ClientsApi {
   hasUser(name: string): boolean;
 }
 
-/** CLIENT PAUSE, UNPAUSE and UNBLOCK. */
+/** The node interface for CLIENT PAUSE, UNPAUSE and UNBLOCK. */
 export interface ClientControlApi {
   /** Postpones all commands, or only those that may write, for `ms` milliseconds. */
   pause(kind: 'all' | 'writes', ms: number): void;

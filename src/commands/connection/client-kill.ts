@@ -27,7 +27,7 @@ export const clientKill: ConnectionHandler = (request, reply, _db, session) => {
   if (options !== null) reply.integer(kill(options, session));
 };
 
-/** Closes the matching clients and returns their number. */
+/** Closes the matching clients and returns how many were closed. */
 function kill(options: KillOptions, session: ConnectionSession): number {
   const { clientsApi: connections } = session.node;
   const others = connections.closeOthers(options, session);

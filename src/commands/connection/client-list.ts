@@ -1,4 +1,4 @@
-/** CLIENT ID, INFO, LIST, GETNAME, SETNAME and SETINFO. The node formats the lines as Redis 7.0.15 does. */
+/** CLIENT ID, INFO, LIST, GETNAME, SETNAME and SETINFO. The node formats each client's line as Redis 7.0.15 does. */
 import { invalidClientAttribute, ERRORS, unknownClientAttribute, unknownClientType } from '../../base/errors.js';
 import type { Request } from '../../resp/request.js';
 import { integerAt } from '../arguments.js';
@@ -34,8 +34,8 @@ export const clientInfo: ConnectionHandler = (request, reply, _db, session) => {
 };
 
 /**
- * CLIENT LIST [TYPE type | ID id …]. Each line is written directly to the reply. With long client names, one joined
- * string might not fit on the JavaScript heap.
+ * CLIENT LIST [TYPE type | ID id …]. Each line is written directly to the reply, because with long client names a
+ * single joined string might not fit on the JavaScript heap.
  */
 export const clientList: ConnectionHandler = (request, reply, _db, session) => {
   const filters = readListFilters(request);

@@ -5,7 +5,10 @@ import type { Session } from '../handler.js';
 export interface TrackingOptions {
   /** BCAST: invalidations are sent for all matching keys, not only for keys that the client has read. */
   readonly broadcast: boolean;
-  /** OPTIN tracks reads only after CLIENT CACHING YES. OPTOUT tracks them except after CLIENT CACHING NO. */
+  /**
+   * With OPTIN, reads are tracked only after CLIENT CACHING YES. With OPTOUT, reads are tracked except after CLIENT
+   * CACHING NO.
+   */
   readonly optIn: boolean;
   readonly optOut: boolean;
   /** NOLOOP: the client gets no invalidations for its own writes. */

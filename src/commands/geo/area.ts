@@ -7,13 +7,13 @@
  *   ───────────┼────────┼───────────
  *   south-west │ south  │ south-east
  *
- * The cell order is visible in unsorted results, and near the poles the cells miss some members. The calculations
- * therefore match Redis step by step, so that the same members are returned.
+ * The cell order determines the order of unsorted results, and near the poles the cells miss some members. The
+ * calculations therefore follow Redis step by step, so that both servers return the same members.
  */
 import { distance, EARTH_RADIUS, latitudeDistance, RADIANS } from './distance.js';
 import { type Cell, cellAt, edgeOf, MAX_STEP, LATITUDE_MAX, LONGITUDE_MAX, numberOf, type Position } from './grid.js';
 
-/** A circle or box around a centre. Lengths are multiples of `unit` metres. */
+/** A circle or box around a centre. Lengths are in the request's unit, and `unit` is the number of metres per unit. */
 export interface Area {
   readonly centre: Position;
   unit: number;
@@ -74,7 +74,7 @@ function estimateStep(metres: number, latitude: number): number {
   return Math.max(1, Math.min(MAX_STEP, step));
 }
 
-/** Returns the cell at an offset, wrapping around at the edges of the grid. */
+/** Returns the cell that is `east` columns and `north` rows away, wrapping around at the edges of the grid. */
 function moved({ x, y }: Cell, east: number, north: number, step: number): Cell {
   const mask = (1 << step) - 1;
   return { x: east === 0 ? x : (x + east) & mask, y: north === 0 ? y : (y + north) & mask };
@@ -99,7 +99,7 @@ export function spansOf(area: Area): Span[] {
   for (const [east, north] of AROUND) {
     if (!isNeeded(east, north)) continue;
     const cell = moved(middle, east, north, step);
-    // In a grid only two cells wide, opposite neighbours are the same cell.
+    // In a grid only two cells wide, opposite neighbours are the same cell, so skip the duplicate.
     if (last !== null && last.x === cell.x && last.y === cell.y) continue;
     spans.push({ min: numberOf(cell, 0) * size, end: numberOf(cell, 1) * size });
     if (east !== 0 || north !== 0) last = cell;

@@ -19,7 +19,9 @@ export function latitudeDistance(a: number, b: number): number {
   return EARTH_RADIUS * Math.abs(b * RADIANS - a * RADIANS);
 }
 
-/** The trigonometric functions to use: those of Math, or the slower, correctly rounded ones. */
+/**
+ * The trigonometric functions to use: either the built-in Math functions or the slower, more accurate `exactAngles`.
+ */
 type Angles = Pick<Math, 'sin' | 'cos' | 'asin'>;
 
 export function distance(a: Position, b: Position): number {

@@ -9,9 +9,12 @@
 /** A double-double number with the value high + low. */
 type Pair = readonly [high: number, low: number];
 
-/** Splits a double into two halves whose products are exact (Dekker's method). */
+/** The multiplier that splits a double into two halves whose products are exact (Dekker's method). */
 const SPLITTER = 2 ** 27 + 1;
-/** The angle is halved this many times so that the series converges quickly, then doubled back. */
+/**
+ * The angle is halved this many times so that the series converges quickly. Double-angle formulas then give the result
+ * for the original angle.
+ */
 const HALVINGS = 3;
 /** The number of series terms. Plain doubles are precise enough for all but the first two. */
 const TERMS = 8;

@@ -10,7 +10,7 @@
  */
 export const LONGITUDE_MAX = 180;
 export const LATITUDE_MAX = 85.05112878;
-/** The bits per coordinate in a score. */
+/** The number of bits per coordinate in a score. */
 export const MAX_STEP = 26;
 
 const HALF_BITS = 13;
@@ -28,7 +28,9 @@ export interface Cell {
   readonly y: number;
 }
 
-/** Returns the index of a coordinate among 2^step cells between −max and max. */
+/**
+ * Divides the range from −max to max into 2^step cells, and returns the index of the cell that contains `coordinate`.
+ */
 export function cellOf(coordinate: number, max: number, step: number): number {
   return Math.trunc(((coordinate + max) / (max + max)) * (1 << step));
 }
@@ -53,7 +55,10 @@ export function scoreOf(position: Position): number {
   return numberOf(cellAt(position, MAX_STEP), 0);
 }
 
-/** Formats the exact score. It differs from the rounded double only at the eastern edge of the map. */
+/**
+ * Formats a position's score as an exact decimal integer. The result differs from `scoreOf`, which rounds to a double,
+ * only at the eastern edge of the map.
+ */
 export function scoreText(position: Position): string {
   const { x, y } = cellAt(position, MAX_STEP);
   const last = 2 ** MAX_STEP;

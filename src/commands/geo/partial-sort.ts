@@ -3,9 +3,9 @@
  *
  *   = = = │ < < < │ ? ? ? │ > > > │ = = =        relative to the pivot; equal elements are then moved to the middle
  *
- * The sort is unstable, and COUNT can cut between members at equal distances. Returning the same members as Redis
- * requires the same comparisons and swaps. The algorithm is from Bentley and McIlroy, "Engineering a Sort Function"
- * (1993), and skips the partitions beyond the count.
+ * The sort is unstable, and the COUNT limit can fall between members at equal distances. To return the same members as
+ * Redis, this code must make the same comparisons and swaps. The algorithm is from Bentley and McIlroy, "Engineering a
+ * Sort Function" (1993), modified to skip partitions that start after the first `count` elements.
  */
 import { type Compare, insertionSort } from '../../keyspace/scratch.js';
 
@@ -14,7 +14,7 @@ const INSERTION_SORT_MAX = 7;
 /** Partitions larger than this use the median of three medians as the pivot. */
 const NINTHER_MIN = 40;
 
-/** Sorts the first `count` elements into place and leaves the rest unsorted. */
+/** Moves the `count` smallest elements to the front in sorted order. The rest may remain unsorted. */
 export function sortFirst(items: Uint32Array, count: number, compare: Compare): void {
   sortPart(items, 0, items.length, count, compare);
 }

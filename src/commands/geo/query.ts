@@ -21,7 +21,7 @@ import { findMember, readBox, readCircle, readPosition } from './arguments.js';
 export interface Form {
   /** The argument index of the key to search. */
   readonly source: number;
-  /** How the centre is given: as coordinates or a member after the key, or by a FROM… option. */
+  /** How the centre is specified: by coordinates after the key, by a member after the key, or by a FROM… option. */
   readonly centre: 'position' | 'member' | 'option';
   /** Whether the command stores its result: never, only with a STORE option, or always (at the key in argument 1). */
   readonly stores: 'never' | 'option' | 'always';

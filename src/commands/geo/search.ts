@@ -3,7 +3,7 @@
  *
  *   arguments ─▶ score ranges that cover the area (area.ts) ─▶ matching members ─▶ sort, COUNT ─▶ reply or STORE
  *
- * The members are copied because the destination may be the source.
+ * Matching members are copied, because the destination key may be the same as the source key.
  */
 import { Slice } from '../../base/slice.js';
 import { NONE, TYPE_ZSET, WRONG, ZSET_LISTPACK, ZSET_TREE } from '../../keyspace/entry.js';
@@ -97,7 +97,7 @@ function positionOf(score: number): Position {
   return scratch;
 }
 
-/** Adds the members in a score range that are inside the area, until there are `limit` matches. */
+/** Appends to `matches` the members in the score range that lie inside the area. Stops at `limit` matches. */
 function findWithin(db: Database, e: number, { min, end }: Span, area: Area, limit: number, matches: Matches): void {
   const { members, scores, distances } = matches;
   const { sortedSets } = db.engine.values;

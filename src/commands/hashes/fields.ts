@@ -26,7 +26,7 @@ export function hmset(request: Request, reply: ReplyWriter, db: Database): void 
   if (setPairs(request, reply, db) !== WRONG) reply.ok();
 }
 
-/** Sets the field-value pairs from argument 2 on. Returns the number of new fields, or WRONG. */
+/** Sets the field-value pairs that start at argument 2. Returns the number of new fields, or WRONG. */
 function setPairs(request: Request, reply: ReplyWriter, db: Database): number {
   let e = db.findOf(request, 1, TYPE_HASH, reply);
   if (e === WRONG) return WRONG;
@@ -129,7 +129,7 @@ export function hincrby(request: Request, reply: ReplyWriter, db: Database): voi
   reply.integer(sum);
 }
 
-/** The BigInt path of HINCRBY, for values beyond ±2⁵³. */
+/** Implements HINCRBY with BigInt arithmetic, for values beyond ±2⁵³. */
 function incrementExactly(request: Request, reply: ReplyWriter, db: Database, e: number, old: Slice | null): void {
   const n = old === null ? 0n : parseInt64(old.u8, old.off, old.len);
   if (n === null) return reply.error(ERRORS.HASH_NOT_INTEGER);

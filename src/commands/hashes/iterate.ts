@@ -1,7 +1,7 @@
 /**
  * Commands that iterate over a hash: HGETALL, HKEYS, HVALS, HSCAN and HRANDFIELD.
  *
- * The cursor's two slices point into the hash, so the hash must not change during an iteration.
+ * The cursor's `field` and `value` slices point into the hash's memory, so the hash must not change during iteration.
  */
 import { ERRORS } from '../../base/errors.js';
 import type { Slice } from '../../base/slice.js';

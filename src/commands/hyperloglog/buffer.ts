@@ -1,6 +1,6 @@
 /**
- * A scratch buffer for modifying a HyperLogLog outside the keyspace, because a sparse one changes size with each
- * element.
+ * A scratch buffer for modifying a HyperLogLog outside the keyspace. It is needed because adding an element can change
+ * the size of the sparse encoding.
  *
  *   HYLL  encoding  0 0 0  cardinality, 8 bytes, little endian  registers
  *   0     4                8                                    16
@@ -22,11 +22,11 @@ export const STALE = 0x80;
 export const DENSE = 0;
 export const SPARSE = 1;
 export const DENSE_BYTES = HEADER_BYTES + PACKED_BYTES;
-/** The worst case: a two-byte opcode for every register. */
+/** The largest possible sparse encoding, which has a two-byte opcode for every register. */
 const SPARSE_BYTES_MAX = HEADER_BYTES + 2 * REGISTER_COUNT;
 /** The maximum number of bytes that one register update can add to a sparse encoding. */
 const GROWTH = 3;
-/** The number of opcodes scanned for runs to merge after an update. */
+/** The maximum number of opcodes to scan after an update when looking for adjacent runs to merge. */
 const MERGE_SCAN = 5;
 
 /** Returned by `raise` if the sparse encoding is corrupt. */
@@ -45,7 +45,7 @@ export class HllBuffer {
     this.length = sparse.writeRun(this.bytes, HEADER_BYTES, 0, REGISTER_COUNT);
   }
 
-  /** Whether a string of n bytes fits in the buffer. A longer one is corrupt. */
+  /** Returns true if a value of `n` bytes fits in the buffer. A longer value cannot be a valid HyperLogLog. */
   fits(n: number): boolean {
     return n <= SPARSE_BYTES_MAX;
   }

@@ -40,14 +40,17 @@ export function pfdebug(request: Request, reply: ReplyWriter, db: Database): voi
   } else reply.error(unknownPfdebug(request.text(1)));
 }
 
-/** Converts to the dense encoding and returns the entry. Replies with an error and returns WRONG if corrupt. */
+/**
+ * Converts the HyperLogLog to the dense encoding and returns its entry. Replies with an error and returns WRONG if the
+ * value is corrupt.
+ */
 function makeDense(e: number, request: Request, reply: ReplyWriter, db: Database): number {
   if (isDense(e, db)) return e;
   if (!loadScratch(e, db) || !scratch.makeDense()) {
     reply.error(ERRORS.CORRUPT_HYPERLOGLOG);
     return WRONG;
   }
-  db.engine.dirty++; // propagated, but does not trigger WATCH
+  db.engine.dirty++; // propagate the command without invalidating WATCH
   return storeScratch(e, request, 2, db);
 }
 
@@ -79,7 +82,7 @@ function decode(e: number, reply: ReplyWriter, db: Database): void {
 
 const ROUNDS = 100;
 const ELEMENTS = 1_000_000;
-/** A correct estimate is within six standard errors. */
+/** The largest relative error that the self-test accepts: six standard errors. */
 const TOLERANCE = (6 * 1.04) / Math.sqrt(REGISTER_COUNT);
 
 export function pfselftest(_request: Request, reply: ReplyWriter, db: Database): void {

@@ -6,7 +6,7 @@
  */
 import { REGISTER_BITS, REGISTER_COUNT } from './registers.js';
 
-/** The highest possible rank, for a hash whose bits after the register index are all zero. */
+/** The highest possible rank. It occurs when all hash bits above the register index are zero. */
 const LAST_RANK = 64 - REGISTER_BITS + 1;
 /** The estimator's constant, 1 / (2 ln 2). */
 const ALPHA = 0.7213475204444817;

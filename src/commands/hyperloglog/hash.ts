@@ -16,7 +16,7 @@ const HIGH = 0xc6a4a793 | 0;
 const LOW = 0x5bd1e995;
 const LOW_1 = 0x5bd1;
 const LOW_0 = 0xe995;
-/** The hash bits available for the rank. A sentinel 1 bit above them bounds the count of zeros. */
+/** The number of hash bits used to compute the rank. A sentinel 1 bit above them limits the trailing-zero count. */
 const RANK_BITS = 64 - REGISTER_BITS;
 
 /** Hashes n bytes at `off` and returns `rank << REGISTER_BITS | register`. */

@@ -1,5 +1,5 @@
 /**
- * PFADD, PFCOUNT and PFMERGE. A HyperLogLog estimates the number of distinct elements in about 12 KiB.
+ * PFADD, PFCOUNT and PFMERGE. A HyperLogLog estimates the number of distinct elements using about 12 KiB of memory.
  *
  * HOT path (benchmarks: PFADD, PFCOUNT).
  */

@@ -1,5 +1,6 @@
 /**
- * The 16384 registers of a HyperLogLog. Each holds the highest rank of the elements that hashed to it.
+ * The 16384 registers of a HyperLogLog. Each register holds the highest rank among the elements that hash to it. See
+ * hash.ts for the definition of rank.
  *
  * The dense encoding packs four 6-bit registers into three bytes, least significant bit first:
  *
@@ -40,7 +41,7 @@ export function putRegister(bytes: Uint8Array, from: number, index: number, rank
   bytes[p + 2] = word >> 16;
 }
 
-/** Packs one-byte registers into the dense encoding. */
+/** Converts an array with one byte per register to the dense encoding. */
 export function pack(registers: Uint8Array, bytes: Uint8Array, from: number): void {
   for (let i = 0, p = from; i < REGISTER_COUNT; i += 4, p += 3) {
     const word = registers[i] | (registers[i + 1] << 6) | (registers[i + 2] << 12) | (registers[i + 3] << 18);
@@ -50,7 +51,7 @@ export function pack(registers: Uint8Array, bytes: Uint8Array, from: number): vo
   }
 }
 
-/** Merges the dense registers at `from` into one-byte registers by taking the maximum. */
+/** Merges the dense registers at `from` into `registers` (one byte each), keeping the larger value of each pair. */
 export function raiseToPacked(registers: Uint8Array, bytes: Uint8Array, from: number): void {
   for (let i = 0, p = from; i < REGISTER_COUNT; p += 3) {
     const word = bytes[p] | (bytes[p + 1] << 8) | (bytes[p + 2] << 16);

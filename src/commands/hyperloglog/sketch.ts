@@ -17,7 +17,7 @@ import { countRuns, raiseToRuns } from './sparse.js';
 /** 'HYLL' as a big-endian integer. */
 const MAGIC = 0x48594c4c;
 
-/** The scratch buffer of the running command. */
+/** The scratch buffer, shared by all HyperLogLog commands. */
 export const scratch = new HllBuffer();
 
 /** Returns the entry `e` if it is NONE or holds a valid HyperLogLog. Otherwise returns WRONG after an error reply. */
@@ -46,7 +46,7 @@ export function countRegisters(histogram: Int32Array, e: number, db: Database): 
   return true;
 }
 
-/** Merges this HyperLogLog into one-byte registers. Returns false if it is corrupt. */
+/** Merges the HyperLogLog in entry `e` into `registers` (one byte each). Returns false if the value is corrupt. */
 export function mergeInto(registers: Uint8Array, e: number, db: Database): boolean {
   const at = db.valueOffset(e);
   if (!isDense(e, db)) return raiseToRuns(registers, db.bytes(e), at + HEADER_BYTES, at + db.valueLength(e));
@@ -67,7 +67,10 @@ export function loadScratch(e: number, db: Database): boolean {
   return true;
 }
 
-/** Stores the scratch buffer at the key in argument k, whose entry is e or NONE. Returns the new entry. */
+/**
+ * Stores the scratch buffer as the value of the key in argument `k`. `e` is the key's current entry, or NONE if the key
+ * does not exist. Returns the new entry.
+ */
 export function storeScratch(e: number, request: Request, k: number, db: Database): number {
   const to = e === NONE ? db.create(request, k, STRING_RAW, scratch.length) : db.resize(e, scratch.length);
   db.setKind(to, STRING_RAW);

@@ -40,7 +40,10 @@ const LENGTHS = Uint8Array.from({ length: 256 }, (_, code) => {
   return (code & XZERO) !== 0 ? 0 : code + 1;
 });
 
-/** The result of the last `findRun`: the run's offset, the previous opcode's offset, and its first register. */
+/**
+ * The result of the last `findRun` call: the run's byte offset, the previous opcode's byte offset, and the index of the
+ * run's first register.
+ */
 export const found = { at: 0, before: 0, first: 0 };
 
 /**
@@ -100,7 +103,10 @@ export function countRuns(histogram: Int32Array, bytes: Uint8Array, from: number
   return count === REGISTER_COUNT;
 }
 
-/** Merges the runs into one-byte registers. Returns false unless they cover exactly REGISTER_COUNT registers. */
+/**
+ * Merges the runs into `registers` (one byte each), keeping the larger values. Returns false unless the runs cover
+ * exactly REGISTER_COUNT registers.
+ */
 export function raiseToRuns(registers: Uint8Array, bytes: Uint8Array, from: number, end: number): boolean {
   let i = 0;
   for (let p = from; p < end; ) {

@@ -59,8 +59,8 @@ export function touch(request: Request, reply: ReplyWriter, db: Database, sessio
 }
 
 /**
- * Prefetches the next batch of keys. A request with a single key is skipped, because pipeline prefetching already
- * covers the first key.
+ * Prefetches the next batch of keys. Does nothing for a single-key request, because pipeline prefetching already covers
+ * the first key.
  */
 function readAhead(request: Request, i: number, db: Database): void {
   if (i % BATCH === 1 && request.argc > 2) db.engine.ahead.keysOf(request, i, 1, db);

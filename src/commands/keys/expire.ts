@@ -145,7 +145,10 @@ function writeTtl(request: Request, reply: ReplyWriter, db: Database, unitMs: nu
   reply.integer(unitMs === 1 ? ms : Math.floor((ms + 500) / 1000));
 }
 
-/** Handles times after the year 287,396. They are stored as doubles and may be off by up to half a second. */
+/**
+ * Writes the reply for an expire time after the year 287,396. Such times are rounded to doubles, so the result may be
+ * off by up to half a second.
+ */
 function writeHugeTtl(at: number, reply: ReplyWriter, unitMs: number, baseMs: number): void {
   const exact = BigInt(at);
   const ms = (exact < INT64_MAX ? exact : INT64_MAX) - BigInt(baseMs);

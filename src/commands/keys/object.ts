@@ -1,8 +1,8 @@
 /**
  * The OBJECT subcommands. They do not update a key's LRU/LFU data.
  *
- * A string's encoding (int, embstr or raw) is derived from its bytes, unless a command has fixed it through the entry's
- * kind (keyspace/entry.ts).
+ * A string's encoding (int, embstr or raw) is derived from the string's bytes, unless a command has set the encoding
+ * explicitly in the entry's `kind` field (keyspace/entry.ts).
  */
 import { ERRORS } from '../../base/errors.js';
 import { parseInt64, parseInteger } from '../../base/numbers.js';
@@ -67,7 +67,10 @@ export function objectRefcount(request: Request, reply: ReplyWriter, db: Databas
   else reply.integer(refcountOf(db, e));
 }
 
-/** Redis shares small integers unless the eviction policy needs LRU/LFU data per value. */
+/**
+ * Returns the refcount that Redis would report. Redis shares small integer objects unless the eviction policy needs
+ * LRU/LFU data for each value.
+ */
 export function refcountOf(db: Database, e: number): number {
   const n = db.kind(e) === STRING ? parseInteger(db.bytes(e), db.valueOffset(e), db.valueLength(e)) : Number.NaN;
   return n >= 0 && n < SHARED_INTEGERS && db.engine.sharesIntegers ? SHARED_COUNT : 1;

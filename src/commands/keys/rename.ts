@@ -1,8 +1,8 @@
 /**
  * RENAME, RENAMENX, COPY and MOVE. All of them preserve the TTL.
  *
- * All databases share one arena. Moving a string copies its bytes, while moving a collection copies only its 16- or
- * 24-byte record. Only COPY duplicates the elements.
+ * All databases share one arena. Moving a string copies its bytes, whereas moving a collection copies only the
+ * collection's 16- or 24-byte header. Only COPY duplicates the elements.
  */
 import { ERRORS } from '../../base/errors.js';
 import { NONE, STRING_EMBSTR } from '../../keyspace/entry.js';
@@ -35,8 +35,8 @@ export function renamenx(request: Request, reply: ReplyWriter, db: Database): vo
 }
 
 /**
- * Reserves memory for the copy of a string. The old key is unlinked before the new one is created, so a failed
- * allocation at that point would lose the value.
+ * Reserves memory for copying a string value. The old key is unlinked before the new key is created, so an allocation
+ * failure in between would lose the value.
  */
 function reserveCopy(db: Database, e: number): void {
   if (db.kind(e) <= STRING_EMBSTR) db.arena.claim(db.valueLength(e));
@@ -91,7 +91,10 @@ export function copy(request: Request, reply: ReplyWriter, db: Database, session
   reply.integer(1);
 }
 
-/** A cluster node has one database, but COPY checks the index against the configured number. */
+/**
+ * Returns the configured number of databases. A cluster node has only one, but COPY still validates the index against
+ * the configured number.
+ */
 function databaseCount({ node }: Session): number {
   if (!node.isCluster) return node.engine.databaseCount;
   return Number(node.configApi.show(['databases'])[0][1]);

@@ -47,7 +47,7 @@ export function scan(request: Request, reply: ReplyWriter, db: Database): void {
   reply.arrayAt(mark, count);
 }
 
-/** Applies the TYPE filter of SCAN. This counts as a keyspace hit, or as a miss if the key has expired. */
+/** Applies SCAN's TYPE filter. The check counts as a keyspace hit, or as a miss if the key has expired. */
 function isOfType(db: Database, e: number, type: string): boolean {
   if (db.isExpired(e)) {
     db.lookupNoTouch(Request.of(db.keyBytes(e)), 0);

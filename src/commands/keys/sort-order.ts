@@ -28,7 +28,7 @@ export interface Weights {
   compare(i: number, k: number): number;
 }
 
-/** The radix. A larger one would slow down short inputs. */
+/** The radix sort processes one byte per pass. A larger radix would slow down short inputs. */
 const RADIX = 256;
 
 /** Element indexes in sorted order. */

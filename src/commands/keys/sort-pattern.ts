@@ -17,7 +17,10 @@ import type { Permutation, Weights } from './sort-order.js';
 
 const STAR = 42;
 const ARROW = '->';
-/** Padding after the key, because keys are read several bytes at a time. */
+/**
+ * The number of padding bytes after the key. Keys are read several bytes at a time, so a read can run past the key's
+ * end.
+ */
 const MARGIN = 8;
 const EMPTY = new Slice();
 
@@ -27,7 +30,10 @@ export class Pattern {
   private readonly prefix: Buffer;
   private readonly suffix: Buffer;
   private readonly field: Slice | null;
-  /** Holds the key as a one-argument request, so that the normal lookup counts hits and misses. */
+  /**
+   * Wraps the generated key in a one-argument request, so that `db.lookup` can be used and counts keyspace hits and
+   * misses.
+   */
   private readonly keyRequest: Request;
 
   constructor(text: Buffer) {
@@ -70,7 +76,7 @@ export class Pattern {
   }
 }
 
-/** The values that patterns find for the elements. A missing value sorts as 0, or first with ALPHA. */
+/** The values that the BY or GET patterns select for each element. A missing value sorts as 0, or first with ALPHA. */
 export class PatternValues implements Weights {
   readonly count: number;
   readonly texts: Copies;

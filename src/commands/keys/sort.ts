@@ -3,9 +3,11 @@
  *
  *   SORT ids BY weight_* GET name_* GET #        each element replaces the *
  *
- *   elements ─▶ copy ─▶ weights (numbers, or bytes with ALPHA) ─▶ sort ─▶ LIMIT ─▶ GET … ─▶ reply or STORE
+ * SORT copies the elements, computes their weights (numbers, or bytes with ALPHA) and sorts them. It then applies LIMIT
+ * and the GET patterns, and returns or stores the result.
  *
- * The elements are copied because the destination may be the source. A BY pattern without * skips the sorting.
+ * Copying is necessary because the destination key may be the same as the source key. A BY pattern without * skips
+ * sorting.
  */
 import { ERRORS } from '../../base/errors.js';
 import { LIST, NONE, TYPE_LIST, TYPE_SET, TYPE_ZSET, ZSET_LISTPACK } from '../../keyspace/entry.js';
@@ -89,7 +91,7 @@ function readOptions(request: Request, reply: ReplyWriter, session: Session, may
     } else if (mayStore && request.is(i, 'store') && left >= 1) options.store = ++i;
     else if (request.is(i, 'by') && left >= 1) {
       const by = new Pattern(request.bytes(++i));
-      if (!options.by?.isConstant) options.by = by; // a constant BY overrides later ones
+      if (!options.by?.isConstant) options.by = by; // a BY pattern without * takes precedence over later BY options
       if (!by.isConstant && session.node.isCluster) return fail(ERRORS.SORT_BY_IN_CLUSTER);
       if (!by.isConstant && !session.mayReadAllKeys(request)) return fail(ERRORS.SORT_BY_DENIED);
     } else if (request.is(i, 'get') && left >= 1) {
@@ -118,7 +120,9 @@ function writeElements(elements: Copies, positions: Permutation, reply: ReplyWri
   for (let n = 0; n < positions.length; n++) elements.write(positions[n], reply);
 }
 
-/** Builds a temporary list from the selected copies, or from all of them if no indexes are given. */
+/**
+ * Builds a temporary list from the elements at `positions`, in that order, or from all elements if `positions` is null.
+ */
 function listOf(copies: Copies, positions: Permutation | null, db: Database): number {
   const { lists } = db.engine.values;
   const count = positions?.length ?? copies.count;

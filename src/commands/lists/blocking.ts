@@ -51,8 +51,8 @@ function popAndPush(request: Request, _key: number, reply: ReplyWriter, db: Data
 }
 
 /**
- * Writes the reply and returns false if the source has the wrong type, or if it is missing inside EXEC, where the
- * client cannot block.
+ * Checks the source list. Writes the reply and returns false if the source has the wrong type, or if the source is
+ * missing and the client cannot block because it is inside EXEC.
  */
 function mayMove(request: Request, reply: ReplyWriter, db: Database, session: Session): boolean {
   const e = db.findOf(request, 1, TYPE_LIST, reply);

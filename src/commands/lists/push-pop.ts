@@ -1,8 +1,8 @@
 /**
  * LPUSH, RPUSH, LPUSHX, RPUSHX, LPOP, RPOP, LMPOP, LMOVE and RPOPLPUSH.
  *
- * LMOVE pops the element into the reply buffer and pushes it from there, because the pop may free the list node that
- * holds it.
+ * LMOVE pops the element into the reply buffer and then copies it from that buffer to the destination list, because
+ * popping may free the list node that held the element.
  *
  * HOT path (benchmarks: LPUSH, RPUSH, LPOP, RPOP).
  */
@@ -94,7 +94,7 @@ function popCount(request: Request, reply: ReplyWriter, db: Database, side: Side
   db.removeIfEmpty(request, 1, e);
 }
 
-/** Pops up to `count` elements into an array reply and returns their number. */
+/** Pops up to `count` elements into an array reply. Returns the number of elements popped. */
 function popArray(reply: ReplyWriter, db: Database, e: number, side: Side, count: number): number {
   const { lists } = db.engine.values;
   const n = Math.min(count, lists.length(e));

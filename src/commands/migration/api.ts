@@ -9,7 +9,7 @@ export interface MigrateOptions {
   readonly port: string;
   /** The destination database, unparsed. The target server checks its range. */
   readonly database: string;
-  /** The timeout for connecting and for each later period of inactivity. */
+  /** The timeout for connecting to the target, which also limits each later period of inactivity. */
   readonly timeoutMs: number;
   /** COPY: keep the local keys. */
   readonly copies: boolean;
@@ -31,8 +31,8 @@ export interface MigrateResult {
 
 export interface MigrationApi {
   /**
-   * Starts the migration and blocks this session and all others. Inside EXEC, nothing is blocked if the result is known
-   * immediately.
+   * Starts the migration and blocks all clients, including this one. Inside EXEC, no client is blocked if the result is
+   * available immediately.
    */
   begin(migrateOptions: MigrateOptions, request: Request, session: Session): void;
   /** Returns the result of the MIGRATE that suspended EXEC, or null if there is none. */

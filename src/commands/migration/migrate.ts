@@ -1,5 +1,5 @@
 /**
- * MIGRATE copies keys to another server and deletes them locally once the target has them.
+ * MIGRATE copies keys to another server and deletes them locally once the target has confirmed the transfer.
  *
  *   MIGRATE host port key|"" db timeout [COPY] [REPLACE] [AUTH password | AUTH2 user password] [KEYS key …]
  *

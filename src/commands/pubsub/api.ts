@@ -17,13 +17,16 @@ export interface PubSubApi {
   subscribe(kind: TopicKind, topic: string, session: ConnectionSession): void;
   /** Unsubscribes the client and sends a confirmation, even if it was not subscribed. */
   unsubscribe(kind: TopicKind, topic: string, session: ConnectionSession): void;
-  /** Removes all subscriptions of a kind. Sends one confirmation for each, or a single one if there were none. */
+  /**
+   * Removes all of the client's subscriptions of the given kind. Sends one confirmation per subscription, or a single
+   * confirmation if there were none.
+   */
   unsubscribeAll(kind: TopicKind, session: ConnectionSession): void;
   /** Publishes argument 2 to the channel in argument 1 on all nodes. Returns the number of local receivers. */
   publish(request: Request): number;
   /** Like `publish`, for a shard channel. The message stays within the shard. */
   publishToShard(request: Request): number;
-  /** All topics that have a subscriber. */
+  /** Returns all topics of the given kind that have at least one subscriber. */
   topics(kind: TopicKind): Iterable<string>;
   topicCount(kind: TopicKind): number;
   subscriberCount(kind: TopicKind, topic: string): number;

@@ -15,7 +15,7 @@ export interface FailoverOptions {
   readonly target: { readonly host: string; readonly port: number } | null;
   /** How long to wait for a replica to catch up, or 0 to wait indefinitely. */
   readonly timeoutMs: number;
-  /** Promotes the target after the timeout even if it has not caught up. */
+  /** If true, the target is promoted after the timeout even if it has not caught up. */
   readonly force: boolean;
 }
 
@@ -31,7 +31,7 @@ export interface ReplicationApi {
   /** Promotes this node. Returns false if it was already a primary. */
   becomePrimary(by: Session): boolean;
 
-  /** Returns the replica state of a connection, which may still be in the handshake. */
+  /** Returns the replication state that this node keeps for a replica's connection, even during the handshake. */
   feedOf(session: Session): ReplicaState;
   /** Whether the connection has pending output. */
   hasUnsentReplies(session: Session): boolean;

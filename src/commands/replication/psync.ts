@@ -1,7 +1,8 @@
 /**
- * PSYNC id offset [FAILOVER] and SYNC. They turn the connection into a replication link.
+ * PSYNC id offset [FAILOVER] and SYNC, which turn the connection into a replication link.
  *
- * A primary sends PSYNC FAILOVER during a FAILOVER: this node promotes itself, then syncs the sender as a replica.
+ * During a FAILOVER, the primary sends PSYNC FAILOVER to the chosen replica. That replica promotes itself and then
+ * synchronizes the former primary as its own replica.
  */
 import { ERRORS } from '../../base/errors.js';
 import type { Request } from '../../resp/request.js';

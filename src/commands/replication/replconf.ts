@@ -87,7 +87,7 @@ function rdbOnly(request: Request, i: number, reply: ReplyWriter, session: Sessi
   return false;
 }
 
-/** Parses the parts of the RDB file that the replica wants. All other parts are excluded. */
+/** Parses `rdb-filter-only`, which lists the RDB contents that the replica wants. Everything else is excluded. */
 function rdbFilterOnly(request: Request, i: number, reply: ReplyWriter, session: Session): boolean {
   const feed = session.node.replicationApi.feedOf(session);
   const filters = splitArguments(request.bytes(i));

@@ -6,8 +6,8 @@ import type { Program, Script } from '../../scripting/script-cache.js';
 import type { Session } from '../handler.js';
 
 /**
- * A call of a script or function. `keys` is the number of key arguments, which start at index 3. The arguments after
- * them are ARGV.
+ * A script or function invocation. `keys` is the number of key arguments, which start at index 3. The remaining
+ * arguments form ARGV.
  */
 export interface ScriptCall {
   readonly program: Program;
@@ -40,7 +40,7 @@ export interface FunctionsApi {
 }
 
 export interface ScriptingApi {
-  /** The BUSY error for other clients while a slow script runs, otherwise null. */
+  /** The BUSY error that other clients receive while a slow script is running, or null if none is running. */
   readonly busyReply: string | null;
   /** Returns the script whose source is argument i, compiling it if needed, or an error message. */
   scriptOf(request: Request, i: number): Script | string;

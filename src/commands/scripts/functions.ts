@@ -122,7 +122,7 @@ function policyOf(request: Request): 'append' | 'replace' | 'flush' | null {
   return request.is(3, 'flush') ? 'flush' : null;
 }
 
-/** Replies with an error. The message may contain newlines, which must be sanitized. */
+/** Replies with an error, sanitizing any newlines in the message. */
 function refuse(why: string, reply: ReplyWriter): void {
   reply.error(`ERR ${quotedLast(why)}`);
 }

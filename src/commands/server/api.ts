@@ -19,7 +19,7 @@ export interface Clock {
 
 export interface ServerApi {
   readonly clock: Clock;
-  /** A random number in [0, 1). */
+  /** Returns a random number in [0, 1). */
   random(): number;
   role(): Role;
   /** Returns the INFO text for these lower-case section names. */
@@ -33,6 +33,6 @@ export interface ServerApi {
   readonly saving: SavingApi;
   readonly aof: AofApi;
   readonly memory: MemoryApi;
-  /** The function libraries. */
+  /** The libraries loaded with FUNCTION LOAD. */
   readonly libraries: Libraries;
 }

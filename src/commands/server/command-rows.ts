@@ -1,4 +1,4 @@
-/** The command table rows for COMMAND, which any server can run. See row.ts for the columns. */
+/** The command table rows for COMMAND and its subcommands, which need no keyspace. See row.ts for the columns. */
 import type { ConnectionHandler } from '../handler.js';
 import type { Row } from '../row.js';
 import {

@@ -13,7 +13,7 @@ import { findBySpecs, hasKeys, KeyPositions } from '../keys.js';
 import { CATEGORIES, FLAG } from '../row.js';
 import type { Command, CommandTable } from '../table.js';
 
-/** COMMAND, and COMMAND INFO without names. */
+/** Implements COMMAND, and COMMAND INFO without arguments. */
 export function commandAll(_request: Request, reply: ReplyWriter, _db: unknown, session: ConnectionSession): void {
   const { table } = session.node;
   reply.arrayHeader(table.topLevel.length);
@@ -112,7 +112,7 @@ function writeArgument(reply: ReplyWriter, request: Request, i: number): void {
   reply.bulk(request.buf, request.view, request.off[i], request.len[i]);
 }
 
-/** The index at which the inspected command starts in COMMAND GETKEYS. */
+/** The argument index at which the inspected command starts in a COMMAND GETKEYS request. */
 const COMMAND_START = 2;
 
 /** Returns the keys of the inspected command, or null after an error reply. */

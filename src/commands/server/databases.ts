@@ -1,8 +1,8 @@
 /**
  * DBSIZE, FLUSHDB, FLUSHALL and SWAPDB.
  *
- * ASYNC and SYNC behave the same. Flushing all data releases its memory in one step, whatever its size. Keys are freed
- * individually only when other databases still hold data.
+ * ASYNC and SYNC behave the same. A flush that leaves all databases empty releases the memory in one step, regardless
+ * of the dataset's size. Keys are freed individually only when other databases still hold data.
  */
 import { ERRORS } from '../../base/errors.js';
 import type { Request } from '../../resp/request.js';
@@ -19,7 +19,7 @@ export const dbSize: Handler = (_request, reply, db) => {
 export const flushDb: Handler = (request, reply, db) => {
   if (!checkFlushMode(request, reply)) return;
   db.engine.dirty += db.engine.flushDatabase(db.index);
-  db.engine.changes?.force('all'); // a replica may have keys even if this database was empty
+  db.engine.changes?.force('all'); // always propagate, because a replica may have keys even if this database was empty
   reply.ok();
 };
 
@@ -33,7 +33,7 @@ export const flushAll: Handler = (request, reply, db, session) => {
   reply.ok();
 };
 
-/** Accepts no option, ASYNC or SYNC. Otherwise replies with an error and returns false. */
+/** Checks that the request has either no option, ASYNC or SYNC. Otherwise replies with an error and returns false. */
 function checkFlushMode(request: Request, reply: ReplyWriter): boolean {
   if (request.argc === 1 || (request.argc === 2 && (request.is(1, 'async') || request.is(1, 'sync')))) return true;
   reply.error(ERRORS.SYNTAX);

@@ -28,7 +28,7 @@ export interface LatencyApi {
   find(name: string): LatencyEvent | null;
   all(): readonly LatencyEvent[];
   reset(name: string): number;
-  /** The human-readable output of LATENCY GRAPH and DOCTOR. */
+  /** Returns the human-readable output of LATENCY GRAPH. */
   graph(event: LatencyEvent): string;
   diagnosis(): string;
   histogramOf(command: Command): Histogram | null;

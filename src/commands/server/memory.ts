@@ -1,8 +1,8 @@
 /**
  * The MEMORY subcommands.
  *
- * USAGE estimates the size of a large collection from SAMPLES of its elements. SAMPLES 0 is exact, because the arena
- * records the size of every block.
+ * MEMORY USAGE estimates the size of a large collection by sampling its elements. With SAMPLES 0 the result is exact,
+ * because the arena records the size of every block.
  */
 import { ERRORS } from '../../base/errors.js';
 import { NONE, STRING_EMBSTR } from '../../keyspace/entry.js';
@@ -12,7 +12,7 @@ import type { ReplyWriter } from '../../resp/writer.js';
 import { readInteger } from '../arguments.js';
 import type { Handler } from '../handler.js';
 
-/** One value of MEMORY STATS. A ratio is sent as a double. */
+/** One field in the MEMORY STATS reply. A ratio is sent as a double. */
 export type MemoryStat = readonly [name: string, value: number, form: 'integer' | 'ratio'];
 
 /** The MEMORY STATS reply: single values, and named groups of values such as `db.0`. */
@@ -24,7 +24,7 @@ export interface MemoryApi {
   diagnosis(): string;
 }
 
-/** The default for SAMPLES, as in Redis. It is cheap enough for tools that query every key. */
+/** The default for SAMPLES, as in Redis. A small sample keeps the command cheap for tools that query every key. */
 const DEFAULT_SAMPLES = 5;
 const ALL = Number.POSITIVE_INFINITY;
 

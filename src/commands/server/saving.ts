@@ -8,7 +8,7 @@ export interface SavingApi {
   readonly lastSaveAt: number;
   /** True while a snapshot is being taken, for the RDB file or for replicas. */
   readonly isSaving: boolean;
-  /** True during any work for which Redis would fork: a snapshot or an AOF rewrite. */
+  /** True while a snapshot or an AOF rewrite is in progress. Redis would run these in a child process. */
   readonly isBusy: boolean;
   /** Saves synchronously. Returns false on failure. */
   save(): boolean;

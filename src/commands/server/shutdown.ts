@@ -7,7 +7,7 @@ import { ERRORS } from '../../base/errors.js';
 import type { Request } from '../../resp/request.js';
 import type { Handler, Session } from '../handler.js';
 
-/** The options of SHUTDOWN. If `save` is null, the configured save points decide. */
+/** The SHUTDOWN options. If `save` is null, the server saves only if save points are configured. */
 export interface ShutdownOptions {
   save: boolean | null;
   /** NOW: do not wait for replicas to catch up. */
@@ -35,7 +35,8 @@ export const shutdown: Handler = (request, reply, _db, session) => {
   const options = readOptions(request);
   if (options === null) return reply.error(ERRORS.SYNTAX);
   const { busyReply } = session.node.scripting;
-  if (busyReply !== null && options.save !== false) return reply.error(busyReply); // the script is half done
+  // While a script is running, only NOSAVE is allowed, because a save could include part of the script's writes.
+  if (busyReply !== null && options.save !== false) return reply.error(busyReply);
   const outcome = api.begin(options);
   if (outcome === 'failed') reply.error(ERRORS.SHUTDOWN_FAILED);
   if (outcome !== 'waits') return;

@@ -2,7 +2,7 @@
 import type { ReplyWriter } from '../../resp/writer.js';
 import type { Handler } from '../handler.js';
 
-/** A replica as its primary sees it. */
+/** A connected replica, as listed in its primary's ROLE reply. */
 export interface ReplicaInfo {
   readonly host: string;
   readonly port: number;

@@ -27,7 +27,9 @@ function sourcesOf(request: Request, from: number, to: number, reply: ReplyWrite
   return sources;
 }
 
-/** Iterates over the smallest set and calls `take` for each member of the intersection until it returns false. */
+/**
+ * Calls `take` for each member of the intersection, stopping when `take` returns false. Iterates over the smallest set.
+ */
 function forEachCommon(db: Database, sources: readonly number[], take: (member: Slice) => boolean): void {
   if (sources.includes(NONE)) return;
   const { sets } = db.engine.values;

@@ -77,7 +77,7 @@ export function writeMembers(reply: ReplyWriter, db: Database, e: number): void 
 
 export function smove(request: Request, reply: ReplyWriter, db: Database): void {
   const source = db.find(request, 1);
-  db.find(request, 2); // like Redis, look up both keys first, which deletes an expired destination
+  db.find(request, 2); // like Redis, look up both keys first, so that an expired destination is deleted
   if (source === NONE) return reply.integer(0);
   if (db.findOf(request, 1, TYPE_SET, reply) === WRONG) return;
   let target = db.findOf(request, 2, TYPE_SET, reply);

@@ -75,7 +75,7 @@ function pick(reply: ReplyWriter, db: Database, e: number): void {
   reply.bulk(member.u8, member.view, member.off, member.len);
 }
 
-/** SRANDMEMBER with a count. A negative count returns exactly that many members and allows repeats. */
+/** Implements SRANDMEMBER with a count. A negative count returns exactly `-count` members and allows duplicates. */
 function pickMany(request: Request, reply: ReplyWriter, db: Database): void {
   const count = readSignedCount(request, 2, reply);
   if (Number.isNaN(count)) return;

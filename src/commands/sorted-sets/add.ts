@@ -25,7 +25,7 @@ const GT = 4;
 const LT = 8;
 const CH = 16;
 const INCR = 32;
-/** The options that can prevent a score from being set. */
+/** The options that make an update conditional. */
 const CONDITIONS = NX | XX | GT | LT;
 
 export function zadd(request: Request, reply: ReplyWriter, db: Database): void {

@@ -69,7 +69,7 @@ function firstByte(request: Request, i: number): number {
   return request.len[i] === 0 ? 0 : request.buf[request.off[i]];
 }
 
-/** Finds the ranks of a range in a sorted set. */
+/** Resolves the range's bounds to ranks in the sorted set, and stores them in `range.first` and `range.end`. */
 export function locate(range: Range, request: Request, db: Database, e: number): void {
   if (range.by === 'name' && db.kind(e) === ZSET_LISTPACK) return locateLexInListpack(range, request, db, e);
   range.first = firstRank(range.by, request, range.low, db, e);

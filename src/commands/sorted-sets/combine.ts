@@ -1,11 +1,11 @@
 /**
  * ZUNION, ZINTER, ZDIFF, their STORE variants, and ZINTERCARD.
  *
- * The result is built in a temporary sorted set outside the keyspace, so the destination may also be a source. It uses
- * the tree encoding, which preserves −0.
+ * The result is built in a temporary sorted set outside the keyspace, so the destination may also be a source. The
+ * temporary set uses the tree encoding, which preserves −0.
  *
- * Union and intersection process the smallest source first. That is faster, and clients can observe the order because
- * floating-point sums depend on it.
+ * Union and intersection process the smallest source first, which is faster. The order is visible to clients, because
+ * it affects the rounding of floating-point sums.
  */
 import { ZSET_LISTPACK, ZSET_TREE } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
@@ -87,7 +87,7 @@ function union(db: Database, plan: Plan, result: number): void {
       const score = orZero(source.weight * x);
       const before = sortedSets.score(result, member);
       const total = Number.isNaN(before) ? score : plan.aggregate(before, score);
-      // `put` treats −0 and 0 as equal and would keep the old sign.
+      // Delete the member first, because `put` treats −0 and 0 as equal and would keep the old sign.
       if (before === 0 && total === 0) sortedSets.delete(result, member);
       sortedSets.put(result, member, total);
       return true;
@@ -102,7 +102,7 @@ function intersect(db: Database, plan: Plan, result: number): void {
   });
 }
 
-/** Calls `take` for each member of the intersection until it returns false. */
+/** Calls `take` for each member of the intersection, stopping when `take` returns false. */
 function forEachCommon(db: Database, plan: Plan, take: (member: Slice, score: number) => boolean): void {
   const [first, ...others] = smallestFirst(plan);
   forEachMember(db, first, (member, x) => {
@@ -164,7 +164,7 @@ function shrink(db: Database, result: number): number {
   let fits = true;
   for (let more = sortedSets.seek(result, count - 1, cursor); fits && more; more = sortedSets.step(cursor, LEFT)) {
     sortedSets.put(listpack, cursor.member, cursor.score);
-    fits = db.kind(listpack) === ZSET_LISTPACK; // a long member converts it back to a tree
+    fits = db.kind(listpack) === ZSET_LISTPACK; // a long member converts the listpack back to a tree
   }
   db.release(fits ? result : listpack);
   return fits ? listpack : result;

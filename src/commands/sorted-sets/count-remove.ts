@@ -10,7 +10,7 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { checkBounds, type By, locate, Range } from './bounds.js';
 
-/** A scratch range that every command reuses. Its contents are valid only while that command runs. */
+/** A scratch range shared by the commands in this file. It is valid only until the current command returns. */
 const range = new Range();
 
 export function zcount(request: Request, reply: ReplyWriter, db: Database): void {

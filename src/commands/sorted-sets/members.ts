@@ -14,7 +14,7 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { readCursor, readScanOptions, writeEmptyScan } from '../cursor.js';
 
-/** A listpack stores integer scores up to this size as integers, and ZSCAN prints them in that form. */
+/** A listpack stores whole-number scores up to this magnitude as integers, so ZSCAN prints them as integers. */
 const MAX_PACKED_INTEGER = 2 ** 62;
 
 export function zrem(request: Request, reply: ReplyWriter, db: Database): void {

@@ -19,8 +19,8 @@ export function zrandmember(request: Request, reply: ReplyWriter, db: Database):
 }
 
 /**
- * ZRANDMEMBER with a count. A positive count returns distinct members. A negative count returns exactly that many
- * members and allows repeats.
+ * Implements ZRANDMEMBER with a count. A positive count returns distinct members. A negative count returns exactly
+ * `-count` members and allows duplicates.
  */
 function pickMany(request: Request, reply: ReplyWriter, db: Database): void {
   const count = readSignedCount(request, 2, reply);

@@ -5,8 +5,8 @@
  *
  *   ZREVRANGE = REV · ZRANGEBYSCORE = BYSCORE · ZREVRANGEBYSCORE = BYSCORE REV · ZRANGEBYLEX = BYLEX · …
  *
- * Each command iterates in one direction over a number of members, beginning at a start rank. With REV, the client
- * gives the upper score or lex bound first, and ranks count from the end.
+ * Every query is converted to a start rank, a member count and a direction. With REV, the client gives the upper score
+ * or lex bound first, and ranks count from the end.
  *
  * ZRANGE is a HOT path (benchmark: ZRANGEBYSCORE).
  */
@@ -20,7 +20,7 @@ import type { ReplyWriter } from '../../resp/writer.js';
 import { readInteger } from '../arguments.js';
 import { checkBounds, type By, locate, Range } from './bounds.js';
 
-/** The range settings implied by a command's name. Null means that the options decide. */
+/** The range settings implied by a command's name. A null field is determined by the command's options. */
 interface Form {
   /** The argument index of the key. The bounds follow it. */
   readonly key: number;
@@ -39,7 +39,7 @@ const FORMS = {
   zrevrangebylex:   { key: 1, by: 'name',  towards: LEFT  },
 } as const satisfies Readonly<Record<string, Form>>;
 
-/** A range query: its options and, once the key is known, its start rank and length. */
+/** A range query. It holds the parsed options and, after the key lookup, the start rank and the number of members. */
 class RangeQuery extends Range {
   withScores = false;
   offset = 0;
@@ -49,7 +49,7 @@ class RangeQuery extends Range {
   n = 0;
 }
 
-/** A scratch query that every command reuses. Its contents are valid only while that command runs. */
+/** A scratch query shared by the commands in this file. It is valid only until the current command returns. */
 const query = new RangeQuery();
 
 export function zrange(request: Request, reply: ReplyWriter, db: Database): void {
@@ -147,7 +147,7 @@ function readQuery(request: Request, form: Form, reply: ReplyWriter): boolean {
   return checkQueryBounds(request, form.key, reply);
 }
 
-/** Validates the bounds after the key. They are swapped for a reversed score or lex range. */
+/** Validates the two bounds that follow the key. In a reversed score or lex range, the upper bound comes first. */
 function checkQueryBounds(request: Request, key: number, reply: ReplyWriter): boolean {
   const { by } = query;
   const isSwapped = query.towards === LEFT && by !== 'rank';

@@ -22,12 +22,12 @@ export interface Source {
   weight: number;
 }
 
-/** Combines the scores of one member. */
+/** Combines a member's running total with the member's score in the next source. */
 export type Aggregate = (total: number, score: number) => number;
 
 type Option = 'weights' | 'aggregate' | 'withscores' | 'limit';
 
-/** The syntax of one command. */
+/** Describes the arguments that one command accepts. */
 export interface Form {
   readonly name: string;
   /** The argument index of numkeys. */
@@ -147,7 +147,10 @@ export function scoreIn(db: Database, source: Source, member: Slice): number {
   return sortedSets.score(source.e, member);
 }
 
-/** Calls `take` for each member of a source until it returns false. The source must not change meanwhile. */
+/**
+ * Calls `take` for each member of a source, stopping when `take` returns false. The source must not change during
+ * iteration.
+ */
 export function forEachMember(db: Database, source: Source, take: (member: Slice, score: number) => boolean): void {
   if (source.e === NONE) return;
   const { sets, sortedSets } = db.engine.values;

@@ -30,7 +30,7 @@ export class CommandStats {
     this.histograms = new Array<Histogram | null>(commandCount).fill(null);
   }
 
-  /** Records `times` calls that took `micros` each. `track` is the latency-tracking directive. */
+  /** Records `times` calls that took `micros` microseconds each. `track` is the value of latency-tracking. */
   recordCalls(id: number, times: number, micros: number, track: boolean): void {
     this.calls[id] += times;
     this.micros[id] += micros * times;
@@ -47,7 +47,10 @@ export class CommandStats {
     if (track) (this.histograms[id] ??= new Histogram()).record(micros, 1);
   }
 
-  /** Counts an error reply under its first word, or under ERR if that word is too long or is the whole message. */
+  /**
+   * Counts an error reply by its error code, which is the first word. Uses ERR if that word is too long or is the whole
+   * message.
+   */
   recordError(text: string): void {
     let end = 0;
     while (end <= LONGEST_CODE && end < text.length && !' \r\n'.includes(text[end]!)) end++;

@@ -14,7 +14,7 @@ const MAX_NS = 1_000_000_000;
 const STEP_BITS = 7;
 const STEPS = 1 << STEP_BITS;
 const BUCKETS = bucketOf(MAX_NS) + 1;
-/** The first boundary of LATENCY HISTOGRAM is 2^10 ns. Each later boundary doubles. */
+/** The first LATENCY HISTOGRAM boundary is 2^10 ns. Each later boundary is twice the previous one. */
 const FIRST_SUM_BITS = 10;
 
 function shiftOf(ns: number): number {
@@ -34,7 +34,7 @@ function timesOf(bucket: number): readonly [first: number, last: number] {
 }
 
 export interface Sum {
-  /** The upper bound for these calls, in whole microseconds. */
+  /** The upper bound on the latency of these calls, in whole microseconds. */
   readonly upTo: number;
   readonly calls: number;
 }
@@ -43,7 +43,7 @@ export class Histogram {
   total = 0;
   private readonly counts = new Uint32Array(BUCKETS);
 
-  /** Adds `calls` calls that took `micros` each. */
+  /** Records `calls` calls that took `micros` microseconds each. */
   record(micros: number, calls: number): void {
     const ns = micros * 1000;
     this.counts[bucketOf(ns < MAX_NS ? ns | 0 : MAX_NS)] += calls;

@@ -23,7 +23,7 @@ import type { Handler } from '../handler.js';
 import { readId, writeId } from './ids.js';
 import { readAddOptions, readTrimOptions, type StreamOptions } from './options.js';
 
-/** The maximum size of an entry with its fields. A larger one would not fit in a Redis listpack. */
+/** The maximum size of a stream entry, including its fields. A larger entry would not fit in a Redis listpack. */
 const ENTRY_BYTES_MAX = 2 ** 30;
 
 /** XADD key [options] *|ms-*|id field value … */
@@ -96,8 +96,8 @@ function propagateExact(request: Request, db: Database, e: number, options: Stre
 }
 
 /**
- * Writes the exact threshold to propagate. For MINID this is the ID of the first stream node, as in Redis, even if that
- * entry is deleted.
+ * Writes the exact threshold to propagate. For MINID, this is the ID of the stream's first listpack node, as in Redis,
+ * even if the entry with that ID has been deleted.
  */
 function writeThreshold(args: ArgsBuilder, db: Database, e: number, { byId, first }: StreamOptions): void {
   const { slices, values } = db.engine;

@@ -1,12 +1,12 @@
 /**
  * XCLAIM and XAUTOCLAIM, which transfer pending entries to another consumer.
  *
- *   pending, still in the stream      ▸ assigned to the consumer and returned
- *   pending, deleted from the stream  ▸ removed from the pending entries list (PEL)
- *   in the stream, not pending        ▸ ignored, unless FORCE makes it pending
+ * A pending entry that is still in the stream is assigned to the consumer and returned. A pending entry that was
+ * deleted from the stream is removed from the pending entries list (PEL). An entry that is not pending is ignored,
+ * unless FORCE is given.
  *
- * The consumer is created when it gets its first entry. Each entry is propagated as a separate XCLAIM with explicit
- * options (named-group.ts).
+ * The consumer is created when it claims its first entry. Each claimed entry is propagated as a separate XCLAIM with
+ * explicit options (named-group.ts).
  */
 import { ERRORS, unknownClaimOption } from '../../base/errors.js';
 import { NONE, TYPE_STREAM } from '../../keyspace/entry.js';
@@ -29,7 +29,7 @@ const FIRST_ID = 5;
 
 const UNSET = -1;
 
-/** The options of a claim, and the logic applied to each entry. */
+/** Holds the options of XCLAIM or XAUTOCLAIM and claims individual entries. */
 class Claim {
   /** Entries that have been idle for less than this are not claimed. */
   minIdleMs = 0;
@@ -47,8 +47,8 @@ class Claim {
   ) {}
 
   /**
-   * Tries to claim one entry. `p` is its pending entry or NONE. `i` is the index of the argument with its ID, or 0 if
-   * the client did not name it.
+   * Tries to claim the stream entry `id`. `p` is the matching PEL entry, or NONE. `i` is the index of the argument that
+   * contains the ID, or 0 if the ID is not in the request.
    */
   take(id: StreamId, p: number, i: number): 'taken' | 'left' | 'gone' {
     const { group } = this;
@@ -169,9 +169,9 @@ function readMinIdle(claim: Claim, request: Request, reply: ReplyWriter, error: 
 
 const START = 5;
 const DEFAULT_COUNT = 100;
-/** XAUTOCLAIM scans at most COUNT times this many pending entries. */
+/** XAUTOCLAIM scans at most COUNT × SCAN_FACTOR pending entries. */
 const SCAN_FACTOR = 10;
-/** Redis' limit for COUNT, which it uses to size an array of 16-byte IDs. */
+/** The largest COUNT that Redis accepts. Redis uses COUNT to size an array of 16-byte IDs. */
 const COUNT_MAX = 2 ** 59;
 
 /**

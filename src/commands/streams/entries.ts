@@ -16,7 +16,7 @@ import type { ReplyWriter } from '../../resp/writer.js';
 import { readInteger } from '../arguments.js';
 import { readEnd, readStart, writeId } from './ids.js';
 
-/** Writes an array of up to `count` entries from the cursor, and returns their number. */
+/** Writes an array of up to `count` entries from the cursor. Returns the number of entries written. */
 export function writeEntries(reply: ReplyWriter, db: Database, cursor: StreamCursor, count: number): number {
   const { streams } = db.engine.values;
   const mark = reply.mark();

@@ -41,7 +41,8 @@ export const xgroupCreate: Handler = (request, reply, db) => {
   else if (!readId(request, 4, last, reply)) return;
   if (e === NONE) {
     e = db.create(request, 2, STREAM, 0);
-    db.wrote(request, 2, EVENT.none, 0); // client tracking reports the new stream, but not a new group
+    // Creating the stream triggers a client tracking invalidation. Creating only a group does not.
+    db.wrote(request, 2, EVENT.none, 0);
   }
   if (groups.create(e, slices[0].argument(request, 3), last, options.entriesRead) === NONE)
     return reply.error(ERRORS.BUSYGROUP);

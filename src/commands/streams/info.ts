@@ -101,7 +101,7 @@ function readCount(request: Request, reply: ReplyWriter): number {
   return count < 0 ? DEFAULT_COUNT : count;
 }
 
-/** Writes the first entry found when iterating towards the given end, or nil. */
+/** Writes the stream's first entry if `towards` is RIGHT, or its last entry if LEFT. Writes nil for an empty stream. */
 function writeOutermost(reply: ReplyWriter, db: Database, e: number, towards: Side): void {
   const { streams } = db.engine.values;
   const { cursor, ids } = streams;
@@ -152,8 +152,8 @@ function writeConsumer(full: Full, c: number): void {
 }
 
 /**
- * Writes the pending entries list of a group or a consumer. Each entry of a group has four fields. A consumer's entries
- * have three, because they omit the owner.
+ * Writes the pending entries list of a group or a consumer. A group's entries have four fields each. A consumer's
+ * entries have three, because the owner is omitted.
  */
 function writePending({ reply, db, count }: Full, of: number, parts: 3 | 4): void {
   const { groups, ids, pendingCursor: position } = db.engine.values.streams;
@@ -190,7 +190,7 @@ function writeIdField(reply: ReplyWriter, db: Database, name: string, id: Stream
   writeId(reply, db, id);
 }
 
-/** Writes a group's `entries-read` and `lag`. An unknown value is nil. */
+/** Writes a group's `entries-read` and `lag` fields. An unknown value is written as nil. */
 function writeProgress(reply: ReplyWriter, db: Database, e: number, g: number): void {
   const { streams } = db.engine.values;
   const read = streams.groups.entriesRead(g);

@@ -18,7 +18,7 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 
 export class NamedGroup {
-  /** The stream's keyspace entry and the group. Each is NONE if it does not exist. */
+  /** `e` is the stream's keyspace entry and `g` is the consumer group. Each is NONE if it does not exist. */
   e = NONE;
   g = NONE;
 
@@ -86,7 +86,7 @@ export class NamedGroup {
     args.text('FORCE').text('JUSTID').text('LASTID').slice(groups.lastDelivered(this.g, id).text(text));
   }
 
-  /** Propagates the group's position as XGROUP SETID. */
+  /** Propagates the group's last delivered ID and entries-read counter as XGROUP SETID. */
   propagateProgress(): void {
     const { db, request, g } = this;
     const { changes, slices, values } = db.engine;

@@ -21,9 +21,9 @@ const MINUS = 45;
 const EQUALS = 61;
 const TILDE = 126;
 
-/** Without LIMIT, an approximate trim stops after this many nodes to bound its latency. */
+/** Without LIMIT, an approximate trim removes at most this many listpack nodes, which bounds the command's latency. */
 const DEFAULT_LIMIT_NODES = 100;
-/** The default LIMIT if stream-node-max-entries is 0, and the cap on the default otherwise. */
+/** The default LIMIT when stream-node-max-entries is 0. Otherwise the default is capped at MAX_DEFAULT_LIMIT. */
 const DEFAULT_LIMIT = 10_000;
 const MAX_DEFAULT_LIMIT = 1_000_000;
 
@@ -46,7 +46,7 @@ export class StreamOptions {
   /** The maximum number of entries to remove. 0 means no limit, and -1 means not given. */
   limit = -1;
 
-  /** XADD's ID: first the part that the client specified, later the complete ID. */
+  /** The ID for XADD. After parsing, it holds the part that the client specified. XADD then fills in the rest. */
   readonly id = new StreamId();
   readonly first = new StreamId();
 
@@ -62,7 +62,8 @@ export class StreamOptions {
 }
 
 /**
- * The options object that every command reuses. Creating one per command would account for most of XADD's allocations.
+ * A single options object shared by all commands. Creating one per command would account for most of XADD's
+ * allocations.
  */
 const OPTIONS = new StreamOptions();
 

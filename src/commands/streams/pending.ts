@@ -101,7 +101,7 @@ function summarize(request: Request, reply: ReplyWriter, db: Database): void {
 interface PendingQuery {
   readonly minIdleMs: number;
   readonly count: number;
-  /** The argument index of the consumer. It is past the last argument if none was given. */
+  /** The argument index of the consumer name. It is at least `request.argc` if no consumer was given. */
   readonly consumer: number;
 }
 

@@ -39,7 +39,7 @@ function mayLackEntriesAfter(streams: StreamType, e: number, id: StreamId): bool
   return id.compare(streams.firstId(e, other)) < 0 || id.compare(streams.maxDeletedId(e, other)) < 0;
 }
 
-/** Advances a group to the entry that follows its last delivered one. */
+/** Advances the group to `id`, which must be the entry that directly follows the group's last delivered entry. */
 export function advanceByOne(streams: StreamType, e: number, g: number, id: StreamId): void {
   const { groups } = streams;
   const read = groups.entriesRead(g);

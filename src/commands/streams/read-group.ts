@@ -4,8 +4,8 @@
  *   >        entries not yet delivered to the group; they become pending unless NOACK is given
  *   an ID    the consumer's own pending entries after that ID (its history)
  *
- * All streams and IDs are validated before any is read. A blocked client gets only new entries, from the first stream
- * that has some.
+ * All streams and IDs are validated before any stream is read. A blocked client receives only new entries, from the
+ * first stream that has any.
  *
  * HOT path (benchmark: XREADGROUP).
  */
@@ -74,7 +74,7 @@ function serve(group: NamedGroup, options: ReadOptions, reply: ReplyWriter): boo
   return true;
 }
 
-/** Sets the cursor on the first entry that was not delivered to the group. Returns false if there is none. */
+/** Moves the cursor to the first entry not yet delivered to the group. Returns false if there is none. */
 function seekUndelivered({ db, e, g }: NamedGroup): boolean {
   const { streams } = db.engine.values;
   const { groups, ids } = streams;

@@ -1,8 +1,8 @@
 /**
- * XREAD.
+ * XREAD reads new entries from one or more streams.
  *
- * A blocked client keeps one ID per stream: the requested ID, or for `$` the last ID at the time of the request.
- * Reading does not consume entries, so each XADD checks every blocked client (node/blocking).
+ * A blocked client keeps one ID per stream: the requested ID or, for `$`, the stream's last ID at the time of the
+ * request. Reading does not consume entries, so XADD checks every client blocked on the stream (node/blocking).
  *
  * HOT path unless the client blocks (benchmark: XREAD).
  */
@@ -57,7 +57,7 @@ function areReadable(options: ReadOptions, request: Request, reply: ReplyWriter,
 function serve(request: Request, key: number, options: ReadOptions, reply: ReplyWriter, db: Database): boolean {
   const { streams } = db.engine.values;
   const [id, last] = streams.ids;
-  const e = db.lookup(request, key); // Redis also counts a second lookup
+  const e = db.lookup(request, key); // as in Redis, this second lookup also counts as a hit or miss
   const at = options.idOf(key);
   if (e === NONE || isCharacter(request, at, DOLLAR)) return false;
   readId(request, at, id, reply);
@@ -65,11 +65,11 @@ function serve(request: Request, key: number, options: ReadOptions, reply: Reply
   const mark = reply.mark();
   beginStream(request, key, reply);
   if (writeAfter(reply, db, e, id, options.count) > 0) return true;
-  reply.dropFrom(mark); // the last entries were deleted
+  reply.dropFrom(mark); // all entries after the ID were deleted
   return false;
 }
 
-/** Writes the entries after an ID and returns their number. */
+/** Writes up to `count` entries that follow `id`. Returns the number of entries written. */
 function writeAfter(reply: ReplyWriter, db: Database, e: number, id: StreamId, count: number): number {
   const { streams } = db.engine.values;
   const { cursor, ids } = streams;
@@ -104,7 +104,7 @@ function waitFor(request: Request, options: ReadOptions, db: Database): KeyWait 
   };
 }
 
-/** Returns the ID after which a blocked client wants entries. `$` resolves to the current last ID. */
+/** Returns the exclusive start ID for a client that is about to block. `$` resolves to the stream's current last ID. */
 function startIdOf(request: Request, key: number, options: ReadOptions, db: Database): StreamId {
   const id = new StreamId();
   const at = options.idOf(key);

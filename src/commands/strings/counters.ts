@@ -1,7 +1,7 @@
 /**
  * INCR, DECR, INCRBY and DECRBY on 64-bit integers, and INCRBYFLOAT on an emulated C long double.
  *
- * Within ±2⁵³ a double is exact and nothing is allocated. Larger counters use BigInt.
+ * Counters within ±2⁵³ are computed as doubles, which is exact and needs no allocation. Larger counters use BigInt.
  *
  * HOT path (benchmark: INCR), except for `addExactly` and `incrbyfloat`.
  */
@@ -55,7 +55,9 @@ function add(request: Request, reply: ReplyWriter, db: Database, by: number): vo
   reply.integer(sum);
 }
 
-/** Stores n in entry e and keeps its TTL. If e is NONE, creates the key in argument 1. */
+/**
+ * Stores the integer `n` in entry `e`, preserving the key's TTL. If `e` is NONE, creates the key named by argument 1.
+ */
 export function setInteger(db: Database, e: number, request: Request, n: number): number {
   const length = decimalLength(n);
   let to = e;

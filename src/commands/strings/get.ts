@@ -63,7 +63,7 @@ export function getrange(request: Request, reply: ReplyWriter, db: Database): vo
   reply.bulk(db.bytes(e), db.view(e), db.valueOffset(e) + start, end - start + 1);
 }
 
-/** Whether start is greater than end. Uses BigInt if both are below −2⁵³. */
+/** Returns true if `start` is greater than `end`. Compares them as BigInts if both are below −2⁵³. */
 function isInverted(request: Request, start: number, end: number): boolean {
   if (Number.isFinite(start) || Number.isFinite(end)) return start > end;
   return (int64At(request, 2) ?? 0n) > (int64At(request, 3) ?? 0n);

@@ -21,7 +21,7 @@ interface Options {
   readonly minMatchLength: number;
 }
 
-/** The size of a table cell. Redis uses the same size when it checks the table against the limit. */
+/** The size of a table cell in bytes. Redis uses the same size when it checks the table against proto-max-bulk-len. */
 const CELL_BYTES = 4;
 const NO_BYTES = new Uint8Array(0);
 

@@ -32,7 +32,7 @@ export const OPTIONS_END = 512;
  * repeats options can reach this limit.
  */
 const ARGUMENTS_MAX = 1 << 20;
-/** The result for an unknown option or one that conflicts with an earlier option. */
+/** Returned when an option is unknown or conflicts with an earlier option. */
 export const NO_OPTIONS = -1;
 
 /** The expiry options. They are mutually exclusive. */
@@ -94,12 +94,12 @@ export function timeArgument(options: number): number {
   return Math.floor(options / OPTIONS_END);
 }
 
-/** Returns the unit of the time argument in ms. */
+/** Returns the number of milliseconds per unit of the time argument: 1000 or 1. */
 export function timeUnit(options: number): number {
   return (options & (OPTION.EX | OPTION.EXAT)) !== 0 ? 1000 : 1;
 }
 
-/** Returns the base of the time argument: `now` for a TTL, 0 for a timestamp. */
+/** Returns the time that the argument is relative to: `now` for a TTL, or 0 for a Unix timestamp. */
 export function timeBase(options: number, now: number): number {
   return (options & (OPTION.EX | OPTION.PX)) !== 0 ? now : 0;
 }

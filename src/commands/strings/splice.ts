@@ -1,5 +1,5 @@
 /**
- * APPEND and SETRANGE. A string that they modify has the `raw` encoding, whatever its length.
+ * APPEND and SETRANGE. Modifying a string with either command changes its encoding to `raw`, regardless of length.
  *
  * HOT path (benchmark: APPEND).
  */

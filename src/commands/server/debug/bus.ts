@@ -1,7 +1,7 @@
 /**
  * DEBUG DROP-CLUSTER-PACKET-FILTER and CLUSTERLINK KILL, which inject faults into the cluster bus.
  *
- * The node that opened a killed link reconnects it. A dropped packet is ignored entirely.
+ * After a link is killed, the node that opened the link reconnects. A dropped packet has no effect on the receiver.
  */
 import { ERRORS } from '../../../base/errors.js';
 import { readInteger } from '../../arguments.js';

@@ -4,8 +4,8 @@
  *   ordered data       digest = SHA1(digest xor SHA1(bytes))       mix (Redis' mixDigest)
  *   unordered data     digest = digest xor SHA1(bytes)             xor (Redis' xorDigest)
  *
- * The dataset digest is the xor of all key digests. Each mixes the key name, type and value, and "!!expire!!" is added
- * for a key with a TTL.
+ * The dataset digest is the XOR of all key digests. A key digest covers the key's name, type and value, plus the marker
+ * "!!expire!!" if the key has a TTL.
  */
 import { formatScore } from '../../../base/numbers.js';
 import { sha1 } from '../../../base/sha1.js';

@@ -13,11 +13,11 @@ export interface Chains {
   buckets: number;
   elements: number;
   longest: number;
-  /** The number of chains of each length. */
+  /** A histogram of chain lengths: element n is the number of buckets that hold n entries. */
   readonly ofLength: number[];
 }
 
-/** Combines the statistics of all tables, counting only the entries that `counts` accepts. */
+/** Combines the statistics of all tables. Only entries for which `counts` returns true are included. */
 export function chainsOf(ops: TableOps, tables: readonly number[], counts: (e: number) => boolean): Chains {
   const chains: Chains = { buckets: 0, elements: 0, longest: 0, ofLength: new Array<number>(LONGEST).fill(0) };
   for (const t of tables) {

@@ -16,7 +16,7 @@ import { encodingOf, refcountOf } from '../../keys/object.js';
 import { chainsOf, describeChains } from './hash-table-stats.js';
 
 const LRU_CLOCK_MASK = 0xffffff;
-/** The bytes that a DUMP payload adds to a value: type, RDB version and checksum. */
+/** The number of bytes that a DUMP payload adds to the serialized value: type, RDB version and checksum. */
 const PAYLOAD_FRAME = 11;
 
 export const debugObject = withExpiredKeys((request, reply, db, session) => {

@@ -2,7 +2,7 @@
  * DEBUG RELOAD [MERGE] [NOFLUSH] [NOSAVE] saves and reloads the RDB file. LOADAOF reloads the AOF. AOF-FLUSH-SLEEP
  * simulates slow AOF writes.
  *
- * Like SAVE, they block the server.
+ * Like SAVE, these commands block the server.
  */
 import type { Handler } from '../../handler.js';
 import { leadingNumber } from './switches.js';

@@ -1,6 +1,7 @@
 /**
- * The DEBUG subcommands that put a server into a state for testing: SLEEP, SET-ACTIVE-EXPIRE, PAUSE-CRON,
- * QUICKLIST-PACKED-THRESHOLD, LOG, REPLICATE, CONFIG-REWRITE-FORCE-ALL, POPULATE, STRINGMATCH-TEST and the crashes.
+ * The DEBUG subcommands that change the server's state for testing: SLEEP, SET-ACTIVE-EXPIRE, PAUSE-CRON,
+ * QUICKLIST-PACKED-THRESHOLD, LOG, REPLICATE, CONFIG-REWRITE-FORCE-ALL, POPULATE, STRINGMATCH-TEST, and the subcommands
+ * that crash the server.
  */
 import { ERRORS, wrongSubcommand } from '../../../base/errors.js';
 import { Glob } from '../../../base/glob.js';
@@ -20,7 +21,7 @@ export interface DebugApi {
   cronPaused: boolean;
   /** Whether scripts may call commands flagged noscript. */
   ignoresNoScript: boolean;
-  /** Ends the process with a crash report. */
+  /** Terminates the process with a crash report. */
   crash(what: string): void;
 }
 
