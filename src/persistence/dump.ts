@@ -97,7 +97,7 @@ export class Dumps implements OutputOptions {
     return out.take();
   }
 
-  /** Returns the libraries in a verified payload, or an error message. */
+  /** Parses the function libraries in a payload that has passed `verify`. Returns the libraries or an error message. */
   librariesOf(payload: Slice): Libraries | string {
     return readPayload(bodyOf(payload));
   }
@@ -119,12 +119,12 @@ export class Dumps implements OutputOptions {
     const { sanitizeDumpPayload } = this.settings;
     const isRequested =
       sanitizeDumpPayload === 'clients' ? !this.engine.isExpirySuspended : sanitizeDumpPayload === 'yes';
-    if (isRequested) this.sanitized += validated; // `clients` skips payloads from the primary
+    if (isRequested) this.sanitized += validated; // not for the primary's payloads in `clients` mode
   }
 
   /**
-   * Builds the value in a verified payload, for a key that expires at `at`. Returns NONE if the value is corrupt. The
-   * entry is not in a database yet: the caller must `insert` or `release` it.
+   * Deserializes a payload that has passed `verify` into a new entry for `key`, with the expiry time `at`. Returns NONE
+   * if the value is corrupt. The entry is not in a database yet, so the caller must `insert` or `release` it.
    */
   build(payload: Slice, key: Slice, at: number): number {
     const { builder } = this;

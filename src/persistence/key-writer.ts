@@ -14,8 +14,8 @@ import type { TypeValues } from '../keyspace/types/values.js';
 import type { StreamFormat } from './streams/stream-format.js';
 
 /**
- * A collection with more members than this is written incrementally. At about 0.3 µs per member, writing it at once
- * would block clients for too long.
+ * A collection with more members than this is written incrementally. Each member takes about 0.3 µs, so writing such a
+ * collection in one step would block clients for too long.
  */
 export const OPEN_ABOVE = 16_384;
 
@@ -40,11 +40,11 @@ export interface KeyWriter {
   begin(aux: readonly (readonly [name: string, value: string])[]): void;
   /** Writes a function library. Libraries must be written before the first key. */
   library(code: Uint8Array): void;
-  /** Selects the database for the following keys. The counts are size hints for the loader. */
+  /** Selects the database for the following keys. `keys` and `volatileKeys` are size hints for the loader. */
   selectDatabase(index: number, keys: number, volatileKeys: number): void;
   /** Writes a complete key. */
   entry(db: Database, e: number): void;
-  /** Runs `write` with compression turned off. Used when a client has to wait for the write. */
+  /** Calls `write` with compression turned off, which shortens the pause when a client is waiting for the write. */
   withoutCompression(write: () => void): void;
   /** Whether a key is large enough to be written in chunks. */
   isHuge(db: Database, e: number): boolean;
@@ -54,7 +54,7 @@ export interface KeyWriter {
   startMembers(db: Database, e: number): void;
   /** Writes one member of the collection started by `startMembers`. */
   member(values: TypeValues, kind: MemberKind, m: number): void;
-  /** Starts a huge stream, which is then written part by part. */
+  /** Starts a huge stream. The caller writes the stream incrementally through the returned `StreamFormat`. */
   startStream(db: Database, e: number): StreamFormat;
   /** Appends complete keys produced by another writer. */
   append(bytes: Uint8Array): void;

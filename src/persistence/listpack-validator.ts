@@ -14,7 +14,7 @@ import { INTSET_HEADER } from '../keyspace/types/structures/intset.js';
 import { entryNumber, readEntry, skipEntry } from '../keyspace/types/structures/listpack.js';
 
 const INITIAL_TABLE_SIZE = 1024;
-/** A hash table that has grown beyond this size is released when the next listpack is validated. */
+/** If the hash table has grown beyond this size, it is reallocated before the next listpack is validated. */
 const MAX_IDLE_TABLE_SIZE = 1 << 16;
 
 export class ListpackValidator {
@@ -32,7 +32,7 @@ export class ListpackValidator {
   constructor(private readonly hasher: KeyHasher) {}
 
   /**
-   * Returns true if the fields are unique. The fields are the even-numbered entries of the `count` listpack entries.
+   * Returns true if no field occurs twice. The listpack has `count` entries, which alternate between fields and values.
    */
   hasUniqueFields({ u8, view, off }: Slice, count: number): boolean {
     const { field, hasher } = this;
@@ -72,7 +72,7 @@ export class ListpackValidator {
     return true;
   }
 
-  /** Whether every score is a number and the pairs are in sorted-set order. */
+  /** Returns true if every score is a number and the members are sorted by score, then lexicographically. */
   scoresAscend({ u8, view, off }: Slice, count: number): boolean {
     const { field, other } = this;
     let last = Number.NEGATIVE_INFINITY;

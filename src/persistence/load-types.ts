@@ -1,7 +1,7 @@
 /** The option and result types of the RDB loader. */
 import type { Database } from '../keyspace/database.js';
 
-/** The databases that receive the keys. */
+/** The databases into which keys are loaded. */
 export interface LoadTarget {
   readonly databaseCount: number;
   database(index: number): Database;
@@ -27,7 +27,7 @@ export interface LoadOptions {
 
 export type FeedResult =
   | { readonly kind: 'more' }
-  /** The file is complete. `rest` is the number of bytes in this chunk after its end. */
+  /** The end of the file was reached. `rest` is the number of unused bytes that follow it in this chunk. */
   | { readonly kind: 'done'; readonly rest: number }
   | { readonly kind: 'broken'; readonly reason: string };
 

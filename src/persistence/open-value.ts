@@ -41,11 +41,11 @@ export function bucketsFor(bytes: number): number {
 }
 
 export class OpenMembers {
-  /** The address of the collection's record, which changes when the key's entry moves. */
+  /** The address of the collection's header record. The address changes when the key's entry moves in memory. */
   record: number;
   /**
-   * The key's entry if the key has been deleted or overwritten, otherwise NONE. The entry is freed once the value has
-   * been written.
+   * If the key has been deleted or overwritten, this is its old entry, which is freed once the value has been written.
+   * Otherwise NONE.
    */
   orphan = NONE;
   isDone = false;
@@ -123,13 +123,13 @@ export class OpenMembers {
 
 export type OpenValue = OpenMembers | OpenStream;
 
-/** The open values of a snapshot, in output order. */
+/** The large collections and streams that a snapshot is writing incrementally, in output order. */
 export class OpenValues implements MemberGuard, StreamGuard {
   private readonly queue: OpenValue[] = [];
   private readonly byRecord = new Map<number, OpenValue>();
   /**
-   * The consumer groups of open streams, indexed by group and by consumer. Groups that have been fully written stay in
-   * the maps but ignore further changes.
+   * These two maps find the `OpenGroup` for a group address or a consumer address. A group that has been fully written
+   * stays in the maps but ignores further changes.
    */
   private readonly groups = new Map<number, OpenGroup>();
   private readonly byConsumer = new Map<number, OpenGroup>();
@@ -186,7 +186,10 @@ export class OpenValues implements MemberGuard, StreamGuard {
     while (this.queue.length > 0) this.close();
   }
 
-  /** Defers freeing an entry until its value has been written. Returns false if the value is not open. */
+  /**
+   * Defers freeing entry `e` until its value has been written. Returns false if the value is not being written
+   * incrementally.
+   */
   keeps(e: number, record: number): boolean {
     const value = this.byRecord.get(record);
     if (value === undefined) return false;

@@ -48,7 +48,7 @@ export const EMPTY = -4;
 
 /** Strings of at least this length are copied in chunks as they arrive. */
 const LONG_STRING = 1 << 20;
-/** Memory for a long string is allocated only after 1/16 of its bytes have arrived. */
+/** Memory for a long string is allocated only after 1/16 of the string has arrived. */
 const ALLOCATE_AFTER_FRACTION = 16;
 
 const BAD_STRING = 'Invalid length or string.';
@@ -63,7 +63,7 @@ export class ValueBuilder {
   /** The entry that was built or is being built, or NONE. */
   entry = NONE;
   reason = '';
-  /** Counts the fields with a TTL in the last hash. The hash itself is built without those TTLs. */
+  /** Counts the fields that have a TTL in the most recently read hash. The hash itself is built without those TTLs. */
   readonly fieldTtls: FieldTtlReader;
   /** This database is used only to allocate entries. Any database works, because all databases share one arena. */
   private readonly entries: Database;
@@ -105,8 +105,8 @@ export class ValueBuilder {
   }
 
   /**
-   * Starts a value for a key that expires at `at`. Returns OK, ELEMENTS, EMPTY, MORE or BAD. After MORE, the caller
-   * must rewind the input and call `start` again when more bytes have arrived.
+   * Starts building the value for `key`, with the expiry time `at`. Returns OK, ELEMENTS, EMPTY, MORE or BAD. After
+   * MORE, the caller must rewind the input and call `start` again when more bytes have arrived.
    */
   start(input: RdbInput, type: number, key: Slice, at: number): number {
     this.type = type;
@@ -210,7 +210,8 @@ export class ValueBuilder {
   }
 
   /**
-   * Reads a small hash or sorted set from `listpack`. `count` is the number of entries, or −1 if they are malformed.
+   * Builds a small hash or sorted set from `this.listpack`. `count` is the number of listpack entries, or −1 if the
+   * listpack is malformed.
    */
   private readListpack(count: number): number {
     const { validator, type, listpack } = this;
@@ -262,7 +263,8 @@ export class ValueBuilder {
   }
 
   /**
-   * Chooses the initial encoding. A collection with too many elements for a compact encoding starts in the large one.
+   * Chooses the initial encoding. If `count` exceeds the limit for an intset or listpack, the collection is created as
+   * a hash table right away.
    */
   private kindFor(count: number): Kind {
     const { type } = this;
@@ -298,7 +300,8 @@ export class ValueBuilder {
   }
 
   /**
-   * Finishes a sorted set. Members come in any order, so it is built as a tree and converted to a listpack if small.
+   * Finishes a sorted set. Members can arrive in any order, so every sorted set is first built as a tree. A small one
+   * is converted to a listpack here.
    */
   private endSortedSet(e: number): void {
     const { entries, list } = this;
@@ -338,7 +341,7 @@ export class ValueBuilder {
   /** Reads the value of a hash field whose name has already been read. */
   private readField(input: RdbInput): number {
     const { field, value, entry } = this;
-    const read = input.text(field); // `value` holds the name, so `field` receives the value
+    const read = input.text(field); // the field name is already in `value`
     if (read !== OK) return read;
     return this.engine.values.hashes.set(entry, value, field) ? OK : this.bad('Duplicate hash fields detected');
   }

@@ -21,7 +21,9 @@ export const OK = 0;
 export const MORE = -1;
 /** The input is corrupt. */
 export const BAD = -2;
-/** A specially encoded string follows. `encoding` holds its first byte. */
+/**
+ * An integer-encoded or compressed string follows. The `encoding` field holds the byte that identifies the encoding.
+ */
 const ENCODED = -3;
 
 const TWO_32 = 0x100000000;
@@ -34,7 +36,10 @@ const INITIAL_BYTES = 1 << 12;
 const NO_BYTES = new Uint8Array(0);
 const NO_VIEW = viewOf(NO_BYTES);
 
-/** A decoded string. It points into the input, or into its own buffer if it was compressed. */
+/**
+ * A decoded string. An uncompressed string points into the input buffer, and a compressed string is decompressed into a
+ * separate buffer.
+ */
 export class RdbString extends Slice {
   private buffer = NO_BYTES;
   private bufferView = NO_VIEW;
@@ -54,7 +59,7 @@ export class RdbString extends Slice {
 export class RdbInput {
   u8: Uint8Array = NO_BYTES;
   view: DataView = NO_VIEW;
-  /** The read position and the end of the data. */
+  /** The read position. The unread bytes are those from `p` up to `end`. */
   p = 0;
   end = 0;
   readonly crc = new Crc64();
@@ -119,8 +124,8 @@ export class RdbInput {
   }
 
   /**
-   * Like `retain`, but also adds the received part of a long value to the checksum now. Checksumming the whole value at
-   * its end would cause one long pause.
+   * Like `retain`, but also adds the unread bytes to the checksum. A long value is thus checksummed as it arrives,
+   * which avoids one long pause when it is complete.
    */
   wait(): void {
     this.updateChecksum(this.end);

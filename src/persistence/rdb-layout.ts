@@ -18,7 +18,7 @@ export const MAGIC = 'REDIS';
 export const MAGIC_BYTES = 9;
 export const CHECKSUM_BYTES = 8;
 
-/** Opcodes, which appear in place of a value type. */
+/** Opcodes. In a file, an opcode appears where a value's type byte would otherwise be. */
 export const OPCODE = {
   FUNCTION2: 245,
   FUNCTION_PRE_GA: 246,
@@ -113,7 +113,7 @@ export const UNSUPPORTED_TYPES: ReadonlyMap<number, string> = new Map([
 
 /** The first byte of an integer-encoded or compressed string. */
 export const STRING_ENCODING = { INT8: 0xc0, INT16: 0xc1, INT32: 0xc2, LZF: 0xc3 } as const;
-/** The first byte of a 32-bit and of a 64-bit length. */
+/** The marker bytes that precede a 32-bit length and a 64-bit length. */
 export const LENGTH_32 = 0x80;
 export const LENGTH_64 = 0x81;
 
@@ -129,7 +129,7 @@ export const COMPRESS_ABOVE = 20;
 /** A string is stored compressed only if that saves at least this many bytes. */
 export const COMPRESS_GAIN = 4;
 
-/** Special values of the length byte of a score in the old text encoding. */
+/** In the old text encoding of scores, these values of the length byte stand for NaN and ±infinity. */
 export const SCORE_ENCODING = { NAN: 253, INFINITE: 254, MINUS_INFINITE: 255 } as const;
 
 /** The type names printed by redis-check-rdb, including those of Redis 7.4 and Valkey. */

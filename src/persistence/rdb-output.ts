@@ -19,7 +19,7 @@ import { COMPRESS_ABOVE, COMPRESS_GAIN, INTEGER_CHARS, LENGTH_32, LENGTH_64, STR
 
 const NO_BYTES = new Uint8Array(0);
 const INITIAL_BYTES = 1 << 16;
-/** A buffer larger than this is handed to the caller instead of being reused. */
+/** When the buffer has grown beyond this size, it is handed over to the caller and replaced with a small one. */
 const MAX_IDLE_BYTES = 1 << 20;
 const TWO_14 = 1 << 14;
 const TWO_32 = 0x100000000;
@@ -40,7 +40,7 @@ export class RdbOutput {
   private u8 = new Uint8Array(INITIAL_BYTES);
   private view = viewOf(this.u8);
   private end = 0;
-  /** The end of the bytes that have been added to the checksum. */
+  /** The position up to which the buffer has been added to the checksum. */
   private summed = 0;
   /** Scratch space for adding the header and terminator to a listpack or intset. */
   private framed = NO_BYTES;
@@ -210,7 +210,9 @@ export class RdbOutput {
     return true;
   }
 
-  /** Writes `count` listpack entries as a string that contains a complete listpack. */
+  /**
+   * Adds a listpack header and terminator to `entries`, which holds `count` entries, and writes the result as a string.
+   */
   listpack(entries: Slice, count: number): void {
     const n = entries.len;
     this.frame(n + LISTPACK_FRAME);
@@ -219,7 +221,7 @@ export class RdbOutput {
     this.string(this.framed, this.framedView, 0, n + LISTPACK_FRAME);
   }
 
-  /** Writes integers of `width` bytes each as a string that contains a complete intset. */
+  /** Adds an intset header to `integers`, which are `width` bytes each, and writes the result as a string. */
   intset(integers: Slice, width: number): void {
     const n = integers.len;
     this.frame(n + INTSET_HEADER);

@@ -29,11 +29,11 @@ const NEED_MORE: FeedResult = { kind: 'more' };
 export const STAGE = { MAGIC: 0, OPCODE: 1, KEY: 2, ELEMENTS: 3, CHECKSUM: 4, DONE: 5, BROKEN: 6 } as const;
 
 export const UNSET = -1;
-const MAX_KEY_DISPLAY_BYTES = 128; // keys are cut to this length in messages
+const MAX_KEY_DISPLAY_BYTES = 128; // longer keys are truncated in error messages
 
 export class RdbLoader {
   readonly aux = new Map<string, string>();
-  /** The function libraries in the file. The caller installs them. */
+  /** The function libraries found in the file. The loader only collects them, so the caller must install them. */
   readonly libraries = new Libraries();
   keysLoaded = 0;
   keysExpired = 0;
@@ -58,7 +58,7 @@ export class RdbLoader {
   protected frequency = UNSET;
   private readonly engine: Engine;
   private readonly inserter: BulkInserter;
-  private from = 0; // the input position at the start of this feed
+  private from = 0; // the input position when the current `feed` call began
   private header = NO_HEADER;
   private reason = '';
 
@@ -299,7 +299,7 @@ export class RdbLoader {
     return this.finishKey(r);
   }
 
-  /** Starts the value after the key has been read. */
+  /** Starts reading a value, after its key name has been read. */
   protected startValue(): number {
     return this.builder.start(this.input, this.type, this.key, this.expireAt);
   }
@@ -330,7 +330,7 @@ export class RdbLoader {
     return OK;
   }
 
-  /** Queues a complete key for bulk insertion. Fails on a hash with field TTLs. */
+  /** Queues a complete key for bulk insertion. Returns false if the key is a duplicate or a hash with field TTLs. */
   protected insertKey(): boolean {
     const { fieldTtls } = this.builder;
     if (mayHaveFieldTtls(this.type) && fieldTtls.count > 0)
@@ -353,7 +353,10 @@ export class RdbLoader {
     return this.inserter.flush() || this.rejectDuplicate();
   }
 
-  /** Deletes an existing key of the same name. Queued keys need no check, because a valid file has no duplicates. */
+  /**
+   * Deletes any existing key with the same name as entry `e`. Keys that are still queued are not checked, because a
+   * valid file has no duplicates.
+   */
   private removeExisting(e: number): void {
     const { db } = this;
     const existing = db.peekBytes(db.bytes(e), db.view(e), db.keyOffset(e), db.keyLength(e));
@@ -388,7 +391,7 @@ export class RdbLoader {
   }
 }
 
-/** Formats a key for a message: cuts it if it is long, and escapes unprintable bytes. */
+/** Formats a key for an error message. Long keys are truncated, and unprintable bytes are escaped. */
 function formatKey(bytes: Uint8Array): string {
   return quote(bytes.subarray(0, MAX_KEY_DISPLAY_BYTES)).slice(1, -1);
 }

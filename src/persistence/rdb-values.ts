@@ -40,12 +40,12 @@ import { StreamWriter } from './streams/stream-format.js';
 /** Strings of at least this length are written uncompressed and in chunks. */
 export const LONG_STRING = 1 << 20;
 /**
- * Collections with more nodes or members than these limits are written in chunks. The limits are low because each
- * element may be long.
+ * A value is written in chunks if it has more than MANY_NODES list nodes or more than MANY_MEMBERS members. The limits
+ * are low because a single element can be large.
  */
 const MANY_NODES = 16;
 const MANY_MEMBERS = 64;
-/** Bytes of a long string written per step. */
+/** The number of bytes of a long string that are written in one step. */
 const CHUNK_BYTES = 1 << 18;
 
 /** Describes how one kind of value is written to an RDB file. */

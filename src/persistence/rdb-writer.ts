@@ -17,8 +17,8 @@ import { RdbStream } from './streams/rdb-stream.js';
 import type { StreamFormat } from './streams/stream-format.js';
 
 /**
- * A mask for an entry's `meta` word. All of these bits are zero for a string that has no TTL and has not been modified
- * in place.
+ * A bit mask for an entry's `meta` word. The masked bits are all zero for a string that has no TTL and has not been
+ * modified in place.
  */
 const NOT_PLAIN = EXTRA | (KIND_MASK << KIND_SHIFT);
 

@@ -27,7 +27,7 @@ import { bucketsFor, OpenMembers, type OpenValue, OpenValues } from './open-valu
 import { OpenStream } from './streams/open-stream.js';
 import type { ChunkedEntry, KeyWriter } from './key-writer.js';
 
-/** No database has been selected yet. */
+/** The value of `selected` and `selectedInSide` before a database has been selected. */
 const NO_DATABASE = -1;
 
 /** The size of a database when the snapshot started, written as a hint for the loader. */
@@ -44,7 +44,7 @@ const CHUNK_BYTES = 4096;
  */
 const PARKED_BYTES = 48 * 1024;
 
-/** The heap bytes that an open stream needs for each of its groups and each of its consumers. */
+/** The estimated heap usage in bytes, per consumer group and per consumer, of writing a stream incrementally. */
 const OPEN_GROUP_BYTES = 4096;
 const OPEN_CONSUMER_BYTES = 640;
 
@@ -60,14 +60,16 @@ export class Snapshot implements SnapshotGuard {
   /** The number of keys in the scan's current batch that have not been written yet. Always 0 between steps. */
   private foundLeft = 0;
   private selected = NO_DATABASE;
-  /** The huge value that is being written in chunks, and the writer for keys that must wait for it. */
+  /**
+   * The huge value that is being written in chunks, or null. Until it is complete, other keys are written to `side`.
+   */
   private chunked: ChunkedEntry | null = null;
   private huge = NONE;
   private readonly side: KeyWriter;
   private readonly open: OpenValues;
   /**
-   * True while the first open value is partly written. Nothing else may be written to the output until that value is
-   * complete.
+   * True while the first value in `open` has been only partly copied to the output. Nothing else may be written to the
+   * output until that value is complete.
    */
   private isInOpenValue = false;
   private selectedInSide = NO_DATABASE;
@@ -100,12 +102,14 @@ export class Snapshot implements SnapshotGuard {
     return { keys, keysAtBegin, keysAhead, peakBytes };
   }
 
-  /** All bytes buffered by this snapshot. */
+  /** The total number of bytes that this snapshot is buffering. */
   get heldBytes(): number {
     return this.writer.pendingBytes + this.side.pendingBytes + this.waitingBytes + this.open.heldBytes;
   }
 
-  /** Runs until about `bytes` are pending in the writer, the snapshot is complete, or the time is up. */
+  /**
+   * Writes keys until the writer holds about `bytes` bytes, the snapshot is complete, or `isOutOfTime` returns true.
+   */
   run(bytes: number, isOutOfTime: () => boolean): 'more' | 'done' {
     const { writer } = this;
     for (;;) {
@@ -116,7 +120,10 @@ export class Snapshot implements SnapshotGuard {
     }
   }
 
-  /** Runs until about `bytes` are pending in the writer, the snapshot is complete, or the bucket limit is reached. */
+  /**
+   * Writes keys until the writer holds about `bytes` bytes, the snapshot is complete, or the limit on scanned buckets
+   * is reached.
+   */
   step(bytes: number): 'more' | 'done' {
     const state = this.advance(bytes);
     this.rewindScan();
@@ -148,7 +155,7 @@ export class Snapshot implements SnapshotGuard {
     return 'more';
   }
 
-  /** Aborts the snapshot. The output is then not a complete file. */
+  /** Aborts the snapshot, which leaves the output incomplete. */
   cancel(): void {
     if (this.state === 'running') this.stop('cancelled');
   }
@@ -164,7 +171,7 @@ export class Snapshot implements SnapshotGuard {
 
   // ── keys reached by the scan ──────────────────────────────────────────────
 
-  /** Writes keys of the current batch until `bytes` are pending or a huge value has been started. */
+  /** Writes keys from the scan's current batch until the writer holds `bytes` bytes or a huge value is reached. */
   private emitFound(bytes: number): void {
     const { writer } = this;
     const { found, foundCount, database, index } = this.scan;
@@ -201,7 +208,7 @@ export class Snapshot implements SnapshotGuard {
     this.flushSide();
   }
 
-  /** Outputs the keys that were waiting for a chunked value to end. */
+  /** Outputs the keys that were buffered in the side writer while a huge value was being written. */
   private flushSide(): void {
     if (this.selectedInSide === NO_DATABASE) return;
     for (const bytes of this.parked.splice(0)) this.due.push(bytes);

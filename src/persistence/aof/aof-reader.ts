@@ -37,10 +37,10 @@ export type AofErrorReason =
   | { readonly why: 'wrong-count' | 'wrong-length'; readonly stated: number }
   | { readonly why: 'nested-multi' | 'stray-exec' };
 
-/** An error with the file offset of the invalid or incomplete line or argument. */
+/** An error, together with the file offset (`at`) of the line or argument that is invalid or incomplete. */
 export type AofError = AofErrorReason & { readonly at: number };
 
-/** Receives an annotation without its line feed, and its file offset. */
+/** Called for each annotation. `text` excludes the line feed, and `at` is the annotation's file offset. */
 export type OnAnnotation = (text: string, at: number) => void;
 
 const CR = 13;
@@ -56,8 +56,8 @@ const MAX_ANNOTATION = 1023;
 /** Maximum length of a count or length line. A longer number would be out of range anyway. */
 const MAX_NUMBER_LINE = 127;
 /**
- * Maximum length of one argument. It is half of the maximum buffer size, which leaves space for the rest of the
- * command.
+ * The maximum length of one argument. The limit is half of MAX_BUFFER, so the rest of the command also fits in the
+ * buffer.
  */
 const MAX_BULK = 0x3fffffff;
 const MAX_COUNT = 0x7fffffff;
@@ -75,7 +75,9 @@ const BAD = -2147483647;
 /** The value of the `bulk` field while no bulk string is being read. */
 const NONE = -1;
 
-/** Whether a file starts with an RDB signature. Needs the first five bytes. */
+/**
+ * Returns true if a file starts with an RDB signature. `head` must contain at least the first five bytes of the file.
+ */
 export function isRdb(head: Uint8Array): boolean {
   return RDB_SIGNATURES.some((start) => start.equals(head.subarray(0, start.length)));
 }
@@ -95,7 +97,7 @@ export class AofReader {
   private origin: number;
   private pos = 0;
   private filled = 0;
-  /** The buffer position of the current record. */
+  /** The buffer position at which the current command or annotation starts. */
   private begin = 0;
   private argsLeft = 0;
   private bulk = NONE;
@@ -110,8 +112,8 @@ export class AofReader {
   }
 
   /**
-   * The offset after the last complete command outside an open transaction. The server cuts a truncated file at this
-   * offset.
+   * The offset after the last complete command that is not part of an unfinished transaction. If the file is
+   * incomplete, the server truncates it to this offset.
    */
   get validBeforeMulti(): number {
     return this.isInMulti ? this.beforeMulti : this.validUpTo;
@@ -241,7 +243,8 @@ export class AofReader {
     for (; p < limit && buf[p] >= ZERO && buf[p] <= NINE; p++) n = n * 10 + buf[p] - ZERO;
     if (p + 1 >= end) return MORE;
     if (p === limit || buf[p] !== CR || buf[p + 1] !== LF) {
-      this.fail(pos, { why: 'no-line-end', found: [buf[p], buf[p] === LF ? 0 : buf[p + 1]] }); // LF ends the line
+      // Redis stops reading a line at LF
+      this.fail(pos, { why: 'no-line-end', found: [buf[p], buf[p] === LF ? 0 : buf[p + 1]] });
       return BAD;
     }
     this.pos = p + 2;

@@ -57,7 +57,7 @@ export class AofWriter implements KeyWriter {
     return new AofWriter(null);
   }
 
-  /** The command format has no aux fields. */
+  /** Writes only the timestamp annotation, because an AOF in command format has no aux fields. */
   begin(): void {
     if (this.seconds !== null) this.out.raw(timestampAnnotation(this.seconds));
   }
@@ -134,6 +134,6 @@ export class AofWriter implements KeyWriter {
     this.out.rawBytes(bytes);
   }
 
-  /** The command format has no trailer. */
+  /** Does nothing, because an AOF in command format has no trailer. */
   end(): void {}
 }

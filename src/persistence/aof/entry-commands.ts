@@ -46,7 +46,7 @@ interface AofFormat {
    */
   readonly add: readonly [name: string, width: number] | null;
   start(writer: EntryCommands, db: Database, e: number): void;
-  /** Writes an element or a chunk. Returns false when the value is complete. */
+  /** Writes the next element, or the next chunk of a long string. Returns false when the value is complete. */
   next(writer: EntryCommands): boolean;
 }
 
@@ -178,7 +178,7 @@ export class EntryCommands {
   private stream: StreamWriter | null = null;
   private format = FORMATS[TYPE_STRING];
   private expireAt = NO_EXPIRY;
-  /** Bytes of the current string written so far. */
+  /** The number of bytes of the current string that have been written so far. */
   private written = 0;
 
   constructor(private readonly out: ReplyWriter) {
@@ -213,7 +213,7 @@ export class EntryCommands {
     this.written = 0;
   }
 
-  /** Copies the key, which may move while the value is written in chunks. */
+  /** Copies the key name, because the key's entry may move in memory between two chunks. */
   copyKey(): void {
     const copy = this.key.copy();
     this.key.set(copy, viewOf(copy), 0, copy.length);

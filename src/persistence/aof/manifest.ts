@@ -31,7 +31,7 @@ export interface Manifest {
 
 export const EMPTY_MANIFEST: Manifest = { base: null, history: [], incrs: [], lastIncrSeq: 0n };
 
-/** The manifest error messages of Redis. */
+/** Error messages for an invalid manifest, based on those that Redis prints. */
 const MANIFEST_ERRORS = {
   empty: 'Found an empty AOF manifest',
   longLine: 'The AOF manifest file contains too long line',
@@ -94,7 +94,7 @@ function parseError(why: ManifestError['why'], lineNumber: number, line: string 
   return { ok: false, error: { why, lineNumber, line } };
 }
 
-/** Returns the next line including its line feed, cut at the size of Redis' line buffer. */
+/** Returns the next line, including its line feed. As in Redis, a line is truncated to MAX_LINE bytes. */
 function lineAt(bytes: Uint8Array, at: number): Uint8Array {
   const limited = bytes.subarray(at, at + MAX_LINE);
   const feed = limited.indexOf(LF);
@@ -109,7 +109,7 @@ function trim(line: Uint8Array): Uint8Array {
   return line.subarray(from, to);
 }
 
-/** Adds the file listed on a line. Returns the error, or null on success. */
+/** Parses a manifest line and adds the file that it lists to `manifest`. Returns the error, or null on success. */
 function addLine(manifest: MutableManifest, line: Uint8Array): ManifestError['why'] | null {
   const args = splitArguments(line);
   if (args === null || args.length < 6 || args.length % 2 === 1) return 'format';
@@ -145,7 +145,7 @@ function addPart(manifest: MutableManifest, part: ManifestPart, type: string): M
 const SLASH = 0x2f;
 const BACKSLASH = 0x5c;
 
-/** Cuts an argument at its first NUL byte, as C string functions do. */
+/** Truncates an argument at its first NUL byte, as C string functions do. */
 function untilNul(arg: Buffer): Buffer {
   const zero = arg.indexOf(0);
   return zero < 0 ? arg : arg.subarray(0, zero);
@@ -168,7 +168,7 @@ function readSeq(bytes: Uint8Array): bigint {
   return n > MAX_SEQ ? MAX_SEQ : n;
 }
 
-/** Whether a byte is trimmed from the ends of a line. Vertical tab and form feed are not. */
+/** Returns true for a space, tab, LF or CR. Unlike `isSpace`, this excludes vertical tab and form feed. */
 function isBlank(byte: number): boolean {
   return byte === 0x20 || byte === 0x09 || byte === 0x0a || byte === 0x0d;
 }
@@ -191,7 +191,7 @@ export function formatManifest({ base, history, incrs }: Manifest): Buffer {
 
 function formatPart({ name, seq }: ManifestPart, type: string): Buffer {
   const bytes = Buffer.from(name, 'latin1');
-  const shown = needsQuotes(bytes) || name.includes("'") ? quote(bytes) : name; // Redis cannot parse a bare apostrophe
+  const shown = needsQuotes(bytes) || name.includes("'") ? quote(bytes) : name; // an unquoted `'` is a parse error
   return Buffer.from(`file ${shown} seq ${seq} type ${type}\n`, 'latin1');
 }
 
@@ -213,7 +213,7 @@ export function withNewIncr(manifest: Manifest, filename: string): Manifest {
   return { ...manifest, incrs: [...manifest.incrs, { name: `${filename}.${seq}.incr.aof`, seq }], lastIncrSeq: seq };
 }
 
-/** Adds the new base file of a rewrite, in RDB or AOF format. The old base becomes history. */
+/** Adds the new base file of a rewrite, in RDB or AOF format. The old base file is marked as a history file. */
 export function withNewBase(manifest: Manifest, filename: string, format: 'rdb' | 'aof'): Manifest {
   const { base, history } = manifest;
   const seq = (base?.seq ?? 0n) + 1n;
@@ -241,15 +241,15 @@ export function withoutHistory(manifest: Manifest): Manifest {
 }
 
 /**
- * Makes a single-file AOF from before Redis 7.0 the base file. The caller moves the file into the AOF directory after
- * the manifest is persisted.
+ * Lists an old-style (pre-7.0) single-file AOF as the base file. The caller must persist the manifest and then move the
+ * file into the AOF directory.
  */
 export function withLegacyFile(manifest: Manifest, filename: string): Manifest {
   return { ...manifest, base: { name: filename, seq: 1n } };
 }
 
 /**
- * Returns true if a single-file AOF from before Redis 7.0, called `filename`, still has to be moved into the AOF
+ * Returns true if `filename` is an old-style (pre-7.0) single-file AOF that still has to be moved into the AOF
  * directory.
  */
 export function needsUpgrade(

@@ -25,7 +25,10 @@ export class StreamCommands implements StreamFormat {
   private readonly value = new Slice();
   private readonly reader = new NodeReader();
 
-  /** `key` must stay valid until the stream has been written. `end` writes whatever follows the value. */
+  /**
+   * `key` must stay valid until the stream has been written. The `end` callback runs after the stream's last command
+   * and writes the key's expiry time.
+   */
   constructor(
     private readonly out: ReplyWriter,
     private readonly streams: StreamType,

@@ -10,7 +10,7 @@ import { type Library, type LibraryCompiler, type LibrarySource, readLibrary } f
 
 export class Libraries {
   private byName = new Map<string, Library>();
-  /** Total bytes of the names and code of all libraries. */
+  /** The total size in bytes of all library names and source code. */
   bytes = 0;
 
   constructor(private readonly compiler: LibraryCompiler | null = null) {}
@@ -46,7 +46,10 @@ export class Libraries {
     return this.take([...others.all], source);
   }
 
-  /** Replaces all libraries with those of `others`. Returns null, or an error, in which case nothing has changed. */
+  /**
+   * Replaces all libraries with the libraries in `others`. Returns null on success. On failure, returns the error and
+   * changes nothing.
+   */
   adopt(others: Libraries, source: LibrarySource = 'trusted'): string | null {
     const added = [...others.all];
     const error = this.compiler?.compile(added, new Set(this.all), source) ?? null;
@@ -69,7 +72,7 @@ export class Libraries {
     this.bytes += bytesOf(library);
   }
 
-  /** Returns false if no library has this name. */
+  /** Deletes a library. Returns false if no library has this name. */
   delete(name: string): boolean {
     const library = this.byName.get(name);
     if (library === undefined) return false;

@@ -31,8 +31,8 @@ function readStringCopy(input: RdbInput): Uint8Array | number {
 }
 
 /**
- * Reads a library in the format of the Redis 7.0 release candidates. Its name and engine become the shebang line, and
- * the description is dropped, as in Redis.
+ * Reads a library in the format used by the Redis 7.0 release candidates. As in Redis, a shebang line is generated from
+ * the library name and engine, and the description is discarded.
  */
 function readPreGaCode(input: RdbInput): Uint8Array | number {
   const name = readStringCopy(input);
@@ -48,7 +48,10 @@ function readPreGaCode(input: RdbInput): Uint8Array | number {
   return Buffer.concat([Buffer.from('#!'), engine, Buffer.from(' name='), name, Buffer.from('\n'), code]);
 }
 
-/** Reads the libraries in a payload without its footer. Returns an error message if the payload is invalid. */
+/**
+ * Reads the libraries in a FUNCTION DUMP payload whose footer has been removed. Returns an error message if the payload
+ * is invalid.
+ */
 export function readPayload(input: RdbInput): Libraries | string {
   const found = new Libraries();
   for (;;) {

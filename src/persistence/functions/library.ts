@@ -21,8 +21,8 @@ export type LibrarySource = 'function-load' | 'function-restore' | 'trusted';
 /** Compiles libraries and registers their functions. Without a compiler, libraries are only stored. */
 export interface LibraryCompiler {
   /**
-   * Compiles all libraries in `added` and returns null. If one fails, none is loaded and the error is returned. After a
-   * success, the caller must drop the libraries in `replaced`.
+   * Compiles all libraries in `added` and returns null. If any library fails to compile, none is loaded and the error
+   * is returned. On success, the caller must drop the libraries in `replaced`.
    */
   compile(added: readonly Library[], replaced: ReadonlySet<Library>, source: LibrarySource): string | null;
   drop(library: Library): void;
@@ -40,7 +40,7 @@ const BAD_LINE = 'Invalid library metadata';
 const BAD_NAME =
   'Library names can only contain letters, numbers, or underscores(_) and must be at least one character long';
 
-/** Parses the shebang line. The library takes ownership of `code` without a copy. */
+/** Parses a library's shebang line. The returned library references `code` rather than copying it. */
 export function readLibrary(code: Uint8Array): LibraryResult {
   if (Buffer.from(code.subarray(0, SHEBANG.length)).toString('latin1') !== SHEBANG) return error(NO_METADATA);
   const end = code.indexOf(LF);

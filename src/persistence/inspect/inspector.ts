@@ -18,13 +18,13 @@ import { RDB_TYPE_NAMES, OPCODE, TYPE } from '../rdb-layout.js';
 import { UNSET, RdbLoader, STAGE } from '../rdb-reader.js';
 import { type ContentSize, ModuleValueSkipper } from './module-value.js';
 
-/** A key in the file. Its bytes are valid until the visitor returns. */
+/** A key found in the RDB file. The `key` bytes are valid only until the visitor callback returns. */
 export interface FoundKey {
   readonly database: number;
   readonly key: Uint8Array;
   /** The RDB type number (`TYPE` in rdb-layout.ts). */
   readonly rdbType: number;
-  /** The file offset and size of the key, including its value and metadata. */
+  /** The file offset at which the key's data starts. The data is `bytes` long, including the value and metadata. */
   readonly offset: number;
   readonly bytes: number;
   /** The expiry time as Unix time in ms, or null if the key has no TTL. */
@@ -54,7 +54,7 @@ export interface Visitor {
   extra(what: 'function' | 'module', name: string, offset: number): void;
 }
 
-/** The names that redis-check-rdb uses for the step in which an error occurred. */
+/** Maps each opcode to the parsing step that redis-check-rdb reports when an error occurs there. */
 const DOING: ReadonlyMap<number, string> = new Map([
   [OPCODE.EXPIRETIME, 'read-expire'],
   [OPCODE.EXPIRETIME_MS, 'read-expire'],
@@ -97,7 +97,7 @@ export class RdbInspector extends RdbLoader {
     this.scratch = scratch;
   }
 
-  /** The step during which the file ended or turned out to be corrupt. */
+  /** The name of the parsing step that was running when the file ended or corruption was detected. */
   get doing(): string {
     const { stepAt } = this;
     if (stepAt === STAGE.OPCODE) return DOING.get(this.opcode) ?? 'read-type';
@@ -176,7 +176,7 @@ export class RdbInspector extends RdbLoader {
     }
     skipper.begin();
     this.auxModule = name;
-    this.stage = STAGE.ELEMENTS; // resume here, since the data may span many chunks
+    this.stage = STAGE.ELEMENTS; // the data may span many chunks
     return OK;
   }
 

@@ -20,7 +20,7 @@ const PARTS: ReadonlyMap<number, Part> = new Map<number, Part>([
   [5, 'text'],
 ]);
 
-/** Return value: one part was skipped, and the value continues. */
+/** Returned when an opcode or operand has been skipped and the end of the value has not been reached. */
 const CONTINUE = 1;
 
 /** The amount of data in a value, used to estimate its memory usage. */
@@ -34,7 +34,7 @@ export class ModuleValueSkipper {
   /** The amount of data skipped so far. */
   content: ContentSize = { bytes: 0, texts: 0 };
   private readonly text = new RdbString();
-  /** The operand of the last opcode, if it has not been read yet. */
+  /** The kind of operand to read next, or null if an opcode comes next. */
   private nextPart: Part | null = null;
 
   /** Starts a value. Call it after reading the module ID. */

@@ -32,7 +32,7 @@ export class DeferredBytes {
     this.counter.bytes += bytes.length;
   }
 
-  /** Moves up to `bytes` bytes to `writer`. Returns true when the buffer is empty. */
+  /** Moves up to `bytes` bytes to `writer`. Returns true if this buffer is empty afterwards. */
   flushTo(writer: KeyWriter, bytes: number): boolean {
     const n = Math.max(0, Math.min(bytes, this.end - this.from));
     if (n > 0) writer.append(this.u8.subarray(this.from, this.from + n));

@@ -46,11 +46,11 @@ export const END = 0;
 export const CORRUPT = -1;
 
 export class NodeReader {
-  /** The current entry. */
+  /** The ID of the current entry. */
   readonly id = new StreamId();
   fieldCount = 0;
   isDeleted = false;
-  /** The counts declared in the master entry. */
+  /** The numbers of live and deleted entries, as declared in the master entry. */
   entries = 0;
   deleted = 0;
   private readonly master = new StreamId();
@@ -67,7 +67,7 @@ export class NodeReader {
   private nameAt = 0;
   private valueAt = 0;
   private hasOwnFields = false;
-  /** Becomes false when an expected integer is missing or is a string. */
+  /** Set to false if an element that should be an integer is missing, corrupt or a string. */
   private isValid = false;
   /** The 32-bit halves of the last `addNext` result. */
   private high = 0;
@@ -159,7 +159,10 @@ export class NodeReader {
     id.seqLow = this.low;
   }
 
-  /** Adds the next element, a signed delta, to a 64-bit part of the master ID. */
+  /**
+   * Reads the next element as a signed delta and adds it to the master ID's ms or seq part, given as two 32-bit halves.
+   * The sum is stored in `this.high` and `this.low`.
+   */
   private addNext(high: number, low: number): void {
     const { u8, view, p } = this;
     const n = this.integer();

@@ -30,14 +30,17 @@ const MIN_VISITS = 64;
 
 export class OpenGroup {
   isDone = false;
-  /** True if the group was removed from the stream. It is then freed once the stream has been written. */
+  /**
+   * True if the group was destroyed before it was fully written. Freeing the group is deferred until the stream has
+   * been written.
+   */
   isOrphan = false;
   /**
    * The group header, and the pending entries that were written early because they changed. These bytes are output
    * before the entries that the scan finds.
    */
   private readonly leading: DeferredBytes;
-  /** The consumers that existed at the start, each with its buffered header and pending IDs. */
+  /** Maps each consumer that existed when writing began to a buffer with the consumer's header and pending IDs. */
   readonly consumers = new Map<number, DeferredBytes>();
   private readonly trailing: DeferredBytes[] = [];
   private readonly early = new IntegerSet();
@@ -114,7 +117,7 @@ export class OpenGroup {
     return !this.isScanned && id.compare(this.position) >= 0 && id.compare(this.last) <= 0;
   }
 
-  /** Called before a pending entry changes. The writer has no pending bytes at that point. */
+  /** Called before a pending entry is modified. The writer's buffer is always empty at that point. */
   changing(p: number): void {
     if (!this.isAhead(p) || this.early.has(p)) return;
     this.write(p);
@@ -131,7 +134,7 @@ export class OpenGroup {
     this.early.delete(p);
   }
 
-  /** Called before the group is removed from the stream. Returns true if it must not be freed yet. */
+  /** Called before the group is removed from the stream. Returns true if the caller must not free the group yet. */
   groupRemoving(): boolean {
     this.isOrphan = !this.isDone;
     return this.isOrphan;

@@ -32,25 +32,28 @@ import type { StreamFormat } from './stream-format.js';
 const READ_PER_BYTE = 16;
 
 export class OpenStream {
-  /** The address of the stream's record, which changes when the key's entry moves. */
+  /** The address of the stream's header record. The address changes when the key's entry moves in memory. */
   record: number;
   /**
-   * The key's entry if the key has been deleted or overwritten, otherwise NONE. The entry is freed once the stream has
-   * been written.
+   * If the key has been deleted or overwritten, this is its old entry, which is freed once the stream has been written.
+   * Otherwise NONE.
    */
   orphan = NONE;
   isDone = false;
   private readonly streams: StreamType;
   private readonly format: StreamFormat;
   private readonly counter = new ByteCounter();
-  /** The buffered output before the nodes, after the nodes, and after the groups. */
+  /**
+   * Output that is serialized up front: `head` precedes the nodes, `metadata` follows the nodes, and `end` follows the
+   * groups.
+   */
   private readonly head: DeferredBytes;
   private readonly metadata: DeferredBytes;
   private readonly end: DeferredBytes;
   readonly groups: OpenGroup[] = [];
   private groupsWritten = 0;
 
-  /** The next node that is still in the stream, or 0 after the last node of the snapshot. */
+  /** The next node to write among those still in the stream, or 0 if there is none. */
   private next: number;
   private readonly copies = new Map<number, Uint8Array>();
   /**
@@ -59,7 +62,10 @@ export class OpenStream {
    */
   private readonly kept: number[] = [];
   private keptFrom = 0;
-  /** New nodes with an ID in the snapshot's range, which can occur after XSETID has lowered the last ID. */
+  /**
+   * Nodes that were added later but have an ID in the snapshot's range, and must be skipped. Such nodes can appear
+   * after XSETID has lowered the last ID.
+   */
   private readonly newer = new IntegerSet();
   private readonly written = new StreamId();
   private readonly last = new StreamId();
@@ -122,7 +128,10 @@ export class OpenStream {
     this.isDone = true;
   }
 
-  /** Frees the retained nodes and groups, after the stream has been written or the snapshot has been cancelled. */
+  /**
+   * Frees the removed nodes and groups that were kept for the snapshot. Called after the stream has been written or the
+   * snapshot has been cancelled.
+   */
   close(): void {
     for (const { g, isOrphan } of this.groups) if (isOrphan) this.release(g);
     for (const node of this.kept.slice(this.keptFrom)) this.streams.nodes.release(node);
@@ -139,7 +148,10 @@ export class OpenStream {
 
   // ── nodes ───────────────────────────────────────────────────────────────────
 
-  /** Writes the live or retained node with the lowest ID. Returns its size, or 0 if no node is left. */
+  /**
+   * Writes the unwritten node with the lowest ID, whether it is still in the stream or in `kept`. Returns the node's
+   * size in bytes, or 0 if no node is left.
+   */
   private writeNode(): number {
     const { copies, format, id, listpack, streams, written } = this;
     const live = this.liveNode();
@@ -192,7 +204,7 @@ export class OpenStream {
     counter.bytes += listpack.len;
   }
 
-  /** Called before a node is removed from the stream. Returns true if it must not be freed yet. */
+  /** Called before a node is removed from the stream. Returns true if the caller must not free the node yet. */
   nodeRemoving(node: number): boolean {
     const { kept } = this;
     if (node === this.next) this.next = this.streams.nextNode(node);

@@ -24,11 +24,11 @@ import { CORRUPT, END, NodeReader } from './node-reader.js';
 
 const ID_BYTES = 16;
 const TIMESTAMP_BYTES = 8;
-/** Return value: one part was read, and the stream continues. */
+/** Returned when one part of the stream has been read and more parts may follow. */
 const CONTINUE = 1;
 /** The value of `consumers` until the consumer count has been read. The count follows the group's pending entries. */
 const NOT_READ = -1;
-/** The entries-read counter of a group when it is unknown. */
+/** The value of a group's entries-read counter when the count is unknown. */
 const UNKNOWN = -1;
 const TWO_32 = 0x100000000;
 
@@ -55,9 +55,9 @@ export class StreamBuilder {
   private readonly firstId = new StreamId();
   private readonly lastId = new StreamId();
   private readonly id = new StreamId();
-  /** The ID of the last node. */
+  /** The ID of the most recently read node. */
   private readonly nodeId = new StreamId();
-  /** The ID of the last entry, including deleted ones. */
+  /** The ID of the most recently read entry, even if that entry is flagged as deleted. */
   private readonly seen = new StreamId();
   private readonly deletedId = new StreamId();
   private readonly text = new RdbString();
@@ -126,7 +126,9 @@ export class StreamBuilder {
     return CONTINUE;
   }
 
-  /** Validates a node and its order relative to the previous one, and counts its entries. */
+  /**
+   * Validates a node, checks that its ID is greater than the previous node's ID, and adds its live entries to `length`.
+   */
   private validateNode(): boolean {
     const { firstId, id, node, nodeId, reader } = this;
     if (id.compare(nodeId) <= 0 || !reader.begin(node, id)) return false;

@@ -30,7 +30,7 @@ export function mayHaveFieldTtls(type: number): boolean {
   return type >= TYPE.HASH_FIELDS_TTL_RC;
 }
 
-/** Whether the hash is encoded field by field, each with its expire time. */
+/** Returns true if this type encodes a hash field by field, with an expiry time for each field. */
 export function isFieldTtlTable(type: number): boolean {
   if (!mayHaveFieldTtls(type)) return false;
   return type === TYPE.HASH_FIELDS_TTL || type === TYPE.VALKEY_HASH_TTL || type === TYPE.HASH_FIELDS_TTL_RC;
@@ -39,7 +39,10 @@ export function isFieldTtlTable(type: number): boolean {
 export class FieldTtlReader {
   /** The current Unix time in ms. Fields that expired earlier are dropped. */
   now = 0;
-  /** The number of fields with a TTL in the current hash, and the number of all its fields. */
+  /**
+   * `count` is the number of fields in the current hash that have a TTL. `fields` is the total number of unexpired
+   * fields.
+   */
   count = 0;
   fields = 0;
   private earliest = 0;
@@ -79,7 +82,10 @@ export class FieldTtlReader {
     return this.type === TYPE.HASH_FIELDS_TTL ? this.earliest + stored - 1 : stored;
   }
 
-  /** Counts a field that expires at `at` and returns true. Returns false if the field has already expired. */
+  /**
+   * Returns false if a field with the expiry time `at` has already expired. Otherwise updates the counters and returns
+   * true.
+   */
   private countIfLive(at: number): boolean {
     if (at < this.now) return false;
     this.fields++;

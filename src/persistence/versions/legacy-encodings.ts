@@ -21,7 +21,7 @@ import { SCORE_ENCODING } from '../rdb-layout.js';
 
 const ZIPLIST_HEADER = 10;
 const END = 0xff;
-/** Marks a four-byte size or length. */
+/** A marker byte which indicates that a four-byte size or length follows. */
 const BIG = 0xfe;
 const COUNT_UNKNOWN = 0xffff;
 const ZIP_INT_8 = 0xfe;
@@ -93,8 +93,8 @@ export class EntryList {
   }
 
   /**
-   * Appends the entry at `p` and returns the offset after it, or −1 if it is corrupt. `size` is the previous entry's
-   * size.
+   * Appends the ziplist entry at offset `p`. Returns the offset of the next entry, or −1 if the entry is corrupt.
+   * `size` is the size of the previous entry.
    */
   private addZipEntry(u8: Uint8Array, view: DataView, p: number, stop: number, size: number): number {
     let q = p + (u8[p] === BIG ? 5 : 1);
@@ -140,7 +140,10 @@ export class EntryList {
     return p === stop && pairs > 0 && (u8[off] === BIG || u8[off] === pairs);
   }
 
-  /** Appends a field, or a value if `free` is 1. Returns the offset after it, or −1 if it is corrupt. */
+  /**
+   * Appends a zipmap field (`free` is 0) or value (`free` is 1). Returns the offset of the next item, or −1 if the data
+   * is corrupt.
+   */
   private addMapText(u8: Uint8Array, view: DataView, p: number, stop: number, free: number): number {
     const head = u8[p] < BIG ? 1 : 5;
     if (u8[p] > BIG || p + head + free > stop) return -1;

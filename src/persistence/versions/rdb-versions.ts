@@ -15,7 +15,7 @@ const VALKEY_MAGIC = 'VALKEY';
 interface Flavor {
   readonly name: string;
   readonly magic: string;
-  /** Each RDB version with the release that introduced it. */
+  /** Lists RDB versions and the release that introduced each one. */
   readonly releases: readonly (readonly [version: number, release: string])[];
   readonly newest: number;
 }
@@ -60,7 +60,9 @@ export function readHeader(bytes: Uint8Array): RdbHeader | string {
   return isKnown ? { flavor, version } : `${HEADER_ERRORS.version} ${version}`;
 }
 
-/** Whether the file's version is newer than any supported one, as opposed to the file being corrupt. */
+/**
+ * Returns true if the header was rejected because the RDB version is too new, rather than because the file is corrupt.
+ */
 export function isTooNew(bytes: Uint8Array): boolean {
   const magic = Buffer.from(bytes).toString('latin1');
   const flavor = flavorOf(magic);
@@ -82,7 +84,7 @@ const VALKEY_TYPES = 256;
 /** The last type that has the same number in both formats. */
 const LAST_SHARED_TYPE = 21;
 
-/** Opcodes of newer versions, numbered between the types and the opcodes of version 10. */
+/** Newer RDB versions add opcodes from FIRST_NEWER_OPCODE to SLOT_INFO, just below the opcodes of version 10. */
 const SLOT_INFO = 244;
 const FIRST_NEWER_OPCODE = 242;
 const SLOT_INFO_SINCE = 11;
@@ -105,7 +107,7 @@ const UNKNOWN_OPCODES: readonly (readonly [line: Flavor, code: number, since: nu
   [VALKEY, 243, 80, 'an unfinished slot import (since Valkey 9.0)'],
 ];
 
-/** Whether a type byte is an opcode of a newer version. */
+/** Returns true if `code` is an opcode that was added after RDB version 10, rather than a value type. */
 export function isNewerOpcode(header: RdbHeader, code: number): boolean {
   return code >= FIRST_NEWER_OPCODE && code <= SLOT_INFO && header.version >= SLOT_INFO_SINCE;
 }

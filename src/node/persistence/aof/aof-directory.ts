@@ -105,7 +105,9 @@ export class AofDirectory {
     }
   }
 
-  /** Persists a manifest and makes it current. Returns false on failure, and the old manifest stays current. */
+  /**
+   * Writes `manifest` to disk and makes it the current manifest. On failure, returns false and keeps the old manifest.
+   */
   adopt(manifest: Manifest): boolean {
     if (!this.write(manifest)) return false;
     this.manifest = manifest;

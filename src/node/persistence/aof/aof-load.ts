@@ -26,8 +26,8 @@ export function findAof(node: Node, aof: Aof): FindResult {
 }
 
 /**
- * Moves a single-file AOF from before Redis 7.0 into the AOF directory. On failure, returns false and leaves the file
- * in place, so that the next start can try again.
+ * Moves an old-style (pre-7.0) single-file AOF into the AOF directory. On failure, returns false and leaves the file in
+ * place, so the move is retried at the next startup.
  */
 function upgrade(node: Node, { directory }: Aof): boolean {
   const { config, host } = node;

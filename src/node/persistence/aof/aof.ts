@@ -1,5 +1,5 @@
 /**
- * The AOF of a node: its state, its files, and turning it on and off.
+ * Manages a node's AOF: tracks its state, opens its files, and turns it on and off.
  *
  *   off ── CONFIG SET appendonly yes ─▶ waiting ── the first rewrite is done ─▶ on
  *    ▲                                     │                                     │
@@ -57,7 +57,7 @@ export class Aof implements AofApi {
     return null;
   }
 
-  /** Routes propagated commands to the AOF while it has an open file. */
+  /** Sends propagated commands to the AOF if a file is open for appending, and stops sending them otherwise. */
   private updateSink(): void {
     this.node.dispatcher.propagation.setSink('log', this.log.isOpen ? this.log : null);
   }
@@ -179,7 +179,7 @@ export class Aof implements AofApi {
     return true;
   }
 
-  /** Called when the new base file is in place and listed in the manifest. */
+  /** Called after the new base file has been moved into the AOF directory and added to the manifest. */
   rewritten(): void {
     const { directory, log } = this;
     if (this.state === 'off') return;
