@@ -5,10 +5,13 @@
  * unless its comment says otherwise.
  */
 
-/** Below this length, a loop that copies four bytes at a time is faster than a native copy with its fixed cost. */
+/**
+ * Ranges of at least this many bytes are copied with `TypedArray.set`. That call has a fixed overhead, so a loop is
+ * faster for shorter ranges.
+ */
 const NATIVE_COPY_FROM = 192;
 
-/** A DataView of the same bytes, for unaligned 16- and 32-bit access. Allocates. */
+/** Allocates a DataView over `bytes`, for unaligned 16- and 32-bit access. */
 export function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
@@ -36,7 +39,7 @@ export function writeLatin1(dst: Buffer, p: number, text: string): number {
   return p;
 }
 
-/** Copies n bytes from `src` at s to `dst` at d; the ranges must not overlap. */
+/** Copies `n` bytes from offset `s` of `src` to offset `d` of `dst`. The ranges must not overlap. */
 export function copyBytes(
   dst: Uint8Array,
   dv: DataView,
@@ -85,7 +88,7 @@ export function compareBytes(
   return aLen - bLen;
 }
 
-/** The length of a safe integer in decimal, including the sign. */
+/** Returns the number of characters needed to write a safe integer in decimal, including the sign. */
 export function decimalLength(n: number): number {
   if (n < 0) return 1 + decimalLength(-n);
   if (n < 10) return 1;
@@ -101,7 +104,7 @@ export function decimalLength(n: number): number {
   return length;
 }
 
-/** Writes a safe integer in decimal at p; returns the offset after it. */
+/** Writes a safe integer in decimal at offset `p`. Returns the offset after the last digit. */
 export function writeDigits(dst: Uint8Array, p: number, n: number): number {
   const stop = p + decimalLength(n);
   if (n < 0) {
@@ -110,13 +113,13 @@ export function writeDigits(dst: Uint8Array, p: number, n: number): number {
   }
   let i = stop - 1;
   while (n > 0x7fffffff) {
-    const q = Math.floor(n / 10); // above int32, use floating-point division
+    const q = Math.floor(n / 10); // `| 0` would overflow above int32
     dst[i--] = 48 + (n - q * 10);
     n = q;
   }
   let k = n | 0;
   while (k >= 100) {
-    const q = (k / 100) | 0; // two digits per step halves the chain of dependent divisions
+    const q = (k / 100) | 0; // two digits per step, for fewer dependent divisions
     const pair = k - q * 100;
     const ten = (pair / 10) | 0;
     dst[i--] = 48 + (pair - ten * 10);

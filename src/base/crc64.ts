@@ -14,7 +14,7 @@ const POLYNOMIAL_LO = 0xac4bc9b5;
 const TABLE_WORDS = 512;
 const STEP = 8;
 
-/** TABLE[k * 512 + 2b] and the next word hold the CRC of byte b followed by k zero bytes. */
+/** The lookup tables. The two words at index `k * 512 + 2 * b` hold the CRC of byte `b` followed by `k` zero bytes. */
 const TABLE = makeTable();
 
 function makeTable(): Int32Array {

@@ -1,8 +1,8 @@
 /**
- * The error replies of commands, without the leading '-'. Those that Redis 7.0.15 also has match it byte for byte.
+ * Error replies, without the leading '-'. Errors that also exist in Redis 7.0.15 match it byte for byte.
  *
- * `ERRORS` holds the fixed texts, and the functions below it build those that contain a name or a number. Texts used by
- * a single command are here too, so that a reported error can be found by searching this file.
+ * `ERRORS` holds the fixed messages, and the functions below build messages that contain a name or a number. Messages
+ * that only one command uses are also kept here, so any error can be found by searching this file.
  */
 
 /**
@@ -244,7 +244,10 @@ export function quoted(text: string): string {
   return end < 0 ? text : text.slice(0, end);
 }
 
-/** Like `quoted`, for an argument at the end of an error. Trailing CR and LF are removed, not replaced by spaces. */
+/**
+ * Like `quoted`, but for an argument at the end of an error message. Trailing CR and LF characters are removed rather
+ * than replaced with spaces.
+ */
 export function quotedLast(text: string): string {
   let end = quoted(text).length;
   while (end > 0 && (text[end - 1] === '\r' || text[end - 1] === '\n')) end--;
@@ -311,17 +314,17 @@ function formatFixed(x: number): string {
   return Math.abs(x) < 1e21 ? x.toFixed(6) : `${BigInt(x)}.000000`;
 }
 
-/** The error of XPENDING, XCLAIM and XAUTOCLAIM when the key or the consumer group does not exist. */
+/** The error that XPENDING, XCLAIM and XAUTOCLAIM return when the key or the consumer group does not exist. */
 export function noGroup(key: string, group: string): string {
   return `NOGROUP No such key '${quoted(key)}' or consumer group '${quoted(group)}'`;
 }
 
-/** The error of XREADGROUP when the key or the consumer group does not exist. */
+/** The error that XREADGROUP returns when the key or the consumer group does not exist. */
 export function noGroupToRead(key: string, group: string): string {
   return `${noGroup(key, group)} in XREADGROUP with GROUP option`;
 }
 
-/** The error of XGROUP and XINFO when the stream exists but the consumer group does not. */
+/** The error that XGROUP and XINFO return when the stream exists but the consumer group does not. */
 export function noGroupForKey(group: string, key: string): string {
   return `NOGROUP No such consumer group '${quoted(group)}' for key name '${quoted(key)}'`;
 }
@@ -330,17 +333,19 @@ export function unknownClaimOption(option: string): string {
   return `ERR Unrecognized XCLAIM option '${quoted(option)}'`;
 }
 
-/** The error of GEOSEARCH when the center or the shape of the search area is missing. */
+/** The error that GEOSEARCH returns when the center or the shape of the search area is missing. */
 export function needsOneOf(options: string, command: string): string {
   return `ERR exactly one of ${options} can be specified for ${quotedLast(command)}`;
 }
 
-/** The error of XREAD and XREADGROUP with BLOCK in a script. `command` is spelled as in the script. */
+/**
+ * The error for calling XREAD or XREADGROUP with BLOCK from a script. `command` is the name as written in the script.
+ */
 export function blockInScript(command: string): string {
   return `ERR ${quoted(command)} command is not allowed with BLOCK option from scripts`;
 }
 
-/** The error of ZUNION and related commands when numkeys is less than 1. */
+/** The error that ZUNION and related commands return when numkeys is less than 1. */
 export function needsInputKey(command: string): string {
   return `ERR at least 1 input key is needed for '${command}' command`;
 }
@@ -349,7 +354,7 @@ export function unknownClientType(name: string): string {
   return `ERR Unknown client type '${quoted(name)}'`;
 }
 
-/** The error of CLIENT TRACKING when one prefix starts with another, so that both would match the same key. */
+/** The error that CLIENT TRACKING returns when two prefixes overlap, that is, when one starts with the other. */
 export function prefixesOverlap(prefix: string, which: 'an existing' | 'another provided', other: string): string {
   return (
     `ERR Prefix '${quoted(prefix)}' overlaps with ${which} prefix '${quoted(other)}'. ` +
@@ -357,12 +362,12 @@ export function prefixesOverlap(prefix: string, which: 'an existing' | 'another 
   );
 }
 
-/** The error of CLIENT SETINFO for an unknown attribute. */
+/** The error that CLIENT SETINFO returns for an unknown attribute. */
 export function unknownClientAttribute(option: string): string {
   return `ERR Unrecognized option '${quoted(option)}'`;
 }
 
-/** The error of CLIENT SETINFO for a value that would break the format of CLIENT LIST. */
+/** The error that CLIENT SETINFO returns for a value that would break the CLIENT LIST output format. */
 export function invalidClientAttribute(option: string): string {
   return `ERR ${option} cannot contain spaces, newlines or special characters.`;
 }

@@ -26,7 +26,7 @@ const MAX_STARS = 1000;
 
 export class Glob {
   private readonly ignoreCase: boolean;
-  /** The pattern offset after the element that was compared last. */
+  /** The pattern offset just past the element that `matchesElement` compared last. */
   private next = 0;
 
   constructor(
@@ -105,7 +105,7 @@ export class Glob {
         found ||= pattern[p] === byte || (this.ignoreCase && lower(pattern[p]) === lower(byte));
       }
     }
-    this.next = Math.min(p + 1, length); // without its ']', the class ends with the pattern
+    this.next = Math.min(p + 1, length); // an unclosed class extends to the end of the pattern
     return found !== negated;
   }
 
@@ -131,7 +131,10 @@ function signed(byte: number): number {
   return (byte << 24) >> 24;
 }
 
-/** glibc's `tolower()` for a signed char. Negative values other than −1 become unsigned. */
+/**
+ * Emulates glibc's `tolower()` on a signed char, which maps negative values other than −1 (EOF) to their unsigned
+ * equivalents.
+ */
 function lowerSigned(c: number): number {
   return c < -1 ? c + 256 : lower(c);
 }

@@ -46,7 +46,7 @@ export interface Timer {
 export interface StreamAddress {
   readonly host: string;
   readonly port: number;
-  /** The local address to connect from (bind-source-addr). Ignored if this machine does not have it. */
+  /** The local address to connect from (bind-source-addr). Ignored if the address does not belong to this machine. */
   readonly from?: string;
   /** True to connect with TLS. */
   readonly isSecure?: boolean;
@@ -130,7 +130,9 @@ export interface Files {
 
 /** An open file that is written by appending. */
 export interface AppendFile {
-  /** Appends as many bytes as possible and returns their number. Throws `FileError` if none could be written. */
+  /**
+   * Appends as many bytes as possible and returns the number written. Throws `FileError` if no bytes could be written.
+   */
   append(bytes: Uint8Array): number;
   truncate(length: number): void;
   /** Makes all appended bytes durable before it returns. After one failure, every later call fails too. */
@@ -155,14 +157,14 @@ export interface FileWriter {
   /** Queues a copy of these bytes. */
   write(bytes: Uint8Array): void;
   queuedBytes(): number;
-  /** Writes the queued bytes, syncs the file and ends the writer. */
+  /** Writes the queued bytes, fsyncs the file and shuts down the writer. */
   finish(): void;
   /** Stops the writer immediately. `ended` is not called afterwards. */
   kill(): void;
 }
 
 export interface WriterOptions {
-  /** Returns the file name for the pid of the writer. */
+  /** Returns the name of the file to write, given the writer's pid. */
   nameOf(pid: number): string;
   /** True to sync periodically while writing, which keeps the final sync short. */
   readonly syncsIncrementally: boolean;
@@ -220,7 +222,7 @@ function directoryOf(path: string): string {
   return end === 0 ? path.slice(0, 1) : path.slice(0, end);
 }
 
-/** Removes a leftover file after a failure. File errors are ignored, because the file does no harm. */
+/** Removes a leftover file after a failure. File errors are ignored, because a leftover file is harmless. */
 export function discardFile(files: Files, path: string): void {
   try {
     files.remove(path);
@@ -250,7 +252,7 @@ export interface OomScores {
 /** The JavaScript heap. Both methods may run a full garbage collection. */
 export interface Heap {
   readonly limitBytes: number;
-  /** The number of entries that a Map or Set can always hold. Adding more may throw a RangeError. */
+  /** The maximum number of entries that a Map or Set is guaranteed to hold. Adding more may throw a RangeError. */
   readonly maxMapSize: number;
   /** Returns true if the heap is nearly full. This is cheap enough to call after every socket read. */
   isShort(): boolean;

@@ -11,10 +11,10 @@ import { type NumberParts, splitNumber } from './number-syntax.js';
 import { isSpace, shiftHalfEven } from './numbers.js';
 
 const MANTISSA_BITS = 64;
-/** The exponent of the lowest mantissa bit in the smallest and in the largest number. */
+/** The range of the exponent `e` in m × 2^e, where `m` is an integer mantissa of at most 64 bits. */
 const MIN_EXPONENT = -16_445;
 const MAX_EXPONENT = 16_320;
-/** A number whose decimal exponent has a greater magnitude than this always overflows or underflows. */
+/** A number whose decimal exponent is beyond ± this limit always overflows or underflows. */
 const MAX_DECIMAL_EXPONENT = 12_000;
 /** The size of the buffer in Redis' `string2ld`. The input must be shorter. */
 const MAX_TEXT = 5 * 1024;

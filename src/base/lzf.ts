@@ -19,7 +19,10 @@ const MAX_RUN = 32;
 const MAX_DISTANCE = 1 << 13;
 const MAX_MATCH = 264;
 const UNBOUNDED = 16;
-/** Positions restart from zero at this value, well before they overflow 31 bits. */
+/**
+ * Before the positions in the hash table exceed this value, the table is cleared and they restart from zero. This keeps
+ * them within 31 bits.
+ */
 const MAX_POSITION = 1 << 30;
 
 /** The maximum expansion ratio: three compressed bytes decompress to at most 264. */
@@ -29,7 +32,7 @@ const NO_BYTES = new Uint8Array(0);
 const NO_TABLE = new Int32Array(0);
 
 export class LzfCompressor {
-  /** The output of the last call, starting at offset 0. */
+  /** The output of the last `compress` call, starting at offset 0. */
   out: Uint8Array = NO_BYTES;
   outView = viewOf(NO_BYTES);
   /** Allocated on first use, because many writers never compress anything. */
@@ -106,7 +109,8 @@ function sameThree(src: Uint8Array, a: number, b: number): boolean {
 /** The length of the match between `p` and `ref`. The first three bytes are known to be equal. */
 function matchLength(view: DataView, ref: number, p: number, end: number): number {
   const bound = Math.min(end - p - 2, MAX_MATCH);
-  // liblzf's unrolled loop compares this many bytes without checking the bound, and can exceed it by two.
+  // liblzf's unrolled loop compares UNBOUNDED bytes without a bounds check, so a match can exceed `bound` by two bytes.
+  // Do the same to produce identical output.
   const maxLength = bound > UNBOUNDED ? Math.max(bound, UNBOUNDED + 3) : bound;
   let length = 3;
   while (length + 4 <= maxLength && view.getInt32(ref + length, true) === view.getInt32(p + length, true)) length += 4;

@@ -56,7 +56,8 @@ function readDigits(text: string, shape: 'decimal' | 'hex', negative: boolean): 
 }
 
 /**
- * Parses the exponent suffix. Returns 0 for an empty string, and null unless it is `mark`, an optional sign and digits.
+ * Parses an exponent suffix: `mark`, an optional sign and digits. Returns 0 if `text` is empty, and null if it is
+ * malformed.
  */
 function readExponent(text: string, mark: string): number | null {
   if (text === '') return 0;

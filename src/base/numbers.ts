@@ -17,7 +17,10 @@ const MINUS = 45;
 const PLUS = 43;
 const DOT = 46;
 const ZERO = 48;
-/** Integers of up to this many digits are exact in a double, as are all intermediate results of parsing them. */
+/**
+ * An integer with up to this many digits is exactly representable as a double, so it can be parsed without rounding
+ * errors.
+ */
 const SAFE_DIGITS = 15;
 /** The length of the longest 64-bit integer, -9223372036854775808. */
 const INT64_CHARS = 20;
@@ -26,7 +29,7 @@ const INT64_MIN = -(2n ** 63n);
 /** %.17g switches to scientific notation at this decimal exponent. */
 const SCORE_DIGITS = 17;
 
-/** The most common range bounds, matched without allocating a string. */
+/** The most common range bounds. They are compared as bytes, which avoids allocating a string. */
 const [LOWEST, HIGHEST] = [Buffer.from('-inf'), Buffer.from('+inf')];
 
 const POWERS_OF_TEN = Float64Array.from({ length: SAFE_DIGITS + 8 }, (_, i) => 10 ** i);
@@ -92,7 +95,10 @@ export function parseDouble(u8: Uint8Array, off: number, len: number): number {
   return parseDoubleSlow(textOf(u8, off, len));
 }
 
-/** Parses a ZRANGEBYSCORE bound. Unlike `parseDouble`, it allows leading spaces, reads "" as 0 and 1e999 as inf. */
+/**
+ * Parses a ZRANGEBYSCORE bound. Unlike `parseDouble`, this function allows leading spaces, and parses "" as 0 and
+ * "1e999" as infinity.
+ */
 export function parseBound(u8: Uint8Array, off: number, len: number): number {
   const x = parseShortDecimal(u8, off, len);
   if (!Number.isNaN(x)) return x;
@@ -122,8 +128,8 @@ export function parseWeight(u8: Uint8Array, off: number, len: number): number {
 }
 
 /**
- * The fast path for up to 15 digits and an optional dot. It divides the digits by a power of ten. Both are exact in a
- * double, so the result is correctly rounded.
+ * The fast path for a number with up to 15 digits and an optional decimal point. The digits are read as an integer and
+ * divided by a power of ten. Both operands are exact doubles, so the quotient is correctly rounded.
  */
 function parseShortDecimal(u8: Uint8Array, off: number, len: number): number {
   let p = off;
@@ -166,7 +172,7 @@ function doubleOf(text: string, parts: NumberParts): number {
   return parts.negative ? -x : x;
 }
 
-/** m × 2^exponent, rounded once, half to even. */
+/** Converts m × 2^exponent to the nearest double, with ties rounded to even. */
 function scaleToDouble(m: bigint, exponent: number): number {
   if (m === 0n) return 0;
   const bits = m.toString(2).length;
@@ -180,7 +186,7 @@ function scaleToDouble(m: bigint, exponent: number): number {
   return rest < -1000 ? rounded * 2 ** -1000 * 2 ** (rest + 1000) : rounded * 2 ** rest;
 }
 
-/** m / 2^bits, rounded half to even. */
+/** Returns m / 2^bits, rounded to the nearest integer with ties to even. */
 export function shiftHalfEven(m: bigint, bits: number): bigint {
   const shift = BigInt(bits);
   const q = m >> shift;
@@ -240,7 +246,7 @@ export function isSpace(byte: number): boolean {
   return byte === 32 || (byte >= 9 && byte <= 13);
 }
 
-/** Extrapolates the `sum` over a sample of `sampled` items to all `count` items. */
+/** Estimates a total over `count` items from `sum`, the total over a sample of `sampled` items. */
 export function extrapolate(sum: number, sampled: number, count: number): number {
   return sampled === 0 ? 0 : Math.round((sum / sampled) * count);
 }

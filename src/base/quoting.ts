@@ -34,7 +34,10 @@ export function trim(line: string): string {
   return line.slice(from, to);
 }
 
-/** Splits a line into copies of its arguments. Returns null if a quote is unbalanced or does not end its argument. */
+/**
+ * Splits a line into arguments, each in a new buffer. Returns null if a quote is unbalanced, or if a closing quote is
+ * not followed by whitespace or the end of the line.
+ */
 export function splitArguments(line: Uint8Array): Buffer[] | null {
   const zero = line.indexOf(0);
   const end = zero < 0 ? line.length : zero;
@@ -72,7 +75,9 @@ class ArgumentScanner {
     return true;
   }
 
-  /** Reads from an opening quote through the closing one, which must end the argument. */
+  /**
+   * Reads a quoted section. Returns false if the closing quote is missing or is not the last character of the argument.
+   */
   private scanQuoted(readEscape: () => boolean, quote: number): boolean {
     for (this.at++; this.at < this.end; this.at++) {
       const byte = this.line[this.at];
@@ -113,7 +118,10 @@ class ArgumentScanner {
   }
 }
 
-/** The encoded length of each byte inside double quotes: 1 for itself, 2 for `\n`, 4 for `\x00`. */
+/**
+ * The escaped length of each byte value: 1 if it needs no escape, 2 for escapes such as `\n`, and 4 for hex escapes
+ * such as `\x00`.
+ */
 const QUOTED_BYTES = Uint8Array.from({ length: 256 }, (_, byte) => {
   if (byte === BACKSLASH || byte === DOUBLE || ESCAPED.has(byte)) return 2;
   return isPrintable(byte) ? 1 : 4;
@@ -127,14 +135,17 @@ export function quote(bytes: Uint8Array): string {
   return quoted.toString('latin1');
 }
 
-/** The length that `writeQuoted` produces for `n` bytes at `off`, including the quotes. */
+/** Returns the number of bytes that `writeQuoted` would write for the same input, including the quotes. */
 export function quotedLength(src: Uint8Array, off: number, n: number): number {
   let length = 2;
   for (let i = off; i < off + n; i++) length += QUOTED_BYTES[src[i]];
   return length;
 }
 
-/** Writes `n` bytes at `off` in quoted form to offset `p`, and returns the offset after them. */
+/**
+ * Quotes the `n` bytes at offset `off` of `src` and writes the result to `dst` at offset `p`. Returns the offset after
+ * the closing quote.
+ */
 export function writeQuoted(dst: Uint8Array, p: number, src: Uint8Array, off: number, n: number): number {
   dst[p++] = DOUBLE;
   for (let i = off; i < off + n; i++) {
@@ -161,7 +172,10 @@ function isPrintable(byte: number): boolean {
   return byte >= 0x20 && byte <= 0x7e;
 }
 
-/** As in Redis, vertical tab and form feed are skipped between arguments but do not end one. */
+/**
+ * Returns true if `byte` ends an unquoted argument. As in Redis, vertical tab and form feed do not, although they are
+ * skipped between arguments.
+ */
 function endsArgument(byte: number): boolean {
   return byte === 0x20 || byte === 0x0a || byte === 0x0d || byte === 0x09;
 }

@@ -8,13 +8,13 @@
  */
 
 const BLOCK = 64;
-/** The padding is a one bit, zeros, and the message length in this many bytes. */
+/** The size of the message-length field at the end of the padding. */
 const LENGTH_BYTES = 8;
 const START = [0x67452301, 0xefcdab89, 0x98badcfe, 0x10325476, 0xc3d2e1f0];
 
 const state = new Int32Array(5);
 const words = new Int32Array(80);
-/** The end of the message with its padding: one or two blocks. */
+/** Holds the message's last partial block and the padding, which together fill one or two blocks. */
 const tail = new Uint8Array(2 * BLOCK);
 
 /** Returns the 20-byte digest. */

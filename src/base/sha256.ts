@@ -15,7 +15,7 @@ function firstPrimes(count: number): number[] {
   return primes;
 }
 
-/** The first 32 bits of the fractional part. */
+/** Returns the first 32 bits of the fractional part of `x`. */
 const fraction = (x: number): number => ((x - Math.floor(x)) * 0x1_0000_0000) | 0;
 
 const PRIMES = firstPrimes(64);

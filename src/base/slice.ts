@@ -13,13 +13,13 @@ import { copyOf, sameBytes, viewOf, writeDigits } from './bytes.js';
 const OWN_BYTES = 32;
 const TWO_32 = 0x100000000;
 
-/** The parts of a request that `argument` reads. */
+/** The request fields that `Slice.argument` needs. */
 export interface Arguments {
   readonly buf: Uint8Array;
   readonly view: DataView;
   readonly off: Int32Array;
   readonly len: Int32Array;
-  /** The index of the argument whose member hash was precomputed (0 if none), and that hash. */
+  /** The index of the argument that has a precomputed hash in `memberHash`, or 0 if there is none. */
   readonly memberArg: number;
   readonly memberHash: number;
 }
@@ -57,19 +57,25 @@ export class Slice {
     return this;
   }
 
-  /** Points the slice at the same bytes as `other`. Bytes in the other slice's own buffer are copied. */
+  /**
+   * Makes this slice refer to the same bytes as `other`. If those bytes are in the internal buffer of `other`, they are
+   * copied instead.
+   */
   setFrom(other: Slice): this {
     if (other.u8 !== other.own) return this.set(other.u8, other.view, other.off, other.len);
     this.own.set(other.own);
     return this.set(this.own, this.ownView, other.off, other.len);
   }
 
-  /** Sets the slice to the decimal digits of a safe integer. */
+  /** Formats a safe integer as a decimal string and stores the string in this slice. */
   integer(n: number): this {
     return this.set(this.own, this.ownView, 0, writeDigits(this.own, 0, n));
   }
 
-  /** Sets the slice to the decimal digits of a signed 64-bit integer. Allocates a BigInt beyond 2^53. */
+  /**
+   * Formats a signed 64-bit integer as a decimal string and stores the string in this slice. Values beyond ±2^53
+   * require a BigInt allocation.
+   */
   int64(hi: number, lo: number): this {
     const n = (hi | 0) * TWO_32 + (lo >>> 0);
     return Number.isSafeInteger(n)

@@ -7,7 +7,7 @@
 
 const NON_ASCII = /[^\0-\x7f]/;
 
-/** One well-formed multi-byte sequence (RFC 3629), or any other byte above 127. */
+/** Matches one well-formed multi-byte UTF-8 sequence (RFC 3629), or else a single byte above 127. */
 const UTF8_SEQUENCE = new RegExp(
   [
     /[\xc2-\xdf][\x80-\xbf]/,

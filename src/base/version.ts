@@ -1,5 +1,5 @@
 /**
- * The version of sextet, and the Redis version that it is compatible with.
+ * The sextet version, and the Redis version that sextet is compatible with.
  *
  * Clients and tools use the Redis version to decide which features are available.
  */

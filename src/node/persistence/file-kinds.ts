@@ -31,8 +31,8 @@ const TEXT_ENCODINGS: readonly (readonly [begins: RegExp, what: string])[] = [
 ];
 
 /**
- * Matches RDB and AOF files whose line endings were converted. An RDB is affected because the length byte of its second
- * aux field (redis-bits) is 10, which is also the code of a line feed.
+ * Matches RDB and AOF files whose line endings were converted. The conversion corrupts an RDB file because the length
+ * prefix of the aux field name "redis-bits" is 10, the same byte as a line feed.
  */
 const CONVERTED_LINE_ENDINGS = /^((REDIS|VALKE)[\s\S]{4,40}\xfa\r\nredis-bits|\*\d+(\n|\r\r\n))/;
 const MANIFEST_WITH_BOM = /^\xef\xbb\xbffile /;
@@ -44,7 +44,10 @@ export function isGzip(head: Uint8Array): boolean {
   return textOf(head).startsWith(GZIP);
 }
 
-/** Explains why a file is not of the expected kind, or returns null if its first bytes give no hint. */
+/**
+ * Returns a message that explains why a file is not in the expected format, or null if `head` does not reveal the
+ * cause.
+ */
 export function diagnoseFile(path: string, head: Uint8Array, expected: 'rdb' | 'log'): string | null {
   const text = textOf(head);
   const compressed = COMPRESSED.find(([begins]) => text.startsWith(begins));

@@ -53,7 +53,10 @@ export class KeyLoad {
     }
   }
 
-  /** Logs the aux fields. This happens only once, as soon as an aux field or a key has been read. */
+  /**
+   * Logs the RDB's version, age and memory usage from its aux fields. Runs only once, as soon as an aux field or a key
+   * has been read.
+   */
   private logAux(): void {
     const { node, loader } = this;
     if (this.hasLoggedAux || (loader.aux.size === 0 && loader.keysLoaded === 0)) return;

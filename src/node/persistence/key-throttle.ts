@@ -14,7 +14,7 @@ import type { Host } from '../../base/host.js';
 const SLACK_MS = 8;
 
 export class KeyThrottle {
-  /** Monotonic time at which the next key is due. */
+  /** The monotonic time at which the next key may be processed. */
   private dueAt: number;
   private keysBefore = 0;
 
@@ -30,7 +30,7 @@ export class KeyThrottle {
     return this.microsPerKey() > 0;
   }
 
-  /** Returns how long to wait before continuing, given the total number of keys processed so far. */
+  /** Returns the time in ms to wait before continuing. `keys` is the total number of keys processed so far. */
   aheadMs(keys: number): number {
     const fresh = keys - this.keysBefore;
     this.keysBefore = keys;

@@ -6,7 +6,7 @@
  */
 import type { Node } from '../node.js';
 
-/** Maximum bytes read at a time. */
+/** The maximum number of bytes that are read from the file in one step. */
 export const CHUNK_BYTES = 128 * 1024;
 
 /** The time for which a load (at startup or in a full sync) runs before it yields to the event loop. */
@@ -19,7 +19,7 @@ export interface Load {
   readonly loadedBytes: number;
   /** The number of keys loaded so far, for key-load-delay. */
   readonly loadedCount: number;
-  /** Loads up to about `bytes` more bytes. */
+  /** Reads and loads roughly the next `bytes` bytes. */
   step(bytes: number): LoadStep;
 }
 

@@ -13,19 +13,20 @@ import type { KeyWriter } from '../../persistence/key-writer.js';
 import { RdbWriter } from '../../persistence/rdb-writer.js';
 import type { Node } from '../node.js';
 
-/** Bytes buffered before each write. */
+/** The output is written to the file whenever this many bytes have been buffered. */
 const BUFFER_BYTES = 1024 * 1024;
 const WORKING_DIR = '.';
 
 /**
- * The name of an aux field that is added to an empty RDB sent to replicas. Its value is the epoch at which the primary
- * became empty legitimately, rather than by losing its data (gossip/failover/rescue.ts). Redis ignores the field.
+ * The name of an aux field that is added when a primary sends an empty RDB to its replicas. The value is the epoch at
+ * which the primary was known to be legitimately empty, as opposed to having lost its data (see
+ * gossip/failover/rescue.ts). Redis ignores the field.
  */
 export const EMPTIED_AUX = 'emptied-epoch';
 
 export type Aux = readonly (readonly [name: string, value: string])[];
 
-/** The step of a save that failed. The names are those of the C functions that appear in Redis' log. */
+/** The step at which a save failed. Each step is named after the C function that Redis reports in its log. */
 type Step = 'open' | 'rdbSaveRio' | 'fsync' | 'rename' | 'fsyncFileDir';
 
 export function tempName(pid: number): string {
@@ -43,7 +44,7 @@ export function auxOf(node: Node): Aux {
   return [...serverAux(node), ...place, ['aof-base', '0']];
 }
 
-/** The aux fields of an RDB for a full sync. */
+/** Returns the aux fields for the RDB that is sent in a full sync. */
 export function syncAux(node: Node): Aux {
   const emptiedEpoch = node.membership?.cluster.view.emptiedEpoch ?? 0;
   const isEmptied = node.engine.size === 0 && emptiedEpoch > 0;
@@ -82,7 +83,7 @@ export function writerFor({ config }: Node): RdbWriter {
   return new RdbWriter({ compress: rdbcompression, checksum: rdbchecksum, usage });
 }
 
-/** SAVE: writes the RDB file synchronously. Logs the error and returns false on failure. */
+/** Implements SAVE by writing the RDB file synchronously. Logs the error and returns false on failure. */
 export function saveNow(node: Node): boolean {
   const { files } = node.host;
   const temp = tempName(node.host.process.pid);

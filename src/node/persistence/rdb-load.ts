@@ -1,4 +1,6 @@
-/** Loads an RDB file from disk, and builds the log lines for a corrupt one. The file is never modified. */
+/**
+ * Loads an RDB file from disk, and describes the error for the log if the file is corrupt. The file is never modified.
+ */
 import { messageOf } from '../../base/host.js';
 import type { ReloadOptions } from '../../commands/server/saving.js';
 import { diagnoseFile, HEAD_BYTES } from './file-kinds.js';
@@ -18,7 +20,7 @@ type Loaded = Pick<RdbLoader, 'bytesLoaded' | 'isUnsupported'>;
 
 export class RdbLoad implements Load {
   loadedBytes = 0;
-  /** Why the load failed, or ''. */
+  /** The reason why the load failed, or an empty string if it has not failed. */
   error = '';
   private head = new Uint8Array(0);
   private readonly keys: KeyLoad;
@@ -104,7 +106,7 @@ export function describeRdbError(
   ];
 }
 
-/** DEBUG RELOAD: loads the RDB file synchronously. Logs the error and returns false on failure. */
+/** Loads the RDB file synchronously for DEBUG RELOAD. Logs the error and returns false on failure. */
 export function reloadNow(node: Node, { flush, merge }: ReloadOptions): boolean {
   const { config } = node;
   if (flush) node.storage.emptyAll();

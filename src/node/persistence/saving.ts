@@ -13,7 +13,7 @@ import { reloadNow } from './rdb-load.js';
 import { auxOf, reportSaveError, moveIntoPlace, saveNow, tempName, writerFor } from './rdb-file.js';
 import { type SnapshotFileResult, ABORT_SIGNAL, SnapshotFile } from './snapshot-file.js';
 
-/** Seconds to wait after a failed save before a save point can trigger another. */
+/** After a failed save, automatic saves are not retried for this many seconds. */
 const RETRY_SECONDS = 5;
 
 export interface LoadStats {
@@ -35,11 +35,14 @@ export class Saving implements SavingApi {
   /** The number of saves started (INFO rdb_saves). */
   count = 0;
   /**
-   * The number of changes since startup that are contained in a saved file. `engine.dirty` counts the changes after
-   * those. Snapshots can finish out of order, so each file adds only the changes that no other file has covered.
+   * The number of changes since startup that have been saved to a file. `engine.dirty` counts the remaining, unsaved
+   * changes. Snapshots can finish out of order, so this counter never decreases.
    */
   private savedChanges = 0;
-  /** Statistics of the last RDB loaded. `usedMemBytes` is its used-mem aux field, or 0 if that is absent. */
+  /**
+   * Statistics about the most recent RDB load. `usedMemBytes` is the file's used-mem aux field, or 0 if the field is
+   * absent.
+   */
   lastLoad: LoadStats = { keysLoaded: 0, keysExpired: 0, usedMemBytes: 0 };
   private job: SnapshotFile | null = null;
   private triedAt = Number.NEGATIVE_INFINITY;
@@ -55,7 +58,7 @@ export class Saving implements SavingApi {
     return Math.floor(this.node.host.wallMs() / 1000);
   }
 
-  /** Updates the load statistics as they become known. */
+  /** Merges `stats` into `lastLoad`. Called several times during a load. */
   loaded(stats: Partial<LoadStats>): void {
     this.lastLoad = { ...this.lastLoad, ...stats };
   }
@@ -82,7 +85,7 @@ export class Saving implements SavingApi {
     return this.job !== null || this.node.replication.scheduler.isGenerating;
   }
 
-  /** INFO rdb_current_bgsave_time_sec, or -1 if no save is running. */
+  /** The duration of the running save in seconds, or -1 if none is running (INFO rdb_current_bgsave_time_sec). */
   get currentSeconds(): number {
     return this.isSaving ? this.seconds - this.startedAt : -1;
   }
@@ -126,17 +129,23 @@ export class Saving implements SavingApi {
     return true;
   }
 
-  /** The total number of changes since startup. A snapshot records it to know later which changes it contains. */
+  /**
+   * The total number of changes to the dataset since startup. A snapshot records this value when it starts, and the
+   * value is passed to `markSaved` on success.
+   */
   get changes(): number {
     return this.savedChanges + this.node.engine.dirty;
   }
 
-  /** Returns true if a snapshot with the first `changes` changes is at least as recent as every saved file. */
+  /**
+   * Returns true if a snapshot that started when the change counter was `changes` is at least as recent as every saved
+   * file.
+   */
   isLatest(changes: number): boolean {
     return changes >= this.savedChanges;
   }
 
-  /** Records that a saved file contains the first `changes` changes. */
+  /** Marks the first `changes` changes since startup as saved, and reduces `engine.dirty` accordingly. */
   markSaved(changes: number): void {
     const unknown = Math.max(0, changes - this.savedChanges);
     this.savedChanges += unknown;
@@ -178,7 +187,7 @@ export class Saving implements SavingApi {
     this.setStatus('ok');
   }
 
-  /** Installs the RDB file of a finished disk-based sync as dbfilename, and counts it as a save. */
+  /** Renames the RDB file that was written for a disk-based full sync to dbfilename, and records a successful save. */
   adopt(path: string, changes: number): void {
     const { node } = this;
     if (!moveIntoPlace(node, path)) return this.setStatus('err');
@@ -253,7 +262,7 @@ export class Saving implements SavingApi {
     return reloadNow(this.node, how) ? null : 'ERR Error trying to load the RDB dump';
   }
 
-  /** Called ten times a second. Starts a scheduled BGSAVE, or one whose save point is due. */
+  /** Called ten times a second. Starts a BGSAVE if one has been scheduled or a save point has been reached. */
   tick(): void {
     if (this.isBusy || this.node.engine.mustSweep || this.node.replication.loading !== null) return;
     if (this.isScheduled && this.mayTry) return this.saveInBackground();

@@ -27,9 +27,12 @@ import { KeyThrottle } from './key-throttle.js';
 import { type Aux, discard, writeLibraries } from './rdb-file.js';
 import { TimeShare } from './time-share.js';
 
-/** Bytes per write. Each write wakes another thread or process, so writes should not be small. */
+/**
+ * The number of bytes that are collected for one write. Each write wakes another thread or process, so small writes
+ * would be inefficient.
+ */
 const STEP_BYTES = 48 * 1024;
-/** Maximum bytes queued for the disk. */
+/** The snapshot pauses while more than this many bytes are waiting to be written to disk. */
 const QUEUE_BYTES = 1024 * 1024;
 const RETRY_MS = 1;
 /** SIGUSR1. Redis aborts a child process with this signal, and does not count that as an error. */
@@ -77,8 +80,8 @@ export class SnapshotFile {
   }
 
   /**
-   * Opens the file, or returns null on failure. The error is reported asynchronously, as it would be by Redis' forked
-   * child process.
+   * Opens the temp file, or returns null on failure. The error is reported asynchronously, as in Redis, where the
+   * forked child opens the file.
    */
   private open(): FileWriter | null {
     const { host } = this.node;
@@ -179,7 +182,7 @@ export class SnapshotFile {
   }
 }
 
-/** Writes the file from this process when no helper process can be started. */
+/** A fallback that writes the file in the server process. It is used when no helper process can be started. */
 class InProcessWriter implements FileWriter {
   readonly pid: number;
   private readonly file: AppendFile;

@@ -15,14 +15,14 @@ const SLICE_TO_PAUSE_RATIO = 0.5;
 /** The pause between slices while clients are active. It is the shortest delay that a timer supports. */
 const PAUSE_MS = 1;
 /**
- * Bounds for the length of a time slice. A slice must be long enough to justify its overhead, and must end within 1 ms
- * including its final write.
+ * The minimum and maximum length of a time slice. A shorter slice would not be worth its scheduling overhead. The
+ * maximum leaves time for the final write, so that clients wait less than 1 ms.
  */
 const MIN_SLICE_MS = 0.2;
 const MAX_SLICE_MS = 0.8;
 
 export class TimeShare {
-  /** The processed-commands counter at the end of the last slice. */
+  /** The number of commands that had been processed when the last slice ended. */
   private processed: number;
   /** Monotonic time at which the last slice yielded to clients, or -Infinity if the clients were idle. */
   private pausedAt = Number.NEGATIVE_INFINITY;
@@ -42,7 +42,10 @@ export class TimeShare {
 
   readonly isOutOfTime = (): boolean => this.host.monotonicMs() >= this.deadline;
 
-  /** Ends a slice and schedules `next`. Returns the timer, or null if `next` runs at the end of this iteration. */
+  /**
+   * Ends a time slice and schedules `next`. Returns the timer, or null if `next` will run at the end of this event-loop
+   * iteration.
+   */
   endSlice(next: () => void): Timer | null {
     const { host } = this;
     const { processed } = this.commands;

@@ -20,7 +20,10 @@ import { timestampAnnotation } from '../../../persistence/aof/aof-writer.js';
 import type { Node } from '../../node.js';
 import { FsyncFailures } from './fsync-failures.js';
 
-/** The buffer starts at BUFFER_BYTES. If it grows beyond MAX_IDLE_BYTES, it shrinks back once it is underused. */
+/**
+ * The initial buffer size. A buffer that has grown beyond MAX_IDLE_BYTES shrinks back to this size once it is
+ * underused.
+ */
 const BUFFER_BYTES = 64 * 1024;
 const MAX_IDLE_BYTES = 1024 * 1024;
 const POSTPONED_SECONDS = 2;
@@ -32,10 +35,10 @@ const SLOW =
   'complete, this may slow down Redis.';
 
 export class AppendLog {
-  /** The size of the current file, and of all AOF files together (aof_current_size). */
+  /** `fileBytes` is the size of the current file. `totalBytes` is the size of all AOF files (INFO aof_current_size). */
   fileBytes = 0;
   totalBytes = 0;
-  /** The number of writes that stopped waiting for a slow fsync (INFO aof_delayed_fsync). */
+  /** The number of times that a write went ahead because a background fsync took too long (INFO aof_delayed_fsync). */
   delayedSyncs = 0;
   /** The time to block before each write, set by DEBUG AOF-FLUSH-SLEEP. */
   sleepMicros = 0;
@@ -43,7 +46,7 @@ export class AppendLog {
   /** The error message of the last write, or null if that write succeeded. */
   private writeError: string | null = null;
   private file: AppendFile | null = null;
-  /** Identifies the current file in `fsyncFailures`. */
+  /** The sequence number by which `fsyncFailures` identifies the current file. */
   private number = 0;
   private buf = Buffer.allocUnsafeSlow(BUFFER_BYTES);
   private view = viewOf(this.buf);
@@ -205,7 +208,10 @@ export class AppendLog {
     return Math.floor(this.node.host.monotonicMs() / 1000);
   }
 
-  /** Writes the buffer unless the write must be postponed, and fsyncs if that is due. */
+  /**
+   * Writes the buffer to the file, unless the write is postponed by a running fsync. Then fsyncs if the appendfsync
+   * policy requires it.
+   */
   flush(): void {
     if (this.file === null) return;
     if (this.buffered === 0) this.syncRest(this.file);
@@ -324,7 +330,10 @@ export class AppendLog {
 
   // ── fsync ─────────────────────────────────────────────────────────────────
 
-  /** Fsyncs earlier writes if that is due. Called when the buffer is empty. */
+  /**
+   * Called when the buffer is empty. If earlier writes have not been fsynced yet, fsyncs them according to the
+   * appendfsync policy.
+   */
   private syncRest(file: AppendFile): void {
     const isUnderWay = this.isSyncing && this.node.config.appendfsync === 'everysec';
     if (this.syncedBytes !== this.fileBytes && !isUnderWay) this.syncIfDue(file);

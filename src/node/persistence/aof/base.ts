@@ -1,7 +1,8 @@
 /**
  * Chooses the format of an AOF base file: RDB, or commands (aof-use-rdb-preamble no).
  *
- * The directive can change during a rewrite, so the caller must remember the format for the file's extension.
+ * The directive can be changed during a rewrite, so the caller must save the result and use it later to choose the file
+ * extension.
  */
 import { AofWriter } from '../../../persistence/aof/aof-writer.js';
 import { tempBaseName } from '../../../persistence/aof/manifest.js';

@@ -21,7 +21,7 @@ import { Replayer } from './replayer.js';
 const HEAD_BYTES = 5;
 /** The read size when searching backwards for the last non-zero byte. */
 const ZEROS_BYTES = 4096;
-/** Commands replayed between two clock checks. */
+/** The number of commands that are replayed between two clock checks. */
 const BATCH_SIZE = 256;
 
 export type FileStep = 'more' | 'done' | 'failed';
@@ -30,12 +30,15 @@ export class FileLoad {
   readBytes = 0;
   /** Commands replayed so far. key-load-delay applies to these as well as to RDB keys. */
   private commands = 0;
-  /** The end of the file, excluding trailing zeros. */
+  /**
+   * The file offset at which reading stops, so that trailing zero bytes are ignored. Infinity if the whole file is
+   * read.
+   */
   private endsAt: number;
   private fileBytes = 0;
   private rdb: KeyLoad | null = null;
   private reader: AofReader | null = null;
-  /** A diagnosis to log if the file turns out not to be an AOF. */
+  /** A hint about the file's actual format, which is logged if the file cannot be parsed as an AOF. */
   private diagnosis: string | null = null;
   private readonly replayer: Replayer;
 
@@ -124,7 +127,10 @@ export class FileLoad {
     return 'more';
   }
 
-  /** Starts reading the commands after an RDB preamble. Trailing zeros are ignored only after the end of the RDB. */
+  /**
+   * Starts reading the commands that follow an RDB preamble. The RDB itself may end in zero bytes, so `endsAt` is never
+   * placed before the end of the RDB.
+   */
   private beginTail(rest: Uint8Array): void {
     const rdbEnd = this.readBytes - rest.length;
     this.endsAt = Math.max(this.endsAt, rdbEnd);

@@ -38,7 +38,7 @@ export class FsyncFailures {
     return true;
   }
 
-  /** True if the fsync of the current file has failed. Further fsyncs cannot repair it. */
+  /** True if an fsync of the current file has failed. Retrying the fsync would not recover the lost data. */
   get isInCurrent(): boolean {
     return this.reason !== null && this.lastBad === this.current;
   }

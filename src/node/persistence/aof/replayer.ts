@@ -26,7 +26,10 @@ export class Replayer {
     this.execId = node.table.byName(Buffer.from('exec'))?.id ?? -1;
   }
 
-  /** Replays a request. Returns the command name if it is unknown or has the wrong arity, otherwise null. */
+  /**
+   * Replays one command. Returns the command name if the command is unknown or has the wrong number of arguments, and
+   * null otherwise.
+   */
   run(request: Request): string | null {
     const { client, node } = this;
     const id = node.table.find(request);

@@ -16,7 +16,7 @@ export class RewriteLimit {
 
   constructor(private readonly log: (line: string) => void) {}
 
-  /** Whether a rewrite has to wait. `now` is monotonic time in seconds. */
+  /** Returns true if an automatic rewrite must be delayed. `now` is monotonic time in seconds. */
   isLimited(now: number): boolean {
     if (this.failures < FAILURES_ALLOWED) {
       this.minutes = 0;

@@ -20,16 +20,19 @@ import { baseFormat, baseFileOptions } from './base.js';
 import { RewriteLimit } from './rewrite-limit.js';
 
 /**
- * The maximum time for which a requested rewrite may block clients while it cleans up after an aborted snapshot. This
- * is comparable to the fork of a large process, and enough for a million keys. The rewrite should start without delay,
- * because a client may look for the writer process right after the reply, as the Redis test suite does.
+ * The maximum time that BGREWRITEAOF may block clients to clean up after an aborted snapshot. This is enough for a
+ * million keys, and is comparable to forking a large process. Blocking lets the rewrite start immediately, which
+ * matters because the Redis test suite looks for the child process right after the reply.
  */
 const MAX_SWEEP_MS = 250;
 
 type Written = Extract<SnapshotFileResult, { kind: 'written' }>;
 
 export class Rewriting {
-  /** For INFO: the status and duration (-1 if none) of the last rewrite, and the number of rewrites started. */
+  /**
+   * INFO fields: `status` and `lastSeconds` (-1 if none) describe the last rewrite, and `count` is the number of
+   * rewrites started.
+   */
   status: 'ok' | 'err' = 'ok';
   lastSeconds = -1;
   count = 0;
