@@ -36,7 +36,7 @@ export class Saving implements SavingApi {
   count = 0;
   /**
    * The number of changes since startup that have been saved to a file. `engine.dirty` counts the remaining, unsaved
-   * changes. Snapshots can finish out of order, so this counter never decreases.
+   * changes. This counter never decreases, even if snapshots finish out of order.
    */
   private savedChanges = 0;
   /**
