@@ -7,12 +7,12 @@
  * than half of a node's CPU time. A buffer that is never released is simply garbage collected.
  */
 
-/** Larger buffers are allocated with their exact size and are not pooled. */
+/** The size of the largest pooled buffer. Larger buffers are allocated at their exact size and are not reused. */
 const MAX_POOLED_BYTES = 4 << 20;
 const MAX_TOTAL_BYTES = 16 << 20;
 
 export class BufferPool {
-  /** The free buffers, by their size. */
+  /** The free buffers, grouped by size. */
   private readonly free = new Map<number, ArrayBufferLike[]>();
   private bytes = 0;
 
@@ -26,8 +26,8 @@ export class BufferPool {
   }
 
   /**
-   * Returns a buffer to the pool. If the pool is full, it is emptied first, because the sizes that have accumulated in
-   * it are evidently not being requested.
+   * Returns a buffer to the pool. A full pool is emptied first, so that buffers of sizes that are no longer requested
+   * do not occupy it forever.
    */
   release({ buffer }: Buffer): void {
     const size = buffer.byteLength;

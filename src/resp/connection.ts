@@ -1,7 +1,7 @@
 /**
- * An outbound RESP2 or RESP3 connection on a Host. MIGRATE and the replica handshake use it.
+ * An outbound RESP2 or RESP3 connection, used by MIGRATE and the replica handshake.
  *
- *   connecting ──▶ open ──▶ closed          it never reconnects and never repeats a request
+ * The state goes from `connecting` to `open` to `closed`. The connection never reconnects or retries a request.
  *
  * Each request's callback is called exactly once, in request order: with the reply, or with the ConnectionError that
  * closed the connection. Invalid or missing replies never cause an exception. The address determines whether TLS is
@@ -20,7 +20,7 @@ export class ConnectionError {
     readonly kind: 'closed' | 'timeout' | 'protocol',
     /** The operation that was in progress when the connection closed. */
     readonly phase: 'connecting' | 'writing' | 'reading',
-    /** The message of the operating system or the parser, or '' if there is none. */
+    /** The error message from the operating system or the parser, or '' if there is none. */
     readonly reason: string,
   ) {}
 }
@@ -28,9 +28,9 @@ export class ConnectionError {
 export type ReplyCallback = (reply: Reply | ConnectionError) => void;
 
 export interface RespConnectionOptions {
-  /** Accepts RESP3 replies. The caller sends HELLO 3 itself. Default: false. */
+  /** Whether to accept RESP3 replies. The caller is responsible for sending HELLO 3. Default: false. */
   readonly resp3?: boolean;
-  /** A longer reply closes the connection. Default: 1 MiB. */
+  /** The maximum size of one reply. A larger reply closes the connection. Default: 1 MiB. */
   readonly maxReplyBytes?: number;
   onConnect?(): void;
   /**
@@ -38,7 +38,7 @@ export interface RespConnectionOptions {
    * this handler they are protocol errors.
    */
   onPush?(message: Reply): void;
-  /** Called once, after the callbacks of the pending requests. */
+  /** Called once when the connection closes, after all pending requests have received the error. */
   onClose?(error: ConnectionError): void;
   /**
    * Receives the raw input in place of the reply parser. Use this if the peer also sends data that is not a reply. The
@@ -62,7 +62,7 @@ export class RespConnection {
   private error: ConnectionError | null = null;
   private timeoutMs = 0;
   private timer: Timer | null = null;
-  /** The size of the link's write queue when the timer was started. */
+  /** The number of bytes in the link's write queue when the timer was started. */
   private queuedBefore = 0;
 
   constructor(
@@ -98,8 +98,9 @@ export class RespConnection {
   }
 
   /**
-   * Queues a request until `flush`. Strings are byte strings. Pass no callback for a command such as SUBSCRIBE, whose
-   * output goes to `onPush`. On a closed connection the callback is called immediately.
+   * Queues a request until the next `flush`. String arguments are encoded as latin1. Omit the callback for a command
+   * such as SUBSCRIBE, whose output goes to `onPush`. If the connection is closed, the callback is called immediately
+   * with the error.
    */
   send(args: readonly (string | Uint8Array)[], callback?: ReplyCallback): void {
     if (this.error !== null) return callback?.(this.error);
@@ -107,7 +108,7 @@ export class RespConnection {
     this.requests.add(args);
   }
 
-  /** Writes the queued requests. This is allowed while connecting. */
+  /** Sends the queued requests. May be called before the connection is established. */
   flush(): void {
     if (this.error !== null) return;
     this.requests.flush();
@@ -119,7 +120,9 @@ export class RespConnection {
     this.end(this.errorOf('closed', ''), true);
   }
 
-  /** Parses and delivers at most one reply from `start` on. Returns the offset of the first unused byte. */
+  /**
+   * Parses and delivers at most one reply, starting at offset `start`. Returns the offset of the first unconsumed byte.
+   */
   parseReply(bytes: Buffer, start = 0): number {
     if (this.error !== null) return bytes.length;
     const result = this.parser.parse(bytes, start);

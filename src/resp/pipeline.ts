@@ -1,7 +1,8 @@
 /**
- * Batches requests to another server into few writes, because each write is a system call and wakes the peer.
+ * Batches requests to another server into a few large writes, because each write is a system call and wakes the peer.
  *
- *   add, add, add … flush ──▶ write(64 KiB at most)        a longer argument is written separately, without a copy
+ * Requests accumulate in a 64 KiB buffer until it is full or `flush` is called. An argument that is larger than the
+ * buffer is written separately.
  */
 import { copyOf, writeLatin1 } from '../base/bytes.js';
 
@@ -11,10 +12,10 @@ export class Pipeline {
   private readonly buf = Buffer.allocUnsafeSlow(SIZE);
   private length = 0;
 
-  /** `write` may retain the bytes that it receives. */
+  /** The `write` callback may keep the bytes that it is given, because the pipeline never reuses them. */
   constructor(private readonly write: (bytes: Uint8Array) => void) {}
 
-  /** Adds a request. Strings are latin1. */
+  /** Appends a request to the batch. String arguments are encoded as latin1. */
   add(args: readonly (string | Uint8Array)[]): void {
     this.put(`*${args.length}\r\n`);
     for (const arg of args) {

@@ -34,10 +34,10 @@ const ZERO = 48;
 /** The maximum line length: Redis' PROTO_INLINE_MAX_SIZE. */
 const LINE_MAX = 64 * 1024;
 const MULTIBULK_MAX = 0x7fffffff;
-/** The limits for an unauthenticated client: the number of arguments and the size of each. */
+/** The maximum argument count and the maximum argument size in bytes for an unauthenticated client. */
 const MAX_UNAUTHENTICATED_ARGS = 10;
 const MAX_UNAUTHENTICATED_BULK = 16384;
-/** The next request is inline, so it must start a new batch. */
+/** A parser status that ends the batch because the next request is inline and needs a batch of its own. */
 const ANOTHER_BATCH = 2;
 /** Special results of `parseCount`: more input is needed, or the number is invalid. */
 const COUNT_MORE = -2147483648;
@@ -49,15 +49,15 @@ const COUNT_BAD = -2147483647;
 const BULK_MAX = 0x3fffffff;
 /** Request offsets are 32-bit integers, so a buffer cannot be longer than this, regardless of the configuration. */
 export const PRIVATE_MAX = 0x7fff0000;
-/** The digits of -2^63. */
+/** The decimal digits of the smallest 64-bit integer, -2^63, without the sign. */
 const LOWEST = Buffer.from('9223372036854775808');
 /**
- * The initial size of a private buffer, and the maximum number of bytes by which it grows in one step for a command
- * with many small arguments.
+ * `PRIVATE_MIN` is a private buffer's initial size. `GROW_MAX` limits the spare capacity that is added when the buffer
+ * grows for a command with many small arguments.
  */
 const PRIVATE_MIN = 16 * 1024;
 const GROW_MAX = 64 << 20;
-/** Extra space for options after a long value. */
+/** Extra bytes allocated after a large value for trailing options, such as `EX 60` in SET. */
 const TRAILING_BYTES = 256;
 
 export const BATCH = 64;
@@ -71,7 +71,7 @@ export class RequestParser {
   /** The commands parsed by `batch`, followed by the incomplete command, if there is one. */
   readonly reqs: Request[] = [];
   status = NEED_MORE;
-  /** The message of the protocol error, as Redis words it. */
+  /** The last protocol error message, in Redis' wording. */
   error = '';
   unauthenticated = false;
   private pos = 0;
@@ -79,10 +79,10 @@ export class RequestParser {
   private commandStart = 0;
   private argsLeft = 0;
   private bulkLen = -1; // the length of the incomplete bulk string, or -1
-  private scanned = 0; // inline requests: no LF before this offset
-  private filled = 0; // commands parsed by the last batch
-  private inline = false; // the last request parsed was an inline one
-  private kept = false; // reqs[0] is an inline request that was rewound
+  private scanned = 0; // offset at which the search for an inline request's LF resumes
+  private filled = 0; // number of commands parsed in the last batch
+  private inline = false; // true if the last request parsed was inline
+  private kept = false; // true if reqs[0] holds an inline request that was rewound
   private req: Request; // the request being parsed
 
   constructor(
@@ -100,7 +100,9 @@ export class RequestParser {
     this.end = length;
   }
 
-  /** Parses up to BATCH commands into `reqs` and returns their number. `status` holds the reason for stopping. */
+  /**
+   * Parses up to `BATCH` commands into `reqs` and returns the count. Sets `status` to the reason why parsing stopped.
+   */
   batch(): number {
     const reqs = this.reqs;
     if (this.kept) {
@@ -130,7 +132,7 @@ export class RequestParser {
     return n;
   }
 
-  /** Rewinds to request k of the batch, so that it and the following requests are parsed again. */
+  /** Rewinds the parser to `reqs[k]`, so that the next batch starts with that request. */
   rewind(k: number): void {
     if (k < this.filled && this.inline) this.kept = true;
     else if (k < this.filled) this.pos = this.commandStart = this.reqs[k].start;
@@ -147,7 +149,7 @@ export class RequestParser {
     return this.inline && this.filled > 0;
   }
 
-  /** Returns the number of buffered bytes after command k of the last batch. */
+  /** Returns the number of buffered bytes that follow the command `reqs[k]`. */
   bytesAfter(k: number): number {
     if (k + 1 < this.filled) return this.end - this.reqs[k + 1].start;
     return this.end - (this.argsLeft > 0 ? this.commandStart : this.pos);
@@ -223,7 +225,7 @@ export class RequestParser {
     return COMMAND;
   }
 
-  /** Parses "<type><number>\r\n" at pos. */
+  /** Parses an array or bulk string header at `pos`, such as "*3\r\n", and returns its number. */
   private parseCount(what: string): number {
     const buf = this.buf,
       end = this.end;
@@ -283,12 +285,12 @@ export class RequestParser {
     return this.end - this.commandStart;
   }
 
-  /** The number of bytes not yet parsed into arguments. Redis calls them the query buffer. */
+  /** The number of bytes not yet parsed into arguments. This corresponds to Redis' query buffer length. */
   get unparsedBytes(): number {
     return this.end - this.pos;
   }
 
-  /** Returns a copy of the first unparsed bytes, at most `max`. */
+  /** Returns a copy of up to `max` unparsed bytes. */
   unparsed(max: number): Buffer {
     return Buffer.from(this.buf.subarray(this.pos, Math.min(this.end, this.pos + max)));
   }
@@ -359,7 +361,7 @@ export class RequestParser {
     return Math.min(Math.floor(size), PRIVATE_MAX);
   }
 
-  /** Returns a private parser's buffer to the pool, which invalidates its requests. */
+  /** Returns a private parser's buffer to the pool. The parsed requests point into that buffer and become invalid. */
   release(): void {
     this.pool.release(this.buf);
   }

@@ -1,14 +1,14 @@
 /**
- * An incremental parser for the replies of another server. Each RESP3 type is converted to its RESP2 equivalent, as
- * Redis does for RESP2 clients, so callers need only one set of value types.
+ * An incremental parser for another server's replies. Each RESP3 type is converted to its RESP2 equivalent, as Redis
+ * does for RESP2 clients, so callers need only one set of value types.
  *
  *   + $ = , (  ─▶ Buffer                           - !          ─▶ ReplyError
  *   :          ─▶ number, or bigint beyond 2⁵³     #            ─▶ 1 or 0
  *   * ~ >      ─▶ array                            %            ─▶ array of keys and values
  *   $-1 *-1 _  ─▶ null                             | attributes are skipped
  *
- * The parser is safe for untrusted input. It allocates memory only for bytes that have arrived, never for a length that
- * a header declares.
+ * The parser is safe for untrusted input. It allocates memory only for bytes that have arrived, and never preallocates
+ * the length that a header declares.
  */
 
 const CR = 13;
@@ -26,7 +26,7 @@ const FORMAT_LENGTH = 4;
 export class ReplyError {
   constructor(readonly text: string) {}
 
-  /** The first word, such as `MOVED`, `ERR` or `NOAUTH`. */
+  /** The error code, which is the message's first word, such as `MOVED`, `ERR` or `NOAUTH`. */
   get code(): string {
     const end = this.text.indexOf(' ');
     return end === -1 ? this.text : this.text.slice(0, end);
@@ -42,7 +42,9 @@ export interface ReplyParserOptions {
   readonly maxReplyBytes: number;
 }
 
-/** `end` is the offset after the reply. An invalid stream cannot be parsed any further. */
+/**
+ * The result of `parse`. `end` is the offset just past the reply. After an `invalid` result, parsing cannot continue.
+ */
 export type ParseResult =
   | { readonly kind: 'reply' | 'push'; readonly value: Reply; readonly end: number }
   | { readonly kind: 'incomplete' }
@@ -59,7 +61,7 @@ class ProtocolError extends Error {}
 export class ReplyParser {
   /** The type byte of the current element, or '' between elements. */
   private type = '';
-  /** The bytes received so far of the current line or bulk payload. */
+  /** The chunks of the current line or bulk payload that have arrived so far. */
   private parts: Buffer[] = [];
   /** The number of bytes still expected for a bulk payload, including its CRLF. It is 0 while a line is being read. */
   private missing = 0;
@@ -74,8 +76,8 @@ export class ReplyParser {
   }
 
   /**
-   * Parses from `start` to the end of the next reply. The parser copies any bytes that it keeps, so the caller may
-   * reuse `bytes`.
+   * Parses `bytes` from offset `start` until a reply is complete or the input ends. The parser copies any bytes that it
+   * keeps, so the caller may reuse `bytes`.
    */
   parse(bytes: Buffer, start = 0): ParseResult {
     try {
@@ -176,7 +178,10 @@ export class ReplyParser {
     }
   }
 
-  /** A push inside an aggregate is an ordinary element. Redis 7.0 writes such pushes into the reply to EXEC. */
+  /**
+   * Adds a value to the open aggregate, or completes the reply if none is open. A nested push is treated as an ordinary
+   * element, because Redis 7.0 can write pushes inside the reply to EXEC.
+   */
   private append(value: Reply, kind: 'reply' | 'push'): void {
     const parent = this.stack.at(-1);
     if (parent === undefined) this.completed = { kind, value };

@@ -32,7 +32,7 @@ export class ReplyReader {
     });
   }
 
-  /** Parses the whole chunk before it delivers anything, so a handler may call `feed` again. */
+  /** Parses a chunk and delivers its replies. Parsing finishes before delivery starts, so a handler may call `feed`. */
   feed(bytes: Buffer): void {
     if (this.broken) return;
     const reason = this.parse(bytes);
@@ -42,7 +42,7 @@ export class ReplyReader {
     if (reason !== null) this.events.onProtocolError(reason);
   }
 
-  /** Returns the reason why the bytes are invalid, or null. */
+  /** Runs the parser on `bytes`. Returns null, or an error message if the input is invalid. */
   private parse(bytes: Buffer): string | null {
     try {
       this.parser.execute(bytes);
@@ -59,7 +59,7 @@ export class ReplyReader {
 
 class ProtocolError extends Error {}
 
-/** The parser returns integers as decimal strings and all other text as buffers. */
+/** Converts a redis-parser value to a `Reply`. The library returns integers as strings and RESP strings as Buffers. */
 function replyOf(raw: unknown): Reply {
   if (Buffer.isBuffer(raw)) return raw;
   if (typeof raw === 'string') return integerOf(raw);

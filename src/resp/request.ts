@@ -19,10 +19,13 @@ export const MAX_TEXT_BYTES = 16 << 20;
 
 export class Request {
   argc = 0;
-  /** `declare` avoids initialising the fields to undefined, which would make V8 lose their type. */
+  /**
+   * The offset of each argument in `buf`. `off` and `len` use `declare` so that they are never initialised to
+   * undefined, which would make V8 lose track of their type.
+   */
   declare off: Int32Array;
   declare len: Int32Array;
-  /** The offset of the request in `buf`, to which the parser can rewind. */
+  /** The offset at which the request starts in `buf`. The parser uses it to rewind. */
   start = 0;
   /** The command ID, or a negative number if the command is unknown. Set before the handler runs. */
   command = -1;
@@ -30,7 +33,10 @@ export class Request {
   hashed = false;
   hash = 0;
   slot = 0;
-  /** The index of the argument that the prefetcher hashed as a collection member (0 if none), and its hash. */
+  /**
+   * `memberArg` is the index of the argument that the prefetcher hashed as a collection member, or 0 if there is
+   * none. `memberHash` is that argument's hash.
+   */
   memberArg = 0;
   memberHash = 0;
 
@@ -72,7 +78,7 @@ export class Request {
     return this.buf.toString('latin1', this.off[i], this.off[i] + Math.min(this.len[i], MAX_TEXT_BYTES));
   }
 
-  /** A copy of the argument's bytes. */
+  /** Returns a copy of argument `i`. */
   bytes(i: number): Buffer {
     return copyOf(this.buf, this.off[i], this.len[i]);
   }
@@ -82,7 +88,7 @@ export class Request {
     return quotedLength(this.buf, this.off[i], this.len[i]);
   }
 
-  /** Writes the double-quoted argument at p and returns the offset after it. */
+  /** Writes argument `i`, double-quoted and escaped, to `dst` at offset `p`. Returns the end offset. */
   writeQuoted(i: number, dst: Uint8Array, p: number): number {
     return writeQuoted(dst, p, this.buf, this.off[i], this.len[i]);
   }
@@ -122,20 +128,20 @@ export class Request {
     return true;
   }
 
-  /** Returns the total size of the arguments. */
+  /** Returns the combined length of all arguments in bytes. */
   totalBytes(): number {
     let sum = 0;
     for (let i = 0; i < this.argc; i++) sum += this.len[i];
     return sum;
   }
 
-  /** Returns a copy with its own buffer, for example for a blocked client. */
+  /** Returns a copy with its own buffer, for a request that must outlive its handler, such as a blocked command. */
   copy(): Request {
     const buf = Buffer.allocUnsafeSlow(Math.max(8, this.totalBytes()));
     return this.copyTo(buf, viewOf(buf), 0);
   }
 
-  /** Returns a copy whose arguments are stored consecutively in `buf` from offset p. */
+  /** Returns a copy whose arguments are stored consecutively in `buf`, starting at offset `p`. */
   copyTo(buf: Buffer, view: DataView, p: number): Request {
     const copy = new Request(buf, view, this.argc);
     copy.start = p;

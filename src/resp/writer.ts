@@ -28,7 +28,7 @@ const SPILL_SIZE = 1024 * 1024;
 const CRLF16 = 0x0a0d;
 const OK_WORD = 0x0d4b4f2b; // "+OK\r", little endian
 const NIL_WORD = 0x0d312d24; // "$-1\r"
-/** "$0\r\n", ":0\r\n" and "*0\r\n" as little-endian words. A one-digit number is added to the "0". */
+/** "$0\r\n", ":0\r\n" and "*0\r\n" as little-endian words. Adding `n << 8` replaces the "0" with the digit `n`. */
 const BULK_WORD = 0x0a0d3024;
 const INT_WORD = 0x0a0d303a;
 const ARRAY_WORD = 0x0a0d302a;
@@ -40,7 +40,7 @@ export class ReplyWriter {
   view: DataView = viewOf(this.buf);
   pos = 0;
   from = 0;
-  /** 2 or 3: the protocol of the client being served. */
+  /** The current client's protocol version, 2 or 3. */
   resp = 2;
   /**
    * Full buffers that hold the first part of the current client's replies. The rest is in `buf`, starting at `from`.
@@ -54,13 +54,16 @@ export class ReplyWriter {
   maySpill: (bytes: number) => boolean = () => true;
   /** Called before allocating a large buffer. Returns false if there is no memory for it. */
   canAllocate: (bytes: number) => boolean = () => true;
-  /** Called when there is no memory for the replies of the current client. */
+  /** Called when memory for the current client's replies cannot be allocated. */
   onOutOfMemory: () => void = () => {};
   /** True once the replies exceed the client's limit. A handler that writes many elements may then stop early. */
   isOverLimit = false;
   /** The total number of error replies. The dispatcher compares it before and after a command to detect failure. */
   errorCount = 0;
-  /** The length of the last `bulk` payload, which precedes the final CRLF. Commands that move an element reuse it. */
+  /**
+   * The length of the payload that `bulk` wrote last. Commands that move an element use it to find the element's bytes
+   * in the reply, just before the final CRLF.
+   */
   lastBulkLength = 0;
   /** The last error message, for INFO errorstats. */
   lastError = '';
@@ -73,8 +76,8 @@ export class ReplyWriter {
   repeatedErrors = 0;
 
   /**
-   * Ensures space for n more bytes, which can then be written without checks. Returns false only for a large n when
-   * there is no memory, and the caller must then write nothing.
+   * Ensures space for `n` more bytes, which can then be written without bounds checks. Returns false if `n` is large
+   * and memory cannot be allocated. The caller must then skip the write.
    */
   reserve(n: number): boolean {
     return this.pos + n <= this.buf.length || this.grow(n);
@@ -130,7 +133,7 @@ export class ReplyWriter {
     return parts;
   }
 
-  /** Allocates a new buffer, because the old one has grown or is still referenced by a socket. */
+  /** Switches to a new buffer of the base size. Used when the old buffer has grown or a socket still references it. */
   replaceBuffer(): void {
     this.buf = Buffer.allocUnsafeSlow(BASE_SIZE);
     this.view = viewOf(this.buf);
@@ -203,7 +206,7 @@ export class ReplyWriter {
     this.pos += bytes.length;
   }
 
-  /** Writes a safe integer. */
+  /** Writes an integer reply. `n` must be a safe integer. */
   integer(n: number): void {
     this.reserve(MAX_HEADER_BYTES);
     if (n >= 0 && n < 10) {
@@ -294,7 +297,7 @@ export class ReplyWriter {
     const size = 3 + decimalLength(n);
     if (mark < this.spilledBytes) return this.insertSpilled(mark, Buffer.from(`${String.fromCharCode(type)}${n}\r\n`));
     this.reserve(size);
-    if (mark < this.spilledBytes) return this.headerAt(mark, type, n); // `reserve` spilled the marked position
+    if (mark < this.spilledBytes) return this.headerAt(mark, type, n); // `reserve` moved the marked bytes to `spilled`
     const at = this.from + mark - this.spilledBytes;
     this.buf.copyWithin(at + size, at, this.pos);
     this.buf[at] = type;
@@ -344,7 +347,7 @@ export class ReplyWriter {
     this.crlf();
   }
 
-  /** Writes n bytes of `src`, starting at `off`, as a bulk string. `sv` is a DataView of `src`. */
+  /** Writes `n` bytes of `src`, starting at `off`, as a bulk string. `sv` is a DataView of `src`. */
   bulk(src: Uint8Array, sv: DataView, off: number, n: number): void {
     this.lastBulkLength = n;
     if (!this.reserve(n + MAX_HEADER_BYTES)) return;

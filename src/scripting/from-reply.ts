@@ -17,9 +17,9 @@ const DOLLAR = 36;
 const COLON = 58;
 const PLUS = 43;
 const MINUS = 45;
-/** Length of CRLF. */
+/** The length of CRLF in bytes. */
 const END = 2;
-/** Length of a verbatim string's format, such as `txt`. */
+/** The length of a verbatim string's format prefix, such as `txt`. */
 const FORMAT = 3;
 /** Lua stack slots to reserve for each nesting level of a reply. */
 const STACK_SLOTS = 4;
@@ -33,7 +33,7 @@ export class FromReply {
     private readonly values: LuaValues,
   ) {}
 
-  /** Pushes the reply that begins at `at`. */
+  /** Converts the reply at offset `at` of `buf` and pushes the result onto the Lua stack. */
   push(state: number, buf: Buffer, at: number): void {
     this.buf = buf;
     this.at = at;
@@ -91,7 +91,7 @@ export class FromReply {
     }
   }
 
-  /** Parses an integer. Above 2^53 the result is the nearest double, as in C. */
+  /** Parses an integer. Above 2^53 the result is rounded to the nearest double, like a cast in C. */
   private integer(from: number, end: number): number {
     const n = parseInteger(this.buf, from, end - from);
     return Number.isFinite(n) ? n : Number(this.buf.toString('latin1', from, end));
@@ -130,7 +130,7 @@ export class FromReply {
     this.lua.api.lua_setfield(state, -2, this.lua.name('ignore_error_stats_update'));
   }
 
-  /** Pushes a table with one field. */
+  /** Pushes a table with the single field `name`. The `pushValue` callback pushes the field's value. */
   private pushNamed(state: number, name: string, pushValue: () => void): void {
     const { api } = this.lua;
     api.lua_checkstack(state, STACK_SLOTS);

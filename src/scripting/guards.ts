@@ -10,13 +10,13 @@ import { GLOBALS, type Lua, type Native, SHARED, TYPE } from './lua.js';
 const READ_ONLY = 'Attempt to modify a readonly table';
 /** The maximum number of values that `unpack` may return. The size check in standard Lua 5.1 can overflow. */
 const MAX_UNPACKED = 8000;
-/** The first byte of Lua bytecode. Lua does not verify bytecode safely, so it must not be loaded. */
+/** The first byte of precompiled Lua code. Lua's bytecode verifier is unsafe, so bytecode must never be loaded. */
 const BYTECODE = 27;
-/** Lua's error for `setfenv` on a C function. It is also raised for the functions that all scripts share. */
+/** Lua's error message for `setfenv` on a C function. The sandbox also uses it to protect its own functions. */
 const SETFENV_REFUSED = "'setfenv' cannot change environment of given object";
 
 export class Guards {
-  /** Address of Lua's real globals table, the environment of every function that no script defined. */
+  /** The address of Lua's real globals table. This table is the environment of all built-in and sandbox functions. */
   private readonly outside: number;
   private getEnvironment: Native = () => 0;
 
@@ -79,7 +79,7 @@ export class Guards {
     return original(state);
   }
 
-  /** Compiles source code and rejects bytecode. For this guard, `SHARED` is the environment of the compiled chunk. */
+  /** Wraps `loadstring` to reject bytecode. The compiled chunk gets the `SHARED` upvalue as its environment. */
   private load(state: number, original: Native): number {
     const { api } = this.lua;
     const at = this.lua.stringArgument(state, 1);
@@ -89,7 +89,7 @@ export class Guards {
       return 2;
     }
     const count = original(state);
-    if (count !== 1) return count; // failure: nil and an error message
+    if (count !== 1) return count; // compilation failed, so the results are nil and an error message
     api.lua_pushvalue(state, SHARED);
     api.lua_setfenv(state, -2);
     return 1;

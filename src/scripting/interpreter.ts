@@ -44,7 +44,7 @@ const SUSPENDED: SliceResult = { kind: 'suspended' };
 const OUT_OF_MEMORY: ScriptError = { text: 'ERR not enough memory', location: '', isCounted: false };
 
 const YIELD = 1;
-/** LUA_MASKRET and LUA_MASKCOUNT. The count hook is driven by the work counter of lua-loops.ts. */
+/** The hook masks LUA_MASKRET and LUA_MASKCOUNT. The work counter in lua-loops.ts triggers the count hook. */
 const ON_RETURN = 2;
 const ON_COUNT = 8;
 /** LUA_HOOKCOUNT, the event number in lua_Debug. */
@@ -79,7 +79,7 @@ export class Interpreter {
   private readonly globals: number;
   private readonly hide: number;
   private readonly offer: number;
-  /** Registry references to the metatable of `env`, and to the globals table that its `__index` normally points to. */
+  /** Registry references to the sandbox environment's metatable and to the full globals table, its usual `__index`. */
   private readonly envMetatable: number;
   private readonly allNames: number;
   /**
@@ -88,7 +88,7 @@ export class Interpreter {
    */
   private offered = 0;
   private startedAt = 0;
-  /** True between `begin` and the first `resume`, which can then skip reading the clock. */
+  /** True between `begin` and the first `resume`. That `resume` reuses `startedAt` instead of reading the clock. */
   private isFresh = false;
   /** The source location at which the script was last suspended, formatted for error messages. */
   location = '';
@@ -104,7 +104,7 @@ export class Interpreter {
     private readonly hardLimitMs: number,
     /** The value of `lua-enable-deprecated-api`. */
     hasDeprecatedApi: boolean,
-    /** Pushes a table of the libraries by global name: redis, cjson, … */
+    /** Pushes a table that maps global names, such as `redis` and `cjson`, to their libraries. */
     pushLibraries: (state: number) => void,
   ) {
     const { api, state } = lua;
@@ -198,7 +198,7 @@ export class Interpreter {
 
   // ── execution ─────────────────────────────────────────────────────────────
 
-  /** Pops the top of the main thread's stack into a global (KEYS or ARGV). */
+  /** Pops a value from the main thread's stack and assigns it to the global `name` (KEYS or ARGV). */
   setGlobal(name: string): void {
     const { api, state } = this.lua;
     api.lua_setfield(state, this.globals, this.lua.name(name));
@@ -254,7 +254,7 @@ export class Interpreter {
     return { kind: 'failed', error };
   }
 
-  /** Abandons the current thread. The script cannot catch this with pcall. */
+  /** Aborts the script by discarding its Lua thread. No error is raised, so pcall cannot prevent the abort. */
   drop(): void {
     if (this.thread === 0) return;
     this.lua.api.luaL_unref(this.lua.state, REGISTRY, this.threadRef);
@@ -329,7 +329,7 @@ export class Interpreter {
 
   private onHook(thread: number, record: number): void {
     const { api, view } = this.lua;
-    // This is a return event. The function may have been a C function, so try to suspend at the next instruction.
+    // On a return event, the script may just have left a C function, so try to suspend it at the next instruction.
     if (view.getUint32(record, true) !== COUNTED) return this.hookAt(thread, ON_COUNT, 0);
     const now = this.now();
     if (now < this.deadline) return this.lua.hookAfter(ROUNDS);

@@ -71,14 +71,16 @@ export class LuaValues {
   push(state: Address, value: Address): void {
     const { view } = this.lua;
     const at = view.getUint32(state + STATE_TOP, true);
-    // Copy as two integers, because a pointer can look like a NaN, whose bits a float copy may change.
+    // Copy the payload as two integers. Copying it as a double could corrupt a pointer whose bits look like a NaN.
     view.setInt32(at, view.getInt32(value, true), true);
     view.setInt32(at + HALF, view.getInt32(value + HALF, true), true);
     view.setInt32(at + VALUE_TYPE, view.getInt32(value + VALUE_TYPE, true), true);
     view.setUint32(state + STATE_TOP, at + VALUE_BYTES, true);
   }
 
-  /** Pushes a number without a stack check. A native function has 20 free slots (LUA_MINSTACK). */
+  /**
+   * Pushes a number without checking for stack space. Lua guarantees a native function 20 free slots (LUA_MINSTACK).
+   */
   pushNumber(state: Address, n: number): void {
     const { view } = this.lua;
     const at = view.getUint32(state + STATE_TOP, true);
@@ -87,7 +89,7 @@ export class LuaValues {
     view.setUint32(state + STATE_TOP, at + VALUE_BYTES, true);
   }
 
-  // ── a value ───────────────────────────────────────────────────────────────
+  // ── values ────────────────────────────────────────────────────────────────
 
   type(value: Address): number {
     return this.lua.view.getInt32(value + VALUE_TYPE, true);
@@ -161,7 +163,7 @@ export class LuaValues {
     return NOTHING;
   }
 
-  /** Whether a table has an array part of exactly this size, an empty hash part and no metatable. */
+  /** Whether a table has an array part of exactly `length` slots, an empty hash part and no metatable. */
   isPlainList(table: Address, length: number): boolean {
     if (this.arrayLength(table) !== length || this.nodeCount(table) !== 1) return false;
     const { view } = this.lua;
@@ -182,20 +184,20 @@ export class LuaValues {
     return view.getUint32(view.getUint32(table, true) + TABLE_ARRAY, true) + (i - 1) * VALUE_BYTES;
   }
 
-  /** Returns the size of a table's hash part. An empty node has a nil value. */
+  /** Returns the number of nodes in a table's hash part, including unused nodes, whose value is nil. */
   nodeCount(table: Address): number {
     const { view } = this.lua;
     return 1 << view.getUint8(view.getUint32(table, true) + TABLE_NODES_LOG);
   }
 
-  /** Returns the address of a node, which is also the address of its value. */
+  /** Returns the address of hash node `i`. A node starts with its value, so this is also the value's address. */
   node(table: Address, i: number): Address {
     const { view } = this.lua;
     return view.getUint32(view.getUint32(table, true) + TABLE_NODES, true) + i * NODE_BYTES;
   }
 
-  // The following methods number a table's slots in the order of Lua's `next`: first the array part, then the hash
-  // nodes.
+  // In the following methods, a position is a 1-based slot number in the order of Lua's `next`: first the array part,
+  // then the hash nodes.
 
   /** Returns the first position at or after `i` that holds a value, or 0 if there is none. */
   nextPosition(table: Address, i: number): number {
@@ -220,7 +222,7 @@ export class LuaValues {
     return this.type(value) === TYPE.NIL ? NOTHING : value;
   }
 
-  /** Returns the key at a position, or NOTHING in the array part, where the key equals the position. */
+  /** Returns the address of the key at `position`. Returns NOTHING for the array part, whose keys are not stored. */
   keyAt(table: Address, position: number): Address {
     const numbered = this.arrayLength(table);
     return position <= numbered ? NOTHING : this.node(table, position - numbered - 1) + NODE_KEY;

@@ -53,9 +53,9 @@ const PAGE = 65_536;
 const SCRATCH_BYTES = 64 * 1024;
 /** Strings up to this length are copied with a loop, which is faster than creating a subarray. */
 const SHORT_BYTES = 128;
-/** Memory grows by at least 25%, because each growth requires new views. */
+/** Memory grows by at least 25% at a time, because `u8` and `view` must be recreated whenever it grows. */
 const GROWTH = 1.25;
-/** Space for the C strings that `name` creates. They are constants of this program, about 3 KiB in total. */
+/** The space reserved for the C strings that `name` creates. These strings are constants and total about 3 KiB. */
 const STATIC_BYTES = 16 * 1024;
 const GC_COLLECT = 2;
 const GC_COUNT = 3;
@@ -63,9 +63,7 @@ const GC_COUNT = 3;
 const FREE_LIST = 0;
 /** `collectGarbage` runs a full collection once the memory in use has grown by a quarter plus this many bytes. */
 const GARBAGE_BYTES = 32 * 1024 * 1024;
-/**
- * The number of iterations of a C loop between two timeout checks. That many iterations take well under a millisecond.
- */
+/** The number of C loop iterations between timeout checks. This many iterations take well under a millisecond. */
 const ROUNDS = 100_000;
 
 /** WebAssembly signatures of the callbacks: parameter count and types, then result count and types. 127 is i32. */
@@ -96,16 +94,16 @@ export class Lua {
   private readonly called: ((a: number, b: number) => void)[] = [];
   private readonly enter: number;
   private readonly scratch: Address;
-  /** The address of the out-parameter for string lengths. */
+  /** The address at which Lua's C API stores the length of a returned string. */
   private readonly lengthAt: Address;
   private readonly names = new Map<string, Address>();
   private staticAt: Address;
   private readonly staticEnd: Address;
   /** The C stack pointer when no call is in progress. */
   private readonly stackBase: number;
-  /** Memory in use after the last full collection. */
+  /** The number of bytes in use after the last full garbage collection. */
   private liveBytes = 0;
-  /** True if a failed allocation caused the last full collection. */
+  /** True if the last full garbage collection was triggered by a failed allocation. */
   private wasFull = false;
   private readonly kept = new Map<string, number>();
 
@@ -221,7 +219,7 @@ export class Lua {
     this.view.setInt32(WORK, -rounds, true);
   }
 
-  /** Adds work done in JavaScript to the counter that triggers the hook. */
+  /** Counts work done in JavaScript as `rounds` loop iterations, so that the hook runs sooner. */
   addWork(rounds: number): void {
     this.view.setInt32(WORK, Math.min(0, this.view.getInt32(WORK, true) + rounds), true);
   }
@@ -253,7 +251,7 @@ export class Lua {
   // ── native functions ──────────────────────────────────────────────────────
 
   /**
-   * Dispatches a call from Lua to a native function. The function's number is the first upvalue of the called closure.
+   * Dispatches a call from Lua to a native function. The closure's first upvalue is the function's index in `natives`.
    */
   private run(state: Address): number {
     const { view } = this;
@@ -262,20 +260,17 @@ export class Lua {
     return this.natives[view.getFloat64(closure + CLOSURE_UPVALUES, true)]!(state);
   }
 
-  /**
-   * Registers a native function and returns its number. The number can be used to create several closures for the
-   * function.
-   */
+  /** Registers a native function and returns its index in `natives`. Several closures can share one index. */
   register(native: Native): number {
     return this.natives.push(native) - 1;
   }
 
-  /** Returns the C function at index `i`, so that a native function can call it with its own arguments. */
+  /** Returns the C function at stack index `i`. A native wrapper can call it directly to forward the Lua arguments. */
   nativeAt(state: Address, i: number): Native {
     return this.emscripten.__indirect_function_table.get(this.api.lua_tocfunction(state, i)) as Native;
   }
 
-  /** Pushes a function that scripts can call. */
+  /** Registers a native function and pushes a Lua closure that calls it. */
   pushNative(state: Address, native: Native): void {
     this.api.lua_pushnumber(state, this.register(native));
     this.api.lua_pushcclosure(state, this.enter, 1);
@@ -346,8 +341,8 @@ export class Lua {
   }
 
   /**
-   * Returns the address of the string at index `i` and sets `lastLength`. A number is converted in place. Returns 0 for
-   * any other type.
+   * Returns the address of the string at stack index `i` and sets `lastLength`. A number is first converted to a string
+   * in place. Returns 0 for any other type.
    */
   stringAt(state: Address, i: number): Address {
     return this.api.lua_tolstring(state, i, this.lengthAt);
@@ -407,13 +402,13 @@ export class Lua {
     try {
       this.api.lua_pushlstring(state, at, length);
     } finally {
-      this.api.free(at); // free it even if Lua fails to allocate its copy
+      this.api.free(at); // free our copy even if Lua fails to allocate the string
     }
   }
 
   // ── compilation and memory ────────────────────────────────────────────────
 
-  /** Compiles a chunk and pushes its function. Returns null, or the error. Callers must reject bytecode. */
+  /** Compiles a chunk and pushes the function. Returns null or an error message. Callers must reject bytecode. */
   load(code: Uint8Array, name: string): string | null {
     const { api, state } = this;
     const at = api.malloc(code.length + 1);
@@ -438,7 +433,7 @@ export class Lua {
     }
     this.wasFull = this.hasRunOutOfMemory;
     this.releaseBuffers();
-    // Repeat, because each collection only halves the buffer that Lua uses for string concatenation.
+    // Collect repeatedly, because each collection shrinks Lua's string concatenation buffer only by half.
     do {
       this.liveBytes = this.usedBytes;
       this.protect(() => this.api.lua_gc(this.state, GC_COLLECT, 0));

@@ -35,7 +35,7 @@ export class Rand48 {
   }
 }
 
-/** math.random: returns a number in [0, 1), or an integer in the given range. */
+/** Implements math.random. Returns a number in [0, 1), or an integer if the script passes a range. */
 export function random(lua: Lua, state: number, rng: Rand48): number {
   const { api } = lua;
   const count = api.lua_gettop(state);

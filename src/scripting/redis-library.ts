@@ -20,12 +20,15 @@ export interface CommandReply {
   readonly at: number;
 }
 
-/** The part of the node that scripts use. */
+/** The server operations that the `redis` table needs. */
 export interface ScriptApi {
-  /** Runs a command. Returns its reply, or the error if the command is rejected. Call `done` after reading a reply. */
+  /**
+   * Runs a command and returns its reply, or an error message if the command is rejected. The caller must call `done`
+   * after reading a reply.
+   */
   run(request: Request): CommandReply | string;
   done(): void;
-  /** `level` is one of the redis.LOG_* constants, and `text` is latin1. */
+  /** Implements redis.log. `level` is one of the redis.LOG_* constants, and `text` is a latin1 string. */
   log(level: number, text: string): void;
   /** Implements redis.setresp: selects the protocol version of command replies. */
   setProtocol(resp: 2 | 3): void;
@@ -69,7 +72,7 @@ export class RedisLibrary {
     this.fromReply = new FromReply(lua, this.values);
   }
 
-  /** Pushes the `redis` table. Scripts get a few more functions than library functions do. */
+  /** Pushes the `redis` table. Only EVAL scripts get `replicate_commands`, `breakpoint` and `debug`. */
   push(state: number, kind: 'scripts' | 'functions'): void {
     this.lua.pushNatives(state, { ...this.natives(), ...(kind === 'scripts' ? this.forScripts() : {}) });
     this.pushConstants(state, { ...LOG_LEVEL, ...REPL_FLAGS, ...VERSION });
@@ -273,7 +276,7 @@ export class RedisLibrary {
   }
 }
 
-/** Prefixes a one-word error with `ERR`, and trims line breaks around the message. */
+/** Trims line breaks around an error message. A single-word message has no error code, so it gets the prefix `ERR`. */
 function withCode(text: string): string {
   const code = text.slice(0, text.indexOf(' ') + 1);
   let [from, to] = [code.length, text.length];

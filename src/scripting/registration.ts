@@ -14,7 +14,7 @@ import { SCRIPT_FLAG } from './shebang.js';
 export interface Registered {
   readonly name: string;
   readonly chunk: Chunk;
-  /** Bits of SCRIPT_FLAG. */
+  /** A bitmask of `SCRIPT_FLAG` values. */
   readonly flags: number;
   readonly description: string | null;
 }
@@ -28,8 +28,8 @@ const ABOVE_ITEM = -2;
 export class Registration {
   private readonly found = new Map<string, Registered>();
   /**
-   * True while a library is loading. A function that has kept a reference to `register_function` cannot call it
-   * afterwards.
+   * True while a library is loading. This prevents a function from saving a reference to `register_function` and
+   * calling it later.
    */
   isOpen = false;
 
@@ -69,8 +69,8 @@ export class Registration {
   }
 
   /**
-   * Registers a function from the table at stack index 1. Fields are read in iteration order, so that the same invalid
-   * field is reported as in Redis.
+   * Registers a function from the named arguments in the table at stack index 1. Fields are read in iteration order, so
+   * if several are invalid, the error names the same field as in Redis.
    */
   private registerNamed(state: number): void {
     const { api } = this.lua;

@@ -19,7 +19,7 @@ export const NOT_COMPILED: Chunk = 0;
 export interface Program {
   /** The name used in errors: a script's lower-case SHA-1 digest, or a function's name. */
   readonly name: string;
-  /** Bits of SCRIPT_FLAG. */
+  /** A bitmask of `SCRIPT_FLAG` values. */
   readonly flags: number;
   /** The registry reference to the compiled function. */
   chunk: Chunk;
@@ -29,7 +29,7 @@ export interface Script extends Program {
   readonly code: Buffer;
 }
 
-/** An entry of the digest index. The DataView is used to compare four hexadecimal digits at a time. */
+/** An entry in the digest index. `digest` is a DataView so that four hexadecimal digits can be compared at once. */
 interface Known {
   readonly script: Script;
   readonly digest: DataView;
@@ -41,7 +41,7 @@ const WORD_CHARS = 4;
 const SMALL = 0x20202020;
 const SMALL_BYTE = 0x20;
 const LETTER_A = 97;
-/** Estimated memory overhead per script. */
+/** The estimated memory overhead per script, in bytes. */
 const SCRIPT_BYTES = 200;
 
 export class ScriptCache {
@@ -50,7 +50,7 @@ export class ScriptCache {
   private count = 0;
   bytes = 0;
 
-  /** Finds a script by its source, which is the `length` bytes at `offset` and has the given hash. */
+  /** Finds a script by its source code, given as `length` bytes at `offset` in `buf`. `hash` is the source's hash. */
   findText(buf: Buffer, offset: number, length: number, hash: number): Script | null {
     for (const script of this.byText.get(hash) ?? [])
       if (script.code.length === length && script.code.compare(buf, offset, offset + length) === 0) return script;
@@ -74,7 +74,7 @@ export class ScriptCache {
     this.bytes += script.code.length + SCRIPT_BYTES;
   }
 
-  /** Called when the Lua instance that compiled the scripts is discarded. */
+  /** Marks every script as not compiled. Called when the Lua instance is discarded. */
   forgetChunks(): void {
     for (const scripts of this.byText.values()) for (const script of scripts) script.chunk = NOT_COMPILED;
   }

@@ -35,7 +35,7 @@ export function readShebang(code: Uint8Array): Shebang | string {
   if (code[0] !== MARK.charCodeAt(0) || code[1] !== MARK.charCodeAt(1)) return { flags: UNDECLARED, from: 0 };
   const end = code.indexOf(LF);
   if (end < 0 || code.subarray(0, end).includes(0)) return 'Invalid script shebang';
-  // The line is split like a line of redis.conf: at any white space, and with quotes.
+  // Split the line like a redis.conf line: white space separates arguments, and arguments may be quoted.
   const words = splitArguments(code.subarray(0, end));
   if (words === null) return 'Invalid engine in script shebang';
   const [engine, ...options] = words.map((word) => cString(word.toString('latin1')));

@@ -43,7 +43,7 @@ export class ToReply {
 
   constructor(
     private readonly lua: Lua,
-    /** Counts an error in the statistics. One reply can contain several errors. */
+    /** Records an error in the error statistics. It may be called several times for one reply. */
     private readonly noteError: (text: string) => void,
   ) {
     const values = (this.values = new LuaValues(lua));
@@ -91,7 +91,7 @@ export class ToReply {
     else reply.nil();
   }
 
-  /** Handles a table with a type field such as `err` or `map`. Returns false if it has none. */
+  /** Writes a table that has a special field such as `err` or `map`. Returns false for an ordinary table. */
   private writeNamed(table: number, depth: number, reply: ReplyWriter): boolean {
     const { values, names } = this;
     const { STRING, NUMBER, TABLE } = TYPE;
@@ -149,7 +149,7 @@ export class ToReply {
     if (count > 0) this.push(table, depth, ARRAY, count);
   }
 
-  /** Starts a map, or a set of the table's keys. Iteration covers the array part and then the hash nodes. */
+  /** Writes a map or set header and pushes a frame for the entries. A set consists of the table's keys. */
   private openPairs(table: number, depth: number, kind: number, reply: ReplyWriter): void {
     const positions = this.values.arrayLength(table) + this.values.nodeCount(table);
     let count = 0;
@@ -173,7 +173,7 @@ export class ToReply {
     this.end = at;
   }
 
-  /** Like `writeItems` for maps and sets. Each position takes two steps: the key, then the value. */
+  /** Writes the entries of the innermost map or set. Odd values of `i` select a key, and even ones select its value. */
   private writePairs(reply: ReplyWriter): void {
     const { open, end } = this;
     const at = end - FIELDS;
@@ -217,7 +217,7 @@ export function cString(text: string): string {
   return end < 0 ? text : text.slice(0, end);
 }
 
-/** Writes a double like C's cast to `long long`. An out-of-range value becomes LLONG_MIN. */
+/** Writes a double as an integer reply, truncated like a C cast. An out-of-range value becomes LLONG_MIN. */
 function writeInteger(n: number, reply: ReplyWriter): void {
   const whole = Math.trunc(n);
   if (Number.isSafeInteger(whole)) reply.integer(whole + 0);

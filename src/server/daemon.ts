@@ -13,7 +13,7 @@ import type { Log } from './logger.js';
 const BACKGROUND_VARIABLE = 'SEXTET_IN_BACKGROUND';
 const DEFAULT_PID_FILE = '/var/run/redis.pid';
 
-/** Returns true if a background process was started, in which case this one must exit. */
+/** Starts a background process if `daemonize` is enabled. Returns true if the current process must now exit. */
 export function daemonize(config: Config): boolean {
   if (!config.daemonize || isInBackground()) return false;
   const [, script = '', ...args] = process.argv;
@@ -45,7 +45,7 @@ export function writePidFile(config: Config): void {
   try {
     writeFileSync(path, `${process.pid}\n`);
   } catch {
-    return; // as in Redis, this does not prevent startup
+    return; // as in Redis, the server starts even if the pid file cannot be written
   }
   process.on('exit', () => rmSync(path, { force: true }));
 }

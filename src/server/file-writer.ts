@@ -17,7 +17,7 @@ import { asFileError } from './file-error.js';
 
 const PROGRAM = 'cat';
 const SYNC_EVERY_BYTES = 4 * 1024 * 1024;
-/** The size of a reusable write buffer, slightly larger than a typical write. */
+/** The size of each reusable write buffer. It is slightly larger than a typical write. */
 const BUFFER_BYTES = 64 * 1024;
 const NEW_FILE = constants.O_WRONLY | constants.O_CREAT | constants.O_TRUNC | (constants.O_NOFOLLOW ?? 0);
 
@@ -118,7 +118,7 @@ abstract class BackgroundWriter implements FileWriter {
   /** Stops the writing process, if there is one. */
   protected abstract stop(): void;
 
-  /** Closes the file. Errors are ignored: a caller that needs the file has synced it. */
+  /** Closes the file. Close errors are ignored, because a successfully written file has already been fsynced. */
   protected abstract close(): void;
 
   /** Closes the file as soon as no sync is in progress. */
@@ -171,7 +171,7 @@ class ProcessWriter extends BackgroundWriter {
     ended: (end: WriterResult) => void,
   ) {
     super(child.stdin, parts, ended);
-    child.stdin?.on('error', () => {}); // EPIPE; `close` reports the cause
+    child.stdin?.on('error', () => {}); // ignore EPIPE; the `close` event reports the cause
     child.stderr?.on('data', (text: Buffer) => (this.stderrText += text.toString()));
     child.on('close', (code, signal) => this.closed(code, signal));
   }
@@ -205,7 +205,7 @@ class ThreadWriter extends BackgroundWriter {
 
   protected stop(): void {}
 
-  /** The stream waits for a write in progress before it closes the file. */
+  /** Destroys the stream, which closes the file once any pending write has completed. */
   protected close(): void {
     this.stream.destroy();
   }

@@ -27,13 +27,13 @@ import { takeLock } from './lock/file-lock.js';
 import { RealLogFile, WindowsLogFile } from './log-file.js';
 import { systemPath } from './system-path.js';
 
-/** O_NOFOLLOW prevents a planted symbolic link from redirecting the write. */
+/** Flags for creating a file. O_NOFOLLOW prevents an attacker from redirecting the write with a symbolic link. */
 const CREATE = constants.O_WRONLY | constants.O_CREAT | constants.O_TRUNC | (constants.O_NOFOLLOW ?? 0);
 
 /** Flags for a new AOF. O_APPEND keeps writes at the end of the file even after a truncation. */
 const NEW_LOG = CREATE | constants.O_APPEND;
 
-/** Flags for opening a file of any type only to keep it open while it is unlinked. See `release`. */
+/** Flags for holding a file of any type open while it is unlinked. See `release`. */
 const KEEP = constants.O_RDONLY | (constants.O_NONBLOCK ?? 0) | (constants.O_NOFOLLOW ?? 0);
 
 const APPEND = constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND | (constants.O_NOFOLLOW ?? 0);
@@ -41,7 +41,7 @@ const APPEND = constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND | (co
 export class RealFiles implements Files {
   private hasWarnedDirFsync = false;
 
-  /** `note` receives warnings about file system limitations. */
+  /** The `note` callback logs warnings about file system limitations. */
   constructor(
     private readonly note: (text: string) => void = () => {},
     private readonly isWindows = process.platform === 'win32',
@@ -189,8 +189,8 @@ export class RealFiles implements Files {
 }
 
 /**
- * Runs an action that unlinks a file, and keeps the file open while it does. The OS then frees the disk blocks during
- * the asynchronous close, off the main thread. This matters because freeing a 200 MB file took 600 ms.
+ * Holds a file open while `action` unlinks it. The OS then frees the disk blocks during the asynchronous close, off the
+ * main thread. Freeing a 200 MB file took 600 ms, which would otherwise block the event loop.
  */
 function release(path: string, action: () => void): void {
   let file: number | null = null;

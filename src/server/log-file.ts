@@ -25,7 +25,10 @@ export class RealLogFile implements AppendFile {
 
   constructor(protected readonly file: number) {}
 
-  /** Retries after a short write. Returns the number of bytes written, and throws only if none were. */
+  /**
+   * Appends `bytes`, retrying after short writes. Returns the number of bytes written. Throws only if an error occurs
+   * before the first byte is written.
+   */
   append(bytes: Uint8Array): number {
     let written = 0;
     try {
@@ -83,15 +86,15 @@ export class RealLogFile implements AppendFile {
 }
 
 /**
- * A log file whose descriptor has no O_APPEND. On Windows that flag removes the right to write existing data, and
- * `ftruncate` then fails with EPERM.
+ * An append-only file that is opened without O_APPEND. On Windows that flag drops the permission to modify existing
+ * data, so `ftruncate` would fail with EPERM.
  */
 export class WindowsLogFile extends RealLogFile {
   protected override endPosition(): number {
     return fstatSync(this.file).size;
   }
 
-  /** Closes synchronously: the caller may replace the file next, which fails while it is open. */
+  /** Closes the file synchronously, because the caller may replace it next and Windows cannot replace an open file. */
   protected override closeDescriptor(): void {
     try {
       closeSync(this.file);

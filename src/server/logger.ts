@@ -16,11 +16,11 @@ const MARKS: Record<number, string> = { 20: '.', 30: '-', 35: '*', 40: '#' };
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
 
 export interface LogOptions {
-  /** An empty path means stdout. */
+  /** The path of the log file, or an empty string for stdout. */
   readonly path: string;
   readonly level: LogLevel;
   readonly format: 'text' | 'json';
-  /** Returns the role character. Called for each line. */
+  /** Returns the role character for the line prefix. It is called for each line, because the role can change. */
   readonly role: () => string;
 }
 
@@ -54,7 +54,7 @@ export class Log implements LogSink {
     return pino({ ...options, timestamp: false }, new RedisLines(this.destination, role));
   }
 
-  /** `message` is a byte string, and may contain whatever a client or a peer has sent. */
+  /** Logs a message. `message` is a byte string and may contain untrusted data from a client or peer. */
   log(level: LogLevel, message: string): void {
     if (!this.logger.isLevelEnabled(level)) return;
     const text = displayText(message);
@@ -79,7 +79,7 @@ export class Log implements LogSink {
 
 /** A pino destination that writes Redis' line format. */
 class RedisLines {
-  /** Filled in by pino before `write`. */
+  /** pino sets `lastLevel` and `lastMsg` before each call to `write`. */
   lastLevel = 0;
   lastMsg = '';
   private second = -1;
@@ -95,7 +95,7 @@ class RedisLines {
   write(): void {
     const mark = MARKS[this.lastLevel] ?? '*';
     const prefix = `${process.pid}:${this.role()} ${this.stamp()} ${mark} `;
-    // Every line gets the prefix, so a message cannot imitate a line of another process, time or level.
+    // Prefix every line of the message, so that embedded newlines cannot be used to forge log entries.
     this.destination.write(`${prefix}${this.lastMsg.replaceAll('\n', `\n${prefix}`)}\n`);
   }
 

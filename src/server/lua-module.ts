@@ -1,8 +1,8 @@
 /**
- * Loads the Lua 5.1 WebAssembly module from the build output. When running from source, it patches the module of the
- * npm package instead.
+ * Loads the Lua 5.1 WebAssembly module from the build output. When sextet runs from source, the npm package's module is
+ * loaded and patched instead.
  *
- * Compiling takes a few milliseconds, so it is deferred until the first script.
+ * Compilation takes a few milliseconds, so it is deferred until the first script runs.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';

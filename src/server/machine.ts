@@ -38,7 +38,7 @@ function closeLostTerminals(): void {
   });
 }
 
-/** Installs the signal handlers. Returns a function that sets the receiver of shutdown signals. */
+/** Installs the signal handlers. Returns a function that registers the callback for shutdown signals. */
 export function installSignalHandlers(): (receive: (signal: ShutdownSignal) => void) => void {
   let receive: (signal: ShutdownSignal) => void = () => process.exit(0);
   closeLostTerminals();

@@ -1,7 +1,8 @@
 /**
- * The entry point of `sextet-server`. Startup order:
+ * The entry point of `sextet-server`.
  *
- *   command line ▸ working directory ▸ log ▸ nodes.conf ▸ listeners ▸ "Ready to accept connections"
+ * The server parses the command line, changes to its working directory and opens the log. It then loads nodes.conf in
+ * cluster mode, opens the listeners and logs "Ready to accept connections".
  */
 import { rmSync } from 'node:fs';
 import type { Server } from 'node:net';
@@ -103,7 +104,7 @@ async function start(setSignalReceiver: ReturnType<typeof installSignalHandlers>
   reclaimMemory(node);
 }
 
-/** The log lines that announce readiness. Tools wait for them. */
+/** Returns the "ready to accept connections" log lines. External tools wait for these exact texts. */
 function readyLines({ port, tlsPort, bind, unixsocket }: Config): string[] {
   const lines = (port !== 0 || tlsPort !== 0) && bind.length > 0 ? ['Ready to accept connections'] : [];
   if (unixsocket !== '') lines.push(`The server is now ready to accept connections at ${unixsocket}`);

@@ -1,8 +1,10 @@
-/** The production `Host`: a node's only access to real clocks, randomness, timers, sockets and files. */
+/**
+ * The production `Host`. A node accesses real clocks, randomness, timers, sockets and files only through this class.
+ */
 import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { arch, freemem, release, totalmem, type } from 'node:os';
-import { performance } from 'node:perf_hooks'; // the global is a slower getter
+import { performance } from 'node:perf_hooks'; // faster than the global, which is a getter
 import { byteString, decodeText } from '../base/text.js';
 import type { Files, Host, LinkEvents, LogSink, OomScores, ProcessInfo, StreamAddress, Timer } from '../base/host.js';
 import type { WasmModule } from '../base/host.js';
@@ -80,7 +82,7 @@ export class RealHost implements Host {
     );
   }
 
-  /** Logs an unusable source address only once, because links reconnect repeatedly. */
+  /** Warns that the source address is unusable. Links reconnect repeatedly, so each address is logged only once. */
   private connectsWithout(from: string, reason: string): void {
     if (this.missing.has(from)) return;
     this.missing.add(from);
@@ -121,8 +123,8 @@ const OOM_SCORES: OomScores = {
 };
 
 /**
- * Returns the path of a process's OOM score. Uses /proc/self where possible, since /proc may belong to another pid
- * namespace.
+ * Returns the path of a process's oom_score_adj file. The current process uses /proc/self, because /proc may belong to
+ * another pid namespace.
  */
 function oomScoreFile(pid: number): string {
   return `/proc/${pid === process.pid ? 'self' : pid}/oom_score_adj`;

@@ -17,8 +17,8 @@ type Kind = Supervisor['kind'];
 
 const PROGRAM = 'systemd-notify';
 /**
- * A word that identifies a harmless systemd-notify error: the message was sent, but the program could not wait for
- * systemd to process it.
+ * An error from systemd-notify that contains this word is harmless. The message was sent, but the program could not
+ * wait for systemd to process it.
  */
 const AFTERWARDS = 'barrier';
 const TIMEOUTS =

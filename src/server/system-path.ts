@@ -3,9 +3,9 @@ import { existsSync } from 'node:fs';
 import { decodeText, isAscii } from '../base/text.js';
 
 /**
- * Earlier releases encoded `dbfilename`, `appendfilename`, `appenddirname` and `cluster-config-file` as UTF-8 twice, so
- * `clé.rdb` was stored as `clÃ©.rdb`. If only the doubly encoded name exists on disk, it is still used. Otherwise an
- * upgraded server would start without its data.
+ * Earlier sextet releases encoded `dbfilename`, `appendfilename`, `appenddirname` and `cluster-config-file` as UTF-8
+ * twice, so `clé.rdb` was stored as `clÃ©.rdb`. If only the double-encoded name exists on disk, this function returns
+ * that name, so that an upgraded server still finds its data.
  */
 export function systemPath(bytes: string): string {
   if (isAscii(bytes)) return bytes;

@@ -6,8 +6,7 @@
 import type { Lua, Native } from '../lua.js';
 
 /**
- * Adding this constant to a double rounds it to an integer and puts the integer's low 32 bits at the end of the
- * mantissa.
+ * Adding this constant to a double rounds the double to an integer and leaves the result in the mantissa's low 32 bits.
  */
 const ROUNDING_BIAS = 2 ** 52 + 2 ** 51;
 const SCRATCH = new DataView(new ArrayBuffer(8));
@@ -72,7 +71,7 @@ export class Bit {
     return this.give(state, result);
   }
 
-  /** bit.tohex: returns the last `count` hexadecimal digits, in upper case if the count is negative. */
+  /** Implements bit.tohex. Returns the lowest `count` hexadecimal digits, in upper case if `count` is negative. */
   private toHex(state: number): number {
     const { lua } = this;
     const bits = this.bits(state, 1);

@@ -81,8 +81,8 @@ export class Cmsgpack {
   }
 
   /**
-   * Unpacks all values if `limit` and `offset` are 0. Otherwise the first result is the offset of the next value, or -1
-   * at the end of the input.
+   * Unpacks up to `limit` values, starting at byte `offset`. The first result is the next value's offset, or -1 at the
+   * end of the input. If `limit` and `offset` are both 0, all values are unpacked and no offset is returned.
    */
   private unpack(state: number, limit: number, offset: number): number {
     const { lua, unpacker } = this;

@@ -10,7 +10,7 @@
 const WORD = 2 ** 32;
 const BEYOND = 2 ** 63;
 
-/** The result of the last split: a signed high half and an unsigned low half. */
+/** Holds the result of the last `split` or `splitUnsigned` call. `high` is signed and `low` is unsigned. */
 export const HALVES = { high: 0, low: 0 };
 
 /** Truncates toward zero. A value outside the int64 range becomes INT64_MIN. */
@@ -32,7 +32,7 @@ export function splitUnsigned(n: number): void {
   HALVES.high = (HALVES.high ^ 0x80000000) | 0;
 }
 
-/** Joins two halves into the nearest double. The result is rounded only once. */
+/** Combines two 32-bit halves into a signed 64-bit integer, rounded to the nearest double. */
 export function join(high: number, low: number): number {
   return high * WORD + (low >>> 0);
 }

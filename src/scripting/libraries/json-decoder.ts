@@ -30,7 +30,7 @@ export class JsonDecoder {
     this.tokens = new JsonTokens(lua, output);
   }
 
-  /** Parses argument 1 and pushes the result. */
+  /** Parses the JSON string in the first Lua argument and pushes the decoded value. */
   decode(state: number, settings: number): void {
     const { lua, tokens } = this;
     const at = lua.stringArgument(state, 1);
@@ -55,7 +55,7 @@ export class JsonDecoder {
     this.expect(state, TOKEN.END, 'the end');
   }
 
-  /** Pushes the value that starts at the current token. Returns false if it opened a non-empty table. */
+  /** Pushes the value that starts at the current token. Returns false for a table whose elements are still unread. */
   private value(state: number): boolean {
     const { tokens, lua } = this;
     const { api } = lua;

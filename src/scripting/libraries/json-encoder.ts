@@ -23,7 +23,7 @@ const CJSON_NULL = TYPE.LIGHT_USERDATA;
 const LONGEST_ESCAPE = 6;
 /** The maximum length of a formatted number: 14 digits, a sign, a decimal point and an exponent. */
 const LONGEST_NUMBER = 24;
-/** Numbers of this magnitude or larger are printed with an exponent. */
+/** Integers of this magnitude or larger need an exponent in Lua's default format, %.14g. */
 const TOO_LONG = 1e14;
 /** Lua stack slots for a table and its key, or for a number and its string. */
 const STACK_SLOTS = 2;
@@ -48,9 +48,9 @@ export class JsonEncoder {
   private readonly values: LuaValues;
   private settings = 0;
   private depth = 0;
-  /** For each open table, the position of its next element. */
+  /** For each nesting level, the position of the next element to encode. */
   private readonly next: number[] = [0];
-  /** For each open table, the array length, or 0 for an object. */
+  /** For each nesting level, the array's length, or 0 if the table is encoded as an object. */
   private readonly last: number[] = [0];
 
   constructor(
@@ -60,7 +60,7 @@ export class JsonEncoder {
     this.values = new LuaValues(lua);
   }
 
-  /** Encodes argument 1 into the output buffer. */
+  /** Encodes the first Lua argument into the output buffer. */
   encode(state: number, settings: number): void {
     this.settings = settings;
     this.depth = 0;
@@ -92,7 +92,7 @@ export class JsonEncoder {
 
   private open(state: number, table: number): void {
     const { api } = this.lua;
-    // Redis keeps the object key in this stack slot. Fill it too, so that the stack overflows at the same depth.
+    // Redis also keeps the object's key on the stack. Push a placeholder, so the stack overflows at the same depth.
     if (this.isInObject) this.values.push(state, table);
     this.values.push(state, table);
     const depth = ++this.depth;

@@ -4,7 +4,7 @@
  */
 import type { Lua } from '../lua.js';
 
-/** Byte offset of each setting. DEFAULTS has the initial values in the same order. */
+/** The byte offset of each setting within the block. `DEFAULTS` lists the initial values in the same order. */
 export const SETTING = {
   SPARSE_CONVERT: 0,
   SPARSE_RATIO: 4,
@@ -18,9 +18,9 @@ export const SETTING = {
 } as const;
 const DEFAULTS = [0, 2, 10, 1000, 0, 14, 1, 1, 1000];
 
-/** The precision of Lua's `tostring`. */
+/** The number of significant digits that Lua's `tostring` prints. */
 export const DEFAULT_PRECISION = 14;
-/** The stored value of the option `null`, which only `encode_invalid_numbers` accepts. */
+/** The value stored when `encode_invalid_numbers` is set to `null`. No other setting accepts `null`. */
 export const AS_NULL = 2;
 
 const OFF_ON = ['off', 'on'];
@@ -46,7 +46,9 @@ export class SettingFunctions {
     api.lua_settop(state, count);
   }
 
-  /** Sets an integer setting from argument `i` unless it is nil, then pushes the current value. */
+  /**
+   * Stores argument `i` in the integer setting at address `at`, unless the argument is nil. Pushes the setting's value.
+   */
   integer(state: number, i: number, at: number, min: number, max: number): void {
     const { lua } = this;
     const { api } = lua;
@@ -65,7 +67,10 @@ export class SettingFunctions {
     this.integer(state, i, at, min, INT_MAX);
   }
 
-  /** Sets a flag from argument `i` (`on`, `off` or a boolean) unless it is nil, then pushes the current value. */
+  /**
+   * Stores argument `i` (`on`, `off` or a boolean) in the flag at address `at`, unless the argument is nil. Pushes the
+   * flag's value.
+   */
   offOn(state: number, i: number, at: number): void {
     this.choice(state, i, at, OFF_ON);
   }
@@ -85,7 +90,7 @@ export class SettingFunctions {
     else api.lua_pushboolean(state, value);
   }
 
-  /** Returns a cached, NULL-terminated array of C strings. */
+  /** Converts `names` to a NULL-terminated array of C strings and returns its address. The array is cached. */
   private listOf(names: readonly string[]): number {
     let list = this.names.get(names);
     if (list === undefined) {
@@ -98,10 +103,7 @@ export class SettingFunctions {
   }
 }
 
-/**
- * Converts a double to a 32-bit int as C does when it first casts to a 64-bit integer. Values outside the int64 range
- * become 0.
- */
+/** Converts a double like the C expression `(int)(int64_t)n`. Values outside the int64 range become 0. */
 export function asInt(n: number): number {
   return Math.abs(n) < 2 ** 63 ? n | 0 : 0;
 }

@@ -50,12 +50,12 @@ for (const [letter, byte] of Object.entries({ '"': 34, '\\': 92, '/': 47, b: 8, 
 export class JsonTokens {
   private start = 0;
   private length = 0;
-  /** The address after the last token. */
+  /** The address at which scanning continues, just past the last token read. */
   at = 0;
   private allowsInvalid = true;
 
   type: number = TOKEN.END;
-  /** The address of the token's first byte, or of the error. */
+  /** The address of the current token's first byte. For an error token, this is where the error was found. */
   private from = 0;
   private error = '';
   number = 0;
@@ -78,7 +78,7 @@ export class JsonTokens {
     this.allowsInvalid = allowsInvalid;
   }
 
-  /** The end of the last token, as an offset into the input. */
+  /** The number of input bytes consumed so far. */
   get offset(): number {
     return this.at - this.start;
   }
@@ -232,7 +232,7 @@ function writeUtf8(u8: Buffer, to: number, code: number): number {
   return to;
 }
 
-// ── numbers as C's strtod reads them ────────────────────────────────────────
+// ── number syntax of C's strtod ─────────────────────────────────────────────
 
 function isDigit(byte: number): boolean {
   return byte >= ZERO && byte <= ZERO + 9;

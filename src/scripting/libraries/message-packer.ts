@@ -12,7 +12,7 @@ import { HALVES, split, truncated } from './int64.js';
 import type { Output } from './output.js';
 
 const MAX_NESTING = 16;
-/** The longest number encoding: a type byte and eight bytes. */
+/** The maximum size of an encoded number: one type byte and eight data bytes. */
 const LONGEST = 9;
 const [NIL, FALSE, TRUE, FLOAT, DOUBLE] = [0xc0, 0xc2, 0xc3, 0xca, 0xcb];
 const [UINT8, UINT16, UINT32, UINT64] = [0xcc, 0xcd, 0xce, 0xcf];
@@ -102,8 +102,8 @@ export class MessagePacker {
   }
 
   /**
-   * Writes an array or map header. `middle` is the type byte of the 16-bit form, and the 32-bit form uses the next
-   * higher value.
+   * Writes an array or map header. `short` is the type byte for up to 15 elements, `middle` is the type byte for a
+   * 16-bit length, and `middle + 1` is the type byte for a 32-bit length.
    */
   private header(state: number, length: number, short: number, middle: number): void {
     if (length <= 15) this.output.byte(state, short | length);

@@ -23,7 +23,7 @@ export class MessageUnpacker {
 
   constructor(private readonly lua: Lua) {}
 
-  /** Sets the input to a range of Lua's memory. */
+  /** Starts decoding the bytes between the addresses `at` and `end` in Lua's memory. */
   begin(at: number, end: number): void {
     this.at = at;
     this.end = end;
@@ -33,7 +33,7 @@ export class MessageUnpacker {
     return this.end - this.at;
   }
 
-  /** Pushes the next value. */
+  /** Decodes one complete value, including any nested tables, and pushes it. */
   unpack(state: number): void {
     this.depth = 0;
     let isComplete = this.value(state);
@@ -51,7 +51,10 @@ export class MessageUnpacker {
     }
   }
 
-  /** Stores the top value in the open table, unless it is a map key. Returns true if more values follow. */
+  /**
+   * Pops a value into the table being built. A map key stays on the stack until its value has been decoded. Returns
+   * true if the table has more values to read.
+   */
   private store(state: number): boolean {
     const { depth } = this;
     const remaining = --this.remaining[depth]!;
@@ -59,7 +62,7 @@ export class MessageUnpacker {
     return remaining > 0;
   }
 
-  /** Pushes the next value. Returns false if it opened a non-empty table. */
+  /** Pushes the next scalar or a new table. Returns false for a table whose elements are still unread. */
   private value(state: number): boolean {
     const { lua } = this;
     const { api } = lua;

@@ -11,8 +11,8 @@ import type { Lua } from '../lua.js';
 
 const SMALLEST = 4096;
 /**
- * A buffer larger than this is freed after use. If an error interrupted that use, the buffer is freed before the next
- * use.
+ * A buffer larger than this is freed once its contents have been pushed. If an error prevents the push, the next
+ * `restart` frees the buffer.
  */
 const KEPT = 1024 * 1024;
 
@@ -25,7 +25,7 @@ export class Output {
   constructor(private readonly lua: Lua) {}
 
   restart(): void {
-    this.lua.addWork(this.length); // count the previous output, even if it ended in an error
+    this.lua.addWork(this.length); // previous output counts as work, even after an error
     if (this.limit - this.start > KEPT) this.release();
     this.end = this.start;
   }
@@ -39,7 +39,7 @@ export class Output {
     return this.end - this.start;
   }
 
-  /** Ensures capacity for `more` bytes. Raises a script error if memory runs out. */
+  /** Ensures that `more` additional bytes fit. Raises a script error if memory runs out. */
   reserve(state: number, more: number): void {
     if (this.limit - this.end >= more) return;
     this.grow(state, more);

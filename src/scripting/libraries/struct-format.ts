@@ -20,7 +20,7 @@ export const OPTION = {
   PADDING: 120,
 } as const;
 
-/** Sizes of the fixed-size options. */
+/** The size in bytes of each fixed-size format option, indexed by character code. */
 const SIZES = new Uint8Array(128);
 for (const [option, size] of Object.entries({ b: 1, B: 1, h: 2, H: 2, l: 8, L: 8, T: 8, f: 4, d: 8, x: 1 })) {
   SIZES[option.charCodeAt(0)] = size;
@@ -38,13 +38,13 @@ export class StructFormat {
   private at = 0;
   private alignment = 1;
   isLittle = true;
-  /** The current option and its size in bytes. */
+  /** The character code of the format option that `next` read last. */
   option = 0;
   size = 0;
 
   constructor(private readonly lua: Lua) {}
 
-  /** Starts parsing the format in argument 1, which ends at its first NUL. */
+  /** Starts parsing the format string in the first Lua argument. Parsing stops at the first NUL. */
   begin(state: number): void {
     this.at = this.lua.stringArgument(state, 1);
     this.alignment = 1;

@@ -93,7 +93,7 @@ export class Struct {
     output.end += format.size;
   }
 
-  /** Packs a string. `c0` takes the whole string, and `s` also appends a NUL. */
+  /** Packs a string. The option `c0` writes the whole string, and `s` writes the whole string followed by a NUL. */
   private packString(state: number, i: number): void {
     const { format, lua, output } = this;
     const at = lua.stringArgument(state, i);
@@ -136,7 +136,10 @@ export class Struct {
     this.lua.api.luaL_argerror(state, 2, this.lua.name(TOO_SHORT));
   }
 
-  /** Pushes the value of the current option from `at`, with `left` bytes available. Returns the bytes consumed. */
+  /**
+   * Decodes the current option's value at address `at` and pushes it. `left` is the number of bytes available. Returns
+   * the number of bytes consumed.
+   */
   private unpackOne(state: number, at: number, left: number): number {
     const { format, lua } = this;
     const { api, view } = lua;
@@ -157,7 +160,7 @@ export class Struct {
     return end - at + 1;
   }
 
-  /** Unpacks a fixed-length string. `c0` uses the previous result as the length and replaces that result. */
+  /** Unpacks a fixed-length string. For `c0`, the previously unpacked value is popped and used as the length. */
   private unpackCharacters(state: number, at: number, left: number): number {
     const { format, lua } = this;
     const { api } = lua;

@@ -34,7 +34,7 @@ export function replaceToNumber(lua: Lua, state: number): void {
   api.lua_setfield(state, GLOBALS, lua.name('tonumber'));
 }
 
-/** Parses a valid number as C does: an overflow gives the largest value, and a negative number wraps around. */
+/** Parses already validated text like C's strtoul. An overflow gives ULONG_MAX, and a negative number wraps around. */
 function strtoul(bytes: Uint8Array, from: number, base: number): bigint {
   let at = from;
   while (bytes[at] !== 0 && bytes[at] <= SPACE) at++;

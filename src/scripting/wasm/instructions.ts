@@ -43,7 +43,10 @@ class Reader {
   }
 }
 
-/** Returns the module with each function body replaced by `change`. `index` starts at 0 and excludes imports. */
+/**
+ * Returns a copy of the module in which each function body is replaced by the result of `change`. The `index` argument
+ * starts at 0 and does not count imported functions.
+ */
 export function mapBodies(code: Buffer, change: (body: Buffer, index: number) => Buffer): Buffer {
   const program = new Reader(code, HEADER_BYTES);
   while (code[program.at++] !== CODE_SECTION) program.sized();
@@ -53,7 +56,10 @@ export function mapBodies(code: Buffer, change: (body: Buffer, index: number) =>
   return Buffer.concat([before, sized(Buffer.concat([leb128(bodies.length), ...bodies])), code.subarray(program.at)]);
 }
 
-/** Returns the body with each `op` instruction replaced by `change`. `index` counts those instructions from 0. */
+/**
+ * Returns a copy of `body` in which each instruction with opcode `op` is replaced by the result of `change`. The
+ * `index` argument numbers the matching instructions from 0.
+ */
 export function mapInstructions(body: Buffer, op: number, change: (old: Buffer, index: number) => Buffer): Buffer {
   const parts: Buffer[] = [];
   const reader = new Reader(body, 0);

@@ -31,17 +31,17 @@ const ENDLESS: ReadonlyMap<number, number> = new Map([
 ]);
 
 /**
- * The module import that is reused for the timeout check. It was originally used by a clock query that no script can
- * reach.
+ * The name of the import that is repurposed for the timeout check. The original import is a clock function that no
+ * script can reach.
  */
 export const TIMEOUT_IMPORT = '_emscripten_get_now_is_monotonic';
 const TIMEOUT_IMPORT_INDEX = 5;
-/** Addresses of the two counters. */
+/** The addresses of the timeout counter and the work counter. */
 export const COUNTER = 512;
 export const WORK = 516;
 /**
- * INTERPRETER is the function index of luaV_execute. OWN_COUNT is its code for `L->hookcount - 1`. Lua calls the hook
- * when that expression is 0.
+ * `INTERPRETER` is the function index of luaV_execute. `OWN_COUNT` is the code in that function that computes
+ * `L->hookcount - 1`. Lua calls the hook when the result is 0.
  */
 const INTERPRETER = 449;
 const OWN_COUNT = Buffer.from('200028024041016b', 'hex');
@@ -66,7 +66,7 @@ export function countLoops(body: Buffer, fn: number): Buffer {
   });
 }
 
-/** Emits: counter = counter − cost; if (counter < 0) call the timeout check. */
+/** Emits code that subtracts `cost` from the timeout counter and calls the timeout check if the result is negative. */
 function timeoutCheck(cost: number): number[] {
   const onHook = [IF, NO_RESULT, CALL, TIMEOUT_IMPORT_INDEX, DROP, END];
   return [...change(COUNTER, SUB, constant(cost)), ...isNegative(COUNTER), ...onHook];

@@ -30,7 +30,7 @@ export function takeLock(path: string): boolean {
   if (process.platform === 'win32') return lockOnWindows(path);
   const outcome = LOCKED_BY_OPEN.has(process.platform) ? lockByOpening(path) : lockByChild(path, FLOCK_LIMIT_MS);
   if (outcome === 'unknown here') return takeOwnerFile(path);
-  return outcome === 'taken' && !hasLivingOwner(path); // earlier releases use owner files
+  return outcome === 'taken' && !hasLivingOwner(path); // older sextet versions lock with owner files
 }
 
 /** libuv's UV_FS_O_EXLOCK and UV_FS_O_TEMPORARY on Windows. Node has no constants for them. */
@@ -64,8 +64,8 @@ function lockByOpening(path: string): LockOutcome {
 }
 
 /**
- * Takes the lock by running the `flock` program. Throws if the program exists but does not finish. In that case another
- * node may hold the lock, and continuing could give two nodes the same node id.
+ * Takes the lock by running the `flock` program. Throws if the program exists but does not finish, because another node
+ * may hold the lock and continuing could give two nodes the same node ID.
  */
 export function lockByChild(path: string, limitMs: number): LockOutcome {
   const file = open(path);

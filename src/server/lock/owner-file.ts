@@ -24,7 +24,7 @@ export function takeOwnerFile(path: string): boolean {
   return false;
 }
 
-/** Returns true if a running process holds the owner file. Removes a stale one. */
+/** Returns true if the process named in the owner file is still running. Removes the file if it is stale. */
 export function hasLivingOwner(path: string): boolean {
   const lockFile = ownerFileOf(path);
   if (!existsSync(lockFile)) return false;

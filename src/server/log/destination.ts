@@ -21,7 +21,7 @@ const NOTHING = Buffer.alloc(0);
 export class Destination {
   private waiting: Buffer = NOTHING;
 
-  /** An empty path means stdout. */
+  /** Logs to the file at `path`, or to stdout if `path` is empty. */
   constructor(private readonly path: string) {
     process.on('exit', () => this.finish());
   }

@@ -3,8 +3,9 @@
  *
  *   limit   │ in use │ available │ reserved for V8 │
  *
- * Simply trying is unsafe: after a failed allocation V8 collects garbage, which needs memory too, and aborts if there
- * is none. Garbage counts as in use, so it is collected before a request is rejected.
+ * Attempting the allocation and catching the error is unsafe. After a failed allocation V8 runs a garbage collection,
+ * and aborts if that collection also runs out of memory. The measured usage includes garbage, so the check forces a
+ * collection before it rejects an allocation.
  */
 import { readFileSync } from 'node:fs';
 import { collect } from './reclaim.js';

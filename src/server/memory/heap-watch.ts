@@ -1,10 +1,10 @@
 /**
- * Watches V8's heap, because V8 aborts the process without a warning when the heap is full.
+ * Monitors V8's heap usage, because V8 aborts the process without warning when the heap is full.
  *
- *   │ live objects │ garbage │ free │ reserve │        The reserve takes what is allocated between two checks.
+ *   │ live objects │ garbage │ free │ reserve │        The reserve absorbs allocations between two checks.
  *                                   ▲ FULL    ▲ limit
  *
- * V8's figure includes garbage, so the heap is reported as full only after a collection.
+ * V8's reported usage includes garbage, so the heap is reported as full only after a garbage collection.
  */
 import { getHeapStatistics } from 'node:v8';
 import type { Heap } from '../../base/host.js';
@@ -16,7 +16,7 @@ const MIB = 1024 * 1024;
  * objects.
  */
 const YOUNG_BYTES = 48 * MIB;
-/** The share of the limit at which the heap counts as full. */
+/** The fraction of the heap limit at which the heap is considered full. */
 const FULL = 0.7;
 /** Another garbage collection is forced only after the heap has grown by this fraction of the limit. */
 const WORTH = 0.1;
@@ -61,7 +61,10 @@ function usedBytes(): number {
   return getHeapStatistics().used_heap_size;
 }
 
-/** Newer versions of Node have a larger young generation, so an explicit `--max-old-space-size` is preferred. */
+/**
+ * Returns the old generation's size limit in bytes. An explicit `--max-old-space-size` takes precedence, because
+ * `YOUNG_BYTES` underestimates the young generation in newer Node versions.
+ */
 function oldGenerationLimit(): number {
   const { heap_size_limit: total } = getHeapStatistics();
   const flags = [process.env.NODE_OPTIONS ?? '', ...process.execArgv].join(' ');

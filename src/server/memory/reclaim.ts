@@ -1,18 +1,20 @@
 /**
  * Forces a garbage collection to release unused buffers, even on an idle server.
  *
- *   every second:  garbage = all array buffers − arena − client buffers;  over the threshold twice in a row ▸ collect
- *                  still over: retry after 4 s, 8 s, … 60 s, since the memory may be in use but unaccounted
+ * Once a second, garbage is estimated as the size of all array buffers minus the arena and the client buffers. A
+ * collection runs when the estimate exceeds the threshold twice in a row. If the estimate stays high, the memory may
+ * really be in use, so the delay between collections doubles from 4 s up to 60 s.
  *
  * V8 collects array buffers only when new ones are allocated, which may not happen for hours. After an MGET of nine 512
- * MiB values, 5,176 MiB stayed resident until exit. A collection takes about 5 ms, hence the threshold.
+ * MiB values, 5,176 MiB stayed resident until exit. A collection takes about 5 ms, so small amounts of garbage are
+ * ignored.
  */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import type { Node } from '../../node/node.js';
 
 const CHECK_INTERVAL_MS = 1000;
-/** Less garbage than this does not justify a GC pause. */
+/** The minimum amount of garbage that justifies a GC pause. */
 const WORTH_BYTES = 64 * 1024 * 1024;
 const MAX_CHECKS = 60;
 
@@ -34,7 +36,7 @@ export function reclaimMemory(node: Node): void {
 
 /**
  * Runs a full garbage collection. V8 exposes `gc` only to contexts created after --expose-gc is set. The flag disables
- * the code cache for Node's own modules, so it is set only when needed.
+ * the code cache for Node's built-in modules, so it is set here instead of at startup.
  */
 export function collect(): void {
   setFlagsFromString('--expose-gc');

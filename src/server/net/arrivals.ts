@@ -11,7 +11,9 @@
  * Requests are deferred for a bounded time, so a constant stream of connections cannot starve existing clients.
  */
 
-/** A connection whose input can be deferred. `received` reads from the start of the shared buffer. */
+/**
+ * A connection whose input can be deferred. `received` processes the first `length` bytes of the shared read buffer.
+ */
 interface Sender {
   received(length: number): void;
 }
@@ -48,7 +50,7 @@ export class Arrivals {
     setImmediate(this.check);
   }
 
-  /** Delivers or defers the `length` bytes at the start of the shared buffer. */
+  /** Passes the first `length` bytes of the shared buffer to `sender`, or queues a copy during a connection burst. */
   received(sender: Sender, length: number): void {
     if (!this.isOn) return sender.received(length);
     this.deferred.push({ sender, bytes: Buffer.from(this.shared.subarray(0, length)) });

@@ -29,7 +29,10 @@ interface Handle {
   onconnection?: (error: number, accepted: Handle) => void;
   useUserBuffer(buffer: Buffer): void;
   readStart(): number;
-  /** Writes as much as the OS accepts and queues the rest under `request`. Returns 0 or an error number. */
+  /**
+   * Writes as many bytes as the OS accepts. libuv queues the rest and completes `request` later. Returns 0 or an error
+   * number.
+   */
   writeBuffer(request: WriteRequest, bytes: Buffer): number;
   close(closed: (this: Handle) => void): void;
   getpeername?(end: SocketAddress): number;
@@ -44,7 +47,10 @@ interface WriteRequest {
   oncomplete?: (error: number) => void;
 }
 
-/** The array in which Node stores the results of reads and writes, and the indexes into it. */
+/**
+ * The part of Node's `stream_wrap` binding that this file uses. Node stores read and write results in
+ * `streamBaseState`, at the indexes given by the `k…` fields.
+ */
 interface StreamBinding {
   readonly streamBaseState: Int32Array;
   readonly kReadBytesOrError: number;
@@ -55,8 +61,8 @@ interface StreamBinding {
 const NEEDED = ['streamBaseState', 'kReadBytesOrError', 'kLastWriteWasAsync', 'WriteWrap'] as const;
 
 /**
- * Starts the socket writes for one listener. A write that completes synchronously does not use its request object, so
- * the next write reuses that object.
+ * Performs the socket writes for one listener's connections. A write that completes synchronously does not retain its
+ * request object, so the next write reuses that object.
  */
 class Writes {
   private readonly outcomes: Int32Array;
@@ -147,7 +153,7 @@ class BareConnection extends ClientConnection {
     this.isWritable = false;
   }
 
-  /** Wraps the handle in a net.Socket for writing and closing. Reads still bypass it. */
+  /** Wraps the handle in a net.Socket for writing and closing. Reads still go directly to the handle's callback. */
   private asStream(): Socket {
     if (this.stream !== null) return this.stream;
     const { handle } = this;

@@ -1,8 +1,8 @@
 /**
  * Inbound and outbound TCP links to other nodes.
  *
- * A link reports its closing exactly once, with the reason from the OS. If the configured source address cannot be
- * bound, the link reconnects and lets the OS choose one.
+ * When a link closes, it calls `onDown` exactly once with the OS error text, if there is one. If the configured source
+ * address cannot be bound, the link reconnects and lets the OS choose the address.
  */
 import * as net from 'node:net';
 import type { ByteLink, LinkEvents, StreamAddress } from '../../base/host.js';
@@ -11,7 +11,7 @@ import { keepAlive } from './keep-alive.js';
 
 export class SocketLink implements ByteLink {
   private reason = '';
-  /** Data written before the connection is established, kept for a possible reconnect. */
+  /** Data written before the connection is established. It is sent again if the link has to reconnect. */
   private early: Uint8Array[] = [];
 
   /** `reconnect` opens a new socket if the source address cannot be bound. */
@@ -124,8 +124,8 @@ export const openPlaintext: Opener = (target) => {
 };
 
 /**
- * Opens an outbound link. If the source address cannot be used, calls `withoutSource` with the reason and connects from
- * the default address.
+ * Opens an outbound link. If the source address cannot be used, this function reports the reason to `withoutSource` and
+ * connects from the default address instead.
  */
 export function openLink(
   { host, port, from }: StreamAddress,
@@ -149,8 +149,9 @@ function plainAddress(address: string | undefined): string {
 }
 
 /**
- * Returns the handler for inbound bus connections. `meet` receives each link and returns its event listener. TCP
- * keepalive starts after two node timeouts; without it, the link of a peer that lost power would never close.
+ * Returns the handler for inbound cluster bus connections. `meet` is called with each new link and returns the link's
+ * event handlers. TCP keepalive starts after two node timeouts, because a link to a peer that lost power would
+ * otherwise never close.
  */
 export function busConnectionHandler(
   meet: (link: ByteLink) => LinkEvents,
@@ -169,7 +170,7 @@ export function busConnectionHandler(
   };
 }
 
-/** Creates a server that is not listening yet. */
+/** Creates the cluster bus server. The caller must start listening. */
 export function createBusServer(enter: (socket: net.Socket) => void): net.Server {
   return net.createServer({ noDelay: true }, enter);
 }

@@ -1,10 +1,9 @@
 /**
  * Manages the plaintext and TLS client listeners, including changes at run time.
  *
- *   CONFIG SET port 7001 ──▶ open the new port ──▶ close the old one         connections stay open
- *                                  └─ failure ──▶ error reply, nothing changes
- *   CONFIG SET bind ::1  ──▶ close the old addresses to free the port ──▶ open the new ones
- *                                                          failure ──▶ error reply, the old ones are reopened
+ * CONFIG SET port opens the new port before closing the old one, so a failure changes nothing. CONFIG SET bind must
+ * close the old addresses first to free the port, and reopens them if the new addresses fail. In both cases a failure
+ * produces an error reply, and existing connections stay open.
  */
 import type { Server } from 'node:net';
 import type { Config } from '../../node/config/config.js';
@@ -66,7 +65,7 @@ export class ClientPorts {
   }
 
   private movePort(port: OpenPort): string | null {
-    return port.wanted() === port.number ? null : this.move(port); // unchanged after a rollback
+    return port.wanted() === port.number ? null : this.move(port); // equal after a CONFIG SET rollback
   }
 
   private moveAddresses(): string | null {
@@ -79,7 +78,7 @@ export class ClientPorts {
     return 'Failed to bind to specified addresses.';
   }
 
-  /** Opens the configured port, then closes the previous one. Returns an error for CONFIG SET, or null. */
+  /** Opens the configured port, then closes the previous one. Returns null, or the error message for CONFIG SET. */
   private move(port: OpenPort): string | null {
     const { bind, tcpBacklog } = this.config;
     const wanted = port.wanted();

@@ -1,16 +1,16 @@
 /**
- * The base class of client connections.
+ * The base class for client connections.
  *
  *   ClientConnection ─┬─ bare-sockets.ts    a bare libuv handle, for a server in its own process
  *                     └─ sockets.ts         a net.Socket, for TLS, embedded servers and as the fallback
  *
- * Addresses are fetched from the OS lazily.
+ * The local and remote addresses are requested from the OS only when they are first needed.
  */
 import type { Connection } from '../../node/connections/base-client.js';
 import type { Arrivals } from './arrivals.js';
 import type { TrackedConnection, KeepAlive } from './keep-alive.js';
 
-/** The handlers for connection events. `received` reads from the start of the shared buffer. */
+/** Callbacks for connection events. When `received` is called, the input is in the first `length` bytes of `shared`. */
 export interface ConnectionHandlers<Client> {
   readonly shared: Buffer;
   accept(link: Connection): Client | null;
@@ -27,7 +27,7 @@ export interface ListenerContext<Visitor = unknown> {
   readonly unixPath: string;
 }
 
-/** The address of one end of a connection. Empty after the connection closes. */
+/** A local or remote socket address. Both fields are undefined after the connection closes. */
 export interface SocketAddress {
   readonly address?: string | undefined;
   readonly port?: number | undefined;
@@ -87,7 +87,7 @@ export abstract class ClientConnection implements Connection, TrackedConnection 
     return this.context.unixPath === '' ? 'tcp' : 'unix';
   }
 
-  /** The peer's address, or `?:0` if it is first read after the connection closed. */
+  /** The peer's address as `ip:port`, or `?:0` if the connection closed before the address was first requested. */
   get remote(): string {
     if (this.remoteText === '') this.remoteText = this.textOf(this.remoteAddress());
     return this.remoteText;

@@ -1,6 +1,6 @@
 /**
- * Implements `tcp-keepalive` as Redis does: after that many idle seconds, three probes are sent a third of that time
- * apart, and the connection closes if none is acknowledged. Shorter network outages do not close it.
+ * Implements `tcp-keepalive` as Redis does. After the configured idle time, three probes are sent at intervals of one
+ * third of that time. The connection closes if no probe is acknowledged, so it survives shorter network outages.
  *
  *   idle seconds         300        400        500        600
  *   Redis, newer Node    ?          ?          ?          close
@@ -13,9 +13,9 @@
 import { Socket } from 'node:net';
 
 const PROBES = 3;
-/** The duration of Node's ten fixed probes. */
+/** The time that Node's ten probes take at their fixed one-second interval. */
 const FIXED_PROBES_SECONDS = 10;
-/** How long keepalive stays enabled: three probes, one second apart. */
+/** The workaround enables keepalive for this long, which is enough for three probes one second apart. */
 const BURST_MS = 2500;
 
 /** A socket with the `setKeepAlive` signature of Node 26. */
@@ -25,15 +25,15 @@ export interface Probed {
 
 const canConfigureProbes = Socket.prototype.setKeepAlive.length === 4;
 
-/** Enables OS keepalive. Older Node versions ignore the interval and the probe count. */
+/** Enables TCP keepalive on a socket. Older Node versions ignore the interval and the probe count. */
 export function keepAlive(socket: Probed, seconds: number): void {
   const everyMs = Math.max(1, Math.floor(seconds / PROBES)) * 1000;
   socket.setKeepAlive(true, seconds * 1000, everyMs, PROBES);
 }
 
-/** A connection whose idle time this process tracks, because Node cannot configure the probes. */
+/** A connection whose idle time is tracked here, as a workaround for Node versions that cannot configure the probes. */
 export interface TrackedConnection extends Probed {
-  /** The value of `round` when data was last received. */
+  /** The value of `KeepAlive.round`, a counter of seconds, when data was last received. */
   activeRound: number;
   /** The `tcp-keepalive` value when the connection was accepted. */
   idleSeconds: number;
@@ -68,7 +68,8 @@ export class KeepAlive {
   private tick(): void {
     this.round++;
     for (const connection of this.connections) {
-      const beyond = this.round - connection.activeRound - 1 - connection.idleSeconds; // the first round is incomplete
+      // Subtract one second, because the connection was idle for only part of the round in which it last received data.
+      const beyond = this.round - connection.activeRound - 1 - connection.idleSeconds;
       if (beyond >= 0 && beyond % Math.ceil(connection.idleSeconds / PROBES) === 0) probeBurst(connection);
     }
   }

@@ -15,10 +15,10 @@ import type { Config } from '../../node/config/config.js';
 
 export type Listening = { ok: true; servers: Server[] } | { ok: false; line: string };
 
-/** An address in `bind`. */
+/** One address from the `bind` directive. */
 interface BindAddress {
   readonly host: string;
-  /** True if the address is skipped when this host does not have it. */
+  /** True for an address with a `-` prefix, which is skipped if it is not available on this host. */
   readonly optional: boolean;
 }
 
@@ -33,7 +33,7 @@ function parseBindAddress(written: string): BindAddress {
   return { host: ALL_ADDRESSES.get(address) ?? decodeText(address), optional };
 }
 
-/** Listens on each address with a server from `make`, and logs the addresses that fail. */
+/** Creates a server with `make` for each address and starts listening. Logs every address that cannot be bound. */
 export async function listenOn(
   addresses: readonly string[],
   port: number,
@@ -59,10 +59,12 @@ export async function listenOn(
   return { ok: true, servers };
 }
 
-/** The error codes of a host without IPv6 support. An address that fails with one of them is skipped. */
+/** Error codes that indicate an unsupported protocol, usually IPv6. An address that fails with one is skipped. */
 const NO_SUCH_PROTOCOL = new Set(['EAFNOSUPPORT', 'EPROTONOSUPPORT', 'ESOCKTNOSUPPORT', 'EPFNOSUPPORT', 'ENOPROTOOPT']);
 
-/** Returns true if the address should be skipped after this error. Other errors make the whole port fail. */
+/**
+ * Returns true if a bind error only means that the address should be skipped. Any other error is fatal for the port.
+ */
 function mayBeMissing({ optional }: BindAddress, code = ''): boolean {
   return (optional && code === 'EADDRNOTAVAIL') || NO_SUCH_PROTOCOL.has(code);
 }
@@ -80,8 +82,8 @@ const IPV6_ONLY = 1;
 
 /**
  * A synchronous version of `listenOn` for CONFIG SET. The port must be open before the reply is sent, because the
- * client may connect immediately. Node has no public API for this. If a required address fails, the function closes the
- * other listeners and returns null.
+ * client may connect immediately. Node has no public API for listening synchronously. If a required address fails, this
+ * function closes the listeners that it has already opened and returns null.
  */
 export function listenSync(
   addresses: readonly string[],
@@ -145,8 +147,8 @@ async function listenAt(
 }
 
 /**
- * Listens on a Unix socket. The file is created under a umask, so it never has wider permissions than configured. An
- * overlong path is rejected because it would be truncated silently.
+ * Listens on a Unix socket. The umask is set while the socket file is created, so the file never has wider permissions
+ * than configured. A path that is too long is rejected, because it would be silently truncated.
  */
 export async function listenOnPath(config: Config, server: Server, note: (line: string) => void): Promise<Listening> {
   const { unixsocketperm: mode, tcpBacklog: backlog } = config;

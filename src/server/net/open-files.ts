@@ -1,8 +1,9 @@
 /**
- * Adjusts `maxclients` to the open-file limit, beyond which connections would be dropped without an error reply.
- * Corresponds to Redis' `adjustOpenFilesLimit`.
+ * Lowers `maxclients` to fit the open-file limit, like Redis' `adjustOpenFilesLimit`. Otherwise, connections beyond the
+ * limit would be dropped without an error reply.
  *
- *   maxclients + 32 > ulimit -n ▸ maxclients = ulimit -n − 32, with Redis' warnings; CONFIG SET maxclients is refused
+ * The server reserves 32 descriptors, so `maxclients` can be at most `ulimit -n` minus 32. A higher value is reduced
+ * with a warning at startup, and rejected by CONFIG SET.
  *
  * Node raises the soft limit to the hard limit at startup and cannot raise the hard limit, even as root. Without /proc
  * the limit is unknown and nothing is adjusted.
@@ -11,7 +12,7 @@ import { readFileSync } from 'node:fs';
 import type { LogLevel } from '../../base/host.js';
 import type { Config } from '../../node/config/config.js';
 
-/** Descriptors reserved for files, listeners and the cluster bus. */
+/** The number of file descriptors reserved for files, listeners and the cluster bus. */
 const RESERVED = 32;
 const LIMITS = '/proc/self/limits';
 

@@ -31,10 +31,10 @@ const PORT_TOO_HIGH =
  */
 const HANDSHAKE_MS = 120_000;
 
-/** The dependencies of the listeners. `opened` receives each server before it starts listening. */
+/** Dependencies for opening listeners. `opened` is called with each new server before the server starts listening. */
 export interface ListenerDeps {
   readonly tls: Tls;
-  /** True if each client must be a net.Socket, announced by the server's 'connection' event. */
+  /** True if clients must be accepted as net.Socket objects, so that the server emits a 'connection' event for each. */
   readonly needsSockets: boolean;
   note(text: string, level?: LogLevel): void;
   opened(listener: Server): void;

@@ -2,8 +2,8 @@
 import { createServer } from 'node:net';
 
 /**
- * Returns true unless the port is in use or forbidden. An address that does not exist, as on a host without IPv6,
- * counts as free.
+ * Returns false if the port is in use or permission is denied. If the address does not exist, as on a host without
+ * IPv6, the port is considered free.
  */
 export function couldListen(port: number, host: string): Promise<boolean> {
   return new Promise((resolve) => {

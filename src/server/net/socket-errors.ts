@@ -1,6 +1,6 @@
 /**
- * Describes connection errors with the strerror() and OpenSSL texts that operators search logs for. Node's own messages
- * differ, and its OpenSSL errors span two lines and include source locations.
+ * Converts connection errors to the strerror() and OpenSSL texts that operators expect in Redis logs. Node's own
+ * messages are worded differently, and its OpenSSL errors span two lines and include source locations.
  */
 import type { Socket } from 'node:net';
 
@@ -30,7 +30,7 @@ interface BreakError extends NodeJS.ErrnoException {
 export function describeSocketError(error: BreakError, { authorizationError }: BrokenSocket): string {
   const { code = '', syscall, reason, message } = error;
   if (authorizationError) return UNVERIFIED;
-  // Node reports EOF during a handshake as ECONNRESET. A real reset also names the system call.
+  // Node reports EOF during a handshake as ECONNRESET. Only a real connection reset has a `syscall` property.
   if (code === 'ECONNRESET' && syscall === undefined) return 'unexpected eof while reading';
   return STRERROR.get(code) ?? reason ?? message;
 }

@@ -123,9 +123,9 @@ export function admit(accepted: net.Socket, context: ListenerContext): void {
   socket.resume();
 }
 
-/** Creates a server that is not listening yet. */
+/** Creates the server for plaintext clients. The caller must start listening. */
 export function createServer(context: ListenerContext): net.Server {
-  // pauseOnConnect: no byte is read before the shared buffer is in place.
+  // Pause new sockets, so that nothing is read before `admit` has installed the shared buffer.
   const options = { pauseOnConnect: true, noDelay: true, allowHalfOpen: true };
   return net.createServer(options, (socket) => admit(socket, context));
 }

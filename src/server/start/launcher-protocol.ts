@@ -3,7 +3,7 @@
  * one message on stdin.
  */
 
-/** Marks a server as started by a launcher. Its value is the node's directory. */
+/** The environment variable that a launcher sets for each node. Its value is the node's directory. */
 export const NODE_VARIABLE = 'SEXTET_NODE';
 
 /** Tells the node to keep running after the launcher exits. */

@@ -1,8 +1,9 @@
 /**
- * Shuts a node down when the `sextet up` that started it exits, even after a `kill -9`.
+ * Shuts a node down when the `sextet up` process that started it exits, even after a `kill -9`.
  *
- * The node's stdin is a pipe from the launcher. When the OS closes it, the node acts as on SIGTERM. The launcher can
- * first send `DETACHED` to keep the node running, or `LENT` to make it delete its directory and exit.
+ * The node's stdin is a pipe from the launcher. When the pipe closes, the node shuts down as if it had received
+ * SIGTERM. If the launcher has sent `DETACHED`, the node keeps running instead. If the launcher has sent `LENT`, the
+ * node deletes its directory and exits.
  */
 import { fstatSync, rmSync } from 'node:fs';
 import { Socket } from 'node:net';
@@ -18,14 +19,14 @@ const SHUTDOWN_TIMEOUT_MS = 10_000;
 export function followLauncher(log: (line: string) => void, shutDown: () => void): void {
   const home = process.env[NODE_VARIABLE];
   if (home === undefined) return;
-  delete process.env[NODE_VARIABLE]; // children must not inherit it
-  if (fstatSync(0).isCharacterDevice()) return; // `daemonize` replaced the pipe
+  delete process.env[NODE_VARIABLE]; // child processes must not inherit the variable
+  if (fstatSync(0).isCharacterDevice()) return; // `daemonize` replaced stdin with /dev/null
   const line = new Socket({ fd: 0 });
   let received = '';
   line.on('data', (chunk) => {
     received += chunk;
   });
-  line.on('error', () => {}); // `close` follows
+  line.on('error', () => {}); // the `close` handler also runs after an error
   line.on('close', () => {
     if (received === DETACHED) return;
     if (received === LENT) return leave(home);
@@ -38,7 +39,7 @@ export function followLauncher(log: (line: string) => void, shutDown: () => void
 
 function leave(home: string): void {
   try {
-    process.chdir(dirname(home)); // Windows cannot remove the working directory of a process
+    process.chdir(dirname(home)); // Windows cannot delete a process's working directory
     rmSync(home, { recursive: true, force: true });
   } finally {
     process.exit();

@@ -15,9 +15,9 @@ import type { Config } from '../../node/config/config.js';
 import { asFileError } from '../file-error.js';
 
 export interface Credentials {
-  /** For inbound connections. */
+  /** The TLS options for inbound connections. */
   readonly server: SecureContextOptions;
-  /** For outbound connections. */
+  /** The TLS options for outbound connections. */
   readonly client: SecureContextOptions;
 }
 
@@ -57,7 +57,10 @@ const DH_PARAMETERS = /-----BEGIN DH PARAMETERS-----([^-]+)-----END DH PARAMETER
 /** The file names that OpenSSL looks up in a CA directory: the subject hash and a sequence number. */
 const AUTHORITY_FILE = /^[0-9a-f]{8}\.\d+$/;
 
-/** Throws a `TlsConfigError` if a setting is missing or invalid, or if no handshake could succeed. */
+/**
+ * Loads the configured credentials. Throws a `TlsConfigError` if a setting is missing or invalid, or if no handshake
+ * could succeed.
+ */
 export function readCredentials(config: Config, makeContext: MakeContext, warn: Warn): Credentials {
   if (config.tlsCertFile === '') throw new TlsConfigError('No tls-cert-file configured!');
   if (config.tlsKeyFile === '') throw new TlsConfigError('No tls-key-file configured!');
@@ -94,7 +97,8 @@ function identityOf(certFile: string, keyFile: string, pass: string, makeContext
   return orRefuse(
     (reason) => `Failed to load private key: ${keyFile}: ${reason}`,
     () => {
-      const identity = { cert, key: read(keyFile), passphrase: decodeText(pass) }; // '' gives a clearer error
+      // Pass the passphrase even if it is empty, because that gives a clearer error for an encrypted key.
+      const identity = { cert, key: read(keyFile), passphrase: decodeText(pass) };
       makeContext(identity);
       // OpenSSL stores a separate certificate and key per algorithm, so it does not reject an RSA key combined with an
       // EC certificate. Check the pair explicitly.
@@ -175,7 +179,7 @@ function authoritiesOf(config: Config, warn: Warn): Buffer[] {
   return found;
 }
 
-/** Parses each certificate in a CA file, because Node silently skips invalid ones. */
+/** Reads a CA file. Each certificate is parsed here, because Node would silently skip invalid ones. */
 function readAuthorities(file: string): Buffer {
   const found = read(file);
   const certificates = found.toString('latin1').match(CERTIFICATE) ?? [];
@@ -196,7 +200,7 @@ function protocolsOf(text: string): SecureContextOptions {
   };
 }
 
-/** Builds the server-only options. Sessions are resumed with tickets, so there is no server-side cache. */
+/** Builds the TLS options for the server side. Sessions are resumed with tickets, so no session cache is needed. */
 function forServer(config: Config, makeContext: MakeContext): SecureContextOptions {
   const { tlsDhParamsFile, tlsSessionCacheTimeout, tlsPreferServerCiphers } = config;
   const dhparam = tlsDhParamsFile === '' ? 'auto' : readDhParameters(tlsDhParamsFile);
@@ -213,7 +217,10 @@ function forServer(config: Config, makeContext: MakeContext): SecureContextOptio
   };
 }
 
-/** Validates DH parameters, because Node silently ignores invalid ones and only warns on stderr about short ones. */
+/**
+ * Reads and validates a DH parameters file. Node would silently ignore invalid parameters, and only prints a warning to
+ * stderr if the prime is too short.
+ */
 function readDhParameters(file: string): Buffer {
   const found = orRefuse(
     (reason) => `Failed to load ${file}: ${reason}`,

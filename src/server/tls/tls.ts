@@ -45,7 +45,9 @@ export class Tls {
     return false;
   }
 
-  /** Loads the credentials before the TLS port opens. Returns an error for CONFIG SET, or null. */
+  /**
+   * Ensures that credentials are loaded before the TLS port opens. Returns null, or the error message for CONFIG SET.
+   */
   prepare(): string | null {
     return this.found !== null || this.configure() ? null : UNABLE;
   }
@@ -83,8 +85,8 @@ export class Tls {
 export interface HandshakeOptions {
   clientAuth(): ClientAuth;
   /**
-   * Returns true if another handshake may start, given the number already in progress. Otherwise the connection is
-   * closed.
+   * Returns true if another handshake may start while `inProgress` are running. If this returns false, the new
+   * connection is closed.
    */
   admits(inProgress: number): boolean;
   /** The handshake timeout. */
@@ -125,7 +127,7 @@ export class TlsAcceptor {
     if (this.server !== null && credentials === this.madeOf && clientAuth === this.clientAuth) return this.server;
     this.madeOf = credentials;
     this.clientAuth = clientAuth;
-    // Node has no mode for optional certificates, so an invalid one is rejected below, after the handshake.
+    // Node has no mode for optional client certificates, so an invalid certificate is rejected after the handshake.
     const request = { requestCert: clientAuth !== 'no', rejectUnauthorized: clientAuth === 'yes' };
     const options = { ...credentials?.server, ...request, handshakeTimeout: this.policy.timeoutMs };
     this.server = nodeTls().createServer(options, (secure) => {
@@ -135,7 +137,7 @@ export class TlsAcceptor {
     });
     this.server.on('tlsClientError', (error, socket) => {
       this.inProgress--;
-      socket.destroy(); // a timed-out socket would stay open
+      socket.destroy(); // Node does not close the socket after a timeout
       this.policy.failed(describeSocketError(error, socket));
     });
     return this.server;
