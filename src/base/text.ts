@@ -47,7 +47,7 @@ export function displayText(bytes: string): string {
 
 /**
  * Escapes the control characters that a terminal would interpret. Characters that `JSON.stringify` does not escape are
- * written as `\uXXXX`, so escaping a JSON document does not change its value.
+ * written like `\u001b`, so escaping a JSON document does not change its value.
  */
 export function escapeControls(text: string): string {
   return text.replace(CONTROL, (control) =>
