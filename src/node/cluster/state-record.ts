@@ -63,23 +63,28 @@ export function statesInLogs(file: Uint8Array, logs: readonly (Uint8Array | null
 }
 
 /**
- * Returns true if `file` equals one of `texts`, or could result from an interrupted write of one text over another.
- * Each sector must match one of the texts. A shorter text may be padded with newlines or zeros, and the file may be
- * truncated.
+ * Returns true if the file equals one of the texts, or could result from an interrupted write of one text over another.
+ * In such a file each sector comes from one of the texts. The shorter text may be followed by newlines, by zeros or by
+ * the rest of the longer text, and the end of the file may be truncated.
  */
 function isMadeOf(file: Uint8Array, texts: readonly Uint8Array[]): boolean {
   if (file.length === 0) return texts.some((text) => text.length === 0);
   for (let from = 0; from < file.length; from += SECTOR) {
     const to = Math.min(from + SECTOR, file.length);
-    if (!texts.some((text) => hasBlock(file, from, to, text))) return false;
+    const startsSector = (text: Uint8Array): boolean => {
+      const end = Math.max(from, Math.min(to, text.length));
+      return matches(file, from, end, text) && texts.some((older) => endsSector(file, end, to, older));
+    };
+    if (!texts.some(startsSector)) return false;
   }
   return true;
 }
 
-function hasBlock(file: Uint8Array, from: number, to: number, text: Uint8Array): boolean {
-  for (let i = from; i < to; i++) {
-    const byte = file[i];
-    if (i < text.length ? byte !== text[i] : byte !== LINE_END && byte !== 0) return false;
-  }
-  return true;
+/** Returns true if the bytes after the end of a text are padding, or are left over from `older`. */
+function endsSector(file: Uint8Array, from: number, to: number, older: Uint8Array): boolean {
+  return file.subarray(from, to).every((byte) => byte === LINE_END || byte === 0) || matches(file, from, to, older);
+}
+
+function matches(file: Uint8Array, from: number, to: number, text: Uint8Array): boolean {
+  return Buffer.compare(file.subarray(from, to), text.subarray(from, to)) === 0;
 }
