@@ -36,7 +36,7 @@ const ts = (path) => `--import tsx test/conformance/${path}`;
 /** @type {Part[]} */
 export const PARTS = [
   part('vitest', '`npm test` with all seeds and sizes', `SEXTET_LONG=1 ${VITEST}`, {
-    ci: [2, 90, 'test/e2e/cli/recovery test/e2e/cli/up test/e2e/embed/processes test/sim/known'],
+    ci: [1, 90, 'test/e2e/cli/recovery test/e2e/cli/up test/e2e/embed/processes test/sim/known'],
   }),
 
   // The official suite. `--desk` selects a working directory and a port range that the other lane does not use.

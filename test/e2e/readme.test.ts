@@ -3,20 +3,20 @@
  * what a reader would get.
  */
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { startAnywhere } from '../../src/tools/ports.js';
 import { readmeCommands } from '../lint/readme-commands.js';
+import { freePort } from '../support/launcher.mjs';
 import { ENVIRONMENT, isWindows, ROOT, RunningProcess } from './cli/cli-runner.js';
 
 const tempDir = mkdtempSync(join(tmpdir(), 'sextet-readme-'));
-const port = startAnywhere(Math.random());
 const env = {
   ...ENVIRONMENT,
   SEXTET_DIR: join(tempDir, 'data'),
-  SEXTET_PORT: String(port),
+  SEXTET_PORT: String(startAnywhere(Math.random())),
   npm_config_ignore_scripts: 'true', // npx may run `prepare`, which would rebuild dist/ under the other tests
 };
 const onPosix = test.skipIf(isWindows);
@@ -31,8 +31,15 @@ onPosix('the README commands (up, redis-cli, status, doctor and down) succeed wh
   const commands = readmeCommands().filter((line) => /^(redis-cli|npx sextet (up|status|doctor|down))/.test(line));
   expect(commands).toHaveLength(5);
   for (const command of commands.filter((line) => hasRedisCli || !line.startsWith('redis-cli'))) {
-    const result = spawnSync(command.replace('7000', String(port)), { shell: true, cwd: ROOT, env, encoding: 'utf8' });
+    const result = spawnSync(command.replace('7000', env.SEXTET_PORT), {
+      shell: true,
+      cwd: ROOT,
+      env,
+      encoding: 'utf8',
+    });
     expect(result.status, `${command}\n${result.stdout}${result.stderr}`).toBe(0);
+    // `up` takes the next port range if a test in another file is using this one.
+    env.SEXTET_PORT = String(JSON.parse(readFileSync(join(env.SEXTET_DIR, 'cluster.json'), 'utf8')).members[0].port);
   }
 });
 
@@ -54,7 +61,7 @@ onPosix('sextet-server starts a single node from a redis.conf', async () => {
   writeFileSync(join(tempDir, '7000', 'redis.conf'), 'save ""\n');
   const [program = '', ...args] = command
     .replace('./7000', join(tempDir, '7000'))
-    .replace('port 7000', `port ${port + 50}`)
+    .replace('port 7000', `port ${await freePort()}`)
     .split(' ');
   const server = new RunningProcess(program, args, { cwd: ROOT, env, detached: true });
   await server.waitForOutput('Ready to accept connections');

@@ -16,7 +16,7 @@ test('every decision function exists in its file and is used by a rule', () => {
 
 test('the extracted source of a function starts at its doc comment and has the right line number', () => {
   const { file, line, text } = code.decideVote!;
-  expect(text).toMatch(/^\/\*\*\n \* The order of the checks[\s\S]*\n}$/);
+  expect(text).toMatch(/^\/\*\*\n( \*.*\n)+export function decideVote\([\s\S]*\n}$/);
   expect(
     readFileSync(file, 'utf8')
       .split('\n')

@@ -34,7 +34,8 @@ test.each(some([2, 4]))('%i concurrent starts in one directory share one cluster
 test.runIf(process.platform === 'linux')(
   'up moves to the next port range when a node fails to bind its port',
   async () => {
-    const port = startAnywhere(Math.random());
+    // Below the ranges of `startAnywhere`, so that no test in another file is using the first port.
+    const port = startAnywhere(Math.random()) - 5000;
     const other = createServer().listen(port + 1, '127.0.0.2');
     const dir = cli.newDir('refused');
     const start = cli.start('up', '--dir', dir, '--port', String(port), ...SMALL, '--config', 'bind=0.0.0.0');
