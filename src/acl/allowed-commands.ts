@@ -141,7 +141,11 @@ export class AllowedCommands {
       rest.setCategory(best, !adds);
       left.delete(best);
     }
-    return args.concat(this.catalog.commands.flatMap((command) => this.differences(command, described))).join(' ');
+    return args
+      .concat(
+        this.catalog.commands.flatMap((command) => (command.isHidden ? [] : this.differences(command, described))),
+      )
+      .join(' ');
   }
 
   /**

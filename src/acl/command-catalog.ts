@@ -43,14 +43,17 @@ export class CommandCatalog {
 
   /** Looks up a command by its lower-case name. */
   find(name: string): Command | null {
-    this.names ??= new Map(this.commands.map((command) => [command.name, command]));
+    this.names ??= new Map(this.commands.filter(({ isHidden }) => !isHidden).map((command) => [command.name, command]));
     return this.names.get(name) ?? null;
   }
 
   /** Returns the commands in a category, or null if the category is unknown. */
   membersOf(category: string): readonly Command[] | null {
     this.categories ??= new Map(
-      [...CATEGORIES].map(([name, bit]) => [name, this.commands.filter(({ categories }) => (categories & bit) !== 0)]),
+      [...CATEGORIES].map(([name, bit]) => [
+        name,
+        this.commands.filter(({ categories, isHidden }) => (categories & bit) !== 0 && !isHidden),
+      ]),
     );
     return this.categories.get(category) ?? null;
   }

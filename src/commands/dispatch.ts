@@ -14,6 +14,7 @@
  * HOT path (all benchmarks).
  */
 import { ERRORS, notInSubscribedMode, wrongArity } from '../base/errors.js';
+import { describeOtherProfile } from '../base/profiles.js';
 import { BATCH } from '../resp/reader.js';
 import type { Request } from '../resp/request.js';
 import type { ReplyWriter } from '../resp/writer.js';
@@ -53,6 +54,7 @@ export abstract class Dispatcher<S extends ConnectionSession> {
    * counting as a failure of EXEC.
    */
   private errorsCounted = 0;
+  private readonly reportedHidden = new Set<number>();
 
   constructor(
     protected readonly table: CommandTable<unknown>,
@@ -101,7 +103,7 @@ export abstract class Dispatcher<S extends ConnectionSession> {
 
   /** Checks and runs one request whose command has been looked up. */
   execute(request: Request, session: S): void {
-    const id = request.command;
+    const id = request.command >= 0 ? request.command : this.resolveHidden(request, session);
     if (id < 0 && isHttp(request)) return this.checks.rejectHttp(session);
     session.lastCommand = id;
     if (id < 0) return this.replyError(request, session, unknownCommandError(request), id);
@@ -117,6 +119,23 @@ export abstract class Dispatcher<S extends ConnectionSession> {
       if (error !== null) return this.reject(request, session, error, id);
     }
     this.dispatch(request, id, session);
+  }
+
+  /**
+   * Handles a request that may name a command of another profile. The primary's request gets that command's ID. For a
+   * client the command stays unknown, and the log names the profile that has it, once per command.
+   */
+  resolveHidden(request: Request, session: S): number {
+    const { table } = this;
+    const id = table.findHidden(request);
+    if (id < 0) return request.command;
+    if (session.fromPrimary) return (request.command = id);
+    if (!this.reportedHidden.has(id)) {
+      const { name, profiles } = table.commands[id];
+      session.node.log('warning', describeOtherProfile(`The command '${name}'`, profiles, table.profile));
+      this.reportedHidden.add(id);
+    }
+    return request.command;
   }
 
   /** Rejects the request and returns false if a subscribed RESP2 client may not run it. */

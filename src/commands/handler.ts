@@ -12,6 +12,7 @@
  * is a module-level function and allocates nothing on the hot path.
  */
 import type { LogLevel } from '../base/host.js';
+import type { Feature, Profile } from '../base/profiles.js';
 import type { Database } from '../keyspace/database.js';
 import type { Engine } from '../keyspace/engine.js';
 import type { Dumps } from '../persistence/dump.js';
@@ -84,10 +85,19 @@ export interface ConnectionSession {
   reset(): void;
 }
 
+/**
+ * Returns true if the session may use a command option that only some profiles have. Commands from a primary or an AOF
+ * may use the options of every profile.
+ */
+export function allows(session: ConnectionSession, option: Feature): boolean {
+  return session.node.profile[option] || session.fromPrimary;
+}
+
 /** The services that the connection, ACL and Pub/Sub commands use. Every server provides them. */
 export interface ConnectionApi {
   /** The `mode` field of the HELLO reply. */
   readonly mode: string;
+  readonly profile: Profile;
   readonly table: CommandTable<unknown>;
   readonly isReplica: boolean;
   /** Used by AUTH and HELLO. */

@@ -18,8 +18,13 @@
  *   @?          no fixed rule: keys.ts finds the keys
  *   @STORE>6    the argument after STORE; the search starts at argument 6 (negative: backwards from the end)
  *
+ * A command that only some profiles have names them among its flags: `write fast valkey-9 redis-8 @hash`. In the other
+ * profiles it is hidden: unknown to clients, but applied from a primary or an AOF. A name may have several rows, one
+ * after the other, if their profiles do not overlap.
+ *
  * `movablekeys` and the implied categories are not written in the row. They are derived as in Redis.
  */
+import { isProfileName, type ProfileName, profilesIn } from '../base/profiles.js';
 import type { Handler } from './handler.js';
 
 export type Row<H = Handler> = readonly [
@@ -142,9 +147,14 @@ export function parseFlags(column: string): Flags {
   if (column === '') return withImpliedCategories(flags, categories);
   for (const word of column.split(' ')) {
     if (word.startsWith('@')) categories |= bitOf(CATEGORY, word.slice(1).toUpperCase());
-    else flags |= bitOf(FLAG, word.toUpperCase());
+    else if (!isProfileName(word)) flags |= bitOf(FLAG, word.toUpperCase());
   }
   return withImpliedCategories(flags, categories);
+}
+
+/** Returns the profiles that have the command of a row. */
+export function profilesOf(row: Row<unknown>): readonly ProfileName[] {
+  return profilesIn(row[2].split(' '));
 }
 
 function withImpliedCategories(flags: number, categories: number): Flags {

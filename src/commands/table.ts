@@ -9,12 +9,15 @@
  * Subcommands share the table. A subcommand's name is hashed together with the ID of its container command, such as
  * CONFIG. A command's ID is its index in `commands`, in the typed arrays here and in the command statistics.
  *
+ * A command that the profile lacks is hidden. It has an ID, but only `findHidden` returns it.
+ *
  * HOT path (all benchmarks): `find` and the typed arrays are used for every command.
  */
+import { DEFAULT_PROFILE, type Profile, PROFILE_NAMES, type ProfileName } from '../base/profiles.js';
 import type { Request } from '../resp/request.js';
 import type { DocRow } from './docs-syntax.js';
 import type { Handler } from './handler.js';
-import { FLAG, type Flags, KEY_FLAG, type KeySpec, parseFlags, parseKeys, type Row } from './row.js';
+import { FLAG, type Flags, KEY_FLAG, type KeySpec, parseFlags, parseKeys, profilesOf, type Row } from './row.js';
 
 /** Returned by `find` when the command or subcommand name is unknown. */
 export const UNKNOWN_COMMAND = -1;
@@ -32,6 +35,8 @@ const NO_CONTAINER = -1;
  * The container ID that marks a renamed command. No lookup uses this ID, so the command's old name no longer matches.
  */
 const RENAMED = -2;
+/** Added to the container ID of a hidden command, so that ordinary lookups miss it. Larger than any command ID. */
+const HIDDEN = 8192;
 
 export interface CommandGroup<H = Handler> {
   /** The name of the group in COMMAND DOCS. */
@@ -64,12 +69,20 @@ export interface Command<H = unknown> {
   readonly summary: string;
   readonly run: H;
   readonly container: Command | null;
+  /** The subcommands that the profile has. */
   readonly subcommands: Command<H>[];
+  /** The profiles that have the command. */
+  readonly profiles: readonly ProfileName[];
+  /** True if the table's profile lacks the command. */
+  readonly isHidden: boolean;
 }
 
 export class CommandTable<H = Handler> {
+  /** All commands by ID, including hidden ones. */
   readonly commands: readonly Command<H>[];
-  /** All commands except subcommands. */
+  /** The commands and subcommands that the profile has. */
+  readonly visible: readonly Command<H>[];
+  /** The visible commands except subcommands. */
   readonly topLevel: readonly Command[];
   /** The handlers by command ID. Fault injection can replace an entry temporarily. */
   readonly handlers: H[];
@@ -95,13 +108,17 @@ export class CommandTable<H = Handler> {
    * Builds the table. A row without a handler is skipped, unless it is a container and one of its subcommands has a
    * handler.
    */
-  constructor(private readonly groups: readonly CommandGroup<H>[]) {
-    const commands = commandsOf(groups) as readonly Command<H>[];
+  constructor(
+    private readonly groups: readonly CommandGroup<H>[],
+    readonly profile: Profile = DEFAULT_PROFILE,
+  ) {
+    const commands = commandsOf(groups, profile) as readonly Command<H>[];
     const count = commands.length;
     if (count * 3 > BUCKETS) throw new Error('too many commands for the command table');
     this.commands = commands;
     this.handlers = commands.map(({ run }) => run);
-    this.topLevel = commands.filter((command) => command.container === null);
+    this.visible = commands.filter(({ isHidden }) => !isHidden);
+    this.topLevel = this.visible.filter((command) => command.container === null);
     this.arity = new Int16Array(count);
     this.flags = new Int32Array(count);
     this.firstKey = new Uint8Array(count);
@@ -123,8 +140,8 @@ export class CommandTable<H = Handler> {
     this.lastKey[id] = range.last;
     this.keyStep[id] = range.step;
     this.memberArg[id] = command.memberArg;
-    this.containers[id] = command.container === null ? NO_CONTAINER : command.container.id;
-    this.isContainer[id] = command.subcommands.length > 0 ? 1 : 0;
+    this.containers[id] = (command.container?.id ?? NO_CONTAINER) + (command.isHidden ? HIDDEN : 0);
+    if (command.container !== null) this.isContainer[command.container.id] = 1;
     this.registerName(command);
   }
 
@@ -172,6 +189,21 @@ export class CommandTable<H = Handler> {
     if (id < 0 || this.isContainer[id] === 0 || request.argc === from + 1) return id;
     const sub = this.lookUp(id, buf, off[from + 1], len[from + 1]);
     return sub < 0 ? UNKNOWN_SUBCOMMAND : sub;
+  }
+
+  /** Returns the ID of the hidden command that a request names, or UNKNOWN_COMMAND. Call it after `find` has failed. */
+  findHidden(request: Request): number {
+    const { buf, off, len } = request;
+    let id = this.lookUp(NO_CONTAINER, buf, off[0], len[0]);
+    if (id < 0) id = this.lookUp(NO_CONTAINER + HIDDEN, buf, off[0], len[0]);
+    if (id < 0 || this.isContainer[id] === 0 || request.argc === 1) return id;
+    return this.lookUp(id + HIDDEN, buf, off[1], len[1]);
+  }
+
+  /** Like `find`, but includes hidden commands. For commands from a primary, an AOF or a slot import. */
+  findAny(request: Request): number {
+    const id = this.find(request);
+    return id >= 0 ? id : this.findHidden(request);
   }
 
   /** Looks up a full name such as `get`, `config` or `config|get`. Returns null if it is unknown. */
@@ -242,15 +274,16 @@ function hashName(container: number, buf: Uint8Array, at: number, length: number
 }
 
 /** Caches the parsed rows. Commands are immutable, so all nodes in a process share them. */
-const PARSED = new WeakMap<readonly CommandGroup<unknown>[], readonly Command[]>();
+const PARSED = new WeakMap<readonly CommandGroup<unknown>[], Map<Profile, readonly Command[]>>();
 
 /** Parses all rows into commands, without building a lookup table. */
-export function commandsOf(groups: readonly CommandGroup<unknown>[]): readonly Command[] {
-  const known = PARSED.get(groups);
+export function commandsOf(groups: readonly CommandGroup<unknown>[], profile = DEFAULT_PROFILE): readonly Command[] {
+  const byProfile = PARSED.get(groups) ?? new Map<Profile, readonly Command[]>();
+  const known = byProfile.get(profile);
   if (known !== undefined) return known;
-  const reader = new RowReader();
-  for (const group of groups) for (const row of group.rows) reader.read(row, group.name);
-  PARSED.set(groups, reader.commands);
+  const reader = new RowReader(profile.name);
+  for (const group of groups) reader.readGroup(group);
+  PARSED.set(groups, byProfile.set(profile, reader.commands));
   return reader.commands;
 }
 
@@ -263,22 +296,48 @@ class RowReader {
   private readonly flags = new Map<string, Flags>();
   private readonly keys = new Map<string, KeyInfo>();
 
-  read(row: Row<unknown>, group: string): void {
+  private readonly profiles = new Map<string, readonly ProfileName[]>();
+
+  constructor(private readonly profile: ProfileName) {}
+
+  /** Of several rows with one name, the profile's row is used. If the profile has none, the first row is. */
+  readGroup({ rows, name }: CommandGroup<unknown>): void {
+    for (let i = 0; i < rows.length; ) {
+      let row = rows[i];
+      let profiles = this.profilesOf(row);
+      for (i++; i < rows.length && rows[i][0] === row[0]; i++) {
+        const more = this.profilesOf(rows[i]);
+        if (more.some((profile) => profiles.includes(profile))) throw new Error(`two rows for '${row[0]}'`);
+        if (more.includes(this.profile)) row = rows[i];
+        profiles = PROFILE_NAMES.filter((profile) => profiles.includes(profile) || more.includes(profile));
+      }
+      this.read(row, name, profiles);
+    }
+  }
+
+  private profilesOf(row: Row<unknown>): readonly ProfileName[] {
+    let read = this.profiles.get(row[2]);
+    if (read === undefined) this.profiles.set(row[2], (read = profilesOf(row)));
+    return read;
+  }
+
+  private read(row: Row<unknown>, group: string, profiles: readonly ProfileName[]): void {
     const name = row[0];
     const bar = name.indexOf('|');
     if (bar < 0) {
       this.container = row;
-      this.made = row[5] === null ? null : this.add(row, group, null);
+      this.made = row[5] === null ? null : this.add(row, group, null, profiles);
       return;
     }
     if (this.container === null || this.container[0] !== name.slice(0, bar))
       throw new Error(`the row of '${name}' must follow the row of its container`);
     if (row[5] === null) return;
-    this.made ??= this.add(this.container, group, null);
-    this.made.subcommands.push(this.add(row, group, this.made));
+    this.made ??= this.add(this.container, group, null, this.profilesOf(this.container));
+    const subcommand = this.add(row, group, this.made, this.made.isHidden ? this.made.profiles : profiles);
+    if (!subcommand.isHidden) this.made.subcommands.push(subcommand);
   }
 
-  private add(row: Row<unknown>, group: string, container: Command | null): Command {
+  private add(row: Row<unknown>, group: string, container: Command | null, profiles: readonly ProfileName[]): Command {
     const { flags, categories } = this.flagsOf(row[2]);
     const { keySpecs, range, movable, memberArg } = this.keysOf(row[3]);
     const command: Command = {
@@ -296,6 +355,8 @@ class RowReader {
       run: row[5] ?? noHandler,
       container,
       subcommands: [],
+      profiles,
+      isHidden: !profiles.includes(this.profile),
     };
     this.commands.push(command);
     return command;

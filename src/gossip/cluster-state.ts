@@ -8,6 +8,7 @@
  * slot: only voters count towards a quorum.
  */
 
+import { DEFAULT_PROFILE, type Profile } from '../base/profiles.js';
 import { SlotMap } from '../slots/slot-map.js';
 import type { SlotRange } from '../slots/slot-set.js';
 import { SlotMoves } from '../slots/slot-moves.js';
@@ -33,6 +34,7 @@ export interface ClusterOptions {
   replicaValidityFactor: number; // 0 disables the replica data age check
   replicaPingPeriodMs: Millis;
   migrationBarrier: number; // replicas that a primary must keep after a replica migration
+  profile?: Profile; // default: redis-7.0
 }
 
 export interface LinkRecord {
@@ -183,6 +185,10 @@ export class ClusterState {
     const me = newNode(myId, announcedAddress(options, ''), createdAt);
     this.table = new NodeTable({ ...me, role: 'primary', hostname: options.hostname, noFailover: options.noFailover });
     this.slots = new SlotMap(myId);
+  }
+
+  get profile(): Profile {
+    return this.options.profile ?? DEFAULT_PROFILE;
   }
 
   get me(): Node {

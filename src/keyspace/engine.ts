@@ -6,6 +6,7 @@
  *           ├─ databases[0..15]             each allocates 256 KiB of table records at its first write
  *           └─ now, usageBits, statistics   set once per event-loop iteration, read by every command
  */
+import { DEFAULT_PROFILE, type Profile } from '../base/profiles.js';
 import { Slice } from '../base/slice.js';
 import { Arena } from './arena.js';
 import type { Changes } from './changes.js';
@@ -26,6 +27,8 @@ export interface EngineOptions {
   /** The secret key of the hash function, as two random 32-bit integers. */
   readonly hashKey: readonly [number, number];
   readonly random: () => number;
+  /** Default: redis-7.0. */
+  readonly profile?: Profile;
 }
 
 /** Provides access to databases by index. */
@@ -43,6 +46,7 @@ export interface Stopwatch {
 }
 
 export class Engine {
+  readonly profile: Profile;
   readonly arena = new Arena();
   readonly tables = new TableOps(this.arena);
   readonly hasher: KeyHasher;
@@ -112,6 +116,7 @@ export class Engine {
   private tempDatabases: Database[] | null = null;
 
   constructor(private readonly options: EngineOptions) {
+    this.profile = options.profile ?? DEFAULT_PROFILE;
     this.hasher = new KeyHasher(options.hashKey[0], options.hashKey[1]);
     this.random = options.random;
     this.values = new TypeValues(this.arena, this.tables, this.hasher);

@@ -92,6 +92,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
       databaseCount: config.clusterEnabled ? 1 : config.databases,
       hashKey: [random(), random()],
       random: () => host.random(),
+      profile: this.profile,
     });
     this.dumps = new Dumps(this.engine, config);
     this.keyEvents = new KeyEvents(

@@ -57,7 +57,12 @@ export class OfflineClusterNode {
     if (read && !read.ok) throw new Error(`line ${read.line}: ${read.fault.why}`);
     this.cluster = new Cluster(OPTIONS, read?.saved ?? null, seeded(7), CLOCKS);
     this.step({ kind: 'Configured', options: OPTIONS });
-    const node = stubOf<NodeApi>('the node', { engine: this.engine, table: TABLE, clusterApi: this.clusterApi() });
+    const node = stubOf<NodeApi>('the node', {
+      engine: this.engine,
+      profile: TABLE.profile,
+      table: TABLE,
+      clusterApi: this.clusterApi(),
+    });
     this.session = stubOf<Session>('the session', { id: 1, node, resp: 2, readOnly: false, asking: false });
   }
 

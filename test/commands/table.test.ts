@@ -188,7 +188,7 @@ describe('command rows', () => {
         docs()
           .map(([name]) => name)
           .sort(),
-      ).toEqual(rows.map(([name]) => name).sort());
+      ).toEqual([...new Set(rows.map(([name]) => name))].sort());
     }
   });
 

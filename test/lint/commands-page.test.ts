@@ -3,6 +3,7 @@
  * To regenerate it: `npx vitest run test/lint/commands-page -u`.
  */
 import { expect, test } from 'vitest';
+import { isProfileName } from '../../src/base/profiles.js';
 import { GROUPS } from '../../src/commands/groups.js';
 import type { Row } from '../../src/commands/row.js';
 import { ALIASES, DIRECTIVES, type DirectiveRow } from '../../src/node/config/table.js';
@@ -22,8 +23,15 @@ function table(header: readonly string[], rows: readonly (readonly string[])[]):
   return [line(header), `|${'---|'.repeat(header.length)}`, ...rows.map(line)].join('\n');
 }
 
+/** Names the profiles that have a row, or returns '' if all have it. */
+const onlyIn = (flags: string): string => flags.split(' ').filter(isProfileName).map(code).join(', ');
+
 function commandCells([name, , flags, , since, , summary]: Row): string[] {
-  return [code(name.replace('|', ' ').toUpperCase()), hasFlag(flags, 'extension') ? EXTENSION : since, summary];
+  return [
+    code(name.replace('|', ' ').toUpperCase()),
+    hasFlag(flags, 'extension') ? EXTENSION : onlyIn(flags) || since,
+    summary,
+  ];
 }
 
 /** Several entries of GROUPS can share a name. */
@@ -37,6 +45,7 @@ function directiveCells([name, kind, initial, range, flags, , description]: Dire
     kind === 'one of' || kind === 'some of' ? `Values: ${range?.map((value) => code(String(value))).join(', ')}.` : '',
     ...ALIASES.filter(([, target]) => target === name).map(([alias]) => `Alias: ${code(alias)}.`),
     hasFlag(flags, 'extension') ? `An ${EXTENSION}.` : '',
+    onlyIn(flags) === '' ? '' : `Only in ${onlyIn(flags)}.`,
   ];
   const configSet = hasFlag(flags, 'start') ? 'no' : hasFlag(flags, 'protected') ? 'protected' : 'yes';
   return [code(name), code(initial), configSet, [description, ...notes].filter(Boolean).join(' ')];
@@ -54,7 +63,8 @@ They work as in Redis 7.0.15, except as listed in [DIFFERENCES.md](DIFFERENCES.m
 
 ## Commands
 
-\`COMMAND DOCS <name>\` returns a command's arguments. "Since" is the Redis version that added the command.
+\`COMMAND DOCS <name>\` returns a command's arguments. "Since" is the Redis version that added the command. A
+command that Redis 7.0 lacks shows the profiles that have it instead.
 
 ${groups.map(commandSection).join('\n\n')}
 

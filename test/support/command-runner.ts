@@ -9,6 +9,7 @@
  * Only the command name and arity are checked. Redirects, ACLs and maxmemory belong to the dispatcher.
  */
 import { ERRORS, wrongArity } from '../../src/base/errors.js';
+import { DEFAULT_PROFILE } from '../../src/base/profiles.js';
 import { GROUPS } from '../../src/commands/groups.js';
 import type { ServerApi } from '../../src/commands/server/api.js';
 import type { SavingApi } from '../../src/commands/server/saving.js';
@@ -34,14 +35,16 @@ export class CommandRunner implements KeyObserver {
   private readonly random = seeded(1);
 
   constructor(databaseCount = 16, overrides: Partial<NodeApi> = {}) {
-    this.engine = new Engine({ databaseCount, hashKey: [0x1234_5678, 0x0fed_cba9], random: this.random });
+    const { profile = DEFAULT_PROFILE } = overrides;
+    this.engine = new Engine({ databaseCount, hashKey: [0x1234_5678, 0x0fed_cba9], random: this.random, profile });
     this.engine.setClock(START_MS);
     this.engine.observer = this;
     const dumps = new Dumps(this.engine, this.settings);
     const api = {
       engine: this.engine,
       dumps,
-      table: TABLE,
+      profile,
+      table: profile === DEFAULT_PROFILE ? TABLE : new CommandTable(GROUPS, profile),
       isCluster: false,
       isReplica: false,
       log: () => {},

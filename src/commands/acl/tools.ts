@@ -18,7 +18,7 @@ export const aclCat: ConnectionHandler = (request, reply, _db, session) => {
   }
   const category = [...CATEGORIES].find(([name]) => request.is(2, name));
   if (category === undefined) return reply.error(`ERR Unknown category '${quoted(request.text(2)).slice(0, 128)}'`);
-  const found = session.node.table.commands.filter(({ categories }) => (categories & category[1]) !== 0);
+  const found = session.node.table.visible.filter(({ categories }) => (categories & category[1]) !== 0);
   reply.arrayHeader(found.length);
   for (const { name } of found) reply.bulkText(name);
 };

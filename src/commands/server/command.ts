@@ -60,7 +60,7 @@ type Filter = (command: Command) => boolean;
 export function commandList(request: Request, reply: ReplyWriter, _db: unknown, session: ConnectionSession): void {
   const filter = filterOf(request);
   if (filter === null) return reply.error(ERRORS.SYNTAX);
-  const found = session.node.table.commands.filter(filter);
+  const found = session.node.table.visible.filter(filter);
   reply.arrayHeader(found.length);
   for (const command of found) reply.bulkText(command.name);
 }

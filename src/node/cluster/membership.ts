@@ -323,6 +323,7 @@ function announcedPorts(config: Config, ownBusPort: number): Pick<ClusterOptions
 
 function optionsOf(config: Config, ownBusPort: number): ClusterOptions {
   return {
+    profile: config.profile,
     ...announcedPorts(config, ownBusPort),
     announceIp: isAnnounceable(config.clusterAnnounceIp) ? config.clusterAnnounceIp : '',
     hostname: config.clusterAnnounceHostname,

@@ -8,6 +8,7 @@
  * The fields (`ConfigFields`) are derived from the table, updated on every change and read-only to other modules.
  * `change` is atomic: it sets the new values, runs the node's hooks, and restores the old values if any step fails.
  */
+import { describeOtherProfile, type Profile, PROFILES } from '../../base/profiles.js';
 import { byteString, decodeText } from '../../base/text.js';
 import { ERRORS } from '../../base/errors.js';
 import { Glob } from '../../base/glob.js';
@@ -71,6 +72,20 @@ export class Config extends Fields {
     Object.defineProperties(this, fields);
   }
 
+  get profile(): Profile {
+    return PROFILES[this.compat];
+  }
+
+  /** Returns true if the profile has the directive, so that CONFIG GET and CONFIG SET know it. */
+  has(directive: Directive): boolean {
+    return directive.profiles.includes(this.compat);
+  }
+
+  /** Returns the log message for a directive that only other profiles have. */
+  describeForeign({ name, profiles }: Directive): string {
+    return describeOtherProfile(`The directive '${name}'`, profiles, this.profile);
+  }
+
   /** Registers the hook that runs when a directive with this `act` changes. */
   onAct(act: Act, hook: ConfigHook): void {
     this.hooks.set(act, hook);
@@ -115,7 +130,7 @@ export class Config extends Fields {
       const isPattern = pattern.includes('*') || pattern.includes('?') || pattern.includes('[');
       const exact = isPattern ? undefined : this.find(raw);
       const key = pattern.toLowerCase();
-      if (exact !== undefined && !found.has(key)) found.set(key, [pattern, exact.setting.text()]);
+      if (exact !== undefined && this.has(exact) && !found.has(key)) found.set(key, [pattern, exact.setting.text()]);
       if (isPattern) this.showMatching(key, found);
     }
     return [...found.values()];
@@ -123,8 +138,9 @@ export class Config extends Fields {
 
   private showMatching(pattern: string, found: Map<string, [string, string]>): void {
     const glob = new Glob(Buffer.from(pattern, 'latin1'));
-    for (const [name, { hidden, setting }] of this.directives)
-      if (!hidden && !found.has(name) && glob.matches(Buffer.from(name))) found.set(name, [name, setting.text()]);
+    for (const [name, directive] of this.directives)
+      if (!directive.hidden && this.has(directive) && !found.has(name) && glob.matches(Buffer.from(name)))
+        found.set(name, [name, directive.setting.text()]);
   }
 
   /** Implements `CONFIG SET name value [name value …]`. `texts` holds the alternating names and values. */
@@ -187,8 +203,10 @@ export class Config extends Fields {
     for (let i = 0; i < texts.length; i += 2) {
       const directive = this.find(texts[i]!);
       const name = cText(texts[i]!);
-      if (directive === undefined)
-        return refusal(`ERR Unknown option or number of arguments for CONFIG SET - '${name}'`, []);
+      if (directive === undefined || !this.has(directive)) {
+        const log = directive === undefined ? [] : [this.describeForeign(directive)];
+        return refusal(`ERR Unknown option or number of arguments for CONFIG SET - '${name}'`, log);
+      }
       if (!directive.live) return failed(name, "can't set immutable config", []);
       if (directive.protected && !this.allowsProtected(rights)) return failed(name, "can't set protected config", []);
       if (directive.busy && rights.isLoading) return refusal(ERRORS.LOADING, []);

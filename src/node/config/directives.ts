@@ -3,6 +3,7 @@
  *
  * This file also holds the validators that go beyond a value's kind, for file names, host names and the title template.
  */
+import { profilesIn } from '../../base/profiles.js';
 import { ALIASES, DIRECTIVES, type DirectiveRow } from './table.js';
 import { NumberSetting, OneOf, SomeOf, Text, YesNo } from './kinds.js';
 import { expandTitle } from './proc-title.js';
@@ -148,6 +149,7 @@ function infoOf(row: DirectiveRow): Omit<Directive, 'setting'> {
     busy: traits.includes('busy'),
     hidden: traits.includes('hidden') || traits.includes('extension'),
     secret: traits.includes('secret'),
+    profiles: profilesIn(traits),
     isFreeText: /^(text|bytes)/.test(kind) || name === 'dir',
   };
 }

@@ -15,7 +15,7 @@ import { Declarations } from './user-lines.js';
 import type { Config } from './config.js';
 import { hintFor, isVariable } from './file/hints.js';
 import { replaceLookAlikes, beforeValue, isUtf8, type LookAlike, lookAlikes } from './file/look-alikes.js';
-import { cText, splitArguments } from './setting.js';
+import { cText, type Directive, splitArguments } from './setting.js';
 import { textOf } from './file/text.js';
 import type { ConfigEnv } from './env.js';
 
@@ -49,6 +49,7 @@ export class ConfigLoader {
   private depth = 0;
   private line = { number: 0, text: '' };
   private readonly declarations: Declarations;
+  private readonly loaded = new Set<Directive>();
   private readonly removedCommands = new Set<string>();
   private readonly addedCommands = new Set<string>();
 
@@ -61,7 +62,11 @@ export class ConfigLoader {
 
   /** Loads the file, stdin and `options`, which holds the command-line options as configuration lines. */
   load(file: string | null, withStandardInput: boolean, options: string): LoadFailure | null {
-    return this.loadPart(file, withStandardInput, options);
+    const failure = this.loadPart(file, withStandardInput, options);
+    // `compat` may be on any line, so the profile is known only now.
+    for (const directive of this.loaded)
+      if (!this.config.has(directive)) this.notes.push(this.config.describeForeign(directive));
+    return failure;
   }
 
   private loadPart(file: string | null, withStandardInput: boolean, options: string | null): LoadFailure | null {
@@ -176,6 +181,7 @@ export class ConfigLoader {
       inFile: this.inFile,
     });
     if (!taken.ok) return taken.error;
+    this.loaded.add(directive);
     if (taken.note !== undefined) this.notes.push(taken.note);
     return null;
   }

@@ -35,7 +35,9 @@ export interface RewriteOptions {
 /** Returns the new file contents. All strings are byte strings, and `old` is '' if the file does not exist. */
 export function rewriteConfig(old: string, config: Config, options: RewriteOptions): string {
   const buffer = new RewriteBuffer(old, config, options.force);
-  for (const { name, setting } of config.all()) {
+  for (const directive of config.all()) {
+    const { name, setting } = directive;
+    if (!config.has(directive) && !setting.lines(name).some(({ needed }) => needed)) continue;
     const isForbidden = name === 'replicaof' && config.clusterEnabled; // `replicaof` is not allowed in cluster mode.
     buffer.put(name, isForbidden ? [] : setting.lines(name));
   }

@@ -8,6 +8,7 @@
  *                                  ├── lines()  the CONFIG REWRITE output
  *                                  └── field()  the value of `config.x`
  */
+import type { ProfileName } from '../../base/profiles.js';
 import { quote as quoteBytes, splitArguments as splitBytes } from '../../base/quoting.js';
 import type { Act, DirectiveRow } from './table.js';
 
@@ -52,6 +53,8 @@ export interface Directive {
   readonly busy: boolean;
   readonly hidden: boolean;
   readonly secret: boolean;
+  /** The profiles that have the directive. */
+  readonly profiles: readonly ProfileName[];
   /** True for values that may contain any character, such as passwords, paths and titles. */
   readonly isFreeText: boolean;
 }

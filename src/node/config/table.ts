@@ -9,8 +9,11 @@
  *            protected: subject to enable-protected-configs · busy: rejected while loading
  *            secret: redacted in logs · hidden: CONFIG GET needs the exact name
  *            again: the hook runs even if the value is unchanged · extension: not in Redis, and hidden
+ *            valkey-9, redis-8: only these profiles have the directive. The others accept it in the file and on the
+ *            command line, but hide it from CONFIG GET and CONFIG SET.
  *   act      the hook that runs after a change (see `Act`), or '' if none is needed
  */
+import { PROFILE_NAMES } from '../../base/profiles.js';
 
 const INT_MIN = -2_147_483_648;
 const INT_MAX = 2_147_483_647;
@@ -140,6 +143,7 @@ export const DIRECTIVES = [
   ['requirepass',                          'bytes or none',     '',            null,         'live secret', 'requirepass', 'Password of the default user.'],
 
   // The process
+  ['compat',                               'one of',            'redis-7.0',   PROFILE_NAMES, 'start extension', '',       'The server that this node behaves as.'],
   ['daemonize',                            'yes/no',            'no',          null,         'start',       '',            'Run in the background.'],
   ['supervised',                           'one of',            'no',          SUPERVISORS,  'start',       '',            'Service manager to notify when the server is ready.'],
   ['pidfile',                              'text or none',      '',            null,         'start',       '',            'File to write the process ID to.'],

@@ -12,6 +12,7 @@
  * HOT path: `received` and `execute` (benchmarks: all).
  */
 import type { Host, LogLevel } from '../../base/host.js';
+import type { Profile } from '../../base/profiles.js';
 import type { Dispatcher } from '../../commands/dispatch.js';
 import type { ConnectionHandler } from '../../commands/handler.js';
 import { type CommandGroup, CommandTable } from '../../commands/table.js';
@@ -37,6 +38,7 @@ const TICKS_PER_SECOND = 1000 / CRON_MS;
 export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>> implements BaseClientOwner {
   abstract readonly dispatcher: Dispatcher<C>;
   abstract readonly mode: string;
+  readonly profile: Profile;
   readonly table: CommandTable<H>;
   readonly out = new ReplyWriter();
   readonly replyQueue: ReplyQueue;
@@ -55,7 +57,8 @@ export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>>
     readonly config: Config,
     groups: readonly CommandGroup<H>[],
   ) {
-    this.table = new CommandTable(groups);
+    this.profile = config.profile;
+    this.table = new CommandTable(groups, this.profile);
     this.access = new Access(this);
     this.clients = new Clients(this, config);
     this.replyQueue = new ReplyQueue(this.out, host);

@@ -60,6 +60,7 @@ export class Calls {
     const { node, client } = this;
     const { out, dispatcher, table } = node;
     request.command = table.find(request);
+    if (request.command < 0) this.node.dispatcher.resolveHidden(request, this.client);
     const refusal = this.refusalOf(request, context);
     if (refusal !== null) {
       if (request.command >= 0) dispatcher.stats.rejected[request.command]!++;

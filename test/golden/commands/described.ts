@@ -7,7 +7,7 @@ import { type RawReply, printRawReply } from '../../commands/raw-reply.js';
 import { ALL } from '../../commands/full-table.js';
 
 /** The commands that both servers have, in golden file order: each container precedes its subcommands. */
-export const SORTED = ALL.commands
+export const SORTED = ALL.visible
   .filter(({ flags }) => (flags & FLAG.EXTENSION) === 0)
   .sort((a, b) => (a.name.replace('|', '\x01') < b.name.replace('|', '\x01') ? -1 : 1));
 

@@ -111,7 +111,9 @@ export function isSafeToSend(name: string, takes: boolean): boolean {
   return !takes || !(HARMFUL.has(name) || isMachineSpecific(name));
 }
 
-export const ROWS: readonly DirectiveRow[] = DIRECTIVES.filter(([, , , , change]) => !change.includes('extension'));
+export const ROWS: readonly DirectiveRow[] = DIRECTIVES.filter(
+  ([, , , , change]) => !/extension|valkey-9|redis-8/.test(change),
+);
 
 /** CONFIG SET calls with several pairs, including duplicates and unknown names. They run in order on one server. */
 export const CHANGES: readonly (readonly string[])[] = [

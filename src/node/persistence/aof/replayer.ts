@@ -32,7 +32,7 @@ export class Replayer {
    */
   run(request: Request): string | null {
     const { client, node } = this;
-    const id = node.table.find(request);
+    const id = node.table.findAny(request);
     const arity = id < 0 ? 0 : (node.table.arity[id] ?? 0);
     if (id < 0 || (arity > 0 ? request.argc !== arity : request.argc < -arity)) return request.text(0);
     request.command = id;

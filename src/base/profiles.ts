@@ -1,0 +1,73 @@
+/**
+ * The compatibility profiles, and the table of what differs between them.
+ *
+ * The `compat` directive selects a profile. A profile decides what a node says and writes. It never limits what a node
+ * reads: files, payloads and replicated commands of all three servers are accepted in every profile.
+ *
+ * Code asks for a row, such as `profile.shortestDoubles`, and never compares profile names. The commands and directives
+ * of each profile are marked in their own tables (commands/row.ts, node/config/table.ts).
+ */
+
+export const PROFILE_NAMES = ['redis-7.0', 'valkey-9', 'redis-8'] as const;
+export type ProfileName = (typeof PROFILE_NAMES)[number];
+
+// biome-ignore format: a table
+const DIFFERENCES = {
+  //                           redis-7.0       valkey-9        redis-8
+
+  // ── Identity ──
+  name:                        PROFILE_NAMES,
+  /** The `server` and `version` fields of HELLO. */
+  server:                      ['redis',       'valkey',       'redis'],
+  version:                     ['7.0.15',      '9.1.0',        '8.8.0'],
+  /** `redis_version` in INFO, and `redis.REDIS_VERSION` in scripts. */
+  redisVersion:                ['7.0.15',      '7.2.4',        '8.8.0'],
+
+  // ── Connections, ACL, scripts and other server commands ──
+
+  // ── Strings, keys, bitmaps, sorted sets and geo ──
+
+  // ── Hashes, sets, lists and streams ──
+
+  // ── Files, payloads and replication ──
+
+  // ── Cluster ──
+
+  // ── End of the table ──
+} as const satisfies Record<string, readonly [unknown, unknown, unknown]>;
+
+export type Profile = { readonly [Row in keyof typeof DIFFERENCES]: (typeof DIFFERENCES)[Row][number] };
+
+/** The rows whose values are true or false. */
+export type Feature = { [Row in keyof Profile]: Profile[Row] extends boolean ? Row : never }[keyof Profile];
+
+function column(index: number): Profile {
+  const fields: PropertyDescriptorMap = {};
+  for (const [row, values] of Object.entries(DIFFERENCES)) fields[row] = { value: values[index], enumerable: true };
+  // Adding the fields one by one would put the object in V8's slow dictionary mode.
+  return Object.defineProperties({}, fields) as Profile;
+}
+
+export const PROFILES: Readonly<Record<ProfileName, Profile>> = {
+  'redis-7.0': column(0),
+  'valkey-9': column(1),
+  'redis-8': column(2),
+};
+
+export const DEFAULT_PROFILE = PROFILES['redis-7.0'];
+
+export function isProfileName(word: string): word is ProfileName {
+  return (PROFILE_NAMES as readonly string[]).includes(word);
+}
+
+/** Returns the profiles that a table row names among its flags. A row that names none belongs to all profiles. */
+export function profilesIn(words: readonly string[]): readonly ProfileName[] {
+  const named = words.filter(isProfileName);
+  return named.length === 0 ? PROFILE_NAMES : named;
+}
+
+/** Returns the log message for a command or directive that only other profiles have. */
+export function describeOtherProfile(what: string, profiles: readonly ProfileName[], current: Profile): string {
+  const choices = profiles.map((name) => `'compat ${name}'`).join(' or ');
+  return `${what} is not part of the profile ${current.name}. It is available with ${choices}.`;
+}
