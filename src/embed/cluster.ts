@@ -12,7 +12,7 @@ import { keySlot } from '../slots/key-slot.js';
 import { type Migration, type MigrationPlan, migrateSlots, openSlots } from '../slots/slot-migration.js';
 import { divideSlots } from '../slots/slot-set.js';
 import { fill } from './data.js';
-import { TestError } from './error.js';
+import { SextetError } from './error.js';
 import { type SlotClaimer, EventPoller } from './event-poller.js';
 import type { Cluster, ClusterEvents, ClusterNode, ClusterOptions, Data, KeyType, Wanted } from './public.js';
 import { freePorts } from './ports.js';
@@ -148,7 +148,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
     // A former owner may still claim the slot, so pick the claimant with the highest config epoch.
     const owners = this.nodes.filter(({ slots }) => slots.some(({ from, to }) => from <= slot && slot <= to));
     const [owner] = owners.sort((a, b) => b.epoch - a.epoch);
-    if (owner === undefined) throw new TestError(`No running node serves slot ${slot}`);
+    if (owner === undefined) throw new SextetError('NOT_RUNNING', `No running node serves slot ${slot}`);
     return owner;
   }
 
@@ -158,7 +158,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
 
   protected ownNode({ id }: ClusterNode): N {
     const node = this.nodes.find((each) => each.id === id);
-    if (node === undefined) throw new TestError(`Node ${id} does not belong to this cluster`);
+    if (node === undefined) throw new SextetError('INVALID_ARGUMENT', `Node ${id} does not belong to this cluster`);
     return node;
   }
 
@@ -168,7 +168,8 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   }
 
   on<Name extends keyof ClusterEvents>(name: Name, listener: (event: ClusterEvents[Name]) => void): () => void {
-    if (!EVENTS.includes(name)) throw new TestError(`Unknown event '${name}'. Use one of: ${EVENTS.join(', ')}`);
+    if (!EVENTS.includes(name))
+      throw new SextetError('INVALID_ARGUMENT', `Unknown event '${name}'. Use one of: ${EVENTS.join(', ')}`);
     this.polling ??= {
       poller: new EventPoller(this.nodes),
       timer: this.pollEvery(POLL_INTERVAL_MS, () => this.emitEvents()),
@@ -199,16 +200,18 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
 
   private async untilSettled(intervalMs: number): Promise<void> {
     if (await this.pollUntil(() => this.isSettled, SETTLE_TIMEOUT_MS, intervalMs)) return;
-    throw new TestError(`The cluster did not settle in time\n${await this.explanation()}`);
+    throw new SextetError('TIMEOUT', `The cluster did not settle in time\n${await this.explanation()}`);
   }
 
   async waitFor(wanted: Wanted, { withinMs = SETTLE_TIMEOUT_MS } = {}): Promise<void> {
     const isState = wanted === 'ok' || wanted === 'fail';
-    if (!isState && typeof wanted !== 'function') throw new TestError("waitFor() expects 'ok', 'fail' or a function");
+    if (!isState && typeof wanted !== 'function')
+      throw new SextetError('INVALID_ARGUMENT', "waitFor() expects 'ok', 'fail' or a function");
     const allInState = (): boolean =>
       this.activeNodes.length > 0 && this.activeNodes.every(({ state }) => state === wanted);
     if (await keepAlive(this.pollUntil(isState ? allInState : wanted, withinMs, POLL_INTERVAL_MS))) return;
-    throw new TestError(
+    throw new SextetError(
+      'TIMEOUT',
       `Timed out after ${withinMs} ms waiting for ${isState ? 'state ' : ''}${wanted}\n${await this.explanation()}`,
     );
   }
@@ -248,7 +251,10 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   async failover(replica: ClusterNode): Promise<void> {
     for (let waited = 0; waited === 0 || replica.role === 'replica'; waited += POLL_INTERVAL_MS) {
       if (waited > SETTLE_TIMEOUT_MS)
-        throw new TestError(`The replica ${replica.url} was not promoted in time\n${await this.explanation()}`);
+        throw new SextetError(
+          'TIMEOUT',
+          `The replica ${replica.url} was not promoted in time\n${await this.explanation()}`,
+        );
       if (waited % FAILOVER_RETRY_MS === 0) await replica.command('CLUSTER', 'FAILOVER');
       await keepAlive(this.elapse(POLL_INTERVAL_MS));
     }

@@ -5,7 +5,7 @@
  * take such a port before the node binds it, or while the node restarts.
  */
 import { couldListen } from '../server/net/port-probe.js';
-import { TestError } from './error.js';
+import { SextetError } from './error.js';
 
 export const HOST = '127.0.0.1';
 const FIRST_PORT = 10_000;
@@ -20,6 +20,9 @@ export async function freePorts(count: number, random: () => number): Promise<nu
     if (await couldListen(port, HOST)) ports.push(port);
   }
   if (ports.length < count)
-    throw new TestError(`Cannot find ${count} free ports between ${FIRST_PORT} and ${FIRST_PORT + PORT_COUNT - 1}`);
+    throw new SextetError(
+      'START_FAILED',
+      `Cannot find ${count} free ports between ${FIRST_PORT} and ${FIRST_PORT + PORT_COUNT - 1}`,
+    );
   return ports;
 }

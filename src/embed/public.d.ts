@@ -21,29 +21,33 @@ export function startServer(options?: ServerOptions): Promise<Server>;
  */
 export function startCluster(options?: ClusterOptions): Promise<Cluster>;
 
-/** The options of `startServer`. */
-export interface ServerOptions {
+/** The options that servers and clusters have in common. In a cluster, they apply to every node. */
+export interface CommonOptions {
+  /** redis.conf directives. Automatic snapshots are off (`save ""`) unless you set `save`. */
+  readonly config?: Config;
+  /**
+   * `'none'` runs servers in the current process, with a virtual clock and their files in memory. `'process'` runs each
+   * in a child process, which suits tests that measure or block the current process.
+   *
+   * @default 'none'
+   */
+  readonly isolation?: 'none' | 'process';
+  /** Keys to write at start-up. In a cluster, each key goes to the primary that owns its slot. */
+  readonly data?: Data;
+}
+
+/** The options of `startServer`, in addition to `CommonOptions`. */
+export interface ServerOptions extends CommonOptions {
   /**
    * The TCP port. 0 picks a free port between 10000 and 19999.
    *
    * @default 0
    */
   readonly port?: number;
-  /** redis.conf directives. Automatic snapshots are off (`save ""`) unless you set `save`. */
-  readonly config?: Config;
-  /**
-   * `'none'` runs the server in the current process, with a virtual clock and its files in memory. `'process'` runs it
-   * in a child process, which suits tests that measure or block the current process.
-   *
-   * @default 'none'
-   */
-  readonly isolation?: 'none' | 'process';
-  /** Keys to write at start-up. */
-  readonly data?: Data;
 }
 
-/** The options of `startCluster`. */
-export interface ClusterOptions {
+/** The options of `startCluster`, in addition to `CommonOptions`. */
+export interface ClusterOptions extends CommonOptions {
   /**
    * The number of primaries.
    *
@@ -56,17 +60,6 @@ export interface ClusterOptions {
    * @default 0
    */
   readonly replicas?: number;
-  /** redis.conf directives, applied to every node. */
-  readonly config?: Config;
-  /**
-   * `'none'` runs all nodes in the current process, with a shared virtual clock. `'process'` runs each node in its own
-   * child process.
-   *
-   * @default 'none'
-   */
-  readonly isolation?: 'none' | 'process';
-  /** Keys to write at start-up. Each key goes to the primary that owns its slot. */
-  readonly data?: Data;
 }
 
 /** A Redis server on its own TCP port. A server that is not closed does not keep the process alive. */
@@ -336,3 +329,34 @@ export type NodeState = 'ok' | 'fail' | 'down';
 
 /** A condition for `Cluster.waitFor()`: a predicate, or a state that every node must be in unless it is down. */
 export type Wanted = 'ok' | 'fail' | (() => boolean | Promise<boolean>);
+
+/**
+ * The class of all errors that this API throws. The stack is that of the failed call.
+ *
+ * @example
+ * const error = await server.command('NOPE').catch((error) => error);
+ * assert.ok(error instanceof SextetError && error.code === 'REPLY_ERROR');
+ */
+export class SextetError extends Error {
+  constructor(code: ErrorCode, message: string);
+  readonly code: ErrorCode;
+}
+
+/** The `code` of a `SextetError`. */
+export type ErrorCode =
+  /** An option is unknown or has an invalid value. */
+  | 'INVALID_OPTION'
+  /** An argument, or a value in `data`, is invalid. */
+  | 'INVALID_ARGUMENT'
+  /** The server rejected its configuration or files, or could not listen. */
+  | 'START_FAILED'
+  /** The call needs a server that is stopped. */
+  | 'NOT_RUNNING'
+  /** The server replied with an error. The message is the text of the reply. */
+  | 'REPLY_ERROR'
+  /** The connection closed before the reply arrived. */
+  | 'CONNECTION_CLOSED'
+  /** The cluster did not reach the expected state in time. */
+  | 'TIMEOUT'
+  /** The call is not possible with this `isolation` or in this state. */
+  | 'UNSUPPORTED';

@@ -8,10 +8,11 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { TYPE_NAMES } from '../keyspace/entry.js';
 import type { Reply as RawReply } from '../resp/reply-reader.js';
 import { fill } from './data.js';
-import { TestError } from './error.js';
+import { SextetError } from './error.js';
 import { decodeReply } from './decode-reply.js';
+import { configLines } from './options.js';
 import { freePorts, HOST } from './ports.js';
-import type { Config, Data, Disturbance, KeyType, Reply, Server, ServerOptions } from './public.js';
+import type { Data, Disturbance, KeyType, Reply, Server, ServerOptions } from './public.js';
 
 export type CommandArg = string | number | Uint8Array;
 
@@ -97,7 +98,7 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
 
   private async startAndLoad(): Promise<void> {
     const defaults = [`port ${this.port}`, `bind ${HOST}`, 'save ""', ...this.extraConfig];
-    const instance = await this.startInstance([...defaults, ...configLines(this.options.config ?? {})].join('\n'));
+    const instance = await this.startInstance([...defaults, ...configLines(this.options)].join('\n'));
     this.instance = instance;
     instance.onStop = () => {
       if (this.instance === instance) this.instance = null; // a newer instance may already be running
@@ -110,7 +111,10 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
 
   private get running(): I {
     if (this.instance === null)
-      throw new TestError(`The server at ${this.url} is not running. Call restart() to start it again.`);
+      throw new SextetError(
+        'NOT_RUNNING',
+        `The server at ${this.url} is not running. Call restart() to start it again.`,
+      );
     return this.instance;
   }
 
@@ -185,18 +189,6 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
-}
-
-function configLines(config: Config): string[] {
-  return Object.entries(config).flatMap(([name, value]) => {
-    const values = Array.isArray(value) ? value : [value];
-    return values.map((each) => `${name} ${formatValue(each)}`);
-  });
-}
-
-function formatValue(value: string | number | boolean): string {
-  if (typeof value === 'boolean') return value ? 'yes' : 'no';
-  return value === '' ? '""' : String(value);
 }
 
 /** Returns true if the error says that the server's port is in use. */

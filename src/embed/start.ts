@@ -3,22 +3,29 @@
  * public.d.ts. The same bundle also exports `main`, the `sextet-server` program.
  */
 import { RealHost } from '../server/real-host.js';
+import { withCallerStack } from './error.js';
 import { EmbeddedCluster } from './in-process/cluster.js';
 import { EmbeddedServer } from './in-process/server.js';
 import { VirtualClock } from './in-process/virtual-clock.js';
+import { checkClusterOptions, checkServerOptions } from './options.js';
 import type * as api from './public.js';
 import { startWithData } from './start-with-data.js';
 
 export { main } from '../server/main.js';
+export { SextetError } from './error.js';
 
 export const startServer: typeof api.startServer = (options = {}) =>
-  startWithData(
-    new EmbeddedServer({ realHost: sharedRealHost(), clock: new VirtualClock(), reaches: () => true }, options),
-    options,
-  );
+  withCallerStack(() => {
+    checkServerOptions(options);
+    const context = { realHost: sharedRealHost(), clock: new VirtualClock(), reaches: () => true };
+    return startWithData(new EmbeddedServer(context, options), options);
+  });
 
 export const startCluster: typeof api.startCluster = (options = {}) =>
-  startWithData(new EmbeddedCluster(sharedRealHost(), options), options);
+  withCallerStack(() => {
+    checkClusterOptions(options);
+    return startWithData(new EmbeddedCluster(sharedRealHost(), options), options);
+  });
 
 let realHost: RealHost | null = null;
 

@@ -67,6 +67,6 @@ describe('docs/API.md', () => {
     const usesGiven = (name: string): boolean => example.includes(`${name}.`) && !example.includes(`const ${name} `);
     const server = usesGiven('server') ? await startServer() : null;
     const cluster = usesGiven('cluster') ? await startCluster({ replicas: 1 }) : null;
-    await runExample(example, { startServer, startCluster, Redis, server, cluster });
+    await runExample(example, { ...embed, startServer, startCluster, Redis, server, cluster });
   });
 });

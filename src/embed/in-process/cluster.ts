@@ -7,6 +7,7 @@ import { configFingerprint } from '../../gossip/text/fingerprint.js';
 import type { RealHost } from '../../server/real-host.js';
 import type { SlotRange } from '../../slots/slot-set.js';
 import { clusterLines, type TestClusterNode, TestCluster } from '../cluster.js';
+import { commonOptionsOf } from '../options.js';
 import type { ClusterNode, ClusterOptions, NodeState } from '../public.js';
 import { keepAlive } from '../server.js';
 import { EmbeddedServer } from './server.js';
@@ -30,7 +31,7 @@ class EmbeddedNode extends EmbeddedServer implements TestClusterNode {
     options: ClusterOptions,
   ) {
     const context = { realHost, clock: cluster.clock, reaches: (port: number) => cluster.reaches(this, port) };
-    super(context, options.config === undefined ? {} : { config: options.config });
+    super(context, commonOptionsOf(options));
   }
 
   protected override get extraConfig(): readonly string[] {

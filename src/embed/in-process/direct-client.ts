@@ -6,7 +6,7 @@ import type { Client } from '../../node/client.js';
 import type { Connection } from '../../node/connections/base-client.js';
 import type { Node } from '../../node/node.js';
 import { encodeRequest, type Reply as RawReply, ReplyError, ReplyReader } from '../../resp/reply-reader.js';
-import { TestError } from '../error.js';
+import { SextetError } from '../error.js';
 import { decodeReply } from '../decode-reply.js';
 import type { Reply } from '../public.js';
 import type { CommandArg } from '../server.js';
@@ -56,7 +56,7 @@ export class DirectClient implements Connection {
   execute(args: readonly CommandArg[]): Promise<RawReply> {
     const { client, node } = this;
     return new Promise((resolve, reject) => {
-      if (client === null || client.gone) return reject(new TestError(this.refusal));
+      if (client === null || client.gone) return reject(new SextetError('CONNECTION_CLOSED', this.refusal));
       this.pending.push({ resolve, reject });
       const bytes = encodeRequest(args.map((arg) => (typeof arg === 'number' ? String(arg) : arg)));
       const { readBuffer } = node.requestHandler;
@@ -75,7 +75,7 @@ export class DirectClient implements Connection {
     const first = this.pending.shift();
     if (first === undefined && reply instanceof ReplyError) this.refusal = reply.text;
     else if (first === undefined) this.onMessage(decodeReply(reply));
-    else if (reply instanceof ReplyError) first.reject(new TestError(reply.text));
+    else if (reply instanceof ReplyError) first.reject(new SextetError('REPLY_ERROR', reply.text));
     else first.resolve(reply);
   }
 
@@ -92,6 +92,6 @@ export class DirectClient implements Connection {
   }
 
   rejectPending(reason: string): void {
-    for (const { reject } of this.pending.splice(0)) reject(new TestError(reason));
+    for (const { reject } of this.pending.splice(0)) reject(new SextetError('CONNECTION_CLOSED', reason));
   }
 }

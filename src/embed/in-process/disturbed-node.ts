@@ -9,7 +9,7 @@ import type { Client } from '../../node/client.js';
 import type { Connection } from '../../node/connections/base-client.js';
 import { Node } from '../../node/node.js';
 import { DelayedConnection } from './delayed-connection.js';
-import { TestError } from '../error.js';
+import { SextetError } from '../error.js';
 import type { Disturbance } from '../public.js';
 
 export class DisturbedNode extends Node {
@@ -22,7 +22,7 @@ export class DisturbedNode extends Node {
 
   disturb(name: string, { delayMs = 0, error, times = 1 }: Disturbance): void {
     const command = this.table.byName(Buffer.from(name.replace(' ', '|')));
-    if (command === null) throw new TestError(`Cannot disturb unknown command '${name}'`);
+    if (command === null) throw new SextetError('INVALID_ARGUMENT', `Cannot disturb unknown command '${name}'`);
     const { handlers } = this.table;
     const { id, run } = command;
     this.originalHandlers.set(id, run);

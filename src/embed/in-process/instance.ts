@@ -12,7 +12,7 @@ import { inMemoryEnv } from '../../node/config/env.js';
 import type { Reply } from '../../resp/reply-reader.js';
 import { type BusHost, openBusPort, openClientPorts } from '../../server/net/open-ports.js';
 import { Tls } from '../../server/tls/tls.js';
-import { TestError } from '../error.js';
+import { SextetError } from '../error.js';
 import type { Disturbance } from '../public.js';
 import type { Instance, CommandArg } from '../server.js';
 import { DisturbedNode } from './disturbed-node.js';
@@ -70,7 +70,7 @@ export class InProcessInstance implements Instance {
     const { node } = this;
     const refusal =
       node.access.startupErrors ?? startRefusal(node.config) ?? (node.config.clusterEnabled ? node.join() : null);
-    if (refusal !== null) throw new TestError(refusal.join('\n'));
+    if (refusal !== null) throw new SextetError('START_FAILED', refusal.join('\n'));
     const warnings: string[] = [];
     const note = (text: string): void => {
       warnings.push(text);
@@ -80,7 +80,7 @@ export class InProcessInstance implements Instance {
     this.host.tls = tls;
     const hooks = { tls, note, needsSockets: true, opened: (listener: Listener) => this.opened(listener) };
     if (!tls.begin() || !(await openClientPorts(node, hooks)) || !(await openBusPort(this.bus, hooks)))
-      throw new TestError(warnings.join('\n'));
+      throw new SextetError('START_FAILED', warnings.join('\n'));
     this.loaded = new Promise((ready, rejectLoad) => {
       this.rejectLoad = rejectLoad;
       node.start(ready);
@@ -153,7 +153,10 @@ export class InProcessInstance implements Instance {
     for (const socket of this.sockets) socket.destroy();
     this.client?.rejectPending('The server has stopped');
     this.rejectLoad(
-      new TestError(`The server stopped while loading its data\n${this.host.lines.slice(-3).join('\n')}`),
+      new SextetError(
+        'START_FAILED',
+        `The server stopped while loading its data\n${this.host.lines.slice(-3).join('\n')}`,
+      ),
     );
     this.onStop();
   }
@@ -166,5 +169,5 @@ function configOf(conf: string): Config {
     inMemoryEnv((path) => (path === CONFIG_PATH ? file : null)),
   );
   if (line.ok && line.run) return line.config;
-  throw new TestError(line.ok ? line.print : displayText(line.stderr || line.log).trim());
+  throw new SextetError('START_FAILED', line.ok ? line.print : displayText(line.stderr || line.log).trim());
 }

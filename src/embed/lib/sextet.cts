@@ -11,7 +11,7 @@ import path = require('node:path');
 type Starters = Pick<typeof api, 'startServer' | 'startCluster'>;
 
 interface Bundles {
-  server: Starters;
+  server: typeof api;
   cli: { subprocessStarters(packageRoot: string): Starters };
 }
 
@@ -21,17 +21,16 @@ const { loadBundle }: { loadBundle<Name extends keyof Bundles>(name: Name): Bund
 const inProcess = loadBundle('server');
 let subprocess: Starters | null = null;
 
-function startersFor(isolation: string = 'none'): Starters {
-  if (isolation === 'none') return inProcess;
-  if (isolation !== 'process') throw new TypeError(`isolation must be 'none' or 'process', not '${isolation}'`);
+/** The starters validate the options, so `options` may be any value here. */
+function startersFor(options: api.CommonOptions | null): Starters {
+  if (options?.isolation !== 'process') return inProcess;
   subprocess ??= loadBundle('cli').subprocessStarters(path.join(__dirname, '..'));
   return subprocess;
 }
 
-const startServer: Starters['startServer'] = async (options = {}) =>
-  startersFor(options.isolation).startServer(options);
-const startCluster: Starters['startCluster'] = async (options = {}) =>
-  startersFor(options.isolation).startCluster(options);
+const startServer: Starters['startServer'] = async (options = {}) => startersFor(options).startServer(options);
+const startCluster: Starters['startCluster'] = async (options = {}) => startersFor(options).startCluster(options);
+const { SextetError } = inProcess;
 
 // Node finds the named exports for `import` by parsing this literal, so it may contain plain names only.
-export = { startServer, startCluster };
+export = { startServer, startCluster, SextetError };

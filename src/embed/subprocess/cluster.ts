@@ -10,6 +10,7 @@ import { type NodeLine, parseView, type View } from '../../tools/topology.js';
 import { pause } from '../../tools/wait.js';
 import type { SlotRange } from '../../slots/slot-set.js';
 import { clusterLines, type TestClusterNode, TestCluster } from '../cluster.js';
+import { commonOptionsOf } from '../options.js';
 import type { ClusterOptions, NodeState } from '../public.js';
 import { unsupportedError } from './unsupported.js';
 import { ProcessServer } from './server.js';
@@ -29,7 +30,7 @@ class ProcessNode extends ProcessServer implements TestClusterNode {
     program: ServerCommand,
     options: ClusterOptions,
   ) {
-    super(program, options.config === undefined ? {} : { config: options.config });
+    super(program, commonOptionsOf(options));
   }
 
   protected override get extraConfig(): readonly string[] {

@@ -14,7 +14,7 @@ import { Connection, type Login } from '../../tools/connection.js';
 import { type NodeProcess, sendSignal, whenReady } from '../../tools/launch.js';
 import { within } from '../../tools/wait.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
-import { TestError } from '../error.js';
+import { SextetError } from '../error.js';
 import { HOST } from '../ports.js';
 import type { Instance, CommandArg } from '../server.js';
 import { unsupportedError } from './unsupported.js';
@@ -82,7 +82,7 @@ export class ProcessInstance implements Instance {
 
   private async ask(connection: Connection, args: readonly CommandArg[]): Promise<Reply> {
     const reply = await connection.ask(...args).catch((error) => this.explain(error));
-    if (reply instanceof ReplyError) throw new TestError(reply.text);
+    if (reply instanceof ReplyError) throw new SextetError('REPLY_ERROR', reply.text);
     return reply;
   }
 
@@ -174,7 +174,7 @@ export class ProcessInstance implements Instance {
 
 /** Rethrows an error as an instance of the caller's `Error` class. */
 function fail(error: unknown): never {
-  throw new TestError(error instanceof Error ? error.message : String(error));
+  throw new SextetError('CONNECTION_CLOSED', error instanceof Error ? error.message : String(error));
 }
 
 function unref(connection: Connection): Connection {

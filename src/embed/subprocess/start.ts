@@ -3,6 +3,8 @@
  * dist/cli.cjs rather than in dist/server.cjs, which every test loads.
  */
 import { serverCommand } from '../../tools/launch.js';
+import { withCallerStack } from '../error.js';
+import { checkClusterOptions, checkServerOptions } from '../options.js';
 import type * as api from '../public.js';
 import { startWithData } from '../start-with-data.js';
 import { ProcessCluster } from './cluster.js';
@@ -12,7 +14,15 @@ import { ProcessServer } from './server.js';
 export function subprocessStarters(root: string): Pick<typeof api, 'startServer' | 'startCluster'> {
   const program = serverCommand(root, {});
   return {
-    startServer: (options = {}) => startWithData(new ProcessServer(program, options), options),
-    startCluster: (options = {}) => startWithData(new ProcessCluster(program, options), options),
+    startServer: (options = {}) =>
+      withCallerStack(() => {
+        checkServerOptions(options);
+        return startWithData(new ProcessServer(program, options), options);
+      }),
+    startCluster: (options = {}) =>
+      withCallerStack(() => {
+        checkClusterOptions(options);
+        return startWithData(new ProcessCluster(program, options), options);
+      }),
   };
 }

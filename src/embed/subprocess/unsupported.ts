@@ -1,5 +1,5 @@
 /** The errors for methods that require an in-process server. */
-import { TestError } from '../error.js';
+import { SextetError } from '../error.js';
 
 // biome-ignore format: a table
 const REASONS = {
@@ -11,5 +11,8 @@ const REASONS = {
 };
 
 export function unsupportedError(method: keyof typeof REASONS): Error {
-  return new TestError(`${method}() is not supported with isolation: 'process', because ${REASONS[method]}`);
+  return new SextetError(
+    'UNSUPPORTED',
+    `${method}() is not supported with isolation: 'process', because ${REASONS[method]}`,
+  );
 }
