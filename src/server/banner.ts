@@ -23,9 +23,8 @@ function noFile(): string {
 }
 
 /** Logs the logo or, if it is disabled, a one-line summary. */
-export function showLogo(config: Config, log: Log): void {
+export function showLogo(config: Config, log: Log, mode = config.clusterEnabled ? 'cluster' : 'standalone'): void {
   const port = config.port || config.tlsPort;
-  const mode = config.clusterEnabled ? 'cluster' : 'standalone';
   const onTerminal = config.logfile === '' && !config.syslogEnabled && process.stdout.isTTY;
   if (config.alwaysShowLogo || onTerminal) log.raw(logo(mode, port));
   else log.log('notice', `Running mode=${mode}, port=${port}.`);

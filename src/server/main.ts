@@ -4,25 +4,24 @@
  * The server parses the command line, changes to its working directory and opens the log. It then loads nodes.conf in
  * cluster mode, opens the listeners and logs "Ready to accept connections".
  */
-import { rmSync } from 'node:fs';
 import type { Server } from 'node:net';
-import { decodeText, displayText } from '../base/text.js';
+import { decodeText } from '../base/text.js';
 import type { LogLevel } from '../base/host.js';
 import { isCommandName } from '../node/config/command-names.js';
 import { Node } from '../node/node.js';
-import { logStartup, showLogo, TITLE } from './banner.js';
+import { logStartup, showLogo } from './banner.js';
 import { reportCrashes } from './crash.js';
-import { removePidFile, daemonize, writePidFile } from './daemon.js';
+import { daemonize, writePidFile } from './daemon.js';
 import { enterNodeDirectory } from './start/home.js';
 import { followLauncher } from './start/launcher.js';
-import { Syslog } from './log/syslog.js';
+import { cleanUp, openLog, print, refuseConfig, showTitle } from './start/steps.js';
+import { isSentinelMode, startSentinel } from './sentinel/main.js';
 import type { Config } from '../node/config/config.js';
 import { parseCommandLine } from '../node/config/command-line.js';
-import { procTitle } from '../node/config/proc-title.js';
 import { startRefusal, unsupportedWarnings } from '../node/config/unsupported.js';
 import { openBusPort, openClientPorts } from './net/open-ports.js';
 import { realConfigEnv } from './config-env.js';
-import { Log } from './logger.js';
+import type { Log } from './logger.js';
 import { installSignalHandlers, realMachine } from './machine.js';
 import { RealHost } from './real-host.js';
 import { reclaimMemory } from './memory/reclaim.js';
@@ -31,7 +30,7 @@ import { RealSupervisor } from './supervisor.js';
 import { Tls } from './tls/tls.js';
 
 export function main(): void {
-  void start(installSignalHandlers());
+  void (isSentinelMode(process.argv) ? startSentinel : start)(installSignalHandlers());
 }
 
 async function start(setSignalReceiver: ReturnType<typeof installSignalHandlers>): Promise<void> {
@@ -45,13 +44,7 @@ async function start(setSignalReceiver: ReturnType<typeof installSignalHandlers>
   const supervisor = new RealSupervisor(config.supervised);
   if (supervisor.kind === 'no' && daemonize(config)) return;
   let role = (): string => 'C'; // Redis' role character before initialization
-  const log = new Log({
-    path: decodeText(config.logfile),
-    level: config.loglevel,
-    format: config.logFormat,
-    role: () => role(),
-  });
-  if (config.syslogEnabled) log.copyTo(new Syslog(decodeText(config.syslogIdent), config.syslogFacility));
+  const log = openLog(config, () => role());
   for (const note of notes) log.log('warning', note);
   supervisor.start(log);
   let beforeExit = (): void => {};
@@ -111,42 +104,8 @@ function readyLines({ port, tlsPort, bind, unixsocket }: Config): string[] {
   return lines;
 }
 
-/**
- * Removes the pid file and the Unix socket, and closes the listeners. If the listeners were left open until exit, the
- * OS could close the client connections first and then accept the clients' attempts to reconnect.
- */
-function cleanUp(config: Config, log: Log, listeners: readonly Server[]): void {
-  removePidFile(config, log);
-  for (const listener of listeners) listener.close();
-  if (config.unixsocket === '') return;
-  log.log('notice', 'Removing the unix socket file.');
-  rmSync(decodeText(config.unixsocket), { force: true });
-}
-
-/** Sets the process title that `ps` shows. */
-function showTitle(config: Config): void {
-  if (config.setProcTitle) process.title = displayText(procTitle(config, TITLE));
-}
-
 function join(node: Node, log: Log): boolean {
   const refusal = node.join();
   for (const line of refusal ?? []) log.log('warning', line);
   return refusal === null;
-}
-
-/**
- * Reports a configuration error and sets the exit code. Parse errors go to stderr byte for byte, and a file that cannot
- * be opened is reported as a log line.
- */
-function refuseConfig(stderr: string, lines: readonly string[]): void {
-  const log = new Log({ path: '', level: 'notice', format: 'text', role: () => 'C' });
-  for (const line of lines) if (line !== '') log.log('warning', line);
-  print(process.stderr, Buffer.from(stderr, 'latin1'));
-  process.exitCode = 1;
-}
-
-/** Writes to stdout or stderr, ignoring errors because the reader may have exited. */
-function print(caller: NodeJS.WriteStream, text: string | Uint8Array): void {
-  caller.on('error', () => {});
-  caller.write(text);
 }

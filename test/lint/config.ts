@@ -17,7 +17,7 @@ const layer = (isPure: boolean, isDataPlane: boolean, mayImport: string): Layer 
   isDataPlane,
 });
 
-const ALL_BELOW_NODE = 'base resp slots keyspace gossip persistence replication scripting commands acl';
+const ALL_BELOW_NODE = 'base resp slots keyspace gossip persistence replication sentinel scripting commands acl';
 
 // biome-ignore format: a table
 export const LAYERS: ReadonlyMap<string, Layer> = new Map([
@@ -29,6 +29,7 @@ export const LAYERS: ReadonlyMap<string, Layer> = new Map([
   ['gossip',      layer(true,  false, 'base slots')],
   ['persistence', layer(true,  true,  'base resp slots keyspace')],
   ['replication', layer(true,  true,  'base resp keyspace persistence')],
+  ['sentinel',    layer(true,  false, 'base resp')],
   ['scripting',   layer(true,  true,  'base resp')],
   ['commands',    layer(true,  true,  'base resp slots keyspace gossip persistence replication scripting')],
   ['acl',         layer(true,  false, 'base resp commands')],
@@ -98,6 +99,7 @@ export const EXEMPT: readonly Exemption[] = [
   { rule: 'noTextEngines', path: /^src\/commands\/(row|docs-syntax)\.ts$/, reason: 'parses static tables at load' },
   { rule: 'noTextEngines', path: /^src\/base\/text\.ts$/, reason: 'converts settings and log lines, never commands' },
   { rule: 'namedExports', path: /^src\/resp\/redis-parser\.d\.ts$/, reason: 'declares what the package exports' },
+  { rule: 'shortLines', path: /^src\/(sentinel\/operator|node\/sentinel)\/commands\.ts$/, reason: ROWS },
   { rule: 'shortLines', path: /^src\/node\/config\/table\.ts$/, reason: ROWS },
   { rule: 'shortLines', path: /^test\/mutation\/(mutations|fault-rows)\.mjs$/, reason: ROWS },
 ];

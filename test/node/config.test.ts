@@ -197,7 +197,6 @@ describe('startup', () => {
     ['-v', ['-v'], 'Redis server v=7.0.15'],
     ['--help', ['--help'], 'Usage: sextet-server [/path/to/redis.conf] [options] [-]'],
     ['-h', ['-h'], 'Usage: sextet-server'],
-    ['--sentinel', ['x.conf', '--sentinel'], 'has no --sentinel mode'],
     ['--test-memory', ['--test-memory', '5'], 'has no --test-memory mode'],
   ])('the %s option prints a message instead of starting the server', (_, argv, text) => {
     const line = parseCommandLine(

@@ -49,7 +49,8 @@ function applyHelloOptions(request: Request, reply: ReplyWriter, session: Connec
 
 function writeHello(reply: ReplyWriter, session: ConnectionSession): void {
   const { node } = session;
-  reply.mapHeader(7);
+  const hasRole = node.mode !== 'sentinel';
+  reply.mapHeader(hasRole ? 7 : 6);
   reply.bulkText('server');
   reply.bulkText('redis');
   reply.bulkText('version');
@@ -60,8 +61,10 @@ function writeHello(reply: ReplyWriter, session: ConnectionSession): void {
   reply.integer(session.id);
   reply.bulkText('mode');
   reply.bulkText(node.mode);
-  reply.bulkText('role');
-  reply.bulkText(node.isReplica ? 'replica' : 'master');
+  if (hasRole) {
+    reply.bulkText('role');
+    reply.bulkText(node.isReplica ? 'replica' : 'master');
+  }
   reply.bulkText('modules');
   reply.arrayHeader(0);
 }

@@ -60,7 +60,10 @@ type Filter = (command: Command) => boolean;
 export function commandList(request: Request, reply: ReplyWriter, _db: unknown, session: ConnectionSession): void {
   const filter = filterOf(request);
   if (filter === null) return reply.error(ERRORS.SYNTAX);
-  const found = session.node.table.visible.filter(filter);
+  const { table, mode } = session.node;
+  // The official suite requires a sentinel to list exactly the commands of Redis' sentinel.
+  const unlisted = mode === 'sentinel' ? FLAG.EXTENSION : 0;
+  const found = table.visible.filter((command) => (command.flags & unlisted) === 0 && filter(command));
   reply.arrayHeader(found.length);
   for (const command of found) reply.bulkText(command.name);
 }

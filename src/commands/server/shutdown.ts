@@ -32,7 +32,7 @@ export const shutdown: Handler = (request, reply, _db, session) => {
     else reply.error(ERRORS.NO_SHUTDOWN);
     return;
   }
-  const options = readOptions(request);
+  const options = readShutdownOptions(request);
   if (options === null) return reply.error(ERRORS.SYNTAX);
   const { busyReply } = session.node.scripting;
   // While a script is running, only NOSAVE is allowed, because a save could include part of the script's writes.
@@ -52,7 +52,7 @@ export const shutdown: Handler = (request, reply, _db, session) => {
  * Parses the options of SHUTDOWN. Returns null for unknown or conflicting options, including ABORT combined with
  * others.
  */
-function readOptions(request: Request): ShutdownOptions | null {
+export function readShutdownOptions(request: Request): ShutdownOptions | null {
   const options: ShutdownOptions = { save: null, now: false, force: false };
   for (let i = 1; i < request.argc; i++) {
     const saves = request.is(i, 'save');

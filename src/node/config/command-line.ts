@@ -5,7 +5,7 @@
  *                 └ the file       └ appended to the file as lines            └ stdin, read between file and options
  *
  * An argument that starts with `--` is an option name, unless the previous option has no value yet. So `--port --bind`
- * sets the port to "--bind" and fails. Only `--save` may have no value, which disables snapshots.
+ * sets the port to "--bind" and fails. Only `--save` (which disables snapshots) and `--sentinel` may have no value.
  */
 import { byteString } from '../../base/text.js';
 import { Config } from './config.js';
@@ -36,14 +36,20 @@ Examples:
        sextet-server --port 7777 --replicaof 127.0.0.1 8888
        sextet-server /etc/myredis.conf --loglevel verbose -
        sextet-server /etc/myredis.conf --loglevel verbose
+
+Sentinel mode:
+       sextet-sentinel /etc/sentinel.conf
+       sextet-server /etc/sentinel.conf --sentinel
 `;
 
 /** Modes of redis-server that sextet does not support. */
-const UNSUPPORTED_MODES = ['--sentinel', '--test-memory', '--check-system'];
+const UNSUPPORTED_MODES = ['--test-memory', '--check-system'];
 
 /** Parses the process arguments, excluding the program name. */
 export function parseCommandLine(typed: readonly string[], env: ConfigEnv): CommandLine {
   const config = new Config(env);
+  for (const [name, value] of Object.entries(env.sentinel?.defaults ?? {}))
+    config.set(config.find(name)!, [value], { inFile: true });
   const argv = typed.map((word) => withPlainDashes(word, config));
   const [first] = argv;
   if (first === '-v' || first === '--version') return { ok: true, run: false, print: VERSION };
@@ -88,6 +94,7 @@ class OptionLines {
     if (this.text !== '') this.text += '\n';
     this.text += `${word.slice(2)} `;
     this.waitsForValue = splitArguments(word)?.length === 1; // "--port 6380" may be a single argument
+    if (word === '--sentinel' && (next === undefined || next.startsWith('--'))) this.waitsForValue = false;
     if (!this.waitsForValue || word.toLowerCase() !== '--save') return;
     if (next !== undefined && !next.startsWith('--')) return;
     this.text += '""';

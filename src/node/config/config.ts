@@ -54,6 +54,8 @@ export class Config extends Fields {
   readonly modules: (readonly string[])[] = [];
   readonly moduleSettings: (readonly string[])[] = [];
   readonly renamedCommands: (readonly [from: string, to: string])[] = [];
+  /** The `sentinel` lines without their first word, each with its position for an error report. */
+  readonly sentinelLines: { readonly args: readonly string[]; readonly location: string }[] = [];
 
   private readonly directives: ReadonlyMap<string, Directive>;
   private readonly hooks = new Map<Act, ConfigHook>();

@@ -4,6 +4,7 @@
  *
  * Paths in this interface are ordinary JavaScript strings, not byte strings.
  */
+import type { CommandGroup } from '../../commands/table.js';
 
 /** The contents of a file, or the system's error message, such as 'No such file or directory'. */
 export type FileRead = { ok: true; bytes: Uint8Array } | { ok: false; error: string };
@@ -20,6 +21,11 @@ export interface ConfigEnv {
   tryAppend(path: string): string | null;
   standardInput(): Uint8Array;
   knowsCommand(name: string): boolean;
+  /** Set for a sentinel, which accepts `sentinel` lines and has its own commands and default values. */
+  readonly sentinel?: {
+    readonly groups: readonly CommandGroup<unknown>[];
+    readonly defaults: Readonly<Record<string, string>>;
+  };
 }
 
 /**

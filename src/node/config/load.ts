@@ -57,7 +57,7 @@ export class ConfigLoader {
     private readonly config: Config,
     private readonly env: ConfigEnv,
   ) {
-    this.declarations = new Declarations(config);
+    this.declarations = new Declarations(config, env.sentinel?.groups);
   }
 
   /** Loads the file, stdin and `options`, which holds the command-line options as configuration lines. */
@@ -196,8 +196,14 @@ export class ConfigLoader {
       return args.length === 0
         ? 'Module config specified without value'
         : keep(this.config.moduleSettings, [name, args.join(' ')]);
-    if (name === 'sentinel') return args.length === 0 ? null : 'sentinel directive while not in sentinel mode';
+    if (name === 'sentinel') return args.length === 0 ? null : this.keepSentinelLine(args);
     return 'Bad directive or wrong number of arguments';
+  }
+
+  private keepSentinelLine(args: readonly string[]): LoadError {
+    if (this.env.sentinel === undefined) return 'sentinel directive while not in sentinel mode';
+    this.config.sentinelLines.push({ args, location: this.location });
+    return null;
   }
 
   private include(path: string): LoadError {
@@ -233,6 +239,6 @@ function keep(list: (readonly string[])[], args: readonly string[]): null {
   return null;
 }
 
-function fatal(text: string): LoadFailure {
+export function fatal(text: string): LoadFailure {
   return { ok: false, stderr: `\n*** FATAL CONFIG FILE ERROR (Redis 7.0.15) ***\n${text}\n`, log: '' };
 }

@@ -40,12 +40,12 @@ function trimSpaces(text: string): string {
 }
 
 /** Returns the process title for a server whose program name is `title`. */
-export function procTitle(config: TitleFields, title: string): string {
+export function procTitle(config: TitleFields, title: string, mode = config.clusterEnabled ? 'cluster' : ''): string {
   const port = config.port || config.tlsPort;
   const values = new Map([
     ['title', title],
     ['listen-addr', port ? `${config.bind[0] ?? '*'}:${port}` : `unixsocket:${config.unixsocket}`],
-    ['server-mode', config.clusterEnabled ? '[cluster]' : ''],
+    ['server-mode', mode === '' ? '' : `[${mode}]`],
     ['config-file', config.file ?? '-'],
     ['port', String(config.port)],
     ['tls-port', String(config.tlsPort)],

@@ -30,7 +30,11 @@ export interface RewriteOptions {
   readonly users: readonly string[];
   /** If true, default values are written too. Used by DEBUG CONFIG-REWRITE-FORCE-ALL. */
   readonly force: boolean;
+  /** A sentinel's `sentinel` lines. `nameOf` maps the second word of an existing line to the `name` of a new one. */
+  readonly sentinel?: { readonly lines: readonly SentinelLine[]; nameOf(word: string): string };
 }
+
+type SentinelLine = Line & { readonly name: string };
 
 /** Returns the new file contents. All strings are byte strings, and `old` is '' if the file does not exist. */
 export function rewriteConfig(old: string, config: Config, options: RewriteOptions): string {
@@ -39,12 +43,14 @@ export function rewriteConfig(old: string, config: Config, options: RewriteOptio
     const { name, setting } = directive;
     if (!config.has(directive) && !setting.lines(name).some(({ needed }) => needed)) continue;
     const isForbidden = name === 'replicaof' && config.clusterEnabled; // `replicaof` is not allowed in cluster mode.
+    if (name === 'save' && options.sentinel !== undefined) continue;
     buffer.put(name, isForbidden ? [] : setting.lines(name));
   }
   const users = options.users.map((user) => ({ text: `user ${formatArguments(user.split(' '))}`, needed: true }));
   buffer.put('user', config.aclfile === '' ? users : []);
   const modules = config.modules.map((args) => ({ text: `loadmodule ${formatArguments(args)}`, needed: true }));
   buffer.put('loadmodule', modules);
+  if (options.sentinel !== undefined) buffer.putSentinel(options.sentinel);
   return buffer.text();
 }
 
@@ -94,6 +100,23 @@ class RewriteBuffer {
       else if (needed || this.force) this.append(text);
     }
     for (const place of lineIndexes) this.lines[place] = '';
+  }
+
+  /** Like `put`, but a new line replaces only an old line with the same second word. */
+  putSentinel({ lines, nameOf }: NonNullable<RewriteOptions['sentinel']>): void {
+    const places = new Map<string, number[]>();
+    for (const place of (this.lineIndexes.get('sentinel') ?? []).reverse()) {
+      const name = nameOf(splitArguments(this.lines[place] ?? '')?.[1] ?? '');
+      const same = places.get(name) ?? [];
+      same.push(place);
+      places.set(name, same);
+      this.lines[place] = '';
+    }
+    for (const { name, text, needed } of lines) {
+      const place = places.get(name)?.pop();
+      if (place !== undefined) this.lines[place] = text;
+      else if (needed) this.append(text);
+    }
   }
 
   private append(text: string): void {

@@ -3,7 +3,7 @@ import { CommandCatalog } from '../../acl/command-catalog.js';
 import { hasWhitespace, RULE_ERRORS } from '../../acl/rule-error.js';
 import { joinSelectors, type AclContext, User } from '../../acl/user.js';
 import { GROUPS } from '../../commands/groups.js';
-import { commandsOf } from '../../commands/table.js';
+import { type CommandGroup, commandsOf } from '../../commands/table.js';
 import type { Config } from './config.js';
 import { cText } from './setting.js';
 
@@ -13,7 +13,10 @@ const SILENT = (): void => {};
 export class Declarations {
   private origin: AclContext | null = null;
 
-  constructor(private readonly config: Config) {}
+  constructor(
+    private readonly config: Config,
+    private readonly groups: readonly CommandGroup<unknown>[] = GROUPS,
+  ) {}
 
   /** Returns Redis' error message for an invalid line, or null. */
   validate(args: readonly string[]): string | null {
@@ -23,7 +26,7 @@ export class Declarations {
     if (hasWhitespace(args[0]!)) return wrong(1, 'Spaces not allowed in ACL usernames');
     const { rules, open } = joinSelectors(args.slice(1));
     if (open >= 0) return wrong(open, RULE_ERRORS.unknown);
-    this.origin ??= { catalog: new CommandCatalog(() => commandsOf(GROUPS), SILENT), allChannelsByDefault: false };
+    this.origin ??= { catalog: new CommandCatalog(() => commandsOf(this.groups), SILENT), allChannelsByDefault: false };
     const user = new User(args[0]!, this.origin);
     for (const [i, rule] of rules.entries()) {
       const error = user.apply(rule, this.origin);

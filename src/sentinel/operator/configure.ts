@@ -1,0 +1,142 @@
+/** The subcommands that change settings: MONITOR, SET, CONFIG, DEBUG and SIMULATE-FAILURE. */
+import { Glob } from '../../base/glob.js';
+import { addPrimary } from '../instances.js';
+import { dropConnections } from '../links.js';
+import type { Primary } from '../model.js';
+import { addressOf, lookUp, needsLookup } from '../names.js';
+import { formatSetting, isKeyOf, isPort, optionName, parseWhole, parseYesNo, SCRIPT_TITLES } from '../settings.js';
+import type { State } from '../state.js';
+import { errorReply, OK } from '../step.js';
+import { type Call, saveAndReply } from './call.js';
+import { mapOf } from './reports.js';
+
+const SCRIPTS_DENIED =
+  'ERR Reconfiguration of scripts path is denied for security reasons. Check the deny-scripts-reconfig ' +
+  'configuration directive in your Sentinel configuration';
+
+export function monitorCommand(call: Call): void {
+  const { state, reply } = call;
+  const [name = '', host = '', portText = '', quorumText = ''] = call.args;
+  const [port, quorum] = [parseWhole(portText), parseWhole(quorumText)];
+  if (Number.isNaN(quorum)) return reply(errorReply('ERR Invalid quorum'));
+  if (Number.isNaN(port)) return reply(errorReply('ERR Invalid port'));
+  if (quorum <= 0) return reply(errorReply('ERR Quorum must be 1 or greater.'));
+  const add = (): void => {
+    const address = addressOf(state, host, port);
+    if (!address?.ip) return reply(errorReply('ERR Invalid IP address or hostname specified'));
+    if (!isPort(port)) return reply(errorReply('ERR Invalid port number.'));
+    if (state.primaries.has(name)) return reply(errorReply('ERR Duplicate master name.'));
+    const primary = addPrimary(state, name, address, quorum);
+    saveAndReply(call);
+    state.emit('warning', '+monitor', primary, `quorum ${quorum}`);
+  };
+  if (needsLookup(state, host)) lookUp(state, host).waiting.push(add);
+  else add();
+}
+
+/** SENTINEL SET. As in Redis, the options before an invalid one stay applied. */
+export function setCommand(call: Call, primary: Primary): void {
+  const { state, args } = call;
+  for (let i = 1; i < args.length; ) {
+    const typed = args[i] ?? '';
+    const count = optionName(typed) === 'rename-command' ? 2 : 1;
+    const values = args.slice(i + 1, i + 1 + count);
+    const error = values.length < count ? unknownOption('SET', typed) : setOption(state, primary, typed, values);
+    if (error !== null) return call.reply(errorReply(error));
+    state.emit(
+      'warning',
+      '+set',
+      primary,
+      `${typed} ${optionName(typed) === 'auth-pass' ? '******' : values.join(' ')}`,
+    );
+    state.save();
+    i += 1 + count;
+  }
+  saveAndReply(call);
+}
+
+function unknownOption(subcommand: string, option: string): string {
+  return `ERR Unknown option or number of arguments for SENTINEL ${subcommand} '${option}'`;
+}
+
+function invalidArgument(subcommand: string, option: string, value: string): string {
+  return `ERR Invalid argument '${value}' for SENTINEL ${subcommand} '${option}'`;
+}
+
+function setOption(state: State, primary: Primary, typed: string, values: readonly string[]): string | null {
+  const name = optionName(typed);
+  const [value = '', newName = ''] = values;
+  const { options, renamedCommands } = primary;
+  if (name === 'rename-command') {
+    if (value === '' || newName === '') return invalidArgument('SET', typed, '');
+    renamedCommands.delete(value.toLowerCase());
+    if (value.toLowerCase() !== newName.toLowerCase()) renamedCommands.set(value.toLowerCase(), [value, newName]);
+  } else if (name !== 'quorum' && !isKeyOf(options, name)) {
+    return unknownOption('SET', typed);
+  } else if (isKeyOf(SCRIPT_TITLES, name)) {
+    if (state.globals['deny-scripts-reconfig']) return SCRIPTS_DENIED;
+    if (value !== '' && !state.environment.isExecutable(value))
+      return `ERR ${SCRIPT_TITLES[name]} seems non existing or non executable`;
+    options[name] = value;
+  } else if (name === 'auth-user' || name === 'auth-pass') {
+    options[name] = value;
+    for (const server of [primary, ...primary.replicas]) dropConnections(state, server.link);
+  } else {
+    const number = parseWhole(value);
+    if (!(number >= (name === 'master-reboot-down-after-period' ? 0 : 1))) return invalidArgument('SET', typed, value);
+    if (name === 'quorum') primary.quorum = number;
+    else options[name] = number;
+  }
+  return null;
+}
+
+export function configCommand(call: Call): void {
+  const { state, args, reply } = call;
+  const [action = '', typed = '', value = ''] = args;
+  const { 'deny-scripts-reconfig': _fileOnly, ...settable } = state.globals;
+  if (action.toLowerCase() === 'get' && args.length === 2) {
+    const glob = new Glob(Buffer.from(typed, 'latin1'), 'any-case');
+    const found = Object.entries(settable).filter(([name]) => glob.matches(Buffer.from(name)));
+    return reply(mapOf(found.map(([name, current]) => [name, formatSetting(current)])));
+  }
+  if (action.toLowerCase() !== 'set' || args.length !== 3)
+    return reply(errorReply('ERR Only SENTINEL CONFIG GET <option> / SET <option> <value> are supported.'));
+  const name = typed.toLowerCase();
+  if (!isKeyOf(settable, name)) return reply(errorReply(`ERR Invalid argument '${typed}' to SENTINEL CONFIG SET`));
+  const type = typeof settable[name];
+  const parsed = type === 'boolean' ? parseYesNo(value) : type === 'number' ? parseWhole(value) : value;
+  if (parsed === null || (typeof parsed === 'number' && !isPort(parsed)))
+    return reply(errorReply(`ERR Invalid value '${value}' to SENTINEL CONFIG SET '${typed}'`));
+  Object.assign(state.globals, { [name]: parsed });
+  if (name === 'sentinel-user' || name === 'sentinel-pass')
+    for (const { peers } of state.primaries.values()) for (const peer of peers) dropConnections(state, peer.link);
+  saveAndReply(call);
+}
+
+export function debugCommand({ state: { periods }, args, reply }: Call): void {
+  if (args.length === 0) return reply(mapOf(Object.entries(periods).map(([name, ms]) => [name.toUpperCase(), ms])));
+  for (let i = 0; i < args.length; i += 2) {
+    const [typed = '', value] = [args[i], args[i + 1]];
+    const name = typed.toLowerCase();
+    if (!isKeyOf(periods, name) || value === undefined) return reply(errorReply(unknownOption('DEBUG', typed)));
+    if (!(parseWhole(value) > 0)) return reply(errorReply(invalidArgument('DEBUG', typed, value)));
+    periods[name] = parseWhole(value);
+  }
+  reply(OK);
+}
+
+const SIMULATED_FAILURES = {
+  'crash-after-election': 'being successfully elected as failover leader',
+  'crash-after-promotion': 'promoting the selected replica to master',
+};
+
+export function simulateFailureCommand({ state, args, reply }: Call): void {
+  state.simulatedFailures.clear();
+  for (const name of args.map((arg) => arg.toLowerCase())) {
+    if (name === 'help') return reply(Object.keys(SIMULATED_FAILURES));
+    if (!isKeyOf(SIMULATED_FAILURES, name)) return reply(errorReply('ERR Unknown failure simulation specified'));
+    state.simulatedFailures.add(name);
+    state.log('warning', `Failure simulation: this Sentinel will crash after ${SIMULATED_FAILURES[name]}`);
+  }
+  reply(OK);
+}

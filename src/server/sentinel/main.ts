@@ -1,0 +1,83 @@
+/** The entry point of `sextet-sentinel` and of `sextet-server --sentinel`. */
+import { accessSync, constants } from 'node:fs';
+import type { Server } from 'node:net';
+import { basename } from 'node:path';
+import type { LogLevel } from '../../base/host.js';
+import { decodeText } from '../../base/text.js';
+import type { Config } from '../../node/config/config.js';
+import { parseSentinelCommandLine } from '../../node/sentinel/config-file.js';
+import { SentinelServer } from '../../node/sentinel/server.js';
+import { logStartup, showLogo } from '../banner.js';
+import { realConfigEnv } from '../config-env.js';
+import { reportCrashes } from '../crash.js';
+import { daemonize, writePidFile } from '../daemon.js';
+import { asFileError } from '../file-error.js';
+import { type installSignalHandlers, realMachine } from '../machine.js';
+import { fitOpenFiles } from '../net/open-files.js';
+import { openClientPorts } from '../net/open-ports.js';
+import { RealHost } from '../real-host.js';
+import { enterNodeDirectory } from '../start/home.js';
+import { followLauncher } from '../start/launcher.js';
+import { cleanUp, openLog, print, refuseConfig, showTitle } from '../start/steps.js';
+import { RealSupervisor } from '../supervisor.js';
+import { Tls } from '../tls/tls.js';
+import { REAL_SYSTEM } from './system.js';
+
+/** As in Redis, a link to the server that is named `redis-sentinel` also starts a sentinel. */
+export function isSentinelMode([, program = '', ...args]: readonly string[]): boolean {
+  return args.includes('--sentinel') || basename(program).includes('-sentinel');
+}
+
+export async function startSentinel(setSignalReceiver: ReturnType<typeof installSignalHandlers>): Promise<void> {
+  const env = realConfigEnv(() => true);
+  const line = parseSentinelCommandLine(enterNodeDirectory(process.argv.slice(2)), env);
+  if (!line.ok) return refuseConfig(line.stderr, [...line.notes, line.log]);
+  if (!line.run) return print(process.stdout, line.print);
+  const { config, notes } = line;
+  const log = openLog(config, () => 'X');
+  const note = (text: string, level: LogLevel = 'warning'): void => log.log(level, text);
+  const host = new RealHost(log, config.file ?? '');
+  const server = new SentinelServer(host, config, REAL_SYSTEM);
+  // These checks precede `daemonize`, so that the caller sees their exit code.
+  if (server.loadFailure !== null) return refuseConfig(server.loadFailure.stderr, notes);
+  const refusal = checkFile(config) ?? server.access.startupErrors;
+  for (const text of refusal ?? []) note(text);
+  if (refusal !== null) return process.exit(1);
+  const supervisor = new RealSupervisor(config.supervised);
+  if (supervisor.kind === 'no' && daemonize(config)) return;
+  for (const text of notes) note(text);
+  supervisor.start(log);
+  const die = reportCrashes(log, () => {});
+  logStartup(process.argv.length - 2, log);
+  const listeners: Server[] = [];
+  server.machine = realMachine(die, () => cleanUp(config, log, listeners));
+  server.supervisor = supervisor;
+  setSignalReceiver((signal) => {
+    note(`Received ${signal} scheduling shutdown...`);
+    server.shutDown();
+  });
+  followLauncher(note, () => server.shutDown());
+  if (!fitOpenFiles(config, (level, text) => log.log(level, text))) return process.exit(1);
+  const tls = new Tls(config, note);
+  host.tls = tls;
+  if (!tls.begin()) return process.exit(1);
+  const opened = (listener: Server): void => void listeners.push(listener);
+  if (!(await openClientPorts(server, { tls, needsSockets: false, note, opened }))) return process.exit(1);
+  writePidFile(config);
+  showTitle(config, 'sentinel');
+  showLogo(config, log, 'sentinel');
+  for (const [level, text] of server.access.startupLog) log.log(level, text);
+  server.start();
+  supervisor.ready(false);
+}
+
+/** Returns the log line that explains why the state cannot be saved, or null. */
+function checkFile({ file }: Config): [string] | null {
+  if (file === null) return ['Sentinel needs config file on disk to save state. Exiting...'];
+  try {
+    accessSync(decodeText(file), constants.W_OK);
+    return null;
+  } catch (error) {
+    return [`Sentinel config file ${file} is not writable: ${asFileError(error).message}. Exiting...`];
+  }
+}

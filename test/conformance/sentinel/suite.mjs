@@ -1,0 +1,144 @@
+/**
+ * Runs Redis' Sentinel test suite (`./runtest-sentinel`), which starts five sentinels and five servers.
+ *
+ *    node test/conformance/sentinel/suite.mjs [--sentinel ours|real|alternate] [--server ours|real|alternate]
+ *      [--unit 02,05] [--times 30] [--lane 0..19] [--tls] [--update] [--show]
+ *
+ * Each unit gets new processes, because a failed check would otherwise fail the later units. With `alternate`, the
+ * instances with an odd number are Debian's. Runs in different lanes use different ports, so they can run in parallel.
+ * The logs of a failed unit are kept in `build/sentinel/`. The baseline is `passing.txt` for every combination.
+ */
+import { chmodSync, cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { Missing, needPrograms, pathOf } from '../../../scripts/apt.mjs';
+import { PROJECT } from '../../support/programs.mjs';
+import { countNames, describeProblems, grown, readList, runWithRetries, writeList } from '../baseline.mjs';
+import { endRuns, finish, runGroup } from '../harness.mjs';
+import { generateCertificates, installWrapper, WRAPPERS } from '../server-wrapper.mjs';
+import { getSuite, makeWorkDir } from '../suite.mjs';
+import { readInstances } from '../unit.mjs';
+
+const BASELINE = join(import.meta.dirname, 'passing.txt');
+const FIRST_DESK = 40;
+const PORTS_PER_LANE = 50;
+const LIMIT_MS = 600_000;
+
+const { values: options } = parseArgs({
+  options: {
+    sentinel: { type: 'string', default: 'ours' },
+    server: { type: 'string', default: 'ours' },
+    unit: { type: 'string', default: '' },
+    times: { type: 'string', default: '1' },
+    lane: { type: 'string', default: '0' },
+    tls: { type: 'boolean', default: false },
+    update: { type: 'boolean', default: false },
+    show: { type: 'boolean', default: false },
+  },
+});
+const lane = Number(options.lane);
+
+/** Reserves a loopback port that closes every connection. It stands in for the suite's unreachable addresses. */
+async function openDeadPort() {
+  const listener = createServer((socket) => socket.destroy()).unref();
+  await new Promise((resolve) => listener.listen(0, '127.0.0.1', resolve));
+  return listener.address().port;
+}
+
+function replaceOnce(path, from, to) {
+  const parts = readFileSync(path, 'utf8').split(from);
+  if (parts.length !== 2) throw new Error(`${path}: "${from}" occurs ${parts.length - 1} times`);
+  writeFileSync(path, parts.join(to));
+}
+
+/** Prepares a work directory with a private copy of the suite, in which every address belongs to this run. */
+function prepare(tests, deadPort) {
+  const desk = makeWorkDir(tests, FIRST_DESK + lane);
+  const at = (path) => join(desk, 'tests', path);
+  for (const name of ['sentinel', 'instances.tcl']) {
+    rmSync(at(name));
+    cpSync(join(tests, name), at(name), { recursive: true });
+  }
+  replaceOnce(at('sentinel/tests/includes/sentinel.conf'), '10.0.0.1 30000', `127.0.0.1 ${deadPort}`);
+  replaceOnce(at('sentinel/tests/07-down-conditions.tcl'), '127.0.0.1 34567', `127.0.0.1 ${deadPort}`);
+  const offset = lane * PORTS_PER_LANE;
+  replaceOnce(at('instances.tcl'), 'sentinel_base_port 20000', `sentinel_base_port ${20_000 + offset}`);
+  replaceOnce(at('instances.tcl'), 'redis_base_port 30000', `redis_base_port ${30_000 + offset}`);
+  replaceOnce(at('instances.tcl'), 'redis_port_count 1024', `redis_port_count ${PORTS_PER_LANE}`);
+  replaceOnce(at('instances.tcl'), 'set ::global_config {}', 'set ::global_config {bind {127.0.0.1 -::1}}');
+  installWrapper(desk, options.server);
+  installSentinelWrapper(desk);
+  if (options.tls) generateCertificates(desk, tests);
+  return desk;
+}
+
+function installSentinelWrapper(desk) {
+  const ours = `exec '${process.execPath}' '${join(desk, 'product/bin/sextet-sentinel.js')}' "$@"`;
+  const real = `exec '${pathOf('redis-sentinel')}' "$@"`;
+  const alternate = `case "$1" in sentinel_*[13579]/*) ${real} ;; esac\n${ours}`;
+  const wrapper = join(desk, 'src/redis-sentinel');
+  writeFileSync(wrapper, `#!/bin/sh\n${{ ours, real, alternate }[options.sentinel]}\n`);
+  chmodSync(wrapper, 0o755);
+}
+
+async function runUnit(desk, unit, round) {
+  const tmp = join(desk, 'tests/sentinel/tmp');
+  rmSync(tmp, { recursive: true, force: true });
+  mkdirSync(tmp);
+  const args = ['tests/sentinel/run.tcl', '--single', `${unit}.tcl`, '--dont-clean'];
+  if (options.tls) args.push('--tls');
+  const hear = options.show ? (chunk) => process.stderr.write(chunk) : undefined;
+  const { text, seconds } = await runGroup('tclsh', args, { cwd: desk, limitMs: LIMIT_MS, hear });
+  const { passed, failed } = readInstances(text);
+  if (failed.length === 0 && !text.includes('GOOD! No errors.'))
+    failed.push({ name: 'outside of a check', why: text.slice(-600) });
+  if (failed.length > 0) {
+    const kept = join(PROJECT, 'build/sentinel', `lane-${lane}-${unit}-${round}`);
+    cpSync(tmp, kept, { recursive: true });
+    writeFileSync(join(kept, 'output.txt'), text);
+  }
+  // Some names contain the address of the promoted replica.
+  const names = passed.map((name) => name.replace(/^New master \S+ /, 'New master '));
+  return { unit: `sentinel/${unit}`, passed: names, failed, seconds };
+}
+
+async function main() {
+  for (const kind of [options.sentinel, options.server])
+    if (!WRAPPERS.includes(kind)) throw new Missing(`--sentinel and --server are one of ${WRAPPERS.join(', ')}`);
+  if (options.sentinel !== 'ours') needPrograms('redis-sentinel');
+  const tests = getSuite();
+  const units = readdirSync(join(tests, 'sentinel/tests'))
+    .filter((name) => name.endsWith('.tcl') && options.unit.split(',').some((prefix) => name.startsWith(prefix)))
+    .map((name) => name.slice(0, -'.tcl'.length))
+    .sort();
+  const desk = prepare(tests, await openDeadPort());
+  const baseline = readList(BASELINE);
+  const results = [];
+  for (let round = 1; round <= Number(options.times); round++)
+    for (const unit of units) {
+      const result = await runWithRetries({ baseline, retries: [] }, () => runUnit(desk, unit, round));
+      results.push(result);
+      const { failed, passed, seconds } = result;
+      console.log(
+        `${result.unit.padEnd(36)} ${passed.length} passed, ${failed.length} failed, ${seconds.toFixed(0)} s`,
+      );
+    }
+  for (const line of results.flatMap(describeProblems)) console.log(line);
+  if (options.update) {
+    const passing = new Map(results.flatMap(({ unit, passed }) => [...countNames(unit, passed)]));
+    writeList(BASELINE, grown(baseline, passing), ['Checks of the official Sentinel suite that pass.']);
+  }
+  const count = results.reduce((sum, { passed }) => sum + passed.length, 0);
+  const failures = results.reduce((sum, { problems }) => sum + problems.length, 0);
+  console.log(`${count} passed, ${failures} failed`);
+  return failures === 0 ? 0 : 1;
+}
+
+for (const signal of ['SIGINT', 'SIGTERM'])
+  process.once(signal, () => {
+    endRuns();
+    process.exit(1);
+  });
+
+await finish(main);
