@@ -28,8 +28,25 @@ const DIFFERENCES = {
   // ── Strings, keys, bitmaps, sorted sets and geo ──
 
   // ── Hashes, sets, lists and streams ──
+  /** Small sets and small lists have the encoding `listpack`. */
+  listpackSetsAndLists:        [false,         true,           true],
+  /** A small hash with field TTLs has the encoding `listpackex` instead of `hashtable`. */
+  listpackHashTtls:            [true,          false,          true],
+  /** The syntax, errors, events and propagation of field TTLs (commands/hashes/dialects.ts). */
+  fieldTtlDialect:             ['redis',       'valkey',       'redis'],
+  /** HINCRBYFLOAT is propagated as HSETEX KEEPTTL even if the field has no TTL. */
+  hincrbyfloatAsHsetex:        [false,         false,          true],
+  hscanNoValues:               [false,         true,           true],
 
   // ── Files, payloads and replication ──
+  /** The RDB version of files and DUMP payloads, unless the data needs another (persistence/versions/formats.ts). */
+  rdbVersion:                  [10,            80,             14],
+  /** The RDB version for a replica that does not send REPLCONF VERSION. */
+  replicaRdbVersion:           [10,            11,             14],
+  /** A replica sends REPLCONF VERSION, and a primary acknowledges it. */
+  replconfVersion:             [false,         true,           false],
+  /** RESTORE accepts a payload whose checksum is zero. */
+  zeroPayloadChecksum:         [false,         false,          true],
 
   // ── Cluster ──
 

@@ -3,7 +3,7 @@
  *
  *   SCAN cursor [MATCH pattern] [COUNT count] [TYPE type]
  *
- * Only SCAN accepts TYPE. If an option is repeated, the last one wins.
+ * Only SCAN accepts TYPE, and only HSCAN accepts NOVALUES. If an option is repeated, the last one wins.
  */
 import { ERRORS } from '../base/errors.js';
 import { Glob } from '../base/glob.js';
@@ -24,6 +24,7 @@ export interface ScanOptions {
   readonly count: number;
   /** The TYPE filter in lower case, or null if there is none. */
   readonly type: string | null;
+  readonly noValues: boolean;
 }
 
 /** Parses a cursor as C's strtoul does. Replies with an error and returns NaN if it is invalid. */
@@ -56,11 +57,12 @@ export function readScanOptions(
   request: Request,
   from: number,
   reply: ReplyWriter,
-  typeOption: 'type' | 'no type',
+  typeOption: 'type' | 'novalues' | 'no type',
 ): ScanOptions | null {
   let glob: Glob | null = null;
   let count = DEFAULT_COUNT;
   let type: string | null = null;
+  let noValues = false;
   for (let i = from; i < request.argc; i += 2) {
     const hasValue = i + 1 < request.argc;
     if (hasValue && request.is(i, 'count')) {
@@ -69,9 +71,12 @@ export function readScanOptions(
       if (count < 1) return syntaxError(reply);
     } else if (hasValue && request.is(i, 'match')) glob = globOf(request, i + 1);
     else if (hasValue && typeOption === 'type' && request.is(i, 'type')) type = request.text(i + 1).toLowerCase();
-    else return syntaxError(reply);
+    else if (typeOption === 'novalues' && request.is(i, 'novalues')) {
+      noValues = true;
+      i--;
+    } else return syntaxError(reply);
   }
-  return { glob, count, type };
+  return { glob, count, type, noValues };
 }
 
 /** Compiles a glob pattern. Returns null for '*', which matches everything. */

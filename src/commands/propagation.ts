@@ -281,12 +281,17 @@ export class Propagation implements Changes, ArgsBuilder {
   }
 
   removed(database: number, bytes: Uint8Array, view: DataView, offset: number, length: number, lazily: boolean): void {
-    const { current } = this.commandTargets;
-    this.commandTargets.current = TARGET.ALL; // ignore redis.set_repl
-    this.begin(database, 2)
+    this.expired(database, 2)
       .text(lazily ? 'UNLINK' : 'DEL')
       .bytes(bytes, view, offset, length);
+  }
+
+  expired(database: number, count: number): ArgsBuilder {
+    const { current } = this.commandTargets;
+    this.commandTargets.current = TARGET.ALL; // ignore redis.set_repl
+    this.begin(database, count);
     this.commandTargets.current = current;
+    return this;
   }
 
   endDeletions(): void {

@@ -38,6 +38,8 @@ export interface Changes {
   force(scope: PropagationScope): void;
   /** Propagates the expiry or eviction of a key as DEL or UNLINK. */
   removed(database: number, bytes: Uint8Array, view: DataView, offset: number, length: number, lazily: boolean): void;
+  /** Starts a command with `count` arguments that propagates an expiry, in addition to the current command. */
+  expired(database: number, count: number): ArgsBuilder;
   /**
    * Ends a series of deletions made outside any command. The deletions are propagated individually, not wrapped in
    * MULTI/EXEC.

@@ -25,10 +25,14 @@ import { SLOT_COUNT } from '../slots/slot-set.js';
 import type { Arena } from './arena.js';
 import type { Engine } from './engine.js';
 import {
+  canHaveFieldTtls,
   EMITTED,
   EXTRA,
+  FIELD_TTLS,
+  HASH_LISTPACK,
+  HASH_LISTPACK_TTL,
+  HASH_TABLE_TTL,
   HEADER_BYTES,
-  NO_EXPIRY,
   type Kind,
   KIND_MASK,
   KIND_SHIFT,
@@ -38,6 +42,7 @@ import {
   LONG_KEY,
   LONG_VALUE,
   META,
+  NO_EXPIRY,
   NONE,
   RECORD_BYTES,
   SEG_MASK,
@@ -85,6 +90,9 @@ export class Database {
   averageTtlMs = 0;
   readonly groups = new Int32Array(GROUP_COUNT);
   volatileInSlot: Int32Array = NO_COUNTS;
+  /** The number of hashes that have a field with a TTL, in total and per slot. */
+  volatileHashCount = 0;
+  volatileHashesInSlot: Int32Array = NO_COUNTS;
   private directory = 0;
 
   /**
@@ -433,6 +441,44 @@ export class Database {
     return fresh;
   }
 
+  // ── field TTLs ────────────────────────────────────────────────────────────
+
+  /** True if at least one field of the hash has a TTL. */
+  hasFieldTtls(e: number): boolean {
+    return (this.meta(e) & FIELD_TTLS) !== 0;
+  }
+
+  /**
+   * Converts a hash to a kind whose fields can have a TTL. That kind has a larger record, so use the returned entry.
+   */
+  allowFieldTtls(e: number): number {
+    const { profile, values } = this.engine;
+    if (canHaveFieldTtls(this.kind(e))) return e;
+    if (!profile.listpackHashTtls) values.hashes.convertIfTooLong(e, Number.POSITIVE_INFINITY);
+    const isListpack = this.kind(e) === HASH_LISTPACK;
+    const fresh = this.move(e, isListpack ? HASH_LISTPACK_TTL : HASH_TABLE_TTL, this.expireAt(e), 0);
+    this.copyRecord(e, fresh);
+    this.engine.snapshot?.recordMoved(this.record(e), this.record(fresh));
+    this.arena.free(e);
+    if (isListpack) values.hashes.ttls.addTtlColumn(this.record(fresh));
+    return fresh;
+  }
+
+  /** Updates the counts of volatile hashes. Call this after a change that may have added or removed a field TTL. */
+  trackFieldTtls(e: number): void {
+    if (!canHaveFieldTtls(this.kind(e))) return;
+    const isVolatile = this.engine.values.hashes.ttls.earliest(e) !== NO_EXPIRY;
+    if (isVolatile !== this.hasFieldTtls(e)) this.toggleFieldTtls(this.tableOf(e), e);
+  }
+
+  private toggleFieldTtls(t: number, e: number): void {
+    const by = this.hasFieldTtls(e) ? -1 : 1;
+    this.arena.i32[e >>> SEG_SHIFT][((e & SEG_MASK) << 1) + META] ^= FIELD_TTLS;
+    if (this.volatileHashesInSlot === NO_COUNTS) this.volatileHashesInSlot = new Int32Array(SLOT_COUNT);
+    this.volatileHashCount += by;
+    this.volatileHashesInSlot[this.slotOfTable(t)] += by;
+  }
+
   // ── propagation and events ────────────────────────────────────────────────
 
   /** Propagates the deletion of an expired or evicted key. The entry is unlinked but not yet freed. */
@@ -634,6 +680,7 @@ export class Database {
       if (old !== NONE) return false;
     }
     this.link(e);
+    this.trackFieldTtls(e);
     return true;
   }
 
@@ -689,7 +736,9 @@ export class Database {
   }
 
   private countVolatile(t: number, e: number, by: number): void {
-    if ((this.meta(e) & EXTRA) === 0) return;
+    const meta = this.meta(e);
+    if ((meta & FIELD_TTLS) !== 0) this.toggleFieldTtls(t, e); // only an entry that is leaving has this flag
+    if ((meta & EXTRA) === 0) return;
     this.volatileCount += by;
     this.volatileInSlot[this.slotOfTable(t)] += by;
   }
@@ -716,7 +765,8 @@ export class Database {
 
   /** Resets the database to empty without freeing anything, after the arena has been reset. */
   reset(): void {
-    this.directory = this.size = this.volatileCount = 0;
+    this.directory = this.size = this.volatileCount = this.volatileHashCount = 0;
+    this.volatileHashesInSlot = NO_COUNTS;
     this.averageTtlMs = 0;
     this.snapshotIndex = NO_SNAPSHOT;
     this.groups.fill(0);
@@ -734,7 +784,8 @@ export class Database {
   private contents(): Contents {
     const { directory, size, volatileCount, averageTtlMs, volatileInSlot, mark, snapshotIndex } = this;
     const groups = this.groups.slice();
-    return { directory, size, volatileCount, averageTtlMs, volatileInSlot, mark, snapshotIndex, groups };
+    const hashes = { volatileHashCount: this.volatileHashCount, volatileHashesInSlot: this.volatileHashesInSlot };
+    return { directory, size, volatileCount, averageTtlMs, volatileInSlot, mark, snapshotIndex, groups, ...hashes };
   }
 
   private take(contents: Contents): void {
@@ -743,6 +794,8 @@ export class Database {
     this.volatileCount = contents.volatileCount;
     this.averageTtlMs = contents.averageTtlMs;
     this.volatileInSlot = contents.volatileInSlot;
+    this.volatileHashCount = contents.volatileHashCount;
+    this.volatileHashesInSlot = contents.volatileHashesInSlot;
     this.groups.set(contents.groups);
     this.mark = contents.mark;
     this.snapshotIndex = contents.snapshotIndex;
@@ -828,6 +881,7 @@ export class Database {
     if (this.kind(e) > STRING_EMBSTR) {
       this.copyRecord(e, fresh);
       this.engine.snapshot?.recordMoved(this.record(e), this.record(fresh));
+      this.trackFieldTtls(fresh);
     } else this.putBytes(fresh, 0, this.bytes(e), this.view(e), this.valueOffset(e), this.valueLength(e));
   }
 
@@ -844,6 +898,8 @@ interface Contents {
   readonly volatileCount: number;
   readonly averageTtlMs: number;
   readonly volatileInSlot: Int32Array;
+  readonly volatileHashCount: number;
+  readonly volatileHashesInSlot: Int32Array;
   readonly mark: number;
   readonly snapshotIndex: number;
   readonly groups: Int32Array;

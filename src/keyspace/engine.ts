@@ -110,6 +110,9 @@ export class Engine {
   hits = 0;
   misses = 0;
   expiredKeys = 0;
+  /** The number of hash fields that have expired, and how many of them active expiry has deleted. */
+  expiredFields = 0;
+  activelyExpiredFields = 0;
   evictedKeys = 0;
 
   private readonly databases: Database[] = [];
@@ -120,6 +123,7 @@ export class Engine {
     this.hasher = new KeyHasher(options.hashKey[0], options.hashKey[1]);
     this.random = options.random;
     this.values = new TypeValues(this.arena, this.tables, this.hasher);
+    this.values.limits.listpackSetsAndLists = this.profile.listpackSetsAndLists;
     this.lazyFree = new LazyFree(this);
     for (let i = 0; i < options.databaseCount; i++) this.databases.push(new Database(this, i));
   }
@@ -233,6 +237,7 @@ export class Engine {
   /** Called by CONFIG RESETSTAT. */
   resetStatistics(): void {
     this.snapshotCount = this.hits = this.misses = this.expiredKeys = this.evictedKeys = this.lazyFree.freed = 0;
+    this.expiredFields = this.activelyExpiredFields = 0;
   }
 
   get usage(): UsageKind {

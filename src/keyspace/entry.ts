@@ -6,7 +6,7 @@
  *                         │      │      │             └ only with LONG: key length u32, value length u32, record
  *                         │      │      └ only with EXTRA: the expire time in ms, or a member's score
  *                         │      └ key length (8 bits; 255 = see long) | value length << 8 (24 bits)
- *                         └ bit 1 EMITTED · bit 2 LONG · bit 3 EXTRA · bits 4–7 kind · bits 8–31 LRU or LFU clock
+ *                         └ bit 0 FIELD_TTLS · 1 EMITTED · 2 LONG · 3 EXTRA · 4–7 kind · 8–31 LRU or LFU clock
  *
  * The value of a collection is a fixed-size record, 8-byte aligned after the key; `types/` defines what it points to.
  * With LONG the record comes before the key, because an address cannot reach past a key longer than 16 MiB. An entry
@@ -37,6 +37,8 @@ export const EXTRA = 8;
  * snapshot (snapshot-scan.ts).
  */
 export const EMITTED = 2;
+/** Marks a key whose hash has at least one field with a TTL. `Database.trackFieldTtls` maintains it. */
+export const FIELD_TTLS = 1;
 /** The size of the two 32-bit lengths of a LONG entry. */
 export const LONG_BYTES = 8;
 export const KIND_SHIFT = 4;
@@ -54,6 +56,10 @@ export const HASH_TABLE = 7;
 export const ZSET_LISTPACK = 8;
 export const ZSET_TREE = 9;
 export const STREAM = 10;
+export const SET_LISTPACK = 11;
+export const LIST_LISTPACK = 12; // stored like LIST, in a single node
+export const HASH_LISTPACK_TTL = 13;
+export const HASH_TABLE_TTL = 14;
 
 /**
  * Value types. The numbers match Redis' OBJ_STRING, OBJ_LIST and so on, because DEBUG DIGEST includes them in its hash.
@@ -106,6 +112,10 @@ export const KINDS = {
   [ZSET_LISTPACK]: { type: TYPE_ZSET,   encoding: 'listpack',  recordBytes: 24, hasMembers: false },
   [ZSET_TREE]:     { type: TYPE_ZSET,   encoding: 'skiplist',  recordBytes: 24, hasMembers: true },
   [STREAM]:        { type: TYPE_STREAM, encoding: 'stream',    recordBytes: 96, hasMembers: false },
+  [SET_LISTPACK]:  { type: TYPE_SET,    encoding: 'listpack',  recordBytes: 16, hasMembers: false },
+  [LIST_LISTPACK]: { type: TYPE_LIST,   encoding: 'listpack',  recordBytes: 16, hasMembers: false },
+  [HASH_LISTPACK_TTL]: { type: TYPE_HASH, encoding: 'listpackex', recordBytes: 32, hasMembers: false },
+  [HASH_TABLE_TTL]:    { type: TYPE_HASH, encoding: 'hashtable',  recordBytes: 32, hasMembers: true },
 } as const satisfies Record<number, KindInfo>;
 
 export type Kind = keyof typeof KINDS;
@@ -128,6 +138,11 @@ const HAS_MEMBERS = column((info) => Number(info.hasMembers));
 
 export function hasMembers(kind: Kind): kind is MemberKind {
   return HAS_MEMBERS[kind] === 1;
+}
+
+/** True for the kinds of hash whose fields can have a TTL. */
+export function canHaveFieldTtls(kind: Kind): boolean {
+  return kind === HASH_LISTPACK_TTL || kind === HASH_TABLE_TTL;
 }
 
 /** The smallest key length and value length that need the LONG layout. */

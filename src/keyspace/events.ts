@@ -7,7 +7,8 @@
 
 /**
  * Each event with its class character in `notify-keyspace-events`: g generic, $ string, l list, s set, h hash, z sorted
- * set, t stream, x expired, e evicted, n new, m miss.
+ * set, t stream, x expired, e evicted, n new, m miss. A suffix after a colon distinguishes events that are published
+ * under the same name.
  */
 /* biome-ignore format: a table */
 const ROWS = [
@@ -27,6 +28,7 @@ const ROWS = [
   ['t', 'xgroup-create'],  ['t', 'xgroup-setid'],  ['t', 'xgroup-destroy'],
   ['t', 'xgroup-createconsumer'],                  ['t', 'xgroup-delconsumer'],
   ['x', 'expired'],        ['e', 'evicted'],       ['n', 'new'],            ['m', 'keymiss'],
+  ['h', 'hexpire'],        ['h', 'hpersist'],      ['h', 'hexpired'],       ['x', 'hexpired:active'],
 ] as const;
 
 export type EventName = (typeof ROWS)[number][1];
@@ -34,7 +36,7 @@ export type EventName = (typeof ROWS)[number][1];
 /** Maps an event name to its number, for example `EVENT.set`. */
 export const EVENT = Object.fromEntries(ROWS.map(([, name], id) => [name, id])) as Record<EventName, number>;
 export const EVENT_CLASS: readonly string[] = ROWS.map(([letter]) => letter);
-export const EVENT_NAME: readonly string[] = ROWS.map(([, name]) => name);
+export const EVENT_NAME: readonly string[] = ROWS.map(([, name]) => name.split(':')[0]);
 
 /** Events for which Redis does not call `signalModifiedKey`: they neither abort WATCH nor invalidate tracked keys. */
 export const NON_MODIFYING_EVENTS: ReadonlySet<number> = new Set(

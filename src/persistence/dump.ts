@@ -15,9 +15,11 @@ import type { Libraries } from './functions/libraries.js';
 import { readPayload, writeLibrary } from './functions/library-encoding.js';
 import { ELEMENTS, ValueBuilder } from './rdb-builder.js';
 import { OK, RdbInput } from './rdb-input.js';
-import { CHECKSUM_BYTES, MAX_PAYLOAD_TYPE, RDB_VERSION } from './rdb-layout.js';
+import { CHECKSUM_BYTES, UNSUPPORTED_TYPES } from './rdb-layout.js';
 import { type OutputOptions, RdbOutput } from './rdb-output.js';
 import { isHuge, typeNumber, ValueWriter } from './rdb-values.js';
+import { formatOfValue, RDB_FORMATS } from './versions/formats.js';
+import { headerOfPayload, isTypeTooNew, NO_HEADER, typeIn } from './versions/rdb-versions.js';
 
 const VERSION_BYTES = 2;
 const FOOTER_BYTES = VERSION_BYTES + CHECKSUM_BYTES;
@@ -36,6 +38,8 @@ export class Dumps implements OutputOptions {
   skipsChecksum = false;
   /** The reason why the last `build` failed. */
   reason = '';
+  /** True if the last `build` failed on a valid type that sextet does not have. */
+  isUnsupported = false;
   /**
    * The INFO field dump_payload_sanitizations. Every listpack is validated, but a validation is counted only if
    * `sanitize-dump-payload` requires it.
@@ -65,7 +69,8 @@ export class Dumps implements OutputOptions {
   payload(db: Database, e: number): Uint8Array {
     const { out, values } = this;
     out.crc.reset();
-    out.byte(typeNumber(db.kind(e)));
+    out.format = formatOfValue(db, e);
+    out.byte(typeNumber(db, e, out.format));
     if (!values.start(db, e)) values.step(Number.POSITIVE_INFINITY);
     return this.addFooter();
   }
@@ -85,14 +90,15 @@ export class Dumps implements OutputOptions {
   payloadOfLibraries(libraries: Libraries): Uint8Array {
     const { out } = this;
     out.crc.reset();
+    out.format = RDB_FORMATS[this.engine.profile.rdbVersion];
     for (const { code } of libraries.all) writeLibrary(out, code);
     return this.addFooter();
   }
 
   private addFooter(): Uint8Array {
     const { out } = this;
-    out.byte(RDB_VERSION & 255);
-    out.byte(RDB_VERSION >> 8);
+    out.byte(out.format.version & 255);
+    out.byte(out.format.version >> 8);
     out.checksum();
     return out.take();
   }
@@ -102,13 +108,17 @@ export class Dumps implements OutputOptions {
     return readPayload(bodyOf(payload));
   }
 
-  /** Checks the RDB version and the checksum of a payload. */
-  verify(payload: Slice): boolean {
+  /**
+   * Checks the RDB version and the checksum of a payload. Redis 8 leaves the checksum out in a slot migration, and its
+   * replicas receive such payloads too, so a primary's payload may have a checksum of zero in every profile.
+   */
+  verify(payload: Slice, fromPrimary = false): boolean {
     const { u8, view, off, len } = payload;
     if (len < FOOTER_BYTES) return false;
     const footer = off + len - FOOTER_BYTES;
-    if (view.getUint16(footer, true) > RDB_VERSION) return false;
-    if (this.skipsChecksum) return true;
+    if (headerOfPayload(view.getUint16(footer, true)) === null) return false;
+    const mayBeZero = fromPrimary || this.engine.profile.zeroPayloadChecksum;
+    if (this.skipsChecksum || (mayBeZero && view.getBigUint64(footer + VERSION_BYTES) === 0n)) return true;
     const { crc } = this.out;
     crc.reset();
     crc.update(u8, view, off, len - CHECKSUM_BYTES);
@@ -129,8 +139,10 @@ export class Dumps implements OutputOptions {
   build(payload: Slice, key: Slice, at: number): number {
     const { builder } = this;
     const input = bodyOf(payload);
-    const type = input.byte();
-    if (type > MAX_PAYLOAD_TYPE) {
+    const header = headerOfPayload(payload.view.getUint16(payload.off + payload.len - FOOTER_BYTES, true)) ?? NO_HEADER;
+    const type = typeIn(header, input.byte());
+    this.isUnsupported = UNSUPPORTED_TYPES.has(type) && !isTypeTooNew(header, type) && header.version > 10;
+    if (isTypeTooNew(header, type)) {
       this.reason = `Unknown RDB encoding type ${type}`;
       return NONE;
     }

@@ -16,12 +16,15 @@ import { Slice } from '../base/slice.js';
 import type { Engine } from '../keyspace/engine.js';
 import {
   HASH_LISTPACK,
+  HASH_LISTPACK_TTL,
   HASH_TABLE,
-  NO_EXPIRY,
+  HASH_TABLE_TTL,
   type Kind,
   LIST,
+  NO_EXPIRY,
   NONE,
   SET_INTSET,
+  SET_LISTPACK,
   SET_TABLE,
   STREAM,
   STRING,
@@ -33,7 +36,7 @@ import { RIGHT } from '../keyspace/types/common.js';
 import { INTSET_HEADER } from '../keyspace/types/structures/intset.js';
 import { checkListpack, LISTPACK_FRAME, LISTPACK_HEADER, readEntry } from '../keyspace/types/structures/listpack.js';
 import { ScoreTreeLoader } from '../keyspace/types/structures/score-tree-loader.js';
-import { isFieldTtlTable, mayHaveFieldTtls, FieldTtlReader } from './versions/field-ttls.js';
+import { FieldTtlReader, hasMinimum, isFieldTtlListpack, isFieldTtlTable } from './versions/field-ttls.js';
 import { EntryList, oldScore, oldScoreBytes } from './versions/legacy-encodings.js';
 import { isIntset, ListpackValidator } from './listpack-validator.js';
 import { BAD, MORE, OK, type RdbInput, RdbString } from './rdb-input.js';
@@ -63,7 +66,6 @@ export class ValueBuilder {
   /** The entry that was built or is being built, or NONE. */
   entry = NONE;
   reason = '';
-  /** Counts the fields that have a TTL in the most recently read hash. The hash itself is built without those TTLs. */
   readonly fieldTtls: FieldTtlReader;
   /** This database is used only to allocate entries. Any database works, because all databases share one arena. */
   private readonly entries: Database;
@@ -113,7 +115,7 @@ export class ValueBuilder {
     this.key = key;
     this.at = at;
     this.reason = BAD_STRING;
-    if (mayHaveFieldTtls(type) && !this.fieldTtls.begin(input, type)) return MORE;
+    if (hasMinimum(type) && !this.fieldTtls.readMinimum(input)) return MORE;
     if (isStream(type)) return this.startStream(input);
     if (COUNTED.has(type)) return this.startCounted(input);
     const unreadable = UNSUPPORTED_TYPES.get(type);
@@ -170,15 +172,27 @@ export class ValueBuilder {
       listpack.set(value.u8, value.view, value.off + LISTPACK_HEADER, value.len - LISTPACK_FRAME);
       return this.readListpack(count);
     }
+    if (isFieldTtlListpack(type)) return this.readListpackWithTtls();
     list.clear();
-    if (type === TYPE.HASH_LISTPACK_TTL || type === TYPE.HASH_LISTPACK_TTL_RC) {
-      if (!this.fieldTtls.readListpack(value, list)) return this.bad('Hash listpack integrity check failed.');
-    } else if (type === TYPE.HASH_ZIPMAP) {
+    if (type === TYPE.HASH_ZIPMAP) {
       if (!list.addZipmap(value)) return this.bad('Zipmap integrity check failed.');
     } else if (!list.addZiplist(value)) return this.bad(`${OLD_NAMES.get(type)} ziplist integrity check failed.`);
     if (type === TYPE.LIST_ZIPLIST) return this.readZiplist();
     listpack.set(list.u8, list.view, 0, list.end);
     return this.readListpack(list.count);
+  }
+
+  private readListpackWithTtls(): number {
+    const e = this.allocate(this.kindWithTtls(0), 0);
+    if (!this.fieldTtls.readListpack(this.value, e)) return this.bad('Hash listpack integrity check failed.');
+    return this.engine.values.hashes.count(e) === 0 ? EMPTY : OK;
+  }
+
+  private kindWithTtls(count: number): Kind {
+    const { profile, values } = this.engine;
+    return profile.listpackHashTtls && count <= values.limits.hashMaxListpackEntries
+      ? HASH_LISTPACK_TTL
+      : HASH_TABLE_TTL;
   }
 
   private readIntset(): number {
@@ -200,7 +214,7 @@ export class ValueBuilder {
     const count = checkListpack(value.u8, value.view, value.off, value.len);
     if (count < 0) return this.bad('Set listpack integrity check failed.');
     if (count === 0) return EMPTY;
-    const e = this.allocate(SET_INTSET, 0);
+    const e = this.allocate(sets.fitsListpack(count, 0) ? SET_LISTPACK : SET_INTSET, 0);
     let p = value.off + LISTPACK_HEADER;
     for (let n = count; n > 0; n--) {
       p = readEntry(value.u8, value.view, p, field);
@@ -270,8 +284,8 @@ export class ValueBuilder {
     const { type } = this;
     const { limits } = this.engine.values;
     if (type === TYPE.SET) return count > limits.setMaxIntsetEntries ? SET_TABLE : SET_INTSET;
-    if (type === TYPE.HASH || isFieldTtlTable(type))
-      return count > limits.hashMaxListpackEntries ? HASH_TABLE : HASH_LISTPACK;
+    if (isFieldTtlTable(type)) return this.kindWithTtls(count);
+    if (type === TYPE.HASH) return count > limits.hashMaxListpackEntries ? HASH_TABLE : HASH_LISTPACK;
     if (type === TYPE.ZSET || type === TYPE.ZSET_2) return ZSET_TREE;
     if (type === TYPE.LIST || type === TYPE.LIST_QUICKLIST || type === TYPE.LIST_QUICKLIST_2) return LIST;
     throw new Error(`no kind is defined for RDB type ${type}`);
@@ -293,6 +307,7 @@ export class ValueBuilder {
     }
     const { type, entry } = this;
     if (type === TYPE.ZSET || type === TYPE.ZSET_2) this.endSortedSet(entry);
+    if (this.entries.kind(entry) === LIST) this.engine.values.lists.updateEncoding(entry, 'new');
     const mayBeEmpty = type === TYPE.LIST_QUICKLIST || type === TYPE.LIST_QUICKLIST_2 || isFieldTtlTable(type);
     return mayBeEmpty && this.engine.values.count(this.entries.kind(entry), this.entries.record(entry)) === 0
       ? EMPTY
@@ -326,7 +341,7 @@ export class ValueBuilder {
     const { type, value, entry } = this;
     const { lists, sets } = this.engine.values;
     if (type === TYPE.LIST_QUICKLIST_2) return this.readNode(input);
-    if (isFieldTtlTable(type)) return this.fieldTtls.readField(input, entry);
+    if (isFieldTtlTable(type)) return this.fieldTtls.readField(input, type, entry);
     const read = input.text(value);
     if (read !== OK) return read;
     if (type === TYPE.SET) return sets.add(entry, value) ? OK : this.bad('Duplicate set members detected');

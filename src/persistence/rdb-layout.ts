@@ -1,5 +1,5 @@
 /**
- * The constants of the RDB format. sextet writes version 10, like Redis 7.0.
+ * The constants of the RDB format. versions/formats.ts lists the versions that sextet writes.
  *
  *   REDIS0010 │ AUX name value … │ per database: SELECTDB n, RESIZEDB keys expires, keys … │ EOF │ CRC64 (8 bytes)
  *
@@ -11,7 +11,6 @@
  *                                      11000011 compressed length, length, bytes LZF
  */
 
-export const RDB_VERSION = 10;
 /** The first version whose files end with a checksum. */
 export const CHECKSUM_SINCE = 5;
 export const MAGIC = 'REDIS';
@@ -62,10 +61,10 @@ export const TYPE = {
   HASH_FIELDS_TTL: 24,
   HASH_LISTPACK_TTL: 25,
   VALKEY_HASH_TTL: 278,
+  // Streams with idempotent producers (Redis 8.6), and also with entries released by XNACK (Redis 8.8).
+  STREAM_LISTPACKS_4: 26,
+  STREAM_LISTPACKS_5: 27,
 } as const;
-
-/** The highest type allowed in a DUMP payload of `RDB_VERSION`. Newer types are accepted only in files. */
-export const MAX_PAYLOAD_TYPE = TYPE.STREAM_LISTPACKS_2;
 
 /** Types encoded as a count followed by elements. */
 export const COUNTED: ReadonlySet<number> = new Set([

@@ -16,6 +16,7 @@ import type { Slice } from '../base/slice.js';
 import { INTSET_HEADER } from '../keyspace/types/structures/intset.js';
 import { LISTPACK_FRAME, LISTPACK_HEADER, writeListpackHeader } from '../keyspace/types/structures/listpack.js';
 import { COMPRESS_ABOVE, COMPRESS_GAIN, INTEGER_CHARS, LENGTH_32, LENGTH_64, STRING_ENCODING } from './rdb-layout.js';
+import { RDB_FORMATS, type RdbFormat } from './versions/formats.js';
 
 const NO_BYTES = new Uint8Array(0);
 const INITIAL_BYTES = 1 << 16;
@@ -37,6 +38,7 @@ export class RdbOutput {
   readonly crc = new Crc64();
   /** False while a client is waiting for the output, because compression makes writing ten times slower. */
   mayCompress = true;
+  format: RdbFormat = RDB_FORMATS[10];
   private u8 = new Uint8Array(INITIAL_BYTES);
   private view = viewOf(this.u8);
   private end = 0;

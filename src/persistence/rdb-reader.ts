@@ -19,7 +19,6 @@ import { Libraries } from './functions/libraries.js';
 import { readCode } from './functions/library-encoding.js';
 import { describeDatabase, type FeedResult, type LoadOptions, type LoadTarget } from './load-types.js';
 import { ELEMENTS, EMPTY, ValueBuilder } from './rdb-builder.js';
-import { mayHaveFieldTtls } from './versions/field-ttls.js';
 import { BAD, MORE, moduleName, OK, RdbInput, RdbString } from './rdb-input.js';
 import { CHECKSUM_BYTES, CHECKSUM_SINCE, MAGIC_BYTES, OPCODE, UNSUPPORTED_TYPES } from './rdb-layout.js';
 import { isNewerOpcode, NO_HEADER, skipNewerOpcode, readHeader, typeIn, typeInFile } from './versions/rdb-versions.js';
@@ -70,7 +69,7 @@ export class RdbLoader {
     this.engine = this.db.engine;
     this.input = new RdbInput(options.checksum);
     this.builder = new ValueBuilder(this.engine);
-    this.builder.fieldTtls.now = options.now;
+    if (options.isPrimary) this.builder.fieldTtls.dropsBefore = options.now;
     this.inserter = new BulkInserter(this.engine);
   }
 
@@ -266,6 +265,8 @@ export class RdbLoader {
     const read = input.text(value);
     if (read !== OK) return this.checkLength(read);
     this.aux.set(key.toString().toLowerCase(), value.toString());
+    // Replicas may resume from this file's offset. They delete an expired field only if the primary propagates HDEL.
+    if (this.aux.has('repl-id')) this.builder.fieldTtls.dropsBefore = Number.NEGATIVE_INFINITY;
     return OK;
   }
 
@@ -330,15 +331,8 @@ export class RdbLoader {
     return OK;
   }
 
-  /** Queues a complete key for bulk insertion. Returns false if the key is a duplicate or a hash with field TTLs. */
+  /** Queues a complete key for bulk insertion. Returns false if the key is a duplicate. */
   protected insertKey(): boolean {
-    const { fieldTtls } = this.builder;
-    if (mayHaveFieldTtls(this.type) && fieldTtls.count > 0)
-      return this.unsupported(`${fieldTtls.describe()} ${this.describeKey()}`) === OK;
-    return this.store();
-  }
-
-  protected store(): boolean {
     const { builder, db } = this;
     const { entry } = builder;
     if (this.idleSeconds !== UNSET || this.frequency !== UNSET) this.setUsage(entry);

@@ -13,11 +13,15 @@
 import { Slice } from '../base/slice.js';
 import {
   HASH_LISTPACK,
+  HASH_LISTPACK_TTL,
   HASH_TABLE,
+  HASH_TABLE_TTL,
   type Kind,
   LIST,
+  LIST_LISTPACK,
   type MemberKind,
   SET_INTSET,
+  SET_LISTPACK,
   SET_TABLE,
   STREAM,
   STRING,
@@ -36,6 +40,9 @@ import { CONTAINER, TYPE } from './rdb-layout.js';
 import type { RdbOutput } from './rdb-output.js';
 import { RdbStream } from './streams/rdb-stream.js';
 import { StreamWriter } from './streams/stream-format.js';
+import type { RdbFormat } from './versions/formats.js';
+import { FieldTtlWriter, hashTypeFor } from './versions/field-ttls.js';
+import { typeInFile } from './versions/rdb-versions.js';
 
 /** Strings of at least this length are written uncompressed and in chunks. */
 export const LONG_STRING = 1 << 20;
@@ -49,8 +56,8 @@ const MANY_MEMBERS = 64;
 const CHUNK_BYTES = 1 << 18;
 
 /** Describes how one kind of value is written to an RDB file. */
-interface RdbFormat {
-  readonly type: number;
+interface ValueFormat {
+  readonly type: number | ((db: Database, e: number, format: RdbFormat) => number);
   /** True if the value is large enough to be written in chunks. */
   isHuge(db: Database, e: number): boolean;
   start(writer: ValueWriter, db: Database, e: number): boolean;
@@ -60,24 +67,31 @@ interface RdbFormat {
   readonly step: ((writer: ValueWriter) => boolean) | null;
 }
 
-function hasMoreParts(limit: number): RdbFormat['isHuge'] {
+function hasMoreParts(limit: number): ValueFormat['isHuge'] {
   return (db, e) => db.engine.values.freeEffort(db.kind(e), db.record(e)) > limit;
 }
 
 const never = (): boolean => false;
 
-const STRING_FORMAT: RdbFormat = {
+const STRING_FORMAT: ValueFormat = {
   type: TYPE.STRING,
   isHuge: (db, e) => db.valueLength(e) >= LONG_STRING,
   start: (writer, db, e) => writer.startString(db, e),
   step: (writer) => writer.stepString(),
 };
 
-function listpackFormat(type: number): RdbFormat {
+const LIST_FORMAT: ValueFormat = {
+  type: TYPE.LIST_QUICKLIST_2,
+  isHuge: hasMoreParts(MANY_NODES),
+  start: (writer, db, e) => writer.startList(db, e),
+  step: (writer) => writer.stepList(),
+};
+
+function listpackFormat(type: number): ValueFormat {
   return { type, isHuge: never, start: (writer, db, e) => writer.writeListpack(db, e), step: null };
 }
 
-function tableFormat(kind: MemberKind, type: number): RdbFormat {
+function tableFormat(kind: MemberKind, type: ValueFormat['type']): ValueFormat {
   return {
     type,
     isHuge: hasMoreParts(MANY_MEMBERS),
@@ -86,16 +100,13 @@ function tableFormat(kind: MemberKind, type: number): RdbFormat {
   };
 }
 
-const FORMATS: Record<Kind, RdbFormat> = {
+const FORMATS: Record<Kind, ValueFormat> = {
   [STRING]: STRING_FORMAT,
   [STRING_RAW]: STRING_FORMAT,
   [STRING_EMBSTR]: STRING_FORMAT,
-  [LIST]: {
-    type: TYPE.LIST_QUICKLIST_2,
-    isHuge: hasMoreParts(MANY_NODES),
-    start: (writer, db, e) => writer.startList(db, e),
-    step: (writer) => writer.stepList(),
-  },
+  [LIST]: LIST_FORMAT,
+  [LIST_LISTPACK]: LIST_FORMAT,
+  [SET_LISTPACK]: listpackFormat(TYPE.SET_LISTPACK),
   [SET_INTSET]: {
     type: TYPE.SET_INTSET,
     isHuge: never,
@@ -105,6 +116,13 @@ const FORMATS: Record<Kind, RdbFormat> = {
   [SET_TABLE]: tableFormat(SET_TABLE, TYPE.SET),
   [HASH_LISTPACK]: listpackFormat(TYPE.HASH_LISTPACK),
   [HASH_TABLE]: tableFormat(HASH_TABLE, TYPE.HASH),
+  [HASH_LISTPACK_TTL]: {
+    type: hashTypeFor,
+    isHuge: never,
+    start: (writer, db, e) => writer.writeListpackWithTtls(db, e),
+    step: null,
+  },
+  [HASH_TABLE_TTL]: tableFormat(HASH_TABLE_TTL, hashTypeFor),
   [ZSET_LISTPACK]: listpackFormat(TYPE.ZSET_LISTPACK),
   [ZSET_TREE]: {
     type: TYPE.ZSET_2,
@@ -113,15 +131,17 @@ const FORMATS: Record<Kind, RdbFormat> = {
     step: (writer) => writer.stepTree(),
   },
   [STREAM]: {
-    type: TYPE.STREAM_LISTPACKS_2,
+    type: (_db, _e, format) => format.streamType,
     isHuge: hasMoreParts(MANY_MEMBERS),
     start: (writer, db, e) => writer.writeStream(db, e),
     step: null,
   },
 };
 
-export function typeNumber(kind: Kind): number {
-  return FORMATS[kind].type;
+/** Returns the type byte of a value. */
+export function typeNumber(db: Database, e: number, format: RdbFormat): number {
+  const { type } = FORMATS[db.kind(e)];
+  return typeof type === 'number' ? type : typeInFile(type(db, e, format));
 }
 
 /** True if a value is large enough to be written in chunks. */
@@ -142,7 +162,11 @@ export class ValueWriter {
   private next = 0;
   private stop = 0;
 
-  constructor(private readonly out: RdbOutput) {}
+  private readonly fieldTtls: FieldTtlWriter;
+
+  constructor(private readonly out: RdbOutput) {
+    this.fieldTtls = new FieldTtlWriter(out);
+  }
 
   /** Writes the header of a value, or all of a small value. Returns true if nothing is left for `step`. */
   start(db: Database, e: number): boolean {
@@ -179,6 +203,12 @@ export class ValueWriter {
     return true;
   }
 
+  writeListpackWithTtls(db: Database, e: number): boolean {
+    if (this.fieldTtls.begin(db, e) === TYPE.HASH_LISTPACK_TTL) return this.writeListpack(db, e);
+    this.fieldTtls.writeAll(this.values.hashes, e);
+    return true;
+  }
+
   writeStream(db: Database, e: number): boolean {
     const { streams } = db.engine.values;
     this.stream ??= new StreamWriter(streams, new RdbStream(this.out, streams));
@@ -195,11 +225,16 @@ export class ValueWriter {
   }
 
   startTable(db: Database, e: number): boolean {
-    const { members } = this.values;
     this.r = db.record(e);
-    this.out.length(members.count(this.r));
-    members.start(this.table);
+    this.startMembers(db, e);
+    this.values.members.start(this.table);
     return false;
+  }
+
+  /** Writes what precedes the members of a large collection. */
+  startMembers(db: Database, e: number): void {
+    if (db.kind(e) === HASH_TABLE_TTL) this.fieldTtls.begin(db, e);
+    this.out.length(db.engine.values.members.count(db.record(e)));
   }
 
   startTree(db: Database, e: number): boolean {
@@ -265,6 +300,10 @@ export class ValueWriter {
   member(values: TypeValues, kind: MemberKind, m: number): void {
     const { out, one, two } = this;
     values.members.key(m, one);
+    if (kind === HASH_TABLE_TTL) {
+      values.members.value(m, two);
+      return this.fieldTtls.field(one, two, values.members.expireAt(m));
+    }
     out.slice(one);
     switch (kind) {
       case SET_TABLE:

@@ -10,11 +10,12 @@ import type { Database } from '../keyspace/database.js';
 import type { TypeValues } from '../keyspace/types/values.js';
 import { writeLibrary } from './functions/library-encoding.js';
 import { type ChunkedEntry, type KeyWriter, OPEN_ABOVE } from './key-writer.js';
-import { MAGIC, OPCODE, RDB_VERSION, TYPE } from './rdb-layout.js';
+import { OPCODE, TYPE } from './rdb-layout.js';
 import { type OutputOptions, RdbOutput } from './rdb-output.js';
 import { isHuge, LONG_STRING, typeNumber, ValueWriter } from './rdb-values.js';
 import { RdbStream } from './streams/rdb-stream.js';
 import type { StreamFormat } from './streams/stream-format.js';
+import type { RdbFormat } from './versions/formats.js';
 
 /**
  * A bit mask for an entry's `meta` word. The masked bits are all zero for a string that has no TTL and has not been
@@ -25,6 +26,8 @@ const NOT_PLAIN = EXTRA | (KIND_MASK << KIND_SHIFT);
 export interface RdbWriterOptions extends OutputOptions {
   /** Whether to store each key's LRU idle time or LFU frequency. Depends on `maxmemory-policy`. */
   readonly usage: 'none' | 'lru' | 'lfu';
+  /** Default: version 10. The format must be able to hold the data (versions/formats.ts). */
+  readonly format?: RdbFormat;
 }
 
 export class RdbWriter implements KeyWriter {
@@ -34,6 +37,7 @@ export class RdbWriter implements KeyWriter {
 
   constructor(private readonly options: RdbWriterOptions) {
     this.out = new RdbOutput(options);
+    if (options.format !== undefined) this.out.format = options.format;
     this.values = new ValueWriter(this.out);
   }
 
@@ -56,7 +60,7 @@ export class RdbWriter implements KeyWriter {
   /** Writes the signature, the version and the aux fields. */
   begin(aux: readonly (readonly [name: string, value: string])[]): void {
     const { out } = this;
-    const magic = Buffer.from(MAGIC + String(RDB_VERSION).padStart(4, '0'), 'latin1');
+    const magic = Buffer.from(out.format.magic, 'latin1');
     out.raw(magic, viewOf(magic), 0, magic.length);
     for (const [name, value] of aux) {
       out.byte(OPCODE.AUX);
@@ -125,7 +129,7 @@ export class RdbWriter implements KeyWriter {
 
   startMembers(db: Database, e: number): void {
     this.writeKeyHeader(db, e);
-    this.out.length(db.engine.values.members.count(db.record(e)));
+    this.values.startMembers(db, e);
   }
 
   member(values: TypeValues, kind: MemberKind, m: number): void {
@@ -145,7 +149,7 @@ export class RdbWriter implements KeyWriter {
       out.int64(db.expireAt(e));
     }
     if (this.options.usage !== 'none') this.usage(db, meta);
-    out.byte(typeNumber(db.kind(e)));
+    out.byte(typeNumber(db, e, out.format));
     out.string(db.bytes(e), db.view(e), db.keyOffset(e), db.keyLength(e));
   }
 

@@ -20,7 +20,7 @@ test('COMMAND GETKEYS reads the leading digits of a malformed numkeys, as Redis 
 test('COMMAND COUNT excludes subcommands and COMMAND LIST includes them', () => {
   expect(replyTo('COMMAND COUNT')).toBe(`:${ALL.topLevel.length}`);
   expect(replyTo('COMMAND LIST')).toBe(
-    `*${ALL.commands.length} ${ALL.commands.map(({ name }) => `$${name.length} ${name}`).join(' ')}`,
+    `*${ALL.visible.length} ${ALL.visible.map(({ name }) => `$${name.length} ${name}`).join(' ')}`,
   );
 });
 

@@ -55,7 +55,7 @@ describe('rename-command', () => {
 
 describe('command lookup', () => {
   test('finds every command case-insensitively', () => {
-    const anyCase = fc.constantFrom(...ALL.commands).chain(({ name }) =>
+    const anyCase = fc.constantFrom(...ALL.visible).chain(({ name }) =>
       fc.array(fc.boolean(), { minLength: name.length, maxLength: name.length }).map((up) => ({
         name,
         written: [...name].map((letter, i) => (up[i] ? letter.toUpperCase() : letter)).join(''),

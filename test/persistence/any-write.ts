@@ -58,6 +58,15 @@ export const TEMPLATES: readonly string[] = [
   'GET k', 'TOUCH k', 'SCAN 0', 'RANDOMKEY', 'SET u v', 'SET u v', 'SET u v', 'SET u v', 'DEL u', 'DEL u', 'UNLINK u',
 ];
 
+/** The write commands of newer profiles. W is a time in the near future. newer-profiles.test.ts runs them. */
+// biome-ignore format: a table
+export const NEWER_TEMPLATES: readonly string[] = [
+  'HEXPIRE h 1 FIELDS 2 m m', 'HPEXPIRE h n FIELDS 3 m a b', 'HEXPIREAT h 1 FIELDS 1 m', 'HPEXPIREAT h W LT FIELDS 1 m',
+  'HPERSIST h FIELDS 3 m m a', 'HGETEX h PX n FIELDS 2 m c', 'HGETEX h PERSIST FIELDS 1 m', 'HGETDEL h FIELDS 2 m m',
+  'HSETEX h PX n FIELDS 4 m v m v m v m v', 'HSETEX h KEEPTTL FIELDS 2 m v m v', 'HSETEX h FNX PX n FIELDS 1 m v',
+  'HSETEX h PXAT 1 FIELDS 1 m v', 'HMGET h m m a', 'HRANDFIELD h 3',
+];
+
 /** Write commands without a template: RESTORE is handled below, and the others need a complete node. */
 export const ELSEWHERE: ReadonlySet<string> = new Set(
   'restore restore-asking migrate blpop brpop blmove brpoplpush blmpop bzpopmin bzpopmax bzmpop'.split(' '),
@@ -119,7 +128,7 @@ export function anyWrite(server: CommandRunner, draw: Draw): void {
   else server.run(...argsOf(template, draw));
 }
 
-function argsOf(template: string, { x, y }: Draw): string[] {
+export function argsOf(template: string, { x, y }: Draw): string[] {
   const [name, ...rest] = template.split(' ');
   return [name!, ...rest.map((word, i) => fillIn(word, x + i * 7, y + i * 11))];
 }
@@ -129,6 +138,7 @@ function fillIn(word: string, x: number, y: number): string {
   if (word === 'm') return `m${y % 40}`;
   if (word === 'n') return `${1 + (y % 1000)}`;
   if (word === 'u') return `{t}u${x % 200}`;
+  if (word === 'W') return `${START_MS + (y % 5000)}`;
   if (word === 'i') return `${START_MS}-${y % 30}`;
   if (!/^[slhtzxk]$/i.test(word)) return word;
   const type = word.toLowerCase() === 'k' ? 'slhtzx'[x % 6]! : word.toLowerCase();

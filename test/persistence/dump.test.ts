@@ -194,16 +194,22 @@ test('RESTORE rejects a zipmap with a wrong count, as Redis does', () => {
   expect(replies).toEqual(['+OK\r\n', '+OK\r\n', '-ERR Bad data format\r\n', '-ERR Bad data format\r\n']);
 });
 
-test.each([11, 12, 80])(
-  'RESTORE rejects a payload of RDB version %i, as Redis 7.0 does, although files of that version can be loaded',
-  (version) => {
-    const payload = sealed(Buffer.of(0, 1, 120), [version, 0]);
-    const reply = '-ERR DUMP payload version or checksum are wrong\r\n';
-    expect(server.run('RESTORE', 'r', '0', payload, 'REPLACE')).toBe(reply);
-  },
-);
+test.each([11, 12, 13, 14, 80])('RESTORE accepts a payload of RDB version %i', (version) => {
+  expect(server.run('RESTORE', 'r', '0', sealed(Buffer.of(0, 1, 120), [version, 0]), 'REPLACE')).toBe('+OK\r\n');
+  expect(server.run('GET', 'r')).toBe('$1\r\nx\r\n');
+});
 
-test('RESTORE rejects a payload with a Redis 7.2 encoding, as Redis 7.0 does', () => {
+test.each([16, 79, 83])('RESTORE rejects a payload of the unknown RDB version %i', (version) => {
+  const reply = '-ERR DUMP payload version or checksum are wrong\r\n';
+  expect(server.run('RESTORE', 'r', '0', sealed(Buffer.of(0, 1, 120), [version, 0]), 'REPLACE')).toBe(reply);
+});
+
+test('RESTORE names a type that sextet does not have', () => {
+  const reply = '-ERR Bad data format: Values of type 28 (array, since Redis 8.8) cannot be loaded.\r\n';
+  expect(server.run('RESTORE', 'r', '0', sealed(Buffer.of(28, 0), [14, 0]), 'REPLACE')).toBe(reply);
+});
+
+test('RESTORE rejects a payload of version 10 with a Redis 7.2 encoding, as Redis 7.0 does', () => {
   const [, body] = payloads().find(([name]) => name === 'set-listpack') ?? [];
   expect(server.run('RESTORE', 'r', '0', sealed(body ?? Buffer.of(0)), 'REPLACE')).toBe('-ERR Bad data format\r\n');
   expect(dumps.reason).toBe('Unknown RDB encoding type 20');

@@ -18,14 +18,13 @@ describe.each(['of-7.4', 'of-valkey-9'])('%s', (name) => {
     expect([loader.keysLoaded, server.run('DEBUG', 'DIGEST')]).toEqual([11, digest]);
   });
 
-  test('a hash with unexpired field TTLs makes the load fail as unsupported', () => {
-    for (const size of [1, 1 << 20]) {
-      const { loader } = startLoading();
-      const fed = feedAll(loader, goldenFile(`${name}-mortal.rdb`).bytes, size);
-      const words = /^\d of the \d fields of this hash have a TTL \(since Redis 7.4 .*'(small|big)'/;
-      expect(fed).toEqual({ kind: 'broken', reason: expect.stringMatching(words) });
-      expect(loader.isUnsupported).toBe(true);
-    }
+  test.each([1, 1 << 20])('a hash keeps its field TTLs when it is loaded in chunks of %i bytes', (size) => {
+    const { server, loader } = startLoading();
+    expect(feedAll(loader, goldenFile(`${name}-mortal.rdb`).bytes, size).kind).toBe('done');
+    expect(server.engine.database(0).volatileHashCount).toBe(2);
+    expect(server.run('HEXISTS', 'small', 'b')).toBe(':1\r\n');
+    server.now = LATER;
+    expect(server.run('HKEYS', 'small')).toMatch(/^\*2\r\n\$1\r\n[ac]\r\n\$1\r\n[ac]\r\n$/);
   });
 
   test('a hash whose field TTLs have all expired loads without those fields', () => {

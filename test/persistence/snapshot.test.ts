@@ -8,7 +8,7 @@ import { RdbLoader } from '../../src/persistence/rdb-reader.js';
 import { RdbWriter } from '../../src/persistence/rdb-writer.js';
 import { Snapshot } from '../../src/persistence/snapshot.js';
 import { CommandRunner } from '../support/command-runner.js';
-import { aDraw, anyWrite, aTurn, type Draw, ELSEWHERE, isFlush, TEMPLATES } from './any-write.js';
+import { aDraw, anyWrite, aTurn, type Draw, ELSEWHERE, isFlush, NEWER_TEMPLATES, TEMPLATES } from './any-write.js';
 import { type Content, contentOf } from './content.js';
 import { Recorder } from './recorder.js';
 import { tries } from '../support/tries.js';
@@ -306,7 +306,7 @@ describe('snapshot steps', () => {
 });
 
 test('the anyWrite() test helper covers every write command', () => {
-  const known = new Set(TEMPLATES.map((template) => template.split(' ')[0]?.toLowerCase()));
+  const known = new Set([...TEMPLATES, ...NEWER_TEMPLATES].map((template) => template.split(' ')[0]?.toLowerCase()));
   const isKnown = (name: string): boolean => known.has(name) || ELSEWHERE.has(name) || name.includes('|');
   const writing = new CommandTable(GROUPS).commands.filter(({ flags }) => (flags & FLAG.WRITE) !== 0);
   expect(writing.map(({ name }) => name).filter((name) => !isKnown(name))).toEqual([]);

@@ -43,4 +43,50 @@ export const hashDocs = (): readonly DocRow[] => [
   ['hsetnx', 'O(1)', 'key#0 field value'],
   ['hstrlen', 'O(1)', 'key#0 field'],
   ['hvals', 'O(N) where N is the size of the hash.', 'key#0', { tips: 'nondeterministic_output_order' }],
+  [
+    'hexpire',
+    'O(N) where N is the number of specified fields.',
+    'key#0 seconds:integer condition(NX | XX | GT | LT)? FIELDS=fields{numfields:integer field*}',
+  ],
+  [
+    'hexpireat',
+    'O(N) where N is the number of specified fields.',
+    'key#0 unix-time-seconds:unix-time condition(NX | XX | GT | LT)? FIELDS=fields{numfields:integer field*}',
+  ],
+  [
+    'hpexpire',
+    'O(N) where N is the number of specified fields.',
+    'key#0 milliseconds:integer condition(NX | XX | GT | LT)? FIELDS=fields{numfields:integer field*}',
+  ],
+  [
+    'hpexpireat',
+    'O(N) where N is the number of specified fields.',
+    'key#0 unix-time-milliseconds:unix-time condition(NX | XX | GT | LT)? FIELDS=fields{numfields:integer field*}',
+  ],
+  ['hexpiretime', 'O(N) where N is the number of specified fields.', 'key#0 FIELDS=fields{numfields:integer field*}'],
+  ['hpexpiretime', 'O(N) where N is the number of specified fields.', 'key#0 FIELDS=fields{numfields:integer field*}'],
+  [
+    'hpttl',
+    'O(N) where N is the number of specified fields.',
+    'key#0 FIELDS=fields{numfields:integer field*}',
+    { tips: 'nondeterministic_output' },
+  ],
+  [
+    'httl',
+    'O(N) where N is the number of specified fields.',
+    'key#0 FIELDS=fields{numfields:integer field*}',
+    { tips: 'nondeterministic_output' },
+  ],
+  ['hpersist', 'O(N) where N is the number of specified fields.', 'key#0 FIELDS=fields{numfields:integer field*}'],
+  ['hgetdel', 'O(N) where N is the number of specified fields.', 'key#0 FIELDS=fields{numfields:integer field*}'],
+  [
+    'hgetex',
+    'O(N) where N is the number of specified fields.',
+    'key#0 expiration(EX=seconds:integer | PX=milliseconds:integer | EXAT=unix-time-seconds:unix-time | PXAT=unix-time-milliseconds:unix-time | PERSIST)? FIELDS=fields{numfields:integer field*}',
+  ],
+  [
+    'hsetex',
+    'O(N) where N is the number of specified fields.',
+    'key#0 condition(FNX | FXX)? expiration(EX=seconds:integer | PX=milliseconds:integer | EXAT=unix-time-seconds:unix-time | PXAT=unix-time-milliseconds:unix-time | KEEPTTL)? FIELDS=fields{numfields:integer data{field value}*}',
+  ],
 ];

@@ -8,12 +8,38 @@ import { ERRORS, wrongArity } from '../../base/errors.js';
 import { addLongDouble, formatLongDouble, parseLongDouble } from '../../base/long-double.js';
 import { addInt64, parseInt64, parseInteger } from '../../base/numbers.js';
 import type { Slice } from '../../base/slice.js';
-import { HASH_LISTPACK, NONE, TYPE_HASH, WRONG } from '../../keyspace/entry.js';
+import { HASH_LISTPACK, NO_EXPIRY, NONE, TYPE_HASH, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { int64At, readInteger } from '../arguments.js';
+import { expireForRead, expireForWrite, finishChange, hasExpiredFields, readLive, type FieldRange } from './expired.js';
+import { dialectOf } from './dialects.js';
+
+/** The field of a command such as HGET. */
+const ONE_FIELD: FieldRange = { first: 2, end: 3, step: 1 };
+
+/** Looks up a hash for a command that reads the fields from argument 2 on. Returns the hash, NONE or WRONG. */
+function lookupFields(request: Request, reply: ReplyWriter, db: Database): number {
+  const e = db.lookupOf(request, 1, TYPE_HASH, reply);
+  if (e === WRONG || !hasExpiredFields(db, e)) return e;
+  return expireForRead(request, db, e, { first: 2, end: request.argc, step: 1 });
+}
+
+/** Looks up a hash for a command that changes the field in argument 2. Returns the hash, NONE or WRONG. */
+function findField(request: Request, reply: ReplyWriter, db: Database): number {
+  const e = db.findOf(request, 1, TYPE_HASH, reply);
+  return e === WRONG ? e : expireForWrite(request, db, e, ONE_FIELD);
+}
+
+/** Points `slices[1]` at the value of the field in argument `i`. Returns false if it is missing or has expired. */
+function readValue(request: Request, i: number, db: Database, e: number): boolean {
+  if (e === NONE) return false;
+  const { values, slices } = db.engine;
+  const field = slices[0].argument(request, i);
+  return db.hasFieldTtls(e) ? !Number.isNaN(readLive(db, e, field, slices[1])) : values.hashes.get(e, field, slices[1]);
+}
 
 export function hset(request: Request, reply: ReplyWriter, db: Database): void {
   if (request.argc % 2 !== 0) return reply.error(wrongArity('hset'));
@@ -31,6 +57,7 @@ function setPairs(request: Request, reply: ReplyWriter, db: Database): number {
   let e = db.findOf(request, 1, TYPE_HASH, reply);
   if (e === WRONG) return WRONG;
   if (e === NONE) e = db.create(request, 1, HASH_LISTPACK, 0);
+  else if (hasExpiredFields(db, e) && !dialectOf(db).countsExpired) dropOverwritten(request, db, e);
   const { values, slices } = db.engine;
   const { hashes } = values;
   const [field, value] = slices;
@@ -40,12 +67,22 @@ function setPairs(request: Request, reply: ReplyWriter, db: Database): number {
   let added = 0;
   for (let i = 2; i < request.argc; i += 2)
     if (hashes.set(e, field.argument(request, i), value.argument(request, i + 1))) added++;
+  db.trackFieldTtls(e);
   db.wrote(request, 1, EVENT.hset, (request.argc - 2) / 2);
   return added;
 }
 
+/** Deletes the expired fields that HSET is about to overwrite. No HDEL is needed, because HSET also clears the TTL. */
+function dropOverwritten(request: Request, db: Database, e: number): void {
+  const { engine } = db;
+  const before = engine.expiredFields;
+  for (let i = 2; i < request.argc; i += 2)
+    if (!readValue(request, i, db, e) && engine.values.hashes.delete(e, engine.slices[0])) engine.expiredFields++;
+  if (engine.expiredFields > before) db.wrote(request, 1, EVENT.hexpired, 0);
+}
+
 export function hsetnx(request: Request, reply: ReplyWriter, db: Database): void {
-  let e = db.findOf(request, 1, TYPE_HASH, reply);
+  let e = findField(request, reply, db);
   if (e === WRONG) return;
   const { values, slices } = db.engine;
   const field = slices[0].argument(request, 2);
@@ -57,19 +94,18 @@ export function hsetnx(request: Request, reply: ReplyWriter, db: Database): void
 }
 
 export function hget(request: Request, reply: ReplyWriter, db: Database): void {
-  const e = db.lookupOf(request, 1, TYPE_HASH, reply);
+  const e = lookupFields(request, reply, db);
   if (e !== WRONG) writeField(request, 2, reply, db, e);
 }
 
 function writeField(request: Request, i: number, reply: ReplyWriter, db: Database, e: number): void {
-  const { values, slices } = db.engine;
-  const value = slices[1];
-  if (e === NONE || !values.hashes.get(e, slices[0].argument(request, i), value)) reply.nil();
+  const value = db.engine.slices[1];
+  if (!readValue(request, i, db, e)) reply.nil();
   else reply.bulk(value.u8, value.view, value.off, value.len);
 }
 
 export function hmget(request: Request, reply: ReplyWriter, db: Database): void {
-  const e = db.lookupOf(request, 1, TYPE_HASH, reply);
+  const e = lookupFields(request, reply, db);
   if (e === WRONG) return;
   reply.arrayHeader(request.argc - 2);
   for (let i = 2; i < request.argc; i++) writeField(request, i, reply, db, e);
@@ -81,28 +117,26 @@ export function hdel(request: Request, reply: ReplyWriter, db: Database): void {
   if (e === NONE) return reply.integer(0);
   const { values, slices } = db.engine;
   let deleted = 0;
-  for (let i = 2; i < request.argc && values.hashes.count(e) > 0; i++)
+  const skipsExpired = hasExpiredFields(db, e) && !dialectOf(db).countsExpired;
+  for (let i = 2; i < request.argc && values.hashes.count(e) > 0; i++) {
+    if (skipsExpired && !readValue(request, i, db, e)) continue;
     if (values.hashes.delete(e, slices[0].argument(request, i))) deleted++;
+  }
   if (deleted > 0) {
     db.wrote(request, 1, EVENT.hdel, deleted);
-    db.removeIfEmpty(request, 1, e);
+    finishChange(request, db, e);
   }
   reply.integer(deleted);
 }
 
 export function hexists(request: Request, reply: ReplyWriter, db: Database): void {
-  const e = db.lookupOf(request, 1, TYPE_HASH, reply);
-  if (e === WRONG) return;
-  const { values, slices } = db.engine;
-  reply.integer(e !== NONE && values.hashes.has(e, slices[0].argument(request, 2)) ? 1 : 0);
+  const e = lookupFields(request, reply, db);
+  if (e !== WRONG) reply.integer(readValue(request, 2, db, e) ? 1 : 0);
 }
 
 export function hstrlen(request: Request, reply: ReplyWriter, db: Database): void {
-  const e = db.lookupOf(request, 1, TYPE_HASH, reply);
-  if (e === WRONG) return;
-  const { values, slices } = db.engine;
-  const exists = e !== NONE && values.hashes.get(e, slices[0].argument(request, 2), slices[1]);
-  reply.integer(exists ? slices[1].len : 0);
+  const e = lookupFields(request, reply, db);
+  if (e !== WRONG) reply.integer(readValue(request, 2, db, e) ? db.engine.slices[1].len : 0);
 }
 
 export function hlen(request: Request, reply: ReplyWriter, db: Database): void {
@@ -115,7 +149,7 @@ export function hlen(request: Request, reply: ReplyWriter, db: Database): void {
 export function hincrby(request: Request, reply: ReplyWriter, db: Database): void {
   const by = readInteger(request, 3, reply);
   if (Number.isNaN(by)) return;
-  const e = db.findOf(request, 1, TYPE_HASH, reply);
+  const e = findField(request, reply, db);
   if (e === WRONG) return;
   const { values, slices } = db.engine;
   const old = slices[1];
@@ -144,7 +178,7 @@ export function hincrbyfloat(request: Request, reply: ReplyWriter, db: Database)
   const by = parseLongDouble(request.buf, request.off[3], request.len[3]);
   if (by === null) return reply.error(ERRORS.NOT_FLOAT);
   if (by.infinite !== 0) return reply.error(ERRORS.HASH_BY_NOT_FINITE);
-  const e = db.findOf(request, 1, TYPE_HASH, reply);
+  const e = findField(request, reply, db);
   if (e === WRONG) return;
   const { values, slices } = db.engine;
   const old = slices[1];
@@ -154,22 +188,43 @@ export function hincrbyfloat(request: Request, reply: ReplyWriter, db: Database)
   const sum = addLongDouble(x, by);
   if (sum === null) return reply.error(ERRORS.INCR_NOT_FINITE);
   const text = formatLongDouble(sum);
-  putText(request, db, e, text);
-  const { changes } = db.engine; // propagate the result, because replicas might round differently
-  if (changes !== null) changes.instead(db.index, 4).text('HSET').argument(request, 1).argument(request, 2).text(text);
+  propagateResult(request, db, putText(request, db, e, text), text);
   db.wrote(request, 1, EVENT.hincrbyfloat, 1);
   reply.bulkText(text);
 }
 
-function putText(request: Request, db: Database, e: number, text: string): void {
-  const bytes = Buffer.from(text, 'latin1');
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-  put(request, db, e, db.engine.slices[2].set(bytes, view, 0, bytes.length));
+/** Propagates the result of HINCRBYFLOAT, because replicas might round differently. The field keeps its expiry time. */
+function propagateResult(request: Request, db: Database, at: number, text: string): void {
+  const { changes, profile } = db.engine;
+  if (changes === null) return;
+  if (at === NO_EXPIRY && !profile.hincrbyfloatAsHsetex) {
+    changes.instead(db.index, 4).text('HSET').argument(request, 1).argument(request, 2).text(text);
+    return;
+  }
+  const keepsTtl = profile.fieldTtlDialect === 'redis';
+  const args = changes
+    .instead(db.index, keepsTtl ? 7 : 8)
+    .text('HSETEX')
+    .argument(request, 1);
+  if (keepsTtl) args.text('KEEPTTL');
+  else args.text('PXAT').integer(at);
+  args.text('FIELDS').text('1').argument(request, 2).text(text);
 }
 
-/** Sets the field in argument 2, creating the hash if needed. */
-function put(request: Request, db: Database, e: number, value: Slice): void {
+function putText(request: Request, db: Database, e: number, text: string): number {
+  const bytes = Buffer.from(text, 'latin1');
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  return put(request, db, e, db.engine.slices[2].set(bytes, view, 0, bytes.length));
+}
+
+/** Sets the field in argument 2, creating the hash if needed. The field keeps its expiry time, which is returned. */
+function put(request: Request, db: Database, e: number, value: Slice): number {
   const { values, slices } = db.engine;
+  const { hashes } = values;
   const hash = e === NONE ? db.create(request, 1, HASH_LISTPACK, 0) : e;
-  values.hashes.set(hash, slices[0].argument(request, 2), value);
+  const field = slices[0].argument(request, 2);
+  const at = db.hasFieldTtls(hash) ? hashes.getWithTtl(hash, field, slices[1]) || NO_EXPIRY : NO_EXPIRY;
+  if (at === NO_EXPIRY) hashes.set(hash, field, value);
+  else hashes.ttls.put(hash, field, value, at);
+  return at;
 }

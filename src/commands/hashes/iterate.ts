@@ -2,9 +2,10 @@
  * Commands that iterate over a hash: HGETALL, HKEYS, HVALS, HSCAN and HRANDFIELD.
  *
  * The cursor's `field` and `value` slices point into the hash's memory, so the hash must not change during iteration.
+ * Fields that have expired but are still stored are skipped.
  */
 import { ERRORS } from '../../base/errors.js';
-import type { Slice } from '../../base/slice.js';
+import { Slice } from '../../base/slice.js';
 import { NONE, TYPE_HASH, WRONG } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
 import { Copies } from '../../keyspace/types/copies.js';
@@ -12,11 +13,25 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { fitsWhenDoubled, readSignedCount } from '../arguments.js';
 import { readCursor, readScanOptions, writeEmptyScan } from '../cursor.js';
+import { hasExpiredFields } from './expired.js';
+import { dialectOf } from './dialects.js';
+import { deleteExpiredFields } from '../../keyspace/maintenance/field-expiry.js';
+import { EVENT } from '../../keyspace/events.js';
+import { allows, type Session } from '../handler.js';
+
+/** HRANDFIELD deletes at most this many expired fields, which bounds its latency. */
+const MAX_DELETED = 10_000;
+
+function liveCount(db: Database, e: number): number {
+  if (e === NONE) return 0;
+  const { expiredBefore, values } = db.engine;
+  return values.hashes.count(e) - (db.hasFieldTtls(e) ? values.hashes.ttls.countBefore(e, expiredBefore) : 0);
+}
 
 export function hgetall(request: Request, reply: ReplyWriter, db: Database): void {
   const e = db.lookupOf(request, 1, TYPE_HASH, reply);
   if (e === WRONG) return;
-  reply.mapHeader(e === NONE ? 0 : db.engine.values.hashes.count(e));
+  reply.mapHeader(liveCount(db, e));
   if (e !== NONE) writeAll(reply, db, e, 'both');
 }
 
@@ -33,7 +48,7 @@ type Part = 'fields' | 'values' | 'both';
 function list(request: Request, reply: ReplyWriter, db: Database, part: Part): void {
   const e = db.lookupOf(request, 1, TYPE_HASH, reply);
   if (e === WRONG) return;
-  reply.arrayHeader(e === NONE ? 0 : db.engine.values.hashes.count(e));
+  reply.arrayHeader(liveCount(db, e));
   if (e !== NONE) writeAll(reply, db, e, part);
 }
 
@@ -41,6 +56,7 @@ function writeAll(reply: ReplyWriter, db: Database, e: number, part: Part): void
   const { hashes } = db.engine.values;
   const { cursor } = hashes;
   for (hashes.start(e, cursor); hashes.next(cursor); ) {
+    if (cursor.expireAt < db.engine.expiredBefore) continue;
     if (part !== 'values') writeSlice(reply, cursor.field);
     if (part !== 'fields') writeSlice(reply, cursor.value);
   }
@@ -50,22 +66,23 @@ function writeSlice(reply: ReplyWriter, slice: Slice): void {
   reply.bulk(slice.u8, slice.view, slice.off, slice.len);
 }
 
-export function hscan(request: Request, reply: ReplyWriter, db: Database): void {
+export function hscan(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
   const cursor = readCursor(request, 2, reply);
   if (Number.isNaN(cursor)) return;
   const e = db.lookupOf(request, 1, TYPE_HASH, reply);
   if (e === WRONG) return;
   if (e === NONE) return writeEmptyScan(reply);
-  const options = readScanOptions(request, 3, reply, 'no type');
+  const options = readScanOptions(request, 3, reply, allows(session, 'hscanNoValues') ? 'novalues' : 'no type');
   if (options === null) return;
   const { glob } = options;
   reply.arrayHeader(2);
   const found = new Copies();
   const sink = {
-    pair(field: Slice, value: Slice): void {
+    pair(field: Slice, value: Slice, expireAt: number): void {
+      if (expireAt < db.engine.expiredBefore) return;
       if (glob !== null && !glob.matches(field.u8, field.off, field.len)) return;
       found.add(field);
-      found.add(value);
+      if (!options.noValues) found.add(value);
     },
   };
   reply.bulkInteger(db.engine.values.hashes.scan(e, cursor, options.count, sink));
@@ -75,9 +92,10 @@ export function hscan(request: Request, reply: ReplyWriter, db: Database): void 
 /** HRANDFIELD key [count [WITHVALUES]] */
 export function hrandfield(request: Request, reply: ReplyWriter, db: Database): void {
   if (request.argc > 2) return randomFields(request, reply, db);
-  const e = db.lookupOf(request, 1, TYPE_HASH, reply);
+  const e = lookupForRandom(request, reply, db);
   if (e === WRONG) return;
-  if (e === NONE) return reply.nil();
+  if (liveCount(db, e) === 0) return reply.nil();
+  if (hasExpiredFields(db, e)) return pickLive(db, e, 1, reply, (field) => writeSlice(reply, field));
   const { hashes } = db.engine.values;
   const { cursor } = hashes;
   hashes.random(e, db.engine.random, cursor);
@@ -90,21 +108,58 @@ function randomFields(request: Request, reply: ReplyWriter, db: Database): void 
   if (request.argc > 4 || (request.argc === 4 && !request.is(3, 'withvalues'))) return reply.error(ERRORS.SYNTAX);
   const withValues = request.argc === 4;
   if (withValues && !fitsWhenDoubled(request, 2)) return reply.error(ERRORS.OUT_OF_RANGE);
-  const e = db.lookupOf(request, 1, TYPE_HASH, reply);
+  const e = lookupForRandom(request, reply, db);
   if (e === WRONG) return;
-  if (e === NONE) return reply.arrayHeader(0);
+  const live = liveCount(db, e);
+  if (live === 0) return reply.arrayHeader(0);
   const { hashes } = db.engine.values;
-  const n = count < 0 ? -count : Math.min(count, hashes.count(e));
+  const n = count < 0 ? -count : Math.min(count, live);
   reply.arrayHeader(withValues && reply.resp === 2 ? n * 2 : n);
   const pair = (field: Slice, value: Slice): void => {
     if (withValues && reply.resp === 3) reply.arrayHeader(2);
     writeSlice(reply, field);
     if (withValues) writeSlice(reply, value);
   };
+  if (hasExpiredFields(db, e)) return pickLive(db, e, count < 0 ? count : n, reply, pair);
   if (count >= 0) return hashes.sample(e, n, db.engine.random, { pair });
   const { cursor } = hashes;
   for (let i = 0; i < n && !reply.isOverLimit; i++) {
     hashes.random(e, db.engine.random, cursor);
     pair(cursor.field, cursor.value);
+  }
+}
+
+/** Looks up the hash of HRANDFIELD. Redis first deletes its expired fields. */
+function lookupForRandom(request: Request, reply: ReplyWriter, db: Database): number {
+  const e = db.lookupOf(request, 1, TYPE_HASH, reply);
+  if (e === WRONG || !hasExpiredFields(db, e) || !db.engine.mayExpire || !dialectOf(db).readsDelete) return e;
+  const count = db.engine.values.hashes.count(e);
+  return deleteExpiredFields(db, e, MAX_DELETED, EVENT.hexpired) === count ? NONE : e;
+}
+
+/** Picks among the fields that have not expired: `count` distinct ones, or `-count` with repetitions. */
+function pickLive(
+  db: Database,
+  e: number,
+  count: number,
+  reply: ReplyWriter,
+  pair: (field: Slice, value: Slice) => void,
+): void {
+  const { expiredBefore, random, values } = db.engine;
+  const { cursor } = values.hashes;
+  const live = new Copies();
+  for (values.hashes.start(e, cursor); values.hashes.next(cursor); ) {
+    if (cursor.expireAt < expiredBefore) continue;
+    live.add(cursor.field);
+    live.add(cursor.value);
+  }
+  const size = live.count / 2;
+  const [field, value] = [new Slice(), new Slice()];
+  const emit = (i: number): void => pair(live.read(2 * i, field), live.read(2 * i + 1, value));
+  for (let n = count; n < 0 && !reply.isOverLimit; n++) emit(Math.floor(random() * size));
+  for (let i = 0, wanted = count; wanted > 0; i++) {
+    if (random() * (size - i) >= wanted) continue;
+    emit(i);
+    wanted--;
   }
 }

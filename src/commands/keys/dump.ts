@@ -41,12 +41,12 @@ export const restore: Handler = (request, reply, db, session) => {
   if (ttl < 0) return reply.error(ERRORS.INVALID_TTL);
   const { dumps } = session.node;
   const payload = new Slice().argument(request, 3);
-  if (!dumps.verify(payload)) return reply.error(ERRORS.DUMP_CHECKSUM);
+  if (!dumps.verify(payload, session.fromPrimary)) return reply.error(ERRORS.DUMP_CHECKSUM);
   const at = ttl === 0 ? NO_EXPIRY : ttl + (options.isAbsolute ? 0 : db.engine.now);
   const restored = dumps.build(payload, new Slice().argument(request, 1), at);
   if (restored === NONE) {
     session.node.log('verbose', `RESTORE: ${dumps.reason}`);
-    return reply.error(ERRORS.DUMP_FORMAT);
+    return reply.error(dumps.isUnsupported ? `${ERRORS.DUMP_FORMAT}: ${dumps.reason}` : ERRORS.DUMP_FORMAT);
   }
   put(request, db, options, restored);
   reply.ok();

@@ -105,7 +105,7 @@ export const functionRestore: Handler = (request, reply, db, { node, fromPrimary
   const policy = policyOf(request);
   if (policy === null) return reply.error(ERRORS.FUNCTION_POLICY);
   const payload = new Slice().argument(request, 2);
-  if (!node.dumps.verify(payload)) return reply.error(ERRORS.DUMP_CHECKSUM);
+  if (!node.dumps.verify(payload, fromPrimary)) return reply.error(ERRORS.DUMP_CHECKSUM);
   const restored = node.dumps.librariesOf(payload);
   if (typeof restored === 'string') return refuse(restored, reply);
   const { libraries } = node.server;

@@ -18,6 +18,7 @@ export function sadd(request: Request, reply: ReplyWriter, db: Database): void {
   if (e === NONE) e = db.create(request, 1, SET_INTSET, 0);
   const { values, slices } = db.engine;
   let added = 0;
+  values.sets.expect(e, request.argc - 2);
   for (let i = 2; i < request.argc; i++) if (values.sets.add(e, slices[0].argument(request, i))) added++;
   if (added > 0) db.wrote(request, 1, EVENT.sadd, added);
   reply.integer(added);

@@ -11,6 +11,7 @@ import type { Engine } from '../engine.js';
 import { EXTRA } from '../entry.js';
 import type { Database } from '../database.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
+import { FieldExpiry } from './field-expiry.js';
 
 const SAMPLE = 20;
 const SAMPLE_PER_EFFORT = 5;
@@ -41,18 +42,29 @@ export class Expiry {
   private unvisited = 0;
   private seen = 0;
   private ttlSum = 0;
+  private readonly fields: FieldExpiry;
+  /** Keys and fields take turns to go first, so that neither can use up every time slice. */
+  private fieldsFirst = false;
 
   constructor(private readonly engine: Engine) {
+    this.fields = new FieldExpiry(engine);
     for (let i = 0; i < engine.databaseCount; i++) this.positions.push({ slot: 0, cursor: 0 });
+  }
+
+  /** Deletes expired keys and hash fields. Returns false if `outOfTime` ended the run before the work was done. */
+  run(outOfTime: () => boolean): boolean {
+    if (!this.enabled || !this.engine.mayExpire) return true;
+    this.fieldsFirst = !this.fieldsFirst;
+    if (this.fieldsFirst) return this.fields.run(outOfTime) && this.expireKeys(outOfTime);
+    return this.expireKeys(outOfTime) && this.fields.run(outOfTime);
   }
 
   /**
    * Deletes expired keys until few remain, and calls `outOfTime` after each sample. Returns false if time ran out. The
    * next run then starts with the next database, so that one database cannot starve the others.
    */
-  run(outOfTime: () => boolean): boolean {
+  private expireKeys(outOfTime: () => boolean): boolean {
     const { engine, positions } = this;
-    if (!this.enabled || !engine.mayExpire) return true;
     const tolerated = TOLERATED_PERCENT - (this.effort - 1);
     let sampled = 0;
     let expired = 0;

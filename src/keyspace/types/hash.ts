@@ -3,6 +3,7 @@
  *
  *   HASH_LISTPACK  field, value, field, value … in one block, searched linearly      structures/listpack-block.ts
  *   HASH_TABLE     one entry per field                                               structures/members.ts
+ *   …_TTL          the same two, with an expiry time per field                       hash-ttls.ts
  *
  * A hash starts as a listpack. It is converted to a hash table when it exceeds `hash-max-listpack-entries` or
  * `hash-max-listpack-value`, and is never converted back. The command handler deletes the key when the hash is empty.
@@ -12,17 +13,31 @@
  */
 import { Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';
-import { HASH_LISTPACK, HASH_TABLE, type Kind, SEG_MASK, SEG_SHIFT } from '../entry.js';
+import {
+  canHaveFieldTtls,
+  HASH_LISTPACK,
+  HASH_LISTPACK_TTL,
+  HASH_TABLE,
+  HASH_TABLE_TTL,
+  hasMembers,
+  type Kind,
+  NO_EXPIRY,
+  SEG_MASK,
+  SEG_SHIFT,
+} from '../entry.js';
 import type { TypeLimits } from './limits.js';
 import { readEntry } from './structures/listpack.js';
 import { type Members, TableCursor } from './structures/members.js';
-import { PAIRS, type Listpacks } from './structures/listpack-block.js';
+import { type Listpacks, PAIRS, TRIPLES } from './structures/listpack-block.js';
 import { kindOf, recordOf, setKind } from './record.js';
+import type { HashTtls } from './hash-ttls.js';
 
-/** An iterator over a hash. Each step sets `field` and `value`. */
+/** An iterator over a hash. Each step sets `field`, `value` and `expireAt`. Expired fields are included. */
 export class HashCursor {
   readonly field = new Slice();
   readonly value = new Slice();
+  expireAt = NO_EXPIRY;
+  hasTtls = false;
   /** The address of the hash's fixed-size record (see record.ts). */
   r = 0;
   isTable = false;
@@ -32,7 +47,7 @@ export class HashCursor {
 
 /** Receives fields one at a time (HSCAN). Both slices are valid only during the call. */
 export interface FieldSink {
-  pair(field: Slice, value: Slice): void;
+  pair(field: Slice, value: Slice, expireAt: number): void;
 }
 
 export class HashType {
@@ -45,6 +60,7 @@ export class HashType {
     private readonly listpacks: Listpacks,
     private readonly members: Members,
     private readonly limits: TypeLimits,
+    readonly ttls: HashTtls,
   ) {}
 
   /** The number of fields. */
@@ -55,8 +71,9 @@ export class HashType {
   /** Points `out` at the value of a field. Returns false if the field does not exist. */
   get(e: number, field: Slice, out: Slice): boolean {
     const r = recordOf(this.arena, e);
-    if (kindOf(this.arena, e) === HASH_LISTPACK) {
-      const p = this.listpacks.find(r, field, PAIRS);
+    const kind = kindOf(this.arena, e);
+    if (!hasMembers(kind)) {
+      const p = this.listpacks.find(r, field, strideOf(kind));
       if (p < 0) return false;
       this.listpacks.read(r, this.listpacks.skip(r, p), out);
       return true;
@@ -68,16 +85,23 @@ export class HashType {
 
   has(e: number, field: Slice): boolean {
     const r = recordOf(this.arena, e);
-    return kindOf(this.arena, e) === HASH_LISTPACK
-      ? this.listpacks.find(r, field, PAIRS) >= 0
-      : this.members.find(r, field) !== 0;
+    const kind = kindOf(this.arena, e);
+    return hasMembers(kind) ? this.members.find(r, field) !== 0 : this.listpacks.find(r, field, strideOf(kind)) >= 0;
   }
 
-  /** Sets the value of a field. Returns true if the field is new. */
+  /** Like `get`, but returns the expiry time: Infinity for a field without a TTL, and NaN for a missing field. */
+  getWithTtl(e: number, field: Slice, out: Slice): number {
+    if (canHaveFieldTtls(kindOf(this.arena, e))) return this.ttls.get(e, field, out);
+    return this.get(e, field, out) ? NO_EXPIRY : Number.NaN;
+  }
+
+  /** Sets the value of a field and removes its TTL. Returns true if the field is new. */
   set(e: number, field: Slice, value: Slice): boolean {
     const { limits, listpacks } = this;
     const r = recordOf(this.arena, e);
-    if (kindOf(this.arena, e) === HASH_TABLE) return this.members.setField(r, field, value);
+    const kind = kindOf(this.arena, e);
+    if (kind === HASH_TABLE) return this.members.setField(r, field, value);
+    if (kind !== HASH_LISTPACK) return this.ttls.put(e, field, value, NO_EXPIRY);
     if (field.len > limits.hashMaxListpackValue || value.len > limits.hashMaxListpackValue) {
       this.convertToTable(e);
       return this.members.setField(r, field, value);
@@ -98,7 +122,10 @@ export class HashType {
    * HSET writes anything (`hashTypeTryConversion`).
    */
   convertIfTooLong(e: number, longest: number): void {
-    if (longest > this.limits.hashMaxListpackValue && kindOf(this.arena, e) === HASH_LISTPACK) this.convertToTable(e);
+    if (longest <= this.limits.hashMaxListpackValue) return;
+    const kind = kindOf(this.arena, e);
+    if (kind === HASH_LISTPACK) this.convertToTable(e);
+    else if (kind === HASH_LISTPACK_TTL) this.ttls.convertToTable(e);
   }
 
   /**
@@ -113,7 +140,9 @@ export class HashType {
   /** Deletes a field. Returns false if it does not exist. */
   delete(e: number, field: Slice): boolean {
     const r = recordOf(this.arena, e);
-    if (kindOf(this.arena, e) === HASH_LISTPACK) {
+    const kind = kindOf(this.arena, e);
+    if (canHaveFieldTtls(kind)) return this.ttls.delete(e, field);
+    if (kind === HASH_LISTPACK) {
       const p = this.listpacks.find(r, field, PAIRS);
       if (p >= 0) this.listpacks.remove(r, p, 2);
       return p >= 0;
@@ -149,7 +178,9 @@ export class HashType {
 
   private startAt(kind: Kind, r: number, cursor: HashCursor): void {
     cursor.r = r;
-    cursor.isTable = kind === HASH_TABLE;
+    cursor.isTable = hasMembers(kind);
+    cursor.hasTtls = canHaveFieldTtls(kind);
+    cursor.expireAt = NO_EXPIRY;
     cursor.p = 0;
     this.members.start(cursor.table);
   }
@@ -164,12 +195,17 @@ export class HashType {
     }
     if (cursor.p >= listpacks.end(r)) return false;
     cursor.p = listpacks.read(r, listpacks.read(r, cursor.p, cursor.field), cursor.value);
+    if (cursor.hasTtls) {
+      cursor.expireAt = this.ttls.timeAt(r, cursor.p);
+      cursor.p = listpacks.skip(r, cursor.p);
+    }
     return true;
   }
 
   private readField(m: number, cursor: HashCursor): void {
     this.members.key(m, cursor.field);
     this.members.value(m, cursor.value);
+    if (cursor.hasTtls) cursor.expireAt = this.members.expireAt(m);
   }
 
   /**
@@ -179,8 +215,9 @@ export class HashType {
   scan(e: number, cursor: number, count: number, sink: FieldSink): number {
     const r = recordOf(this.arena, e);
     const { iterator } = this;
-    if (kindOf(this.arena, e) === HASH_LISTPACK) {
-      for (this.start(e, iterator); this.next(iterator); ) sink.pair(iterator.field, iterator.value);
+    this.start(e, iterator);
+    if (!iterator.isTable) {
+      while (this.next(iterator)) sink.pair(iterator.field, iterator.value, iterator.expireAt);
       return 0;
     }
     return this.members.scan(r, cursor, count, (m) => this.emit(m, sink));
@@ -188,7 +225,7 @@ export class HashType {
 
   private emit(m: number, sink: FieldSink): void {
     this.readField(m, this.iterator);
-    sink.pair(this.iterator.field, this.iterator.value);
+    sink.pair(this.iterator.field, this.iterator.value, this.iterator.expireAt);
   }
 
   // ---- random fields -------------------------------------------------------
@@ -197,20 +234,23 @@ export class HashType {
   random(e: number, random: () => number, cursor: HashCursor): void {
     const { listpacks } = this;
     const r = recordOf(this.arena, e);
-    if (kindOf(this.arena, e) === HASH_TABLE) return this.readField(this.members.random(r, random), cursor);
-    const p = listpacks.seek(r, Math.floor((random() * listpacks.count(r)) / 2) * 2);
-    listpacks.read(r, listpacks.read(r, p, cursor.field), cursor.value);
+    this.start(e, cursor);
+    if (cursor.isTable) return this.readField(this.members.random(r, random), cursor);
+    const stride = strideOf(kindOf(this.arena, e));
+    cursor.p = listpacks.seek(r, Math.floor((random() * listpacks.count(r)) / stride) * stride);
+    this.next(cursor);
   }
 
   /** Passes `n` distinct, uniformly chosen fields to `sink`. `n` must not exceed the number of fields. */
   sample(e: number, n: number, random: () => number, sink: FieldSink): void {
     const { iterator } = this;
     let left = this.count(e);
-    if (kindOf(this.arena, e) === HASH_TABLE && n * 3 < left)
+    this.start(e, iterator);
+    if (iterator.isTable && n * 3 < left)
       return this.members.sample(recordOf(this.arena, e), n, random, (m) => this.emit(m, sink));
-    for (this.start(e, iterator); n > 0 && this.next(iterator); left--) {
+    for (; n > 0 && this.next(iterator); left--) {
       if (random() * left >= n) continue;
-      sink.pair(iterator.field, iterator.value);
+      sink.pair(iterator.field, iterator.value, iterator.expireAt);
       n--;
     }
   }
@@ -218,15 +258,23 @@ export class HashType {
   // ---- operations on a record (values.ts) ----------------------------------
 
   countOf(kind: Kind, r: number): number {
-    return kind === HASH_LISTPACK ? this.listpacks.count(r) / 2 : this.members.count(r);
+    return hasMembers(kind) ? this.members.count(r) : this.listpacks.count(r) / strideOf(kind);
   }
 
   copy(kind: Kind, from: number, to: number): void {
-    if (kind === HASH_LISTPACK) this.listpacks.copy(from, to);
-    else this.members.copy(from, to, this.iterator.table);
+    if (hasMembers(kind)) this.members.copy(from, to, this.iterator.table);
+    else this.listpacks.copy(from, to);
+    if (kind === HASH_TABLE_TTL) this.ttls.buildIndex(to);
   }
 
   memory(kind: Kind, r: number, samples = Number.POSITIVE_INFINITY): number {
-    return kind === HASH_LISTPACK ? this.listpacks.memory(r) : this.members.memory(r, this.iterator.table, samples);
+    if (!hasMembers(kind)) return this.listpacks.memory(r);
+    const index = kind === HASH_TABLE_TTL ? this.ttls.indexMemory(r, samples) : 0;
+    return this.members.memory(r, this.iterator.table, samples) + index;
   }
+}
+
+/** The number of listpack entries per field. */
+function strideOf(kind: Kind): number {
+  return kind === HASH_LISTPACK ? PAIRS : TRIPLES;
 }

@@ -16,6 +16,10 @@ export class TypeLimits {
   hashMaxListpackEntries = 512;
   hashMaxListpackValue = 64;
   setMaxIntsetEntries = 512;
+  setMaxListpackEntries = 128;
+  setMaxListpackValue = 64;
+  /** False in a profile that has no listpack encoding for sets and lists. */
+  listpackSetsAndLists = false;
   zsetMaxListpackEntries = 128;
   zsetMaxListpackValue = 64;
   /** The maximum size of a HyperLogLog in the sparse encoding, including its header. */

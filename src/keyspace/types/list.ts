@@ -4,15 +4,19 @@
  * Indexes start at 0 at the head; the command handler resolves negative ones. It also deletes the key when the list is
  * empty.
  *
+ * Every list is a quicklist. Newer profiles report a list as `listpack` (LIST_LISTPACK) until it outgrows one node, and
+ * again once it has shrunk to half a node.
+ *
  * HOT path (benchmarks: LPUSH, LRANGE). Returned slices are valid until the next write to the list.
  */
 import { Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';
 import { type Side, LEFT, RIGHT, type ElementSink } from './common.js';
 import type { TypeLimits } from './limits.js';
-import { recordOf } from './record.js';
+import { kindOf, recordOf, setKind } from './record.js';
 import { ListNodes } from './structures/list-nodes.js';
 import { ListCursor, Quicklist } from './structures/quicklist.js';
+import { LIST, LIST_LISTPACK } from '../entry.js';
 
 export { ListCursor } from './structures/quicklist.js';
 
@@ -26,7 +30,7 @@ export class ListType {
 
   constructor(
     private readonly arena: Arena,
-    limits: TypeLimits,
+    private readonly limits: TypeLimits,
   ) {
     this.lists = new Quicklist(new ListNodes(arena, limits));
   }
@@ -37,6 +41,15 @@ export class ListType {
 
   push(e: number, side: Side, value: Slice): void {
     this.lists.push(recordOf(this.arena, e), side, value);
+    if (this.limits.listpackSetsAndLists) this.updateEncoding(e, this.length(e) === 1 ? 'new' : 'grew');
+  }
+
+  /** Sets the reported encoding after a change (`listTypeTryConversion`). */
+  updateEncoding(e: number, change: 'new' | 'grew' | 'shrank'): void {
+    if (!this.limits.listpackSetsAndLists) return;
+    if (change !== 'new' && kindOf(this.arena, e) !== (change === 'grew' ? LIST_LISTPACK : LIST)) return;
+    const fits = this.lists.nodes.fitsOneNode(recordOf(this.arena, e), change === 'shrank' ? 0.5 : 1);
+    setKind(this.arena, e, fits ? LIST_LISTPACK : LIST);
   }
 
   /** Returns an upper bound on the size in bytes of the first (LEFT) or last (RIGHT) element. */
@@ -48,11 +61,13 @@ export class ListType {
   /** Removes the first (LEFT) or last (RIGHT) element and passes it to `sink`. The list must not be empty. */
   pop(e: number, side: Side, sink: ElementSink): void {
     this.lists.pop(recordOf(this.arena, e), side, sink);
+    this.updateEncoding(e, 'shrank');
   }
 
   /** Removes the first (LEFT) or last (RIGHT) element without reading it. */
   dropEnd(e: number, side: Side): void {
     this.lists.dropEnd(recordOf(this.arena, e), side);
+    this.updateEncoding(e, 'shrank');
   }
 
   /** Points `out` at the element at `index`. Returns false if the index is out of range. */
@@ -119,6 +134,8 @@ export class ListType {
     const r = recordOf(this.arena, e);
     if (!this.lists.seek(r, index, this.cursor)) return false;
     this.lists.replace(r, this.cursor, value);
+    this.updateEncoding(e, 'grew');
+    this.updateEncoding(e, 'shrank');
     return true;
   }
 
@@ -129,12 +146,15 @@ export class ListType {
     this.lists.seek(r, 0, this.cursor);
     if (!this.lists.match(this.cursor, RIGHT, Number.MAX_SAFE_INTEGER)) return false;
     this.lists.insert(r, this.cursor, side, value);
+    this.updateEncoding(e, 'grew');
     return true;
   }
 
   /** LREM: removes up to `limit` elements equal to `value`, starting at one end. Returns the number removed. */
   remove(e: number, value: Slice, from: Side, limit: number): number {
-    return this.lists.removeEqual(recordOf(this.arena, e), value, from, limit);
+    const removed = this.lists.removeEqual(recordOf(this.arena, e), value, from, limit);
+    if (removed > 0) this.updateEncoding(e, 'shrank');
+    return removed;
   }
 
   /** LTRIM: removes `atHead` elements at the head and `atTail` at the tail. The sum must not exceed the length. */
@@ -142,6 +162,7 @@ export class ListType {
     const r = recordOf(this.arena, e);
     this.lists.cutEnd(r, LEFT, atHead);
     this.lists.cutEnd(r, RIGHT, atTail);
+    this.updateEncoding(e, 'shrank');
   }
 
   // ---- operations on a record (values.ts) ----------------------------------

@@ -5,6 +5,7 @@
  *          │ header, [f64], long │ record │ key │                 for a key of 255 bytes or more
  *
  * All encodings of a type have the same record size, so a conversion rewrites the record in place and changes the kind.
+ * The exception is the first field TTL of a hash, which moves the entry (`Database.allowFieldTtls`).
  *
  * HOT path (benchmark: HSET). Variables: `e` is an entry address. A record address is valid until the entry moves.
  */

@@ -1,24 +1,27 @@
 /**
  * The operations on sets. Each takes the entry `e` of a key and hides the encoding.
  *
- *   SET_INTSET  sorted integers in one block      structures/intset.ts
- *   SET_TABLE   one entry per member              structures/members.ts
+ *   SET_INTSET    sorted integers in one block                 structures/intset.ts
+ *   SET_LISTPACK  members in insertion order in one block      structures/listpack-block.ts
+ *   SET_TABLE     one entry per member                         structures/members.ts
  *
- * A set starts as an intset. It is converted to a hash table when a non-integer is added or it exceeds
- * `set-max-intset-entries`, and is never converted back. The command handler deletes the key when the set is empty.
+ * A set starts as an intset. Adding a non-integer converts it to a listpack if the profile has that encoding and the
+ * set is within `set-max-listpack-*`. A set that exceeds the limits of its encoding becomes a hash table, and is never
+ * converted back. The command handler deletes the key when the set is empty.
  *
  * HOT path (benchmarks: SADD, SPOP). Returned slices are valid until the next write to the set. Input slices must not
  * point into the set's own memory.
  */
 import { Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';
-import { type Kind, SEG_MASK, SEG_SHIFT, SET_INTSET, SET_TABLE } from '../entry.js';
+import { type Kind, SEG_MASK, SEG_SHIFT, SET_INTSET, SET_LISTPACK, SET_TABLE } from '../entry.js';
 import type { Intsets } from './structures/intset.js';
 import type { ElementSink } from './common.js';
 import type { TypeLimits } from './limits.js';
-import { ListpackValue } from './structures/listpack.js';
+import { ListpackValue, readEntry } from './structures/listpack.js';
 import { type Members, TableCursor, UNSCORED } from './structures/members.js';
 import { kindOf, recordOf, setKind } from './record.js';
+import { EACH, type Listpacks } from './structures/listpack-block.js';
 
 /** The maximum number of intset entries, regardless of `set-max-intset-entries`. */
 const MAX_INTSET = 1 << 30;
@@ -28,7 +31,8 @@ export class SetCursor {
   readonly member = new Slice();
   /** The address of the set's fixed-size record (see record.ts). */
   r = 0;
-  isTable = false;
+  kind: Kind = SET_INTSET;
+  /** The index in an intset, or the offset in a listpack. */
   index = 0;
   readonly table = new TableCursor();
 }
@@ -42,6 +46,7 @@ export class SetType {
   constructor(
     private readonly arena: Arena,
     private readonly intsets: Intsets,
+    private readonly listpacks: Listpacks,
     private readonly members: Members,
     private readonly limits: TypeLimits,
   ) {}
@@ -54,6 +59,7 @@ export class SetType {
   has(e: number, member: Slice): boolean {
     const r = recordOf(this.arena, e);
     if (kindOf(this.arena, e) === SET_TABLE) return this.members.find(r, member) !== 0;
+    if (kindOf(this.arena, e) === SET_LISTPACK) return this.listpacks.find(r, member, EACH) >= 0;
     this.encoded.measure(member);
     return this.encoded.isInteger && this.intsets.has(r, this.encoded);
   }
@@ -68,11 +74,51 @@ export class SetType {
         if (this.intsets.count(r) > Math.min(this.limits.setMaxIntsetEntries, MAX_INTSET)) this.convertToTable(e);
         return true;
       }
+      if (this.intsetFitsListpack(r, member)) this.convertIntset(e, SET_LISTPACK);
+      else this.convertToTable(e);
+    }
+    if (kindOf(this.arena, e) === SET_LISTPACK) {
+      if (this.listpacks.find(r, member, EACH) >= 0) return false;
+      if (this.fitsListpack(this.listpacks.count(r) + 1, member.len)) {
+        this.listpacks.append(r, member);
+        return true;
+      }
       this.convertToTable(e);
     }
     if (this.members.find(r, member) !== 0) return false;
     this.members.add(r, member, 0, UNSCORED);
     return true;
+  }
+
+  fitsListpack(count: number, longest: number): boolean {
+    const { limits } = this;
+    return (
+      limits.listpackSetsAndLists && count <= limits.setMaxListpackEntries && longest <= limits.setMaxListpackValue
+    );
+  }
+
+  /** True if the integers of an intset and one more member fit in a listpack. */
+  private intsetFitsListpack(r: number, member: Slice): boolean {
+    const count = this.intsets.count(r);
+    if (!this.fitsListpack(count + 1, member.len)) return false;
+    return count === 0 || this.fitsListpack(count, Math.max(this.digitsAt(r, 0), this.digitsAt(r, count - 1)));
+  }
+
+  private digitsAt(r: number, index: number): number {
+    this.intsets.read(r, index, this.iterator.member);
+    return this.iterator.member.len;
+  }
+
+  /**
+   * Chooses the encoding before SADD adds `count` members, as if all of them were new (`setTypeCreate` and
+   * `setTypeMaybeConvert`). Redis 7.0 does not do this.
+   */
+  expect(e: number, count: number): void {
+    const kind = kindOf(this.arena, e);
+    if (kind === SET_TABLE || !this.limits.listpackSetsAndLists) return;
+    if (kind === SET_INTSET ? count <= this.limits.setMaxIntsetEntries : this.fitsListpack(count, 0)) return;
+    if (this.count(e) === 0 && this.fitsListpack(count, 0)) this.convertIntset(e, SET_LISTPACK);
+    else this.convertToTable(e);
   }
 
   /**
@@ -90,27 +136,52 @@ export class SetType {
       this.encoded.measure(member);
       return this.encoded.isInteger && this.intsets.delete(r, this.encoded);
     }
+    if (kindOf(this.arena, e) === SET_LISTPACK) {
+      const p = this.listpacks.find(r, member, EACH);
+      if (p >= 0) this.listpacks.remove(r, p, 1);
+      return p >= 0;
+    }
     const m = this.members.find(r, member);
     if (m !== 0) this.members.remove(r, m);
     return m !== 0;
   }
 
   private convertToTable(e: number): void {
-    const { arena, intsets, members, iterator } = this;
+    const { arena, listpacks } = this;
+    if (kindOf(arena, e) === SET_INTSET) return this.convertIntset(e, SET_TABLE);
+    const r = recordOf(arena, e);
+    const { member } = this.iterator;
+    const bytes = listpacks.end(r);
+    const block = listpacks.detach(r);
+    setKind(arena, e, SET_TABLE);
+    if (block === 0) return;
+    const first = (block & SEG_MASK) << 3;
+    for (let p = first; p < first + bytes; this.addNew(r, member))
+      p = readEntry(arena.u8[block >>> SEG_SHIFT], arena.view[block >>> SEG_SHIFT], p, member);
+    arena.free(block);
+  }
+
+  private addNew(r: number, member: Slice): void {
+    this.members.find(r, member);
+    this.members.add(r, member, 0, UNSCORED);
+  }
+
+  private convertIntset(e: number, kind: typeof SET_TABLE | typeof SET_LISTPACK): void {
+    const { arena, intsets, iterator } = this;
     const r = recordOf(arena, e);
     const { member } = iterator;
     const count = intsets.count(r);
     const width = intsets.width(r);
     const block = intsets.detach(r);
-    setKind(arena, e, SET_TABLE);
+    setKind(arena, e, kind);
     if (block === 0) return;
     const view = arena.view[block >>> SEG_SHIFT];
     let at = (block & SEG_MASK) << 3;
     for (let k = count; k > 0; k--, at += width) {
       if (width === 8) member.int64(view.getInt32(at + 4, true), view.getInt32(at, true));
       else member.integer(width === 2 ? view.getInt16(at, true) : view.getInt32(at, true));
-      members.find(r, member);
-      members.add(r, member, 0, UNSCORED);
+      if (kind === SET_TABLE) this.addNew(r, member);
+      else this.listpacks.append(r, member);
     }
     arena.free(block);
   }
@@ -120,16 +191,21 @@ export class SetType {
   /** Starts iterating over all members. Call `next` until it returns false, and do not modify the set meanwhile. */
   start(e: number, cursor: SetCursor): void {
     cursor.r = recordOf(this.arena, e);
-    cursor.isTable = kindOf(this.arena, e) === SET_TABLE;
+    cursor.kind = kindOf(this.arena, e);
     cursor.index = 0;
     this.members.start(cursor.table);
   }
 
   next(cursor: SetCursor): boolean {
-    if (cursor.isTable) {
+    if (cursor.kind === SET_TABLE) {
       const m = this.members.next(cursor.r, cursor.table);
       if (m !== 0) this.members.key(m, cursor.member);
       return m !== 0;
+    }
+    if (cursor.kind === SET_LISTPACK) {
+      if (cursor.index >= this.listpacks.end(cursor.r)) return false;
+      cursor.index = this.listpacks.read(cursor.r, cursor.index, cursor.member);
+      return true;
     }
     if (cursor.index >= this.intsets.count(cursor.r)) return false;
     this.intsets.read(cursor.r, cursor.index++, cursor.member);
@@ -137,13 +213,13 @@ export class SetType {
   }
 
   /**
-   * Implements SSCAN. Passes about `count` members to `sink`, or all members if the set is an intset. Returns the next
-   * cursor, or 0 at the end.
+   * Implements SSCAN. Passes about `count` members to `sink`, or all members if the set is not a hash table. Returns
+   * the next cursor, or 0 at the end.
    */
   scan(e: number, cursor: number, count: number, sink: ElementSink): number {
     const { iterator } = this;
     const { member } = iterator;
-    if (kindOf(this.arena, e) === SET_INTSET) {
+    if (kindOf(this.arena, e) !== SET_TABLE) {
       for (this.start(e, iterator); this.next(iterator); ) sink.bulk(member.u8, member.view, member.off, member.len);
       return 0;
     }
@@ -163,7 +239,12 @@ export class SetType {
   random(e: number, random: () => number, out: Slice): void {
     const r = recordOf(this.arena, e);
     if (kindOf(this.arena, e) === SET_TABLE) this.members.key(this.members.random(r, random), out);
+    else if (kindOf(this.arena, e) === SET_LISTPACK) this.listpacks.read(r, this.randomOffset(r, random), out);
     else this.intsets.read(r, Math.floor(random() * this.intsets.count(r)), out);
+  }
+
+  private randomOffset(r: number, random: () => number): number {
+    return this.listpacks.seek(r, Math.floor(random() * this.listpacks.count(r)));
   }
 
   /** Passes a random member to `sink` and removes it. The set must not be empty. */
@@ -175,6 +256,12 @@ export class SetType {
       return this.members.remove(r, m);
     }
     const { member } = this.iterator;
+    if (kindOf(this.arena, e) === SET_LISTPACK) {
+      const p = this.randomOffset(r, random);
+      this.listpacks.read(r, p, member);
+      sink.bulk(member.u8, member.view, member.off, member.len);
+      return this.listpacks.remove(r, p, 1);
+    }
     const index = Math.floor(random() * this.intsets.count(r));
     this.intsets.read(r, index, member);
     sink.bulk(member.u8, member.view, member.off, member.len);
@@ -198,15 +285,18 @@ export class SetType {
   // ---- operations on a record (values.ts) ----------------------------------
 
   countOf(kind: Kind, r: number): number {
+    if (kind === SET_LISTPACK) return this.listpacks.count(r);
     return kind === SET_INTSET ? this.intsets.count(r) : this.members.count(r);
   }
 
   copy(kind: Kind, from: number, to: number): void {
     if (kind === SET_INTSET) this.intsets.copy(from, to);
+    else if (kind === SET_LISTPACK) this.listpacks.copy(from, to);
     else this.members.copy(from, to, this.iterator.table);
   }
 
   memory(kind: Kind, r: number, samples = Number.POSITIVE_INFINITY): number {
+    if (kind === SET_LISTPACK) return this.listpacks.memory(r);
     return kind === SET_INTSET ? this.intsets.memory(r) : this.members.memory(r, this.iterator.table, samples);
   }
 }

@@ -6,10 +6,14 @@
 import type { Arena } from '../arena.js';
 import {
   HASH_LISTPACK,
+  HASH_LISTPACK_TTL,
   HASH_TABLE,
+  HASH_TABLE_TTL,
   type Kind,
   LIST,
+  LIST_LISTPACK,
   SET_INTSET,
+  SET_LISTPACK,
   SET_TABLE,
   STREAM,
   STRING,
@@ -30,6 +34,8 @@ import { Intsets } from './structures/intset.js';
 import { Members } from './structures/members.js';
 import { Listpacks } from './structures/listpack-block.js';
 import { ScoreTree } from './structures/score-tree.js';
+import { HashTtls } from './hash-ttls.js';
+import { OrderedIndex } from './structures/ordered-index.js';
 
 /** The operations on one kind of value. See the TypeValues methods of the same names for their documentation. */
 interface ValueOps {
@@ -68,21 +74,30 @@ function opsOfKinds(values: TypeValues): Record<Kind, ValueOps> {
     freeEffort: (r) => members.count(r),
     freeSome: (r, budget) => members.tables.clearSome(r, budget),
   };
+  const list: ValueOps = {
+    freeEffort: (r) => lists.lists.nodes.nodeCount(r),
+    freeSome: (r, budget) => lists.lists.nodes.clear(r, budget),
+    copy: (from, to) => lists.copy(from, to),
+    count: (r) => lists.lists.length(r),
+    memory: (r, samples) => lists.memory(r, samples),
+  };
   return {
     [STRING]: INLINE,
     [STRING_RAW]: INLINE,
     [STRING_EMBSTR]: INLINE,
-    [LIST]: {
-      freeEffort: (r) => lists.lists.nodes.nodeCount(r),
-      freeSome: (r, budget) => lists.lists.nodes.clear(r, budget),
-      copy: (from, to) => lists.copy(from, to),
-      count: (r) => lists.lists.length(r),
-      memory: (r, samples) => lists.memory(r, samples),
-    },
+    [LIST]: list,
+    [LIST_LISTPACK]: list,
+    [SET_LISTPACK]: { ...oneBlock(listpacks), ...encoded(sets, SET_LISTPACK) },
     [SET_INTSET]: { ...oneBlock(intsets), ...encoded(sets, SET_INTSET) },
     [SET_TABLE]: { ...table, ...encoded(sets, SET_TABLE) },
     [HASH_LISTPACK]: { ...oneBlock(listpacks), ...encoded(hashes, HASH_LISTPACK) },
     [HASH_TABLE]: { ...table, ...encoded(hashes, HASH_TABLE) },
+    [HASH_LISTPACK_TTL]: { ...oneBlock(listpacks), ...encoded(hashes, HASH_LISTPACK_TTL) },
+    [HASH_TABLE_TTL]: {
+      freeEffort: table.freeEffort,
+      freeSome: (r, budget) => hashes.ttls.clearIndex(r, budget) && table.freeSome(r, budget),
+      ...encoded(hashes, HASH_TABLE_TTL),
+    },
     [ZSET_LISTPACK]: { ...oneBlock(listpacks), ...encoded(sortedSets, ZSET_LISTPACK) },
     [ZSET_TREE]: {
       freeEffort: table.freeEffort,
@@ -118,8 +133,9 @@ export class TypeValues {
     this.members = new Members(arena, tables, hasher);
     this.tree = new ScoreTree(arena);
     this.lists = new ListType(arena, this.limits);
-    this.hashes = new HashType(arena, this.listpacks, this.members, this.limits);
-    this.sets = new SetType(arena, this.intsets, this.members, this.limits);
+    const ttls = new HashTtls(arena, this.listpacks, this.members, new OrderedIndex(arena, this.tree), this.limits);
+    this.hashes = new HashType(arena, this.listpacks, this.members, this.limits, ttls);
+    this.sets = new SetType(arena, this.intsets, this.listpacks, this.members, this.limits);
     this.sortedSets = new SortedSetType(arena, this.listpacks, this.members, this.tree, this.limits);
     this.streams = new StreamType(arena, this.members, this.tree, this.limits);
     this.ops = opsOfKinds(this);

@@ -5,13 +5,13 @@
  *
  * A crash at any point leaves either the complete old file or the complete new one.
  */
-import { REDIS_VERSION } from '../../base/version.js';
 import { discardFile, messageOf, writeDurably } from '../../base/host.js';
 import type { Database } from '../../keyspace/database.js';
 import { eachKey } from '../../keyspace/scan.js';
 import type { KeyWriter } from '../../persistence/key-writer.js';
 import { RdbWriter } from '../../persistence/rdb-writer.js';
 import type { Node } from '../node.js';
+import { formatOfDataset, type RdbVersion } from '../../persistence/versions/formats.js';
 
 /** The output is written to the file whenever this many bytes have been buffered. */
 const BUFFER_BYTES = 1024 * 1024;
@@ -61,7 +61,7 @@ export function baseAux(node: Node): Aux {
 
 function serverAux(node: Node): Aux {
   return [
-    ['redis-ver', REDIS_VERSION],
+    [`${node.profile.server}-ver`, node.profile.version],
     ['redis-bits', '64'],
     ['ctime', String(Math.floor(node.host.wallMs() / 1000))],
     ['used-mem', String(node.memory.usedBytes())],
@@ -76,11 +76,15 @@ export function streamAux(database: number, id: string, offset: number): Aux {
   ];
 }
 
-/** Creates an RDB writer for the current configuration. */
-export function writerFor({ config }: Node): RdbWriter {
+/** Creates an RDB writer for a snapshot that starts now. Logs a warning if the data needs another RDB version. */
+export function writerFor(node: Node, version: RdbVersion = node.profile.rdbVersion): RdbWriter {
+  const { config, engine } = node;
+  const { format, because } = formatOfDataset(engine, version);
+  if (because !== null)
+    node.log('warning', `Writing RDB version ${format.version}, because version ${version} cannot hold ${because}.`);
   const { rdbcompression, rdbchecksum, maxmemoryPolicy } = config;
   const usage = maxmemoryPolicy.endsWith('lru') ? 'lru' : maxmemoryPolicy.endsWith('lfu') ? 'lfu' : 'none';
-  return new RdbWriter({ compress: rdbcompression, checksum: rdbchecksum, usage });
+  return new RdbWriter({ compress: rdbcompression, checksum: rdbchecksum, usage, format });
 }
 
 /** Implements SAVE by writing the RDB file synchronously. Logs the error and returns false on failure. */

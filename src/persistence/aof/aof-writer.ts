@@ -10,7 +10,7 @@
  * HOT path. Variables: `e` is the entry address of a key, and `m` is the address of a collection member.
  */
 import { Slice } from '../../base/slice.js';
-import { HASH_TABLE, type MemberKind, SET_TABLE, TYPE_OF_KIND, ZSET_TREE } from '../../keyspace/entry.js';
+import { HASH_TABLE, HASH_TABLE_TTL, type MemberKind, SET_TABLE, ZSET_TREE } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
 import type { TypeValues } from '../../keyspace/types/values.js';
 import { ReplyWriter } from '../../resp/writer.js';
@@ -100,10 +100,9 @@ export class AofWriter implements KeyWriter {
   }
 
   startMembers(db: Database, e: number): void {
-    const kind = db.kind(e);
     const key = Slice.of(Buffer.from(db.keyBytes(e)));
     this.members = new MemberCommands(this.out);
-    this.members.start(TYPE_OF_KIND[kind], key, db.engine.values.members.count(db.record(e)), db.expireAt(e));
+    this.members.start(db, e, key);
   }
 
   member(values: TypeValues, kind: MemberKind, m: number): void {
@@ -114,8 +113,9 @@ export class AofWriter implements KeyWriter {
       case SET_TABLE:
         return members.element(one);
       case HASH_TABLE:
+      case HASH_TABLE_TTL:
         values.members.value(m, two);
-        return members.field(one, two);
+        return members.field(one, two, values.members.expireAt(m));
       case ZSET_TREE:
         return members.scored(one, values.tree.score(m));
       default:

@@ -1,6 +1,7 @@
 /**
  * Writes the commands that recreate a key: SET, or RPUSH, SADD, HMSET or ZADD with up to 64 elements each, then
- * PEXPIREAT.
+ * PEXPIREAT. A hash with field TTLs is written field by field. A field that has expired keeps its time, so that loading
+ * the file does not bring it back.
  *
  *   EntryCommands     iterates over a value, at once or in chunks
  *        ├─▶ MemberCommands     groups the elements into commands and ends with the expire time
@@ -32,6 +33,7 @@ import type { TypeValues } from '../../keyspace/types/values.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { StreamWriter } from '../streams/stream-format.js';
 import { StreamCommands } from './stream-commands.js';
+import type { Profile } from '../../base/profiles.js';
 
 /** AOF_REWRITE_ITEMS_PER_CMD in Redis. A field-value or score-member pair counts as one element. */
 const ELEMENTS_PER_COMMAND = 64;
@@ -87,7 +89,7 @@ const FORMATS: Record<ValueType, AofFormat> = {
     start: (writer, db, e) => db.engine.values.hashes.start(e, writer.hash),
     next: ({ values, hash, members }) => {
       if (!values.hashes.next(hash)) return false;
-      members.field(hash.field, hash.value);
+      members.field(hash.field, hash.value, hash.expireAt);
       return true;
     },
   },
@@ -116,19 +118,24 @@ export class MemberCommands {
   private left = 0;
   private inCommand = 0;
   private expireAt = NO_EXPIRY;
+  /** How a field TTL is written, or null if the collection has none. */
+  private ttlDialect: Profile['fieldTtlDialect'] | null = null;
 
   constructor(private readonly out: ReplyWriter) {}
 
-  /** `key` must stay valid until all `count` elements have been written. */
-  start(type: ValueType, key: Slice, count: number, expireAt: number): void {
+  /** `key` must stay valid until all elements have been written. */
+  start(db: Database, e: number, key: Slice): void {
+    const { profile, values } = db.engine;
+    const type = db.type(e);
     const { add } = FORMATS[type];
     if (add === null) throw new Error(`values of type ${type} are not written element by element`);
     this.name = add[0];
     this.width = add[1];
     this.key = key;
-    this.left = count;
+    this.left = values.count(db.kind(e), db.record(e));
     this.inCommand = 0;
-    this.expireAt = expireAt;
+    this.expireAt = db.expireAt(e);
+    this.ttlDialect = db.hasFieldTtls(e) ? profile.fieldTtlDialect : null;
   }
 
   element(element: Slice): void {
@@ -137,11 +144,32 @@ export class MemberCommands {
     this.close();
   }
 
-  field(field: Slice, value: Slice): void {
+  field(field: Slice, value: Slice, at: number): void {
+    if (this.ttlDialect !== null) return this.fieldWithTtl(field, value, at);
     this.open();
     bulk(this.out, field);
     bulk(this.out, value);
     this.close();
+  }
+
+  private fieldWithTtl(field: Slice, value: Slice, at: number): void {
+    const time = at === NO_EXPIRY ? null : BigInt(at).toString();
+    if (time !== null && this.ttlDialect === 'valkey')
+      this.command('HSETEX', 'PXAT', time, 'FIELDS', '1', field, value);
+    else {
+      this.command('HMSET', field, value);
+      if (time !== null) this.command('HPEXPIREAT', time, 'FIELDS', '1', field);
+    }
+    this.close();
+  }
+
+  private command(name: string, ...args: readonly (string | Slice)[]): void {
+    const { out } = this;
+    out.arrayHeader(2 + args.length);
+    for (const arg of [name, this.key, ...args]) {
+      if (typeof arg === 'string') out.bulkText(arg);
+      else bulk(out, arg);
+    }
   }
 
   scored(member: Slice, score: number): void {
@@ -194,7 +222,7 @@ export class EntryCommands {
     this.values = values;
     this.expireAt = db.expireAt(e);
     key.set(db.bytes(e), db.view(e), db.keyOffset(e), db.keyLength(e));
-    if (format.add !== null) members.start(type, key, values.count(kind, db.record(e)), this.expireAt);
+    if (format.add !== null) members.start(db, e, key);
     format.start(this, db, e);
   }
 

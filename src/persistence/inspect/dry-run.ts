@@ -15,7 +15,7 @@ export class RdbDryRun extends RdbLoader {
     super({ databaseCount, database: () => scratch.database(0) }, options);
   }
 
-  protected override store(): boolean {
+  protected override insertKey(): boolean {
     this.builder.abandon();
     return true;
   }

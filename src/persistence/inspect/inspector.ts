@@ -11,7 +11,6 @@ import type { Database } from '../../keyspace/database.js';
 import { Engine } from '../../keyspace/engine.js';
 import { NO_EXPIRY } from '../../keyspace/entry.js';
 import { readLibrary } from '../functions/library.js';
-import { mayHaveFieldTtls } from '../versions/field-ttls.js';
 import { ELEMENTS, EMPTY } from '../rdb-builder.js';
 import { BAD, MORE, moduleName, OK } from '../rdb-input.js';
 import { RDB_TYPE_NAMES, OPCODE, TYPE } from '../rdb-layout.js';
@@ -220,14 +219,7 @@ export class RdbInspector extends RdbLoader {
     if (name === null) throw new Error('a value was completed without a key');
     const found = this.found(name, offset);
     this.keysLoaded++;
-    const { count, fields } = builder.fieldTtls;
     if (moduleType !== '') visitor.unsupportedKey(found, { type: moduleType, entries: null, content: skipper.content });
-    else if (mayHaveFieldTtls(this.type) && count > 0)
-      visitor.unsupportedKey(found, {
-        type: 'hash',
-        entries: fields,
-        content: { bytes: found.bytes, texts: 2 * fields },
-      });
     else visitor.key(found, db, builder.entry);
     builder.abandon();
     if (scratch.arena.reserved > MAX_IDLE_ARENA_BYTES) scratch.flushAll();

@@ -1,122 +1,135 @@
 /**
- * Reads hashes with field TTLs, as written by Redis 7.4 and Valkey 9. sextet does not support field TTLs: expired
- * fields are dropped, and `count` reports how many of the remaining fields have a TTL.
+ * Reads and writes hashes with field TTLs, in the encodings of Redis 7.4 and Valkey 9.
  *
  *   listpack, 7.4    │ min expire time │ { field, value, expire time or 0 } … │
  *   table, 7.4       │ min expire time │ count │ { expire time − min + 1 or 0, field, value } … │
  *   Valkey 9         │ count │ { field, value, expire time or −1 } … │
  *
  * The Redis 7.4 release candidates store no minimum and use absolute expiry times.
- *
- * A hash with unexpired field TTLs must be rejected. Loading it without the TTLs would mean that fields such as
- * sessions and temporary permissions never expire. A hash with no such TTLs is loaded normally.
  */
-import type { Engine } from '../../keyspace/engine.js';
-import { NO_EXPIRY } from '../../keyspace/entry.js';
 import { Slice } from '../../base/slice.js';
+import type { Database } from '../../keyspace/database.js';
+import type { Engine } from '../../keyspace/engine.js';
+import { HASH_LISTPACK_TTL, NO_EXPIRY } from '../../keyspace/entry.js';
+import { HashCursor, type HashType } from '../../keyspace/types/hash.js';
+import { MAX_EXPIRE_AT, MAX_REDIS_EXPIRE_AT } from '../../keyspace/types/hash-ttls.js';
 import { checkListpack, LISTPACK_HEADER, readEntry } from '../../keyspace/types/structures/listpack.js';
-import type { EntryList } from './legacy-encodings.js';
 import { BAD, MORE, OK, type RdbInput, RdbString } from '../rdb-input.js';
 import { TYPE } from '../rdb-layout.js';
+import type { RdbOutput } from '../rdb-output.js';
+import type { RdbFormat } from './formats.js';
 
 const TIMESTAMP_BYTES = 8;
 const PART_COUNT = 3;
-
-/**
- * Returns true if a value of this type may be a hash with field TTLs. `FieldTtlReader.count` is meaningful only for
- * such types.
- */
-export function mayHaveFieldTtls(type: number): boolean {
-  return type >= TYPE.HASH_FIELDS_TTL_RC;
-}
+const VALKEY_NO_TTL = -1;
 
 /** Returns true if this type encodes a hash field by field, with an expiry time for each field. */
 export function isFieldTtlTable(type: number): boolean {
-  if (!mayHaveFieldTtls(type)) return false;
   return type === TYPE.HASH_FIELDS_TTL || type === TYPE.VALKEY_HASH_TTL || type === TYPE.HASH_FIELDS_TTL_RC;
 }
 
+export function isFieldTtlListpack(type: number): boolean {
+  return type === TYPE.HASH_LISTPACK_TTL || type === TYPE.HASH_LISTPACK_TTL_RC;
+}
+
+/** True if the value starts with the earliest expiry time. */
+export function hasMinimum(type: number): boolean {
+  return type === TYPE.HASH_FIELDS_TTL || type === TYPE.HASH_LISTPACK_TTL;
+}
+
 export class FieldTtlReader {
-  /** The current Unix time in ms. Fields that expired earlier are dropped. */
-  now = 0;
-  /**
-   * `count` is the number of fields in the current hash that have a TTL. `fields` is the total number of unexpired
-   * fields.
-   */
-  count = 0;
-  fields = 0;
+  /** Fields that expire before this time are dropped. By default they are loaded, and expire like any other. */
+  dropsBefore = Number.NEGATIVE_INFINITY;
   private earliest = 0;
-  private type = 0;
   private readonly field = new RdbString();
   private readonly value = new RdbString();
 
   constructor(private readonly engine: Engine) {}
 
-  /** Reads the header of the value. Returns false if more bytes are needed. */
-  begin(input: RdbInput, type: number): boolean {
-    this.count = this.fields = 0;
-    this.type = type;
-    if (type !== TYPE.HASH_FIELDS_TTL && type !== TYPE.HASH_LISTPACK_TTL) return true;
+  /** Reads the earliest expiry time. Returns false if more bytes are needed. */
+  readMinimum(input: RdbInput): boolean {
     if (!input.has(TIMESTAMP_BYTES)) return false;
     this.earliest = input.int64();
     return true;
   }
 
   /** Reads one field of a table-encoded hash and adds it to `e`. */
-  readField(input: RdbInput, e: number): number {
-    const { field, value, type } = this;
+  readField(input: RdbInput, type: number, e: number): number {
+    const { field, value } = this;
     const stored = type === TYPE.VALKEY_HASH_TTL ? 0 : input.length();
     if (stored < 0) return stored;
     const hasField = input.text(field);
     if (hasField !== OK) return hasField;
     const hasValue = input.text(value);
     if (hasValue !== OK) return hasValue;
-    if (type === TYPE.VALKEY_HASH_TTL && !input.has(TIMESTAMP_BYTES)) return MORE;
-    if (!this.countIfLive(type === TYPE.VALKEY_HASH_TTL ? readValkeyExpireAt(input) : this.expireAtOf(stored)))
-      return OK;
-    return this.engine.values.hashes.set(e, field, value) ? OK : BAD;
+    let at = stored === 0 ? NO_EXPIRY : type === TYPE.HASH_FIELDS_TTL ? this.earliest + stored - 1 : stored;
+    if (type === TYPE.VALKEY_HASH_TTL) {
+      if (!input.has(TIMESTAMP_BYTES)) return MORE;
+      const time = input.int64();
+      if (time !== VALKEY_NO_TTL) at = time;
+    }
+    return this.add(e, field, value, at) ? OK : BAD;
   }
 
-  private expireAtOf(stored: number): number {
-    if (stored === 0) return NO_EXPIRY;
-    return this.type === TYPE.HASH_FIELDS_TTL ? this.earliest + stored - 1 : stored;
-  }
-
-  /**
-   * Returns false if a field with the expiry time `at` has already expired. Otherwise updates the counters and returns
-   * true.
-   */
-  private countIfLive(at: number): boolean {
-    if (at < this.now) return false;
-    this.fields++;
-    if (at !== NO_EXPIRY) this.count++;
-    return true;
-  }
-
-  /** Copies the unexpired fields and values of a listpack to `list`. Returns false if the listpack is corrupt. */
-  readListpack({ u8, view, off, len }: RdbString, list: EntryList): boolean {
+  /** Adds the fields of a listpack to `e`. Returns false if the listpack is corrupt. */
+  readListpack({ u8, view, off, len }: RdbString, e: number): boolean {
     const count = checkListpack(u8, view, off, len);
     if (count < 0 || count % PART_COUNT !== 0) return false;
     const [field, value, expireAt] = [new Slice(), new Slice(), new Slice()];
     let p = off + LISTPACK_HEADER;
     for (let left = count; left > 0; left -= PART_COUNT) {
       p = readEntry(u8, view, readEntry(u8, view, readEntry(u8, view, p, field), value), expireAt);
-      const at = Number(expireAt.toString());
-      if (!Number.isInteger(at)) return false;
-      if (!this.countIfLive(at === 0 ? NO_EXPIRY : at)) continue;
-      list.add(field);
-      list.add(value);
+      const at = expireAt.len > 20 ? Number.NaN : Number(expireAt.toString());
+      if (!Number.isInteger(at) || !this.add(e, field, value, at === 0 ? NO_EXPIRY : at)) return false;
     }
     return true;
   }
 
-  describe(): string {
-    const how = `${this.count} of the ${this.fields} fields of this hash have a TTL`;
-    return `${how} (since Redis 7.4 and Valkey 9.0), which is not supported. HPERSIST or HDEL them and save again.`;
+  /** Returns false for a negative time or a duplicate field. */
+  private add(e: number, field: Slice, value: Slice, at: number): boolean {
+    if (at < 0) return false;
+    if (at < this.dropsBefore) return true;
+    const time = at === NO_EXPIRY ? at : Math.min(Math.max(at, 1), MAX_EXPIRE_AT);
+    return this.engine.values.hashes.ttls.put(e, field, value, time, 'after');
   }
 }
 
-function readValkeyExpireAt(input: RdbInput): number {
-  const at = input.int64();
-  return at === -1 ? NO_EXPIRY : at;
+/** Returns the RDB type for a hash of a kind that can have field TTLs. */
+export function hashTypeFor(db: Database, e: number, format: RdbFormat): number {
+  if (format.fieldTtls === 'redis' && db.kind(e) === HASH_LISTPACK_TTL) return TYPE.HASH_LISTPACK_TTL;
+  if (db.engine.values.hashes.ttls.earliest(e) === NO_EXPIRY) return TYPE.HASH;
+  if (format.fieldTtls === null) throw new Error(`RDB version ${format.version} cannot hold field TTLs`);
+  return format.fieldTtls === 'redis' ? TYPE.HASH_FIELDS_TTL : TYPE.VALKEY_HASH_TTL;
+}
+
+export class FieldTtlWriter {
+  private type = 0;
+  private earliest = 0;
+
+  constructor(private readonly out: RdbOutput) {}
+
+  /** Writes the earliest expiry time if the encoding has it. Returns the RDB type. */
+  begin(db: Database, e: number): number {
+    const earliest = db.engine.values.hashes.ttls.earliest(e);
+    this.type = hashTypeFor(db, e, this.out.format);
+    this.earliest = earliest === NO_EXPIRY ? 0 : Math.min(earliest, MAX_REDIS_EXPIRE_AT);
+    if (hasMinimum(this.type)) this.out.int64(this.earliest);
+    return this.type;
+  }
+
+  field(field: Slice, value: Slice, at: number): void {
+    const { out, type } = this;
+    if (type === TYPE.HASH_FIELDS_TTL)
+      out.length(at === NO_EXPIRY ? 0 : Math.min(at, MAX_REDIS_EXPIRE_AT) - this.earliest + 1);
+    out.slice(field);
+    out.slice(value);
+    if (type === TYPE.VALKEY_HASH_TTL) out.int64(at === NO_EXPIRY ? VALKEY_NO_TTL : at);
+  }
+
+  /** Writes the count and all fields. */
+  writeAll(hashes: HashType, e: number): void {
+    const cursor = new HashCursor();
+    this.out.length(hashes.count(e));
+    for (hashes.start(e, cursor); hashes.next(cursor); ) this.field(cursor.field, cursor.value, cursor.expireAt);
+  }
 }

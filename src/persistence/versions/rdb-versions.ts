@@ -1,14 +1,14 @@
 /**
  * The RDB versions that can be read, and the unsupported opcodes of newer versions.
  *
- *   REDIS0010     Redis 7.0; the version that sextet writes
+ *   REDIS0010     Redis 7.0
  *   REDIS0012     newer versions: supported data is loaded, and anything else is rejected with its name and release
  *   VALKEY080     Valkey 9, which has its own numbering: types from 22 on differ from those of Redis
  *
  * Valkey's own types are offset by 256 internally, so that each type has a unique number.
  */
 import type { RdbInput } from '../rdb-input.js';
-import { MAGIC } from '../rdb-layout.js';
+import { MAGIC, TYPE } from '../rdb-layout.js';
 
 const VALKEY_MAGIC = 'VALKEY';
 
@@ -78,6 +78,12 @@ export function newestReleases(): string {
   return [REDIS, VALKEY].map(({ name, releases }) => `${name} ${releases.at(-1)?.[1]}`).join(' and ');
 }
 
+/** Returns the header that the version in a DUMP payload stands for, or null if the version is unknown. */
+export function headerOfPayload(version: number): RdbHeader | null {
+  if (version <= REDIS.newest) return { flavor: REDIS, version };
+  return VALKEY.releases.some(([known]) => known === version) ? { flavor: VALKEY, version } : null;
+}
+
 // ── types and opcodes of newer versions ───────────────────────────────────────
 
 const VALKEY_TYPES = 256;
@@ -92,6 +98,11 @@ const SLOT_INFO_SINCE = 11;
 /** Maps a type number in a file to the internal number. */
 export function typeIn(header: RdbHeader, code: number): number {
   return code > LAST_SHARED_TYPE && header.flavor === VALKEY ? code + VALKEY_TYPES : code;
+}
+
+/** True if a payload of this version cannot contain the type, because the type was added after version 10. */
+export function isTypeTooNew(header: RdbHeader, code: number): boolean {
+  return header.version < SLOT_INFO_SINCE && code > TYPE.STREAM_LISTPACKS_2;
 }
 
 /** Maps an internal type number back to the number in the file. */

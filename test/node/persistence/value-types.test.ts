@@ -2,11 +2,15 @@
 import { describe, expect, test } from 'vitest';
 import {
   HASH_LISTPACK,
+  HASH_LISTPACK_TTL,
   HASH_TABLE,
+  HASH_TABLE_TTL,
   type Kind,
   KINDS,
   LIST,
+  LIST_LISTPACK,
   SET_INTSET,
+  SET_LISTPACK,
   SET_TABLE,
   STREAM,
   STRING,
@@ -27,6 +31,8 @@ interface Sample {
   readonly read: string;
   /** A command that changes the content of `k`. */
   readonly change: string;
+  /** The profile that has this kind. Default: redis-7.0. */
+  readonly compat?: string;
 }
 
 const repeat = (item: (i: number) => string) => Array.from({ length: 600 }, (_, i) => item(i)).join(' ');
@@ -48,6 +54,20 @@ const SAMPLES: Record<Kind, Sample> = {
     read: `HMGET k ${fieldNames}`,
     change: 'HSET k f1 x',
   },
+  [SET_LISTPACK]: { create: ['SADD k b 1 a'], read: 'SMEMBERS k', change: 'SADD k 0', compat: 'valkey-9' },
+  [LIST_LISTPACK]: { create: ['RPUSH k b 1 a'], read: 'LRANGE k 0 -1', change: 'LSET k 1 x', compat: 'redis-8' },
+  [HASH_LISTPACK_TTL]: {
+    create: ['HSET k f1 v f2 7', 'HPEXPIREAT k 3000000000000 FIELDS 1 f2'],
+    read: 'HPEXPIRETIME k FIELDS 2 f1 f2',
+    change: 'HSET k f2 x',
+    compat: 'redis-8',
+  },
+  [HASH_TABLE_TTL]: {
+    create: [`HSETEX k PXAT 3000000000000 FIELDS 600 ${repeat((i) => `f${i} v${i}`)}`, 'HPERSIST k FIELDS 1 f7'],
+    read: `HPEXPIRETIME k FIELDS 600 ${fieldNames}`,
+    change: 'HSET k f1 x',
+    compat: 'valkey-9',
+  },
   [ZSET_LISTPACK]: { create: ['ZADD k 0.1 m1 -inf m2'], ...asSortedSet },
   [ZSET_TREE]: { create: [`ZADD k ${repeat((i) => `${i / 3} m${i}`)}`], ...asSortedSet },
   [STREAM]: {
@@ -67,11 +87,12 @@ const kinds = (Object.keys(KINDS).map(Number) as Kind[]).map((kind) => ({
 }));
 
 describe.each(kinds)('a $type with encoding $encoding (kind $kind)', ({ kind, type }) => {
-  const { create, read, change } = SAMPLES[kind];
+  const { create, read, change, compat = 'redis-7.0' } = SAMPLES[kind];
+  const baseConfig = ['enable-debug-command yes', `compat ${compat}`];
   type Server = ReturnType<typeof serverWithAof>;
 
   function serverWithKey(...config: string[]): Server {
-    const server = serverWithAof(['enable-debug-command yes', ...config]);
+    const server = serverWithAof([...baseConfig, ...config]);
     for (const command of [...create, `PEXPIREAT k ${EXPIRE_AT}`]) expect(server.cmd(command)).not.toMatch(/^-/);
     return server;
   }
@@ -114,7 +135,7 @@ describe.each(kinds)('a $type with encoding $encoding (kind $kind)', ({ kind, ty
     server.cmd('BGREWRITEAOF');
     server.pass(200);
     expect(server.cmd('INFO persistence')).toMatch(/aof_rewrite_in_progress:0.*aof_rewrites:1/s);
-    const restarted = serverWithAof(['enable-debug-command yes'], server.disk);
+    const restarted = serverWithAof(baseConfig, server.disk);
     // The restarted server has its own virtual clock, and XCLAIM clamps stream delivery times to that clock. Mask them.
     const stable = (state: string[]) => state.map((text) => text.replace(/:170000000000\d/g, ':now'));
     expect(stable(stateOf(restarted))).toEqual(stable(before));

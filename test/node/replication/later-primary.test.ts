@@ -19,9 +19,7 @@ test.each(['of-7.4.rdb', 'of-valkey-9.rdb'])('a full sync from a newer primary s
   expect([node.replication.isConnected, node.engine.size]).toEqual([true, 11]);
 });
 
-test('a full sync fails if the RDB contains a hash with field TTLs, and the log names the key', () => {
-  const { host, node } = synced('of-7.4-mortal.rdb');
-  expect([node.replication.isConnected, node.engine.size]).toEqual([false, 0]);
-  const words = /Failed trying to load the MASTER synchronization DB from disk: 2 of the 4 fields of this hash.*'big'/;
-  expect(host.lines.join('\n')).toMatch(words);
+test('a full sync keeps the TTLs of hash fields', () => {
+  const { node } = synced('of-7.4-mortal.rdb');
+  expect([node.replication.isConnected, node.engine.database(0).volatileHashCount]).toEqual([true, 2]);
 });

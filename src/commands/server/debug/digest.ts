@@ -112,7 +112,14 @@ function addHash(digest: Digest, db: Database, e: number): void {
   const { hashes } = db.engine.values;
   const cursor = new HashCursor();
   hashes.start(e, cursor);
-  while (hashes.next(cursor)) digest.xor(mixed(cursor.field.copy(), cursor.value.copy()));
+  const marksTtls = db.engine.profile.fieldTtlDialect === 'redis';
+  while (hashes.next(cursor)) {
+    const element = new Digest();
+    element.mix(cursor.field.copy());
+    element.mix(cursor.value.copy());
+    if (marksTtls && cursor.expireAt !== Number.POSITIVE_INFINITY) element.xor(Buffer.from('!!hexpire!!'));
+    digest.xor(element.bytes);
+  }
 }
 
 /** Adds a stream's entries to the digest. Consumer groups and deleted entries do not affect the digest. */

@@ -132,6 +132,17 @@ export class ListNodes {
     return fill >= 0 ? SIZE_SAFETY_LIMIT : NODE_BYTES[Math.min(-fill, NODE_BYTES.length) - 1];
   }
 
+  /** True if the list has one node that uses at most `share` of the limits of a node (`quicklistNodeExceedsLimit`). */
+  fitsOneNode(r: number, share: number): boolean {
+    if (this.nodeCount(r) !== 1) return false;
+    const node = this.end(r, LEFT);
+    const fill = this.limits.listMaxListpackSize;
+    const maxBytes = fill < 0 ? this.maxBytes() * share : this.maxBytes();
+    if (this.bytes(node) + LISTPACK_FRAME > maxBytes || this.isPlainNode(this.bytes(node), this.count(node)))
+      return false;
+    return fill < 0 || this.count(node) <= Math.max(fill, 1) * share;
+  }
+
   /** Returns true if `node` is not 0 and has room for `value` (`_quicklistNodeAllowInsert`). */
   allows(node: number, value: ListpackValue): boolean {
     return node !== 0 && this.admits(this.bytes(node), this.count(node), value);

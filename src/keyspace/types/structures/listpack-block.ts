@@ -21,9 +21,10 @@ const BLOCK = 0;
 const USED = 1;
 const COUNT = 2;
 
-/** The stride of `find`: compare every entry, or every other entry (fields but not values). */
+/** The stride of `find`: compare every entry, or only the first of each two or three (fields but not values). */
 export const EACH = 1;
 export const PAIRS = 2;
+export const TRIPLES = 3;
 
 /** Blocks up to this size are not worth shrinking. */
 const SMALL_BLOCK = 32;
@@ -53,7 +54,7 @@ export class Listpacks {
 
   // ---- reading -------------------------------------------------------------
 
-  /** The offset of the first entry that equals `value`, or −1. `stride` is EACH or PAIRS. */
+  /** The offset of the first entry that equals `value`, or −1. `stride` is EACH, PAIRS or TRIPLES. */
   find(r: number, value: Slice, stride: number): number {
     const block = this.block(r);
     if (block === 0) return -1;
@@ -65,7 +66,8 @@ export class Listpacks {
     const stop = first + this.end(r);
     for (let p = first; p < stop; p = skipEntry(u8, view, p)) {
       if (encoded.equals(u8, view, p)) return p - first;
-      if (stride === PAIRS) p = skipEntry(u8, view, p);
+      if (stride >= PAIRS) p = skipEntry(u8, view, p);
+      if (stride === TRIPLES) p = skipEntry(u8, view, p);
     }
     return -1;
   }

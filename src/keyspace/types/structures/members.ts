@@ -4,6 +4,7 @@
  *
  *   set member   │ next │ hash │ meta │ lens │ member │
  *   hash field   │ next │ hash │ meta │ lens │ field │ value │
+ *   with a TTL   │ next │ hash │ meta │ lens │ expiry time f64 │ field │ value │
  *   zset member  │ next │ hash │ meta │ lens │ score f64 │ member │
  *
  * See entry.ts for the header and for the two extra words of long fields and values.
@@ -15,7 +16,18 @@ import { copyBytes } from '../../../base/bytes.js';
 import { extrapolate } from '../../../base/numbers.js';
 import type { Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';
-import { EXTRA, HEADER_BYTES, LENS, LONG, LONG_KEY, LONG_VALUE, META, SEG_MASK, SEG_SHIFT } from '../../entry.js';
+import {
+  EXTRA,
+  HEADER_BYTES,
+  LENS,
+  LONG,
+  LONG_KEY,
+  LONG_VALUE,
+  META,
+  NO_EXPIRY,
+  SEG_MASK,
+  SEG_SHIFT,
+} from '../../entry.js';
 import { IntegerSet } from '../../scratch.js';
 import type { KeyHasher } from '../../hash.js';
 import type { TableOps } from '../../slot-table.js';
@@ -142,6 +154,27 @@ export class Members {
     this.arena.free(old);
     this.fill(fresh, field.len, value);
     return false;
+  }
+
+  /**
+   * Replaces hash field `old`, or adds a field if `old` is 0, with or without space for an expiry time (`extra`).
+   * `find` must have been called for the field. The slices may point into `old`.
+   */
+  rebuildField(t: number, old: number, field: Slice, value: Slice, extra: number): number {
+    if (old !== 0) this.guard?.memberChanging(t, old);
+    const m = old === 0 ? this.add(t, field, value.len, extra) : this.make(field, value.len, extra);
+    this.fill(m, field.len, value);
+    if (old === 0) return m;
+    this.tables.replace(t, old, m);
+    this.guard?.memberMoved(t, old, m);
+    this.arena.free(old);
+    return m;
+  }
+
+  /** The expiry time of a hash field, or Infinity. */
+  expireAt(m: number): number {
+    const isVolatile = (this.arena.i32[m >>> SEG_SHIFT][((m & SEG_MASK) << 1) + META] & EXTRA) !== 0;
+    return isVolatile ? this.score(m) : NO_EXPIRY;
   }
 
   private fill(m: number, keyLength: number, value: Slice): void {

@@ -1,0 +1,41 @@
+/** The differences between the field TTLs of Redis and Valkey, apart from their syntax (ttl-arguments.ts). */
+import type { Database } from '../../keyspace/database.js';
+import { EVENT } from '../../keyspace/events.js';
+
+export interface Dialect {
+  /** A read deletes the expired fields that it names. */
+  readonly readsDelete: boolean;
+  /** HSET and HDEL count a field that has expired but is still stored as an existing field. */
+  readonly countsExpired: boolean;
+  /** The event when a command sets a time in the past. Valkey also counts the field as expired. */
+  readonly pastEvent: number;
+  /** HTTL and HEXPIRETIME add this many milliseconds before they round down to seconds. */
+  readonly roundingMs: number;
+  /** HGETDEL is propagated as HDEL. */
+  readonly hgetdelAsHdel: boolean;
+  /** The propagated HSETEX keeps its FNX or FXX. */
+  readonly propagatesConditions: boolean;
+}
+
+const DIALECTS = {
+  redis: {
+    readsDelete: true,
+    countsExpired: true,
+    pastEvent: EVENT.hdel,
+    roundingMs: 999,
+    hgetdelAsHdel: true,
+    propagatesConditions: true,
+  },
+  valkey: {
+    readsDelete: false,
+    countsExpired: false,
+    pastEvent: EVENT.hexpired,
+    roundingMs: 500,
+    hgetdelAsHdel: false,
+    propagatesConditions: false,
+  },
+} as const satisfies Record<string, Dialect>;
+
+export function dialectOf(db: Database): Dialect {
+  return DIALECTS[db.engine.profile.fieldTtlDialect];
+}

@@ -1,0 +1,64 @@
+/**
+ * The RDB formats that sextet writes, and the choice between them.
+ *
+ * A node writes the format of its profile. If that format cannot hold the data, for example a field TTL in version 10,
+ * the node writes the oldest Redis format that can. Nothing is dropped: sextet reads the result in every profile, and a
+ * server that is too old refuses it by its version number.
+ */
+import type { Database } from '../../keyspace/database.js';
+import type { Engine } from '../../keyspace/engine.js';
+import { TYPE } from '../rdb-layout.js';
+
+export interface RdbFormat {
+  /** The version in the footer of a DUMP payload. */
+  readonly version: number;
+  /** The first nine bytes of a file. */
+  readonly magic: string;
+  /** Whose encoding of field TTLs the format has, if any. */
+  readonly fieldTtls: 'redis' | 'valkey' | null;
+  readonly streamType: number;
+}
+
+// biome-ignore format: a table
+export const RDB_FORMATS = {
+  10: { version: 10, magic: 'REDIS0010', fieldTtls: null,     streamType: TYPE.STREAM_LISTPACKS_2 },
+  11: { version: 11, magic: 'REDIS0011', fieldTtls: null,     streamType: TYPE.STREAM_LISTPACKS_3 },
+  12: { version: 12, magic: 'REDIS0012', fieldTtls: 'redis',  streamType: TYPE.STREAM_LISTPACKS_3 },
+  14: { version: 14, magic: 'REDIS0014', fieldTtls: 'redis',  streamType: TYPE.STREAM_LISTPACKS_5 },
+  80: { version: 80, magic: 'VALKEY080', fieldTtls: 'valkey', streamType: TYPE.STREAM_LISTPACKS_3 },
+} as const satisfies Record<number, RdbFormat>;
+
+export type RdbVersion = keyof typeof RDB_FORMATS;
+
+/** The data that not every format can hold. */
+interface Needs {
+  readonly hasFieldTtls: boolean;
+  /** Entries released by XNACK, or the state of idempotent producers. */
+  readonly hasStreamExtras: boolean;
+}
+
+export interface FormatChoice {
+  readonly format: RdbFormat;
+  /** Names the data that the preferred format cannot hold, or null if `format` is the preferred one. */
+  readonly because: string | null;
+}
+
+function choose(preferred: RdbVersion, { hasFieldTtls, hasStreamExtras }: Needs): FormatChoice {
+  const format = RDB_FORMATS[preferred];
+  if (hasStreamExtras && format.streamType !== TYPE.STREAM_LISTPACKS_5)
+    return { format: RDB_FORMATS[14], because: 'streams with XNACK or IDMP state' };
+  if (hasFieldTtls && format.fieldTtls === null) return { format: RDB_FORMATS[12], because: 'hash fields with a TTL' };
+  return { format, because: null };
+}
+
+/** Chooses the format for a snapshot that starts now. */
+export function formatOfDataset(engine: Engine, preferred: RdbVersion): FormatChoice {
+  let hasFieldTtls = false;
+  for (let i = 0; i < engine.databaseCount; i++) hasFieldTtls ||= engine.database(i).volatileHashCount > 0;
+  return choose(preferred, { hasFieldTtls, hasStreamExtras: false });
+}
+
+/** Chooses the format for the DUMP payload of one key. */
+export function formatOfValue(db: Database, e: number): RdbFormat {
+  return choose(db.engine.profile.rdbVersion, { hasFieldTtls: db.hasFieldTtls(e), hasStreamExtras: false }).format;
+}
