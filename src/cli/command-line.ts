@@ -24,7 +24,9 @@ export function parseCommandLine(args: readonly string[], env: NodeJS.ProcessEnv
   const command = findSubcommand(first);
   if (command === undefined) throw new UsageError(`unknown command '${withoutValue(first)}'`);
   const { help, ...options } = parseOptions(command, rest, env);
-  return help ? { kind: 'help', text: commandHelp(command) } : { kind: 'run', command, options };
+  if (help) return { kind: 'help', text: commandHelp(command) };
+  command.checkArgs?.(options.args);
+  return { kind: 'run', command, options };
 }
 
 export function findSubcommand(name: string | undefined): Subcommand | undefined {
@@ -44,7 +46,7 @@ export function parseOptions<Table extends OptionTable>(
     parser.on(`option:${option.name()}`, (value = 'yes') => given.set(name, [...(given.get(name) ?? []), value]));
   }
   try {
-    parser.parse(args, { from: 'user' });
+    parser.parse(command.passesThrough ? withEndOfOptions(args, parser.options) : args, { from: 'user' });
   } catch (error) {
     throw error instanceof CommanderError ? new UsageError(error.message.replace(/^error: /, '')) : error;
   }
@@ -55,6 +57,23 @@ export function parseOptions<Table extends OptionTable>(
   };
   const values = Object.entries(command.options).map(([key, spec]) => [key, spec.parse(valuesOf(spec))]);
   return { ...Object.fromEntries(values), args: parser.args, help: given.has('--help') };
+}
+
+/**
+ * Inserts `--` before the first positional argument. It also joins each option with its value, so that a value may
+ * start with `-`, as in redis-cli.
+ */
+function withEndOfOptions(args: readonly string[], options: readonly Option[]): string[] {
+  const result: string[] = [];
+  for (let i = 0; i < args.length; i++) {
+    const arg = args[i] ?? '';
+    if (arg === '--') return [...result, ...args.slice(i)];
+    if (!arg.startsWith('-')) return [...result, '--', ...args.slice(i)];
+    const option = options.find(({ short, long }) => short === arg || long === arg);
+    const name = option?.long ?? arg;
+    result.push(option?.required && i + 1 < args.length ? `${name}=${args[++i]}` : name);
+  }
+  return result;
 }
 
 /**
@@ -93,7 +112,8 @@ function createParser(command: Subcommand): Command {
   for (const spec of Object.values(command.options)) parser.option(spec.flags, describeOption(spec));
   // --help is declared as an ordinary option, because commander's built-in help option would hide errors in the other
   // arguments.
-  return parser.option('-h, --help', 'show this help');
+  const isShortFlagTaken = parser.options.some(({ short }) => short === '-h');
+  return parser.option(isShortFlagTaken ? '--help' : '-h, --help', 'show this help');
 }
 
 function describeOption({ description, defaultText, env }: OptionSpec<unknown>): string {

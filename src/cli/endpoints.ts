@@ -1,5 +1,5 @@
 /**
- * Parses the server addresses and connection options of `sextet doctor` and `sextet lab`.
+ * Parses the server addresses and connection options that several subcommands take.
  *
  *   7000   10.0.0.1:7000   [::1]:7000                    use --user, --password and --tls
  *   redis://user:password@host:7000   rediss://host      as for `redis-cli -u`; rediss means TLS
@@ -28,7 +28,18 @@ export const CONNECTION_OPTIONS = {
   insecure: flagOption('--insecure', 'do not verify server certificates'),
 };
 
-type EndpointOptions = ParsedOptions<typeof CONNECTION_OPTIONS> & { readonly port: number | null };
+export type EndpointOptions = ParsedOptions<typeof CONNECTION_OPTIONS> & { readonly port?: number | null };
+
+export function isAddress(arg: string): boolean {
+  return ADDRESS.test(arg) || URL.test(arg);
+}
+
+/** Parses an argument that must be an address. */
+export function requireEndpoint(arg: string, options: EndpointOptions): Endpoint {
+  const endpoint = parseEndpoint(arg, options, credentialsOf(options));
+  if (endpoint === null) throw new UsageError(`expected a port, host:port or a redis:// URL, got "${arg}"`);
+  return endpoint;
+}
 
 /** Splits the positional arguments into server endpoints and other arguments. */
 export function parseEndpoints(options: EndpointOptions): {
@@ -50,7 +61,7 @@ export function parseEndpoints(options: EndpointOptions): {
 }
 
 /** Builds the credentials from the command-line options. Any TLS option implies --tls. */
-function credentialsOf(options: EndpointOptions): Credentials {
+export function credentialsOf(options: EndpointOptions): Credentials {
   const { user, password, tls, insecure, cacert, cert, key } = options;
   const usesTls = tls || insecure || [cacert, cert, key].some((file) => file !== null);
   return { user, password, tls: usesTls ? tlsOf(options) : null };

@@ -17,6 +17,12 @@ export interface Subcommand<Table extends OptionTable = OptionTable> {
    * must validate them.
    */
   readonly args?: string;
+  /**
+   * If true, the first positional argument ends the options, because the rest is a command with options of its own.
+   */
+  readonly passesThrough?: boolean;
+  /** Validates the positional arguments while the command line is parsed. Throws a UsageError. */
+  checkArgs?(args: readonly string[]): void;
   /** A one-line description, shown in the command list of `sextet --help`. */
   readonly summary: string;
   readonly description: string;

@@ -1,3 +1,8 @@
+import { addNodeCommand } from './admin/add-node.js';
+import { failoverCommand } from './admin/failover.js';
+import { logsCommand } from './admin/logs.js';
+import { rebalanceCommand } from './admin/rebalance.js';
+import { removeNodeCommand } from './admin/remove-node.js';
 import { checkAofCommand } from './aof/check-aof.js';
 import { doctorCommand } from './doctor.js';
 import { downCommand } from './down.js';
@@ -14,6 +19,11 @@ export const SUBCOMMANDS: readonly Subcommand[] = [
   upCommand,
   statusCommand,
   downCommand,
+  logsCommand,
+  addNodeCommand,
+  removeNodeCommand,
+  rebalanceCommand,
+  failoverCommand,
   doctorCommand,
   simCommand,
   labCommand,

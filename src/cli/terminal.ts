@@ -35,6 +35,7 @@ export type Cell = string | { readonly text: string; readonly style: Style };
 
 const FRAMES = ['⠋', '⠙', '⠹', '⠸', '⠼', '⠴', '⠦', '⠧', '⠇', '⠏'];
 const FRAME_MS = 80;
+const BAR_WIDTH = 24;
 const CLEAR_LINE = '\r\x1b[2K';
 
 export class Terminal {
@@ -104,6 +105,16 @@ export class Terminal {
     return this.err.isTTY ? new Spinner(this.err) : new PlainProgress(this.err);
   }
 
+  /** Runs `work` with a progress indicator. */
+  async withProgress<T>(work: (progress: ProgressIndicator) => Promise<T>): Promise<T> {
+    const progress = this.progress();
+    try {
+      return await work(progress);
+    } finally {
+      progress.done();
+    }
+  }
+
   /** Escapes control characters, but keeps the ANSI style codes that `paint` adds. */
   private escape(text: string): string {
     if (!this.useColor) return escapeControls(text);
@@ -119,6 +130,8 @@ export class Terminal {
 }
 
 export interface ProgressIndicator extends Progress {
+  /** Shows a progress bar for `count` of `total` units of work. */
+  bar(label: string, count: number, total: number): void;
   done(): void;
 }
 
@@ -161,6 +174,12 @@ class Spinner implements ProgressIndicator {
     this.draw();
   }
 
+  bar(label: string, count: number, total: number): void {
+    const filled = Math.floor((count / total) * BAR_WIDTH);
+    this.text = `${label} ${'█'.repeat(filled)}${'░'.repeat(BAR_WIDTH - filled)} ${count}/${total}`;
+    if (count === total) this.draw();
+  }
+
   note(text: string): void {
     this.err.write(`${CLEAR_LINE}${escapeControls(text)}\n`);
     this.draw();
@@ -192,6 +211,11 @@ class PlainProgress implements ProgressIndicator {
     if (summary === this.last) return;
     this.last = summary;
     this.note(summary);
+  }
+
+  /** Prints a line for each quarter of the work. */
+  bar(label: string, count: number, total: number): void {
+    this.step(`${label} ${Math.floor((count / total) * 4) * 25}%`);
   }
 
   note(text: string): void {

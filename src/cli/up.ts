@@ -6,23 +6,17 @@
  *    nodes are running detached             ─▶ restart the stopped nodes
  *    no node is running                     ─▶ start the cluster
  */
-import { startCluster, completeDetached, DEFAULT_SHAPE, type RunningCluster } from '../tools/cluster.js';
+import { startCluster, DEFAULT_SHAPE, type RunningCluster } from '../tools/cluster.js';
 import { ClusterDirectory } from '../tools/cluster-directory.js';
 import { type ServerCommand, serverCommand } from '../tools/launch.js';
 import type { Progress } from '../tools/manager.js';
 import { PRIMARIES_FOR_FAILOVER } from '../tools/plan.js';
-import { DEFAULT_PORT, startAnywhere } from '../tools/ports.js';
+import { DEFAULT_PORT, DEFAULT_STANDALONE_PORT, startAnywhere } from '../tools/ports.js';
 import { inQuotes, parseSetting, type Setting } from '../tools/redis-conf.js';
-import {
-  askLauncher,
-  claimDirectory,
-  type DirectoryClaim,
-  type LauncherResponse,
-} from '../tools/running/directory-claim.js';
+import type { DirectoryClaim } from '../tools/running/directory-claim.js';
 import { killOrphans, orphansOf } from '../tools/running/orphans.js';
-import { stopNodes, isRunning, discoverNodes } from '../tools/running/discovery.js';
+import { claimOrDelegate, restartDetachedNodes } from '../tools/running/restart.js';
 import { counted, UserError } from '../tools/user-error.js';
-import { pause } from '../tools/wait.js';
 import { DIR_OPTION, MAX_NODES, NO_COLOR_OPTION, PORT_RANGE } from './common-options.js';
 import {
   flagOption,
@@ -37,7 +31,7 @@ import { catchStopSignals, onParentExit } from './cluster/stop-request.js';
 import { connectionExamples } from './cluster/connection-examples.js';
 import { currentShell, formatCommand } from './cluster/shell-command.js';
 import { clusterTable } from './cluster/cluster-table.js';
-import { runStatus } from './status.js';
+import { printLocalStatus } from './status.js';
 import type { Terminal } from './terminal.js';
 
 const OPTIONS = {
@@ -46,6 +40,7 @@ const OPTIONS = {
     max: MAX_NODES,
     defaultText: `${DEFAULT_SHAPE.nodes}`,
     env: 'SEXTET_NODES',
+    envDisabledBy: ['--standalone'],
   }),
   replicas: integerOption('--replicas <n>', 'replicas per primary in a new cluster', {
     min: 0,
@@ -58,6 +53,10 @@ const OPTIONS = {
     defaultText: `the previous ports or ${DEFAULT_PORT}`,
     env: 'SEXTET_PORT',
   }),
+  standalone: flagOption(
+    '--standalone',
+    `run one server without cluster mode, on port ${DEFAULT_STANDALONE_PORT} and with no replicas by default`,
+  ),
   password: stringOption('--password <password>', 'require this password from clients and replicas'),
   tls: flagOption('--tls', 'use TLS for clients and nodes, with generated certificates'),
   dir: DIR_OPTION,
@@ -81,6 +80,7 @@ export const upCommand: Subcommand<typeof OPTIONS> = {
   options: OPTIONS,
   examples: [
     'up',
+    'up --standalone',
     'up --detach --nodes 9 --replicas 2 --port 7100',
     'up --tls --password secret --config maxmemory=64mb',
   ],
@@ -96,14 +96,16 @@ function parseDirective(text: string): Setting {
 }
 
 async function runUp(options: UpOptions, terminal: Terminal, root: string): Promise<number> {
+  if (options.standalone && options.nodes !== null)
+    throw new UsageError('--nodes does not apply to --standalone; use --replicas to add replicas');
   const clusterDir = new ClusterDirectory(options.dir);
-  const found = await withProgress(terminal, async (progress) => {
+  const found = await terminal.withProgress(async (progress) => {
     await clearOrphans(clusterDir, progress);
     return claimOrDelegate(clusterDir, progress);
   });
   if ('pid' in found) return reportAlreadyRunning(options, terminal, root, found.broughtBack ?? [], found.pid);
   try {
-    const restarted = await withProgress(terminal, (progress) =>
+    const restarted = await terminal.withProgress((progress) =>
       restartDetachedNodes(clusterDir, serverOf(root), progress),
     );
     if (restarted !== null) return await reportAlreadyRunning(options, terminal, root, restarted, null);
@@ -126,7 +128,7 @@ async function start(
   const port = options.port === 0 ? startAnywhere(Math.random()) : options.port;
   let cluster: RunningCluster;
   try {
-    cluster = await withProgress(terminal, (progress) =>
+    cluster = await terminal.withProgress((progress) =>
       startCluster(
         clusterDir,
         { ...options, settings: settingsOf(options), port, server: serverOf(root) },
@@ -169,15 +171,6 @@ function serverOf(root: string): ServerCommand {
   return serverCommand(root, process.env);
 }
 
-async function withProgress<T>(terminal: Terminal, work: (progress: Progress) => Promise<T>): Promise<T> {
-  const progress = terminal.progress();
-  try {
-    return await work(progress);
-  } finally {
-    progress.done();
-  }
-}
-
 /**
  * Stops nodes that are still running although their data directory was removed. This happens when a user deletes the
  * directory to start over without stopping the cluster first.
@@ -191,65 +184,6 @@ async function clearOrphans(clusterDir: ClusterDirectory, progress: Progress): P
   await killOrphans(orphans);
 }
 
-/** How long to wait for another `sextet up` before showing a "waiting" message. */
-const SILENT_WAIT_MS = 300;
-
-/**
- * Claims the directory. If another `sextet up` already owns it, asks that process to restart any stopped nodes instead.
- */
-async function claimOrDelegate(
-  clusterDir: ClusterDirectory,
-  progress: Progress,
-): Promise<DirectoryClaim | LauncherResponse> {
-  let timer: NodeJS.Timeout | undefined;
-  const reportWaiting = (pid: number) => {
-    timer ??= setTimeout(() => progress.step(`waiting for another "sextet up" (pid ${pid})`), SILENT_WAIT_MS);
-  };
-  try {
-    for (let attempts = 1; ; attempts++) {
-      const claim = await claimDirectory(clusterDir.path);
-      if (claim !== null) return claim;
-      // the directory is new, or was removed and its owner is about to exit
-      const isEmpty = clusterDir.describe() === null;
-      const owner =
-        isEmpty && attempts < MAX_ATTEMPTS_WHILE_EMPTY ? null : await askLauncher(clusterDir.path, reportWaiting);
-      if (owner?.trouble) throw new UserError(owner.trouble);
-      if (owner?.broughtBack) return owner;
-      await pause(RETRY_MS); // the owner has exited, so try to claim the directory again
-    }
-  } finally {
-    clearTimeout(timer);
-  }
-}
-
-const RETRY_MS = 20;
-const MAX_ATTEMPTS_WHILE_EMPTY = 500;
-
-/**
- * Handles nodes that are running without a `sextet up` process. If they belong to a detached cluster, restarts its
- * stopped nodes and returns their names. If they were left behind by a foreground `sextet up` that was killed, stops
- * them. Returns null if no node is running afterwards.
- */
-async function restartDetachedNodes(
-  clusterDir: ClusterDirectory,
-  server: ServerCommand,
-  progress: Progress,
-): Promise<readonly string[] | null> {
-  const description = clusterDir.describe();
-  if (description === null) return null;
-  const processes = await discoverNodes(clusterDir, description);
-  const wasForeground = clusterDir.running()?.detached === false;
-  if (wasForeground || !processes.some(isRunning)) {
-    if (processes.some(isRunning)) progress.step('waiting for the nodes of a killed "sextet up" to exit');
-    await stopNodes(clusterDir, description, processes);
-    return null;
-  }
-  for (const { connection } of processes) connection?.close();
-  const missing = processes.filter((one) => !isRunning(one)).map(({ member }) => member);
-  if (missing.length > 0) await completeDetached(clusterDir, description, missing, server, progress);
-  return missing.map(({ name }) => name);
-}
-
 async function reportAlreadyRunning(
   options: UpOptions,
   terminal: Terminal,
@@ -259,7 +193,7 @@ async function reportAlreadyRunning(
 ): Promise<number> {
   const clusterDir = new ClusterDirectory(options.dir);
   const down = formatCommand(currentShell(root), 'down', clusterDir.path);
-  const printStatus = () => runStatus({ dir: options.dir, watch: false, json: false }, terminal, root);
+  const printStatus = () => printLocalStatus(clusterDir, terminal, root);
   if (broughtBack.length > 0) {
     terminal.printError(`Restarted ${broughtBack.join(', ')}. Run "${down}" to stop the cluster.`);
     return printStatus();
@@ -273,22 +207,24 @@ async function reportAlreadyRunning(
 }
 
 function printCluster(cluster: RunningCluster, tookMs: number, terminal: Terminal, cwd: string): void {
-  const { members } = cluster.description;
+  const { members, standalone = false } = cluster.description;
   const lines = new Map([...cluster.topology.members.values()].map((line) => [line.port, line]));
   const rows = cluster.processes.map(({ member, pid }) => ({ member, pid, line: lines.get(member.port) ?? null }));
   const primaries = rows.filter(({ line }) => line?.role === 'primary').length;
-  const summary = `${counted(members.length, 'node', 'nodes')}, ${counted(primaries, 'primary', 'primaries')}, all 16384 slots`;
+  const summary = standalone
+    ? `standalone, ${counted(members.length - primaries, 'replica', 'replicas')}`
+    : `${counted(members.length, 'node', 'nodes')}, ${counted(primaries, 'primary', 'primaries')}, all 16384 slots`;
   const state = cluster.isNew ? 'ready' : 'running again';
   terminal.print(
-    `\n  ${terminal.paint('green', '●')} ${terminal.paint('bold', `The cluster is ${state}`)}: ${summary} (took ${(tookMs / 1000).toFixed(2)} s)\n`,
+    `\n  ${terminal.paint('green', '●')} ${terminal.paint('bold', `The ${standalone ? 'server' : 'cluster'} is ${state}`)}: ${summary} (took ${(tookMs / 1000).toFixed(2)} s)\n`,
   );
   terminal.print(clusterTable(terminal, rows));
-  const examples = connectionExamples(cluster, cwd).map(([line, comment]) =>
+  const examples = connectionExamples(cluster, cwd, terminal.program).map(([line, comment]) =>
     `  ${line}   ${terminal.paint('dim', comment)}`.trimEnd(),
   );
   terminal.print(`\n${examples.join('\n')}`);
   terminal.print(`\n  Data and logs are in ${cluster.dir.displayPath}.`);
-  if (primaries < PRIMARIES_FOR_FAILOVER) {
+  if (!standalone && primaries < PRIMARIES_FOR_FAILOVER) {
     terminal.printError(
       `Automatic failover needs at least ${PRIMARIES_FOR_FAILOVER} primaries: with fewer, one failure leaves no majority.`,
     );

@@ -34,18 +34,23 @@ import {
   withPort,
   withSettings,
 } from './redis-conf.js';
+import { replicaofFor } from './standalone.js';
 import { tlsOf } from './tls/secure.js';
 import { UserError } from './user-error.js';
 
 export interface Member {
   readonly name: string;
   readonly port: number;
+  /** True if `sextet add-node` created the node. `up` then leaves its role alone, even if it has no slots. */
+  readonly isAdded?: boolean;
 }
 
 /** Content of cluster.json. */
 export interface ClusterDescription {
   readonly replicas: number;
   readonly members: readonly Member[];
+  /** True for a primary and its replicas without cluster mode. */
+  readonly standalone?: boolean;
 }
 
 /** Content of running.json. */
@@ -102,21 +107,38 @@ export class ClusterDirectory {
    * function. The caller uses it when startup fails, so that a mistyped setting does not stay in the configuration.
    */
   prepare(description: ClusterDescription, settings: readonly Setting[]): () => void {
-    const undo = description.members.map((member) => this.prepareMember(member, settings));
-    undo.push(changeFile(join(this.path, 'cluster.json'), `${JSON.stringify(description, null, 2)}\n`));
+    const previous = this.describe();
+    const undo = description.members.map((member) => {
+      const before = this.configOf(member) ?? newConfig(member.port, [], description.standalone);
+      const role = description.standalone ? replicaofFor(member, before, previous, description, this) : [];
+      return this.writeConfig(member, before, [...role, ...settings]);
+    });
+    undo.push(this.record(description));
     return () => {
       for (const revert of undo) revert();
     };
   }
 
-  private prepareMember(member: Member, settings: readonly Setting[]): () => void {
-    const isNew = mkdirSync(this.dirOf(member), { recursive: true }) !== undefined;
+  /** Writes cluster.json. Returns an undo function. */
+  record(description: ClusterDescription): () => void {
+    return changeFile(join(this.path, 'cluster.json'), `${JSON.stringify(description, null, 2)}\n`);
+  }
+
+  /** Returns the text of a node's redis.conf, or null if it has none yet. */
+  configOf(member: Member): string | null {
     const conf = this.confOf(member);
-    const before = existsSync(conf)
-      ? this.withoutStaleDir(configText(readFileSync(conf)), member)
-      : newConfig(member.port, []);
-    const restoreConf = changeFile(conf, withSettings(before, withPort(before, settings, member.port)));
-    return isNew ? () => rmSync(this.dirOf(member), { recursive: true, force: true }) : restoreConf;
+    return existsSync(conf) ? this.withoutStaleDir(configText(readFileSync(conf)), member) : null;
+  }
+
+  /** Writes `config` with the node's port and the settings as the node's redis.conf. Returns an undo function. */
+  writeConfig(member: Member, config: string, settings: readonly Setting[]): () => void {
+    const isNew = mkdirSync(this.dirOf(member), { recursive: true }) !== undefined;
+    const restoreConf = changeFile(this.confOf(member), withSettings(config, withPort(config, settings, member.port)));
+    return isNew ? () => this.removeDirOf(member) : restoreConf;
+  }
+
+  removeDirOf(member: Member): void {
+    rmSync(this.dirOf(member), { recursive: true, force: true });
   }
 
   /**

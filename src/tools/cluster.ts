@@ -16,13 +16,22 @@ import {
   whenReady,
 } from './launch.js';
 import { formCluster, type ManagedNode, type Progress } from './manager.js';
-import { choosePorts, DEFAULT_PORT, portIsFree, portsFrom, type TakePorts, takenOf } from './ports.js';
+import {
+  choosePorts,
+  DEFAULT_PORT,
+  DEFAULT_STANDALONE_PORT,
+  portIsFree,
+  portsFrom,
+  type TakePorts,
+  takenOf,
+} from './ports.js';
 import { primaryCountOf, type Shape } from './plan.js';
 import { describePortOwner } from './port-owner.js';
 import { type Setting, withReplicaPassword } from './redis-conf.js';
 import { ChildNodes } from './running/child-nodes.js';
 import { PortClaims } from './running/port-claims.js';
 import { openRunning } from './running/discovery.js';
+import { whenReplicating } from './standalone.js';
 import { provideCertificates, WITH_TLS } from './tls/local.js';
 import type { Topology } from './topology.js';
 import { counted, UserError } from './user-error.js';
@@ -35,6 +44,8 @@ export interface StartOptions {
   readonly settings: readonly Setting[];
   /** Enables TLS, with certificates generated in the data directory. */
   readonly tls?: boolean;
+  /** Creates a primary and its replicas without cluster mode. */
+  readonly standalone?: boolean;
   readonly server: ServerCommand;
 }
 
@@ -47,7 +58,7 @@ export interface RunningCluster {
   readonly login: Login;
   /** False if the cluster was restarted from an existing data directory. */
   readonly isNew: boolean;
-  /** Restarts the nodes that have exited. */
+  /** Starts the nodes in cluster.json that are not running: those that have exited, and those that were added. */
   restartStopped(progress: Progress): Promise<readonly NodeProcess[]>;
   /** Stops all nodes. Returns the names of those that had to be killed. */
   stop(): Promise<string[]>;
@@ -103,11 +114,12 @@ async function tryStartCluster(
     return killed;
   };
   try {
+    const shape = shapeOf(previous, options, dir);
     const take = async (ports: readonly number[]) => {
       const unavailable = ports.filter((port) => refused.includes(port));
-      return unavailable.length > 0 ? unavailable : claims.take(ports);
+      return unavailable.length > 0 ? unavailable : claims.take(ports, !shape.standalone);
     };
-    const description = await reservePorts(previous, shapeOf(previous, options, dir), options.port, take, progress);
+    const description = await reservePorts(previous, shape, options.port, take, progress);
     if (options.tls === true) provideCertificates(dir.path, Date.now());
     const settings = [...(options.tls === true ? WITH_TLS : []), ...withReplicaPassword(options.settings)];
     undo = dir.prepare(description, settings);
@@ -136,7 +148,7 @@ class FormedCluster implements RunningCluster {
 
   constructor(
     readonly dir: ClusterDirectory,
-    readonly description: ClusterDescription,
+    public description: ClusterDescription,
     private readonly children: ChildNodes,
     readonly topology: Topology,
     readonly isNew: boolean,
@@ -150,7 +162,8 @@ class FormedCluster implements RunningCluster {
   }
 
   async restartStopped(progress: Progress): Promise<readonly NodeProcess[]> {
-    const { missing } = this.children;
+    this.description = this.dir.describe() ?? this.description;
+    const missing = this.children.missingOf(this.description.members);
     if (missing.length === 0) return [];
     const started = await restartNodes(this.dir, this.description, missing, this.children, progress);
     recordRunning(this.dir, this.children, false);
@@ -194,7 +207,7 @@ async function restartNodes(
   progress: Progress,
 ): Promise<readonly NodeProcess[]> {
   for (const { name, port } of missing) {
-    const [taken] = await takenOf([port], portIsFree);
+    const [taken] = await takenOf([port], portIsFree, !description.standalone);
     if (taken === undefined) continue;
     throw new UserError(`Cannot restart ${name}: port ${taken} is in use by ${await describePortOwner(taken)}`);
   }
@@ -214,7 +227,22 @@ function rejectedBy(signal: AbortSignal): Promise<never> {
   });
 }
 
-function shapeOf(previous: ClusterDescription | null, options: StartOptions, dir: ClusterDirectory): Shape {
+type Layout = Shape & { readonly standalone?: boolean };
+
+function standaloneShapeOf(previous: ClusterDescription | null, options: StartOptions, dir: ClusterDirectory): Layout {
+  if (previous && !previous.standalone)
+    throw new UserError(`${dir.displayPath} contains a cluster. Omit --standalone, or use another --dir`);
+  const replicas = options.replicas ?? previous?.replicas ?? 0;
+  if (previous && (replicas !== previous.replicas || (options.nodes ?? replicas + 1) !== replicas + 1)) {
+    throw new UserError(
+      `${dir.displayPath} contains a standalone server with ${counted(previous.replicas, 'replica', 'replicas')}. Omit --nodes and --replicas, or use another --dir`,
+    );
+  }
+  return { nodes: replicas + 1, replicas, standalone: true };
+}
+
+function shapeOf(previous: ClusterDescription | null, options: StartOptions, dir: ClusterDirectory): Layout {
+  if (options.standalone || previous?.standalone) return standaloneShapeOf(previous, options, dir);
   const nodes = options.nodes ?? previous?.members.length ?? DEFAULT_SHAPE.nodes;
   const replicas = options.replicas ?? previous?.replicas ?? DEFAULT_SHAPE.replicas;
   if (previous && (nodes !== previous.members.length || replicas !== previous.replicas)) {
@@ -229,21 +257,22 @@ function shapeOf(previous: ClusterDescription | null, options: StartOptions, dir
 /** Chooses and reserves the ports, preferring those of the previous run. */
 async function reservePorts(
   previous: ClusterDescription | null,
-  shape: Shape,
+  shape: Layout,
   wanted: number | null,
   take: TakePorts,
   progress: Progress,
 ): Promise<ClusterDescription> {
   const before = previous?.members.map(({ port }) => port) ?? [];
   if (previous && wanted === null && (await take(before)).length === 0) return previous;
-  const from = wanted ?? before[0] ?? DEFAULT_PORT;
-  const { ports, taken } = await choosePorts(from, shape.nodes, take);
+  const from = wanted ?? before[0] ?? (shape.standalone ? DEFAULT_STANDALONE_PORT : DEFAULT_PORT);
+  const { ports, taken } = await choosePorts(from, shape.nodes, take, !shape.standalone);
   for (const port of taken.slice(0, 3)) progress.note(`Port ${port} is in use by ${await describePortOwner(port)}.`);
   if (taken.length > 3) progress.note(`${counted(taken.length - 3, 'more port is', 'more ports are')} in use.`);
-  if (taken.length > 0)
+  if (taken.length > 0 && shape.nodes === 1) progress.note(`Using port ${ports[0]} instead of ${from}.`);
+  else if (taken.length > 0)
     progress.note(`Using ports ${ports[0]}-${ports.at(-1)} instead of ${from}-${portsFrom(from, shape.nodes).at(-1)}.`);
-  const members = ports.map((port, i) => ({ name: previous?.members[i]?.name ?? `node-${i + 1}`, port }));
-  return { replicas: shape.replicas, members };
+  const members = ports.map((port, i) => ({ name: `node-${i + 1}`, ...previous?.members[i], port }));
+  return { ...previous, replicas: shape.replicas, members, ...(shape.standalone && { standalone: true }) };
 }
 
 /** Connects to all nodes and forms the cluster from the newly started `processes` and the already running `others`. */
@@ -262,7 +291,8 @@ async function connectAndForm(
   const nodes = description.members.flatMap(({ name }): ManagedNode[] => connected.filter((one) => one.name === name));
   try {
     const shape = { nodes: description.members.length, replicas: description.replicas };
-    return await Promise.race([formCluster(nodes, shape, progress), firstExit(processes)]);
+    const forming = description.standalone ? whenReplicating(nodes, progress) : formCluster(nodes, shape, progress);
+    return await Promise.race([forming, firstExit(processes)]);
   } finally {
     for (const { connection } of nodes) connection.close();
   }

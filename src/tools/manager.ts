@@ -33,6 +33,8 @@ export interface ManagedNode {
   readonly name: string;
   readonly port: number;
   readonly connection: Connection;
+  /** True if the node may stay a primary without slots. */
+  readonly isAdded?: boolean;
 }
 
 export interface Progress {
@@ -53,7 +55,8 @@ const MEET_RETRY_MS = 250;
 export async function formCluster(nodes: readonly ManagedNode[], shape: Shape, progress: Progress): Promise<Topology> {
   const views = await viewsOf(nodes);
   const ports = nodes.map(({ port }) => port);
-  const remaining = remainingSteps(views, ports, shape);
+  const steps = remainingSteps(views, ports, shape);
+  const remaining = { ...steps, follows: steps.follows.filter(({ replica }) => !nodes[replica]?.isAdded) };
   if (!isDone(remaining)) {
     if (!views.every(isFresh)) progress.note(`Completing the existing cluster: ${describeRemaining(remaining)}.`);
     await perform(remaining, nodes, views, progress);
@@ -62,7 +65,7 @@ export async function formCluster(nodes: readonly ManagedNode[], shape: Shape, p
   return untilAllAgree(nodes, primaryCountOf(shape), progress);
 }
 
-function viewsOf(nodes: readonly ManagedNode[]): Promise<View[]> {
+function viewsOf(nodes: readonly Pick<ManagedNode, 'connection'>[]): Promise<View[]> {
   return Promise.all(nodes.map(async ({ connection }) => parseView(await connection.text('CLUSTER', 'NODES'))));
 }
 

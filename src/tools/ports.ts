@@ -17,6 +17,7 @@ const ANYWHERE = { from: 20_000, to: 22_700 };
 
 /** The port used in the Redis Cluster tutorial. */
 export const DEFAULT_PORT = 7000;
+export const DEFAULT_STANDALONE_PORT = 6379;
 export const LOCALHOST = '127.0.0.1';
 
 export interface Chosen {
@@ -30,12 +31,11 @@ export function portsFrom(first: number, count: number): number[] {
 }
 
 /** Returns the first port of each candidate range. */
-export function rangeStarts(from: number, count: number): number[] {
-  const highest = MAX_PORT - BUS_OFFSET - count + 1;
+export function rangeStarts(from: number, count: number, hasBus = true): number[] {
+  const highest = MAX_PORT - (hasBus ? BUS_OFFSET : 0) - count + 1;
   if (from > highest) {
-    throw new UserError(
-      `Port ${from} is too high: the cluster bus uses the port + ${BUS_OFFSET}. Use --port ${highest} or lower`,
-    );
+    const reason = hasBus ? `the cluster bus uses the port + ${BUS_OFFSET}` : `${count} consecutive ports are needed`;
+    throw new UserError(`Port ${from} is too high: ${reason}. Use --port ${highest} or lower`);
   }
   const starts: number[] = [];
   for (let start = from; start <= highest; start += NEXT_RANGE) starts.push(start);
@@ -55,9 +55,9 @@ export function startAnywhere(random: number): number {
 export type TakePorts = (ports: readonly number[]) => Promise<readonly number[]>;
 
 /** Reserves the first range that is completely free. */
-export async function choosePorts(from: number, count: number, take: TakePorts): Promise<Chosen> {
+export async function choosePorts(from: number, count: number, take: TakePorts, hasBus = true): Promise<Chosen> {
   const taken: number[] = [];
-  for (const start of rangeStarts(from, count)) {
+  for (const start of rangeStarts(from, count, hasBus)) {
     const ports = portsFrom(start, count);
     const unavailable = await take(ports);
     if (unavailable.length === 0) return { ports, taken };
@@ -66,9 +66,17 @@ export async function choosePorts(from: number, count: number, take: TakePorts):
   throw new UserError(`Cannot find ${count} consecutive free ports starting at ${from}. Use another --port`);
 }
 
+export function withBusPorts(ports: readonly number[], hasBus: boolean): number[] {
+  return [...ports, ...(hasBus ? ports.map((port) => port + BUS_OFFSET) : [])];
+}
+
 /** Checks the given ports and their cluster bus ports, and returns the ones that are in use. */
-export async function takenOf(ports: readonly number[], isFree: (port: number) => Promise<boolean>): Promise<number[]> {
-  const all = [...ports, ...ports.map((port) => port + BUS_OFFSET)];
+export async function takenOf(
+  ports: readonly number[],
+  isFree: (port: number) => Promise<boolean>,
+  hasBus = true,
+): Promise<number[]> {
+  const all = withBusPorts(ports, hasBus);
   const free = await Promise.all(all.map(isFree));
   return all.filter((_, i) => !free[i]);
 }

@@ -22,8 +22,9 @@ const LOCAL_CLUSTER: readonly Setting[] = [
   ['repl-diskless-sync-delay', '0'],        // no need to wait for more replicas
 ];
 
-export function newConfig(port: number, settings: readonly Setting[]): string {
-  return withSettings(`${GENERATED_HEADER}\nport ${port}\n${LOCAL_CLUSTER.map(lineOf).join('')}`, settings);
+export function newConfig(port: number, settings: readonly Setting[], isStandalone = false): string {
+  const defaults = LOCAL_CLUSTER.filter(([name]) => !(isStandalone && name.startsWith('cluster-')));
+  return withSettings(`${GENERATED_HEADER}\nport ${port}\n${defaults.map(lineOf).join('')}`, settings);
 }
 
 /** True if the node uses TLS, in which case it has no plaintext port. */

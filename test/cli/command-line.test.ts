@@ -46,8 +46,8 @@ describe.each(SUBCOMMANDS)('sextet $name', ({ name, args, options, examples }) =
   const section = MANUAL.split(/^## /m).find((text) => text.startsWith(`sextet ${name}\n`)) ?? '';
 
   test('--help lists all options of the subcommand and no others', () => {
-    const listed = [...helpFor(name, '--help').matchAll(/^ {2}(-\S+(?: \S+)?)/gm)].map(([, flags]) => flags);
-    expect(listed).toEqual([...specs.map(({ flags }) => flags), '-h, --help']);
+    const listed = [...helpFor(name, '--help').matchAll(/^ {2}(-\S+(?: \S+){0,2})/gm)].map(([, flags]) => flags);
+    expect(listed).toEqual([...specs.map(({ flags }) => flags), expect.stringMatching(/^(-h, )?--help$/)]);
     expect(helpFor('help', name)).toBe(helpFor(name, '--help'));
   });
 

@@ -2,45 +2,63 @@
  * Formats the node table that `up` and `status` print. Primaries are sorted by slot, each followed by its replicas.
  * Unreachable nodes come last.
  */
-import type { Member } from '../../tools/cluster-directory.js';
-import { LOCALHOST } from '../../tools/ports.js';
+import type { SurveyedNode } from '../../tools/admin/survey.js';
+import { formatAddress } from '../../tools/doctor/server-report.js';
 import { formatRanges } from '../../tools/plan.js';
-import type { NodeLine } from '../../tools/topology.js';
+import { LOCALHOST } from '../../tools/ports.js';
+import { formatBytes } from '../byte-size.js';
 import type { Cell, Terminal } from '../terminal.js';
 
 /** A row of the table. `line` is null if the node is unreachable. */
-export interface NodeRow {
-  readonly member: Member;
-  readonly pid: number | null;
-  readonly line: NodeLine | null;
-  /** The node ID from the node's nodes.conf, used to identify the node when it is unreachable. */
-  readonly id?: string | null;
-}
+export type NodeRow = Pick<SurveyedNode, 'member' | 'pid' | 'line'> &
+  Partial<Pick<SurveyedNode, 'id' | 'host' | 'usage'>>;
 
-const HEADER = ['node', 'address', 'role', 'slots', 'id', 'pid'];
 /** How many characters of a node ID to show. This is enough to search for the node in a log. */
 const SHORT_ID = 8;
 
+type Column = readonly [title: string, cellOf: (node: NodeRow, all: readonly NodeRow[]) => Cell];
+
+// biome-ignore format: a table
+const COLUMNS: readonly Column[] = [
+  ['node',    (node) => (node.member.name === addressOf(node) ? '' : node.member.name)],
+  ['address', addressOf],
+  ['role',    roleOf],
+  ['slots',   ({ line }) => formatRanges(line?.slots ?? [])],
+  ['keys',    ({ usage }) => (usage ? String(usage.keys) : '')],
+  ['memory',  ({ usage }) => (usage ? formatBytes(usage.memoryBytes) : '')],
+  ['lag',     lagOf],
+  ['id',      ({ line }) => (line ? { text: line.id.slice(0, SHORT_ID), style: 'dim' } : '')],
+  ['pid',     ({ pid }) => (pid === null ? '' : String(pid))],
+];
+
+/** Formats the table, without the columns that are empty in every row. */
 export function clusterTable(terminal: Terminal, nodes: readonly NodeRow[]): string {
+  const columns = COLUMNS.filter(([, cellOf]) => nodes.some((node) => cellOf(node, nodes) !== ''));
   return terminal.table(
-    HEADER,
-    sortByShard(nodes).map((node) => rowOf(node, nodes)),
+    columns.map(([title]) => title),
+    sortByShard(nodes).map((node) => columns.map(([, cellOf]) => cellOf(node, nodes))),
   );
 }
 
-function rowOf({ member, pid, line }: NodeRow, all: readonly NodeRow[]): Cell[] {
-  const address = `${LOCALHOST}:${member.port}`;
-  const process = pid === null ? '' : String(pid);
-  if (line === null) return [member.name, address, { text: 'unreachable', style: 'red' }, '', '', process];
-  const id = { text: line.id.slice(0, SHORT_ID), style: 'dim' } as const;
-  if (line.role === 'primary') {
-    return [member.name, address, { text: 'primary', style: 'green' }, formatRanges(line.slots), id, process];
-  }
-  return [member.name, address, `replica of ${nameOf(line.primaryId, all)}`, '', id, process];
+function addressOf({ host = LOCALHOST, member }: NodeRow): string {
+  return formatAddress({ host, port: member.port });
+}
+
+function roleOf({ line }: NodeRow, all: readonly NodeRow[]): Cell {
+  if (line === null) return { text: 'unreachable', style: 'red' };
+  return line.role === 'primary' ? { text: 'primary', style: 'green' } : `replica of ${nameOf(line.primaryId, all)}`;
+}
+
+function lagOf({ line, usage }: NodeRow): Cell {
+  if (!usage || line?.role !== 'replica') return '';
+  return usage.lagBytes === null ? { text: 'link down', style: 'yellow' } : formatBytes(usage.lagBytes);
 }
 
 export function nameOf(id: string | null, all: readonly NodeRow[]): string {
-  return all.find((one) => (one.line?.id ?? one.id) === id)?.member.name ?? `${id?.slice(0, SHORT_ID)}`;
+  return (
+    all.find((one) => (one.line?.id ?? one.id) === id)?.member.name ??
+    (id?.includes(':') ? id : `${id?.slice(0, SHORT_ID)}`)
+  );
 }
 
 /** Sorts primaries by slot, each followed by its replicas. All other nodes come last. */

@@ -1,7 +1,7 @@
 /**
  * Builds the connection examples that `sextet up` prints for common clients. Each can be copied and run unchanged.
  *
- *    redis-cli -c -p 7000 --tls --cacert sextet-data/tls/ca.crt
+ *    sextet cli -c -p 7000 --tls --cacert sextet-data/tls/ca.crt
  */
 import type { RunningCluster } from '../../tools/cluster.js';
 import { authorityIn } from '../../tools/tls/local.js';
@@ -14,30 +14,55 @@ export type ConnectionExample = readonly [line: string, comment: string];
 export function connectionExamples(
   { description, dir, login }: RunningCluster,
   cwd: string,
+  program: string,
 ): readonly ConnectionExample[] {
-  const port = description.members[0]?.port;
+  const port = description.members[0]?.port ?? 0;
   const hasPassword = login.password !== null;
-  if (login.tls === null) {
-    const options = hasPassword ? ', { redisOptions: { password } }' : '';
-    return [
-      [`redis-cli -c -p ${port}${hasPassword ? ' --askpass' : ''}`, ''],
-      [`new Redis.Cluster([{ host: '127.0.0.1', port: ${port} }]${options})`, '// ioredis'],
-    ];
-  }
-  const caPath = displayPath(authorityIn(dir.path), cwd);
+  const caPath = login.tls === null ? null : displayPath(authorityIn(dir.path), cwd);
+  const flags = [
+    ...(description.standalone ? [] : ['-c']),
+    `-p ${port}`,
+    ...(caPath === null ? [] : [`--tls --cacert ${shellQuote(caPath)}`]),
+    ...(hasPassword ? ['--askpass'] : []),
+  ].join(' ');
+  return [
+    [`${program} cli ${flags}`, ''],
+    [`redis-cli ${flags}`, ''],
+    ...(caPath === null
+      ? []
+      : [[`const ca = readFileSync(${JSON.stringify(caPath)})`, '// used by the next two lines'] as const]),
+    ...(description.standalone ? standaloneExamples : clusterExamples)(port, hasPassword, caPath),
+  ];
+}
+
+function clusterExamples(port: number, hasPassword: boolean, caPath: string | null): ConnectionExample[] {
+  const seeds = `[{ host: '127.0.0.1', port: ${port} }]`;
+  if (caPath === null)
+    return [[`new Redis.Cluster(${seeds}${hasPassword ? ', { redisOptions: { password } }' : ''})`, '// ioredis']];
   const password = hasPassword ? 'password, ' : '';
   const defaults = `{ ${password}socket: { tls: true, ca } }`;
   return [
-    [`redis-cli -c -p ${port} --tls --cacert ${shellQuote(caPath)}${hasPassword ? ' --askpass' : ''}`, ''],
-    [`const ca = readFileSync(${JSON.stringify(caPath)})`, '// used by the next two lines'],
-    [
-      `new Redis.Cluster([{ host: '127.0.0.1', port: ${port} }], { redisOptions: { ${password}tls: { ca } } })`,
-      '// ioredis',
-    ],
+    [`new Redis.Cluster(${seeds}, { redisOptions: { ${password}tls: { ca } } })`, '// ioredis'],
     [`createCluster({ rootNodes: [{ url: 'rediss://127.0.0.1:${port}' }], defaults: ${defaults} })`, '// node-redis'],
-    [
-      `RedisCluster(port=${port}, host='127.0.0.1', ${hasPassword ? 'password=password, ' : ''}ssl=True, ssl_ca_certs=${JSON.stringify(caPath)})`,
-      '# redis-py',
-    ],
+    pythonExample('RedisCluster', port, hasPassword, caPath),
+  ];
+}
+
+function standaloneExamples(port: number, hasPassword: boolean, caPath: string | null): ConnectionExample[] {
+  const address = `host: '127.0.0.1', port: ${port}`;
+  const password = hasPassword ? ', password' : '';
+  if (caPath === null) return [[`new Redis({ ${address}${password} })`, '// ioredis']];
+  return [
+    [`new Redis({ ${address}${password}, tls: { ca } })`, '// ioredis'],
+    [`createClient({ socket: { ${address}, tls: true, ca }${password} })`, '// node-redis'],
+    pythonExample('Redis', port, hasPassword, caPath),
+  ];
+}
+
+function pythonExample(className: string, port: number, hasPassword: boolean, caPath: string): ConnectionExample {
+  const password = hasPassword ? 'password=password, ' : '';
+  return [
+    `${className}(port=${port}, host='127.0.0.1', ${password}ssl=True, ssl_ca_certs=${JSON.stringify(caPath)})`,
+    '# redis-py',
   ];
 }

@@ -46,10 +46,12 @@ export class ForegroundSupervisor {
   restartStopped(): Promise<readonly string[]> {
     const done = this.restarting.then(async () => {
       if (this.signal.aborted || this.running().length === 0) await UNTIL_EXIT;
+      const known = this.cluster.processes.map(({ member }) => member.name);
       const restarted = await this.cluster.restartStopped({ step: () => {}, note: () => {} });
       for (const node of restarted) void this.watch(node);
       const names = restarted.map(({ member }) => member.name);
-      if (names.length > 0) this.terminal.printError(`Restarted ${names.join(', ')}.`);
+      const verb = names.every((name) => known.includes(name)) ? 'Restarted' : 'Started';
+      if (names.length > 0) this.terminal.printError(`${verb} ${names.join(', ')}.`);
       return names;
     });
     this.restarting = done.catch(() => {});
@@ -74,6 +76,7 @@ export class ForegroundSupervisor {
     if (code !== 0 && signal !== 'SIGKILL')
       this.terminal.printError(`Last lines of its log:\n${node.logTail(LOG_TAIL_LINES)}`);
     if (this.running().length === 0) return this.onAllExited();
+    if (this.cluster.description.standalone) return;
     const failover = await failoverOutcomeOf(node.member, () => this.running(), this.cluster.login);
     if (failover === null || this.signal.aborted || this.running().length === 0) return;
     if (code === 0 && failover.kind !== 'taken-over') return; // the other nodes may be shutting down too

@@ -5,10 +5,10 @@
  *    pipe       prints a timestamped line for each change
  *    --json     prints a JSON object for each change
  */
-import { formatRanges, SLOT_COUNT } from '../../tools/plan.js';
+import { formatRanges } from '../../tools/plan.js';
 import { pause } from '../../tools/wait.js';
 import { nameOf, type NodeRow } from './cluster-table.js';
-import type { Status } from '../status.js';
+import { headlineOf, type Status } from './status-report.js';
 import type { Terminal } from '../terminal.js';
 import { catchStopSignals } from './stop-request.js';
 
@@ -36,7 +36,8 @@ export async function watch(
   try {
     while (!signal.aborted && !terminal.isStdoutClosed) {
       const text = formatters.json?.(last) ?? formatters.full(last);
-      if (text !== lastOutput) {
+      // Usage figures change all the time, so only the redrawn view follows them.
+      if (redraws ? text !== lastOutput : before === null || linesOf(last).join() !== linesOf(before).join()) {
         if (redraws) terminal.redraw(`${text}\n\n  Press Ctrl-C to stop watching. The nodes keep running.`);
         else terminal.print(formatters.json ? text : changedLines(last, before).join('\n'));
         lastOutput = text;
@@ -61,15 +62,15 @@ export function changedLines(status: Status, before: Status | null): string[] {
 }
 
 function linesOf(status: Status): string[] {
-  const head = `${status.dir}: ${status.state}, ${status.slotsCovered} of ${SLOT_COUNT} slots are served`;
   const unreachable = status.nodes.filter(({ line }) => line === null).map(({ member }) => `${member.name} `);
   const others = status.problems.filter((problem) => !unreachable.some((name) => problem.startsWith(name)));
-  return [head, ...status.nodes.map((node) => describe(node, status.nodes)), ...others];
+  return [headlineOf(status), ...status.nodes.map((node) => describe(node, status)), ...others];
 }
 
-function describe({ member, line }: NodeRow, all: readonly NodeRow[]): string {
+function describe({ member, line }: NodeRow, { nodes, isStandalone }: Status): string {
   const label = `${member.name} on port ${member.port}:`;
   if (line === null) return `${label} unreachable`;
-  if (line.role === 'replica') return `${label} replica of ${nameOf(line.primaryId, all)}`;
+  if (line.role === 'replica') return `${label} replica of ${nameOf(line.primaryId, nodes)}`;
+  if (isStandalone) return `${label} primary`;
   return `${label} primary of ${line.slots.length === 0 ? 'no slots' : formatRanges(line.slots)}`;
 }

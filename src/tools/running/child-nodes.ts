@@ -36,9 +36,9 @@ export class ChildNodes {
     });
   }
 
-  /** The nodes whose process has exited. */
-  get missing(): readonly Member[] {
-    return this.processes.filter(({ exitStatus }) => exitStatus() !== null).map(({ member }) => member);
+  /** Returns the members that have no running process. */
+  missingOf(members: readonly Member[]): readonly Member[] {
+    return members.filter(({ name }) => this.nodes.get(name)?.exitStatus() !== null);
   }
 
   /** Stops all nodes. Returns the names of those that had to be killed. */

@@ -3,7 +3,8 @@
  *
  * Pids and ports can be reused, so neither identifies a node. A process belongs to a node if its working directory is
  * the node's directory. A server belongs to a node if it reports the node's id and does not run from another existing
- * directory. The second condition is needed because a copy of the data directory has the same node ids.
+ * directory. The second condition is needed because a copy of the data directory has the same node ids. A standalone
+ * server has no node id, so it must run from the node's directory.
  */
 import { readlinkSync, realpathSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -38,7 +39,7 @@ export async function discoverNodes(dir: ClusterDirectory, description: ClusterD
   return Promise.all(
     description.members.map(async (member) => {
       const home = dir.dirOf(member);
-      const seen = await openOwn(member, dir.nodeIdOf(member), home, login);
+      const seen = await openOwn(dir, member, login);
       const noted = pids[member.name] ?? 0;
       const isOurs = isAlive(noted) && (worksIn(noted, home) ?? seen !== null);
       const byHand = seen && isAlive(seen.pid) && worksIn(seen.pid, home) ? seen.pid : null;
@@ -49,7 +50,7 @@ export async function discoverNodes(dir: ClusterDirectory, description: ClusterD
 
 /** Connects to a running node after verifying its identity. */
 export async function openRunning(dir: ClusterDirectory, member: Member, login: Login | null): Promise<Connection> {
-  const seen = await openOwn(member, dir.nodeIdOf(member), dir.dirOf(member), login);
+  const seen = await openOwn(dir, member, login);
   if (seen !== null) return seen.connection;
   throw new UserError(`${member.name} should be running on port ${member.port} but is not responding`);
 }
@@ -60,8 +61,9 @@ interface Seen {
   readonly pid: number;
 }
 
-async function openOwn(member: Member, id: string | null, home: string, login: Login | null): Promise<Seen | null> {
-  if (id === null) return null;
+async function openOwn(dir: ClusterDirectory, member: Member, login: Login | null): Promise<Seen | null> {
+  const [id, home] = [dir.nodeIdOf(member), dir.dirOf(member)];
+  if (id === null && !dir.describe()?.standalone) return null;
   const connection = await within(
     REPLY_TIMEOUT_MS,
     Connection.open({ host: LOCALHOST, port: member.port }, login).catch(() => null),
@@ -69,20 +71,20 @@ async function openOwn(member: Member, id: string | null, home: string, login: L
   if (connection === null) return null;
   const replies = await within(
     REPLY_TIMEOUT_MS,
-    Promise.all([connection.text('CLUSTER', 'MYID'), connection.text('INFO', 'server')]).catch(() => null),
+    Promise.all([id && connection.text('CLUSTER', 'MYID'), connection.text('INFO', 'server')]).catch(() => null),
   );
   const [reportedId, server = ''] = replies ?? [];
   const pid = Number(fieldOf(server, 'process_id'));
-  if (reportedId === id && !(runsElsewhere(fieldOf(server, 'config_file'), home) && !worksIn(pid, home))) {
-    return { connection, pid };
-  }
+  const serverHome = homeOf(fieldOf(server, 'config_file'));
+  const isAtHome = serverHome === null ? id !== null : serverHome === realPathOf(home);
+  if (reportedId === id && (isAtHome || worksIn(pid, home))) return { connection, pid };
   connection.close();
   return null;
 }
 
-function runsElsewhere(configFile: string, home: string): boolean {
-  const other = configFile === '' ? null : realPathOf(dirname(configFile));
-  return other !== null && other !== realPathOf(home);
+/** Returns the directory of a configuration file, or null if there is no such directory. */
+function homeOf(configFile: string): string | null {
+  return configFile === '' ? null : realPathOf(dirname(configFile));
 }
 
 /** Returns true if `dir` is the working directory of process `pid`. Returns null on systems other than Linux. */

@@ -7,7 +7,7 @@
  */
 import type { Socket } from 'node:net';
 import { type NamedLock, acquireLock, connectToHolder } from './named-lock.js';
-import { BUS_OFFSET, portIsFree, takenOf } from '../ports.js';
+import { portIsFree, takenOf, withBusPorts } from '../ports.js';
 import { within } from '../wait.js';
 
 const REPLY_TIMEOUT_MS = 300;
@@ -19,10 +19,10 @@ export class PortClaims {
    * Reserves all of the given ports and their cluster bus ports. If any is unavailable, reserves nothing. Returns the
    * unavailable ports that were found.
    */
-  async take(ports: readonly number[]): Promise<number[]> {
-    const held = await lockAll(ports);
+  async take(ports: readonly number[], hasBus = true): Promise<number[]> {
+    const held = await lockAll(withBusPorts(ports, hasBus));
     if (!Array.isArray(held)) return [held.unavailable];
-    const taken = await takenOf(ports, portIsFree);
+    const taken = await takenOf(ports, portIsFree, hasBus);
     if (taken.length === 0) this.locks.push(...held);
     else for (const one of held) one.drop();
     return taken;
@@ -39,8 +39,7 @@ export class PortClaims {
  */
 async function lockAll(ports: readonly number[]): Promise<NamedLock[] | { unavailable: number }> {
   const locks: NamedLock[] = [];
-  const all = [...ports, ...ports.map((port) => port + BUS_OFFSET)].sort((a, b) => a - b);
-  for (const port of all) {
+  for (const port of ports.toSorted((a, b) => a - b)) {
     const one = await acquireLock(nameOf(port), sendPid);
     if (one === null) {
       for (const before of locks) before.drop();

@@ -1,7 +1,7 @@
 /** Tests the lines that `status --watch` writes to a pipe. */
 import { expect, test } from 'vitest';
 import { changedLines } from '../../../src/cli/cluster/watch.js';
-import type { Status } from '../../../src/cli/status.js';
+import type { Status } from '../../../src/cli/cluster/status-report.js';
 import { parseView } from '../../../src/tools/topology.js';
 
 const [A, B] = ['a', 'b'].map((letter) => letter.repeat(40)) as [string, string];

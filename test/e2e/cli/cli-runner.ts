@@ -32,6 +32,8 @@ export interface NodeStatus {
   role: string;
   primary: string | null;
   slots: [number, number][];
+  keys: number | null;
+  lagBytes: number | null;
 }
 
 export interface Status {

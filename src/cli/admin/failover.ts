@@ -1,0 +1,44 @@
+/** `sextet failover`: promotes a replica, in a cluster or between standalone servers. */
+import { failOver, replicaToPromote } from '../../tools/admin/failover.js';
+import { findNode } from '../../tools/admin/operations.js';
+import { withSurvey } from '../../tools/admin/survey.js';
+import { nameOf } from '../cluster/cluster-table.js';
+import { NO_COLOR_OPTION } from '../common-options.js';
+import { flagOption, type ParsedOptions, type Subcommand } from '../subcommand.js';
+import type { Terminal } from '../terminal.js';
+import { CLUSTER_OPTION, exactlyOneNode, TARGET_OPTIONS, targetOfNode } from './target.js';
+
+const OPTIONS = {
+  force: flagOption('--force', 'do not wait for the primary; its latest writes may be lost'),
+  takeover: flagOption('--takeover', 'like --force, and without the votes of the other primaries'),
+  cluster: CLUSTER_OPTION,
+  ...TARGET_OPTIONS,
+  noColor: NO_COLOR_OPTION,
+};
+
+export const failoverCommand: Subcommand<typeof OPTIONS> = {
+  name: 'failover',
+  args: '<node>',
+  checkArgs: exactlyOneNode,
+  summary: 'promote a replica to primary',
+  description:
+    'Promote a replica without losing writes, and wait until all nodes know. Name the replica, or name a primary to ' +
+    'promote its most up-to-date replica. A node is given by its name, address or ID.',
+  options: OPTIONS,
+  examples: ['failover node-1', 'failover 10.0.0.4:7000', 'failover node-4 --force'],
+  run: runFailover,
+};
+
+async function runFailover(options: ParsedOptions<typeof OPTIONS>, terminal: Terminal, root: string): Promise<number> {
+  const { target, reference } = await targetOfNode(options.args[0] ?? '', options, root);
+  const mode = options.takeover ? 'takeover' : options.force ? 'force' : 'coordinated';
+  await withSurvey(target, async (survey) => {
+    const replica = replicaToPromote(survey, findNode(survey, reference));
+    await terminal.withProgress((progress) => {
+      progress.step(`promoting ${replica.member.name}`);
+      return failOver(survey, replica, mode);
+    });
+    terminal.print(`${replica.member.name} took over from ${nameOf(replica.line.primaryId, survey.nodes)}.`);
+  });
+  return 0;
+}

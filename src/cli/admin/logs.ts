@@ -1,0 +1,100 @@
+/** `sextet logs`: prints the logs of several nodes as one, ordered by time. */
+import { statSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { LogFile, type LogLine } from '../../tools/admin/log-file.js';
+import { send } from '../../tools/admin/operations.js';
+import { type LocalTarget, openServer } from '../../tools/admin/survey.js';
+import type { Member } from '../../tools/cluster-directory.js';
+import type { Endpoint } from '../../tools/doctor/connect.js';
+import { formatAddress, isLoopback } from '../../tools/doctor/server-report.js';
+import { valueIn } from '../../tools/redis-conf.js';
+import { UserError } from '../../tools/user-error.js';
+import { pause } from '../../tools/wait.js';
+import { catchStopSignals } from '../cluster/stop-request.js';
+import { NO_COLOR_OPTION } from '../common-options.js';
+import { isAddress, requireEndpoint } from '../endpoints.js';
+import { flagOption, integerOption, type ParsedOptions, type Subcommand, withDefault } from '../subcommand.js';
+import type { Terminal } from '../terminal.js';
+import { TARGET_OPTIONS, targetOf } from './target.js';
+
+const OPTIONS = {
+  follow: flagOption('--follow', 'keep running and print new lines'),
+  lines: withDefault(integerOption('--lines <n>', 'number of past lines per node', { min: 0, max: 1_000_000 }), 20),
+  ...TARGET_OPTIONS,
+  noColor: NO_COLOR_OPTION,
+};
+
+type LogsOptions = ParsedOptions<typeof OPTIONS>;
+
+export const logsCommand: Subcommand<typeof OPTIONS> = {
+  name: 'logs',
+  args: '[node...]',
+  summary: 'print the logs of the nodes, ordered by time',
+  description:
+    'Print the logs of all nodes of the local cluster, or of the named nodes. An address can name any server on this ' +
+    'machine that has a logfile.',
+  options: OPTIONS,
+  examples: ['logs', 'logs --follow node-1 node-4', 'logs --lines 1000 6379'],
+  run: runLogs,
+};
+
+const POLL_MS = 200;
+
+type Source = readonly [name: string, file: LogFile];
+
+async function runLogs(options: LogsOptions, terminal: Terminal, root: string): Promise<number> {
+  const references = options.args.length > 0 ? options.args : [null];
+  const sources = (await Promise.all(references.map((reference) => sourcesOf(reference, options, root)))).flat();
+  const width = Math.max(...sources.map(([name]) => name.length));
+  const print = (read: (file: LogFile) => LogLine[]) => {
+    const lines = sources.flatMap(([name, file]) => read(file).map((line) => ({ name, ...line })));
+    for (const { name, text } of lines.sort((a, b) => a.writtenAt - b.writtenAt))
+      terminal.print(sources.length === 1 ? text : `${terminal.paint('dim', `${name.padEnd(width)} |`)} ${text}`);
+  };
+  const signal = options.follow ? catchStopSignals().signal : null;
+  print((file) => file.tail(options.lines));
+  while (signal?.aborted === false && !terminal.isStdoutClosed) {
+    await pause(POLL_MS);
+    print((file) => file.readNew());
+  }
+  return 0;
+}
+
+async function sourcesOf(reference: string | null, options: LogsOptions, root: string): Promise<Source[]> {
+  const address = reference !== null && isAddress(reference) ? reference : null;
+  const target = await targetOf(address, options, root);
+  if (!('dir' in target)) return [[formatAddress(target.address), new LogFile(await askForLogFile(target))]];
+  const port = address === null ? null : requireEndpoint(address, options).address.port;
+  const { members } = target.description;
+  const chosen = members.filter((member) => reference === null || member.name === reference || member.port === port);
+  if (chosen.length === 0)
+    throw new UserError(`No node matches "${reference}". Choose from ${members.map(({ name }) => name).join(', ')}`);
+  return chosen.map((member) => [member.name, new LogFile(logPathOf(target, member))]);
+}
+
+function logPathOf({ dir }: LocalTarget, member: Member): string {
+  const logfile = valueIn(dir.configOf(member) ?? '', 'logfile');
+  return logfile ? resolve(dir.dirOf(member), logfile) : dir.logOf(member);
+}
+
+async function askForLogFile(endpoint: Endpoint): Promise<string> {
+  const member = { name: formatAddress(endpoint.address), port: endpoint.address.port };
+  const elsewhere = `The log of ${member.name} is not on this machine, and no command returns it. Read it where the server runs`;
+  if (!isLoopback(endpoint.address.host)) throw new UserError(elsewhere);
+  const opened = await openServer(endpoint);
+  if (typeof opened === 'string') throw new UserError(opened);
+  try {
+    const get = async (name: string) => {
+      const reply = await send({ member, ...opened }, 'CONFIG', 'GET', name);
+      return Array.isArray(reply) ? String(reply[1] ?? '') : '';
+    };
+    const [dir, logfile] = [await get('dir'), await get('logfile')];
+    if (logfile === '')
+      throw new UserError(`${member.name} logs to its standard output. Start it with a "logfile" directive`);
+    const path = resolve(dir, logfile);
+    if (!statSync(path, { throwIfNoEntry: false })?.isFile()) throw new UserError(elsewhere);
+    return path;
+  } finally {
+    opened.connection.close();
+  }
+}

@@ -1,0 +1,86 @@
+/** `sextet remove-node`: moves a node's slots and replicas to other primaries, and removes it from its cluster. */
+import { removeMember, withMembersLocked } from '../../tools/admin/local-members.js';
+import { leaveCluster } from '../../tools/admin/membership.js';
+import { findNode, waitForAgreement } from '../../tools/admin/operations.js';
+import { planDrain } from '../../tools/admin/rebalance-plan.js';
+import { ownersOf } from '../../tools/admin/reshard.js';
+import { isReachable, type Survey, type SurveyedNode, type Target, withSurvey } from '../../tools/admin/survey.js';
+import { UserError } from '../../tools/user-error.js';
+import { NO_COLOR_OPTION } from '../common-options.js';
+import type { ParsedOptions, Subcommand } from '../subcommand.js';
+import type { Terminal } from '../terminal.js';
+import { SlotMover } from './slot-mover.js';
+import { CLUSTER_OPTION, exactlyOneNode, TARGET_OPTIONS, targetOfNode } from './target.js';
+
+const OPTIONS = { cluster: CLUSTER_OPTION, ...TARGET_OPTIONS, noColor: NO_COLOR_OPTION };
+
+export const removeNodeCommand: Subcommand<typeof OPTIONS> = {
+  name: 'remove-node',
+  args: '<node>',
+  checkArgs: exactlyOneNode,
+  summary: 'move the slots off a node and remove it from its cluster',
+  description:
+    'Remove a node, given by its name, address or ID. Its slots, keys and replicas first move to the other ' +
+    'primaries. A node of the local cluster is then stopped and its directory deleted. Any other node keeps running.',
+  options: OPTIONS,
+  examples: ['remove-node node-7', 'remove-node 10.0.0.7:7000', 'remove-node 3f2a9c1e --cluster 10.0.0.1:7000'],
+  run: runRemoveNode,
+};
+
+async function runRemoveNode(
+  options: ParsedOptions<typeof OPTIONS>,
+  terminal: Terminal,
+  root: string,
+): Promise<number> {
+  const { target, reference } = await targetOfNode(options.args[0] ?? '', options, root);
+  if ('dir' in target) {
+    await withMembersLocked(target.dir, async (locked) => {
+      const { member } = await remove(locked, reference, terminal);
+      await removeMember(locked, member);
+      terminal.print(`Removed ${member.name} and deleted its directory.`);
+    });
+  } else {
+    const { member, line } = await remove(target, reference, terminal);
+    terminal.print(`Removed ${member.name}.${line ? ' It is still running, as an empty node.' : ''}`);
+  }
+  return 0;
+}
+
+async function remove(target: Target, reference: string, terminal: Terminal): Promise<SurveyedNode> {
+  const node = await withSurvey(target, async (survey) => {
+    const leaving = findNode(survey, reference);
+    checkRemovable(survey, leaving, 'dir' in target, terminal);
+    if (!survey.isStandalone) await waitForAgreement(survey.nodes.filter(isReachable));
+    return { ...leaving, isStandalone: survey.isStandalone };
+  });
+  if (node.isStandalone) return node;
+  if (node.line?.role === 'primary' && node.line.slots.length + node.line.moves.length > 0) {
+    const mover = new SlotMover(target, terminal);
+    await mover.finishOpenSlots();
+    await mover.move((survey) => {
+      const owners = ownersOf(survey);
+      const others = owners.filter(({ id }) => id !== node.id);
+      if (others.length === 0)
+        throw new UserError(`${node.member.name} is the only primary, so its slots have nowhere to go`);
+      return owners.filter(({ id }) => id === node.id).flatMap((leaving) => planDrain(leaving, others));
+    });
+  }
+  await terminal.withProgress((progress) =>
+    withSurvey(target, (survey) => leaveCluster(survey, findNode(survey, reference), progress)),
+  );
+  return node;
+}
+
+function checkRemovable(survey: Survey, leaving: SurveyedNode, isLocal: boolean, terminal: Terminal): void {
+  const { name } = leaving.member;
+  const others = survey.nodes.filter((node) => node !== leaving);
+  if (survey.isStandalone && !isLocal)
+    throw new UserError(`${name} is not in cluster mode. Use REPLICAOF NO ONE to detach a replica`);
+  if (others.length === 0) throw new UserError(`${name} is the only node`);
+  if (survey.isStandalone && !others.some(({ line }) => line?.role === 'primary'))
+    throw new UserError(`${name} cannot be removed unless another node is the primary. Fail over first`);
+  for (const { failure, member } of others.filter((node) => !isReachable(node))) {
+    if (isLocal) throw new UserError(`${failure}. All other nodes must be running, so that they can forget ${name}`);
+    terminal.printError(`${member.name} is unreachable. If it returns, it will bring ${name} back.`);
+  }
+}

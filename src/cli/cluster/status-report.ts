@@ -1,0 +1,69 @@
+/** The result of `sextet status`, and its text and JSON forms. */
+import type { Survey } from '../../tools/admin/survey.js';
+import { SLOT_COUNT } from '../../tools/plan.js';
+import { LOCALHOST } from '../../tools/ports.js';
+import { firstFew } from '../../tools/user-error.js';
+import type { Terminal } from '../terminal.js';
+import { clusterTable, nameOf, type NodeRow } from './cluster-table.js';
+
+export interface Status {
+  /** The data directory or the address that was queried. */
+  readonly dir: string;
+  readonly state: 'ok' | 'degraded' | 'down';
+  readonly isStandalone?: boolean;
+  readonly slotsCovered: number;
+  /** A description of each problem. Empty if the cluster is healthy. */
+  readonly problems: readonly string[];
+  readonly nodes: readonly NodeRow[];
+}
+
+export function statusOf(dir: string, { nodes, problems, slotsCovered, isStandalone }: Survey): Status {
+  const state = nodes.every(({ line }) => line === null) ? 'down' : problems.length === 0 ? 'ok' : 'degraded';
+  return { dir, state, isStandalone, slotsCovered, problems, nodes };
+}
+
+export function headlineOf({ dir, state, slotsCovered, isStandalone }: Status): string {
+  return `${dir}: ${state}, ${isStandalone ? 'standalone' : `${slotsCovered} of ${SLOT_COUNT} slots are served`}`;
+}
+
+/** `upCommand` is the shell command that restarts the nodes, or null if they are not in a data directory. */
+export function statusText(status: Status, terminal: Terminal, upCommand: string | null): string {
+  if (status.state === 'down') {
+    if (upCommand === null) return status.problems.join('\n');
+    return `The ${status.isStandalone ? 'server' : 'cluster'} in ${status.dir} is down. Run "${upCommand}" to restart it.`;
+  }
+  const isHealthy = status.state === 'ok';
+  const mark = terminal.paint(isHealthy ? 'green' : 'yellow', '●');
+  const parts = [`\n  ${mark} ${headlineOf(status)}\n`, clusterTable(terminal, status.nodes)];
+  if (!isHealthy) parts.push(`\n${firstFew(status.problems)}`);
+  if (upCommand !== null && status.nodes.some(({ line }) => line === null))
+    parts.push(`\n  Run "${upCommand}" to restart the stopped nodes.`);
+  return parts.join('\n');
+}
+
+export function statusJson(
+  { dir, state, isStandalone, slotsCovered, problems, nodes }: Status,
+  isLocal: boolean,
+): object {
+  return {
+    ...(isLocal ? { dir } : { address: dir }),
+    mode: isStandalone ? 'standalone' : 'cluster',
+    state,
+    slotsCovered,
+    problems,
+    nodes: nodes.map(({ member, host = LOCALHOST, pid, line, usage }) => ({
+      name: member.name,
+      host,
+      port: member.port,
+      pid,
+      running: line !== null,
+      id: line?.id ?? null,
+      role: line?.role ?? null,
+      primary: line?.primaryId ? nameOf(line.primaryId, nodes) : null,
+      slots: line?.slots.map(({ from, to }) => [from, to]) ?? [],
+      keys: usage?.keys ?? null,
+      memoryBytes: usage?.memoryBytes ?? null,
+      lagBytes: usage?.lagBytes ?? null,
+    })),
+  };
+}

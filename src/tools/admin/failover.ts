@@ -1,0 +1,85 @@
+/** Promotes a replica: with CLUSTER FAILOVER in a cluster, otherwise with FAILOVER or REPLICAOF. */
+import { formatAddress, resolveLoopback } from '../doctor/server-report.js';
+import { fieldOf } from '../manager.js';
+import { UserError } from '../user-error.js';
+import { replicasOf, send, waitForAgreement, waitUntil } from './operations.js';
+import { replicaAddressesOf } from './replication-topology.js';
+import { isReachable, type ReachableNode, type Survey, type SurveyedNode } from './survey.js';
+
+/** `force` does not wait for the primary, and `takeover` does not wait for the votes of the other primaries either. */
+export type FailoverMode = 'coordinated' | 'force' | 'takeover';
+
+/** The time that a standalone primary pauses writes for its replica to catch up. Redis Cluster uses the same. */
+const CATCH_UP_TIMEOUT_MS = 5_000;
+
+/** Returns `node` if it is a replica. For a primary, returns the replica that has received the most data. */
+export function replicaToPromote(survey: Survey, node: SurveyedNode): ReachableNode {
+  if (isReachable(node) && node.line.role === 'replica') return node;
+  const offsetOf = ({ info }: ReachableNode) => Number(fieldOf(info, 'master_repl_offset'));
+  const [best] = replicasOf(survey, node).sort((a, b) => offsetOf(b) - offsetOf(a));
+  if (best) return best;
+  throw new UserError(node.failure ?? `${node.member.name} has no reachable replica to fail over to`);
+}
+
+export async function failOver(survey: Survey, replica: ReachableNode, mode: FailoverMode): Promise<void> {
+  const nodes = survey.nodes.filter(isReachable);
+  const primary = nodes.find(({ id }) => id === replica.line.primaryId);
+  if (mode === 'coordinated' && (!primary || replica.usage?.lagBytes === null)) {
+    throw new UserError(
+      `${replica.member.name} has no link to its primary. Use --force to promote it anyway, which loses the writes that it has not received`,
+    );
+  }
+  if (!survey.isStandalone)
+    await send(replica, 'CLUSTER', 'FAILOVER', ...(mode === 'coordinated' ? [] : [mode.toUpperCase()]));
+  else if (mode === 'coordinated' && primary) await handOver(primary, replica);
+  else await send(replica, 'REPLICAOF', 'NO', 'ONE');
+  await waitUntil('the failover', async () =>
+    (await replicationField(replica, 'role')) === 'master' ? [] : [`${replica.member.name} is still a replica`],
+  );
+  if (!survey.isStandalone) return waitForAgreement(nodes);
+  const shard = nodes.filter((node) => node === primary || node.line.primaryId === replica.line.primaryId);
+  await repoint(shard, replica, primary);
+}
+
+async function replicationField(node: ReachableNode, name: string): Promise<string> {
+  return fieldOf(String(await send(node, 'INFO', 'replication')), name);
+}
+
+/** Returns the address by which the primary knows a replica. FAILOVER TO accepts no other. */
+function addressAt(primary: ReachableNode | undefined, replica: ReachableNode) {
+  const own = { host: replica.host, port: replica.member.port };
+  const candidates = replicaAddressesOf(primary?.info ?? '').filter(({ port }) => port === own.port);
+  const exact = candidates.find(
+    (one) => primary && formatAddress(resolveLoopback(one, primary.line)) === formatAddress(own),
+  );
+  return exact ?? (candidates.length === 1 ? candidates[0] : null) ?? own;
+}
+
+async function handOver(primary: ReachableNode, replica: ReachableNode): Promise<void> {
+  const { host, port } = addressAt(primary, replica);
+  await send(primary, 'FAILOVER', 'TO', host, port, 'TIMEOUT', CATCH_UP_TIMEOUT_MS);
+  await waitUntil('the failover', async () => {
+    const state = await replicationField(primary, 'master_failover_state');
+    return state === 'no-failover' ? [] : [`${primary.member.name} is in state ${state}`];
+  });
+  if ((await replicationField(primary, 'role')) === 'master')
+    throw new UserError(
+      `${primary.member.name} aborted the failover and is still the primary. See its log for the reason`,
+    );
+}
+
+/** Points the other servers at the promoted replica, and saves the new roles as Sentinel does. */
+async function repoint(
+  shard: readonly ReachableNode[],
+  promoted: ReachableNode,
+  primary?: ReachableNode,
+): Promise<void> {
+  const { host, port } = addressAt(primary, promoted);
+  const others = shard.filter((node) => node !== promoted);
+  for (const node of others) await send(node, 'REPLICAOF', host, port);
+  for (const node of shard) if (fieldOf(node.info, 'config_file') !== '') await send(node, 'CONFIG', 'REWRITE');
+  await waitUntil('the replicas to reconnect', async () => {
+    const states = await Promise.all(others.map((node) => replicationField(node, 'master_link_status')));
+    return others.filter((_, i) => states[i] !== 'up').map(({ member }) => `${member.name} has no link`);
+  });
+}

@@ -1,0 +1,112 @@
+/** Adds a node to the data directory of a running local cluster, or removes one. */
+import type { ClusterDescription, ClusterDirectory, Member } from '../cluster-directory.js';
+import { type ServerCommand, shutDown, stopNode } from '../launch.js';
+import type { Progress } from '../manager.js';
+import { choosePorts, LOCALHOST } from '../ports.js';
+import { newConfig, type Setting, without } from '../redis-conf.js';
+import { discoverNodes } from '../running/discovery.js';
+import { acquireLock } from '../running/named-lock.js';
+import { PortClaims } from '../running/port-claims.js';
+import { claimOrDelegate, restartDetachedNodes } from '../running/restart.js';
+import { UserError } from '../user-error.js';
+import type { LocalTarget } from './survey.js';
+
+/** Directives that name something which only one node can use. */
+const PER_NODE_DIRECTIVES = ['dir', 'replicaof', 'unixsocket', 'pidfile'];
+
+/** Runs `work` with the current cluster.json, while no other process adds or removes nodes. */
+export async function withMembersLocked<T>(
+  dir: ClusterDirectory,
+  work: (target: LocalTarget) => Promise<T>,
+): Promise<T> {
+  const lock = await acquireLock(`members ${dir.path}`, (caller) => caller.end());
+  if (lock === null) throw new UserError(`Another command is adding or removing a node in ${dir.displayPath}`);
+  try {
+    const description = dir.describe();
+    if (description === null) throw new UserError(`No cluster found in ${dir.displayPath}`);
+    return await work({ dir, description });
+  } finally {
+    lock.drop();
+  }
+}
+
+/**
+ * Creates a node with the configuration of the first node, and starts it. In a cluster it joins as a primary without
+ * slots. Otherwise it becomes a replica of `primary`.
+ */
+export async function addMember(
+  { dir, description }: LocalTarget,
+  primary: Member | null,
+  server: ServerCommand,
+  progress: Progress,
+): Promise<Member> {
+  const { members, standalone = false } = description;
+  const claims = new PortClaims();
+  try {
+    const from = Math.max(...members.map(({ port }) => port)) + 1;
+    const { ports } = await choosePorts(from, 1, (wanted) => claims.take(wanted, !standalone), !standalone);
+    const member = { name: unusedName(dir, members), port: ports[0] ?? 0, isAdded: true };
+    const template = dir.configOf(members[0] ?? member) ?? newConfig(member.port, [], standalone);
+    const role: Setting[] = standalone && primary ? [['replicaof', `${LOCALHOST} ${primary.port}`]] : [];
+    const undoConfig = dir.writeConfig(member, PER_NODE_DIRECTIVES.reduce(without, template), role);
+    const undoRecord = dir.record(withMembers(description, [...members, member]));
+    try {
+      progress.step(`starting ${member.name}`);
+      await startStopped(dir, server);
+    } catch (error) {
+      // Once the node has an ID, other nodes may know it, and it must stay until `remove-node` makes them forget it.
+      if (dir.nodeIdOf(member) === null && dir.running()?.pids[member.name] === undefined) {
+        undoRecord();
+        undoConfig();
+      }
+      throw error;
+    }
+    return member;
+  } finally {
+    claims.drop();
+  }
+}
+
+function unusedName(dir: ClusterDirectory, members: readonly Member[]): string {
+  for (let number = members.length + 1; ; number++) {
+    const name = `node-${number}`;
+    if (!members.some((member) => member.name === name) && !dir.hasDirOf({ name, port: 0 })) return name;
+  }
+}
+
+async function startStopped(dir: ClusterDirectory, server: ServerCommand): Promise<void> {
+  const silent: Progress = { step: () => {}, note: () => {} };
+  const claim = await claimOrDelegate(dir, silent);
+  if ('pid' in claim) return;
+  try {
+    const started = await restartDetachedNodes(dir, server, silent);
+    if (started === null) throw new UserError(`The cluster in ${dir.displayPath} has stopped`);
+  } finally {
+    claim.drop();
+  }
+}
+
+/** Stops a node that has left its cluster, and deletes its directory. */
+export async function removeMember({ dir, description }: LocalTarget, member: Member): Promise<void> {
+  const login = dir.loginOf(description);
+  const [node] = await discoverNodes(dir, { ...description, members: [member] });
+  dir.record(
+    withMembers(
+      description,
+      description.members.filter(({ name }) => name !== member.name),
+    ),
+  );
+  if (node?.pid) await stopNode({ pid: node.pid, port: member.port }, login);
+  else if (node?.connection) await shutDown(node.connection);
+  node?.connection?.close();
+  dir.removeDirOf(member);
+}
+
+function withMembers(description: ClusterDescription, members: readonly Member[]): ClusterDescription {
+  const others = members.length - 1;
+  return {
+    ...description,
+    members,
+    replicas: description.standalone ? others : Math.min(description.replicas, others),
+  };
+}

@@ -1,0 +1,56 @@
+/** Describes standalone servers in the terms of CLUSTER NODES, so that the same code can show both kinds. */
+import type { ClientAddress } from '../connection.js';
+import { formatAddress, resolveLoopback } from '../doctor/server-report.js';
+import { fieldOf } from '../manager.js';
+import type { NodeLine, Topology } from '../topology.js';
+
+/** A standalone server and its INFO output. */
+export interface ServerInfo extends ClientAddress {
+  readonly info: string;
+}
+
+/** A server's ID is its run ID. If a replica's primary is not in the list, `primaryId` is the primary's address. */
+export function replicationTopologyOf(servers: readonly ServerInfo[]): Topology {
+  const lines = servers.map((server): NodeLine => {
+    const address = primaryAddressOf(server);
+    const primary = address && primaryOf(server, address, servers);
+    return {
+      id: fieldOf(server.info, 'run_id'),
+      host: server.host,
+      port: server.port,
+      busPort: 0,
+      flags: [],
+      role: address ? 'replica' : 'primary',
+      primaryId: primary ? fieldOf(primary.info, 'run_id') : address && formatAddress(address),
+      configEpoch: 0,
+      linked: fieldOf(server.info, 'master_link_status') !== 'down',
+      slots: [],
+      moves: [],
+    };
+  });
+  const members = new Map(lines.map((line) => [line.id, line]));
+  return { members, disputes: [], handshakes: [], unqueried: [], slotsCovered: 0 };
+}
+
+/** Finds a replica's primary by address, or by port and replication ID if the two use different names for the host. */
+function primaryOf(replica: ServerInfo, { host, port }: ClientAddress, servers: readonly ServerInfo[]) {
+  const others = servers.filter((other) => other !== replica && other.port === port);
+  const history = fieldOf(replica.info, 'master_replid');
+  return (
+    others.find((other) => other.host === host) ??
+    others.find(({ info }) => fieldOf(info, 'master_replid') === history && fieldOf(info, 'role') === 'master')
+  );
+}
+
+export function primaryAddressOf(server: ServerInfo): ClientAddress | null {
+  const host = fieldOf(server.info, 'master_host');
+  return host === '' ? null : resolveLoopback({ host, port: Number(fieldOf(server.info, 'master_port')) }, server);
+}
+
+/** Returns the replicas of a server, with the addresses that the server knows them by. */
+export function replicaAddressesOf(info: string): ClientAddress[] {
+  return [...info.matchAll(/^slave\d+:ip=([^,]*),port=(\d+)/gm)].map(([, host = '', port]) => ({
+    host,
+    port: Number(port),
+  }));
+}

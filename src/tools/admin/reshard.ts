@@ -1,0 +1,108 @@
+/** Moves slots between the primaries of a running cluster. The slots stay available to clients throughout. */
+import { migrateSlots } from '../../slots/slot-migration.js';
+import type { Credentials } from '../doctor/connect.js';
+import { fieldOf } from '../manager.js';
+import { SLOT_COUNT, slotsIn } from '../plan.js';
+import { firstFew, UserError } from '../user-error.js';
+import { primariesOf, send, waitForAgreement } from './operations.js';
+import type { Transfer } from './rebalance-plan.js';
+import { isReachable, type ReachableNode, type Survey } from './survey.js';
+
+export interface Primary extends ReachableNode {
+  readonly slots: readonly number[];
+}
+
+export interface ReshardControl {
+  /** Stops the work at the next point where no slot is open. */
+  readonly signal: AbortSignal;
+  onProgress(movedSlots: number, totalSlots: number): void;
+}
+
+/** Each step makes both nodes fsync nodes.conf once, so slots move in groups. Clients get ASK for the open group. */
+const SLOTS_AT_ONCE = 64;
+const KEYS_AT_ONCE = 100;
+const MIGRATE_TIMEOUT_MS = 60_000;
+
+/** Returns the primaries with their slots. Throws if slots cannot be moved safely in this cluster. */
+export function ownersOf(survey: Survey): Primary[] {
+  if (survey.isStandalone) throw new UserError('The server is not in cluster mode, so it has no slots to move');
+  if (survey.slotsCovered !== SLOT_COUNT) {
+    throw new UserError(
+      `Slots can move only while each slot has exactly one reachable owner:\n${firstFew(survey.problems)}`,
+    );
+  }
+  return primariesOf(survey).map((node) => ({ ...node, slots: slotsIn(node.line.slots) }));
+}
+
+/** Returns the transfers that an interrupted migration left open. */
+export function openTransfersOf(owners: readonly Primary[]): Transfer<Primary>[] {
+  const transfers = new Map<number, Transfer<Primary>>();
+  for (const node of owners) {
+    for (const { slot, way, peerId } of node.line.moves) {
+      const peer = owners.find(({ id }) => id === peerId);
+      const [from, to] = way === 'to' ? [node, peer] : [peer, node];
+      if (!from || !to || !from.slots.includes(slot) || (transfers.get(slot)?.to ?? to) !== to) {
+        throw new UserError(
+          `Slot ${slot} is open on ${node.member.name}, but its migration cannot be resumed. Repair it with CLUSTER SETSLOT or "redis-cli --cluster fix"`,
+        );
+      }
+      transfers.set(slot, { from, to, slots: [slot] });
+    }
+  }
+  return [...transfers.values()];
+}
+
+/** Performs the transfers and waits until all nodes know the new owners. */
+export async function runTransfers(
+  survey: Survey,
+  transfers: readonly Transfer<Primary>[],
+  { signal, onProgress }: ReshardControl,
+): Promise<void> {
+  const total = transfers.reduce((sum, { slots }) => sum + slots.length, 0);
+  let moved = 0;
+  for (const transfer of transfers) {
+    await moveSlots(transfer, survey.credentials, (count) => {
+      moved += count;
+      onProgress(moved, total);
+      if (signal.aborted && moved < total)
+        throw new UserError(`Interrupted after ${moved} of ${total} slots. Run the command again to continue`);
+    });
+    // The next target must know this target's new epoch. Otherwise it could claim its slots with a lower one.
+    await waitForAgreement(survey.nodes.filter(isReachable));
+  }
+}
+
+/** Moves slots with their keys. `onMoved` is called after each group of slots, when no slot is open, and may throw. */
+async function moveSlots(
+  { from, to, slots }: Transfer<Primary>,
+  { user, password }: Credentials,
+  onMoved: (count: number) => void,
+): Promise<void> {
+  const plan = {
+    sourceId: from.id,
+    targetId: to.id,
+    target: { host: to.line.host || to.host, port: to.line.port },
+    batchSize: KEYS_AT_ONCE,
+    timeoutMs: MIGRATE_TIMEOUT_MS,
+    auth: password === null ? [] : user === null ? ['AUTH', password] : ['AUTH2', user, password],
+  };
+  for (let first = 0; first < slots.length; first += SLOTS_AT_ONCE) {
+    const group = slots.slice(first, first + SLOTS_AT_ONCE);
+    const migration = migrateSlots<Buffer>({ ...plan, slots: group });
+    for (let next = migration.next(); !next.done; ) {
+      const { kind, node, commands } = next.value;
+      const sending = Promise.all(commands.map((args) => send(node === 'source' ? from : to, ...args)));
+      const [reply] = await sending.catch(async (error) => {
+        // A source that hears from the target that it has lost its last slot becomes a replica and refuses SETSLOT.
+        if (kind === 'assign' && node === 'source' && (await isReplica(from))) return [];
+        throw error;
+      });
+      next = migration.next(Array.isArray(reply) ? reply.filter((key) => Buffer.isBuffer(key)) : undefined);
+    }
+    onMoved(group.length);
+  }
+}
+
+async function isReplica(node: ReachableNode): Promise<boolean> {
+  return fieldOf(String(await send(node, 'INFO', 'replication')), 'role') === 'slave';
+}

@@ -1,0 +1,210 @@
+/**
+ * Connects to all nodes of a deployment and reads their state. A deployment is a cluster, or a standalone primary with
+ * its replicas. It is found through a data directory of `sextet up` or through the address of any of its nodes.
+ */
+import { ReplyError } from '../../resp/reply-reader.js';
+import type { ClusterDescription, ClusterDirectory, Member } from '../cluster-directory.js';
+import { type ClientAddress, Connection, withoutArguments } from '../connection.js';
+import { describeAccess } from '../doctor/access.js';
+import { type Credentials, type Endpoint, REPLY_TIMEOUT_MS, whyLost } from '../doctor/connect.js';
+import { formatAddress, resolveLoopback } from '../doctor/server-report.js';
+import { fieldOf, verdictOf } from '../manager.js';
+import { LOCALHOST } from '../ports.js';
+import { discoverNodes } from '../running/discovery.js';
+import { type NodeLine, parseView } from '../topology.js';
+import { UserError } from '../user-error.js';
+import { within } from '../wait.js';
+import { connect } from '../watch/node-poller.js';
+import { primaryAddressOf, replicaAddressesOf, replicationTopologyOf } from './replication-topology.js';
+
+export interface LocalTarget {
+  readonly dir: ClusterDirectory;
+  readonly description: ClusterDescription;
+}
+
+export type Target = LocalTarget | Endpoint;
+
+/** A node before its state is read. Outside a data directory, the name of a node is its address. */
+interface Contact {
+  readonly member: Member;
+  readonly host: string;
+  readonly pid: number | null;
+  /** The node ID. For an unreachable node, it comes from its nodes.conf or from the other nodes. */
+  readonly id: string | null;
+  readonly connection: Connection | null;
+  /** The INFO output, or '' if the node is unreachable. */
+  readonly info: string;
+  /** The reason why the node is unreachable, or null. */
+  readonly failure: string | null;
+}
+
+export interface SurveyedNode extends Contact {
+  /** The node as it describes itself, or null if it is unreachable. */
+  readonly line: NodeLine | null;
+  readonly usage: Usage | null;
+}
+
+export interface ReachableNode extends SurveyedNode {
+  readonly id: string;
+  readonly connection: Connection;
+  readonly line: NodeLine;
+}
+
+export interface Usage {
+  readonly keys: number;
+  readonly memoryBytes: number;
+  /** The bytes of the replication stream that a replica has yet to apply. Null without a link to a primary. */
+  readonly lagBytes: number | null;
+}
+
+export interface Survey {
+  readonly isStandalone: boolean;
+  readonly nodes: readonly SurveyedNode[];
+  readonly slotsCovered: number;
+  /** A description of each problem. Empty if the deployment is healthy. */
+  readonly problems: readonly string[];
+  readonly credentials: Credentials;
+}
+
+export function isReachable(node: SurveyedNode): node is ReachableNode {
+  return node.line !== null;
+}
+
+/** Surveys a deployment, runs `work` and closes the connections. */
+export async function withSurvey<T>(target: Target, work: (survey: Survey) => Promise<T> | T): Promise<T> {
+  const contacts: Contact[] = [];
+  try {
+    if ('dir' in target) {
+      contacts.push(...(await contactMembers(target)));
+      const credentials = { user: null, ...target.dir.loginOf(target.description) };
+      return await work({ ...(await examine(contacts, target.description.standalone === true)), credentials });
+    }
+    const entry = await contactAddress(target, null);
+    if (entry.connection === null) throw new UserError(entry.failure ?? '');
+    contacts.push(entry);
+    const isStandalone = fieldOf(entry.info, 'cluster_enabled') !== '1';
+    if (isStandalone) await contactReplication(contacts, target.key);
+    else contacts.push(...(await contactPeers(entry.connection, target)));
+    return await work({ ...(await examine(contacts, isStandalone)), credentials: target.key });
+  } finally {
+    for (const { connection } of contacts) connection?.close();
+  }
+}
+
+async function contactMembers({ dir, description }: LocalTarget): Promise<Contact[]> {
+  const found = await discoverNodes(dir, description);
+  return Promise.all(
+    found.map(async ({ member, pid, connection }) => {
+      const info =
+        connection &&
+        (await within(
+          REPLY_TIMEOUT_MS,
+          connection.text('INFO').catch(() => null),
+        ));
+      if (info === null) connection?.close();
+      const state =
+        info === null
+          ? { connection: null, info: '', failure: `${member.name} on port ${member.port} is not running` }
+          : { connection, info, failure: null };
+      return { member, pid, host: LOCALHOST, id: dir.nodeIdOf(member), ...state };
+    }),
+  );
+}
+
+/** Connects to a server. Returns the connection and the INFO output, or a sentence that says what failed. */
+export async function openServer(endpoint: Endpoint): Promise<{ connection: Connection; info: string } | string> {
+  const name = formatAddress(endpoint.address);
+  const connection = await within(
+    2 * REPLY_TIMEOUT_MS,
+    connect(endpoint).catch((error) => whyLost(error, endpoint.address, endpoint.key.tls)),
+  );
+  if (connection === null) return `${name} is not responding`;
+  if (!(connection instanceof Connection)) return `${name} ${describeAccess(connection).join(': ')}`;
+  try {
+    const reply = await within(REPLY_TIMEOUT_MS, connection.ask('INFO'));
+    if (Buffer.isBuffer(reply)) return { connection, info: reply.toString() };
+    connection.close();
+    if (!(reply instanceof ReplyError)) return `${name} is not responding`;
+    return `${name} ${describeAccess({ kind: 'refused', text: withoutArguments(reply) }).join(': ')}`;
+  } catch (error) {
+    return `${name} ${describeAccess(await whyLost(error, endpoint.address, endpoint.key.tls)).join(': ')}`;
+  }
+}
+
+async function contactAddress(endpoint: Endpoint, id: string | null): Promise<Contact> {
+  const { host, port } = endpoint.address;
+  const opened = await openServer(endpoint);
+  const state =
+    typeof opened === 'string' ? { connection: null, info: '', failure: opened } : { ...opened, failure: null };
+  return { member: { name: formatAddress(endpoint.address), port }, host, pid: null, id, ...state };
+}
+
+async function contactPeers(entry: Connection, { address, key }: Endpoint): Promise<Contact[]> {
+  const { viewer, lines } = parseView(await entry.text('CLUSTER', 'NODES'));
+  const peers = [...lines.values()].filter(({ id, flags }) => id !== viewer && !flags.includes('handshake'));
+  return Promise.all(
+    peers.map(async ({ id, host, port }) => {
+      const contact = await contactAddress({ address: resolveLoopback({ host, port }, address), key }, id);
+      const actualId = await contact.connection?.text('CLUSTER', 'MYID').catch(() => '');
+      if (actualId === undefined || actualId === id) return contact;
+      contact.connection?.close();
+      return { ...contact, connection: null, info: '', failure: `${contact.member.name} is no longer node ${id}` };
+    }),
+  );
+}
+
+/** Extends `contacts` with the primary and the replicas of each server in it. */
+async function contactReplication(contacts: Contact[], key: Credentials): Promise<void> {
+  const tried = new Set(contacts.map(({ member }) => member.name));
+  for (const { host, member, info } of contacts) {
+    const server = { host, port: member.port, info };
+    const related = [primaryAddressOf(server), ...replicaAddressesOf(info).map((one) => resolveLoopback(one, server))];
+    for (const address of related.filter((one): one is ClientAddress => one !== null)) {
+      if (tried.has(formatAddress(address))) continue;
+      tried.add(formatAddress(address));
+      const contact = await contactAddress({ address, key }, null);
+      const runId = fieldOf(contact.info, 'run_id');
+      if (runId !== '' && contacts.some((other) => fieldOf(other.info, 'run_id') === runId))
+        contact.connection?.close();
+      else contacts.push(contact);
+    }
+  }
+}
+
+async function examine(contacts: readonly Contact[], isStandalone: boolean): Promise<Omit<Survey, 'credentials'>> {
+  const reachable = contacts.flatMap((contact) => {
+    const { member, connection } = contact;
+    return connection ? [{ ...contact, ...member, connection, contact }] : [];
+  });
+  const { topology, open } = isStandalone
+    ? { topology: replicationTopologyOf(reachable), open: [] }
+    : await verdictOf(reachable);
+  const lines = [...topology.members.values()];
+  const nodes = contacts.map((contact): SurveyedNode => {
+    const line = lines[reachable.findIndex((one) => one.contact === contact)] ?? null;
+    const primary = reachable[lines.findIndex(({ id }) => id === line?.primaryId)];
+    return { ...contact, id: line?.id ?? contact.id, line, usage: line && usageOf(contact.info, primary?.info) };
+  });
+  const isAbsent = ({ id, port }: NodeLine) =>
+    nodes.some((node) => node.line === null && (node.id === id || node.member.port === port));
+  const problems = [
+    ...contacts.flatMap(({ failure }) => failure ?? []),
+    ...topology.unqueried
+      .filter((line) => !isAbsent(line))
+      .map(({ host, port }) => `the node at ${host}:${port} does not belong to this directory`),
+    ...nodes
+      .filter(({ line }) => isStandalone && line?.linked === false)
+      .map(({ member }) => `${member.name} has no link to its primary`),
+    ...open,
+  ];
+  return { isStandalone, nodes, slotsCovered: topology.slotsCovered, problems };
+}
+
+function usageOf(info: string, primaryInfo: string | undefined): Usage {
+  const keys = [...info.matchAll(/^db\d+:keys=(\d+)/gm)].reduce((sum, [, count]) => sum + Number(count), 0);
+  const offsetOf = (text: string) => Number(fieldOf(text, 'master_repl_offset'));
+  const isLinked = primaryInfo !== undefined && fieldOf(info, 'master_link_status') === 'up';
+  // The replica may have been queried after its primary, so its offset can be the larger one.
+  const lagBytes = isLinked ? Math.max(offsetOf(primaryInfo) - offsetOf(info), 0) : null;
+  return { keys, memoryBytes: Number(fieldOf(info, 'used_memory')), lagBytes };
+}

@@ -1,0 +1,68 @@
+/** Starts the stopped nodes of a running cluster, either directly or through the `sextet up` that owns it. */
+import { completeDetached } from '../cluster.js';
+import type { ClusterDirectory } from '../cluster-directory.js';
+import type { ServerCommand } from '../launch.js';
+import type { Progress } from '../manager.js';
+import { UserError } from '../user-error.js';
+import { pause } from '../wait.js';
+import { askLauncher, claimDirectory, type DirectoryClaim, type LauncherResponse } from './directory-claim.js';
+import { discoverNodes, isRunning, stopNodes } from './discovery.js';
+
+/** How long to wait for another `sextet up` before showing a "waiting" message. */
+const SILENT_WAIT_MS = 300;
+
+/**
+ * Claims the directory. If another `sextet up` already owns it, asks that process to restart any stopped nodes instead.
+ */
+export async function claimOrDelegate(
+  clusterDir: ClusterDirectory,
+  progress: Progress,
+): Promise<DirectoryClaim | LauncherResponse> {
+  let timer: NodeJS.Timeout | undefined;
+  const reportWaiting = (pid: number) => {
+    timer ??= setTimeout(() => progress.step(`waiting for another "sextet up" (pid ${pid})`), SILENT_WAIT_MS);
+  };
+  try {
+    for (let attempts = 1; ; attempts++) {
+      const claim = await claimDirectory(clusterDir.path);
+      if (claim !== null) return claim;
+      // the directory is new, or was removed and its owner is about to exit
+      const isEmpty = clusterDir.describe() === null;
+      const owner =
+        isEmpty && attempts < MAX_ATTEMPTS_WHILE_EMPTY ? null : await askLauncher(clusterDir.path, reportWaiting);
+      if (owner?.trouble) throw new UserError(owner.trouble);
+      if (owner?.broughtBack) return owner;
+      await pause(RETRY_MS); // the owner has exited, so try to claim the directory again
+    }
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+const RETRY_MS = 20;
+const MAX_ATTEMPTS_WHILE_EMPTY = 500;
+
+/**
+ * Handles nodes that are running without a `sextet up` process. If they belong to a detached cluster, restarts its
+ * stopped nodes and returns their names. If they were left behind by a foreground `sextet up` that was killed, stops
+ * them. Returns null if no node is running afterwards.
+ */
+export async function restartDetachedNodes(
+  clusterDir: ClusterDirectory,
+  server: ServerCommand,
+  progress: Progress,
+): Promise<readonly string[] | null> {
+  const description = clusterDir.describe();
+  if (description === null) return null;
+  const processes = await discoverNodes(clusterDir, description);
+  const wasForeground = clusterDir.running()?.detached === false;
+  if (wasForeground || !processes.some(isRunning)) {
+    if (processes.some(isRunning)) progress.step('waiting for the nodes of a killed "sextet up" to exit');
+    await stopNodes(clusterDir, description, processes);
+    return null;
+  }
+  for (const { connection } of processes) connection?.close();
+  const missing = processes.filter((one) => !isRunning(one)).map(({ member }) => member);
+  if (missing.length > 0) await completeDetached(clusterDir, description, missing, server, progress);
+  return missing.map(({ name }) => name);
+}
