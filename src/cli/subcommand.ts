@@ -87,7 +87,7 @@ export function integerOption(
     if (text === undefined) return null;
     const value = Number(text);
     if (/^\d+$/.test(text) && value >= min && value <= max) return value;
-    throw new UsageError(`${flags.split(' ')[0]} must be an integer from ${min} to ${max}, got "${text}"`);
+    throw new UsageError(`${/--\S+/.exec(flags)?.[0]} must be an integer from ${min} to ${max}, got "${text}"`);
   };
   return { flags, description, ...details, parse };
 }

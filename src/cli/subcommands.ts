@@ -4,6 +4,8 @@ import { logsCommand } from './admin/logs.js';
 import { rebalanceCommand } from './admin/rebalance.js';
 import { removeNodeCommand } from './admin/remove-node.js';
 import { checkAofCommand } from './aof/check-aof.js';
+import { cliCommand } from './client/cli.js';
+import { completionCommand } from './completion.js';
 import { doctorCommand } from './doctor.js';
 import { downCommand } from './down.js';
 import { labCommand } from './lab/lab.js';
@@ -19,6 +21,7 @@ export const SUBCOMMANDS: readonly Subcommand[] = [
   upCommand,
   statusCommand,
   downCommand,
+  cliCommand,
   logsCommand,
   addNodeCommand,
   removeNodeCommand,
@@ -30,4 +33,5 @@ export const SUBCOMMANDS: readonly Subcommand[] = [
   checkRdbCommand,
   checkAofCommand,
   rdbCommand,
+  completionCommand(() => SUBCOMMANDS),
 ];

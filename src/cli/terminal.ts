@@ -4,7 +4,7 @@
  *
  * Output can contain text from servers, clients and files, so all control characters are escaped.
  */
-import { escapeControls } from '../base/text.js';
+import { displayText, escapeControls } from '../base/text.js';
 import type { Progress } from '../tools/manager.js';
 import { padTo, widthOf } from './text-width.js';
 
@@ -26,7 +26,7 @@ const STYLE_CODE = new RegExp(`(\x1b\\[(?:${Object.values(STYLES).flat().join('|
 
 /** The subset of `process.stdout` that this module uses. */
 export interface OutputStream {
-  write(text: string): unknown;
+  write(data: string | Uint8Array): unknown;
   readonly isTTY?: boolean;
   on?(event: 'error', listener: () => void): unknown;
 }
@@ -60,6 +60,11 @@ export class Terminal {
   /** Writes a line to stdout. */
   print(text = ''): void {
     this.out.write(`${this.escape(text)}\n`);
+  }
+
+  /** Writes data from a server to stdout. A pipe or a file gets the exact bytes. */
+  writeBytes(bytes: Buffer): void {
+    this.out.write(this.isTTY ? displayText(bytes.toString('latin1').replaceAll('\r\n', '\n')) : bytes);
   }
 
   /** Writes a line to stderr. */

@@ -35,41 +35,45 @@ export class ReplyError {
 
 export type Reply = Buffer | number | bigint | null | ReplyError | readonly Reply[];
 
-export interface ReplyParserOptions {
+export type Scalar = Exclude<Reply, readonly Reply[]>;
+
+export interface ReplyParserOptions<Value = Reply> {
   /** True if RESP3 types are accepted. */
   readonly resp3: boolean;
   /** The maximum encoded size of one reply. */
   readonly maxReplyBytes: number;
+  /** Builds each value from its type byte and its content, for callers that must tell the RESP3 types apart. */
+  readonly convert?: (type: string, content: Scalar | Value[]) => Value;
 }
 
 /**
  * The result of `parse`. `end` is the offset just past the reply. After an `invalid` result, parsing cannot continue.
  */
-export type ParseResult =
-  | { readonly kind: 'reply' | 'push'; readonly value: Reply; readonly end: number }
+export type ParseResult<Value = Reply> =
+  | { readonly kind: 'reply' | 'push'; readonly value: Value; readonly end: number }
   | { readonly kind: 'incomplete' }
   | { readonly kind: 'invalid'; readonly reason: string };
 
-interface Aggregate {
+interface Aggregate<Value> {
   readonly type: string;
   readonly length: number;
-  readonly items: Reply[];
+  readonly items: Value[];
 }
 
 class ProtocolError extends Error {}
 
-export class ReplyParser {
+export class ReplyParser<Value = Reply> {
   /** The type byte of the current element, or '' between elements. */
   private type = '';
   /** The chunks of the current line or bulk payload that have arrived so far. */
   private parts: Buffer[] = [];
   /** The number of bytes still expected for a bulk payload, including its CRLF. It is 0 while a line is being read. */
   private missing = 0;
-  private readonly stack: Aggregate[] = [];
+  private readonly stack: Aggregate<Value>[] = [];
   private replyBytes = 0;
-  private completed: { readonly kind: 'reply' | 'push'; readonly value: Reply } | null = null;
+  private completed: { readonly kind: 'reply' | 'push'; readonly value: Value } | null = null;
 
-  constructor(private readonly options: ReplyParserOptions) {}
+  constructor(private readonly options: ReplyParserOptions<Value>) {}
 
   get isInsideReply(): boolean {
     return this.replyBytes > 0;
@@ -79,7 +83,7 @@ export class ReplyParser {
    * Parses `bytes` from offset `start` until a reply is complete or the input ends. The parser copies any bytes that it
    * keeps, so the caller may reuse `bytes`.
    */
-  parse(bytes: Buffer, start = 0): ParseResult {
+  parse(bytes: Buffer, start = 0): ParseResult<Value> {
     try {
       let end = start;
       while (end < bytes.length && this.completed === null) end = this.advance(bytes, end);
@@ -165,16 +169,16 @@ export class ReplyParser {
     else this.add(this.type === '=' ? payload.subarray(FORMAT_LENGTH) : payload);
   }
 
-  private add(value: Reply): void {
+  private add(value: Scalar): void {
+    this.append(this.type, value);
     this.type = '';
-    this.append(value, 'reply');
     this.closeAggregates();
   }
 
   private closeAggregates(): void {
     for (let top = this.stack.at(-1); top !== undefined && top.items.length === top.length; top = this.stack.at(-1)) {
       this.stack.pop();
-      if (top.type !== '|') this.append(top.items, top.type === '>' ? 'push' : 'reply');
+      if (top.type !== '|') this.append(top.type, top.items);
     }
   }
 
@@ -182,9 +186,10 @@ export class ReplyParser {
    * Adds a value to the open aggregate, or completes the reply if none is open. A nested push is treated as an ordinary
    * element, because Redis 7.0 can write pushes inside the reply to EXEC.
    */
-  private append(value: Reply, kind: 'reply' | 'push'): void {
+  private append(type: string, content: Scalar | Value[]): void {
+    const value = this.options.convert ? this.options.convert(type, content) : (content as Value);
     const parent = this.stack.at(-1);
-    if (parent === undefined) this.completed = { kind, value };
+    if (parent === undefined) this.completed = { kind: type === '>' ? 'push' : 'reply', value };
     else parent.items.push(value);
   }
 }

@@ -1,0 +1,76 @@
+/** The `--scan` and `--pipe` modes of `sextet cli`. */
+import { randomUUID } from 'node:crypto';
+import { pipeline } from 'node:stream/promises';
+import type { ClientSession } from '../../tools/client/client-session.js';
+import { formatReply } from '../../tools/client/format-reply.js';
+import type { ServerAddress } from '../../tools/client/reply-stream.js';
+import type { TypedReply } from '../../tools/client/typed-reply.js';
+import { parseView } from '../../tools/topology.js';
+import { UserError } from '../../tools/user-error.js';
+import { pause } from '../../tools/wait.js';
+import type { CommandRunner } from './command-runner.js';
+
+/** Prints the keys, one per line. In cluster mode, it scans every primary. */
+export async function runScan(
+  { session, options, terminal }: CommandRunner,
+  filters: readonly string[],
+): Promise<number> {
+  for (const address of options.followsRedirects ? await primariesOf(session) : [session.address]) {
+    session.moveTo(address);
+    let cursor = '0';
+    do {
+      const reply = await session.call(['SCAN', cursor, ...filters]);
+      const [next, keys] = reply.items ?? [];
+      if (!next || !keys?.items) throw new UserError(`SCAN failed: ${reply.bytes}`);
+      terminal.writeBytes(Buffer.concat(keys.items.map((key) => formatReply(key, options.format))));
+      cursor = next.bytes.toString();
+      if (cursor !== '0' && options.intervalMs > 0) await pause(options.intervalMs);
+    } while (cursor !== '0' && !terminal.isStdoutClosed);
+  }
+  return 0;
+}
+
+async function primariesOf(session: ClientSession): Promise<ServerAddress[]> {
+  const reply = await session.call(['CLUSTER', 'NODES']);
+  if (reply.type === 'error' && reply.bytes.includes('cluster support disabled')) return [session.address];
+  if (reply.type === 'error') throw new UserError(`CLUSTER NODES failed: ${reply.bytes}`);
+  const { viewer, lines } = parseView(reply.bytes.toString());
+  const owners = [...lines.values()].filter(({ slots }) => slots.length > 0);
+  return owners.map(({ id, host, port }) => (id === viewer ? session.address : { host, port }));
+}
+
+/**
+ * Sends the input to the server unchanged and counts the replies. A final ECHO of a random marker shows when the last
+ * reply has arrived, so the input needs no parsing.
+ */
+export async function runPipe(
+  { session, terminal }: CommandRunner,
+  input: NodeJS.ReadableStream,
+  timeoutS: number,
+): Promise<number> {
+  const stream = await session.connect();
+  const marker = randomUUID();
+  const isMarker = ({ bytes }: TypedReply) => bytes.length === marker.length && bytes.toString() === marker;
+  const sendMarker = () => {
+    stream.socket.write('\r\n'); // ends an inline command on the last line
+    stream.send(['ECHO', marker]);
+    terminal.print('All data transferred. Waiting for the last reply...');
+    stream.socket.setTimeout(timeoutS * 1000, () =>
+      stream.socket.destroy(new Error(`no reply for ${timeoutS} seconds`)),
+    );
+  };
+  pipeline(input, stream.socket, { end: false }).then(sendMarker, (error) => stream.socket.destroy(error));
+  let [replies, errors] = [0, 0];
+  try {
+    for (let reply = await stream.next(); !isMarker(reply); reply = await stream.next()) {
+      if (reply.type !== 'push') replies++;
+      if (reply.type !== 'error') continue;
+      errors++;
+      terminal.printError(reply.bytes.toString());
+    }
+    terminal.print('Last reply received from server.');
+  } finally {
+    terminal.print(`errors: ${errors}, replies: ${replies}`);
+  }
+  return errors === 0 ? 0 : 1;
+}

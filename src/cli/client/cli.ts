@@ -1,0 +1,180 @@
+/** `sextet cli`: a client with the common options and the output of redis-cli, for users who do not have that. */
+import { readFileSync } from 'node:fs';
+import { buffer } from 'node:stream/consumers';
+import type { OutputFormat } from '../../tools/client/format-reply.js';
+import { DEFAULT_STANDALONE_PORT, LOCALHOST } from '../../tools/ports.js';
+import { withFile } from '../../tools/user-error.js';
+import { NO_COLOR_OPTION } from '../common-options.js';
+import { CONNECTION_OPTIONS, credentialsOf, requireEndpoint } from '../endpoints.js';
+import {
+  flagOption,
+  integerOption,
+  type ParsedOptions,
+  type Subcommand,
+  stringOption,
+  UsageError,
+  withDefault,
+} from '../subcommand.js';
+import type { Terminal } from '../terminal.js';
+import { runPipe, runScan } from './bulk.js';
+import { CommandRunner, type RunnerOptions } from './command-runner.js';
+import { History } from './history.js';
+import { LineEditor, readPassword } from './line-editor.js';
+import { runPrompt, runScript } from './repl.js';
+
+const MAX_INTEGER = 2 ** 31 - 1;
+/** About the longest delay of a Node.js timer. */
+const MAX_SECONDS = 2_000_000;
+
+const OPTIONS = {
+  host: stringOption('-h, --host <host>', 'server host', { defaultText: LOCALHOST }),
+  port: integerOption('-p, --port <port>', 'server port', {
+    min: 1,
+    max: 65_535,
+    defaultText: `${DEFAULT_STANDALONE_PORT}`,
+  }),
+  socket: stringOption('-s, --socket <path>', 'Unix socket of the server'),
+  url: stringOption('-u, --url <url>', 'server URL, such as redis://user:password@host:6379/0'),
+  password: stringOption('-a, --pass <password>', 'password', { env: 'REDISCLI_AUTH' }),
+  user: stringOption('--user <user>', 'ACL user name', { defaultText: 'the default user' }),
+  askpass: flagOption('--askpass', 'ask for the password'),
+  noAuthWarning: flagOption('--no-auth-warning', 'do not warn about a password on the command line'),
+  database: integerOption('-n, --db <n>', 'database number', { min: 0, max: MAX_INTEGER, defaultText: '0' }),
+  followsRedirects: flagOption('-c, --follow-redirects', 'cluster mode: follow MOVED and ASK, and scan all primaries'),
+  resp2: flagOption('-2, --resp2', 'use RESP2, even with --json'),
+  resp3: flagOption('-3, --resp3', 'use RESP3'),
+  tls: flagOption('--tls', CONNECTION_OPTIONS.tls.description),
+  cacert: CONNECTION_OPTIONS.cacert,
+  cert: CONNECTION_OPTIONS.cert,
+  key: CONNECTION_OPTIONS.key,
+  insecure: CONNECTION_OPTIONS.insecure,
+  raw: flagOption('--raw', 'print replies unformatted; the default if stdout is not a terminal'),
+  noRaw: flagOption('--no-raw', 'format replies as on a terminal'),
+  json: flagOption('--json', 'print replies as JSON, using RESP3 if possible'),
+  csv: flagOption('--csv', 'print replies as CSV'),
+  failsOnError: flagOption('-e, --exit-on-error', 'exit with 1 after an error reply'),
+  lastArgFromStdin: flagOption('-x, --stdin', 'read the last argument from stdin'),
+  times: {
+    flags: '-r, --repeat <n>',
+    description: 'run the command n times; -1 repeats forever',
+    parse: (values: readonly string[]) => numberOf('--repeat', values.at(-1) ?? '1', /^(-1|\d{1,15})$/),
+  },
+  intervalS: {
+    flags: '-i, --interval <seconds>',
+    description: 'pause between repetitions, and between the SCAN calls of --scan',
+    parse: (values: readonly string[]) => numberOf('--interval', values.at(-1) ?? '0', /^(\d{1,6}|\d{0,6}\.\d+)$/),
+  },
+  script: stringOption('--eval <file>', 'run a Lua script; the arguments are keys, a comma, then other arguments'),
+  scan: flagOption('--scan', 'list the keys with SCAN'),
+  pattern: stringOption('--pattern <pattern>', 'pattern for --scan'),
+  count: integerOption('--count <n>', 'COUNT option for --scan', { min: 1, max: MAX_INTEGER }),
+  pipe: flagOption('--pipe', 'send the commands on stdin without waiting for each reply'),
+  pipeTimeoutS: withDefault(
+    integerOption('--pipe-timeout <seconds>', 'time to wait for a reply at the end of --pipe; 0 waits forever', {
+      min: 0,
+      max: MAX_SECONDS,
+    }),
+    30,
+  ),
+  noColor: NO_COLOR_OPTION,
+};
+
+type CliOptions = ParsedOptions<typeof OPTIONS>;
+
+export const cliCommand: Subcommand<typeof OPTIONS> = {
+  name: 'cli',
+  args: '[command [arg...]]',
+  passesThrough: true,
+  summary: 'send commands to a server, like redis-cli',
+  description:
+    'Send a command to a sextet, Redis or Valkey server. Without a command, read commands from stdin, or show a ' +
+    'prompt with history, completion and hints.',
+  options: OPTIONS,
+  examples: [
+    'cli -c -p 7000',
+    'cli lrange queue 0 -1',
+    'cli -u redis://localhost:6379/1 --json hgetall cart',
+    'cli -c -p 7000 --scan --pattern user:*',
+  ],
+  run: runCli,
+};
+
+function numberOf(name: string, text: string, pattern: RegExp): number {
+  if (pattern.test(text)) return Number(text);
+  throw new UsageError(`${name} cannot be "${text}"`);
+}
+
+function checkCombination(options: CliOptions): void {
+  const { scan, pipe, args, raw, noRaw, json, csv } = options;
+  const hasCommand = args.length > 0 || options.script !== null;
+  // biome-ignore format: a table
+  const conflicts: readonly (readonly [boolean, string])[] = [
+    [[scan, pipe, hasCommand].filter(Boolean).length > 1,                   'use only one of --scan, --pipe and a command'],
+    [[raw, noRaw, json, csv].filter(Boolean).length > 1,                    'use only one output format'],
+    [options.resp2 && options.resp3,                                        'use only one of -2 and -3'],
+    [!scan && (options.pattern ?? options.count) !== null,                  '--pattern and --count need --scan'],
+    [!hasCommand && (options.lastArgFromStdin || options.times !== 1),      '-x and -r need a command'],
+    [pipe && options.followsRedirects,                                      '--pipe cannot follow redirections; omit --pipe or -c'],
+  ];
+  for (const [isConflict, message] of conflicts) if (isConflict) throw new UsageError(message);
+}
+
+async function runnerOptionsOf(options: CliOptions, terminal: Terminal): Promise<RunnerOptions> {
+  const endpoint = options.url === null ? null : requireEndpoint(options.url, options);
+  const credentials = endpoint?.key ?? credentialsOf(options);
+  if (options.socket !== null && credentials.tls !== null) throw new UsageError('a Unix socket cannot use TLS');
+  if (!options.noAuthWarning && credentials.password !== (process.env.REDISCLI_AUTH || null))
+    terminal.printError('Warning: other users can see a password on the command line. Use REDISCLI_AUTH or --askpass.');
+  const [, urlDatabase = '0'] = /^[^/]*\/\/(?:.*@)?[^/]*\/([^?]+)/s.exec(options.url ?? '') ?? [];
+  const { host, port } = endpoint?.address ?? { host: LOCALHOST, port: DEFAULT_STANDALONE_PORT };
+  return {
+    ...options,
+    address:
+      options.socket === null ? { host: options.host ?? host, port: options.port ?? port } : { path: options.socket },
+    credentials: options.askpass
+      ? { ...credentials, password: await readPassword(process.stdin, process.stderr) }
+      : credentials,
+    database: options.database ?? numberOf('the database in --url', urlDatabase, /^\d{1,9}$/),
+    resp3: options.resp3 ? 'required' : options.json && !options.resp2 ? 'preferred' : 'no',
+    format: formatOf(options, terminal),
+    intervalMs: options.intervalS * 1000,
+    showsRedirects: options.args.length === 0 && options.script === null,
+  };
+}
+
+function formatOf({ raw, noRaw, json, csv }: CliOptions, terminal: Terminal): OutputFormat {
+  if (json || csv) return json ? 'json' : 'csv';
+  return noRaw || (terminal.isTTY && !raw) ? 'terminal' : 'raw';
+}
+
+async function commandOf({ args, script, lastArgFromStdin }: CliOptions): Promise<Buffer[]> {
+  const last = lastArgFromStdin ? [await buffer(process.stdin)] : [];
+  const bytesOf = (words: readonly string[]) => words.map((word) => Buffer.from(word));
+  if (script === null) return [...bytesOf(args), ...last];
+  const keyCount = args.includes(',') ? args.indexOf(',') : args.length;
+  const source = withFile(script, () => readFileSync(script));
+  const code = source.toString('hex', 0, 3) === 'efbbbf' ? source.subarray(3) : source;
+  return [Buffer.from('EVAL'), code, ...bytesOf([String(keyCount), ...args.toSpliced(keyCount, 1)]), ...last];
+}
+
+async function runCli(options: CliOptions, terminal: Terminal): Promise<number> {
+  checkCombination(options);
+  const runner = new CommandRunner(await runnerOptionsOf(options, terminal), terminal);
+  const { pattern, count } = options;
+  try {
+    if (options.scan)
+      return await runScan(runner, [
+        ...(pattern === null ? [] : ['MATCH', pattern]),
+        ...(count ? ['COUNT', `${count}`] : []),
+      ]);
+    if (options.pipe)
+      return await runPipe(runner, process.stdin, options.pipeTimeoutS).finally(() => process.stdin.destroy());
+    const command = await commandOf(options);
+    if (command.length > 0) return (await runner.run(command, options.times)) ? 0 : 1;
+    if (!process.stdin.isTTY) return await runScript(runner, process.stdin);
+    const streams = { input: process.stdin, output: terminal.isTTY ? process.stdout : process.stderr };
+    return await runPrompt(runner, new LineEditor(streams, terminal, new History(process.env), () => runner.docs));
+  } finally {
+    runner.session.disconnect();
+  }
+}

@@ -1,0 +1,114 @@
+/** Runs the commands of `sextet cli` and prints their replies. */
+import { ClientSession, commandNameOf, type SessionOptions } from '../../tools/client/client-session.js';
+import { CommandDocs } from '../../tools/client/command-docs.js';
+import { formatReply, type OutputFormat } from '../../tools/client/format-reply.js';
+import { ConnectionLostError } from '../../tools/client/reply-stream.js';
+import { UserError } from '../../tools/user-error.js';
+import { pause } from '../../tools/wait.js';
+import type { Terminal } from '../terminal.js';
+
+export interface RunnerOptions extends SessionOptions {
+  readonly format: OutputFormat;
+  /** The pause between repetitions of a command. */
+  readonly intervalMs: number;
+  /** If true, an error reply goes to stderr and ends the repetitions. */
+  readonly failsOnError: boolean;
+  readonly showsRedirects: boolean;
+}
+
+/** After these commands the server keeps sending messages. */
+const STREAMING_COMMANDS = ['monitor', 'subscribe', 'psubscribe', 'ssubscribe'];
+
+const GENERAL_HELP = `Type a command, or one of:
+  help <command>        the syntax of a command
+  help @<group>         the commands of a group, such as @list
+  <n> <command>         run a command n times
+  connect <host> <port> switch to another server
+  clear, quit
+Tab completes commands and keywords.`;
+
+export class CommandRunner {
+  readonly session: ClientSession;
+  docs = new CommandDocs();
+  private isInterrupted = false;
+
+  constructor(
+    readonly options: RunnerOptions,
+    readonly terminal: Terminal,
+  ) {
+    this.session = new ClientSession(options, {
+      onPush: (push) => {
+        // A push in a pipe could be mistaken for the reply.
+        if (options.format === 'terminal') terminal.writeBytes(formatReply(push, 'terminal'));
+      },
+      onRedirect: (slot, to) => {
+        if (options.showsRedirects) terminal.print(`-> Redirected to slot [${slot}] located at ${to}`);
+      },
+      onWarning: (text) => terminal.printError(text),
+    });
+  }
+
+  /** Runs a command `times` times, or forever if that is negative. Returns false if it failed under `failsOnError`. */
+  async run(args: readonly Buffer[], times: number): Promise<boolean> {
+    const name = commandNameOf(args);
+    if (name === 'sync' || name === 'psync') throw new UserError('sextet cli cannot act as a replica');
+    if (name === 'help' || name === '?') await this.printHelp(args.slice(1).join(' '));
+    this.isInterrupted = false;
+    try {
+      for (let done = 0; done !== times && name !== 'help' && name !== '?'; done++) {
+        if (done > 0 && this.options.intervalMs > 0) await pause(this.options.intervalMs);
+        if (this.isInterrupted || this.terminal.isStdoutClosed) break;
+        if (!(await this.runOnce(name, args))) return false;
+      }
+    } catch (error) {
+      if (!(error instanceof ConnectionLostError)) throw error;
+      this.session.disconnect();
+      if (name !== 'shutdown' && !this.isInterrupted) throw error;
+    }
+    return true;
+  }
+
+  /** Abandons the running command by closing its connection. */
+  interrupt(): void {
+    this.isInterrupted = true;
+    this.session.disconnect();
+  }
+
+  private async runOnce(name: string, args: readonly Buffer[]): Promise<boolean> {
+    const { session, terminal } = this;
+    const { format, failsOnError } = this.options;
+    const reply = await session.call(args);
+    if (reply.type === 'error' && failsOnError) {
+      terminal.printError(reply.bytes.toString());
+      return false;
+    }
+    const isStreaming = STREAMING_COMMANDS.includes(name) && reply.type !== 'error' && !session.isInTransaction;
+    if (isStreaming && name !== 'monitor' && format === 'terminal')
+      terminal.print('Reading messages... (press Ctrl-C to quit)');
+    terminal.writeBytes(formatReply(reply, format, args));
+    const stream = await (isStreaming ? session.connect() : null);
+    while (stream && !terminal.isStdoutClosed) terminal.writeBytes(formatReply(await stream.next(), format));
+    return true;
+  }
+
+  /** Asks the server for its command docs, unless they are known. This fails silently before AUTH and Redis 7. */
+  async loadDocs(): Promise<void> {
+    if (this.docs.commands.length > 0 || this.session.isInTransaction) return;
+    this.docs = new CommandDocs(await this.session.call(['COMMAND', 'DOCS']));
+  }
+
+  private async printHelp(topic: string): Promise<void> {
+    const { terminal } = this;
+    if (topic === '') return terminal.print(GENERAL_HELP);
+    await this.loadDocs();
+    const found = this.docs.find(topic);
+    if (found.length === 0) return terminal.print(`The server has no documentation for ${topic}.`);
+    for (const { name, params, summary, since, group } of found) {
+      const syntax = params.map((param) => param.syntax).join(' ');
+      terminal.print(`\n  ${terminal.paint('bold', name)} ${terminal.paint('dim', syntax)}`.trimEnd());
+      for (const [label, text] of Object.entries({ summary, since, group }))
+        terminal.print(`  ${terminal.paint('yellow', `${label}:`)} ${text}`);
+    }
+    terminal.print();
+  }
+}

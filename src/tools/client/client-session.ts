@@ -1,0 +1,152 @@
+/**
+ * The connection of `sextet cli`. It follows cluster redirections, and restores the user, the database and the protocol
+ * on each new connection. A command whose reply was lost is never sent again.
+ */
+import type { Credentials } from '../doctor/connect.js';
+import { UserError } from '../user-error.js';
+import { ConnectionLostError, labelOf, ReplyStream, type ServerAddress } from './reply-stream.js';
+import type { TypedReply } from './typed-reply.js';
+
+export interface SessionOptions {
+  readonly address: ServerAddress;
+  readonly credentials: Credentials;
+  readonly database: number;
+  /** `'preferred'` stays with RESP2 if the server refuses HELLO 3. */
+  readonly resp3: 'no' | 'preferred' | 'required';
+  readonly followsRedirects: boolean;
+}
+
+export interface SessionListener {
+  onPush(push: TypedReply): void;
+  onRedirect(slot: string, to: string): void;
+  onWarning(text: string): void;
+}
+
+type Args = readonly (string | Buffer)[];
+
+const MAX_REDIRECTS = 16;
+/** In RESP3, the reply to these commands is a push. */
+const SUBSCRIPTION_COMMAND = /^[ps]?(un)?subscribe$/;
+
+export function commandNameOf([name = '']: Args): string {
+  return name.slice(0, 32).toString().toLowerCase();
+}
+
+export class ClientSession {
+  address: ServerAddress;
+  database: number;
+  /** The database that MULTI started in, or null outside a transaction. */
+  private databaseBeforeMulti: number | null = null;
+  private login: Args | null;
+  private resp3: SessionOptions['resp3'];
+  private current: ReplyStream | null = null;
+
+  constructor(
+    private readonly options: SessionOptions,
+    private readonly listener: SessionListener,
+  ) {
+    const { user, password } = options.credentials;
+    this.address = options.address;
+    this.database = options.database;
+    this.resp3 = options.resp3;
+    this.login = user === null ? (password === null ? null : [password]) : [user, password ?? ''];
+  }
+
+  get isConnected(): boolean {
+    return this.current?.isOpen === true;
+  }
+
+  get isInTransaction(): boolean {
+    return this.databaseBeforeMulti !== null;
+  }
+
+  /** Returns the open connection, or opens one. */
+  async connect(): Promise<ReplyStream> {
+    if (this.current?.isOpen) return this.current;
+    if (this.isInTransaction) {
+      this.disconnect();
+      throw new ConnectionLostError('The connection was lost, and the transaction with it');
+    }
+    const stream = await ReplyStream.open(this.address, this.options.credentials.tls);
+    this.current = stream;
+    try {
+      if (this.login) await this.prepare(stream, 'AUTH', this.login);
+      if (this.database !== 0) await this.prepare(stream, 'SELECT', [String(this.database)]);
+      if (this.resp3 !== 'no') await this.prepare(stream, 'HELLO', ['3']);
+      return stream;
+    } catch (error) {
+      this.disconnect();
+      throw error;
+    }
+  }
+
+  private async prepare(stream: ReplyStream, name: string, args: Args): Promise<void> {
+    const { type, bytes } = await this.request(stream, [name, ...args]);
+    if (type !== 'error') return;
+    const message = `${name} failed: ${bytes.toString().replace(/, with args beginning with: .*/s, '')}`;
+    // Commands must not run in another database than the one that was asked for.
+    if (name === 'SELECT' || (name === 'HELLO' && this.resp3 === 'required')) throw new UserError(message);
+    this.listener.onWarning(message);
+  }
+
+  disconnect(): void {
+    this.current?.close();
+    this.current = null;
+    this.database = this.databaseBeforeMulti ?? this.database;
+    this.databaseBeforeMulti = null;
+  }
+
+  moveTo(address: ServerAddress): void {
+    this.disconnect();
+    this.address = address;
+  }
+
+  /** Sends a command and returns its reply. */
+  async call(args: Args): Promise<TypedReply> {
+    let isAsking = false;
+    for (let redirects = 0; ; redirects++) {
+      const stream = await this.connect();
+      if (isAsking) await this.request(stream, ['ASKING']);
+      const reply = await this.request(stream, args);
+      const [, kind, slot = '', host = '', port] =
+        (reply.type === 'error' && /^(MOVED|ASK) (\d+) (.*):(\d+)$/.exec(reply.bytes.toString())) || [];
+      // Following a redirection inside MULTI would execute the command outside the transaction.
+      const follows = this.options.followsRedirects && !this.isInTransaction && commandNameOf(args) !== 'exec';
+      if (kind === undefined || !follows || redirects === MAX_REDIRECTS) {
+        this.track(args, reply);
+        return reply;
+      }
+      this.moveTo({ host: host || ('host' in this.address ? this.address.host : 'localhost'), port: Number(port) });
+      this.listener.onRedirect(slot, labelOf(this.address));
+      isAsking = kind === 'ASK';
+    }
+  }
+
+  private async request(stream: ReplyStream, args: Args): Promise<TypedReply> {
+    stream.send(args);
+    for (;;) {
+      const reply = await stream.next();
+      if (reply.type !== 'push' || SUBSCRIPTION_COMMAND.test(commandNameOf(args))) return reply;
+      this.listener.onPush(reply);
+    }
+  }
+
+  /** Records what a command changed about the connection. */
+  private track(args: Args, { type }: TypedReply): void {
+    const name = commandNameOf(args);
+    if (name === 'exec' || (name === 'discard' && type !== 'error')) {
+      if (type !== 'array') this.database = this.databaseBeforeMulti ?? this.database;
+      this.databaseBeforeMulti = null;
+    }
+    if (type === 'error') return;
+    if (name === 'multi') this.databaseBeforeMulti = this.database;
+    if (name === 'select') this.database = Number(args[1]);
+    if (name === 'auth') this.login = args.slice(1);
+    if (name === 'hello' && args.length > 1) {
+      this.resp3 = String(args[1]) === '3' ? 'required' : 'no';
+      const auth = args.findIndex((arg) => commandNameOf([arg]) === 'auth');
+      if (auth > 0) this.login = args.slice(auth + 1, auth + 3);
+    }
+    if (name === 'reset') [this.database, this.databaseBeforeMulti, this.login, this.resp3] = [0, null, null, 'no'];
+  }
+}

@@ -1,0 +1,104 @@
+/**
+ * Formats replies byte for byte as redis-cli 7.0 does.
+ *
+ *    terminal            raw      csv          json
+ *    1) "a"              a        "a",7,NULL   ["a",7,null]
+ *    2) (integer) 7      7
+ *    3) (nil)
+ *
+ * The formatters work on latin1 strings, in which each character is one byte.
+ */
+import { quote } from '../../base/quoting.js';
+import { pairsOf, type TypedReply } from './typed-reply.js';
+
+export type OutputFormat = 'terminal' | 'raw' | 'csv' | 'json';
+
+/** The commands whose reply is a text for people, and is printed unchanged in every format. */
+const TEXT_COMMANDS = new Set(
+  (
+    'info,lolwut,debug htstats,debug htstats-key,debug client-eviction,memory malloc-stats,memory doctor,' +
+    'cluster nodes,cluster info,client list,client info,latency graph,latency doctor,proxy info'
+  ).split(','),
+);
+
+/** `command` is the request that the reply belongs to, or empty for a message. */
+export function formatReply(reply: TypedReply, format: OutputFormat, command: readonly Buffer[] = []): Buffer {
+  const [name = '', subcommand] = command.slice(0, 2).map((word) => word.toString('latin1', 0, 32).toLowerCase());
+  if (TEXT_COMMANDS.has(name) || TEXT_COMMANDS.has(`${name} ${subcommand}`)) return Buffer.from(raw(reply), 'latin1');
+  // A string can be longer than the longest JavaScript string.
+  if (format === 'raw' && reply.type === 'string') return Buffer.concat([reply.bytes, Buffer.from('\n')]);
+  return Buffer.from(`${FORMATTERS[format](reply)}\n`, 'latin1');
+}
+
+const FORMATTERS: Record<OutputFormat, (reply: TypedReply) => string> = {
+  terminal: (reply) => invalidation(reply) ?? forTerminal(reply, ''),
+  raw,
+  csv,
+  json,
+};
+
+function textOf({ bytes }: TypedReply): string {
+  return bytes.toString('latin1');
+}
+
+function invalidation({ type, items }: TypedReply): string | null {
+  const [kind, keys] = items ?? [];
+  if (type !== 'push' || !keys?.items || kind?.bytes.toString() !== 'invalidate') return null;
+  return `-> invalidate: ${keys.items.map((key) => `'${textOf(key)}'`).join(', ')}`;
+}
+
+function forTerminal(reply: TypedReply, indent: string): string {
+  const { type, items } = reply;
+  if (items?.length === 0) return `(empty ${type === 'map' ? 'hash' : type})`;
+  if (items) return numbered(reply, items, indent);
+  if (type === 'null') return '(nil)';
+  if (type === 'string') return quote(reply.bytes);
+  if (type === 'boolean') return `(${textOf(reply)})`;
+  return type === 'status' || type === 'verbatim' ? textOf(reply) : `(${type}) ${textOf(reply)}`;
+}
+
+/** The first line is not indented, because it follows the number of the enclosing element. */
+function numbered(reply: TypedReply, items: readonly TypedReply[], indent: string): string {
+  const isMap = reply.type === 'map';
+  const width = String(isMap ? items.length / 2 : items.length).length;
+  const inner = indent + ' '.repeat(width + 2);
+  const entryOf = ([key, value]: readonly [TypedReply, TypedReply]) =>
+    `${forTerminal(key, inner)} => ${isMultiline(value) ? `\n${inner}` : ''}${forTerminal(value, inner)}`;
+  const entries = isMap ? pairsOf(reply).map(entryOf) : items.map((item) => forTerminal(item, inner));
+  const mark = isMap ? '#' : reply.type === 'set' ? '~' : ')';
+  return entries.map((entry, i) => `${String(i + 1).padStart(width)}${mark} ${entry}`).join(`\n${indent}`);
+}
+
+function isMultiline({ type, items }: TypedReply): boolean {
+  const last = items?.at(-1);
+  return last !== undefined && ((items?.length ?? 0) > (type === 'map' ? 2 : 1) || isMultiline(last));
+}
+
+function raw(reply: TypedReply): string {
+  if (reply.type === 'map')
+    return pairsOf(reply)
+      .map((pair) => pair.map(raw).join(' '))
+      .join('\n');
+  if (reply.items) return reply.items.map(raw).join('\n');
+  if (reply.type === 'boolean') return `(${textOf(reply)})`;
+  return reply.type === 'error' ? `${textOf(reply)}\n` : textOf(reply);
+}
+
+function isText({ type }: TypedReply): boolean {
+  return type === 'string' || type === 'status' || type === 'verbatim' || type === 'error';
+}
+
+function csv(reply: TypedReply): string {
+  if (reply.items) return reply.items.map(csv).join(',');
+  if (reply.type === 'null') return 'NULL';
+  return `${reply.type === 'error' ? 'ERROR,' : ''}${isText(reply) ? quote(reply.bytes) : textOf(reply)}`;
+}
+
+function json(reply: TypedReply): string {
+  const memberOf = ([key, value]: readonly [TypedReply, TypedReply]) =>
+    `${isText(key) ? json(key) : JSON.stringify(json(key))}:${json(value)}`;
+  if (reply.type === 'map') return `{${pairsOf(reply).map(memberOf).join(',')}}`;
+  if (reply.items) return `[${reply.items.map(json).join(',')}]`;
+  if (reply.type === 'null') return 'null';
+  return `${reply.type === 'error' ? 'error:' : ''}${isText(reply) ? JSON.stringify(textOf(reply)) : textOf(reply)}`;
+}

@@ -1,0 +1,76 @@
+/** Tests the hints, completion and history of the `sextet cli` prompt. */
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
+import { expect, onTestFinished, test } from 'vitest';
+import { History, isSensitive } from '../../../src/cli/client/history.js';
+import { LineEditor } from '../../../src/cli/client/line-editor.js';
+import { Terminal } from '../../../src/cli/terminal.js';
+import { CommandDocs } from '../../../src/tools/client/command-docs.js';
+import { createTypedParser } from '../../../src/tools/client/typed-reply.js';
+
+const parsed = createTypedParser().parse(readFileSync(new URL('../../golden/cli/command-docs.resp', import.meta.url)));
+const docs = new CommandDocs(parsed.kind === 'reply' ? parsed.value : undefined);
+
+const EXPIRY = '[EX seconds|PX milliseconds|EXAT unix-time-seconds|PXAT unix-time-milliseconds|KEEPTTL]';
+
+// biome-ignore format: a table
+test.each([
+  ['set',             `key value [NX|XX] [GET] ${EXPIRY}`],
+  ['SET k v',         `[NX|XX] [GET] ${EXPIRY}`],
+  ['set nx v px 5',   '[NX|XX] [GET]'],
+  ['mset a 1',        'key value [key value ...]'],
+  ['config get',      'parameter [parameter ...]'],
+  ['config',          ''],
+  ['unknown',         ''],
+])('the hint after "%s" is "%s"', (line, hint) => {
+  expect(docs.hint(line.split(' '))).toBe(hint);
+});
+
+// biome-ignore format: a table
+test.each([
+  ['ms',          ['mset']],
+  ['CONFIG RE',   ['RESETSTAT', 'REWRITE']],
+  ['set k v ex',  ['ex', 'exat']],
+  ['help @st',    ['@string']],
+  ['help config g', ['get']],
+])('"%s" completes to %j', (line, matches) => {
+  const words = line.split(' ');
+  expect(docs.complete(words.slice(0, -1), words.at(-1)!)).toEqual(matches);
+});
+
+test('commands that can hold a password are sensitive', () => {
+  const lines = [
+    ' "AUTH" x',
+    '2 acl  setuser a >b',
+    'hello 3 auth a b',
+    'config set hz 1 requirepass x',
+    'migrate h 1 k 0 1 AUTH2 u p',
+  ];
+  expect(lines.filter((line) => !isSensitive(line))).toEqual([]);
+  expect(['get auth', 'hello 3', 'config set hz 1'].filter(isSensitive)).toEqual([]);
+});
+
+test('the prompt shows a hint, and the next session recalls the last line that has no password', async () => {
+  const dir = mkdtempSync(join(tmpdir(), 'sextet-history-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const history = new History({ SEXTET_HISTFILE: join(dir, 'history') });
+  const session = async (...keys: string[]) => {
+    const [input, output] = [new PassThrough(), new PassThrough()];
+    const editor = new LineEditor({ input, output }, new Terminal(output, output, {}), history, () => docs);
+    const lines = [];
+    for (const typed of keys) {
+      const reading = editor.read('> ');
+      input.write(typed);
+      lines.push(await reading);
+    }
+    editor.close();
+    return { lines, screen: String(output.read()) };
+  };
+  const first = await session('mset a 1\r', 'auth secret\r', '\x03');
+  expect(first.lines).toEqual(['mset a 1', 'auth secret', null]);
+  expect(first.screen).toContain('t key value [key value ...]\x1b[26D\x1b[K');
+  expect(history.load()).toEqual(['mset a 1']);
+  if (process.env.TERM !== 'dumb') expect((await session('\x1b[A\r')).lines).toEqual(['mset a 1']);
+});
