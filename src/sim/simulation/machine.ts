@@ -89,7 +89,7 @@ export class Machine implements Site {
     this.sim.network.addSite(address, this);
   }
 
-  private start(instance: Instance): void {
+  protected start(instance: Instance): void {
     const conf = [`port ${this.port}`, 'cluster-enabled yes', 'protected-mode no', 'save ""', ...this.conf];
     const file = Buffer.from(conf.join('\n'));
     const line = parseCommandLine(

@@ -5,25 +5,27 @@
  * As with a real socket, bytes are copied into the shared read buffer before `received` is called. `console()` creates
  * a connection that bypasses the network, for commands that run on the machine itself.
  */
-import type { Client } from '../../node/client.js';
-import type { Connection } from '../../node/connections/base-client.js';
+import type { BaseClient, Connection } from '../../node/connections/base-client.js';
+import type { RespServer } from '../../node/connections/resp-server.js';
 import type { Node } from '../../node/node.js';
 import { encodeRequest } from '../../resp/reply-reader.js';
 import type { Endpoint } from './endpoint.js';
 import type { Machine } from './machine.js';
 import type { EndpointEvents } from './network.js';
 
+type AnyServer = RespServer<BaseClient, unknown>;
+
 export class ServerConnection implements Connection {
   readonly kind = 'tcp';
   readonly descriptor = 9;
   readonly remote: string;
   readonly local: string;
-  private client: Client | null = null;
+  private client: BaseClient | null = null;
   private isOpen = true;
   private readonly replies: Buffer[] = [];
 
   private constructor(
-    private readonly node: Node,
+    private readonly node: AnyServer,
     private readonly end_: Endpoint | null,
   ) {
     this.remote = end_ === null ? '127.0.0.1:40000' : `${end_.remoteHost}:${end_.remotePort}`;
@@ -32,18 +34,23 @@ export class ServerConnection implements Connection {
 
   /** Accepts a network connection. Returns null if the node rejects it. */
   static accept(end: Endpoint, machine: Machine, node: Node): EndpointEvents | null {
+    return ServerConnection.acceptOn(end, node, (run) => machine.sim.onRequest(machine, node, end, run));
+  }
+
+  /** Like `accept`, for any kind of server. `around` wraps the handling of each chunk of requests. */
+  static acceptOn(end: Endpoint, node: AnyServer, around: (run: () => void) => void): EndpointEvents | null {
     const connection = new ServerConnection(node, end);
     connection.client = node.accept(connection);
     if (connection.client === null) return null;
     return {
       onUp: () => {},
-      onBytes: (bytes) => machine.sim.onRequest(machine, node, end, () => connection.receive(bytes)),
+      onBytes: (bytes) => around(() => connection.receive(bytes)),
       onEnd: () => connection.client !== null && node.ended(connection.client),
       onDown: () => connection.client !== null && node.gone(connection.client),
     };
   }
 
-  static console(node: Node): ServerConnection {
+  static console(node: AnyServer): ServerConnection {
     const connection = new ServerConnection(node, null);
     connection.client = node.accept(connection);
     return connection;
