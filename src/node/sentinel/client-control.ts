@@ -40,7 +40,9 @@ export class ClientPause<C extends BaseClient> implements ClientControlApi {
 
   /** Postpones the client's command, which has these flags, if the pause covers it. */
   postpones(client: C, flags: number): boolean {
-    if (this.current === null || (this.current.kind === 'writes' && (flags & FLAG.MAY_REPLICATE) === 0)) return false;
+    const { current } = this;
+    if (current === null || this.host.monotonicMs() >= current.untilMs) return false;
+    if (current.kind === 'writes' && (flags & FLAG.MAY_REPLICATE) === 0) return false;
     client.waiting = client.postponed = true;
     this.postponed.add(client);
     return true;

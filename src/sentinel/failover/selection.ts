@@ -24,7 +24,9 @@ export function judgeReplica({ now, periods }: Context, replica: Replica): Repli
   if (!isConnected(replica)) return { isEligible: false, why: 'disconnected' };
   if (priority === 0) return { isEligible: false, why: 'priority-zero' };
   if (info === null) return { isEligible: false, why: 'no-info' };
-  const primaryDownMs = primary.downAt === null ? 0 : now - primary.downAt;
+  // Redis counts from +sdown. TILT mode delays that, after which every replica would seem to have lost its link early.
+  const failedAt = primary.link.lastValidReplyAt + primary.options['down-after-milliseconds'];
+  const primaryDownMs = primary.downAt === null ? 0 : now - Math.min(primary.downAt, failedAt);
   const limits = [
     ['silent', now - replica.link.lastValidReplyAt, periods['ping-period'] * 5],
     [

@@ -1,0 +1,194 @@
+/** A sentinel's commands and file, compared with those recorded from redis-sentinel (test/golden/sentinel). */
+import { readFileSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import { FileError } from '../../src/base/host.js';
+import { inMemoryEnv } from '../../src/node/config/env.js';
+import { parseSentinelCommandLine } from '../../src/node/sentinel/config-file.js';
+import { type SentinelClient, SentinelServer } from '../../src/node/sentinel/server.js';
+import { TestConnection, TestHost } from '../support/test-node.js';
+
+const RECORDED: {
+  file: string[];
+  replies: [command: string, reply: string][];
+  rewritten: string[];
+  badFiles: { lines: string[]; stderr: string }[];
+} = JSON.parse(readFileSync(new URL('../golden/sentinel/recorded.json', import.meta.url), 'utf8'));
+const PATH = '/sentinel.conf';
+const MONITOR = 'sentinel monitor m 127.0.0.1 0 2';
+const A = 'a'.repeat(40);
+
+function load(contents: readonly string[] | Buffer, ...options: string[]) {
+  const host = new TestHost();
+  host.files.write(PATH, Buffer.isBuffer(contents) ? contents : Buffer.from(`${contents.join('\n')}\n`));
+  const line = parseSentinelCommandLine(
+    [PATH, ...options],
+    inMemoryEnv((path) => host.files.read(path)),
+  );
+  if (!line.ok || !line.run) throw new Error(line.ok ? line.print : line.stderr);
+  const lookups: ((ips: string[]) => void)[] = [];
+  const node = new SentinelServer(host, line.config, {
+    resolve: (_name, done) => void lookups.push(done),
+    isExecutable: (path) => path !== '/missing',
+    spawn: () => expect.unreachable(),
+  });
+  let count = 0;
+  const connect = (): TestConnection<SentinelClient> => {
+    const connection = new TestConnection({ node, host }, `127.0.0.1:${50_000 + count}`, count++);
+    connection.client = node.accept(connection);
+    return connection;
+  };
+  const file = (): string[] => Buffer.from(host.files.read(PATH)!).toString('latin1').split('\n');
+  return { host, node, connect, file, lookups };
+}
+
+function start(contents: readonly string[] | Buffer, ...options: string[]) {
+  const loaded = load(contents, ...options);
+  expect(loaded.node.loadFailure).toBeNull();
+  loaded.node.start();
+  return { ...loaded, client: loaded.connect() };
+}
+
+/** Masks the durations and the client ID, which differ from run to run. */
+function masked(reply: string): string {
+  return reply.replace(/(last-[a-z-]+|role-reported-time)\r\n\$\d+\r\n\d+/g, '$1').replace(/id\r\n:\d+/, 'id');
+}
+
+describe('compared with redis-sentinel', () => {
+  test('the replies are the same, and so are the lines of the rewritten file', () => {
+    const { client, file } = start(RECORDED.file);
+    for (const [command, reply] of RECORDED.replies)
+      expect.soft(masked(client.cmd(command)), command).toBe(masked(reply));
+    // Redis writes a user's rules in the order of a hash table.
+    const inOrder = (line: string): string => (line.startsWith('user') ? line.split(' ').sort().join() : line);
+    const state = (lines: string[]): string[] => lines.filter((line) => /^(sentinel|user|#)/.test(line)).map(inOrder);
+    expect(state(file()).sort()).toEqual(state(RECORDED.rewritten).sort());
+    expect(file().slice(0, RECORDED.file.length)).toEqual(RECORDED.rewritten.slice(0, RECORDED.file.length));
+  });
+
+  test('a file that redis-sentinel wrote is loaded, and its sentinel lines are written back unchanged', () => {
+    const { client, file } = start(RECORDED.rewritten);
+    expect(client.cmd('SENTINEL FLUSHCONFIG')).toBe('+OK\r\n');
+    const own = (lines: string[]): string[] => lines.filter((line) => line.startsWith('sentinel'));
+    expect(own(file())).toEqual(own(RECORDED.rewritten));
+  });
+
+  test.each(RECORDED.badFiles)('the line $lines.1 is refused with the same report', ({ lines, stderr }) => {
+    expect(stderr).toContain('at line 2');
+    expect(load(lines).node.loadFailure?.stderr.slice(0, stderr.length)).toBe(stderr);
+  });
+});
+
+describe('the file', () => {
+  test.each([
+    ['sentinel monitor n redis 0 1', "Host names need the line 'sentinel resolve-hostnames yes'."],
+    ['sentinel monitor n 127.0.0.1 port 1', 'Invalid port number.'],
+    ['sentinel parallel-syncs m many', 'The value of parallel-syncs must be an integer.'],
+    ['sentinel current-epoch -1', 'The epoch must be a non-negative 64-bit integer.'],
+  ])('%s is refused with its reason', (line, reason) => {
+    expect(load([MONITOR, line]).node.loadFailure?.stderr).toContain(reason);
+  });
+
+  test('may have a byte order mark and CRLF line ends', () => {
+    const { client } = start(Buffer.from(`\ufeff${MONITOR}\r\nsentinel failover-timeout m 5\r\n`, 'utf16le'));
+    expect(client.cmd('SENTINEL MASTER m')).toContain('failover-timeout\r\n$1\r\n5\r\n');
+  });
+
+  test('keeps names and passwords with spaces, quotes and line breaks', () => {
+    const first = start([]);
+    const [name, password] = ['my "primary"', 'a b\nsentinel nope'];
+    expect(first.client.run('SENTINEL', 'MONITOR', name, '127.0.0.1', '0', '1')).toBe('+OK\r\n');
+    expect(first.client.run('SENTINEL', 'SET', name, 'auth-pass', password)).toBe('+OK\r\n');
+    expect(start(first.file()).node.core.state.primaries.get(name)?.options['auth-pass']).toBe(password);
+  });
+
+  test('an old known-slave line is replaced, not repeated', () => {
+    const { file } = start([MONITOR, 'sentinel known-slave m 127.0.0.2 0']);
+    expect(file().filter((line) => line.includes('known-'))).toEqual(['sentinel known-replica m 127.0.0.2 0']);
+  });
+
+  test('options on the command line may follow --sentinel, and may be sentinel lines', () => {
+    const { node } = start([], '--sentinel', '--port', '5000', '--sentinel', 'announce-port', '7');
+    expect([node.config.port, node.core.state.globals['announce-port']]).toEqual([5000, 7]);
+    expect(start([]).node.config).toMatchObject({ port: 26_379, protectedMode: false });
+  });
+
+  test('is overwritten in place if it cannot be replaced, as when it is mounted into a container', () => {
+    const { host, client, file } = start([MONITOR]);
+    host.files.rename = () => {
+      throw new FileError('EBUSY', 'Device or resource busy');
+    };
+    expect(client.cmd(`SENTINEL IS-MASTER-DOWN-BY-ADDR 127.0.0.1 0 1 ${A}`)).toContain(A);
+    expect(file()).toContain('sentinel leader-epoch m 1');
+  });
+});
+
+describe('commands', () => {
+  test.each([
+    ['PRIMARY m', 'MASTER m'],
+    ['PRIMARIES', 'MASTERS'],
+    ['GET-PRIMARY-ADDR-BY-NAME m', 'GET-MASTER-ADDR-BY-NAME m'],
+    ['IS-PRIMARY-DOWN-BY-ADDR 127.0.0.1 0 0 *', 'IS-MASTER-DOWN-BY-ADDR 127.0.0.1 0 0 *'],
+    ['SET m primary-reboot-down-after-period 5', 'SET m master-reboot-down-after-period 5'],
+  ])("Valkey's SENTINEL %s is the same as %s", (valkey, redis) => {
+    const { client } = start([MONITOR]);
+    expect(client.cmd(`SENTINEL ${valkey}`)).toBe(client.cmd(`SENTINEL ${redis}`));
+  });
+
+  test('events are published, without the password', () => {
+    const { client, connect } = start([MONITOR]);
+    const subscriber = connect();
+    subscriber.cmd('SUBSCRIBE +set');
+    client.cmd('SENTINEL SET m auth-pass secret');
+    expect(subscriber.take()).toContain('master m 127.0.0.1 0 auth-pass ******\r\n');
+  });
+
+  test('SENTINEL MONITOR with a host name blocks only its own client, whose replies stay in order', () => {
+    const { host, client, connect, lookups } = start(['sentinel resolve-hostnames yes']);
+    client.send(Buffer.from('SENTINEL MONITOR m db 0 1\r\nSENTINEL GET-MASTER-ADDR-BY-NAME m\r\n'));
+    expect([client.take(), connect().cmd('PING')]).toEqual(['', '+PONG\r\n']);
+    lookups[0]!(['::1', '127.0.0.7']);
+    host.advance(100);
+    expect(client.take()).toBe('+OK\r\n*2\r\n$9\r\n127.0.0.7\r\n$1\r\n0\r\n');
+    client.cmd('SENTINEL MONITOR n unknown 0 1');
+    lookups[1]!([]);
+    host.advance(100);
+    expect(client.take()).toBe('-ERR Invalid IP address or hostname specified\r\n');
+  });
+
+  test('CLIENT PAUSE postpones commands, and in WRITE mode only PUBLISH', () => {
+    const { host, client } = start([]);
+    client.cmd('CLIENT PAUSE 500 WRITE');
+    expect([client.cmd('PING'), client.cmd('PUBLISH __sentinel__:hello x')]).toEqual(['+PONG\r\n', '']);
+    host.advance(600);
+    expect(client.take()).toBe(':1\r\n');
+    client.cmd('CLIENT PAUSE 500');
+    expect(client.cmd('PING')).toBe('');
+    host.advance(600);
+    expect(client.take()).toBe('+PONG\r\n');
+  });
+
+  test('a user in the file may be limited to single subcommands', () => {
+    const { client } = start([MONITOR, 'user app on >pw +sentinel|get-master-addr-by-name']);
+    client.cmd('AUTH app pw');
+    expect(client.cmd('SENTINEL GET-MASTER-ADDR-BY-NAME m')).toMatch(/^\*2/);
+    expect(client.cmd('SENTINEL REMOVE m')).toMatch(/^-NOPERM/);
+  });
+
+  test.each([
+    '',
+    ',,,,m,,,',
+    `x,0,${A},1,m,y,0,1`,
+    `127.0.0.2,-1,${A},0,m,127.0.0.3,0,0`,
+    `127.0.0.2,0,${A},${'9'.repeat(30)},m,127.0.0.3,0,1`,
+  ])('the malformed hello "%s" changes neither the primary nor the sentinels', (message) => {
+    const { client } = start([MONITOR]);
+    expect(client.run('PUBLISH', '__sentinel__:hello', message)).toBe(':1\r\n');
+    expect(client.cmd('INFO sentinel')).toContain('address=127.0.0.1:0,slaves=0,sentinels=1');
+  });
+
+  test('SENTINEL HELP and COMMAND DOCS describe every subcommand', () => {
+    const { client } = start([]);
+    expect(client.cmd('SENTINEL HELP')).toContain('+FAILOVER <master-name> [COORDINATED | FORCE]\r\n');
+    expect(client.cmd('COMMAND DOCS')).toContain('sentinel|explain');
+  });
+});
