@@ -93,7 +93,7 @@ function renderEntry({ name, signature, description, defaultValue, example, memb
     code('ts', signature),
     description,
     defaultValue && `Default: \`${defaultValue}\``,
-    code('js', example),
+    code('ts', example),
     ...members.flatMap((member) => renderEntry(member, `${heading}#`)),
   ].filter(Boolean);
 }

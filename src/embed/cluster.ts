@@ -1,26 +1,38 @@
-/**
- * The base class of embedded clusters, for both in-process and subprocess nodes.
- *
- * No CLUSTER MEET is needed: each node starts with a nodes.conf that lists all nodes, as it would after a restart.
- */
+/** The base class of embedded clusters, for both in-process and subprocess nodes. */
 import { EventEmitter } from 'node:events';
 import type { Timer } from '../base/host.js';
-import { formatNodesConf, nodeWithoutLine } from '../gossip/nodes-conf.js';
-import type { SavedNode } from '../gossip/node-table.js';
 import type { Reply as RawReply } from '../resp/reply-reader.js';
 import { keySlot } from '../slots/key-slot.js';
-import { type Migration, type MigrationPlan, migrateSlots, openSlots } from '../slots/slot-migration.js';
 import { divideSlots } from '../slots/slot-set.js';
-import { fill } from './data.js';
+import { slotsIn } from '../tools/plan.js';
+import { within } from '../tools/wait.js';
+import { apiCall } from './calls.js';
+import { isInPlace, nodesConfOf, type Placement, placementOf, type TestClusterNode } from './cluster-node.js';
+import { reportOn, viewOf } from './cluster-report.js';
+import { checkCommand, type CommandArgs, executeAll, wireArguments } from './connection.js';
+import { commandsFor } from './data.js';
+import { bufferReply, decodeReply } from './decode-reply.js';
 import { SextetError } from './error.js';
-import { type SlotClaimer, EventPoller } from './event-poller.js';
-import type { Cluster, ClusterEvents, ClusterNode, ClusterOptions, Data, KeyType, Wanted } from './public.js';
+import { EventPoller } from './event-poller.js';
+import { moveSlots, startMovingSlots } from './migrate.js';
+import { ADD_NODE_RULES, commonOptionsOf, WAIT_RULES } from './options.js';
 import { freePorts } from './ports.js';
-import { keepAlive, isPortInUse, type CommandArg } from './server.js';
+import type * as api from './public.js';
+import { type AdvancedTime, isPortInUse, type NodeSnapshot, type TestServer } from './server.js';
+import { functionsCommand, restoreCommand } from './server-state.js';
+import { Snapshots } from './snapshots.js';
+import { checkArgument, checkOptions, DURATION, either, FUNCTION, KEY, oneOf } from './validate.js';
 
-const EVENTS: readonly (keyof ClusterEvents)[] = ['failover', 'moved', 'state'];
+type Key = string | Uint8Array;
+
+interface ClusterSnapshot<N extends TestClusterNode> extends AdvancedTime {
+  readonly layout: readonly (Placement<N> & NodeSnapshot)[];
+}
+
+const EVENTS: readonly (keyof api.ClusterEvents)[] = ['failover', 'moved', 'state'];
 const NODE_ID_LENGTH = 40;
 const MAX_ATTEMPTS = 3;
+const MAX_REDIRECTS = 5;
 /** The interval at which the nodes are polled. */
 const POLL_INTERVAL_MS = 100;
 /**
@@ -34,56 +46,31 @@ const SETTLE_TIMEOUT_MS = 60_000;
  * machine.
  */
 const FAILOVER_RETRY_MS = 6000;
-/** The maximum number of keys in one MIGRATE. */
-const MIGRATE_BATCH_SIZE = 100;
-const MIGRATE_TIMEOUT_MS = 60_000;
-const CLEAR_TIMEOUT_MS = 1000;
+/** How long to wait, in real time, for the replicas that may be unreachable. */
+const REPLICA_TIMEOUT_MS = 1000;
 
-/** The interface that `TestCluster` requires of its nodes. */
-export interface TestClusterNode extends SlotClaimer {
-  port: number;
-  busPort: number;
-  readonly isActive: boolean;
-  readonly primaryId: string | null;
-  rawCommand(...args: readonly CommandArg[]): Promise<RawReply>;
-  /**
-   * Returns this node's view of the cluster as a string that is equal on all nodes once they agree. Returns null if the
-   * node is not in state `ok`, is disconnected from its primary, or has not yet marked all of `downIds` as FAIL.
-   */
-  clusterView(downIds: readonly string[]): string | null;
-  /** Writes the node's nodes.conf. Must be called before `start`. */
-  writeNodesConf(nodesConf: string): void;
-  start(): Promise<void>;
-  clearDisturbances(): void;
-}
-
-/** The redis.conf lines that turn a server into a cluster node. */
-export function clusterLines({ busPort }: TestClusterNode): readonly string[] {
-  return ['cluster-enabled yes', `cluster-port ${busPort}`, 'repl-diskless-sync-delay 0'];
-}
-
-export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> implements Cluster {
-  abstract readonly nodes: readonly N[];
-  protected readonly ids: readonly string[];
-  private readonly primaries: number;
+export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> implements api.Cluster {
+  readonly nodes: N[] = [];
+  protected abstract readonly clock: AdvancedTime;
   private readonly listeners = new EventEmitter().setMaxListeners(0);
+  private readonly snapshots = new Snapshots<ClusterSnapshot<N>>();
   /** The event poller and its timer. Null until the first listener is added. */
   private polling: { poller: EventPoller; timer: Timer } | null = null;
 
   constructor(
     private readonly random: () => number,
-    options: ClusterOptions,
-  ) {
-    this.primaries = options.primaries ?? 3;
-    const count = this.primaries * (1 + (options.replicas ?? 0));
-    const hexDigit = (): string => Math.floor(random() * 16).toString(16);
-    this.ids = Array.from({ length: count }, () => Array.from({ length: NODE_ID_LENGTH }, hexDigit).join(''));
-  }
+    protected readonly options: api.ClusterOptions,
+  ) {}
 
-  abstract advance(ms: number): Promise<void>;
-  abstract partition(...groups: readonly (readonly ClusterNode[])[]): void;
-  abstract cut(from: ClusterNode, to: ClusterNode): void;
+  abstract partition(...groups: readonly (readonly api.ClusterNode[])[]): void;
+  abstract cut(from: api.ClusterNode, to: api.ClusterNode): void;
   abstract heal(): void;
+  protected abstract createNode(id: string): N;
+  /** Creates a standalone server with the same isolation as the nodes. */
+  protected abstract createServer(options: api.ServerOptions): TestServer;
+  /** False if a partition or cut keeps `from` from connecting to `to`. */
+  protected abstract canConnect(from: N, to: N): boolean;
+  protected abstract advanceClock(ms: number): Promise<void>;
   /** The current time on the nodes' clock. */
   protected abstract nowMs(): number;
   /** Waits for `ms` milliseconds on the nodes' clock, then refreshes each node's state. */
@@ -91,49 +78,84 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   /** Calls `poll` every `ms` milliseconds on the nodes' clock, and keeps each node's state up to date. */
   protected abstract pollEvery(ms: number, poll: () => void): Timer;
 
+  // ── starting and stopping ─────────────────────────────────────────────────
+
   /** Starts the cluster. Retries with different ports if another process takes one of them before the node binds it. */
   async start(): Promise<void> {
+    const { primaries = 3, replicas = 0, port = 0, rdb } = this.options;
+    const nodes = Array.from({ length: primaries * (1 + replicas) }, () => this.newNode());
+    const layout = nodes.map((node, i) => ({
+      node,
+      primaryId: i < primaries ? null : nodes[i % primaries]!.id,
+      slots: divideSlots(primaries).slice(i, i + 1),
+    }));
     for (let attempt = 1; ; attempt++) {
-      const failures = await this.startNodes();
-      if (failures.length === 0) return keepAlive(this.untilSettled(STARTUP_POLL_INTERVAL_MS));
-      await this.close();
-      if (attempt === MAX_ATTEMPTS || !failures.every(isPortInUse)) throw failures[0];
+      await this.assignPorts(nodes, port);
+      try {
+        await this.startLayout(layout);
+        break;
+      } catch (error) {
+        if (attempt === MAX_ATTEMPTS || !isPortInUse(error)) throw error;
+        await Promise.all(nodes.map((node) => node.wipe()));
+      }
+    }
+    this.clock.advancedMs = 0;
+    if (rdb !== undefined) await this.loadRdb();
+  }
+
+  private newNode(): N {
+    const hexDigit = (): string => Math.floor(this.random() * 16).toString(16);
+    return this.createNode(Array.from({ length: NODE_ID_LENGTH }, hexDigit).join(''));
+  }
+
+  /** The client ports are consecutive from `firstPort`, unless that is 0. All other ports are free ones. */
+  private async assignPorts(nodes: readonly N[], firstPort: number): Promise<void> {
+    const fixed = firstPort === 0 ? [] : nodes.map((_, i) => firstPort + i);
+    const members = this.nodes.filter((node) => !nodes.includes(node));
+    const reserved = [...fixed, ...members.flatMap(({ port, busPort }) => [port, busPort])];
+    const free = await freePorts(2 * nodes.length, this.random, reserved);
+    for (const [i, node] of nodes.entries()) {
+      [node.port = 0, node.busPort = 0] = free.splice(0, 2);
+      node.port = fixed[i] ?? node.port;
     }
   }
 
-  /** Starts all nodes on free ports. Returns the errors of the nodes that failed to start. */
-  private async startNodes(): Promise<unknown[]> {
-    const ports = await freePorts(2 * this.nodes.length, this.random);
-    for (const node of this.nodes) [node.port = 0, node.busPort = 0] = ports.splice(0, 2);
-    for (const node of this.nodes) node.writeNodesConf(this.nodesConfOf(node));
-    const starts = await Promise.allSettled(this.nodes.map((node) => node.start()));
-    return starts.flatMap((start) => (start.status === 'rejected' ? [start.reason] : []));
+  private async startLayout(layout: readonly Placement<N>[]): Promise<void> {
+    this.nodes.splice(0, this.nodes.length, ...layout.map(({ node }) => node));
+    for (const node of this.nodes) node.writeNodesConf(nodesConfOf(node, layout));
+    for (const start of await Promise.allSettled(this.nodes.map((node) => node.start())))
+      if (start.status === 'rejected') throw start.reason;
+    await this.untilSettled(STARTUP_POLL_INTERVAL_MS);
   }
 
-  private nodesConfOf(myself: N): string {
-    return formatNodesConf({
-      nodes: this.nodes.map((node, i) => this.savedNode(node, i, node === myself)),
-      currentEpoch: this.primaries,
-      lastVoteEpoch: 0,
-      migrating: [],
-      importing: [],
-    });
+  /** Loads the RDB file into a standalone server, and copies each key from there to the primary of its slot. */
+  private async loadRdb(): Promise<void> {
+    const server = this.createServer(commonOptionsOf(this.options));
+    try {
+      await server.start();
+      const { state } = await server.capture();
+      const other = state.keys.find(({ database }) => database !== 0);
+      if (other !== undefined) {
+        const problem = `it has keys in database ${other.database}, and a cluster has only database 0`;
+        throw new SextetError('START_FAILED', `Cannot load ${this.options.rdb}: ${problem}`);
+      }
+      for (const primary of this.primaries) await primary.write([functionsCommand(state)]);
+      await this.write(state.keys.map(restoreCommand));
+    } finally {
+      await server.close();
+    }
   }
 
-  private savedNode({ busPort, host, id, port }: N, i: number, myself: boolean): SavedNode {
-    const shard = i % this.primaries;
-    const isPrimary = i === shard;
-    return {
-      ...nodeWithoutLine(id),
-      myself,
-      address: { ip: host, port, busPort, plainPort: 0 },
-      role: isPrimary ? 'primary' : 'replica',
-      primaryId: isPrimary ? null : (this.nodes[shard]?.id ?? null),
-      configEpoch: shard + 1,
-      connected: true,
-      slots: isPrimary ? divideSlots(this.primaries).slice(i, i + 1) : [],
-    };
+  async close(): Promise<void> {
+    this.stopPolling();
+    await Promise.all(this.nodes.map((node) => node.close()));
   }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  // ── nodes ─────────────────────────────────────────────────────────────────
 
   get addresses(): { host: string; port: number }[] {
     return this.nodes.map(({ host, port }) => ({ host, port }));
@@ -143,33 +165,182 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
     return this.nodes.map(({ url }) => ({ url }));
   }
 
-  primaryOf(key: string): N {
+  get password(): string | undefined {
+    return this.options.password;
+  }
+
+  get tls(): { ca: string } | undefined {
+    return this.nodes[0]?.tls;
+  }
+
+  get primaries(): N[] {
+    return this.nodes.filter(({ isRunning, role }) => isRunning && role === 'primary');
+  }
+
+  private get activeNodes(): N[] {
+    return this.nodes.filter(({ isActive }) => isActive);
+  }
+
+  private get activePrimaries(): N[] {
+    return this.primaries.filter(({ isActive }) => isActive);
+  }
+
+  primaryOf(key: Key): N {
     const slot = slotOf(key);
-    // A former owner may still claim the slot, so pick the claimant with the highest config epoch.
-    const owners = this.nodes.filter(({ slots }) => slots.some(({ from, to }) => from <= slot && slot <= to));
-    const [owner] = owners.sort((a, b) => b.epoch - a.epoch);
+    const owner = this.ownerOf(slot);
     if (owner === undefined) throw new SextetError('NOT_RUNNING', `No running node serves slot ${slot}`);
     return owner;
   }
 
-  replicasOf({ id }: ClusterNode): N[] {
+  /** A former owner may still claim the slot, so this picks the claimant with the highest config epoch. */
+  private ownerOf(slot: number): N | undefined {
+    const owners = this.nodes.filter(({ slots }) => slots.some(({ from, to }) => from <= slot && slot <= to));
+    return owners.sort((a, b) => b.epoch - a.epoch)[0];
+  }
+
+  replicasOf(primary: api.ClusterNode): N[] {
+    const { id } = this.ownNode(primary);
     return this.nodes.filter((node) => node.role === 'replica' && node.primaryId === id);
   }
 
-  protected ownNode({ id }: ClusterNode): N {
-    const node = this.nodes.find((each) => each.id === id);
-    if (node === undefined) throw new SextetError('INVALID_ARGUMENT', `Node ${id} does not belong to this cluster`);
-    return node;
+  protected ownNode(given: api.ClusterNode | undefined): N {
+    const node = this.nodes.find(({ id }) => id === given?.id);
+    if (node !== undefined) return node;
+    const name = typeof given?.id === 'string' ? `Node ${given.id}` : `The value ${String(given)}`;
+    throw new SextetError('INVALID_ARGUMENT', `${name} does not belong to this cluster. Pass one of cluster.nodes.`);
   }
 
-  async keys(): Promise<Map<string, KeyType>> {
-    const shards = await Promise.all(this.activePrimaries.map((node) => node.keys()));
-    return new Map(shards.flatMap((keys) => [...keys]));
+  private nodeInRole(given: api.ClusterNode, role: api.ClusterNode['role'], method: string): N {
+    const node = this.ownNode(given);
+    if (node.isRunning && node.role === role) return node;
+    const actual = node.isRunning ? `a ${node.role}` : 'stopped';
+    throw new SextetError('INVALID_ARGUMENT', `${method}() needs a ${role}, but ${node.address} is ${actual}`);
   }
 
-  on<Name extends keyof ClusterEvents>(name: Name, listener: (event: ClusterEvents[Name]) => void): () => void {
+  addNode(options: api.AddNodeOptions = {}): Promise<N> {
+    return apiCall(async () => {
+      checkOptions('addNode', options, ADD_NODE_RULES);
+      const primary = options.replicaOf && this.nodeInRole(options.replicaOf, 'primary', 'addNode');
+      await this.settle();
+      const node = this.newNode();
+      await this.assignPorts([node], options.port ?? 0);
+      node.writeNodesConf(nodesConfOf(node, [{ node, primaryId: null, slots: [] }]));
+      await node.start().catch(async (error) => {
+        await node.close();
+        throw error;
+      });
+      const members = this.activeNodes;
+      this.nodes.push(node);
+      for (const member of members) await member.write([['CLUSTER', 'MEET', node.host, node.port, node.busPort]]);
+      await this.settle();
+      if (primary === undefined) return node;
+      await node.write([['CLUSTER', 'REPLICATE', primary.id]]);
+      await this.settle();
+      return node;
+    });
+  }
+
+  removeNode(given: api.ClusterNode): Promise<void> {
+    return apiCall(async () => {
+      const node = this.ownNode(given);
+      await this.settle();
+      const targets = this.activePrimaries.filter((each) => each !== node && each.slots.length > 0);
+      if (targets[0] === undefined)
+        throw new SextetError('UNSUPPORTED', `Cannot remove ${node.address}: no other primary can take its slots`);
+      const slots = node.isActive ? [...slotsIn(node.slots)] : [];
+      const share = Math.ceil(slots.length / targets.length);
+      for (const [i, target] of targets.entries())
+        await moveSlots(slots.slice(i * share, (i + 1) * share), node, target);
+      await this.settle();
+      for (const replica of this.replicasOf(node)) await replica.write([['CLUSTER', 'REPLICATE', targets[0].id]]);
+      this.nodes.splice(this.nodes.indexOf(node), 1);
+      node.kill();
+      await Promise.all(this.activeNodes.map((member) => member.write([['CLUSTER', 'FORGET', node.id]])));
+      await node.close();
+      await this.settle();
+    });
+  }
+
+  // ── commands and keys ─────────────────────────────────────────────────────
+
+  command(...args: CommandArgs): Promise<api.Reply> {
+    return apiCall(async () => decodeReply(await this.route('command', args)));
+  }
+
+  commandBuffer(...args: CommandArgs): Promise<api.BufferReply> {
+    return apiCall(async () => bufferReply(await this.route('commandBuffer', args)));
+  }
+
+  /** The first argument is the key of most commands. For the others, the first node's redirection names the owner. */
+  private async route(method: string, args: CommandArgs): Promise<RawReply> {
+    checkCommand(method, args);
+    const [, key] = wireArguments(args);
+    const owner = key === undefined ? undefined : this.ownerOf(slotOf(key));
+    const first = owner?.isActive ? owner : (this.activePrimaries[0] ?? owner);
+    if (first === undefined) throw new SextetError('NOT_RUNNING', 'No primary of the cluster is running');
+    let reply = first.execute(args);
+    for (let i = 0; i < MAX_REDIRECTS; i++) {
+      reply = reply.catch(async (error: Error) => {
+        const [, kind, port] = /^(MOVED|ASK) \d+ .*:(\d+)$/.exec(error.message) ?? [];
+        const next = this.nodes.find((node) => node.port === Number(port));
+        if (next === undefined) throw error;
+        return (await executeAll(next, kind === 'ASK' ? [['ASKING'], args] : [args])).at(-1) ?? null;
+      });
+    }
+    return reply;
+  }
+
+  keys(): Promise<Map<string, api.KeyType>> {
+    return apiCall(async () => {
+      const shards = await Promise.all(this.activePrimaries.map((node) => node.keys()));
+      return new Map(shards.flatMap((keys) => [...keys]));
+    });
+  }
+
+  fill(data: api.Data): Promise<void> {
+    return apiCall(() => this.write(commandsFor(data)));
+  }
+
+  /** Sends each command to the primary of its first argument. */
+  async write(commands: readonly CommandArgs[]): Promise<void> {
+    const owners = new Map<number, N>();
+    const batches = new Map<N, CommandArgs[]>();
+    for (const args of commands) {
+      const key = args[1] as Key;
+      const slot = slotOf(key);
+      const owner = owners.get(slot) ?? this.primaryOf(key);
+      owners.set(slot, owner);
+      if (batches.get(owner)?.push(args) === undefined) batches.set(owner, [args]);
+    }
+    await Promise.all([...batches].map(([owner, batch]) => owner.write(batch)));
+    await Promise.all([...batches.keys()].map((owner) => this.untilReplicated(owner)));
+  }
+
+  clear(): Promise<void> {
+    return apiCall(async () => {
+      this.stopPolling();
+      for (const node of this.nodes) node.clearDisturbances();
+      await Promise.all(this.activePrimaries.map((node) => node.clear().then(() => this.untilReplicated(node))));
+    });
+  }
+
+  /** Waits until the reachable replicas have all writes of a primary. */
+  private async untilReplicated(primary: N): Promise<void> {
+    const replicas = this.replicasOf(primary).filter((node) => node.isActive && this.canConnect(node, primary));
+    if (replicas.length === 0) return;
+    // WAIT covers the writes up to the connection's previous command. Its own timeout would be on the virtual clock.
+    const commands = [['PING'], ['WAIT', replicas.length, 0]];
+    await primary.withAdminConnection(async (runner) => {
+      for (const args of commands) await within(REPLICA_TIMEOUT_MS, runner.execute(args));
+    });
+  }
+
+  // ── events and waiting ────────────────────────────────────────────────────
+
+  on<Name extends keyof api.ClusterEvents>(name: Name, listener: (event: api.ClusterEvents[Name]) => void): () => void {
     if (!EVENTS.includes(name))
       throw new SextetError('INVALID_ARGUMENT', `Unknown event '${name}'. Use one of: ${EVENTS.join(', ')}`);
+    checkArgument('The listener of on()', listener, FUNCTION);
     this.polling ??= {
       poller: new EventPoller(this.nodes),
       timer: this.pollEvery(POLL_INTERVAL_MS, () => this.emitEvents()),
@@ -194,29 +365,40 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
     this.listeners.removeAllListeners();
   }
 
+  advance(ms: number): Promise<void> {
+    return apiCall(() => {
+      checkArgument('The argument of advance()', ms, DURATION);
+      return this.advanceClock(ms);
+    });
+  }
+
   settle(): Promise<void> {
-    return keepAlive(this.untilSettled(POLL_INTERVAL_MS));
+    return apiCall(() => this.untilSettled(POLL_INTERVAL_MS));
   }
 
   private async untilSettled(intervalMs: number): Promise<void> {
     if (await this.pollUntil(() => this.isSettled, SETTLE_TIMEOUT_MS, intervalMs)) return;
-    throw new SextetError('TIMEOUT', `The cluster did not settle in time\n${await this.explanation()}`);
+    throw await this.timeoutError('The cluster did not settle in time');
   }
 
-  async waitFor(wanted: Wanted, { withinMs = SETTLE_TIMEOUT_MS } = {}): Promise<void> {
-    const isState = wanted === 'ok' || wanted === 'fail';
-    if (!isState && typeof wanted !== 'function')
-      throw new SextetError('INVALID_ARGUMENT', "waitFor() expects 'ok', 'fail' or a function");
-    const allInState = (): boolean =>
-      this.activeNodes.length > 0 && this.activeNodes.every(({ state }) => state === wanted);
-    if (await keepAlive(this.pollUntil(isState ? allInState : wanted, withinMs, POLL_INTERVAL_MS))) return;
-    throw new SextetError(
-      'TIMEOUT',
-      `Timed out after ${withinMs} ms waiting for ${isState ? 'state ' : ''}${wanted}\n${await this.explanation()}`,
-    );
+  waitFor(wanted: api.Wanted, options: { readonly withinMs?: number } = {}): Promise<void> {
+    return apiCall(async () => {
+      checkArgument('The condition of waitFor()', wanted, either(oneOf('ok', 'fail'), FUNCTION));
+      checkOptions('waitFor', options, WAIT_RULES);
+      const { withinMs = SETTLE_TIMEOUT_MS } = options;
+      const isState = typeof wanted === 'string';
+      const allInState = (): boolean =>
+        this.activeNodes.length > 0 && this.activeNodes.every(({ state }) => state === wanted);
+      if (await this.pollUntil(isState ? allInState : wanted, withinMs, POLL_INTERVAL_MS)) return;
+      throw await this.timeoutError(`Timed out after ${withinMs} ms waiting for ${isState ? 'state ' : ''}${wanted}`);
+    });
   }
 
-  private async pollUntil(condition: Exclude<Wanted, string>, withinMs: number, intervalMs: number): Promise<boolean> {
+  private async pollUntil(
+    condition: () => boolean | Promise<boolean>,
+    withinMs: number,
+    intervalMs: number,
+  ): Promise<boolean> {
     const end = this.nowMs() + withinMs;
     let stepMs = 0;
     do {
@@ -228,103 +410,114 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
     return false;
   }
 
-  private get activePrimaries(): N[] {
-    return this.activeNodes.filter(({ role }) => role === 'primary');
-  }
-
-  private get activeNodes(): N[] {
-    return this.nodes.filter(({ isActive }) => isActive);
-  }
-
   private get isSettled(): boolean {
     const downIds = this.nodes.filter(({ isActive }) => !isActive).map(({ id }) => id);
     const views = this.activeNodes.map((node) => node.clusterView(downIds));
     return views.length > 0 && views.every((view) => view !== null && view === views[0]);
   }
 
-  private async explanation(): Promise<string> {
-    const { activeNodes } = this;
-    const replies = await Promise.all(activeNodes.map((node) => node.command('CLUSTER', 'EXPLAIN')));
-    return activeNodes.map((node, i) => `${node.url}: ${[replies[i]].flat(9).join('\n')}`).join('\n');
+  private async timeoutError(what: string): Promise<SextetError> {
+    const { cause, details } = await reportOn(this.nodes, (from, to) => this.canConnect(from, to));
+    return new SextetError('TIMEOUT', `${what}${this.isSettled ? '' : `: ${cause}`}\n${details}`);
   }
 
-  async failover(replica: ClusterNode): Promise<void> {
-    for (let waited = 0; waited === 0 || replica.role === 'replica'; waited += POLL_INTERVAL_MS) {
-      if (waited > SETTLE_TIMEOUT_MS)
-        throw new SextetError(
-          'TIMEOUT',
-          `The replica ${replica.url} was not promoted in time\n${await this.explanation()}`,
-        );
-      if (waited % FAILOVER_RETRY_MS === 0) await replica.command('CLUSTER', 'FAILOVER');
-      await keepAlive(this.elapse(POLL_INTERVAL_MS));
-    }
+  // ── faults ────────────────────────────────────────────────────────────────
+
+  disturb(command: string, disturbance: api.Disturbance): void {
+    for (const node of this.nodes) if (node.isRunning) node.disturb(command, disturbance);
+  }
+
+  dropConnections(): Promise<number> {
+    return apiCall(async () => {
+      const counts = await Promise.all(this.activeNodes.map((node) => node.dropConnections()));
+      return counts.reduce((sum, count) => sum + count, 0);
+    });
+  }
+
+  failover(given: api.ClusterNode): Promise<void> {
+    return apiCall(async () => {
+      const replica = this.ownNode(given);
+      for (let waited = 0; waited === 0 || replica.role === 'replica'; waited += POLL_INTERVAL_MS) {
+        if (waited > SETTLE_TIMEOUT_MS) throw await this.timeoutError(`${replica.address} was not promoted in time`);
+        if (waited % FAILOVER_RETRY_MS === 0) await replica.write([['CLUSTER', 'FAILOVER']]);
+        await this.elapse(POLL_INTERVAL_MS);
+      }
+      await this.settle();
+    });
+  }
+
+  halfMoveSlot(key: Key, to: api.ClusterNode): Promise<void> {
+    return apiCall(() =>
+      startMovingSlots([slotOf(key)], this.primaryOf(key), this.nodeInRole(to, 'primary', 'halfMoveSlot')),
+    );
+  }
+
+  moveSlot(key: Key, to: api.ClusterNode): Promise<void> {
+    return apiCall(async () => {
+      const [source, target] = [this.primaryOf(key), this.nodeInRole(to, 'primary', 'moveSlot')];
+      if (source === target) return;
+      await moveSlots([slotOf(key)], source, target);
+      await this.settle();
+    });
+  }
+
+  // ── snapshots ─────────────────────────────────────────────────────────────
+
+  snapshot(): Promise<api.Snapshot> {
+    return apiCall(async () => {
+      await this.settle();
+      if (await this.hasOpenSlots())
+        throw new SextetError('UNSUPPORTED', 'Cannot take a snapshot during a migration. Complete it with moveSlot().');
+      const { advancedMs } = this.clock;
+      const layout = await Promise.all(
+        this.nodes.map(async (node) => ({ ...placementOf(node), ...(await node.capture()) })),
+      );
+      const keyCount = layout.reduce((sum, { state }) => sum + state.keys.length, 0);
+      return this.snapshots.add({ layout, advancedMs }, keyCount);
+    });
+  }
+
+  restore(snapshot?: api.Snapshot): Promise<void> {
+    return apiCall(async () => {
+      const saved = this.snapshots.stateOf(snapshot);
+      this.stopPolling();
+      this.heal();
+      // An error means that the test has made a node unusable, which a new start repairs too.
+      if (await this.restoreInPlace(saved).catch(() => false)) return;
+      const members = saved.layout.map(({ node }) => node);
+      await Promise.all(this.nodes.map((node) => node.wipe()));
+      await Promise.all(this.nodes.filter((node) => !members.includes(node)).map((node) => node.close()));
+      await this.startLayout(saved.layout);
+      await this.apply(saved);
+    });
+  }
+
+  /** Restores a snapshot without disconnecting clients. Returns false if nodes, roles or slots have changed. */
+  private async restoreInPlace(saved: ClusterSnapshot<N>): Promise<boolean> {
+    const { layout } = saved;
+    if (layout.length !== this.nodes.length || layout.some(({ node }, i) => node !== this.nodes[i])) return false;
+    if (!layout.every((placement) => !placement.node.isRunning || isInPlace(placement))) return false;
+    await Promise.all(this.nodes.map((node) => node.revive()));
     await this.settle();
+    if (!layout.every(isInPlace) || (await this.hasOpenSlots())) return false;
+    await this.apply(saved);
+    return true;
   }
 
-  async halfMoveSlot(key: string, to: ClusterNode): Promise<void> {
-    const from = this.primaryOf(key);
-    await runMigration(openSlots(migrationPlan(key, from, to)), from, to);
+  private async apply({ layout, advancedMs }: ClusterSnapshot<N>): Promise<void> {
+    this.clock.advancedMs = advancedMs;
+    await Promise.all(layout.map((saved) => saved.node.apply(saved)));
+    await Promise.all(this.primaries.map((primary) => this.untilReplicated(primary)));
   }
 
-  async moveSlot(key: string, to: ClusterNode): Promise<void> {
-    const from = this.primaryOf(key);
-    if (from.id === to.id) return;
-    await runMigration(migrateSlots(migrationPlan(key, from, to)), from, to);
-    await this.settle();
-  }
-
-  fill(data: Data): Promise<void> {
-    return fill(data, (key) => this.primaryOf(key));
-  }
-
-  async clear(): Promise<void> {
-    this.stopPolling();
-    for (const node of this.nodes) node.clearDisturbances();
-    await Promise.all(this.activePrimaries.map((node) => this.clearShard(node)));
-  }
-
-  /** Clears the primary, then waits until its reachable replicas are empty too. */
-  private async clearShard(primary: N): Promise<void> {
-    await primary.clear();
-    await primary.command('WAIT', this.replicasOf(primary).length, CLEAR_TIMEOUT_MS);
-  }
-
-  async close(): Promise<void> {
-    this.stopPolling();
-    await Promise.all(this.nodes.map((node) => node.close()));
-  }
-
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.close();
+  private async hasOpenSlots(): Promise<boolean> {
+    const lines = await Promise.all(this.activePrimaries.map(async (node) => (await viewOf(node)).get(node.id)));
+    return lines.some((line) => (line?.moves.length ?? 0) > 0);
   }
 }
 
-function migrationPlan(key: string, source: ClusterNode, target: ClusterNode): MigrationPlan {
-  return {
-    slots: [slotOf(key)],
-    sourceId: source.id,
-    targetId: target.id,
-    target,
-    batchSize: MIGRATE_BATCH_SIZE,
-    timeoutMs: MIGRATE_TIMEOUT_MS,
-  };
-}
-
-async function runMigration(migration: Migration<Buffer>, source: TestClusterNode, target: ClusterNode): Promise<void> {
-  for (let next = migration.next(); !next.done; ) {
-    const { kind, node, commands } = next.value;
-    let keys: Buffer[] | undefined;
-    for (const args of commands) {
-      if (kind === 'list-keys') {
-        const reply = await source.rawCommand(...args); // raw, because key names may be binary
-        keys = Array.isArray(reply) ? reply : [];
-      } else await (node === 'source' ? source : target).command(...args);
-    }
-    next = migration.next(keys);
-  }
-}
-
-function slotOf(key: string): number {
+function slotOf(key: Key): number {
+  checkArgument('A key', key, KEY);
   const bytes = Buffer.from(key);
   return keySlot(bytes, 0, bytes.length);
 }

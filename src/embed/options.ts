@@ -3,29 +3,91 @@
  *
  * To add an option, declare it in public.d.ts and add its row here. If it sets a directive, add that to `directivesOf`.
  */
-import type { ClusterOptions, CommonOptions, Config, ServerOptions } from './public.js';
-import { arrayOf, checkOptions, describeValue, integer, invalidOption, OBJECT, oneOf, rule } from './validate.js';
-import type { Rules } from './validate.js';
+import { resolve } from 'node:path';
+import { quote } from '../base/quoting.js';
+import { directiveText } from './input-files.js';
+import type {
+  AddNodeOptions,
+  ClusterOptions,
+  CommonOptions,
+  Config,
+  Disturbance,
+  ServerOptions,
+  TlsFiles,
+} from './public.js';
+import {
+  arrayOf,
+  BOOLEAN,
+  checkArgument,
+  checkOptions,
+  describeValue,
+  DURATION,
+  either,
+  FUNCTION,
+} from './validate.js';
+import { integer, invalidOption, isPlainObject, OBJECT, oneOf, rule, type Rules, TEXT } from './validate.js';
+
+const PORT = integer(0, 65_535);
+const INFINITY = rule('Infinity', (value) => value === Number.POSITIVE_INFINITY);
+const CLOCK_FUNCTION = rule(
+  'a function that returns the Unix time in milliseconds',
+  (value) => typeof value === 'function' && DURATION.accepts(value()),
+);
+const TLS_FILES = rule(
+  'an object with the paths cert, key and ca',
+  (value) =>
+    isPlainObject(value) &&
+    String(Object.keys(value).sort()) === 'ca,cert,key' &&
+    Object.values(value).every(TEXT.accepts),
+);
 
 // biome-ignore format: a table
 export const COMMON_RULES: Rules<CommonOptions> = {
   config:    OBJECT,
   isolation: oneOf('none', 'process'),
   data:      OBJECT,
+  rdb:       TEXT,
+  clock:     either(oneOf('real', 'manual'), CLOCK_FUNCTION),
+  password:  TEXT,
+  tls:       either(BOOLEAN, TLS_FILES),
+  control:   BOOLEAN,
 };
 
 // biome-ignore format: a table
 const SERVER_RULES: Rules<ServerOptions> = {
   ...COMMON_RULES,
-  port:      integer(0, 65_535),
+  port:      PORT,
+  seed:      FUNCTION,
 };
 
 // biome-ignore format: a table
 const CLUSTER_RULES: Rules<ClusterOptions> = {
   ...COMMON_RULES,
+  port:      PORT,
+  seed:      FUNCTION,
   primaries: integer(1, 1000),
   replicas:  integer(0, 100),
 };
+
+export const ADD_NODE_RULES: Rules<AddNodeOptions> = {
+  port: PORT,
+  replicaOf: rule('a node of the cluster', (value) => typeof value === 'object' && value !== null),
+};
+
+export const WAIT_RULES: Rules<{ withinMs?: number }> = { withinMs: DURATION };
+
+// biome-ignore format: a table
+const DISTURBANCE_RULES: Rules<Disturbance> = {
+  error:     rule('one line of text', (value) => typeof value === 'string' && /^[^\r\n]+$/.test(value)),
+  delayMs:   DURATION,
+  times:     either(integer(1, Number.MAX_SAFE_INTEGER), INFINITY),
+  key:       TEXT,
+};
+
+export function checkDisturbance(command: string, disturbance: Disturbance): void {
+  checkArgument('The command of disturb()', command, TEXT);
+  checkOptions('disturb', disturbance, DISTURBANCE_RULES);
+}
 
 const DIRECTIVE_VALUE = rule('a string, a number or a boolean', (value) =>
   ['string', 'number', 'boolean'].includes(typeof value),
@@ -37,11 +99,18 @@ export function checkServerOptions(options: ServerOptions): void {
 
 export function checkClusterOptions(options: ClusterOptions): void {
   checkStartOptions('startCluster', options, CLUSTER_RULES);
+  const { port = 0, primaries = 3, replicas = 0 } = options;
+  const count = primaries * (1 + replicas);
+  if (!PORT.accepts(port + count - 1))
+    throw invalidOption(`The cluster needs ${count} ports from ${port}. Use a lower port.`);
 }
 
 /** Checks the options of any `start…` function. `rules` must include `COMMON_RULES`. */
 export function checkStartOptions<O extends CommonOptions>(method: string, options: O, rules: Rules<O>): void {
   checkOptions(method, options, rules);
+  const { isolation, clock = 'real', control } = options;
+  if (isolation === 'process' && (clock !== 'real' || control))
+    throw invalidOption(`The option '${control ? 'control' : 'clock'}' is not supported with isolation: 'process'`);
   for (const [name, value] of Object.entries(options.config ?? {}))
     if (!DIRECTIVE_VALUE.accepts(value) && !arrayOf(DIRECTIVE_VALUE).accepts(value))
       throw invalidOption(
@@ -56,13 +125,37 @@ export function commonOptionsOf(options: CommonOptions): CommonOptions {
 
 /** The directives that the options stand for. `config` comes last, so it can override the others. */
 function directivesOf(options: CommonOptions): readonly Config[] {
-  return [options.config ?? {}];
+  const aclFile = directiveText(options, 'aclfile');
+  const password = options.password === undefined ? null : quoted(options.password);
+  // Replicas log in with the password, wherever it is set.
+  const primaryAuth = password ?? options.config?.requirepass;
+  return [
+    password === null ? {} : { requirepass: password },
+    primaryAuth === undefined ? {} : { masterauth: primaryAuth },
+    // The path is absolute, because a child process has another working directory.
+    { ...options.config, ...(aclFile === '' ? {} : { aclfile: quoted(resolve(aclFile)) }) },
+  ];
 }
 
 export function configLines(options: CommonOptions): string[] {
   return directivesOf(options)
     .flatMap((directives) => Object.entries(directives))
     .flatMap(([name, value]) => [value].flat().map((each) => `${name} ${formatValue(each)}`));
+}
+
+/** With certificates, the port accepts only TLS, and replication and the cluster bus use TLS too. */
+export function listenerLines(port: number, files: TlsFiles | null): string[] {
+  if (files === null) return [`port ${port}`];
+  const paths = [
+    `tls-cert-file ${quoted(files.cert)}`,
+    `tls-key-file ${quoted(files.key)}`,
+    `tls-ca-cert-file ${quoted(files.ca)}`,
+  ];
+  return ['port 0', `tls-port ${port}`, ...paths, 'tls-auth-clients no', 'tls-replication yes', 'tls-cluster yes'];
+}
+
+function quoted(text: string): string {
+  return quote(Buffer.from(text));
 }
 
 function formatValue(value: string | number | boolean): string {

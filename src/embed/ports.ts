@@ -12,12 +12,16 @@ const FIRST_PORT = 10_000;
 const PORT_COUNT = 10_000;
 
 /** Returns `count` free ports. The search starts at a random port, so that parallel test workers rarely collide. */
-export async function freePorts(count: number, random: () => number): Promise<number[]> {
+export async function freePorts(
+  count: number,
+  random: () => number,
+  reserved: readonly number[] = [],
+): Promise<number[]> {
   const from = Math.floor(random() * PORT_COUNT);
   const ports: number[] = [];
   for (let i = 0; i < PORT_COUNT && ports.length < count; i++) {
     const port = FIRST_PORT + ((from + i) % PORT_COUNT);
-    if (await couldListen(port, HOST)) ports.push(port);
+    if (!reserved.includes(port) && (await couldListen(port, HOST))) ports.push(port);
   }
   if (ports.length < count)
     throw new SextetError(

@@ -23,7 +23,10 @@ export function startCluster(options?: ClusterOptions): Promise<Cluster>;
 
 /** The options that servers and clusters have in common. In a cluster, they apply to every node. */
 export interface CommonOptions {
-  /** redis.conf directives. Automatic snapshots are off (`save ""`) unless you set `save`. */
+  /**
+   * redis.conf directives. Automatic snapshots are off (`save ""`) unless you set `save`. An in-process server works on
+   * copies of `aclfile` and of the data files in `dir`.
+   */
   readonly config?: Config;
   /**
    * `'none'` runs servers in the current process, with a virtual clock and their files in memory. `'process'` runs each
@@ -34,6 +37,48 @@ export interface CommonOptions {
   readonly isolation?: 'none' | 'process';
   /** Keys to write at start-up. In a cluster, each key goes to the primary that owns its slot. */
   readonly data?: Data;
+  /** The path of an RDB file to load at start-up. The file is only read. A cluster distributes its keys by slot. */
+  readonly rdb?: string;
+  /**
+   * The source of the time. Not supported with `isolation: 'process'`.
+   *
+   * @default 'real'
+   * @example
+   * const server = await startServer({ clock: 'manual' });
+   * await server.command('SET', 'session', 'alice', 'PX', 1000);
+   * await server.advance(400);
+   * assert.equal(await server.command('PTTL', 'session'), 600);
+   */
+  readonly clock?: Clock;
+  /**
+   * The password of the default user. It is part of `url`, and replicas and slot migrations use it.
+   *
+   * @example
+   * const server = await startServer({ password: 'secret' });
+   * assert.equal(await new Redis(server.url).ping(), 'PONG');
+   */
+  readonly password?: string;
+  /**
+   * Accepts only TLS connections, also between nodes. `true` generates a certificate for 127.0.0.1 and localhost.
+   * Clients need no certificate unless `config` sets `tls-auth-clients`.
+   *
+   * @default false
+   * @example
+   * const server = await startServer({ tls: true });
+   * assert.equal(await new Redis(server.url, { tls: server.tls }).ping(), 'PONG');
+   */
+  readonly tls?: boolean | TlsFiles;
+  /**
+   * Adds the [SEXTET command](IN-TESTS.md#the-sextet-command), through which any client can advance the clock and
+   * inject
+   * faults. Not supported with `isolation: 'process'`.
+   *
+   * @default false
+   * @example
+   * const server = await startServer({ control: true });
+   * assert.equal(await new Redis(server.port).call('SEXTET', 'ADVANCE', 60_000), 'OK');
+   */
+  readonly control?: boolean;
 }
 
 /** The options of `startServer`, in addition to `CommonOptions`. */
@@ -44,6 +89,8 @@ export interface ServerOptions extends CommonOptions {
    * @default 0
    */
   readonly port?: number;
+  /** Runs once after start-up and `data`, to set up anything else. Fixtures restore the result before each test. */
+  readonly seed?: (server: Server) => unknown;
 }
 
 /** The options of `startCluster`, in addition to `CommonOptions`. */
@@ -60,6 +107,14 @@ export interface ClusterOptions extends CommonOptions {
    * @default 0
    */
   readonly replicas?: number;
+  /**
+   * The port of the first node. The other nodes get the following ports. 0 picks free ports.
+   *
+   * @default 0
+   */
+  readonly port?: number;
+  /** Runs once after start-up and `data`, to set up anything else. Fixtures restore the result before each test. */
+  readonly seed?: (cluster: Cluster) => unknown;
 }
 
 /** A Redis server on its own TCP port. A server that is not closed does not keep the process alive. */
@@ -68,21 +123,33 @@ export interface Server {
   readonly host: string;
   /** The TCP port for clients. It stays the same across restarts. */
   readonly port: number;
-  /** The connection URL, such as `redis://127.0.0.1:14123`. */
+  /** The connection URL, such as `redis://127.0.0.1:14123`. It reflects the options `password` and `tls`. */
   readonly url: string;
+  /** The `password` option. */
+  readonly password: string | undefined;
+  /** With the `tls` option, the options of `tls.connect()` that make a client trust the server. */
+  readonly tls: { ca: string } | undefined;
   /** `false` after `kill()`, `close()` or SHUTDOWN. A paused server counts as running. */
   readonly isRunning: boolean;
   /** The lines of the server log, across restarts. An in-process server keeps at least the last 10,000. */
   readonly log: readonly string[];
   /**
-   * Executes a command over a built-in connection. An error reply rejects the promise with an `Error` whose message is
-   * the text of the reply.
+   * Executes a command over a built-in connection. An error reply rejects the promise with a `SextetError` whose
+   * message is the text of the reply.
    *
    * @example
    * await server.command('SET', 'count', 1);
    * assert.equal(await server.command('GET', 'count'), '1');
    */
-  command(...args: readonly (string | number | Uint8Array)[]): Promise<Reply>;
+  command(...args: readonly Argument[]): Promise<Reply>;
+  /**
+   * Like `command()`, but returns strings as Buffers.
+   *
+   * @example
+   * await server.command('SET', 'image', Buffer.from([0xff, 0xd8]));
+   * assert.deepEqual(await server.commandBuffer('GET', 'image'), Buffer.from([0xff, 0xd8]));
+   */
+  commandBuffer(...args: readonly Argument[]): Promise<BufferReply>;
   /** Returns every key with its type, from the database that `command()` has selected. */
   keys(): Promise<Map<string, KeyType>>;
   /**
@@ -101,14 +168,17 @@ export interface Server {
    */
   monitor(): Promise<readonly string[]>;
   /**
-   * Makes the next calls of a command fail or reply late. Name a subcommand as `'CONFIG GET'`. Calls from scripts, the
-   * AOF or a primary are not affected. Not supported with `isolation: 'process'`.
+   * Makes the next calls of a command fail or reply late. Name a subcommand as `'CONFIG GET'`, and every command with
+   * keys as `'*'`. Calls from scripts, the AOF or a primary are not affected. Not supported with `isolation:
+   * 'process'`.
    *
    * @example
    * server.disturb('GET', { error: 'BUSY try again later', times: 2 });
    * await assert.rejects(server.command('GET', 'key'), /BUSY/);
    */
   disturb(command: string, disturbance: Disturbance): void;
+  /** Closes the connections of all clients, as a network failure would, and returns their number. */
+  dropConnections(): Promise<number>;
   /**
    * Freezes the server, like SIGSTOP. Connections stay open but get no replies, and the other nodes of a cluster
    * eventually mark the node as failed. Not supported with `isolation: 'process'` on Windows.
@@ -117,14 +187,35 @@ export interface Server {
   /** Resumes a paused server. The server then processes everything that arrived during the pause. */
   resume(): void;
   /**
-   * Writes keys with SET, RPUSH, SADD and HSET. Existing keys are not deleted first.
+   * Writes keys with SET, RPUSH, SADD, HSET, ZADD and XADD. Existing keys are not deleted first.
    *
    * @example
    * await server.fill({ 'user:1': 'alice', queue: ['a', 'b'], tags: new Set(['new']), cart: { apples: 3 } });
    */
   fill(data: Data): Promise<void>;
-  /** Deletes all keys and function libraries, and cancels pending `disturb()` calls. */
+  /**
+   * Deletes all keys and function libraries, and cancels pending `disturb()` calls. A blocked `command()` resolves with
+   * `null`.
+   */
   clear(): Promise<void>;
+  /**
+   * Saves the keys of all databases with their TTLs, the functions, cached scripts, ACL users, configuration and clock.
+   * For a cluster node, use `Cluster.snapshot()`.
+   *
+   * @example
+   * await server.fill({ stock: 9 });
+   * const seeded = await server.snapshot();
+   * await server.command('DECR', 'stock');
+   * await server.restore(seeded);
+   * assert.equal(await server.command('GET', 'stock'), '9');
+   */
+  snapshot(): Promise<Snapshot>;
+  /**
+   * Returns to a snapshot; the default is the latest. Also resumes or restarts the server, cancels `disturb()` calls,
+   * ends blocked commands as a timeout would, and resets the statistics and the connection of `command()`. Clients stay
+   * connected. With `isolation: 'process'`, the script cache is emptied instead of restored.
+   */
+  restore(snapshot?: Snapshot): Promise<void>;
   /** Simulates a crash. Writes that are in neither the AOF nor an RDB snapshot are lost. */
   kill(): void;
   /**
@@ -140,14 +231,34 @@ export interface Server {
 
 /** A Redis Cluster. Each node has its own client port and cluster bus port. */
 export interface Cluster {
-  /** All nodes: first the initial primaries, then the first replica of each, then the second, and so on. */
+  /**
+   * All nodes: first the initial primaries, then the first replica of each, then the second, and so on. Added nodes
+   * come last.
+   */
   readonly nodes: readonly ClusterNode[];
+  /** The running nodes that are primaries now. */
+  readonly primaries: ClusterNode[];
   /** The seed nodes in the format of ioredis: `new Redis.Cluster(cluster.addresses)`. */
-  readonly addresses: readonly { readonly host: string; readonly port: number }[];
+  readonly addresses: { host: string; port: number }[];
   /** The seed nodes in the format of node-redis: `createCluster({ rootNodes: cluster.rootNodes })`. */
-  readonly rootNodes: readonly { readonly url: string }[];
+  readonly rootNodes: { url: string }[];
+  /** The `password` option. */
+  readonly password: string | undefined;
+  /** With the `tls` option, the options of `tls.connect()` that make a client trust the nodes. */
+  readonly tls: { ca: string } | undefined;
+  /**
+   * Executes a command on the primary of its keys, and follows MOVED and ASK. A command without keys runs on one
+   * primary only.
+   *
+   * @example
+   * await cluster.command('SET', 'stock', 9);
+   * assert.equal(await cluster.command('GET', 'stock'), '9');
+   */
+  command(...args: readonly Argument[]): Promise<Reply>;
+  /** Like `command()`, but returns strings as Buffers. */
+  commandBuffer(...args: readonly Argument[]): Promise<BufferReply>;
   /** Returns the primary that currently owns the key's slot. Throws if no running node owns it. */
-  primaryOf(key: string): ClusterNode;
+  primaryOf(key: string | Uint8Array): ClusterNode;
   /** Returns the running replicas of a primary. */
   replicasOf(node: ClusterNode): readonly ClusterNode[];
   /**
@@ -158,7 +269,7 @@ export interface Cluster {
   /**
    * Advances the clock until all running nodes are in state `ok` and agree on the configuration, and all replicas are
    * connected to their primaries. After a crash, this includes the failover. A paused node counts as down. After 60
-   * seconds on that clock, rejects with each node's CLUSTER EXPLAIN output.
+   * seconds on that clock, rejects with the cause and the state of each node.
    *
    * @example
    * const primary = cluster.primaryOf('key');
@@ -168,7 +279,7 @@ export interface Cluster {
    */
   settle(): Promise<void>;
   /**
-   * Advances the clock until a condition holds. On timeout, rejects with each node's CLUSTER EXPLAIN output.
+   * Advances the clock until a condition holds. On timeout, rejects with the state of each node.
    *
    * @example
    * const primary = cluster.primaryOf('key');
@@ -191,7 +302,7 @@ export interface Cluster {
    * ms on the cluster's clock, so they include changes that clients cause.
    *
    * @example
-   * const promoted = [];
+   * const promoted: ClusterNode[] = [];
    * cluster.on('failover', ({ to }) => promoted.push(to));
    * cluster.primaryOf('key').kill();
    * await cluster.waitFor(() => promoted.length > 0);
@@ -209,18 +320,18 @@ export interface Cluster {
    */
   failover(replica: ClusterNode): Promise<void>;
   /** Migrates the key's slot, with all its keys, to another primary and waits for the cluster to settle. */
-  moveSlot(key: string, to: ClusterNode): Promise<void>;
+  moveSlot(key: string | Uint8Array, to: ClusterNode): Promise<void>;
   /**
    * Starts migrating the key's slot but moves no keys. The current owner still serves existing keys and replies with
    * ASK for all others. `moveSlot()` completes the migration.
    *
    * @example
    * const from = cluster.primaryOf('key');
-   * const to = cluster.nodes.find((node) => node.role === 'primary' && node !== from);
+   * const to = cluster.primaries.find((node) => node !== from)!;
    * await cluster.halfMoveSlot('key', to);
    * await assert.rejects(from.command('GET', 'key'), /ASK/);
    */
-  halfMoveSlot(key: string, to: ClusterNode): Promise<void>;
+  halfMoveSlot(key: string | Uint8Array, to: ClusterNode): Promise<void>;
   /**
    * Partitions the network, so that a node reaches only the nodes of its own group. Nodes that are not listed form one
    * more group. Clients still reach every node. Replaces earlier partitions and cuts. Not supported with
@@ -240,6 +351,31 @@ export interface Cluster {
   cut(from: ClusterNode, to: ClusterNode): void;
   /** Removes all partitions and cuts. */
   heal(): void;
+  /** Calls `Server.disturb()` on every running node. Each node counts `times` separately. */
+  disturb(command: string, disturbance: Disturbance): void;
+  /** Closes the connections of all clients to the nodes that are not down, and returns their number. */
+  dropConnections(): Promise<number>;
+  /**
+   * Adds a node and waits for the cluster to settle. A new primary has no slots until `moveSlot()` gives it some.
+   *
+   * @example
+   * const node = await cluster.addNode();
+   * await cluster.moveSlot('key', node);
+   * assert.equal(cluster.primaryOf('key'), node);
+   */
+  addNode(options?: AddNodeOptions): Promise<ClusterNode>;
+  /**
+   * Removes and closes a node. Its slots are first divided among the other primaries, and its replicas get another
+   * primary. The cluster must be able to settle.
+   */
+  removeNode(node: ClusterNode): Promise<void>;
+  /** Saves the state of every node like `Server.snapshot()`, with its role and slots. All nodes must be running. */
+  snapshot(): Promise<Snapshot>;
+  /**
+   * Returns to a snapshot like `Server.restore()`, heals the network and removes all event listeners. If nodes, roles
+   * or slots have changed, all nodes restart on their ports, so clients have to reconnect.
+   */
+  restore(snapshot?: Snapshot): Promise<void>;
   /** Writes keys like `Server.fill()`. Each key goes to the primary that owns its slot. */
   fill(data: Data): Promise<void>;
   /**
@@ -262,6 +398,41 @@ export interface ClusterNode extends Server {
   /** The cluster state as this node sees it. */
   readonly state: NodeState;
 }
+
+/** The options of `Cluster.addNode()`. */
+export interface AddNodeOptions {
+  /** Makes the new node a replica of this primary. */
+  readonly replicaOf?: ClusterNode;
+  /**
+   * The TCP port. 0 picks a free port.
+   *
+   * @default 0
+   */
+  readonly port?: number;
+}
+
+/** A saved state. Only the server or cluster that took it can restore it, any number of times. */
+export interface Snapshot {
+  /** The number of saved keys. */
+  readonly keyCount: number;
+}
+
+/** The paths of the PEM files for the `tls` option. */
+export interface TlsFiles {
+  /** The server's certificate. Nodes also present it to each other. */
+  readonly cert: string;
+  /** The private key of the certificate. */
+  readonly key: string;
+  /** The certificate of the CA that signed it. */
+  readonly ca: string;
+}
+
+/**
+ * `'real'` runs at normal speed, whatever timers the test runner fakes. `'manual'` stands still. A function returns the
+ * Unix time in milliseconds: `() => Date.now()` follows the runner's fake clock. `advance()` adds to each of them, and
+ * so do the methods of a cluster that wait for it to settle.
+ */
+export type Clock = 'real' | 'manual' | (() => number);
 
 /** The events of `Cluster.on()`, and the argument that each passes to its listeners. */
 export interface ClusterEvents {
@@ -289,6 +460,15 @@ export interface Disturbance {
    * @default 1
    */
   readonly times?: number;
+  /**
+   * A glob-style pattern, as in KEYS. Only calls with a matching key are affected.
+   *
+   * @example
+   * server.disturb('*', { key: 'cart:*', error: 'ERR unavailable', times: Infinity });
+   * await assert.rejects(server.command('HGETALL', 'cart:1'), /unavailable/);
+   * assert.equal(await server.command('GET', 'user:1'), null);
+   */
+  readonly key?: string;
 }
 
 /**
@@ -300,26 +480,60 @@ export interface Disturbance {
  */
 export type Config = Readonly<Record<string, string | number | boolean | readonly string[]>>;
 
+/** An argument of a command, or an element of a value. */
+export type Argument = string | number | bigint | Uint8Array;
+
+/** Keys and their values. */
+export type Data = Readonly<Record<string, Value>>;
+
 /**
- * Keys and their values. A string or number is stored as a string, an array as a list, a `Set` as a set and an object
- * as a hash. An empty collection creates no key.
+ * A string, number or Buffer is stored as a string, an array as a list, a `Set` as a set, and an object or `Map` as a
+ * hash. An empty collection creates no key.
  */
-export type Data = Readonly<
-  Record<
-    string,
-    | string
-    | number
-    | readonly (string | number)[]
-    | ReadonlySet<string | number>
-    | Readonly<Record<string, string | number>>
-  >
->;
+export type Value = Argument | readonly Argument[] | ReadonlySet<Argument> | Fields | TaggedValue;
+
+/** The fields of a hash or of a stream entry. */
+export type Fields<T = Argument> = Readonly<Record<string, T>> | ReadonlyMap<Argument, T>;
+
+/** The result of `sortedSet()`, `stream()` or `expiring()`. */
+export type TaggedValue = { readonly [Symbol.toStringTag]: 'TaggedValue' };
+
+/**
+ * A sorted set for `data`, given as members and their scores.
+ *
+ * @example
+ * await server.fill({ board: sortedSet({ ann: 10, bob: 7 }) });
+ * assert.deepEqual(await server.command('ZRANGE', 'board', 0, -1), ['bob', 'ann']);
+ */
+export function sortedSet(scores: Fields<number>): TaggedValue;
+
+/**
+ * A stream for `data`. The entries of an array get generated IDs. The keys of an object or `Map` are the IDs.
+ *
+ * @example
+ * await server.fill({ orders: stream([{ item: 'tea' }]), audit: stream({ '1-0': { user: 'ann' } }) });
+ * assert.deepEqual(await server.command('XRANGE', 'audit', '-', '+'), [['1-0', ['user', 'ann']]]);
+ */
+export function stream(entries: readonly Fields[] | Fields<Fields>): TaggedValue;
+
+/**
+ * A value for `data` that expires after `ttlMs` milliseconds.
+ *
+ * @example
+ * await server.fill({ session: expiring({ user: 'ann' }, 60_000) });
+ * await server.advance(60_000);
+ * assert.equal(await server.command('EXISTS', 'session'), 0);
+ */
+export function expiring(value: Value, ttlMs: number): TaggedValue;
 
 /**
  * A RESP2 reply. Strings are decoded as UTF-8, and an integer outside the safe range is a `bigint`. An error inside an
  * array, as in the reply to EXEC, is returned as its text.
  */
 export type Reply = string | number | bigint | null | readonly Reply[];
+
+/** A reply whose strings are Buffers. */
+export type BufferReply = Uint8Array | number | bigint | null | readonly BufferReply[];
 
 /** The type of a key, as returned by TYPE. */
 export type KeyType = 'string' | 'list' | 'set' | 'zset' | 'hash' | 'stream';

@@ -4,36 +4,63 @@
  *
  * The subclasses are in `in-process/` and `subprocess/`.
  */
-import { setTimeout as pause } from 'node:timers/promises';
 import { TYPE_NAMES } from '../keyspace/entry.js';
 import type { Reply as RawReply } from '../resp/reply-reader.js';
-import { fill } from './data.js';
+import { pause } from '../tools/wait.js';
+import { apiCall, keepAlive } from './calls.js';
+import { acquireCertificates, type Certificates } from './certificates.js';
+import { type ApiConnection, applicationClients, checkCommand, executeAll } from './connection.js';
+import type { CommandArg, CommandArgs, CommandRunner } from './connection.js';
+import { commandsFor } from './data.js';
+import { bufferReply, decodeReply } from './decode-reply.js';
 import { SextetError } from './error.js';
-import { decodeReply } from './decode-reply.js';
-import { configLines } from './options.js';
+import { rdbFileName, readInputFile } from './input-files.js';
+import { checkDisturbance, configLines, listenerLines } from './options.js';
 import { freePorts, HOST } from './ports.js';
-import type { Data, Disturbance, KeyType, Reply, Server, ServerOptions } from './public.js';
+import type { BufferReply, Data, Disturbance, KeyType, Reply, Server, ServerOptions, Snapshot } from './public.js';
+import { captureState, restoreState, type ServerState } from './server-state.js';
+import { Snapshots } from './snapshots.js';
+import { checkArgument, DURATION } from './validate.js';
 
-export type CommandArg = string | number | Uint8Array;
+export { keepAlive } from './calls.js';
+export type { CommandArg } from './connection.js';
 
-/** One run of a server, from start to exit. */
-export interface Instance {
+/** One run of a server, from start to exit. `execute` uses the built-in connection, which `command` shares. */
+export interface Instance extends CommandRunner {
   readonly isPaused: boolean;
   /** Resolves when the dataset has been loaded. */
   readonly loaded: Promise<void>;
+  /** The sources of the cached scripts, or null if they cannot be read. */
+  readonly scripts: readonly Buffer[] | null;
   /** Called when the instance has stopped, for any reason. */
   onStop: () => void;
-  /** Executes a command and resolves with the undecoded reply. */
-  execute(args: readonly CommandArg[]): Promise<RawReply>;
+  /** Closes the built-in connection. The next `execute` opens a new one. */
+  disconnect(): void;
+  /** Opens a connection that no command of the test has blocked or changed. */
+  connectAsAdmin(): Promise<ApiConnection>;
   /** Sends MONITOR and passes each line of its output to `onLine`. Resolves once monitoring is active. */
   monitor(onLine: (line: string) => void): Promise<unknown>;
   disturb(command: string, disturbance: Disturbance): void;
   /** Removes the faults that `disturb` injected. */
   clearDisturbances(): void;
+  /** Ends a CLIENT PAUSE without sending a command, where that is possible. */
+  unpauseClients(): void;
   pause(): void;
   resume(): void;
   /** Stops the instance immediately, without saving. */
   stop(): void;
+}
+
+export interface NodeSnapshot {
+  readonly state: ServerState;
+  readonly scripts: readonly Buffer[];
+  /** The RDB file, which a restart after `kill` would load. */
+  readonly rdbFile: Uint8Array | null;
+}
+
+/** The part of a clock that a snapshot includes. */
+export interface AdvancedTime {
+  advancedMs: number;
 }
 
 const KEY_TYPES: readonly KeyType[] = Object.values(TYPE_NAMES);
@@ -46,23 +73,44 @@ const MONITOR_PREFIX = /^\S+ \[.*?\] /;
 export abstract class TestServer<I extends Instance = Instance> implements Server {
   readonly host = HOST;
   port: number;
+  tls: { ca: string } | undefined;
   abstract readonly log: readonly string[];
+  protected abstract readonly clock: AdvancedTime;
   protected instance: I | null = null;
+  protected certificates: Certificates | null = null;
+  protected readonly isClusterNode: boolean = false;
+  private hasInputFiles = false;
+  private readonly snapshots = new Snapshots<NodeSnapshot & AdvancedTime>();
+  /** The `resolve` functions of the commands that wait for a reply on the built-in connection, oldest first. */
+  private readonly pending = new Set<(reply: RawReply) => void>();
 
   constructor(
     private readonly random: () => number,
-    private readonly options: ServerOptions,
+    protected readonly options: ServerOptions,
   ) {
     this.port = options.port ?? 0;
   }
 
   /** Starts a new instance and resolves once it is listening. Rejects if startup fails. */
   protected abstract startInstance(conf: string): Promise<I>;
+  protected abstract advanceClock(ms: number): Promise<void>;
+  protected abstract readFile(name: string): Uint8Array | null;
+  /** Null removes the file. */
+  protected abstract writeFile(name: string, contents: Uint8Array | null): void;
+  /** Removes the data files of a stopped server. */
+  protected abstract removeFiles(): Promise<void>;
 
-  abstract advance(ms: number): Promise<void>;
+  get password(): string | undefined {
+    return this.options.password;
+  }
+
+  get address(): string {
+    return `${this.host}:${this.port}`;
+  }
 
   get url(): string {
-    return `redis://${this.host}:${this.port}`;
+    const login = this.password === undefined ? '' : `default:${encodeURIComponent(this.password)}@`;
+    return `${this.options.tls ? 'rediss' : 'redis'}://${login}${this.address}`;
   }
 
   /** Extra redis.conf lines. They come before the user's configuration, so the user can override them. */
@@ -79,11 +127,19 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
     return this.instance?.isPaused === false;
   }
 
+  // ── starting and stopping ─────────────────────────────────────────────────
+
   /**
    * Starts the server, retrying if the port is in use. A port can stay in use briefly after it is closed, because a
    * child process that is being spawned holds copies of this process's sockets.
    */
   async start(): Promise<void> {
+    if (!this.hasInputFiles) this.copyInputFiles();
+    this.hasInputFiles = true;
+    if (this.options.tls) {
+      this.certificates ??= acquireCertificates(this.options.tls);
+      this.tls = { ca: this.certificates.ca };
+    }
     const isAnyPort = this.port === 0;
     for (let attempt = 1; this.instance === null; attempt++) {
       if (isAnyPort) [this.port = 0] = await freePorts(1, this.random);
@@ -91,14 +147,20 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
         await keepAlive(this.startAndLoad());
       } catch (error) {
         if (attempt === MAX_ATTEMPTS || !isPortInUse(error)) throw error;
-        await keepAlive(pause(RETRY_DELAY_MS));
+        await pause(RETRY_DELAY_MS);
       }
     }
   }
 
+  protected copyInputFiles(): void {
+    const { rdb } = this.options;
+    if (rdb !== undefined && !this.isClusterNode) this.writeFile(rdbFileName(this.options), readInputFile(rdb, 'rdb'));
+  }
+
   private async startAndLoad(): Promise<void> {
-    const defaults = [`port ${this.port}`, `bind ${HOST}`, 'save ""', ...this.extraConfig];
-    const instance = await this.startInstance([...defaults, ...configLines(this.options)].join('\n'));
+    const listeners = listenerLines(this.port, this.certificates?.files ?? null);
+    const lines = [...listeners, `bind ${HOST}`, 'save ""', ...this.extraConfig, ...configLines(this.options)];
+    const instance = await this.startInstance(lines.join('\n'));
     this.instance = instance;
     instance.onStop = () => {
       if (this.instance === instance) this.instance = null; // a newer instance may already be running
@@ -109,7 +171,40 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
     });
   }
 
-  private get running(): I {
+  kill(): void {
+    this.instance?.stop();
+  }
+
+  restart(): Promise<void> {
+    return apiCall(async () => {
+      this.resume();
+      if (this.instance !== null) await this.withFreeConnection((runner) => runner.execute(['SAVE']));
+      this.kill();
+      await this.start();
+    });
+  }
+
+  /** Stops the server and discards its files, so that the next start is like the first. */
+  async wipe(): Promise<void> {
+    this.releaseConnection();
+    this.kill();
+    await this.removeFiles();
+    this.hasInputFiles = false;
+  }
+
+  async close(): Promise<void> {
+    this.kill();
+    this.certificates?.release();
+    this.certificates = null;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  // ── commands ──────────────────────────────────────────────────────────────
+
+  protected get running(): I {
     if (this.instance === null)
       throw new SextetError(
         'NOT_RUNNING',
@@ -118,49 +213,119 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
     return this.instance;
   }
 
-  async command(...args: readonly CommandArg[]): Promise<Reply> {
-    return decodeReply(await this.rawCommand(...args));
+  command(...args: CommandArgs): Promise<Reply> {
+    return apiCall(async () => {
+      checkCommand('command', args);
+      return decodeReply(await this.execute(args));
+    });
   }
 
-  async rawCommand(...args: readonly CommandArg[]): Promise<RawReply> {
-    return keepAlive(this.running.execute(args));
+  commandBuffer(...args: CommandArgs): Promise<BufferReply> {
+    return apiCall(async () => {
+      checkCommand('commandBuffer', args);
+      return bufferReply(await this.execute(args));
+    });
   }
 
-  async keys(): Promise<Map<string, KeyType>> {
-    const keys = new Map<string, KeyType>();
-    for (const type of KEY_TYPES) {
-      let cursor = '0';
-      do {
-        const page = (await this.command('SCAN', cursor, 'COUNT', SCAN_COUNT, 'TYPE', type)) as [string, string[]];
-        cursor = page[0];
-        for (const key of page[1]) keys.set(key, type);
-      } while (cursor !== '0');
+  /** Executes a command on the built-in connection and resolves with the undecoded reply. */
+  execute(args: readonly CommandArg[]): Promise<RawReply> {
+    return new Promise((resolve, reject) => {
+      const reply = this.running.execute(args).finally(() => this.pending.delete(resolve));
+      this.pending.add(resolve);
+      reply.then(resolve, reject);
+    });
+  }
+
+  async withAdminConnection<T>(use: (runner: CommandRunner) => Promise<T>): Promise<T> {
+    const connection = await this.running.connectAsAdmin();
+    try {
+      return await use(connection);
+    } finally {
+      connection.close();
     }
-    return keys;
   }
 
-  async monitor(): Promise<readonly string[]> {
-    const lines: string[] = [];
-    await keepAlive(this.running.monitor((line) => void lines.push(line.replace(MONITOR_PREFIX, ''))));
-    return lines;
+  /** Uses the built-in connection, unless a command may be blocking it. */
+  withFreeConnection<T>(use: (runner: CommandRunner) => Promise<T>): Promise<T> {
+    return this.pending.size === 0 ? use(this) : this.withAdminConnection(use);
+  }
+
+  /**
+   * Replaces the built-in connection. A command that blocks it gets the reply of a timeout, because a test that has
+   * ended no longer handles a rejection.
+   */
+  private releaseConnection(): void {
+    const [blocked] = this.pending;
+    blocked?.(null);
+    this.pending.clear();
+    this.instance?.disconnect();
+  }
+
+  keys(): Promise<Map<string, KeyType>> {
+    return apiCall(async () => {
+      const keys = new Map<string, KeyType>();
+      for (const type of KEY_TYPES) {
+        let cursor = '0';
+        do {
+          const page = (await this.command('SCAN', cursor, 'COUNT', SCAN_COUNT, 'TYPE', type)) as [string, string[]];
+          cursor = page[0];
+          for (const key of page[1]) keys.set(key, type);
+        } while (cursor !== '0');
+      }
+      return keys;
+    });
+  }
+
+  monitor(): Promise<readonly string[]> {
+    return apiCall(async () => {
+      const lines: string[] = [];
+      await this.running.monitor((line) => void lines.push(line.replace(MONITOR_PREFIX, '')));
+      return lines;
+    });
   }
 
   fill(data: Data): Promise<void> {
-    return fill(data, () => this);
+    return apiCall(() => this.write(commandsFor(data)));
+  }
+
+  async write(commands: readonly CommandArgs[]): Promise<void> {
+    if (commands.length > 0) await this.withFreeConnection((runner) => executeAll(runner, commands));
+  }
+
+  clear(): Promise<void> {
+    return apiCall(async () => {
+      this.clearDisturbances();
+      const waiting = [...this.pending];
+      await this.write([['FLUSHALL'], ['FUNCTION', 'FLUSH']]);
+      if (waiting.some((each) => this.pending.has(each))) this.releaseConnection();
+    });
+  }
+
+  // ── time and faults ───────────────────────────────────────────────────────
+
+  advance(ms: number): Promise<void> {
+    return apiCall(() => {
+      checkArgument('The argument of advance()', ms, DURATION);
+      return this.advanceClock(ms);
+    });
+  }
+
+  disturb(command: string, disturbance: Disturbance): void {
+    checkDisturbance(command, disturbance);
+    this.running.disturb(command, disturbance);
   }
 
   clearDisturbances(): void {
     this.instance?.clearDisturbances();
   }
 
-  async clear(): Promise<void> {
-    this.clearDisturbances();
-    await this.command('FLUSHALL');
-    await this.command('FUNCTION', 'FLUSH');
-  }
-
-  disturb(command: string, disturbance: Disturbance): void {
-    this.running.disturb(command, disturbance);
+  dropConnections(): Promise<number> {
+    return apiCall(() =>
+      this.withFreeConnection(async (runner) => {
+        const commands = (await applicationClients(runner)).map(({ id }) => ['CLIENT', 'KILL', 'ID', id]);
+        return (await executeAll(runner, commands)).filter((count) => count === 1).length;
+      }),
+    );
   }
 
   pause(): void {
@@ -171,40 +336,67 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
     this.instance?.resume();
   }
 
-  kill(): void {
-    this.instance?.stop();
+  // ── snapshots ─────────────────────────────────────────────────────────────
+
+  snapshot(): Promise<Snapshot> {
+    return apiCall(async () => {
+      this.checkStandalone('snapshot');
+      const snapshot = await this.capture();
+      return this.snapshots.add({ ...snapshot, advancedMs: this.clock.advancedMs }, snapshot.state.keys.length);
+    });
   }
 
-  async restart(): Promise<void> {
+  restore(snapshot?: Snapshot): Promise<void> {
+    return apiCall(async () => {
+      this.checkStandalone('restore');
+      const saved = this.snapshots.stateOf(snapshot);
+      this.clock.advancedMs = saved.advancedMs;
+      try {
+        await this.revive();
+        await this.apply(saved);
+      } catch {
+        // The test may have made the server unusable, for example with another password or a corrupt AOF.
+        await this.wipe();
+        await this.start();
+        await this.apply(saved);
+      }
+    });
+  }
+
+  private checkStandalone(method: string): void {
+    if (this.isClusterNode)
+      throw new SextetError('UNSUPPORTED', `A cluster node has no ${method}() of its own. Call cluster.${method}().`);
+  }
+
+  async capture(): Promise<NodeSnapshot> {
+    if (this.running.isPaused)
+      throw new SextetError('UNSUPPORTED', `Cannot take a snapshot while ${this.address} is paused. Call resume().`);
+    const state = await this.withAdminConnection(captureState);
+    return { state, scripts: this.running.scripts ?? [], rdbFile: this.readFile(rdbFileName(this.options)) };
+  }
+
+  /** Makes the server answer commands again, whatever fault the test has injected. */
+  async revive(): Promise<void> {
+    this.clearDisturbances();
+    this.instance?.unpauseClients();
     this.resume();
-    if (this.instance !== null) await this.command('SAVE');
-    this.kill();
     await this.start();
   }
 
-  async close(): Promise<void> {
-    this.kill();
-  }
-
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.close();
+  async apply({ state, scripts, rdbFile }: NodeSnapshot): Promise<void> {
+    await this.withAdminConnection(async (runner) => {
+      await runner.execute(['PING']); // lets commands that do not block get their replies
+      this.releaseConnection();
+      const cached = this.running.scripts;
+      const isSame = cached?.length === scripts.length && cached.every((code, i) => scripts[i]?.equals(code));
+      if (!isSame) await executeAll(runner, [['SCRIPT', 'FLUSH'], ...scripts.map((code) => ['SCRIPT', 'LOAD', code])]);
+      await restoreState(runner, state);
+    });
+    this.writeFile(rdbFileName(this.options), rdbFile);
   }
 }
 
 /** Returns true if the error says that the server's port is in use. */
 export function isPortInUse(error: unknown): boolean {
   return String(error).includes('Address already in use');
-}
-
-/**
- * Keeps the process alive until `work` settles. This is needed because an embedded server unrefs all of its timers and
- * sockets.
- */
-export async function keepAlive<T>(work: Promise<T>): Promise<T> {
-  const timer = setInterval(() => {}, 1000);
-  try {
-    return await work;
-  } finally {
-    clearInterval(timer);
-  }
 }

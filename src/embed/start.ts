@@ -12,12 +12,18 @@ import type * as api from './public.js';
 import { startWithData } from './start-with-data.js';
 
 export { main } from '../server/main.js';
+export { expiring, sortedSet, stream } from './data.js';
+export { environmentOf } from './environment.js';
 export { SextetError } from './error.js';
 
 export const startServer: typeof api.startServer = (options = {}) =>
   withCallerStack(() => {
     checkServerOptions(options);
-    const context = { realHost: sharedRealHost(), clock: new VirtualClock(), reaches: () => true };
+    const context = {
+      realHost: sharedRealHost(),
+      clock: new VirtualClock(undefined, options.clock),
+      reaches: () => true,
+    };
     return startWithData(new EmbeddedServer(context, options), options);
   });
 

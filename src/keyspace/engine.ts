@@ -69,6 +69,8 @@ export class Engine {
   expiredBefore = 0;
   /** The time used for expiry. It does not advance during a transaction or script. */
   private expiryClock = 0;
+  /** 1 makes a key expire at its expiry time instead of after it, which a clock that can stand still needs. */
+  expiryLeadMs = 0;
   /** True while a command from the primary executes. */
   isExpirySuspended = false;
   /** Bits 8–31 of `meta` for a new entry: the current LRU clock, or the initial LFU value. */
@@ -191,7 +193,7 @@ export class Engine {
   /** Sets the cached wall-clock time in ms. During EXEC the time used for expiry does not advance. */
   setClock(now: number, inExec = false): void {
     this.now = now;
-    if (!inExec) this.expiryClock = now;
+    if (!inExec) this.expiryClock = now + this.expiryLeadMs;
     if (!this.isExpirySuspended) this.expiredBefore = this.expiryClock;
     this.usageBits = this.usage === 'lru' ? this.usageClock.lruBits(now) : this.usageClock.freshLfuBits(now);
   }

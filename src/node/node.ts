@@ -10,6 +10,7 @@
  */
 import type { Host } from '../base/host.js';
 import { GROUPS } from '../commands/groups.js';
+import type { CommandGroup } from '../commands/table.js';
 import { Engine } from '../keyspace/engine.js';
 import { Dumps } from '../persistence/dump.js';
 import type { Request } from '../resp/request.js';
@@ -84,8 +85,9 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   readonly keyEvents: KeyEvents;
   readonly blocking = new Blocking(this);
 
-  constructor(host: Host, config: Config) {
-    super(host, config, GROUPS);
+  /** `extraGroups` are commands that the program around the node adds, such as the controls of an embedded server. */
+  constructor(host: Host, config: Config, extraGroups: readonly CommandGroup[] = []) {
+    super(host, config, extraGroups.length === 0 ? GROUPS : [...GROUPS, ...extraGroups]);
     this.clock = new WallClock(host);
     const random = (): number => (host.random() * 0x1_0000_0000) | 0;
     this.engine = new Engine({

@@ -85,6 +85,10 @@ export class ScriptCache {
     this.count = this.bytes = 0;
   }
 
+  get sources(): Buffer[] {
+    return [...this.byText.values()].flat().map(({ code }) => code);
+  }
+
   get size(): number {
     return this.count;
   }

@@ -109,5 +109,7 @@ test('after partition(), the minority side replies CLUSTERDOWN and the majority 
 test('settle() rejects with an explanation when the cluster cannot recover', async () => {
   const cluster = await start();
   cluster.primaryOf('k').kill();
-  await expect(cluster.settle()).rejects.toThrow(/did not settle in time\nredis:.*slot/s);
+  await expect(cluster.settle()).rejects.toThrow(
+    /^The cluster did not settle in time: no replica can take over from 127.0.0.1:\d+\n/,
+  );
 });

@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { Cluster as ClusterClient, Redis as RedisClient } from 'ioredis';
+import { transformSync } from 'esbuild';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { readApi, renderApi } from '../../scripts/api-docs.mjs';
 import type { ClusterOptions, ServerOptions } from '../../src/embed/public.js';
@@ -38,12 +39,17 @@ const Redis = disconnectedAfterTest(RedisClient);
 
 /** Runs an example with the variables in `scope`. The code gets its own block, so it may redeclare those names. */
 function runExample(code: string, scope: Record<string, unknown>): Promise<void> {
-  return new AsyncFunction('assert', ...Object.keys(scope), `{\n${code}\n}`)(assert, ...Object.values(scope));
+  const js = transformSync(code, { loader: 'ts' }).code;
+  return new AsyncFunction('assert', ...Object.keys(scope), `{\n${js}\n}`)(assert, ...Object.values(scope));
 }
 
 describe.each(['docs/IN-TESTS.md', 'README.md'])('%s', (path) => {
   const examples = [...readPage(path).matchAll(/^```js\n(.*?)^```/gms)].map(([, code = '']) => code);
-  const modules = { sextet: { startServer, startCluster }, ioredis: { Redis, Cluster }, 'node:assert/strict': assert };
+  const modules = {
+    sextet: { ...embed, startServer, startCluster },
+    ioredis: { Redis, Cluster },
+    'node:assert/strict': assert,
+  };
 
   test('contains at least one example', () => expect(examples).not.toEqual([]));
 

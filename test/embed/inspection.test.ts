@@ -63,14 +63,16 @@ test('a listener receives no events after it is removed or after clear() is call
   expect(() => cluster.on('move' as 'moved', () => {})).toThrow('Use one of: failover, moved, state');
 });
 
-test('waitFor() advances the clock until the condition holds, or rejects with CLUSTER EXPLAIN output', async () => {
+test('waitFor() advances the clock until the condition holds, or rejects with the cause', async () => {
   const cluster = await start({ config: { 'cluster-node-timeout': 2000 } });
   const [first, second] = cluster.nodes as [ClusterNode, ClusterNode];
   first.kill();
   await cluster.waitFor('fail');
   await expect(second.command('GET', 'c')).rejects.toThrow('CLUSTERDOWN');
   await expect(cluster.waitFor('ok', { withinMs: 500 })).rejects.toThrow(
-    new RegExp(`^Timed out after 500 ms waiting for state ok\\n${second.url}: .*${first.id}`, 's'),
+    new RegExp(
+      `^Timed out after 500 ms waiting for state ok: no replica can take over from ${first.host}:${first.port}\\n`,
+    ),
   );
   await first.restart();
   await cluster.waitFor('ok');

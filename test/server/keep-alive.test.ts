@@ -7,6 +7,12 @@ import { type TrackedConnection, KeepAlive } from '../../src/server/net/keep-ali
 
 const knowsNumbers = Socket.prototype.setKeepAlive.length === 4;
 
+const cancellable = (timer: NodeJS.Timeout) => ({ cancel: () => clearTimeout(timer) });
+const FAKE_TIMERS = {
+  after: (ms: number, run: () => void) => cancellable(setTimeout(run, ms)),
+  every: (ms: number, run: () => void) => cancellable(setInterval(run, ms)),
+};
+
 describe('client keepalive', () => {
   let seconds: number;
   let calls: string[];
@@ -32,14 +38,14 @@ describe('client keepalive', () => {
   }
 
   test.runIf(knowsNumbers)('passes the delay, interval and probe count to the OS if Node supports them', () => {
-    new KeepAlive(() => 300).add(connection());
+    new KeepAlive(() => 300, FAKE_TIMERS).add(connection());
     expect(calls).toEqual(['0: true 300000 100000 3']);
   });
 
   test.runIf(!knowsNumbers && process.platform === 'linux')(
     'enables keepalive in short bursts if Node cannot configure the probes',
     () => {
-      const rounds = new KeepAlive(() => 30);
+      const rounds = new KeepAlive(() => 30, FAKE_TIMERS);
       const one = connection();
       rounds.add(one);
       pass(20);
@@ -54,7 +60,7 @@ describe('client keepalive', () => {
   );
 
   test('is disabled by tcp-keepalive 0', () => {
-    new KeepAlive(() => 0).add(connection());
+    new KeepAlive(() => 0, FAKE_TIMERS).add(connection());
     pass(10_000);
     expect(calls).toEqual([]);
   });

@@ -6,10 +6,11 @@ import type { Timer } from '../../base/host.js';
 import { configFingerprint } from '../../gossip/text/fingerprint.js';
 import type { RealHost } from '../../server/real-host.js';
 import type { SlotRange } from '../../slots/slot-set.js';
-import { clusterLines, type TestClusterNode, TestCluster } from '../cluster.js';
+import { TestCluster } from '../cluster.js';
+import { clusterLines, type TestClusterNode } from '../cluster-node.js';
 import { commonOptionsOf } from '../options.js';
-import type { ClusterNode, ClusterOptions, NodeState } from '../public.js';
-import { keepAlive } from '../server.js';
+import type { ClusterNode, ClusterOptions, NodeState, ServerOptions } from '../public.js';
+import { checkArgument, rule } from '../validate.js';
 import { EmbeddedServer } from './server.js';
 import { VirtualClock } from './virtual-clock.js';
 
@@ -17,8 +18,10 @@ import { VirtualClock } from './virtual-clock.js';
 const STEPS_PER_NODE_TIMEOUT = 20;
 /** The default value of `cluster-node-timeout`. */
 const NODE_TIMEOUT_MS = 15_000;
+const GROUP = rule('an array of nodes', Array.isArray);
 
 class EmbeddedNode extends EmbeddedServer implements TestClusterNode {
+  protected override readonly isClusterNode = true;
   group = 0;
   /** The nodes that `cut` has made unreachable from this node, even if they are in the same partition. */
   readonly cutFrom = new Set<ClusterNode>();
@@ -30,7 +33,7 @@ class EmbeddedNode extends EmbeddedServer implements TestClusterNode {
     realHost: RealHost,
     options: ClusterOptions,
   ) {
-    const context = { realHost, clock: cluster.clock, reaches: (port: number) => cluster.reaches(this, port) };
+    const context = { realHost, cluster, clock: cluster.clock, reaches: (port: number) => cluster.reaches(this, port) };
     super(context, commonOptionsOf(options));
   }
 
@@ -77,18 +80,28 @@ class EmbeddedNode extends EmbeddedServer implements TestClusterNode {
 
 export class EmbeddedCluster extends TestCluster<EmbeddedNode> {
   readonly clock: VirtualClock;
-  readonly nodes: readonly EmbeddedNode[];
 
-  constructor(realHost: RealHost, options: ClusterOptions) {
+  constructor(
+    private readonly realHost: RealHost,
+    options: ClusterOptions,
+  ) {
     super(() => realHost.random(), options);
     this.clock = new VirtualClock(
       Number(options.config?.['cluster-node-timeout'] ?? NODE_TIMEOUT_MS) / STEPS_PER_NODE_TIMEOUT,
+      options.clock,
     );
-    this.nodes = this.ids.map((id) => new EmbeddedNode(id, this, realHost, options));
   }
 
-  advance(ms: number): Promise<void> {
-    return keepAlive(this.clock.advance(ms));
+  protected override createNode(id: string): EmbeddedNode {
+    return new EmbeddedNode(id, this, this.realHost, this.options);
+  }
+
+  protected override createServer(options: ServerOptions): EmbeddedServer {
+    return new EmbeddedServer({ realHost: this.realHost, clock: this.clock, reaches: () => true }, options);
+  }
+
+  protected override advanceClock(ms: number): Promise<void> {
+    return this.clock.advance(ms);
   }
 
   protected override nowMs(): number {
@@ -104,16 +117,18 @@ export class EmbeddedCluster extends TestCluster<EmbeddedNode> {
   }
 
   partition(...groups: readonly (readonly ClusterNode[])[]): void {
+    for (const group of groups) checkArgument('A group of partition()', group, GROUP);
+    const members = groups.map((group) => group.map((node) => this.ownNode(node)));
     for (const node of this.nodes) {
       node.group = 0;
       node.cutFrom.clear();
     }
-    for (const [i, group] of groups.entries()) for (const node of group) this.ownNode(node).group = i + 1;
+    for (const [i, group] of members.entries()) for (const node of group) node.group = i + 1;
     for (const node of this.nodes) node.networkChanged();
   }
 
   cut(from: ClusterNode, to: ClusterNode): void {
-    this.ownNode(from).cutFrom.add(to);
+    this.ownNode(from).cutFrom.add(this.ownNode(to));
     this.ownNode(from).networkChanged();
   }
 
@@ -123,6 +138,10 @@ export class EmbeddedCluster extends TestCluster<EmbeddedNode> {
 
   reaches(from: EmbeddedNode, port: number): boolean {
     const to = this.nodes.find((node) => node.port === port || node.busPort === port);
-    return to !== undefined && to.group === from.group && !from.cutFrom.has(to);
+    return to !== undefined && this.canConnect(from, to);
+  }
+
+  protected override canConnect(from: EmbeddedNode, to: EmbeddedNode): boolean {
+    return to.group === from.group && !from.cutFrom.has(to);
   }
 }

@@ -2,6 +2,7 @@
  * The client that `Server.command` uses. It calls the node directly instead of through a socket, so network partitions
  * do not affect it.
  */
+import { User } from '../../acl/user.js';
 import type { Client } from '../../node/client.js';
 import type { Connection } from '../../node/connections/base-client.js';
 import type { Node } from '../../node/node.js';
@@ -9,7 +10,8 @@ import { encodeRequest, type Reply as RawReply, ReplyError, ReplyReader } from '
 import { SextetError } from '../error.js';
 import { decodeReply } from '../decode-reply.js';
 import type { Reply } from '../public.js';
-import type { CommandArg } from '../server.js';
+import { type CommandArgs, wireArguments } from '../connection.js';
+import type { DisturbedNode } from './disturbed-node.js';
 
 interface PendingRequest {
   resolve(reply: RawReply): void;
@@ -36,16 +38,22 @@ export class DirectClient implements Connection {
     onProtocolError: (reason) => this.rejectPending(`The server sent an invalid RESP2 reply: ${reason}`),
   });
 
-  /** Requests are run through `whenActive`, which defers them while the node is paused. */
+  /**
+   * Requests are run through `whenActive`, which defers them while the node is paused.
+   *
+   * The client needs no password. It acts as the default user, unless it is an admin or that user is disabled. It may
+   * then run any command.
+   */
   constructor(
-    private readonly node: Node,
+    private readonly node: DisturbedNode,
     private readonly whenActive: (run: () => void) => void,
+    { isAdmin = false } = {},
   ) {
-    const { port, requirepass } = node.config;
-    this.local = `127.0.0.1:${port}`;
-    this.client = node.accept(this);
-    // An AUTH error can be ignored here, because every later command then fails with NOAUTH.
-    if (requirepass !== '') this.execute(['AUTH', Buffer.from(requirepass, 'latin1')]).catch(() => {});
+    this.local = `127.0.0.1:${node.config.port || node.config.tlsPort}`;
+    this.client = isAdmin ? node.acceptUndisturbed(this) : node.accept(this);
+    const { users, aclContext } = node.access;
+    const mayRunAll = isAdmin || !users.default.enabled;
+    this.client?.setUser(mayRunAll ? User.unrestricted('default', aclContext) : users.default, true);
   }
 
   /** True if the server rejected or closed the connection. */
@@ -53,18 +61,20 @@ export class DirectClient implements Connection {
     return this.client === null || this.client.gone;
   }
 
-  execute(args: readonly CommandArg[]): Promise<RawReply> {
+  execute(args: CommandArgs): Promise<RawReply> {
     const { client, node } = this;
     return new Promise((resolve, reject) => {
       if (client === null || client.gone) return reject(new SextetError('CONNECTION_CLOSED', this.refusal));
+      const bytes = encodeRequest(wireArguments(args));
       this.pending.push({ resolve, reject });
-      const bytes = encodeRequest(args.map((arg) => (typeof arg === 'number' ? String(arg) : arg)));
-      const { readBuffer } = node.requestHandler;
-      this.whenActive(() => {
-        for (let at = 0; at < bytes.length; at += readBuffer.length)
-          node.received(client, bytes.copy(readBuffer, 0, at));
-      });
+      this.whenActive(() => feed(node, client, bytes));
     });
+  }
+
+  disconnect(): void {
+    const { client, node } = this;
+    this.end();
+    if (client !== null) this.whenActive(() => node.drop(client));
   }
 
   write(bytes: Buffer): void {
@@ -94,4 +104,11 @@ export class DirectClient implements Connection {
   rejectPending(reason: string): void {
     for (const { reject } of this.pending.splice(0)) reject(new SextetError('CONNECTION_CLOSED', reason));
   }
+}
+
+/** Passes bytes to a node as if they had arrived on the client's socket. */
+export function feed(node: Node, client: Client, bytes: Buffer): void {
+  const { readBuffer } = node.requestHandler;
+  for (let at = 0; at < bytes.length && !client.gone; at += readBuffer.length)
+    node.received(client, bytes.copy(readBuffer, 0, at));
 }

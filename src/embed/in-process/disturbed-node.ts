@@ -1,54 +1,90 @@
 /**
  * A node with fault injection for commands: the next calls of a command fail, or their replies are delayed.
  *
- * The command's handler is replaced for the requested number of calls. The usual checks before a command therefore
- * still run, and other commands are not slowed down.
+ * The command's handler is replaced until its faults are used up. The usual checks before a command therefore still
+ * run, and other commands are not slowed down.
  */
-import type { Handler, Session } from '../../commands/handler.js';
+import { Glob } from '../../base/glob.js';
+import type { Handler } from '../../commands/handler.js';
+import { findKeys, hasKeys, KeyPositions } from '../../commands/keys.js';
+import type { Command } from '../../commands/table.js';
 import type { Client } from '../../node/client.js';
 import type { Connection } from '../../node/connections/base-client.js';
 import { Node } from '../../node/node.js';
-import { DelayedConnection } from './delayed-connection.js';
+import type { Request } from '../../resp/request.js';
 import { SextetError } from '../error.js';
 import type { Disturbance } from '../public.js';
+import { DelayedConnection } from './delayed-connection.js';
+
+interface Fault extends Disturbance {
+  /** Null stands for every command that has keys. */
+  readonly command: Command | null;
+  readonly keyPattern: Glob | null;
+  callsLeft: number;
+}
 
 export class DisturbedNode extends Node {
-  /** The original handlers of the commands with injected faults, keyed by command ID. */
-  private readonly originalHandlers = new Map<number, Handler>();
+  /** The newest fault comes first, and takes precedence. */
+  private faults: Fault[] = [];
+  private readonly keyPositions = new KeyPositions();
 
   override accept(link: Connection): Client | null {
     return super.accept(new DelayedConnection(link, this.host));
   }
 
-  disturb(name: string, { delayMs = 0, error, times = 1 }: Disturbance): void {
+  /** Accepts a connection to which no fault applies. */
+  acceptUndisturbed(link: Connection): Client | null {
+    return super.accept(link);
+  }
+
+  disturb(name: string, disturbance: Disturbance): void {
+    const { key, times = 1 } = disturbance;
+    const command = name === '*' ? null : this.commandNamed(name);
+    if (command !== null && key !== undefined && !hasKeys(command))
+      throw new SextetError('INVALID_ARGUMENT', `Cannot disturb '${name}' by key, because the command has no keys`);
+    const keyPattern = key === undefined ? null : new Glob(Buffer.from(key));
+    const others = this.faults.filter((fault) => fault.command !== command || fault.key !== key);
+    this.setFaults([{ ...disturbance, command, keyPattern, callsLeft: times }, ...others]);
+  }
+
+  private commandNamed(name: string): Command {
     const command = this.table.byName(Buffer.from(name.replace(' ', '|')));
     if (command === null) throw new SextetError('INVALID_ARGUMENT', `Cannot disturb unknown command '${name}'`);
-    const { handlers } = this.table;
-    const { id, run } = command;
-    this.originalHandlers.set(id, run);
-    let left = times;
-    handlers[id] = (request, reply, db, session) => {
-      const link = linkOf(session);
-      if (link === null) return run(request, reply, db, session);
-      if (--left <= 0) handlers[id] = run;
-      if (delayMs > 0) link.delay(delayMs);
-      if (error === undefined) run(request, reply, db, session);
-      else reply.error(error);
+    return command;
+  }
+
+  clearDisturbances(): void {
+    if (this.faults.length > 0) this.setFaults([]);
+  }
+
+  private setFaults(faults: Fault[]): void {
+    this.faults = faults;
+    for (const command of this.table.commands) {
+      const own = faults.filter((fault) => appliesTo(fault, command));
+      this.table.handlers[command.id] = own.length === 0 ? command.run : this.disturbedHandler(command, own);
+    }
+  }
+
+  /** Commands from scripts, the AOF or the primary have no `DelayedConnection`, so faults do not apply to them. */
+  private disturbedHandler(command: Command<Handler>, faults: readonly Fault[]): Handler {
+    return (request, reply, db, session) => {
+      const { link } = session as Client;
+      const fault = faults.find(({ keyPattern }) => keyPattern === null || this.hasKey(command, request, keyPattern));
+      if (fault === undefined || !(link instanceof DelayedConnection)) return command.run(request, reply, db, session);
+      if (--fault.callsLeft <= 0) this.setFaults(this.faults.filter((each) => each !== fault));
+      if (fault.delayMs) link.delay(fault.delayMs);
+      if (fault.error === undefined) command.run(request, reply, db, session);
+      else reply.error(fault.error);
     };
   }
 
-  /** Removes all injected faults by restoring the original handlers. */
-  clearDisturbances(): void {
-    for (const [id, run] of this.originalHandlers) this.table.handlers[id] = run;
-    this.originalHandlers.clear();
+  private hasKey(command: Command, request: Request, pattern: Glob): boolean {
+    const count = Math.max(0, findKeys(command, request, this.keyPositions));
+    return this.keyPositions.at.subarray(0, count).some((i) => pattern.matches(request.bytes(i)));
   }
 }
 
-/**
- * Returns the client's connection. Returns null for commands from scripts, the AOF or the primary, because `disturb`
- * does not apply to them.
- */
-function linkOf(session: Session): DelayedConnection | null {
-  const { link } = session as Client;
-  return link instanceof DelayedConnection ? link : null;
+/** A fault for a container command, such as CONFIG, applies to all of its subcommands. */
+function appliesTo(fault: Fault, command: Command): boolean {
+  return fault.command === null ? hasKeys(command) : fault.command === command || fault.command === command.container;
 }

@@ -16,6 +16,7 @@ import type {
 } from '../../base/host.js';
 import { displayText } from '../../base/text.js';
 import type { RealHost } from '../../server/real-host.js';
+import { realImmediate } from '../../server/real-timers.js';
 import type { Tls } from '../../server/tls/tls.js';
 import type { VirtualClock } from './virtual-clock.js';
 
@@ -99,7 +100,7 @@ export class EmbeddedHost implements Host {
   }
 
   endOfIteration(run: () => void): void {
-    setImmediate(() => this.whenActive(() => run()));
+    realImmediate(() => this.whenActive(() => run()));
   }
 
   after(ms: number, run: () => void): Timer {

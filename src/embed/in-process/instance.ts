@@ -5,6 +5,7 @@
  */
 import type { Server as Listener, Socket } from 'node:net';
 import { displayText } from '../../base/text.js';
+import type { Client } from '../../node/client.js';
 import { parseCommandLine } from '../../node/config/command-line.js';
 import type { Config } from '../../node/config/config.js';
 import { startRefusal } from '../../node/config/unsupported.js';
@@ -14,12 +15,24 @@ import { type BusHost, openBusPort, openClientPorts } from '../../server/net/ope
 import { Tls } from '../../server/tls/tls.js';
 import { SextetError } from '../error.js';
 import type { Disturbance } from '../public.js';
-import type { Instance, CommandArg } from '../server.js';
+import type { ApiConnection, CommandArgs } from '../connection.js';
+import { controlGroup, type RunControl } from '../control/commands.js';
+import type { Instance } from '../server.js';
 import { DisturbedNode } from './disturbed-node.js';
 import type { EmbeddedHost } from './host.js';
 import { DirectClient } from './direct-client.js';
+import { MemorySocket } from './memory-socket.js';
+import type { VirtualClock } from './virtual-clock.js';
 
 const CONFIG_PATH = '/redis.conf';
+
+interface InstanceOptions {
+  readonly clock: VirtualClock;
+  /** True to open no ports. */
+  readonly isOffline: boolean;
+  /** Runs the SEXTET commands. Null if the server does not have them. */
+  readonly control: RunControl | null;
+}
 
 export class InProcessInstance implements Instance {
   readonly node: DisturbedNode;
@@ -27,24 +40,28 @@ export class InProcessInstance implements Instance {
   isPaused = false;
   loaded: Promise<void> = Promise.resolve();
   onStop: () => void = () => {};
+  readonly controllers = new Set<Client>();
   private rejectLoad: (reason: Error) => void = () => {};
   private readonly listeners: Listener[] = [];
   private readonly sockets = new Set<Socket>();
+  private readonly memorySockets = new Set<MemorySocket>();
+  private readonly adminClients = new Set<DirectClient>();
   private client: DirectClient | null = null;
 
   private constructor(
     private readonly host: EmbeddedHost,
     conf: string,
-    sleep: (ms: number) => void,
+    { clock, control }: InstanceOptions,
   ) {
     const config = configOf(conf);
     const applyLogLevel = (): void => void (host.loglevel = config.loglevel);
     applyLogLevel();
     config.onChange(applyLogLevel);
-    this.node = new DisturbedNode(host, config);
+    this.node = new DisturbedNode(host, config, control === null ? [] : [controlGroup(this, control)]);
+    if (!clock.isReal) this.node.engine.expiryLeadMs = 1;
     this.node.fatal = (reason) => this.crash(reason);
     this.node.machine = {
-      block: sleep,
+      block: (ms) => clock.skip(ms),
       cleanUp: () => {},
       crash: (reason) => this.crash(reason),
       exit: () => this.stop(),
@@ -55,10 +72,10 @@ export class InProcessInstance implements Instance {
    * Starts an instance and resolves once it is listening. If startup fails, stops the instance and rejects with the
    * error.
    */
-  static async start(host: EmbeddedHost, conf: string, sleep: (ms: number) => void): Promise<InProcessInstance> {
-    const instance = new InProcessInstance(host, conf, sleep);
+  static async start(host: EmbeddedHost, conf: string, options: InstanceOptions): Promise<InProcessInstance> {
+    const instance = new InProcessInstance(host, conf, options);
     try {
-      await instance.open();
+      await instance.open(options);
       return instance;
     } catch (error) {
       instance.stop();
@@ -66,11 +83,20 @@ export class InProcessInstance implements Instance {
     }
   }
 
-  private async open(): Promise<void> {
+  private async open({ isOffline }: InstanceOptions): Promise<void> {
     const { node } = this;
     const refusal =
       node.access.startupErrors ?? startRefusal(node.config) ?? (node.config.clusterEnabled ? node.join() : null);
     if (refusal !== null) throw new SextetError('START_FAILED', refusal.join('\n'));
+    if (!isOffline) await this.listen();
+    this.loaded = new Promise((ready, rejectLoad) => {
+      this.rejectLoad = rejectLoad;
+      node.start(ready);
+    });
+  }
+
+  private async listen(): Promise<void> {
+    const { node } = this;
     const warnings: string[] = [];
     const note = (text: string): void => {
       warnings.push(text);
@@ -81,10 +107,6 @@ export class InProcessInstance implements Instance {
     const hooks = { tls, note, needsSockets: true, opened: (listener: Listener) => this.opened(listener) };
     if (!tls.begin() || !(await openClientPorts(node, hooks)) || !(await openBusPort(this.bus, hooks)))
       throw new SextetError('START_FAILED', warnings.join('\n'));
-    this.loaded = new Promise((ready, rejectLoad) => {
-      this.rejectLoad = rejectLoad;
-      node.start(ready);
-    });
   }
 
   /** The node's cluster bus handlers, wrapped so that events of inbound links are deferred while the node is paused. */
@@ -104,7 +126,7 @@ export class InProcessInstance implements Instance {
     });
   }
 
-  execute(args: readonly CommandArg[]): Promise<Reply> {
+  execute(args: CommandArgs): Promise<Reply> {
     if (this.client === null || this.client.isGone) this.client = this.connect();
     return this.client.execute(args);
   }
@@ -115,8 +137,37 @@ export class InProcessInstance implements Instance {
     return monitor.execute(['MONITOR']);
   }
 
-  private connect(): DirectClient {
-    return new DirectClient(this.node, (run) => this.host.whenActive(run));
+  private connect(options = { isAdmin: false }): DirectClient {
+    return new DirectClient(this.node, (run) => this.host.whenActive(run), options);
+  }
+
+  disconnect(): void {
+    this.client?.disconnect();
+    this.client = null;
+  }
+
+  async connectAsAdmin(): Promise<ApiConnection> {
+    const client = this.connect({ isAdmin: true });
+    this.adminClients.add(client);
+    const close = (): void => {
+      this.adminClients.delete(client);
+      client.disconnect();
+    };
+    return { execute: (args) => client.execute(args), close };
+  }
+
+  connectInMemory(): MemorySocket {
+    const socket = new MemorySocket(this.node, (run) => this.host.whenActive(run));
+    this.memorySockets.add(socket);
+    return socket.once('close', () => this.memorySockets.delete(socket));
+  }
+
+  get scripts(): readonly Buffer[] {
+    return this.node.scripting.cachedSources;
+  }
+
+  unpauseClients(): void {
+    this.node.clientControl.unpause();
   }
 
   disturb(command: string, disturbance: Disturbance): void {
@@ -150,8 +201,12 @@ export class InProcessInstance implements Instance {
     this.isStopped = true;
     this.host.stop();
     for (const listener of this.listeners) listener.close();
-    for (const socket of this.sockets) socket.destroy();
-    this.client?.rejectPending('The server has stopped');
+    const spared = [...this.controllers].map(({ link }) => link.remote);
+    for (const client of this.controllers) client.closing = true;
+    for (const socket of this.sockets)
+      if (!spared.includes(`${socket.remoteAddress}:${socket.remotePort}`)) socket.destroy();
+    for (const socket of this.memorySockets) socket.destroy();
+    for (const client of [this.client, ...this.adminClients]) client?.rejectPending('The server has stopped');
     this.rejectLoad(
       new SextetError(
         'START_FAILED',

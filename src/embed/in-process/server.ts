@@ -1,31 +1,79 @@
 /** A server inside the test process, with a virtual clock and files in memory. */
-import type { ServerOptions } from '../public.js';
-import { keepAlive, TestServer } from '../server.js';
+import type { Duplex } from 'node:stream';
+import { byteString } from '../../base/text.js';
+import { runControlCommand } from '../control/actions.js';
+import { filesForMemory } from '../input-files.js';
+import type { Cluster, ServerOptions } from '../public.js';
+import { TestServer } from '../server.js';
 import { EmbeddedHost, type NodeContext } from './host.js';
 import { InProcessInstance } from './instance.js';
 import { MemoryFiles } from './memory-files.js';
+import type { VirtualClock } from './virtual-clock.js';
+
+export interface ServerContext extends NodeContext {
+  /** The cluster that the server is a node of. */
+  readonly cluster?: Cluster;
+  /** True if the server opens no port, so that clients reach it only through `connectInMemory`. */
+  readonly isOffline?: boolean;
+}
 
 export class EmbeddedServer extends TestServer<InProcessInstance> {
   readonly log: string[] = [];
-  readonly files: MemoryFiles;
+  files = this.emptyFiles();
   private currentHost: EmbeddedHost | null = null;
 
   constructor(
-    private readonly context: NodeContext,
+    private readonly context: ServerContext,
     options: ServerOptions,
   ) {
     super(() => context.realHost.random(), options);
-    this.files = new MemoryFiles(new Map(), (ms, run) => void this.currentHost?.after(ms, run));
+  }
+
+  protected override get clock(): VirtualClock {
+    return this.context.clock;
   }
 
   protected override startInstance(conf: string): Promise<InProcessInstance> {
     const { context, files, log } = this;
     this.currentHost = new EmbeddedHost(context, files, log);
-    return InProcessInstance.start(this.currentHost, conf, (ms) => context.clock.skip(ms));
+    const target = { server: this, cluster: context.cluster ?? null };
+    return InProcessInstance.start(this.currentHost, conf, {
+      clock: context.clock,
+      isOffline: context.isOffline === true,
+      control: this.options.control ? (name, args) => runControlCommand(name, args, target) : null,
+    });
   }
 
-  override advance(ms: number): Promise<void> {
-    return keepAlive(this.context.clock.advance(ms));
+  protected override advanceClock(ms: number): Promise<void> {
+    return this.clock.advance(ms);
+  }
+
+  private emptyFiles(): MemoryFiles {
+    return new MemoryFiles(new Map(), (ms, run) => void this.currentHost?.after(ms, run));
+  }
+
+  protected override copyInputFiles(): void {
+    for (const [path, contents] of filesForMemory(this.options, { withData: !this.isClusterNode }))
+      this.files.write(path, contents);
+    super.copyInputFiles();
+  }
+
+  protected override readFile(name: string): Uint8Array | null {
+    return this.files.read(byteString(name));
+  }
+
+  protected override writeFile(name: string, contents: Uint8Array | null): void {
+    if (contents === null) this.files.remove(byteString(name));
+    else this.files.write(byteString(name), contents);
+  }
+
+  protected override async removeFiles(): Promise<void> {
+    this.files = this.emptyFiles();
+  }
+
+  /** Returns a stream that is connected to the server without a socket. */
+  connectInMemory(): Duplex {
+    return this.running.connectInMemory();
   }
 
   networkChanged(): void {

@@ -1,12 +1,16 @@
 /**
- * The virtual clock that the nodes of a cluster share. It runs at real speed, and `advance` moves it ahead.
+ * The virtual clock that the nodes of a cluster share. `advance` moves it ahead of its source.
  *
- *   real      ──────────────────────▶
+ *   source    ──────────────────────▶              real time, nothing ('manual') or the user's function
  *   virtual   ────▶┄┄ advance(5000) ┄┄▶──────▶     timers fire in order, and packets are delivered between steps
+ *
+ * The wall time can go back, for example when a snapshot is restored. The monotonic time never does.
  *
  * Its timers do not keep the process alive.
  */
 import type { Timer } from '../../base/host.js';
+import { realImmediate, realMonotonicMs, realTimeout, realWallMs } from '../../server/real-timers.js';
+import type { Clock } from '../public.js';
 
 /**
  * The default number of steps per `advance`. Timers that become due within a step fire at the end of that step. With
@@ -14,75 +18,159 @@ import type { Timer } from '../../base/host.js';
  */
 const DEFAULT_STEPS = 100;
 /**
- * Extra time that `advance(ms)` adds to make up for clock readings being truncated to milliseconds. It ensures that a
+ * Extra time that `advance(ms)` adds on a real clock, whose readings are truncated to milliseconds. It ensures that a
  * key with a TTL of exactly `ms` has expired afterwards.
  */
 const ROUNDING_MARGIN_MS = 2;
 /** The number of event loop iterations that a round trip between two nodes takes. */
 const ITERATIONS_PER_ROUND_TRIP = 4;
+/** The real interval at which the user's function is read while no client sends a command. */
+const FOLLOW_INTERVAL_MS = 10;
+/** Timers up to this length only yield between slices of background work, so they fire on a frozen clock too. */
+const YIELD_MS = 5;
+/** A cluster replays at most this many steps of a jump of the user's clock. The rest moves only the wall time. */
+const MAX_REPLAYED_STEPS = 800;
+/** The maximum delay that `setTimeout` accepts. */
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 interface VirtualTimer {
   at: number;
   readonly everyMs: number | null;
   readonly run: () => void;
-  realTimer: NodeJS.Timeout | null;
 }
 
 export class VirtualClock {
-  /** How far this clock is ahead of the real one. */
+  /** False if the clock can stand still. Its readings are then exact. */
+  readonly isReal: boolean;
+  /** How far the wall time is ahead of the source. */
+  private wallAheadMs = 0;
+  /** How far the monotonic time is ahead of the real one. If the source is not real, this is the monotonic time. */
   private aheadMs = 0;
+  /** The latest reading of a source that is not real. */
+  private sourceMs = 0;
+  /** The time by which the user's clock has moved and which the timers of a cluster have yet to replay. */
+  private backlogMs = 0;
+  private isReplaying = false;
   private readonly timers = new Set<VirtualTimer>();
+  /** The one real timer, and the virtual time for which it is set. */
+  private alarm: { readonly at: number; readonly timer: Timer } | null = null;
 
   /**
    * `maxStepMs` is the maximum size of one step in `advance`. Larger steps would delay heartbeats until the nodes flag
    * each other as PFAIL.
    */
-  constructor(private readonly maxStepMs = Number.POSITIVE_INFINITY) {}
+  constructor(
+    private readonly maxStepMs = Number.POSITIVE_INFINITY,
+    private readonly source: Clock = 'real',
+  ) {
+    this.isReal = source === 'real';
+    if (this.isReal) return;
+    this.aheadMs = Math.ceil(realMonotonicMs());
+    this.sourceMs = Math.floor(typeof source === 'function' ? source() : realWallMs());
+  }
 
   monotonicMs(): number {
-    return performance.now() + this.aheadMs;
+    if (this.isReal) return realMonotonicMs() + this.aheadMs;
+    this.follow();
+    return this.aheadMs;
   }
 
   wallMs(): number {
-    return Date.now() + Math.floor(this.aheadMs);
+    this.follow();
+    return (this.isReal ? realWallMs() : this.sourceMs) + Math.floor(this.wallAheadMs);
+  }
+
+  /**
+   * Reads the user's clock. Every change moves the monotonic time by at least 1 ms, because a node reads the wall time
+   * again only after that.
+   */
+  private follow(): void {
+    const { source, maxStepMs } = this;
+    if (typeof source !== 'function') return;
+    const deltaMs = Math.floor(source()) - this.sourceMs;
+    if (deltaMs === 0 || !Number.isFinite(deltaMs)) return;
+    this.sourceMs += deltaMs;
+    this.aheadMs += 1;
+    const restMs = Math.max(0, deltaMs - 1);
+    if (maxStepMs === Number.POSITIVE_INFINITY) this.aheadMs += restMs;
+    else this.backlogMs = Math.min(this.backlogMs + restMs, maxStepMs * MAX_REPLAYED_STEPS);
+  }
+
+  /** The total by which the wall time has been advanced. Assigning an earlier value turns the wall time back. */
+  get advancedMs(): number {
+    return this.wallAheadMs;
+  }
+
+  set advancedMs(ms: number) {
+    this.wallAheadMs = ms;
+    this.aheadMs += 1; // see `follow`
   }
 
   /** Moves the clock ahead without firing timers. */
   skip(ms: number): void {
     this.aheadMs += ms;
+    this.wallAheadMs += ms;
   }
 
   after(ms: number, run: () => void): Timer {
-    return this.add({ at: this.monotonicMs() + ms, everyMs: null, run, realTimer: null });
+    const delayMs = !this.isReal && ms <= YIELD_MS ? 0 : ms;
+    return this.add({ at: this.monotonicMs() + delayMs, everyMs: null, run });
   }
 
   every(ms: number, run: () => void): Timer {
-    return this.add({ at: this.monotonicMs() + ms, everyMs: ms, run, realTimer: null });
+    return this.add({ at: this.monotonicMs() + ms, everyMs: ms, run });
   }
 
   private add(timer: VirtualTimer): Timer {
     this.timers.add(timer);
-    this.arm(timer);
-    return { cancel: () => this.cancel(timer) };
+    if (this.alarm === null || timer.at < this.alarm.at) this.setAlarm();
+    return { cancel: () => void this.timers.delete(timer) };
   }
 
-  private cancel(timer: VirtualTimer): void {
-    this.timers.delete(timer);
-    if (timer.realTimer !== null) clearTimeout(timer.realTimer);
+  private get firstDeadline(): number {
+    let first = Number.POSITIVE_INFINITY;
+    for (const { at } of this.timers) first = Math.min(first, at);
+    return first;
   }
 
-  private arm(timer: VirtualTimer): void {
-    if (timer.realTimer !== null) clearTimeout(timer.realTimer);
-    timer.realTimer = setTimeout(() => this.fire(timer), Math.max(0, timer.at - this.monotonicMs())).unref();
+  private setAlarm(): void {
+    this.alarm?.timer.cancel();
+    this.alarm = null;
+    if (this.timers.size === 0) return;
+    const at = this.firstDeadline;
+    const leftMs = Math.max(0, at - this.monotonicMs());
+    if (leftMs > 0 && this.source === 'manual') return;
+    const delayMs = Math.min(Math.ceil(leftMs), this.isReal ? MAX_TIMER_MS : FOLLOW_INTERVAL_MS);
+    this.alarm = { at, timer: realTimeout(delayMs, VirtualClock.ringer(new WeakRef(this))) };
   }
 
-  private fire(timer: VirtualTimer): void {
-    if (timer.everyMs === null) this.cancel(timer);
-    else {
-      timer.at = Math.max(timer.at + timer.everyMs, this.monotonicMs());
-      this.arm(timer);
+  /** The reference is weak, so that a server without sockets is collected together with the test file that made it. */
+  private static ringer(clock: WeakRef<VirtualClock>): () => void {
+    return () => clock.deref()?.ring();
+  }
+
+  private ring(): void {
+    this.fireUntil(this.monotonicMs());
+    if (this.backlogMs > 0 && !this.isReplaying) void this.replayBacklog();
+    this.setAlarm();
+  }
+
+  private async replayBacklog(): Promise<void> {
+    const ms = this.backlogMs;
+    this.backlogMs = 0;
+    this.isReplaying = true;
+    await this.inSteps(ms, DEFAULT_STEPS, (stepMs) => (this.aheadMs += stepMs));
+    this.isReplaying = false;
+  }
+
+  private fireUntil(now: number): void {
+    const due = [...this.timers].filter(({ at }) => at <= now).sort((a, b) => a.at - b.at);
+    for (const timer of due) {
+      if (!this.timers.has(timer)) continue;
+      if (timer.everyMs === null) this.timers.delete(timer);
+      else timer.at = timer.at + timer.everyMs > now ? timer.at + timer.everyMs : now + timer.everyMs;
+      timer.run();
     }
-    timer.run();
   }
 
   /**
@@ -90,20 +178,28 @@ export class VirtualClock {
    * or more if they would exceed `maxStepMs`.
    */
   async advance(ms: number, steps = DEFAULT_STEPS): Promise<void> {
-    const end = this.monotonicMs() + ms + ROUNDING_MARGIN_MS;
-    const step = Math.min(ms / steps, this.maxStepMs);
-    for (let now = this.monotonicMs(); now < end; now = this.monotonicMs()) {
-      const first = Math.min(...[...this.timers].map(({ at }) => at));
-      const next = Math.min(end, Math.max(first, now + step));
-      this.aheadMs += Math.max(0, next - now);
-      const due = [...this.timers].filter(({ at }) => at <= next).sort((a, b) => a.at - b.at);
-      for (const timer of due) if (this.timers.has(timer)) this.fire(timer);
-      for (let i = 0; i < ITERATIONS_PER_ROUND_TRIP; i++) await nextIteration();
+    if (!this.isReal) await roundTrip(); // commands that are already on their way run at the old time
+    await this.inSteps(this.isReal ? ms + ROUNDING_MARGIN_MS : ms, steps, (stepMs) => this.skip(stepMs));
+  }
+
+  private async inSteps(ms: number, steps: number, move: (stepMs: number) => void): Promise<void> {
+    const end = this.monotonicMs() + ms;
+    const minStepMs = Math.ceil(Math.min(ms / steps, this.maxStepMs));
+    for (let leftMs = ms; leftMs > 0; ) {
+      const stepMs = Math.min(leftMs, Math.max(Math.ceil(this.firstDeadline - this.monotonicMs()), minStepMs));
+      move(stepMs);
+      this.fireUntil(this.monotonicMs());
+      await roundTrip();
+      leftMs = this.isReal ? end - this.monotonicMs() : leftMs - stepMs;
     }
-    for (const timer of this.timers) this.arm(timer);
+    this.setAlarm();
   }
 }
 
+async function roundTrip(): Promise<void> {
+  for (let i = 0; i < ITERATIONS_PER_ROUND_TRIP; i++) await nextIteration();
+}
+
 export function nextIteration(): Promise<void> {
-  return new Promise((resolve) => setImmediate(resolve));
+  return new Promise((resolve) => realImmediate(resolve));
 }

@@ -3,21 +3,25 @@
  * `primaryOf` return the result of the latest poll.
  */
 import type { Timer } from '../../base/host.js';
+import { realInterval, realMonotonicMs } from '../../server/real-timers.js';
 import { fieldOf } from '../../tools/manager.js';
 import type { ServerCommand } from '../../tools/launch.js';
 import { formatRanges } from '../../tools/plan.js';
 import { type NodeLine, parseView, type View } from '../../tools/topology.js';
 import { pause } from '../../tools/wait.js';
 import type { SlotRange } from '../../slots/slot-set.js';
-import { clusterLines, type TestClusterNode, TestCluster } from '../cluster.js';
+import { TestCluster } from '../cluster.js';
+import { clusterLines, type TestClusterNode } from '../cluster-node.js';
+import { executeAll } from '../connection.js';
 import { commonOptionsOf } from '../options.js';
-import type { ClusterOptions, NodeState } from '../public.js';
+import type { ClusterOptions, NodeState, ServerOptions } from '../public.js';
 import { unsupportedError } from './unsupported.js';
 import { ProcessServer } from './server.js';
 
 const POLL_COMMANDS = [['CLUSTER', 'NODES'], ['CLUSTER', 'INFO'], ['INFO']];
 
 class ProcessNode extends ProcessServer implements TestClusterNode {
+  protected override readonly isClusterNode = true;
   busPort = 0;
   /** True while a poll is in progress. */
   isPolling = false;
@@ -38,7 +42,7 @@ class ProcessNode extends ProcessServer implements TestClusterNode {
   }
 
   writeNodesConf(nodesConf: string): void {
-    this.writeFile('nodes.conf', nodesConf);
+    this.writeFile('nodes.conf', Buffer.from(nodesConf));
   }
 
   /** Refreshes the cached cluster state from the node. A paused node is not queried and keeps its cached state. */
@@ -46,7 +50,7 @@ class ProcessNode extends ProcessServer implements TestClusterNode {
     if (!this.isRunning) this.view = null;
     if (!this.isActive) return;
     this.isPolling = true;
-    const replies = await Promise.all(POLL_COMMANDS.map((args) => this.instance?.execute(args))).catch(() => null);
+    const replies = await this.withFreeConnection((runner) => executeAll(runner, POLL_COMMANDS)).catch(() => null);
     this.isPolling = false;
     if (replies === null) return; // the node has just exited; the next poll will notice
     const [nodes = '', cluster = '', info = ''] = replies.map(String);
@@ -94,15 +98,29 @@ function summarize({ configEpoch, flags, id, primaryId, slots }: NodeLine): stri
 }
 
 export class ProcessCluster extends TestCluster<ProcessNode> {
-  readonly nodes: readonly ProcessNode[];
+  protected override readonly clock = { advancedMs: 0 };
 
-  constructor(program: ServerCommand, options: ClusterOptions) {
+  constructor(
+    private readonly program: ServerCommand,
+    options: ClusterOptions,
+  ) {
     super(Math.random, options);
-    this.nodes = this.ids.map((id) => new ProcessNode(id, program, options));
+  }
+
+  protected override createNode(id: string): ProcessNode {
+    return new ProcessNode(id, this.program, this.options);
+  }
+
+  protected override createServer(options: ServerOptions): ProcessServer {
+    return new ProcessServer(this.program, options);
+  }
+
+  protected override canConnect(): boolean {
+    return true;
   }
 
   protected override nowMs(): number {
-    return performance.now();
+    return realMonotonicMs();
   }
 
   protected override async elapse(ms: number): Promise<void> {
@@ -111,15 +129,14 @@ export class ProcessCluster extends TestCluster<ProcessNode> {
   }
 
   protected override pollEvery(ms: number, poll: () => void): Timer {
-    const timer = setInterval(() => {
+    return realInterval(ms, () => {
       poll();
       // not awaited, so a paused node cannot delay the others
       for (const node of this.nodes) if (!node.isPolling) void node.poll();
-    }, ms).unref();
-    return { cancel: () => clearInterval(timer) };
+    });
   }
 
-  override async advance(): Promise<void> {
+  protected override async advanceClock(): Promise<void> {
     throw unsupportedError('advance');
   }
 

@@ -16,7 +16,8 @@ import { within } from '../../tools/wait.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import { SextetError } from '../error.js';
 import { HOST } from '../ports.js';
-import type { Instance, CommandArg } from '../server.js';
+import { type ApiConnection, type CommandArgs, wireArguments } from '../connection.js';
+import type { Instance } from '../server.js';
 import { unsupportedError } from './unsupported.js';
 
 /**
@@ -26,6 +27,7 @@ import { unsupportedError } from './unsupported.js';
 const EXIT_TIMEOUT_MS = 10_000;
 
 export class ProcessInstance implements Instance {
+  readonly scripts = null;
   isPaused = false;
   onStop: () => void = () => {};
   readonly loaded: Promise<void>;
@@ -47,16 +49,36 @@ export class ProcessInstance implements Instance {
     this.loaded = this.client.then(() => {});
   }
 
+  get logFile(): string {
+    return this.node.log;
+  }
+
   /** The contents of the log file, including the output of earlier instances. */
   get log(): string {
     return readFileSync(this.node.log, 'utf8');
   }
 
-  async execute(args: readonly CommandArg[]): Promise<Reply> {
+  async execute(args: CommandArgs): Promise<Reply> {
     const { client } = this;
-    if ((await client).isLost && this.client === client) this.client = this.connect(); // e.g. after CLIENT KILL
+    const connection = await client.catch(() => null);
+    if ((connection === null || connection.isLost) && this.client === client) this.client = this.connect();
     return this.ask(await this.client, args);
   }
+
+  disconnect(): void {
+    this.client = this.client.then((connection) => {
+      connection.close();
+      return connection;
+    });
+    this.client.catch(() => {}); // the next `execute` connects again
+  }
+
+  async connectAsAdmin(): Promise<ApiConnection> {
+    const connection = await this.connect();
+    return { execute: (args) => this.ask(connection, args), close: () => connection.close() };
+  }
+
+  unpauseClients(): void {}
 
   /**
    * Kills a server that failed to become ready, and rethrows the error. The test never gets a reference to this server,
@@ -80,8 +102,8 @@ export class ProcessInstance implements Instance {
     return this.ask(monitor, ['MONITOR']);
   }
 
-  private async ask(connection: Connection, args: readonly CommandArg[]): Promise<Reply> {
-    const reply = await connection.ask(...args).catch((error) => this.explain(error));
+  private async ask(connection: Connection, args: CommandArgs): Promise<Reply> {
+    const reply = await connection.ask(...wireArguments(args)).catch((error) => this.explain(error));
     if (reply instanceof ReplyError) throw new SextetError('REPLY_ERROR', reply.text);
     return reply;
   }

@@ -1,16 +1,18 @@
 /** A server in a child process. Its files are in a temporary directory that `close` removes. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { ClusterDirectory } from '../../tools/cluster-directory.js';
 import { type ServerCommand, startNode } from '../../tools/launch.js';
 import { passwordIn } from '../../tools/redis-conf.js';
+import { tlsOf } from '../../tools/tls/secure.js';
 import type { ServerOptions } from '../public.js';
 import { keepAlive, TestServer } from '../server.js';
 import { ProcessInstance } from './instance.js';
 import { unsupportedError } from './unsupported.js';
 
 export class ProcessServer extends TestServer<ProcessInstance> {
+  protected override readonly clock = { advancedMs: 0 };
   private dir: string | null = null;
   private last: ProcessInstance | null = null;
   /** A copy of the log, so that it can still be read after `close` has removed the file. */
@@ -23,19 +25,38 @@ export class ProcessServer extends TestServer<ProcessInstance> {
     super(Math.random, options);
   }
 
-  /** Writes a file to the server's directory, creating the directory on first use. Returns the directory's path. */
-  protected writeFile(name: string, text: string): string {
+  /** The server's directory, which is created on first use. */
+  private get home(): string {
     this.dir ??= mkdtempSync(join(tmpdir(), 'sextet-'));
-    writeFileSync(join(this.dir, name), text);
     return this.dir;
+  }
+
+  protected override readFile(name: string): Uint8Array | null {
+    const path = join(this.home, name);
+    return existsSync(path) ? readFileSync(path) : null;
+  }
+
+  protected override writeFile(name: string, contents: Uint8Array | null): void {
+    if (contents === null) rmSync(join(this.home, name), { force: true });
+    else writeFileSync(join(this.home, name), contents);
+  }
+
+  protected override async removeFiles(): Promise<void> {
+    await this.last?.exited;
+    const logFile = this.last?.logFile;
+    for (const path of readdirSync(this.home).map((name) => join(this.home, name)))
+      if (path !== logFile) rmSync(path, { recursive: true, force: true });
   }
 
   protected override async startInstance(conf: string): Promise<ProcessInstance> {
     await this.last?.exited;
     this.last?.keepDirectory();
-    const dir = this.writeFile('redis.conf', `${conf}\n`);
+    const dir = this.home;
+    this.writeFile('redis.conf', Buffer.from(`${conf}\n`));
+    const files = this.certificates?.files;
+    const tls = files ? tlsOf({ cacert: files.ca, cert: files.cert, key: files.key, insecure: false }) : null;
     const node = startNode(new ClusterDirectory(dirname(dir)), { name: basename(dir), port: this.port }, this.program);
-    this.last = new ProcessInstance(node, { password: passwordIn(conf) || null, tls: null });
+    this.last = new ProcessInstance(node, { password: this.password ?? (passwordIn(conf) || null), tls });
     return this.last;
   }
 
@@ -43,12 +64,12 @@ export class ProcessServer extends TestServer<ProcessInstance> {
     return (this.last?.log ?? this.savedLog).split('\n').slice(0, -1);
   }
 
-  override async advance(): Promise<void> {
+  protected override async advanceClock(): Promise<void> {
     throw unsupportedError('advance');
   }
 
   override async close(): Promise<void> {
-    this.kill();
+    await super.close();
     if (this.last !== null) {
       await keepAlive(this.last.exited);
       this.last.keepDirectory();

@@ -143,6 +143,10 @@ export class Scripting implements ScriptingApi {
     }
   }
 
+  get cachedSources(): Buffer[] {
+    return this.cache.sources;
+  }
+
   flushScripts(): void {
     this.cache.clear();
     this.engine = null;

@@ -10,6 +10,7 @@
  * Without this, the last of 50 clients waited 0.3 s under a pipelined load, whereas Redis accepts up to 1000 at once.
  * Requests are deferred for a bounded time, so a constant stream of connections cannot starve existing clients.
  */
+import { realImmediate } from '../real-timers.js';
 
 /**
  * A connection whose input can be deferred. `received` processes the first `length` bytes of the shared read buffer.
@@ -47,7 +48,7 @@ export class Arrivals {
   private arm(): void {
     if (this.armed) return;
     this.armed = true;
-    setImmediate(this.check);
+    realImmediate(this.check);
   }
 
   /** Passes the first `length` bytes of the shared buffer to `sender`, or queues a copy during a connection burst. */

@@ -8,6 +8,7 @@ import * as net from 'node:net';
 import type { ByteLink, LinkEvents, StreamAddress } from '../../base/host.js';
 import { describeSocketError } from './socket-errors.js';
 import { keepAlive } from './keep-alive.js';
+import { realImmediate } from '../real-timers.js';
 
 export class SocketLink implements ByteLink {
   private reason = '';
@@ -66,7 +67,7 @@ export class SocketLink implements ByteLink {
     const { socket } = this;
     if (socket.writableCorked > 0) return;
     socket.cork();
-    setImmediate(() => socket.uncork());
+    realImmediate(() => socket.uncork());
   }
 
   queuedBytes(): number {

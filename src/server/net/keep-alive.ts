@@ -11,6 +11,8 @@
  * and for short intervals, Node's fixed values apply.
  */
 import { Socket } from 'node:net';
+import type { Timer } from '../../base/host.js';
+import { realInterval, realTimeout } from '../real-timers.js';
 
 const PROBES = 3;
 /** The time that Node's ten probes take at their fixed one-second interval. */
@@ -43,9 +45,12 @@ export interface TrackedConnection extends Probed {
 export class KeepAlive {
   round = 0;
   private readonly connections = new Set<TrackedConnection>();
-  private timer: NodeJS.Timeout | null = null;
+  private timer: Timer | null = null;
 
-  constructor(private readonly seconds: () => number) {}
+  constructor(
+    private readonly seconds: () => number,
+    private readonly timers = { after: realTimeout, every: realInterval },
+  ) {}
 
   add(connection: TrackedConnection): void {
     const seconds = this.seconds();
@@ -55,13 +60,13 @@ export class KeepAlive {
     connection.activeRound = this.round;
     connection.idleSeconds = seconds;
     this.connections.add(connection);
-    this.timer ??= setInterval(() => this.tick(), 1000).unref();
+    this.timer ??= this.timers.every(1000, () => this.tick());
   }
 
   remove(connection: TrackedConnection): void {
     this.connections.delete(connection);
     if (this.connections.size > 0 || this.timer === null) return;
-    clearInterval(this.timer);
+    this.timer.cancel();
     this.timer = null;
   }
 
@@ -70,12 +75,12 @@ export class KeepAlive {
     for (const connection of this.connections) {
       // Subtract one second, because the connection was idle for only part of the round in which it last received data.
       const beyond = this.round - connection.activeRound - 1 - connection.idleSeconds;
-      if (beyond >= 0 && beyond % Math.ceil(connection.idleSeconds / PROBES) === 0) probeBurst(connection);
+      if (beyond >= 0 && beyond % Math.ceil(connection.idleSeconds / PROBES) === 0) this.probeBurst(connection);
     }
   }
-}
 
-function probeBurst(connection: TrackedConnection): void {
-  keepAlive(connection, connection.idleSeconds);
-  setTimeout(() => connection.setKeepAlive(false), BURST_MS).unref();
+  private probeBurst(connection: TrackedConnection): void {
+    keepAlive(connection, connection.idleSeconds);
+    this.timers.after(BURST_MS, () => connection.setKeepAlive(false));
+  }
 }

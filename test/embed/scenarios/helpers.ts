@@ -31,7 +31,7 @@ export function ioredis(server: Server, options: RedisOptions = {}): Redis {
 }
 
 export function ioredisCluster(cluster: Cluster, options: ClientOptions = {}): ClusterClient {
-  const client = new ClusterClient([...cluster.addresses], { ...PERSISTENT_RETRIES, ...options });
+  const client = new ClusterClient(cluster.addresses, { ...PERSISTENT_RETRIES, ...options });
   client.on('error', () => {}); // ioredis retries while no node is reachable
   onTestFinished(() => client.disconnect());
   return client;
@@ -46,7 +46,7 @@ export async function nodeRedis({ url }: Server, socket: object = {}): Promise<R
 }
 
 export async function nodeRedisCluster({ rootNodes }: Cluster): Promise<ReturnType<typeof createCluster>> {
-  const client = createCluster({ rootNodes: [...rootNodes] });
+  const client = createCluster({ rootNodes });
   client.on('error', () => {});
   await client.connect();
   onTestFinished(() => client.destroy());

@@ -1,0 +1,26 @@
+/** What every asynchronous call of the embedded API needs: a process that stays alive, and the caller's stack. */
+import type { Timer } from '../base/host.js';
+import { realInterval } from '../server/real-timers.js';
+import { withCallerStack } from './error.js';
+
+const HOUR_MS = 3_600_000;
+
+let pendingCalls = 0;
+let timer: Timer | null = null;
+
+/**
+ * Keeps the process alive until `work` settles. This is needed because an embedded server unrefs all of its timers and
+ * sockets.
+ */
+export async function keepAlive<T>(work: Promise<T>): Promise<T> {
+  if (pendingCalls++ === 0) timer = realInterval(HOUR_MS, () => {}, { ref: true });
+  try {
+    return await work;
+  } finally {
+    if (--pendingCalls === 0) timer?.cancel();
+  }
+}
+
+export function apiCall<T>(run: () => Promise<T>): Promise<T> {
+  return withCallerStack(() => keepAlive(run()));
+}

@@ -1,0 +1,61 @@
+/**
+ * The nodes of an embedded cluster, and their layout: which node owns which slots, or replicates which primary.
+ *
+ * No CLUSTER MEET is needed to start a layout: each node gets a nodes.conf that lists all nodes, as after a restart.
+ */
+import type { SavedNode } from '../gossip/node-table.js';
+import { formatNodesConf, nodeWithoutLine } from '../gossip/nodes-conf.js';
+import { formatRanges, type SlotRange } from '../slots/slot-set.js';
+import type { SlotClaimer } from './event-poller.js';
+import type { TestServer } from './server.js';
+
+/** The interface that `TestCluster` requires of its nodes. */
+export type TestClusterNode = TestServer &
+  Omit<SlotClaimer, keyof TestServer> & {
+    busPort: number;
+    readonly primaryId: string | null;
+    /**
+     * Returns this node's view of the cluster as a string that is equal on all nodes once they agree. Returns null if
+     * the node is not in state `ok`, is disconnected from its primary, or has not yet marked all of `downIds` as FAIL.
+     */
+    clusterView(downIds: readonly string[]): string | null;
+    /** Writes the node's nodes.conf. Must be called before `start`. */
+    writeNodesConf(nodesConf: string): void;
+  };
+
+export interface Placement<N extends TestClusterNode = TestClusterNode> {
+  readonly node: N;
+  /** Null for a primary. */
+  readonly primaryId: string | null;
+  readonly slots: readonly SlotRange[];
+}
+
+/** The redis.conf lines that turn a server into a cluster node. */
+export function clusterLines({ busPort }: { readonly busPort: number }): readonly string[] {
+  return ['cluster-enabled yes', `cluster-port ${busPort}`, 'repl-diskless-sync-delay 0'];
+}
+
+export function placementOf<N extends TestClusterNode>(node: N): Placement<N> {
+  return { node, primaryId: node.role === 'replica' ? node.primaryId : null, slots: node.slots };
+}
+
+export function isInPlace({ node, primaryId, slots }: Placement): boolean {
+  const current = placementOf(node);
+  return current.primaryId === primaryId && formatRanges(current.slots) === formatRanges(slots);
+}
+
+export function nodesConfOf(myself: TestClusterNode, layout: readonly Placement[]): string {
+  const primaryIds = layout.filter(({ primaryId }) => primaryId === null).map(({ node }) => node.id);
+  const saved = ({ node, primaryId, slots }: Placement): SavedNode => ({
+    ...nodeWithoutLine(node.id),
+    myself: node === myself,
+    address: { ip: node.host, port: node.port, busPort: node.busPort, plainPort: 0 },
+    role: primaryId === null ? 'primary' : 'replica',
+    primaryId,
+    configEpoch: primaryIds.indexOf(primaryId ?? node.id) + 1,
+    connected: true,
+    slots: [...slots],
+  });
+  const epochs = { currentEpoch: primaryIds.length, lastVoteEpoch: 0 };
+  return formatNodesConf({ nodes: layout.map(saved), ...epochs, migrating: [], importing: [] });
+}

@@ -1,0 +1,66 @@
+/** Explains why an embedded cluster does not settle: one sentence with the cause, then one line for each node. */
+import { formatRanges, SLOT_COUNT } from '../slots/slot-set.js';
+import { type NodeLine, parseView } from '../tools/topology.js';
+import type { TestClusterNode } from './cluster-node.js';
+import { bytesOf } from './connection.js';
+
+type Reaches<N> = (from: N, to: N) => boolean;
+
+/** Returns a node's own CLUSTER NODES. It is empty if the node does not answer the command. */
+export async function viewOf(node: TestClusterNode): Promise<ReadonlyMap<string, NodeLine>> {
+  const reply = await node.withAdminConnection((runner) => runner.execute(['CLUSTER', 'NODES'])).catch(() => null);
+  return reply === null ? new Map() : parseView(bytesOf(reply)).lines;
+}
+
+export async function reportOn<N extends TestClusterNode>(
+  nodes: readonly N[],
+  reaches: Reaches<N>,
+): Promise<{ cause: string; details: string }> {
+  const active = nodes.filter(({ isActive }) => isActive);
+  const views = new Map(await Promise.all(active.map(async (node) => [node, await viewOf(node)] as const)));
+  // A stopped node cannot report its own role and slots, so they come from another node.
+  const [firstView] = views.values();
+  const lineOf = (node: N): NodeLine | undefined => (views.get(node) ?? firstView)?.get(node.id);
+  const describe = (node: N): string => {
+    const { primaryId, slots = [] } = lineOf(node) ?? {};
+    const primary = nodes.find(({ id }) => id === primaryId);
+    const role = primary ? `replica of ${primary.address}` : `primary of slots ${formatRanges(slots) || '(none)'}`;
+    const state = node.isActive ? `state ${node.state}` : node.isRunning ? 'paused' : 'stopped';
+    return `  ${node.address} ${state}${lineOf(node) ? `, ${role}` : ''}`;
+  };
+  const advice = active.length > 0 ? ["A node's own reasons are in `await node.command('CLUSTER', 'EXPLAIN')`."] : [];
+  return { cause: causeOf(nodes, lineOf, views, reaches), details: [...nodes.map(describe), ...advice].join('\n') };
+}
+
+function causeOf<N extends TestClusterNode>(
+  nodes: readonly N[],
+  lineOf: (node: N) => NodeLine | undefined,
+  views: ReadonlyMap<N, ReadonlyMap<string, NodeLine>>,
+  reaches: Reaches<N>,
+): string {
+  const active = [...views.keys()];
+  if (active.length === 0) return 'every node is stopped or paused';
+  const owners = nodes.filter((node) => (lineOf(node)?.slots.length ?? 0) > 0);
+  const down = owners.filter(({ isActive }) => !isActive);
+  const orphan = down.find(({ id }) => !active.some(({ primaryId }) => primaryId === id));
+  if (orphan) return `no replica can take over from ${orphan.address}`;
+  if (down.length > 0 && down.length * 2 >= owners.length)
+    return `${down.length} of ${owners.length} primaries are down, so no majority can elect a replica`;
+  for (const from of active) {
+    const to = active.find((node) => !reaches(from, node));
+    if (to) return `${from.address} cannot reach ${to.address}; call heal() first`;
+  }
+  if (down[0]) return `the replicas of ${down[0].address} have not won an election`;
+  for (const [node, view] of views) {
+    const unknown = active.find(({ id }) => !view.has(id));
+    if (unknown) return `${node.address} does not know ${unknown.address}`;
+  }
+  const ranges = owners.flatMap((node) => lineOf(node)?.slots ?? []);
+  const unowned = SLOT_COUNT - ranges.reduce((sum, { from, to }) => sum + to - from + 1, 0);
+  if (unowned > 0) return `${unowned} of ${SLOT_COUNT} slots have no primary`;
+  const failing = active.find(({ state }) => state !== 'ok');
+  if (failing) return `${failing.address} is in state fail`;
+  const unlinked = active.find((node) => node.role === 'replica' && node.clusterView([]) === null);
+  if (unlinked) return `the replica ${unlinked.address} is not connected to its primary`;
+  return 'the nodes do not agree on the configuration';
+}

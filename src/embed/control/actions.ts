@@ -1,0 +1,179 @@
+/**
+ * The subcommands of SEXTET. Each row parses its arguments and calls the embedded API, so that a test in any language
+ * has the same controls as a test in JavaScript.
+ *
+ * A node is named by `host:port`, its port or its ID. Where it is optional, the default is the node that received the
+ * command.
+ */
+import { realTimeout } from '../../server/real-timers.js';
+import { SextetError } from '../error.js';
+import type { Cluster, ClusterNode, Disturbance, Server } from '../public.js';
+
+export interface ControlTarget {
+  /** The server that received the command. */
+  readonly server: Server;
+  readonly cluster: Cluster | null;
+}
+
+/** `undefined` stands for OK. */
+export type ControlResult = undefined | number | string | readonly string[];
+
+type Action = (args: Arguments) => unknown;
+
+class Arguments {
+  private next = 0;
+
+  constructor(
+    private readonly words: readonly Buffer[],
+    private readonly target: ControlTarget,
+  ) {}
+
+  get all(): Server | Cluster {
+    return this.target.cluster ?? this.target.server;
+  }
+
+  get cluster(): Cluster {
+    if (this.target.cluster === null) throw new SextetError('UNSUPPORTED', 'This subcommand needs a cluster');
+    return this.target.cluster;
+  }
+
+  get isAtEnd(): boolean {
+    return this.next === this.words.length;
+  }
+
+  bytes(): Buffer {
+    const word = this.words[this.next++];
+    if (word === undefined) throw syntaxError();
+    return word;
+  }
+
+  text(): string {
+    return this.bytes().toString();
+  }
+
+  integer(): number {
+    const text = this.text();
+    if (!/^\d{1,15}$/.test(text)) throw new SextetError('INVALID_ARGUMENT', 'value is not an integer or out of range');
+    return Number(text);
+  }
+
+  /** Consumes the next argument if it is this keyword. */
+  accepts(keyword: string): boolean {
+    const isNext = this.words[this.next]?.toString().toUpperCase() === keyword;
+    if (isNext) this.next++;
+    return isNext;
+  }
+
+  node(name = this.text()): ClusterNode {
+    const node = this.cluster.nodes.find((each) => [addressOf(each), String(each.port), each.id].includes(name));
+    if (node === undefined) throw new SextetError('INVALID_ARGUMENT', `Unknown node '${name}'`);
+    return node;
+  }
+
+  /** Reads `[NODE node]`. */
+  chosen<Default>(otherwise: Default): Server | Default {
+    return this.accepts('NODE') ? this.node() : otherwise;
+  }
+
+  /** Reads `[node] [FOR milliseconds]`, which must be the last arguments. */
+  outage(): { server: Server; forMs: number | null } {
+    const server = this.words.length % 2 === 1 ? this.node() : this.target.server;
+    return this.last({ server, forMs: this.accepts('FOR') ? this.integer() : null });
+  }
+
+  /** Reads `[node]`, which must be the last argument. */
+  server(): Server {
+    return this.last(this.isAtEnd ? this.target.server : this.node());
+  }
+
+  last<T>(value: T): T {
+    if (!this.isAtEnd) throw syntaxError();
+    return value;
+  }
+}
+
+// biome-ignore format: a table
+export const ACTIONS: readonly (readonly [name: string, arity: number, syntax: string, summary: string, run: Action])[] = [
+  ['advance',      3,  'milliseconds:integer', 'Advances the clock.', (a) => a.all.advance(a.integer())],
+  ['snapshot',     2,  '',                     'Saves the state for RESTORE.', async (a) => (await a.all.snapshot()).keyCount],
+  ['restore',      2,  '',                     'Restores the latest snapshot, or the state at start-up.', (a) => a.all.restore()],
+  ['kill',         -2, 'node? FOR=milliseconds:integer?', 'Simulates a crash. With FOR, the server restarts after that real time.', kill],
+  ['restart',      -2, 'node?',                'Restarts a server, which keeps its data if it is running.', (a) => a.server().restart()],
+  ['pause',        -2, 'node? FOR=milliseconds:integer?', 'Freezes a server. With FOR, it resumes after that real time.', pause],
+  ['resume',       3,  'node',                 'Resumes a paused node.', (a) => a.node().resume()],
+  ['drop',         -2, 'NODE=node?',           'Closes the connections of all other clients.', (a) => a.last(a.chosen(a.all)).dropConnections()],
+  ['disturb',      -3, 'command NODE=node? ERROR=message? DELAY=milliseconds:integer? TIMES=count:integer? KEY=pattern:pattern?', 'Makes the next calls of a command fail or reply late.', disturb],
+  ['settle',       2,  '',                     'Advances the clock until the cluster has settled.', (a) => a.cluster.settle()],
+  ['primary',      3,  'keyname',              "Returns the address of a key's primary.", (a) => addressOf(a.cluster.primaryOf(a.bytes()))],
+  ['replicas',     3,  'node',                 "Returns the addresses of a primary's replicas.", (a) => a.cluster.replicasOf(a.node()).map(addressOf)],
+  ['failover',     3,  'node',                 'Promotes a replica and waits for the cluster to settle.', (a) => a.cluster.failover(a.node())],
+  ['partition',    -3, 'group*',               'Partitions the network. A group is a comma-separated list of nodes.', partition],
+  ['cut',          4,  'from to',              'Blocks the connections that one node opens to another.', (a) => a.cluster.cut(a.node(), a.node())],
+  ['heal',         2,  '',                     'Removes all partitions and cuts.', (a) => a.cluster.heal()],
+  ['moveslot',     4,  'keyname node',         "Migrates a key's slot to another primary.", (a) => a.cluster.moveSlot(a.bytes(), a.node())],
+  ['halfmoveslot', 4,  'keyname node',         "Starts migrating a key's slot, which causes ASK redirections.", (a) => a.cluster.halfMoveSlot(a.bytes(), a.node())],
+  ['addnode',      -2, 'REPLICAOF=node?',      'Adds a node and returns its address.', addNode],
+  ['removenode',   3,  'node',                 'Moves the slots of a node to the other primaries and removes it.', (a) => a.cluster.removeNode(a.node())],
+];
+
+export async function runControlCommand(
+  name: string,
+  words: readonly Buffer[],
+  target: ControlTarget,
+): Promise<ControlResult> {
+  const [, , , , run] = ACTIONS.find((row) => row[0] === name)!;
+  return (await run(new Arguments(words, target))) as ControlResult;
+}
+
+function kill(args: Arguments): void {
+  const { server, forMs } = args.outage();
+  server.kill();
+  // If the restart fails, the server stays stopped, and its log has the reason.
+  if (forMs !== null) afterOutage(forMs, () => void (server.isRunning || server.restart().catch(() => {})));
+}
+
+function pause(args: Arguments): void {
+  const { server, forMs } = args.outage();
+  if (forMs === null && server === args.all)
+    throw new SextetError('INVALID_ARGUMENT', 'A paused server cannot receive RESUME. Add FOR and a duration.');
+  server.pause();
+  if (forMs !== null) afterOutage(forMs, () => server.resume());
+}
+
+function afterOutage(ms: number, run: () => void): void {
+  realTimeout(Math.min(ms, 2 ** 31 - 1), run);
+}
+
+function disturb(args: Arguments): void {
+  const command = args.text();
+  let target = args.all;
+  const disturbance: { -readonly [Name in keyof Disturbance]: Disturbance[Name] } = {};
+  while (!args.isAtEnd) {
+    if (args.accepts('NODE')) target = args.node();
+    else if (args.accepts('ERROR')) disturbance.error = args.text();
+    else if (args.accepts('DELAY')) disturbance.delayMs = args.integer();
+    else if (args.accepts('TIMES')) disturbance.times = args.integer();
+    else if (args.accepts('KEY')) disturbance.key = args.text();
+    else throw syntaxError();
+  }
+  target.disturb(command, disturbance);
+}
+
+function partition(args: Arguments): void {
+  const groups: string[][] = [];
+  while (!args.isAtEnd) groups.push(args.text().split(','));
+  args.cluster.partition(...groups.map((names) => names.map((name) => args.node(name))));
+}
+
+async function addNode(args: Arguments): Promise<string> {
+  const options = args.last(args.accepts('REPLICAOF') ? { replicaOf: args.node() } : {});
+  return addressOf(await args.cluster.addNode(options));
+}
+
+function addressOf({ host, port }: Server): string {
+  return `${host}:${port}`;
+}
+
+function syntaxError(): SextetError {
+  return new SextetError('INVALID_ARGUMENT', 'syntax error');
+}

@@ -1,0 +1,51 @@
+/** Moves slots between the nodes of an embedded cluster, by sending the steps of `slots/slot-migration.ts`. */
+import { type Migration, type MigrationPlan, migrateSlots, openSlots } from '../slots/slot-migration.js';
+import { bytesOf, type CommandRunner, executeAll, listOf } from './connection.js';
+import type { TestClusterNode } from './cluster-node.js';
+
+/** The maximum number of keys in one MIGRATE. */
+const BATCH_SIZE = 100;
+const TIMEOUT_MS = 60_000;
+
+export function moveSlots(slots: readonly number[], from: TestClusterNode, to: TestClusterNode): Promise<void> {
+  return run(migrateSlots, slots, from, to);
+}
+
+/** Marks the slots as migrating and importing, and moves no keys. */
+export function startMovingSlots(slots: readonly number[], from: TestClusterNode, to: TestClusterNode): Promise<void> {
+  return run(openSlots, slots, from, to);
+}
+
+function run(
+  steps: (plan: MigrationPlan) => Migration<Buffer>,
+  slots: readonly number[],
+  from: TestClusterNode,
+  to: TestClusterNode,
+): Promise<void> {
+  return from.withAdminConnection((source) =>
+    to.withAdminConnection(async (target) => {
+      const auth = await authArguments(target);
+      const plan = { slots, sourceId: from.id, targetId: to.id, target: to, auth };
+      const migration = steps({ ...plan, batchSize: BATCH_SIZE, timeoutMs: TIMEOUT_MS });
+      for (let next = migration.next(); !next.done; ) {
+        const { kind, node, commands } = next.value;
+        const [reply] = await executeAll(node === 'source' ? source : target, commands);
+        next = migration.next(kind === 'list-keys' ? (listOf(reply) as readonly Buffer[]) : undefined);
+      }
+    }),
+  );
+}
+
+/** MIGRATE logs in to the target as its replicas do, or else with its password. */
+async function authArguments(target: CommandRunner): Promise<string[]> {
+  const replies = await executeAll(
+    target,
+    ['masteruser', 'masterauth', 'requirepass'].map((name) => ['CONFIG', 'GET', name]),
+  );
+  const [user, replicaPassword, password] = replies.map((reply) =>
+    Buffer.from(bytesOf(listOf(reply)[1]), 'latin1').toString(),
+  );
+  if (user && replicaPassword) return ['AUTH2', user, replicaPassword];
+  const secret = password || replicaPassword;
+  return secret ? ['AUTH', secret] : [];
+}

@@ -1,0 +1,139 @@
+/**
+ * Captures the state of one server and restores it, for `snapshot` and `restore`.
+ *
+ * Both use ordinary commands. Clients therefore stay connected, and replicas, the AOF, WATCH and client-side caching
+ * see a restore as they see any other write. Only the parts that differ are restored, except for the keys.
+ */
+import { DIRECTIVES } from '../node/config/table.js';
+import type { Reply as RawReply } from '../resp/reply-reader.js';
+import { applicationClients, bytesOf, type CommandArgs, type CommandRunner, executeAll, listOf } from './connection.js';
+
+const SCAN_COUNT = 10_000;
+const CLEARING_RULES = ['resetpass', 'resetkeys', 'resetchannels', '-@all', 'clearselectors'];
+
+export interface DumpedKey {
+  readonly database: number;
+  readonly key: Buffer;
+  /** The remaining time to live, or 0 if the key does not expire. */
+  readonly ttlMs: number;
+  readonly payload: Buffer;
+}
+
+/** All strings are byte strings. */
+interface Settings {
+  readonly config: ReadonlyMap<string, string>;
+  /** The lines of ACL LIST. */
+  readonly users: readonly string[];
+  /** The reply to FUNCTION DUMP. */
+  readonly functions: string;
+}
+
+export interface ServerState extends Settings {
+  /** A replica gets its keys and functions from its primary. */
+  readonly isReplica: boolean;
+  readonly keys: readonly DumpedKey[];
+}
+
+const toBuffer = (bytes: string): Buffer => Buffer.from(bytes, 'latin1');
+
+async function readSettings(runner: CommandRunner): Promise<Settings> {
+  const hidden = DIRECTIVES.filter((row) => /hidden|extension/.test(row[4])).map(([name]) => name);
+  const [config, users, functions] = await executeAll(runner, [
+    ['CONFIG', 'GET', '*', ...hidden],
+    ['ACL', 'LIST'],
+    ['FUNCTION', 'DUMP'],
+  ]);
+  const words = listOf(config).map(bytesOf);
+  return {
+    config: new Map(words.flatMap((name, i) => (i % 2 === 0 ? [[name, words[i + 1] ?? '']] : []))),
+    users: listOf(users).map(bytesOf),
+    functions: bytesOf(functions),
+  };
+}
+
+export async function captureState(runner: CommandRunner): Promise<ServerState> {
+  const [settings, info] = await Promise.all([
+    readSettings(runner),
+    runner.execute(['INFO', 'replication', 'keyspace']).then(bytesOf),
+  ]);
+  const isReplica = /^role:slave/m.test(info);
+  const databases = isReplica ? [] : [...info.matchAll(/^db(\d+):/gm)].map(([, index]) => Number(index));
+  const keys: DumpedKey[] = [];
+  for (const database of databases) for await (const key of dumpDatabase(runner, database)) keys.push(key);
+  return { ...settings, isReplica, keys };
+}
+
+async function* dumpDatabase(runner: CommandRunner, database: number): AsyncGenerator<DumpedKey> {
+  await runner.execute(['SELECT', database]);
+  let cursor = '0';
+  do {
+    const [next, page] = listOf(await runner.execute(['SCAN', cursor, 'COUNT', SCAN_COUNT]));
+    cursor = bytesOf(next);
+    const keys = listOf(page) as readonly Buffer[];
+    const read = (command: string): Promise<RawReply[]> =>
+      Promise.all(keys.map((key) => runner.execute([command, key])));
+    const [ttls, payloads] = await Promise.all([read('PTTL'), read('DUMP')]);
+    for (const [i, key] of keys.entries()) {
+      const [ttl, payload] = [Number(ttls[i]), payloads[i]];
+      // A key that has expired since the SCAN has no payload.
+      if (Buffer.isBuffer(payload)) yield { database, key, ttlMs: ttl < 0 ? 0 : Math.max(ttl, 1), payload };
+    }
+  } while (cursor !== '0');
+}
+
+export function restoreCommand({ key, ttlMs, payload }: DumpedKey): CommandArgs {
+  return ['RESTORE', key, ttlMs, payload, 'REPLACE'];
+}
+
+export function functionsCommand({ functions }: Settings): CommandArgs {
+  return ['FUNCTION', 'RESTORE', toBuffer(functions), 'FLUSH'];
+}
+
+/** Blocked clients get the reply of a timeout first, so that they cannot consume the restored keys. */
+export async function restoreState(runner: CommandRunner, state: ServerState): Promise<void> {
+  const [current, clients] = await Promise.all([readSettings(runner), applicationClients(runner)]);
+  const commands: CommandArgs[] = [
+    ['CLIENT', 'UNPAUSE'],
+    ...clients.filter(({ flags }) => flags.includes('b')).map(({ id }) => ['CLIENT', 'UNBLOCK', id]),
+    ...configCommands(current, state),
+    ...userCommands(current, state),
+  ];
+  if (!state.isReplica) {
+    commands.push(['FLUSHALL']);
+    if (current.functions !== state.functions) commands.push(functionsCommand(state));
+    let database = 0;
+    for (const key of state.keys) {
+      if (key.database !== database) commands.push(['SELECT', key.database]);
+      database = key.database;
+      commands.push(restoreCommand(key));
+    }
+  }
+  commands.push(['ACL', 'LOG', 'RESET'], ['SLOWLOG', 'RESET'], ['LATENCY', 'RESET'], ['CONFIG', 'RESETSTAT']);
+  await executeAll(runner, commands);
+}
+
+function configCommands(current: Settings, wanted: Settings): CommandArgs[] {
+  const changed = [...wanted.config].filter(([name, value]) => current.config.get(name) !== value);
+  return changed.flatMap(([name, value]): CommandArgs[] => {
+    if (name === 'replicaof') return [['REPLICAOF', ...(value || 'NO ONE').split(' ')]];
+    return name === 'slaveof' ? [] : [['CONFIG', 'SET', name, toBuffer(value)]];
+  });
+}
+
+/** Setting `requirepass` changes the default user, so that user is set again whenever the directive is. */
+function userCommands(current: Settings, wanted: Settings): CommandArgs[] {
+  const nameOf = (line: string): string => line.split(' ')[1] ?? '';
+  const names = new Set(wanted.users.map(nameOf));
+  const added = current.users.map(nameOf).filter((name) => !names.has(name));
+  const hasNewPassword = current.config.get('requirepass') !== wanted.config.get('requirepass');
+  const changed = wanted.users.filter((line) => hasNewPassword || !current.users.includes(line));
+  return [
+    ...added.map((name) => ['ACL', 'DELUSER', toBuffer(name)]),
+    ...changed.map((line) => {
+      const [, name = '', ...rules] = line.split(' ');
+      // `reset` also adds the flag `sanitize-payload`.
+      const reset = line.includes('sanitize-payload') ? ['reset'] : CLEARING_RULES;
+      return ['ACL', 'SETUSER', ...[name, ...reset, ...rules].map(toBuffer)];
+    }),
+  ];
+}

@@ -1,0 +1,20 @@
+/** The snapshots of one server or cluster. The caller gets an opaque handle, which keeps the state alive. */
+import { SextetError } from './error.js';
+import type { Snapshot } from './public.js';
+
+export class Snapshots<State> {
+  private readonly states = new WeakMap<Snapshot, State>();
+  private latest: Snapshot | null = null;
+
+  add(state: State, keyCount: number): Snapshot {
+    this.latest = Object.freeze({ keyCount });
+    this.states.set(this.latest, state);
+    return this.latest;
+  }
+
+  stateOf(snapshot: Snapshot | null = this.latest): State {
+    const state = snapshot === null ? undefined : this.states.get(snapshot);
+    if (state !== undefined) return state;
+    throw new SextetError('INVALID_ARGUMENT', 'restore() needs a snapshot of the same object. Call snapshot() first.');
+  }
+}

@@ -1,0 +1,116 @@
+import { afterEach, describe, expect, test, vi } from 'vitest';
+import { ioredis, startTestCluster, startTestServer } from './scenarios/helpers.js';
+import type { Server } from '../../src/embed/public.js';
+
+afterEach(() => void vi.useRealTimers());
+
+const serverTimeMs = async (server: Server): Promise<number> => {
+  const [seconds, micros] = (await server.command('TIME')) as string[];
+  return Number(seconds) * 1000 + Math.floor(Number(micros) / 1000);
+};
+
+async function untilInfo(server: Server, text: string): Promise<void> {
+  while (!String(await server.command('INFO')).includes(text));
+}
+
+describe('with fake timers', () => {
+  test('a server answers, times out blocked clients in real time and creates no fake timer', async () => {
+    vi.useFakeTimers({ now: 0 });
+    const server = await startTestServer();
+    const client = ioredis(server);
+    expect(await client.blpop('none', 0.01)).toBeNull();
+    expect(await serverTimeMs(server)).toBeGreaterThan(1e12);
+    await server.restart();
+    await server.close();
+    client.disconnect();
+    vi.clearAllTimers(); // those of ioredis
+    await (await startTestServer()).advance(1000);
+    expect(vi.getTimerCount()).toBe(0);
+  });
+
+  test('a cluster starts, replicates and fails over', async () => {
+    vi.useFakeTimers();
+    const cluster = await startTestCluster({ replicas: 1, data: { k: 'v' }, config: { 'cluster-node-timeout': 2000 } });
+    cluster.primaryOf('k').kill();
+    await cluster.settle();
+    expect(await cluster.command('GET', 'k')).toBe('v');
+    expect(vi.getTimerCount()).toBe(0);
+  });
+});
+
+describe("clock: 'manual'", () => {
+  test('TTLs are exact, and a key expires when its TTL has been advanced', async () => {
+    const server = await startTestServer({ clock: 'manual' });
+    const startedAt = await serverTimeMs(server);
+    await server.command('SET', 'k', 'v', 'PX', 1000);
+    await Promise.all([server.advance(333), server.advance(666)]);
+    expect(await server.command('PTTL', 'k')).toBe(1);
+    await server.advance(1);
+    expect(await server.command('GET', 'k')).toBeNull();
+    expect(await serverTimeMs(server)).toBe(startedAt + 1000);
+  });
+
+  test('a blocked client times out only in advance()', async () => {
+    const server = await startTestServer({ clock: 'manual' });
+    const popped = ioredis(server).blpop('none', 0.05);
+    await untilInfo(server, 'blocked_clients:1');
+    await server.advance(49);
+    expect(await server.command('INFO', 'clients')).toContain('blocked_clients:1');
+    await server.advance(1);
+    expect(await popped).toBeNull();
+  });
+
+  test('a background save finishes while the clock stands still', async () => {
+    const server = await startTestServer({ clock: 'manual', data: { k: 'v' } });
+    await server.command('BGSAVE');
+    await untilInfo(server, 'rdb_bgsave_in_progress:0');
+    server.kill();
+    await server.restart();
+    expect(await server.command('GET', 'k')).toBe('v');
+  });
+
+  test('a cluster keeps exact TTLs, migrates slots and fails over', async () => {
+    const cluster = await startTestCluster({ replicas: 1, clock: 'manual', config: { 'cluster-node-timeout': 2000 } });
+    await cluster.command('SET', 'k', 'v', 'PX', 500_000);
+    await cluster.advance(1234);
+    expect(await cluster.command('PTTL', 'k')).toBe(498_766);
+    await cluster.moveSlot('k', cluster.primaries.find((node) => node !== cluster.primaryOf('k'))!);
+    cluster.primaryOf('k').kill();
+    await cluster.settle();
+    expect(await cluster.command('GET', 'k')).toBe('v');
+  });
+});
+
+describe('a clock function', () => {
+  const clock = (): number => Date.now();
+
+  test('one advanceTimersByTime() expires a key and times out a blocked client', async () => {
+    vi.useFakeTimers({ now: 1_000_000 });
+    const server = await startTestServer({ clock });
+    const popped = ioredis(server).blpop('none', 60);
+    await untilInfo(server, 'blocked_clients:1');
+    await server.command('SET', 'k', 'v', 'EX', 60);
+    expect(await server.command('PEXPIRETIME', 'k')).toBe(1_060_000);
+    vi.advanceTimersByTime(60_000);
+    expect(await server.command('GET', 'k')).toBeNull();
+    expect(await popped).toBeNull();
+  });
+
+  test('the server follows the clock backwards', async () => {
+    const server = await startTestServer({ clock });
+    vi.useFakeTimers({ now: 5000 });
+    expect(await serverTimeMs(server)).toBe(5000);
+  });
+
+  test('a cluster stays up across a jump, and one jump causes the failover of a dead primary', async () => {
+    vi.useFakeTimers();
+    const cluster = await startTestCluster({ replicas: 1, clock });
+    await cluster.command('SET', 'k', 'v', 'EX', 20);
+    vi.advanceTimersByTime(20_000);
+    expect(await cluster.command('GET', 'k')).toBeNull();
+    const [replica] = cluster.replicasOf(cluster.primaryOf('k'));
+    cluster.primaryOf('k').kill();
+    vi.advanceTimersByTime(300_000);
+    await untilInfo(replica!, 'role:master');
+  });
+});
