@@ -14,6 +14,7 @@
  * HOT path (all benchmarks).
  */
 import { ERRORS, notInSubscribedMode, wrongArity } from '../base/errors.js';
+import { describeModuleOff } from '../base/modules.js';
 import { describeOtherProfile } from '../base/profiles.js';
 import { BATCH } from '../resp/reader.js';
 import type { Request } from '../resp/request.js';
@@ -131,8 +132,12 @@ export abstract class Dispatcher<S extends ConnectionSession> {
     if (id < 0) return request.command;
     if (session.fromPrimary) return (request.command = id);
     if (!this.reportedHidden.has(id)) {
-      const { name, profiles } = table.commands[id];
-      session.node.log('warning', describeOtherProfile(`The command '${name}'`, profiles, table.profile));
+      const { name, profiles, module } = table.commands[id];
+      const subject = `The command '${name}'`;
+      session.node.log(
+        'warning',
+        module === null ? describeOtherProfile(subject, profiles, table.profile) : describeModuleOff(subject, module),
+      );
       this.reportedHidden.add(id);
     }
     return request.command;

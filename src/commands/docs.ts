@@ -6,6 +6,7 @@
  *
  * ~ is a set and % is a map in RESP3. Both are arrays in RESP2.
  */
+import { MODULES } from '../base/modules.js';
 import type { ReplyWriter } from '../resp/writer.js';
 import { type Argument, parseSyntax } from './docs-syntax.js';
 import { categoryNames, flagNames, type KeySpec, keyFlagNames } from './row.js';
@@ -99,6 +100,7 @@ export function writeDocs(reply: ReplyWriter, table: CommandTable<unknown>, comm
   writePair(reply, 'summary', command.summary);
   writePair(reply, 'since', command.since);
   writePair(reply, 'group', command.group);
+  if (command.module !== null) fields += writePair(reply, 'module', MODULES[command.module].name);
   if (complexity !== '') fields += writePair(reply, 'complexity', complexity);
   if (extras?.system || extras?.deprecated) fields += writeDocFlags(reply, extras.system ? 'syscmd' : 'deprecated');
   if (extras?.deprecated) {

@@ -23,6 +23,8 @@ import { listDocs } from './lists/docs.js';
 import { LIST_ROWS } from './lists/rows.js';
 import { migrationDocs } from './migration/docs.js';
 import { MIGRATION_ROWS } from './migration/rows.js';
+import { probabilisticDocs } from './probabilistic/docs.js';
+import { PROBABILISTIC_ROWS } from './probabilistic/rows.js';
 import { pubsubDocs } from './pubsub/docs.js';
 import { PUBSUB_ROWS } from './pubsub/rows.js';
 import { replicationDocs, waitDocs } from './replication/docs.js';
@@ -65,4 +67,5 @@ export const GROUPS: readonly CommandGroup[] = [
   { name: 'generic',      rows: WAIT_ROWS,        docs: waitDocs },
   { name: 'generic',      rows: MIGRATION_ROWS,   docs: migrationDocs },
   { name: 'cluster',      rows: CLUSTER_ROWS,     docs: clusterDocs },
+  { name: 'module',       rows: PROBABILISTIC_ROWS, docs: probabilisticDocs, module: 'bloom' },
 ];

@@ -12,6 +12,7 @@
  * is a module-level function and allocates nothing on the hot path.
  */
 import type { LogLevel } from '../base/host.js';
+import type { BloomSettings, LoadedModule } from '../base/modules.js';
 import type { Feature, Profile } from '../base/profiles.js';
 import type { Database } from '../keyspace/database.js';
 import type { Engine } from '../keyspace/engine.js';
@@ -98,6 +99,8 @@ export interface ConnectionApi {
   /** The `mode` field of the HELLO reply. */
   readonly mode: string;
   readonly profile: Profile;
+  /** The built-in modules that are on. */
+  readonly modules: readonly LoadedModule[];
   readonly table: CommandTable<unknown>;
   readonly isReplica: boolean;
   /** Used by AUTH and HELLO. */
@@ -171,6 +174,7 @@ export interface Transaction {
 export interface NodeApi extends ConnectionApi {
   readonly engine: Engine;
   readonly isCluster: boolean;
+  readonly bloomSettings: BloomSettings;
   /** Null unless cluster mode is enabled. */
   readonly clusterApi: ClusterApi | null;
   readonly clientControl: ClientControlApi;

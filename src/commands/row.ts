@@ -158,6 +158,7 @@ export function profilesOf(row: Row<unknown>): readonly ProfileName[] {
 }
 
 function withImpliedCategories(flags: number, categories: number): Flags {
+  if (flags & FLAG.MODULE) return { flags, categories };
   if (flags & FLAG.WRITE) categories |= CATEGORY.WRITE;
   if (flags & FLAG.READONLY && !(categories & CATEGORY.SCRIPTING)) categories |= CATEGORY.READ;
   if (flags & FLAG.ADMIN) categories |= CATEGORY.ADMIN | CATEGORY.DANGEROUS;

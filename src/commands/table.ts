@@ -9,10 +9,11 @@
  * Subcommands share the table. A subcommand's name is hashed together with the ID of its container command, such as
  * CONFIG. A command's ID is its index in `commands`, in the typed arrays here and in the command statistics.
  *
- * A command that the profile lacks is hidden. It has an ID, but only `findHidden` returns it.
+ * A command is hidden if the profile lacks it or its module is off. It has an ID, but only `findHidden` returns it.
  *
  * HOT path (all benchmarks): `find` and the typed arrays are used for every command.
  */
+import type { ModuleName } from '../base/modules.js';
 import { DEFAULT_PROFILE, type Profile, PROFILE_NAMES, type ProfileName } from '../base/profiles.js';
 import type { Request } from '../resp/request.js';
 import type { DocRow } from './docs-syntax.js';
@@ -43,6 +44,8 @@ export interface CommandGroup<H = Handler> {
   readonly name: string;
   readonly rows: readonly Row<H>[];
   readonly docs: () => readonly DocRow[];
+  /** The built-in module that must be on for clients to see the commands. */
+  readonly module?: ModuleName;
 }
 
 /** The first key, last key and step that COMMAND INFO reports. A negative `last` counts from the end. */
@@ -73,7 +76,8 @@ export interface Command<H = unknown> {
   readonly subcommands: Command<H>[];
   /** The profiles that have the command. */
   readonly profiles: readonly ProfileName[];
-  /** True if the table's profile lacks the command. */
+  readonly module: ModuleName | null;
+  /** True if the table's profile lacks the command, or if its module is off. */
   readonly isHidden: boolean;
 }
 
@@ -111,8 +115,9 @@ export class CommandTable<H = Handler> {
   constructor(
     private readonly groups: readonly CommandGroup<H>[],
     readonly profile: Profile = DEFAULT_PROFILE,
+    modules: readonly ModuleName[] = [],
   ) {
-    const commands = commandsOf(groups, profile) as readonly Command<H>[];
+    const commands = commandsOf(groups, profile, modules) as readonly Command<H>[];
     const count = commands.length;
     if (count * 3 > BUCKETS) throw new Error('too many commands for the command table');
     this.commands = commands;
@@ -274,16 +279,21 @@ function hashName(container: number, buf: Uint8Array, at: number, length: number
 }
 
 /** Caches the parsed rows. Commands are immutable, so all nodes in a process share them. */
-const PARSED = new WeakMap<readonly CommandGroup<unknown>[], Map<Profile, readonly Command[]>>();
+const PARSED = new WeakMap<readonly CommandGroup<unknown>[], Map<string, readonly Command[]>>();
 
 /** Parses all rows into commands, without building a lookup table. */
-export function commandsOf(groups: readonly CommandGroup<unknown>[], profile = DEFAULT_PROFILE): readonly Command[] {
-  const byProfile = PARSED.get(groups) ?? new Map<Profile, readonly Command[]>();
-  const known = byProfile.get(profile);
+export function commandsOf(
+  groups: readonly CommandGroup<unknown>[],
+  profile = DEFAULT_PROFILE,
+  modules: readonly ModuleName[] = [],
+): readonly Command[] {
+  const variant = [profile.name, ...modules].join(' ');
+  const variants = PARSED.get(groups) ?? new Map<string, readonly Command[]>();
+  const known = variants.get(variant);
   if (known !== undefined) return known;
-  const reader = new RowReader(profile.name);
+  const reader = new RowReader(modules, profile.name);
   for (const group of groups) reader.readGroup(group);
-  PARSED.set(groups, byProfile.set(profile, reader.commands));
+  PARSED.set(groups, variants.set(variant, reader.commands));
   return reader.commands;
 }
 
@@ -298,10 +308,16 @@ class RowReader {
 
   private readonly profiles = new Map<string, readonly ProfileName[]>();
 
-  constructor(private readonly profile: ProfileName) {}
+  private module: ModuleName | null = null;
+
+  constructor(
+    private readonly modules: readonly ModuleName[],
+    private readonly profile: ProfileName,
+  ) {}
 
   /** Of several rows with one name, the profile's row is used. If the profile has none, the first row is. */
-  readGroup({ rows, name }: CommandGroup<unknown>): void {
+  readGroup({ rows, name, module }: CommandGroup<unknown>): void {
+    this.module = module ?? null;
     for (let i = 0; i < rows.length; ) {
       let row = rows[i];
       let profiles = this.profilesOf(row);
@@ -356,7 +372,8 @@ class RowReader {
       container,
       subcommands: [],
       profiles,
-      isHidden: !profiles.includes(this.profile),
+      module: this.module,
+      isHidden: !profiles.includes(this.profile) || (this.module !== null && !this.modules.includes(this.module)),
     };
     this.commands.push(command);
     return command;

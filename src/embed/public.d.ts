@@ -536,7 +536,19 @@ export type Reply = string | number | bigint | null | readonly Reply[];
 export type BufferReply = Uint8Array | number | bigint | null | readonly BufferReply[];
 
 /** The type of a key, as returned by TYPE. */
-export type KeyType = 'string' | 'list' | 'set' | 'zset' | 'hash' | 'stream';
+export type KeyType =
+  | 'string'
+  | 'list'
+  | 'set'
+  | 'zset'
+  | 'hash'
+  | 'stream'
+  | 'ReJSON-RL'
+  | 'MBbloom--'
+  | 'MBbloomCF'
+  | 'CMSk-TYPE'
+  | 'TopK-TYPE'
+  | 'TDIS-TYPE';
 
 /** `'ok'`: the node serves requests. `'fail'`: it replies with CLUSTERDOWN. `'down'`: it is stopped or paused. */
 export type NodeState = 'ok' | 'fail' | 'down';

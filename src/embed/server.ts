@@ -4,7 +4,7 @@
  *
  * The subclasses are in `in-process/` and `subprocess/`.
  */
-import { TYPE_NAMES } from '../keyspace/entry.js';
+import { KEY_TYPE_NAMES } from '../keyspace/types/modules/module-type.js';
 import type { Reply as RawReply } from '../resp/reply-reader.js';
 import { pause } from '../tools/wait.js';
 import { apiCall, keepAlive } from './calls.js';
@@ -63,7 +63,7 @@ export interface AdvancedTime {
   advancedMs: number;
 }
 
-const KEY_TYPES: readonly KeyType[] = Object.values(TYPE_NAMES);
+const KEY_TYPES: readonly KeyType[] = KEY_TYPE_NAMES;
 const SCAN_COUNT = 10_000;
 const MAX_ATTEMPTS = 5;
 const RETRY_DELAY_MS = 50;

@@ -42,6 +42,7 @@ import {
   LONG_KEY,
   LONG_VALUE,
   META,
+  MODULE,
   NO_EXPIRY,
   NONE,
   RECORD_BYTES,
@@ -50,12 +51,14 @@ import {
   STRING,
   STRING_EMBSTR,
   STRING_RAW,
+  TYPE_NAMES,
   TYPE_OF_KIND,
   type ValueType,
   WRONG,
 } from './entry.js';
 import { EVENT } from './events.js';
 import { TABLE_BYTES } from './slot-table.js';
+import { MODULE_TYPES } from './types/modules/module-type.js';
 
 /** Keys are also counted per group of slots, so that scanning a nearly empty keyspace takes few steps. */
 export const GROUP_SHIFT = 7;
@@ -518,6 +521,12 @@ export class Database {
 
   type(e: number): ValueType {
     return TYPE_OF_KIND[this.kind(e)];
+  }
+
+  /** The name that the TYPE command returns. */
+  typeName(e: number): string {
+    if (this.kind(e) !== MODULE) return TYPE_NAMES[this.type(e)];
+    return MODULE_TYPES[this.engine.values.modules.numberAt(this.record(e))].name;
   }
 
   setKind(e: number, kind: Kind): void {

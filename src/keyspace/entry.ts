@@ -60,6 +60,7 @@ export const SET_LISTPACK = 11;
 export const LIST_LISTPACK = 12; // stored like LIST, in a single node
 export const HASH_LISTPACK_TTL = 13;
 export const HASH_TABLE_TTL = 14;
+export const MODULE = 15; // the record names the type (types/modules/module-type.ts)
 
 /**
  * Value types. The numbers match Redis' OBJ_STRING, OBJ_LIST and so on, because DEBUG DIGEST includes them in its hash.
@@ -69,6 +70,7 @@ export const TYPE_LIST = 1;
 export const TYPE_SET = 2;
 export const TYPE_ZSET = 3;
 export const TYPE_HASH = 4;
+export const TYPE_MODULE = 5;
 export const TYPE_STREAM = 6;
 
 /** The type names that the TYPE command returns. */
@@ -78,6 +80,7 @@ export const TYPE_NAMES = {
   [TYPE_SET]: 'set',
   [TYPE_ZSET]: 'zset',
   [TYPE_HASH]: 'hash',
+  [TYPE_MODULE]: 'module', // TYPE returns the name of the module type instead (`Database.typeName`)
   [TYPE_STREAM]: 'stream',
 } as const;
 
@@ -116,6 +119,7 @@ export const KINDS = {
   [LIST_LISTPACK]: { type: TYPE_LIST,   encoding: 'listpack',  recordBytes: 16, hasMembers: false },
   [HASH_LISTPACK_TTL]: { type: TYPE_HASH, encoding: 'listpackex', recordBytes: 32, hasMembers: false },
   [HASH_TABLE_TTL]:    { type: TYPE_HASH, encoding: 'hashtable',  recordBytes: 32, hasMembers: true },
+  [MODULE]:        { type: TYPE_MODULE, encoding: 'raw',       recordBytes: 32, hasMembers: false },
 } as const satisfies Record<number, KindInfo>;
 
 export type Kind = keyof typeof KINDS;

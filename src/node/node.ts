@@ -27,6 +27,7 @@ import { Diagnosis } from './diagnosis/diagnosis.js';
 import { KeyEvents } from './key-events/key-events.js';
 import { Membership } from './cluster/membership.js';
 import { NO_MACHINE, NO_SUPERVISOR } from './machine.js';
+import { bloomSettingsOf, logModules } from './modules.js';
 import { Memory } from './memory.js';
 import { Migration } from './migration/migration.js';
 import type { ClusterHooks } from './cluster/effect-runner.js';
@@ -60,6 +61,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     unblock: (id, withError, by) => this.blocking.unblock(id, withError, by),
   };
   readonly askingId: number;
+  readonly bloomSettings = bloomSettingsOf(this.modules);
   readonly clock: WallClock;
   readonly memory: Memory;
   readonly storage: Storage;
@@ -143,6 +145,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
 
   /** Starts loading the data from disk and starts the periodic tasks. Calls `ready` when loading has finished. */
   override start(ready: () => void = () => {}): void {
+    logModules(this.modules, this.engine.values.modules, (level, text) => this.log(level, text));
     this.replication.applyConfiguredRole();
     this.loading.begin(ready);
     super.start();

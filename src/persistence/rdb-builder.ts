@@ -21,6 +21,7 @@ import {
   HASH_TABLE_TTL,
   type Kind,
   LIST,
+  MODULE,
   NO_EXPIRY,
   NONE,
   SET_INTSET,
@@ -39,6 +40,7 @@ import { ScoreTreeLoader } from '../keyspace/types/structures/score-tree-loader.
 import { FieldTtlReader, hasMinimum, isFieldTtlListpack, isFieldTtlTable } from './versions/field-ttls.js';
 import { EntryList, oldScore, oldScoreBytes } from './versions/legacy-encodings.js';
 import { isIntset, ListpackValidator } from './listpack-validator.js';
+import { ModuleReader } from './module-values.js';
 import { BAD, MORE, OK, type RdbInput, RdbString } from './rdb-input.js';
 import { CONTAINER, COUNTED, TYPE, UNSUPPORTED_TYPES, SINGLE_STRING } from './rdb-layout.js';
 import { isStream, StreamBuilder } from './streams/stream-builder.js';
@@ -73,6 +75,7 @@ export class ValueBuilder {
   private readonly field = new RdbString();
   readonly validator: ListpackValidator;
   private readonly stream: StreamBuilder;
+  private readonly module: ModuleReader;
   /**
    * The insertion state of the sorted set being built. Each builder has its own state, because a RESTORE may build
    * another sorted set between two chunks of a load.
@@ -92,6 +95,7 @@ export class ValueBuilder {
     this.validator = new ListpackValidator(engine.hasher);
     this.fieldTtls = new FieldTtlReader(engine);
     this.stream = new StreamBuilder(engine.values.streams, this.validator);
+    this.module = new ModuleReader(engine.values.modules);
     this.descent = new ScoreTreeLoader(engine.values.tree);
   }
 
@@ -117,6 +121,7 @@ export class ValueBuilder {
     this.reason = BAD_STRING;
     if (hasMinimum(type) && !this.fieldTtls.readMinimum(input)) return MORE;
     if (isStream(type)) return this.startStream(input);
+    if (type === TYPE.MODULE_2) return this.startModule(input);
     if (COUNTED.has(type)) return this.startCounted(input);
     const unreadable = UNSUPPORTED_TYPES.get(type);
     if (unreadable !== undefined)
@@ -265,6 +270,12 @@ export class ValueBuilder {
     return ELEMENTS;
   }
 
+  private startModule(input: RdbInput): number {
+    const r = this.module.start(input, () => this.entries.record(this.allocate(MODULE, 0)));
+    if (r === BAD) return this.bad(this.module.reason);
+    return r === OK ? ELEMENTS : r;
+  }
+
   private startCounted(input: RdbInput): number {
     const count = input.length();
     if (count < 0) return count;
@@ -295,6 +306,10 @@ export class ValueBuilder {
   step(input: RdbInput): number {
     this.reason = BAD_STRING;
     if (this.type === TYPE.STRING) return this.stepString(input);
+    if (this.type === TYPE.MODULE_2) {
+      const r = this.module.step(input);
+      return r === BAD ? this.bad(this.module.reason) : r;
+    }
     if (isStream(this.type)) {
       const r = this.stream.step(input);
       return r === BAD ? this.bad(this.stream.reason) : r;

@@ -268,7 +268,7 @@ export class RdbInput {
   }
 }
 
-const MODULE_NAME_CHARS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_';
+export const MODULE_NAME_CHARS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_';
 const MODULE_NAME_LENGTH = 9;
 const MODULE_ID_BYTES = 9;
 
@@ -280,4 +280,9 @@ export function moduleName(input: RdbInput): string | typeof MORE {
   let name = '';
   for (let i = 0; i < MODULE_NAME_LENGTH; i++, id >>= 6n) name = MODULE_NAME_CHARS[Number(id & 63n)] + name;
   return name;
+}
+
+/** Returns the encoding version in the module type ID that `moduleName` has just read. */
+export function moduleVersion(input: RdbInput): number {
+  return input.view.getUint16(input.p - 2) & 1023;
 }

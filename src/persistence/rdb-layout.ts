@@ -98,7 +98,6 @@ export const SINGLE_STRING: ReadonlySet<number> = new Set([
 /** Descriptions of the types that cannot be loaded, for the error message. */
 export const UNSUPPORTED_TYPES: ReadonlyMap<number, string> = new Map([
   [TYPE.MODULE, 'module'],
-  [TYPE.MODULE_2, 'module'],
   [26, 'stream, since Redis 8.6'],
   [27, 'stream, since Redis 8.8'],
   [28, 'array, since Redis 8.8'],

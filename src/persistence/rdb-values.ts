@@ -5,6 +5,7 @@
  *   lists                the node count, then each node as such a string
  *   large collections    the count, then the elements; sorted sets in descending order, which loads fastest
  *   streams              nodes, counters and groups: at once here, in chunks by streams/open-stream.ts
+ *   module values        tagged fields (module-values.ts)
  *   long strings         uncompressed from 1 MiB on, so that no step takes long
  *
  * HOT path. Variables: `r` is the address of a collection's record. A value must not change while it is written in
@@ -20,6 +21,7 @@ import {
   LIST,
   LIST_LISTPACK,
   type MemberKind,
+  MODULE,
   SET_INTSET,
   SET_LISTPACK,
   SET_TABLE,
@@ -36,6 +38,7 @@ import { readEntry } from '../keyspace/types/structures/listpack.js';
 import { TableCursor } from '../keyspace/types/structures/members.js';
 import { TreeCursor } from '../keyspace/types/structures/score-tree.js';
 import type { TypeValues } from '../keyspace/types/values.js';
+import { ModuleWriter } from './module-values.js';
 import { CONTAINER, TYPE } from './rdb-layout.js';
 import type { RdbOutput } from './rdb-output.js';
 import { RdbStream } from './streams/rdb-stream.js';
@@ -136,6 +139,12 @@ const FORMATS: Record<Kind, ValueFormat> = {
     start: (writer, db, e) => writer.writeStream(db, e),
     step: null,
   },
+  [MODULE]: {
+    type: TYPE.MODULE_2,
+    isHuge: (db, e) => db.engine.values.memory(MODULE, db.record(e)) >= LONG_STRING,
+    start: (writer, db, e) => writer.startModule(db, e),
+    step: (writer) => writer.module.step(),
+  },
 };
 
 /** Returns the type byte of a value. */
@@ -156,6 +165,7 @@ export class ValueWriter {
   private readonly table = new TableCursor();
   private readonly tree = new TreeCursor();
   private stream: StreamWriter | null = null;
+  private moduleWriter: ModuleWriter | null = null;
   private readonly one = new Slice();
   private readonly two = new Slice();
   /** The next node of a list, the next member of a sorted set, or the next byte of a string. */
@@ -214,6 +224,15 @@ export class ValueWriter {
     this.stream ??= new StreamWriter(streams, new RdbStream(this.out, streams));
     this.stream.write(e);
     return true;
+  }
+
+  get module(): ModuleWriter {
+    return (this.moduleWriter ??= new ModuleWriter(this.out));
+  }
+
+  startModule(db: Database, e: number): boolean {
+    this.module.start(this.values.modules, db.record(e));
+    return false;
   }
 
   startList(db: Database, e: number): boolean {

@@ -311,9 +311,12 @@ describe('unimplemented features', () => {
     expect(names('appendonly yes\nsave ""\nio-threads 4\nactivedefrag yes\n')).toEqual(['activedefrag', 'io-threads']);
   });
 
-  test('module directives prevent startup', () => {
+  test('modules that are not built in prevent startup', () => {
     expect(startRefusal(configOf(''))).toBe(null);
-    expect(startRefusal(configOf('loadmodule /m.so\n'))).toEqual(["Can't load module from /m.so: server aborting"]);
+    expect(startRefusal(configOf('loadmodule /m.so\n'))).toEqual([
+      'Module /m.so failed to load: only rejson.so and redisbloom.so are built in',
+      "Can't load module from /m.so: server aborting",
+    ]);
     expect(startRefusal(configOf('a.b c\n'))?.[0]).toContain('Module Configuration detected');
   });
 });

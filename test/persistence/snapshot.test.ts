@@ -308,7 +308,9 @@ describe('snapshot steps', () => {
 test('the anyWrite() test helper covers every write command', () => {
   const known = new Set([...TEMPLATES, ...NEWER_TEMPLATES].map((template) => template.split(' ')[0]?.toLowerCase()));
   const isKnown = (name: string): boolean => known.has(name) || ELSEWHERE.has(name) || name.includes('|');
-  const writing = new CommandTable(GROUPS).commands.filter(({ flags }) => (flags & FLAG.WRITE) !== 0);
+  const writing = new CommandTable(GROUPS).commands.filter(
+    ({ flags, module }) => (flags & FLAG.WRITE) !== 0 && module === null, // modules: test/node/modules/values.test.ts
+  );
   expect(writing.map(({ name }) => name).filter((name) => !isKnown(name))).toEqual([]);
 });
 

@@ -45,6 +45,7 @@ export class CommandRunner implements KeyObserver {
       dumps,
       profile,
       table: profile === DEFAULT_PROFILE ? TABLE : new CommandTable(GROUPS, profile),
+      modules: [],
       isCluster: false,
       isReplica: false,
       log: () => {},

@@ -5,6 +5,7 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { integerAt, readInt32 } from '../arguments.js';
 import type { ConnectionHandler, ConnectionSession, Handler } from '../handler.js';
+import { writeModules } from '../server/modules.js';
 
 export const auth: ConnectionHandler = (request, reply, _db, session) => {
   if (request.argc > 3) return reply.error(ERRORS.SYNTAX);
@@ -66,7 +67,7 @@ function writeHello(reply: ReplyWriter, session: ConnectionSession): void {
     reply.bulkText(node.isReplica ? 'replica' : 'master');
   }
   reply.bulkText('modules');
-  reply.arrayHeader(0);
+  writeModules(reply, node.modules);
 }
 
 /**

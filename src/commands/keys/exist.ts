@@ -3,7 +3,7 @@
  *
  * HOT path (benchmark: DEL).
  */
-import { NONE, TYPE_NAMES } from '../../keyspace/entry.js';
+import { NONE } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
 import { BATCH } from '../../resp/reader.js';
@@ -68,5 +68,5 @@ function readAhead(request: Request, i: number, db: Database): void {
 
 export function type(request: Request, reply: ReplyWriter, db: Database): void {
   const e = db.lookupNoTouch(request, 1);
-  reply.simple(e === NONE ? 'none' : TYPE_NAMES[db.type(e)]);
+  reply.simple(e === NONE ? 'none' : db.typeName(e));
 }

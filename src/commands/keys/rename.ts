@@ -5,7 +5,7 @@
  * collection's 16- or 24-byte header. Only COPY duplicates the elements.
  */
 import { ERRORS } from '../../base/errors.js';
-import { NONE, STRING_EMBSTR } from '../../keyspace/entry.js';
+import { MODULE, NONE, STRING_EMBSTR } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
@@ -86,6 +86,8 @@ export function copy(request: Request, reply: ReplyWriter, db: Database, session
   if (e === NONE) return reply.integer(0);
   const old = to.find(request, 2);
   if (old !== NONE && !replaces) return reply.integer(0);
+  if (db.kind(e) === MODULE && db.engine.values.modules.typeAt(db.record(e)).copy === undefined)
+    return reply.error('ERR not supported for this module key');
   to.copyFrom(e, old, request, 2, db.expireAt(e));
   to.wrote(request, 2, EVENT.copy_to, 1);
   reply.integer(1);

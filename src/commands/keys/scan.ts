@@ -4,7 +4,7 @@
  * The number of matches is not known in advance, so the array header is inserted after the elements are written.
  */
 import type { Glob } from '../../base/glob.js';
-import { NONE, TYPE_NAMES } from '../../keyspace/entry.js';
+import { NONE } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
 import { expireIfNeeded, eachKey, KeyScan, randomKey } from '../../keyspace/scan.js';
 import { Request } from '../../resp/request.js';
@@ -54,7 +54,7 @@ function isOfType(db: Database, e: number, type: string): boolean {
     return false;
   }
   db.engine.hits++;
-  return type === TYPE_NAMES[db.type(e)];
+  return type === db.typeName(e).toLowerCase();
 }
 
 export function randomkey(_request: Request, reply: ReplyWriter, db: Database): void {

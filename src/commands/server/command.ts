@@ -4,6 +4,7 @@
  * Commands are listed in row order. Redis iterates over a hash table and guarantees no order.
  */
 import { ERRORS } from '../../base/errors.js';
+import { MODULES } from '../../base/modules.js';
 import { Glob } from '../../base/glob.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
@@ -72,7 +73,8 @@ export function commandList(request: Request, reply: ReplyWriter, _db: unknown, 
 function filterOf(request: Request): Filter | null {
   if (request.argc === 2) return () => true;
   if (request.argc !== 5 || !request.is(2, 'filterby')) return null;
-  if (request.is(3, 'module')) return () => false; // there are no modules
+  if (request.is(3, 'module'))
+    return ({ module }) => module !== null && request.is(4, MODULES[module].name.toLowerCase());
   if (request.is(3, 'aclcat')) return byCategory(request.text(4));
   if (request.is(3, 'pattern')) return byPattern(request.bytes(4));
   return null;

@@ -1,20 +1,40 @@
-/**
- * MODULE. sextet cannot load native code, so the module list is always empty.
- *
- * Some clients send MODULE LIST on connect to detect JSON or search support.
- */
+/** MODULE. The built-in modules are switched on at startup, and native code cannot be loaded. */
+import { describeModuleOff, type LoadedModule, MODULES, moduleOfPath } from '../../base/modules.js';
+import type { ReplyWriter } from '../../resp/writer.js';
 import type { Handler } from '../handler.js';
 
-export const moduleList: Handler = (_request, reply) => reply.arrayHeader(0);
+/** Writes the module list of MODULE LIST and HELLO. */
+export function writeModules(reply: ReplyWriter, modules: readonly LoadedModule[]): void {
+  reply.arrayHeader(modules.length);
+  for (const { module, path, args } of modules) {
+    reply.mapHeader(4);
+    for (const text of ['name', MODULES[module].name, 'ver']) reply.bulkText(text);
+    reply.integer(MODULES[module].version);
+    for (const text of ['path', path, 'args']) reply.bulkText(text);
+    reply.arrayHeader(args.length);
+    for (const arg of args) reply.bulkText(arg);
+  }
+}
+
+export const moduleList: Handler = (_request, reply, _db, { node }) => writeModules(reply, node.modules);
 
 /** MODULE LOAD path …, MODULE LOADEX path … */
 export const moduleLoad: Handler = (request, reply, _db, { node }) => {
-  node.log('warning', `Module ${request.text(2)} failed to load: this server runs no native code`);
+  const path = request.text(2);
+  const module = moduleOfPath(path);
+  let reason = 'this server runs no native code';
+  if (node.modules.some((loaded) => loaded.module === module)) reason = 'it is already loaded';
+  else if (module !== null) reason = describeModuleOff('this', module);
+  node.log('warning', `Module ${path} failed to load: ${reason}`);
   reply.error('ERR Error loading the extension. Please check the server logs.');
 };
 
-export const moduleUnload: Handler = (_request, reply) =>
-  reply.error('ERR Error unloading module: no such module with that name');
+export const moduleUnload: Handler = (request, reply, _db, { node }) => {
+  const reason = node.modules.some(({ module }) => MODULES[module].name === request.text(2))
+    ? "the module exports one or more module-side data types, can't unload"
+    : 'no such module with that name';
+  reply.error(`ERR Error unloading module: ${reason}`);
+};
 
 const HELP = [
   'MODULE <subcommand> [<arg> [value] [opt] ...]. Subcommands are:',

@@ -11,6 +11,7 @@ import {
   HASH_TABLE_TTL,
   type Kind,
   LIST,
+  MODULE,
   LIST_LISTPACK,
   SET_INTSET,
   SET_LISTPACK,
@@ -27,6 +28,7 @@ import type { TableOps } from '../slot-table.js';
 import { HashType } from './hash.js';
 import { TypeLimits } from './limits.js';
 import { ListType } from './list.js';
+import { ModuleValues } from './modules/module-values.js';
 import { SetType } from './set.js';
 import { SortedSetType } from './sorted-set.js';
 import { StreamType } from './stream.js';
@@ -81,6 +83,7 @@ function opsOfKinds(values: TypeValues): Record<Kind, ValueOps> {
     count: (r) => lists.lists.length(r),
     memory: (r, samples) => lists.memory(r, samples),
   };
+  const { modules } = values;
   return {
     [STRING]: INLINE,
     [STRING_RAW]: INLINE,
@@ -111,6 +114,13 @@ function opsOfKinds(values: TypeValues): Record<Kind, ValueOps> {
       count: (r) => streams.nodes.length(r),
       memory: (r, samples) => streams.memory(r, samples),
     },
+    [MODULE]: {
+      freeEffort: (r) => modules.typeAt(r).freeEffort(r),
+      freeSome: (r, budget) => modules.typeAt(r).freeSome(r, budget),
+      copy: (from, to) => modules.copy(from, to),
+      count: () => 1,
+      memory: (r) => modules.typeAt(r).memory(r),
+    },
   };
 }
 
@@ -125,6 +135,7 @@ export class TypeValues {
   readonly sets: SetType;
   readonly sortedSets: SortedSetType;
   readonly streams: StreamType;
+  readonly modules: ModuleValues;
   private readonly ops: Record<Kind, ValueOps>;
 
   constructor(arena: Arena, tables: TableOps, hasher: KeyHasher) {
@@ -138,6 +149,7 @@ export class TypeValues {
     this.sets = new SetType(arena, this.intsets, this.listpacks, this.members, this.limits);
     this.sortedSets = new SortedSetType(arena, this.listpacks, this.members, this.tree, this.limits);
     this.streams = new StreamType(arena, this.members, this.tree, this.limits);
+    this.modules = new ModuleValues(arena, hasher);
     this.ops = opsOfKinds(this);
   }
 

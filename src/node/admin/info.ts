@@ -6,6 +6,7 @@
  *
  * Section names and order match Redis 7.0.15. Fields for features that sextet lacks are zero.
  */
+import { moduleFields } from '../modules.js';
 import type { Node } from '../node.js';
 import { clusterFields, cpuFields, keyspaceFields, serverFields, clientFields } from './info-basics.js';
 import { commandFields, errorFields, latencyFields } from './info-commands.js';
@@ -23,6 +24,8 @@ interface Section {
   readonly fields: (node: Node) => readonly Field[];
 }
 
+const loadedModuleFields = (node: Node): readonly Field[] => moduleFields(node.modules);
+
 // biome-ignore format: a table
 const SECTIONS: readonly Section[] = [
   { names: ['server'],                 title: 'Server',       isDefault: true,  fields: serverFields },
@@ -32,7 +35,7 @@ const SECTIONS: readonly Section[] = [
   { names: ['stats'],                  title: 'Stats',        isDefault: true,  fields: statsFields },
   { names: ['replication'],            title: 'Replication',  isDefault: true,  fields: replicationFields },
   { names: ['cpu'],                    title: 'CPU',          isDefault: true,  fields: cpuFields },
-  { names: ['module_list', 'modules'], title: 'Modules',      isDefault: true,  fields: () => [] },
+  { names: ['module_list', 'modules'], title: 'Modules',      isDefault: true,  fields: loadedModuleFields },
   { names: ['commandstats'],           title: 'Commandstats', isDefault: false, fields: commandFields },
   { names: ['errorstats'],             title: 'Errorstats',   isDefault: true,  fields: errorFields },
   { names: ['latencystats'],           title: 'Latencystats', isDefault: false, fields: latencyFields },

@@ -2,6 +2,7 @@
  * Directives that are accepted although sextet does not implement their feature. Enabling one logs a warning, at
  * startup or on CONFIG SET, so that operators do not rely on it. Remove a row when its feature is implemented.
  */
+import { moduleRefusal } from '../modules.js';
 import type { Config } from './config.js';
 
 type Row = readonly [name: string, isSet: (config: Config) => boolean, effect: string];
@@ -22,10 +23,10 @@ export function unsupportedWarnings(config: Config): string[] {
   );
 }
 
-/** Returns the fatal startup error if the configuration uses modules, which sextet cannot load. Otherwise null. */
+/** Returns the fatal startup error if the configuration uses modules that are not built in. Otherwise null. */
 export function startRefusal(config: Config): readonly string[] | null {
-  const [module] = config.modules;
-  if (module !== undefined) return [`Can't load module from ${module[0]}: server aborting`];
+  const refusal = moduleRefusal(config.modules);
+  if (refusal !== null) return refusal;
   if (config.moduleSettings.length === 0) return null;
   return ['Module Configuration detected without loadmodule directive or no ApplyConfig call: aborting'];
 }

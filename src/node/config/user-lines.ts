@@ -3,6 +3,7 @@ import { CommandCatalog } from '../../acl/command-catalog.js';
 import { hasWhitespace, RULE_ERRORS } from '../../acl/rule-error.js';
 import { joinSelectors, type AclContext, User } from '../../acl/user.js';
 import { GROUPS } from '../../commands/groups.js';
+import { MODULE_NAMES } from '../../base/modules.js';
 import { type CommandGroup, commandsOf } from '../../commands/table.js';
 import type { Config } from './config.js';
 import { cText } from './setting.js';
@@ -26,11 +27,14 @@ export class Declarations {
     if (hasWhitespace(args[0]!)) return wrong(1, 'Spaces not allowed in ACL usernames');
     const { rules, open } = joinSelectors(args.slice(1));
     if (open >= 0) return wrong(open, RULE_ERRORS.unknown);
-    this.origin ??= { catalog: new CommandCatalog(() => commandsOf(this.groups), SILENT), allChannelsByDefault: false };
+    this.origin ??= {
+      catalog: new CommandCatalog(() => commandsOf(this.groups, undefined, MODULE_NAMES), SILENT),
+      allChannelsByDefault: false,
+    };
     const user = new User(args[0]!, this.origin);
     for (const [i, rule] of rules.entries()) {
       const error = user.apply(rule, this.origin);
-      // Modules are unsupported, so an unknown command cannot be defined later.
+      // The catalog has the commands of all modules, so an unknown command cannot be defined later.
       if (error === RULE_ERRORS.unknown) return `Error in user declaration '${cText(rule)}': ${error}`;
       if (error !== null) return wrong(i, error);
     }

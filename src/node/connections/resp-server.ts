@@ -12,6 +12,7 @@
  * HOT path: `received` and `execute` (benchmarks: all).
  */
 import type { Host, LogLevel } from '../../base/host.js';
+import { type LoadedModule, loadedModules } from '../../base/modules.js';
 import type { Profile } from '../../base/profiles.js';
 import type { Dispatcher } from '../../commands/dispatch.js';
 import type { ConnectionHandler } from '../../commands/handler.js';
@@ -39,6 +40,7 @@ export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>>
   abstract readonly dispatcher: Dispatcher<C>;
   abstract readonly mode: string;
   readonly profile: Profile;
+  readonly modules: readonly LoadedModule[];
   readonly table: CommandTable<H>;
   readonly out = new ReplyWriter();
   readonly replyQueue: ReplyQueue;
@@ -58,7 +60,12 @@ export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>>
     groups: readonly CommandGroup<H>[],
   ) {
     this.profile = config.profile;
-    this.table = new CommandTable(groups, this.profile);
+    this.modules = loadedModules(config.modules);
+    this.table = new CommandTable(
+      groups,
+      this.profile,
+      this.modules.map(({ module }) => module),
+    );
     this.access = new Access(this);
     this.clients = new Clients(this, config);
     this.replyQueue = new ReplyQueue(this.out, host);

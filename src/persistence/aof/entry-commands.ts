@@ -16,6 +16,7 @@ import {
   NO_EXPIRY,
   TYPE_HASH,
   TYPE_LIST,
+  TYPE_MODULE,
   TYPE_OF_KIND,
   TYPE_SET,
   TYPE_STREAM,
@@ -31,6 +32,7 @@ import { SetCursor } from '../../keyspace/types/set.js';
 import { ScoreCursor } from '../../keyspace/types/sorted-set.js';
 import type { TypeValues } from '../../keyspace/types/values.js';
 import type { ReplyWriter } from '../../resp/writer.js';
+import { ModulePayloads } from '../module-values.js';
 import { StreamWriter } from '../streams/stream-format.js';
 import { StreamCommands } from './stream-commands.js';
 import type { Profile } from '../../base/profiles.js';
@@ -93,10 +95,16 @@ const FORMATS: Record<ValueType, AofFormat> = {
       return true;
     },
   },
+  [TYPE_MODULE]: {
+    add: null,
+    start: (writer, db, e) => writer.startModule(db, e),
+    next: (writer) => writer.nextChunk(),
+  },
   [TYPE_STREAM]: { add: null, start: (writer, db, e) => writer.writeStream(db.engine.values, e), next: () => false },
 };
 
 const SET = '*3\r\n$3\r\nSET\r\n';
+const RESTORE = '*4\r\n$7\r\nRESTORE\r\n';
 const PEXPIREAT = '*3\r\n$9\r\nPEXPIREAT\r\n';
 
 function bulk(out: ReplyWriter, slice: Slice): void {
@@ -204,6 +212,7 @@ export class EntryCommands {
   readonly scores = new ScoreCursor();
   values!: TypeValues;
   private stream: StreamWriter | null = null;
+  private payloads: ModulePayloads | null = null;
   private format = FORMATS[TYPE_STRING];
   private expireAt = NO_EXPIRY;
   /** The number of bytes of the current string that have been written so far. */
@@ -238,6 +247,17 @@ export class EntryCommands {
     out.raw(SET);
     bulk(out, this.key);
     text.set(db.bytes(e), db.view(e), db.valueOffset(e), db.valueLength(e));
+    this.written = 0;
+  }
+
+  /** A module value is recreated by RESTORE, whose payload is then written like a string. */
+  startModule(db: Database, e: number): void {
+    const { out } = this;
+    const payload = (this.payloads ??= new ModulePayloads()).of(this.values.modules, db.record(e));
+    out.raw(RESTORE);
+    bulk(out, this.key);
+    out.bulkInteger(0);
+    this.text.set(payload, viewOf(payload), 0, payload.length);
     this.written = 0;
   }
 

@@ -4,7 +4,7 @@
  *   bytes ▸ RdbInspector.feed ▸ visitor.aux … database … key key key …
  *
  * The inspector therefore finds the same errors as the loader and reports real in-memory sizes, while holding only one
- * value at a time. Module data cannot be loaded, so it is skipped and reported by name. Duplicate keys are not
+ * value at a time. The data of unknown modules is skipped and reported by name. Duplicate keys are not
  * detected, because that would require remembering every key.
  */
 import type { Database } from '../../keyspace/database.js';
@@ -12,7 +12,7 @@ import { Engine } from '../../keyspace/engine.js';
 import { NO_EXPIRY } from '../../keyspace/entry.js';
 import { readLibrary } from '../functions/library.js';
 import { ELEMENTS, EMPTY } from '../rdb-builder.js';
-import { BAD, MORE, moduleName, OK } from '../rdb-input.js';
+import { BAD, MORE, moduleName, moduleVersion, OK } from '../rdb-input.js';
 import { RDB_TYPE_NAMES, OPCODE, TYPE } from '../rdb-layout.js';
 import { UNSET, RdbLoader, STAGE } from '../rdb-reader.js';
 import { type ContentSize, ModuleValueSkipper } from './module-value.js';
@@ -194,8 +194,13 @@ export class RdbInspector extends RdbLoader {
     this.name = key.copy();
     this.moduleType = '';
     if (type !== TYPE.MODULE_2) return super.startValue();
+    const start = input.p;
     const name = moduleName(input);
     if (name === MORE) return MORE;
+    if (this.scratch.values.modules.find(name, moduleVersion(input)) !== null) {
+      input.p = start;
+      return super.startValue();
+    }
     this.moduleType = name;
     skipper.begin();
     return ELEMENTS;

@@ -1,7 +1,7 @@
 /** Describes a key in an RDB file: type, encoding, length, and memory usage in sextet and in redis-server. */
 import { encodingOf } from '../../commands/keys/object.js';
 import { bytesOf } from '../../commands/server/memory.js';
-import { STRING_EMBSTR, TYPE_NAMES } from '../../keyspace/entry.js';
+import { MODULE, STRING_EMBSTR } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
 import type { UnsupportedValueInfo, FoundKey } from '../../persistence/inspect/inspector.js';
 import { RDB_TYPE_NAMES } from '../../persistence/rdb-layout.js';
@@ -37,13 +37,14 @@ export class KeyDescriber {
 
   known(found: FoundKey, db: Database, e: number): RdbKey {
     const kind = db.kind(e);
+    const count = kind === MODULE ? null : db.engine.values.count(kind, db.record(e));
     return withValue(found, {
-      type: TYPE_NAMES[db.type(e)],
+      type: db.typeName(e),
       encoding: encodingOf(db, e),
-      length: kind <= STRING_EMBSTR ? db.valueLength(e) : db.engine.values.count(kind, db.record(e)),
+      length: kind <= STRING_EMBSTR ? db.valueLength(e) : count,
       memory: bytesOf(db, e),
       redisMemory: this.inRedis.of(db, e),
-      isEstimate: false,
+      isEstimate: kind === MODULE,
     });
   }
 

@@ -20,6 +20,7 @@ import {
   HASH_TABLE_TTL,
   type Kind,
   LIST,
+  MODULE,
   LIST_LISTPACK,
   SET_INTSET,
   SET_LISTPACK,
@@ -96,6 +97,7 @@ export class RedisMemory {
     [HASH_TABLE_TTL]: (db, e) => this.memberBytes(db.engine.values, HASH_TABLE, db.record(e)),
     [ZSET_LISTPACK]: listpackBytes,
     [ZSET_TREE]: (db, e) => this.memberBytes(db.engine.values, ZSET_TREE, db.record(e)),
+    [MODULE]: (db, e) => db.engine.values.memory(MODULE, db.record(e)),
     [STREAM]: (db, e) => this.streams.of(db.engine.values.streams, e),
   };
 

@@ -8,6 +8,7 @@ import {
   type Kind,
   KINDS,
   LIST,
+  type MODULE,
   LIST_LISTPACK,
   SET_INTSET,
   SET_LISTPACK,
@@ -41,7 +42,8 @@ const asString = { read: 'GET k', change: 'APPEND k 0' };
 const asSet = { read: 'SORT k ALPHA', change: 'SADD k 0' };
 const asSortedSet = { read: 'ZRANGE k 0 -1 WITHSCORES', change: 'ZINCRBY k 1 m1' };
 
-const SAMPLES: Record<Kind, Sample> = {
+/** Module values are covered by test/node/modules/values.test.ts. */
+const SAMPLES: Record<Exclude<Kind, typeof MODULE>, Sample> = {
   [STRING]: { create: ['SET k value'], ...asString },
   [STRING_RAW]: { create: ['SET k val', 'APPEND k ue'], ...asString },
   [STRING_EMBSTR]: { create: ['INCRBYFLOAT k 1.5'], ...asString },
@@ -80,7 +82,7 @@ const SAMPLES: Record<Kind, Sample> = {
 const EXPIRE_AT = 4_000_000_000_000;
 const OK = '+OK\r\n';
 
-const kinds = (Object.keys(KINDS).map(Number) as Kind[]).map((kind) => ({
+const kinds = (Object.keys(SAMPLES).map(Number) as (keyof typeof SAMPLES)[]).map((kind) => ({
   kind,
   type: TYPE_NAMES[KINDS[kind].type],
   encoding: KINDS[kind].encoding,

@@ -14,6 +14,7 @@ import {
   NONE,
   TYPE_HASH,
   TYPE_LIST,
+  TYPE_MODULE,
   TYPE_SET,
   TYPE_STREAM,
   TYPE_STRING,
@@ -69,6 +70,7 @@ const ADD_VALUE: Record<ValueType, (digest: Digest, db: Database, e: number) => 
   [TYPE_SET]: addSet,
   [TYPE_ZSET]: addSortedSet,
   [TYPE_HASH]: addHash,
+  [TYPE_MODULE]: () => {}, // the real modules add nothing either, and digests are compared with theirs
   [TYPE_STREAM]: addStream,
 };
 

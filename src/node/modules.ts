@@ -1,0 +1,57 @@
+/** Connects the built-in modules (base/modules.ts) to a node's configuration, log and INFO. */
+import type { LogLevel } from '../base/host.js';
+import {
+  BLOOM_DEFAULTS,
+  type BloomSettings,
+  describeModuleOff,
+  type LoadedModule,
+  MODULE_NAMES,
+  MODULES,
+  moduleFile,
+  moduleOfPath,
+  parseBloomSettings,
+} from '../base/modules.js';
+import { MODULE_TYPES } from '../keyspace/types/modules/module-type.js';
+import type { ModuleValues } from '../keyspace/types/modules/module-values.js';
+
+/** Returns the log lines that explain why the `loadmodule` directives prevent the start, or null if they are valid. */
+export function moduleRefusal(directives: readonly (readonly string[])[]): string[] | null {
+  for (const [i, [path = '', ...args]] of directives.entries()) {
+    const module = moduleOfPath(path);
+    const settings = module === 'bloom' ? parseBloomSettings(args) : null;
+    let reason = typeof settings === 'string' ? settings : null;
+    if (module === null) reason = `only ${MODULE_NAMES.map(moduleFile).join(' and ')} are built in`;
+    else if (directives.slice(0, i).some(([earlier = '']) => moduleOfPath(earlier) === module))
+      reason = `the ${module} module is already loaded`;
+    if (reason !== null)
+      return [`Module ${path} failed to load: ${reason}`, `Can't load module from ${path}: server aborting`];
+  }
+  return null;
+}
+
+export function bloomSettingsOf(modules: readonly LoadedModule[]): BloomSettings {
+  const settings = parseBloomSettings(modules.find(({ module }) => module === 'bloom')?.args ?? []);
+  return typeof settings === 'string' ? BLOOM_DEFAULTS : settings; // `moduleRefusal` reports invalid arguments
+}
+
+/** Logs the modules that are on, and later each type of value that arrives while its module is off. */
+export function logModules(
+  modules: readonly LoadedModule[],
+  values: ModuleValues,
+  log: (level: LogLevel, text: string) => void,
+): void {
+  for (const { module, path } of modules) log('notice', `Module '${MODULES[module].name}' loaded from ${path}`);
+  values.onFirstUse = (type) => {
+    const { name, module } = MODULE_TYPES[type];
+    if (!modules.some((loaded) => loaded.module === module))
+      log('warning', describeModuleOff(`Using the keys of type ${name}`, module));
+  };
+}
+
+/** The fields of INFO modules. */
+export function moduleFields(modules: readonly LoadedModule[]): [name: string, value: string][] {
+  return modules.map(({ module }) => {
+    const { name, version, options } = MODULES[module];
+    return ['module', `name=${name},ver=${version},api=1,filters=0,usedby=[],using=[],options=[${options}]`];
+  });
+}
