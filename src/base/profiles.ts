@@ -37,6 +37,25 @@ const DIFFERENCES = {
   /** HINCRBYFLOAT is propagated as HSETEX KEEPTTL even if the field has no TTL. */
   hincrbyfloatAsHsetex:        [false,         false,          true],
   hscanNoValues:               [false,         true,           true],
+  /** SPOP with a count is propagated as SREM with many members. */
+  batchesSpop:                 [false,         true,           true],
+  /** XINFO reports when a consumer last got an entry, and a read or claim creates the consumer even if it gets none. */
+  consumerActivity:            [false,         true,           true],
+  /** XREADGROUP also propagates XGROUP SETID, and rereading pending entries does not count as a change. */
+  propagatesEntriesRead:       [false,         true,           true],
+  /** A blocked XREAD or XREADGROUP has no default COUNT, and fails with NOGROUP or WRONGTYPE if its stream is gone. */
+  rerunsBlockedReads:          [false,         true,           true],
+  /** XREAD BLOCK in a script returns at once instead of failing. */
+  streamBlockInScripts:        [false,         true,           true],
+  /** What the ID `+` of XREAD stands for. Valkey returns nothing if the entry with the last ID was deleted. */
+  xreadPlus:                   [null,          'last id',      'last entry'],
+  /** How the error for unbalanced streams lists the special IDs of XREAD. Null for the text of Redis 7.0. */
+  xreadSpecialIds:             [null,          " or '$'",      ", '+', or '$'"],
+  xsetidChecksMaxDeleted:      [false,         true,           true],
+  /** XGROUP lowers ENTRIESREAD to the number of entries that were ever added. */
+  capsEntriesRead:             [false,         false,          true],
+  /** KEEPREF, DELREF, ACKED, IDMP, XREADGROUP CLAIM, and their fields in XINFO. */
+  streamExtensions:            [false,         false,          true],
 
   // ── Files, payloads and replication ──
   /** The RDB version of files and DUMP payloads, unless the data needs another (persistence/versions/formats.ts). */

@@ -54,7 +54,9 @@ export interface KeyWait {
   /** Whether the key has data for this client. Default: true. */
   isReady?(request: Request, key: number, db: Database, e: number): boolean;
   /** Writes the reply if the key is deleted or changes type. Without this method, the client stays blocked. */
-  keyLost?(reply: ReplyWriter): void;
+  keyLost?(reply: ReplyWriter, request: Request, db: Database): void;
+  /** True if a key can become ready without being changed. `isReady` is then also called on every tick. */
+  readonly dependsOnTime?: boolean;
 }
 
 const SECOND_MS = 1000;

@@ -174,6 +174,7 @@ export class Engine {
     }
     this.arena.reset();
     this.lazyFree.reset();
+    this.values.streams.nodes.extrasCount = 0;
     for (const db of this.databases) db.reset();
   }
 

@@ -114,7 +114,7 @@ export const KINDS = {
   [HASH_TABLE]:    { type: TYPE_HASH,   encoding: 'hashtable', recordBytes: 16, hasMembers: true },
   [ZSET_LISTPACK]: { type: TYPE_ZSET,   encoding: 'listpack',  recordBytes: 24, hasMembers: false },
   [ZSET_TREE]:     { type: TYPE_ZSET,   encoding: 'skiplist',  recordBytes: 24, hasMembers: true },
-  [STREAM]:        { type: TYPE_STREAM, encoding: 'stream',    recordBytes: 96, hasMembers: false },
+  [STREAM]:        { type: TYPE_STREAM, encoding: 'stream',    recordBytes: 104, hasMembers: false },
   [SET_LISTPACK]:  { type: TYPE_SET,    encoding: 'listpack',  recordBytes: 16, hasMembers: false },
   [LIST_LISTPACK]: { type: TYPE_LIST,   encoding: 'listpack',  recordBytes: 16, hasMembers: false },
   [HASH_LISTPACK_TTL]: { type: TYPE_HASH, encoding: 'listpackex', recordBytes: 32, hasMembers: false },

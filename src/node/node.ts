@@ -160,6 +160,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     if (this.migration.isExecSuspended) return this.membership?.tick();
     if (this.loading.progress !== null) return this.server.shutdown.tick();
     this.memory.tick(CRON_MS);
+    if (this.engine.mayExpire) this.blocking.poll(); // not on a replica or while writes are paused
     if (this.memory.expiry.enabled) this.keyEvents.replicaExpiry?.expire();
     this.clientEviction.tick();
     this.server.tick();

@@ -157,6 +157,8 @@ export class OpenValues implements MemberGuard, StreamGuard {
   private openGroup(group: OpenGroup): void {
     this.groups.set(group.g, group);
     for (const c of group.consumers.keys()) this.byConsumer.set(c, group);
+    const released = this.engine.values.streams.groups.releasedOwner(group.g);
+    if (released !== 0) this.byConsumer.set(released, group);
   }
 
   private guard(guard: this | null): void {

@@ -98,8 +98,6 @@ export const SINGLE_STRING: ReadonlySet<number> = new Set([
 /** Descriptions of the types that cannot be loaded, for the error message. */
 export const UNSUPPORTED_TYPES: ReadonlyMap<number, string> = new Map([
   [TYPE.MODULE, 'module'],
-  [26, 'stream, since Redis 8.6'],
-  [27, 'stream, since Redis 8.8'],
   [28, 'array, since Redis 8.8'],
   [29, 'template hash, since Redis 8.10'],
   [30, 'template hash, since Redis 8.10'],
@@ -153,6 +151,8 @@ export const RDB_TYPE_NAMES: ReadonlyMap<number, string> = new Map([
   [TYPE.STREAM_LISTPACKS_2, 'stream-v2'],
   [TYPE.SET_LISTPACK, 'set-listpack'],
   [TYPE.STREAM_LISTPACKS_3, 'stream-v3'],
+  [TYPE.STREAM_LISTPACKS_4, 'stream-v4'],
+  [TYPE.STREAM_LISTPACKS_5, 'stream-v5'],
   [TYPE.HASH_FIELDS_TTL_RC, 'hash-hashtable-md-pre-release'],
   [TYPE.HASH_LISTPACK_TTL_RC, 'hash-listpack-md-pre-release'],
   [TYPE.HASH_FIELDS_TTL, 'hash-hashtable-md'],

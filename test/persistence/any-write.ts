@@ -65,6 +65,10 @@ export const NEWER_TEMPLATES: readonly string[] = [
   'HPERSIST h FIELDS 3 m m a', 'HGETEX h PX n FIELDS 2 m c', 'HGETEX h PERSIST FIELDS 1 m', 'HGETDEL h FIELDS 2 m m',
   'HSETEX h PX n FIELDS 4 m v m v m v m v', 'HSETEX h KEEPTTL FIELDS 2 m v m v', 'HSETEX h FNX PX n FIELDS 1 m v',
   'HSETEX h PXAT 1 FIELDS 1 m v', 'HMGET h m m a', 'HRANDFIELD h 3',
+  'XNACK x g FAIL IDS 3 i i i', 'XNACK x g FATAL IDS 2 i i FORCE', 'XNACK x 7 SILENT IDS 2 i i FORCE',
+  'XACKDEL x g ACKED IDS 2 i i', 'XDELEX x DELREF IDS 2 i i', 'XTRIM x MAXLEN 4 ACKED', 'XTRIM x MINID ~ i DELREF',
+  'XREADGROUP GROUP g m COUNT 3 CLAIM 0 STREAMS x >', 'XADD x IDMP m n * m v', 'XADD x IDMPAUTO p * m v',
+  'XCFGSET x IDMP-MAXSIZE 2', 'XIDMPRECORD x p n i',
 ];
 
 /** Write commands without a template: RESTORE is handled below, and the others need a complete node. */

@@ -12,6 +12,9 @@ import type { ReplyWriter } from '../../resp/writer.js';
 import { readAtLeast, readSignedCount } from '../arguments.js';
 import { writeMembers } from './members.js';
 
+/** The number of members per propagated SREM, in the profiles that batch them. */
+const SREM_BATCH = 1024;
+
 /** SPOP key [count] */
 export function spop(request: Request, reply: ReplyWriter, db: Database): void {
   if (request.argc > 3) return reply.error(ERRORS.SYNTAX);
@@ -46,14 +49,22 @@ function popMany(request: Request, reply: ReplyWriter, db: Database): void {
     writeMembers(reply, db, e);
     db.wrote(request, 1, EVENT.spop, n);
     db.remove(e);
-    db.propagateAsDeletion(request, 1, false);
+    db.propagateAsDeletion(request, 1, db.engine.profile.batchesSpop && db.engine.lazily.serverDelete);
     return db.wrote(request, 1, EVENT.del, 0);
   }
   reply.setHeader(n);
-  const isPropagated = db.engine.changes !== null;
-  for (let i = 0; i < n; i++) {
-    sets.pop(e, db.engine.random, reply);
-    if (isPropagated) propagatePop(request, reply, db);
+  const { changes, profile, random } = db.engine;
+  const batchSize = profile.batchesSpop ? SREM_BATCH : 1;
+  for (let left = n; left > 0; left -= batchSize) {
+    const batch = Math.min(left, batchSize);
+    const args = changes
+      ?.instead(db.index, 2 + batch)
+      .text('SREM')
+      .argument(request, 1);
+    for (let i = 0; i < batch; i++) {
+      sets.pop(e, random, reply);
+      args?.bytes(reply.buf, reply.view, reply.pos - 2 - reply.lastBulkLength, reply.lastBulkLength);
+    }
   }
   db.wrote(request, 1, EVENT.spop, n);
 }

@@ -19,9 +19,12 @@ import type { StreamId } from '../../keyspace/types/stream-id.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { int64At, readInteger, sizeOf } from '../arguments.js';
-import type { Handler } from '../handler.js';
+import type { Handler, Session } from '../handler.js';
 import { readId, writeId } from './ids.js';
 import { readAddOptions, readTrimOptions, type StreamOptions } from './options.js';
+import { contentId, Message } from './idempotent.js';
+import { trimReferenced } from './references.js';
+import { Slice } from '../../base/slice.js';
 
 /** The maximum size of a stream entry, including its fields. A larger entry would not fit in a Redis listpack. */
 const ENTRY_BYTES_MAX = 2 ** 30;
@@ -38,17 +41,42 @@ export const xadd: Handler = (request, reply, db, session) => {
   if (e === WRONG) return;
   if (e === NONE && !options.mayCreate) return reply.nil();
   const { streams } = db.engine.values;
+  const message = options.producerAt === 0 ? null : messageOf(request, db, options);
+  if (message !== null && e !== NONE && options.chosen === 'nothing') {
+    // Redis propagates a duplicate with `*` as its ID. It must not be added, even if its record has expired here.
+    if (message.find(e, id) || session.fromPrimary) return replyDuplicate(reply, db, e, id);
+  }
   const last = e === NONE ? streams.ids[2].min() : streams.lastId(e, streams.ids[2]);
   const error = completeId(options, last, db.engine.now);
   if (error !== null) return reply.error(error);
   if (sizeOf(request) > ENTRY_BYTES_MAX) return reply.error(ERRORS.XADD_TOO_LARGE);
-  if (e === NONE) e = db.create(request, 1, STREAM, 0);
+  if (e === NONE) e = createStream(request, 1, db);
   streams.append(e, id, request, idAt + 1, count / 2);
+  message?.record(e, id);
   db.wrote(request, 1, EVENT.xadd, 1);
   if (options.thresholdAt > 0 && trim(db, e, options) > 0) db.wrote(request, 1, EVENT.xtrim, 0);
   writeId(reply, db, id);
   if (options.chosen !== 'all' || !options.isExact) propagateExact(request, db, e, options);
 };
+
+/** Creates an empty stream under the key in argument `i`. */
+export function createStream(request: Request, i: number, db: Database): number {
+  const e = db.create(request, i, STREAM, 0);
+  db.engine.values.streams.producers.adoptLimits(e);
+  return e;
+}
+
+function messageOf(request: Request, db: Database, { idAt, iidAt, producerAt }: StreamOptions): Message {
+  const iid = iidAt === 0 ? contentId(request, idAt + 1) : new Slice().argument(request, iidAt);
+  return new Message(db, request, producerAt, iid);
+}
+
+/** Answers a repeated message with the ID of the original. Nothing is propagated. */
+function replyDuplicate(reply: ReplyWriter, db: Database, e: number, id: StreamId): void {
+  const { producers } = db.engine.values.streams;
+  producers.set(e, 'duplicates', producers.get(e, 'duplicates') + 1);
+  writeId(reply, db, id);
+}
 
 /** Generates the missing parts of a new entry's ID. Returns an error message or null. */
 function completeId({ id, chosen }: StreamOptions, last: StreamId, now: number): string | null {
@@ -75,9 +103,15 @@ export const xtrim: Handler = (request, reply, db, session) => {
   if (!options.isExact) propagateExact(request, db, e, options);
 };
 
+function checksReferences({ strategy }: StreamOptions): boolean {
+  return strategy === 'delref' || strategy === 'acked';
+}
+
 /** Trims a stream and returns the number of entries removed. */
-function trim(db: Database, e: number, { byId, first, length, isExact, limit }: StreamOptions): number {
+function trim(db: Database, e: number, options: StreamOptions): number {
+  const { byId, first, length, isExact, limit } = options;
   const { streams } = db.engine.values;
+  if (checksReferences(options)) return trimReferenced(streams, e, options);
   return byId ? streams.trimToId(e, first, isExact, limit) : streams.trimToLength(e, length, isExact, limit);
 }
 
@@ -99,10 +133,12 @@ function propagateExact(request: Request, db: Database, e: number, options: Stre
  * Writes the exact threshold to propagate. For MINID, this is the ID of the stream's first listpack node, as in Redis,
  * even if the entry with that ID has been deleted.
  */
-function writeThreshold(args: ArgsBuilder, db: Database, e: number, { byId, first }: StreamOptions): void {
+function writeThreshold(args: ArgsBuilder, db: Database, e: number, options: StreamOptions): void {
+  const { byId, first } = options;
   const { slices, values } = db.engine;
   const { streams } = values;
   if (!byId) args.integer(streams.length(e));
+  else if (checksReferences(options)) args.slice(first.text(slices[3]));
   else {
     const node = streams.firstNode(e);
     args.slice((node === NONE ? first.max() : streams.nodeId(node, first)).text(slices[3]));
@@ -124,7 +160,7 @@ export function xdel(request: Request, reply: ReplyWriter, db: Database): void {
 }
 
 /** XSETID key last-id [ENTRIESADDED count] [MAXDELETEDID id] */
-export function xsetid(request: Request, reply: ReplyWriter, db: Database): void {
+export function xsetid(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
   const { streams } = db.engine.values;
   const [id, deleted, highest] = streams.ids;
   if (!readId(request, 2, id, reply)) return;
@@ -145,6 +181,8 @@ export function xsetid(request: Request, reply: ReplyWriter, db: Database): void
   const e = db.findOf(request, 1, TYPE_STREAM, reply);
   if (e === WRONG) return;
   if (e === NONE) return reply.error(ERRORS.NO_KEY);
+  const checksDeleted = db.engine.profile.xsetidChecksMaxDeleted && !session.fromPrimary;
+  if (checksDeleted && id.compare(streams.maxDeletedId(e, highest)) < 0) return reply.error(ERRORS.XSETID_BELOW_MAX);
   const length = streams.length(e);
   if (length > 0 && id.compare(highestId(db, e, highest)) < 0) return reply.error(ERRORS.XSETID_LOW);
   if (length > 0 && added >= 0 && added < length) return reply.error(ERRORS.XSETID_ADDED_TOO_LOW);

@@ -5,8 +5,8 @@
  * deleted from the stream is removed from the pending entries list (PEL). An entry that is not pending is ignored,
  * unless FORCE is given.
  *
- * The consumer is created when it claims its first entry. Each claimed entry is propagated as a separate XCLAIM with
- * explicit options (named-group.ts).
+ * Redis 7.0 creates the consumer when it claims its first entry, and later versions always do. Each claimed entry is
+ * propagated as a separate XCLAIM with explicit options (named-group.ts).
  */
 import { ERRORS, unknownClaimOption } from '../../base/errors.js';
 import { NONE, TYPE_STREAM } from '../../keyspace/entry.js';
@@ -62,10 +62,12 @@ class Claim {
     }
     const { now } = db.engine;
     if (p === NONE && !this.isForced) return 'left';
-    if (p !== NONE && this.minIdleMs > 0 && now - groups.deliveredAt(p) < this.minIdleMs) return 'left';
+    const isRecent = p !== NONE && this.minIdleMs > 0 && now - groups.deliveredAt(p) < this.minIdleMs;
+    if (isRecent && !groups.isReleased(p)) return 'left';
     const before = p === NONE ? 1 : groups.deliveries(p);
     if (this.consumer === NONE) this.consumer = group.consumer(CONSUMER);
     const own = groups.assign(g, this.consumer, id);
+    groups.setActiveAt(this.consumer, now);
     groups.setDeliveredAt(own, this.deliveredAt);
     groups.setDeliveries(own, this.deliveries === UNSET ? before + (this.justIds ? 0 : 1) : this.deliveries);
     if (this.justIds) writeId(this.reply, db, id);
@@ -75,10 +77,18 @@ class Claim {
     return 'taken';
   }
 
+  /** Ends the command. It is propagated through its effects only. */
+  finish(): void {
+    const { engine } = this.group.db;
+    if (this.consumer === NONE && engine.profile.consumerActivity) this.group.idleConsumer(CONSUMER);
+    engine.changes?.prevent();
+  }
+
   private removePending(p: number, i: number): void {
     const { group } = this;
     const { engine } = group.db;
-    group.propagatePending(p, i);
+    if (engine.values.streams.groups.isReleased(p)) group.propagateAck(p);
+    else group.propagatePending(p, i);
     engine.values.streams.groups.acknowledge(group.g, p);
     engine.dirty++;
   }
@@ -113,7 +123,7 @@ export const xclaim: Handler = (request, reply, db) => {
     group.propagateProgress();
     db.engine.dirty++;
   }
-  db.engine.changes?.prevent();
+  claim.finish();
 };
 
 /** Returns the index of the first argument that is not an ID. The options start there. */
@@ -200,7 +210,7 @@ export const xautoclaim: Handler = (request, reply, db) => {
   claim.deliveredAt = db.engine.now;
   reply.arrayHeader(3);
   claimFrom(start, claim, options.count);
-  db.engine.changes?.prevent();
+  claim.finish();
 };
 
 /** Claims up to `count` pending entries starting at an ID, and writes the three parts of the reply. */

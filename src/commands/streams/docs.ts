@@ -111,4 +111,13 @@ export const streamDocs = (): readonly DocRow[] => [
     `key#0 ${TRIM}`,
     { ...NONDETERMINISTIC, history: [['6.2.0', 'Adds the `MINID` and `LIMIT` options.']] },
   ],
+  ['xackdel', 'O(1) for each ID.', 'key#0 group condition(KEEPREF | DELREF | ACKED)? IDS=ids{numids:integer id*}'],
+  ['xcfgset', 'O(1)', 'key#0 IDMP-DURATION=duration:integer? IDMP-MAXSIZE=maxsize:integer?'],
+  ['xdelex', 'O(1) for each ID.', 'key#0 condition(KEEPREF | DELREF | ACKED)? IDS=ids{numids:integer id*}'],
+  ['xidmprecord', 'O(1)', 'key#0 pid iid stream-id'],
+  [
+    'xnack',
+    'O(1) for each ID.',
+    'key#0 group mode(SILENT | FAIL | FATAL) IDS=ids{numids:integer id*} RETRYCOUNT=count:integer? FORCE?',
+  ],
 ];

@@ -26,12 +26,12 @@ export function writeEntries(reply: ReplyWriter, db: Database, cursor: StreamCur
   return n;
 }
 
-/** Writes the cursor's current entry. */
-export function writeEntry(reply: ReplyWriter, db: Database, cursor: StreamCursor): void {
+/** Writes the cursor's current entry. The caller then adds `extra` elements to it. */
+export function writeEntry(reply: ReplyWriter, db: Database, cursor: StreamCursor, extra = 0): void {
   const { slices, values } = db.engine;
   const [name, value] = slices;
   const { fieldCount } = cursor;
-  reply.arrayHeader(2);
+  reply.arrayHeader(2 + extra);
   writeId(reply, db, cursor.id);
   reply.arrayHeader(fieldCount * 2);
   for (let i = 0; i < fieldCount; i++) {

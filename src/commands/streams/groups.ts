@@ -15,6 +15,7 @@ import type { Handler } from '../handler.js';
 import { readId } from './ids.js';
 import { NamedGroup } from './named-group.js';
 import { UNKNOWN } from './progress.js';
+import { createStream } from './add.js';
 
 const FIRST_OPTION = 5;
 /** The maximum argument count of XGROUP CREATE. A request can exceed it by repeating a valid option. */
@@ -40,11 +41,11 @@ export const xgroupCreate: Handler = (request, reply, db) => {
   if (isLastId(request, 4)) lastIdOf(db, e, last);
   else if (!readId(request, 4, last, reply)) return;
   if (e === NONE) {
-    e = db.create(request, 2, STREAM, 0);
+    e = createStream(request, 2, db);
     // Creating the stream triggers a client tracking invalidation. Creating only a group does not.
     db.wrote(request, 2, EVENT.none, 0);
   }
-  if (groups.create(e, slices[0].argument(request, 3), last, options.entriesRead) === NONE)
+  if (groups.create(e, slices[0].argument(request, 3), last, entriesReadOf(db, e, options)) === NONE)
     return reply.error(ERRORS.BUSYGROUP);
   reply.ok();
   db.wrote(request, 2, EVENT['xgroup-create'], 1);
@@ -65,7 +66,7 @@ export const xgroupSetid: Handler = (request, reply, db) => {
   else if (request.is(4, '+')) last.max();
   else if (!readId(request, 4, last, reply)) return;
   groups.setLastDelivered(group.g, last);
-  groups.setEntriesRead(group.g, options.entriesRead);
+  groups.setEntriesRead(group.g, entriesReadOf(db, group.e, options));
   reply.ok();
   db.wrote(request, 2, EVENT['xgroup-setid'], 1);
 };
@@ -137,6 +138,10 @@ function readOptions(request: Request, reply: ReplyWriter, flag: string | null):
     }
   }
   return { createsStream, entriesRead };
+}
+
+function entriesReadOf({ engine }: Database, e: number, { entriesRead }: Options): number {
+  return engine.profile.capsEntriesRead ? Math.min(entriesRead, engine.values.streams.entriesAdded(e)) : entriesRead;
 }
 
 /** Whether argument i is `$`, which means the stream's last ID. */

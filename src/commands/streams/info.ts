@@ -17,8 +17,9 @@ import { readInteger } from '../arguments.js';
 import type { Handler } from '../handler.js';
 import { writeEntries, writeEntry } from './entries.js';
 import { writeId } from './ids.js';
-import { writeNameOf } from './named-group.js';
+import { writeDeliveries, writeNameOf } from './named-group.js';
 import { lagOf, UNKNOWN } from './progress.js';
+import { NEVER_ACTIVE } from '../../keyspace/types/stream-groups.js';
 
 const DEFAULT_COUNT = 10;
 
@@ -33,16 +34,19 @@ function findStream(request: Request, reply: ReplyWriter, db: Database): number 
 export const xinfoConsumers: Handler = (request, reply, db) => {
   const e = findStream(request, reply, db);
   if (e === NONE) return;
-  const { now, slices, values } = db.engine;
+  const { now, profile, slices, values } = db.engine;
   const { groups } = values.streams;
   const g = groups.find(e, slices[0].argument(request, 3));
   if (g === NONE) return reply.error(noGroupForKey(request.text(3), request.text(2)));
   reply.arrayHeader(groups.consumerCount(g));
   for (let c = groups.firstConsumer(g); c !== NONE; c = groups.nextConsumer(g, c)) {
-    reply.mapHeader(3);
+    reply.mapHeader(profile.consumerActivity ? 4 : 3);
     writeName(reply, db, c);
     writeNumber(reply, 'pending', groups.pendingCount(c));
     writeNumber(reply, 'idle', Math.max(0, now - groups.seenAt(c)));
+    if (!profile.consumerActivity) continue;
+    const activeAt = groups.activeAt(c);
+    writeNumber(reply, 'inactive', activeAt === NEVER_ACTIVE ? NEVER_ACTIVE : Math.max(0, now - activeAt));
   }
 };
 
@@ -71,7 +75,8 @@ export const xinfoStream: Handler = (request, reply, db) => {
   const { streams } = db.engine.values;
   const { groups, ids } = streams;
   const isFull = request.argc > 3;
-  reply.mapHeader(isFull ? 9 : 10);
+  const idmp = db.engine.profile.streamExtensions ? idmpFields(db, e) : [];
+  reply.mapHeader((isFull ? 9 : 10) + idmp.length);
   writeNumber(reply, 'length', streams.length(e));
   writeNumber(reply, 'radix-tree-keys', streams.nodeCount(e));
   writeNumber(reply, 'radix-tree-nodes', streams.radixNodes(e));
@@ -79,6 +84,7 @@ export const xinfoStream: Handler = (request, reply, db) => {
   writeIdField(reply, db, 'max-deleted-entry-id', streams.maxDeletedId(e, ids[0]));
   writeNumber(reply, 'entries-added', streams.entriesAdded(e));
   writeIdField(reply, db, 'recorded-first-entry-id', streams.firstId(e, ids[0]));
+  for (const [name, n] of idmp) writeNumber(reply, name, n);
   if (isFull) return writeFull({ reply, db, count }, e);
   writeNumber(reply, 'groups', groups.count(e));
   reply.bulkText('first-entry');
@@ -86,6 +92,19 @@ export const xinfoStream: Handler = (request, reply, db) => {
   reply.bulkText('last-entry');
   writeOutermost(reply, db, e, LEFT);
 };
+
+function idmpFields({ engine }: Database, e: number): [name: string, value: number][] {
+  const { producers } = engine.values.streams;
+  producers.expireAll(e, engine.now);
+  return [
+    ['idmp-duration', producers.get(e, 'durationSeconds')],
+    ['idmp-maxsize', producers.get(e, 'maxSize')],
+    ['pids-tracked', producers.count(e)],
+    ['iids-tracked', producers.get(e, 'tracked')],
+    ['iids-added', producers.get(e, 'added')],
+    ['iids-duplicates', producers.get(e, 'duplicates')],
+  ];
+}
 
 /** Parses [FULL [COUNT n]]. Replies with an error and returns NaN if it is invalid. */
 function readCount(request: Request, reply: ReplyWriter): number {
@@ -129,11 +148,13 @@ function writeFull(full: Full, e: number): void {
   reply.bulkText('groups');
   reply.arrayHeader(groups.count(e));
   for (let g = groups.first(e); g !== NONE; g = groups.next(e, g)) {
-    reply.mapHeader(7);
+    const { streamExtensions } = db.engine.profile;
+    reply.mapHeader(streamExtensions ? 8 : 7);
     writeName(reply, db, g);
     writeIdField(reply, db, 'last-delivered-id', groups.lastDelivered(g, ids[0]));
     writeProgress(reply, db, e, g);
     writeNumber(reply, 'pel-count', groups.pendingCount(g));
+    if (streamExtensions) writeNumber(reply, 'nacked-count', groups.releasedCount(g));
     writePending(full, g, 4);
     reply.bulkText('consumers');
     reply.arrayHeader(groups.consumerCount(g));
@@ -144,9 +165,11 @@ function writeFull(full: Full, e: number): void {
 function writeConsumer(full: Full, c: number): void {
   const { reply, db } = full;
   const { groups } = db.engine.values.streams;
-  reply.mapHeader(4);
+  const { consumerActivity } = db.engine.profile;
+  reply.mapHeader(consumerActivity ? 5 : 4);
   writeName(reply, db, c);
   writeNumber(reply, 'seen-time', groups.seenAt(c));
+  if (consumerActivity) writeNumber(reply, 'active-time', groups.activeAt(c));
   writeNumber(reply, 'pel-count', groups.pendingCount(c));
   writePending(full, c, 3);
 }
@@ -167,7 +190,7 @@ function writePending({ reply, db, count }: Full, of: number, parts: 3 | 4): voi
     writeId(reply, db, groups.pendingId(p, ids[0]));
     if (parts === 4) writeNameOf(reply, db, groups.owner(p));
     reply.integer(groups.deliveredAt(p));
-    reply.integer(groups.deliveries(p));
+    writeDeliveries(reply, groups.deliveries(p));
     p = groups.nextPending(position);
   }
 }

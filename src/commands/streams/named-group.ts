@@ -16,6 +16,7 @@ import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
+import { INT64_MAX, MAX_DELIVERIES, formatDeliveries } from '../../keyspace/types/stream-pending.js';
 
 export class NamedGroup {
   /** `e` is the stream's keyspace entry and `g` is the consumer group. Each is NONE if it does not exist. */
@@ -57,6 +58,18 @@ export class NamedGroup {
     return c;
   }
 
+  /**
+   * Like `consumer`, for a command that may deliver nothing. Replicas learn of a new consumer from the XCLAIM of its
+   * first entry, so without one the creation is propagated.
+   */
+  idleConsumer(i: number): number {
+    const { engine } = this.db;
+    const { dirty } = engine;
+    const c = this.consumer(i);
+    if (engine.dirty !== dirty) this.propagateConsumer(i);
+    return c;
+  }
+
   /** Creates the consumer named by argument i. Returns NONE if it already exists. */
   createConsumer(i: number): number {
     const { db, request } = this;
@@ -82,8 +95,19 @@ export class NamedGroup {
     args.slice(text).text('0');
     if (i > 0) args.argument(request, i);
     else args.slice(groups.pendingId(p, id).text(text));
-    args.text('TIME').integer(groups.deliveredAt(p)).text('RETRYCOUNT').integer(groups.deliveries(p));
+    args.text('TIME').integer(groups.deliveredAt(p)).text('RETRYCOUNT');
+    if (groups.deliveries(p) === MAX_DELIVERIES) args.text(formatDeliveries(MAX_DELIVERIES));
+    else args.integer(groups.deliveries(p));
     args.text('FORCE').text('JUSTID').text('LASTID').slice(groups.lastDelivered(this.g, id).text(text));
+  }
+
+  /** Propagates the removal of a released entry as XACK, because an XCLAIM would have to name a consumer. */
+  propagateAck(p: number): void {
+    const { db, request } = this;
+    const { changes, slices, values } = db.engine;
+    const { groups, ids } = values.streams;
+    const args = changes?.instead(db.index, 4).text('XACK').argument(request, this.key).argument(request, this.name);
+    args?.slice(groups.pendingId(p, ids[5]).text(slices[3]));
   }
 
   /** Propagates the group's last delivered ID and entries-read counter as XGROUP SETID. */
@@ -110,4 +134,9 @@ export function writeNameOf(reply: ReplyWriter, db: Database, of: number): void 
   const name = db.engine.slices[0];
   db.engine.values.streams.groups.name(of, name);
   reply.bulk(name.u8, name.view, name.off, name.len);
+}
+
+export function writeDeliveries(reply: ReplyWriter, count: number): void {
+  if (count === MAX_DELIVERIES) reply.bigInteger(INT64_MAX);
+  else reply.integer(count);
 }

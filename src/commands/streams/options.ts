@@ -4,6 +4,8 @@
  *   XADD  key [NOMKSTREAM] [MAXLEN|MINID [=|~] threshold [LIMIT count]] *|ms-*|id field value …
  *   XTRIM key               MAXLEN|MINID [=|~] threshold [LIMIT count]
  *
+ * Redis 8 adds KEEPREF, DELREF or ACKED to both (references.ts), and IDMP or IDMPAUTO to XADD (idempotent.ts).
+ *
  * Approximate trimming (`~`) removes only whole listpack nodes, and at most LIMIT entries. Commands from the primary or
  * the AOF already carry the exact threshold, so their LIMIT is ignored.
  */
@@ -13,8 +15,9 @@ import { StreamId } from '../../keyspace/types/stream-id.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { readInteger } from '../arguments.js';
-import type { Session } from '../handler.js';
+import { allows, type Session } from '../handler.js';
 import { isCharacter, readId } from './ids.js';
+import { type Strategy, strategyAt } from './references.js';
 
 const STAR = 42;
 const MINUS = 45;
@@ -45,6 +48,10 @@ export class StreamOptions {
   isExact = true;
   /** The maximum number of entries to remove. 0 means no limit, and -1 means not given. */
   limit = -1;
+  strategy: Strategy | null = null;
+  /** The argument indexes of the producer and of the idempotent ID, or 0. IDMPAUTO has only a producer. */
+  producerAt = 0;
+  iidAt = 0;
 
   /** The ID for XADD. After parsing, it holds the part that the client specified. XADD then fills in the rest. */
   readonly id = new StreamId();
@@ -55,7 +62,8 @@ export class StreamOptions {
     this.idAt = this.limit = -1;
     this.chosen = 'nothing';
     this.mayCreate = this.isExact = true;
-    this.thresholdAt = this.length = 0;
+    this.thresholdAt = this.length = this.producerAt = this.iidAt = 0;
+    this.strategy = null;
     this.byId = false;
     return this;
   }
@@ -83,11 +91,43 @@ export function readAddOptions(
     } else if (request.is(i, 'nomkstream')) {
       options.mayCreate = false;
       i++;
+    } else if (readStrategy(request, i, options, session)) i++;
+    else if (isIdmpOption(request, i, session)) {
+      i = readIdmpOption(request, i, options, reply);
+      if (i === REJECTED) return null;
     } else if (readChosenId(request, i, options, reply)) break;
     else return null;
   }
+  if (options.producerAt > 0 && options.chosen !== 'nothing' && !session.fromPrimary)
+    return refuse(reply, ERRORS.IDMP_EXPLICIT_ID);
   options.idAt = i;
   return resolveLimit(options, reply, db, session);
+}
+
+/** Reads KEEPREF, DELREF or ACKED. Returns false if argument i is none of them, or is the second. */
+function readStrategy(request: Request, i: number, options: StreamOptions, session: Session): boolean {
+  if (options.strategy !== null || !allows(session, 'streamExtensions')) return false;
+  options.strategy = strategyAt(request, i);
+  return options.strategy !== null;
+}
+
+function isIdmpOption(request: Request, i: number, session: Session): boolean {
+  if (!allows(session, 'streamExtensions')) return false;
+  return (request.is(i, 'idmp') && i + 2 < request.argc) || (request.is(i, 'idmpauto') && i + 1 < request.argc);
+}
+
+/** Parses IDMP or IDMPAUTO. Returns the index of the next argument, or REJECTED. */
+function readIdmpOption(request: Request, i: number, options: StreamOptions, reply: ReplyWriter): number {
+  const isAuto = request.is(i, 'idmpauto');
+  if (options.producerAt > 0) reply.error(ERRORS.IDMP_TWICE);
+  else if (request.len[i + 1] === 0) reply.error(isAuto ? ERRORS.IDMPAUTO_NO_PRODUCER : ERRORS.IDMP_NO_PRODUCER);
+  else if (!isAuto && request.len[i + 2] === 0) reply.error(ERRORS.IDMP_NO_IID);
+  else {
+    options.producerAt = i + 1;
+    options.iidAt = isAuto ? 0 : i + 2;
+    return i + (isAuto ? 2 : 3);
+  }
+  return REJECTED;
 }
 
 /** Parses `id` or `ms-*`. */
@@ -115,8 +155,9 @@ export function readTrimOptions(
 ): StreamOptions | null {
   const options = OPTIONS.begin();
   for (let i = 2; i < request.argc; ) {
-    if (!isTrimOption(request, i)) return refuse(reply, ERRORS.SYNTAX);
-    i = readTrimOption(request, i, options, reply);
+    if (isTrimOption(request, i)) i = readTrimOption(request, i, options, reply);
+    else if (readStrategy(request, i, options, session)) i++;
+    else return refuse(reply, ERRORS.SYNTAX);
     if (i === REJECTED) return null;
   }
   return resolveLimit(options, reply, db, session, 'must trim');

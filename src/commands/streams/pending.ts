@@ -12,7 +12,7 @@ import type { ReplyWriter } from '../../resp/writer.js';
 import { readInteger } from '../arguments.js';
 import type { Handler } from '../handler.js';
 import { readEnd, readId, readStart, writeId } from './ids.js';
-import { NamedGroup, writeNameOf } from './named-group.js';
+import { NamedGroup, writeDeliveries, writeNameOf } from './named-group.js';
 
 /** XACK key group id … */
 export const xack: Handler = (request, reply, db) => {
@@ -120,12 +120,13 @@ function listPending({ db, request, g }: NamedGroup, reply: ReplyWriter, query: 
   for (; p !== NONE && left > 0; p = groups.nextPending(position)) {
     if (groups.pendingId(p, id).compare(ids[1]) > 0) break;
     const idleMs = now - groups.deliveredAt(p);
-    if (query.minIdleMs !== 0 && idleMs < query.minIdleMs) continue;
+    const isReleased = groups.isReleased(p);
+    if (!isReleased && query.minIdleMs !== 0 && idleMs < query.minIdleMs) continue;
     reply.arrayHeader(4);
     writeId(reply, db, id);
     writeNameOf(reply, db, groups.owner(p));
-    reply.integer(Math.max(0, idleMs));
-    reply.integer(groups.deliveries(p));
+    reply.integer(isReleased ? -1 : Math.max(0, idleMs));
+    writeDeliveries(reply, groups.deliveries(p));
     left--;
     listed++;
   }

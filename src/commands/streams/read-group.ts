@@ -4,6 +4,9 @@
  *   >        entries not yet delivered to the group; they become pending unless NOACK is given
  *   an ID    the consumer's own pending entries after that ID (its history)
  *
+ * With CLAIM, `>` first takes over the pending entries that have been idle long enough, oldest first. Each entry in the
+ * reply then also has its idle time and its earlier delivery count.
+ *
  * All streams and IDs are validated before any stream is read. A blocked client receives only new entries, from the
  * first stream that has any.
  *
@@ -19,9 +22,12 @@ import type { Handler } from '../handler.js';
 import { type KeyWait, replyNilArray } from '../blocking.js';
 import { writeEntry } from './entries.js';
 import { readId, writeId } from './ids.js';
-import { NamedGroup } from './named-group.js';
+import { NamedGroup, writeDeliveries } from './named-group.js';
 import { advanceByOne, seekAfter } from './progress.js';
 import { beginStream, BLOCKED_DEFAULT_COUNT, endStreams, type ReadOptions, readOptions } from './read-options.js';
+
+/** The idle time and the delivery count of a new entry in a reply with CLAIM. */
+const NEVER_DELIVERED = ':0\r\n:0\r\n';
 
 /** XREADGROUP GROUP group consumer [COUNT n] [BLOCK ms] [NOACK] STREAMS key … id|> … */
 export const xreadgroup: Handler = (request, reply, db, session) => {
@@ -38,7 +44,7 @@ export const xreadgroup: Handler = (request, reply, db, session) => {
   db.engine.changes?.prevent();
   if (served > 0) return endStreams(reply, mark, served);
   if (!options.mayBlock || session.inExec) return reply.nilArray();
-  session.block(request, { timeoutMs, keys: waitFor(options), timedOut: replyNilArray });
+  session.block(request, { timeoutMs, keys: waitFor(options, db), timedOut: replyNilArray });
 };
 
 /** Checks that every key is a stream with this group and every ID is valid. Otherwise replies with an error. */
@@ -56,6 +62,10 @@ function areReadable(options: ReadOptions, request: Request, reply: ReplyWriter,
       reply.error(ERRORS.XREADGROUP_LAST_ID);
       return false;
     }
+    if (request.is(at, '+') && db.engine.profile.xreadPlus !== null) {
+      reply.error(ERRORS.XREADGROUP_PLUS);
+      return false;
+    }
     if (!request.is(at, '>') && !readId(request, at, db.engine.values.streams.ids[0], reply)) return false;
   }
   return true;
@@ -67,11 +77,52 @@ function serve(group: NamedGroup, options: ReadOptions, reply: ReplyWriter): boo
   const id = db.engine.values.streams.ids[0];
   const at = options.idOf(group.key);
   const isNew = request.is(at, '>') || (readId(request, at, id, reply) && id.isMax);
-  if (isNew && !seekUndelivered(group)) return false;
+  if (isNew && !hasEntries(group, options)) {
+    if (!db.engine.profile.consumerActivity) return false;
+    db.willChange(group.e);
+    group.idleConsumer(options.group + 1);
+    return false;
+  }
   beginStream(group.request, group.key, reply);
   if (isNew) deliver(group, options, reply);
   else redeliver(group, options, reply);
   return true;
+}
+
+/** True if `>` has something to deliver. Without CLAIM, the cursor is then at the first new entry. */
+function hasEntries(group: NamedGroup, { claimMs }: ReadOptions): boolean {
+  return seekUndelivered(group) || (claimMs !== null && claimable(group, claimMs, 1).length > 0);
+}
+
+/** Returns up to `count` pending entries that have been idle for `minIdleMs` and are still in the stream. */
+function claimable({ db, e, g }: NamedGroup, minIdleMs: number, count: number): number[] {
+  const { streams } = db.engine.values;
+  const found: number[] = [];
+  for (const p of streams.groups.deliveredUntil(g, db.engine.now - minIdleMs))
+    if (streams.has(e, streams.groups.pendingId(p, streams.ids[1])) && found.push(p) === count) break;
+  return found;
+}
+
+/** Transfers idle pending entries to consumer `c` and writes them. Returns their number. */
+function claimIdle(group: NamedGroup, c: number, minIdleMs: number, count: number, reply: ReplyWriter): number {
+  const { db, e, g } = group;
+  const { now, values } = db.engine;
+  const { cursor, groups, ids } = values.streams;
+  const found = claimable(group, minIdleMs, count);
+  for (const p of found) {
+    const id = groups.pendingId(p, ids[0]);
+    values.streams.seek(e, id, id, RIGHT, cursor);
+    values.streams.next(cursor);
+    writeEntry(reply, db, cursor, 2);
+    reply.integer(now - groups.deliveredAt(p));
+    writeDeliveries(reply, groups.deliveries(p));
+    groups.assign(g, c, id);
+    groups.setDeliveredAt(p, now);
+    groups.setDeliveries(p, groups.deliveries(p) + 1);
+    groups.setActiveAt(c, now);
+    group.propagatePending(p, 0);
+  }
+  return found.length;
 }
 
 /** Moves the cursor to the first entry not yet delivered to the group. Returns false if there is none. */
@@ -87,36 +138,37 @@ function seekUndelivered({ db, e, g }: NamedGroup): boolean {
  * propagated XCLAIM. NOACK propagates no XCLAIM, so this function propagates the creation instead.
  */
 function readerOf(group: NamedGroup, options: ReadOptions): number {
-  const { engine } = group.db;
-  const { dirty } = engine;
-  const c = group.consumer(options.group + 1);
-  if (options.noAck && engine.dirty !== dirty) group.propagateConsumer(options.group + 1);
-  return c;
+  return options.noAck ? group.idleConsumer(options.group + 1) : group.consumer(options.group + 1);
 }
 
-/** Delivers new entries to the consumer, starting at the cursor's current entry. */
+/** Delivers entries to the consumer, after `hasEntries` has returned true. */
 function deliver(group: NamedGroup, options: ReadOptions, reply: ReplyWriter): void {
   const { db, e, g } = group;
   const { engine } = db;
   const { streams } = engine.values;
   const { cursor, groups } = streams;
+  const { claimMs, count, noAck } = options;
   db.willChange(e);
   const c = readerOf(group, options);
   const mark = reply.mark();
-  let n = 0;
-  do {
+  const claimed = claimMs === null ? 0 : claimIdle(group, c, claimMs, count, reply);
+  let n = claimed;
+  for (let more = claimMs === null || (n < count && seekUndelivered(group)); more; ) {
     advanceByOne(streams, e, g, cursor.id);
-    writeEntry(reply, db, cursor);
-    n++;
-    if (options.noAck) continue;
-    const p = groups.assign(g, c, cursor.id);
-    groups.setDeliveredAt(p, engine.now);
-    groups.setDeliveries(p, 1);
-    group.propagatePending(p, 0);
-  } while (n < options.count && streams.next(cursor));
+    writeEntry(reply, db, cursor, claimMs === null ? 0 : 2);
+    if (claimMs !== null) reply.raw(NEVER_DELIVERED);
+    if (!noAck) {
+      const p = groups.assign(g, c, cursor.id);
+      groups.setDeliveredAt(p, engine.now);
+      groups.setDeliveries(p, 1);
+      groups.setActiveAt(c, engine.now);
+      group.propagatePending(p, 0);
+    }
+    more = ++n < count && streams.next(cursor);
+  }
   reply.arrayAt(mark, n);
   engine.dirty++;
-  if (options.noAck) group.propagateProgress();
+  if (n > claimed && (noAck || engine.profile.propagatesEntriesRead)) group.propagateProgress();
 }
 
 /** Redelivers the consumer's pending entries after `ids[0]`. */
@@ -127,7 +179,7 @@ function redeliver(group: NamedGroup, options: ReadOptions, reply: ReplyWriter):
   const { cursor, groups, ids, pendingCursor: position } = streams;
   const id = ids[0];
   db.willChange(e);
-  const c = readerOf(group, options);
+  const c = engine.profile.consumerActivity ? group.idleConsumer(options.group + 1) : readerOf(group, options);
   const mark = reply.mark();
   let n = 0;
   id.increment();
@@ -146,14 +198,15 @@ function redeliver(group: NamedGroup, options: ReadOptions, reply: ReplyWriter):
     p = groups.nextPending(position);
   }
   reply.arrayAt(mark, n);
-  engine.dirty++;
+  if (!engine.profile.propagatesEntriesRead) engine.dirty++;
 }
 
 // ── blocking ────────────────────────────────────────────────────────────────
 
-function waitFor(options: ReadOptions): KeyWait {
+function waitFor(options: ReadOptions, { engine }: Database): KeyWait {
   const { first, last } = options;
-  if (!Number.isFinite(options.count)) options.count = BLOCKED_DEFAULT_COUNT;
+  const reruns = engine.profile.rerunsBlockedReads;
+  if (!Number.isFinite(options.count) && !reruns) options.count = BLOCKED_DEFAULT_COUNT;
   const groupIn = (request: Request, key: number, db: Database, e: number): NamedGroup => {
     const group = new NamedGroup(db, request, key, options.group);
     group.findIn(e);
@@ -166,17 +219,21 @@ function waitFor(options: ReadOptions): KeyWait {
     /** A deleted group also unblocks the client, with an error. */
     isReady: (request, key, db, e) => {
       const group = groupIn(request, key, db, e);
-      return group.g === NONE || seekUndelivered(group);
+      return group.g === NONE || hasEntries(group, options);
     },
     take: (request, key, reply, db, e) => {
       const group = groupIn(request, key, db, e);
-      if (group.g === NONE) return reply.error(ERRORS.GROUP_GONE);
+      if (group.g === NONE)
+        return reply.error(reruns ? noGroupToRead(request.text(key), request.text(options.group)) : ERRORS.GROUP_GONE);
       const mark = reply.mark();
       beginStream(group.request, group.key, reply);
       seekUndelivered(group);
       deliver(group, options, reply);
       endStreams(reply, mark, 1);
     },
-    keyLost: (reply) => reply.error(ERRORS.STREAM_GONE),
+    keyLost: (reply, request, db) => {
+      if (!reruns || areReadable(options, request, reply, db)) reply.error(ERRORS.STREAM_GONE);
+    },
+    dependsOnTime: options.claimMs !== null,
   };
 }

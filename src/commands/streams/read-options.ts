@@ -11,8 +11,9 @@
 import { blockInScript, ERRORS } from '../../base/errors.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
-import { integerAt, readInteger } from '../arguments.js';
+import { int64At, integerAt, readInteger } from '../arguments.js';
 import type { Session } from '../handler.js';
+import type { Profile } from '../../base/profiles.js';
 
 const NO_WAIT = -1;
 /**
@@ -32,6 +33,8 @@ export class ReadOptions {
   /** The argument index of the group name, or 0 for XREAD. The consumer name follows it. */
   group = 0;
   noAck = false;
+  /** The minimum idle time of pending entries to claim (CLAIM), or null. */
+  claimMs: number | null = null;
 
   get mayBlock(): boolean {
     return this.timeoutMs !== NO_WAIT;
@@ -51,13 +54,19 @@ export function readOptions(
   session: Session,
 ): ReadOptions | null {
   const options = new ReadOptions();
+  const { profile } = session.node;
   let error: string | null = null;
   for (let i = 1; i < request.argc && error === null && options.first === 0; i++) {
     const left = request.argc - i - 1;
-    if (request.is(i, 'block') && left > 0 && session.isScript) error = blockInScript(request.text(0));
+    if (request.is(i, 'block') && left > 0 && session.isScript && !profile.streamBlockInScripts)
+      error = blockInScript(request.text(0));
     else if (request.is(i, 'block') && left > 0) {
       options.timeoutMs = readBlock(request, ++i, reply);
       if (Number.isNaN(options.timeoutMs)) return null;
+      if (profile.rerunsBlockedReads && overflows(request, i)) error = ERRORS.XREAD_TIMEOUT_RANGE;
+    } else if (request.is(i, 'claim') && left > 0 && profile.streamExtensions) {
+      options.claimMs = integerAt(request, ++i);
+      error = claimError(options.claimMs, isOfGroup);
     } else if (request.is(i, 'count') && left > 0) {
       const count = readInteger(request, ++i, reply);
       if (Number.isNaN(count)) return null;
@@ -65,7 +74,7 @@ export function readOptions(
     } else if (request.is(i, 'streams') && left > 0) {
       options.first = i + 1;
       options.last = i + left / 2;
-      if (left % 2 === 1) error = ERRORS.XREAD_UNBALANCED;
+      if (left % 2 === 1) error = unbalancedError(profile, isOfGroup);
     } else if (request.is(i, 'group') && left > 1) {
       options.group = i + 1;
       i += 2;
@@ -80,6 +89,22 @@ export function readOptions(
   if (error === null) return options;
   reply.error(error);
   return null;
+}
+
+function unbalancedError({ xreadSpecialIds }: Profile, isOfGroup: boolean): string {
+  if (xreadSpecialIds === null) return ERRORS.XREAD_UNBALANCED;
+  const [name, ids] = isOfGroup ? ['xreadgroup', " or '>'"] : ['xread', xreadSpecialIds];
+  return `ERR Unbalanced '${name}' list of streams: for each stream key an ID${ids} must be specified.`;
+}
+
+function claimError(ms: number, isOfGroup: boolean): string | null {
+  if (!isOfGroup) return ERRORS.XREAD_CLAIM;
+  return Number.isNaN(ms) ? ERRORS.CLAIM_NOT_INTEGER : ms < 0 ? ERRORS.CLAIM_NEGATIVE : null;
+}
+
+/** True if adding the current time to the timeout in argument i would overflow 64 bits. */
+function overflows(request: Request, i: number): boolean {
+  return (int64At(request, i) ?? 0n) > 2n ** 63n - 2n ** 41n;
 }
 
 /** Parses the BLOCK timeout in ms. Replies with an error and returns NaN if it is invalid. */

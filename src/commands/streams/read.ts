@@ -2,26 +2,28 @@
  * XREAD reads new entries from one or more streams.
  *
  * A blocked client keeps one ID per stream: the requested ID or, for `$`, the stream's last ID at the time of the
- * request. Reading does not consume entries, so XADD checks every client blocked on the stream (node/blocking).
+ * request. In newer profiles `+` reads the last entry, and blocks like `$` if there is none. Reading does not consume
+ * entries, so XADD checks every client blocked on the stream (node/blocking).
  *
  * HOT path unless the client blocks (benchmark: XREAD).
  */
 import { ERRORS } from '../../base/errors.js';
 import { NONE, TYPE_STREAM, WRONG } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
-import { RIGHT } from '../../keyspace/types/common.js';
+import { LEFT, RIGHT } from '../../keyspace/types/common.js';
 import { StreamId } from '../../keyspace/types/stream-id.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import type { Handler } from '../handler.js';
 import { type KeyWait, replyNilArray } from '../blocking.js';
-import { writeEntries } from './entries.js';
+import { writeEntries, writeEntry } from './entries.js';
 import { isCharacter, readId } from './ids.js';
 import { seekAfter } from './progress.js';
 import { beginStream, BLOCKED_DEFAULT_COUNT, endStreams, type ReadOptions, readOptions } from './read-options.js';
 
 const DOLLAR = 36;
 const GREATER = 62;
+const PLUS = 43;
 
 /** XREAD [COUNT count] [BLOCK ms] STREAMS key … id … */
 export const xread: Handler = (request, reply, db, session) => {
@@ -48,8 +50,26 @@ function areReadable(options: ReadOptions, request: Request, reply: ReplyWriter,
       reply.error(ERRORS.XREAD_NEW);
       return false;
     }
-    if (!isCharacter(request, at, DOLLAR) && !readId(request, at, db.engine.values.streams.ids[0], reply)) return false;
+    if (!isFromEnd(request, at, db) && !readId(request, at, db.engine.values.streams.ids[0], reply)) return false;
   }
+  return true;
+}
+
+/** True for `$` and `+`. */
+function isFromEnd(request: Request, at: number, db: Database): boolean {
+  return isCharacter(request, at, DOLLAR) || (db.engine.profile.xreadPlus !== null && isCharacter(request, at, PLUS));
+}
+
+/** Writes the last entry of a stream. Writes nothing and returns false if there is none. */
+function serveLast(request: Request, key: number, reply: ReplyWriter, db: Database, e: number): boolean {
+  const { streams } = db.engine.values;
+  const { cursor, ids } = streams;
+  const from = db.engine.profile.xreadPlus === 'last id' ? streams.lastId(e, ids[0]) : ids[0].min();
+  streams.seek(e, from, ids[1].max(), LEFT, cursor);
+  if (!streams.next(cursor)) return false;
+  beginStream(request, key, reply);
+  reply.arrayHeader(1);
+  writeEntry(reply, db, cursor);
   return true;
 }
 
@@ -60,6 +80,7 @@ function serve(request: Request, key: number, options: ReadOptions, reply: Reply
   const e = db.lookup(request, key); // as in Redis, this second lookup also counts as a hit or miss
   const at = options.idOf(key);
   if (e === NONE || isCharacter(request, at, DOLLAR)) return false;
+  if (isCharacter(request, at, PLUS)) return serveLast(request, key, reply, db, e);
   readId(request, at, id, reply);
   if (streams.lastId(e, last).compare(id) <= 0) return false;
   const mark = reply.mark();
@@ -84,7 +105,7 @@ function writeAfter(reply: ReplyWriter, db: Database, e: number, id: StreamId, c
 function waitFor(request: Request, options: ReadOptions, db: Database): KeyWait {
   const { first, last, count } = options;
   const ids = Array.from({ length: last - first + 1 }, (_, k) => startIdOf(request, first + k, options, db));
-  const max = Number.isFinite(count) ? count : BLOCKED_DEFAULT_COUNT;
+  const max = Number.isFinite(count) || db.engine.profile.rerunsBlockedReads ? count : BLOCKED_DEFAULT_COUNT;
   return {
     type: TYPE_STREAM,
     first,
@@ -108,7 +129,7 @@ function waitFor(request: Request, options: ReadOptions, db: Database): KeyWait 
 function startIdOf(request: Request, key: number, options: ReadOptions, db: Database): StreamId {
   const id = new StreamId();
   const at = options.idOf(key);
-  if (!isCharacter(request, at, DOLLAR)) id.parse(request.buf, request.off[at], request.len[at], 'first');
+  if (!isFromEnd(request, at, db)) id.parse(request.buf, request.off[at], request.len[at], 'first');
   else {
     const e = db.peek(request, key);
     if (e !== NONE) db.engine.values.streams.lastId(e, id);

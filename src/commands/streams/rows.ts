@@ -19,10 +19,14 @@ import { xinfoConsumers, xinfoGroups, xinfoHelp, xinfoStream } from './info.js';
 import { xack, xpending } from './pending.js';
 import { xread } from './read.js';
 import { xreadgroup } from './read-group.js';
+import { xcfgset, xidmprecord } from './idempotent.js';
+import { xnack } from './nack.js';
+import { xackdel, xdelex } from './references.js';
 
 // biome-ignore format: a table
 export const STREAM_ROWS: readonly Row[] = [
-  // name                   arity flags and categories          keys                          since    handler               summary
+  // name                   arity flags and categories          keys                          since    handler
+  // summary
   ['xack',                  -4, 'write fast @stream',         'RW update @1',               '5.0.0', xack,                 "Acknowledges entries, removing them from a group's pending list."],
   ['xadd',                  -5, 'write denyoom fast @stream', 'RW update @1',               '5.0.0', xadd,                 'Appends an entry to a stream, creating the key if needed.'],
   ['xautoclaim',            -6, 'write fast @stream',         'RW delete @1',               '6.2.0', xautoclaim,           'Transfers pending entries that have been idle too long to a consumer.'],
@@ -48,4 +52,10 @@ export const STREAM_ROWS: readonly Row[] = [
   ['xrevrange',             -4, 'readonly @stream',           'RO access @1',               '5.0.0', xrevrange,            'Returns the entries between two IDs, newest first.'],
   ['xsetid',                -3, 'write denyoom fast @stream', 'RW update @1',               '5.0.0', xsetid,               "Sets a stream's last ID and counters. Used internally for replication and the AOF."],
   ['xtrim',                 -4, 'write @stream',              'RW delete @1',               '5.0.0', xtrim,                'Removes the oldest entries, down to a maximum length or a minimum ID.'],
+
+  ['xackdel',     -6, 'write fast redis-8 @stream',         'RW update delete @1', '8.2.0', xackdel,     'Acknowledges entries and deletes them from the stream.'],
+  ['xcfgset',     -2, 'write fast redis-8 @stream',         'RW update @1',        '8.6.0', xcfgset,     'Sets for how long and how many idempotent IDs a stream remembers.'],
+  ['xdelex',      -5, 'write fast redis-8 @stream',         'RW delete @1',        '8.2.0', xdelex,      'Removes stream entries, with regard to the groups that refer to them.'],
+  ['xidmprecord', 5,  'write denyoom fast redis-8 @stream', 'RW update @1',        '8.6.2', xidmprecord, 'Records the idempotent ID of an entry. Used internally for the AOF.'],
+  ['xnack',       -7, 'write fast redis-8 @stream',         'RW update @1',        '8.8.0', xnack,       'Releases pending entries, so that any consumer can claim them at once.'],
 ];

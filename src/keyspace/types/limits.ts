@@ -5,6 +5,9 @@
  * already converted keep their encoding.
  */
 
+/** The default of both IDMP settings. */
+export const IDMP_DEFAULT = 100;
+
 export class TypeLimits {
   /**
    * The `list-max-listpack-size` setting. Values from −1 to −5 limit a list node to 4, 8, 16, 32 or 64 KiB. A positive
@@ -30,4 +33,7 @@ export class TypeLimits {
    */
   streamNodeMaxBytes = 4096;
   streamNodeMaxEntries = 100;
+  /** The `stream-idmp-duration` (in seconds) and `stream-idmp-maxsize` settings, which a new stream adopts. */
+  streamIdmpDuration = IDMP_DEFAULT;
+  streamIdmpMaxsize = IDMP_DEFAULT;
 }

@@ -1,8 +1,8 @@
 /**
  * The consumer groups of a stream and their consumers. The pending entries lists are in stream-pending.ts.
  *
- *   group      │ last id │ entries read f64 │ consumers │ pending ┃ - │ - │ meta │ lens │ 0 │ name │
- *   consumer                          │ seen at f64 │ pending ┃ - │ - │ meta │ lens │ 0 │ name │
+ *   group      │ last id │ entries read f64 │ consumers │ pending ┃ released │ by time │ meta │ lens │ 0 │ name │
+ *   consumer              │ active at f64 │ seen at f64 │ pending ┃ group    │ -       │ meta │ lens │ 0 │ name │
  *
  * The part to the right of ┃ has the layout of a sorted set member (entry.ts), so an ordered index
  * (structures/ordered-index.ts) can sort groups and consumers by name. Names are sorted in byte order, as in Redis.
@@ -13,12 +13,12 @@
  */
 import { copyBytes } from '../../base/bytes.js';
 import { extrapolate } from '../../base/numbers.js';
-import type { Slice } from '../../base/slice.js';
+import { Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';
 import { EXTRA, HEADER_BYTES, LENS, LONG, LONG_BYTES, LONG_KEY, META, SEG_MASK, SEG_SHIFT } from '../entry.js';
 import { recordOf } from './record.js';
 import { StreamId } from './stream-id.js';
-import { PENDING, PENDING_BYTES, PendingEntries } from './stream-pending.js';
+import { C_GROUP, G_BY_TIME, G_RELEASED, PENDING, PENDING_BYTES, PendingEntries } from './stream-pending.js';
 import type { Members } from './structures/members.js';
 import { IndexCursor } from './structures/ordered-index.js';
 import { GROUPS, type StreamNodes } from './structures/stream-nodes.js';
@@ -33,7 +33,28 @@ const CONSUMERS = 4;
 const ENTRIES_READ = 5;
 const GROUP_PREFIX = 7;
 const SEEN_AT = 3;
-const CONSUMER_PREFIX = 3;
+const ACTIVE_AT = 4;
+const CONSUMER_PREFIX = 4;
+/** The active time of a consumer that has never received an entry. */
+export const NEVER_ACTIVE = -1;
+/** The delivery time of the first entry that a group releases. Later ones count up from it. */
+const FIRST_RELEASE = -(2 ** 52);
+
+/** Allocates a block that an ordered index sorts by name, with `prefixUnits` zeroed 8-byte units before its header. */
+export function allocateNamed(arena: Arena, name: Slice, prefixUnits: number): number {
+  const long = name.len >= LONG_KEY ? LONG_BYTES : 0;
+  const start = HEADER_BYTES + 8 + long;
+  const m = arena.alloc(prefixUnits * 8 + start + name.len) + prefixUnits;
+  const seg = m >>> SEG_SHIFT;
+  const w = arena.i32[seg];
+  const i = (m & SEG_MASK) << 1;
+  w.fill(0, i - prefixUnits * 2, i + (start >> 2));
+  w[i + META] = long === 0 ? EXTRA : EXTRA | LONG;
+  w[i + LENS] = Math.min(name.len, LONG_KEY);
+  if (long !== 0) w[i + 6] = name.len;
+  copyBytes(arena.u8[seg], arena.view[seg], (i << 2) + start, name.u8, name.view, name.off, name.len);
+  return m;
+}
 
 export class StreamGroups extends PendingEntries {
   private readonly cursor = new IndexCursor();
@@ -60,7 +81,7 @@ export class StreamGroups extends PendingEntries {
   /** Creates a group. Returns 0 if it already exists. `entriesRead` is −1 if unknown. */
   create(e: number, name: Slice, last: StreamId, entriesRead: number): number {
     if (this.find(e, name) !== 0) return 0;
-    const g = this.allocate(name, GROUP_PREFIX);
+    const g = allocateNamed(this.arena, name, GROUP_PREFIX);
     this.setLastDelivered(g, last);
     this.setEntriesRead(g, entriesRead);
     this.indexes.insert(recordOf(this.arena, e) + GROUPS, g, name);
@@ -115,23 +136,6 @@ export class StreamGroups extends PendingEntries {
     this.members.key(g, out);
   }
 
-  /** Allocates a group or a consumer, with `prefixUnits` zeroed 8-byte units before its header. */
-  private allocate(name: Slice, prefixUnits: number): number {
-    const { arena } = this;
-    const long = name.len >= LONG_KEY ? LONG_BYTES : 0;
-    const start = HEADER_BYTES + 8 + long;
-    const m = arena.alloc(prefixUnits * 8 + start + name.len) + prefixUnits;
-    const seg = m >>> SEG_SHIFT;
-    const w = arena.i32[seg];
-    const i = (m & SEG_MASK) << 1;
-    w.fill(0, i - prefixUnits * 2, i + (start >> 2));
-    w[i + META] = long === 0 ? EXTRA : EXTRA | LONG;
-    w[i + LENS] = Math.min(name.len, LONG_KEY);
-    if (long !== 0) w[i + 6] = name.len;
-    copyBytes(arena.u8[seg], arena.view[seg], (i << 2) + start, name.u8, name.view, name.off, name.len);
-    return m;
-  }
-
   lastDelivered(g: number, out: StreamId): StreamId {
     return this.nodes.readId(g - GROUP_PREFIX, 0, out);
   }
@@ -162,9 +166,16 @@ export class StreamGroups extends PendingEntries {
   /** Creates a consumer. Returns 0 if it already exists. */
   createConsumer(g: number, name: Slice, now: number): number {
     if (this.findConsumer(g, name) !== 0) return 0;
-    const c = this.allocate(name, CONSUMER_PREFIX);
-    this.setSeenAt(c, now);
+    const c = this.allocateConsumer(g, name, now);
     this.indexes.insert(g - CONSUMERS, c, name);
+    return c;
+  }
+
+  private allocateConsumer(g: number, name: Slice, seenAt: number): number {
+    const c = allocateNamed(this.arena, name, CONSUMER_PREFIX);
+    this.setWord(c, C_GROUP, g);
+    this.setSeenAt(c, seenAt);
+    this.setActiveAt(c, NEVER_ACTIVE);
     this.nodes.guard?.consumerAdded(g, c);
     return c;
   }
@@ -193,6 +204,49 @@ export class StreamGroups extends PendingEntries {
 
   setSeenAt(c: number, ms: number): void {
     this.setDouble(c, -SEEN_AT, ms);
+  }
+
+  /** The time at which the consumer last read or claimed an entry, in ms, or NEVER_ACTIVE. */
+  activeAt(c: number): number {
+    return this.double(c, -ACTIVE_AT);
+  }
+
+  setActiveAt(c: number, ms: number): void {
+    this.setDouble(c, -ACTIVE_AT, ms);
+  }
+
+  // ---- released entries (XNACK) ------------------------------------------------
+
+  /** The nameless consumer that owns the released entries of a group, or 0. */
+  releasedOwner(g: number): number {
+    return this.word(g, G_RELEASED);
+  }
+
+  releasedCount(g: number): number {
+    return this.releasedOwner(g) === 0 ? 0 : this.pendingCount(this.releasedOwner(g));
+  }
+
+  /** Makes an entry pending without a consumer, after those that were released earlier. Returns the pending entry. */
+  release(g: number, id: StreamId): number {
+    if (this.releasedOwner(g) === 0) {
+      this.setWord(g, G_RELEASED, this.allocateConsumer(g, new Slice(), FIRST_RELEASE));
+      this.nodes.extrasCount++;
+    }
+    const c = this.releasedOwner(g);
+    const p = this.assign(g, c, id);
+    this.setDeliveredAt(p, this.seenAt(c));
+    this.setSeenAt(c, this.seenAt(c) + 1);
+    return p;
+  }
+
+  /** Returns the released entries of a group in the order of their release. */
+  released(g: number): Int32Array {
+    const entries = new Int32Array(this.releasedCount(g));
+    if (entries.length === 0) return entries;
+    const cursor = new IndexCursor();
+    let p = this.indexes.first(this.releasedOwner(g) - PENDING, cursor);
+    for (let i = 0; p !== 0; p = this.indexes.next(cursor)) entries[i++] = p;
+    return entries.sort((a, b) => this.deliveryRank(a) - this.deliveryRank(b));
   }
 
   // ---- operations on a record --------------------------------------------------
@@ -227,6 +281,25 @@ export class StreamGroups extends PendingEntries {
       indexes.remove(g - CONSUMERS, c);
       this.arena.free(c - CONSUMER_PREFIX);
     }
+    return this.clearExtras(g, budget);
+  }
+
+  /** Like `clearGroup`, for the time index and the owner of released entries. */
+  private clearExtras(g: number, budget: number): number {
+    const { arena, indexes } = this;
+    const byTime = this.word(g, G_BY_TIME);
+    if (byTime !== 0) {
+      budget -= indexes.freeSome(byTime, Math.max(budget, 1));
+      if (indexes.count(byTime) > 0) return -1;
+      arena.free(byTime);
+      this.setWord(g, G_BY_TIME, 0);
+    }
+    const c = this.releasedOwner(g);
+    if (c === 0) return budget;
+    if (!indexes.clearSome(c - PENDING, Math.max(budget, 1))) return -1;
+    arena.free(c - CONSUMER_PREFIX);
+    this.setWord(g, G_RELEASED, 0);
+    this.nodes.extrasCount--;
     return budget;
   }
 
@@ -241,18 +314,21 @@ export class StreamGroups extends PendingEntries {
     const { indexes } = this;
     const iterator = new IndexCursor();
     const id = new StreamId();
-    const fresh = this.allocate(this.named(g), GROUP_PREFIX);
+    const fresh = allocateNamed(this.arena, this.named(g), GROUP_PREFIX);
     this.setLastDelivered(fresh, this.lastDelivered(g, id));
     this.setEntriesRead(fresh, this.entriesRead(g));
     indexes.insert(to + GROUPS, fresh, this.named(fresh));
     for (let c = this.firstConsumer(g); c !== 0; c = this.nextConsumer(g, c)) {
       const consumer = this.createConsumer(fresh, this.named(c), this.seenAt(c));
+      this.setActiveAt(consumer, this.activeAt(c));
       for (let p = indexes.first(c - PENDING, iterator); p !== 0; p = indexes.next(iterator)) {
         const copied = this.assign(fresh, consumer, this.pendingId(p, id));
         this.setDeliveredAt(copied, this.deliveredAt(p));
         this.setDeliveries(copied, this.deliveries(p));
       }
     }
+    for (const p of this.released(g))
+      this.setDeliveries(this.release(fresh, this.pendingId(p, id)), this.deliveries(p));
   }
 
   /** Estimates the memory used by all groups by sampling the first `samples` groups. */
@@ -266,7 +342,7 @@ export class StreamGroups extends PendingEntries {
         arena.capacity(g - GROUP_PREFIX) +
         indexes.memory(g - CONSUMERS, samples) +
         indexes.memory(g - PENDING, samples);
-      sum += this.pendingCount(g) * PENDING_BYTES;
+      sum += this.pendingCount(g) * PENDING_BYTES * (this.word(g, G_BY_TIME) === 0 ? 1 : 2);
       for (let c = this.firstConsumer(g); c !== 0; c = this.nextConsumer(g, c)) {
         sum += arena.capacity(c - CONSUMER_PREFIX) + indexes.memory(c - PENDING, samples);
       }

@@ -21,11 +21,13 @@ import type { ScoreTree } from './structures/score-tree.js';
 import { FIRST_ID, LAST_ID, MAX_DELETED_ID, StreamNodes } from './structures/stream-nodes.js';
 import { DELETED, StreamCursor, StreamReader } from './structures/stream-reader.js';
 import { StreamWriter } from './structures/stream-writer.js';
+import { StreamProducers } from './stream-producers.js';
 
 export { StreamCursor };
 
 export class StreamType {
   readonly groups: StreamGroups;
+  readonly producers: StreamProducers;
   readonly nodes: StreamNodes;
   /** Shared IDs and cursors for command handlers, valid during one command. */
   readonly ids = [
@@ -57,6 +59,7 @@ export class StreamType {
     this.reader = new StreamReader(this.nodes);
     this.writer = new StreamWriter(this.nodes, limits);
     this.groups = new StreamGroups(arena, this.nodes, members);
+    this.producers = new StreamProducers(arena, this.nodes, members, limits);
   }
 
   // ---- IDs and counters ------------------------------------------------------
@@ -103,6 +106,14 @@ export class StreamType {
     this.nodes.setLength(recordOf(this.arena, e), n);
   }
 
+  /** True if the stream has released entries or IDMP state. */
+  hasExtras(e: number): boolean {
+    const { groups } = this;
+    if (this.nodes.extrasCount === 0) return false;
+    for (let g = groups.first(e); g !== 0; g = groups.next(e, g)) if (groups.releasedCount(g) > 0) return true;
+    return this.producers.hasState(e);
+  }
+
   // ---- writing -------------------------------------------------------------
 
   /** XADD: appends `fields` field-value pairs, starting at argument `first`. `id` must be greater than the last ID. */
@@ -119,14 +130,15 @@ export class StreamType {
 
   /**
    * Deletes an entry (XDEL) and updates the stream's first ID and maximum deleted ID. Returns false if the entry does
-   * not exist.
+   * not exist. Trimming leaves the maximum deleted ID unchanged.
    */
-  remove(e: number, id: StreamId): boolean {
+  remove(e: number, id: StreamId, cause: 'delete' | 'trim' = 'delete'): boolean {
     const { nodes, iterator } = this;
     if (!this.has(e, id)) return false;
     const r = recordOf(this.arena, e);
     this.markDeleted(r, iterator);
-    if (this.maxDeletedId(e, this.scratchId).compare(id) < 0) nodes.writeId(r, MAX_DELETED_ID, id);
+    if (cause === 'delete' && this.maxDeletedId(e, this.scratchId).compare(id) < 0)
+      nodes.writeId(r, MAX_DELETED_ID, id);
     if (nodes.length(r) === 0 || this.firstId(e, this.scratchId).compare(id) === 0) this.updateFirstId(e);
     return true;
   }
@@ -317,20 +329,21 @@ export class StreamType {
 
   /** Estimates the number of blocks that `freeSome` has to free. */
   freeEffort(r: number): number {
-    return this.nodes.nodeCount(r) + this.groups.freeEffort(r);
+    return this.nodes.nodeCount(r) + this.groups.freeEffort(r) + this.producers.freeEffort(r);
   }
 
   /** Frees about `budget` nodes and pending entries. Returns true once nothing is left. */
   freeSome(r: number, budget: number): boolean {
-    return this.nodes.clearSome(r, budget) && this.groups.clearSome(r, budget);
+    return this.nodes.clearSome(r, budget) && this.groups.clearSome(r, budget) && this.producers.clearSome(r, budget);
   }
 
   copy(from: number, to: number): void {
     this.nodes.copy(from, to);
     this.groups.copy(from, to);
+    this.producers.copy(from, to);
   }
 
   memory(r: number, samples = Number.POSITIVE_INFINITY): number {
-    return this.nodes.memory(r, samples) + this.groups.memory(r, samples);
+    return this.nodes.memory(r, samples) + this.groups.memory(r, samples) + this.producers.memory(r);
   }
 }

@@ -109,6 +109,11 @@ export class AwaitedKeys<W> {
     if (isNew || SIGNALS.has(event) || isLost) this.makeReady(database, key);
   }
 
+  /** Marks all keys of a blocked client as ready. */
+  recheck(waiter: W): void {
+    for (const { database, key } of this.byWaiter.get(waiter) ?? []) this.makeReady(database, key);
+  }
+
   private readAsGroup(waiters: ReadonlySet<W>): boolean {
     if (this.hasGroupReaders) for (const waiter of waiters) if (this.groupReaders.has(waiter)) return true;
     return false;

@@ -55,6 +55,8 @@ interface SlotChecker {
 
 export class Blocking {
   private readonly waiters = new Map<Client, Waiter>();
+  /** The waiters whose keys can become ready with time. */
+  private readonly polled = new Set<Client>();
   private released: Client[] = [];
   private replyWriter: ReplyWriter | null = null;
 
@@ -90,6 +92,7 @@ export class Blocking {
     this.waiters.set(client, waiter);
     if (wait.keys !== null) node.keyEvents.awaitKeys(client, client.database, keysOf(waiter.request, wait.keys));
     if (wait.keys?.keyLost !== undefined) node.keyEvents.awaited.unblockOnDelete(client);
+    if (wait.keys?.dependsOnTime === true) this.polled.add(client);
     if (wait.timeoutMs > 0) this.setTimer(waiter, node.host.monotonicMs() + wait.timeoutMs);
   }
 
@@ -107,6 +110,7 @@ export class Blocking {
     const { node } = this;
     this.waiters.get(client)?.timer?.cancel();
     if (!this.waiters.delete(client)) return;
+    this.polled.delete(client);
     node.keyEvents.awaited.forget(client);
     node.replication.waits.remove(client);
   }
@@ -121,6 +125,13 @@ export class Blocking {
     const { dispatcher, checks, host } = this.node;
     checks.set('ready', true);
     if (!dispatcher.inCommand) host.endOfIteration(this.serveLate);
+  }
+
+  /**
+   * Checks the keys of clients that wait for pending entries to become idle (XREADGROUP CLAIM). Called on each tick.
+   */
+  poll(): void {
+    for (const client of this.polled) this.node.keyEvents.awaited.recheck(client);
   }
 
   private readonly serveLate = (): void => {
@@ -154,7 +165,9 @@ export class Blocking {
       const waiter = this.waiters.get(client);
       const keys = waiter?.wait.keys;
       if (waiter !== undefined && keys?.keyLost !== undefined)
-        this.completeCommand(waiter, (reply) => keys.keyLost?.(reply));
+        this.completeCommand(waiter, (reply) =>
+          keys.keyLost?.(reply, waiter.request, this.node.engine.database(key.database)),
+        );
     }
   }
 

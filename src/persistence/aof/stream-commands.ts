@@ -6,6 +6,8 @@
  *   XGROUP CREATE k group 5-1 ENTRIESREAD 7
  *     XGROUP CREATECONSUMER k group idle                   a consumer without pending entries
  *     XCLAIM k group busy 0 5-1 TIME … RETRYCOUNT 2 JUSTID FORCE ▸ …
+ *     XNACK k group FAIL IDS 1 5-2 RETRYCOUNT 2 FORCE ▸ …  released entries
+ *   XCFGSET k IDMP-DURATION 100 IDMP-MAXSIZE 100 ▸ XIDMPRECORD k producer iid 5-3 ▸ …
  *
  * As in Redis, pending entries that were deleted from the stream are lost when the commands are replayed.
  *
@@ -17,6 +19,7 @@ import { StreamId } from '../../keyspace/types/stream-id.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { ENTRY, NodeReader } from '../streams/node-reader.js';
 import type { StreamFormat } from '../streams/stream-format.js';
+import { formatDeliveries } from '../../keyspace/types/stream-pending.js';
 
 export class StreamCommands implements StreamFormat {
   readonly listsPendingPerConsumer = false;
@@ -106,9 +109,40 @@ export class StreamCommands implements StreamFormat {
     out.bulkText('TIME');
     out.bulkInteger(groups.deliveredAt(p));
     out.bulkText('RETRYCOUNT');
-    out.bulkInteger(groups.deliveries(p));
+    out.bulkText(formatDeliveries(groups.deliveries(p)));
     out.bulkText('JUSTID');
     out.bulkText('FORCE');
+  }
+
+  released(g: number): void {
+    const { id, out } = this;
+    const { groups } = this.streams;
+    for (const p of groups.released(g)) {
+      this.command(10, 'XNACK');
+      this.writeName(g);
+      for (const arg of ['FAIL', 'IDS', '1']) out.bulkText(arg);
+      this.writeId(groups.pendingId(p, id));
+      for (const arg of ['RETRYCOUNT', formatDeliveries(groups.deliveries(p)), 'FORCE']) out.bulkText(arg);
+    }
+  }
+
+  producers(e: number): void {
+    const { id, name, out } = this;
+    const { producers } = this.streams;
+    if (!producers.hasState(e)) return;
+    this.command(6, 'XCFGSET');
+    out.bulkText('IDMP-DURATION');
+    out.bulkInteger(producers.get(e, 'durationSeconds'));
+    out.bulkText('IDMP-MAXSIZE');
+    out.bulkInteger(producers.get(e, 'maxSize'));
+    for (const p of producers.producers(e)) {
+      for (const m of producers.records(p)) {
+        this.command(5, 'XIDMPRECORD');
+        this.bulk(producers.name(p, name));
+        this.bulk(producers.name(m, name));
+        this.writeId(producers.idOf(m, id));
+      }
+    }
   }
 
   private command(argc: number, name: string): void {

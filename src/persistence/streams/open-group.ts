@@ -74,6 +74,8 @@ export class OpenGroup {
       this.trailing.push(held);
       this.consumers.set(c, held);
     }
+    format.released(g);
+    this.trailing.push(hold());
     const p = groups.lastPending(g, this.cursor);
     this.isScanned = p === 0;
     if (p !== 0) groups.pendingId(p, this.last);
@@ -107,6 +109,7 @@ export class OpenGroup {
   private write(p: number): void {
     const { format, groups, g, idBytes, idView } = this;
     format.pending(p);
+    if (groups.isReleased(p)) return;
     if (!format.listsPendingPerConsumer) return format.owned(g, p);
     groups.pendingId(p, this.id).write(idView, 0);
     this.consumers.get(groups.owner(p))?.add(idBytes);

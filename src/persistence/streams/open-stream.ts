@@ -89,6 +89,7 @@ export class OpenStream {
     this.head = this.hold();
     format.metadata(e);
     this.metadata = this.hold();
+    format.producers(e);
     format.end();
     this.end = this.hold();
     for (let g = groups.first(e); g !== 0; g = groups.next(e, g))

@@ -1,10 +1,11 @@
 /**
- * Writes a stream in the RDB encoding of Redis 7.0 (type 19).
+ * Writes a stream in the RDB encoding that the output's format asks for: type 19, 21 or 27.
  *
- *   nodes: ID, listpack …  │ length, last ID, first ID, max deleted ID, entries added │ groups …
+ *   nodes: ID, listpack …  │ length, last ID, first ID, max deleted ID, entries added │ groups … │ IDMP²⁷
  *
- *   group      │ name │ last ID │ entries read │ pending: ID, delivery time, delivery count … │ consumers …
- *   consumer   │ name │ seen time │ IDs of its pending entries …
+ *   group      │ name │ last ID │ entries read │ pending: ID, delivery time, count … │ consumers … │ released IDs²⁷ …
+ *   consumer   │ name │ seen time │ active time²¹ │ IDs of its pending entries …
+ *   IDMP       │ duration │ max size │ producers: name, { idempotent ID, stream ID } … │ added │ duplicates
  *
  * Each list is prefixed with its length.
  *
@@ -15,6 +16,8 @@ import type { StreamType } from '../../keyspace/types/stream.js';
 import { StreamId } from '../../keyspace/types/stream-id.js';
 import type { RdbOutput } from '../rdb-output.js';
 import type { StreamFormat } from './stream-format.js';
+import { TYPE } from '../rdb-layout.js';
+import { MAX_DELIVERIES } from '../../keyspace/types/stream-pending.js';
 
 const ID_BYTES = 16;
 const WORD_MAX = 0xffffffff;
@@ -73,7 +76,8 @@ export class RdbStream implements StreamFormat {
     const { groups } = this.streams;
     this.rawId(p);
     out.int64(groups.deliveredAt(p));
-    out.length(groups.deliveries(p));
+    if (groups.deliveries(p) === MAX_DELIVERIES) out.length64(WORD_MAX >>> 1, WORD_MAX);
+    else out.length(groups.deliveries(p));
   }
 
   private rawId(p: number): void {
@@ -92,11 +96,45 @@ export class RdbStream implements StreamFormat {
     groups.name(c, text);
     out.slice(text);
     out.int64(groups.seenAt(c));
+    if (out.format.streamType !== TYPE.STREAM_LISTPACKS_2) out.int64(groups.activeAt(c));
     out.length(groups.pendingCount(c));
   }
 
   owned(_g: number, p: number): void {
     this.rawId(p);
+  }
+
+  released(g: number): void {
+    const entries = this.streams.groups.released(g);
+    if (!this.holdsExtras(entries.length > 0)) return;
+    this.out.length(entries.length);
+    for (const p of entries) this.rawId(p);
+  }
+
+  producers(e: number): void {
+    const { id, out, text } = this;
+    const { producers } = this.streams;
+    if (!this.holdsExtras(producers.hasState(e))) return;
+    out.length(producers.get(e, 'durationSeconds'));
+    out.length(producers.get(e, 'maxSize'));
+    out.length(producers.count(e));
+    for (const p of producers.producers(e)) {
+      out.slice(producers.name(p, text));
+      out.length(producers.recordCount(p));
+      for (const m of producers.records(p)) {
+        out.slice(producers.name(m, text));
+        this.writeId(producers.idOf(m, id));
+      }
+    }
+    out.length(producers.get(e, 'added'));
+    out.length(producers.get(e, 'duplicates'));
+  }
+
+  private holdsExtras(isNeeded: boolean): boolean {
+    const { streamType, version } = this.out.format;
+    if (streamType === TYPE.STREAM_LISTPACKS_5) return true;
+    if (isNeeded) throw new Error(`RDB version ${version} cannot hold XNACK or IDMP state`);
+    return false;
   }
 
   end(): void {}

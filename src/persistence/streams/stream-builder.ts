@@ -1,16 +1,15 @@
 /**
  * Incrementally builds a stream from its RDB encoding.
  *
- *   node count ─▶ node: ID, listpack  …  ─▶ length, IDs and counters ─▶ group count ─▶ group …
+ *   node count ─▶ node: ID, listpack  …  ─▶ length, IDs and counters ─▶ group count ─▶ group … ─▶ IDMP
  *
- *   group      │ name │ last ID │ entries read │ pending: ID, delivery time, delivery count … │ consumers … │
- *   consumer   │ name │ seen time │ active time │ IDs of its pending entries … │
- *                                   └ since Redis 7.2 (type 21); ignored here
+ * rdb-stream.ts shows the layout. Type 21 (Redis 7.2) added the active time of consumers, type 26 (Redis 8.6) the IDMP
+ * state, and type 27 (Redis 8.8) the released entries of groups.
  *
  * Streams from Redis 5 and 6 (type 15) lack the first ID, the max deleted ID and the counters, so these are derived
  * from the entries. Validation is stricter than in Redis: node IDs must ascend, counts must match, and each pending
- * entry must have exactly one consumer. The length is computed from the entries. Entry IDs may descend, because XSETID
- * can lower the last ID below deleted entries, and new entries then go into a node with a higher ID.
+ * entry must be released or have exactly one consumer. The length is computed from the entries. Entry IDs may descend,
+ * because XSETID can lower the last ID below deleted entries, and new entries then go into a node with a higher ID.
  *
  * HOT path. Variables: `e` is the entry being built, `g` is a group, `c` is a consumer, and `p` is a pending entry. All
  * are addresses.
@@ -21,6 +20,7 @@ import type { ListpackValidator } from '../listpack-validator.js';
 import { BAD, MORE, OK, type RdbInput, RdbString } from '../rdb-input.js';
 import { TYPE } from '../rdb-layout.js';
 import { CORRUPT, END, NodeReader } from './node-reader.js';
+import { ProducersReader, readId } from './producers-reader.js';
 
 const ID_BYTES = 16;
 const TIMESTAMP_BYTES = 8;
@@ -32,8 +32,16 @@ const NOT_READ = -1;
 const UNKNOWN = -1;
 const TWO_32 = 0x100000000;
 
+const STREAM_TYPES: ReadonlySet<number> = new Set([
+  TYPE.STREAM_LISTPACKS,
+  TYPE.STREAM_LISTPACKS_2,
+  TYPE.STREAM_LISTPACKS_3,
+  TYPE.STREAM_LISTPACKS_4,
+  TYPE.STREAM_LISTPACKS_5,
+]);
+
 export function isStream(type: number): boolean {
-  return type === TYPE.STREAM_LISTPACKS || type === TYPE.STREAM_LISTPACKS_2 || type === TYPE.STREAM_LISTPACKS_3;
+  return type >= TYPE.STREAM_LISTPACKS && STREAM_TYPES.has(type);
 }
 
 export class StreamBuilder {
@@ -49,6 +57,8 @@ export class StreamBuilder {
   private pending = 0;
   private consumers = 0;
   private owned = 0;
+  private released = 0;
+  private producers: ProducersReader | null = null;
   /** The number of the group's pending entries that have not been assigned to a consumer yet. */
   private orphans = 0;
   private length = 0;
@@ -75,6 +85,9 @@ export class StreamBuilder {
     this.type = type;
     this.nodes = nodes;
     this.hasMetadata = false;
+    this.released = 0;
+    this.producers = type >= TYPE.STREAM_LISTPACKS_4 ? new ProducersReader(this.streams.producers, e) : null;
+    if (this.producers === null) this.streams.producers.adoptLimits(e);
     this.groups = this.pending = this.consumers = this.owned = this.orphans = this.length = 0;
     this.firstId.min();
     this.lastId.min();
@@ -100,8 +113,12 @@ export class StreamBuilder {
     if (this.owned > 0) return this.readConsumerPending(input);
     if (this.consumers === NOT_READ) return this.readConsumerCount(input);
     if (this.consumers > 0) return this.readConsumer(input);
+    if (this.released !== 0) return this.readReleased(input);
     if (this.orphans > 0) return this.bad('Stream CG PEL entry without consumer');
-    return this.groups > 0 ? this.readGroup(input) : OK;
+    if (this.groups > 0) return this.readGroup(input);
+    if (this.producers === null || this.producers.isDone) return OK;
+    const r = this.producers.readPart(input);
+    return r === OK ? CONTINUE : r === BAD ? this.bad('Stream IDMP integrity check failed.') : r;
   }
 
   private bad(reason: string): number {
@@ -201,6 +218,7 @@ export class StreamBuilder {
     this.groups--;
     this.pending = this.orphans = pending;
     this.consumers = NOT_READ;
+    this.released = type === TYPE.STREAM_LISTPACKS_5 ? NOT_READ : 0;
     return CONTINUE;
   }
 
@@ -220,8 +238,9 @@ export class StreamBuilder {
     id.read(input.view, input.p);
     input.p += ID_BYTES;
     const deliveredAt = input.int64();
-    const deliveries = input.length();
-    if (deliveries < 0) return deliveries;
+    const counted = input.length64();
+    if (counted !== OK) return counted;
+    const deliveries = input.high * TWO_32 + input.low;
     if (groups.findPending(g, id) !== 0) return this.bad('Duplicated global PEL entry loading stream consumer group');
     const p = groups.assign(g, 0, id);
     groups.setDeliveredAt(p, deliveredAt);
@@ -241,16 +260,38 @@ export class StreamBuilder {
     const { g, text, type } = this;
     const named = input.text(text);
     if (named !== OK) return named;
-    const timestamps = type === TYPE.STREAM_LISTPACKS_3 ? 2 : 1;
+    const timestamps = type >= TYPE.STREAM_LISTPACKS_3 ? 2 : 1;
     if (!input.has(timestamps * TIMESTAMP_BYTES)) return MORE;
     const seenAt = input.int64();
-    if (timestamps > 1) input.p += TIMESTAMP_BYTES;
+    const activeAt = timestamps > 1 ? input.int64() : seenAt;
     const owned = input.length();
     if (owned < 0) return owned;
     this.c = this.streams.groups.createConsumer(g, text, seenAt);
     if (this.c === 0) return this.bad('Duplicate stream consumer detected.');
+    this.streams.groups.setActiveAt(this.c, activeAt);
     this.consumers--;
     this.owned = owned;
+    return CONTINUE;
+  }
+
+  /** Reads the number of released entries, or the ID of the next one. */
+  private readReleased(input: RdbInput): number {
+    const { g, id } = this;
+    const { groups } = this.streams;
+    if (this.released === NOT_READ) {
+      const count = input.length();
+      if (count < 0) return count;
+      this.released = count;
+      return CONTINUE;
+    }
+    if (!input.has(ID_BYTES)) return MORE;
+    id.read(input.view, input.p);
+    input.p += ID_BYTES;
+    const p = groups.findPending(g, id);
+    if (p === 0 || groups.owner(p) !== 0) return this.bad('Stream released entry is not an unowned PEL entry');
+    groups.release(g, id);
+    this.orphans--;
+    this.released--;
     return CONTINUE;
   }
 
@@ -269,15 +310,6 @@ export class StreamBuilder {
     this.owned--;
     return CONTINUE;
   }
-}
-
-function readId(input: RdbInput, id: StreamId): number {
-  const ms = input.length64();
-  if (ms !== OK) return ms;
-  const { high, low } = input;
-  const seq = input.length64();
-  if (seq === OK) id.set(high, low, input.high, input.low);
-  return seq;
 }
 
 /** Returns the last `length64` result as a signed number. */

@@ -1,7 +1,8 @@
 /**
  * The parts of a serialized stream, in the order shared by RDB (rdb-stream.ts) and AOF (aof/stream-commands.ts).
  *
- *   begin ▸ node … ▸ metadata ▸ { group ▸ pending … ▸ consumers ▸ { consumer ▸ owned … } … } … ▸ end
+ *   begin ▸ node … ▸ metadata ▸ { group ▸ pending … ▸ consumers ▸ { consumer ▸ owned … } … ▸ released } …
+ *         ▸ producers ▸ end
  *
  * HOT path. Variables: `e` is the entry of a key, `g` is a group, `c` is a consumer, and `p` is a pending entry. All
  * are addresses.
@@ -29,6 +30,10 @@ export interface StreamFormat {
   consumer(g: number, c: number): void;
   /** Writes a pending entry as part of its consumer's pending entries list (PEL). */
   owned(g: number, p: number): void;
+  /** Writes the entries that XNACK has released. `pending` has listed them too. */
+  released(g: number): void;
+  /** Writes the IDMP state. */
+  producers(e: number): void;
   end(): void;
 }
 
@@ -53,6 +58,7 @@ export class StreamWriter {
     }
     format.metadata(e);
     for (let g = groups.first(e); g !== 0; g = groups.next(e, g)) this.writeGroup(g);
+    format.producers(e);
     format.end();
   }
 
@@ -66,5 +72,6 @@ export class StreamWriter {
       format.consumer(g, c);
       for (let p = groups.seekPending(c, id.min(), cursor); p !== 0; p = groups.nextPending(cursor)) format.owned(g, p);
     }
+    format.released(g);
   }
 }

@@ -8,6 +8,7 @@
 import type { Database } from '../../keyspace/database.js';
 import type { Engine } from '../../keyspace/engine.js';
 import { TYPE } from '../rdb-layout.js';
+import { STREAM } from '../../keyspace/entry.js';
 
 export interface RdbFormat {
   /** The version in the footer of a DUMP payload. */
@@ -55,10 +56,12 @@ function choose(preferred: RdbVersion, { hasFieldTtls, hasStreamExtras }: Needs)
 export function formatOfDataset(engine: Engine, preferred: RdbVersion): FormatChoice {
   let hasFieldTtls = false;
   for (let i = 0; i < engine.databaseCount; i++) hasFieldTtls ||= engine.database(i).volatileHashCount > 0;
-  return choose(preferred, { hasFieldTtls, hasStreamExtras: false });
+  return choose(preferred, { hasFieldTtls, hasStreamExtras: engine.values.streams.nodes.extrasCount > 0 });
 }
 
 /** Chooses the format for the DUMP payload of one key. */
 export function formatOfValue(db: Database, e: number): RdbFormat {
-  return choose(db.engine.profile.rdbVersion, { hasFieldTtls: db.hasFieldTtls(e), hasStreamExtras: false }).format;
+  const { profile, values } = db.engine;
+  const hasStreamExtras = db.kind(e) === STREAM && values.streams.hasExtras(e);
+  return choose(profile.rdbVersion, { hasFieldTtls: db.hasFieldTtls(e), hasStreamExtras }).format;
 }

@@ -140,7 +140,8 @@ export class OrderedIndex {
     return position >= 0 && position < this.count(o) ? this.word(this.word(o, O_BLOCK), position) : 0;
   }
 
-  private seekPosition(o: number, position: number, cursor: IndexCursor): number {
+  /** Positions a cursor at the block with this rank and returns the block. */
+  seekPosition(o: number, position: number, cursor: IndexCursor): number {
     cursor.o = o;
     cursor.leaf = 0;
     if (this.word(o, O_HEIGHT) > 0) return this.tree.seek(o - TREE, position, cursor);

@@ -1,7 +1,7 @@
 /**
  * The nodes of a stream. Each is a listpack in exactly Redis' format, plus a header that never moves.
  *
- *   record in the key's entry   │ length f64 │ added f64 │ node index │ tail │ group index │ head │ 3 IDs │
+ *   record in the key's entry   │ length f64 │ added f64 │ node index │ tail │ group index │ head │ 3 IDs │ IDMP │
  *
  *   node header   │ next │ previous │ meta │ lens │ ms f64 │ master ID │ listpack │ trimmed offset │      48 bytes
  *
@@ -69,6 +69,8 @@ export class StreamNodes {
    * as Redis.
    */
   mayBeUnordered = false;
+  /** The number of groups that have used XNACK and of streams with IDMP state. Only RDB version 14 can hold these. */
+  extrasCount = 0;
   /** Returns a zeroed stream record whose nodes will be freed incrementally. Null if lazy freeing is unavailable. */
   deferredRecord: (() => number) | null = null;
   readonly encoded = new ListpackValue();
