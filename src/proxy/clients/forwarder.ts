@@ -1,0 +1,182 @@
+/**
+ * Sends calls to nodes, and repeats them when `routing/retry.ts` allows it.
+ *
+ * A client's requests for one slot normally travel over one link, which keeps them in order. When one of them is
+ * refused, the client's pipeline recovers:
+ *
+ *   1. No new request is sent.
+ *   2. The requests in flight are answered or refused too.
+ *   3. A refused request fails if a later one has used its key in the meantime.
+ *   4. The others are repeated one at a time, in their original order.
+ *
+ * HOT path (benchmark: proxy): `send` and `onReply`.
+ */
+import { copyOf } from '../../base/bytes.js';
+import type { BackendNode } from '../backend/cluster-map.js';
+import { IGNORE_REPLY, type Link, receiver } from '../backend/link.js';
+import { decode, ERROR_TYPE, error, type Frame, isError, lineOf, listOf, requestOf, textOf } from '../frames.js';
+import type { Proxy } from '../proxy.js';
+import { keysOf, NO_SLOT } from '../routing/keys.js';
+import { decideRetry, describeFailure, type Failure, failureOf, findOvertaken } from '../routing/retry.js';
+import type { Call, CallOptions } from './call.js';
+import type { ProxyClient } from './client.js';
+
+export class Forwarder {
+  redirects = 0;
+  retries = 0;
+  unknownOutcomes = 0;
+
+  constructor(private readonly proxy: Proxy) {}
+
+  /** Sends a call to `replica` if one is given, and otherwise to the primary that its slot or options select. */
+  send(call: Call, replica: BackendNode | null = null): void {
+    const { client, options, askNode } = call;
+    const { map } = this.proxy;
+    const node =
+      replica ?? askNode ?? options?.node ?? (call.slot === NO_SLOT ? map.anyPrimary() : map.owners[call.slot]);
+    call.state = 'sent';
+    call.askNode = null;
+    if (node === null || !node.isUsable || node.isPreparing) {
+      const reason = node === null ? 'the slot has no owner' : `${node.address} is unavailable`;
+      return this.onFailure(call, { kind: 'unsent', reason });
+    }
+    const link = (options?.links ?? client.links).to(node);
+    call.link = link;
+    call.wasAsking = askNode !== null || options?.isAsking === true;
+    options?.beforeSend?.(link);
+    if (call.script !== '') this.proxy.scripts.ensureLoaded(link, call.script);
+    if (options !== null) for (const sha of options.scripts ?? []) this.proxy.scripts.ensureLoaded(link, sha);
+    // Each of these applies to the next command only, so they exclude each other. Tracking a key too many is harmless.
+    if (call.wasAsking) link.send(['ASKING'], IGNORE_REPLY);
+    else if (call.isUntracked) link.send(['CLIENT', 'CACHING', 'NO'], IGNORE_REPLY);
+    if (options !== null) this.prepareTaskCall(call, link, options);
+    if (options === null ? call.spec?.isWrite === true : options.isWrite === true)
+      client.noteWrite(link);
+    link.write(call.bytes, call.view, call.length);
+    link.expect(call);
+  }
+
+  private prepareTaskCall(call: Call, link: Link, { isBlocking = false, leadingReplies = 0 }: CallOptions): void {
+    if (isBlocking) link.isBlocked = true;
+    call.leadingError = null;
+    let index = 0;
+    const leading = receiver((reply) => {
+      if (isError(reply)) call.leadingError ??= { index, reply };
+      index++;
+    });
+    for (let i = 0; i < leadingReplies; i++) link.expect(leading);
+  }
+
+  onReply(call: Call, bytes: Uint8Array, view: DataView, start: number, end: number): void {
+    if (call.options?.isBlocking === true && call.link !== null) call.link.isBlocked = false;
+    if (bytes[start] === ERROR_TYPE) {
+      const failure = this.failureIn(call, copyOf(bytes, start, end - start));
+      if (failure !== null) return this.onFailure(call, failure);
+    }
+    call.failure = null;
+    if (call.onDone !== null) return this.finish(call, copyOf(bytes, start, end - start));
+    call.client.pipeline.onReply(call, bytes, view, start, end);
+    this.settle(call.client);
+  }
+
+  private failureIn({ leadingError, spec, options }: Call, reply: Buffer): Failure | null {
+    const text = lineOf(reply);
+    if (!text.startsWith('EXECABORT') || options?.leadingReplies === undefined)
+      return failureOf(text, spec?.isScript ?? options?.isScript ?? false);
+    const cause = leadingError === null ? text.replace(/^.*?because of: /, '') : lineOf(leadingError.reply);
+    return leadingError?.index === 0 ? null : failureOf(cause, false);
+  }
+
+  onFailure(call: Call, cause: Failure): void {
+    const { client, options } = call;
+    if (client.isClosed) return;
+    const { host, settings, discovery } = this.proxy;
+    const failure = this.follow(call, cause);
+    if (failure.kind !== 'ask') discovery.refreshSoon();
+    const now = host.monotonicMs();
+    // A blocking command may have waited on a healthy node for any length of time before this redirect.
+    const hasWaited = options?.isBlocking === true && failure.kind !== 'unsent' && now > call.giveUpAt + 1000;
+    if (call.failures === 0 || hasWaited) call.giveUpAt = now + settings['retry-timeout'];
+    const verdict = decideRetry(failure, {
+      isRepeatable: options === null ? call.spec?.isReadOnly === true : options.isRepeatable === true,
+      failures: call.failures++,
+      timeLeftMs: options?.node === undefined ? call.giveUpAt - now : 0,
+    });
+    call.failure = failure;
+    if (!verdict.retry) {
+      if (verdict.why === 'outcome-unknown') this.unknownOutcomes++;
+      this.finish(call, error(describeFailure(verdict.why, failure)));
+    } else {
+      call.state = 'parked';
+      call.delayMs = verdict.delayMs;
+      if (call.onDone === null) client.pipeline.parked++;
+      else this.repeat(call);
+    }
+    if (call.onDone === null) this.settle(client);
+  }
+
+  /** Applies a redirect to the map or to the call. A redirect to an unknown node must wait for the next refresh. */
+  private follow(call: Call, failure: Failure): Failure {
+    if (!('slot' in failure) || call.link === null) return failure;
+    const { map, discovery } = this.proxy;
+    const sender = call.link.node;
+    const target = failure.slot < map.owners.length ? map.find(failure.address, sender) : null;
+    this.redirects++;
+    if (target === null) {
+      if (call.failures === 0) discovery.refresh(sender.description);
+      return { kind: 'refused', reason: `${failure.address} is not a working node of the cluster` };
+    }
+    call.slot = failure.slot;
+    if (failure.kind === 'ask') call.askNode = target;
+    else map.assign(failure.slot, target);
+    return failure;
+  }
+
+  private finish(call: Call, reply: Frame): void {
+    if (call.onDone === null) return call.client.pipeline.complete(call, reply);
+    call.state = 'done';
+    call.reply = reply;
+    call.onDone(call);
+  }
+
+  private repeat(call: Call): void {
+    const { host } = this.proxy;
+    const { client } = call;
+    const run = (): void => {
+      if (client.isClosed) return;
+      this.retries++;
+      if (call.onDone === null) client.pipeline.parked--;
+      this.send(call);
+    };
+    if (call.delayMs === 0) host.endOfIteration(run);
+    else host.after(call.delayMs, run);
+  }
+
+  /** Called when an attempt of a pipeline's call has ended. */
+  private settle(client: ProxyClient): void {
+    const { pipeline } = client;
+    if (--pipeline.inFlight > 0 || (pipeline.parked === 0 && !pipeline.isRecovering)) return;
+    if (!pipeline.isRecovering) this.failOvertaken(client);
+    const next = pipeline.firstParked();
+    pipeline.isRecovering = next !== null;
+    if (next === null) return client.wake();
+    pipeline.inFlight++;
+    this.repeat(next);
+  }
+
+  private failOvertaken({ pipeline }: ProxyClient): void {
+    const calls = pipeline.calls();
+    const slots = new Set(calls.filter(({ state }) => state === 'parked').map(({ slot }) => slot));
+    const entries = calls.flatMap((call) => {
+      const { spec, slot, state } = call;
+      if (spec === null || !slots.has(slot)) return [];
+      const request = requestOf(listOf(decode(call.bytes.subarray(0, call.length))).map(textOf));
+      const keys = spec.isScript || spec.hasHiddenKeys || spec.keySpecs.length === 0 ? null : keysOf(spec, request);
+      return [{ call, slot, keys, isWrite: !spec.isReadOnly, mayHaveRun: state === 'done' }];
+    });
+    for (const { call } of findOvertaken(entries)) {
+      pipeline.parked--;
+      pipeline.complete(call, error(describeFailure('overtaken', call.failure as Failure)));
+    }
+  }
+}

@@ -1,0 +1,126 @@
+/**
+ * INFO and ROLE, as one standalone server would answer them. INFO is the text of the first primary, with the totals of
+ * all primaries for sizes and counters, and the proxy's own values for its process and its clients.
+ */
+import { SEXTET_VERSION } from '../../base/version.js';
+import type { ProxyClient } from '../clients/client.js';
+import { askWorkers, callAll, type Handler, replyOf, send, type Task } from '../clients/task.js';
+import { array, bulk, decode, integer, isError, textOf, verbatim } from '../frames.js';
+import type { Proxy } from '../proxy.js';
+
+type Fields = Record<string, string | number>;
+type Statistics = ReturnType<typeof statisticsOf>;
+
+const SUMMED =
+  /^(used_memory(_rss|_peak|_dataset|_overhead)?|maxmemory|(expired|evicted)_keys|keyspace_(hits|misses)|instantaneous_ops_per_sec|total_error_replies|rdb_changes_since_last_save|used_cpu_(sys|user))$/;
+/** Fields such as `db0:keys=1,expires=0`. A node omits them while they are zero. */
+const COMPOUND = /^(db\d+|cmdstat_.*|errorstat_.*)$/;
+
+export function statisticsOf(proxy: Proxy) {
+  const clients = [...proxy.clients.values()];
+  return {
+    connected_clients: clients.length,
+    blocked_clients: clients.filter(({ unblock }) => unblock !== null).length,
+    tracking_clients: clients.filter(({ tracking }) => tracking !== null).length,
+    total_connections_received: proxy.connectionCount,
+    total_commands_processed: proxy.commandCount,
+    rejected_connections: proxy.rejectedCount,
+    proxy_links: proxy.links.open.size,
+    proxy_redirects: proxy.forwarder.redirects,
+    proxy_retries: proxy.forwarder.retries,
+    proxy_unknown_outcomes: proxy.forwarder.unknownOutcomes,
+    proxy_memory_rss: proxy.host.process.rssBytes(),
+  };
+}
+
+/** Returns the totals of all workers. */
+export function* collectStatistics(client: ProxyClient): Task<Statistics> {
+  const answers = yield* askWorkers(client, { kind: 'statistics' });
+  const [totals, ...others] = answers.filter((text) => text !== '').map((text) => JSON.parse(text) as Statistics);
+  for (const other of others) for (const name of Object.keys(totals) as (keyof Statistics)[]) totals[name] += other[name];
+  return totals;
+}
+
+export function processFields({ host, settings, nowMs, startedAt }: Proxy): Fields {
+  const seconds = Math.floor((nowMs - startedAt) / 1000);
+  return {
+    process_id: host.process.pid,
+    tcp_port: settings.port || settings['tls-port'],
+    uptime_in_seconds: seconds,
+    uptime_in_days: Math.floor(seconds / 86_400),
+    config_file: host.process.configFile,
+  };
+}
+
+export function formatSections(sections: Iterable<readonly [string, Fields]>): string {
+  const lines = (fields: Fields): string[] => Object.entries(fields).map(([name, value]) => `${name}:${value}\r\n`);
+  return [...sections].map(([title, fields]) => `# ${title}\r\n${lines(fields).join('')}`).join('\r\n');
+}
+
+export function* info(client: ProxyClient, command: readonly string[]): Task {
+  const { proxy } = client;
+  // Clients send INFO when they connect, so it must not wait for a shard that is failing over.
+  const nodes = proxy.map.primaries.filter((node) => node.isUsable && node.isReachable);
+  const requests = nodes.map((node) => ({ command, node }));
+  const replies = (yield* callAll(client, requests)).filter(({ failure }) => failure === null).map(replyOf);
+  if (replies.length === 0) replies.push(yield* send(client, { command, isRepeatable: true }));
+  if (replies.every(isError)) return replies[0];
+  const sections = mergeSections(replies.filter((reply) => !isError(reply)).map((reply) => textOf(decode(reply))));
+  const statistics = yield* collectStatistics(client);
+  const modes = { redis_mode: 'standalone', server_mode: 'standalone', cluster_enabled: 0 };
+  const own: Fields = { ...processFields(proxy), ...statistics, ...modes, maxclients: proxy.settings.maxclients };
+  for (const fields of sections.values())
+    for (const name of Object.keys(fields)) if (Object.hasOwn(own, name)) fields[name] = own[name];
+  if (sections.has('Replication')) sections.set('Replication', { role: 'master', connected_slaves: 0 });
+  if (command.length === 1 || command.slice(1).some((name) => /^(proxy|default|all|everything)$/i.test(name)))
+    sections.set('Proxy', {
+      proxy_version: SEXTET_VERSION,
+      proxy_threads: proxy.workers.count,
+      proxy_primaries: proxy.map.primaries.length,
+      proxy_reachable_primaries: nodes.length,
+      ...Object.fromEntries(Object.entries(statistics).filter(([name]) => name.startsWith('proxy_'))),
+    });
+  return verbatim(client.resp, formatSections(sections));
+}
+
+function mergeSections(texts: readonly string[]): Map<string, Fields> {
+  const sections = new Map<string, Fields>();
+  for (const [index, text] of texts.entries()) {
+    let fields: Fields = {};
+    for (const line of text.split('\r\n')) {
+      if (line.startsWith('# ')) sections.set(line.slice(2), (fields = sections.get(line.slice(2)) ?? {}));
+      const [, name, value] = /^([^#:]+):(.*)$/.exec(line) ?? [];
+      if (name === undefined) continue;
+      const earlier = Object.hasOwn(fields, name) ? String(fields[name]) : null;
+      if (COMPOUND.test(name)) fields[name] = earlier === null ? value : addCompound(earlier, value);
+      // INFO modules repeats the name `module`, so later lines become part of the first one's value.
+      else if (index === 0) fields[name] = earlier === null ? value : `${earlier}\r\n${line}`;
+      else if (SUMMED.test(name)) fields[name] = Number((Number(earlier) + Number(value)).toFixed(6));
+    }
+  }
+  const memory = sections.get('Memory') ?? {};
+  for (const name of Object.keys(memory))
+    if (SUMMED.test(name) && `${name}_human` in memory) memory[`${name}_human`] = humanBytes(Number(memory[name]));
+  return sections;
+}
+
+function addCompound(first: string, second: string): string {
+  const parse = (text: string): Map<string, number> =>
+    new Map(text.split(',').map((pair) => [pair.split('=')[0], Number(pair.split('=')[1])]));
+  const [a, b] = [parse(first), parse(second)];
+  const total = (name: string): number => (a.get(name) ?? 0) + (b.get(name) ?? 0);
+  const valueFor = (name: string): string | number => {
+    if (name === 'usec_per_call') return (total('usec') / (total('calls') || 1)).toFixed(2);
+    if (name !== 'avg_ttl') return total(name);
+    const weighted = [a, b].map((db) => (db.get('avg_ttl') ?? 0) * (db.get('expires') ?? 0));
+    return Math.round((weighted[0] + weighted[1]) / (total('expires') || 1));
+  };
+  return [...a.keys()].map((name) => `${name}=${valueFor(name)}`).join(',');
+}
+
+export function humanBytes(bytes: number): string {
+  const power = Math.min(4, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
+  return power === 0 ? `${bytes}B` : `${(bytes / 1024 ** power).toFixed(2)}${'BKMGT'[power]}`;
+}
+
+export const role: Handler = () => array([bulk('master'), integer(0), array([])]);

@@ -1,0 +1,214 @@
+/**
+ * Client-side caching. A tracking client uses private links, on which the nodes track its keys themselves. A RESP2 link
+ * cannot receive invalidations, so it redirects them to a RESP3 link to the same node.
+ *
+ * A node forgets the tracked keys when a link closes. The client is then told to drop its whole cache, and also when
+ * the slots change.
+ */
+import type { BackendNode } from '../backend/cluster-map.js';
+import type { Link } from '../backend/link.js';
+import type { ProxyClient } from '../clients/client.js';
+import { askWorkers, callAll, type Handler, replyOf, type Task } from '../clients/task.js';
+import { bulk, bulks, decode, elementsOf, error, integer, isError, lineOf, map, nil, OK, push } from '../frames.js';
+import { NOT_AN_INTEGER, SYNTAX_ERROR, textOf } from '../frames.js';
+import type { CommandSpec } from '../routing/catalog.js';
+
+const CHANNEL = '__redis__:invalidate';
+const MODES = ['bcast', 'optin', 'optout', 'noloop'] as const;
+const ALL_KEYS = nil(3);
+
+type TrackingOptions = Record<(typeof MODES)[number], boolean> & { redirect: number; prefixes: string[] };
+
+export class Tracking {
+  /** True after CLIENT CACHING, until the next command or the end of the next transaction. */
+  hasCachingFlag = false;
+  skipsCurrentRequest = false;
+  /** False until CLIENT TRACKING has succeeded. */
+  isStarted = false;
+  private readonly redirectLinks = new Set<Link>();
+  private checksum: number;
+
+  constructor(
+    private readonly client: ProxyClient,
+    readonly options: TrackingOptions,
+  ) {
+    this.checksum = client.proxy.map.checksum;
+    client.proxy.listeners.add(client);
+  }
+
+  /** Returns true if the keys of the request must not be tracked. */
+  beginRequest({ name }: CommandSpec): boolean {
+    const { optin, optout } = this.options;
+    if (name.startsWith('client') || name === 'multi') return (this.skipsCurrentRequest = false);
+    this.skipsCurrentRequest = this.hasCachingFlag ? optout : optin;
+    this.hasCachingFlag = false;
+    return this.skipsCurrentRequest;
+  }
+
+  connect(node: BackendNode): Link {
+    const { proxy, login, resp } = this.client;
+    const { bcast, optin, optout, noloop, prefixes } = this.options;
+    // OPTIN is expressed as OPTOUT, because CLIENT CACHING YES cannot be combined with ASKING.
+    const modes = Object.entries({ bcast, optout: optin || optout, noloop }).flatMap(([mode, isOn]) => (isOn ? mode : []));
+    const command = ['CLIENT', 'TRACKING', 'ON', ...modes, ...prefixes.flatMap((prefix) => ['PREFIX', prefix])];
+    const pair: Link[] = [];
+    let isTracking = false;
+    const onClose = (closed: Link): void => {
+      this.redirectLinks.delete(closed);
+      if (isTracking) this.invalidate(ALL_KEYS);
+      isTracking = false;
+      for (const other of pair) other.close('the link for invalidations was closed');
+    };
+    const owner = { onClose, onPush: (_link: Link, frame: Buffer) => this.onPush(frame) };
+    const link = proxy.links.connect(node, login, resp, owner);
+    const onEnabled = (reply: Buffer): void => {
+      if (isError(reply)) return link.reject(reply);
+      isTracking = true;
+      if (bcast) this.invalidate(ALL_KEYS); // changes on this node went unreported until now
+    };
+    if (resp === 3) link.prepare(command, onEnabled);
+    else {
+      const target = proxy.links.connect(node, login, 3, owner);
+      const release = link.hold();
+      pair.push(link, target);
+      this.redirectLinks.add(target);
+      target.prepare(['CLIENT', 'ID'], (id) => {
+        if (isError(id)) return link.reject(id);
+        link.prepare([...command, 'REDIRECT', lineOf(id)], onEnabled);
+        release();
+      });
+    }
+    return link;
+  }
+
+  /** Called periodically. */
+  renew(): void {
+    const { proxy, privateLinks } = this.client;
+    if (this.checksum !== proxy.map.checksum) this.invalidate(ALL_KEYS);
+    this.checksum = proxy.map.checksum;
+    if (this.options.bcast) for (const node of proxy.map.primaries) if (node.isUsable) privateLinks.to(node);
+  }
+
+  /** Called after the private links were replaced. */
+  restart(): void {
+    this.close();
+    this.invalidateAll();
+  }
+
+  invalidateAll(): void {
+    this.invalidate(ALL_KEYS);
+  }
+
+  close(): void {
+    for (const link of this.redirectLinks) {
+      link.owner = {};
+      link.close('tracking has ended');
+    }
+    this.redirectLinks.clear();
+  }
+
+  private onPush(frame: Buffer): boolean {
+    const [type, keys] = elementsOf(frame);
+    if (textOf(decode(type)) === 'invalidate') this.invalidate(keys.toString('latin1'));
+    return false;
+  }
+
+  private invalidate(keys: string): void {
+    const { proxy, id } = this.client;
+    const target = this.options.redirect || id;
+    if (!this.isStarted) return;
+    const isLocal = (target - 1) % proxy.workers.count === proxy.workers.index;
+    if (!isLocal) proxy.workers.askOthers({ kind: 'invalidate', id: target, keys }, () => {});
+    else if (proxy.clients.has(target)) deliverInvalidation(proxy.clients.get(target), keys);
+    else if (this.client.resp === 3) this.client.push(push(3, [bulk('tracking-redir-broken'), integer(target)]));
+  }
+}
+
+export function deliverInvalidation(client: ProxyClient | undefined, keys: string): void {
+  if (client?.resp === 3) client.push(push(3, [bulk('invalidate'), keys]));
+  else if (client?.subscriptions?.isActive === true)
+    client.push(push(2, [bulk('message'), bulk(CHANNEL), keys === ALL_KEYS ? nil(2) : keys]));
+}
+
+export function* clientTracking(client: ProxyClient, [, , state = '', ...args]: readonly string[]): Task {
+  const options = parseOptions(args);
+  if (typeof options === 'string') return options;
+  if (!/^(on|off)$/i.test(state)) return SYNTAX_ERROR;
+  const earlier = client.tracking;
+  if (state.length === 3) {
+    if (earlier !== null) replaceTracking(client, null);
+    return OK;
+  }
+  const conflict = findConflict(options, earlier?.options ?? options);
+  if (conflict !== null) return error(`ERR ${conflict}`);
+  if (options.redirect !== 0) {
+    const found = yield* askWorkers(client, { kind: 'list-clients', filter: { ids: [options.redirect] } });
+    if (found.join('') === '') return error('ERR The client ID you want redirect to does not exist');
+  }
+  options.prefixes = [...new Set([...(earlier?.options.prefixes ?? []), ...options.prefixes])];
+  const tracking = new Tracking(client, options);
+  replaceTracking(client, tracking);
+  // The handshake of a link enables tracking. If the node refuses it, the link closes with the node's error.
+  const slots = client.proxy.map.primaries.map((node) => node.firstSlot).filter((slot) => slot >= 0);
+  const requests = (options.bcast ? slots : [-1]).map((slot) => ({ command: ['PING'], slot, isRepeatable: true }));
+  const failed = (yield* callAll(client, requests)).find((call) => call.link?.state !== 'ready' || call.failure !== null);
+  tracking.isStarted = true;
+  if (failed !== undefined) replaceTracking(client, earlier);
+  if (earlier !== null) client.tracking?.invalidateAll();
+  return failed === undefined ? OK : replyOf(failed);
+}
+
+function replaceTracking(client: ProxyClient, tracking: Tracking | null): void {
+  client.tracking?.close();
+  client.privateLinks.close();
+  client.tracking = tracking;
+  client.links = client.privateLinks;
+}
+
+function parseOptions(args: readonly string[]): TrackingOptions | string {
+  const options: TrackingOptions = { bcast: false, optin: false, optout: false, noloop: false, redirect: 0, prefixes: [] };
+  for (let i = 0; i < args.length; i++) {
+    const word = args[i].toLowerCase();
+    const mode = MODES.find((name) => name === word);
+    if (mode !== undefined) options[mode] = true;
+    else if (word === 'prefix' && i + 1 < args.length) options.prefixes.push(args[++i]);
+    else if (word === 'redirect' && i + 1 < args.length) {
+      if (!/^\d+$/.test(args[++i])) return NOT_AN_INTEGER;
+      options.redirect = Number(args[i]);
+    } else return SYNTAX_ERROR;
+  }
+  return options;
+}
+
+function findConflict({ bcast, optin, optout, prefixes }: TrackingOptions, earlier: TrackingOptions): string | null {
+  const again = 'before disabling tracking for this client, and then re-enabling it with a different mode.';
+  if (!bcast && prefixes.length > 0) return 'PREFIX option requires BCAST mode to be enabled';
+  if (bcast !== earlier.bcast) return `You can't switch BCAST mode on/off ${again}`;
+  if (bcast && (optin || optout)) return 'OPTIN and OPTOUT are not compatible with BCAST';
+  if (optin && optout) return "You can't use both OPTIN and OPTOUT";
+  return (optin && earlier.optout) || (optout && earlier.optin) ? `You can't switch OPTIN/OPTOUT mode ${again}` : null;
+}
+
+export const clientCaching: Handler = ({ tracking }, [, , written = '']) => {
+  const value = written.toUpperCase();
+  const mode = value === 'YES' ? 'optin' : 'optout';
+  if (tracking === null)
+    return error(
+      'ERR CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or OPTOUT mode enabled',
+    );
+  if (value !== 'YES' && value !== 'NO') return SYNTAX_ERROR;
+  if (!tracking.options[mode])
+    return error(`ERR CLIENT CACHING ${value} is only valid when tracking is enabled in ${mode.toUpperCase()} mode.`);
+  tracking.hasCachingFlag = true;
+  return OK;
+};
+
+export const clientTrackingInfo: Handler = ({ tracking, resp }) => {
+  const flags: string[] = tracking === null ? ['off'] : ['on', ...MODES.filter((mode) => tracking.options[mode])];
+  if (tracking?.hasCachingFlag === true) flags.splice(2, 0, tracking.options.optin ? 'caching-yes' : 'caching-no');
+  return map(resp, {
+    flags: (resp === 3 ? '~' : '*') + bulks(flags).slice(1),
+    redirect: integer(tracking?.options.redirect ?? -1),
+    prefixes: bulks(tracking?.options.prefixes ?? []),
+  });
+};

@@ -1,0 +1,236 @@
+/**
+ * The cluster proxy: to its clients, one standalone server. Like a node, it does all I/O through a Host.
+ *
+ *   client ─▶ input ─▶ dispatch ─▶ route ─┬─▶ forwarder ───────────▶ link ─▶ node      one slot
+ *                                         └─▶ task (commands/) ─▶ … links ─▶ nodes     everything else
+ *   client ◀─ output ◀─ pipeline (restores the order) ◀───────────── link ◀─ node
+ *
+ * All sockets are written once, at the end of an event-loop iteration. The requests of many clients therefore reach a
+ * node in one write.
+ */
+import type { Host, Timer } from '../base/host.js';
+import { RequestParser } from '../resp/reader.js';
+import { ClusterMap } from './backend/cluster-map.js';
+import { Discovery } from './backend/discovery.js';
+import type { Login } from './backend/link.js';
+import { Links } from './backend/links.js';
+import type { Call } from './clients/call.js';
+import { type ClientSocket, ProxyClient } from './clients/client.js';
+import { Forwarder } from './clients/forwarder.js';
+import { describeClient, selectClients } from './commands/client-list.js';
+import { statisticsOf } from './commands/info.js';
+import { ScriptCache } from './commands/scripts.js';
+import { findHandler, OWN_COMMANDS } from './commands/table.js';
+import { deliverInvalidation } from './commands/tracking.js';
+import { bytesOf, decode, error } from './frames.js';
+import { Catalog } from './routing/catalog.js';
+import type { Address } from './routing/topology.js';
+import { applySetting, type Settings } from './settings.js';
+import { SINGLE_WORKER, type WorkerMessage, type Workers } from './workers.js';
+
+const TICK_MS = 100;
+const READ_BUFFER_BYTES = 64 * 1024;
+const REQUEST_LIMITS = { protoMaxBulkLen: 512 * 1024 * 1024 };
+
+export interface ProxyOptions {
+  readonly settings: Settings;
+  readonly entryPoints: readonly Address[];
+  readonly workers?: Workers;
+  /** Ends the proxy's process, for PROXY SHUTDOWN. Default: only stop the proxy. */
+  shutDown?(): void;
+  /** Called after PROXY CONFIG SET. */
+  onSettingsChange?(): void;
+}
+
+export class Proxy {
+  readonly settings: Settings;
+  readonly workers: Workers;
+  /** The buffer into which sockets read. See `received`. */
+  readonly shared = Buffer.allocUnsafeSlow(READ_BUFFER_BYTES);
+  readonly parser = new RequestParser(this.shared, REQUEST_LIMITS);
+  readonly catalog = new Catalog((name) => findHandler(name) !== null);
+  readonly map = new ClusterMap();
+  readonly discovery: Discovery;
+  readonly links: Links;
+  readonly forwarder = new Forwarder(this);
+  readonly scripts = new ScriptCache(this);
+  readonly clients = new Map<number, ProxyClient>();
+  /** The clients with subscriptions or tracking, whose links must follow the cluster. */
+  readonly listeners = new Set<ProxyClient>();
+  readonly freeCalls: Call[] = [];
+  /** The login of a client that has not sent AUTH. */
+  readonly defaultLogin: Login;
+  readonly readsFromReplicas: boolean;
+  readonly startedAt: number;
+  /** The monotonic time of the latest tick. */
+  nowMs: number;
+  commandCount = 0;
+  connectionCount = 0;
+  rejectedCount = 0;
+  private awake: ProxyClient[] = [];
+  private isFlushScheduled = false;
+  private timer: Timer | null = null;
+
+  constructor(
+    readonly host: Host,
+    readonly options: ProxyOptions,
+  ) {
+    const { settings, entryPoints, workers = SINGLE_WORKER } = options;
+    const login = { user: settings['auth-user'], password: settings.auth || (settings['auth-user'] ? '' : null) };
+    this.settings = settings;
+    this.workers = workers;
+    this.readsFromReplicas = settings['read-from-replicas'];
+    this.startedAt = this.nowMs = host.monotonicMs();
+    this.defaultLogin = settings['require-client-auth'] ? { user: '', password: null } : login;
+    this.links = new Links(host, settings, this.defaultLogin, () => this.scheduleFlush());
+    const onUpdate = (): void => this.links.closeFailed();
+    const isSecure = settings['tls-cluster'];
+    this.discovery = new Discovery(host, this.map, this.catalog, { entryPoints, login, isSecure, onUpdate });
+    this.catalog.learn(decode(bytesOf(OWN_COMMANDS)));
+  }
+
+  /** Reads the cluster's slots and commands. `done` receives null, or the reason why each entry point failed. */
+  start(done: (problems: string[] | null) => void): void {
+    this.discovery.start((problems) => {
+      if (problems === null) this.timer = this.host.every(TICK_MS, () => this.tick());
+      done(problems);
+    });
+  }
+
+  stop(): void {
+    this.timer?.cancel();
+    for (const client of [...this.clients.values()]) client.disconnect();
+    this.discovery.stop();
+    this.links.stop();
+  }
+
+  get requiresAuth(): boolean {
+    return this.settings['require-client-auth'] || this.discovery.requiresPassword;
+  }
+
+  /** The share of `maxclients` that this worker accepts. */
+  get maxClients(): number {
+    return Math.ceil(this.settings.maxclients / this.workers.count);
+  }
+
+  accept(socket: ClientSocket): ProxyClient | null {
+    if (this.clients.size >= this.maxClients) {
+      this.rejectedCount++;
+      socket.write(bytesOf(error('ERR max number of clients reached')));
+      socket.end();
+      return null;
+    }
+    const client = new ProxyClient(this, socket, this.connectionCount++ * this.workers.count + this.workers.index + 1);
+    this.clients.set(client.id, client);
+    return client;
+  }
+
+  /** Handles input that a socket has put into the first `length` bytes of `shared`. */
+  received(client: ProxyClient, length: number): void {
+    if (client.isClosing) return;
+    client.activeAt = this.nowMs;
+    try {
+      client.input.received(length);
+    } catch (thrown) {
+      this.parser.reset();
+      this.onException(client, thrown);
+    }
+    if (client.input.bytes > 0) client.wake();
+  }
+
+  ended(client: ProxyClient): void {
+    client.onPeerEnded();
+  }
+
+  gone(client: ProxyClient): void {
+    client.release();
+  }
+
+  remove(client: ProxyClient): void {
+    this.clients.delete(client.id);
+    this.listeners.delete(client);
+  }
+
+  /** A request can exceed the limits of JavaScript's strings and collections. That must only affect its client. */
+  onException(client: ProxyClient, thrown: unknown): void {
+    if (!(thrown instanceof RangeError) && (thrown as { code?: string }).code !== 'ERR_STRING_TOO_LONG') throw thrown;
+    client.disconnect(`a request or reply is too large to process (${(thrown as Error).message})`);
+  }
+
+  /** Applies a message in all workers, including this one. */
+  askAll(message: WorkerMessage, done: (answers: string[]) => void = () => {}): void {
+    const own = this.answer(message);
+    this.workers.askOthers(message, (answers) => done([own, ...answers]));
+  }
+
+  answer(message: WorkerMessage): string {
+    switch (message.kind) {
+      case 'add-script':
+        this.scripts.add(message.sha, message.body, message.isFromEval);
+        return '';
+      case 'flush-scripts':
+        this.scripts.clear();
+        return '';
+      case 'set':
+        applySetting(this.settings, message.name, message.value);
+        this.options.onSettingsChange?.();
+        return '';
+      case 'statistics':
+        return JSON.stringify(statisticsOf(this));
+      case 'list-clients':
+        return selectClients(this, message.filter).map(describeClient).join('');
+      case 'kill-clients':
+        return String(selectClients(this, message.filter).map((client) => client.disconnect()).length);
+      case 'unblock': {
+        const unblock = this.clients.get(message.id)?.unblock ?? null;
+        unblock?.(message.withError);
+        return unblock === null ? '0' : '1';
+      }
+      case 'invalidate':
+        deliverInvalidation(this.clients.get(message.id), message.keys);
+        return '';
+    }
+  }
+
+  serviceLater(client: ProxyClient): void {
+    client.isAwake = true;
+    this.awake.push(client);
+    this.scheduleFlush();
+  }
+
+  private scheduleFlush(): void {
+    if (this.isFlushScheduled) return;
+    this.isFlushScheduled = true;
+    this.host.endOfIteration(this.flush);
+  }
+
+  private readonly flush = (): void => {
+    const clients = this.awake;
+    this.awake = [];
+    this.links.flush(); // first, so that the nodes work while the clients are written
+    for (const client of clients) {
+      client.isAwake = false;
+      try {
+        client.service();
+      } catch (thrown) {
+        this.onException(client, thrown);
+      }
+    }
+    this.links.flush();
+    this.isFlushScheduled = false;
+    if (this.awake.length > 0) this.scheduleFlush();
+  };
+
+  private tick(): void {
+    const previousSecond = Math.floor(this.nowMs / 1000);
+    this.nowMs = this.host.monotonicMs();
+    this.links.tick(TICK_MS);
+    for (const client of this.listeners) {
+      client.subscriptions?.renew();
+      client.tracking?.renew();
+    }
+    if (Math.floor(this.nowMs / 1000) === previousSecond) return;
+    // Requests avoid an unreachable node if they can, so only this handshake shows that the node is back.
+    for (const node of this.map.nodes) if (node.isUsable && !node.isReachable) this.links.forAuth.to(node);
+  }
+}

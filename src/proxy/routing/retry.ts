@@ -1,0 +1,99 @@
+/**
+ * Decides whether a request may be sent again. Two rules apply:
+ *
+ * 1. A request is repeated only if it is known not to have run, or if it changes nothing.
+ * 2. A request is never repeated after a later request of the same client has used one of its keys.
+ */
+
+/** Why a request has no result. */
+export type Failure =
+  | { readonly kind: 'moved' | 'ask'; readonly slot: number; readonly address: string }
+  /** The node replied with a temporary error and did not run the request. */
+  | { readonly kind: 'refused'; readonly reason: string }
+  /** No byte of the request was written. */
+  | { readonly kind: 'unsent'; readonly reason: string }
+  /** The link closed after the request was written. */
+  | { readonly kind: 'lost'; readonly reason: string };
+
+export type RetryVerdict =
+  | { readonly retry: true; readonly delayMs: number }
+  | { readonly retry: false; readonly why: 'outcome-unknown' | 'timeout' | 'overtaken' };
+
+export interface Attempt {
+  readonly isRepeatable: boolean;
+  /** The number of earlier failures. */
+  readonly failures: number;
+  readonly timeLeftMs: number;
+}
+
+const MAX_DELAY_MS = 100;
+/** A slot migration can cause MOVED and then ASK. More redirects in a row mean that the nodes disagree. */
+const IMMEDIATE_REDIRECTS = 3;
+
+/** Whole messages are matched, because a script that has already written can return an error with the same code. */
+const TEMPORARY_ERRORS = [
+  /^TRYAGAIN Multiple keys request during rehashing of slot$/,
+  /^CLUSTERDOWN (The cluster is down( and only accepts read commands)?|Hash slot not served)$/,
+  /^LOADING \w+ is loading the dataset in memory$/,
+  /^MASTERDOWN Link with MASTER is down and [\w-]+ is set to 'no'\.$/,
+  /^UNBLOCKED force unblock from blocking operation, instance state changed/,
+];
+const READ_ONLY_REPLICA = "READONLY You can't write against a read only replica.";
+
+/** Returns the failure that an error reply stands for, or null if the error is the request's result. */
+export function failureOf(text: string, isScript: boolean): Failure | null {
+  const [, code, slot, address] = /^(MOVED|ASK) (\d{1,5}) (\S*:\d+)$/.exec(text) ?? [];
+  if (code !== undefined) return { kind: code === 'ASK' ? 'ask' : 'moved', slot: Number(slot), address };
+  const isTemporary = TEMPORARY_ERRORS.some((pattern) => pattern.test(text));
+  return isTemporary || (text === READ_ONLY_REPLICA && !isScript) ? { kind: 'refused', reason: text } : null;
+}
+
+export function decideRetry(failure: Failure, { isRepeatable, failures, timeLeftMs }: Attempt): RetryVerdict {
+  if (failure.kind === 'lost' && !isRepeatable) return { retry: false, why: 'outcome-unknown' };
+  if (timeLeftMs <= 0) return { retry: false, why: 'timeout' };
+  if ('slot' in failure && failures < IMMEDIATE_REDIRECTS) return { retry: true, delayMs: 0 };
+  return { retry: true, delayMs: Math.min(2 ** failures, MAX_DELAY_MS, timeLeftMs) };
+}
+
+/** Returns the error for a request that is not repeated. Only UNKNOWNOUTCOME means that it may have run. */
+export function describeFailure(why: (RetryVerdict & { retry: false })['why'], failure: Failure): string {
+  const cause = 'slot' in failure ? `slot ${failure.slot} was redirected to ${failure.address}` : failure.reason;
+  switch (why) {
+    case 'outcome-unknown':
+      return `UNKNOWNOUTCOME The command may or may not have been executed, and was not repeated: ${cause}`;
+    case 'timeout':
+      return `CLUSTERDOWN The command was not executed, because no node could serve it in time: ${cause}`;
+    case 'overtaken':
+      return `TRYAGAIN The command was not executed, because a later command has already used its key: ${cause}`;
+  }
+}
+
+/** A request in a client's pipeline. */
+export interface PipelineEntry {
+  readonly slot: number;
+  /** Null if the request may use any key of its slot. */
+  readonly keys: readonly string[] | null;
+  readonly isWrite: boolean;
+  /** False if the request is waiting to be repeated. */
+  readonly mayHaveRun: boolean;
+}
+
+/** Returns the waiting requests that conflict with a later request that may have run. */
+export function findOvertaken<Entry extends PipelineEntry>(pipeline: readonly Entry[]): Entry[] {
+  const [used, written] = [new Set<string>(), new Set<string>()];
+  const overtaken: Entry[] = [];
+  for (const entry of [...pipeline].reverse()) {
+    const { slot, keys, isWrite } = entry;
+    const names = keys?.map((key) => `key ${key}`);
+    if (entry.mayHaveRun) {
+      for (const name of [`some of ${slot}`, ...(names ?? [`all of ${slot}`])]) {
+        used.add(name);
+        if (isWrite) written.add(name);
+      }
+    } else {
+      const conflicts = names === undefined ? [`some of ${slot}`] : [`all of ${slot}`, ...names];
+      if (conflicts.some((name) => (isWrite ? used : written).has(name))) overtaken.push(entry);
+    }
+  }
+  return overtaken;
+}
