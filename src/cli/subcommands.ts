@@ -9,6 +9,7 @@ import { completionCommand } from './completion.js';
 import { doctorCommand } from './doctor.js';
 import { downCommand } from './down.js';
 import { labCommand } from './lab/lab.js';
+import { proxyCommand } from './proxy/proxy.js';
 import { checkRdbCommand } from './rdb/check-rdb.js';
 import { rdbCommand } from './rdb/rdb.js';
 import { simCommand } from './sim.js';
@@ -28,6 +29,7 @@ export const SUBCOMMANDS: readonly Subcommand[] = [
   rebalanceCommand,
   failoverCommand,
   doctorCommand,
+  proxyCommand,
   simCommand,
   labCommand,
   checkRdbCommand,

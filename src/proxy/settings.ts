@@ -29,7 +29,7 @@ const int = (argument: string, min: number, max: number): Kind<number> => ({
   parse: (value) => (/^\d+$/.test(value) && Number(value) >= min && Number(value) <= max ? Number(value) : undefined),
 });
 const oneOf = <Word extends string>(...words: Word[]): Kind<Word> => ({
-  argument: words.join('|'),
+  argument: 'value',
   expected: `one of ${words.join(', ')}`,
   parse: (value) => words.find((word) => word === value.toLowerCase()),
 });
@@ -74,7 +74,7 @@ export const SETTINGS = {
   'daemonize':                    fixed(flag, false, 'run in the background'),
   'pidfile':                      fixed(FILE, '', 'write the process ID to this file'),
   'logfile':                      fixed(FILE, '', 'log to this file instead of standard output'),
-  'log-level':                    mutable(LOG_LEVEL, 'info', 'lowest level to log'),
+  'log-level':                    mutable(LOG_LEVEL, 'info', 'debug, info, success, warning or error'),
   'disable-colors':               fixed(flag, false, 'log without colors, which is also the default'),
   'dump-queries':                 mutable(flag, false, 'log the arguments of each request at debug level'),
   'dump-buffer':                  mutable(flag, false, 'log the bytes of each request at debug level'),
@@ -84,7 +84,7 @@ export const SETTINGS = {
   'require-client-auth':          fixed(flag, false, 'make clients authenticate with their own credentials'),
   'enable-cross-slot':            mutable(flag, false, 'split MGET, MSET, DEL and similar commands by slot'),
   'read-from-replicas':           fixed(flag, false, 'send read-only commands to replicas'),
-  'disable-multiplexing':         fixed(oneOf('auto', 'always'), 'auto', 'when a client gets its own links'),
+  'disable-multiplexing':         fixed(oneOf('auto', 'always'), 'auto', 'always: never share links; or auto'),
   'connections-pool-size':        mutable(int('n', 0, 50), 10, 'spare private links per node'),
   'connections-pool-min-size':    mutable(int('n', 0, 50), 10, 'refill the spare links below this number'),
   'connections-pool-spawn-every': mutable(MS, 50, 'interval between refills'),
@@ -98,7 +98,7 @@ export const SETTINGS = {
   'tls-cert-file':                fixed(FILE, '', 'certificate of the proxy'),
   'tls-key-file':                 fixed(FILE, '', 'private key of the certificate'),
   'tls-ca-cert-file':             fixed(FILE, '', 'CA that signed the certificates of nodes and clients'),
-  'tls-auth-clients':             fixed(oneOf('yes', 'no', 'optional'), 'yes', 'require client certificates'),
+  'tls-auth-clients':             fixed(oneOf('yes', 'no', 'optional'), 'yes', 'require client certificates: yes, no or optional'),
 };
 
 export type SettingName = keyof typeof SETTINGS;

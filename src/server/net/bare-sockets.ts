@@ -29,6 +29,7 @@ interface Handle {
   onconnection?: (error: number, accepted: Handle) => void;
   useUserBuffer(buffer: Buffer): void;
   readStart(): number;
+  readStop(): number;
   /**
    * Writes as many bytes as the OS accepts. libuv queues the rest and completes `request` later. Returns 0 or an error
    * number.
@@ -161,6 +162,12 @@ class BareConnection extends ClientConnection {
     this.stream = new Socket({ handle, readable: false, allowHalfOpen: true } as SocketConstructorOpts);
     handle.onread = onread;
     return this.stream.on('error', () => {}).on('close', () => this.gone());
+  }
+
+  setReading(isReading: boolean): void {
+    if (this.isClosed || this.hasPeerEnded) return;
+    if (isReading) this.handle.readStart();
+    else this.handle.readStop();
   }
 
   enableNagle(): void {

@@ -48,6 +48,8 @@ export abstract class ClientConnection implements Connection, TrackedConnection 
   abstract queuedBytes(): number;
   abstract end(): void;
   abstract close(): void;
+  /** Stops or resumes reading, to apply backpressure to the client. */
+  abstract setReading(isReading: boolean): void;
   abstract setKeepAlive(isOn: boolean, delayMs?: number, everyMs?: number, probes?: number): void;
   protected abstract remoteAddress(): SocketAddress;
   protected abstract localAddress(): SocketAddress;

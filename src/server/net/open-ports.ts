@@ -9,13 +9,11 @@ import type { LogLevel } from '../../base/host.js';
 import type { Membership } from '../../node/cluster/membership.js';
 import { busPortOf } from '../../node/config/announced.js';
 import type { Config } from '../../node/config/config.js';
-import type { BaseClient } from '../../node/connections/base-client.js';
-import type { RespServer } from '../../node/connections/resp-server.js';
 import { Arrivals } from './arrivals.js';
 import { acceptBare } from './bare-sockets.js';
 import { busConnectionHandler, createBusServer } from './bus-links.js';
 import { ClientPorts } from './client-ports.js';
-import type { ListenerContext } from './connection.js';
+import type { ConnectionHandlers, ListenerContext } from './connection.js';
 import { KeepAlive } from './keep-alive.js';
 import { listenOn, listenOnPath } from './listeners.js';
 import { type Tls, TlsAcceptor } from '../tls/tls.js';
@@ -40,8 +38,15 @@ export interface ListenerDeps {
   opened(listener: Server): void;
 }
 
+/** The part of a server that accepts clients. A node, a sentinel and the proxy all provide it. */
+export interface ClientAcceptor<Client> extends Omit<ConnectionHandlers<Client>, 'shared'> {
+  readonly config: Config;
+  readonly requestHandler: { readonly readBuffer: Buffer };
+  readonly clients: { allowsHandshake(inProgress: number): boolean };
+}
+
 /** Opens the client listeners. On failure, logs the reason and returns false. */
-export async function openClientPorts(node: RespServer<BaseClient, unknown>, deps: ListenerDeps): Promise<boolean> {
+export async function openClientPorts<Client>(node: ClientAcceptor<Client>, deps: ListenerDeps): Promise<boolean> {
   const { config } = node;
   const note = (text: string): void => deps.note(text);
   const handlers = {

@@ -78,6 +78,11 @@ class SocketConnection extends ClientConnection {
     this.socket.destroy();
   }
 
+  setReading(isReading: boolean): void {
+    if (isReading) this.socket.resume();
+    else this.socket.pause();
+  }
+
   enableNagle(): void {
     this.socket.setNoDelay(false);
   }

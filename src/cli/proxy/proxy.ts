@@ -1,0 +1,72 @@
+/** `sextet proxy`: its options are derived from the proxy's table of settings. */
+import { resolve } from 'node:path';
+import { byteString } from '../../base/text.js';
+import { applySetting, defaultSettings, SETTINGS, type SettingName, type Settings } from '../../proxy/settings.js';
+import { loadConfigFile, type ProxyConfig, parseEntryPoint } from '../../server/proxy/config-file.js';
+import { inheritedLaunch, runProxy } from '../../server/proxy/main.js';
+import { UserError } from '../../tools/user-error.js';
+import { catchStopSignals } from '../cluster/stop-request.js';
+import { type OptionSpec, type ParsedOptions, type Subcommand, stringOption, UsageError } from '../subcommand.js';
+
+const NAMES = Object.keys(SETTINGS) as SettingName[];
+const SHORT_FLAGS: Partial<Record<SettingName, string>> = { port: '-p, ', auth: '-a, ' };
+
+/** The option's value is the setting as it was written, or null if the option is absent. */
+function optionFor(name: SettingName): OptionSpec<string | null> {
+  const { argument, description, initial } = SETTINGS[name];
+  return {
+    flags: `${SHORT_FLAGS[name] ?? ''}--${name}${argument === '' ? '' : ` <${argument}>`}`,
+    description,
+    ...(initial ? { defaultText: String(initial) } : {}),
+    ...(name === 'auth' ? { env: 'SEXTET_PROXY_AUTH' } : {}),
+    parse(values) {
+      const text = name === 'bind' ? values.join(' ') : values.at(-1);
+      if (text === undefined || values.length === 0) return null;
+      const problem = applySetting(defaultSettings(), name, text);
+      if (problem !== null) throw new UsageError(`--${problem}, got "${text}"`);
+      return byteString(text);
+    },
+  };
+}
+
+const OPTIONS = {
+  config: stringOption('-c, --config <file>', 'configuration file; - reads standard input'),
+  ...(Object.fromEntries(NAMES.map((name) => [name, optionFor(name)])) as Record<SettingName, OptionSpec<string | null>>),
+};
+
+export const proxyCommand: Subcommand<typeof OPTIONS> = {
+  name: 'proxy',
+  args: '[HOST:PORT...]',
+  summary: 'serve a cluster on one port, for clients without cluster support',
+  description: 'Make a Redis, Valkey or sextet cluster look like one standalone server. HOST:PORT is any of its nodes.',
+  options: OPTIONS,
+  examples: ['proxy 127.0.0.1:7000', 'proxy --port 6379 --enable-cross-slot 127.0.0.1:7000', 'proxy -c proxy.conf'],
+  async run(options) {
+    const exit = await runProxy(inheritedLaunch() ?? configOf(options), catchStopSignals().signal);
+    if (typeof exit === 'string') throw new UserError(exit);
+    return exit;
+  },
+};
+
+/** Options take precedence over the file, and the entry points of the command line are tried first. */
+export function configOf(options: ParsedOptions<typeof OPTIONS>): ProxyConfig {
+  const entryPoints = options.args.map((text) => {
+    const address = parseEntryPoint(byteString(text));
+    if (address === null) throw new UsageError(`"${text}" is not HOST:PORT or the path of a Unix socket`);
+    return address;
+  });
+  const file = options.config === null || options.config === '-' ? '' : byteString(resolve(options.config));
+  const config = { settings: defaultSettings(), entryPoints, file };
+  const problem = options.config === null ? null : loadConfigFile(config, options.config);
+  if (problem !== null) throw new UserError(problem);
+  for (const name of NAMES) if (options[name] !== null) applySetting(config.settings, name, options[name]);
+  if (entryPoints.length === 0) throw new UsageError('name at least one node of the cluster as HOST:PORT');
+  checkListeners(config.settings);
+  return config;
+}
+
+function checkListeners({ port, unixsocket, threads, 'tls-port': tlsPort }: Settings): void {
+  if (port !== 0 || tlsPort !== 0) return;
+  if (unixsocket === '') throw new UsageError('--port 0 needs --tls-port or --unixsocket');
+  if (threads > 1) throw new UsageError('--threads needs a TCP port, because one worker serves the Unix socket');
+}

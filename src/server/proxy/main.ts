@@ -1,0 +1,143 @@
+/**
+ * Runs `sextet proxy` in this process, in the background (`daemonize`) or in several workers (`threads`).
+ *
+ * A child process runs the same command line, but takes its configuration from an environment variable, because a file
+ * that was read from standard input cannot be read again.
+ */
+import { spawn } from 'node:child_process';
+import { rmSync, writeFileSync } from 'node:fs';
+import type { Server } from 'node:net';
+import { decodeText } from '../../base/text.js';
+import { SEXTET_VERSION } from '../../base/version.js';
+import { LOG_LEVELS } from '../../proxy/commands/proxy-command.js';
+import { Proxy } from '../../proxy/proxy.js';
+import type { Settings } from '../../proxy/settings.js';
+import { SINGLE_WORKER } from '../../proxy/workers.js';
+import { asFileError } from '../file-error.js';
+import { Log } from '../logger.js';
+import { fitOpenFiles } from '../net/open-files.js';
+import { Tls } from '../tls/tls.js';
+import type { ProxyConfig } from './config-file.js';
+import { ProxyHost } from './host.js';
+import { openProxyPorts, serverConfigOf } from './listeners.js';
+import { joinWorkers, type Supervised, sendToParent, superviseWorkers } from './workers.js';
+
+const CHILD_VARIABLE = 'SEXTET_PROXY_CHILD';
+
+export interface ProxyLaunch extends ProxyConfig {
+  /** The index of this worker, if the process is one. */
+  readonly worker?: number;
+}
+
+/** An exit code, or the reason why the proxy could not start. */
+export type ProxyExit = number | string;
+
+/** Returns the configuration that the parent process has passed, or null if this is not a child of the proxy. */
+export function inheritedLaunch(): ProxyLaunch | null {
+  const text = process.env[CHILD_VARIABLE];
+  return text === undefined || process.send === undefined ? null : (JSON.parse(text) as ProxyLaunch);
+}
+
+export async function runProxy(launch: ProxyLaunch, stopRequest: AbortSignal): Promise<ProxyExit> {
+  const { settings, worker } = launch;
+  if (settings.daemonize) return startInBackground({ ...launch, settings: { ...settings, daemonize: false } });
+  const level = LOG_LEVELS[settings['log-level']];
+  const log = new Log({ path: decodeText(settings.logfile), level, format: 'text', role: () => 'P' });
+  const isSupervisor = settings.threads > 1 && worker === undefined;
+  const running = isSupervisor ? superviseWorkers(workerEnvironments(launch)) : serve(launch, log);
+  stopRequest.addEventListener('abort', running.stop);
+  const problem = (await running.started) ?? (worker === undefined ? writePidFile(settings) : null);
+  const isChild = inheritedLaunch() !== null;
+  if (isChild) sendToParent({ type: 'started', problem });
+  if (problem !== null && worker === undefined) running.stop();
+  if (problem === null && worker === undefined)
+    log.log('notice', `sextet proxy ${SEXTET_VERSION} is ready to accept connections on ${describePorts(settings)}`);
+  const code = await running.ended;
+  // Node's cluster module would otherwise keep a worker alive.
+  if (worker !== undefined) process.exit(code);
+  if (problem !== null) return stopRequest.aborted ? 0 : problem;
+  if (settings.pidfile !== '') rmSync(decodeText(settings.pidfile), { force: true });
+  log.log(code === 0 ? 'notice' : 'warning', code === 0 ? 'The proxy has stopped' : 'A worker has failed. Exiting.');
+  return code;
+}
+
+function workerEnvironments(launch: ProxyLaunch): NodeJS.ProcessEnv[] {
+  return Array.from({ length: launch.settings.threads }, (_, worker) => {
+    // A worker replaces the socket's file when it starts to listen, so only one of them can.
+    const settings = worker === 0 ? launch.settings : { ...launch.settings, unixsocket: '' };
+    return { [CHILD_VARIABLE]: JSON.stringify({ ...launch, settings, worker }) };
+  });
+}
+
+function serve({ settings, entryPoints, file, worker }: ProxyLaunch, log: Log): Supervised {
+  const host = new ProxyHost(log, file);
+  const listeners: Server[] = [];
+  let stop = (): void => {};
+  const ended = new Promise<number>((done) => {
+    stop = () => {
+      for (const listener of listeners.splice(0)) listener.close();
+      proxy.stop();
+      done(0);
+    };
+  });
+  const workers = worker === undefined ? SINGLE_WORKER : joinWorkers(worker, settings.threads, (it) => proxy.answer(it));
+  const onSettingsChange = (): void => log.setLevel(LOG_LEVELS[settings['log-level']]);
+  const proxy: Proxy = new Proxy(host, { settings, entryPoints, workers, shutDown: stop, onSettingsChange });
+  return { started: start(proxy, host, listeners), ended, stop };
+}
+
+async function start(proxy: Proxy, host: ProxyHost, listeners: Server[]): Promise<string | null> {
+  const { settings } = proxy;
+  const config = serverConfigOf(settings);
+  if (typeof config === 'string') return config;
+  let notes: string[] | null = [];
+  const note = (text: string): void => void (notes?.push(decodeText(text)) ?? host.log.log('verbose', text));
+  if (!fitOpenFiles(config, (level, text) => host.log.log(level, text))) return 'The limit on open files is too low';
+  settings.maxclients = config.maxclients;
+  const tls = new Tls(config, note);
+  host.tls = tls;
+  if (!tls.begin()) return `Cannot use TLS: ${notes[0]}`;
+  const isAnonymous = settings['tls-cluster'] && settings['tls-cert-file'] === '';
+  const tlsProblem = isAnonymous ? host.trustOnly(settings['tls-ca-cert-file']) : null;
+  if (tlsProblem !== null) return tlsProblem;
+  const problems = await new Promise<string[] | null>((done) => proxy.start(done));
+  if (problems !== null) return `Cannot read the cluster's configuration from ${decodeText(problems.join('; '))}`;
+  const opened = (listener: Server): void => void listeners.push(listener);
+  if (!(await openProxyPorts(proxy, config, { tls, needsSockets: false, note, opened })))
+    return `Cannot listen on ${decodeText(describePorts(settings))}. ${notes.join(' ')}`;
+  notes = null;
+  return null;
+}
+
+function describePorts({ port, unixsocket, 'tls-port': tlsPort }: Settings): string {
+  const places = [port !== 0 && `port ${port}`, tlsPort !== 0 && `TLS port ${tlsPort}`, unixsocket];
+  return places.filter(Boolean).join(' and ');
+}
+
+function writePidFile({ pidfile }: Settings): string | null {
+  try {
+    if (pidfile !== '') writeFileSync(decodeText(pidfile), `${process.pid}\n`);
+    return null;
+  } catch (error) {
+    return `Cannot write ${decodeText(pidfile)}: ${asFileError(error).message}`;
+  }
+}
+
+/** Starts a detached copy of this process, and waits until it listens, so that a failure is reported here. */
+function startInBackground(launch: ProxyLaunch): Promise<ProxyExit> {
+  const child = spawn(process.execPath, [...process.execArgv, ...process.argv.slice(1)], {
+    detached: true,
+    stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
+    windowsHide: true,
+    env: { ...process.env, [CHILD_VARIABLE]: JSON.stringify(launch) },
+  });
+  return new Promise((done) => {
+    child.on('error', (error) => done(`Cannot start the proxy in the background: ${error.message}`));
+    child.on('exit', () => done('The proxy exited during startup. Run it without --daemonize to see why.'));
+    child.once('message', ({ problem }: { problem: string | null }) => {
+      child.disconnect();
+      child.unref();
+      done(problem ?? 0);
+    });
+  });
+}
