@@ -42,7 +42,7 @@ export interface ProxyOptions {
   onSettingsChange?(): void;
 }
 
-export class Proxy {
+export class ClusterProxy {
   readonly settings: Settings;
   readonly workers: Workers;
   /** The buffer into which sockets read. See `received`. */

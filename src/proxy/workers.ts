@@ -26,7 +26,7 @@ export type WorkerMessage =
 export interface Workers {
   readonly index: number;
   readonly count: number;
-  /** Delivers a message to `Proxy.answer` of every other worker, and collects the answers. */
+  /** Delivers a message to `ClusterProxy.answer` of every other worker, and collects the answers. */
   askOthers(message: WorkerMessage, done: (answers: string[]) => void): void;
 }
 

@@ -34,12 +34,13 @@ export const LAYERS: ReadonlyMap<string, Layer> = new Map([
   ['commands',    layer(true,  true,  'base resp slots keyspace gossip persistence replication scripting')],
   ['acl',         layer(true,  false, 'base resp commands')],
   ['node',        layer(true,  false, ALL_BELOW_NODE)],
+  ['proxy',       layer(true,  false, 'base resp slots')],
   ['sim',         layer(true,  false, `${ALL_BELOW_NODE} node`)],
   ['lab',         layer(false, false, 'sim')], // only sim/playback and sim/lessons
-  ['server',      layer(false, false, `${ALL_BELOW_NODE} node`)],
+  ['server',      layer(false, false, `${ALL_BELOW_NODE} node proxy`)],
   ['tools',       layer(false, false, `${ALL_BELOW_NODE} node sim server`)],
-  ['embed',       layer(false, false, `${ALL_BELOW_NODE} node server tools`)],
-  ['cli',         layer(false, false, 'base tools sim server embed')],
+  ['embed',       layer(false, false, `${ALL_BELOW_NODE} node proxy server tools`)],
+  ['cli',         layer(false, false, 'base proxy tools sim server embed')],
 ]);
 
 /** Directories that may import only part of what their layer allows. */

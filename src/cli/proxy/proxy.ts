@@ -31,7 +31,10 @@ function optionFor(name: SettingName): OptionSpec<string | null> {
 
 const OPTIONS = {
   config: stringOption('-c, --config <file>', 'configuration file; - reads standard input'),
-  ...(Object.fromEntries(NAMES.map((name) => [name, optionFor(name)])) as Record<SettingName, OptionSpec<string | null>>),
+  ...(Object.fromEntries(NAMES.map((name) => [name, optionFor(name)])) as Record<
+    SettingName,
+    OptionSpec<string | null>
+  >),
 };
 
 export const proxyCommand: Subcommand<typeof OPTIONS> = {

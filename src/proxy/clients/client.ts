@@ -14,7 +14,7 @@ import type { Tracking } from '../commands/tracking.js';
 import type { Transaction, Watch } from '../commands/transactions.js';
 import type { Frame } from '../frames.js';
 import { Output } from '../output.js';
-import type { Proxy } from '../proxy.js';
+import type { ClusterProxy } from '../proxy.js';
 import { Input } from './input.js';
 import { Pipeline } from './pipeline.js';
 
@@ -88,7 +88,7 @@ export class ProxyClient {
   private drainPollMs = 1;
 
   constructor(
-    readonly proxy: Proxy,
+    readonly proxy: ClusterProxy,
     readonly socket: ClientSocket,
     readonly id: number,
   ) {

@@ -15,7 +15,7 @@ import { copyOf } from '../../base/bytes.js';
 import type { BackendNode } from '../backend/cluster-map.js';
 import { IGNORE_REPLY, type Link, receiver } from '../backend/link.js';
 import { decode, ERROR_TYPE, error, type Frame, isError, lineOf, listOf, requestOf, textOf } from '../frames.js';
-import type { Proxy } from '../proxy.js';
+import type { ClusterProxy } from '../proxy.js';
 import { keysOf, NO_SLOT } from '../routing/keys.js';
 import { decideRetry, describeFailure, type Failure, failureOf, findOvertaken } from '../routing/retry.js';
 import type { Call, CallOptions } from './call.js';
@@ -26,7 +26,7 @@ export class Forwarder {
   retries = 0;
   unknownOutcomes = 0;
 
-  constructor(private readonly proxy: Proxy) {}
+  constructor(private readonly proxy: ClusterProxy) {}
 
   /** Sends a call to `replica` if one is given, and otherwise to the primary that its slot or options select. */
   send(call: Call, replica: BackendNode | null = null): void {
@@ -50,8 +50,7 @@ export class Forwarder {
     if (call.wasAsking) link.send(['ASKING'], IGNORE_REPLY);
     else if (call.isUntracked) link.send(['CLIENT', 'CACHING', 'NO'], IGNORE_REPLY);
     if (options !== null) this.prepareTaskCall(call, link, options);
-    if (options === null ? call.spec?.isWrite === true : options.isWrite === true)
-      client.noteWrite(link);
+    if (options === null ? call.spec?.isWrite === true : options.isWrite === true) client.noteWrite(link);
     link.write(call.bytes, call.view, call.length);
     link.expect(call);
   }
@@ -79,10 +78,15 @@ export class Forwarder {
     this.settle(call.client);
   }
 
-  private failureIn({ leadingError, spec, options }: Call, reply: Buffer): Failure | null {
+  private failureIn({ leadingError, spec, options, slot, link }: Call, reply: Buffer): Failure | null {
     const text = lineOf(reply);
-    if (!text.startsWith('EXECABORT') || options?.leadingReplies === undefined)
-      return failureOf(text, spec?.isScript ?? options?.isScript ?? false);
+    if (!text.startsWith('EXECABORT') || options?.leadingReplies === undefined) {
+      const isScript = spec?.isScript ?? options?.isScript ?? false;
+      const failure = failureOf(text, isScript);
+      if (!isScript || failure === null || !('slot' in failure)) return failure;
+      // A node redirects only the request's own slot, and never to itself. Anything else is the script's result.
+      return failure.slot === slot && failure.address !== link?.node.address ? failure : null;
+    }
     const cause = leadingError === null ? text.replace(/^.*?because of: /, '') : lineOf(leadingError.reply);
     return leadingError?.index === 0 ? null : failureOf(cause, false);
   }

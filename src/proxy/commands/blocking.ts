@@ -37,7 +37,11 @@ function* block(client: ProxyClient, request: NodeRequest): Task {
       unblock = () => {
         const { link } = call;
         if (link === null || link.clientId === '') return;
-        discovery.ask(link.node.description, ['CLIENT', 'UNBLOCK', link.clientId, withError ? 'ERROR' : 'TIMEOUT'], () => {});
+        discovery.ask(
+          link.node.description,
+          ['CLIENT', 'UNBLOCK', link.clientId, withError ? 'ERROR' : 'TIMEOUT'],
+          () => {},
+        );
       };
       unblock();
     };

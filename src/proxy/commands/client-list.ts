@@ -1,12 +1,12 @@
 /** Selects and describes the clients of one worker, for CLIENT LIST, INFO and KILL. */
 import type { ProxyClient } from '../clients/client.js';
-import type { Proxy } from '../proxy.js';
+import type { ClusterProxy } from '../proxy.js';
 import type { ClientFilter } from '../workers.js';
 
 const userOf = ({ login }: ProxyClient): string => login.user || 'default';
 const typeOf = ({ subscriptions }: ProxyClient): string => (subscriptions?.isActive === true ? 'pubsub' : 'normal');
 
-export function selectClients(proxy: Proxy, { ids, exceptId, addr, laddr, user, type }: ClientFilter): ProxyClient[] {
+export function selectClients(proxy: ClusterProxy, { ids, exceptId, addr, laddr, user, type }: ClientFilter): ProxyClient[] {
   const candidates = ids?.flatMap((id) => proxy.clients.get(id) ?? []) ?? [...proxy.clients.values()];
   return candidates.filter(
     (client) =>

@@ -6,7 +6,7 @@ import { SEXTET_VERSION } from '../../base/version.js';
 import type { ProxyClient } from '../clients/client.js';
 import { askWorkers, callAll, type Handler, replyOf, send, type Task } from '../clients/task.js';
 import { array, bulk, decode, integer, isError, textOf, verbatim } from '../frames.js';
-import type { Proxy } from '../proxy.js';
+import type { ClusterProxy } from '../proxy.js';
 
 type Fields = Record<string, string | number>;
 type Statistics = ReturnType<typeof statisticsOf>;
@@ -16,7 +16,7 @@ const SUMMED =
 /** Fields such as `db0:keys=1,expires=0`. A node omits them while they are zero. */
 const COMPOUND = /^(db\d+|cmdstat_.*|errorstat_.*)$/;
 
-export function statisticsOf(proxy: Proxy) {
+export function statisticsOf(proxy: ClusterProxy) {
   const clients = [...proxy.clients.values()];
   return {
     connected_clients: clients.length,
@@ -37,11 +37,12 @@ export function statisticsOf(proxy: Proxy) {
 export function* collectStatistics(client: ProxyClient): Task<Statistics> {
   const answers = yield* askWorkers(client, { kind: 'statistics' });
   const [totals, ...others] = answers.filter((text) => text !== '').map((text) => JSON.parse(text) as Statistics);
-  for (const other of others) for (const name of Object.keys(totals) as (keyof Statistics)[]) totals[name] += other[name];
+  for (const other of others)
+    for (const name of Object.keys(totals) as (keyof Statistics)[]) totals[name] += other[name];
   return totals;
 }
 
-export function processFields({ host, settings, nowMs, startedAt }: Proxy): Fields {
+export function processFields({ host, settings, nowMs, startedAt }: ClusterProxy): Fields {
   const seconds = Math.floor((nowMs - startedAt) / 1000);
   return {
     process_id: host.process.pid,

@@ -38,12 +38,20 @@ const HELP = [
 
 const status = (text: string): string => `+${text}\r\n`;
 
-export function* proxyCommand(client: ProxyClient, args: readonly string[], isSupported: (name: string) => boolean): Task {
+export function* proxyCommand(
+  client: ProxyClient,
+  args: readonly string[],
+  isSupported: (name: string) => boolean,
+): Task {
   const { proxy } = client;
   const [subcommand, option = ''] = args.slice(1, 3).map((arg) => arg.toLowerCase());
   if (['config', 'log', 'debug', 'shutdown'].includes(subcommand)) {
     // These are allowed to the users who may run CONFIG SET. The node rejects the made-up parameter.
-    const refusal = yield* checkPermission(client, ['CONFIG', 'SET', 'proxy-permission-check', ''], /^ERR Un\w+ (opt|CONF)/);
+    const refusal = yield* checkPermission(
+      client,
+      ['CONFIG', 'SET', 'proxy-permission-check', ''],
+      /^ERR Un\w+ (opt|CONF)/,
+    );
     if (refusal !== null) return refusal;
   }
   if (subcommand === 'info') return yield* proxyInfo(client, option);
@@ -72,7 +80,9 @@ export function* proxyCommand(client: ProxyClient, args: readonly string[], isSu
       (proxy.options.shutDown ?? (() => proxy.stop()))();
       return '';
     default:
-      return error(`ERR unknown subcommand or wrong number of arguments for '${args[1].slice(0, 128)}'. Try PROXY HELP.`);
+      return error(
+        `ERR unknown subcommand or wrong number of arguments for '${args[1].slice(0, 128)}'. Try PROXY HELP.`,
+      );
   }
 }
 
@@ -94,7 +104,10 @@ function* proxyInfo(client: ProxyClient, section: string): Task {
       total_system_memory: host.process.totalMemoryBytes(),
     },
     Clients: { connected_clients: statistics.connected_clients, max_clients: settings.maxclients },
-    Cluster: { address: proxy.options.entryPoints.map(formatAddress).join(','), entry_node: proxy.discovery.entryPoint },
+    Cluster: {
+      address: proxy.options.entryPoints.map(formatAddress).join(','),
+      entry_node: proxy.discovery.entryPoint,
+    },
   });
   const isWanted = (title: string): boolean => ['', 'all', 'default', title.toLowerCase()].includes(section);
   return verbatim(client.resp, formatSections(sections.filter(([title]) => isWanted(title))));
@@ -146,7 +159,10 @@ function listCommands(specs: readonly CommandSpec[], filter: string, isSupported
   const isListed = new Map<string, (spec: CommandSpec) => boolean>([
     ['', () => true],
     ['unsupported', ({ name }) => !isSupported(name)],
-    ['crossslots-unsupported', (spec) => hasSeveralKeys(spec) && crossSlotRoute(spec) === null && !/subscribe$/.test(spec.name)],
+    [
+      'crossslots-unsupported',
+      (spec) => hasSeveralKeys(spec) && crossSlotRoute(spec) === null && !/subscribe$/.test(spec.name),
+    ],
   ]).get(filter);
   if (isListed === undefined) return error('ERR Invalid PROXY COMMAND filter. Try PROXY HELP.');
   const row = ({ name, arity, keyRange }: CommandSpec): string =>

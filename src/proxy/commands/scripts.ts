@@ -9,7 +9,7 @@ import { IGNORE_REPLY, type Link } from '../backend/link.js';
 import type { ProxyClient } from '../clients/client.js';
 import { askWorkers, type Task } from '../clients/task.js';
 import { bytesOf, decode, error, isError, textOf } from '../frames.js';
-import type { Proxy } from '../proxy.js';
+import type { ClusterProxy } from '../proxy.js';
 import type { CommandSpec } from '../routing/catalog.js';
 import { LARGE_REQUEST_BYTES } from '../routing/route.js';
 import { combine, onAnyPrimary, sendToNodes } from './fan-out.js';
@@ -27,7 +27,7 @@ export class ScriptCache {
   private readonly fromEval = new Set<string>();
   private bytes = 0;
 
-  constructor(private readonly proxy: Proxy) {}
+  constructor(private readonly proxy: ClusterProxy) {}
 
   /** Remembers the script of an EVAL. Returns the digest that an EVALSHA needs, or ''. */
   observe({ name }: CommandSpec, request: Request): string {
@@ -82,7 +82,12 @@ export function* scriptCommand(client: ProxyClient, command: readonly string[]):
       const replies = yield* sendToNodes(client, map.primaries, { command, links, isRepeatable: true });
       const reply = bytesOf(combine('all_succeeded', replies));
       if (isError(reply)) return reply;
-      yield* askWorkers(client, { kind: 'add-script', sha: textOf(decode(reply)), body: command[2], isFromEval: false });
+      yield* askWorkers(client, {
+        kind: 'add-script',
+        sha: textOf(decode(reply)),
+        body: command[2],
+        isFromEval: false,
+      });
       return reply;
     }
     case 'exists': {

@@ -88,7 +88,8 @@ function compute({ kind, weights, aggregate }: Operation, inputs: readonly Membe
   if (kind !== 'diff') weighted.sort((a, b) => a.members.size - b.members.size);
   const result: Members = new Map();
   for (const [i, { members, weight }] of weighted.entries()) {
-    if (i > 0 && kind.startsWith('inter')) for (const name of result.keys()) if (!members.has(name)) result.delete(name);
+    if (i > 0 && kind.startsWith('inter'))
+      for (const name of result.keys()) if (!members.has(name)) result.delete(name);
     for (const [name, score] of members) {
       const earlier = result.get(name);
       if (i > 0 && kind === 'diff') result.delete(name);

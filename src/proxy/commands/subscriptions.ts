@@ -150,7 +150,10 @@ export class Subscriptions implements LinkOwner {
       this.home = owner?.isUsable === true && owner.isReachable ? owner : map.anyPrimary();
     }
     if (!(kind === 'subscribe' ? isKeyspaceChannel(name) : mayMatchKeyspace(name))) return [this.home];
-    return [this.home, ...map.primaries.filter((node) => node !== this.home && (node.isReachable || node.firstSlot >= 0))];
+    return [
+      this.home,
+      ...map.primaries.filter((node) => node !== this.home && (node.isReachable || node.firstSlot >= 0)),
+    ];
   }
 
   private subscribeOn(link: Link, kind: Kind, name: string, done: (outcome: Outcome) => void): void {

@@ -49,7 +49,9 @@ export class Tracking {
     const { proxy, login, resp } = this.client;
     const { bcast, optin, optout, noloop, prefixes } = this.options;
     // OPTIN is expressed as OPTOUT, because CLIENT CACHING YES cannot be combined with ASKING.
-    const modes = Object.entries({ bcast, optout: optin || optout, noloop }).flatMap(([mode, isOn]) => (isOn ? mode : []));
+    const modes = Object.entries({ bcast, optout: optin || optout, noloop }).flatMap(([mode, isOn]) =>
+      isOn ? mode : [],
+    );
     const command = ['CLIENT', 'TRACKING', 'ON', ...modes, ...prefixes.flatMap((prefix) => ['PREFIX', prefix])];
     const pair: Link[] = [];
     let isTracking = false;
@@ -151,7 +153,9 @@ export function* clientTracking(client: ProxyClient, [, , state = '', ...args]: 
   // The handshake of a link enables tracking. If the node refuses it, the link closes with the node's error.
   const slots = client.proxy.map.primaries.map((node) => node.firstSlot).filter((slot) => slot >= 0);
   const requests = (options.bcast ? slots : [-1]).map((slot) => ({ command: ['PING'], slot, isRepeatable: true }));
-  const failed = (yield* callAll(client, requests)).find((call) => call.link?.state !== 'ready' || call.failure !== null);
+  const failed = (yield* callAll(client, requests)).find(
+    (call) => call.link?.state !== 'ready' || call.failure !== null,
+  );
   tracking.isStarted = true;
   if (failed !== undefined) replaceTracking(client, earlier);
   if (earlier !== null) client.tracking?.invalidateAll();
@@ -166,7 +170,14 @@ function replaceTracking(client: ProxyClient, tracking: Tracking | null): void {
 }
 
 function parseOptions(args: readonly string[]): TrackingOptions | string {
-  const options: TrackingOptions = { bcast: false, optin: false, optout: false, noloop: false, redirect: 0, prefixes: [] };
+  const options: TrackingOptions = {
+    bcast: false,
+    optin: false,
+    optout: false,
+    noloop: false,
+    redirect: 0,
+    prefixes: [],
+  };
   for (let i = 0; i < args.length; i++) {
     const word = args[i].toLowerCase();
     const mode = MODES.find((name) => name === word);

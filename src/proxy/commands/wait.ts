@@ -29,7 +29,8 @@ export function* wait(client: ProxyClient, command: readonly string[]): Task {
   const nothing = bytesOf(isAof ? array([integer(0), integer(0)]) : integer(0));
   client.unblock = () => {};
   for (const { node } of shared) replies.push(yield* pollOffsets(client, node, Number(command[1]), deadline));
-  const nodes = written.length === 0 ? [map.anyPrimary()] : written.filter((link) => own.has(link)).map((it) => it.node);
+  const nodes =
+    written.length === 0 ? [map.anyPrimary()] : written.filter((link) => own.has(link)).map((it) => it.node);
   const timeLeft = timeoutMs === 0 ? 0 : Math.max(1, Math.ceil(deadline - host.monotonicMs()));
   const request = { command: [...command.slice(0, -1), String(timeLeft)], isBlocking: true };
   const requests = nodes.flatMap((node) => (node === null ? [] : [{ ...request, node }]));

@@ -4,7 +4,7 @@ import { parseCommandLine } from '../../node/config/command-line.js';
 import type { Config } from '../../node/config/config.js';
 import { inMemoryEnv } from '../../node/config/env.js';
 import type { ProxyClient } from '../../proxy/clients/client.js';
-import type { Proxy } from '../../proxy/proxy.js';
+import type { ClusterProxy } from '../../proxy/proxy.js';
 import type { Settings } from '../../proxy/settings.js';
 import { type ListenerDeps, openClientPorts } from '../net/open-ports.js';
 
@@ -27,13 +27,16 @@ export function serverConfigOf(settings: Settings): Config | string {
   const args = SAME_NAME.flatMap((name) => (settings[name] === '' ? [] : [`--${name}`, String(settings[name])]));
   args.push('--tcp-keepalive', String(settings.tcpkeepalive), '--bind', ...settings.bind.split(' '));
   if (settings['tls-cluster'] && settings['tls-cert-file'] !== '') args.push('--tls-cluster', 'yes');
-  const line = parseCommandLine(args.map(decodeText), inMemoryEnv());
+  const line = parseCommandLine(
+    args.map(decodeText),
+    inMemoryEnv(() => null),
+  );
   if (line.ok && line.run) return line.config;
   return line.ok ? line.print : decodeText(line.stderr.trim().split('\n').slice(-2).join(': '));
 }
 
 /** Opens the proxy's ports. On failure, reports the reason to `deps.note` and returns false. */
-export function openProxyPorts(proxy: Proxy, config: Config, deps: ListenerDeps): Promise<boolean> {
+export function openProxyPorts(proxy: ClusterProxy, config: Config, deps: ListenerDeps): Promise<boolean> {
   return openClientPorts<ProxyClient>(
     {
       config,

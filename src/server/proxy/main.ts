@@ -10,7 +10,7 @@ import type { Server } from 'node:net';
 import { decodeText } from '../../base/text.js';
 import { SEXTET_VERSION } from '../../base/version.js';
 import { LOG_LEVELS } from '../../proxy/commands/proxy-command.js';
-import { Proxy } from '../../proxy/proxy.js';
+import { ClusterProxy } from '../../proxy/proxy.js';
 import type { Settings } from '../../proxy/settings.js';
 import { SINGLE_WORKER } from '../../proxy/workers.js';
 import { asFileError } from '../file-error.js';
@@ -80,13 +80,14 @@ function serve({ settings, entryPoints, file, worker }: ProxyLaunch, log: Log): 
       done(0);
     };
   });
-  const workers = worker === undefined ? SINGLE_WORKER : joinWorkers(worker, settings.threads, (it) => proxy.answer(it));
+  const workers =
+    worker === undefined ? SINGLE_WORKER : joinWorkers(worker, settings.threads, (it) => proxy.answer(it));
   const onSettingsChange = (): void => log.setLevel(LOG_LEVELS[settings['log-level']]);
-  const proxy: Proxy = new Proxy(host, { settings, entryPoints, workers, shutDown: stop, onSettingsChange });
+  const proxy: ClusterProxy = new ClusterProxy(host, { settings, entryPoints, workers, shutDown: stop, onSettingsChange });
   return { started: start(proxy, host, listeners), ended, stop };
 }
 
-async function start(proxy: Proxy, host: ProxyHost, listeners: Server[]): Promise<string | null> {
+async function start(proxy: ClusterProxy, host: ProxyHost, listeners: Server[]): Promise<string | null> {
   const { settings } = proxy;
   const config = serverConfigOf(settings);
   if (typeof config === 'string') return config;

@@ -41,9 +41,14 @@ export function joinWorkers(index: number, count: number, answer: (message: Work
   const questions = new Questions();
   process.on('message', (envelope: Envelope) => {
     if (envelope.type === 'answer') questions.answer(envelope.id, envelope.answers);
-    if (envelope.type === 'question') sendToParent({ type: 'answer', id: envelope.id, answers: [answer(envelope.message)] });
+    if (envelope.type === 'question')
+      sendToParent({ type: 'answer', id: envelope.id, answers: [answer(envelope.message)] });
   });
-  return { index, count, askOthers: (message, done) => sendToParent({ type: 'ask', id: questions.add(done), message }) };
+  return {
+    index,
+    count,
+    askOthers: (message, done) => sendToParent({ type: 'ask', id: questions.add(done), message }),
+  };
 }
 
 export interface Supervised {
