@@ -6,7 +6,10 @@ import type { ClientFilter } from '../workers.js';
 const userOf = ({ login }: ProxyClient): string => login.user || 'default';
 const typeOf = ({ subscriptions }: ProxyClient): string => (subscriptions?.isActive === true ? 'pubsub' : 'normal');
 
-export function selectClients(proxy: ClusterProxy, { ids, exceptId, addr, laddr, user, type }: ClientFilter): ProxyClient[] {
+export function selectClients(
+  proxy: ClusterProxy,
+  { ids, exceptId, addr, laddr, user, type }: ClientFilter,
+): ProxyClient[] {
   const candidates = ids?.flatMap((id) => proxy.clients.get(id) ?? []) ?? [...proxy.clients.values()];
   return candidates.filter(
     (client) =>

@@ -83,7 +83,13 @@ function serve({ settings, entryPoints, file, worker }: ProxyLaunch, log: Log): 
   const workers =
     worker === undefined ? SINGLE_WORKER : joinWorkers(worker, settings.threads, (it) => proxy.answer(it));
   const onSettingsChange = (): void => log.setLevel(LOG_LEVELS[settings['log-level']]);
-  const proxy: ClusterProxy = new ClusterProxy(host, { settings, entryPoints, workers, shutDown: stop, onSettingsChange });
+  const proxy: ClusterProxy = new ClusterProxy(host, {
+    settings,
+    entryPoints,
+    workers,
+    shutDown: stop,
+    onSettingsChange,
+  });
   return { started: start(proxy, host, listeners), ended, stop };
 }
 
