@@ -59,6 +59,7 @@ function mutable<Value>(kind: Kind<Value>, initial: NoInfer<Value>, description:
 const PORT = int('port', 0, 65_535);
 const MS = int('ms', 1, 86_400_000);
 const FILE = text('file');
+const CLIENT_AUTH = oneOf('yes', 'no', 'optional');
 const LOG_LEVEL = oneOf('debug', 'info', 'success', 'warning', 'error');
 
 // biome-ignore format: a table
@@ -98,7 +99,7 @@ export const SETTINGS = {
   'tls-cert-file':                fixed(FILE, '', 'certificate of the proxy'),
   'tls-key-file':                 fixed(FILE, '', 'private key of the certificate'),
   'tls-ca-cert-file':             fixed(FILE, '', 'CA that signed the certificates of nodes and clients'),
-  'tls-auth-clients':             fixed(oneOf('yes', 'no', 'optional'), 'yes', 'require client certificates: yes, no or optional'),
+  'tls-auth-clients':             fixed(CLIENT_AUTH, 'yes', 'require client certificates: yes, no or optional'),
 };
 
 export type SettingName = keyof typeof SETTINGS;

@@ -1,4 +1,4 @@
-/** CLIENT. It concerns the proxy's clients, and is never forwarded, because it would change a link that others share. */
+/** CLIENT. It concerns the proxy's clients, and is never forwarded, because it would change a shared link. */
 import type { ProxyClient } from '../clients/client.js';
 import { askWorkers, type Handler, type Task } from '../clients/task.js';
 import { arityError, bulk, error, integer, NOT_AN_INTEGER, nil, OK, SYNTAX_ERROR, verbatim } from '../frames.js';

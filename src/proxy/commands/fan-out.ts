@@ -123,9 +123,11 @@ export function* scan(client: ProxyClient, [name, text, ...options]: readonly st
     const replies = yield* sendToNodes(client, [primaries[shard]], { command, isRepeatable: true });
     const [reply = bytesOf(array([bulk('0'), array([])]))] = replies;
     if (isError(reply)) return reply;
-    if (map.checksum !== checksum) continue;
     const [position, keys] = elementsOf(reply);
     const inner = BigInt(textOf(decode(position)));
+    // SCAN causes no redirect, so only the node's own view shows that it has given away a slot.
+    if (inner === 0n) yield* waitFor((done) => client.proxy.discovery.refresh(primaries[shard].description, done));
+    if (map.checksum !== checksum) continue;
     const next = inner === 0n ? shard + 1 : shard;
     const encoded = next === primaries.length ? 0n : (((inner << CHECKSUM_BITS) | stamp) << SHARD_BITS) | BigInt(next);
     return Buffer.concat([bytesOf(`*2\r\n${bulk(String(encoded))}`), keys]);

@@ -11,8 +11,13 @@ import type { ClusterProxy } from '../proxy.js';
 type Fields = Record<string, string | number>;
 type Statistics = ReturnType<typeof statisticsOf>;
 
-const SUMMED =
-  /^(used_memory(_rss|_peak|_dataset|_overhead)?|maxmemory|(expired|evicted)_keys|keyspace_(hits|misses)|instantaneous_ops_per_sec|total_error_replies|rdb_changes_since_last_save|used_cpu_(sys|user))$/;
+const SUMMED = new Set(
+  [
+    'used_memory used_memory_rss used_memory_peak used_memory_dataset used_memory_overhead maxmemory',
+    'expired_keys evicted_keys keyspace_hits keyspace_misses instantaneous_ops_per_sec total_error_replies',
+    'rdb_changes_since_last_save used_cpu_sys used_cpu_user',
+  ].flatMap((names) => names.split(' ')),
+);
 /** Fields such as `db0:keys=1,expires=0`. A node omits them while they are zero. */
 const COMPOUND = /^(db\d+|cmdstat_.*|errorstat_.*)$/;
 
@@ -96,12 +101,12 @@ function mergeSections(texts: readonly string[]): Map<string, Fields> {
       if (COMPOUND.test(name)) fields[name] = earlier === null ? value : addCompound(earlier, value);
       // INFO modules repeats the name `module`, so later lines become part of the first one's value.
       else if (index === 0) fields[name] = earlier === null ? value : `${earlier}\r\n${line}`;
-      else if (SUMMED.test(name)) fields[name] = Number((Number(earlier) + Number(value)).toFixed(6));
+      else if (SUMMED.has(name)) fields[name] = Number((Number(earlier) + Number(value)).toFixed(6));
     }
   }
   const memory = sections.get('Memory') ?? {};
   for (const name of Object.keys(memory))
-    if (SUMMED.test(name) && `${name}_human` in memory) memory[`${name}_human`] = humanBytes(Number(memory[name]));
+    if (SUMMED.has(name) && `${name}_human` in memory) memory[`${name}_human`] = humanBytes(Number(memory[name]));
   return sections;
 }
 

@@ -1,5 +1,5 @@
 /**
- * `--threads N`: N worker processes behind one port, with Node's cluster module. Worker threads cannot share a listening
+ * `--threads N`: N worker processes behind one port, with Node's cluster module. Threads cannot share a listening
  * socket. The supervisor accepts connections, hands them out in turn, and relays messages between the workers.
  *
  *   worker ──ask──▶ supervisor ──question──▶ each other worker
