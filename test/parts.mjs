@@ -116,6 +116,7 @@ export const PARTS = [
     ci: [2, 15, '--slots 30 --keys 200'],
     long: ['', '--kills'],
   }),
+  part('cluster-modern', 'migration and replacement beside Valkey and Redis 8', js('cluster/modern/run.mjs')),
   part('cluster-speed', 'the duration of `redis-cli --cluster reshard`', js('cluster/speed.mjs'), {
     ci: [2, 15, '--slots 20 --keys 5 --rounds 1'],
     long: ['--keys 20'],

@@ -68,6 +68,22 @@ const DIFFERENCES = {
   zeroPayloadChecksum:         [false,         false,          true],
 
   // ── Cluster ──
+  /** Shard IDs, node names and forgotten nodes on the bus, and aux fields in nodes.conf. */
+  shardIds:                    [false,         true,           true],
+  /** Valkey's node flags, light header, addresses for clients and availability zones. */
+  valkeyBus:                   [false,         true,           false],
+  /** The secret that nodes share over the bus for `AUTH "internal connection"`. */
+  internalSecret:              [false,         false,          true],
+  /** CLUSTER SETSLOT reaches the replicas before it takes effect, and an open slot survives a failover. */
+  replicatedSetSlot:           [false,         true,           false],
+  /** CLUSTER REPLICATE NO ONE, and the counts of failing nodes and of bytes in CLUSTER INFO. */
+  valkeyClusterCommands:       [false,         true,           false],
+  /** SELECT, MOVE and COPY work in cluster mode even if `cluster-databases` is 1. */
+  clusterDatabases:            [false,         true,           false],
+  /** The protocol of atomic slot migration. */
+  slotMigration:               [null,          'valkey',       'redis'],
+  /** CLUSTER SLOT-STATS reports `memory-bytes`. */
+  slotMemoryStats:             [false,         false,          true],
 
   // ── End of the table ──
 } as const satisfies Record<string, readonly [unknown, unknown, unknown]>;

@@ -19,6 +19,7 @@ export const ALERT = {
   replicas: 64, // replicas are connected
   ready: 128, // a key that a client is blocked on is ready, or invalidation messages are pending
   tracked: 256, // a client uses CLIENT TRACKING
+  slotStats: 512, // cluster-slot-stats-enabled
   heap: 4096, // the JavaScript heap is nearly full
 } as const;
 
@@ -79,4 +80,6 @@ export interface CommandChecks<S extends Session> extends ConnectionChecks<S> {
   afterRequest(id: number, session: S): void;
   /** Updates the cached time after a slow command. The time used for expiry stays frozen during EXEC. */
   updateTime(nowMs: number, inExec: boolean): void;
+  /** Runs a command through the dispatcher's `call`, and adds its cost to the statistics of its slot. */
+  callWithSlotStats(request: Request, session: S): void;
 }

@@ -105,6 +105,8 @@ export interface ConnectionApi {
   readonly isReplica: boolean;
   /** Used by AUTH and HELLO. */
   readonly access: AuthApi;
+  /** Checks the secret of `AUTH "internal connection"`. Absent or null unless nodes of this server log in that way. */
+  readonly internalAuth?: ((session: ConnectionSession, secret: string) => boolean) | null;
   readonly acl: AclApi;
   readonly clientsApi: ClientsApi;
   readonly pubsub: PubSubApi;
@@ -189,4 +191,9 @@ export interface NodeApi extends ConnectionApi {
   readonly migration: MigrationApi;
   /** Used by INFO, DEBUG, SAVE and the other server commands. */
   readonly server: ServerApi;
+}
+
+/** Returns true on a cluster node that rejects every use of another database with an error about cluster mode. */
+export function hasOneDatabase({ node }: Session): boolean {
+  return node.isCluster && node.engine.databaseCount === 1 && !node.profile.clusterDatabases;
 }

@@ -80,7 +80,8 @@ export class KeyspaceDispatcher<S extends Session> extends Dispatcher<S> {
 
   protected dispatch(request: Request, id: number, session: S): void {
     if (!this.isFastPath(session) && !this.mayRun(request, id, session)) return;
-    this.call(request, session);
+    if ((this.checks.alert & ALERT.slotStats) === 0) this.call(request, session);
+    else this.checks.callWithSlotStats(request, session);
     if ((this.checks.alert & AFTER_REQUEST) !== 0) this.checks.afterRequest(id, session);
   }
 

@@ -25,8 +25,8 @@ import type { Engine } from '../keyspace/engine.js';
 import type { Request } from '../resp/request.js';
 import { TARGET, CommandTargets, type ChangeSink, EXEC, MULTI, SELECT } from './propagation-targets.js';
 
-/** The two propagation targets: the replication stream and the AOF. */
-export type TargetName = 'stream' | 'log';
+/** The propagation targets: the replication stream, the AOF, and the slots that an atomic migration is exporting. */
+export type TargetName = 'stream' | 'log' | 'export';
 
 /** The commands that a suspended EXEC or script has collected for propagation so far. */
 export interface OpenUnit {
@@ -62,7 +62,7 @@ const NO_DATABASE = -1;
 export class Propagation implements Changes, ArgsBuilder {
   /** True while a handler runs. Stays true if the handler throws. */
   inCommand = false;
-  private readonly targets = { stream: new Target(), log: new Target() };
+  private readonly targets = { stream: new Target(), log: new Target(), export: new Target() };
   private isMuted = false;
   private isActive = false;
   private buf = Buffer.allocUnsafeSlow(INITIAL_BYTES);
@@ -106,7 +106,7 @@ export class Propagation implements Changes, ArgsBuilder {
 
   private updateActive(): void {
     const { stream, log } = this.targets;
-    this.isActive = !this.isMuted && (stream.sink !== null || log.sink !== null);
+    this.isActive = !this.isMuted && (stream.sink !== null || log.sink !== null || this.targets.export.sink !== null);
     this.engine.changes = this.isActive ? this : null;
     if (!this.isActive) this.resetUnit();
   }
@@ -165,6 +165,7 @@ export class Propagation implements Changes, ArgsBuilder {
       this.forced = 'no';
       if (whom === 'all') log.sink?.append(request.buf, request.start, endOf(request), request.view);
       stream.sink?.append(request.buf, request.start, endOf(request), request.view);
+      this.targets.export.sink?.append(request.buf, request.start, endOf(request), request.view);
       return;
     }
     this.addCommand(request, database, changed);
@@ -175,6 +176,7 @@ export class Propagation implements Changes, ArgsBuilder {
   private haveSelected(whom: PropagationScope, database: number): boolean {
     const { stream, log } = this.targets;
     if (whom === 'all' && log.sink !== null && log.selected !== database) return false;
+    if (this.targets.export.sink !== null && this.targets.export.selected !== database) return false;
     return stream.sink === null || stream.selected === database;
   }
 
@@ -201,6 +203,7 @@ export class Propagation implements Changes, ArgsBuilder {
     }
     this.appendTo(log, from);
     this.appendTo(stream, from);
+    this.appendTo(this.targets.export, from);
     this.resetUnit();
   }
 
@@ -223,6 +226,7 @@ export class Propagation implements Changes, ArgsBuilder {
     const unit = { bytes: this.buf.subarray(0, this.at), from: FRONT, database, isWrapped };
     commandTargets.appendTo(targets.log, TARGET.AOF, unit);
     commandTargets.appendTo(targets.stream, TARGET.REPLICAS, unit);
+    commandTargets.appendTo(targets.export, TARGET.REPLICAS, unit);
     this.resetUnit();
   }
 

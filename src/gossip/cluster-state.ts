@@ -8,6 +8,7 @@
  * slot: only voters count towards a quorum.
  */
 
+import { NO_DETAILS, type NodeDetails } from './node-details.js';
 import { DEFAULT_PROFILE, type Profile } from '../base/profiles.js';
 import { SlotMap } from '../slots/slot-map.js';
 import type { SlotRange } from '../slots/slot-set.js';
@@ -23,10 +24,14 @@ import type { VoteVerdict } from './failover/vote.js';
 /** The configuration that the core uses. CONFIG SET replaces it through the `Configured` event. */
 export interface ClusterOptions {
   port: number; // the announced port; the TLS port with `tls-cluster yes`
-  plainPort: number; // the plaintext port with `tls-cluster yes`, otherwise 0
+  plainPort: number; // the other client port; see BusAddress
   busPort: number;
   announceIp: string; // '' = learn the address from inbound connections
   hostname: string; // '' = none
+  details?: NodeDetails;
+  usesTls?: boolean; // tls-cluster
+  forgottenForMs?: Millis; // cluster-blacklist-ttl
+  manualFailoverTimeoutMs?: Millis;
   nodeTimeoutMs: Millis;
   requireFullCoverage: boolean;
   allowReplicaMigration: boolean;
@@ -113,6 +118,8 @@ export class ClusterState {
    * The slot counts as covered, although only CLUSTER SETSLOT can change its owner.
    */
   readonly successors = new Map<number, NodeId>();
+  /** On a replica: when its primary lost each slot to another shard. See `dropLostSlots` in slot-handoff.ts. */
+  readonly lostByShard = new Map<number, Millis>();
   readonly links = new Map<LinkId, LinkRecord>();
   /** Maps each node removed by CLUSTER FORGET to the time at which gossip may add it again. */
   readonly forgotten = new Map<NodeId, Millis>();
@@ -128,6 +135,11 @@ export class ClusterState {
   linksOverLimit = 0; // links closed for exceeding cluster-link-sendbuf-limit
   readonly sentCounts = new Array<number>(MESSAGES.length).fill(0);
   readonly receivedCounts = new Array<number>(MESSAGES.length).fill(0);
+  /** Bytes by message type, like the packet counts above. */
+  readonly sentBytes = new Array<number>(MESSAGES.length).fill(0);
+  readonly receivedBytes = new Array<number>(MESSAGES.length).fill(0);
+  /** The password of `AUTH "internal connection"`, or null if the profile has none. */
+  secret: string | null = null;
 
   /**
    * The primary that this node is currently configured to replicate from. Null if this node is a primary or does not
@@ -185,6 +197,9 @@ export class ClusterState {
     const me = newNode(myId, announcedAddress(options, ''), createdAt);
     this.table = new NodeTable({ ...me, role: 'primary', hostname: options.hostname, noFailover: options.noFailover });
     this.slots = new SlotMap(myId);
+    this.me.details = options.details ?? NO_DETAILS;
+    this.startNewShard();
+    if (this.profile.internalSecret) this.secret = randomId(random);
   }
 
   get profile(): Profile {
@@ -193,6 +208,18 @@ export class ClusterState {
 
   get me(): Node {
     return this.table.me;
+  }
+
+  // ── shards ────────────────────────────────────────────────────────────────
+  /** A replica is in its primary's shard. For a Redis 7.0 primary, which announces no shard ID, its node ID is used. */
+  shardIdOf(node: Node): string {
+    const primary = this.table.primaryOf(node) ?? node;
+    return primary.shardId || node.shardId || primary.id;
+  }
+
+  /** Puts this node, which must be a primary, in a shard of its own. */
+  startNewShard(): void {
+    if (this.profile.shardIds) this.me.shardId = randomId(this.random);
   }
 
   // ── slots ─────────────────────────────────────────────────────────────────
@@ -291,12 +318,16 @@ export class ClusterState {
   }
 
   // ── counters ──────────────────────────────────────────────────────────────
-  countSent(type: MessageName, packets: number): void {
-    this.sentCounts[typeNumber(type)]! += packets;
+  countSent(type: MessageName, packets: number, bytesEach: number): void {
+    const index = typeNumber(type);
+    this.sentCounts[index]! += packets;
+    this.sentBytes[index]! += packets * bytesEach;
   }
 
-  countReceived(type: MessageName): void {
-    this.receivedCounts[typeNumber(type)]! += 1;
+  countReceived(type: MessageName, bytes: number): void {
+    const index = typeNumber(type);
+    this.receivedCounts[index]! += 1;
+    this.receivedBytes[index]! += bytes;
   }
 }
 

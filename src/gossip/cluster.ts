@@ -13,6 +13,10 @@
  * and members/coverage. This file only dispatches events to the code that collects the inputs of those decisions.
  */
 
+import { type LightPacket, type LightPublish, lightSizeOf } from './bus/light-packet.js';
+import { FLAG } from './bus/packet-layout.js';
+import { NO_DETAILS } from './node-details.js';
+import { runHandoff } from './slot-handoff.js';
 import { announcedAddress, type ClusterOptions, ClusterState, randomId } from './cluster-state.js';
 import { onVote, advanceElection } from './failover/candidate.js';
 import { agreeIfCaughtUp, abortOnTimeout, onManualFailoverStart, onOffsetKnown } from './failover/manual-failover.js';
@@ -143,7 +147,11 @@ export class Cluster {
       case 'LinkCongested':
         return onLinkCongested(state, event.link, event.queuedBytes, ctx);
       case 'Received':
-        return this.onReceived(event.link, event.packet, ctx);
+        return this.onReceived(event.link, event.packet, event.byteCount, ctx);
+      case 'ReceivedLight':
+        return this.onLightPacket(event.link, event.packet, event.byteCount, ctx);
+      case 'Handoff':
+        return runHandoff(state, event.handoff, ctx);
       case 'ReceivedMalformed':
         return ctx.log('warning', describeMalformed(event.malformed));
       case 'AdminCommand':
@@ -226,6 +234,7 @@ export class Cluster {
     state.options = options;
     state.me.address = announcedAddress(options, learntIp);
     state.me.hostname = options.hostname;
+    state.me.details = options.details ?? NO_DETAILS;
     state.me.noFailover = options.noFailover;
     state.healthIsStale = true;
     ctx.save('the configuration changed');
@@ -238,22 +247,48 @@ export class Cluster {
   private publish(channel: Uint8Array, message: Uint8Array, sharded: boolean, ctx: StepContext): void {
     const { state } = this;
     const { table } = state;
-    const body = { kind: 'publish', channel, message } as const;
-    if (!sharded) return sendTo(state, table.members(), packetFrom(state, 'PUBLISH', body), ctx);
+    if (!sharded) return this.sendMessage(table.members(), { type: 'PUBLISH', channel, message }, ctx);
     const shard = [table.shardPrimary(), ...table.replicasOf(table.shardPrimary())];
     // Include primaries without slots, because one may have joined this shard (CLUSTER REPLICATE) since its last
     // heartbeat.
     const mayHaveJoined = (node: Node) => node.role === 'primary' && state.slotCount(node) === 0;
     const others = table.members().filter((node) => shard.includes(node) || mayHaveJoined(node));
-    sendTo(state, others, packetFrom(state, 'PUBLISHSHARD', body), ctx);
+    this.sendMessage(others, { type: 'PUBLISHSHARD', channel, message }, ctx);
+  }
+
+  /** Uses the light header where the peer reads it and our first ping on the link has identified us. */
+  private sendMessage(nodes: readonly Node[], packet: LightPublish, ctx: StepContext): void {
+    const { state } = this;
+    const links: LinkId[] = [];
+    const others: Node[] = [];
+    for (const node of nodes) {
+      const readsLight = state.profile.valkeyBus && (node.capabilities & FLAG.supportsLightPublish) !== 0;
+      if (readsLight && node.link !== null && state.links.get(node.link)?.up) links.push(node.link);
+      else others.push(node);
+    }
+    const { type, channel, message } = packet;
+    if (others.length > 0) sendTo(state, others, packetFrom(state, type, { kind: 'publish', channel, message }), ctx);
+    if (links.length === 0) return;
+    state.countSent(type, links.length, lightSizeOf(packet));
+    ctx.emit({ kind: 'SendLight', links, packet });
   }
 
   // ── packets ───────────────────────────────────────────────────────────────
-  private onReceived(id: LinkId, packet: Packet, ctx: StepContext): void {
+  private onLightPacket(id: LinkId, packet: LightPacket, byteCount: number, ctx: StepContext): void {
+    const sender = this.state.links.get(id)?.node;
+    if (!sender || sender.inHandshake) return;
+    this.state.countReceived(packet.type, byteCount);
+    sender.heardAt = ctx.now;
+    if (packet.type === 'MODULE') return;
+    const { channel, message } = packet;
+    ctx.emit({ kind: 'Published', channel, message, sharded: packet.type === 'PUBLISHSHARD' });
+  }
+
+  private onReceived(id: LinkId, packet: Packet, byteCount: number, ctx: StepContext): void {
     const { state } = this;
     const link = state.links.get(id);
     if (!link) return; // we closed the link while the packet was in flight
-    state.countReceived(packet.type);
+    state.countReceived(packet.type, byteCount);
     const found = state.table.get(packet.sender.senderId);
     const sender = found && found !== state.me && !found.inHandshake ? found : null;
     if (sender) processHeader(state, sender, packet, link, ctx);

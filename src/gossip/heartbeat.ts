@@ -1,19 +1,20 @@
 /**
  * Builds outgoing heartbeats: a header that describes this node, and gossip about some other nodes.
  *
- *   PING, PONG, MEET = header (role, slots, epochs, offset) · gossip entries · hostname extension
+ *   PING, PONG, MEET = header (role, slots, epochs, offset) · gossip entries · extensions
  *
  * A heartbeat has entries for a tenth of the nodes, at least three, plus every PFAIL node. A failure report is valid
  * for two node timeouts, in which two nodes exchange at least eight heartbeats. A tenth of the nodes in each gives 0.8
  * reports about a node from each peer, so a quorum is reached in time even if many nodes fail at once.
  */
 
+import { extensionsFor } from './extensions.js';
 import type { ClusterState, LinkRecord } from './cluster-state.js';
 import { sendBack, sendTo } from './members/links.js';
 import type { Node } from './node-table.js';
 import { flagsOf, NEVER } from './node-table.js';
-import type { BodyOf, GossipEntry, Packet, PacketOf, PingExtension, Sender } from './bus/packet-codec.js';
-import { MESSAGE_FLAG, type MessageName, STATE } from './bus/packet-layout.js';
+import type { BodyOf, GossipEntry, Packet, PacketOf, Sender } from './bus/packet-codec.js';
+import { FLAG, MESSAGE_FLAG, type MessageName, STATE } from './bus/packet-layout.js';
 import type { StepContext } from './step.js';
 
 const GOSSIP_SHARE = 1 / 10;
@@ -30,7 +31,7 @@ export function packetFrom<T extends MessageName>(state: ClusterState, type: T, 
  * replica.
  */
 function buildHeader(state: ClusterState): Sender {
-  const { me, options, table } = state;
+  const { me, options, table, profile } = state;
   const shardPrimary = table.shardPrimary();
   const paused = me.role === 'primary' && state.manualFailover?.paused === true;
   return {
@@ -40,7 +41,7 @@ function buildHeader(state: ClusterState): Sender {
     busPort: options.busPort,
     senderId: me.id,
     primaryId: me.primaryId ?? '',
-    flags: flagsOf(me, me),
+    flags: flagsOf(me, me) | (profile.valkeyBus ? FLAG.supportsExtensions | FLAG.supportsLightPublish : 0),
     currentEpoch: state.currentEpoch,
     configEpoch: shardPrimary.configEpoch,
     slots: state.slots.snapshotOf(shardPrimary.id),
@@ -52,8 +53,10 @@ function buildHeader(state: ClusterState): Sender {
 
 function heartbeat(state: ClusterState, type: HeartbeatName, receiver: Node | null, ctx: StepContext): Packet {
   const entries = gossipTargets(state, receiver).map((node) => gossipAbout(node, state.me, ctx));
-  const extensions: PingExtension[] = state.me.hostname ? [{ kind: 'hostname', hostname: state.me.hostname }] : [];
-  return packetFrom(state, type, { kind: 'gossip', entries, extensions });
+  const packet = packetFrom(state, type, { kind: 'gossip', entries, extensions: extensionsFor(state, receiver, ctx) });
+  // The flag also tells the peer that we read extensions, so it is set even if the packet has none.
+  if (state.profile.shardIds) packet.sender.messageFlags |= MESSAGE_FLAG.extensions;
+  return packet;
 }
 
 /**
@@ -110,6 +113,7 @@ export function ping(state: ClusterState, node: Node, ctx: StepContext): void {
   if (node.pingSentAt === NEVER) node.pingSentAt = ctx.now;
   if (!state.links.get(node.link)?.up) return;
   node.unanswered++;
+  node.pingCount++;
   sendTo(state, [node], heartbeat(state, 'PING', node, ctx), ctx);
 }
 
@@ -123,6 +127,7 @@ export function sendFirstPacket(state: ClusterState, node: Node, ctx: StepContex
 export function meet(state: ClusterState, node: Node, ctx: StepContext): void {
   node.meetPending = false;
   node.unanswered++;
+  node.pingCount++;
   sendTo(state, [node], heartbeat(state, 'MEET', node, ctx), ctx);
 }
 

@@ -16,6 +16,7 @@
  * wall time. Slot ownership is stored in `slots/slot-map.ts`, by node ID.
  */
 
+import { type AuxField, NO_DETAILS, type NodeDetails } from './node-details.js';
 import type { SlotMove } from '../slots/slot-moves.js';
 import type { SlotRange } from '../slots/slot-set.js';
 import { FLAG } from './bus/packet-layout.js';
@@ -33,7 +34,7 @@ export const NEVER: Millis = Number.NEGATIVE_INFINITY;
 
 /**
  * A node's IP address and ports. If `port` is a TLS port, `plainPort` is the plaintext port. Otherwise `plainPort` is
- * 0.
+ * 0 in Redis 7.0, and the node's TLS port, if any, in later versions.
  */
 export interface BusAddress {
   ip: string;
@@ -50,6 +51,10 @@ export interface Node {
   id: NodeId; // temporary until the handshake completes
   address: BusAddress;
   hostname: string;
+  shardId: string; // '' until the node announces one; read it with `ClusterState.shardIdOf`
+  details: NodeDetails;
+  readsExtensions: boolean; // the node's heartbeats have the `extensions` flag
+  capabilities: number; // the FLAG bits with which a Valkey node says what it supports
   role: Role;
   primaryId: NodeId | null; // for a replica: its primary, or null if we do not know that node
   formerPrimaryId: NodeId | null; // for a promoted replica: its previous primary
@@ -76,6 +81,8 @@ export interface Node {
   link: LinkId | null; // outbound; may still be connecting
   linkCreatedAt: Millis;
   unanswered: number; // pings on the current outbound link that have no PONG yet
+  pingCount: number; // pings sent on all links
+  answeredPing: number; // the number of the latest ping that has a PONG
   inboundLink: LinkId | null;
   inboundCreatedAt: Millis;
   readonly failReports: Map<NodeId, Millis>;
@@ -97,6 +104,7 @@ export interface SavedNode {
   myself: boolean;
   address: BusAddress;
   hostname: string;
+  aux?: readonly AuxField[]; // the `name=value` fields that Redis 7.2 and later add to the address
   role: Role;
   primaryId: NodeId | null;
   health: Health;
@@ -180,6 +188,7 @@ export class NodeTable {
     const before = node.primaryId;
     if (primary === null) {
       if (before !== null && node !== this.me) node.canBeOrphaned = true;
+      node.shardId = this.primaryOf(node)?.shardId || node.shardId; // a promoted replica stays in its shard
       node.role = 'primary';
       node.formerPrimaryId = before;
       node.primaryId = null;
@@ -205,6 +214,10 @@ export function newNode(id: NodeId, address: BusAddress, createdAt: Millis): Nod
     address,
     createdAt,
     hostname: '',
+    shardId: '',
+    details: NO_DETAILS,
+    readsExtensions: false,
+    capabilities: 0,
     role: 'unknown',
     primaryId: null,
     formerPrimaryId: null,
@@ -230,6 +243,8 @@ export function newNode(id: NodeId, address: BusAddress, createdAt: Millis): Nod
     link: null,
     linkCreatedAt: NEVER,
     unanswered: 0,
+    pingCount: 0,
+    answeredPing: 0,
     inboundLink: null,
     inboundCreatedAt: NEVER,
     failReports: new Map(),

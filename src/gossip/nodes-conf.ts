@@ -171,7 +171,7 @@ export function formatNodesConf(saved: SavedCluster): string {
       ip: node.address.ip,
       port: node.address.port,
       busPort: node.address.busPort,
-      hostname: node.hostname,
+      hostname: node.aux === undefined ? node.hostname : [node.hostname, ...node.aux.map((f) => f.join('='))].join(),
       flags: flagsOfNode(node),
       primaryId: node.primaryId,
       pingSentMs: node.pingSentMs,

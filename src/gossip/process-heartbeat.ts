@@ -12,6 +12,7 @@
 import { sameBitmap } from '../slots/slot-set.js';
 import type { ClusterState, LinkRecord } from './cluster-state.js';
 import { adoptEpochs, resolveCollision } from './epochs.js';
+import { processExtensions, recordCapabilities } from './extensions.js';
 import { processPausedOffset } from './failover/manual-failover.js';
 import { replyPong } from './heartbeat.js';
 import { completePrimaryCheck, learnMyAddress, loseAddress } from './members/addresses.js';
@@ -53,6 +54,7 @@ export function processHeader(
   ctx: StepContext,
 ): void {
   attachInboundLink(state, link, sender, ctx);
+  if (packet.body.kind === 'gossip') recordCapabilities(sender, packet.sender);
   sender.heardAt = ctx.now;
   sender.heardEpoch = Math.max(sender.heardEpoch, packet.sender.currentEpoch);
   sender.replOffset = packet.sender.replOffset;
@@ -154,7 +156,7 @@ function processKnownSender(
     if (node) processGossipEntry(state, node, entry, sender, ctx);
     else addFromGossip(state, entry, ctx);
   }
-  processHostname(packet, sender, ctx);
+  processExtensions(state, packet.body.extensions, sender, ctx);
 }
 
 /**
@@ -207,19 +209,4 @@ function adoptPongTime(state: ClusterState, node: Node, entry: GossipEntry, ctx:
   if (node.pingSentAt !== NEVER || state.failReportCount(node, ctx.now) > 0) return;
   const pongAt = ctx.toMonotonic(entry.pongReceivedSec * 1000);
   if (pongAt <= ctx.now + CLOCK_TOLERANCE_MS && pongAt > node.pongReceivedAt) node.pongReceivedAt = pongAt;
-}
-
-/**
- * Stores the sender's hostname, or clears it if the packet has none. Unknown extensions, sent by later Redis versions,
- * are logged and ignored.
- */
-function processHostname(packet: Heartbeat, sender: Node, ctx: StepContext): void {
-  let hostname = '';
-  for (const extension of packet.body.extensions) {
-    if (extension.kind === 'hostname') hostname = extension.hostname;
-    else ctx.log('warning', `Received unknown extension type ${extension.type}`);
-  }
-  if (sender.hostname === hostname) return;
-  sender.hostname = hostname;
-  ctx.save('a node changed its hostname');
 }

@@ -68,6 +68,7 @@ export function applyClaim(
     return;
   }
   const shardPrimary = state.table.shardPrimary();
+  if (state.profile.replicatedSetSlot) followFailover(state, claimant, epoch, ctx);
   const outcome = redistribute(state, claimant, { epoch, bitmap }, ctx.now);
   if (outcome.won > 0) {
     state.healthIsStale = true;
@@ -82,6 +83,17 @@ export function applyClaim(
   } else if (!leaveSubReplica(state, ctx) && outcome.lostByMe.length > 0) {
     ctx.emit({ kind: 'SlotsLost', slots: outcome.lostByMe });
   }
+}
+
+/** Points our open slots at the replica that has replaced the node on their other side. */
+function followFailover(state: ClusterState, claimant: Node, epoch: number, ctx: StepContext): void {
+  const replaced = claimant.formerPrimaryId === null ? null : state.table.get(claimant.formerPrimaryId);
+  if (replaced === null || state.moves.isEmpty || epoch <= replaced.configEpoch) return;
+  if (state.shardIdOf(replaced) !== state.shardIdOf(claimant)) return;
+  const imports = state.moves.imports().filter((move) => move.with === replaced.id);
+  for (const { slot } of imports) if (state.ownerOf(slot) === replaced) state.assignSlot(slot, claimant);
+  state.moves.rename(replaced.id, claimant.id);
+  ctx.save('the other side of an open slot failed over');
 }
 
 /** Applies a slot claim. Only slots where `bitmap` differs from the claimant's known slots are visited. */
@@ -107,7 +119,11 @@ function redistribute(state: ClusterState, claimant: Node, { epoch, bitmap }: Cl
     outcome.won++;
     if (owner === state.me) outcome.lostByMe.push(slot);
     if (owner === shardPrimary) outcome.wonFromShard++;
+    if (owner === shardPrimary && owner !== state.me && state.profile.slotMigration !== null)
+      state.lostByShard.set(slot, now);
     state.assignSlot(slot, claimant);
+    // A replica that missed the last SETSLOT must not keep the slot open.
+    if (state.me.role === 'replica' && state.moves.migratingTo(slot) === claimant.id) state.moves.migrate(slot, null);
   }
   return outcome;
 }

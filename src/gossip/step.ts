@@ -14,6 +14,8 @@
  * Events and effects are plain data, so that a run can be recorded and replayed.
  */
 
+import type { LightPacket, LightPublish } from './bus/light-packet.js';
+import type { Handoff } from './slot-handoff.js';
 import type { ReplicationHalt } from './failover/election.js';
 import type { ClusterOptions } from './cluster-state.js';
 import type { ResyncOffer, ResyncVerdict } from './failover/rescue.js';
@@ -38,6 +40,7 @@ export type Event =
   | { kind: 'LinkDown'; link: LinkId; reason: string } // a link closed, or a Connect failed
   | { kind: 'LinkCongested'; link: LinkId; queuedBytes: number } // over cluster-link-sendbuf-limit
   | { kind: 'Received'; link: LinkId; packet: Packet; byteCount: number }
+  | { kind: 'ReceivedLight'; link: LinkId; packet: LightPacket; byteCount: number }
   | { kind: 'ReceivedMalformed'; link: LinkId; malformed: Malformed }
   | { kind: 'AdminCommand'; command: AdminCommand }
   | { kind: 'Configured'; options: ClusterOptions } // CONFIG SET
@@ -45,6 +48,7 @@ export type Event =
   | { kind: 'ResyncOffered'; offer: ResyncOffer } // before a full sync; yields one Resync effect
   | { kind: 'VerifyPrimary' } // before a sync, see members/addresses.ts
   | { kind: 'Loaded'; populatedSlots: readonly number[] } // data was loaded from disk; these slots have keys
+  | { kind: 'Handoff'; handoff: Handoff } // a step of an atomic slot migration
   | { kind: 'Publish'; channel: Uint8Array; message: Uint8Array; sharded: boolean };
 
 /**
@@ -83,6 +87,7 @@ export type Effect =
   | { kind: 'Connect'; link: LinkId; nodeId: NodeId; ip: string; busPort: number }
   | { kind: 'CloseLink'; link: LinkId } // no LinkDown follows: the core has already dropped the link
   | { kind: 'Send'; links: readonly LinkId[]; packet: Packet } // encoded once for all links
+  | { kind: 'SendLight'; links: readonly LinkId[]; packet: LightPublish }
   | { kind: 'RoleChanged'; role: 'primary' }
   | { kind: 'RoleChanged'; role: 'replica'; primary: { id: NodeId; ip: string; port: number } }
   | { kind: 'PrimaryVerified' } // at most once, for the latest VerifyPrimary

@@ -6,6 +6,7 @@
  *           ├─ databases[0..15]             each allocates 256 KiB of table records at its first write
  *           └─ now, usageBits, statistics   set once per event-loop iteration, read by every command
  */
+import type { ImportingSlots } from './importing-slots.js';
 import { DEFAULT_PROFILE, type Profile } from '../base/profiles.js';
 import { Slice } from '../base/slice.js';
 import { Arena } from './arena.js';
@@ -99,6 +100,10 @@ export class Engine {
   changes: Changes | null = null;
   /** The snapshot in progress. It is notified before each change. */
   snapshot: SnapshotGuard | null = null;
+  /** Null unless an atomic slot migration is importing slots. */
+  importing: ImportingSlots | null = null;
+  /** The number of flushes. A flush ends a running slot migration. */
+  flushCount = 0;
   /** The number of snapshots started, reported as `total_forks` in INFO. */
   snapshotCount = 0;
   /** The scan of an aborted snapshot. It continues incrementally to mark the remaining keys. */
@@ -147,6 +152,7 @@ export class Engine {
 
   /** Deletes all keys by resetting the arena, without visiting them. */
   flushAll(): void {
+    this.flushCount++;
     for (const db of this.databases) this.observer?.replacing(db.index, null);
     this.observer?.flushed?.();
     this.dropAll();
@@ -159,6 +165,7 @@ export class Engine {
   flushDatabase(index: number): number {
     const db = this.database(index);
     const count = db.size;
+    this.flushCount++;
     this.observer?.replacing(index, null);
     this.observer?.flushed?.();
     if (count === this.size) this.dropAll();
@@ -215,14 +222,14 @@ export class Engine {
   }
 
   /** Deletes the keys of a slot in every database, after another node has taken over the slot (`delKeysInSlot`). */
-  dropSlot(slot: number): void {
+  dropSlot(slot: number, event: number = EVENT.none): void {
     for (const db of this.databases) {
       const t = db.slotTable(slot);
       if (t === 0) continue;
       const found = new NumberList();
       this.tables.each(t, (e) => found.push(e));
       for (const e of found) {
-        this.observer?.keyChanged(db.index, db.bytes(e), db.keyOffset(e), db.keyLength(e), EVENT.none);
+        this.observer?.keyChanged(db.index, db.bytes(e), db.keyOffset(e), db.keyLength(e), event);
         db.propagateDeletion(e, this.lazily.serverDelete);
         db.remove(e);
       }

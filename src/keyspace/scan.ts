@@ -13,6 +13,7 @@
 import { GROUP_SHIFT, type Database } from './database.js';
 import { SLOT_COUNT } from '../slots/slot-set.js';
 import { NONE } from './entry.js';
+import { visibleSize } from './importing-slots.js';
 import { NumberList } from './scratch.js';
 
 const GROUP_SLOTS = 1 << GROUP_SHIFT;
@@ -27,16 +28,16 @@ export class KeyScan {
     this.found.push(e);
   };
 
-  /** Scans from `cursor` and collects about `count` keys in `found`. Returns the next cursor, or 0 at the end. */
-  step(db: Database, cursor: number, count: number): number {
-    const { tables } = db.engine;
+  /** Scans from `cursor` and collects about `count` keys in `found`. Returns the next cursor, or 0 after `lastSlot`. */
+  step(db: Database, cursor: number, count: number, lastSlot = SLOT_COUNT - 1): number {
+    const { tables, importing } = db.engine;
     this.found.length = 0;
     let slot = cursor % SLOT_COUNT;
     let inner = Math.floor(cursor / SLOT_COUNT);
     // As in Redis, limit the buckets visited, so that a sparse table does not block the server.
     let visits = count * 10;
-    while (slot < SLOT_COUNT) {
-      const t = db.keysInSlot(slot) === 0 ? NONE : db.slotTable(slot);
+    while (slot <= lastSlot) {
+      const t = db.keysInSlot(slot) === 0 || importing?.has(slot) ? NONE : db.slotTable(slot);
       while (t !== NONE) {
         inner = tables.scan(t, inner, this.collect);
         const isEnough = this.found.length >= count || --visits <= 0;
@@ -47,7 +48,7 @@ export class KeyScan {
       slot = nextSlot(db, slot);
       if (this.found.length >= count || visits <= 0) break;
     }
-    return slot === SLOT_COUNT ? 0 : slot;
+    return slot > lastSlot ? 0 : slot;
   }
 }
 
@@ -74,7 +75,7 @@ export function eachKey(db: Database, visit: (e: number) => void): void {
     if (!db.isExpired(e)) visit(e);
   };
   for (let slot = nextSlot(db, -1); slot < SLOT_COUNT; slot = nextSlot(db, slot))
-    db.engine.tables.each(db.slotTable(slot), visitLive);
+    if (!db.engine.importing?.has(slot)) db.engine.tables.each(db.slotTable(slot), visitLive);
 }
 
 /** Returns up to `limit` keys of a slot. Expired keys are included, because a migration must remove them too. */
@@ -94,8 +95,10 @@ export function keysOfSlot(db: Database, slot: number, limit: number): NumberLis
 /** Returns a random key that has not expired, or NONE. */
 export function randomKey(db: Database): number {
   const { engine } = db;
-  for (let tries = 1; db.size > 0; tries++) {
-    const t = db.slotTable(randomSlot(db));
+  for (let tries = 1; visibleSize(db) > 0; tries++) {
+    let slot = randomSlot(db);
+    while (slot === SLOT_COUNT || engine.importing?.has(slot)) slot = nextSlot(db, slot === SLOT_COUNT ? -1 : slot);
+    const t = db.slotTable(slot);
     const e = engine.tables.random(t, engine.random);
     if (!expireIfNeeded(db, e)) return e;
     if (!engine.mayExpire && tries === RANDOM_TRIES && db.volatileCount === db.size) return e;

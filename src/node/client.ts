@@ -25,11 +25,6 @@ const PADDING = 8;
 const MIN_BUFFER_BYTES = 256;
 const MAX_BUFFER_BYTES = 64 * 1024;
 
-/** Returns the client's transport, which determines whether cluster replies list TLS or plaintext ports. */
-export function transportOf({ link }: Client): 'plain' | 'tls' {
-  return link.isSecure === true ? 'tls' : 'plain';
-}
-
 /** A no-op connection for internal clients, whose commands come from the AOF or a script. */
 export const NO_CONNECTION: Connection = {
   kind: 'unix',
@@ -122,6 +117,8 @@ export class Client extends BaseClient implements Session {
   applyGuard: ApplyGuard | null = null;
   isScript = false;
   suspension: ExecSuspension | null = null;
+  /** Set once an atomic slot migration has taken over the connection. It then receives all input. */
+  peerChannel: { receive(bytes: Uint8Array): void; down(reason: string): void } | null = null;
 
   /** The replication state if this client is, or is about to become, a replica of this node. */
   replicaState: ReplicaState | null = null;

@@ -14,10 +14,10 @@ import type { Node } from './node.js';
 import { refusal } from './replication/refusals.js';
 
 /**
- * Why clients are paused: CLIENT PAUSE, a manual failover, a shutdown that waits for replicas, a running MIGRATE, or a
- * promotion that is not yet persisted.
+ * Why clients are paused: CLIENT PAUSE, a manual failover, a shutdown that waits for replicas, a running MIGRATE, a
+ * promotion that is not yet persisted, or the handoff of an atomic slot migration.
  */
-export type PauseCause = 'command' | 'failover' | 'shutdown' | 'migrate' | 'claim';
+export type PauseCause = 'command' | 'failover' | 'shutdown' | 'migrate' | 'claim' | 'slot-migration';
 
 interface Pause {
   readonly kind: 'all' | 'writes';
@@ -40,6 +40,8 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
    * result, because no keys are evicted during EXEC.
    */
   wasOutOfMemory = false;
+  /** Set while an atomic slot migration hands off slots. Returns true for a request that must wait for the outcome. */
+  isHeld: ((request: Request, client: Client) => boolean) | null = null;
 
   set(bit: keyof typeof ALERT, on: boolean): void {
     this.alert = on ? this.alert | ALERT[bit] : this.alert & ~ALERT[bit];
@@ -84,6 +86,10 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
 
   reportDuration(request: Request, id: number, client: Client, micros: number): void {
     this.node.diagnosis.recordCommand(request, id, client, micros);
+  }
+
+  callWithSlotStats(request: Request, client: Client): void {
+    this.node.clusterApi?.slotCounters?.measure(request, client);
   }
 
   feedMonitors(request: Request, client: Client): void {
@@ -166,7 +172,7 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
    */
   endPause(cause: PauseCause): Client[] {
     this.pauses.delete(cause);
-    this.set('paused', this.pauses.size > 0);
+    this.set('paused', this.pauses.size > 0 || this.isHeld !== null);
     return this.waiting.splice(0);
   }
 
@@ -178,9 +184,11 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
 
   postpone(request: Request, client: Client): boolean {
     const { pause } = this;
-    if (pause === null || ((client.monitor || client.isReplica) && !this.isExecSuspended)) return false;
+    if ((client.monitor || client.isReplica) && !this.isExecSuspended) return false;
     if (this.node.scripting.busyReply !== null) return false; // The BUSY check has already filtered the commands.
-    if (pause.kind === 'writes' && !this.wouldRun(FLAG.WRITE | FLAG.MAY_REPLICATE, request, client)) return false;
+    const isPaused =
+      pause !== null && (pause.kind === 'all' || this.wouldRun(FLAG.WRITE | FLAG.MAY_REPLICATE, request, client));
+    if (!isPaused && this.isHeld?.(request, client) !== true) return false;
     client.waiting = client.postponed = true;
     this.waiting.push(client);
     return true;

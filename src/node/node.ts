@@ -41,7 +41,7 @@ import { Scripting } from './scripting/scripting.js';
 import { WriteGuard } from './replication/refusals.js';
 import { WallClock } from './time/wall-clock.js';
 import type { ClientControlApi } from '../commands/connection/client-api.js';
-import type { Handler } from '../commands/handler.js';
+import type { ConnectionSession, Handler } from '../commands/handler.js';
 import { KeyspaceDispatcher } from '../commands/keyspace-dispatcher.js';
 import type { HeapLog } from './connections/client-eviction.js';
 import { CRON_MS, RespServer } from './connections/resp-server.js';
@@ -74,6 +74,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   membership: Membership | null = null;
   clusterApi: NodeCluster | null = null;
   redirector: Redirector | null = null;
+  internalAuth: ((session: ConnectionSession, secret: string) => boolean) | null = null;
   /** Stops the process after an error that could make the node serve incorrect data. */
   fatal: (reason: string) => void = (reason) => {
     throw new Error(reason);
@@ -93,7 +94,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     this.clock = new WallClock(host);
     const random = (): number => (host.random() * 0x1_0000_0000) | 0;
     this.engine = new Engine({
-      databaseCount: config.clusterEnabled ? 1 : config.databases,
+      databaseCount: config.clusterEnabled ? config.clusterDatabases : config.databases,
       hashKey: [random(), random()],
       random: () => host.random(),
       profile: this.profile,
@@ -170,6 +171,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     this.scripting.tick();
     this.membership?.replicated(this.replication.clusterInfo);
     this.membership?.tick();
+    this.clusterApi?.tick();
     this.blocking.redirect(this.redirector);
     this.tracking.enforceLimit();
   }
@@ -191,6 +193,8 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   protected override serveRead(client: Client, length: number): void {
     // A replica sends empty lines as a keepalive while it is loading, so any data from a replica resets its timeout.
     if (client.replicaState !== null) client.replicaState.ackedAt = client.lastActiveAt;
+    if (client.peerChannel !== null)
+      return client.peerChannel.receive(this.requestHandler.readBuffer.subarray(0, length));
     super.serveRead(client, length);
   }
 
@@ -233,6 +237,8 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     this.checks.forget(client);
     this.blocking.forget(client);
     this.replication.forget(client);
+    this.clusterApi?.setSlot.forget(client);
+    client.peerChannel?.down('');
     this.diagnosis.monitors.forget(client);
     super.gone(client);
   }
@@ -293,10 +299,11 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     const opening = Membership.open(this.host, this.config, this);
     if (!opening.ok) return opening.log;
     this.membership = opening.membership;
-    this.clusterApi = new NodeCluster(opening.membership, this.config, (session) =>
-      this.blocking.end(session as Client),
-    );
-    this.redirector = new Redirector(opening.membership.cluster, this.table, this.engine, this.config, this.scripting);
+    const api = (this.clusterApi = new NodeCluster(opening.membership, this));
+    const { cluster } = opening.membership;
+    this.redirector = new Redirector(cluster, this.table, this.engine, this.config, this.scripting, api);
+    if (this.profile.internalSecret)
+      this.internalAuth = (session, secret) => api.migrations.authenticate(session as Client, secret);
     this.checks.set('cluster', true);
     watchClusterConfig(this.config, opening.membership);
     this.updateExpiry();
@@ -306,6 +313,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   roleChanged(primary: { ip: string; port: number } | null): void {
     this.migration.abort();
     this.replication.roleChanged(primary);
+    if (primary === null) this.clusterApi?.migrations.abandonFollowedImports('promoted');
   }
 
   primaryVerified(): void {
@@ -359,6 +367,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
 
   stepDone(): void {
     this.pubsub.unsubscribeLostSlots();
+    this.clusterApi?.migrations.clusterChanged();
   }
 
   promotionPending(isPending: boolean): void {

@@ -21,7 +21,15 @@ export interface FailedCommand {
 export type ApplyError = 'harmless' | 'conflict' | 'unsupported';
 
 /** Commands in the replication stream that neither change data nor affect later commands. */
-const NO_DATA: ReadonlySet<string> = new Set(['ping', 'replconf', 'publish', 'spublish']);
+const NO_DATA: ReadonlySet<string> = new Set([
+  'ping',
+  'replconf',
+  'publish',
+  'spublish',
+  'cluster|setslot',
+  'cluster|syncslots',
+  'cluster|failover',
+]);
 const SCRIPTS: ReadonlySet<string> = new Set(['eval', 'evalsha']);
 
 /** Prefixes of the error replies that indicate a conflict with the existing data. */

@@ -36,6 +36,10 @@ export class ReplicaState {
   isPrePsync = false;
   /** The backlog offset of the next byte to send. Null until a sync starts, and always null for an rdb-only replica. */
   sendOffset: number | null = null;
+  /** The replica's version from REPLCONF VERSION, as 0xMMmmpp, or 0 if it has not sent one. */
+  version = 0;
+  /** The replica's cluster node ID from REPLCONF SET-CLUSTER-NODE-ID, or ''. */
+  nodeId = '';
   ackedOffset = 0;
   /** The monotonic time of the last ACK, in milliseconds. */
   ackedAt = 0;

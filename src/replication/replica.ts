@@ -23,6 +23,9 @@ export interface FollowerInfo {
   readonly user: string;
   readonly password: string;
   readonly timeoutMs: number;
+  /** The version that a Valkey replica announces, and its cluster node ID. */
+  readonly version?: string | undefined;
+  readonly nodeId?: string | undefined;
   /**
    * In cluster mode, the primary's expected node ID. It is checked because another node may have taken over the
    * primary's address.
@@ -207,6 +210,9 @@ export class Follower {
     enqueue('listening-port', 'REPLCONF', 'listening-port', String(listeningPort));
     if (announcedAddress !== '') enqueue('ip-address', 'REPLCONF', 'ip-address', announcedAddress);
     enqueue('capa', 'REPLCONF', 'capa', 'eof', 'capa', 'psync2');
+    if (info.version !== undefined) enqueue('VERSION', 'REPLCONF', 'version', info.version);
+    if (info.version !== undefined && info.nodeId !== undefined)
+      enqueue('SET-CLUSTER-NODE-ID', 'REPLCONF', 'SET-CLUSTER-NODE-ID', info.nodeId);
     if (info.primaryId !== undefined) enqueue('MYID', 'CLUSTER', 'MYID');
     this.state = 'handshake';
     this.send(...requests);

@@ -20,7 +20,7 @@ import type { Event } from '../../src/gossip/step.js';
 import { Engine } from '../../src/keyspace/engine.js';
 import { Request } from '../../src/resp/request.js';
 import { ReplyWriter } from '../../src/resp/writer.js';
-import type { EndpointType } from '../../src/slots/endpoint.js';
+import { addressesFor, type EndpointType } from '../../src/slots/endpoint.js';
 import { seeded } from '../golden/seeded.mjs';
 import { stubOf } from '../support/command-runner.js';
 import { printRawReply, type RawReply, readRawReply } from './raw-reply.js';
@@ -63,7 +63,14 @@ export class OfflineClusterNode {
       table: TABLE,
       clusterApi: this.clusterApi(),
     });
-    this.session = stubOf<Session>('the session', { id: 1, node, resp: 2, readOnly: false, asking: false });
+    this.session = stubOf<Session>('the session', {
+      id: 1,
+      node,
+      resp: 2,
+      readOnly: false,
+      asking: false,
+      fromPrimary: false,
+    });
   }
 
   private clusterApi(): ClusterApi {
@@ -80,8 +87,13 @@ export class OfflineClusterNode {
         return self.preferredEndpoint;
       },
       slots: cluster.slots,
-      usesTls: false,
-      transportOf: () => 'plain',
+      shardPrimaryId: cluster.shardPrimaryId,
+      migrations: stubOf('slot migrations', {}),
+      slotCounters: null,
+      addressesOf: (node) => addressesFor(node, { isSecure: false, isIpv6: false }, false),
+      hashTagOf: () => '',
+      replicateSetSlot: () => false,
+      confirmNow: () => {},
       describe: () => cluster.describeCluster(CLOCKS),
       failureReportCount: (id) => cluster.failureReportCount(id, CLOCKS),
       links: () =>

@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { crc16 } from '../../src/base/crc16.js';
-import { clientPort, preferredHost } from '../../src/slots/endpoint.js';
+import { addressesFor, preferredHost } from '../../src/slots/endpoint.js';
 import { keySlot } from '../../src/slots/key-slot.js';
 import { KeyTally } from '../../src/slots/key-tally.js';
 import { SlotMap } from '../../src/slots/slot-map.js';
@@ -166,16 +166,26 @@ test.each<[string[], number, number | 'none', boolean]>([
   expect(tally).toMatchObject({ slot, otherSlot: otherSlot === 'none' ? -1 : otherSlot, severalKeys });
 });
 
-test('preferredHost() follows the endpoint type, and clientPort() selects the TLS or non-TLS port', () => {
+test('addressesFor() selects the port and the IP for a client, and preferredHost() follows the endpoint type', () => {
+  const [plain, tls] = [false, true].map((isSecure) => ({ isSecure, isIpv6: false }));
   const node = { address: { ip: '10.0.0.1', port: 7000, plainPort: 0 }, hostname: 'one' };
-  const secure = { address: { ip: '10.0.0.1', port: 7000, plainPort: 6000 }, hostname: '' };
-  expect(preferredHost(node, 'ip')).toBe('10.0.0.1');
-  expect(preferredHost(node, 'hostname')).toBe('one');
-  expect(preferredHost(secure, 'hostname')).toBe('?');
-  expect(preferredHost(node, 'unknown-endpoint')).toBe('');
-  expect([clientPort(node, 'plain'), clientPort(secure, 'plain'), clientPort(secure, 'tls')]).toEqual([
-    7000, 6000, 7000,
+  const both = { address: { ip: '10.0.0.1', port: 7000, plainPort: 6000 }, hostname: '' };
+  const one = addressesFor(node, plain!, false);
+  expect((['ip', 'hostname', 'unknown-endpoint'] as const).map((type) => preferredHost(one, type))).toEqual([
+    '10.0.0.1',
+    'one',
+    '',
   ]);
+  expect(preferredHost(addressesFor(both, plain!, true), 'hostname')).toBe('?');
+  expect([plain, tls].map((client) => addressesFor(node, client!, false).port)).toEqual([7000, 7000]);
+  expect([plain, tls].map((client) => addressesFor(both, client!, true).port)).toEqual([6000, 7000]);
+  expect([plain, tls].map((client) => addressesFor(both, client!, false).port)).toEqual([7000, 6000]);
+  const announced = { ...both, details: { clientIpv6: '2001:db8::1', clientPort: 80 } };
+  expect(addressesFor(announced, plain!, false)).toMatchObject({ ip: '10.0.0.1', port: 80, tlsPort: 6000 });
+  expect(addressesFor(announced, { isSecure: true, isIpv6: true }, false)).toMatchObject({
+    ip: '2001:db8::1',
+    port: 6000,
+  });
 });
 
 test('SlotMap.assignFree() has the same result as calling assign() for each slot of the range', () => {

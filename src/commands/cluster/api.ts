@@ -8,7 +8,10 @@ import type { NodeId } from '../../gossip/node-table.js';
 import type { AdminCommand, AdminReply } from '../../gossip/operator/admin-command.js';
 import type { ExplainSubject, ExplainValue } from '../../gossip/operator/explain.js';
 import type { ClusterView, LinkView } from '../../gossip/operator/views.js';
-import type { EndpointType } from '../../slots/endpoint.js';
+import type { JobSpec, Outcome, Side } from '../../slots/atomic/dialect.js';
+import type { SlotRange } from '../../slots/slot-set.js';
+import type { ReplyWriter } from '../../resp/writer.js';
+import type { ClientAddresses, EndpointType, NodeAddresses } from '../../slots/endpoint.js';
 import type { SlotMap } from '../../slots/slot-map.js';
 import type { Session } from '../handler.js';
 
@@ -18,14 +21,75 @@ export interface LinkReport extends LinkView {
   readonly queuedBytes: number;
 }
 
+/** One side of a running or past atomic slot migration. Times are Unix milliseconds. */
+export interface MigrationRecord {
+  readonly spec: JobSpec;
+  /** True until the migration has ended for good. A failed import of Redis stays active, because it is retried. */
+  isActive: boolean;
+  /** True if the import runs on our primary. */
+  isOnPrimary: boolean;
+  /** The state as the protocol names it. */
+  state: string;
+  message: string;
+  retries: number;
+  createdAt: number;
+  startedAt: number;
+  updatedAt: number;
+  ackedAt: number;
+  /** -1 until the migration has ended. */
+  endedAt: number;
+  pauseMs: number;
+  unsentBytes: number;
+}
+
+export interface SlotMigrationApi {
+  /** Switches for DEBUG SLOTMIGRATION, which stop a migration before its pause or before its claim. */
+  readonly debug: { preventsPause: boolean; preventsFailover: boolean };
+  /** Whether CLUSTER SETSLOT has left any slot open. */
+  readonly openSlots: 'importing' | 'migrating' | null;
+  /** Newest first. */
+  records(): readonly MigrationRecord[];
+  /** The slots of the active migrations in which this node has the given role. */
+  activeSlots(side: Side): ReadonlySet<number>;
+  /** Starts a migration in which this node connects to its peer. Returns the migration's name. */
+  begin(side: Side, peerId: NodeId, ranges: readonly SlotRange[]): string;
+  /** Starts the import that a Valkey source has requested. The migration takes over the session's connection. */
+  acceptImport(session: Session, spec: JobSpec): void;
+  /** Cancels the matching migrations that can still be rolled back, and returns their number. */
+  cancel(matches: (record: MigrationRecord) => boolean): number;
+  /** Hides the slots that our primary has begun to import. */
+  followImport(protocol: 'valkey' | 'redis', name: string, ranges: readonly SlotRange[]): void;
+  endFollowedImport(name: string, outcome: Outcome, message: string): void;
+}
+
+/** Counters by slot. */
+export interface SlotCounters {
+  readonly cpuMicros: Float64Array;
+  readonly bytesIn: Float64Array;
+  readonly bytesOut: Float64Array;
+}
+
 export interface ClusterApi {
   readonly myId: NodeId;
   readonly role: 'primary' | 'replica';
   readonly slots: SlotMap;
   readonly preferredEndpoint: EndpointType;
-  /** True if `tls-cluster` is enabled, in which case the ports that nodes announce are TLS ports. */
-  readonly usesTls: boolean;
-  transportOf(session: Session): 'plain' | 'tls';
+  /** The primary of our shard: this node, or the node that it replicates. */
+  readonly shardPrimaryId: NodeId;
+  readonly migrations: SlotMigrationApi;
+  /** Null unless `cluster-slot-stats-enabled` is set. */
+  readonly slotCounters: SlotCounters | null;
+  /** Returns the addresses that this client is given for a node. */
+  addressesOf(node: NodeAddresses, session: Session): ClientAddresses;
+  /** Returns a hash tag that maps to the slot. */
+  hashTagOf(slot: number): string;
+  /**
+   * Sends CLUSTER SETSLOT to the replicas that support it. Returns true if the session must block. `run` then executes
+   * the command once the replicas have acknowledged it.
+   */
+  replicateSetSlot(session: Session, args: readonly string[], run: (reply: ReplyWriter) => void): boolean;
+  /** Fsyncs nodes.conf now if the last admin command must be confirmed. */
+  confirmNow(): void;
   describe(): ClusterView;
   /** Returns the number of failure reports about a node, or null if the node is unknown. */
   failureReportCount(id: string): number | null;

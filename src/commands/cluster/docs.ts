@@ -17,6 +17,40 @@ export const clusterDocs = (): readonly DocRow[] => [
     'node-id',
     { tips: 'nondeterministic_output' },
   ],
+  ['cluster|cancelslotmigrations', 'O(N) where N is the number of slot migrations', ''],
+  ['cluster|flushslot', 'O(N) where N is the number of keys in the slot', 'slot:integer flush-type(ASYNC | SYNC)?'],
+  ['cluster|getslotmigrations', 'O(N) where N is the number of slot migrations', ''],
+  [
+    'cluster|migrateslots',
+    'O(N) where N is the number of slots',
+    'migration{SLOTSRANGE range{start-slot:integer end-slot:integer}* NODE node-id}*',
+  ],
+  [
+    'cluster|migration',
+    'O(N) where N is the number of slots',
+    'action(import{IMPORT range{start-slot:integer end-slot:integer}*} | cancel{CANCEL task(by-id{ID task-id} | ALL)} | ' +
+      'status{STATUS task(by-id{ID task-id} | ALL)})',
+  ],
+  ['cluster|myshardid', 'O(1)', '', { tips: 'nondeterministic_output' }],
+  [
+    'cluster|slot-stats',
+    'O(N) where N is the number of slots, or O(N*log(N)) with ORDERBY',
+    'filter(range{SLOTSRANGE start-slot:integer end-slot:integer} | ' +
+      'order{ORDERBY metric top{LIMIT limit:integer}? direction(ASC | DESC)?})',
+    { tips: 'nondeterministic_output request_policy:all_shards' },
+  ],
+  ['cluster|syncslots', 'O(1)', 'subcommand argument*?'],
+  [
+    'clusterscan',
+    'O(1) for every call. O(N) for a complete iteration, where N is the number of keys in the cluster',
+    'cursor match{MATCH pattern}? limit{COUNT count:integer}? kind{TYPE type}? only{SLOT slot:integer}?',
+    { tips: 'nondeterministic_output request_policy:special response_policy:special' },
+  ],
+  [
+    'trimslots',
+    'O(N) where N is the number of keys in the slots',
+    'RANGES numranges:integer range{start-slot:integer end-slot:integer}*',
+  ],
   ['cluster|countkeysinslot', 'O(1)', 'slot:integer'],
   ['cluster|delslots', 'O(N) where N is the total number of hash slot arguments', 'slot:integer*'],
   [

@@ -63,4 +63,20 @@ const HELP = [
   '    Prints this help.',
 ];
 
-export const help = inCluster(({ reply }) => reply.lines(HELP));
+/** The subcommands that only some profiles have. */
+// biome-ignore format: a table
+const LATER = [
+  ['CANCELSLOTMIGRATIONS', 'Cancel the atomic slot migrations from this node.'],
+  ['FLUSHSLOT <slot> [ASYNC|SYNC]', 'Delete all keys of a slot.'],
+  ['GETSLOTMIGRATIONS', 'List the running and recent atomic slot migrations.'],
+  ['MIGRATESLOTS SLOTSRANGE <start> <end> [<start> <end> ...] NODE <node-id> [SLOTSRANGE ...]', 'Migrate slots atomically.'],
+  ['MIGRATION IMPORT <start> <end> [<start> <end> ...] | (STATUS|CANCEL) (ID <task-id>|ALL)', 'Import slots atomically.'],
+  ['MYSHARDID', "Return the ID of this node's shard."],
+  ['SLOT-STATS SLOTSRANGE <start> <end> | ORDERBY <metric> [LIMIT <limit>] [ASC|DESC]', 'Report the usage of slots.'],
+] as const;
+
+export const help = inCluster(({ reply, session }) => {
+  const names = new Set(session.node.table.visible.map(({ name }) => name));
+  const later = LATER.filter(([usage]) => names.has(`cluster|${usage.split(' ', 1)[0]!.toLowerCase()}`));
+  reply.lines([...HELP.slice(0, -2), ...later.flatMap(([usage, text]) => [usage, `    ${text}`]), ...HELP.slice(-2)]);
+});

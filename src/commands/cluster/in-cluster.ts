@@ -9,7 +9,7 @@ import type { AdminCommand, AdminReply } from '../../gossip/operator/admin-comma
 import { describeAdminRefusal } from '../../gossip/operator/admin-command.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
-import { SLOT_COUNT } from '../../slots/slot-set.js';
+import { emptyBitmap, hasSlot, rangesIn, SLOT_COUNT, type SlotRange, setSlot } from '../../slots/slot-set.js';
 import { integerAt } from '../arguments.js';
 import type { Handler, Session } from '../handler.js';
 import type { ClusterApi } from './api.js';
@@ -35,11 +35,11 @@ export function inCluster(run: (call: ClusterCall) => void): Handler {
 /** Runs an admin command. Replies immediately, or after the result is persisted if the node requires that. */
 export function runAdminCommand({ request, reply, session, cluster }: ClusterCall, command: AdminCommand): void {
   const result = cluster.execute(command);
-  if (!result.ok || !cluster.defersReply(session)) return writeResult(reply, result);
+  if (!result.ok || session.fromPrimary || !cluster.defersReply(session)) return writeResult(reply, result);
   session.block(request, { timeoutMs: 0, keys: null, timedOut: (later) => writeResult(later, result) });
 }
 
-function writeResult(reply: ReplyWriter, result: AdminReply): void {
+export function writeResult(reply: ReplyWriter, result: AdminReply): void {
   if (!result.ok) return reply.error(`ERR ${quotedLast(describeAdminRefusal(result.refusal))}`);
   if (result.text === 'OK') reply.ok();
   else reply.simple(result.text);
@@ -56,4 +56,37 @@ export function readSlot(request: Request, i: number, reply: ReplyWriter): numbe
 /** Replies with an error for a wrong argument count that the arity check in the command table cannot detect. */
 export function wrongSubcommandForm({ request, reply }: ClusterCall): void {
   reply.error(wrongSubcommand('CLUSTER', request.text(1)));
+}
+
+/**
+ * Parses the pairs of slots from argument `start` on, and returns them sorted and merged. Null means an error reply.
+ */
+export function readSlotRanges(request: Request, start: number, reply: ReplyWriter): SlotRange[] | null {
+  const bitmap = emptyBitmap();
+  for (let i = start; i < request.argc; i += 2) {
+    const from = readSlot(request, i, reply);
+    const to = Number.isNaN(from) ? from : readSlot(request, i + 1, reply);
+    if (from > to) reply.error(`ERR start slot number ${from} is greater than end slot number ${to}`);
+    if (!(from <= to)) return null;
+    for (let slot = from; slot <= to; slot++) {
+      if (hasSlot(bitmap, slot)) {
+        reply.error(`ERR ${describeAdminRefusal({ why: 'slot-repeated', slot })}`);
+        return null;
+      }
+      setSlot(bitmap, slot);
+    }
+  }
+  return rangesIn(bitmap);
+}
+
+export type Fields = readonly (readonly [name: string, value: string | number])[];
+
+/** Writes a map whose values are strings and integers. */
+export function writeFields(reply: ReplyWriter, fields: Fields): void {
+  reply.mapHeader(fields.length);
+  for (const [name, value] of fields) {
+    reply.bulkText(name);
+    if (typeof value === 'number') reply.integer(value);
+    else reply.bulkText(value);
+  }
 }

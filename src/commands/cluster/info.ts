@@ -3,30 +3,68 @@
  *
  * Tools parse this output, so field names and order match Redis. A message type is listed only if its count is not 0.
  */
+import type { Profile } from '../../base/profiles.js';
 import type { ClusterView, MessageCount } from '../../gossip/operator/views.js';
 import type { Handler } from '../handler.js';
 import { inCluster } from './in-cluster.js';
 
-export const info: Handler = inCluster(({ reply, cluster }) => {
-  const lines = linesOf(cluster.describe()).map(([name, value]) => `${name}:${value}\r\n`);
-  reply.verbatim(lines.join(''));
+/** Redis can delete the keys of lost slots incrementally. Here they are deleted at once, so these counters stay 0. */
+const ACTIVE_TRIM_FIELDS = [
+  'active_trim_running',
+  'active_trim_current_job_keys',
+  'active_trim_current_job_trimmed',
+  'stats_active_trim_started',
+  'stats_active_trim_completed',
+  'stats_active_trim_cancelled',
+];
+
+export const info: Handler = inCluster(({ reply, cluster, session }) => {
+  const { profile } = session.node;
+  const lines = linesOf(cluster.describe(), profile);
+  if (profile.slotMigration === 'redis') {
+    const tasks = cluster.migrations.records().filter(({ isActive, isOnPrimary }) => isActive && !isOnPrimary);
+    lines.push(['cluster_slot_migration_active_tasks', tasks.length]);
+    for (const name of ACTIVE_TRIM_FIELDS) lines.push([`cluster_slot_migration_${name}`, 0]);
+  }
+  reply.verbatim(lines.map(([name, value]) => `${name}:${value}\r\n`).join(''));
 });
 
-function linesOf(view: ClusterView): [string, string | number][] {
+function linesOf(view: ClusterView, { valkeyClusterCommands }: Profile): [string, string | number][] {
   return [
     ['cluster_state', view.health.state],
     ['cluster_slots_assigned', view.slots.assigned],
     ['cluster_slots_ok', view.slots.ok],
     ['cluster_slots_pfail', view.slots.suspected],
     ['cluster_slots_fail', view.slots.failed],
+    ...(valkeyClusterCommands ? failingNodeLines(view) : []),
     ['cluster_known_nodes', view.nodes.length],
     ['cluster_size', view.size],
     ['cluster_current_epoch', view.currentEpoch],
     ['cluster_my_epoch', view.myEpoch],
     ...messageLines(view.sent, 'sent'),
     ...messageLines(view.received, 'received'),
+    ...(valkeyClusterCommands ? byteLines(view) : []),
     ['total_cluster_links_buffer_limit_exceeded', view.linksOverLimit],
   ];
+}
+
+function failingNodeLines({ nodes }: ClusterView): [string, number][] {
+  const voters = nodes.filter((node) => node.role === 'primary' && node.slots.length > 0);
+  return [['nodes', nodes] as const, ['voting_nodes', voters] as const].flatMap(([name, list]): [string, number][] => [
+    [`cluster_${name}_pfail`, list.filter(({ health }) => health === 'suspected').length],
+    [`cluster_${name}_fail`, list.filter(({ health }) => health === 'failed').length],
+  ]);
+}
+
+function byteLines({ sentBytes, receivedBytes }: ClusterView): [string, number][] {
+  const sum = (counts: readonly MessageCount[], prefix: string): number =>
+    counts.reduce((total, { name, count }) => total + (name.startsWith(prefix) ? count : 0), 0);
+  return Object.entries({ '': '', pubsub_: 'publish', module_: 'module' }).flatMap(
+    ([label, prefix]): [string, number][] => [
+      [`cluster_stats_${label}bytes_sent`, sum(sentBytes, prefix)],
+      [`cluster_stats_${label}bytes_received`, sum(receivedBytes, prefix)],
+    ],
+  );
 }
 
 /** Returns one line for each message type with a nonzero count, followed by the total. */

@@ -30,7 +30,10 @@ export const forget: Handler = inCluster((call) => {
 
 export const replicate: Handler = inCluster((call) => {
   const { request, db } = call;
-  runAdminCommand(call, { name: 'REPLICATE', nodeId: request.text(2), holdsKeys: db.size > 0 });
+  if (request.argc === 4 && request.is(2, 'no') && request.is(3, 'one'))
+    return runAdminCommand(call, { name: 'REPLICATE NO ONE' });
+  if (request.argc > 3) return wrongSubcommandForm(call);
+  runAdminCommand(call, { name: 'REPLICATE', nodeId: request.text(2), holdsKeys: db.engine.size > 0 });
 });
 
 export const reset: Handler = inCluster((call) => {
@@ -38,13 +41,16 @@ export const reset: Handler = inCluster((call) => {
   if (request.argc > 3) return wrongSubcommandForm(call);
   const hard = request.argc === 3 && request.is(2, 'hard');
   if (request.argc === 3 && !hard && !request.is(2, 'soft')) return reply.error(ERRORS.SYNTAX);
-  runAdminCommand(call, { name: 'RESET', hard, holdsKeys: db.size > 0 });
+  runAdminCommand(call, { name: 'RESET', hard, holdsKeys: db.engine.size > 0 });
 });
 
 /** Replies as soon as the failover starts. CLUSTER NODES or CLUSTER EXPLAIN shows the outcome. */
 export const failover: Handler = inCluster((call) => {
-  const { request, reply } = call;
-  if (request.argc > 3) return wrongSubcommandForm(call);
+  const { request, reply, session, cluster } = call;
+  // A Valkey primary that shuts down sends this form to all its replicas, and names the one that takes over.
+  const namesReplica = session.fromPrimary && request.argc === 5 && request.is(3, 'replicaid');
+  if (namesReplica && request.text(4) !== cluster.myId) return reply.ok();
+  if (request.argc > 3 && !namesReplica) return wrongSubcommandForm(call);
   const how = failoverMode(request);
   if (how === null) return reply.error(ERRORS.SYNTAX);
   runAdminCommand(call, { name: 'FAILOVER', how });

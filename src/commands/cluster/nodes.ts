@@ -4,10 +4,9 @@
 import { ERRORS, quotedLast } from '../../base/errors.js';
 import type { NodeView } from '../../gossip/operator/views.js';
 import { flagsOfNode, formatNodeLine, type NodeLine } from '../../gossip/text/node-line.js';
-import { clientPort } from '../../slots/endpoint.js';
 import type { Handler } from '../handler.js';
 import type { LinkReport } from './api.js';
-import { type ClusterCall, inCluster } from './in-cluster.js';
+import { type ClusterCall, inCluster, writeFields } from './in-cluster.js';
 
 export const myId: Handler = inCluster(({ reply, cluster }) => reply.bulkText(cluster.myId));
 
@@ -34,8 +33,8 @@ export const replicas: Handler = inCluster((call) => {
 });
 
 function lineOf(node: NodeView, { cluster, session }: ClusterCall): NodeLine {
-  const { ip, busPort } = node.address;
-  return { ...node, ip, busPort, port: clientPort(node, cluster.transportOf(session)), flags: flagsOfNode(node) };
+  const { ip, port, hostname } = cluster.addressesOf(node, session);
+  return { ...node, ip, port, hostname, busPort: node.address.busPort, flags: flagsOfNode(node) };
 }
 
 export const countFailureReports: Handler = inCluster(({ request, reply, cluster }) => {
@@ -47,14 +46,7 @@ export const countFailureReports: Handler = inCluster(({ request, reply, cluster
 export const links: Handler = inCluster(({ reply, cluster }) => {
   const reports = cluster.links();
   reply.arrayHeader(reports.length);
-  for (const report of reports) {
-    reply.mapHeader(6);
-    for (const [name, value] of fieldsOf(report)) {
-      reply.bulkText(name);
-      if (typeof value === 'number') reply.integer(value);
-      else reply.bulkText(value);
-    }
-  }
+  for (const report of reports) writeFields(reply, fieldsOf(report));
 });
 
 /**

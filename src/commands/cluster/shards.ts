@@ -2,13 +2,12 @@
  * CLUSTER SLOTS and SHARDS: the slot map that clients use for routing.
  *
  *    SLOTS   per range:    from, to, primary, replica …          node: host, port, id, {metadata}
- *    SHARDS  per primary:  slots: [from, to, from, to …], nodes: [{…}, {…}]
+ *    SHARDS  per shard:    slots: [from, to, from, to …], nodes: [{…}, {…}]
  */
-import type { ClusterView, NodeView } from '../../gossip/operator/views.js';
-import type { ReplyWriter } from '../../resp/writer.js';
-import { clientPort, preferredHost } from '../../slots/endpoint.js';
+import type { NodeView } from '../../gossip/operator/views.js';
+import { preferredHost } from '../../slots/endpoint.js';
 import type { Handler } from '../handler.js';
-import { type ClusterCall, inCluster } from './in-cluster.js';
+import { type ClusterCall, type Fields, inCluster, writeFields } from './in-cluster.js';
 
 export const slots: Handler = inCluster((call) => {
   const view = call.cluster.describe();
@@ -31,69 +30,76 @@ function canServeReads(node: NodeView): boolean {
 
 function writeEndpoint(node: NodeView, { reply, cluster, session }: ClusterCall): void {
   const preferred = cluster.preferredEndpoint;
+  const addresses = cluster.addressesOf(node, session);
   reply.arrayHeader(4);
   if (preferred === 'unknown-endpoint') reply.nil();
-  else reply.bulkText(preferredHost(node, preferred));
-  reply.integer(clientPort(node, cluster.transportOf(session)));
+  else reply.bulkText(preferredHost(addresses, preferred));
+  reply.integer(addresses.port);
   reply.bulkText(node.id);
   const others: [string, string][] = [];
-  if (preferred !== 'ip') others.push(['ip', node.address.ip]);
-  if (preferred !== 'hostname' && node.hostname !== '') others.push(['hostname', node.hostname]);
-  reply.mapHeader(others.length);
-  for (const [name, value] of others) {
-    reply.bulkText(name);
-    reply.bulkText(value);
-  }
+  if (preferred !== 'ip') others.push(['ip', addresses.ip]);
+  if (preferred !== 'hostname' && addresses.hostname !== '') others.push(['hostname', addresses.hostname]);
+  writeFields(reply, [...others, ...zoneOf(node)]);
 }
 
-export const shards: Handler = inCluster((call) => {
-  const view = call.cluster.describe();
-  const primaries = view.nodes.filter((node) => node.role === 'primary');
-  call.reply.arrayHeader(primaries.length);
-  for (const primary of primaries) writeShard(primary, view, call);
+function zoneOf({ details }: NodeView): Fields {
+  return details.availabilityZone === undefined ? [] : [['availability-zone', details.availabilityZone]];
+}
+
+export const myShardId: Handler = inCluster(({ reply, cluster }) => {
+  reply.bulkText(cluster.describe().nodes.find((node) => node.myself)?.shardId ?? '');
 });
 
-function writeShard(primary: NodeView, view: ClusterView, call: ClusterCall): void {
-  const { reply } = call;
-  reply.mapHeader(2);
+/** With shard IDs, a failed primary stays in the shard of the replica that replaced it. */
+export const shards: Handler = inCluster((call) => {
+  const { nodes } = call.cluster.describe();
+  const { shardIds } = call.session.node.profile;
+  const members = new Map<string, NodeView[]>();
+  for (const node of nodes.filter(({ role }) => role === 'primary')) {
+    const id = shardIds ? node.shardId : node.id;
+    members.set(id, [...(members.get(id) ?? []), node]);
+  }
+  for (const node of nodes.filter(({ role }) => role === 'replica'))
+    members.get(shardIds ? node.shardId : (node.primaryId ?? ''))?.push(node);
+  call.reply.arrayHeader(members.size);
+  for (const [id, shard] of members) writeShard(id, shard, call);
+});
+
+function writeShard(id: string, members: readonly NodeView[], call: ClusterCall): void {
+  const { reply, session } = call;
+  const hasId = session.node.profile.valkeyClusterCommands;
+  const ranges = members.find((node) => node.slots.length > 0)?.slots ?? [];
+  reply.mapHeader(hasId ? 3 : 2);
   reply.bulkText('slots');
-  reply.arrayHeader(primary.slots.length * 2);
-  for (const { from, to } of primary.slots) {
+  reply.arrayHeader(ranges.length * 2);
+  for (const { from, to } of ranges) {
     reply.integer(from);
     reply.integer(to);
   }
   reply.bulkText('nodes');
-  const members = [primary, ...view.nodes.filter((node) => node.primaryId === primary.id)];
   reply.arrayHeader(members.length);
   for (const node of members) writeFields(reply, fieldsOf(node, call));
+  if (!hasId) return;
+  reply.bulkText('id');
+  reply.bulkText(id);
 }
 
-function fieldsOf(node: NodeView, { cluster }: ClusterCall): [string, string | number][] {
-  const { ip, port, plainPort } = node.address;
-  const plain = cluster.usesTls ? plainPort : port;
+function fieldsOf(node: NodeView, { cluster, session }: ClusterCall): Fields {
+  const addresses = cluster.addressesOf(node, session);
   const fields: [string, string | number][] = [['id', node.id]];
-  if (plain !== 0) fields.push(['port', plain]);
-  if (cluster.usesTls && port !== 0) fields.push(['tls-port', port]);
-  fields.push(['ip', ip], ['endpoint', preferredHost(node, cluster.preferredEndpoint)]);
-  if (node.hostname !== '') fields.push(['hostname', node.hostname]);
+  if (addresses.tcpPort !== 0) fields.push(['port', addresses.tcpPort]);
+  if (addresses.tlsPort !== 0) fields.push(['tls-port', addresses.tlsPort]);
+  fields.push(['ip', addresses.ip], ['endpoint', preferredHost(addresses, cluster.preferredEndpoint)]);
+  if (addresses.hostname !== '') fields.push(['hostname', addresses.hostname]);
   fields.push(
     ['role', node.role === 'replica' ? 'replica' : 'master'],
     ['replication-offset', node.replOffset],
     ['health', healthOf(node)],
   );
-  return fields;
+  return [...fields, ...zoneOf(node)];
 }
 
 function healthOf(node: NodeView): string {
   if (node.health === 'failed') return 'fail';
   return node.role === 'replica' && node.replOffset === 0 ? 'loading' : 'online';
-}
-
-function writeFields(reply: ReplyWriter, fields: readonly [string, string | number][]): void {
-  reply.mapHeader(fields.length);
-  for (const [name, value] of fields) {
-    reply.bulkText(name);
-    if (typeof value === 'number') reply.integer(value);
-    else reply.bulkText(value);
-  }
 }

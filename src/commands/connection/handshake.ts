@@ -1,4 +1,6 @@
 /** AUTH, HELLO, SELECT, QUIT and RESET: the commands that set a connection's user, protocol and database. */
+import { hasOneDatabase } from '../handler.js';
+import { INTERNAL_USER } from '../../slots/atomic/redis.js';
 import { ERRORS, helloOption } from '../../base/errors.js';
 import { REDIS_VERSION } from '../../base/version.js';
 import type { Request } from '../../resp/request.js';
@@ -11,6 +13,10 @@ export const auth: ConnectionHandler = (request, reply, _db, session) => {
   if (request.argc > 3) return reply.error(ERRORS.SYNTAX);
   if (request.argc === 2 && !session.node.access.hasPassword) return reply.error(ERRORS.AUTH_WITHOUT_PASSWORD);
   const user = request.argc === 3 ? request.text(1) : 'default';
+  if (user === INTERNAL_USER && session.node.internalAuth) {
+    const isValid = session.node.internalAuth(session, request.text(2));
+    return isValid ? reply.ok() : reply.error('WRONGPASS invalid internal password');
+  }
   if (session.node.access.authenticate(session, request, user, request.text(request.argc - 1))) reply.ok();
   else reply.error(ERRORS.WRONG_PASSWORD);
 };
@@ -94,7 +100,7 @@ export function isPrintable(request: Request, i: number): boolean {
 export const select: Handler = (request, reply, _db, session) => {
   const index = readInt32(request, 1, reply);
   if (Number.isNaN(index)) return;
-  if (session.node.isCluster && index !== 0) return reply.error(ERRORS.SELECT_IN_CLUSTER);
+  if (index !== 0 && hasOneDatabase(session)) return reply.error(ERRORS.SELECT_IN_CLUSTER);
   if (index < 0 || index >= session.node.engine.databaseCount) return reply.error(ERRORS.DB_OUT_OF_RANGE);
   session.database = index;
   reply.ok();

@@ -4,6 +4,7 @@
  * All databases share one arena. Moving a string copies its bytes, whereas moving a collection copies only the
  * collection's 16- or 24-byte header. Only COPY duplicates the elements.
  */
+import { hasOneDatabase } from '../handler.js';
 import { ERRORS } from '../../base/errors.js';
 import { MODULE, NONE, STRING_EMBSTR } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
@@ -51,7 +52,7 @@ function moveTo(e: number, request: Request, db: Database): void {
 }
 
 export function move(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
-  if (session.node.isCluster) return reply.error(ERRORS.MOVE_IN_CLUSTER);
+  if (hasOneDatabase(session)) return reply.error(ERRORS.MOVE_IN_CLUSTER);
   const index = readDatabase(request, 2, db.engine.databaseCount, reply);
   if (index < 0) return;
   if (index === db.index) return reply.error(ERRORS.SAME_OBJECT);
@@ -76,7 +77,7 @@ export function copy(request: Request, reply: ReplyWriter, db: Database, session
     else if (request.is(i, 'db') && i + 1 < request.argc) {
       const index = readDatabase(request, ++i, databaseCount(session), reply);
       if (index < 0) return;
-      if (session.node.isCluster && index !== 0) isElsewhere = true;
+      if (hasOneDatabase(session) && index !== 0) isElsewhere = true;
       else to = db.engine.database(index);
     } else return reply.error(ERRORS.SYNTAX);
   }
@@ -97,7 +98,8 @@ export function copy(request: Request, reply: ReplyWriter, db: Database, session
  * Returns the configured number of databases. A cluster node has only one, but COPY still validates the index against
  * the configured number.
  */
-function databaseCount({ node }: Session): number {
-  if (!node.isCluster) return node.engine.databaseCount;
+function databaseCount(session: Session): number {
+  const { node } = session;
+  if (!hasOneDatabase(session)) return node.engine.databaseCount;
   return Number(node.configApi.show(['databases'])[0][1]);
 }

@@ -29,10 +29,14 @@ const OPTIONS: readonly (readonly [name: string, take: Option])[] = [
   ['rdb-filter-only', rdbFilterOnly],
 ];
 
+/** The options that only Valkey has. */
+const VALKEY_OPTIONS: typeof OPTIONS = [...OPTIONS, ['version', version], ['set-cluster-node-id', nodeId]];
+
 export const replConf: Handler = (request, reply, _db, session) => {
   if (request.argc % 2 === 0) return reply.error(ERRORS.SYNTAX);
   for (let i = 1; i < request.argc; i += 2) {
-    const option = OPTIONS.find(([name]) => request.is(i, name));
+    const options = session.node.profile.replconfVersion ? VALKEY_OPTIONS : OPTIONS;
+    const option = options.find(([name]) => request.is(i, name));
     if (option === undefined) return reply.error(`ERR Unrecognized REPLCONF option: ${quoted(request.text(i))}`);
     if (option[1](request, i + 1, reply, session)) return;
   }
@@ -62,6 +66,31 @@ function capability(request: Request, i: number, _reply: ReplyWriter, session: S
   if (request.is(i, 'eof')) feed.supportsEofMark = true;
   else if (request.is(i, 'psync2')) feed.supportsPsync2 = true;
   return false;
+}
+
+function version(request: Request, i: number, reply: ReplyWriter, session: Session): boolean {
+  const parts = request
+    .text(i)
+    .split('.', 4)
+    .map((part) => (String(Number(part)) === part ? Number(part) : -1));
+  if (parts.length !== 3 || !parts.every((part) => part >= 0 && part <= 255)) {
+    reply.error(`ERR Unrecognized version format: ${quoted(request.text(i))}`);
+    return true;
+  }
+  session.node.replicationApi.feedOf(session).version = parts.reduce((sum, part) => sum * 256 + part);
+  return false;
+}
+
+function nodeId(request: Request, i: number, reply: ReplyWriter, session: Session): boolean {
+  const cluster = session.node.clusterApi;
+  const id = request.text(i);
+  if (cluster === null) reply.error(ERRORS.CLUSTER_DISABLED);
+  else if (!cluster.describe().nodes.some((node) => node.id === id)) reply.error(`ERR Unknown node ${quoted(id)}`);
+  else {
+    session.node.replicationApi.feedOf(session).nodeId = id;
+    return false;
+  }
+  return true;
 }
 
 function ack(request: Request, i: number, _reply: ReplyWriter, session: Session): boolean {

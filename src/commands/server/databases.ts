@@ -4,6 +4,7 @@
  * ASYNC and SYNC behave the same. A flush that leaves all databases empty releases the memory in one step, regardless
  * of the dataset's size. Keys are freed individually only when other databases still hold data.
  */
+import { visibleSize } from '../../keyspace/importing-slots.js';
 import { ERRORS } from '../../base/errors.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
@@ -13,7 +14,7 @@ import type { Handler } from '../handler.js';
 const INT32_MAX = 0x7fffffff;
 
 export const dbSize: Handler = (_request, reply, db) => {
-  reply.integer(db.size);
+  reply.integer(visibleSize(db));
 };
 
 export const flushDb: Handler = (request, reply, db) => {

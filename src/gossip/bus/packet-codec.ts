@@ -103,7 +103,7 @@ export function typeNumberOf(packet: Uint8Array): number {
 type Read = { ok: true; body: Body } | { ok: false; malformed: Malformed };
 
 export function encodePacket({ type, sender, body }: Packet): Uint8Array {
-  const packet = new Uint8Array(HEADER_SIZE + bodySize(body));
+  const packet = new Uint8Array(packetSize(body));
   const extended = body.kind === 'gossip' && body.extensions.length > 0;
   writeRecord(SENDER, packet, 0, sender);
   writeRecord(ENVELOPE, packet, 0, {
@@ -163,6 +163,10 @@ export function decodePacket(bytes: Uint8Array, last?: LastHeader): Decoded {
 }
 
 // ── bodies: size, encoding, decoding ────────────────────────────────────────
+export function packetSize(body: Body): number {
+  return HEADER_SIZE + bodySize(body);
+}
+
 function bodySize(body: Body): number {
   switch (body.kind) {
     case 'gossip':

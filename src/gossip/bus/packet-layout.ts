@@ -143,8 +143,11 @@ export type MessageName = (typeof MESSAGES)[number][0];
 /** The kind of body each message has: `BodyKindOf<'FAIL'>` is `'fail'`. */
 export type BodyKindOf<T extends MessageName> = Extract<(typeof MESSAGES)[number], readonly [T, ...unknown[]]>[1];
 
-/** Heartbeat extension types. Later Redis versions define more, which are decoded as `unknown`. */
-export const EXTENSION = { hostname: 0 } as const;
+/**
+ * Heartbeat extension types; node-details.ts has the others. The codec decodes all but the hostname as `unknown`,
+ * because their meaning depends on the peer. extensions.ts interprets them.
+ */
+export const EXTENSION = { hostname: 0, forgottenNode: 2, shardId: 3, internalSecret: 4 } as const;
 
 /** Bits of the `flags` fields, in the header and in gossip entries. */
 export const FLAG = {
@@ -158,6 +161,8 @@ export const FLAG = {
   meet: 128,
   migrateTo: 256,
   noFailover: 512,
+  supportsExtensions: 1024, // only Valkey sets this flag and the next
+  supportsLightPublish: 2048,
 } as const;
 
 /** Bits of `messageFlags`. */

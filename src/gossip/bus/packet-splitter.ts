@@ -14,6 +14,7 @@
 import { viewOf } from '../../base/bytes.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
 import { GOSSIP_ENTRY_SIZE, HEADER_SIZE, MESSAGES, PREFIX_SIZE, SIGNATURE } from './packet-layout.js';
+import { LIGHT_BIT, LIGHT_HEADER_SIZE } from './light-packet.js';
 import { readText } from './record.js';
 
 /** `member` once the peer has been identified as a known node. Known nodes may send larger packets. */
@@ -53,6 +54,9 @@ export class PacketSplitter {
   private limits = PACKET_LIMIT.unknown;
   private pending = NO_BYTES;
   private pendingLength = 0;
+
+  /** `readsLight` allows packets with Valkey's light header. */
+  constructor(private readonly readsLight = false) {}
 
   /** Raises the size limits permanently, once the peer is identified as a known node. */
   trust(): void {
@@ -124,10 +128,12 @@ export class PacketSplitter {
   private lengthAt(bytes: Uint8Array, at: number, available: number): number {
     const view = viewOf(bytes);
     const stated = view.getUint32(at + 4);
-    const kind = available < PREFIX_WITH_TYPE ? 'publish' : MESSAGES[view.getUint16(at + 12)]?.[1];
+    const type = available < PREFIX_WITH_TYPE ? null : view.getUint16(at + 12);
+    const isLight = this.readsLight && (type === null || (type & LIGHT_BIT) !== 0);
+    const kind = type === null ? 'publish' : MESSAGES[isLight ? type & ~LIGHT_BIT : type]?.[1];
     const limit = MESSAGE_KINDS.includes(kind ?? '') ? this.limits.message : this.limits.gossip;
     if (readText(bytes, at, 4) !== SIGNATURE) this.broken = { why: 'wrong-signature' };
-    else if (stated < HEADER_SIZE) this.broken = { why: 'length-below-header', stated };
+    else if (stated < (isLight ? LIGHT_HEADER_SIZE : HEADER_SIZE)) this.broken = { why: 'length-below-header', stated };
     else if (stated > limit) this.broken = { why: 'length-above-limit', stated, limit };
     return stated;
   }

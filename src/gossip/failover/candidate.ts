@@ -6,6 +6,7 @@
  * takes over the slots, persists the new configuration and announces it with a PONG.
  */
 
+import { dropLostSlots } from '../slot-handoff.js';
 import type { ClusterState } from '../cluster-state.js';
 import { type Candidacy, cantFailoverMessage, ELECTION, judgeCandidacy, type NotPromoted } from './election.js';
 import { packetFrom, sendPongs } from '../heartbeat.js';
@@ -171,6 +172,7 @@ export function replacePrimary(state: ClusterState, ctx: StepContext): void {
   for (const slot of state.slots.slotsOf(old.id)) state.assignSlot(slot, me);
   ctx.saveDurably(`primary in epoch ${me.configEpoch}`);
   ctx.emit({ kind: 'RoleChanged', role: 'primary' });
+  dropLostSlots(state, ctx);
   updateHealth(state, ctx); // before the PONGs, which carry the cluster state
   sendPongs(state, state.table.members(), ctx);
   endManualFailover(state, ctx);

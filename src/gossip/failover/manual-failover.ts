@@ -37,7 +37,7 @@ export function beginManualFailover(
 ): void {
   endManualFailover(state, ctx);
   state.election = null; // an earlier election must not delay this one
-  const endsAt = ctx.now + MANUAL_FAILOVER.timeoutMs;
+  const endsAt = ctx.now + timeoutOf(state);
   state.manualFailover = { ...INITIAL_STATE, endsAt, agreed: how === 'forced' };
   // Only heartbeats announce our role, and we may have just become a replica. A node that still sees us as a primary
   // would ignore MFSTART and refuse its vote.
@@ -51,8 +51,8 @@ export function beginManualFailover(
 export function onManualFailoverStart(state: ClusterState, replica: Node, ctx: StepContext): void {
   if (state.me.role !== 'primary' || replica.primaryId !== state.me.id) return;
   endManualFailover(state, ctx);
-  state.manualFailover = { ...INITIAL_STATE, endsAt: ctx.now + MANUAL_FAILOVER.timeoutMs, by: replica.id };
-  const untilMs = ctx.now + MANUAL_FAILOVER.timeoutMs * MANUAL_FAILOVER.pauseFactor;
+  state.manualFailover = { ...INITIAL_STATE, endsAt: ctx.now + timeoutOf(state), by: replica.id };
+  const untilMs = ctx.now + timeoutOf(state) * MANUAL_FAILOVER.pauseFactor;
   ctx.emit({ kind: 'WritesPaused', untilMs });
   ctx.log('warning', `Manual failover requested by replica ${replica.id}.`);
 }
@@ -105,4 +105,8 @@ export function abortOnTimeout(state: ClusterState, ctx: StepContext): void {
 export function endManualFailover(state: ClusterState, ctx: StepContext): void {
   if (state.manualFailover && state.manualFailover.by !== null) ctx.emit({ kind: 'WritesResumed' });
   state.manualFailover = null;
+}
+
+function timeoutOf({ options }: ClusterState): number {
+  return options.manualFailoverTimeoutMs ?? MANUAL_FAILOVER.timeoutMs;
 }

@@ -129,6 +129,7 @@ export function processPong(state: ClusterState, node: Node, ctx: StepContext): 
   node.pingSentAt = NEVER;
   countPongAfterStall(state, node, ctx);
   if (node.unanswered > 0) node.unanswered--;
+  node.answeredPing = node.pingCount - node.unanswered;
   if (node.health === 'suspected') recover(state, node, ctx);
   else if (node.health === 'failed') recoverFromFail(state, node, ctx);
 }

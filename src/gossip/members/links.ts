@@ -12,7 +12,7 @@
 import type { ClusterState, LinkRecord } from '../cluster-state.js';
 import type { LinkId, Node } from '../node-table.js';
 import { NEVER } from '../node-table.js';
-import type { Packet } from '../bus/packet-codec.js';
+import { type Packet, packetSize } from '../bus/packet-codec.js';
 import type { StepContext } from '../step.js';
 
 /** Opens the outbound link to a node, if the node has an address and no link. */
@@ -97,12 +97,12 @@ function dropLink(state: ClusterState, id: LinkId): void {
  */
 export function sendTo(state: ClusterState, nodes: readonly Node[], packet: Packet, ctx: StepContext): void {
   const links = nodes.flatMap((node) => (node.link === null ? [] : [node.link]));
-  state.countSent(packet.type, links.length);
+  state.countSent(packet.type, links.length, packetSize(packet.body));
   ctx.send(links, packet);
 }
 
 /** Sends a reply over the link on which the request arrived. */
 export function sendBack(state: ClusterState, link: LinkRecord, packet: Packet, ctx: StepContext): void {
-  state.countSent(packet.type, 1);
+  state.countSent(packet.type, 1, packetSize(packet.body));
   ctx.send([link.id], packet);
 }

@@ -5,9 +5,11 @@
  *   the slot is unassigned              ──▶ assign it to this node
  *   another node owns the slot          ──▶ set it to importing: no key is deleted, and redis-cli reports the slot
  *
- * Replicas skip this check, because their data comes from the primary.
+ * The profiles with atomic slot migration delete the keys in the last case, as their servers do: such keys are left
+ * from an import that a restart interrupted. Replicas skip this check, because their data comes from the primary.
  */
 
+import { bitmapOf, formatRanges, rangesIn } from '../../slots/slot-set.js';
 import type { ClusterState } from '../cluster-state.js';
 import type { NodeId } from '../node-table.js';
 import type { StepContext } from '../step.js';
@@ -44,6 +46,13 @@ export function adoptLoadedSlots(state: ClusterState, populatedSlots: readonly n
   for (const slot of adoption.take) {
     ctx.log('warning', `I have keys for unassigned slot ${slot}. Taking responsibility for it.`);
     state.assignSlot(slot, me);
+  }
+  const deletes = state.profile.slotMigration !== null;
+  if (deletes && adoption.import.length > 0) {
+    const foreign = adoption.import.splice(0).map(({ slot }) => slot);
+    const ranges = formatRanges(rangesIn(bitmapOf(foreign)));
+    ctx.log('warning', `I have keys for slots that are assigned to another node. Deleting the keys in: ${ranges}`);
+    ctx.emit({ kind: 'SlotsLost', slots: foreign });
   }
   for (const { slot, from } of adoption.import) {
     const message = `I have keys for slot ${slot}, but the slot is assigned to another node.`;

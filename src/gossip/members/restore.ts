@@ -5,9 +5,10 @@
  * provides one. A FAIL flag is dated at the restart. No ping is pending and no link is open.
  */
 
+import { detailsIn, SHARD_ID_FIELD, TCP_PORT_FIELD, TLS_PORT_FIELD } from '../node-details.js';
 import { announcedAddress, type ClusterOptions, ClusterState } from '../cluster-state.js';
 import { highestEpoch } from '../epochs.js';
-import type { Millis, NodeId, SavedCluster, SavedNode } from '../node-table.js';
+import type { BusAddress, Millis, NodeId, SavedCluster, SavedNode } from '../node-table.js';
 import { newNode } from '../node-table.js';
 import { IP_FIELD_SIZE } from '../bus/packet-layout.js';
 
@@ -34,10 +35,15 @@ export function restore(saved: SavedCluster, options: ClusterOptions, random: ()
 
 function restoreNode(state: ClusterState, saved: SavedNode, now: Millis): void {
   const node = getOrAddNode(state, saved.id, now);
+  const aux = new Map(saved.aux);
   // Earlier releases saved a cluster-announce-ip of any length. Discard an address that is too long for the packet's
   // `ip` field, so that it is learned again.
   const ip = saved.address.ip.length > IP_FIELD_SIZE ? '' : saved.address.ip;
-  node.address = saved.myself ? announcedAddress(state.options, ip) : { ...saved.address, ip };
+  node.address = saved.myself ? announcedAddress(state.options, ip) : { ...withPorts(state, saved.address, aux), ip };
+  if (state.profile.shardIds) {
+    node.shardId = aux.get(SHARD_ID_FIELD) ?? node.shardId;
+    if (!saved.myself) node.details = detailsIn(aux);
+  }
   node.hostname = saved.myself ? state.options.hostname : saved.hostname;
   node.noFailover = saved.myself ? state.options.noFailover : saved.noFailover;
   node.noAddress = saved.noAddress || (!saved.myself && ip !== saved.address.ip);
@@ -45,6 +51,15 @@ function restoreNode(state: ClusterState, saved: SavedNode, now: Millis): void {
   if (saved.health === 'failed') node.failedAt = now;
   node.configEpoch = saved.role === 'replica' && saved.primaryId !== null ? 0 : saved.configEpoch;
   if (saved.pongReceivedMs > 0) node.pongReceivedAt = now;
+}
+
+/** Redis 7.2 and later save one client port in the address and the other as an aux field. */
+function withPorts({ options, profile }: ClusterState, address: BusAddress, aux: Map<string, string>): BusAddress {
+  if (!aux.has(TLS_PORT_FIELD) && !aux.has(TCP_PORT_FIELD)) return address;
+  const tlsPort = Number(aux.get(TLS_PORT_FIELD) ?? address.port);
+  const tcpPort = Number(aux.get(TCP_PORT_FIELD) ?? address.port);
+  if (options.usesTls) return { ...address, port: tlsPort, plainPort: tcpPort };
+  return { ...address, port: tcpPort, plainPort: profile.shardIds ? tlsPort : 0 };
 }
 
 function restoreRole(state: ClusterState, { id, role, primaryId }: SavedNode): void {

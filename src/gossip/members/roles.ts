@@ -30,10 +30,9 @@ export function becomeReplicaOf(state: ClusterState, primary: Node, data: 'of-sh
   if (me.role === 'primary') state.dataEpoch = me.configEpoch;
   else if (state.syncedWith !== null) state.dataEpoch = state.table.primaryOf(me)?.configEpoch ?? Infinity;
   state.emptiedEpoch = 0;
-  if (me.role === 'primary') {
-    state.moves.closeAll();
-    state.demotedAt = ctx.now;
-  }
+  const keepsOpenSlots = state.profile.replicatedSetSlot && data === 'of-shard';
+  if (!keepsOpenSlots && (me.role === 'primary' || state.profile.replicatedSetSlot)) state.moves.closeAll();
+  if (me.role === 'primary') state.demotedAt = ctx.now;
   state.table.setPrimaryOf(me, primary);
   state.election = null;
   state.rescue = null;

@@ -14,10 +14,11 @@ export type AdminCommand =
   | { name: 'ADDSLOTS'; slots: readonly number[] } // also ADDSLOTSRANGE, expanded in argument order
   | { name: 'DELSLOTS'; slots: readonly number[] }
   | { name: 'FLUSHSLOTS'; holdsKeys: boolean }
-  | { name: 'SETSLOT'; slot: number; move: SetSlotAction }
+  | { name: 'SETSLOT'; slot: number; move: SetSlotAction; how?: 'dry-run' | 'from-primary' }
   | { name: 'BUMPEPOCH' }
   | { name: 'SET-CONFIG-EPOCH'; epoch: number }
   | { name: 'REPLICATE'; nodeId: string; holdsKeys: boolean }
+  | { name: 'REPLICATE NO ONE' }
   | { name: 'RESET'; hard: boolean; holdsKeys: boolean }
   | { name: 'SAVECONFIG' }
   | { name: 'FAILOVER'; how: 'agreed' | 'forced' | 'takeover' };
@@ -35,6 +36,7 @@ export type AdminRefusal =
   | { why: 'node-unknown'; nodeId: string }
   | { why: 'node-not-heard-of'; nodeId: string } // `node-unknown` as worded by SETSLOT MIGRATING and IMPORTING
   | { why: 'target-not-primary' }
+  | { why: 'target-is-myself' }
   | { why: 'forget-myself' }
   | { why: 'forget-my-primary' }
   | { why: 'slot-busy'; slot: number; ownerId: NodeId }
@@ -94,6 +96,7 @@ type FixedRefusal = Exclude<AdminRefusal, { slot: number } | { nodeId: string } 
 
 const FIXED_MESSAGES: Record<FixedRefusal['why'], string> = {
   'target-not-primary': 'Target node is not a master',
+  'target-is-myself': 'Target node is myself',
   'forget-myself': "I tried hard but I can't forget myself...",
   'forget-my-primary': "Can't forget my master!",
   'flush-with-keys': 'DB must be empty to perform CLUSTER FLUSHSLOTS.',

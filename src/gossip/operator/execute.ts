@@ -6,7 +6,7 @@
 
 import type { ClusterState } from '../cluster-state.js';
 import type { StepContext } from '../step.js';
-import { bumpEpoch, failover, forget, meet, replicate, reset, setConfigEpoch } from './member-commands.js';
+import { bumpEpoch, detach, failover, forget, meet, replicate, reset, setConfigEpoch } from './member-commands.js';
 import { ACCEPTED, type AdminCommand, type AdminReply } from './admin-command.js';
 import { addSlots, deleteSlots, flushSlots, setSlot } from './slot-commands.js';
 
@@ -23,13 +23,15 @@ export function executeAdminCommand(state: ClusterState, command: AdminCommand, 
     case 'FLUSHSLOTS':
       return flushSlots(state, command.holdsKeys, ctx);
     case 'SETSLOT':
-      return setSlot(state, command.slot, command.move, ctx);
+      return setSlot(state, command, ctx);
     case 'BUMPEPOCH':
       return bumpEpoch(state, ctx);
     case 'SET-CONFIG-EPOCH':
       return setConfigEpoch(state, command.epoch, ctx);
     case 'REPLICATE':
       return replicate(state, command.nodeId, command.holdsKeys, ctx);
+    case 'REPLICATE NO ONE':
+      return detach(state, ctx);
     case 'RESET':
       return reset(state, command.hard, command.holdsKeys, ctx);
     case 'FAILOVER':

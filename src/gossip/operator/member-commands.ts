@@ -1,7 +1,8 @@
 /**
  * The CLUSTER subcommands that change membership, roles and epochs.
  *
- * FORGET is local. To remove a node, send it to every other node within a minute, or gossip adds the node again.
+ * In Redis 7.0, FORGET is local. To remove a node, send it to every other node within a minute, or gossip adds the node
+ * again. Later versions spread it in their heartbeats (extensions.ts).
  */
 
 import { type ClusterState, randomId } from '../cluster-state.js';
@@ -10,6 +11,8 @@ import { advanceElection, replacePrimary } from '../failover/candidate.js';
 import { beginManualFailover, endManualFailover } from '../failover/manual-failover.js';
 import { forgetNode, startHandshake } from '../members/handshake.js';
 import { becomeReplicaOf } from '../members/roles.js';
+import { sendPongs } from '../heartbeat.js';
+import { NEVER } from '../node-table.js';
 import type { StepContext } from '../step.js';
 import { normalizeIp } from './ip-address.js';
 import { ACCEPTED, type AdminCommand, type AdminReply, refuse } from './admin-command.js';
@@ -32,10 +35,12 @@ export function meet(
 
 export function forget(state: ClusterState, nodeId: string, ctx: StepContext): AdminReply {
   const node = state.table.get(nodeId);
+  // Gossip may have been faster than the tool that sends FORGET to every node.
+  if (!node && state.profile.shardIds && (state.forgotten.get(nodeId) ?? NEVER) >= ctx.now) return ACCEPTED;
   if (!node) return refuse({ why: 'node-unknown', nodeId });
   if (node === state.me) return refuse({ why: 'forget-myself' });
   if (state.me.role === 'replica' && state.me.primaryId === nodeId) return refuse({ why: 'forget-my-primary' });
-  state.forgotten.set(nodeId, ctx.now + FORGOTTEN_FOR_MS);
+  state.forgotten.set(nodeId, ctx.now + (state.options.forgottenForMs ?? FORGOTTEN_FOR_MS));
   forgetNode(state, node, ctx);
   ctx.save('a node was forgotten');
   return ACCEPTED;
@@ -49,7 +54,19 @@ export function replicate(state: ClusterState, nodeId: string, holdsKeys: boolea
   if (primary.role === 'replica') return refuse({ why: 'replicate-a-replica' });
   const occupied = state.slotCount(me) > 0 || (me.role === 'primary' && holdsKeys);
   if (occupied) return refuse({ why: 'replicate-with-data' });
+  if (state.profile.valkeyClusterCommands && me.primaryId === nodeId) return ACCEPTED;
   becomeReplicaOf(state, primary, 'none', ctx);
+  if (state.profile.shardIds) sendPongs(state, state.table.members(), ctx);
+  return ACCEPTED;
+}
+
+/** Implements CLUSTER REPLICATE NO ONE, which turns a replica into an empty primary in a shard of its own. */
+export function detach(state: ClusterState, ctx: StepContext): AdminReply {
+  if (state.me.role === 'primary') return ACCEPTED;
+  becomeEmptyPrimary(state, ctx);
+  state.healthIsStale = true;
+  ctx.saveDurably('this replica left its shard');
+  sendPongs(state, state.table.members(), ctx);
   return ACCEPTED;
 }
 
@@ -78,9 +95,21 @@ export function bumpEpoch(state: ClusterState, ctx: StepContext): AdminReply {
 export function reset(state: ClusterState, hard: boolean, holdsKeys: boolean, ctx: StepContext): AdminReply {
   const { me } = state;
   if (me.role === 'primary' && holdsKeys) return refuse({ why: 'reset-with-keys' });
+  becomeEmptyPrimary(state, ctx);
+  state.unassignSlots(me);
+  for (const node of state.table.others()) forgetNode(state, node, ctx);
+  if (hard) resetIdentity(state, ctx);
+  state.healthIsStale = true;
+  ctx.saveAndConfirm('this node was reset');
+  return ACCEPTED;
+}
+
+function becomeEmptyPrimary(state: ClusterState, ctx: StepContext): void {
+  const { me } = state;
   endManualFailover(state, ctx);
   if (me.role === 'replica') {
     state.table.setPrimaryOf(me, null);
+    state.startNewShard();
     state.following = null;
     ctx.emit({ kind: 'RoleChanged', role: 'primary' });
     ctx.emit({ kind: 'KeysOutdated' });
@@ -92,12 +121,6 @@ export function reset(state: ClusterState, hard: boolean, holdsKeys: boolean, ct
   state.inheritance = 'unproven';
   state.emptiedEpoch = 0;
   state.moves.closeAll();
-  state.unassignSlots(me);
-  for (const node of state.table.others()) forgetNode(state, node, ctx);
-  if (hard) resetIdentity(state, ctx);
-  state.healthIsStale = true;
-  ctx.saveAndConfirm('this node was reset');
-  return ACCEPTED;
 }
 
 function resetIdentity(state: ClusterState, ctx: StepContext): void {
@@ -108,6 +131,7 @@ function resetIdentity(state: ClusterState, ctx: StepContext): void {
   const id = randomId(state.random);
   state.slots.rename(state.me.id, id);
   state.table.rename(state.me, id);
+  state.startNewShard();
   ctx.log('notice', `Node hard reset, now I'm ${id}`);
 }
 

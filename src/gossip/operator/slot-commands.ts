@@ -15,7 +15,14 @@ import { sendPongs } from '../heartbeat.js';
 import { becomeReplicaOf } from '../members/roles.js';
 import type { Node, NodeId } from '../node-table.js';
 import type { StepContext } from '../step.js';
-import { ACCEPTED, type AdminReply, type AdminRefusal, refuse, type SetSlotAction } from './admin-command.js';
+import {
+  ACCEPTED,
+  type AdminCommand,
+  type AdminReply,
+  type AdminRefusal,
+  refuse,
+  type SetSlotAction,
+} from './admin-command.js';
 
 export function addSlots(state: ClusterState, slots: readonly number[], ctx: StepContext): AdminReply {
   const refusal = firstRefusal(slots, (slot) => {
@@ -65,12 +72,24 @@ export function flushSlots(state: ClusterState, holdsKeys: boolean, ctx: StepCon
   return done(state);
 }
 
-export function setSlot(state: ClusterState, slot: number, move: SetSlotAction, ctx: StepContext): AdminReply {
-  if (state.me.role === 'replica') return refuse({ why: 'setslot-on-replica' });
+export function setSlot(
+  state: ClusterState,
+  { slot, move, how }: Extract<AdminCommand, { name: 'SETSLOT' }>,
+  ctx: StepContext,
+): AdminReply {
+  const refusal = judgeSetSlot(state, slot, move, how === 'from-primary');
+  if (refusal) return refuse(refusal);
+  if (how === 'dry-run') return ACCEPTED;
   const before = slotState(state, slot);
-  const reply = moveSlot(state, slot, move, ctx);
-  if (!reply.ok || slotState(state, slot) === before) return reply; // nothing to save if gossip already made the change
-  ctx.save('a slot was set');
+  if (move.to === 'stable') state.moves.close(slot);
+  else if (move.to === 'migrating') state.moves.migrate(slot, move.nodeId);
+  else if (move.to === 'importing') state.moves.import(slot, move.nodeId);
+  else if (state.me.role === 'replica') assignOnReplica(state, slot, state.table.get(move.nodeId)!, ctx);
+  else assignTo(state, slot, state.table.get(move.nodeId)!, move.keysInSlot, ctx);
+  if (slotState(state, slot) === before) return ACCEPTED; // nothing to save if gossip already made the change
+  // These profiles delete the keys of another node's slots at startup, unless the slot is importing.
+  if (move.to === 'importing' && state.profile.shardIds && how !== 'from-primary') ctx.saveAndConfirm('a slot was set');
+  else ctx.save('a slot was set');
   return done(state);
 }
 
@@ -79,37 +98,51 @@ function slotState({ slots, moves, abandoned }: ClusterState, slot: number): str
   return `${slots.ownerOf(slot)} ${moves.migratingTo(slot)} ${moves.importingFrom(slot)} ${abandoned.has(slot)}`;
 }
 
-function moveSlot(state: ClusterState, slot: number, move: SetSlotAction, ctx: StepContext): AdminReply {
+/** A replica skips the checks of ownership, because its view of the slots may lag behind its primary's. */
+function judgeSetSlot(
+  state: ClusterState,
+  slot: number,
+  move: SetSlotAction,
+  fromPrimary: boolean,
+): AdminRefusal | null {
+  if (state.me.role === 'replica' && !fromPrimary) return { why: 'setslot-on-replica' };
+  if (move.to === 'stable') return null;
   const mine = state.slots.ownerOf(slot) === state.me.id;
-  if (move.to === 'stable') {
-    state.moves.close(slot);
-    return ACCEPTED;
-  }
-  if (move.to === 'migrating' && !mine) return refuse({ why: 'not-slot-owner', slot });
-  if (move.to === 'importing' && mine) return refuse({ why: 'already-slot-owner', slot });
+  if (move.to === 'migrating' && !mine && !fromPrimary) return { why: 'not-slot-owner', slot };
+  if (move.to === 'importing' && mine) return { why: 'already-slot-owner', slot };
   const node = state.table.get(move.nodeId);
-  if (!node) return refuse({ why: move.to === 'node' ? 'node-unknown' : 'node-not-heard-of', nodeId: move.nodeId });
-  if (node.role === 'replica') return refuse({ why: 'target-not-primary' });
-  if (move.to === 'migrating') state.moves.migrate(slot, node.id);
-  else if (move.to === 'importing') state.moves.import(slot, node.id);
-  else return assignTo(state, slot, node, move.keysInSlot, ctx);
-  return ACCEPTED;
+  if (!node) return { why: move.to === 'node' ? 'node-unknown' : 'node-not-heard-of', nodeId: move.nodeId };
+  if (move.to !== 'node' && node === state.me && state.profile.replicatedSetSlot) return { why: 'target-is-myself' };
+  if (node.role === 'replica') return { why: 'target-not-primary' };
+  const keepsKeys = move.to === 'node' && mine && node !== state.me && move.keysInSlot > 0;
+  return keepsKeys ? { why: 'slot-holds-keys', slot } : null;
 }
 
-function assignTo(state: ClusterState, slot: number, node: Node, keysInSlot: number, ctx: StepContext): AdminReply {
+function assignTo(state: ClusterState, slot: number, node: Node, keysInSlot: number, ctx: StepContext): void {
   const { me } = state;
   const wasMine = state.slots.ownerOf(slot) === me.id;
-  if (wasMine && node !== me && keysInSlot > 0) return refuse({ why: 'slot-holds-keys', slot });
   if (keysInSlot === 0) state.moves.migrate(slot, null);
   state.assignSlot(slot, node);
-  if (wasMine && node !== me && state.slotCount(me) === 0 && state.options.allowReplicaMigration) {
-    ctx.log('warning', `Configuration change detected. Reconfiguring myself as a replica of ${node.id}`);
-    becomeReplicaOf(state, node, 'none', ctx);
-  }
+  if (wasMine && node !== me) followIfEmpty(state, me, node, ctx);
   if (node === me && !wasMine) ctx.saveDurably('a slot was assigned to me');
   const sourceId = state.moves.importingFrom(slot);
   if (node === me && sourceId !== null) finishImport(state, slot, sourceId, ctx);
-  return ACCEPTED;
+}
+
+function assignOnReplica(state: ClusterState, slot: number, node: Node, ctx: StepContext): void {
+  const primary = state.table.shardPrimary();
+  const wasOurs = state.slots.ownerOf(slot) === primary.id;
+  state.moves.migrate(slot, null);
+  if (node === primary) state.moves.import(slot, null);
+  state.assignSlot(slot, node);
+  if (wasOurs && node !== primary) followIfEmpty(state, primary, node, ctx);
+}
+
+/** A shard that has given away its last slot follows the slot's new owner. */
+function followIfEmpty(state: ClusterState, shardPrimary: Node, owner: Node, ctx: StepContext): void {
+  if (state.slotCount(shardPrimary) > 0 || !state.options.allowReplicaMigration) return;
+  ctx.log('warning', `Configuration change detected. Reconfiguring myself as a replica of ${owner.id}`);
+  becomeReplicaOf(state, owner, 'none', ctx);
 }
 
 function finishImport(state: ClusterState, slot: number, sourceId: NodeId, ctx: StepContext): void {

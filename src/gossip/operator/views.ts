@@ -4,6 +4,7 @@
  * A view is a copy and does not change with the cluster. Times are Unix milliseconds, and 0 means never.
  */
 
+import { auxFieldsOf, type NodeDetails } from '../node-details.js';
 import type { SlotMove } from '../../slots/slot-moves.js';
 import type { ClusterState } from '../cluster-state.js';
 import type { ClusterHealth } from '../members/coverage.js';
@@ -14,6 +15,8 @@ import type { StepContext } from '../step.js';
 export interface NodeView extends SavedNode {
   inHandshake: boolean;
   replOffset: number;
+  shardId: string;
+  details: NodeDetails;
 }
 
 export interface ClusterView {
@@ -29,6 +32,9 @@ export interface ClusterView {
   importing: SlotMove<NodeId>[];
   sent: MessageCount[];
   received: MessageCount[];
+  /** Bytes by the name of the message type. */
+  sentBytes: MessageCount[];
+  receivedBytes: MessageCount[];
   linksOverLimit: number;
 }
 
@@ -64,13 +70,17 @@ export function viewCluster(state: ClusterState, ctx: StepContext): ClusterView 
     importing,
     sent: namedCounts(state.sentCounts),
     received: namedCounts(state.receivedCounts),
+    sentBytes: namedCounts(state.sentBytes),
+    receivedBytes: namedCounts(state.receivedBytes),
     linksOverLimit: state.linksOverLimit,
   };
 }
 
 export function viewNode(state: ClusterState, node: Node, ctx: StepContext): NodeView {
-  const { inHandshake, replOffset } = node;
-  return Object.assign(savedNode(state, node, ctx), { inHandshake, replOffset }); // faster than a spread
+  const { inHandshake, replOffset, details } = node;
+  const shardId = state.shardIdOf(node);
+  // Object.assign is faster than a spread.
+  return Object.assign(savedNode(state, node, ctx), { inHandshake, replOffset, shardId, details });
 }
 
 export function viewLinks(state: ClusterState, ctx: StepContext): LinkView[] {
@@ -88,7 +98,17 @@ export function viewLinks(state: ClusterState, ctx: StepContext): LinkView[] {
 /** Returns the state to save in nodes.conf. Nodes in handshake are omitted, because their IDs are temporary. */
 export function snapshot(state: ClusterState, ctx: StepContext): SavedCluster {
   const known = state.table.all().filter((node) => !node.inHandshake);
-  return { nodes: known.map((node) => savedNode(state, node, ctx)), ...movesAndEpochs(state) };
+  const save = state.profile.shardIds ? savedWithAux : savedNode;
+  return { nodes: known.map((node) => save(state, node, ctx)), ...movesAndEpochs(state) };
+}
+
+/** Redis 7.2 and later always save the plaintext port in the address, and the TLS port as an aux field. */
+function savedWithAux(state: ClusterState, node: Node, ctx: StepContext): SavedNode {
+  const saved = savedNode(state, node, ctx);
+  const { port, plainPort } = node.address;
+  saved.address.port = state.options.usesTls ? plainPort : port;
+  saved.aux = auxFieldsOf(node.details, state.options.usesTls ? port : plainPort, state.shardIdOf(node));
+  return saved;
 }
 
 function savedNode(state: ClusterState, node: Node, ctx: StepContext): SavedNode {

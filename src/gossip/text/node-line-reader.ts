@@ -4,10 +4,11 @@
  * Numbers may contain only digits. Epochs must be below 2^53, ports below 2^16, and slots below 16,384.
  */
 
+import { type AuxField, SHARD_ID_FIELD } from '../node-details.js';
 import type { SlotMove } from '../../slots/slot-moves.js';
 import { SLOT_COUNT, type SlotRange } from '../../slots/slot-set.js';
 import { FLAG_NAMES, NO_FLAGS } from './node-line.js';
-import type { BusAddress, Health, NodeId, Role, SavedNode } from '../node-table.js';
+import type { Health, NodeId, Role, SavedNode } from '../node-table.js';
 import { FLAG } from '../bus/packet-layout.js';
 import { isAddressText, isNodeId } from '../bus/malformed.js';
 
@@ -30,7 +31,7 @@ const FIELD_COUNT = 8;
 const BUS_PORT_OFFSET = 10_000;
 const PORT_MAX = 65_535;
 /** Matches a `name=value` pair that contains no spaces, quotes or backslashes. */
-const FIELD = /^[a-z-]+=[!#-&(-[\]-~]*$/;
+const FIELD = /^[a-z0-9-]+=[!#-&(-[\]-~\x80-\xff]*$/;
 
 export class NodeLineReader {
   private fault: LineFault | null = null;
@@ -92,15 +93,14 @@ export class NodeLineReader {
   }
 
   /**
-   * Parses `ip:port@busPort,hostname`. The IP may contain colons, and is empty while unknown. As in Redis 7.0, fields
-   * that later versions append (`,tls-port=0,shard-id=…`) become part of the hostname until the node's next heartbeat.
+   * Parses `ip:port@busPort,hostname,name=value,…`. The IP may contain colons, and is empty while unknown.
    */
-  private readAddress(text: string): { address: BusAddress; hostname: string } {
-    const comma = text.indexOf(',');
-    const hostname = comma < 0 ? '' : text.slice(comma + 1);
-    const address = comma < 0 ? text : text.slice(0, comma);
+  private readAddress(text: string): Pick<SavedNode, 'address' | 'hostname' | 'aux'> {
+    const [address = '', hostname = '', ...fields] = text.split(',');
+    const aux = fields.map((field): AuxField => [field.split('=', 1)[0]!, field.slice(field.indexOf('=') + 1)]);
+    if (!fields.every((field) => FIELD.test(field)) || !aux.every(isValidField)) this.bad('address', text);
     const colon = address.lastIndexOf(':');
-    if (colon < 0 || !isAddressText(address.slice(0, colon)) || !isNameText(hostname)) this.bad('address', text);
+    if (colon < 0 || !isAddressText(address.slice(0, colon)) || !isAddressText(hostname)) this.bad('address', text);
     const [portText = '', busPortText, ...rest] = address.slice(colon + 1).split('@');
     const port = readNumber(portText);
     const busPort = busPortText === undefined ? (port ?? 0) + BUS_PORT_OFFSET : readNumber(busPortText);
@@ -110,6 +110,7 @@ export class NodeLineReader {
     return {
       address: { ip: address.slice(0, Math.max(colon, 0)), port: port ?? 0, busPort: busPort ?? 0, plainPort: 0 },
       hostname,
+      ...(aux.length === 0 ? {} : { aux }),
     };
   }
 
@@ -155,10 +156,9 @@ export class NodeLineReader {
   }
 }
 
-/** Returns true for a hostname, optionally followed by fields from later Redis versions, as in `alpha,tls-port=0`. */
-function isNameText(text: string): boolean {
-  const [name = '', ...fields] = text.split(',');
-  return isAddressText(name) && fields.every((field) => FIELD.test(field));
+function isValidField([name, value]: AuxField): boolean {
+  if (name === SHARD_ID_FIELD) return isNodeId(value);
+  return !name.endsWith('-port') || (readNumber(value) ?? Number.POSITIVE_INFINITY) <= PORT_MAX;
 }
 
 function healthIn(flags: number): Health {

@@ -10,6 +10,7 @@
  * HOT path (benchmark: --parts roles), because a full cache evicts on every write. Variables: `t` is a slot's hash
  * table, and `e` is an entry address.
  */
+import { visibleSize } from '../importing-slots.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
 import type { Engine } from '../engine.js';
 import { EXTRA, HASH, NEXT, NONE, SEG_MASK, SEG_SHIFT } from '../entry.js';
@@ -64,6 +65,7 @@ export class Eviction {
       while (this.pooled > 0) {
         const candidate = this.pool[--this.pooled];
         const db = this.engine.database(candidate.database);
+        if (this.engine.importing?.has(candidate.slot)) continue;
         if (!this.exists(db, candidate) || !this.isEvictable(db, candidate.entry)) continue;
         this.evict(db, candidate.entry, lazily);
         return true;
@@ -120,7 +122,8 @@ export class Eviction {
   }
 
   private sample(db: Database): boolean {
-    const count = this.volatileOnly ? db.volatileCount : db.size;
+    const { importing } = this.engine;
+    const count = this.volatileOnly ? db.volatileCount - (importing?.volatileKeysIn(db) ?? 0) : visibleSize(db);
     if (count === 0) return false;
     for (let left = Math.min(this.samples, count); left > 0; ) {
       const slot = randomSlot(db);
@@ -150,7 +153,8 @@ export class Eviction {
    * fraction of the buckets to skip first. Returns the number of keys sampled.
    */
   private sampleSlot(db: Database, slot: number, skipped: number, enough: number): number {
-    const { tables } = this.engine;
+    const { tables, importing } = this.engine;
+    if (importing?.has(slot)) return 0;
     const t = db.slotTable(slot);
     const buckets = tables.bucketCount(t);
     let seen = 0;

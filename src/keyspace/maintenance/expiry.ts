@@ -100,7 +100,7 @@ export class Expiry {
     let buckets = 0;
     this.seen = this.ttlSum = 0;
     for (let slots = 0; slots <= SLOT_COUNT && this.seen < wanted && buckets < BUCKETS_PER_SAMPLE; ) {
-      if (db.volatileInSlot[position.slot] === 0) {
+      if (db.volatileInSlot[position.slot] === 0 || this.engine.importing?.has(position.slot)) {
         position.slot = (position.slot + 1) % SLOT_COUNT;
         position.cursor = 0;
         slots++;

@@ -94,6 +94,12 @@ export class FieldExpiry {
       if (hashes >= Math.min(db.volatileHashCount, MAX_IDLE_HASHES)) break;
       for (; db.volatileHashesInSlot[position.slot] === 0; position.cursor = 0)
         position.slot = (position.slot + 1) % SLOT_COUNT;
+      if (this.engine.importing?.has(position.slot)) {
+        position.slot = (position.slot + 1) % SLOT_COUNT;
+        position.cursor = 0;
+        hashes++;
+        continue;
+      }
       found.length = 0;
       const cursor = this.engine.tables.scan(db.slotTable(position.slot), position.cursor, collect);
       hashes += found.length;

@@ -157,6 +157,7 @@ export class Administration implements ServerApi {
       replication,
     ])
       part.resetStatistics();
+    this.node.clusterApi?.slotCounters?.reset();
     this.errorsBefore = this.totalErrors;
     for (const rate of Object.values(this.rates)) rate.reset();
   }

@@ -7,14 +7,20 @@ import type { NodeId } from '../../gossip/node-table.js';
 import type { ExplainSubject, ExplainValue } from '../../gossip/operator/explain.js';
 import type { AdminCommand, AdminReply } from '../../gossip/operator/admin-command.js';
 import type { ClusterView } from '../../gossip/operator/views.js';
-import type { EndpointType } from '../../slots/endpoint.js';
+import type { ReplyWriter } from '../../resp/writer.js';
+import { shortestHashTags } from '../../slots/hash-tags.js';
+import { addressesFor, type ClientAddresses, type EndpointType, type NodeAddresses } from '../../slots/endpoint.js';
 import type { SlotMap } from '../../slots/slot-map.js';
-import { type Client, transportOf } from '../client.js';
+import type { Client } from '../client.js';
+import type { Node } from '../node.js';
+import { ReplicatedSetSlot } from './replicated-setslot.js';
+import { SlotMigrations } from './slot-migration/slot-migrations.js';
+import { SlotStats } from './slot-stats.js';
 import type { Config } from '../config/config.js';
 import type { Membership } from './membership.js';
 
 /** The directives, other than `cluster-*`, that affect the cluster core. */
-const ALSO_USED = ['port', 'tls-port', 'repl-ping-replica-period'];
+const ALSO_USED = ['port', 'tls-port', 'repl-ping-replica-period', 'availability-zone'];
 
 /** Reconfigures the cluster core whenever a directive that it uses changes. */
 export function watchClusterConfig(config: Config, membership: Membership): void {
@@ -29,11 +35,33 @@ export function watchClusterConfig(config: Config, membership: Membership): void
 }
 
 export class NodeCluster implements ClusterApi {
+  readonly migrations: SlotMigrations;
+  readonly setSlot: ReplicatedSetSlot;
+  slotCounters: SlotStats | null = null;
+  private readonly config: Config;
+  private hashTags: readonly string[] | null = null;
+
   constructor(
     private readonly membership: Membership,
-    private readonly config: Config,
-    private readonly endWait: (session: Session) => void,
-  ) {}
+    private readonly node: Node,
+  ) {
+    this.config = node.config;
+    this.migrations = new SlotMigrations(node, membership);
+    this.setSlot = new ReplicatedSetSlot(node);
+    node.config.onChange(() => this.applyConfig());
+    this.applyConfig();
+  }
+
+  private applyConfig(): void {
+    const isEnabled = this.config.clusterSlotStatsEnabled && this.config.profile.shardIds;
+    this.slotCounters = isEnabled ? (this.slotCounters ?? new SlotStats(this.node)) : null;
+    this.node.checks.set('slotStats', isEnabled);
+  }
+
+  tick(): void {
+    this.migrations.tick();
+    this.slotCounters?.resetForeign(this.slots, this.shardPrimaryId);
+  }
 
   get myId(): NodeId {
     return this.membership.cluster.myId;
@@ -48,12 +76,25 @@ export class NodeCluster implements ClusterApi {
     return this.config.clusterPreferredEndpointType;
   }
 
-  get usesTls(): boolean {
-    return this.config.tlsCluster;
+  get shardPrimaryId(): NodeId {
+    return this.membership.cluster.shardPrimaryId;
   }
 
-  transportOf(session: Session): 'plain' | 'tls' {
-    return transportOf(session as Client);
+  addressesOf(node: NodeAddresses, session: Session): ClientAddresses {
+    const { isSecure = false, remote } = (session as Client).link;
+    return addressesFor(node, { isSecure, isIpv6: remote.startsWith('[') }, this.config.tlsCluster);
+  }
+
+  hashTagOf(slot: number): string {
+    return (this.hashTags ??= shortestHashTags())[slot]!;
+  }
+
+  replicateSetSlot(session: Session, args: readonly string[], run: (reply: ReplyWriter) => void): boolean {
+    return this.setSlot.send(session as Client, args, run);
+  }
+
+  confirmNow(): void {
+    if (this.membership.isConfirmedLater(() => {})) this.membership.syncNow();
   }
 
   describe(): ClusterView {
@@ -80,7 +121,7 @@ export class NodeCluster implements ClusterApi {
   defersReply(session: Session): boolean {
     const { membership } = this;
     if (session.inExec) membership.syncNow(); // EXEC has a single reply, which cannot be deferred
-    return membership.isConfirmedLater(() => this.endWait(session));
+    return membership.isConfirmedLater(() => this.node.blocking.end(session as Client));
   }
 
   dropPackets(type: number): void {

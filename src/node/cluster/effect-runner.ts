@@ -9,6 +9,7 @@
  */
 import { type ByteLink, FileError, type Host } from '../../base/host.js';
 import type { LinkId } from '../../gossip/node-table.js';
+import { encodeLightPacket } from '../../gossip/bus/light-packet.js';
 import { encodePacket } from '../../gossip/bus/packet-codec.js';
 import type { Effect } from '../../gossip/step.js';
 import type { NodesFile } from './nodes-file.js';
@@ -85,6 +86,9 @@ export class EffectRunner {
       case 'Send':
         if (effect.packet.body.kind === 'publish') this.cork(effect.links);
         return this.send(effect.links, encodePacket(effect.packet));
+      case 'SendLight':
+        this.cork(effect.links);
+        return this.send(effect.links, encodeLightPacket(effect.packet));
       case 'Connect':
         return links.connect(effect.link, effect.ip, effect.busPort);
       case 'CloseLink':

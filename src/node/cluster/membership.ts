@@ -6,6 +6,9 @@
  *
  * The core makes all protocol decisions. This layer only executes its effects, in order.
  */
+import { decodeLightPacket, LIGHT_BIT } from '../../gossip/bus/light-packet.js';
+import type { NodeDetails } from '../../gossip/node-details.js';
+import { beginProbe, type Handoff, type Probe } from '../../gossip/slot-handoff.js';
 import { type ByteLink, FileError, type Host, type LinkEvents } from '../../base/host.js';
 import { Cluster } from '../../gossip/cluster.js';
 import type { ClusterOptions } from '../../gossip/cluster-state.js';
@@ -38,12 +41,12 @@ interface Listener {
  * simulation of 500 nodes has half a million links.
  */
 class PeerLink implements LinkEvents {
-  readonly splitter = new PacketSplitter();
   readonly link: ByteLink;
 
   constructor(
     readonly id: LinkId,
     private readonly listener: Listener,
+    readonly splitter: PacketSplitter,
     open: (events: LinkEvents) => ByteLink,
   ) {
     this.link = open(this);
@@ -198,6 +201,13 @@ export class Membership {
     this.step({ kind: 'Loaded', populatedSlots });
   }
 
+  /** Runs a step of an atomic slot migration. Returns the probe that the step has sent. */
+  handoff(handoff: Handoff): Probe {
+    const probe = beginProbe(this.cluster.view);
+    this.step({ kind: 'Handoff', handoff });
+    return probe;
+  }
+
   reconfigure(): void {
     this.step({ kind: 'Configured', options: optionsOf(this.config, this.busPort) });
   }
@@ -236,7 +246,7 @@ export class Membership {
   /** Accepts a link that a peer opened to our bus port. */
   accept(link: ByteLink): LinkEvents {
     const id = -++this.accepted;
-    const peer = new PeerLink(id, this.listener, () => link);
+    const peer = new PeerLink(id, this.listener, this.newSplitter(), () => link);
     this.links.set(id, peer);
     this.step({ kind: 'LinkAccepted', link: id, remoteIp: link.remoteHost, localIp: link.localHost });
     return peer;
@@ -246,7 +256,12 @@ export class Membership {
     const from = this.config.bindSourceAddr;
     const isSecure = this.config.tlsCluster;
     const address = { host: ip, port: busPort, isSecure, ...(from === '' ? {} : { from }) };
-    this.links.set(id, new PeerLink(id, this.listener, (events) => this.host.connect(address, events)));
+    const open = (events: LinkEvents): ByteLink => this.host.connect(address, events);
+    this.links.set(id, new PeerLink(id, this.listener, this.newSplitter(), open));
+  }
+
+  private newSplitter(): PacketSplitter {
+    return new PacketSplitter(this.config.profile.valkeyBus);
   }
 
   private readonly listener: Listener = {
@@ -258,8 +273,14 @@ export class Membership {
   private onBytes(peer: PeerLink, bytes: Uint8Array): void {
     const { id } = peer;
     for (const packet of peer.splitter.push(bytes)) {
-      if (this.droppedType >= 0 && typeNumberOf(packet) === this.droppedType) {
+      if (this.droppedType >= 0 && (typeNumberOf(packet) & ~LIGHT_BIT) === this.droppedType) {
         this.host.log.log('warning', 'Dropping packet that matches debug drop filter');
+        continue;
+      }
+      if ((typeNumberOf(packet) & LIGHT_BIT) !== 0 && this.config.profile.valkeyBus) {
+        const light = decodeLightPacket(packet);
+        if ('why' in light) this.step({ kind: 'ReceivedMalformed', link: id, malformed: light });
+        else this.step({ kind: 'ReceivedLight', link: id, packet: light, byteCount: packet.length });
         continue;
       }
       const decoded = decodePacket(packet, this.lastHeader);
@@ -316,9 +337,28 @@ function alreadyUsed(path: string): string {
 function announcedPorts(config: Config, ownBusPort: number): Pick<ClusterOptions, 'port' | 'plainPort' | 'busPort'> {
   const { tlsCluster, clusterAnnouncePort, clusterAnnounceTlsPort } = config;
   const busPort = config.clusterAnnounceBusPort || ownBusPort;
+  if (config.profile.shardIds) {
+    const tcpPort = clusterAnnouncePort || config.port;
+    const tlsPort = clusterAnnounceTlsPort || config.tlsPort;
+    return tlsCluster ? { port: tlsPort, plainPort: tcpPort, busPort } : { port: tcpPort, plainPort: tlsPort, busPort };
+  }
   if (tlsCluster && clusterAnnounceTlsPort !== 0)
     return { port: clusterAnnounceTlsPort, plainPort: clusterAnnouncePort, busPort };
   return { port: clusterAnnouncePort || mainPortOf(config), plainPort: tlsCluster ? config.port : 0, busPort };
+}
+
+/** Returns the details that are configured and that the profile announces. */
+function detailsOf(config: Config): NodeDetails {
+  const { shardIds, valkeyBus } = config.profile;
+  const details: Required<NodeDetails> = {
+    nodename: shardIds ? config.clusterAnnounceHumanNodename : '',
+    clientIpv4: valkeyBus ? config.clusterAnnounceClientIpv4 : '',
+    clientIpv6: valkeyBus ? config.clusterAnnounceClientIpv6 : '',
+    clientPort: valkeyBus ? config.clusterAnnounceClientPort : 0,
+    clientTlsPort: valkeyBus ? config.clusterAnnounceClientTlsPort : 0,
+    availabilityZone: valkeyBus ? config.availabilityZone : '',
+  };
+  return Object.fromEntries(Object.entries(details).filter(([, value]) => value));
 }
 
 function optionsOf(config: Config, ownBusPort: number): ClusterOptions {
@@ -327,6 +367,10 @@ function optionsOf(config: Config, ownBusPort: number): ClusterOptions {
     ...announcedPorts(config, ownBusPort),
     announceIp: isAnnounceable(config.clusterAnnounceIp) ? config.clusterAnnounceIp : '',
     hostname: config.clusterAnnounceHostname,
+    details: detailsOf(config),
+    usesTls: config.tlsCluster,
+    forgottenForMs: config.clusterBlacklistTtl * 1000,
+    manualFailoverTimeoutMs: config.clusterManualFailoverTimeout,
     nodeTimeoutMs: config.clusterNodeTimeout,
     requireFullCoverage: config.clusterRequireFullCoverage,
     allowReplicaMigration: config.clusterAllowReplicaMigration,

@@ -14,7 +14,8 @@ import type { NodeId } from '../../gossip/node-table.js';
 import type { Engine } from '../../keyspace/engine.js';
 import type { Request } from '../../resp/request.js';
 import { SCRIPT_FLAG } from '../../scripting/shebang.js';
-import { clientPort, type Endpoint, preferredHost } from '../../slots/endpoint.js';
+import type { ClusterApi } from '../../commands/cluster/api.js';
+import { type Endpoint, preferredHost } from '../../slots/endpoint.js';
 import { keySlot } from '../../slots/key-slot.js';
 import { KeyTally } from '../../slots/key-tally.js';
 import {
@@ -24,8 +25,10 @@ import {
   type KeyedRequest,
   type SlotView,
 } from '../../slots/redirect.js';
-import { type Client, transportOf } from '../client.js';
+import type { Client } from '../client.js';
 import type { Config } from '../config/config.js';
+
+const CROSS_DATABASE = 'TRYAGAIN Multiple keys request during rehashing of slot';
 
 export class Redirector implements SlotView<NodeId> {
   private readonly tally = new KeyTally();
@@ -43,6 +46,8 @@ export class Redirector implements SlotView<NodeId> {
   private readonly sourcesFirst: Uint8Array;
   private readonly execId: number;
   private readonly migrateId: number;
+  /** CLUSTERSCAN's cursor is routed like a key, but is not looked up. */
+  private readonly clusterScanId: number;
 
   constructor(
     private readonly cluster: Cluster,
@@ -51,9 +56,12 @@ export class Redirector implements SlotView<NodeId> {
     private readonly config: Config,
     /** Returns the flags declared by the script or function that a request calls, or null if there are none. */
     private readonly programs: { declaredBy(request: Request): number | null },
+    private readonly api: Pick<ClusterApi, 'addressesOf'>,
   ) {
     const movable = (flags: number): boolean => (flags & FLAG.MOVABLEKEYS) !== 0;
     this.singleKey = table.maskOf(({ range, flags }) => range.first === 1 && range.last === 1 && !movable(flags));
+    this.clusterScanId = table.commands.findIndex(({ name }) => name === 'clusterscan');
+    this.singleKey[this.clusterScanId] = 0;
     this.keyless = table.maskOf(({ range, flags }) => range.first === 0 && !movable(flags));
     this.onShardChannels = table.maskOf(
       ({ keySpecs }) => keySpecs.length > 0 && keySpecs.every((spec) => (spec.flags & KEY_FLAG.NOT_KEY) !== 0),
@@ -108,8 +116,18 @@ export class Redirector implements SlotView<NodeId> {
     if (id !== this.execId) this.addKeys(request, id);
     else for (const queued of client.transaction?.queued ?? []) this.addKeys(queued, queued.command);
     if (tally.slot < 0) return null;
+    if (cluster.moves.isMoving(tally.slot) && this.usesOtherDatabase(request, id)) return CROSS_DATABASE;
     const verdict = decideRedirect(this.describe(request, id, client), this);
     return verdict.serve ? null : describeRedirect(verdict, (owner) => this.endpointOf(owner, client));
+  }
+
+  /** MOVE and COPY … DB cannot run on an open slot, because the two keys may be on different nodes. */
+  private usesOtherDatabase(request: Request, id: number): boolean {
+    if (this.engine.databaseCount === 1) return false;
+    const { name } = this.table.commands[id]!;
+    if (name !== 'copy') return name === 'move';
+    for (let i = 3; i < request.argc; i++) if (request.is(i, 'db')) return true;
+    return false;
   }
 
   /** Returns the hash slot of a request's keys, or -1 if the request has no keys. */
@@ -155,6 +173,7 @@ export class Redirector implements SlotView<NodeId> {
     if (this.onShardChannels[id] === 0) return findKeys(command, request, places);
     const { first, last } = command.range;
     places.count = 0;
+    if (id === this.clusterScanId && request.is(1, '0')) return 0; // any node can start a scan
     for (let i = first; i <= (last < 0 ? request.argc + last : last); i++) places.push(i, 0);
     return places.count;
   }
@@ -164,14 +183,15 @@ export class Redirector implements SlotView<NodeId> {
     const flags = this.table.flags[id] ?? 0;
     const isExec = id === this.execId;
     const queued = isExec ? (client.transaction?.flags ?? 0) : 0;
+    const isChannel = this.onShardChannels[id] === 1 && id !== this.clusterScanId;
     const declared = this.programs.declaredBy(request);
     const writes = declared === null ? (flags & FLAG.WRITE) !== 0 : (declared & SCRIPT_FLAG['no-writes']) === 0;
     return {
       slot: tally.slot,
       otherSlot: tally.otherSlot < 0 ? null : tally.otherSlot,
       severalKeys: tally.severalKeys,
-      countKeys: () => this.countKeys(isExec ? (client.transaction?.queued ?? []) : [request]),
-      kind: this.onShardChannels[id] === 1 ? 'shard-channel' : id === this.migrateId ? 'migrate' : 'ordinary',
+      countKeys: () => this.countKeys(isExec ? (client.transaction?.queued ?? []) : [request], client.database),
+      kind: isChannel ? 'shard-channel' : id === this.migrateId ? 'migrate' : 'ordinary',
       writes,
       writesAnything: writes || (queued & FLAG.WRITE) !== 0,
       asking: client.asking || (flags & FLAG.ASKING) !== 0,
@@ -180,12 +200,13 @@ export class Redirector implements SlotView<NodeId> {
   }
 
   /** Counts how many of the requested keys exist on this node and how many are missing. */
-  private countKeys(requests: readonly Request[]): { here: number; missing: number } {
-    const db = this.engine.database(0);
+  private countKeys(requests: readonly Request[], database: number): { here: number; missing: number } {
+    let db = this.engine.database(database);
     let here = 0;
     let missing = 0;
     for (const request of requests) {
-      const count = this.findKeyPositions(request, request.command);
+      if (request.is(0, 'select')) db = this.engine.database(Number(request.text(1))) ?? db;
+      const count = request.command === this.clusterScanId ? 0 : this.findKeyPositions(request, request.command);
       for (let k = 0; k < count; k++) {
         if (db.peek(request, this.places.at[k] ?? 0) === 0) missing++;
         else here++;
@@ -198,7 +219,7 @@ export class Redirector implements SlotView<NodeId> {
   private endpointOf(owner: NodeId, client: Client): Endpoint {
     const node = this.cluster.node(owner);
     if (node === null) throw new Error(`slots are assigned to the unknown node ${owner}`);
-    const host = preferredHost(node, this.config.clusterPreferredEndpointType);
-    return { host, port: clientPort(node, transportOf(client)) };
+    const addresses = this.api.addressesOf(node, client);
+    return { host: preferredHost(addresses, this.config.clusterPreferredEndpointType), port: addresses.port };
   }
 }

@@ -23,6 +23,9 @@ import type { ConfigFields } from './fields.js';
  * Applies changed configuration values and returns null or an error message. If any hook fails, the hooks run again
  * with the old values.
  */
+/** valkey-cli aborts `--cluster reshard` and `fix` unless CONFIG GET answers for this name, so every profile does. */
+const READ_BY_VALKEY_CLI = 'cluster-databases';
+
 export type ConfigHook = () => string | null;
 
 export interface ChangeRights {
@@ -132,7 +135,8 @@ export class Config extends Fields {
       const isPattern = pattern.includes('*') || pattern.includes('?') || pattern.includes('[');
       const exact = isPattern ? undefined : this.find(raw);
       const key = pattern.toLowerCase();
-      if (exact !== undefined && this.has(exact) && !found.has(key)) found.set(key, [pattern, exact.setting.text()]);
+      if (exact !== undefined && (this.has(exact) || key === READ_BY_VALKEY_CLI) && !found.has(key))
+        found.set(key, [pattern, exact.setting.text()]);
       if (isPattern) this.showMatching(key, found);
     }
     return [...found.values()];

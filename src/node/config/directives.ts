@@ -3,6 +3,8 @@
  *
  * This file also holds the validators that go beyond a value's kind, for file names, host names and the title template.
  */
+import { isAuxText } from '../../gossip/node-details.js';
+import { normalizeIp } from '../../gossip/operator/ip-address.js';
 import { profilesIn } from '../../base/profiles.js';
 import { ALIASES, DIRECTIVES, type DirectiveRow } from './table.js';
 import { NumberSetting, OneOf, SomeOf, Text, YesNo } from './kinds.js';
@@ -35,11 +37,26 @@ function checkHostName(name: string): string | null {
   return null;
 }
 
+/** These values are saved in nodes.conf and sent in every heartbeat. */
+function checkAuxField(text: string, what: string): string | null {
+  if (text.length > HOST_NAME_MAX) return `${what} must be less than 256 characters`;
+  return isAuxText(text) ? null : `${what} contained invalid character`;
+}
+
+function checkIp(ip: string, version: 4 | 6): string | null {
+  const isValid = ip === '' || (normalizeIp(ip) !== null && ip.includes(':') === (version === 6));
+  return isValid ? null : `Invalid IPv${version} address`;
+}
+
 const CHECKS = new Map<string, Check>([
   ['dbfilename', (name) => (isPath(name) ? "dbfilename can't be a path, just a filename" : null)],
   ['appendfilename', (name) => checkName(name, 'appendfilename', 'filename')],
   ['appenddirname', (name) => checkName(name, 'appenddirname', 'dirname')],
   ['cluster-announce-hostname', checkHostName],
+  ['cluster-announce-human-nodename', (name) => checkAuxField(name, 'Announced human node name')],
+  ['availability-zone', (name) => checkAuxField(name, 'Availability zone')],
+  ['cluster-announce-client-ipv4', (ip) => checkIp(ip, 4)],
+  ['cluster-announce-client-ipv6', (ip) => checkIp(ip, 6)],
   ['proc-title-template', checkTitle],
 ]);
 

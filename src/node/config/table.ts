@@ -31,6 +31,9 @@ const LONG_FROM_1 = [1, LONG_MAX] as const;
 const ULONG = [0, ULONG_MAX] as const;
 const MEGABYTE_UP = [1_048_576, LONG_MAX] as const;
 const PORT = [0, 65_535] as const;
+const NONE_OR_LONG = [-1, LONG_MAX] as const;
+const OFF = [0, 0] as const;
+const SAVE_MODES = ['sync'] as const;
 const PER_CENT = [1, 99] as const;
 const PER_MILLE = [0, 1000] as const;
 
@@ -122,7 +125,8 @@ export type DirectiveRow = readonly [
 
 // biome-ignore format: a table
 export const DIRECTIVES = [
-  // name                                kind                 default        range         change         act            description
+  // name                                kind                 default        range         change         act
+  // description
 
   // Listening and connections
   ['port',                                 'signed',            6379,          PORT,         'live',        'port',        'TCP port for clients. 0 disables it.'],
@@ -237,6 +241,22 @@ export const DIRECTIVES = [
   ['cluster-migration-barrier',            'signed',            1,             NATURAL,      'live',        '',            'Number of replicas that a primary must keep when one of them migrates.'],
   ['cluster-allow-replica-migration',      'yes/no',            'yes',         null,         'live',        '',            'Let replicas migrate to primaries that have none.'],
   ['cluster-verify-primary-id',            'yes/no',            'yes',         null,         'live extension', '',            "Check the primary's node ID before each sync."],
+  ['cluster-databases',                    'signed',            1,             POSITIVE,     'start valkey-9', '',            'Number of databases in cluster mode.'],
+  ['cluster-announce-human-nodename',      'text or none',      '',            null,         'live valkey-9 redis-8', '',            'Human-readable name announced to other nodes.'],
+  ['cluster-announce-client-ipv4',         'text or none',      '',            null,         'live valkey-9', '',            'Address of this node that IPv4 clients are given.'],
+  ['cluster-announce-client-ipv6',         'text or none',      '',            null,         'live valkey-9', '',            'Address of this node that IPv6 clients are given.'],
+  ['cluster-announce-client-port',         'signed',            0,             PORT,         'live valkey-9', '',            'Port of this node that clients are given.'],
+  ['cluster-announce-client-tls-port',     'signed',            0,             PORT,         'live valkey-9', '',            'TLS port of this node that clients are given.'],
+  ['availability-zone',                    'text',              '',            null,         'live valkey-9', '',            'Zone reported in HELLO, INFO, CLUSTER SLOTS and CLUSTER SHARDS.'],
+  ['cluster-blacklist-ttl',                'signed',            60,            LONG,         'live valkey-9', '',            'Seconds during which gossip cannot add a forgotten node again.'],
+  ['cluster-manual-failover-timeout',      'signed',            5000,          POSITIVE,     'live valkey-9', '',            'Milliseconds after which a manual failover is aborted.'],
+  ['cluster-config-save-behavior',         'one of',            'sync',        SAVE_MODES,   'live valkey-9', '',            'What happens if nodes.conf cannot be saved. Only sync, which stops the node, is supported.'],
+  ['cluster-slot-stats-enabled',           'yes/no',            'no',          null,         'live valkey-9 redis-8', '',            'Count CPU time and network bytes per slot for CLUSTER SLOT-STATS.'],
+  ['cluster-slot-migration-log-max-len',   'signed',            1000,          LONG,         'live valkey-9', '',            'Number of slot migrations that CLUSTER GETSLOTMIGRATIONS remembers.'],
+  ['slot-migration-max-failover-repl-bytes', 'signed',            0,             NONE_OR_LONG, 'live valkey-9', '',            'Unsent bytes up to which the source of a slot migration pauses writes. -1 means no limit.'],
+  ['cluster-slot-migration-handoff-max-lag-bytes', 'signed memory',     1_048_576,     LONG,         'live redis-8', '',            'Unapplied bytes up to which the source of a slot migration pauses writes.'],
+  ['cluster-slot-migration-write-pause-timeout', 'signed',            10_000,        LONG,         'live redis-8', '',            'Milliseconds that the source of a slot migration waits for the target to take the slots.'],
+  ['cluster-compatibility-sample-ratio',   'signed',            0,             OFF,          'live redis-8', '',            'Percentage of commands checked for cluster compatibility. Only 0 is supported.'],
   ['cluster-link-sendbuf-limit',           'unsigned memory',   0,             ULONG,        'live',        '',            'Unsent bytes at which a bus link is closed. 0 means no limit.'],
 
   // Replication

@@ -111,6 +111,7 @@ export class StartupLoader {
   private loaded(): void {
     const { node } = this;
     node.storage.aof.directory.removeHistory();
+    node.clusterApi?.migrations.abandonFollowedImports('restarted');
     node.membership?.loaded(populatedSlots(node));
     node.replication.begin();
     this.ready();

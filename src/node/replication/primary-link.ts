@@ -57,6 +57,8 @@ export class PrimaryLink {
       user: config.masteruser,
       password: config.masterauth,
       timeoutMs: config.replTimeout * 1000,
+      version: config.profile.replconfVersion ? config.profile.version : undefined,
+      nodeId: node.membership?.cluster.myId,
       primaryId: config.clusterVerifyPrimaryId ? node.membership?.cluster.view.following?.id : undefined,
       resume: this.canResume ? node.replication.history : null,
     }));

@@ -260,6 +260,7 @@ export class Replication implements ChangeSink {
    * disconnected and need a full sync too.
    */
   beginNewHistory(): void {
+    this.node.clusterApi?.migrations.abandonFollowedImports('resynced');
     this.primaryLink.discardResumeState();
     this.primaryLink.isSynced = false;
     this.replicas.disconnectAll();
@@ -354,6 +355,7 @@ export class Replication implements ChangeSink {
   }
 
   acked(): void {
+    this.node.clusterApi?.setSlot.onAck();
     if (this.waits.size === 0) return;
     for (const { client, replicas } of this.waits.satisfied((offset) => this.replicas.countAcks(offset)))
       this.node.blocking.unblockWith(client, (reply) => reply.integer(replicas));

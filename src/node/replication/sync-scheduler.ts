@@ -183,6 +183,7 @@ export class SyncScheduler {
     feed.stage = 'online';
     feed.ackedAt = this.node.host.monotonicMs();
     this.log('notice', `Synchronization with replica ${replication.replicas.nameOf(client)} succeeded`);
+    this.node.clusterApi?.setSlot.sendOpenSlots();
     replication.replicas.wake();
   }
 

@@ -28,3 +28,13 @@ export const debugClusterLink: Handler = (request, reply, _db, session) => {
   else cluster.killLinks(id, direction);
   reply.ok(); // Redis sends OK even after the error
 };
+
+/** Valkey's DEBUG SLOTMIGRATION PREVENT-PAUSE and PREVENT-FAILOVER, which stop atomic slot migrations at that step. */
+export const debugSlotMigration: Handler = (request, reply, _db, session) => {
+  const debug = session.node.clusterApi?.migrations.debug;
+  if (debug === undefined) return reply.error(ERRORS.CLUSTER_DISABLED);
+  if (request.is(2, 'prevent-pause')) debug.preventsPause = !request.is(3, '0');
+  else if (request.is(2, 'prevent-failover')) debug.preventsFailover = !request.is(3, '0');
+  else return reply.error(ERRORS.SYNTAX);
+  reply.ok();
+};

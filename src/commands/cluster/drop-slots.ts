@@ -1,0 +1,52 @@
+/**
+ * Valkey's CLUSTER FLUSHSLOT and Redis' TRIMSLOTS, which delete the keys of slots in all databases. Both propagate the
+ * deletion of each key, which a replica of any version can apply.
+ */
+import { ERRORS } from '../../base/errors.js';
+import type { Engine } from '../../keyspace/engine.js';
+import { EVENT } from '../../keyspace/events.js';
+import { slotsOf } from '../../slots/atomic/dialect.js';
+import { readInteger } from '../arguments.js';
+import type { Handler } from '../handler.js';
+import { readSlot, readSlotRanges } from './in-cluster.js';
+
+function dropSlots(engine: Engine, slots: Iterable<number>, event: number): void {
+  const before = engine.size;
+  for (const slot of slots) engine.dropSlot(slot, event);
+  engine.dirty += before - engine.size;
+  engine.changes?.prevent();
+}
+
+export const flushSlot: Handler = (request, reply, db, session) => {
+  if (!session.node.isCluster && !session.fromPrimary) return reply.error(ERRORS.CLUSTER_DISABLED);
+  const slot = readSlot(request, 2, reply);
+  if (Number.isNaN(slot)) return;
+  const hasMode = request.argc === 4 && (request.is(3, 'sync') || request.is(3, 'async'));
+  if (request.argc > 3 && !hasMode) return reply.error(ERRORS.SYNTAX);
+  const { lazily } = db.engine;
+  const { serverDelete } = lazily;
+  if (hasMode) lazily.serverDelete = request.is(3, 'async');
+  dropSlots(db.engine, [slot], EVENT.del);
+  lazily.serverDelete = serverDelete;
+  reply.ok();
+};
+
+export const trimSlots: Handler = (request, reply, db, session) => {
+  const cluster = session.node.clusterApi;
+  if (cluster === null && !session.fromPrimary) return reply.error(ERRORS.CLUSTER_DISABLED);
+  if (!request.is(1, 'ranges')) return reply.error('ERR missing ranges argument');
+  const count = readInteger(request, 2, reply);
+  if (Number.isNaN(count)) return;
+  if (request.argc !== 3 + 2 * count) return reply.error('ERR invalid number of ranges');
+  const ranges = readSlotRanges(request, 3, reply);
+  if (ranges === null) return;
+  if (cluster !== null && !session.fromPrimary) {
+    const importing = cluster.migrations.activeSlots('target');
+    for (const slot of slotsOf(ranges)) {
+      if (cluster.slots.isMine(slot)) return reply.error(`ERR the slot ${slot} is served by this node`);
+      if (importing.has(slot)) return reply.error(`ERR the slot ${slot} is being imported`);
+    }
+  }
+  dropSlots(db.engine, slotsOf(ranges), EVENT.none);
+  reply.ok();
+};

@@ -1,0 +1,59 @@
+/**
+ * Valkey's light header for pub/sub and module messages. It has 16 bytes instead of 2,256 and does not name the sender,
+ * so it is valid only on a link that an ordinary packet has already identified.
+ *
+ *    │ RCmb │ length u32 │ version u16 │ 0 │ 0x8000 + type u16 │ 0 │ the body of the ordinary packet │
+ */
+
+import { viewOf } from '../../base/bytes.js';
+import type { Malformed } from './malformed.js';
+import { MESSAGES, PROTOCOL_VERSION, PUBLISH_HEAD, PUBLISH_HEAD_SIZE, SIGNATURE } from './packet-layout.js';
+import { copyOf, readRecord, writeRecord, writeText } from './record.js';
+
+export const LIGHT_HEADER_SIZE = 16;
+/** The bit of the type field that marks a light header. */
+export const LIGHT_BIT = 0x8000;
+const [LENGTH_AT, VERSION_AT, TYPE_AT] = [4, 8, 12];
+
+export interface LightPublish {
+  type: 'PUBLISH' | 'PUBLISHSHARD';
+  channel: Uint8Array;
+  message: Uint8Array;
+}
+
+export type LightPacket = LightPublish | { type: 'MODULE' };
+
+export function lightSizeOf({ channel, message }: LightPublish): number {
+  return LIGHT_HEADER_SIZE + PUBLISH_HEAD_SIZE + channel.length + message.length;
+}
+
+export function encodeLightPacket(packet: LightPublish): Uint8Array {
+  const { type, channel, message } = packet;
+  const bytes = new Uint8Array(lightSizeOf(packet));
+  const view = viewOf(bytes);
+  writeText(SIGNATURE, bytes, 0, SIGNATURE.length);
+  view.setUint32(LENGTH_AT, bytes.length);
+  view.setUint16(VERSION_AT, PROTOCOL_VERSION);
+  view.setUint16(TYPE_AT, LIGHT_BIT | MESSAGES.findIndex(([name]) => name === type));
+  writeRecord(PUBLISH_HEAD, bytes, LIGHT_HEADER_SIZE, { channelLength: channel.length, messageLength: message.length });
+  bytes.set(channel, LIGHT_HEADER_SIZE + PUBLISH_HEAD_SIZE);
+  bytes.set(message, bytes.length - message.length);
+  return bytes;
+}
+
+/** Decodes a complete packet of at least LIGHT_HEADER_SIZE bytes whose type has LIGHT_BIT set. */
+export function decodeLightPacket(bytes: Uint8Array): LightPacket | Malformed {
+  const view = viewOf(bytes);
+  const version = view.getUint16(VERSION_AT);
+  if (version !== PROTOCOL_VERSION) return { why: 'wrong-version', version };
+  const type = MESSAGES[view.getUint16(TYPE_AT) & ~LIGHT_BIT]?.[0];
+  if (type === 'MODULE') return { type };
+  if (type !== 'PUBLISH' && type !== 'PUBLISHSHARD') return { why: 'unknown-type', type: view.getUint16(TYPE_AT) };
+  const at = LIGHT_HEADER_SIZE + PUBLISH_HEAD_SIZE;
+  if (bytes.length < at) return { why: 'wrong-length', type, stated: bytes.length, expected: at };
+  const { channelLength, messageLength } = readRecord(PUBLISH_HEAD, bytes, LIGHT_HEADER_SIZE);
+  const expected = at + channelLength + messageLength;
+  if (bytes.length !== expected) return { why: 'wrong-length', type, stated: bytes.length, expected };
+  const channel = copyOf(bytes, at, at + channelLength);
+  return { type, channel, message: copyOf(bytes, at + channelLength, expected) };
+}

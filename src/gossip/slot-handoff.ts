@@ -1,0 +1,73 @@
+/**
+ * The cluster core's part in an atomic slot migration (slots/atomic/): claiming the slots, and finding out what other
+ * nodes know about the claim.
+ *
+ * A probe is a PING to every node. A node that has answered it has seen our configuration as of the probe, and we have
+ * seen that node's configuration as of a later time.
+ */
+
+import type { SlotRange } from '../slots/slot-set.js';
+import type { ClusterState } from './cluster-state.js';
+import { bumpEpochWithoutConsensus, highestEpoch } from './epochs.js';
+import { ping } from './heartbeat.js';
+import type { NodeId } from './node-table.js';
+import type { StepContext } from './step.js';
+
+export type Handoff =
+  | { step: 'claim'; ranges: readonly SlotRange[] } // take these slots with a new config epoch, and probe
+  | { step: 'probe' }
+  | { step: 'fence' }; // outrank a claim that an unreachable target may have saved but never announced
+
+/** The number of pings that had been sent to each node before a probe. */
+export type Probe = ReadonlyMap<NodeId, number>;
+
+/**
+ * A target's claim uses the epoch after the highest one that it knows. It may know one that has not reached us, and a
+ * collision may raise it once more.
+ */
+const FENCE_EPOCHS = 3;
+
+export function runHandoff(state: ClusterState, handoff: Handoff, ctx: StepContext): void {
+  if (handoff.step === 'claim') {
+    bumpEpochWithoutConsensus(state, ctx);
+    for (const { from, to } of handoff.ranges)
+      for (let slot = from; slot <= to; slot++) state.assignSlot(slot, state.me);
+    state.healthIsStale = true;
+    ctx.saveDurably('slots were imported');
+  } else if (handoff.step === 'fence') {
+    state.me.configEpoch = state.currentEpoch = highestEpoch(state) + FENCE_EPOCHS;
+    ctx.log('warning', `New configEpoch set to ${state.me.configEpoch}`);
+    ctx.saveDurably('a slot export was rolled back');
+  }
+  for (const node of state.table.members()) ping(state, node, ctx);
+}
+
+/** A primary propagates the deletion of a lost slot's keys within this time after its replica has seen the loss. */
+const DELETION_MS = 1000;
+
+/**
+ * Called on a promoted replica. If its primary failed right after handing off slots, their keys have not been deleted.
+ */
+export function dropLostSlots(state: ClusterState, ctx: StepContext): void {
+  const slots = [...state.lostByShard]
+    .filter(([slot, at]) => at > state.replicatedAt - DELETION_MS && state.moves.importingFrom(slot) === null)
+    .map(([slot]) => slot)
+    .filter((slot) => !state.slots.isMine(slot));
+  state.lostByShard.clear();
+  if (slots.length > 0) ctx.emit({ kind: 'SlotsLost', slots });
+}
+
+/** Call before the step that sends the probe. */
+export function beginProbe(state: Readonly<ClusterState>): Probe {
+  return new Map(state.table.members().map((node) => [node.id, node.pingCount]));
+}
+
+export function hasAnswered(state: Readonly<ClusterState>, probe: Probe, id: NodeId): boolean {
+  return (state.table.get(id)?.answeredPing ?? 0) > (probe.get(id) ?? 0);
+}
+
+/** Returns true if a majority of the primaries with slots, including this node, has answered. */
+export function hasQuorum(state: Readonly<ClusterState>, probe: Probe): boolean {
+  const answers = state.voters().filter((node) => node === state.me || hasAnswered(state, probe, node.id));
+  return answers.length >= state.quorum();
+}

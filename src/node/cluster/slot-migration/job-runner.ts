@@ -1,0 +1,373 @@
+/**
+ * Runs one side of one atomic slot migration on a node: collects the facts and events for the state machine
+ * (slots/atomic/job.ts) and performs its effects.
+ *
+ *   source   keys, WriteTap ──▶ SlotExporter ──▶ CommandBuffer ──▶ PeerChannel
+ *   target   PeerChannel ──┬─ CLUSTER SYNCSLOTS … ──▶ Job
+ *                          └─ other commands ──────▶ SlotImporter
+ */
+import type { Timer } from '../../../base/host.js';
+import { hasAnswered, hasQuorum, type Probe } from '../../../gossip/slot-handoff.js';
+import type { Request } from '../../../resp/request.js';
+import { type Channel, type Failure, slotsOf } from '../../../slots/atomic/dialect.js';
+import type { Facts, Job, JobEffect, JobEvent } from '../../../slots/atomic/job.js';
+import type { Node } from '../../node.js';
+import { KeyThrottle } from '../../persistence/key-throttle.js';
+import type { Membership } from '../membership.js';
+import { type ChannelListener, PeerChannel } from './peer-channel.js';
+import { CommandBuffer, SlotExporter } from './slot-exporter.js';
+import { SlotImporter } from './slot-importer.js';
+
+/** The scan pauses while this many bytes are queued in the socket. */
+const MAX_QUEUED_BYTES = 4 << 20;
+/** One time slice of the scan, or of applying buffered input, ends at whichever limit comes first. */
+const SLICE = { ms: 2, bytes: 512 * 1024 };
+const RETRY_MS = 1;
+
+/** What a runner needs from the list of migrations. */
+export interface RunnerOwner {
+  readonly debug: { readonly preventsPause: boolean; readonly preventsFailover: boolean };
+  addExporter(exporter: SlotExporter): void;
+  removeExporter(exporter: SlotExporter | null): void;
+  /** Returns false if another export is committed and its target may still be alive. */
+  mayFence(runner: JobRunner): boolean;
+  holdChanged(): void;
+  finished(runner: JobRunner): void;
+}
+
+export class JobRunner {
+  readonly slots: readonly number[];
+  /** The commands that clients may not run on the job's slots. */
+  hold: 'writes' | 'all' | null = null;
+  heldAt = 0;
+  exporter: SlotExporter | null = null;
+  private readonly channels = new Map<Channel, PeerChannel>();
+  private readonly importers = new Map<Channel, SlotImporter>();
+  private readonly buffers: Record<Channel, CommandBuffer> = {
+    main: new CommandBuffer(),
+    snapshot: new CommandBuffer(),
+  };
+  private readonly events: JobEvent[] = [];
+  private readonly flushCount: number;
+  private readonly throttle: KeyThrottle;
+  private probe: Probe | null = null;
+  private streamBytes = 0;
+  private lastUnsentBytes = 0;
+  private isPumpScheduled = false;
+  private timer: Timer | null = null;
+  private scanResumesAt = 0;
+  /** Connections that the peer has closed. They are reported once their input has been processed. */
+  private readonly closed = new Map<Channel, JobEvent>();
+
+  constructor(
+    readonly job: Job,
+    private readonly node: Node,
+    private readonly membership: Membership,
+    private readonly owner: RunnerOwner,
+  ) {
+    this.slots = [...slotsOf(job.spec.ranges)];
+    this.flushCount = node.engine.flushCount;
+    this.throttle = new KeyThrottle(node.host, () => node.config.rdbKeySaveDelay);
+  }
+
+  get peerId(): string {
+    const { side, sourceId, targetId } = this.job.spec;
+    return side === 'source' ? targetId : sourceId;
+  }
+
+  get isPeerGone(): boolean {
+    const peer = this.membership.cluster.node(this.peerId);
+    return peer === null || peer.health === 'failed' || peer.role === 'replica';
+  }
+
+  get unsentBytes(): number {
+    return (this.channels.get('main')?.queuedBytes ?? 0) + this.buffers.main.length;
+  }
+
+  /** The memory of input that has not been applied yet. */
+  get inputBytes(): number {
+    return [...this.channels.values()].reduce((sum, channel) => sum + channel.inputBytes, 0);
+  }
+
+  /** Passes an event to the job. An event caused by an effect waits until the current step's effects are done. */
+  step(event: JobEvent): void {
+    const { events, job } = this;
+    if (job.isFinished || events.push(event) > 1) return;
+    for (let i = 0; i < events.length; i++) {
+      if (this.node.engine.flushCount !== this.flushCount)
+        this.perform(job.step({ kind: 'Abort', failure: { why: 'flushed' }, outcome: 'failed' }, this.facts()));
+      this.perform(job.step(events[i]!, this.facts()));
+    }
+    events.length = 0;
+  }
+
+  abort(failure: Failure, outcome: 'failed' | 'cancelled' = 'failed'): void {
+    this.step({ kind: 'Abort', failure, outcome });
+  }
+
+  tick(): void {
+    const now = this.node.host.monotonicMs();
+    // The peer is silent on some connections for a long time, which must not count towards the idle timeout.
+    for (const { client } of this.channels.values()) if (client !== null) client.lastActiveAt = now;
+    const { hard } = this.node.config.clientOutputBufferLimit.replica;
+    const { unsentBytes } = this;
+    if (hard > 0 && unsentBytes > hard + MAX_QUEUED_BYTES) this.abort({ why: 'output-limit' });
+    if (hard > 0 && this.inputBytes > hard) this.abort({ why: 'out-of-memory' });
+    this.step({ kind: 'Check' });
+    this.schedulePump();
+  }
+
+  /** Makes a connection that the peer has opened part of this job. */
+  attach(name: Channel, channel: PeerChannel): void {
+    channel.listener = this.listenerOf(name);
+    this.channels.set(name, channel);
+  }
+
+  // ── facts and effects ─────────────────────────────────────────────────────
+
+  private facts(): Facts {
+    const { node, probe, peerId, job } = this;
+    const { config } = node;
+    const { view, role } = this.membership.cluster;
+    const isValkey = job.dialect.confirmsPause;
+    const maxLagBytes = isValkey
+      ? config.slotMigrationMaxFailoverReplBytes
+      : config.clusterSlotMigrationHandoffMaxLagBytes;
+    return {
+      now: node.host.monotonicMs(),
+      isPrimary: role === 'primary',
+      owner: this.slotOwner(),
+      isPeerGone: this.isPeerGone,
+      hasPeerAnswered: probe !== null && hasAnswered(view, probe, peerId),
+      hasQuorumAnswered: probe !== null && hasQuorum(view, probe),
+      outranksPeer: view.me.configEpoch > (view.table.get(peerId)?.configEpoch ?? 0),
+      mayHandOff: !node.migration.isExecSuspended && !node.dispatcher.inCommand && !this.owner.debug.preventsPause,
+      mayFence: this.owner.mayFence(this),
+      streamBytes: this.streamBytes + (job.spec.side === 'source' ? this.buffers.main.length : 0),
+      unsentBytes: this.channels.get('main')?.queuedBytes ?? 0,
+      limits: {
+        maxLagBytes: maxLagBytes < 0 ? Number.POSITIVE_INFINITY : maxLagBytes,
+        pauseTimeoutMs: isValkey
+          ? 2 * config.clusterManualFailoverTimeout
+          : config.clusterSlotMigrationWritePauseTimeout,
+        timeoutMs: config.replTimeout * 1000,
+      },
+    };
+  }
+
+  private slotOwner(): Facts['owner'] {
+    const { slots } = this.membership.cluster;
+    const { sourceId, targetId } = this.job.spec;
+    const owner = slots.ownerOf(this.slots[0]!);
+    for (const slot of this.slots) if (slots.ownerOf(slot) !== owner) return 'other';
+    if (owner === sourceId) return 'source';
+    return owner === targetId ? 'target' : 'other';
+  }
+
+  private perform(effects: readonly JobEffect[]): void {
+    for (const effect of effects) {
+      switch (effect.kind) {
+        case 'Connect':
+          this.connect(effect.channel);
+          break;
+        case 'Send':
+          this.send(effect.channel, effect.args, effect.expectsReply);
+          break;
+        case 'SendSnapshot':
+          this.beginExport();
+          break;
+        case 'Hold':
+          if (this.hold === null) this.heldAt = this.node.host.monotonicMs();
+          this.hold = effect.commands;
+          if (this.hold === 'all') this.owner.removeExporter(this.exporter); // nothing may follow the grant
+          this.owner.holdChanged();
+          break;
+        case 'Claim':
+          this.node.replyQueue.prepare(); // the AOF and the replicas get the keys before other nodes see the claim
+          this.probe = this.membership.handoff({ step: 'claim', ranges: this.job.spec.ranges });
+          break;
+        case 'Probe':
+        case 'Fence':
+          this.probe = this.membership.handoff({ step: effect.kind === 'Probe' ? 'probe' : 'fence' });
+          break;
+        case 'Finished':
+          this.timer?.cancel();
+          for (const channel of this.channels.values()) channel.close();
+          this.owner.finished(this);
+          break;
+        default:
+          effect satisfies never;
+      }
+    }
+  }
+
+  private connect(name: Channel): void {
+    const { config, host, requestHandler } = this.node;
+    const peer = this.membership.cluster.node(this.peerId);
+    if (peer === null) return this.abort({ why: 'cannot-connect', detail: 'node not found' });
+    const { ip, port, plainPort } = peer.address;
+    const from = config.bindSourceAddr === '' ? {} : { from: config.bindSourceAddr };
+    const isSecure = config.tlsReplication;
+    const address = { host: ip, port: isSecure === config.tlsCluster ? port : plainPort, isSecure, ...from };
+    this.channels.set(
+      name,
+      new PeerChannel(config, requestHandler.bufferPool, this.listenerOf(name)).connect(host, address),
+    );
+  }
+
+  private send(name: Channel, args: readonly string[], expectsReply: boolean): void {
+    const channel = this.channels.get(name);
+    if (channel === undefined) return;
+    channel.expectsReply ||= expectsReply;
+    this.buffers[name].command(args);
+    this.flush(name);
+  }
+
+  private flush(name: Channel): void {
+    if (this.buffers[name].length === 0) return;
+    const bytes = this.buffers[name].take();
+    if (name === 'main' && this.exporter !== null) this.streamBytes += bytes.length;
+    this.channels.get(name)?.write(bytes);
+  }
+
+  private listenerOf(name: Channel): ChannelListener {
+    return {
+      onInput: () => this.pump(),
+      onDown: (wasUp, reason) => {
+        this.closed.set(name, { kind: 'LinkDown', channel: name, wasUp, reason });
+        this.schedulePump();
+      },
+    };
+  }
+
+  // ── moving data ───────────────────────────────────────────────────────────
+
+  schedulePump(): void {
+    if (this.isPumpScheduled) return;
+    this.isPumpScheduled = true;
+    this.node.host.endOfIteration(() => {
+      this.isPumpScheduled = false;
+      this.pump();
+    });
+  }
+
+  private retryIn(ms: number): void {
+    this.timer ??= this.node.host.after(ms, () => {
+      this.timer = null;
+      this.pump();
+    });
+  }
+
+  /** Does one time slice of work. Never runs inside a client's command. */
+  private pump(): void {
+    const { job, node } = this;
+    if (job.isFinished) return;
+    // A suspended transaction or script has changed keys that it has not propagated yet.
+    if (node.migration.isExecSuspended) return this.retryIn(RETRY_MS);
+    const deadline = node.host.monotonicMs() + SLICE.ms;
+    for (const [name, channel] of this.channels) this.read(name, channel, deadline);
+    if (job.isFinished || this.exporter === null) return;
+    if (job.phase === 'snapshot') this.scan(this.exporter, deadline);
+    this.flush('main');
+    if (job.phase !== 'pausing') return;
+    this.step({ kind: 'Check' });
+    this.retryIn(RETRY_MS);
+  }
+
+  private beginExport(): void {
+    const { engine, dumps, storage } = this.node;
+    const { snapshotChannel } = this.job.dialect;
+    const snapshot = this.buffers[snapshotChannel];
+    // Redis also copies the function libraries.
+    if (snapshotChannel === 'snapshot' && [...storage.libraries.all].length > 0)
+      snapshot.command(['FUNCTION', 'RESTORE', dumps.payloadOfLibraries(storage.libraries), 'REPLACE']);
+    this.exporter = new SlotExporter(engine, dumps, this.slots, snapshot, this.buffers.main);
+    this.owner.addExporter(this.exporter);
+    this.schedulePump();
+  }
+
+  private scan(exporter: SlotExporter, deadline: number): void {
+    const { host } = this.node;
+    const name = this.job.dialect.snapshotChannel;
+    const queuedBytes = this.channels.get(name)?.queuedBytes ?? 0;
+    const isStuck = queuedBytes > MAX_QUEUED_BYTES && queuedBytes >= this.lastUnsentBytes;
+    this.lastUnsentBytes = queuedBytes;
+    // A Redis target says nothing during the snapshot, so a queue that drains is the only sign that it is alive.
+    if (!isStuck && name === 'snapshot') this.step({ kind: 'Progress' });
+    if (this.job.isFinished) return;
+    const waitMs = this.scanResumesAt - host.monotonicMs();
+    if (queuedBytes > MAX_QUEUED_BYTES || waitMs > 0) return this.retryIn(Math.max(RETRY_MS, waitMs));
+    const { isEnabled } = this.throttle;
+    let isDone = exporter.step(isEnabled);
+    while (!isDone && !isEnabled && this.buffers[name].length < SLICE.bytes && host.monotonicMs() < deadline)
+      isDone = exporter.step(false);
+    this.flush(name);
+    this.scanResumesAt = host.monotonicMs() + this.throttle.aheadMs(exporter.keys);
+    if (isDone) this.step({ kind: 'SnapshotSent' });
+    else this.schedulePump();
+  }
+
+  private read(name: Channel, channel: PeerChannel, deadline: number): void {
+    const { job, node } = this;
+    while (channel.inputBytes > 0 && !job.isFinished) {
+      if (channel.expectsReply) {
+        const line = channel.takeLine();
+        if (line === null) break;
+        channel.expectsReply = false;
+        this.step({ kind: 'Reply', line });
+      } else if (job.spec.side === 'source') this.readChunk(name, channel);
+      else if (name === 'main' && job.dialect.snapshotChannel !== 'main' && !this.hasSnapshot) break;
+      // During a pause, such as for a manual failover, the replication offset must not advance.
+      else if (node.checks.pause !== null || (job.phase === 'paused' && this.owner.debug.preventsFailover))
+        return this.retryIn(10 * RETRY_MS);
+      else if (node.host.monotonicMs() > deadline) return this.schedulePump();
+      else this.readChunk(name, channel);
+    }
+    const down = this.closed.get(name);
+    if (down === undefined) return;
+    this.closed.delete(name);
+    this.step(down);
+  }
+
+  private get hasSnapshot(): boolean {
+    return this.job.phase !== 'handshake' && this.job.phase !== 'snapshot';
+  }
+
+  private readChunk(name: Channel, channel: PeerChannel): void {
+    const { job } = this;
+    const { parser } = channel;
+    const isTarget = job.spec.side === 'target';
+    const before = channel.inputBytes + parser.pendingBytes;
+    if (isTarget) this.step({ kind: 'Progress' });
+    const error = channel.parseChunk((count) => {
+      for (let from = 0, k = 0; k <= count && !job.isFinished; k++) {
+        if (k < count && !isSyncSlots(parser.reqs[k]!)) continue;
+        if (from < k) this.apply(name, channel, from, k);
+        if (k < count) this.step({ kind: 'Message', message: job.dialect.decode(argumentsOf(parser.reqs[k]!, 2)) });
+        from = k + 1;
+      }
+      return !job.isFinished;
+    });
+    if (error !== null) return this.abort({ why: 'bad-command', detail: error });
+    if (!isTarget || job.isFinished) return;
+    if (name === 'main') this.streamBytes += before - channel.inputBytes - parser.pendingBytes;
+    else if (this.hasSnapshot) this.schedulePump(); // the writes that arrived during the snapshot come next
+    this.step({ kind: 'Check' });
+  }
+
+  private apply(name: Channel, channel: PeerChannel, from: number, to: number): void {
+    if (this.job.spec.side === 'source' || this.job.isCommitted) return this.abort({ why: 'unexpected-message' });
+    const importer = this.importers.get(name) ?? new SlotImporter(this.node, channel.client?.user ?? null);
+    this.importers.set(name, importer);
+    const failure = importer.apply(channel.parser.reqs, from, to);
+    if (failure !== null) this.abort(failure);
+  }
+}
+
+export function isSyncSlots(request: Request): boolean {
+  return request.argc >= 3 && request.is(0, 'cluster') && request.is(1, 'syncslots');
+}
+
+export function argumentsOf(request: Request, from: number): string[] {
+  return Array.from({ length: request.argc - from }, (_, i) => request.text(from + i));
+}

@@ -1,0 +1,130 @@
+/**
+ * What the two protocols of atomic slot migration have in common, and the interface that hides their differences from
+ * the state machine in job.ts. valkey.ts and redis.ts implement it.
+ */
+import type { SlotRange } from '../slot-set.js';
+
+export type Side = 'source' | 'target';
+/** A connection between the two nodes. Only Redis sends the snapshot on a connection of its own. */
+export type Channel = 'main' | 'snapshot';
+
+export interface JobSpec {
+  /** 40 hexadecimal digits: the job's name in Valkey, the task ID in Redis. */
+  readonly name: string;
+  /** The role of this node. */
+  readonly side: Side;
+  readonly sourceId: string;
+  readonly targetId: string;
+  readonly ranges: readonly SlotRange[];
+}
+
+export type Outcome = 'completed' | 'failed' | 'cancelled';
+export type Phase =
+  | 'handshake'
+  | 'snapshot'
+  | 'streaming'
+  | 'pausing'
+  | 'paused'
+  | 'granted'
+  | 'probing'
+  | 'claiming'
+  | Outcome;
+
+/** A control message. All other commands between the two nodes are data. */
+export type Message =
+  | { kind: 'ack' }
+  | { kind: 'snapshot-end' }
+  /** The target has applied the snapshot. `appliedBytes` is its position in the stream, if the protocol reports one. */
+  | { kind: 'ready'; appliedBytes: number | null }
+  | { kind: 'paused' }
+  | { kind: 'request-grant' }
+  | { kind: 'grant' }
+  | { kind: 'ignored' }
+  | { kind: 'unknown' };
+
+export type Failure =
+  | { why: 'cannot-connect' | 'auth-refused' | 'handshake-refused' | 'bad-command' | 'cannot-start'; detail: string }
+  | { why: 'link-lost' | 'timeout' | 'unexpected-message' | 'unknown-message' | 'flushed' | 'out-of-memory' }
+  | { why: 'output-limit' | 'owner-changed' | 'assigned-to-me' | 'demoted' | 'promoted' | 'restarted' | 'resynced' }
+  | { why: 'pause-timeout' | 'not-claimed' | 'claim-lost' | 'user-request' };
+
+export interface HandshakeStep {
+  readonly channel: Channel;
+  readonly args: readonly string[];
+  /** The status reply that means success. */
+  readonly expected: string;
+}
+
+export interface Dialect {
+  /** The side that receives the operator's command and connects to the other. */
+  readonly initiator: Side;
+  readonly snapshotChannel: Channel;
+  /** True if the source reports its pause and waits for a request before it grants the slots. */
+  readonly confirmsPause: boolean;
+  /** The initiator's requests, in order. `auth` holds the arguments of AUTH, or nothing. */
+  handshake(spec: JobSpec, auth: readonly string[]): HandshakeStep[];
+  /** Returns the command for a message, or null if this side does not send that message. */
+  encode(message: Message, side: Side, appliedBytes: number): string[] | null;
+  /** Interprets the arguments that follow CLUSTER SYNCSLOTS. */
+  decode(args: readonly string[]): Message;
+  /** Returns the command that tells this node's replicas that a job has begun or ended, or null if there is none. */
+  notice(spec: JobSpec, outcome: Outcome | null, message: string): string[] | null;
+  stateName(phase: Phase, side: Side): string;
+  describeFailure(failure: Failure, side: Side): string;
+}
+
+export const SYNCSLOTS = ['CLUSTER', 'SYNCSLOTS'] as const;
+
+export function rangeArguments(ranges: readonly SlotRange[]): string[] {
+  return ranges.flatMap(({ from, to }) => [String(from), String(to)]);
+}
+
+/** Formats ranges as both servers report them, with both ends even for a single slot. */
+export function rangesText(ranges: readonly SlotRange[]): string {
+  return ranges.map(({ from, to }) => `${from}-${to}`).join(' ');
+}
+
+export function* slotsOf(ranges: readonly SlotRange[]): Generator<number> {
+  for (const { from, to } of ranges) for (let slot = from; slot <= to; slot++) yield slot;
+}
+
+/** Describes a failure in Valkey's words where Valkey has the same failure. */
+export function describeFailure(failure: Failure, side: Side): string {
+  const peer = side === 'source' ? 'target' : 'source';
+  switch (failure.why) {
+    case 'cannot-connect':
+      return `Unable to connect to ${peer} node: ${failure.detail}`;
+    case 'auth-refused':
+      return `Failed to AUTH to ${peer} node: ${failure.detail}`;
+    case 'handshake-refused':
+      return `Received error during handshake to ${peer}: ${failure.detail}`;
+    case 'bad-command':
+      return `Failed to process command during slot migration: ${failure.detail}`;
+    case 'cannot-start':
+      return failure.detail;
+    case 'link-lost':
+      return `Connection lost to ${peer}`;
+    case 'owner-changed':
+      return `Slots are no longer owned by ${side === 'source' ? 'myself' : 'source node'}`;
+    default:
+      return FAILURE_TEXTS[failure.why];
+  }
+}
+
+const FAILURE_TEXTS = {
+  timeout: 'Timed out after too long with no interaction',
+  'unexpected-message': 'Unexpected state machine transition',
+  'unknown-message': 'Unknown SYNCSLOTS subcommand used',
+  flushed: 'Data was flushed',
+  'out-of-memory': 'Ran out of memory (OOM) during slot import',
+  'output-limit': 'The unsent writes exceeded the client-output-buffer-limit for replicas',
+  'assigned-to-me': 'Slots were unexpectedly assigned to myself during import',
+  demoted: 'I was demoted to a replica',
+  promoted: 'A failover occurred during slot import',
+  restarted: 'Process restarted',
+  resynced: 'Full resynchronization occurred',
+  'pause-timeout': 'Timed out before streaming completed',
+  'not-claimed': 'The target did not take the slots in time',
+  'claim-lost': 'Another node claimed the slots with a higher config epoch',
+  'user-request': 'user request',
+} as const;

@@ -1,0 +1,312 @@
+/**
+ * One side of an atomic slot migration, as a state machine that does no I/O. A `Dialect` supplies the wire format.
+ *
+ *   source   handshake ─▶ snapshot ─▶ streaming ─▶ pausing ─▶ paused ─▶ granted ─▶ (probing) ─▶ completed
+ *   target   handshake ─▶ snapshot ─▶ streaming ────────────▶ paused ─▶ claiming ─────────────▶ completed
+ *
+ * Until the grant, either side rolls back on any failure: the source keeps its slots, and the target deletes its copy.
+ * After the grant the source cannot tell a lost grant from a lost claim. Three rules prevent two owners:
+ *
+ * 1. The target accepts a grant only while the connection has been live within GRANT_WINDOW_MS.
+ * 2. The source holds all commands for the slots until it sees the claim, or until the window has passed and the target
+ *    has answered a ping without a claim. If the cluster marks the target FAIL instead, the source takes a config epoch
+ *    that outranks any claim the target may have saved.
+ * 3. The target holds all commands for the slots until the source, or a majority of the primaries, has seen its claim.
+ *
+ * Redis and Valkey resume writes on a timer instead, which can lose writes (docs/SLOT-MIGRATION.md).
+ */
+import type { Channel, Dialect, Failure, HandshakeStep, JobSpec, Message, Outcome, Phase } from './dialect.js';
+
+export const GRANT_WINDOW_MS = 4000;
+/**
+ * The source waits this long after the grant before it probes. The margin covers clocks that run at different rates.
+ */
+const PROBE_AFTER_MS = GRANT_WINDOW_MS + 1000;
+/** The interval of acknowledgements and of repeated probes. */
+const REPEAT_MS = 1000;
+
+/** What the node knows at the time of a step. */
+export interface Facts {
+  readonly now: number;
+  readonly isPrimary: boolean;
+  /** The node that owns all of the job's slots. */
+  readonly owner: 'source' | 'target' | 'other';
+  /** True if the peer is marked FAIL, was forgotten, or is no longer a primary. */
+  readonly isPeerGone: boolean;
+  /** Who has answered the job's latest probe. */
+  readonly hasPeerAnswered: boolean;
+  readonly hasQuorumAnswered: boolean;
+  /** True if this node's config epoch is higher than the peer's. */
+  readonly outranksPeer: boolean;
+  /** False while a transaction or script is partly executed, or while a DEBUG switch holds the handoff back. */
+  readonly mayHandOff: boolean;
+  /** False while a new config epoch would also take back slots that another job may have handed off. */
+  readonly mayFence: boolean;
+  /** The bytes of writes that the source has produced, or that the target has applied. */
+  readonly streamBytes: number;
+  readonly unsentBytes: number;
+  readonly limits: { readonly maxLagBytes: number; readonly pauseTimeoutMs: number; readonly timeoutMs: number };
+}
+
+export type JobEvent =
+  | { kind: 'Start'; auth: readonly string[] }
+  | { kind: 'Check' } // time has passed, or the facts may have changed
+  | { kind: 'Reply'; line: string } // to a request of the handshake
+  | { kind: 'Attached' } // the initiator has opened its last connection to us
+  | { kind: 'Message'; message: Message }
+  | { kind: 'Progress' } // the target has received data, or the source's queue has shrunk
+  | { kind: 'SnapshotSent' }
+  | { kind: 'LinkDown'; channel: Channel; wasUp: boolean; reason: string }
+  | { kind: 'Abort'; failure: Failure; outcome: 'failed' | 'cancelled' };
+
+export type JobEffect =
+  | { kind: 'Connect'; channel: Channel }
+  | { kind: 'Send'; channel: Channel; args: readonly string[]; expectsReply: boolean }
+  | { kind: 'SendSnapshot' } // yields SnapshotSent; the writes to each slot follow its keys
+  | { kind: 'Hold'; commands: 'writes' | 'all' } // for the job's slots, until Finished
+  | { kind: 'Claim' | 'Probe' | 'Fence' } // see gossip/slot-handoff.ts
+  | { kind: 'Finished'; outcome: Outcome };
+
+export class Job {
+  phase: Phase = 'handshake';
+  failure: Failure | null = null;
+  heardAt: number;
+  enteredAt: number;
+  private repeatedAt: number;
+  private requests: HandshakeStep[] = [];
+  private readonly connected = new Set<Channel>();
+  /** On the source: the target's position in the stream, if it reports one. */
+  private appliedBytes: number | null = null;
+  /** On the target: the position that it last reported. */
+  private reportedBytes = -1;
+  private isLinkDown = false;
+  private effects: JobEffect[] = [];
+
+  constructor(
+    readonly spec: JobSpec,
+    readonly dialect: Dialect,
+    now: number,
+  ) {
+    this.heardAt = this.enteredAt = this.repeatedAt = now;
+  }
+
+  get isFinished(): boolean {
+    return this.phase === 'completed' || this.phase === 'failed' || this.phase === 'cancelled';
+  }
+
+  /** True once the slots may have changed their owner. The job can then no longer be aborted. */
+  get isCommitted(): boolean {
+    return this.phase === 'granted' || this.phase === 'probing' || this.phase === 'claiming';
+  }
+
+  step(event: JobEvent, facts: Facts): JobEffect[] {
+    this.effects = [];
+    // Deadlines are checked first, so that a message that arrives after a long silence cannot revive the job.
+    if (!this.isFinished && !this.isCommitted) this.checkPreconditions(facts);
+    if (!this.isFinished) this.onEvent(event, facts);
+    if (!this.isFinished && this.spec.side === 'source') this.advanceSource(facts);
+    else if (!this.isFinished) this.advanceTarget(facts);
+    return this.effects;
+  }
+
+  private checkPreconditions({ now, isPrimary, owner, limits }: Facts): void {
+    const isTarget = this.spec.side === 'target';
+    const awaitsGrant = isTarget && this.phase === (this.dialect.confirmsPause ? 'paused' : 'streaming');
+    if (owner !== 'source') this.fail({ why: isTarget && owner === 'target' ? 'assigned-to-me' : 'owner-changed' });
+    else if (!isPrimary) this.fail({ why: 'demoted' });
+    else if (awaitsGrant && now - this.heardAt > GRANT_WINDOW_MS) this.fail({ why: 'pause-timeout' });
+    else if (now - this.heardAt > limits.timeoutMs) this.fail({ why: 'timeout' });
+  }
+
+  private onEvent(event: JobEvent, facts: Facts): void {
+    switch (event.kind) {
+      case 'Start':
+        if (this.spec.side !== this.dialect.initiator) return;
+        this.requests = this.dialect.handshake(this.spec, event.auth);
+        return this.request(facts);
+      case 'Reply':
+        return this.onReply(event.line, facts);
+      case 'Attached':
+        return this.beginSnapshot(facts);
+      case 'Message':
+        this.heardAt = facts.now;
+        return this.onMessage(event.message, facts);
+      case 'Progress':
+        this.heardAt = facts.now;
+        return;
+      case 'SnapshotSent':
+        this.send({ kind: 'snapshot-end' }, facts);
+        return this.enter('streaming', facts);
+      case 'LinkDown':
+        if (event.channel === 'snapshot' && this.phase !== 'handshake' && this.phase !== 'snapshot') return;
+        this.isLinkDown = true;
+        if (this.isCommitted) return;
+        return this.fail(event.wasUp ? { why: 'link-lost' } : { why: 'cannot-connect', detail: event.reason });
+      case 'Abort':
+        if (!this.isCommitted) this.finish(event.outcome, event.failure);
+        return;
+      case 'Check':
+        return;
+      default:
+        return event satisfies never;
+    }
+  }
+
+  // ── handshake ─────────────────────────────────────────────────────────────
+
+  private request(facts: Facts): void {
+    const [next] = this.requests;
+    if (next === undefined) return this.beginSnapshot(facts);
+    const { channel, args } = next;
+    if (!this.connected.has(channel)) this.effects.push({ kind: 'Connect', channel });
+    this.connected.add(channel);
+    this.effects.push({ kind: 'Send', channel, args, expectsReply: true });
+  }
+
+  private onReply(line: string, facts: Facts): void {
+    const answered = this.requests.shift();
+    if (answered === undefined) return this.fail({ why: 'unexpected-message' });
+    if (line !== answered.expected)
+      return this.fail({ why: answered.args[0] === 'AUTH' ? 'auth-refused' : 'handshake-refused', detail: line });
+    this.heardAt = facts.now;
+    this.request(facts);
+  }
+
+  private beginSnapshot(facts: Facts): void {
+    if (this.phase !== 'handshake') return this.fail({ why: 'unexpected-message' });
+    this.enter('snapshot', facts);
+    if (this.spec.side === 'target') return;
+    this.send({ kind: 'ack' }, facts); // a Valkey target waits for one before it accepts the snapshot
+    this.effects.push({ kind: 'SendSnapshot' });
+  }
+
+  // ── messages ──────────────────────────────────────────────────────────────
+
+  private onMessage(message: Message, facts: Facts): void {
+    const { phase, dialect } = this;
+    if (message.kind === 'ack' || message.kind === 'ignored') return;
+    if (this.isCommitted) {
+      // The grant is queued behind the writes. While the target is still applying them, its window stays open.
+      if (phase !== 'granted' || message.kind !== 'ready' || message.appliedBytes === this.appliedBytes) return;
+      this.appliedBytes = message.appliedBytes;
+      this.enteredAt = facts.now;
+      return;
+    }
+    switch (`${this.spec.side} ${phase} ${message.kind}`) {
+      case 'source streaming ready':
+      case 'source pausing ready':
+        this.appliedBytes = message.kind === 'ready' ? message.appliedBytes : null;
+        return this.enter('pausing', facts);
+      case 'source paused request-grant':
+        return this.grant(facts);
+      case 'target snapshot snapshot-end':
+        return this.enter('streaming', facts);
+      case 'target streaming paused':
+        this.send({ kind: 'request-grant' }, facts);
+        return this.enter('paused', facts);
+      case 'target paused grant':
+        return this.claim(facts);
+      case 'target streaming grant':
+        return dialect.confirmsPause ? this.fail({ why: 'unexpected-message' }) : this.claim(facts);
+      default:
+        return this.fail({ why: message.kind === 'unknown' ? 'unknown-message' : 'unexpected-message' });
+    }
+  }
+
+  private grant(facts: Facts): void {
+    this.effects.push({ kind: 'Hold', commands: 'all' });
+    this.send({ kind: 'grant' }, facts);
+    this.enter('granted', facts);
+  }
+
+  private claim(facts: Facts): void {
+    this.effects.push({ kind: 'Hold', commands: 'all' }, { kind: 'Claim' });
+    this.enter('claiming', facts);
+  }
+
+  // ── decisions that depend on time and on the cluster ──────────────────────
+
+  private advanceSource(facts: Facts): void {
+    const { now, limits } = facts;
+    if (this.isCommitted) return this.resolveGrant(facts);
+    if (this.phase === 'paused' && now - this.enteredAt > limits.pauseTimeoutMs)
+      return this.fail({ why: 'pause-timeout' });
+    if (this.phase !== 'handshake' && this.isRepeatDue(now)) this.send({ kind: 'ack' }, facts);
+    if (this.phase !== 'pausing' || !facts.mayHandOff) return;
+    const lagBytes = this.appliedBytes === null ? facts.unsentBytes : facts.streamBytes - this.appliedBytes;
+    if (lagBytes > limits.maxLagBytes) return;
+    if (!this.dialect.confirmsPause) return this.grant(facts);
+    this.effects.push({ kind: 'Hold', commands: 'writes' });
+    this.send({ kind: 'paused' }, facts);
+    this.enter('paused', facts);
+  }
+
+  private resolveGrant(facts: Facts): void {
+    const { now, owner, limits } = facts;
+    if (owner === 'target') return this.finish('completed', null);
+    if (owner === 'other' || !facts.isPrimary) return this.fail({ why: 'owner-changed' });
+    if (this.phase === 'granted') {
+      const waitMs = this.isLinkDown ? PROBE_AFTER_MS : Math.max(PROBE_AFTER_MS, limits.pauseTimeoutMs);
+      if (now - this.enteredAt < waitMs) return;
+      this.effects.push({ kind: 'Probe' });
+      return this.enter('probing', facts);
+    }
+    if (facts.hasPeerAnswered && !facts.isPeerGone) return this.fail({ why: 'not-claimed' });
+    // The answers of a majority would have included an UPDATE if the target's claim had reached a majority.
+    if (!facts.isPeerGone || !facts.hasQuorumAnswered || !facts.mayFence || now - this.enteredAt < REPEAT_MS) return;
+    this.effects.push({ kind: 'Fence' });
+    this.fail({ why: 'not-claimed' });
+  }
+
+  private advanceTarget(facts: Facts): void {
+    if (this.phase === 'claiming') return this.resolveClaim(facts);
+    if (this.phase === 'handshake') return;
+    const isDue = this.isRepeatDue(facts.now);
+    if (isDue) this.send({ kind: 'ack' }, facts);
+    if (this.phase !== 'streaming') return;
+    // Valkey's request is sent once. Redis' is also the acknowledgement, and is repeated with each new position.
+    const isNews = !this.dialect.confirmsPause && (isDue || facts.streamBytes !== this.reportedBytes);
+    if (this.reportedBytes >= 0 && !isNews) return;
+    this.reportedBytes = facts.streamBytes;
+    this.send({ kind: 'ready', appliedBytes: facts.streamBytes }, facts);
+  }
+
+  private resolveClaim(facts: Facts): void {
+    if (this.effects.some(({ kind }) => kind === 'Claim')) return; // this step's facts predate the claim
+    if (facts.owner !== 'target') return this.fail({ why: 'claim-lost' });
+    const isSourceSilent = facts.now - this.enteredAt >= REPEAT_MS;
+    const isSeen = facts.hasPeerAnswered || (isSourceSilent && facts.hasQuorumAnswered);
+    if (isSeen && (facts.outranksPeer || facts.isPeerGone)) this.finish('completed', null);
+    // With equal config epochs the source has ignored the claim. Ask again until the collision is resolved.
+    else if (facts.hasPeerAnswered) this.effects.push({ kind: 'Probe' });
+  }
+
+  // ── helpers ───────────────────────────────────────────────────────────────
+
+  private isRepeatDue(now: number): boolean {
+    if (now - this.repeatedAt < REPEAT_MS) return false;
+    this.repeatedAt = now;
+    return true;
+  }
+
+  private send(message: Message, { streamBytes }: Facts): void {
+    const args = this.dialect.encode(message, this.spec.side, streamBytes);
+    const channel = message.kind === 'snapshot-end' ? this.dialect.snapshotChannel : 'main';
+    if (args !== null) this.effects.push({ kind: 'Send', channel, args, expectsReply: false });
+  }
+
+  private enter(phase: Phase, { now }: Facts): void {
+    this.phase = phase;
+    this.enteredAt = now;
+  }
+
+  private fail(failure: Failure): void {
+    this.finish('failed', failure);
+  }
+
+  private finish(outcome: Outcome, failure: Failure | null): void {
+    this.phase = outcome;
+    this.failure = failure;
+    this.effects.push({ kind: 'Finished', outcome });
+  }
+}

@@ -1,0 +1,222 @@
+/**
+ * Atomic slot migration in the simulator, with one fault injected at each step of both protocols.
+ *
+ * Clients that reach every node increment shared counters in the migrating slots. If a slot ever had two owners, or if
+ * a write were lost, two clients would be told the same value, or a read would return less than an earlier reply.
+ */
+import { describe, expect, test } from 'vitest';
+import { ReplyError } from '../../src/resp/reply-reader.js';
+import { SimConnection } from '../../src/sim/clients/connection.js';
+import { CONF } from '../../src/sim/setting.js';
+import { addMachines, agree, formCluster } from '../../src/sim/simulation/formation.js';
+import type { Machine } from '../../src/sim/simulation/machine.js';
+import type { Party } from '../../src/sim/simulation/network.js';
+import { Simulation } from '../../src/sim/simulation/simulation.js';
+import { keySlot } from '../../src/slots/key-slot.js';
+import { LONG, some } from '../support/tries.js';
+
+/** Slots 3168 and 3300, which the first of three primaries owns. */
+const TAGS = ['f', 'b'];
+const RANGE = ['3000', '3400'];
+const FIXED_KEYS = 600;
+const FAULT_MS = 9000;
+
+class Run {
+  readonly sim: Simulation;
+  readonly machines: Machine[];
+  readonly source: Machine;
+  readonly target: Machine;
+  readonly problems: string[] = [];
+  /** The states of both sides, at each moment when one of them changed. */
+  readonly steps: string[] = [];
+  /** The highest acknowledged value of each counter. */
+  readonly highest = new Map<string, number>();
+  private readonly seen = new Set<string>();
+  hasInjected = false;
+  private isLoaded = true;
+  /** Clients send requests back to back until this time, which covers an undisturbed migration. */
+  private busyUntil = 0;
+
+  constructor(
+    readonly profile: string,
+    seed: number,
+    replicasEach: number,
+  ) {
+    const sim = (this.sim = new Simulation(seed));
+    const files = replicasEach === 0 ? ['appendonly yes', 'appendfsync always'] : [];
+    const conf = [...CONF, `compat ${profile}`, 'cluster-require-full-coverage no', 'rdb-key-save-delay 20', ...files];
+    const shape = { primaries: 3, replicasEach, firstPort: 7001, conf };
+    this.machines = addMachines(sim, shape);
+    if (!formCluster(sim, this.machines, shape)) throw new Error('the cluster failed to form');
+    sim.pass(1500);
+    [this.source, this.target] = this.machines as [Machine, Machine];
+    this.source.commands(...Array.from({ length: FIXED_KEYS }, (_, i) => ['RPUSH', `{${TAGS[i % 2]}}${i}`, String(i)]));
+    sim.pass(50);
+    for (const machine of [this.source, this.target])
+      for (const tag of TAGS) this.startClient(machine, `{${tag}}counter`);
+  }
+
+  /**
+   * Starts the migration, and calls `inject` at its `step`-th change of state, or as soon as the source has granted the
+   * slots.
+   */
+  migrate(step: number | 'granted', inject: () => void): void {
+    const { sim, source, target, steps } = this;
+    const stateOf = ({ node }: Machine) => node?.clusterApi?.migrations.records()[0]?.state ?? 'none';
+    sim.watchers.push({
+      ran: () => {
+        const states = `${stateOf(source)} ${stateOf(target)}`;
+        if (states === steps.at(-1)) return;
+        const isDue = step === 'granted' ? /^(failover-granted|stream-eof) /.test(states) : step === steps.length;
+        steps.push(states);
+        if (!isDue || this.hasInjected) return;
+        this.hasInjected = true;
+        sim.clock.at(sim.clock.now, inject);
+      },
+    });
+    const targetId = target.node!.clusterApi!.myId;
+    if (this.profile === 'redis-8') target.command('CLUSTER', 'MIGRATION', 'IMPORT', ...RANGE);
+    else source.command('CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', ...RANGE, 'NODE', targetId);
+  }
+
+  /** A client that follows MOVED, and tries a random node after any other failure. */
+  private startClient(first: Machine, key: string): void {
+    const { sim } = this;
+    const party: Party = { name: 'client', address: '10.9.0.1', aheadMs: 0, ends: new Set(), deliver: (run) => run() };
+    let connection: SimConnection | null = null;
+    let turn = 0;
+    const send = (machine: Machine): void => {
+      if (!this.isLoaded) return;
+      const mine = ++turn;
+      const next = (to: Machine, afterMs: number) =>
+        sim.clock.at(sim.clock.now + afterMs, () => turn === mine && send(to));
+      const other = this.machines[(machine.index + 1) % this.machines.length]!;
+      if (connection?.port !== machine.port || connection.isClosed) {
+        connection?.close();
+        connection = new SimConnection(sim.network, party, machine.address, machine.port, () => {});
+      }
+      const command = turn % 3 === 0 ? 'GET' : 'INCR';
+      const floor = this.highest.get(key) ?? 0;
+      connection.send([command, key], null, (reply) => {
+        if (!(reply instanceof ReplyError)) this.check(command, key, Number(String(reply ?? 0)), floor);
+        else if (/^(ASK|TRYAGAIN)/.test(reply.text)) this.problems.push(reply.text);
+        const port = reply instanceof ReplyError ? /^MOVED .*:(\d+)$/.exec(reply.text)?.[1] : machine.name;
+        next(port === undefined ? other : sim.machine(port), sim.clock.now < this.busyUntil ? 1 : 150);
+      });
+      next(other, 1000);
+    };
+    this.busyUntil = sim.clock.now + 150;
+    send(first);
+  }
+
+  private check(command: string, key: string, value: number, floor: number): void {
+    if (value < floor + (command === 'INCR' ? 1 : 0))
+      this.problems.push(`${command} ${key} gave ${value} after ${floor}`);
+    if (command !== 'INCR') return;
+    if (this.seen.has(`${key} ${value}`)) this.problems.push(`${key} reached ${value} twice`);
+    this.seen.add(`${key} ${value}`);
+    this.highest.set(key, Math.max(value, this.highest.get(key) ?? 0));
+  }
+
+  /** Waits for the cluster to settle, and checks that exactly the owner's shard has the keys. Returns the owner. */
+  finish(): Machine {
+    const { sim, machines } = this;
+    const isIdle = ({ node }: Machine) =>
+      node?.clusterApi?.migrations.records().every(({ isActive }) => !isActive) &&
+      node.engine.importing === null &&
+      (!node.isReplica || node.replication.isConnected);
+    const isSettled = sim.passUntil(() => agree(machines) && machines.every(isIdle), 40_000);
+    this.isLoaded = false;
+    sim.pass(500);
+    expect(sim.violation).toBeNull();
+    expect({ isSettled, problems: this.problems }).toEqual({ isSettled: true, problems: [] });
+    const ownerId = machines[2]!.node!.clusterApi!.slots.ownerOf(keySlot(Buffer.from('b'), 0, 1))!;
+    const owner = sim.machineOf(ownerId)!;
+    for (const { node, name } of machines) {
+      const expected = node!.clusterApi!.shardPrimaryId === ownerId ? FIXED_KEYS + TAGS.length : 0;
+      expect({ name, keys: node!.engine.size }).toEqual({ name, keys: expected });
+    }
+    for (const [key, highest] of this.highest)
+      expect(Number(String(owner.command('GET', key)).split('\r\n')[1])).toBeGreaterThanOrEqual(highest);
+    expect(String(owner.command('LRANGE', '{b}1', '0', '-1'))).toBe('*1\r\n$1\r\n1\r\n');
+    return owner;
+  }
+
+  later(ms: number, action: () => void): void {
+    this.sim.clock.at(this.sim.clock.now + ms, action);
+  }
+
+  stop(machine: Machine, how: 'kill' | 'losePower', downMs: number): void {
+    machine[how]('a fault');
+    this.later(downMs, () => machine.boot());
+  }
+
+  cut(pairs: readonly (readonly [Machine, Machine])[]): void {
+    const { network } = this.sim;
+    for (const [from, to] of pairs) network.cut(from.name, to.name);
+    this.later(FAULT_MS, () => {
+      for (const [from, to] of pairs) network.heal(from.name, to.name);
+    });
+  }
+
+  isolate(machine: Machine): void {
+    this.cut(this.machines.filter((m) => m !== machine).flatMap((m) => [[machine, m] as const, [m, machine] as const]));
+  }
+}
+
+/**
+ * The faults, each with the number of replicas per primary. An isolated primary has none, because a failover would lose
+ * its latest writes with or without a migration.
+ */
+// biome-ignore format: a table
+const FAULTS: readonly (readonly [name: string, replicas: number, inject: (run: Run) => void])[] = [
+  ['the source is killed and fails over',  1, (run) => run.stop(run.source, 'kill', FAULT_MS)],
+  ['the target is killed and fails over',  1, (run) => run.stop(run.target, 'kill', FAULT_MS)],
+  ['the source loses power and restarts',  0, (run) => run.stop(run.source, 'losePower', 200)],
+  ['the target loses power and restarts',  0, (run) => run.stop(run.target, 'losePower', 200)],
+  ['the target is down for a long time',   0, (run) => run.stop(run.target, 'kill', 16_000)],
+  ['the source is isolated',               0, (run) => run.isolate(run.source)],
+  ['the target is isolated',               0, (run) => run.isolate(run.target)],
+  ['the source cannot reach the target',   0, (run) => run.cut([[run.source, run.target]])],
+  ['the target cannot reach the source',   0, (run) => run.cut([[run.target, run.source]])],
+  ['their connections are reset',          1, (run) => run.sim.network.reset(run.source.instance!, run.target.name)],
+  ['the source stalls',                    0, (run) => run.source.pause(FAULT_MS)],
+  ['the target stalls',                    0, (run) => run.target.pause(16_000)],
+];
+
+describe.each(['valkey-9', 'redis-8'])('%s', (profile) => {
+  /** Returns the steps of an undisturbed migration. */
+  function undisturbed(seed: number, replicas: number): string[] {
+    const run = new Run(profile, seed, replicas);
+    run.migrate(-1, () => {});
+    run.sim.pass(300);
+    expect(run.finish()).toBe(run.target);
+    return run.steps;
+  }
+
+  test('without faults, the target and its replica get the slots and all writes', () => {
+    expect(undisturbed(1, 1).length).toBeGreaterThanOrEqual(7);
+  });
+
+  // `npm test` injects a third of the faults, at the step where the outcome is in doubt. The long run injects all of
+  // them at every step.
+  test.each(some(FAULTS, 3))(
+    'no key is lost or served by two owners if %s',
+    { timeout: 1_800_000 },
+    (_, replicas, inject) => {
+      for (let seed = 1; seed <= (LONG ? 3 : 1); seed++) {
+        for (const step of LONG ? undisturbed(seed, replicas).keys() : ['granted' as const]) {
+          const run = new Run(profile, seed, replicas);
+          run.migrate(step, () => inject(run));
+          run.sim.pass(replicas === 0 ? FAULT_MS : 3000);
+          expect(run.hasInjected).toBe(true);
+          try {
+            run.finish();
+          } catch (error) {
+            throw new Error(`seed ${seed}, step ${step}: ${run.steps.join(' → ')}\n${error}`, { cause: error });
+          }
+        }
+      }
+    },
+  );
+});
