@@ -75,6 +75,12 @@ export const PARTS = [
   }),
   part('diff-protocol', 'random and malformed RESP streams', js('streams.mjs'), { ci: [2, 10, '--count 200'] }),
 
+  part(
+    'modules-probabilistic',
+    'random BF, CF, CMS, TOPK and TDIGEST commands (downloads RedisBloom)',
+    js('modules/probabilistic.mjs'),
+  ),
+
   part('rdb-round-trip', 'RDB files to redis-server and back', ts('rdb/round-trip.ts'), { ci: [2, 10, '1'] }),
   part('rdb-libraries', 'function libraries in RDB files', ts('rdb/libraries.ts'), { ci: [2, 5, ''] }),
   part('rdb-restore', 'forged RESTORE payloads: which server accepts which', ts('rdb/differential.ts'), {

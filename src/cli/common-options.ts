@@ -1,5 +1,6 @@
 /** Options and limits that several subcommands share. */
-import { flagOption, stringOption, withDefault } from './subcommand.js';
+import { isModuleName, MODULE_NAMES, type ModuleName } from '../base/modules.js';
+import { flagOption, stringOption, UsageError, withDefault } from './subcommand.js';
 
 export const DEFAULT_DIR = 'sextet-data';
 /**
@@ -13,6 +14,18 @@ export const DIR_OPTION = withDefault(
   stringOption('--dir <dir>', 'data directory of the cluster', { env: 'SEXTET_DIR' }),
   DEFAULT_DIR,
 );
+
+export const MODULES_OPTION = {
+  flags: '--modules <names>',
+  description: `switch on built-in modules, separated by commas: ${MODULE_NAMES.join(', ')}`,
+  parse: (values: readonly string[]): ModuleName[] =>
+    [...new Set(values.flatMap((text) => text.split(',')))].map(parseModule),
+};
+
+function parseModule(name: string): ModuleName {
+  if (isModuleName(name)) return name;
+  throw new UsageError(`--modules expects ${MODULE_NAMES.join(' or ')}, got "${name}"`);
+}
 
 /** This option is handled in main.ts, because the terminal is created before the command line is parsed. */
 export const NO_COLOR_OPTION = flagOption('--no-color', 'disable colored output');

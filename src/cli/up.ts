@@ -6,6 +6,7 @@
  *    nodes are running detached             ─▶ restart the stopped nodes
  *    no node is running                     ─▶ start the cluster
  */
+import { moduleFile } from '../base/modules.js';
 import { startCluster, DEFAULT_SHAPE, type RunningCluster } from '../tools/cluster.js';
 import { ClusterDirectory } from '../tools/cluster-directory.js';
 import { type ServerCommand, serverCommand } from '../tools/launch.js';
@@ -17,7 +18,7 @@ import type { DirectoryClaim } from '../tools/running/directory-claim.js';
 import { killOrphans, orphansOf } from '../tools/running/orphans.js';
 import { claimOrDelegate, restartDetachedNodes } from '../tools/running/restart.js';
 import { counted, UserError } from '../tools/user-error.js';
-import { DIR_OPTION, MAX_NODES, NO_COLOR_OPTION, PORT_RANGE } from './common-options.js';
+import { DIR_OPTION, MAX_NODES, MODULES_OPTION, NO_COLOR_OPTION, PORT_RANGE } from './common-options.js';
 import {
   flagOption,
   integerOption,
@@ -59,6 +60,7 @@ const OPTIONS = {
   ),
   password: stringOption('--password <password>', 'require this password from clients and replicas'),
   tls: flagOption('--tls', 'use TLS for clients and nodes, with generated certificates'),
+  modules: MODULES_OPTION,
   dir: DIR_OPTION,
   settings: {
     flags: '--config <name=value>',
@@ -160,9 +162,10 @@ async function start(
   return supervisor.run();
 }
 
-/** Returns the redis.conf directives given by --config and --password. */
-function settingsOf({ settings, password }: UpOptions): readonly Setting[] {
-  return password === null ? settings : [...settings, ['requirepass', inQuotes(password)]];
+/** Returns the redis.conf directives given by --config, --modules and --password. */
+function settingsOf({ settings, modules, password }: UpOptions): readonly Setting[] {
+  const all = [...settings, ...modules.map((module): Setting => ['loadmodule', moduleFile(module)])];
+  return password === null ? all : [...all, ['requirepass', inQuotes(password)]];
 }
 
 const PARENT_EXITED = 'The parent process has exited. Use --detach to keep the nodes running after the parent exits.';

@@ -4,6 +4,7 @@
  * To add an option, declare it in public.d.ts and add its row here. If it sets a directive, add that to `directivesOf`.
  */
 import { resolve } from 'node:path';
+import { MODULE_NAMES, moduleFile } from '../base/modules.js';
 import { quote } from '../base/quoting.js';
 import { directiveText } from './input-files.js';
 import type {
@@ -51,6 +52,7 @@ export const COMMON_RULES: Rules<CommonOptions> = {
   password:  TEXT,
   tls:       either(BOOLEAN, TLS_FILES),
   control:   BOOLEAN,
+  modules:   arrayOf(oneOf(...MODULE_NAMES)),
 };
 
 // biome-ignore format: a table
@@ -130,6 +132,7 @@ function directivesOf(options: CommonOptions): readonly Config[] {
   // Replicas log in with the password, wherever it is set.
   const primaryAuth = password ?? options.config?.requirepass;
   return [
+    { loadmodule: [...new Set(options.modules)].map(moduleFile) },
     password === null ? {} : { requirepass: password },
     primaryAuth === undefined ? {} : { masterauth: primaryAuth },
     // The path is absolute, because a child process has another working directory.

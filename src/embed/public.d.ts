@@ -79,6 +79,15 @@ export interface CommonOptions {
    * assert.equal(await new Redis(server.port).call('SEXTET', 'ADVANCE', 60_000), 'OK');
    */
   readonly control?: boolean;
+  /**
+   * Switches on built-in [modules](MODULES.md): JSON, and Bloom filters with the other probabilistic types.
+   *
+   * @default []
+   * @example
+   * const server = await startServer({ modules: ['bloom'] });
+   * assert.equal(await server.command('BF.ADD', 'seen', 'alice'), 1);
+   */
+  readonly modules?: readonly ('json' | 'bloom')[];
 }
 
 /** The options of `startServer`, in addition to `CommonOptions`. */

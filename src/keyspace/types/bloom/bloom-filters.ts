@@ -14,6 +14,7 @@ import type { Arena } from '../../arena.js';
 import { SEG_MASK, SEG_SHIFT } from '../../entry.js';
 import { FIELD, type ModuleInput, type ModuleLoader, type ModuleOutput, readNumbers } from '../modules/module-type.js';
 import { BLOCK_FIELDS, Sketches } from '../modules/sketches.js';
+import { logarithm } from './logarithm.js';
 
 /** The fields of the head. */
 const ITEMS = 0;
@@ -69,7 +70,7 @@ export interface BloomShape {
 }
 
 function newLayer(capacity: number, errorRate: number): BloomLayer {
-  const bitsPerItem = -Math.log(errorRate) / LN2_SQUARED;
+  const bitsPerItem = -logarithm(errorRate) / LN2_SQUARED;
   const bits = Math.ceil(Math.max(1, Math.floor(capacity * bitsPerItem)) / 64) * 64;
   const hashes = Math.ceil(LN2 * bitsPerItem);
   return { bytes: bits / 8, bits, hashes, items: 0, capacity, errorRate, bitsPerItem, log2Bits: 0 };

@@ -123,10 +123,20 @@ export class TDigests extends Sketches {
     this.increase(r, COMPRESSIONS, 1);
   }
 
-  /** Merges the new observations and returns the centroids. They are valid until the next write. */
+  /** Returns the digest for queries. Reading `nodes` merges the new observations. Valid until the next write. */
   centroids(r: number): Centroids {
-    this.merge(r);
-    return { nodes: this.nodes(r), weight: this.weight(r), min: this.get(r, MIN), max: this.get(r, MAX) };
+    const merged = (): Float64Array => {
+      this.merge(r);
+      return this.nodes(r);
+    };
+    return {
+      get nodes() {
+        return merged();
+      },
+      weight: this.weight(r),
+      min: this.get(r, MIN),
+      max: this.get(r, MAX),
+    };
   }
 
   save(r: number, out: ModuleOutput): void {
