@@ -8,7 +8,10 @@ const ROOT = join(import.meta.dirname, '..');
 const MODULES = [
   { names: ['sextet'], path: 'src/embed/public.d.ts' },
   { names: ['sextet/vitest'], path: 'src/embed/public-vitest.d.ts' },
-  { names: ['sextet/jest', 'sextet/node-test'], path: 'src/embed/public-hooks.d.ts' },
+  { names: ['sextet/jest', 'sextet/node-test', 'sextet/mocha'], path: 'src/embed/public-hooks.d.ts' },
+  { names: ['sextet/mocha'], path: 'src/embed/public-mocha.d.ts' },
+  { names: ['sextet/global-setup'], path: 'src/embed/public-global-setup.d.ts' },
+  { names: ['sextet/ioredis'], path: 'src/embed/public-ioredis.d.ts' },
 ];
 
 const INTRODUCTION = `# API reference
@@ -101,8 +104,13 @@ function renderEntry({ name, signature, description, defaultValue, example, memb
 /** @returns {string} the contents of docs/API.md */
 export function renderApi() {
   const modules = readApi();
-  const titleOf = (names) => names.map((name) => `\`${name}\``).join(' and ');
-  const link = ({ name }) => `[\`${name}\`](#${name.toLowerCase()})`;
+  const titleOf = (names) => names.map((name) => `\`${name}\``).join(', ');
+  const seen = new Set();
+  const link = ({ name }) => {
+    const anchor = name.toLowerCase() + (seen.has(name) ? '-1' : ''); // GitHub numbers repeated headings
+    seen.add(name);
+    return `[\`${name}\`](#${anchor})`;
+  };
   const rows = modules.map(({ names, entries }) => `| ${titleOf(names)} | ${entries.map(link).join(', ')} |`);
   const sections = modules.flatMap(({ names, entries }) => [
     `## ${titleOf(names)}`,

@@ -9,10 +9,29 @@ import { join } from 'node:path';
 
 const SOURCES = 'src/embed/lib';
 
-const DECLARATIONS = { 'jest.d.cts': 'src/embed/public-hooks.d.ts', 'vitest.d.cts': 'src/embed/public-vitest.d.ts' };
+const HOOKS = "export { useServer, useCluster, useClient } from './jest.cjs';\n";
+const IOREDIS_EXPORTS = 'Redis, Cluster, closeAll, Command, Pipeline, ScanStream, ReplyError, AbstractConnector, print';
+const IOREDIS_TYPES = "export * from 'ioredis';\nexport default Redis;\n";
+
+/** For each declaration file: its source, and the lines to append. */
+const DECLARATIONS = {
+  'jest.d.cts': ['public-hooks.d.ts', ''],
+  'vitest.d.cts': ['public-vitest.d.ts', ''],
+  'mocha.d.cts': ['public-mocha.d.ts', HOOKS],
+  'global-setup.d.cts': ['public-global-setup.d.ts', ''],
+  'ioredis.d.cts': ['public-ioredis.d.ts', IOREDIS_TYPES],
+  'ioredis.d.mts': ['public-ioredis.d.ts', IOREDIS_TYPES],
+};
+
+/** Node cannot find the named exports of a CommonJS module that exports a function, so `import` needs a wrapper. */
+const wrapper = (file, names) =>
+  `import main from './${file}';\nexport const { ${names} } = main;\nexport default main;\n`;
 
 const REEXPORTS = {
-  'node-test.d.cts': "export { useServer, useCluster, useClient } from './jest.cjs';\n",
+  'node-test.d.cts': HOOKS,
+  'ioredis.mjs': wrapper('ioredis.cjs', IOREDIS_EXPORTS),
+  'global-setup.mjs': wrapper('global-setup.cjs', 'createGlobalSetup'),
+  'global-setup.d.mts': "export * from './global-setup.cjs';\n",
   'vitest.d.mts': "export * from './vitest.cjs';\n",
   // For test files that TypeScript treats as CommonJS. Vitest itself loads such files as ES modules.
   'vitest.cjs': "module.exports = require('./vitest.mjs');\n",
@@ -27,7 +46,7 @@ export async function compileLib(esbuild, root) {
     const options = { loader: 'ts', target: 'node20.19', sourcefile, banner: `// Generated from ${sourcefile}.` };
     files[name.replace(/ts$/, 'js')] = (await esbuild.transform(read(sourcefile), options)).code;
   }
-  for (const [name, source] of Object.entries(DECLARATIONS))
-    files[name] = read(source).replace("'./public.js'", "'../dist/index.cjs'");
+  for (const [name, [source, suffix]] of Object.entries(DECLARATIONS))
+    files[name] = read(`src/embed/${source}`).replace("'./public.js'", "'../dist/index.cjs'") + suffix;
   return files;
 }

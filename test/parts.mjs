@@ -144,6 +144,9 @@ export const PARTS = [
   part('packages', 'BullMQ, Celery, Redlock and others (downloads them)', js('packages/run.mjs'), {
     ci: [2, 60, '--only bullmq,redlock,rq,cluster'],
   }),
+  part('runners', 'an installed package in Vitest, Jest, node:test, Mocha and pytest', js('runners/run.mjs'), {
+    ci: [2, 120, '--only tarball'],
+  }),
   part('browser', 'the lab in Chromium', `SEXTET_BROWSER=1 ${VITEST}`, {
     ci: [2, 60, 'test/e2e/lab/page'],
     long: ['test/e2e/lab/ test/e2e/cli/lab'],

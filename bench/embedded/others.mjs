@@ -10,7 +10,7 @@ import { PROJECT } from '../../test/support/launcher.mjs';
 import { fixed, median } from '../numbers.mjs';
 
 const PACKAGE_DIR = join(PROJECT, 'build/packages/alternatives');
-const NAMES = ['sextet', 'redis-memory-server', 'ioredis-mock'];
+const NAMES = ['sextet', 'sextet/ioredis', 'redis-memory-server', 'ioredis-mock'];
 
 export function compareWithOthers(rounds) {
   try {
@@ -18,13 +18,11 @@ export function compareWithOthers(rounds) {
     fetchPackages(PACKAGE_DIR, pins, NPM_CALL);
   } catch (error) {
     if (!(error instanceof Missing)) throw error;
-    console.log(`\nSkipping ${NAMES.slice(1).join(' and ')}, which could not be installed: ${error.message}`);
+    console.log(`\nSkipping ${NAMES.slice(2).join(' and ')}, which could not be installed: ${error.message}`);
     return {};
   }
   const trials = Array.from({ length: rounds }, () => NAMES.map(runTrial));
-  console.log(
-    `\nwith ioredis, in ms: ${'first SET'.padStart(12)}${'second server'.padStart(14)}${'clear'.padStart(14)}`,
-  );
+  printRow('\nwith ioredis, in ms: ', ['first SET', 'second server', 'clear', 'reset 1,000 keys']);
   return Object.fromEntries(
     NAMES.map((name, i) => [
       name,
@@ -43,10 +41,13 @@ function runTrial(name) {
   );
 }
 
+function printRow(title, cells) {
+  console.log(title.padEnd(21) + cells.map((cell) => cell.padStart(18)).join(''));
+}
+
 function printMedians(name, trials) {
-  const [first, further, clear] = ['first', 'further', 'clear'].map((figure) => median(trials.map((t) => t[figure])));
-  console.log(
-    `${name.padEnd(21)}${fixed(first, 0).padStart(12)}${fixed(further, 0).padStart(14)}${fixed(clear, 1).padStart(14)}`,
-  );
-  return { first, further, clear };
+  const figures = ['first', 'further', 'clear', 'reset'];
+  const [first, further, clear, reset] = figures.map((figure) => median(trials.map((trial) => trial[figure])));
+  printRow(name, [fixed(first, 0), fixed(further, 0), fixed(clear, 1), fixed(reset, 1)]);
+  return { first, further, clear, reset };
 }

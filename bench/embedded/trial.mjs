@@ -4,13 +4,21 @@
  *   first     from loading the modules to the reply to the first SET
  *   further   the same for a second server
  *   clear     deleting all keys
+ *   reset     returning to 1,000 seeded keys: `restore()` for sextet, FLUSHALL and a pipeline for the others
  */
+import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { PROJECT } from '../../test/support/launcher.mjs';
+import { median } from '../numbers.mjs';
 
 const [, , name, packageDir] = process.argv;
 const require = createRequire(join(packageDir, 'package.json'));
+
+const SEEDED_KEYS = 1000;
+const RESETS = 9;
+/** For the providers without sockets, a port only selects a separate set of keys. */
+let nextPort = 6379;
 
 const PROVIDERS = {
   async sextet() {
@@ -18,7 +26,12 @@ const PROVIDERS = {
     const { Redis } = require('ioredis');
     const server = await startServer();
     const client = new Redis(server.port, server.host);
-    return { client, clear: () => server.clear(), close: () => server.close() };
+    return { client, clear: () => server.clear(), close: () => server.close(), server };
+  },
+  async 'sextet/ioredis'() {
+    const Redis = createRequire(join(PROJECT, 'package.json'))('./lib/ioredis.cjs');
+    const client = new Redis(nextPort++);
+    return { client, clear: () => client.flushall(), close: () => {} };
   },
   async 'redis-memory-server'() {
     const { RedisMemoryServer } = require('redis-memory-server');
@@ -29,7 +42,7 @@ const PROVIDERS = {
   },
   async 'ioredis-mock'() {
     const Redis = require('ioredis-mock');
-    const client = new Redis();
+    const client = new Redis(nextPort++);
     return { client, clear: () => client.flushall(), close: () => {} };
   },
 };
@@ -46,13 +59,32 @@ async function startAndSet() {
   return provider;
 }
 
+async function reseed({ client }) {
+  const pipeline = client.pipeline().flushall();
+  for (let i = 0; i < SEEDED_KEYS; i++) pipeline.set(`key:${i}`, `value:${i}`);
+  await pipeline.exec();
+}
+
+async function timeReset(provider) {
+  await reseed(provider);
+  await provider.server?.snapshot();
+  const times = [];
+  for (let i = 0; i < RESETS; i++) {
+    await provider.client.del('key:0');
+    times.push((await timed(() => provider.server?.restore() ?? reseed(provider)))[0]);
+    assert.equal(await provider.client.get('key:0'), 'value:0');
+  }
+  return median(times);
+}
+
 const [first, one] = await timed(startAndSet);
 const [further, other] = await timed(startAndSet);
 await one.clear();
 await one.client.set('k', 'v');
 const [clear] = await timed(one.clear);
+const reset = await timeReset(one);
 for (const { client, close } of [one, other]) {
   client.disconnect();
   await close();
 }
-console.log(JSON.stringify({ first, further, clear }));
+console.log(JSON.stringify({ first, further, clear, reset }));

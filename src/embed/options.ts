@@ -107,6 +107,12 @@ export function checkClusterOptions(options: ClusterOptions): void {
     throw invalidOption(`The cluster needs ${count} ports from ${port}. Use a lower port.`);
 }
 
+export function checkSetupOptions(options: { readonly server?: unknown; readonly cluster?: unknown }): void {
+  checkOptions('createGlobalSetup', options, { server: OBJECT, cluster: OBJECT });
+  if (options.server && options.cluster)
+    throw invalidOption("createGlobalSetup() takes 'server' or 'cluster', not both");
+}
+
 /** Checks the options of any `start…` function. `rules` must include `COMMON_RULES`. */
 export function checkStartOptions<O extends CommonOptions>(method: string, options: O, rules: Rules<O>): void {
   checkOptions(method, options, rules);

@@ -1,9 +1,9 @@
-// The types of `sextet/jest` and `sextet/node-test`.
+// The types of `sextet/jest`, `sextet/node-test` and `sextet/mocha`.
 import type { Cluster, ClusterOptions, Server, ServerOptions } from './public.js';
 
 /**
- * Shares one server among the tests of the current file or `describe` block. Before each test, the server is resumed or
- * restarted if necessary, and its keys are reset to `options.data`. Use the result only inside tests and hooks.
+ * Shares one server among the tests of the current file or `describe` block. Each test finds the state that the first
+ * one found, with the keys of `options.data` and `options.seed`. Use the result only inside tests and hooks.
  *
  * @example
  * const server = useServer({ data: { greeting: 'hello' } });
@@ -15,15 +15,15 @@ import type { Cluster, ClusterOptions, Server, ServerOptions } from './public.js
 export function useServer(options?: ServerOptions): Server;
 
 /**
- * Shares one cluster among the tests of the current file or `describe` block. Before each test, its nodes are resumed
- * or restarted, the network is healed, the cluster settles and its keys are reset to `options.data`. Use the result
- * only inside tests and hooks.
+ * Shares one cluster among the tests of the current file or `describe` block. Each test finds the nodes, roles, slots
+ * and state that the first one found. Use the result only inside tests and hooks.
  */
 export function useCluster(options?: ClusterOptions): Cluster;
 
 /**
  * Connects a new client before each test, and closes it afterwards with its `destroy()`, `disconnect()` or `close()`
- * method. Use the result only inside tests and hooks.
+ * method. The result forwards everything to the current test's client, including `instanceof` and spies. Use it only
+ * inside tests and hooks.
  *
  * @example
  * const server = useServer();

@@ -33,9 +33,9 @@ export function testWith<Client = never, ClusterClient = never>(
 
 /** The fixtures that every test can use. */
 export interface Fixtures {
-  /** A server shared by the tests of the file. Each test finds it running, with only the `data` of its options. */
+  /** A server shared by the tests of the file. Each test finds it as its options set it up. */
   server: Server;
-  /** A cluster shared by the tests of the file. Each test finds it settled, with only the `data` of its options. */
+  /** A cluster shared by the tests of the file. Each test finds it as its options set it up. */
   cluster: Cluster;
 }
 

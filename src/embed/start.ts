@@ -4,6 +4,7 @@
  */
 import { RealHost } from '../server/real-host.js';
 import { withCallerStack } from './error.js';
+import { InMemoryTarget } from './in-memory.js';
 import { EmbeddedCluster } from './in-process/cluster.js';
 import { EmbeddedServer } from './in-process/server.js';
 import { VirtualClock } from './in-process/virtual-clock.js';
@@ -12,9 +13,13 @@ import type * as api from './public.js';
 import { startWithData } from './start-with-data.js';
 
 export { main } from '../server/main.js';
-export { expiring, sortedSet, stream } from './data.js';
-export { environmentOf } from './environment.js';
 export { SextetError } from './error.js';
+export { expiring, sortedSet, stream } from './data.js';
+
+// For the entry points in lib/.
+export { keepAlive } from './calls.js';
+export { checkSetupOptions } from './options.js';
+export { environmentOf } from './environment.js';
 
 export const startServer: typeof api.startServer = (options = {}) =>
   withCallerStack(() => {
@@ -32,6 +37,10 @@ export const startCluster: typeof api.startCluster = (options = {}) =>
     checkClusterOptions(options);
     return startWithData(new EmbeddedCluster(sharedRealHost(), options), options);
   });
+
+export function startInMemory(kind: 'server' | 'cluster', now: () => number): InMemoryTarget {
+  return new InMemoryTarget(sharedRealHost(), kind, now);
+}
 
 let realHost: RealHost | null = null;
 

@@ -39,10 +39,10 @@ export function runGroup(program, args, { cwd, env = process.env, limitMs, hear 
       };
       setTimeout(hangUp, DRAIN_MS).unref();
     });
-    child.once('close', () => {
+    child.once('close', (code) => {
       clearTimeout(timer);
       const text = Buffer.concat(chunks).toString('utf8');
-      resolve({ text, timedOut, seconds: (performance.now() - begunAt) / 1000 });
+      resolve({ text, code, timedOut, seconds: (performance.now() - begunAt) / 1000 });
     });
   });
 }

@@ -61,6 +61,7 @@ export const PACKAGE_IMPORTERS: ReadonlyMap<string, string> = new Map([
   ['pino', 'src/server/logger.ts'],
   ['denque', 'src/'], // a simple data structure, allowed everywhere
   ['vitest', 'src/embed/'], // an optional peer dependency, for `sextet/vitest`
+  ['ioredis', 'src/embed/'], // an optional peer dependency, for `sextet/ioredis`
   ['preact', 'src/lab/page/'],
   ['preact/hooks', 'src/lab/page/'],
 ]);

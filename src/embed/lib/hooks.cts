@@ -3,6 +3,7 @@ import type * as api from '../public-hooks.js';
 import type { Cluster, Server } from '../public.js';
 import type { SharedInstance } from './shared-instance.js';
 import aftermath = require('./aftermath.cjs');
+import bundle = require('./bundle.cjs');
 import shared = require('./shared.cjs');
 
 type Hook<Args extends unknown[] = []> = (run: (...args: Args) => Promise<void> | void) => void;
@@ -31,11 +32,13 @@ function onHooks<AfterArgs extends unknown[]>(
 
   function useClient<Client>(connect: () => Client | Promise<Client>): Client {
     let current: Client | null = null;
+    let last: Client | null = null; // a runner may restore its spies after the client has been closed
     let activeTests = 0; // concurrent and nested tests share one client
     let connected: Client | Promise<Client> | null = null;
     beforeEach(async () => {
       if (activeTests++ === 0) connected = connect();
       current = await connected;
+      last = current;
     });
     afterEach(async () => {
       if (activeTests === 0 || --activeTests > 0 || current === null) return;
@@ -43,7 +46,7 @@ function onHooks<AfterArgs extends unknown[]>(
       current = null;
       await aftermath.endClient(client);
     });
-    return lazyProxy(() => current);
+    return lazyProxy(() => last);
   }
 
   return {
@@ -53,15 +56,43 @@ function onHooks<AfterArgs extends unknown[]>(
   };
 }
 
-/** The `use…` functions return before their object exists. This proxy forwards to the object once it does. */
+/**
+ * The `use…` functions return before their object exists. This proxy forwards every operation to the object once it
+ * does, so that `instanceof`, assignments and spies reach the real one.
+ */
 function lazyProxy<Target>(getTarget: () => Target | null): Target {
-  const get = (_: object, name: string | symbol): unknown => {
+  const real = (name: string | symbol): object => {
     const target = getTarget();
-    if (target === null) throw new Error(`'${String(name)}' is not available yet. Read it inside a test or a hook.`);
-    const value: unknown = Reflect.get(target as object, name);
-    return typeof value === 'function' ? value.bind(target) : value;
+    if (target !== null) return target as object;
+    const message = `'${String(name)}' is not available yet. Read it inside a test or a hook.`;
+    throw new bundle.SextetError('NOT_RUNNING', message);
   };
-  return new Proxy({}, { get }) as Target;
+  // A method must run with the real object as `this`, or it could not use private fields.
+  const methods = new WeakMap<object, unknown>();
+  const apply: ProxyHandler<() => unknown>['apply'] = (method, self, args) =>
+    Reflect.apply(method, self === proxy || self === undefined ? getTarget() : self, args);
+  const proxy: object = new Proxy(
+    {},
+    {
+      get(_, name) {
+        const value: unknown = Reflect.get(real(name), name);
+        if (typeof value !== 'function' || name === 'constructor' || Object.hasOwn(real(name), name)) return value;
+        if (!methods.has(value)) methods.set(value, new Proxy(value as () => unknown, { apply }));
+        return methods.get(value);
+      },
+      set: (_, name, value) => Reflect.set(real(name), name, value),
+      has: (_, name) => name in real(name),
+      deleteProperty: (_, name) => Reflect.deleteProperty(real(name), name),
+      defineProperty: (_, name, descriptor) => Reflect.defineProperty(real(name), name, descriptor),
+      getPrototypeOf: () => Object.getPrototypeOf(getTarget() ?? {}),
+      ownKeys: () => Reflect.ownKeys(getTarget() ?? {}),
+      getOwnPropertyDescriptor(_, name) {
+        const descriptor = Reflect.getOwnPropertyDescriptor(real(name), name);
+        return descriptor && { ...descriptor, configurable: true }; // a proxy may report nothing else
+      },
+    },
+  );
+  return proxy as Target;
 }
 
 export = { onHooks };

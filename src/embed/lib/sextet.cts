@@ -6,19 +6,18 @@
  * Unlike the bundles, these files run in the caller's realm, and their relative paths start from `lib/`.
  */
 import type * as api from '../public.js';
+import inProcess = require('./bundle.cjs');
 import path = require('node:path');
 
 type Starters = Pick<typeof api, 'startServer' | 'startCluster'>;
 
 interface Bundles {
-  server: typeof api;
   cli: { subprocessStarters(packageRoot: string): Starters };
 }
 
 const { loadBundle }: { loadBundle<Name extends keyof Bundles>(name: Name): Bundles[Name] } =
   require('../bin/run-bundle.js');
 
-const inProcess = loadBundle('server');
 let subprocess: Starters | null = null;
 
 /** The starters validate the options, so `options` may be any value here. */

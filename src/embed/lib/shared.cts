@@ -3,10 +3,11 @@
  *
  *   enter ▸ leave ▸ enter ▸ leave ▸ … ▸ close
  *
- * After `enter`, the instance is running and holds only the `data` of its options. Concurrent and nested tests use it
- * together, so it is reset only for the first of them.
+ * The first `enter` writes the `data` of the options, runs their `seed` and takes a snapshot, which therefore includes
+ * the settings of the user's `beforeAll` hooks. Each later `enter` restores it. Concurrent and nested tests use the
+ * instance together, so it is reset only for the first of them.
  */
-import type { Cluster, ClusterOptions, Server, ServerOptions } from '../public.js';
+import type { Cluster, ClusterOptions, CommonOptions, Server, ServerOptions, Snapshot } from '../public.js';
 import type { SharedInstance } from './shared-instance.js';
 import sextet = require('./sextet.cjs');
 
@@ -14,15 +15,16 @@ const { startServer, startCluster } = sextet;
 
 class Shared<Instance extends Server | Cluster> implements SharedInstance<Instance> {
   readonly #start: () => Promise<Instance>;
-  readonly #reset: (instance: Instance) => Promise<void>;
+  readonly #prepare: (instance: Instance) => Promise<void>;
+  #snapshot: Snapshot | undefined;
   #started: Promise<Instance> | undefined;
   #ready: Promise<void> | undefined;
   #activeTests = 0;
   one: Instance | null = null;
 
-  constructor(start: () => Promise<Instance>, reset: (instance: Instance) => Promise<void>) {
+  constructor(start: () => Promise<Instance>, prepare: (instance: Instance) => Promise<void>) {
     this.#start = start;
-    this.#reset = reset;
+    this.#prepare = prepare;
   }
 
   async open(): Promise<Instance> {
@@ -32,9 +34,15 @@ class Shared<Instance extends Server | Cluster> implements SharedInstance<Instan
   }
 
   async enter(): Promise<Instance> {
-    if (this.#activeTests++ === 0) this.#ready = this.open().then(this.#reset);
+    if (this.#activeTests++ === 0) this.#ready = this.open().then((instance) => this.#reset(instance));
     await this.#ready;
     return this.open();
+  }
+
+  async #reset(instance: Instance): Promise<void> {
+    if (this.#snapshot !== undefined) return instance.restore(this.#snapshot);
+    await this.#prepare(instance);
+    this.#snapshot = await instance.snapshot();
   }
 
   leave(): void {
@@ -46,31 +54,37 @@ class Shared<Instance extends Server | Cluster> implements SharedInstance<Instan
   }
 }
 
-function sharedServer({ data = {}, ...options }: ServerOptions = {}): SharedInstance<Server> {
+function sharedServer({ data = {}, seed, ...options }: ServerOptions = {}): SharedInstance<Server> {
   return new Shared(
     () => startServer(options),
     async (server) => {
       await revive(server);
-      await server.clear();
+      if (!loadsFiles(options)) await server.clear();
       await server.fill(data);
+      await seed?.(server);
     },
   );
 }
 
-function sharedCluster({ data = {}, ...options }: ClusterOptions = {}): SharedInstance<Cluster> {
+function sharedCluster({ data = {}, seed, ...options }: ClusterOptions = {}): SharedInstance<Cluster> {
   return new Shared(
     () => startCluster(options),
     async (cluster) => {
       for (const node of cluster.nodes) await revive(node);
       cluster.heal();
       await cluster.settle();
-      await cluster.clear();
+      if (!loadsFiles(options)) await cluster.clear();
       await cluster.fill(data);
+      await seed?.(cluster);
     },
   );
 }
 
-/** Resumes or restarts a server that the previous test paused or killed. */
+function loadsFiles({ rdb, config }: CommonOptions): boolean {
+  return rdb !== undefined || config?.dir !== undefined;
+}
+
+/** Resumes or restarts a server that a hook paused or killed. */
 async function revive(server: Server): Promise<void> {
   if (server.isRunning) server.resume();
   else await server.restart();

@@ -2,7 +2,7 @@
  * Runs the test-runner fixtures, including their examples in the docs, in a project that has installed the package.
  * Jest is not a dependency, so Vitest with `--globals` runs the `sextet/jest` tests.
  */
-import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -47,7 +47,7 @@ const SUITES = {
 function exampleFor(runner: string): string {
   const page = readFileSync(join(ROOT, 'docs', 'IN-TESTS.md'), 'utf8');
   const blocks = [...page.matchAll(/^```m?[jt]s\n(.*?)^```/gms)].map(([, code = '']) => code);
-  return blocks.find((code) => code.includes(`from 'sextet/${runner}'`)) ?? `no example for ${runner}`;
+  return blocks.findLast((code) => code.includes(`from 'sextet/${runner}'`)) ?? `no example for ${runner}`;
 }
 
 /** One test file with all the examples that docs/API.md gives for a module, each in its own block. */
@@ -69,7 +69,7 @@ let project = '';
 beforeAll(() => {
   parentDir = mkdtempSync(join(tmpdir(), 'sextet-fixtures-'));
   project = projectWithSextet(parentDir);
-  for (const name of ['vitest', 'ioredis'])
+  for (const name of ['vitest', 'ioredis', 'redis'])
     symlinkSync(join(ROOT, 'node_modules', name), join(project, 'node_modules', name), 'junction');
   for (const [name, text] of Object.entries(SUITES)) writeFileSync(join(project, name), text);
   for (const runner of ['vitest', 'jest']) writeFileSync(join(project, `${runner}.doc.test.ts`), exampleFor(runner));
@@ -204,6 +204,45 @@ test('the declarations type-check from ES modules and from CommonJS', () => {
   const [tsc, types] = ['typescript/bin/tsc', '@types'].map((name) => join(ROOT, 'node_modules', name));
   const { code, out } = run(project, process.execPath, tsc ?? '', ...COMPILED, types ?? '', 'types.mts', 'types.cts');
   expect([code, out]).toEqual([0, '']);
+});
+
+const IMPORT_ASSERT = "import assert from 'node:assert/strict';";
+
+/** The variables that examples use without creating them. */
+const GLOBALS = `
+  export {};
+  declare global {
+    const server: import('sextet').Server, cluster: import('sextet').Cluster;
+    const test: typeof import('vitest').test, expect: typeof import('vitest').expect;
+    const jest: { mock(name: string, factory: () => unknown): void };
+  }`;
+
+test('every example in the docs type-checks under strict', () => {
+  const pages = ['README.md', ...readdirSync(join(ROOT, 'docs')).map((name) => `docs/${name}`)];
+  const guides = pages
+    .filter((path) => path.endsWith('.md') && path !== 'docs/API.md')
+    .flatMap((path) => [...readFileSync(join(ROOT, path), 'utf8').matchAll(/^```m?[jt]s\n(.*?)^```/gms)])
+    .map(([, code = '']) => (code.includes('import assert') ? code : `${IMPORT_ASSERT}\n${code}`));
+  const reference = readApi().flatMap(({ names: [module], entries }) => {
+    const names = entries.map(({ name, isValue }) => (isValue ? name : `type ${name}`));
+    const redis = module === 'sextet/ioredis' ? '' : "import { Redis } from 'ioredis';";
+    const imports = `${IMPORT_ASSERT} ${redis} import { ${names} } from '${module}';`;
+    const examples = entries.flatMap((entry) => [entry, ...entry.members]).flatMap(({ example }) => example ?? []);
+    return examples.map((code) => `${imports}\n${code}`);
+  });
+  const examples = [...guides, ...reference, GLOBALS];
+  expect(examples.length).toBeGreaterThan(40);
+  const files = examples.map((_, i) => `example-${i}.mts`);
+  for (const [i, file] of files.entries()) writeFileSync(join(project, file), examples[i]!);
+  const [tsc = '', types = ''] = ['typescript/bin/tsc', '@types'].map((name) => join(ROOT, 'node_modules', name));
+  const { code, out } = run(project, process.execPath, tsc, ...COMPILED, types, '--skipLibCheck', ...files);
+  const withSource = out.replace(/^example-(\d+)\.mts.*$/gm, (line, i) => `${line}\n${examples[i]}`);
+  expect([code, withSource]).toEqual([0, '']);
+});
+
+test('sextet/ioredis shares keys by address, takes the data of ioredis-mock and lets the process exit', () => {
+  copyFileSync(join(import.meta.dirname, 'ioredis-user.mjs'), join(project, 'ioredis-user.mjs'));
+  expect(run(project, process.execPath, 'ioredis-user.mjs')).toEqual({ code: 0, out: 'done\n', err: '' });
 });
 
 test('a fixture that is never closed does not keep the process alive', () => {

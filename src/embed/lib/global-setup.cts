@@ -1,0 +1,23 @@
+/** `sextet/global-setup`: one server or cluster for a whole run of Jest or Vitest, in the runner's main process. */
+import type * as api from '../public-global-setup.js';
+import type { Cluster, Server } from '../public.js';
+import bundle = require('./bundle.cjs');
+import sextet = require('./sextet.cjs');
+
+const createGlobalSetup: typeof api.createGlobalSetup = (options = {}) => {
+  bundle.checkSetupOptions(options);
+  let running: Server | Cluster | null = null;
+  const teardown = async (): Promise<void> => running?.close();
+  return async () => {
+    await teardown(); // Jest's watch mode runs the setup again, and never calls the returned function
+    const { server, cluster } = options;
+    const control = (cluster ?? server)?.isolation !== 'process';
+    running = await (cluster
+      ? sextet.startCluster({ control, ...cluster })
+      : sextet.startServer({ control, ...server }));
+    Object.assign(process.env, bundle.environmentOf(running));
+    return teardown;
+  };
+};
+
+export = Object.assign(createGlobalSetup(), { createGlobalSetup });

@@ -1,0 +1,159 @@
+/**
+ * `sextet/ioredis`: the user's own ioredis, connected to in-process servers. It replaces ioredis-mock.
+ *
+ *   new Redis(6379, 'cache') ─▶ Connector ─▶ in-memory stream ─▶ the server for 'cache:6379'
+ *
+ * The address only selects a server; nothing connects to it. Commands wait in the offline queue of ioredis until the
+ * server has started and holds the `data`. The servers follow `Date.now()`, as ioredis-mock does.
+ */
+import type { Duplex } from 'node:stream';
+import type * as ioredis from 'ioredis';
+import type { InMemoryTarget } from '../in-memory.js';
+import type { Data, Value } from '../public.js';
+import bundle = require('./bundle.cjs');
+
+declare const jest: { requireActual(name: string): unknown } | undefined;
+
+type Options = ioredis.RedisOptions & { data?: Record<string, unknown> };
+type ClusterOptions = ioredis.ClusterOptions & Pick<Options, 'data'> & { redisOptions?: Options };
+
+/** The name `ioredis` may be mocked or aliased to this module, so the package is loaded by the path of its main file. */
+const MAIN_FILE = 'ioredis/built/index.js';
+const actual = (typeof jest === 'undefined' ? require(MAIN_FILE) : jest.requireActual(MAIN_FILE)) as typeof ioredis;
+
+/** The servers have no password and no TLS, whatever the application is configured to use. */
+const WITHOUT_LOGIN = { username: undefined, password: undefined, tls: undefined };
+
+const targets = new Map<string, InMemoryTarget>();
+const clients = new Set<{ disconnect(): void }>();
+
+function targetFor(kind: 'server' | 'cluster', name: string): InMemoryTarget {
+  const key = `${kind} ${name}`;
+  const target = targets.get(key) ?? bundle.startInMemory(kind, () => Date.now());
+  targets.set(key, target);
+  return target;
+}
+
+function addressOf({ host = 'localhost', port = 6379, path, sentinels, name }: ioredis.RedisOptions): string {
+  if (sentinels) return `sentinel ${name}`;
+  return path || `${host === '127.0.0.1' ? 'localhost' : host}:${port}`;
+}
+
+/** Returns the class with which ioredis opens its connections. */
+function connectorTo(target: () => InMemoryTarget): NonNullable<ioredis.RedisOptions['Connector']> {
+  class Connector {
+    private stream: Promise<Duplex> | null = null;
+
+    constructor(private readonly options: ioredis.RedisOptions) {}
+
+    check(): boolean {
+      return true;
+    }
+
+    connect(): Promise<Duplex> {
+      this.stream = target().connect(this.options.port);
+      return this.stream;
+    }
+
+    disconnect(): void {
+      this.stream?.then(
+        (stream) => stream.end(),
+        () => {}, // `connect` reports the error
+      );
+    }
+  }
+  return Connector as never;
+}
+
+/** Converts the formats in which ioredis-mock takes sorted sets and streams. */
+function convertValue(value: unknown): Value {
+  const isMap = Object.prototype.toString.call(value) === '[object Map]';
+  const members = isMap ? [...(value as Map<string, { score?: unknown } | null>)] : [];
+  if (members.length > 0 && members.every(([, entry]) => entry?.score !== undefined))
+    return bundle.sortedSet(new Map(members.map(([member, entry]) => [member, Number(entry?.score)])));
+  if (!Array.isArray(value) || !Array.isArray(value[0]?.[1])) return value as Value;
+  const fieldsOf = (list: string[]) => new Map(list.flatMap((name, i) => (i % 2 ? [] : [[name, list[i + 1]!]])));
+  return bundle.stream(new Map(value.map(([id, list]) => [id, fieldsOf(list)])));
+}
+
+/** ioredis-mock keeps the state of a stream entry in a key of its own, which a server does not need. */
+function convertData(data: Record<string, unknown>, keyPrefix = ''): Data {
+  const entries = Object.entries(data).filter(([, value]) => typeof Object(value).polled !== 'boolean');
+  return Object.fromEntries(entries.map(([key, value]) => [keyPrefix + key, convertValue(value)]));
+}
+
+class Redis extends actual.Redis {
+  constructor(...args: unknown[]) {
+    const objects = args.filter((arg): arg is Options => typeof arg === 'object' && arg !== null);
+    const { data, lazyConnect = false, ...options }: Options = Object.assign({}, ...objects.toReversed());
+    const [first, second] = args.filter((arg) => typeof arg !== 'object');
+    let address = '';
+    const Connector = connectorTo(() => targetFor('server', address));
+    // The connection waits until ioredis has parsed the arguments, which may hold a URL.
+    super(first as number, second as string, { ...options, Connector, lazyConnect: true });
+    address = addressOf(this.options);
+    Object.assign(this.options, { ...WITHOUT_LOGIN, lazyConnect });
+    if (data) targetFor('server', address).replaceKeys(convertData(data, this.options.keyPrefix), this.options.db ?? 0);
+    clients.add(this);
+    if (!lazyConnect) this.connect().catch(() => {}); // ioredis also emits the error
+  }
+
+  static override createClient(...args: unknown[]): Redis {
+    return new Redis(...args);
+  }
+
+  override duplicate(override: Options = {}): Redis {
+    return new Redis({ ...this.options, ...override });
+  }
+
+  /** An idle connection lets the process exit, but a command that waits for its reply must not. */
+  override sendCommand(...args: Parameters<ioredis.Redis['sendCommand']>): unknown {
+    bundle.keepAlive(args[0].promise).catch(() => {});
+    return super.sendCommand(...args);
+  }
+}
+
+class Cluster extends actual.Cluster {
+  readonly #seeds: ioredis.ClusterNode[];
+
+  constructor(seeds: ioredis.ClusterNode[] = [], { data, natMap: _, ...options }: ClusterOptions = {}) {
+    const [seed = {}] = seeds;
+    const parsed = new actual.Redis(seed as number, { lazyConnect: true }).options;
+    const target = (): InMemoryTarget => targetFor('cluster', addressOf(parsed));
+    const { data: nodeData, ...nodeOptions } = options.redisOptions ?? {};
+    const redisOptions = { ...nodeOptions, ...WITHOUT_LOGIN, Connector: connectorTo(target) } as never;
+    super([], { ...options, redisOptions, lazyConnect: true });
+    this.#seeds = seeds;
+    this.options.lazyConnect = options.lazyConnect ?? false;
+    // ioredis asks this method for the nodes to connect to. The user's seeds must not reach it, because its
+    // subscribers open their own sockets.
+    Object.assign(this, { resolveStartupNodeHostnames: () => target().addresses() });
+    const keys = data ?? nodeData;
+    if (keys) target().replaceKeys(convertData(keys, this.options.keyPrefix), 0);
+    clients.add(this);
+    if (!options.lazyConnect) this.connect().catch(() => {});
+  }
+
+  override duplicate(seeds: ioredis.ClusterNode[] = [], override: ClusterOptions = {}): Cluster {
+    return new Cluster(seeds.length > 0 ? seeds : this.#seeds, { ...this.options, ...override });
+  }
+
+  override sendCommand(...args: Parameters<ioredis.Cluster['sendCommand']>): unknown {
+    bundle.keepAlive(args[0].promise).catch(() => {});
+    return super.sendCommand(...args);
+  }
+}
+
+async function closeAll(): Promise<void> {
+  for (const client of clients) client.disconnect();
+  const closing = [...targets.values()].map((target) => target.close());
+  clients.clear();
+  targets.clear();
+  await Promise.all(closing);
+}
+
+// The other exports of ioredis are static members of its class, so `Redis` inherits them.
+for (const [name, value] of Object.entries({ default: Redis, Redis, Cluster, closeAll }))
+  Object.defineProperty(Redis, name, { value, enumerable: true, writable: true, configurable: true });
+
+export = Redis;

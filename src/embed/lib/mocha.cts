@@ -1,0 +1,52 @@
+/** `sextet/mocha`: fixtures built on Mocha's global hooks, and root hooks for `mocha --require sextet/mocha`. */
+import type * as api from '../public-mocha.js';
+import aftermath = require('./aftermath.cjs');
+import bundle = require('./bundle.cjs');
+import hooks = require('./hooks.cjs');
+import sextet = require('./sextet.cjs');
+
+interface MochaTest {
+  readonly state?: string;
+  readonly err?: { stack?: string };
+}
+
+type Context = { readonly currentTest?: MochaTest };
+type MochaHook = (run: (this: Context) => Promise<void> | void) => void;
+declare const before: MochaHook, beforeEach: MochaHook, afterEach: MochaHook, after: MochaHook;
+
+function reportIfFailed(logs: () => string, test: MochaTest | undefined): void {
+  if (test?.state === 'failed' && test.err?.stack !== undefined) test.err.stack += `\n${logs()}`.trimEnd();
+}
+
+// Mocha defines its globals after it has loaded the modules of `--require`, so they are read on each call.
+const { useServer, useCluster, useClient } = hooks.onHooks<[MochaTest | undefined]>(
+  {
+    before: (run) => before(() => run()),
+    beforeEach: (run) => beforeEach(() => run()),
+    afterEach: (run) =>
+      afterEach(function () {
+        return run(this.currentTest);
+      }),
+    after: (run) => after(() => run()),
+  },
+  reportIfFailed,
+);
+
+/** Mocha awaits this function before it loads the test files, so they can read the variables as they load. */
+const mochaHooks: typeof api.mochaHooks = async () => {
+  const server = await sextet.startServer({ control: true });
+  Object.assign(process.env, bundle.environmentOf(server));
+  const initial = await server.snapshot();
+  let logs = (): string => '';
+  return {
+    async beforeEach() {
+      await server.restore(initial);
+      logs = aftermath.followLogs(server);
+    },
+    afterEach(this: Context) {
+      reportIfFailed(logs, this.currentTest);
+    },
+  };
+};
+
+export = { useServer, useCluster, useClient, mochaHooks };

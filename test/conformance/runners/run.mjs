@@ -1,0 +1,98 @@
+/**
+ * Installs the package in a project outside the checkout, and runs that project's suites (`project/`) in Vitest, Jest,
+ * node:test, Mocha and pytest: `node test/conformance/runners/run.mjs`.
+ *
+ * The JavaScript runners run twice, with real and with fake timers. `--only tarball` installs the output of `npm pack`.
+ * `--only git` installs the last commit from a git URL, which downloads the build tools. The first run also downloads
+ * the runners, at the versions pinned in this directory.
+ */
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { fetchPackages, NPM_CALL } from '../../../scripts/fetch-packages.mjs';
+import { PROJECT } from '../../support/launcher.mjs';
+import { expect } from '../cluster/checks.mjs';
+import { withTempDir } from '../cluster/nodes.mjs';
+import { endRuns, runGroup } from '../harness.mjs';
+import { runSuites } from '../suites.mjs';
+
+const NODE_DIR = join(PROJECT, 'build/packages/runners');
+const PYTHON_DIR = join(PROJECT, 'build/packages/pytest');
+const LIMIT_MS = 600_000;
+const PYTEST = '-- python3 -m pytest -q -p no:cacheprovider';
+const MOCHA = 'mocha/bin/mocha.js --timeout 120000';
+
+/** `tests` is the number that must pass, so that a suite that finds no tests fails. */
+// biome-ignore format: a table
+const RUNS = [
+  // name                 fake   tests  arguments of node; a program is in node_modules
+  ['Vitest',              false, 12,    'vitest/vitest.mjs run --maxWorkers=1'],
+  ['Vitest',              true,  9,     'vitest/vitest.mjs run scenarios'],
+  ['Jest',                false, 11,    'jest/bin/jest.js --runInBand'],
+  ['Jest',                true,  9,     'jest/bin/jest.js --runInBand scenarios'],
+  ['node:test',           false, 8,     '--test --test-reporter=tap node/scenarios.test.cjs'],
+  ['node:test',           true,  9,     '--test --test-reporter=tap node/scenarios.test.cjs'],
+  ['Mocha',               false, 10,    `${MOCHA} --require sextet/mocha mocha`],
+  ['Mocha',               true,  9,     `${MOCHA} mocha/scenarios.test.cjs`],
+  ['pytest',              false, 4,     `sextet/bin/sextet.js exec ${PYTEST} pytest/test_server.py`],
+  ['pytest on a cluster', false, 2,     `sextet/bin/sextet.js exec --cluster --replicas 1 ${PYTEST} pytest/test_cluster.py`],
+];
+
+/** Matches the number of passed tests in the summary of each runner. */
+const PASSED = /^(?:\s*Tests:?\s+(\d+) passed|# pass (\d+)|\s*(\d+) passing|(\d+) passed)/m;
+
+const localPath = (name) => join(import.meta.dirname, name);
+
+async function run(cwd, program, args, variables = {}) {
+  const env = { ...process.env, NO_COLOR: '1', PYTHONPATH: PYTHON_DIR, ...variables };
+  const { text, code, timedOut } = await runGroup(program, args, { cwd, env, limitMs: LIMIT_MS });
+  expect(code === 0 && !timedOut, `${args.join(' ')} ${timedOut ? 'did not exit' : `exited with ${code}`}\n${text}`);
+  return text;
+}
+
+/** npm 10 runs `prepare` despite `--ignore-scripts`, which would rebuild `dist/` under other parts. */
+async function packTarball(dir) {
+  const { scripts: _, ...manifest } = JSON.parse(readFileSync(join(PROJECT, 'package.json'), 'utf8'));
+  const source = join(dir, 'source');
+  for (const name of manifest.files) cpSync(join(PROJECT, name), join(source, name), { recursive: true });
+  writeFileSync(join(source, 'package.json'), JSON.stringify(manifest));
+  await run(dir, 'npm', ['pack', '--silent', source]);
+  return join(dir, `${manifest.name}-${manifest.version}.tgz`);
+}
+
+async function gitUrl() {
+  const commit = await run(PROJECT, 'git', ['rev-parse', 'HEAD']);
+  return `git+${pathToFileURL(PROJECT).href.replace(/\/$/, '')}#${commit.trim()}`;
+}
+
+async function install(dir, source) {
+  fetchPackages(NODE_DIR, ['package.json', 'package-lock.json'].map(localPath), NPM_CALL);
+  const pip = 'python3 -m pip install --quiet --target . --requirement requirements.txt';
+  fetchPackages(PYTHON_DIR, [localPath('requirements.txt')], pip);
+  const app = join(dir, 'app');
+  await run(dir, 'cp', ['-R', '-P', NODE_DIR, app]);
+  cpSync(localPath('project'), app, { recursive: true });
+  await run(app, 'npm', ['install', '--no-audit', '--no-fund', '--prefer-offline', source]);
+  return app;
+}
+
+function suiteFor(sourceIn) {
+  return (checks) =>
+    withTempDir(async (dir) => {
+      const source = await sourceIn(dir);
+      checks.heading(`installed from ${source}`);
+      const app = await install(dir, source);
+      for (const [name, isFake, tests, command] of RUNS)
+        await checks.check(`${name}${isFake ? ' with fake timers' : ''}`, async () => {
+          const [first, ...args] = command.split(' ');
+          const program = first.startsWith('-') ? first : join('node_modules', first);
+          const text = await run(app, process.execPath, [program, ...args], { FAKE_TIMERS: isFake ? 'yes' : 'no' });
+          const passed = Number(PASSED.exec(text)?.slice(1).find(Boolean));
+          expect(passed === tests, `${passed} tests passed instead of ${tests}\n${text}`);
+          return `${passed} tests`;
+        });
+    });
+}
+
+for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, endRuns);
+await runSuites('runners', ['npm', 'git', 'python3'], { tarball: suiteFor(packTarball), git: suiteFor(gitUrl) });
