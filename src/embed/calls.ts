@@ -1,7 +1,7 @@
 /** What every asynchronous call of the embedded API needs: a process that stays alive, and the caller's stack. */
 import type { Timer } from '../base/host.js';
-import { realInterval } from '../server/real-timers.js';
-import { withCallerStack } from './error.js';
+import { realImmediate, realInterval } from '../server/real-timers.js';
+import { SextetError, withCallerStack } from './error.js';
 
 const HOUR_MS = 3_600_000;
 
@@ -23,4 +23,15 @@ export async function keepAlive<T>(work: Promise<T>): Promise<T> {
 
 export function apiCall<T>(run: () => Promise<T>): Promise<T> {
   return withCallerStack(() => keepAlive(run()));
+}
+
+/** Node's own `listen` waits for `process.nextTick`, so a fake one would make a start hang without a message. */
+export async function checkNextTick(): Promise<void> {
+  const isReal = await new Promise((resolve) => {
+    process.nextTick(resolve, true);
+    realImmediate(() => resolve(false));
+  });
+  if (isReal) return;
+  const advice = "Leave 'nextTick' out of the fake timers, or start the server before you install them.";
+  throw new SextetError('UNSUPPORTED', `Node.js cannot open a port while process.nextTick is faked. ${advice}`);
 }

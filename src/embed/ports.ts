@@ -5,6 +5,7 @@
  * take such a port before the node binds it, or while the node restarts.
  */
 import { couldListen } from '../server/net/port-probe.js';
+import { checkNextTick } from './calls.js';
 import { SextetError } from './error.js';
 
 export const HOST = '127.0.0.1';
@@ -17,6 +18,7 @@ export async function freePorts(
   random: () => number,
   reserved: readonly number[] = [],
 ): Promise<number[]> {
+  await checkNextTick();
   const from = Math.floor(random() * PORT_COUNT);
   const ports: number[] = [];
   for (let i = 0; i < PORT_COUNT && ports.length < count; i++) {

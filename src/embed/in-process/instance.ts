@@ -13,6 +13,7 @@ import { inMemoryEnv } from '../../node/config/env.js';
 import type { Reply } from '../../resp/reply-reader.js';
 import { type BusHost, openBusPort, openClientPorts } from '../../server/net/open-ports.js';
 import { Tls } from '../../server/tls/tls.js';
+import { checkNextTick } from '../calls.js';
 import { SextetError } from '../error.js';
 import type { Disturbance } from '../public.js';
 import type { ApiConnection, CommandArgs } from '../connection.js';
@@ -97,6 +98,7 @@ export class InProcessInstance implements Instance {
 
   private async listen(): Promise<void> {
     const { node } = this;
+    await checkNextTick();
     const warnings: string[] = [];
     const note = (text: string): void => {
       warnings.push(text);
