@@ -4,7 +4,6 @@ import type { Timer } from '../base/host.js';
 import type { Reply as RawReply } from '../resp/reply-reader.js';
 import { keySlot } from '../slots/key-slot.js';
 import { divideSlots } from '../slots/slot-set.js';
-import { slotsIn } from '../tools/plan.js';
 import { within } from '../tools/wait.js';
 import { apiCall } from './calls.js';
 import { isInPlace, nodesConfOf, type Placement, placementOf, type TestClusterNode } from './cluster-node.js';
@@ -12,6 +11,7 @@ import { reportOn, viewOf } from './cluster-report.js';
 import { checkCommand, type CommandArgs, executeAll, wireArguments } from './connection.js';
 import { commandsFor } from './data.js';
 import { bufferReply, decodeReply } from './decode-reply.js';
+import { drain } from './drain.js';
 import { SextetError } from './error.js';
 import { EventPoller } from './event-poller.js';
 import { moveSlots, startMovingSlots } from './migrate.js';
@@ -247,10 +247,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
       const targets = this.activePrimaries.filter((each) => each !== node && each.slots.length > 0);
       if (targets[0] === undefined)
         throw new SextetError('UNSUPPORTED', `Cannot remove ${node.address}: no other primary can take its slots`);
-      const slots = node.isActive ? [...slotsIn(node.slots)] : [];
-      const share = Math.ceil(slots.length / targets.length);
-      for (const [i, target] of targets.entries())
-        await moveSlots(slots.slice(i * share, (i + 1) * share), node, target);
+      if (node.isActive && node.slots.length > 0) await drain(node, targets, () => this.settle());
       await this.settle();
       for (const replica of this.replicasOf(node)) await replica.write([['CLUSTER', 'REPLICATE', targets[0].id]]);
       this.nodes.splice(this.nodes.indexOf(node), 1);

@@ -9,6 +9,8 @@ export type CommandArgs = readonly CommandArg[];
 /** Commands are pipelined. An error reply rejects the promise. */
 export interface CommandRunner {
   execute(args: CommandArgs): Promise<RawReply>;
+  /** A faster way to execute many commands. The array must not change afterwards. */
+  executeBatch?(commands: readonly CommandArgs[]): Promise<RawReply[]>;
 }
 
 export interface ApiConnection extends CommandRunner {
@@ -25,7 +27,7 @@ export function wireArguments(args: CommandArgs): (string | Uint8Array)[] {
 }
 
 export function executeAll(runner: CommandRunner, commands: readonly CommandArgs[]): Promise<RawReply[]> {
-  return Promise.all(commands.map((args) => runner.execute(args)));
+  return runner.executeBatch?.(commands) ?? Promise.all(commands.map((args) => runner.execute(args)));
 }
 
 /** Reads a string reply as a byte string. */

@@ -9,6 +9,8 @@ import type { Reply as RawReply } from '../resp/reply-reader.js';
 import { applicationClients, bytesOf, type CommandArgs, type CommandRunner, executeAll, listOf } from './connection.js';
 
 const SCAN_COUNT = 10_000;
+const HIDDEN_DIRECTIVE = /hidden|extension/;
+const STATISTICS_RESETS = ['ACL LOG RESET', 'SLOWLOG RESET', 'LATENCY RESET', 'CONFIG RESETSTAT'];
 const CLEARING_RULES = ['resetpass', 'resetkeys', 'resetchannels', '-@all', 'clearselectors'];
 
 export interface DumpedKey {
@@ -32,12 +34,14 @@ export interface ServerState extends Settings {
   /** A replica gets its keys and functions from its primary. */
   readonly isReplica: boolean;
   readonly keys: readonly DumpedKey[];
+  /** The commands that write `keys`. */
+  readonly keyCommands: readonly CommandArgs[];
 }
 
 const toBuffer = (bytes: string): Buffer => Buffer.from(bytes, 'latin1');
 
 async function readSettings(runner: CommandRunner): Promise<Settings> {
-  const hidden = DIRECTIVES.filter((row) => /hidden|extension/.test(row[4])).map(([name]) => name);
+  const hidden = DIRECTIVES.filter((row) => HIDDEN_DIRECTIVE.test(row[4])).map(([name]) => name);
   const [config, users, functions] = await executeAll(runner, [
     ['CONFIG', 'GET', '*', ...hidden],
     ['ACL', 'LIST'],
@@ -60,7 +64,12 @@ export async function captureState(runner: CommandRunner): Promise<ServerState> 
   const databases = isReplica ? [] : [...info.matchAll(/^db(\d+):/gm)].map(([, index]) => Number(index));
   const keys: DumpedKey[] = [];
   for (const database of databases) for await (const key of dumpDatabase(runner, database)) keys.push(key);
-  return { ...settings, isReplica, keys };
+  return { ...settings, isReplica, keys, keyCommands: keys.flatMap(withSelect) };
+}
+
+function withSelect(key: DumpedKey, i: number, keys: readonly DumpedKey[]): CommandArgs[] {
+  const isSelected = key.database === (keys[i - 1]?.database ?? 0);
+  return isSelected ? [restoreCommand(key)] : [['SELECT', key.database], restoreCommand(key)];
 }
 
 async function* dumpDatabase(runner: CommandRunner, database: number): AsyncGenerator<DumpedKey> {
@@ -101,15 +110,9 @@ export async function restoreState(runner: CommandRunner, state: ServerState): P
   if (!state.isReplica) {
     commands.push(['FLUSHALL']);
     if (current.functions !== state.functions) commands.push(functionsCommand(state));
-    let database = 0;
-    for (const key of state.keys) {
-      if (key.database !== database) commands.push(['SELECT', key.database]);
-      database = key.database;
-      commands.push(restoreCommand(key));
-    }
   }
-  commands.push(['ACL', 'LOG', 'RESET'], ['SLOWLOG', 'RESET'], ['LATENCY', 'RESET'], ['CONFIG', 'RESETSTAT']);
-  await executeAll(runner, commands);
+  const resets = STATISTICS_RESETS.map((line) => line.split(' '));
+  await Promise.all([commands, state.keyCommands, resets].map((batch) => executeAll(runner, batch)));
 }
 
 function configCommands(current: Settings, wanted: Settings): CommandArgs[] {

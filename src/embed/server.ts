@@ -229,6 +229,9 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
 
   /** Executes a command on the built-in connection and resolves with the undecoded reply. */
   execute(args: readonly CommandArg[]): Promise<RawReply> {
+    // SEXTET RESTORE replaces the built-in connection, so it cannot wait for its reply there.
+    if (this.options.control && String(args[0]).toUpperCase() === 'SEXTET')
+      return this.withAdminConnection((runner) => runner.execute(args));
     return new Promise((resolve, reject) => {
       const reply = this.running.execute(args).finally(() => this.pending.delete(resolve));
       this.pending.add(resolve);

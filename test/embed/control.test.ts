@@ -23,6 +23,8 @@ test('a client advances the clock, injects faults and restores the state, in pip
   await expect(client.get('k')).rejects.toThrow('BUSY');
   await sextet('RESTORE');
   expect([await client.get('k'), await client.get('seeded')]).toEqual([null, '1']);
+  await client.set('k', 'v');
+  expect([await server.command('SEXTET', 'RESTORE'), await client.get('k')]).toEqual(['OK', null]);
   await ioredis(server).ping();
   expect(await sextet('DROP')).toBe(1);
   expect(await client.call('COMMAND', 'DOCS', 'SEXTET')).toHaveLength(2);

@@ -28,6 +28,13 @@ describe('with fake timers', () => {
     expect(vi.getTimerCount()).toBe(0);
   });
 
+  test('a start with a faked process.nextTick fails with the reason instead of hanging', async () => {
+    const nextTick = vi.spyOn(process, 'nextTick').mockImplementationOnce(() => {});
+    const started = startTestServer();
+    nextTick.mockRestore();
+    await expect(started).rejects.toThrow('while process.nextTick is faked');
+  });
+
   test('a cluster starts, replicates and fails over', async () => {
     vi.useFakeTimers();
     const cluster = await startTestCluster({ replicas: 1, data: { k: 'v' }, config: { 'cluster-node-timeout': 2000 } });

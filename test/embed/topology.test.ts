@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Cluster } from '../../src/embed/public.js';
-import { anotherPrimary, ioredis, startTestCluster, startTestServer } from './scenarios/helpers.js';
+import { anotherPrimary, ioredis, ioredisCluster, startTestCluster, startTestServer } from './scenarios/helpers.js';
 
 const config = { 'cluster-node-timeout': 2000 };
 
@@ -24,6 +24,24 @@ test('removeNode() hands the slots, keys and replicas of a primary to the other 
   expect([cluster.nodes.length, added.isRunning, replica.role]).toEqual([3, false, 'replica']);
   expect([await cluster.command('GET', 'a'), await cluster.command('GET', 'b')]).toEqual(['1', '2']);
   expect(await replica.command('CLUSTER', 'INFO')).toContain('cluster_known_nodes:3');
+});
+
+test('removeNode() drains thousands of slots without losing the writes of a client, and removes a dead node', async () => {
+  const cluster = await startTestCluster({ replicas: 1, config });
+  const client = ioredisCluster(cluster);
+  let isRemoved = false;
+  let written = 0;
+  const write = async (): Promise<void> => {
+    while (!isRemoved && written < 200) await client.set(`key:${written++}`, 'v');
+  };
+  await client.ping();
+  await Promise.all([write(), cluster.removeNode(cluster.nodes[0]!).then(() => (isRemoved = true))]);
+  expect([(await cluster.keys()).size, cluster.primaries.length]).toEqual([written, 2]);
+
+  const [replica] = cluster.replicasOf(cluster.primaries[0]!);
+  replica!.kill();
+  await cluster.removeNode(replica!);
+  expect(cluster.nodes).toHaveLength(4);
 });
 
 test.each<[string, number, (cluster: Cluster) => void, RegExp]>([

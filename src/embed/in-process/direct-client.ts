@@ -2,6 +2,7 @@
  * The client that `Server.command` uses. It calls the node directly instead of through a socket, so network partitions
  * do not affect it.
  */
+import Denque from 'denque';
 import { User } from '../../acl/user.js';
 import type { Client } from '../../node/client.js';
 import type { Connection } from '../../node/connections/base-client.js';
@@ -18,6 +19,9 @@ interface PendingRequest {
   reject(error: Error): void;
 }
 
+/** The commands that restore a snapshot are the same each time, so they are encoded only once. */
+const ENCODED = new WeakMap<readonly CommandArgs[], Buffer>();
+
 export class DirectClient implements Connection {
   readonly kind = 'tcp';
   readonly remote = '127.0.0.1:0';
@@ -32,7 +36,7 @@ export class DirectClient implements Connection {
    * the server's error reply.
    */
   private refusal = 'The connection was closed';
-  private readonly pending: PendingRequest[] = [];
+  private readonly pending: Denque<PendingRequest> = new Denque();
   private readonly reader = new ReplyReader({
     onReply: (reply) => this.onReply(reply),
     onProtocolError: (reason) => this.rejectPending(`The server sent an invalid RESP2 reply: ${reason}`),
@@ -71,6 +75,21 @@ export class DirectClient implements Connection {
     });
   }
 
+  executeBatch(commands: readonly CommandArgs[]): Promise<RawReply[]> {
+    const { client, node } = this;
+    return new Promise((resolveAll, reject) => {
+      if (commands.length === 0) return resolveAll([]);
+      if (client === null || client.gone) return reject(new SextetError('CONNECTION_CLOSED', this.refusal));
+      const bytes = ENCODED.get(commands) ?? Buffer.concat(commands.map((args) => encodeRequest(wireArguments(args))));
+      ENCODED.set(commands, bytes);
+      const replies: RawReply[] = [];
+      const resolve = (reply: RawReply): void => void (replies.push(reply) === commands.length && resolveAll(replies));
+      const request = { resolve, reject };
+      for (const _ of commands) this.pending.push(request);
+      this.whenActive(() => feed(node, client, bytes));
+    });
+  }
+
   disconnect(): void {
     const { client, node } = this;
     this.end();
@@ -102,7 +121,9 @@ export class DirectClient implements Connection {
   }
 
   rejectPending(reason: string): void {
-    for (const { reject } of this.pending.splice(0)) reject(new SextetError('CONNECTION_CLOSED', reason));
+    const requests = new Set(this.pending.toArray());
+    this.pending.clear();
+    for (const { reject } of requests) reject(new SextetError('CONNECTION_CLOSED', reason));
   }
 }
 

@@ -155,7 +155,11 @@ export class InProcessInstance implements Instance {
       this.adminClients.delete(client);
       client.disconnect();
     };
-    return { execute: (args) => client.execute(args), close };
+    return {
+      execute: (args) => client.execute(args),
+      executeBatch: (commands) => client.executeBatch(commands),
+      close,
+    };
   }
 
   connectInMemory(): MemorySocket {
