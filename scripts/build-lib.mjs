@@ -12,6 +12,7 @@ const SOURCES = 'src/embed/lib';
 const HOOKS = "export { useServer, useCluster, useClient } from './jest.cjs';\n";
 const IOREDIS_EXPORTS = 'Redis, Cluster, closeAll, Command, Pipeline, ScanStream, ReplyError, AbstractConnector, print';
 const IOREDIS_TYPES = "export * from 'ioredis';\nexport default Redis;\n";
+const SETUP_TYPES = 'declare const setup: ReturnType<typeof createGlobalSetup>;\nexport default setup;\n';
 
 /** For each declaration file: its source, and the lines to append. */
 const DECLARATIONS = {
@@ -19,6 +20,7 @@ const DECLARATIONS = {
   'vitest.d.cts': ['public-vitest.d.ts', ''],
   'mocha.d.cts': ['public-mocha.d.ts', HOOKS],
   'global-setup.d.cts': ['public-global-setup.d.ts', ''],
+  'global-setup.d.mts': ['public-global-setup.d.ts', SETUP_TYPES],
   'ioredis.d.cts': ['public-ioredis.d.ts', IOREDIS_TYPES],
   'ioredis.d.mts': ['public-ioredis.d.ts', IOREDIS_TYPES],
 };
@@ -31,7 +33,6 @@ const REEXPORTS = {
   'node-test.d.cts': HOOKS,
   'ioredis.mjs': wrapper('ioredis.cjs', IOREDIS_EXPORTS),
   'global-setup.mjs': wrapper('global-setup.cjs', 'createGlobalSetup'),
-  'global-setup.d.mts': "export * from './global-setup.cjs';\n",
   'vitest.d.mts': "export * from './vitest.cjs';\n",
   // For test files that TypeScript treats as CommonJS. Vitest itself loads such files as ES modules.
   'vitest.cjs': "module.exports = require('./vitest.mjs');\n",

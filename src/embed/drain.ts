@@ -4,7 +4,7 @@
  * Migrating a slot takes four SETSLOT commands, and each rewrites nodes.conf. That would take seconds for the thousands
  * of empty slots of a test cluster, so only the slots with keys are migrated:
  *
- *   migrate the slots with keys ▸ pause writes ▸ each target claims its empty slots with a new epoch ▸ gossip spreads it
+ *   migrate the slots with keys ▸ pause writes ▸ each target claims its empty slots with a new epoch ▸ gossip
  */
 import { rangesOf, slotsIn } from '../tools/plan.js';
 import type { TestClusterNode } from './cluster-node.js';

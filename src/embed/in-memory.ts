@@ -1,4 +1,4 @@
-/** The servers and clusters behind `sextet/ioredis`. Starting one returns at once, and each call waits for the start. */
+/** The servers and clusters behind `sextet/ioredis`. The constructor returns at once; calls wait for the start. */
 import type { Duplex } from 'node:stream';
 import type { RealHost } from '../server/real-host.js';
 import { keepAlive } from './calls.js';

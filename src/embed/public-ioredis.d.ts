@@ -2,8 +2,8 @@
 import type * as ioredis from 'ioredis';
 
 /**
- * The `Redis` class of the installed ioredis, connected in memory to an in-process server. Clients with the same host and
- * port share a server. The options `username`, `password` and `tls` are dropped. It is also the default export.
+ * The `Redis` class of the installed ioredis, connected in memory to an in-process server. Clients with the same host
+ * and port share a server. The options `username`, `password` and `tls` are dropped. It is also the default export.
  *
  * @example
  * const redis = new Redis({ data: { 'user:1': { name: 'Ann' } } });

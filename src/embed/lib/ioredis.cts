@@ -17,7 +17,7 @@ declare const jest: { requireActual(name: string): unknown } | undefined;
 type Options = ioredis.RedisOptions & { data?: Record<string, unknown> };
 type ClusterOptions = ioredis.ClusterOptions & Pick<Options, 'data'> & { redisOptions?: Options };
 
-/** The name `ioredis` may be mocked or aliased to this module, so the package is loaded by the path of its main file. */
+/** The name `ioredis` may be mocked or aliased to this module, so the package is loaded by its main file. */
 const MAIN_FILE = 'ioredis/built/index.js';
 const actual = (typeof jest === 'undefined' ? require(MAIN_FILE) : jest.requireActual(MAIN_FILE)) as typeof ioredis;
 

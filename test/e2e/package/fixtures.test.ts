@@ -1,6 +1,7 @@
 /**
  * Runs the test-runner fixtures, including their examples in the docs, in a project that has installed the package.
  * Jest is not a dependency, so Vitest with `--globals` runs the `sextet/jest` tests.
+ * The real Jest and Mocha run in test/conformance/runners.
  */
 import { copyFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -43,11 +44,11 @@ const SUITES = {
   ),
 };
 
-/** The example for a runner in docs/IN-TESTS.md. */
-function exampleFor(runner: string): string {
+/** An example for a runner in docs/IN-TESTS.md. */
+function exampleFor(runner: string, index = 0): string {
   const page = readFileSync(join(ROOT, 'docs', 'IN-TESTS.md'), 'utf8');
   const blocks = [...page.matchAll(/^```m?[jt]s\n(.*?)^```/gms)].map(([, code = '']) => code);
-  return blocks.findLast((code) => code.includes(`from 'sextet/${runner}'`)) ?? `no example for ${runner}`;
+  return blocks.filter((code) => code.includes(`from 'sextet/${runner}'`))[index] ?? `no example for ${runner}`;
 }
 
 /** One test file with all the examples that docs/API.md gives for a module, each in its own block. */
@@ -73,6 +74,7 @@ beforeAll(() => {
     symlinkSync(join(ROOT, 'node_modules', name), join(project, 'node_modules', name), 'junction');
   for (const [name, text] of Object.entries(SUITES)) writeFileSync(join(project, name), text);
   for (const runner of ['vitest', 'jest']) writeFileSync(join(project, `${runner}.doc.test.ts`), exampleFor(runner));
+  writeFileSync(join(project, 'vitest.doc2.test.ts'), exampleFor('vitest', 1));
   writeFileSync(join(project, 'node.doc.mjs'), exampleFor('node-test'));
   writeFileSync(join(project, 'vitest.api.test.mjs'), referenceExamples('sextet/vitest', ''));
   writeFileSync(join(project, 'jest.api.test.mjs'), referenceExamples('sextet/jest', ''));
@@ -85,7 +87,7 @@ afterAll(() => rmSync(parentDir, { recursive: true, force: true }));
 test('sextet/vitest and sextet/jest reset state between tests and run their documented examples', () => {
   const vitest = [join('node_modules', 'vitest', 'vitest.mjs'), 'run', '--globals', '--no-isolate', '--maxWorkers=1'];
   const { code, out, err } = run(project, process.execPath, ...vitest, '--reporter=tap-flat');
-  expect(`${out}${err}`.match(/^(not )?ok/gm), `${out}${err}`).toEqual(Array(10).fill('ok'));
+  expect(`${out}${err}`.match(/^(not )?ok/gm), `${out}${err}`).toEqual(Array(11).fill('ok'));
   expect(code).toBe(0);
 });
 
