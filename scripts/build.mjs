@@ -6,6 +6,7 @@
  *   src/embed/public.d.ts ─▶ dist/index.d.cts                 ─▶ the types of `import 'sextet'`
  *   src/embed/lib/        ─▶ lib/                             ─▶ the package's entry points (build-lib.mjs)
  *   wasmoon-lua5.1        ─▶ dist/lua51.wasm                  ─▶ loaded when the first script runs
+ *   re2js                 ─▶ dist/re2js.cjs                   ─▶ loaded when the first JSONPath filter uses `=~`
  *   third-party licences  ─▶ dist/LICENSES.txt
  *
  * Bundling avoids loading hundreds of modules, which costs at least 50 ms per start. The bundles are CommonJS because
@@ -40,6 +41,7 @@ import { warmUpServer } from './warm-up.mjs';
 const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..');
 const DIST = join(ROOT, 'dist');
 const LIB = join(ROOT, 'lib');
+const RE2JS = 'node_modules/re2js/build/index.cjs';
 
 // biome-ignore format: a table
 const PROGRAMS = [
@@ -153,7 +155,8 @@ async function buildAll(esbuild) {
   for (const [name, text] of Object.entries(await compileLib(esbuild, ROOT)))
     writeAtomically(join(LIB, name), (tempPath) => writeFileSync(tempPath, text));
   await buildLua(esbuild);
-  const inputs = [];
+  writeAtomically(join(DIST, 're2js.cjs'), (tempPath) => copyFileSync(join(ROOT, RE2JS), tempPath));
+  const inputs = [RE2JS];
   for (const row of PROGRAMS) inputs.push(...(await buildProgram(esbuild, ...row)));
   writeAtomically(join(DIST, 'index.d.cts'), (tempPath) => copyFileSync(join(ROOT, 'src/embed/public.d.ts'), tempPath));
   writeAtomically(join(DIST, 'LICENSES.txt'), (tempPath) => writeFileSync(tempPath, licencesOf(inputs, ROOT)));

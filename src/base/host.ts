@@ -33,10 +33,24 @@ export interface Host {
   readonly startWriter?: (options: WriterOptions, ended: (end: WriterResult) => void) => FileWriter | null;
   /** The WebAssembly build of stock Lua 5.1, compiled on first use. */
   luaModule(): WasmModule;
+  /**
+   * Compiles a regular expression in RE2 syntax, which matches in linear time. Returns null for an invalid pattern.
+   * Absent if the host has no such engine.
+   */
+  readonly compileRegex?: CompileRegex;
   readonly log: LogSink;
   readonly process: ProcessInfo;
   /** Access to the OOM killer scores of processes. Absent if the operating system has none. */
   readonly oomScores?: OomScores;
+}
+
+export type CompileRegex = (pattern: string) => Regex | null;
+
+export interface Regex {
+  /** Whether the expression matches any part of the text. */
+  test(utf8: Uint8Array): boolean;
+  /** The number of instructions, a measure of the expression's memory and of its time per byte. */
+  programSize(): number;
 }
 
 export interface Timer {

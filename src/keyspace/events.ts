@@ -7,8 +7,8 @@
 
 /**
  * Each event with its class character in `notify-keyspace-events`: g generic, $ string, l list, s set, h hash, z sorted
- * set, t stream, x expired, e evicted, n new, m miss. A suffix after a colon distinguishes events that are published
- * under the same name.
+ * set, t stream, d module, x expired, e evicted, n new, m miss. A suffix after a colon distinguishes events that are
+ * published under the same name.
  */
 /* biome-ignore format: a table */
 const ROWS = [
@@ -27,6 +27,10 @@ const ROWS = [
   ['t', 'xadd'],           ['t', 'xdel'],          ['t', 'xtrim'],          ['t', 'xsetid'],
   ['t', 'xgroup-create'],  ['t', 'xgroup-setid'],  ['t', 'xgroup-destroy'],
   ['t', 'xgroup-createconsumer'],                  ['t', 'xgroup-delconsumer'],
+  ['d', 'json.set'],       ['d', 'json.mset'],     ['d', 'json.merge'],     ['d', 'json.del'],     ['d', 'json.clear'],
+  ['d', 'json.numincrby'], ['d', 'json.nummultby'], ['d', 'json.numpowby'], ['d', 'json.toggle'],
+  ['d', 'json.strappend'], ['d', 'json.arrappend'], ['d', 'json.arrinsert'], ['d', 'json.arrpop'],
+  ['d', 'json.arrtrim'],
   ['x', 'expired'],        ['e', 'evicted'],       ['n', 'new'],            ['m', 'keymiss'],
   ['h', 'hexpire'],        ['h', 'hpersist'],      ['h', 'hexpired'],       ['x', 'hexpired:active'],
 ] as const;

@@ -146,6 +146,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
 
   /** Starts loading the data from disk and starts the periodic tasks. Calls `ready` when loading has finished. */
   override start(ready: () => void = () => {}): void {
+    this.engine.values.modules.compileRegex = this.host.compileRegex;
     logModules(this.modules, this.engine.values.modules, (level, text) => this.log(level, text));
     this.replication.applyConfiguredRole();
     this.loading.begin(ready);

@@ -14,6 +14,7 @@ import { addressSpaceCheck } from './memory/address-space.js';
 import { heapWatch } from './memory/heap-watch.js';
 import { openLink, openPlaintext, type LinkTarget, type SocketLink } from './net/bus-links.js';
 import { compileLua } from './lua-module.js';
+import { regexCompiler } from './regex-engine.js';
 import { startWriter } from './file-writer.js';
 import type { Tls } from './tls/tls.js';
 
@@ -37,6 +38,8 @@ export class RealHost implements Host {
     this.process = processInfo(configFile);
     if (process.platform === 'linux') this.oomScores = OOM_SCORES;
   }
+
+  readonly compileRegex = regexCompiler();
 
   luaModule(): WasmModule {
     return (this.lua ??= compileLua());

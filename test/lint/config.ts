@@ -59,6 +59,7 @@ export const PACKAGE_IMPORTERS: ReadonlyMap<string, string> = new Map([
   ['redis-parser', 'src/resp/reply-reader.ts'],
   ['commander', 'src/cli/command-line.ts'],
   ['pino', 'src/server/logger.ts'],
+  ['re2js', 'src/server/regex-engine.ts'],
   ['denque', 'src/'], // a simple data structure, allowed everywhere
   ['vitest', 'src/embed/'], // an optional peer dependency, for `sextet/vitest`
   ['ioredis', 'src/embed/'], // an optional peer dependency, for `sextet/ioredis`

@@ -17,6 +17,7 @@ import { inMemoryEnv } from '../../src/node/config/env.js';
 import { Node } from '../../src/node/node.js';
 import { encodeRequest } from '../../src/resp/reply-reader.js';
 import { seeded } from '../golden/seeded.mjs';
+import { regexCompiler } from '../../src/server/regex-engine.js';
 import { LUA_MODULE } from '../scripting/lua-module.js';
 
 const START_MS = 1_700_000_000_000;
@@ -43,6 +44,7 @@ export class TestHost implements Host {
   private readonly due = new Set<PendingTimer>();
   private iterationCallbacks: (() => void)[] = [];
   readonly random = seeded(7);
+  readonly compileRegex = regexCompiler();
   readonly luaModule = (): typeof LUA_MODULE => LUA_MODULE;
   readonly files: Files = new MemoryFiles(this.pages, (ms, run) => void this.after(ms, run));
   readonly log = { log: (level: LogLevel, text: string) => void this.lines.push(`${level}: ${text}`) };

@@ -76,6 +76,7 @@ export class EmbeddedHost implements Host {
   }
 
   readonly random = (): number => this.context.realHost.random();
+  readonly compileRegex = (pattern: string) => this.context.realHost.compileRegex(pattern);
   readonly luaModule = (): ReturnType<Host['luaModule']> => this.context.realHost.luaModule();
   readonly monotonicMs = (): number => this.context.clock.monotonicMs();
   readonly wallMs = (): number => this.context.clock.wallMs();

@@ -92,7 +92,8 @@ test.runIf(LONG)('npm pack builds the package in a fresh clone', () => {
   symlinkSync(join(ROOT, 'node_modules'), join(clone, 'node_modules'), 'junction');
   const { code, out } = run(clone, 'npm', 'pack', '--json', '--offline');
   expect(code).toBe(0);
-  for (const name of ['server.cjs', 'cli.cjs', 'lua51.wasm', 'index.d.cts']) expect(out).toContain(`"dist/${name}"`);
+  for (const name of ['server.cjs', 'cli.cjs', 'lua51.wasm', 're2js.cjs', 'index.d.cts'])
+    expect(out).toContain(`"dist/${name}"`);
   for (const name of ['sextet.cjs', 'vitest.mjs', 'jest.d.cts']) expect(out).toContain(`"lib/${name}"`);
 });
 

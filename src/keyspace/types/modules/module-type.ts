@@ -69,7 +69,7 @@ export interface ModuleType {
   freeSome(r: number, budget: number): boolean;
   /** Copies a value into a record that has only its type number. COPY refuses a type without this method. */
   copy?(from: number, to: number): void;
-  /** The arena bytes that the value owns. Snapshots call this for every key, so it should take constant time. */
+  /** The arena bytes that the value owns. Snapshots call this for every key, so it must cost less than `save`. */
   memory(r: number): number;
   save(r: number, out: ModuleOutput): void;
   /** Loads a value into a record that has only its type number. The fields are untrusted. */

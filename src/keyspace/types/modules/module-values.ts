@@ -1,4 +1,5 @@
 /** The module types of one server. Each is created on first use, so a server without such keys pays nothing. */
+import type { CompileRegex } from '../../../base/host.js';
 import { Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';
 import { SEG_MASK, SEG_SHIFT } from '../../entry.js';
@@ -6,25 +7,30 @@ import type { KeyHasher } from '../../hash.js';
 import { BloomFilters } from '../bloom/bloom-filters.js';
 import { CountMinSketches } from '../count-min/count-min-sketches.js';
 import { CuckooFilters } from '../cuckoo/cuckoo-filters.js';
+import { JsonType } from '../json/json-type.js';
 import { TDigests } from '../t-digest/t-digests.js';
 import { TopKs } from '../top-k/top-ks.js';
 import {
   BLOOM_TYPE,
   COUNT_MIN_TYPE,
   CUCKOO_TYPE,
+  JSON_TYPE,
   MODULE_TYPES,
   type ModuleType,
   T_DIGEST_TYPE,
   TOP_K_TYPE,
 } from './module-type.js';
 
+type Constructor = new (arena: Arena, hasher: KeyHasher, compileRegex: CompileRegex | undefined) => ModuleType;
+
 const CONSTRUCTORS = {
+  [JSON_TYPE]: JsonType,
   [BLOOM_TYPE]: BloomFilters,
   [CUCKOO_TYPE]: CuckooFilters,
   [COUNT_MIN_TYPE]: CountMinSketches,
   [TOP_K_TYPE]: TopKs,
   [T_DIGEST_TYPE]: TDigests,
-} satisfies Record<number, new (arena: Arena, hasher: KeyHasher) => ModuleType>;
+} satisfies Record<number, Constructor>;
 
 export type ModuleTypeNumber = keyof typeof CONSTRUCTORS;
 type TypeOf<N extends ModuleTypeNumber> = InstanceType<(typeof CONSTRUCTORS)[N]>;
@@ -32,6 +38,8 @@ type TypeOf<N extends ModuleTypeNumber> = InstanceType<(typeof CONSTRUCTORS)[N]>
 export class ModuleValues {
   /** Called when the first value of a type is loaded or created. */
   onFirstUse: (type: ModuleTypeNumber) => void = () => {};
+  /** The Host's engine for JSONPath filters. It must be set before the first JSON value is used. */
+  compileRegex: CompileRegex | undefined;
   /** Scratch space for passing a command's argument to a type. */
   readonly argument = new Slice();
   private readonly types: (ModuleType | null)[] = MODULE_TYPES.map(() => null);
@@ -44,8 +52,8 @@ export class ModuleValues {
 
   /** Returns the object that implements a type, such as `get(BLOOM_TYPE)`. */
   get<N extends ModuleTypeNumber>(type: N): TypeOf<N> {
-    const create: new (arena: Arena, hasher: KeyHasher) => ModuleType = CONSTRUCTORS[type];
-    return (this.types[type] ??= new create(this.arena, this.hasher)) as TypeOf<N>;
+    const create: Constructor = CONSTRUCTORS[type];
+    return (this.types[type] ??= new create(this.arena, this.hasher, this.compileRegex)) as TypeOf<N>;
   }
 
   /** Returns the number of the type with this name and encoding version, or null. */

@@ -1,0 +1,28 @@
+/**
+ * The regular expressions of JSONPath filters. JavaScript's own engine backtracks, so a client's pattern could run for
+ * years; re2js takes linear time. It is as large as a quarter of the server, so it is a separate file in the build
+ * output and is loaded on first use.
+ */
+import { existsSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { fileURLToPath } from 'node:url';
+import type * as Re2js from 're2js';
+import type { CompileRegex } from '../base/host.js';
+
+export function regexCompiler(): CompileRegex {
+  let engine: typeof Re2js | null = null;
+  return (pattern) => {
+    engine ??= loadEngine();
+    try {
+      return engine.RE2JS.compile(pattern);
+    } catch (error) {
+      if (error instanceof engine.RE2JSException) return null;
+      throw error;
+    }
+  };
+}
+
+function loadEngine(): typeof Re2js {
+  const built = fileURLToPath(new URL('re2js.cjs', import.meta.url));
+  return createRequire(import.meta.url)(existsSync(built) ? built : 're2js');
+}
