@@ -17,6 +17,8 @@ import { hashDocs } from './hashes/docs.js';
 import { HASH_ROWS } from './hashes/rows.js';
 import { hyperloglogDocs } from './hyperloglog/docs.js';
 import { HYPERLOGLOG_ROWS } from './hyperloglog/rows.js';
+import { jsonDocs } from './json/docs.js';
+import { JSON_ROWS } from './json/rows.js';
 import { keyDocs } from './keys/docs.js';
 import { KEY_ROWS } from './keys/rows.js';
 import { listDocs } from './lists/docs.js';
@@ -67,5 +69,6 @@ export const GROUPS: readonly CommandGroup[] = [
   { name: 'generic',      rows: WAIT_ROWS,        docs: waitDocs },
   { name: 'generic',      rows: MIGRATION_ROWS,   docs: migrationDocs },
   { name: 'cluster',      rows: CLUSTER_ROWS,     docs: clusterDocs },
+  { name: 'module',       rows: JSON_ROWS,        docs: jsonDocs, module: 'json' },
   { name: 'module',       rows: PROBABILISTIC_ROWS, docs: probabilisticDocs, module: 'bloom' },
 ];

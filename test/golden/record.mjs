@@ -8,6 +8,7 @@
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { realModulePath } from '../conformance/modules/real-modules.mjs';
 import { withServer } from '../support/launcher.mjs';
 
 const DIR = new URL('replies/', import.meta.url);
@@ -60,8 +61,10 @@ async function recordFile(client, group) {
 
 const groups = process.argv.slice(2);
 if (groups.length === 0) groups.push(...readdirSync(DIR).map((name) => name.replace('.txt', '')));
-const options = { kind: 'real', config: { 'enable-debug-command': 'yes' } };
-await withServer(options, async (_, client) => {
-  for (const group of groups) await recordFile(client, group);
-  client.close();
-});
+for (const group of groups) {
+  const args = group === 'json' ? ['--loadmodule', realModulePath('json')] : [];
+  await withServer({ kind: 'real', config: { 'enable-debug-command': 'yes' }, args }, async (_, client) => {
+    await recordFile(client, group);
+    client.close();
+  });
+}

@@ -8,16 +8,16 @@ import { type GoldenCase, readGolden } from './golden-file.js';
 import { TestNode } from './test-node.js';
 import { normalizeReply } from './play-golden.js';
 
-export function playOnNode(group: string): void {
+export function playOnNode(group: string, ...conf: readonly string[]): void {
   describe(`replies match Redis: ${group}`, () => {
     test.each(readGolden(group).map((golden) => [golden.title, golden] as const))('%s', (_, golden) => {
-      playCase(golden);
+      playCase(golden, conf);
     });
   });
 }
 
-function playCase(golden: GoldenCase): void {
-  const server = new TestNode('save ""', 'enable-debug-command yes');
+function playCase(golden: GoldenCase, conf: readonly string[]): void {
+  const server = new TestNode('save ""', 'enable-debug-command yes', ...conf);
   const client = server.connect();
   for (const step of golden.steps) {
     if (step.kind === 'resp') client.run('HELLO', `${step.version}`);

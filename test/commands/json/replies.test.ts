@@ -1,0 +1,3 @@
+import { playOnNode } from '../../support/play-on-node.js';
+
+playOnNode('json', 'loadmodule rejson.so');
