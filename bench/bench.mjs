@@ -4,7 +4,8 @@
  * Parts: throughput (redis-benchmark, 50 clients, 1,000,000 keys), scripts (EVALSHA), streams, types (bitmaps,
  * HyperLogLog, geo, SORT), single, fresh, visits, aof, tls (see latency/pairs.mjs), stalls (event-loop stalls and their
  * causes), roles (a full cache, large values, a primary with a replica, cluster PUBLISH), start (first PONG),
- * connections (10,000 idle), cluster (npm start, six idle nodes), embedded, memory and saving (4,000,000 keys).
+ * connections (10,000 idle), cluster (npm start, six idle nodes), embedded, memory and saving (4,000,000 keys),
+ * modules (JSON and Bloom filters beside the real modules, which it downloads).
  *
  * Ratios are sextet / Redis. The exit code is 1 if a threshold is missed or redis-server is missing. Wide ranges
  * indicate a busy machine.
@@ -25,6 +26,7 @@ import { measureAof, measureFresh, measureSingle, measureTls, measureVisits } fr
 import { measureRoles } from './latency/roles.mjs';
 import { measureStalls } from './latency/stalls.mjs';
 import { measureConnections, measureKeys, measureStart } from './memory.mjs';
+import { measureModules } from './modules.mjs';
 import { measureSaving } from './saving.mjs';
 import { SCRIPT_PLAN } from './scripts.mjs';
 import { measureThroughput, TESTS } from './throughput.mjs';
@@ -81,6 +83,8 @@ const measure = {
   scripts: (verdicts) => commands(SCRIPT_PLAN, 'scripts ', verdicts),
   streams: (verdicts) => commands(STREAMS, 'types ', verdicts),
   types: (verdicts) => commands(TYPES, 'types ', verdicts),
+  modules: (verdicts) =>
+    measureModules({ rounds, scale: size.scale, keys: Number(options.keys ?? size.keys) }, verdicts),
   single: () => measureSingle({ rounds, scale: size.scale, start }),
   fresh: (verdicts) => measureFresh({ rounds, start }, verdicts),
   visits: (verdicts) => measureVisits({ rounds, start }, verdicts),

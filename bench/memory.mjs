@@ -37,7 +37,7 @@ export async function measureKeys(setting, verdicts) {
   return { ...found[0], types: found.slice(1) };
 }
 
-async function measureShape([what, share, bar, requestOf], setting, verdicts) {
+export async function measureShape([what, share, bar, requestOf], setting, verdicts) {
   const keys = Math.round(setting.keys * share);
   const bytes = {};
   const resident = {};

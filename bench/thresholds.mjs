@@ -21,6 +21,7 @@ const THRESHOLDS = [
   ['scripts P=16 geo-mean',    1.0,     null,  'throughput, ours / redis'],
   ['types P=16 each test',     0.7,     null,  'throughput, ours / redis'],
   ['types P=16 geo-mean',      1.0,     null,  'throughput, ours / redis'],
+  ['modules P=16 each test',   1.0,     null,  'throughput, ours / redis with the real modules'],
   ['fresh p99.9',              null,    2,     'of the first 10,000 requests, ours / redis'],
   ['visit cpu',                null,    1.2,   'CPU per short connection, ours / redis: 35 us against 29'],
   ['aof',                      1.0,     null,  'share of throughput retained with AOF, ours / redis'],

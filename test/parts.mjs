@@ -152,6 +152,11 @@ export const PARTS = [
     long: ['test/e2e/lab/ test/e2e/cli/lab'],
   }),
 
+  // These download the real modules or redis-py's source package.
+  part('modules-json', 'random JSON commands and dumps, beside RedisJSON', js('modules/json-differential.mjs')),
+  part('modules-redis-py', "redis-py's tests of JSON and the probabilistic types", js('modules/redis-py.mjs')),
+  part('modules-node-redis', "node-redis' JSON and Bloom clients during a failover", js('modules/node-redis.mjs')),
+
   part('reference-servers', 'the launcher starts Valkey and Redis 8 (downloads them)', js('servers.mjs')),
   part('mutations-unit', 'the unit tests catch each seeded fault', 'test/mutation/faults.mjs'),
   part('mutations-sim', 'the simulator catches each seeded fault', 'test/mutation/mutations.mjs'),

@@ -1,0 +1,176 @@
+/**
+ * Sends the same random JSON commands to sextet and to redis-server with RedisJSON, in RESP2 and RESP3. It compares the
+ * replies, the keyspace events and the documents after each write, and exchanges dumps in both directions.
+ *
+ *   node test/conformance/modules/json-differential.mjs [--commands 200000] [--seed 1]
+ *
+ * A difference is accepted only if `departure` recognises it as one of those in docs/MODULES.md. They are counted.
+ */
+import { isDeepStrictEqual, parseArgs } from 'node:util';
+import { stopAll } from '../../support/launcher.mjs';
+import { decode, decodeTagged } from '../../support/resp.mjs';
+import { finish } from '../harness.mjs';
+import { JsonGenerator, KEYS } from './json-generator.mjs';
+import { startWithModules } from './real-modules.mjs';
+
+const { values: options } = parseArgs({
+  options: { commands: { type: 'string', default: '200000' }, seed: { type: 'string', default: '1' } },
+});
+
+const READS = /^JSON\.(M?GET|TYPE|RESP|DEBUG|STRLEN|OBJKEYS|OBJLEN|ARRLEN|ARRINDEX)$/;
+const CONFIG = { 'notify-keyspace-events': 'EA', 'crash-log-enabled': 'no' };
+const COMMANDS_PER_DUMP = 50;
+const MAX_FAILURES = 20;
+
+class Side {
+  constructor(kind) {
+    this.kind = kind;
+  }
+
+  async start() {
+    await this.server?.stop();
+    this.server = await startWithModules(['json'], { kind: this.kind, config: CONFIG });
+    this.clients = { 2: await this.server.connect(), 3: await this.server.connect() };
+    this.client = this.clients[3];
+    await this.client.call('HELLO', 3);
+    await this.client.inline('PSUBSCRIBE __keyevent@0__:*');
+  }
+
+  /** Replaces all keys. */
+  async load(documents) {
+    const sets = KEYS.flatMap((key, i) => (documents[i] === null ? [] : [['JSON.SET', key, '$', documents[i]]]));
+    await this.client.pipeline([['FLUSHALL'], ['SET', 'text', 'x'], ...sets]);
+  }
+
+  /** Returns null if the server has crashed. */
+  async run(args, protocol) {
+    try {
+      this.client.pushes.length = 0;
+      const reply = decodeTagged(await this.clients[protocol].callRaw(...args));
+      // PING collects the events of DEL, which follow its reply.
+      const reads = await this.client.pipeline([...KEYS.map((key) => ['JSON.GET', key]), ['DEL', 'missing'], ['PING']]);
+      const events = this.client.pushes.map((push) => decode(push).slice(2).join(' '));
+      return { reply: normalize(args, reply), documents: reads.slice(0, KEYS.length).map(decode), events };
+    } catch (error) {
+      if (this.kind === 'ours') throw new Error(`${JSON.stringify(args)}: ${error}\n${this.server.logTail()}`);
+      await this.start();
+      return null;
+    }
+  }
+}
+
+/** Removes what RedisJSON leaves to chance or to its allocator. */
+function normalize(args, reply) {
+  const name = args[0].toUpperCase();
+  if (Array.isArray(reply)) {
+    const items = reply.slice(1).map((item) => normalize(args, item));
+    if (reply[0] !== '%') return [reply[0], ...items];
+    return Object.fromEntries(items.flatMap((item, i) => (i % 2 === 0 ? [[item, items[i + 1]]] : [])));
+  }
+  if (name === 'JSON.DEBUG') return reply.replace(/^:[1-9]\d*$/, ':bytes');
+  if (name !== 'JSON.GET' || args.length < 4) return reply;
+  // The members for several paths come in any order, and any of the missing paths can be reported.
+  if (/^\$\{/.test(reply) && hasSeveralPaths(args)) return [...reply].sort().join('');
+  return hasSeveralPaths(args) ? reply.replace(/^-ERR Path '.*' does/s, '-ERR Path does') : reply;
+}
+
+function hasSeveralPaths(args) {
+  let paths = 0;
+  for (let i = 2; i < args.length; i++) {
+    if (/^(indent|newline|space|format)$/i.test(args[i])) i++;
+    else if (!/^noescape$/i.test(args[i])) paths++;
+  }
+  return paths > 1;
+}
+
+/** Whether one of the path's filters selects members of an object in the key `probe`. */
+async function filtersObject({ client }, path) {
+  for (const { index } of path.matchAll(/\[ *\?/g)) {
+    const prefix = path.slice(0, index).replace(/^(?!\$)\.?/, '$$.');
+    const paths = prefix.endsWith('..') ? [prefix.slice(0, -2), `${prefix}*`] : [prefix.replace(/\.$/, '')];
+    for (const each of paths)
+      if (String(await client.tryCall('JSON.TYPE', 'probe', each)).includes('object')) return true;
+  }
+  return false;
+}
+
+/** Whether the path matches a value twice, or a value inside another match. JSON.DEL counts only the others. */
+async function hasOverlappingMatches({ client }, path) {
+  const matches = await client.tryCall('JSON.GET', 'probe', 'FORMAT', 'EXPAND1', path);
+  const removed = await client.tryCall('JSON.DEL', 'probe', path);
+  return Array.isArray(matches) && typeof removed === 'number' && matches[0].length > Math.max(1, removed);
+}
+
+/** The name of the documented difference that explains the results, or null. */
+async function departure(side, args, before, ours, real) {
+  const name = args[0].toUpperCase();
+  if (real === null) return 'RedisJSON crashed';
+  if (READS.test(name)) return null;
+  const isRefusal = String(ours.reply).startsWith('-') && isDeepStrictEqual(ours.reply, real.reply);
+  if (isRefusal && isDeepStrictEqual(ours.documents, before)) return 'a failed command changes nothing';
+  for (let k = 1; k < (name === 'JSON.MSET' ? args.length : 2); k += 3) {
+    const path = name === 'JSON.ARRPOP' && /^format$/i.test(args[2]) ? args[4] : args[k + 1];
+    const document = before[KEYS.indexOf(args[k])];
+    if (path === undefined || typeof document !== 'string') continue;
+    await side.client.call('JSON.SET', 'probe', '$', document);
+    if (await filtersObject(side, path)) return 'a write through a filter on an object';
+    if (await hasOverlappingMatches(side, path)) return 'overlapping matches';
+  }
+  if (name === 'JSON.NUMPOWBY' && isDeepStrictEqual(rounded(ours), rounded(real))) return 'the last digit of a power';
+  if (/DEL|FORGET/.test(name) && Number(String(ours.reply).slice(1)) > 10 && real.reply !== ours.reply)
+    return 'deleting elements 1 and 10';
+  return null;
+}
+
+function rounded(result) {
+  return JSON.stringify(result).replace(/\d+\.\d+(e[-+]?\d+)?/g, (digits) => Number(digits).toPrecision(14));
+}
+
+/** Returns a description of the first problem, or null. */
+async function exchangeDumps(ours, real, key, document) {
+  const [ourDump, realDump] = [await ours.client.call('DUMP', key), await real.client.call('DUMP', key)];
+  if (ourDump !== realDump) return 'the dumps differ';
+  await ours.client.call('RESTORE', 'copy', 0, realDump, 'REPLACE');
+  if ((await ours.client.call('JSON.GET', 'copy')) !== document) return 'sextet restores another document';
+  // RedisJSON can change the last digit of a double whenever it parses one, so it is compared with itself.
+  await real.client.call('RESTORE', 'copy', 0, ourDump, 'REPLACE');
+  await real.client.call('JSON.SET', 'parsed', '$', document);
+  const [restored, parsed] = await real.client.call('JSON.MGET', 'copy', 'parsed', '.');
+  return restored === parsed ? null : 'RedisJSON restores another document';
+}
+
+async function main() {
+  const [ours, real] = [new Side('ours'), new Side('real')];
+  const generator = new JsonGenerator(Number(options.seed));
+  const { random } = generator;
+  const counts = { passed: 0, failed: 0, dumps: 0 };
+  const departures = new Map();
+  const fail = (details) => console.log(`FAILED ${++counts.failed}: ${JSON.stringify(details, null, 1)}`);
+  let before = KEYS.map(() => null);
+  await Promise.all([ours, real].map((side) => side.start().then(() => side.load(before))));
+  for (let n = 1; n <= Number(options.commands) && counts.failed < MAX_FAILURES; n++) {
+    const [args, protocol] = [generator.command(), 2 + random.below(2)];
+    const [ourResult, realResult] = await Promise.all([ours, real].map((side) => side.run(args, protocol)));
+    if (isDeepStrictEqual(ourResult, realResult)) {
+      counts.passed++;
+      before = ourResult.documents;
+    } else {
+      const reason = await departure(ours, args, before, ourResult, realResult);
+      if (reason === null) fail({ n, protocol, args, before, ours: ourResult, real: realResult });
+      else departures.set(reason, (departures.get(reason) ?? 0) + 1);
+      await Promise.all([ours, real].map((side) => side.load(before)));
+      before = (await ours.run(['PING'], 2)).documents;
+    }
+    const k = random.below(KEYS.length);
+    if (n % COMMANDS_PER_DUMP !== 0 || before[k] === null) continue;
+    const problem = await exchangeDumps(ours, real, KEYS[k], before[k]);
+    if (problem === null) counts.dumps++;
+    else fail({ n, problem, document: before[k] });
+  }
+  for (const [reason, count] of departures) console.log(`documented difference, ${reason}: ${count}`);
+  console.log(`${counts.dumps} dumps were identical and loaded on the other server`);
+  console.log(`${counts.passed} passed, ${counts.failed} failed`);
+  return counts.failed === 0 ? 0 : 1;
+}
+
+await finish(main, stopAll);
