@@ -31,12 +31,16 @@ function tableRows(text: string): string[][] {
 
 /** Returns the anchors that GitHub generates for the headings of a page. */
 function anchors(text: string): string[] {
-  return captures(text, /^#+ (.*)$/gm).map((heading) =>
+  const slugs = captures(text, /^#+ (.*)$/gm).map((heading) =>
     heading
       .toLowerCase()
       .replace(/[^\w -]/g, '')
       .replaceAll(' ', '-'),
   );
+  return slugs.map((slug, i) => {
+    const repeats = slugs.slice(0, i).filter((earlier) => earlier === slug).length;
+    return repeats === 0 ? slug : `${slug}-${repeats}`;
+  });
 }
 
 describe.each(PAGES)('%s', (path) => {
