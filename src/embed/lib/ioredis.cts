@@ -24,6 +24,9 @@ const actual = (typeof jest === 'undefined' ? require(MAIN_FILE) : jest.requireA
 /** The servers have no password and no TLS, whatever the application is configured to use. */
 const WITHOUT_LOGIN = { username: undefined, password: undefined, tls: undefined };
 
+/** The default of one second can pass while the test process is busy, because the cluster runs in it too. */
+const SLOTS_TIMEOUT_MS = 60_000;
+
 const targets = new Map<string, InMemoryTarget>();
 const clients = new Set<{ disconnect(): void }>();
 
@@ -122,7 +125,7 @@ class Cluster extends actual.Cluster {
     const target = (): InMemoryTarget => targetFor('cluster', addressOf(parsed));
     const { data: nodeData, ...nodeOptions } = options.redisOptions ?? {};
     const redisOptions = { ...nodeOptions, ...WITHOUT_LOGIN, Connector: connectorTo(target) } as never;
-    super([], { ...options, redisOptions, lazyConnect: true });
+    super([], { slotsRefreshTimeout: SLOTS_TIMEOUT_MS, ...options, redisOptions, lazyConnect: true });
     this.#seeds = seeds;
     this.options.lazyConnect = options.lazyConnect ?? false;
     // ioredis asks this method for the nodes to connect to. The user's seeds must not reach it, because its
