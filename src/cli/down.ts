@@ -7,6 +7,7 @@ import { killOrphans, orphansOf } from '../tools/running/orphans.js';
 import { stopNodes, isRunning, discoverNodes } from '../tools/running/discovery.js';
 import { counted, UserError } from '../tools/user-error.js';
 import { DIR_OPTION, NO_COLOR_OPTION } from './common-options.js';
+import { stopLocalProxy } from './proxy/local.js';
 import type { ParsedOptions, Subcommand } from './subcommand.js';
 import type { Terminal } from './terminal.js';
 
@@ -37,6 +38,7 @@ async function runDown(options: DownOptions, terminal: Terminal): Promise<number
   if (!description && orphans.length > 0) return 0;
   if (!description)
     throw new UserError(`No cluster found in ${clusterDir.displayPath}. Use --dir to specify another directory.`);
+  if (await stopLocalProxy(clusterDir)) terminal.print('Stopped the proxy.');
   const processes = await discoverNodes(clusterDir, description);
   const count = processes.filter(isRunning).length;
   const killed = await stopNodes(clusterDir, description, processes);

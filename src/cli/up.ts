@@ -32,6 +32,7 @@ import { catchStopSignals, onParentExit } from './cluster/stop-request.js';
 import { connectionExamples } from './cluster/connection-examples.js';
 import { currentShell, formatCommand } from './cluster/shell-command.js';
 import { clusterTable } from './cluster/cluster-table.js';
+import { PROXY_OPTIONS, startLocalProxy, stopLocalProxy, wantsProxy } from './proxy/local.js';
 import { printLocalStatus } from './status.js';
 import type { Terminal } from './terminal.js';
 
@@ -61,6 +62,7 @@ const OPTIONS = {
   password: stringOption('--password <password>', 'require this password from clients and replicas'),
   tls: flagOption('--tls', 'use TLS for clients and nodes, with generated certificates'),
   modules: MODULES_OPTION,
+  ...PROXY_OPTIONS,
   dir: DIR_OPTION,
   settings: {
     flags: '--config <name=value>',
@@ -100,6 +102,7 @@ function parseDirective(text: string): Setting {
 async function runUp(options: UpOptions, terminal: Terminal, root: string): Promise<number> {
   if (options.standalone && options.nodes !== null)
     throw new UsageError('--nodes does not apply to --standalone; use --replicas to add replicas');
+  if (options.standalone && wantsProxy(options)) throw new UsageError('--proxy does not apply to --standalone');
   const clusterDir = new ClusterDirectory(options.dir);
   const found = await terminal.withProgress(async (progress) => {
     await clearOrphans(clusterDir, progress);
@@ -143,6 +146,10 @@ async function start(
     throw error;
   }
   printCluster(cluster, performance.now() - startedAt, terminal, currentShell(root).cwd);
+  await startLocalProxy(clusterDir, options, terminal, root).catch(async (error) => {
+    await cluster.stop();
+    throw error;
+  });
   const command = (name: string) => terminal.paint('bold', formatCommand(currentShell(root), name, clusterDir.path));
   if (options.detach) {
     cluster.detach();
@@ -159,7 +166,7 @@ async function start(
     `"${formatCommand(currentShell(root), 'up', clusterDir.path)}"`,
   );
   claim.serve(() => supervisor.restartStopped());
-  return supervisor.run();
+  return supervisor.run().finally(() => stopLocalProxy(clusterDir));
 }
 
 /** Returns the redis.conf directives given by --config, --modules and --password. */
@@ -196,6 +203,7 @@ async function reportAlreadyRunning(
 ): Promise<number> {
   const clusterDir = new ClusterDirectory(options.dir);
   const down = formatCommand(currentShell(root), 'down', clusterDir.path);
+  await startLocalProxy(clusterDir, { ...options, detach: true }, terminal, root);
   const printStatus = () => printLocalStatus(clusterDir, terminal, root);
   if (broughtBack.length > 0) {
     terminal.printError(`Restarted ${broughtBack.join(', ')}. Run "${down}" to stop the cluster.`);

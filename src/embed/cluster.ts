@@ -17,6 +17,7 @@ import { EventPoller } from './event-poller.js';
 import { moveSlots, startMovingSlots } from './migrate.js';
 import { ADD_NODE_RULES, commonOptionsOf, WAIT_RULES } from './options.js';
 import { freePorts } from './ports.js';
+import { EmbeddedProxy } from './proxy.js';
 import type * as api from './public.js';
 import { type AdvancedTime, isPortInUse, type NodeSnapshot, type TestServer } from './server.js';
 import { functionsCommand, restoreCommand } from './server-state.js';
@@ -56,6 +57,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   private readonly snapshots = new Snapshots<ClusterSnapshot<N>>();
   /** The event poller and its timer. Null until the first listener is added. */
   private polling: { poller: EventPoller; timer: Timer } | null = null;
+  private runningProxy: EmbeddedProxy | null = null;
 
   constructor(
     private readonly random: () => number,
@@ -101,6 +103,14 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
     }
     this.clock.advancedMs = 0;
     if (rdb !== undefined) await this.loadRdb();
+    if (this.options.proxy !== true) return;
+    const { addresses, password } = this;
+    this.runningProxy = new EmbeddedProxy({ addresses, password, certificates: this.nodes[0]?.certificates?.files });
+    await this.runningProxy.start();
+  }
+
+  get proxy(): api.ProxyEndpoint | undefined {
+    return this.runningProxy?.endpoint;
   }
 
   private newNode(): N {
@@ -147,6 +157,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   }
 
   async close(): Promise<void> {
+    this.runningProxy?.stop();
     this.stopPolling();
     await Promise.all(this.nodes.map((node) => node.close()));
   }

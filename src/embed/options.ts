@@ -69,6 +69,7 @@ const CLUSTER_RULES: Rules<ClusterOptions> = {
   seed:      FUNCTION,
   primaries: integer(1, 1000),
   replicas:  integer(0, 100),
+  proxy:     BOOLEAN,
 };
 
 export const ADD_NODE_RULES: Rules<AddNodeOptions> = {

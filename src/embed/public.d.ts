@@ -124,6 +124,23 @@ export interface ClusterOptions extends CommonOptions {
   readonly port?: number;
   /** Runs once after start-up and `data`, to set up anything else. Fixtures restore the result before each test. */
   readonly seed?: (cluster: Cluster) => unknown;
+  /**
+   * Also starts a proxy, through which clients without cluster support can use the cluster. It splits MGET, MSET, DEL
+   * and similar commands whose keys are in several slots.
+   *
+   * @default false
+   */
+  readonly proxy?: boolean;
+}
+
+/** The address of a cluster's proxy. It uses the cluster's password and certificates. */
+export interface ProxyEndpoint {
+  /** Always `127.0.0.1`. */
+  readonly host: string;
+  /** The TCP port for clients. */
+  readonly port: number;
+  /** The `redis://` or `rediss://` URL, with the password if there is one. */
+  readonly url: string;
 }
 
 /** A Redis server on its own TCP port. A server that is not closed does not keep the process alive. */
@@ -251,6 +268,8 @@ export interface Cluster {
   readonly addresses: { host: string; port: number }[];
   /** The seed nodes in the format of node-redis: `createCluster({ rootNodes: cluster.rootNodes })`. */
   readonly rootNodes: { url: string }[];
+  /** With the `proxy` option, the address for clients without cluster support: `new Redis(cluster.proxy.url)`. */
+  readonly proxy: ProxyEndpoint | undefined;
   /** The `password` option. */
   readonly password: string | undefined;
   /** With the `tls` option, the options of `tls.connect()` that make a client trust the nodes. */

@@ -77,7 +77,7 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
   abstract readonly log: readonly string[];
   protected abstract readonly clock: AdvancedTime;
   protected instance: I | null = null;
-  protected certificates: Certificates | null = null;
+  certificates: Certificates | null = null;
   protected readonly isClusterNode: boolean = false;
   private hasInputFiles = false;
   private readonly snapshots = new Snapshots<NodeSnapshot & AdvancedTime>();

@@ -5,7 +5,7 @@
  * that was read from standard input cannot be read again.
  */
 import { spawn } from 'node:child_process';
-import { rmSync, writeFileSync } from 'node:fs';
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import type { Server } from 'node:net';
 import { decodeText } from '../../base/text.js';
 import { SEXTET_VERSION } from '../../base/version.js';
@@ -23,10 +23,15 @@ import { openProxyPorts, serverConfigOf } from './listeners.js';
 import { joinWorkers, type Supervised, sendToParent, superviseWorkers } from './workers.js';
 
 const CHILD_VARIABLE = 'SEXTET_PROXY_CHILD';
+const PID_FILE_POLL_MS = 200;
 
 export interface ProxyLaunch extends ProxyConfig {
   /** The index of this worker, if the process is one. */
   readonly worker?: number;
+  /** True to stop when the parent process exits. */
+  readonly followsParent?: boolean;
+  /** True to stop when the pid file is removed. */
+  readonly followsPidFile?: boolean;
 }
 
 /** An exit code, or the reason why the proxy could not start. */
@@ -40,7 +45,10 @@ export function inheritedLaunch(): ProxyLaunch | null {
 
 export async function runProxy(launch: ProxyLaunch, stopRequest: AbortSignal): Promise<ProxyExit> {
   const { settings, worker } = launch;
-  if (settings.daemonize) return startInBackground({ ...launch, settings: { ...settings, daemonize: false } });
+  if (settings.daemonize) {
+    const args = [...process.execArgv, ...process.argv.slice(1)];
+    return (await spawnProxy({ ...launch, settings: { ...settings, daemonize: false } }, args)) ?? 0;
+  }
   const level = LOG_LEVELS[settings['log-level']];
   const log = new Log({ path: decodeText(settings.logfile), level, format: 'text', role: () => 'P' });
   const isSupervisor = settings.threads > 1 && worker === undefined;
@@ -52,6 +60,7 @@ export async function runProxy(launch: ProxyLaunch, stopRequest: AbortSignal): P
   if (problem !== null && worker === undefined) running.stop();
   if (problem === null && worker === undefined)
     log.log('notice', `sextet proxy ${SEXTET_VERSION} is ready to accept connections on ${describePorts(settings)}`);
+  if (problem === null) followOwner(launch, running.stop);
   const code = await running.ended;
   // Node's cluster module would otherwise keep a worker alive.
   if (worker !== undefined) process.exit(code);
@@ -59,6 +68,14 @@ export async function runProxy(launch: ProxyLaunch, stopRequest: AbortSignal): P
   if (settings.pidfile !== '') rmSync(decodeText(settings.pidfile), { force: true });
   log.log(code === 0 ? 'notice' : 'warning', code === 0 ? 'The proxy has stopped' : 'A worker has failed. Exiting.');
   return code;
+}
+
+function followOwner({ followsParent, followsPidFile, settings }: ProxyLaunch, stop: () => void): void {
+  if (followsParent) {
+    if (!process.connected) stop();
+    process.on('disconnect', stop).channel?.unref();
+  }
+  if (followsPidFile) setInterval(() => existsSync(decodeText(settings.pidfile)) || stop(), PID_FILE_POLL_MS).unref();
 }
 
 function workerEnvironments(launch: ProxyLaunch): NodeJS.ProcessEnv[] {
@@ -130,9 +147,12 @@ function writePidFile({ pidfile }: Settings): string | null {
   }
 }
 
-/** Starts a detached copy of this process, and waits until it listens, so that a failure is reported here. */
-function startInBackground(launch: ProxyLaunch): Promise<ProxyExit> {
-  const child = spawn(process.execPath, [...process.execArgv, ...process.argv.slice(1)], {
+/**
+ * Starts `sextet proxy` in a detached process, and waits until it listens. Resolves to null, or to the reason why it
+ * could not start.
+ */
+export function spawnProxy(launch: ProxyLaunch, args: readonly string[]): Promise<string | null> {
+  const child = spawn(process.execPath, args, {
     detached: true,
     stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
     windowsHide: true,
@@ -140,11 +160,11 @@ function startInBackground(launch: ProxyLaunch): Promise<ProxyExit> {
   });
   return new Promise((done) => {
     child.on('error', (error) => done(`Cannot start the proxy in the background: ${error.message}`));
-    child.on('exit', () => done('The proxy exited during startup. Run it without --daemonize to see why.'));
+    child.on('disconnect', () => done('The proxy exited during startup. Run it in the foreground to see why.'));
     child.once('message', ({ problem }: { problem: string | null }) => {
-      child.disconnect();
+      done(problem);
+      child.channel?.unref();
       child.unref();
-      done(problem ?? 0);
     });
   });
 }

@@ -1,0 +1,112 @@
+/**
+ * The proxy of `sextet up --proxy`: a `sextet proxy` process whose proxy.conf and proxy.log are in the cluster's
+ * directory. It stops when its pid file is removed. It therefore also stops with a deleted directory, and no signal is
+ * sent to a pid that may have been reused.
+ */
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { byteString } from '../../base/text.js';
+import { defaultSettings, SETTINGS } from '../../proxy/settings.js';
+import { couldListen } from '../../server/net/port-probe.js';
+import { loadConfigFile, type ProxyConfig } from '../../server/proxy/config-file.js';
+import { spawnProxy } from '../../server/proxy/main.js';
+import type { ClusterDirectory } from '../../tools/cluster-directory.js';
+import { isAlive } from '../../tools/launch.js';
+import { LOCALHOST, startAnywhere } from '../../tools/ports.js';
+import { inQuotes } from '../../tools/redis-conf.js';
+import { UserError, withFile } from '../../tools/user-error.js';
+import { until } from '../../tools/wait.js';
+import { PORT_RANGE } from '../common-options.js';
+import { flagOption, integerOption } from '../subcommand.js';
+import type { Terminal } from '../terminal.js';
+
+export const PROXY_OPTIONS = {
+  proxy: flagOption('--proxy', 'also run a proxy, for clients without cluster support'),
+  proxyPort: integerOption('--proxy-port <port>', 'port of the proxy, which implies --proxy; 0 picks a free one', {
+    ...PORT_RANGE,
+    defaultText: String(SETTINGS.port.initial),
+  }),
+};
+
+export interface LocalProxyOptions {
+  readonly proxy: boolean;
+  readonly proxyPort: number | null;
+  readonly detach: boolean;
+}
+
+const PID_FILE = 'proxy.pid';
+const STOP_TIMEOUT_MS = 5000;
+
+export function wantsProxy({ proxy, proxyPort }: LocalProxyOptions): boolean {
+  return proxy || proxyPort !== null;
+}
+
+/** Starts the proxy of a running cluster if the options ask for one, and prints its address. */
+export async function startLocalProxy(
+  dir: ClusterDirectory,
+  options: LocalProxyOptions,
+  terminal: Terminal,
+  root: string,
+): Promise<void> {
+  if (!wantsProxy(options)) return;
+  await stopLocalProxy(dir);
+  const port = await launch(dir, options, root);
+  const address = terminal.paint('bold', `${LOCALHOST}:${port}`);
+  terminal.print(`\n  Clients without cluster support can use the proxy at ${address}.`);
+}
+
+async function launch(dir: ClusterDirectory, { proxyPort, detach }: LocalProxyOptions, root: string): Promise<number> {
+  const description = dir.describe();
+  if (!description || description.standalone) throw new UserError('--proxy needs a cluster, not a standalone server');
+  const { password, tls } = dir.loginOf(description);
+  let port = proxyPort === 0 ? startAnywhere(Math.random()) : (proxyPort ?? SETTINGS.port.initial);
+  while (proxyPort === 0 && !(await couldListen(port, LOCALHOST))) port++;
+  const path = join(dir.path, 'proxy.conf');
+  const file = (...names: string[]): string => inQuotes(join(dir.path, ...names));
+  const lines = [
+    '# Written by "sextet up --proxy" at each start.',
+    ...description.members.map((member) => `entry-point ${LOCALHOST}:${member.port}`),
+    `logfile ${file('proxy.log')}`,
+    `pidfile ${file(PID_FILE)}`,
+    'enable-cross-slot yes',
+    `port ${tls === null ? port : 0}`,
+  ];
+  if (password !== null) lines.push(`auth ${inQuotes(password)}`, 'require-client-auth yes');
+  if (tls !== null) {
+    lines.push(
+      `tls-port ${port}`,
+      'tls-cluster yes',
+      'tls-auth-clients no',
+      `tls-ca-cert-file ${file('tls', 'ca.crt')}`,
+    );
+    lines.push(`tls-cert-file ${file('tls', 'node.crt')}`, `tls-key-file ${file('tls', 'node.key')}`);
+  }
+  withFile(path, () => writeFileSync(path, `${lines.join('\n')}\n`, { mode: 0o600 }));
+  const args = [join(root, 'bin', 'sextet.js'), 'proxy', '-c', path];
+  const problem = await spawnProxy({ ...readConfig(path), followsParent: !detach, followsPidFile: true }, args);
+  if (problem === null) return port;
+  const advice = problem.startsWith('Cannot listen') ? ' Use --proxy-port to pick another port.' : '';
+  throw new UserError(`Cannot start the proxy. ${problem}${advice}`);
+}
+
+function readConfig(path: string): ProxyConfig {
+  const config = { settings: defaultSettings(), entryPoints: [], file: byteString(path) };
+  const problem = loadConfigFile(config, path);
+  if (problem !== null) throw new UserError(problem);
+  return config;
+}
+
+/** Returns the pid of the directory's proxy, or null if none is running. */
+function runningPid(dir: ClusterDirectory): number | null {
+  const path = join(dir.path, PID_FILE);
+  const pid = existsSync(path) ? Number(withFile(path, () => readFileSync(path, 'utf8'))) : 0;
+  return pid > 0 && isAlive(pid) ? pid : null;
+}
+
+/** Stops the proxy of a cluster directory. Returns false if none is running. */
+export async function stopLocalProxy(dir: ClusterDirectory): Promise<boolean> {
+  const pid = runningPid(dir);
+  rmSync(join(dir.path, PID_FILE), { force: true });
+  if (pid !== null) await until(async () => !isAlive(pid) || null, { everyMs: 10, atMostMs: STOP_TIMEOUT_MS });
+  return pid !== null;
+}

@@ -1,0 +1,93 @@
+/**
+ * The proxy of `startCluster({ proxy: true })`. It runs in the test's process. Like the clients that it serves, it uses
+ * real time, even if the nodes' clock is manual.
+ */
+import type { Server as Listener } from 'node:net';
+import { byteString, decodeText } from '../base/text.js';
+import { ClusterProxy } from '../proxy/proxy.js';
+import { defaultSettings, type Settings } from '../proxy/settings.js';
+import { openProxyPorts, serverConfigOf } from '../server/proxy/listeners.js';
+import { RealHost } from '../server/real-host.js';
+import { Tls } from '../server/tls/tls.js';
+import { SextetError } from './error.js';
+import { EmbeddedHost } from './in-process/host.js';
+import { VirtualClock } from './in-process/virtual-clock.js';
+import { freePorts, HOST } from './ports.js';
+import type * as api from './public.js';
+
+/** Another process can take a free port before the proxy binds it. */
+const MAX_ATTEMPTS = 3;
+
+export interface ProxyTarget {
+  readonly addresses: readonly { host: string; port: number }[];
+  readonly password: string | undefined;
+  readonly certificates: api.TlsFiles | undefined;
+}
+
+export class EmbeddedProxy {
+  private readonly listeners: Listener[] = [];
+  private readonly host: EmbeddedHost;
+  private readonly proxy: ClusterProxy;
+  private port = 0;
+
+  constructor(private readonly target: ProxyTarget) {
+    const context = { realHost: new RealHost({ log() {} }, ''), clock: new VirtualClock(), reaches: () => true };
+    this.host = new EmbeddedHost(context, context.realHost.files, []);
+    const shutDown = (): void => this.stop();
+    this.proxy = new ClusterProxy(this.host, {
+      settings: settingsFor(target),
+      entryPoints: target.addresses,
+      shutDown,
+    });
+  }
+
+  get endpoint(): api.ProxyEndpoint {
+    const { password, certificates } = this.target;
+    const login = password === undefined ? '' : `default:${encodeURIComponent(password)}@`;
+    return { host: HOST, port: this.port, url: `${certificates ? 'rediss' : 'redis'}://${login}${HOST}:${this.port}` };
+  }
+
+  async start(): Promise<void> {
+    const { proxy, host } = this;
+    const notes: string[] = [];
+    const note = (text: string): void => void (this.listeners.length === 0 && notes.push(decodeText(text)));
+    const opened = (listener: Listener): void => {
+      listener.unref().on('connection', (socket) => socket.unref());
+      listener.once('listening', () => this.listeners.push(listener));
+    };
+    for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {
+      [this.port = 0] = await freePorts(1, host.random);
+      proxy.settings[this.target.certificates ? 'tls-port' : 'port'] = this.port;
+      const config = serverConfigOf(proxy.settings);
+      if (typeof config === 'string') throw new SextetError('START_FAILED', config);
+      const tls = new Tls(config, note);
+      host.tls = tls;
+      if (!tls.begin()) break;
+      const problems = attempt > 1 ? null : await new Promise<string[] | null>((done) => proxy.start(done));
+      for (const problem of problems ?? []) note(problem);
+      if (problems !== null) break;
+      if (await openProxyPorts(proxy, config, { tls, note, opened, needsSockets: true })) return;
+    }
+    throw new SextetError('START_FAILED', `Cannot start the proxy: ${notes.join('\n')}`);
+  }
+
+  stop(): void {
+    for (const listener of this.listeners) listener.close();
+    this.proxy.stop();
+    this.host.stop();
+  }
+}
+
+function settingsFor({ password, certificates }: ProxyTarget): Settings {
+  const settings = { ...defaultSettings(), port: 0, bind: HOST, 'enable-cross-slot': true };
+  if (password !== undefined) Object.assign(settings, { auth: byteString(password), 'require-client-auth': true });
+  if (certificates === undefined) return settings;
+  return {
+    ...settings,
+    'tls-cluster': true,
+    'tls-auth-clients': 'no',
+    'tls-cert-file': byteString(certificates.cert),
+    'tls-key-file': byteString(certificates.key),
+    'tls-ca-cert-file': byteString(certificates.ca),
+  };
+}
