@@ -6,6 +6,8 @@
  * causes), roles (a full cache, large values, a primary with a replica, cluster PUBLISH), start (first PONG),
  * connections (10,000 idle), cluster (npm start, six idle nodes), embedded, memory and saving (4,000,000 keys),
  * modules (JSON and Bloom filters beside the real modules, which it downloads).
+ * connections (10,000 idle), cluster (npm start, six idle nodes), embedded, memory and saving (4,000,000 keys).
+ * The part proxy compares `sextet proxy` with nutcracker and a direct connection.
  *
  * Ratios are sextet / Redis. The exit code is 1 if a threshold is missed or redis-server is missing. Wide ranges
  * indicate a busy machine.
@@ -27,6 +29,7 @@ import { measureRoles } from './latency/roles.mjs';
 import { measureStalls } from './latency/stalls.mjs';
 import { measureConnections, measureKeys, measureStart } from './memory.mjs';
 import { measureModules } from './modules.mjs';
+import { measureProxy } from './proxy.mjs';
 import { measureSaving } from './saving.mjs';
 import { SCRIPT_PLAN } from './scripts.mjs';
 import { measureThroughput, TESTS } from './throughput.mjs';
@@ -91,6 +94,7 @@ const measure = {
   aof: (verdicts) => measureAof({ rounds, scale: size.scale, start }, verdicts),
   tls: (verdicts) => measureTls({ rounds, scale: size.scale, start }, verdicts),
   roles: () => measureRoles({ rounds, scale: size.scale, start }),
+  proxy: (verdicts) => measureProxy({ rounds, scale: size.scale }, verdicts),
   stalls: () => measureStalls(size),
   start: (verdicts) => measureStart({ rounds: size.starts, start }, verdicts),
   connections: (verdicts) => measureConnections({ count: size.connections, start }, verdicts),

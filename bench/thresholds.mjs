@@ -26,6 +26,7 @@ const THRESHOLDS = [
   ['visit cpu',                null,    1.2,   'CPU per short connection, ours / redis: 35 us against 29'],
   ['aof',                      1.0,     null,  'share of throughput retained with AOF, ours / redis'],
   ['tls',                      0.9,     null,  'throughput, ours / redis'],
+  ['proxy',                    1.0,     null,  'throughput, sextet proxy / nutcracker'],
   ['memory per key',           null,    0.55,  'growth of resident memory, ours / redis'],
   ['memory of a type',         null,    1.0,   'growth of resident memory, ours / redis'],
   ['idle connection',          null,    12,    'KiB each, of 10,000'],

@@ -118,7 +118,7 @@ async function sendAll({ port }, requests = []) {
 }
 
 /** CPU microseconds of all threads: exact where the kernel keeps it, else in ticks of 10 ms. */
-function cpuUs(pid) {
+export function cpuUs(pid) {
   try {
     const threads = readdirSync(`/proc/${pid}/task`);
     const nanos = threads.map((id) => Number(readFileSync(`/proc/${pid}/task/${id}/schedstat`, 'utf8').split(' ')[0]));

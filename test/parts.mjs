@@ -128,6 +128,10 @@ export const PARTS = [
     long: ['--keys 20'],
   }),
 
+  part('proxy-counters', 'counters through the proxy during failovers and a reshard', js('proxy/counters.mjs'), {
+    long: ['', '--server real --failovers 10 --threads 2'],
+  }),
+
   part('limits-memory', 'huge requests to a server with little memory', js('limits/run.mjs'), {
     ci: [2, 30, '--rounds 1 --requests 400 --seed 2'],
   }),
