@@ -2,10 +2,8 @@
  * `sextet doctor`: inspects running sextet or Redis servers, and reports problems with a suggested fix for each. It
  * never changes anything on a server. The exit code is 0 if there are no problems, even if there are hints.
  */
-import { diagnose } from '../tools/doctor/diagnose.js';
 import type { Endpoint } from '../tools/doctor/connect.js';
 import { type Finding, wrong } from '../tools/doctor/finding.js';
-import type { ServerReport } from '../tools/doctor/server-report.js';
 import { inspectAll } from '../tools/doctor/inspect.js';
 import { ClusterDirectory, type ClusterDescription } from '../tools/cluster-directory.js';
 import { LOCALHOST } from '../tools/ports.js';
@@ -17,6 +15,7 @@ import { flagOption, integerOption, type ParsedOptions, type Subcommand, UsageEr
 import { currentShell, formatCommand } from './cluster/shell-command.js';
 import { CONNECTION_OPTIONS, parseEndpoints } from './endpoints.js';
 import { printable } from './key-text.js';
+import { type Diagnosis, diagnoseEndpoints } from './sentinel/doctor.js';
 import type { Terminal } from './terminal.js';
 
 const OPTIONS = {
@@ -51,14 +50,9 @@ export const doctorCommand: Subcommand<typeof OPTIONS> = {
  */
 const RECHECK_DELAY_MS = 1_500;
 
-interface Diagnosis {
-  readonly reports: readonly ServerReport[];
-  readonly findings: readonly Finding[];
-}
-
 export async function runDoctor(options: DoctorOptions, terminal: Terminal, root: string): Promise<number> {
-  const { reports, findings } = await inspect(options, terminal, root);
-  terminal.print(options.json ? JSON.stringify(findings, null, 2) : asText(findings, reports, terminal));
+  const { checked, findings } = await inspect(options, terminal, root);
+  terminal.print(options.json ? JSON.stringify(findings, null, 2) : asText(findings, checked, terminal));
   return findings.some(({ rank }) => rank === 'wrong') ? 1 : 0;
 }
 
@@ -78,9 +72,9 @@ async function inspect(options: DoctorOptions, terminal: Terminal, root: string)
   const members = description.members.map(({ port }) => ({ address: { host: LOCALHOST, port }, key: credentials }));
   if (!(await isDown(clusterDir, description, members))) return examine([...endpoints, ...members], terminal);
   const finding = clusterDownFinding(clusterDir, description, root);
-  if (endpoints.length === 0) return { reports: [], findings: [finding] };
-  const { reports, findings } = await examine(endpoints, terminal);
-  return { reports, findings: [finding, ...findings] };
+  if (endpoints.length === 0) return { checked: 0, findings: [finding] };
+  const { checked, findings } = await examine(endpoints, terminal);
+  return { checked, findings: [finding, ...findings] };
 }
 
 /**
@@ -109,15 +103,11 @@ async function examine(from: readonly Endpoint[], terminal: Terminal): Promise<D
   const progress = terminal.progress();
   try {
     progress.step('querying the nodes');
-    let reports = await inspectAll(from);
-    let findings = diagnose(reports);
-    if (findings.some(({ rank }) => rank === 'wrong')) {
-      progress.step('checking again');
-      await pause(RECHECK_DELAY_MS);
-      reports = await inspectAll(from);
-      findings = diagnose(reports);
-    }
-    return { reports, findings };
+    const first = await diagnoseEndpoints(from);
+    if (!first.findings.some(({ rank }) => rank === 'wrong')) return first;
+    progress.step('checking again');
+    await pause(RECHECK_DELAY_MS);
+    return await diagnoseEndpoints(from);
   } finally {
     progress.done();
   }
@@ -125,7 +115,7 @@ async function examine(from: readonly Endpoint[], terminal: Terminal): Promise<D
 
 const MARKS = { wrong: ['red', '✗'], hint: ['yellow', '!'] } as const;
 
-function asText(findings: readonly Finding[], reports: readonly ServerReport[], terminal: Terminal): string {
+function asText(findings: readonly Finding[], serverCount: number, terminal: Terminal): string {
   const lines = findings.flatMap(({ rank, at, what, remedy }) => {
     const [color, mark] = MARKS[rank];
     const subject = at.length === 0 ? '' : `${terminal.paint('bold', printable(listOf(at)))} `;
@@ -136,7 +126,7 @@ function asText(findings: readonly Finding[], reports: readonly ServerReport[], 
   });
   const wrong = findings.filter(({ rank }) => rank === 'wrong').length;
   const hints = findings.length - wrong;
-  const checked = reports.length === 0 ? '' : `${counted(reports.length, 'server', 'servers')} checked: `;
+  const checked = serverCount === 0 ? '' : `${counted(serverCount, 'server', 'servers')} checked: `;
   const verdict = wrong === 0 ? 'no problems found' : `${counted(wrong, 'problem', 'problems')} found`;
   const hintCount = hints === 0 ? '' : `, ${counted(hints, 'hint', 'hints')}`;
   const mark = terminal.paint(wrong === 0 ? 'green' : 'red', '●');

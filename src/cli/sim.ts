@@ -7,7 +7,15 @@ import { KNOWN_BUGS, type Scenario, SCENARIOS, traceScenario } from '../sim/scen
 import { NODE_TIMEOUT_MS, USUAL, usualFor } from '../sim/setting.js';
 import { shrink } from '../sim/shrink.js';
 import { MAX_NODES } from './common-options.js';
-import { integerOption, type ParsedOptions, type Subcommand, UsageError, withDefault } from './subcommand.js';
+import { runSentinelSeeds } from './sentinel/sim.js';
+import {
+  flagOption,
+  integerOption,
+  type ParsedOptions,
+  type Subcommand,
+  UsageError,
+  withDefault,
+} from './subcommand.js';
 import { isLink, replayLink } from './sim-link.js';
 import type { Terminal } from './terminal.js';
 
@@ -34,6 +42,7 @@ const OPTIONS = {
     defaultText: `${USUAL.replicasEach} with --nodes, otherwise depends on the seed`,
     env: 'SEXTET_REPLICAS',
   }),
+  sentinel: flagOption('--sentinel', 'simulate a primary with replicas and sentinels instead of a cluster'),
   seeds: withDefault(
     integerOption('--seeds <n>', 'number of seeds to run', { min: 1, max: MAX_SEED, env: 'SEXTET_SEEDS' }),
     200,
@@ -65,6 +74,12 @@ export const simCommand: Subcommand<typeof OPTIONS> = {
 export async function runSim(options: SimOptions, terminal: Terminal): Promise<number> {
   const { args, seed, from, minutes, seeds } = options;
   const [arg, name, ...more] = args;
+  if (options.sentinel) {
+    if (arg !== undefined || options.nodes !== null || options.replicas !== null || (seed !== null && from !== null))
+      throw new UsageError('--sentinel takes only --minutes, and either --seed or --seeds with --from');
+    const chaosMs = minutes === null ? null : minutes * MINUTE;
+    return runSentinelSeeds({ seed, from: from ?? FIRST_SEED, count: seeds, chaosMs }, terminal);
+  }
   if (arg !== undefined && isLink(arg)) return replayLink(linkArgument(options), terminal);
   if (arg !== undefined && arg !== 'story') throw new UsageError(describeUnknownArgument(arg));
   if (more.length > 0) throw new UsageError(`expected one scenario, got the extra argument "${more.join(' ')}"`);

@@ -11,6 +11,7 @@ import { currentShell, formatCommand } from './cluster/shell-command.js';
 import { type Status, statusJson, statusOf, statusText } from './cluster/status-report.js';
 import { watch } from './cluster/watch.js';
 import { NO_COLOR_OPTION } from './common-options.js';
+import { withSentinelStatus } from './sentinel/status.js';
 import { flagOption, type ParsedOptions, type Subcommand } from './subcommand.js';
 import type { Terminal } from './terminal.js';
 
@@ -63,7 +64,11 @@ function exitCodeOf({ state }: Status): number {
   return state === 'ok' ? 0 : 1;
 }
 
-async function readStatus(target: Target, root: string): Promise<Status> {
+function readStatus(target: Target, root: string): Promise<Status> {
+  return withSentinelStatus(target, (servers) => readServers(servers, root));
+}
+
+async function readServers(target: Target, root: string): Promise<Status> {
   // cluster.json is read each time, because nodes may be added or removed during --watch.
   if ('dir' in target)
     return withSurvey(await localTarget(target.dir, root), (survey) => statusOf(target.dir.displayPath, survey));

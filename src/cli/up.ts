@@ -17,6 +17,7 @@ import { inQuotes, parseSetting, type Setting } from '../tools/redis-conf.js';
 import type { DirectoryClaim } from '../tools/running/directory-claim.js';
 import { killOrphans, orphansOf } from '../tools/running/orphans.js';
 import { claimOrDelegate, restartDetachedNodes } from '../tools/running/restart.js';
+import { PRIMARY_NAME, sentinelsOf } from '../tools/sentinel/local.js';
 import { counted, UserError } from '../tools/user-error.js';
 import { DIR_OPTION, MAX_NODES, MODULES_OPTION, NO_COLOR_OPTION, PORT_RANGE } from './common-options.js';
 import {
@@ -42,7 +43,7 @@ const OPTIONS = {
     max: MAX_NODES,
     defaultText: `${DEFAULT_SHAPE.nodes}`,
     env: 'SEXTET_NODES',
-    envDisabledBy: ['--standalone'],
+    envDisabledBy: ['--standalone', '--sentinel'],
   }),
   replicas: integerOption('--replicas <n>', 'replicas per primary in a new cluster', {
     min: 0,
@@ -59,6 +60,7 @@ const OPTIONS = {
     '--standalone',
     `run one server without cluster mode, on port ${DEFAULT_STANDALONE_PORT} and with no replicas by default`,
   ),
+  sentinel: flagOption('--sentinel', 'run a primary, two replicas by default, and three sentinels'),
   password: stringOption('--password <password>', 'require this password from clients and replicas'),
   tls: flagOption('--tls', 'use TLS for clients and nodes, with generated certificates'),
   modules: MODULES_OPTION,
@@ -85,6 +87,7 @@ export const upCommand: Subcommand<typeof OPTIONS> = {
   examples: [
     'up',
     'up --standalone',
+    'up --sentinel',
     'up --detach --nodes 9 --replicas 2 --port 7100',
     'up --tls --password secret --config maxmemory=64mb',
   ],
@@ -100,9 +103,10 @@ function parseDirective(text: string): Setting {
 }
 
 async function runUp(options: UpOptions, terminal: Terminal, root: string): Promise<number> {
-  if (options.standalone && options.nodes !== null)
-    throw new UsageError('--nodes does not apply to --standalone; use --replicas to add replicas');
-  if (options.standalone && wantsProxy(options)) throw new UsageError('--proxy does not apply to --standalone');
+  const mode = options.sentinel ? '--sentinel' : options.standalone ? '--standalone' : null;
+  if (mode !== null && options.nodes !== null)
+    throw new UsageError(`--nodes does not apply to ${mode}; use --replicas to add replicas`);
+  if (mode !== null && wantsProxy(options)) throw new UsageError(`--proxy does not apply to ${mode}`);
   const clusterDir = new ClusterDirectory(options.dir);
   const found = await terminal.withProgress(async (progress) => {
     await clearOrphans(clusterDir, progress);
@@ -222,8 +226,10 @@ function printCluster(cluster: RunningCluster, tookMs: number, terminal: Termina
   const lines = new Map([...cluster.topology.members.values()].map((line) => [line.port, line]));
   const rows = cluster.processes.map(({ member, pid }) => ({ member, pid, line: lines.get(member.port) ?? null }));
   const primaries = rows.filter(({ line }) => line?.role === 'primary').length;
+  const sentinels = sentinelsOf(cluster.description).length;
+  const mode = sentinels > 0 ? `${PRIMARY_NAME}, ${sentinels} sentinels` : 'standalone';
   const summary = standalone
-    ? `standalone, ${counted(members.length - primaries, 'replica', 'replicas')}`
+    ? `${mode}, ${counted(members.length - sentinels - primaries, 'replica', 'replicas')}`
     : `${counted(members.length, 'node', 'nodes')}, ${counted(primaries, 'primary', 'primaries')}, all 16384 slots`;
   const state = cluster.isNew ? 'ready' : 'running again';
   terminal.print(

@@ -34,6 +34,7 @@ import {
   withPort,
   withSettings,
 } from './redis-conf.js';
+import { sentinelConfig } from './sentinel/local.js';
 import { replicaofFor } from './standalone.js';
 import { tlsOf } from './tls/secure.js';
 import { UserError } from './user-error.js';
@@ -43,6 +44,9 @@ export interface Member {
   readonly port: number;
   /** True if `sextet add-node` created the node. `up` then leaves its role alone, even if it has no slots. */
   readonly isAdded?: boolean;
+  readonly isSentinel?: boolean;
+  /** The ID with which a sentinel is created. */
+  readonly id?: string;
 }
 
 /** Content of cluster.json. */
@@ -109,6 +113,10 @@ export class ClusterDirectory {
   prepare(description: ClusterDescription, settings: readonly Setting[]): () => void {
     const previous = this.describe();
     const undo = description.members.map((member) => {
+      if (member.isSentinel) {
+        const own = sentinelConfig(member, this.configOf(member), previous, description, settings);
+        return this.writeConfig(member, own.config, own.settings);
+      }
       const before = this.configOf(member) ?? newConfig(member.port, [], description.standalone);
       const role = description.standalone ? replicaofFor(member, before, previous, description, this) : [];
       return this.writeConfig(member, before, [...role, ...settings]);

@@ -31,6 +31,7 @@ import { type Setting, withReplicaPassword } from './redis-conf.js';
 import { ChildNodes } from './running/child-nodes.js';
 import { PortClaims } from './running/port-claims.js';
 import { openRunning } from './running/discovery.js';
+import { DEFAULT_REPLICAS, sentinelsOf, serversOf, whenMonitoring, withSentinels } from './sentinel/local.js';
 import { whenReplicating } from './standalone.js';
 import { provideCertificates, WITH_TLS } from './tls/local.js';
 import type { Topology } from './topology.js';
@@ -46,6 +47,8 @@ export interface StartOptions {
   readonly tls?: boolean;
   /** Creates a primary and its replicas without cluster mode. */
   readonly standalone?: boolean;
+  /** Creates a primary, its replicas and three sentinels. */
+  readonly sentinel?: boolean;
   readonly server: ServerCommand;
 }
 
@@ -119,7 +122,11 @@ async function tryStartCluster(
       const unavailable = ports.filter((port) => refused.includes(port));
       return unavailable.length > 0 ? unavailable : claims.take(ports, !shape.standalone);
     };
-    const description = await reservePorts(previous, shape, options.port, take, progress);
+    const previousServers = previous && { ...previous, members: serversOf(previous) };
+    let description = await reservePorts(previousServers, shape, options.port, take, progress);
+    const sentinels = previous ? sentinelsOf(previous) : [];
+    if (options.sentinel || sentinels.length > 0)
+      description = await withSentinels(description, sentinels, options.port !== null, take);
     if (options.tls === true) provideCertificates(dir.path, Date.now());
     const settings = [...(options.tls === true ? WITH_TLS : []), ...withReplicaPassword(options.settings)];
     undo = dir.prepare(description, settings);
@@ -230,9 +237,11 @@ function rejectedBy(signal: AbortSignal): Promise<never> {
 type Layout = Shape & { readonly standalone?: boolean };
 
 function standaloneShapeOf(previous: ClusterDescription | null, options: StartOptions, dir: ClusterDirectory): Layout {
+  if (previous && options.sentinel && sentinelsOf(previous).length === 0)
+    throw new UserError(`${dir.displayPath} was created without sentinels. Omit --sentinel, or use another --dir`);
   if (previous && !previous.standalone)
     throw new UserError(`${dir.displayPath} contains a cluster. Omit --standalone, or use another --dir`);
-  const replicas = options.replicas ?? previous?.replicas ?? 0;
+  const replicas = options.replicas ?? previous?.replicas ?? (options.sentinel ? DEFAULT_REPLICAS : 0);
   if (previous && (replicas !== previous.replicas || (options.nodes ?? replicas + 1) !== replicas + 1)) {
     throw new UserError(
       `${dir.displayPath} contains a standalone server with ${counted(previous.replicas, 'replica', 'replicas')}. Omit --nodes and --replicas, or use another --dir`,
@@ -242,7 +251,7 @@ function standaloneShapeOf(previous: ClusterDescription | null, options: StartOp
 }
 
 function shapeOf(previous: ClusterDescription | null, options: StartOptions, dir: ClusterDirectory): Layout {
-  if (options.standalone || previous?.standalone) return standaloneShapeOf(previous, options, dir);
+  if (options.standalone || options.sentinel || previous?.standalone) return standaloneShapeOf(previous, options, dir);
   const nodes = options.nodes ?? previous?.members.length ?? DEFAULT_SHAPE.nodes;
   const replicas = options.replicas ?? previous?.replicas ?? DEFAULT_SHAPE.replicas;
   if (previous && (nodes !== previous.members.length || replicas !== previous.replicas)) {
@@ -288,13 +297,17 @@ async function connectAndForm(
     ...processes.map(async (node) => ({ ...node.member, connection: await whenReady(node, login) })),
     ...others.map(async (member) => ({ ...member, connection: await openRunning(dir, member, login) })),
   ]);
-  const nodes = description.members.flatMap(({ name }): ManagedNode[] => connected.filter((one) => one.name === name));
+  const nodes = serversOf(description).flatMap(({ name }): ManagedNode[] =>
+    connected.filter((one) => one.name === name),
+  );
   try {
     const shape = { nodes: description.members.length, replicas: description.replicas };
     const forming = description.standalone ? whenReplicating(nodes, progress) : formCluster(nodes, shape, progress);
-    return await Promise.race([forming, firstExit(processes)]);
+    const sentinels = connected.filter(({ isSentinel }) => isSentinel);
+    const ready = Promise.all([forming, whenMonitoring(sentinels, description, progress)]);
+    return (await Promise.race([ready, firstExit(processes)]))[0];
   } finally {
-    for (const { connection } of nodes) connection.close();
+    for (const { connection } of connected) connection.close();
   }
 }
 

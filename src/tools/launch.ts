@@ -84,7 +84,7 @@ export function startNode(dir: ClusterDirectory, member: Member, command: Server
   const home = dir.dirOf(member);
   const output = openSync(log, 'a');
   const logStart = statSync(log).size;
-  const child = spawn(command.program, [...command.args, 'redis.conf'], {
+  const child = spawn(command.program, [...command.args, 'redis.conf', ...(member.isSentinel ? ['--sentinel'] : [])], {
     cwd: home,
     env: { ...MALLOC_TUNING, ...process.env, [NODE_VARIABLE]: home },
     stdio: ['pipe', output, output],

@@ -23,7 +23,9 @@ export function replicaofFor(
 ): Setting[] {
   let primary: Member | undefined;
   if (dir.configOf(member) === null) {
-    primary = members.find((other) => valueIn(dir.configOf(other) ?? 'replicaof', 'replicaof') === null);
+    primary = members.find(
+      (other) => !other.isSentinel && valueIn(dir.configOf(other) ?? 'replicaof', 'replicaof') === null,
+    );
   } else {
     const before = previous?.members.find(({ port }) => valueIn(config, 'replicaof') === `${LOCALHOST} ${port}`);
     primary = members.find(({ name, port }) => name === before?.name && port !== before.port);

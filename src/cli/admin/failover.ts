@@ -2,6 +2,8 @@
 import { failOver, replicaToPromote } from '../../tools/admin/failover.js';
 import { findNode } from '../../tools/admin/operations.js';
 import { withSurvey } from '../../tools/admin/survey.js';
+import { PRIMARY_NAME, sentinelsOf } from '../../tools/sentinel/local.js';
+import { UserError } from '../../tools/user-error.js';
 import { nameOf } from '../cluster/cluster-table.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
 import { flagOption, type ParsedOptions, type Subcommand } from '../subcommand.js';
@@ -31,6 +33,11 @@ export const failoverCommand: Subcommand<typeof OPTIONS> = {
 
 async function runFailover(options: ParsedOptions<typeof OPTIONS>, terminal: Terminal, root: string): Promise<number> {
   const { target, reference } = await targetOfNode(options.args[0] ?? '', options, root);
+  const [sentinel] = 'dir' in target ? sentinelsOf(target.description) : [];
+  if (sentinel !== undefined)
+    throw new UserError(
+      `Sentinels manage these servers, and would undo the change. Run SENTINEL FAILOVER ${PRIMARY_NAME} on port ${sentinel.port}`,
+    );
   const mode = options.takeover ? 'takeover' : options.force ? 'force' : 'coordinated';
   await withSurvey(target, async (survey) => {
     const replica = replicaToPromote(survey, findNode(survey, reference));

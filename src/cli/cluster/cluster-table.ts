@@ -44,7 +44,8 @@ function addressOf({ host = LOCALHOST, member }: NodeRow): string {
   return formatAddress({ host, port: member.port });
 }
 
-function roleOf({ line }: NodeRow, all: readonly NodeRow[]): Cell {
+function roleOf({ line, member }: NodeRow, all: readonly NodeRow[]): Cell {
+  if (member.isSentinel) return 'sentinel';
   if (line === null) return { text: 'unreachable', style: 'red' };
   return line.role === 'primary' ? { text: 'primary', style: 'green' } : `replica of ${nameOf(line.primaryId, all)}`;
 }

@@ -4,7 +4,9 @@
  *    sextet cli -c -p 7000 --tls --cacert sextet-data/tls/ca.crt
  */
 import type { RunningCluster } from '../../tools/cluster.js';
+import { sentinelsOf } from '../../tools/sentinel/local.js';
 import { authorityIn } from '../../tools/tls/local.js';
+import { sentinelExamples } from '../sentinel/examples.js';
 import { shellQuote, displayPath } from './shell-command.js';
 
 /** A line of code and an optional comment that names the client library. */
@@ -19,6 +21,8 @@ export function connectionExamples(
   const port = description.members[0]?.port ?? 0;
   const hasPassword = login.password !== null;
   const caPath = login.tls === null ? null : displayPath(authorityIn(dir.path), cwd);
+  const sentinelPorts = sentinelsOf(description).map((member) => member.port);
+  if (sentinelPorts.length > 0) return sentinelExamples(sentinelPorts, hasPassword, caPath);
   const flags = [
     ...(description.standalone ? [] : ['-c']),
     `-p ${port}`,

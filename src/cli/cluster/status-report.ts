@@ -3,6 +3,7 @@ import type { Survey } from '../../tools/admin/survey.js';
 import { SLOT_COUNT } from '../../tools/plan.js';
 import { LOCALHOST } from '../../tools/ports.js';
 import { firstFew } from '../../tools/user-error.js';
+import { type SentinelRow, sentinelTable } from '../sentinel/status.js';
 import type { Terminal } from '../terminal.js';
 import { clusterTable, nameOf, type NodeRow } from './cluster-table.js';
 
@@ -15,6 +16,7 @@ export interface Status {
   /** A description of each problem. Empty if the cluster is healthy. */
   readonly problems: readonly string[];
   readonly nodes: readonly NodeRow[];
+  readonly sentinels?: readonly SentinelRow[];
 }
 
 export function statusOf(dir: string, { nodes, problems, slotsCovered, isStandalone }: Survey): Status {
@@ -22,7 +24,8 @@ export function statusOf(dir: string, { nodes, problems, slotsCovered, isStandal
   return { dir, state, isStandalone, slotsCovered, problems, nodes };
 }
 
-export function headlineOf({ dir, state, slotsCovered, isStandalone }: Status): string {
+export function headlineOf({ dir, state, slotsCovered, isStandalone, sentinels }: Status): string {
+  if (sentinels) return `${dir}: ${state}, monitored by sentinels`;
   return `${dir}: ${state}, ${isStandalone ? 'standalone' : `${slotsCovered} of ${SLOT_COUNT} slots are served`}`;
 }
 
@@ -35,22 +38,25 @@ export function statusText(status: Status, terminal: Terminal, upCommand: string
   const isHealthy = status.state === 'ok';
   const mark = terminal.paint(isHealthy ? 'green' : 'yellow', '●');
   const parts = [`\n  ${mark} ${headlineOf(status)}\n`, clusterTable(terminal, status.nodes)];
+  if (status.sentinels) parts.push(`\n${sentinelTable(terminal, status.sentinels)}`);
   if (!isHealthy) parts.push(`\n${firstFew(status.problems)}`);
-  if (upCommand !== null && status.nodes.some(({ line }) => line === null))
+  const hasStoppedSentinel = status.sentinels?.some(({ state }) => state === 'unreachable');
+  if (upCommand !== null && (hasStoppedSentinel || status.nodes.some(({ line }) => line === null)))
     parts.push(`\n  Run "${upCommand}" to restart the stopped nodes.`);
   return parts.join('\n');
 }
 
 export function statusJson(
-  { dir, state, isStandalone, slotsCovered, problems, nodes }: Status,
+  { dir, state, isStandalone, slotsCovered, problems, nodes, sentinels }: Status,
   isLocal: boolean,
 ): object {
   return {
     ...(isLocal ? { dir } : { address: dir }),
-    mode: isStandalone ? 'standalone' : 'cluster',
+    mode: sentinels ? 'sentinel' : isStandalone ? 'standalone' : 'cluster',
     state,
     slotsCovered,
     problems,
+    ...(sentinels && { sentinels }),
     nodes: nodes.map(({ member, host = LOCALHOST, pid, line, usage }) => ({
       name: member.name,
       host,

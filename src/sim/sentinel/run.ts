@@ -12,6 +12,7 @@ import { Deployment, PRIMARY_NAME } from './deployment.js';
 
 /** Long enough for TILT mode (30 s) and several failed elections to end. */
 const CONVERGENCE_MS = 240_000;
+export const DEFAULT_CHAOS_MS = 40_000;
 const WRITE_INTERVAL_MS = 5;
 
 export interface SentinelRunOptions {

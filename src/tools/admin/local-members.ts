@@ -8,6 +8,7 @@ import { discoverNodes } from '../running/discovery.js';
 import { acquireLock } from '../running/named-lock.js';
 import { PortClaims } from '../running/port-claims.js';
 import { claimOrDelegate, restartDetachedNodes } from '../running/restart.js';
+import { serversOf } from '../sentinel/local.js';
 import { UserError } from '../user-error.js';
 import type { LocalTarget } from './survey.js';
 
@@ -107,6 +108,6 @@ function withMembers(description: ClusterDescription, members: readonly Member[]
   return {
     ...description,
     members,
-    replicas: description.standalone ? others : Math.min(description.replicas, others),
+    replicas: description.standalone ? serversOf({ members }).length - 1 : Math.min(description.replicas, others),
   };
 }

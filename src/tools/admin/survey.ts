@@ -11,6 +11,7 @@ import { formatAddress, resolveLoopback } from '../doctor/server-report.js';
 import { fieldOf, verdictOf } from '../manager.js';
 import { LOCALHOST } from '../ports.js';
 import { discoverNodes } from '../running/discovery.js';
+import { serversOf } from '../sentinel/local.js';
 import { type NodeLine, parseView } from '../topology.js';
 import { UserError } from '../user-error.js';
 import { within } from '../wait.js';
@@ -92,7 +93,7 @@ export async function withSurvey<T>(target: Target, work: (survey: Survey) => Pr
 }
 
 async function contactMembers({ dir, description }: LocalTarget): Promise<Contact[]> {
-  const found = await discoverNodes(dir, description);
+  const found = await discoverNodes(dir, { ...description, members: serversOf(description) });
   return Promise.all(
     found.map(async ({ member, pid, connection }) => {
       const info =

@@ -48,10 +48,10 @@ const RULES: readonly Rule[] = [
   clocks, versions, directives, failoverQuorum, primaryWithoutSlots, noPersistence,
 ];
 
-/** Applies all rules and returns the findings, with problems (rank `wrong`) before hints. */
-export function diagnose(servers: readonly ServerReport[]): Finding[] {
+/** Applies all rules and returns their findings and `others`, with problems (rank `wrong`) before hints. */
+export function diagnose(servers: readonly ServerReport[], others: readonly Finding[] = []): Finding[] {
   const report = buildReport(servers);
-  const findings = mergeIdentical(RULES.flatMap((rule) => rule(report)));
+  const findings = mergeIdentical([...others, ...RULES.flatMap((rule) => rule(report))]);
   return [...findings.filter(({ rank }) => rank === 'wrong'), ...findings.filter(({ rank }) => rank === 'hint')];
 }
 

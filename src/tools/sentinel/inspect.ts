@@ -1,0 +1,104 @@
+/** Reads the state of running sentinels, sextet's or Redis', for `status` and `doctor`. */
+import { type Reply, ReplyError } from '../../resp/reply-reader.js';
+import { type ClientAddress, Connection } from '../connection.js';
+import { describeAccess } from '../doctor/access.js';
+import { type Endpoint, REPLY_TIMEOUT_MS } from '../doctor/connect.js';
+import { count, type Fields, field, fieldsOf, formatAddress, resolveLoopback } from '../doctor/server-report.js';
+import { within } from '../wait.js';
+import { connect } from '../watch/node-poller.js';
+
+/** What one sentinel reports about one primary. */
+export interface PrimaryView {
+  readonly primary: Fields;
+  readonly replicas: readonly Fields[];
+  readonly sentinels: readonly Fields[];
+}
+
+export interface SentinelReport {
+  readonly address: ClientAddress;
+  /** Why the sentinel could not be queried, or null. */
+  readonly failure: string | null;
+  readonly info: Fields;
+  readonly views: readonly PrimaryView[];
+}
+
+export function isSentinel(info: Fields): boolean {
+  return field(info, 'redis_mode') === 'sentinel' || field(info, 'server_mode') === 'sentinel';
+}
+
+export function hasFlag(instance: Fields, flag: string): boolean {
+  return field(instance, 'flags').split(',').includes(flag);
+}
+
+/** Returns the address under which a sentinel lists an instance. */
+export function listedAddressOf(instance: Fields): ClientAddress {
+  return { host: field(instance, 'ip'), port: count(instance, 'port') };
+}
+
+/** Returns the address at which this machine reaches an instance that a sentinel lists. */
+export function reachableAddressOf(instance: Fields, { address }: SentinelReport): ClientAddress {
+  return resolveLoopback(listedAddressOf(instance), address);
+}
+
+/** Queries the given sentinels, and the other sentinels that they know and do not flag as down. */
+export async function inspectSentinels(from: readonly Endpoint[]): Promise<SentinelReport[]> {
+  const reports: SentinelReport[] = [];
+  const tried = new Set<string>();
+  const isNew = ({ address }: Endpoint): boolean => tried.size < tried.add(formatAddress(address)).size;
+  for (let next = from.filter(isNew); next.length > 0; ) {
+    const visited = await Promise.all(next.map(async (endpoint) => ({ ...endpoint, report: await inspect(endpoint) })));
+    next = [];
+    for (const { key, report } of visited) {
+      const runId = field(report.info, 'run_id');
+      if (runId !== '' && reports.some(({ info }) => field(info, 'run_id') === runId)) continue; // another address
+      reports.push(report);
+      const peers = report.views.flatMap(({ sentinels }) => sentinels).filter((peer) => !hasFlag(peer, 's_down'));
+      next.push(...peers.map((peer) => ({ address: reachableAddressOf(peer, report), key })).filter(isNew));
+    }
+  }
+  return reports;
+}
+
+async function inspect(endpoint: Endpoint): Promise<SentinelReport> {
+  const { address } = endpoint;
+  const failed = (failure: string): SentinelReport => ({ address, failure, info: new Map(), views: [] });
+  const connection = await within(
+    2 * REPLY_TIMEOUT_MS,
+    connect(endpoint).catch(() => null),
+  );
+  if (connection === null) return failed('is not responding');
+  if (!(connection instanceof Connection)) return failed(describeAccess(connection)[0]);
+  try {
+    const info = fieldsOf(String(await ask(connection, 'INFO')));
+    if (!isSentinel(info)) return failed('is not a sentinel');
+    return { address, failure: null, info, views: await readViews(connection) };
+  } catch (error) {
+    return failed(`cannot be queried: ${error instanceof Error ? error.message : error}`);
+  } finally {
+    connection.close();
+  }
+}
+
+export async function readViews(connection: Connection): Promise<PrimaryView[]> {
+  const list = async (...args: (string | Buffer)[]): Promise<Reply[]> => {
+    const reply = await ask(connection, 'SENTINEL', ...args);
+    return Array.isArray(reply) ? reply : [];
+  };
+  const views = (await list('MASTERS')).map(async (entry): Promise<PrimaryView> => {
+    const name = (entry as Buffer[])[1] ?? ''; // the bytes, because a name need not be UTF-8
+    const [replicas, sentinels] = await Promise.all([list('REPLICAS', name), list('SENTINELS', name)]);
+    return { primary: toFields(entry), replicas: replicas.map(toFields), sentinels: sentinels.map(toFields) };
+  });
+  return Promise.all(views);
+}
+
+async function ask(connection: Connection, ...args: (string | Buffer)[]): Promise<Reply> {
+  const reply = await within(REPLY_TIMEOUT_MS, connection.ask(...args));
+  if (reply === null || reply instanceof ReplyError) throw new Error(reply?.text ?? 'no reply');
+  return reply;
+}
+
+function toFields(reply: Reply): Fields {
+  const texts = Array.isArray(reply) ? reply.map(String) : [];
+  return new Map(texts.flatMap((name, i) => (i % 2 === 0 ? [[name, texts[i + 1] ?? ''] as const] : [])));
+}

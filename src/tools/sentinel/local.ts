@@ -1,0 +1,109 @@
+/** The sentinels of `sextet up --sentinel`: their ports, their configuration files and their readiness. */
+import { randomBytes } from 'node:crypto';
+import { GENERATED_HEADER } from '../../server/start/home.js';
+import type { ClusterDescription, Member } from '../cluster-directory.js';
+import type { Connection } from '../connection.js';
+import type { Progress } from '../manager.js';
+import { choosePorts, LOCALHOST, type TakePorts } from '../ports.js';
+import { inQuotes, passwordIn, type Setting, withSettings } from '../redis-conf.js';
+import { UserError } from '../user-error.js';
+import { until } from '../wait.js';
+import { hasFlag, readViews } from './inspect.js';
+
+export const PRIMARY_NAME = 'mymaster';
+export const DEFAULT_REPLICAS = 2;
+const SENTINEL_COUNT = 3;
+const DEFAULT_SENTINEL_PORT = 26_379;
+const POLLING = { everyMs: 15, atMostMs: 60_000 };
+
+/** The directives given to `sextet up` that also apply to sentinels. */
+const SHARED = /^(requirepass|user|bind|protected-mode|loglevel|log-format|tls-.*)$/;
+
+export function sentinelsOf({ members }: Pick<ClusterDescription, 'members'>): Member[] {
+  return members.filter(({ isSentinel }) => isSentinel);
+}
+
+export function serversOf({ members }: Pick<ClusterDescription, 'members'>): Member[] {
+  return members.filter(({ isSentinel }) => !isSentinel);
+}
+
+/** Adds the sentinels to the servers. They follow the last server's port if the user has chosen the ports. */
+export async function withSentinels(
+  servers: ClusterDescription,
+  before: readonly Member[],
+  hasChosenPort: boolean,
+  take: TakePorts,
+): Promise<ClusterDescription> {
+  const afterServers = Math.max(...servers.members.map(({ port }) => port)) + 1;
+  const from = hasChosenPort ? afterServers : (before[0]?.port ?? DEFAULT_SENTINEL_PORT);
+  const { ports } = await choosePorts(from, SENTINEL_COUNT, take, false);
+  const newId = (): string => randomBytes(20).toString('hex');
+  const sentinels = ports.map((port, i) => ({
+    name: `sentinel-${i + 1}`,
+    isSentinel: true,
+    id: newId(),
+    ...before[i],
+    port,
+  }));
+  return { ...servers, members: [...servers.members, ...sentinels] };
+}
+
+/** Returns a sentinel's file with the current ports and password, and the settings that apply to a sentinel. */
+export function sentinelConfig(
+  member: Member,
+  existing: string | null,
+  previous: ClusterDescription | null,
+  description: ClusterDescription,
+  given: readonly Setting[],
+): { config: string; settings: Setting[] } {
+  const settings = given.filter(([name]) => SHARED.test(name));
+  const config = existing === null ? newConfig(member, description) : withNewPorts(existing, previous, description);
+  const hasNewPassword = settings.some(([name]) => name === 'requirepass' || name === 'user');
+  if (!hasNewPassword) return { config, settings };
+  const password = passwordIn(withSettings(config, settings));
+  const lines = config.split('\n').filter((line) => !line.startsWith(`sentinel auth-pass ${PRIMARY_NAME} `));
+  return { config: `${lines.join('\n')}sentinel auth-pass ${PRIMARY_NAME} ${inQuotes(password)}\n`, settings };
+}
+
+/** The file lists all instances, because discovering them would delay the start by up to ten seconds. */
+function newConfig(member: Member, description: ClusterDescription): string {
+  const [primary, ...replicas] = serversOf(description);
+  const peers = sentinelsOf(description).filter(({ name }) => name !== member.name);
+  const lines = [
+    `myid ${member.id}`,
+    `monitor ${PRIMARY_NAME} ${LOCALHOST} ${primary?.port} 2`,
+    `down-after-milliseconds ${PRIMARY_NAME} 5000`, // as in the Redis tutorial
+    `failover-timeout ${PRIMARY_NAME} 60000`,
+    ...replicas.map(({ port }) => `known-replica ${PRIMARY_NAME} ${LOCALHOST} ${port}`),
+    ...peers.map(({ port, id }) => `known-sentinel ${PRIMARY_NAME} ${LOCALHOST} ${port} ${id}`),
+  ];
+  return `${GENERATED_HEADER}\nport ${member.port}\nbind 127.0.0.1 -::1\n${lines.map((line) => `sentinel ${line}\n`).join('')}`;
+}
+
+function withNewPorts(config: string, previous: ClusterDescription | null, { members }: ClusterDescription): string {
+  const address = /^(sentinel (?:monitor|known-\w+) \S+ 127\.0\.0\.1 )(\d+)/gm;
+  return config.replace(address, (_, head: string, port: string) => {
+    const name = previous?.members.find((member) => member.port === Number(port))?.name;
+    return `${head}${members.find((member) => member.name === name)?.port ?? port}`;
+  });
+}
+
+/** Waits until each sentinel has read the INFO of every instance and is connected to the other sentinels. */
+export async function whenMonitoring(
+  sentinels: readonly { readonly name: string; readonly connection: Connection }[],
+  { members }: ClusterDescription,
+  progress: Progress,
+): Promise<void> {
+  for (const { name, connection } of sentinels) {
+    const isReady = async (): Promise<true | null> => {
+      const views = await readViews(connection);
+      const instances = views.flatMap(({ primary, replicas, sentinels }) => [primary, ...replicas, ...sentinels]);
+      const own = instances.filter((each) => members.some(({ port }) => String(port) === each.get('port')));
+      if (own.every((each) => each.get('runid') !== '' && !hasFlag(each, 'disconnected'))) return true;
+      progress.step('waiting for the sentinels to connect');
+      return null;
+    };
+    if (!(await until(isReady, POLLING)))
+      throw new UserError(`${name} cannot connect to all nodes. See its node.log for the reason`);
+  }
+}
