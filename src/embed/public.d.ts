@@ -21,6 +21,17 @@ export function startServer(options?: ServerOptions): Promise<Server>;
  */
 export function startCluster(options?: ClusterOptions): Promise<Cluster>;
 
+/**
+ * Starts a primary, its replicas and [sentinels](SENTINEL.md) on 127.0.0.1, in the current process. Resolves once they
+ * have settled and hold `options.data`.
+ *
+ * @example
+ * const deployment = await startSentinel();
+ * const client = new Redis({ name: deployment.name, sentinels: deployment.addresses });
+ * await client.set('greeting', 'hello');
+ */
+export function startSentinel(options?: SentinelOptions): Promise<SentinelDeployment>;
+
 /** The options that servers and clusters have in common. In a cluster, they apply to every node. */
 export interface CommonOptions {
   /**
@@ -426,6 +437,116 @@ export interface ClusterNode extends Server {
   /** The cluster state as this node sees it. */
   readonly state: NodeState;
 }
+
+/**
+ * The options of `startSentinel`. `config`, `data` and `rdb` apply to the servers. `clock`, `password` and `tls` apply
+ * to the sentinels too.
+ */
+export interface SentinelOptions extends Omit<CommonOptions, 'isolation' | 'control'> {
+  /**
+   * The name under which the sentinels monitor the primary.
+   *
+   * @default 'mymaster'
+   */
+  readonly name?: string;
+  /**
+   * The number of replicas.
+   *
+   * @default 2
+   */
+  readonly replicas?: number;
+  /**
+   * The number of sentinels.
+   *
+   * @default 3
+   */
+  readonly sentinels?: number;
+  /** The number of sentinels that must see the primary down. The default is a majority. */
+  readonly quorum?: number;
+  /**
+   * The value of `down-after-milliseconds`, at least 1000. Set other options with SENTINEL SET.
+   *
+   * @default 5000
+   */
+  readonly downAfterMs?: number;
+  /** Runs once after start-up and `data`, to set up anything else. */
+  readonly seed?: (deployment: SentinelDeployment) => unknown;
+}
+
+/** A primary with its replicas and sentinels. They share one virtual clock. */
+export interface SentinelDeployment {
+  /** The name of the primary, which clients pass to the sentinels. */
+  readonly name: string;
+  /** The addresses of the sentinels: `sentinels` in ioredis, and `sentinelRootNodes` in node-redis. */
+  readonly addresses: { host: string; port: number }[];
+  /** The `password` option. */
+  readonly password: string | undefined;
+  /** With the `tls` option, the options of `tls.connect()` that make a client trust the servers and sentinels. */
+  readonly tls: { ca: string } | undefined;
+  /** All servers, starting with the initial primary. A restarted server keeps the role that it last had. */
+  readonly servers: readonly Server[];
+  /** All sentinels. */
+  readonly sentinels: readonly SentinelProcess[];
+  /** The server that the newest configuration of any running sentinel names. */
+  readonly primary: Server;
+  /** The other running servers. */
+  readonly replicas: readonly Server[];
+  /** Writes keys to the primary like `Server.fill()`, and waits for the replicas. */
+  fill(data: Data): Promise<void>;
+  /** Advances the virtual clock. Keys expire, timeouts fire and elections run. */
+  advance(ms: number): Promise<void>;
+  /**
+   * Advances the clock until the running sentinels name one working primary, and the other running servers replicate
+   * from it. After two minutes plus `downAfterMs` on that clock, rejects with each sentinel's SENTINEL EXPLAIN.
+   *
+   * @example
+   * const deployment = await startSentinel();
+   * const { primary } = deployment;
+   * primary.kill();
+   * await deployment.settle();
+   * assert.notEqual(deployment.primary, primary);
+   */
+  settle(): Promise<void>;
+  /** Advances the clock until a condition holds. The default timeout is that of `settle()`. */
+  waitFor(condition: () => boolean | Promise<boolean>, options?: { readonly withinMs?: number }): Promise<void>;
+  /** Runs SENTINEL FAILOVER, which loses no acknowledged write, and waits for the deployment to settle. */
+  failover(): Promise<void>;
+  /** Partitions the network between servers and sentinels, like `Cluster.partition()`. */
+  partition(...groups: readonly (readonly SentinelMember[])[]): void;
+  /** Closes the connections that `from` opened to `to`, and blocks new ones. */
+  cut(from: SentinelMember, to: SentinelMember): void;
+  /** Removes all partitions and cuts. */
+  heal(): void;
+  /** Stops all servers and sentinels. */
+  close(): Promise<void>;
+  /** Calls `close()` at the end of an `await using` scope. */
+  [Symbol.asyncDispose](): Promise<void>;
+}
+
+/** One sentinel of a deployment. */
+export interface SentinelProcess {
+  /** Always `127.0.0.1`. */
+  readonly host: string;
+  /** The TCP port. It stays the same across restarts. */
+  readonly port: number;
+  /** `false` after `kill()` or SHUTDOWN. */
+  readonly isRunning: boolean;
+  /** The lines of the sentinel's log, which include its events. */
+  readonly log: readonly string[];
+  /** Executes a command like `Server.command()`. */
+  command(...args: readonly Argument[]): Promise<Reply>;
+  /** Freezes the sentinel, like SIGSTOP. After a pause of more than two seconds it enters TILT mode. */
+  pause(): void;
+  /** Resumes a paused sentinel. */
+  resume(): void;
+  /** Simulates a crash. */
+  kill(): void;
+  /** Starts the sentinel again from its configuration file. */
+  restart(): Promise<void>;
+}
+
+/** A server or a sentinel of a deployment. */
+export type SentinelMember = Server | SentinelProcess;
 
 /** The options of `Cluster.addNode()`. */
 export interface AddNodeOptions {

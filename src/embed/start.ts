@@ -1,5 +1,5 @@
 /**
- * The entry point of dist/server.cjs: `startServer` and `startCluster` for in-process nodes, as declared in
+ * The entry point of dist/server.cjs: the `start…` functions for in-process nodes, as declared in
  * public.d.ts. The same bundle also exports `main`, the `sextet-server` program.
  */
 import { RealHost } from '../server/real-host.js';
@@ -10,6 +10,8 @@ import { EmbeddedServer } from './in-process/server.js';
 import { VirtualClock } from './in-process/virtual-clock.js';
 import { checkClusterOptions, checkServerOptions } from './options.js';
 import type * as api from './public.js';
+import { EmbeddedDeployment } from './sentinel/deployment.js';
+import { checkSentinelOptions } from './sentinel/options.js';
 import { startWithData } from './start-with-data.js';
 
 export { main } from '../server/main.js';
@@ -41,6 +43,12 @@ export const startCluster: typeof api.startCluster = (options = {}) =>
 export function startInMemory(kind: 'server' | 'cluster', now: () => number): InMemoryTarget {
   return new InMemoryTarget(sharedRealHost(), kind, now);
 }
+
+export const startSentinel: typeof api.startSentinel = (options = {}) =>
+  withCallerStack(() => {
+    checkSentinelOptions(options);
+    return startWithData(new EmbeddedDeployment(sharedRealHost(), options), options);
+  });
 
 let realHost: RealHost | null = null;
 

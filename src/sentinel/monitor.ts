@@ -9,7 +9,7 @@ import type { State } from './state.js';
 
 /** No periodic command is added to a connection with this many unanswered ones. */
 const MAX_PENDING = 100;
-/** The INFO period for replicas while their primary or their link to it is down. */
+/** The INFO period for replicas while their primary is down, or while they have no link to a primary. */
 const FAILURE_INFO_MS = 1000;
 /** The INFO period for a replica whose change of role a failover is waiting for. */
 const WAITING_INFO_MS = 50;
@@ -117,8 +117,7 @@ function infoPeriodOf({ periods }: State, server: Server): number {
   const isBeingPromoted = failover?.promoted === server && failover.state === 'wait_promotion';
   if (isBeingPromoted || server.reconfiguration === 'sent' || server.reconfiguration === 'inprog')
     return WAITING_INFO_MS;
-  const isLinkDown = server.info?.role === 'slave' && !server.info.isLinkUp;
-  const isUrgent = downAt !== null || failover !== null || isLinkDown;
+  const isUrgent = downAt !== null || failover !== null || server.info?.isLinkUp === false;
   return isUrgent ? Math.min(FAILURE_INFO_MS, periods['info-period']) : periods['info-period'];
 }
 

@@ -302,10 +302,11 @@ async function connectAndForm(
   );
   try {
     const shape = { nodes: description.members.length, replicas: description.replicas };
-    const forming = description.standalone ? whenReplicating(nodes, progress) : formCluster(nodes, shape, progress);
     const sentinels = connected.filter(({ isSentinel }) => isSentinel);
-    const ready = Promise.all([forming, whenMonitoring(sentinels, description, progress)]);
-    return (await Promise.race([ready, firstExit(processes)]))[0];
+    const forming = description.standalone
+      ? whenMonitoring(sentinels, description, progress).then(() => whenReplicating(nodes, progress))
+      : formCluster(nodes, shape, progress);
+    return await Promise.race([forming, firstExit(processes)]);
   } finally {
     for (const { connection } of connected) connection.close();
   }

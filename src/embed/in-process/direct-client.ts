@@ -4,15 +4,16 @@
  */
 import Denque from 'denque';
 import { User } from '../../acl/user.js';
-import type { Client } from '../../node/client.js';
-import type { Connection } from '../../node/connections/base-client.js';
-import type { Node } from '../../node/node.js';
+import type { BaseClient, Connection } from '../../node/connections/base-client.js';
+import type { RespServer } from '../../node/connections/resp-server.js';
 import { encodeRequest, type Reply as RawReply, ReplyError, ReplyReader } from '../../resp/reply-reader.js';
 import { SextetError } from '../error.js';
 import { decodeReply } from '../decode-reply.js';
 import type { Reply } from '../public.js';
 import { type CommandArgs, wireArguments } from '../connection.js';
-import type { DisturbedNode } from './disturbed-node.js';
+
+/** A node or a sentinel. Only a node has faults that an admin must bypass. */
+type AnyServer = RespServer<BaseClient, unknown> & { acceptUndisturbed?(link: Connection): BaseClient | null };
 
 interface PendingRequest {
   resolve(reply: RawReply): void;
@@ -30,7 +31,7 @@ export class DirectClient implements Connection {
   readonly unsentBytes = 0;
   /** Receives messages that are not replies to a command, such as MONITOR output. */
   onMessage: (message: Reply) => void = () => {};
-  private readonly client: Client | null;
+  private readonly client: BaseClient | null;
   /**
    * The error message for commands sent after the connection has closed. If the server rejected the connection, this is
    * the server's error reply.
@@ -49,12 +50,12 @@ export class DirectClient implements Connection {
    * then run any command.
    */
   constructor(
-    private readonly node: DisturbedNode,
+    private readonly node: AnyServer,
     private readonly whenActive: (run: () => void) => void,
     { isAdmin = false } = {},
   ) {
     this.local = `127.0.0.1:${node.config.port || node.config.tlsPort}`;
-    this.client = isAdmin ? node.acceptUndisturbed(this) : node.accept(this);
+    this.client = isAdmin && node.acceptUndisturbed ? node.acceptUndisturbed(this) : node.accept(this);
     const { users, aclContext } = node.access;
     const mayRunAll = isAdmin || !users.default.enabled;
     this.client?.setUser(mayRunAll ? User.unrestricted('default', aclContext) : users.default, true);
@@ -128,7 +129,7 @@ export class DirectClient implements Connection {
 }
 
 /** Passes bytes to a node as if they had arrived on the client's socket. */
-export function feed(node: Node, client: Client, bytes: Buffer): void {
+export function feed(node: AnyServer, client: BaseClient, bytes: Buffer): void {
   const { readBuffer } = node.requestHandler;
   for (let at = 0; at < bytes.length && !client.gone; at += readBuffer.length)
     node.received(client, bytes.copy(readBuffer, 0, at));

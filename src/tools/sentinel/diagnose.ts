@@ -2,7 +2,14 @@
 import { type Finding, hint, wrong } from '../doctor/finding.js';
 import { count, type Fields, field, formatAddress } from '../doctor/server-report.js';
 import { counted } from '../user-error.js';
-import { hasFlag, listedAddressOf, type PrimaryView, reachableAddressOf, type SentinelReport } from './inspect.js';
+import {
+  hasFlag,
+  isStrayPrimary,
+  listedAddressOf,
+  type PrimaryView,
+  reachableAddressOf,
+  type SentinelReport,
+} from './inspect.js';
 
 type Problem = Omit<Finding, 'at'>;
 
@@ -45,6 +52,13 @@ function health(view: PrimaryView): Problem[] {
       wrong(
         `${isDown(primary) ? 'sees' : 'has no connection to'} the primary of ${name} at ${shown(primary)}${isDown(primary) ? ' down' : ''}`,
         `check that it runs and that auth-pass matches its password; ${explain}`,
+      ),
+    );
+  for (const replica of replicas.filter((each) => isStrayPrimary(each) && !isDown(each)))
+    problems.push(
+      wrong(
+        `lists ${shown(replica)} as a replica of ${name}, but it acts as a second primary`,
+        "wait 20 seconds; if it stays a primary, check that the sentinel's user may run SLAVEOF on it",
       ),
     );
   const isEligible = (replica: Fields): boolean =>

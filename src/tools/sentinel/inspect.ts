@@ -30,6 +30,12 @@ export function hasFlag(instance: Fields, flag: string): boolean {
   return field(instance, 'flags').split(',').includes(flag);
 }
 
+/** Returns true for a server that should be a replica but acts as a primary, such as one that has just returned. */
+export function isStrayPrimary(instance: Fields): boolean {
+  const isPromoted = hasFlag(instance, 'promoted');
+  return hasFlag(instance, 'slave') && !isPromoted && field(instance, 'role-reported') === 'master';
+}
+
 /** Returns the address under which a sentinel lists an instance. */
 export function listedAddressOf(instance: Fields): ClientAddress {
   return { host: field(instance, 'ip'), port: count(instance, 'port') };

@@ -8,7 +8,7 @@ import { choosePorts, LOCALHOST, type TakePorts } from '../ports.js';
 import { inQuotes, passwordIn, type Setting, withSettings } from '../redis-conf.js';
 import { UserError } from '../user-error.js';
 import { until } from '../wait.js';
-import { hasFlag, readViews } from './inspect.js';
+import { hasFlag, isStrayPrimary, readViews } from './inspect.js';
 
 export const PRIMARY_NAME = 'mymaster';
 export const DEFAULT_REPLICAS = 2;
@@ -88,7 +88,7 @@ function withNewPorts(config: string, previous: ClusterDescription | null, { mem
   });
 }
 
-/** Waits until each sentinel has read the INFO of every instance and is connected to the other sentinels. */
+/** Waits until each sentinel is connected to every instance, and a former primary has become a replica. */
 export async function whenMonitoring(
   sentinels: readonly { readonly name: string; readonly connection: Connection }[],
   { members }: ClusterDescription,
@@ -99,7 +99,8 @@ export async function whenMonitoring(
       const views = await readViews(connection);
       const instances = views.flatMap(({ primary, replicas, sentinels }) => [primary, ...replicas, ...sentinels]);
       const own = instances.filter((each) => members.some(({ port }) => String(port) === each.get('port')));
-      if (own.every((each) => each.get('runid') !== '' && !hasFlag(each, 'disconnected'))) return true;
+      if (own.every((each) => each.get('runid') !== '' && !hasFlag(each, 'disconnected') && !isStrayPrimary(each)))
+        return true;
       progress.step('waiting for the sentinels to connect');
       return null;
     };

@@ -1,0 +1,278 @@
+/** A primary, its replicas and their sentinels inside the test process, on one virtual clock. */
+import { randomBytes } from 'node:crypto';
+import { currentAddress, isConnected, type Primary } from '../../sentinel/model.js';
+import { explain } from '../../sentinel/operator/explain.js';
+import type { RealHost } from '../../server/real-host.js';
+import { within } from '../../tools/wait.js';
+import { apiCall } from '../calls.js';
+import { acquireCertificates, type Certificates } from '../certificates.js';
+import { SextetError } from '../error.js';
+import type { NodeContext } from '../in-process/host.js';
+import { EmbeddedServer } from '../in-process/server.js';
+import { VirtualClock } from '../in-process/virtual-clock.js';
+import { commonOptionsOf, listenerLines, WAIT_RULES } from '../options.js';
+import { freePorts, HOST } from '../ports.js';
+import type * as api from '../public.js';
+import { isPortInUse } from '../server.js';
+import { checkArgument, checkOptions, DURATION, FUNCTION, rule } from '../validate.js';
+import { DEFAULTS, sentinelLines } from './options.js';
+import { EmbeddedSentinel } from './process.js';
+
+/** The largest step of the clock. It equals a sentinel's longest tick, so no reply seems late. */
+const STEP_MS = 100;
+/** Long enough for TILT mode and one failed attempt to pass. `downAfterMs` is added to it. */
+const SETTLE_TIMEOUT_MS = 120_000;
+const MAX_ATTEMPTS = 3;
+/** How long to wait, in real time, for replicas that may be unreachable. */
+const REPLICA_TIMEOUT_MS = 1000;
+const GROUP = rule('an array of servers and sentinels', Array.isArray);
+
+type Member = MonitoredServer | EmbeddedSentinel;
+
+class MonitoredServer extends EmbeddedServer {
+  /** The role until a sentinel has changed it. */
+  initialPrimaryPort: number | null = null;
+
+  /** Keeps the role that CONFIG REWRITE has saved, as a real server does when it restarts. */
+  protected override get extraConfig(): readonly string[] {
+    const saved = this.files.read('/redis.conf');
+    const initial = this.initialPrimaryPort === null ? '' : `replicaof ${HOST} ${this.initialPrimaryPort}`;
+    const role = /^replicaof .*/m.exec(saved === null ? initial : Buffer.from(saved).toString()) ?? [];
+    return ['repl-diskless-sync-delay 0', ...role];
+  }
+
+  get isPrimary(): boolean {
+    return this.isActive && this.instance?.node.isReplica === false;
+  }
+
+  get isLinked(): boolean {
+    return this.instance?.node.replication.isConnected === true;
+  }
+
+  get primaryPort(): number | undefined {
+    return this.instance?.node.config.replicaof?.port;
+  }
+}
+
+export class EmbeddedDeployment implements api.SentinelDeployment {
+  readonly name: string;
+  readonly servers: MonitoredServer[] = [];
+  readonly sentinels: EmbeddedSentinel[] = [];
+  private readonly clock: VirtualClock;
+  private readonly timeoutMs: number;
+  private certificates: Certificates | null = null;
+  /** The partition of each port. A port that is not listed is in partition 0. */
+  private readonly groups = new Map<number, number>();
+  private readonly cuts = new Set<string>();
+
+  constructor(
+    private readonly realHost: RealHost,
+    private readonly options: api.SentinelOptions,
+  ) {
+    this.name = options.name ?? DEFAULTS.name;
+    this.clock = new VirtualClock(STEP_MS, options.clock);
+    this.timeoutMs = SETTLE_TIMEOUT_MS + (options.downAfterMs ?? DEFAULTS.downAfterMs);
+  }
+
+  /** Retries with other ports if another process takes one of them first. */
+  async start(): Promise<void> {
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return await this.startOnFreePorts();
+      } catch (error) {
+        if (attempt === MAX_ATTEMPTS || !isPortInUse(error)) throw error;
+        await this.close();
+        this.servers.length = this.sentinels.length = 0;
+      }
+    }
+  }
+
+  private async startOnFreePorts(): Promise<void> {
+    const { options, realHost } = this;
+    const { replicas = DEFAULTS.replicas, sentinels = DEFAULTS.sentinels } = options;
+    const ports = await freePorts(1 + replicas + sentinels, () => realHost.random());
+    const layout = {
+      servers: ports.splice(0, 1 + replicas),
+      sentinels: ports.map((port) => ({ port, id: randomBytes(20).toString('hex') })),
+    };
+    for (const port of layout.servers) {
+      const server = new MonitoredServer(this.contextOf(port), { ...commonOptionsOf(options), port });
+      server.initialPrimaryPort = this.servers[0]?.port ?? null;
+      this.servers.push(server);
+      await server.start();
+    }
+    this.certificates = options.tls ? acquireCertificates(options.tls) : null;
+    for (const { port, id } of layout.sentinels) {
+      const lines = [...listenerLines(port, this.certificates?.files ?? null), ...sentinelLines(options, layout, id)];
+      this.sentinels.push(new EmbeddedSentinel(this.contextOf(port), port, lines));
+    }
+    for (const sentinel of this.sentinels) await sentinel.start();
+    await this.settle();
+    this.clock.advancedMs = 0;
+  }
+
+  private contextOf(from: number): NodeContext {
+    return { realHost: this.realHost, clock: this.clock, reaches: (to) => this.reaches(from, to) };
+  }
+
+  async close(): Promise<void> {
+    for (const sentinel of this.sentinels) sentinel.kill();
+    await Promise.all(this.servers.map((server) => server.close()));
+    this.certificates?.release();
+    this.certificates = null;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  // ── members ───────────────────────────────────────────────────────────────
+
+  get addresses(): { host: string; port: number }[] {
+    return this.sentinels.map(({ host, port }) => ({ host, port }));
+  }
+
+  get password(): string | undefined {
+    return this.options.password;
+  }
+
+  get tls(): { ca: string } | undefined {
+    return this.servers[0]?.tls;
+  }
+
+  /** What the sentinels that are neither stopped nor paused know about the primary. */
+  private get views(): Primary[] {
+    return this.sentinels.flatMap(({ state }) => state?.primaries.get(this.name) ?? []);
+  }
+
+  get primary(): MonitoredServer {
+    const [newest] = this.views.sort((a, b) => Number(b.configEpoch - a.configEpoch));
+    const primary = newest && this.servers.find(({ port }) => port === currentAddress(newest).port);
+    if (primary === undefined)
+      throw new SextetError('NOT_RUNNING', `No running sentinel knows the primary ${this.name}`);
+    return primary;
+  }
+
+  get replicas(): MonitoredServer[] {
+    const { primary } = this;
+    return this.servers.filter((server) => server !== primary && server.isRunning);
+  }
+
+  fill(data: api.Data): Promise<void> {
+    return apiCall(async () => {
+      const { primary } = this;
+      await primary.fill(data);
+      const count = this.replicas.filter((replica) => replica.isActive && replica.isLinked).length;
+      // WAIT covers the writes up to the connection's previous command. Its own timeout would be on the virtual clock.
+      await primary.withAdminConnection(async (runner) => {
+        for (const args of [['PING'], ['WAIT', count, 0]]) await within(REPLICA_TIMEOUT_MS, runner.execute(args));
+      });
+    });
+  }
+
+  // ── time ──────────────────────────────────────────────────────────────────
+
+  advance(ms: number): Promise<void> {
+    return apiCall(() => {
+      checkArgument('The argument of advance()', ms, DURATION);
+      return this.clock.advance(ms);
+    });
+  }
+
+  settle(): Promise<void> {
+    return apiCall(async () => {
+      if (await this.pollUntil(() => this.obstacle === null, this.timeoutMs)) return;
+      throw this.timeoutError(`The sentinels did not settle in time: ${this.obstacle}`);
+    });
+  }
+
+  waitFor(condition: () => boolean | Promise<boolean>, options: { readonly withinMs?: number } = {}): Promise<void> {
+    return apiCall(async () => {
+      checkArgument('The condition of waitFor()', condition, FUNCTION);
+      checkOptions('waitFor', options, WAIT_RULES);
+      const { withinMs = this.timeoutMs } = options;
+      if (await this.pollUntil(condition, withinMs)) return;
+      throw this.timeoutError(`Timed out after ${withinMs} ms waiting for ${condition}`);
+    });
+  }
+
+  private async pollUntil(condition: () => boolean | Promise<boolean>, withinMs: number): Promise<boolean> {
+    const end = this.clock.monotonicMs() + withinMs;
+    for (let stepMs = 0; this.clock.monotonicMs() <= end; stepMs = STEP_MS) {
+      await this.clock.advance(stepMs, 1);
+      if (await condition()) return true;
+    }
+    return false;
+  }
+
+  /** Why the deployment has not settled, or null. */
+  private get obstacle(): string | null {
+    const { views } = this;
+    if (views.length === 0) return 'no sentinel is running';
+    const { primary } = this;
+    if (!primary.isPrimary) return `${primary.address} is named as the primary, but is down or a replica`;
+    if (this.sentinels.some(({ state }) => state !== null && state.tilt !== null)) return 'a sentinel is in TILT mode';
+    const active = [...this.servers.filter(({ isActive }) => isActive), ...this.sentinels.filter(({ state }) => state)];
+    for (const view of views) {
+      if (view.address.port !== primary.port || view.failover !== null)
+        return 'a failover has not reached every sentinel';
+      const usable = [view, ...view.replicas, ...view.peers].filter(
+        (each) => isConnected(each) && each.downAt === null && each.runId !== '',
+      );
+      const seen = active.filter(({ port }) => usable.some(({ address }) => address.port === port));
+      if (seen.length < active.length - 1) return 'a sentinel is not connected to all running servers and sentinels';
+    }
+    const stray = this.replicas.find((each) => each.isActive && (each.primaryPort !== primary.port || !each.isLinked));
+    return stray === undefined ? null : `${stray.address} does not replicate from ${primary.address}`;
+  }
+
+  private timeoutError(what: string): SextetError {
+    const reports = this.sentinels.map(({ port, state }) => {
+      const view = state?.primaries.get(this.name);
+      return `sentinel ${port}:\n${state && view ? explain(state, view) : 'down\n'}`;
+    });
+    return new SextetError('TIMEOUT', `${what}\n${reports.join('')}`.trimEnd());
+  }
+
+  // ── faults ────────────────────────────────────────────────────────────────
+
+  failover(): Promise<void> {
+    return apiCall(async () => {
+      await this.settle();
+      const former = this.primary;
+      const leader = this.sentinels.find(({ state }) => state?.primaries.has(this.name));
+      await leader?.command('SENTINEL', 'FAILOVER', this.name);
+      await this.waitFor(() => this.views.every(({ failover }) => failover === null));
+      if (this.primary === former) throw this.timeoutError('The failover was aborted');
+      await this.settle();
+    });
+  }
+
+  partition(...groups: readonly (readonly api.SentinelMember[])[]): void {
+    for (const group of groups) checkArgument('A group of partition()', group, GROUP);
+    const ports = groups.map((group) => group.map((member) => this.own(member).port));
+    this.groups.clear();
+    this.cuts.clear();
+    for (const [i, group] of ports.entries()) for (const port of group) this.groups.set(port, i + 1);
+    for (const member of [...this.servers, ...this.sentinels]) member.networkChanged();
+  }
+
+  cut(from: api.SentinelMember, to: api.SentinelMember): void {
+    this.cuts.add(`${this.own(from).port} ${this.own(to).port}`);
+    this.own(from).networkChanged();
+  }
+
+  heal(): void {
+    this.partition();
+  }
+
+  private reaches(from: number, to: number): boolean {
+    return this.groups.get(from) === this.groups.get(to) && !this.cuts.has(`${from} ${to}`);
+  }
+
+  private own(given: api.SentinelMember): Member {
+    const member = [...this.servers, ...this.sentinels].find((each) => each === given);
+    if (member !== undefined) return member;
+    throw new SextetError('INVALID_ARGUMENT', 'Expected one of the servers or sentinels of this deployment');
+  }
+}

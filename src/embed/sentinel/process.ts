@@ -1,0 +1,158 @@
+/** A sentinel inside the test process. Its file is in memory and survives restarts. */
+import type { Server as Listener, Socket } from 'node:net';
+import { displayText } from '../../base/text.js';
+import { inMemoryEnv } from '../../node/config/env.js';
+import { parseSentinelCommandLine } from '../../node/sentinel/config-file.js';
+import { SentinelServer } from '../../node/sentinel/server.js';
+import type { State } from '../../sentinel/state.js';
+import { openClientPorts } from '../../server/net/open-ports.js';
+import { REAL_SYSTEM } from '../../server/sentinel/system.js';
+import { Tls } from '../../server/tls/tls.js';
+import { pause } from '../../tools/wait.js';
+import { apiCall } from '../calls.js';
+import { type CommandArgs, checkCommand } from '../connection.js';
+import { decodeReply } from '../decode-reply.js';
+import { SextetError } from '../error.js';
+import { DirectClient } from '../in-process/direct-client.js';
+import { EmbeddedHost, type NodeContext } from '../in-process/host.js';
+import { MemoryFiles } from '../in-process/memory-files.js';
+import { HOST } from '../ports.js';
+import type { Reply, SentinelProcess } from '../public.js';
+import { isPortInUse } from '../server.js';
+
+const CONFIG_PATH = '/sentinel.conf';
+const MAX_ATTEMPTS = 5;
+const RETRY_DELAY_MS = 50;
+
+/** One run of the sentinel, from start to exit. */
+interface Run {
+  readonly host: EmbeddedHost;
+  readonly server: SentinelServer;
+  readonly listeners: Listener[];
+  readonly sockets: Set<Socket>;
+  client: DirectClient | null;
+  isPaused: boolean;
+}
+
+export class EmbeddedSentinel implements SentinelProcess {
+  readonly host = HOST;
+  readonly log: string[] = [];
+  private run: Run | null = null;
+  private readonly files = new MemoryFiles(new Map(), (ms, run) => void this.run?.host.after(ms, run));
+
+  constructor(
+    private readonly context: NodeContext,
+    readonly port: number,
+    lines: readonly string[],
+  ) {
+    this.files.write(CONFIG_PATH, Buffer.from(`${lines.join('\n')}\n`));
+  }
+
+  get isRunning(): boolean {
+    return this.run !== null;
+  }
+
+  /** The state of the core, or null while the sentinel is stopped or paused. */
+  get state(): State | null {
+    return this.run?.isPaused === false ? this.run.server.core.state : null;
+  }
+
+  async start(): Promise<void> {
+    for (let attempt = 1; this.run === null; attempt++) {
+      try {
+        await this.open();
+      } catch (error) {
+        this.kill();
+        if (attempt === MAX_ATTEMPTS || !isPortInUse(error)) throw error;
+        await pause(RETRY_DELAY_MS);
+      }
+    }
+  }
+
+  private async open(): Promise<void> {
+    const line = parseSentinelCommandLine(
+      [CONFIG_PATH],
+      inMemoryEnv((path) => this.files.read(path)),
+    );
+    if (!line.ok || !line.run) throw startFailed(line.ok ? line.print : line.stderr || line.log);
+    const host = new EmbeddedHost(this.context, this.files, this.log);
+    const server = new SentinelServer(host, line.config, {
+      ...REAL_SYSTEM,
+      resolve: (name, done) => REAL_SYSTEM.resolve(name, (ips) => host.whenActive(() => done(ips))),
+      spawn: (argv, exited) => REAL_SYSTEM.spawn(argv, (...result) => host.whenActive(() => exited(...result))),
+    });
+    if (server.loadFailure !== null) throw startFailed(server.loadFailure.stderr);
+    const run: Run = { host, server, listeners: [], sockets: new Set(), client: null, isPaused: false };
+    this.run = run;
+    server.machine = { ...server.machine, exit: () => this.kill() };
+    const warnings: string[] = [];
+    const note = (text: string): void => void warnings.push(text);
+    const tls = new Tls(line.config, note);
+    host.tls = tls;
+    const hooks = { tls, note, needsSockets: true, opened: (listener: Listener) => track(run, listener) };
+    if (!tls.begin() || !(await openClientPorts(server, hooks))) throw startFailed(warnings.join('\n'));
+    server.start();
+  }
+
+  command(...args: CommandArgs): Promise<Reply> {
+    return apiCall(async () => {
+      checkCommand('command', args);
+      const { run } = this;
+      if (run === null)
+        throw new SextetError('NOT_RUNNING', `The sentinel on port ${this.port} is not running. Call restart() first.`);
+      if (run.client?.isGone !== false) run.client = new DirectClient(run.server, (next) => run.host.whenActive(next));
+      return decodeReply(await run.client.execute(args));
+    });
+  }
+
+  pause(): void {
+    if (this.run === null) return;
+    this.run.isPaused = true;
+    this.run.host.pause();
+    for (const socket of this.run.sockets) socket.pause();
+  }
+
+  resume(): void {
+    const { run } = this;
+    if (run === null) return;
+    run.isPaused = false;
+    run.host.resume();
+    for (const socket of run.sockets) socket.resume();
+  }
+
+  kill(): void {
+    const { run } = this;
+    if (run === null) return;
+    this.run = null;
+    run.host.stop();
+    run.server.runner.stop();
+    for (const listener of run.listeners) listener.close();
+    for (const socket of run.sockets) socket.destroy();
+    run.client?.rejectPending('The sentinel has stopped');
+  }
+
+  restart(): Promise<void> {
+    return apiCall(() => {
+      this.kill();
+      return this.start();
+    });
+  }
+
+  networkChanged(): void {
+    this.run?.host.networkChanged();
+  }
+}
+
+function track(run: Run, listener: Listener): void {
+  run.listeners.push(listener.unref());
+  listener.on('connection', (socket) => {
+    run.sockets.add(socket.unref());
+    // Node.js starts reading from the socket later in this tick, so pause it in the next tick.
+    if (run.isPaused) process.nextTick(() => run.isPaused && socket.pause());
+    socket.once('close', () => run.sockets.delete(socket));
+  });
+}
+
+function startFailed(text: string): SextetError {
+  return new SextetError('START_FAILED', displayText(text).trim());
+}
