@@ -5,8 +5,7 @@
  * HyperLogLog, geo, SORT), single, fresh, visits, aof, tls (see latency/pairs.mjs), stalls (event-loop stalls and their
  * causes), roles (a full cache, large values, a primary with a replica, cluster PUBLISH), start (first PONG),
  * connections (10,000 idle), cluster (npm start, six idle nodes), embedded, memory and saving (4,000,000 keys),
- * modules (JSON and Bloom filters beside the real modules, which it downloads).
- * connections (10,000 idle), cluster (npm start, six idle nodes), embedded, memory and saving (4,000,000 keys).
+ * sentinel, modules (JSON and Bloom filters beside the real modules, which it downloads).
  * The part proxy compares `sextet proxy` with nutcracker and a direct connection.
  *
  * Ratios are sextet / Redis. The exit code is 1 if a threshold is missed or redis-server is missing. Wide ranges
@@ -32,6 +31,7 @@ import { measureModules } from './modules.mjs';
 import { measureProxy } from './proxy.mjs';
 import { measureSaving } from './saving.mjs';
 import { SCRIPT_PLAN } from './scripts.mjs';
+import { measureSentinel } from './sentinel.mjs';
 import { measureThroughput, TESTS } from './throughput.mjs';
 import { STREAMS, TYPES } from './types.mjs';
 
@@ -100,6 +100,7 @@ const measure = {
   connections: (verdicts) => measureConnections({ count: size.connections, start }, verdicts),
   cluster: (verdicts) => measureCluster({ idleMs: size.idleMs }, verdicts),
   embedded: (verdicts) => measureEmbedded({ rounds: size.starts, start }, verdicts),
+  sentinel: (verdicts) => measureSentinel({ rounds }, verdicts),
   memory: (verdicts) => measureKeys({ keys: Number(options.keys ?? size.keys), start }, verdicts),
   saving: (verdicts) => measureSaving({ keys: Number(options.keys ?? size.keys), rounds, start }, verdicts),
 };

@@ -53,6 +53,9 @@ export const PARTS = [
   part('official-external', 'the official suite in external mode, then cluster/run.mjs', js('run.mjs'), {
     ci: [2, 200, '--desk 30'],
   }),
+  part('official-sentinel', 'the official Sentinel suite, alone and mixed with Redis', js('sentinel/suite.mjs'), {
+    long: ['', '--sentinel alternate --server alternate', '--server real', '--tls'],
+  }),
   part('official-tls', 'the official suite over TLS (needs tcl-tls)', js('run.mjs --spawned --tls')),
 
   part('diff-commands', 'random commands: replies and keys', js('differential/run.mjs'), {
@@ -141,6 +144,11 @@ export const PARTS = [
   part('limits-heap', 'commands on large values with a small JavaScript heap', js('limits/heap.mjs'), {
     ci: [2, 20, '--heap 32 --size 400000 --only GEO|WATCH|SETUSER'],
   }),
+
+  part('sentinel-live', 'sentinels with client libraries, Redis and Valkey (downloads it)', js('sentinel/live.mjs'), {
+    long: ['', '--only valkey'],
+  }),
+  part('sentinel-sim', 'Sentinel deployments in the simulator', 'bin/sextet.js sim --sentinel --seeds 1000'),
 
   part('tutorials', 'public tutorials, followed with redis-cli', js('tutorials.mjs'), {
     ci: [2, 60, '--only passwords,terminals,guide,pitfalls'],

@@ -14,7 +14,7 @@ import {
 } from './instances.js';
 import { dropConnections, send } from './links.js';
 import { type Address, currentAddress, type Instance, isSameAddress, type Peer, type Primary } from './model.js';
-import { addressOf, isLookedUp, parseIp } from './names.js';
+import { addressOf, afterLookup, isLookedUp, parseIp } from './names.js';
 import { isPort, parseEpoch, parseWhole } from './settings.js';
 import type { State } from './state.js';
 
@@ -47,7 +47,11 @@ export function onHello(state: State, message: string): void {
   const isNewer = configEpoch > primary.configEpoch;
   if (!isNewer && !(configEpoch === primary.configEpoch && primary.reportedRole === 'slave')) return;
   const address = announcedAddress(state, primaryHost, primaryPort);
-  if (address !== null && (isNewer || winsTie(primary, address))) adoptConfig(state, peer, address, configEpoch);
+  if (address === null) return;
+  // A new name may belong to a server that is known by its IP address.
+  const isKnown = isSameAddress(primary.address, address) || findReplica(primary, address) !== undefined;
+  if (!isKnown && !isLookedUp(state, primaryHost)) afterLookup(state, primaryHost, () => onHello(state, message));
+  else if (isNewer || winsTie(primary, address)) adoptConfig(state, peer, address, configEpoch);
 }
 
 /**

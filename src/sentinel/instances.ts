@@ -58,6 +58,17 @@ export function removePeer(state: State, peer: Peer): void {
   peer.primary.peers = peer.primary.peers.filter((other) => other !== peer);
 }
 
+/** Removes a replica that was added by its IP address before a known name was found to have that address. */
+export function removeAliases(state: State, primary: Primary, named: Address): void {
+  const isAlias = (replica: Replica): boolean =>
+    replica.address.host === named.ip && replica.address.port === named.port && primary.failover?.promoted !== replica;
+  const aliases = primary.replicas.filter(isAlias);
+  if (aliases.length === 0) return;
+  for (const alias of aliases) release(state, alias);
+  primary.replicas = primary.replicas.filter((replica) => !replica.isRemoved);
+  state.save();
+}
+
 /** Forgets a primary's replicas, health and failover. The epochs and the other sentinels remain. */
 export function resetPrimary(state: State, primary: Primary): void {
   for (const replica of primary.replicas.splice(0)) release(state, replica);

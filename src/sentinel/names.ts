@@ -2,6 +2,7 @@
  * Host names. Redis calls getaddrinfo wherever it compares two addresses, so a slow DNS server stalls it until it
  * enters TILT. Here a lookup is an effect and its result is cached. Only the work that needs an unknown name waits.
  */
+import { removeAliases } from './instances.js';
 import { dropConnections } from './links.js';
 import { type Address, instancesOf } from './model.js';
 import type { NameEntry, State } from './state.js';
@@ -79,6 +80,7 @@ function updateInstances(state: State, name: string, ip: string): void {
       if (address.ip !== '') state.log('notice', `Hostname '${name}' moved from ${address.ip} to ${ip}`);
       address.ip = ip;
       dropConnections(state, link);
+      removeAliases(state, primary, address);
     }
 }
 

@@ -28,7 +28,7 @@ const NOT_FOLLOWED = [
   ['passwords', 'Bloom filters, distributed locks',            'further reading'],
   ['terminals', 'wget, tar xzf, make',                         'there is nothing to compile: npm ci'],
   ['terminals', 'open both ports in the firewall',             'one machine; sextet doctor checks both ports'],
-  ['terminals', 'Sentinel, RedisJSON',                         'named as alternatives; neither is here'],
+  ['terminals', 'Sentinel, RedisJSON',                         'only named as alternatives'],
   ['guide',     'pip install redis-py-cluster',                'part of redis-py now, which is used instead'],
   ['guide',     'Redis Cluster Proxy',                         'a separate, abandoned program'],
   ['pitfalls',  'six machines 10.0.0.1 to 10.0.0.6',           'one machine: 127.0.0.1 instead'],

@@ -34,6 +34,7 @@ function disconnectedAfterTest<T extends new (...args: never[]) => { disconnect(
 
 const startServer = async (options?: ServerOptions) => closedAfterTest(await embed.startServer(options));
 const startCluster = async (options?: ClusterOptions) => closedAfterTest(await embed.startCluster(options));
+const startSentinel = async () => closedAfterTest(await embed.startSentinel());
 const Cluster: typeof ClusterClient = disconnectedAfterTest(ClusterClient);
 const Redis = disconnectedAfterTest(RedisClient);
 
@@ -43,10 +44,10 @@ function runExample(code: string, scope: Record<string, unknown>): Promise<void>
   return new AsyncFunction('assert', ...Object.keys(scope), `{\n${js}\n}`)(assert, ...Object.values(scope));
 }
 
-describe.each(['docs/IN-TESTS.md', 'README.md'])('%s', (path) => {
+describe.each(['docs/IN-TESTS.md', 'docs/SENTINEL.md', 'README.md'])('%s', (path) => {
   const examples = [...readPage(path).matchAll(/^```js\n(.*?)^```/gms)].map(([, code = '']) => code);
   const modules = {
-    sextet: { ...embed, startServer, startCluster },
+    sextet: { ...embed, startServer, startCluster, startSentinel },
     ioredis: { Redis, Cluster },
     'node:assert/strict': assert,
   };
@@ -73,6 +74,6 @@ describe('docs/API.md', () => {
     const usesGiven = (name: string): boolean => example.includes(`${name}.`) && !example.includes(`const ${name} `);
     const server = usesGiven('server') ? await startServer() : null;
     const cluster = usesGiven('cluster') ? await startCluster({ replicas: 1 }) : null;
-    await runExample(example, { ...embed, startServer, startCluster, Redis, server, cluster });
+    await runExample(example, { ...embed, startServer, startCluster, startSentinel, Redis, server, cluster });
   });
 });

@@ -231,6 +231,25 @@ describe('time and names', () => {
     expect(run(scene.sentinels[0]!, 'SENTINEL GET-MASTER-ADDR-BY-NAME mymaster')).toContain('host-6379');
   });
 
+  test('a replica that is known by name is not listed again under its IP address', () => {
+    const scene = new Scene({
+      sentinels: 1,
+      replicas: 1,
+      sentinelLines: ['sentinel resolve-hostnames yes', 'sentinel known-replica mymaster host-6380 6380'],
+    });
+    scene.services.lookupMs = 2000;
+    expect(scene.start()).toBe(true);
+    scene.sim.pass(15_000);
+    expect(scene.viewOf(scene.sentinels[0]!)?.replicas.map(({ address }) => address.host)).toEqual(['host-6380']);
+  });
+
+  test('a hello that calls the primary by a new name causes no switch', () => {
+    const scene = Scene.started({ sentinelLines: ['sentinel resolve-hostnames yes'] });
+    run(scene.sentinels[0]!, `PUBLISH __sentinel__:hello 10.0.9.9,1,${A},1,mymaster,host-6379,6379,1`);
+    scene.until(() => scene.viewOf(scene.sentinels[0]!)?.configEpoch === 1n);
+    expect(scene.events()).not.toContain('+switch-master');
+  });
+
   test('a sentinel starts before the name of its primary exists', () => {
     const scene = new Scene({ usesNames: true });
     scene.services.names.clear();

@@ -74,8 +74,8 @@ export function askPeers(state: State, primary: Primary): void {
       peer.seesPrimaryDown = false;
       peer.leader = null;
     }
-    const isDue = state.now - peer.askedAt >= askMs && !isAwaiting(peer, 'SENTINEL');
-    if (isDue && (primary.downAt !== null || isCandidate)) ask(state, peer);
+    const isDue = (primary.downAt !== null || isCandidate) && state.now - peer.askedAt >= askMs;
+    if (isDue && !isAwaiting(peer, 'SENTINEL')) ask(state, peer);
   }
 }
 

@@ -12,7 +12,7 @@ import { chmodSync, cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeF
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { Missing, needPrograms, pathOf } from '../../../scripts/apt.mjs';
+import { Missing, pathOf } from '../../../scripts/apt.mjs';
 import { PROJECT } from '../../support/programs.mjs';
 import { countNames, describeProblems, grown, readList, runWithRetries, writeList } from '../baseline.mjs';
 import { endRuns, finish, runGroup } from '../harness.mjs';
@@ -75,7 +75,7 @@ function prepare(tests, deadPort) {
 
 function installSentinelWrapper(desk) {
   const ours = `exec '${process.execPath}' '${join(desk, 'product/bin/sextet-sentinel.js')}' "$@"`;
-  const real = `exec '${pathOf('redis-sentinel')}' "$@"`;
+  const real = `exec '${pathOf('redis-server')}' "$@" --sentinel`;
   const alternate = `case "$1" in sentinel_*[13579]/*) ${real} ;; esac\n${ours}`;
   const wrapper = join(desk, 'src/redis-sentinel');
   writeFileSync(wrapper, `#!/bin/sh\n${{ ours, real, alternate }[options.sentinel]}\n`);
@@ -106,7 +106,6 @@ async function runUnit(desk, unit, round) {
 async function main() {
   for (const kind of [options.sentinel, options.server])
     if (!WRAPPERS.includes(kind)) throw new Missing(`--sentinel and --server are one of ${WRAPPERS.join(', ')}`);
-  if (options.sentinel !== 'ours') needPrograms('redis-sentinel');
   const tests = getSuite();
   const units = readdirSync(join(tests, 'sentinel/tests'))
     .filter((name) => name.endsWith('.tcl') && options.unit.split(',').some((prefix) => name.startsWith(prefix)))

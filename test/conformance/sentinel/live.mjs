@@ -1,0 +1,153 @@
+/**
+ * Checks sentinels as processes: client libraries, mixed quorums, files in both directions and the handover.
+ *
+ *    node test/conformance/sentinel/live.mjs [--only clients,quorum,files,handover,valkey]
+ *
+ * `valkey` downloads Valkey, so it runs only if it is named.
+ */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { copyFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { Redis } from 'ioredis';
+import { createSentinel } from 'redis';
+import { needFile, needPrograms } from '../../../scripts/apt.mjs';
+import { callOnce } from '../../support/client.mjs';
+import { serverCommand, startServer, stopAll } from '../../support/launcher.mjs';
+import { until } from '../../support/until.mjs';
+import { finish } from '../harness.mjs';
+import { failOverUnderWrites, NAME, primaryPortOf, startDeployment, untilSwitched } from './deployment.mjs';
+
+const OURS = ['ours', 'ours', 'ours'];
+const { values: options } = parseArgs({
+  options: { only: { type: 'string', default: 'clients,quorum,files,handover' } },
+});
+
+const portIn = (info) => Number(/tcp_port:(\d+)/.exec(info)[1]);
+
+/** Returns a function for each library that writes, and resolves to the port of the server that took the write. */
+async function connectLibraries(ports, cleanUps) {
+  const sentinels = ports.map((port) => ({ host: '127.0.0.1', port }));
+  const ioredis = new Redis({ name: NAME, sentinels, maxRetriesPerRequest: null }).on('error', () => {});
+  const nodeRedis = createSentinel({ name: NAME, sentinelRootNodes: sentinels }).on('error', () => {});
+  const python = spawn('/usr/bin/python3', [join(import.meta.dirname, 'redis-py.py'), NAME, ...ports], {
+    stdio: ['pipe', 'pipe', 'inherit'],
+  });
+  cleanUps.push(
+    () => ioredis.disconnect(),
+    () => nodeRedis.destroy(),
+    () => python.kill(),
+  );
+  await nodeRedis.connect();
+  return {
+    ioredis: async () => (await ioredis.incr('ioredis')) && portIn(await ioredis.info('server')),
+    'node-redis': async () => (await nodeRedis.incr('node-redis')) && portIn(await nodeRedis.info('server')),
+    'redis-py': async () => {
+      python.stdin.write('\n');
+      return Number(await once(python.stdout, 'data', { signal: AbortSignal.timeout(60_000) }));
+    },
+  };
+}
+
+async function clients() {
+  needFile('/usr/lib/python3/dist-packages/redis/sentinel.py', 'python3-redis');
+  const { primary, replicas, sentinels } = await startDeployment({ server: 'ours', sentinels: OURS });
+  const cleanUps = [];
+  try {
+    const libraries = await connectLibraries(
+      sentinels.map(({ port }) => port),
+      cleanUps,
+    );
+    const allWriteTo = async (port) => {
+      for (const [name, write] of Object.entries(libraries))
+        await until(async () => (await write().catch(() => 0)) === port, { describe: () => `${name} to follow` });
+    };
+    await allWriteTo(primary.port);
+    await primary.stop('SIGKILL');
+    const second = await untilSwitched(sentinels, primary);
+    await allWriteTo(second);
+    const request = () => callOnce(sentinels[0].port, 'SENTINEL', 'FAILOVER', NAME).catch(() => false);
+    await until(request);
+    const third = await untilSwitched(sentinels, { port: second });
+    assert.ok(replicas.some(({ port }) => port === third));
+    await allWriteTo(third);
+  } finally {
+    for (const cleanUp of cleanUps) await cleanUp();
+  }
+}
+
+/** One sentinel of each kind is left, so the failover needs both. */
+async function quorum(server, other) {
+  const { primary, sentinels } = await startDeployment({ server, sentinels: ['ours', other, 'ours'] });
+  await sentinels.pop().stop('SIGKILL');
+  await primary.stop('SIGKILL');
+  await untilSwitched(sentinels, primary);
+}
+
+/** After a failover, each sentinel restarts as the other kind, from the file that it has written. */
+async function files() {
+  const { primary, replicas, sentinels } = await startDeployment({
+    server: 'ours',
+    sentinels: ['ours', 'real', 'ours'],
+  });
+  await primary.stop('SIGKILL');
+  const promoted = await untilSwitched(sentinels, primary);
+  const swapped = [];
+  for (const [i, old] of sentinels.entries()) {
+    const id = await callOnce(old.port, 'SENTINEL', 'MYID');
+    const path = join(replicas[0].dir, `sentinel-${i}.conf`);
+    copyFileSync(join(old.dir, 'redis.conf'), path);
+    old.process.kill('SIGKILL'); // `stop` would remove the directory that the file names
+    await until(() => old.hasExited());
+    const program = await serverCommand(old.kind === 'ours' ? 'real' : 'ours');
+    const next = await startServer({ port: old.port, command: [...program, path, '--sentinel'] });
+    assert.deepEqual([await callOnce(next.port, 'SENTINEL', 'MYID'), await primaryPortOf(next)], [id, promoted]);
+    assert.match(String(await callOnce(next.port, 'INFO')), /slaves=2,sentinels=3/);
+    swapped.push(next);
+  }
+  for (const { port } of swapped)
+    await until(async () => /link-status,ok/.test(await callOnce(port, 'SENTINEL', 'REPLICAS', NAME)));
+  await replicas.find(({ port }) => port === promoted).process.kill('SIGKILL');
+  await untilSwitched(swapped, { port: promoted });
+}
+
+async function handover(server, others) {
+  const { acknowledged, kept } = await failOverUnderWrites(
+    await startDeployment({ server, sentinels: ['ours', others, others] }),
+  );
+  assert.ok(kept >= acknowledged, `${kept} of ${acknowledged} writes were kept`);
+  return `${kept} of ${acknowledged} writes kept`;
+}
+
+const CHECKS = [
+  ['clients', 'ioredis, node-redis and redis-py follow a crash and a manual failover', clients],
+  ['quorum', "sextet's and Redis' sentinels form a quorum over sextet", () => quorum('ours', 'real')],
+  ['quorum', "sextet's and Redis' sentinels form a quorum over Redis", () => quorum('real', 'real')],
+  ['files', "sextet's and Redis' sentinels start from each other's files", files],
+  ['handover', 'SENTINEL FAILOVER over sextet loses no write', () => handover('ours', 'ours')],
+  ['handover', "SENTINEL FAILOVER over Redis, with Redis' sentinels, loses no write", () => handover('real', 'real')],
+  ['valkey', "sextet's and Valkey's sentinels form a quorum over Valkey", () => quorum('valkey', 'valkey')],
+  ['valkey', 'SENTINEL FAILOVER over Valkey loses no write', () => handover('valkey', 'valkey')],
+];
+
+async function main() {
+  needPrograms('redis-server');
+  const selected = CHECKS.filter(([group]) => options.only.split(',').includes(group));
+  let failures = 0;
+  for (const [, title, check] of selected) {
+    try {
+      const detail = await check();
+      console.log(`ok      ${title}${detail ? ` (${detail})` : ''}`);
+    } catch (error) {
+      failures++;
+      console.log(`failed  ${title}\n${error.stack}`);
+    }
+    await stopAll();
+  }
+  console.log(`${selected.length - failures} passed, ${failures} failed`);
+  return failures === 0 ? 0 : 1;
+}
+
+await finish(main, stopAll);
