@@ -7,6 +7,7 @@
  * connections (10,000 idle), cluster (npm start, six idle nodes), embedded, memory and saving (4,000,000 keys),
  * sentinel, modules (JSON and Bloom filters beside the real modules, which it downloads).
  * The part proxy compares `sextet proxy` with nutcracker and a direct connection.
+ * The part slot-migration compares with Valkey 9.1 instead.
  *
  * Ratios are sextet / Redis. The exit code is 1 if a threshold is missed or redis-server is missing. Wide ranges
  * indicate a busy machine.
@@ -32,6 +33,7 @@ import { measureProxy } from './proxy.mjs';
 import { measureSaving } from './saving.mjs';
 import { SCRIPT_PLAN } from './scripts.mjs';
 import { measureSentinel } from './sentinel.mjs';
+import { measureSlotMigration } from './slot-migration.mjs';
 import { measureThroughput, TESTS } from './throughput.mjs';
 import { STREAMS, TYPES } from './types.mjs';
 
@@ -102,6 +104,7 @@ const measure = {
   embedded: (verdicts) => measureEmbedded({ rounds: size.starts, start }, verdicts),
   sentinel: (verdicts) => measureSentinel({ rounds }, verdicts),
   memory: (verdicts) => measureKeys({ keys: Number(options.keys ?? size.keys), start }, verdicts),
+  'slot-migration': (verdicts) => measureSlotMigration({ keys: Number(options.keys ?? size.keys), rounds }, verdicts),
   saving: (verdicts) => measureSaving({ keys: Number(options.keys ?? size.keys), rounds, start }, verdicts),
 };
 

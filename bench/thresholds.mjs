@@ -38,6 +38,7 @@ const THRESHOLDS = [
   ['saving speed',             0.7,     null,  'throughput while BGSAVE runs, of the normal one'],
   ['saving time',              null,    1.3,   'of BGSAVE and BGREWRITEAOF under load, ours / redis'],
   ['saving memory',            null,    10,    '% more while BGSAVE runs'],
+  ['slot migration',           null,    1.2,   'time to move 4,096 slots under load, ours / valkey'],
   ['load time',                null,    1.3,   'from start until all keys are loaded, ours / redis'],
   ['embedded further',         null,    30,    'ms until a server takes clients, after the first one'],
   ['embedded three',           null,    100,   'ms until three primaries agree'],

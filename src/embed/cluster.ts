@@ -464,7 +464,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
     return apiCall(async () => {
       const [source, target] = [this.primaryOf(key), this.nodeInRole(to, 'primary', 'moveSlot')];
       if (source === target) return;
-      await moveSlots([slotOf(key)], source, target);
+      await moveSlots([slotOf(key)], source, target, (ms) => this.elapse(ms));
       await this.settle();
     });
   }

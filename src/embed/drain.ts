@@ -10,7 +10,7 @@ import { rangesOf, slotsIn } from '../tools/plan.js';
 import type { TestClusterNode } from './cluster-node.js';
 import { type CommandRunner, executeAll } from './connection.js';
 import { SextetError } from './error.js';
-import { moveSlots } from './migrate.js';
+import { moveKeyByKey } from './migrate.js';
 
 /** Open slots make each rewrite of nodes.conf longer, so few are open at a time. */
 const SLOTS_PER_BATCH = 32;
@@ -39,7 +39,7 @@ export async function drain(
         for (const share of shares) {
           const moving = share.slots.filter((slot) => used.has(slot));
           for (let i = 0; i < moving.length; i += SLOTS_PER_BATCH)
-            await moveSlots(moving.slice(i, i + SLOTS_PER_BATCH), source, share.target);
+            await moveKeyByKey(moving.slice(i, i + SLOTS_PER_BATCH), source, share.target);
           share.slots = share.slots.filter((slot) => !used.has(slot));
         }
       }

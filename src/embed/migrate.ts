@@ -1,13 +1,38 @@
-/** Moves slots between the nodes of an embedded cluster, by sending the steps of `slots/slot-migration.ts`. */
+/** Moves slots between the nodes of an embedded cluster, atomically if their profile can and otherwise key by key. */
 import { type Migration, type MigrationPlan, migrateSlots, openSlots } from '../slots/slot-migration.js';
+import { moveAtomically } from '../tools/admin/atomic-move.js';
+import { SextetError } from './error.js';
 import { bytesOf, type CommandRunner, executeAll, listOf } from './connection.js';
 import type { TestClusterNode } from './cluster-node.js';
 
 /** The maximum number of keys in one MIGRATE. */
 const BATCH_SIZE = 100;
 const TIMEOUT_MS = 60_000;
+const POLL_INTERVAL_MS = 5;
 
-export function moveSlots(slots: readonly number[], from: TestClusterNode, to: TestClusterNode): Promise<void> {
+/** `elapse` waits on the nodes' clock. */
+export async function moveSlots(
+  slots: readonly number[],
+  from: TestClusterNode,
+  to: TestClusterNode,
+  elapse: (ms: number) => Promise<void>,
+): Promise<void> {
+  const result = await from.withAdminConnection((source) =>
+    to.withAdminConnection((target) =>
+      moveAtomically({
+        slots,
+        targetId: to.id,
+        send: (node, args) => (node === 'source' ? source : target).execute(args),
+        pause: () => elapse(POLL_INTERVAL_MS),
+      }),
+    ),
+  );
+  if (result.kind === 'unavailable') return moveKeyByKey(slots, from, to);
+  if (result.kind === 'failed')
+    throw new SextetError('UNSUPPORTED', `Cannot move slots from ${from.address} to ${to.address}: ${result.reason}`);
+}
+
+export function moveKeyByKey(slots: readonly number[], from: TestClusterNode, to: TestClusterNode): Promise<void> {
   return run(migrateSlots, slots, from, to);
 }
 

@@ -358,7 +358,10 @@ export interface Cluster {
    * assert.equal(cluster.primaryOf('key'), replica);
    */
   failover(replica: ClusterNode): Promise<void>;
-  /** Migrates the key's slot, with all its keys, to another primary and waits for the cluster to settle. */
+  /**
+   * Migrates the key's slot, with all its keys, to another primary and waits for the cluster to settle. Under the
+   * profiles `valkey-9` and `redis-8` the migration is atomic, so clients get no ASK.
+   */
   moveSlot(key: string | Uint8Array, to: ClusterNode): Promise<void>;
   /**
    * Starts migrating the key's slot but moves no keys. The current owner still serves existing keys and replies with

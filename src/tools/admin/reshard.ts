@@ -1,9 +1,11 @@
 /** Moves slots between the primaries of a running cluster. The slots stay available to clients throughout. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { migrateSlots } from '../../slots/slot-migration.js';
 import type { Credentials } from '../doctor/connect.js';
 import { fieldOf } from '../manager.js';
 import { SLOT_COUNT, slotsIn } from '../plan.js';
 import { firstFew, UserError } from '../user-error.js';
+import { moveAtomically } from './atomic-move.js';
 import { primariesOf, send, waitForAgreement } from './operations.js';
 import type { Transfer } from './rebalance-plan.js';
 import { isReachable, type ReachableNode, type Survey } from './survey.js';
@@ -20,6 +22,9 @@ export interface ReshardControl {
 
 /** Each step makes both nodes fsync nodes.conf once, so slots move in groups. Clients get ASK for the open group. */
 const SLOTS_AT_ONCE = 64;
+/** An atomic migration cannot be interrupted and shows no progress, so it also moves a limited group. */
+const ATOMIC_SLOTS_AT_ONCE = 512;
+const POLL_INTERVAL_MS = 10;
 const KEYS_AT_ONCE = 100;
 const MIGRATE_TIMEOUT_MS = 60_000;
 
@@ -86,7 +91,21 @@ async function moveSlots(
     timeoutMs: MIGRATE_TIMEOUT_MS,
     auth: password === null ? [] : user === null ? ['AUTH', password] : ['AUTH2', user, password],
   };
-  for (let first = 0; first < slots.length; first += SLOTS_AT_ONCE) {
+  let first = 0;
+  for (; first < slots.length; first += ATOMIC_SLOTS_AT_ONCE) {
+    const group = slots.slice(first, first + ATOMIC_SLOTS_AT_ONCE);
+    const result = await moveAtomically({
+      slots: group,
+      targetId: to.id,
+      send: (node, args) => send(node === 'source' ? from : to, ...args),
+      pause: () => sleep(POLL_INTERVAL_MS),
+    });
+    if (result.kind === 'unavailable') break;
+    if (result.kind === 'failed')
+      throw new UserError(`Cannot move slots from ${from.member.name} to ${to.member.name}: ${result.reason}`);
+    onMoved(group.length);
+  }
+  for (; first < slots.length; first += SLOTS_AT_ONCE) {
     const group = slots.slice(first, first + SLOTS_AT_ONCE);
     const migration = migrateSlots<Buffer>({ ...plan, slots: group });
     for (let next = migration.next(); !next.done; ) {

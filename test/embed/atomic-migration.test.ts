@@ -1,0 +1,23 @@
+import { expect, onTestFinished, test } from 'vitest';
+import { startCluster } from '../../src/embed/start.js';
+
+test.each([
+  ['valkey-9', ['CLUSTER', 'GETSLOTMIGRATIONS'], 'success'],
+  ['redis-8', ['CLUSTER', 'MIGRATION', 'STATUS', 'ALL'], 'completed'],
+])(
+  'under %s, moveSlot migrates atomically, and key by key if the slot is half moved',
+  async (compat, status, state) => {
+    const cluster = await startCluster({ primaries: 2, password: 'secret', config: { compat } });
+    onTestFinished(() => cluster.stop());
+    await cluster.command('SET', 'b', 'v');
+    const [from, to] = [cluster.primaryOf('b'), cluster.primaryOf('a')];
+    await cluster.moveSlot('b', to);
+    expect(await to.command(...(status as [string]))).toEqual([expect.arrayContaining([state])]);
+    expect(await to.command('GET', 'b')).toBe('v');
+
+    await cluster.halfMoveSlot('b', from);
+    await cluster.moveSlot('b', from);
+    expect(await to.command(...(status as [string]))).toHaveLength(1);
+    expect(await from.command('GET', 'b')).toBe('v');
+  },
+);

@@ -1,0 +1,340 @@
+/**
+ * The cluster features of the valkey-9 and redis-8 profiles, on whole nodes. Replies and bytes are the real servers'.
+ */
+import { describe, expect, test } from 'vitest';
+import { decodeLightPacket, encodeLightPacket } from '../../../src/gossip/bus/light-packet.js';
+import { PacketSplitter } from '../../../src/gossip/bus/packet-splitter.js';
+import { Cluster } from '../../../src/gossip/cluster.js';
+import { formatNodesConf, parseNodesConf } from '../../../src/gossip/nodes-conf.js';
+import { PROFILES, type ProfileName } from '../../../src/base/profiles.js';
+import { type PeerNode, TestNetwork } from '../../support/test-network.js';
+
+const OK = '+OK\r\n';
+const idOf = (node: PeerNode) => node.text('CLUSTER', 'MYID');
+const flat = (reply: string) =>
+  reply
+    .replace(/\$\d+\r\n/g, '')
+    .replaceAll('\r\n', ' ')
+    .trim();
+const run = (node: PeerNode, line: string) => flat(node.run(...line.split(' ')));
+
+/**
+ * Two shards: node 0 owns the slots 0 to 8191, including 3300 (`b`), and node 1 the rest. Nodes 2 and 3 replicate them.
+ */
+function start(profile: string, count: 2 | 4, ...conf: string[]) {
+  const network = new TestNetwork(
+    count,
+    1,
+    `compat ${profile}`,
+    'repl-diskless-sync-delay 0',
+    'enable-debug-command yes',
+    ...conf,
+  );
+  const [a, b, aReplica, bReplica] = network.nodes as [PeerNode, PeerNode, PeerNode, PeerNode];
+  const until = (condition: () => boolean) => {
+    for (let ms = 0; ms < 30_000 && !condition(); ms += 10) network.advance(10);
+    expect(condition()).toBe(true);
+  };
+  a.run('CLUSTER', 'ADDSLOTSRANGE', '0', '8191');
+  b.run('CLUSTER', 'ADDSLOTSRANGE', '8192', '16383');
+  for (const [i, node] of network.nodes.entries()) {
+    node.run('CLUSTER', 'SET-CONFIG-EPOCH', String(i + 1));
+    for (const other of network.nodes.slice(0, i)) node.run('CLUSTER', 'MEET', '127.0.0.1', String(other.port));
+  }
+  network.advance(1500);
+  for (const [i, replica] of network.nodes.slice(2).entries())
+    expect(replica.run('CLUSTER', 'REPLICATE', idOf(network.node(i)))).toBe(OK);
+  network.advance(count === 4 ? 2500 : 0);
+  const migrate = (from = 3300, to = 3300) =>
+    profile === 'valkey-9'
+      ? run(a, `CLUSTER MIGRATESLOTS SLOTSRANGE ${from} ${to} NODE ${idOf(b)}`)
+      : run(b, `CLUSTER MIGRATION IMPORT ${from} ${to}`);
+  const stateOf = (node: PeerNode) => node.node.clusterApi?.migrations.records()[0];
+  const untilMoved = () => until(() => [a, b].every((node) => /success|completed/.test(stateOf(node)?.state ?? '')));
+  return { network, a, b, aReplica, bReplica, until, migrate, stateOf, untilMoved };
+}
+
+describe('nodes.conf', () => {
+  const [ME, OTHER, SHARD] = ['a', 'b', 'c'].map((c) => c.repeat(40));
+  const fileOf = (aux: string) =>
+    `${ME} 127.0.0.1:7000@17000,,tls-port=0,shard-id=${SHARD} myself,master - 0 0 1 connected 0-16383\n` +
+    `${OTHER} 127.0.0.1:7001@17001,${aux},shard-id=${SHARD} slave ${ME} 0 0 1 disconnected\nvars currentEpoch 1 lastVoteEpoch 0\n`;
+  const VALKEY =
+    'h,availability-zone=az1,client-tls-port=2,client-tcp-port=1,client-ipv6=::1,client-ipv4=192.0.2.1,tls-port=7101,nodename=n';
+
+  function saveAgain(text: string, profile: ProfileName): string {
+    const read = parseNodesConf(Buffer.from(text));
+    if (!read.ok) return read.fault.why;
+    const clocks = { nowMs: 0, wallMs: 0 };
+    const ports = { port: 7000, plainPort: 0, busPort: 17000, announceIp: '', hostname: '' };
+    const limits = { nodeTimeoutMs: 1000, replicaValidityFactor: 10, replicaPingPeriodMs: 1000, migrationBarrier: 1 };
+    const flags = { requireFullCoverage: true, allowReplicaMigration: true, noFailover: false };
+    const cluster = new Cluster(
+      { ...ports, ...limits, ...flags, profile: PROFILES[profile] },
+      read.saved,
+      () => 0.5,
+      clocks,
+    );
+    const [save] = cluster.step({ kind: 'AdminCommand', command: { name: 'SAVECONFIG' } }, clocks);
+    return save?.kind === 'Save' ? formatNodesConf(save.state) : '';
+  }
+
+  test.each([
+    ['valkey-9', VALKEY],
+    ['redis-8', ',tls-port=0,nodename=n2'],
+  ] as const)('%s saves a file of its server unchanged', (profile, aux) => {
+    expect(saveAgain(fileOf(aux), profile)).toBe(fileOf(aux));
+  });
+
+  test('redis-7.0 reads the aux fields and saves the file without them', () => {
+    expect(saveAgain(fileOf(VALKEY), 'redis-7.0')).toContain(`${OTHER} 127.0.0.1:7001@17001,h slave`);
+  });
+
+  test.each([',tls-port=70000', ',shard-id=short', ',novalue'])('the aux field %s is refused', (aux) => {
+    expect(saveAgain(fileOf(aux), 'valkey-9')).toBe('bad-field');
+  });
+});
+
+describe('the bus', () => {
+  test("a light PUBLISH has Valkey's bytes, and only a splitter that expects it accepts it", () => {
+    const bytes = Buffer.from('52436d620000001c00010000800400000000000200000002' + '63686869', 'hex');
+    const packet = { type: 'PUBLISH', channel: Uint8Array.of(99, 104), message: Uint8Array.of(104, 105) } as const;
+    expect(Buffer.from(encodeLightPacket(packet))).toEqual(bytes);
+    const splitter = new PacketSplitter(true);
+    expect([...bytes].flatMap((byte) => splitter.push(Uint8Array.of(byte))).map(decodeLightPacket)).toEqual([packet]);
+    expect(new PacketSplitter().push(bytes)).toEqual([]);
+    bytes[23] = 200;
+    expect(decodeLightPacket(bytes)).toMatchObject({ why: 'wrong-length' });
+  });
+
+  test('valkey-9 spreads shard IDs, zones, addresses for clients, messages and FORGET', () => {
+    const { network, a, b, aReplica, bReplica, until } = start('valkey-9', 4, 'cluster-node-timeout 2000');
+    expect(run(aReplica, 'CLUSTER MYSHARDID')).toBe(run(a, 'CLUSTER MYSHARDID'));
+    expect(run(b, 'CLUSTER MYSHARDID')).not.toBe(run(a, 'CLUSTER MYSHARDID'));
+    run(a, 'CONFIG SET availability-zone az1 cluster-announce-client-ipv4 192.0.2.1 cluster-announce-client-port 80');
+    until(() => run(b, 'GET b') === '-MOVED 3300 192.0.2.1:80');
+    expect(run(b, 'CLUSTER SLOTS')).toContain(`192.0.2.1 :80 ${idOf(a)} *2 availability-zone az1`);
+    expect(run(b, 'CLUSTER SHARDS')).toContain(`id ${run(a, 'CLUSTER MYSHARDID')}`);
+
+    const subscriber = b.connect();
+    subscriber.run('SUBSCRIBE', 'ch');
+    a.run('PUBLISH', 'ch', 'hi');
+    network.advance(5);
+    expect(flat(subscriber.take())).toBe('*3 message ch hi');
+    expect(a.text('CLUSTER', 'INFO')).toContain('cluster_stats_pubsub_bytes_sent:84\r\n');
+
+    const shardId = run(a, 'CLUSTER MYSHARDID');
+    run(aReplica, 'CLUSTER FAILOVER');
+    until(() => a.node.isReplica);
+    expect(run(aReplica, 'CLUSTER MYSHARDID')).toBe(shardId);
+    expect([run(a, 'CLUSTER REPLICATE NO ONE'), a.node.isReplica]).toEqual(['+OK', false]);
+    expect(run(a, 'CLUSTER MYSHARDID')).not.toBe(shardId);
+
+    const gone = idOf(bReplica);
+    bReplica.isUp = false;
+    run(a, `CLUSTER FORGET ${gone}`);
+    until(() => !b.text('CLUSTER', 'NODES').includes(gone));
+    expect(run(b, `CLUSTER FORGET ${gone}`)).toBe('+OK');
+  });
+
+  test('the internal secret of redis-8 opens only the migration protocol', () => {
+    const { network, a, b } = start('redis-8', 2, 'requirepass p');
+    const secret = a.node.membership!.cluster.view.secret!;
+    const client = a.connect();
+    expect(client.run('AUTH', 'internal connection', 'x'.repeat(40))).toBe('-WRONGPASS invalid internal password\r\n');
+    expect(client.run('AUTH', 'internal connection', secret)).toBe(OK);
+    expect(client.run('GET', 'b')).toBe('-ERR An internal connection can only run CLUSTER SYNCSLOTS\r\n');
+    network.advance(1);
+    expect(b.node.membership!.cluster.view.secret).not.toBe(secret); // the password has kept the nodes from meeting
+  });
+});
+
+describe('valkey-9', () => {
+  test('SETSLOT waits for the replicas, so an open slot survives a failover on both sides', () => {
+    const { network, a, b, aReplica, bReplica, until } = start('valkey-9', 4);
+    for (const [node, command] of [
+      [b, `IMPORTING ${idOf(a)}`],
+      [a, `MIGRATING ${idOf(b)}`],
+    ] as const) {
+      expect(run(node, `CLUSTER SETSLOT 3300 ${command}`)).toBe('');
+      network.advance(10);
+      expect(node.take()).toBe(OK);
+    }
+    for (const [replica, primary] of [
+      [aReplica, a],
+      [bReplica, b],
+    ] as const) {
+      run(replica, 'CLUSTER FAILOVER');
+      until(() => primary.node.isReplica);
+      network.advance(1500);
+    }
+    expect(run(aReplica, 'GET b')).toBe(`-ASK 3300 127.0.0.1:${bReplica.port}`);
+    expect(bReplica.text('CLUSTER', 'NODES')).toContain(`[3300-<-${idOf(aReplica)}]`);
+
+    a.isUp = false;
+    run(aReplica, 'CLUSTER SETSLOT 3300 STABLE TIMEOUT 50');
+    network.advance(200);
+    expect(aReplica.take()).toBe('-NOREPLICAS Not enough good replicas to write.\r\n');
+    expect(run(aReplica, 'GET b')).toMatch(/^-ASK/);
+  });
+
+  test('CLUSTERSCAN follows redirects and returns every key once', () => {
+    const { network, a, b } = start('valkey-9', 2);
+    const keys = Array.from({ length: 200 }, (_, i) => `key:${i}`);
+    for (const key of keys) for (const node of [a, b]) node.run('SET', key, '1');
+    expect(run(b, 'CLUSTERSCAN 0')).toBe('*2 0-{06S}-0 *0');
+    const scan = (options: string) => {
+      const found: string[] = [];
+      for (let node = a, cursor = '0'; ; ) {
+        const [first, next = '', address = '', ...page] = run(node, `CLUSTERSCAN ${cursor} ${options}`).split(' ');
+        if (first === '-MOVED') node = network.node(Number(address.at(-1)));
+        else if (found.push(...page) >= 0 && (cursor = next) === '0') return found.sort();
+      }
+    };
+    expect(scan('COUNT 7')).toEqual(keys.toSorted());
+    expect(scan('MATCH key:19?')).toEqual(keys.slice(190));
+    expect(scan(`SLOT ${run(a, 'CLUSTER KEYSLOT key:5').slice(1)}`)).toEqual(['key:5']);
+    expect(scan('TYPE list')).toEqual([]);
+    expect(run(a, 'CLUSTERSCAN x-{b}-y')).toBe('-ERR Invalid cursor');
+  });
+
+  test('CLUSTER SLOT-STATS counts keys and bytes, and FLUSHSLOT empties a slot in all databases', () => {
+    const { a } = start('valkey-9', 2, 'cluster-slot-stats-enabled yes', 'cluster-databases 2');
+    for (const line of ['SET b 1', 'SELECT 1', 'SET b 1', 'SET f 1']) expect(run(a, line)).toBe('+OK');
+    expect(run(a, 'SELECT 2')).toBe('-ERR DB index is out of range');
+    expect(run(a, 'CLUSTER SLOT-STATS ORDERBY key-count LIMIT 1')).toMatch(
+      /^\*1 \*2 :3300 \*8 key-count :2 cpu-usec :\d+ network-bytes-in :54 network-bytes-out :10$/,
+    );
+    expect(run(a, 'CLUSTER SLOT-STATS SLOTSRANGE 8191 9000')).toMatch(/^\*1 \*2 :8191 /);
+    expect([run(a, 'CLUSTER FLUSHSLOT 3300'), a.node.engine.size]).toEqual(['+OK', 1]);
+  });
+
+  test('a source without the password of its target fails before it sends keys', () => {
+    const { a, b, migrate, stateOf, until, untilMoved } = start('valkey-9', 2);
+    run(b, 'CONFIG SET requirepass p');
+    migrate();
+    until(() => stateOf(a)?.state === 'failed');
+    expect(stateOf(a)?.message).toMatch(/^Received error during handshake to target: -(NOAUTH|ERR Protocol)/);
+    run(a, 'CONFIG SET masterauth p');
+    migrate();
+    untilMoved();
+  });
+});
+
+describe.each(['valkey-9', 'redis-8'])('atomic slot migration under %s', (profile) => {
+  test('a large slot arrives intact although its keys are written, renamed and deleted during the scan', () => {
+    const { network, a, b, aReplica, bReplica, migrate, stateOf, untilMoved } = start(
+      profile,
+      4,
+      'rdb-key-save-delay 1000',
+    );
+    for (let i = 0; i < 300; i++) run(a, `RPUSH {b}${i} ${i}`);
+    run(a, 'SET {f}early 0 PX 100000');
+    migrate(3000, 3400);
+    let digest = '';
+    for (let i = 0; stateOf(a)?.state !== stateOf(b)?.state || stateOf(a)?.isActive; i++) {
+      if (i < 250) {
+        const write = [
+          `RPUSH {b}${(i * 7) % 300} x`,
+          `RENAME {b}${i} {b}new${i}`,
+          `DEL {b}${299 - i}`,
+          'INCR {f}early',
+        ][i % 4]!;
+        run(a, write);
+        digest = run(a, 'DEBUG DIGEST');
+      }
+      if (i === 200) {
+        expect([b, bReplica].map((node) => node.node.engine.size > 50)).toEqual([true, true]);
+        for (const node of [b, bReplica])
+          expect(['DBSIZE', 'KEYS *', 'SCAN 0', 'RANDOMKEY'].map((line) => run(node, line))).toEqual([
+            ':0',
+            '*0',
+            '*2 0 *0',
+            '$-1',
+          ]);
+      }
+      network.advance(1);
+    }
+    untilMoved();
+    network.advance(50);
+    expect([b, bReplica].map((node) => run(node, 'DEBUG DIGEST'))).toEqual([digest, digest]);
+    expect([a, aReplica].map((node) => node.node.engine.size)).toEqual([0, 0]);
+    expect(run(bReplica, 'DBSIZE')).toBe(`:${b.node.engine.size}`);
+  });
+
+  test('the target does not expire a key whose TTL the source removes later', () => {
+    const { network, a, b, migrate, untilMoved } = start(profile, 2);
+    run(a, 'DEBUG SLOTMIGRATION PREVENT-PAUSE 1');
+    run(a, 'SET b v PX 300');
+    migrate();
+    network.advance(100);
+    b.host.advance(1000); // the target's clock runs ahead
+    run(a, 'PERSIST b');
+    run(a, 'DEBUG SLOTMIGRATION PREVENT-PAUSE 0');
+    untilMoved();
+    expect(run(b, 'GET b')).toBe('v');
+  });
+
+  test('only the commands for the migrating slots wait during the handoff, and they are then redirected', () => {
+    const { network, a, b, migrate, stateOf, until, untilMoved } = start(profile, 2);
+    migrate();
+    for (let ms = 0; ms < 100 && !/granted|stream-eof/.test(stateOf(a)?.state ?? ''); ms++) network.advance(1);
+    const [writer, reader] = [a.connect(), a.connect()];
+    expect([writer.run('SET', 'b', '1'), reader.run('GET', 'b'), run(a, 'SET f 1')]).toEqual(['', '', '+OK']);
+    untilMoved();
+    until(() => a.node.checks.waitingCount === 0);
+    expect([writer.take(), reader.take()]).toEqual(Array(2).fill(`-MOVED 3300 127.0.0.1:${b.port}\r\n`));
+  });
+
+  test.each([
+    ['FLUSHALL on the target', 'b', 'FLUSHALL', 'Data was flushed'],
+    ['a lack of memory', 'b', 'CONFIG SET maxmemory 1', 'Ran out of memory (OOM) during slot import'],
+    ['a failover of the target', 'bReplica', 'CLUSTER FAILOVER', 'demoted'],
+  ] as const)('%s rolls the migration back', (_, where, command, message) => {
+    const cluster = start(profile, where === 'b' ? 2 : 4, 'rdb-key-save-delay 20000');
+    const { network, a, b, migrate, stateOf, until } = cluster;
+    for (let i = 0; i < 100; i++) run(a, `SET {b}${i} ${i}`);
+    migrate();
+    until(() => b.node.engine.size > 0);
+    run(cluster[where], command);
+    until(() => stateOf(a)?.state === 'failed');
+    expect(stateOf(b)?.message).toContain(message);
+    until(() =>
+      network.nodes.every(({ node }) => node.clusterApi?.shardPrimaryId === idOf(a) || node.engine.size === 0),
+    );
+    expect([run(a, 'DBSIZE'), run(a, 'GET {b}7')]).toEqual([':100', '7']);
+  });
+});
+
+describe('a redis-7.0 replica follows the import of a newer primary', () => {
+  const [NAME, ID] = ['d'.repeat(40), 'e'.repeat(40)];
+  const task = (state: string) => [
+    'CLUSTER',
+    'SYNCSLOTS',
+    'CONF',
+    'ASM-TASK',
+    `${NAME}:${ID}:${ID}:import:${state}:10-12 3300-3301`,
+  ];
+  const words = (line: string) => line.split(' ');
+
+  // biome-ignore format: a table
+  test.each([
+    ['Valkey', words(`CLUSTER SYNCSLOTS ESTABLISH SOURCE ${ID} NAME ${NAME} SLOTSRANGE 3300 3301`),
+      [words('CLUSTER SYNCSLOTS ACK'), words(`CLUSTER SYNCSLOTS FINISH STATE SUCCESS NAME ${NAME}`)], words('CLUSTER FLUSHSLOT 3300')],
+    ['Redis', task('connecting'),
+      [words('CLUSTER SYNCSLOTS CONF SLOT-INFO 3300:1:0'), task('completed')], words('TRIMSLOTS RANGES 1 3300 3301')],
+  ])('of %s', (_, begin, end, drop) => {
+    const { network, b, bReplica } = start('redis-7.0', 4);
+    const send = (...commands: string[][]) => {
+      for (const command of commands) b.node.dispatcher.propagation.command(...command);
+      network.advance(20);
+      return [bReplica.node.engine.size, run(bReplica, 'DBSIZE'), bReplica.node.replication.unexpectedErrors];
+    };
+    expect(send(begin, words('SET b 1'))).toEqual([1, ':0', 0]);
+    expect(send(...end)).toEqual([1, ':1', 0]);
+    expect(send(drop)).toEqual([0, ':0', 0]);
+    send(begin, words('SET b 1'));
+    run(bReplica, 'CLUSTER FAILOVER TAKEOVER');
+    expect(bReplica.node.engine.size).toBe(0);
+  });
+});
