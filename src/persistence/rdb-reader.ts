@@ -10,6 +10,7 @@
  *
  * HOT path. Variables: `r` is the result of a step, either OK to continue or one of the codes in rdb-input.ts.
  */
+import { SLOT_COUNT } from '../slots/slot-set.js';
 import { quote } from '../base/quoting.js';
 import type { Database } from '../keyspace/database.js';
 import { NO_EXPIRY, NONE } from '../keyspace/entry.js';
@@ -197,6 +198,7 @@ export class RdbLoader {
     const code = input.byte();
     if (code < OPCODE.FUNCTION2) {
       if (code === MORE) return MORE;
+      if (isSlotImport(this.header, code)) return this.readSlotImport();
       if (isNewerOpcode(this.header, code)) return this.skipNewerOpcode(code);
       this.type = typeIn(this.header, code);
       this.stage = STAGE.KEY;
@@ -246,6 +248,24 @@ export class RdbLoader {
   private skipNewerOpcode(code: number): number {
     const r = skipNewerOpcode(this.header, code, this.input);
     return typeof r === 'string' ? this.unsupported(r) : this.checkLength(r);
+  }
+
+  private readSlotImport(): number {
+    const { input, key } = this;
+    const r = input.text(key);
+    if (r !== OK) return r === MORE ? MORE : this.bad('Invalid name of a slot import.');
+    const count = input.length();
+    if (count < 0) return this.checkLength(count);
+    const ranges: string[] = [];
+    while (ranges.length < count) {
+      const from = input.length();
+      const to = from < 0 ? from : input.length();
+      if (to < 0) return this.checkLength(to);
+      if (from > to || to >= SLOT_COUNT || count > SLOT_COUNT) return this.bad('Invalid slot range of a slot import.');
+      ranges.push(`${from}-${to}`);
+    }
+    this.aux.set(SLOT_IMPORT_AUX + key.toString(), ranges.join(' '));
+    return OK;
   }
 
   protected selectDatabase(): number {

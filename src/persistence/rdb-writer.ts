@@ -4,6 +4,8 @@
  *
  * HOT path. Variables: `e` is the entry address of a key.
  */
+import { parseRangesText } from '../slots/atomic/dialect.js';
+import { SLOT_IMPORT, SLOT_IMPORT_AUX } from './versions/rdb-versions.js';
 import { viewOf } from '../base/bytes.js';
 import { EXTRA, KIND_MASK, KIND_SHIFT, type MemberKind } from '../keyspace/entry.js';
 import type { Database } from '../keyspace/database.js';
@@ -63,9 +65,25 @@ export class RdbWriter implements KeyWriter {
     const magic = Buffer.from(out.format.magic, 'latin1');
     out.raw(magic, viewOf(magic), 0, magic.length);
     for (const [name, value] of aux) {
+      if (name.startsWith(SLOT_IMPORT_AUX) && out.format.magic.startsWith('VALKEY')) {
+        this.slotImport(name.slice(SLOT_IMPORT_AUX.length), value);
+        continue;
+      }
       out.byte(OPCODE.AUX);
       out.latin1(name);
       out.latin1(value);
+    }
+  }
+
+  private slotImport(name: string, text: string): void {
+    const { out } = this;
+    const ranges = parseRangesText(text) ?? [];
+    out.byte(SLOT_IMPORT);
+    out.latin1(name);
+    out.length(ranges.length);
+    for (const { from, to } of ranges) {
+      out.length(from);
+      out.length(to);
     }
   }
 

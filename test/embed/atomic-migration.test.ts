@@ -1,5 +1,5 @@
-import { expect, onTestFinished, test } from 'vitest';
-import { startCluster } from '../../src/embed/start.js';
+import { expect, test } from 'vitest';
+import { startTestCluster } from './scenarios/helpers.js';
 
 test.each([
   ['valkey-9', ['CLUSTER', 'GETSLOTMIGRATIONS'], 'success'],
@@ -7,8 +7,7 @@ test.each([
 ])(
   'under %s, moveSlot migrates atomically, and key by key if the slot is half moved',
   async (compat, status, state) => {
-    const cluster = await startCluster({ primaries: 2, password: 'secret', config: { compat } });
-    onTestFinished(() => cluster.stop());
+    const cluster = await startTestCluster({ primaries: 2, password: 'secret', config: { compat } });
     await cluster.command('SET', 'b', 'v');
     const [from, to] = [cluster.primaryOf('b'), cluster.primaryOf('a')];
     await cluster.moveSlot('b', to);

@@ -94,6 +94,7 @@ export class StartupLoader {
     if (load instanceof AofLoad) return this.logAofLoaded();
     node.log('notice', `DB loaded from disk: ${this.seconds} seconds`);
     if (load instanceof RdbLoad) node.replication.restore(load.loader.aux);
+    if (load instanceof RdbLoad) node.clusterApi?.migrations.followImportsIn(load.loader.aux);
     this.loaded();
   }
 

@@ -65,6 +65,7 @@ function serverAux(node: Node): Aux {
     ['redis-bits', '64'],
     ['ctime', String(Math.floor(node.host.wallMs() / 1000))],
     ['used-mem', String(node.memory.usedBytes())],
+    ...(node.clusterApi?.migrations.aux ?? []),
   ];
 }
 

@@ -260,7 +260,6 @@ export class Replication implements ChangeSink {
    * disconnected and need a full sync too.
    */
   beginNewHistory(): void {
-    this.node.clusterApi?.migrations.abandonFollowedImports('resynced');
     this.primaryLink.discardResumeState();
     this.primaryLink.isSynced = false;
     this.replicas.disconnectAll();

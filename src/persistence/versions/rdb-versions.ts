@@ -115,8 +115,18 @@ export function typeInFile(type: number): number {
 const UNKNOWN_OPCODES: readonly (readonly [line: Flavor, code: number, since: number, what: string])[] = [
   [REDIS,  242, 15, 'shared hash field names (since Redis 8.10)'],
   [REDIS,  243, 13, 'module key metadata (since Redis 8.6)'],
-  [VALKEY, 243, 80, 'an unfinished slot import (since Valkey 9.0)'],
 ];
+
+/**
+ * Valkey's opcode for an atomic slot import that is still running: the job's name, the number of slot ranges, and their
+ * ends. Readers and writers exchange it as an aux field named SLOT_IMPORT_AUX plus the job's name, such as `0-5 9-9`.
+ */
+export const SLOT_IMPORT = 243;
+export const SLOT_IMPORT_AUX = 'slot-import:';
+
+export function isSlotImport(header: RdbHeader, code: number): boolean {
+  return code === SLOT_IMPORT && header.flavor === VALKEY;
+}
 
 /** Returns true if `code` is an opcode that was added after RDB version 10, rather than a value type. */
 export function isNewerOpcode(header: RdbHeader, code: number): boolean {

@@ -2,7 +2,7 @@
  * What the two protocols of atomic slot migration have in common, and the interface that hides their differences from
  * the state machine in job.ts. valkey.ts and redis.ts implement it.
  */
-import type { SlotRange } from '../slot-set.js';
+import { SLOT_COUNT, type SlotRange } from '../slot-set.js';
 
 export type Side = 'source' | 'target';
 /** A connection between the two nodes. Only Redis sends the snapshot on a connection of its own. */
@@ -82,6 +82,18 @@ export function rangeArguments(ranges: readonly SlotRange[]): string[] {
 /** Formats ranges as both servers report them, with both ends even for a single slot. */
 export function rangesText(ranges: readonly SlotRange[]): string {
   return ranges.map(({ from, to }) => `${from}-${to}`).join(' ');
+}
+
+/** The inverse of `rangesText`. Returns null unless the text has at least one range and all are valid. */
+export function parseRangesText(text: string): SlotRange[] | null {
+  const ranges = text.split(' ').map((range) => {
+    const [from = Number.NaN, to = Number.NaN] = range.split('-').map(Number);
+    return { from, to };
+  });
+  const isValid = ({ from, to }: SlotRange) =>
+    Number.isInteger(from) && Number.isInteger(to) && from <= to && to < SLOT_COUNT;
+  const slotCount = ranges.reduce((sum, { from, to }) => sum + to - from + 1, 0);
+  return ranges.every(isValid) && slotCount <= SLOT_COUNT ? ranges : null;
 }
 
 export function* slotsOf(ranges: readonly SlotRange[]): Generator<number> {

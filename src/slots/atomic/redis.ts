@@ -5,12 +5,13 @@
  *   main       target ── CONF NODE-ID · SYNC ─▶      ◀─ writes ──      ACK wait-stream-eof n ─▶      ◀─ STREAM-EOF
  *   snapshot   target ── RDBCHANNEL ─▶     ◀─ keys · SNAPSHOT-EOF
  */
-import { SLOT_COUNT, type SlotRange } from '../slot-set.js';
+import type { SlotRange } from '../slot-set.js';
 import {
   type Dialect,
   describeFailure,
   type HandshakeStep,
   type Phase,
+  parseRangesText,
   rangeArguments,
   rangesText,
   SYNCSLOTS,
@@ -86,10 +87,6 @@ export const REDIS: Dialect = {
 /** Parses the value of CONF ASM-TASK. Returns null unless it is about an import. */
 export function parseImportTask(text: string): { name: string; state: string; ranges: SlotRange[] } | null {
   const [name = '', , , operation, state = '', slots = ''] = text.split(':');
-  const ranges = slots.split(' ').map((range) => {
-    const [from = Number.NaN, to = Number.NaN] = range.split('-').map(Number);
-    return { from, to };
-  });
-  const isValid = ranges.every(({ from, to }) => Number.isInteger(from + to) && from <= to && to < SLOT_COUNT);
-  return operation === 'import' && isValid ? { name, state, ranges } : null;
+  const ranges = parseRangesText(slots);
+  return operation === 'import' && ranges !== null ? { name, state, ranges } : null;
 }

@@ -262,6 +262,21 @@ describe.each(['valkey-9', 'redis-8'])('atomic slot migration under %s', (profil
     expect(run(bReplica, 'DBSIZE')).toBe(`:${b.node.engine.size}`);
   });
 
+  test('a replica that syncs during an import hides its keys, and deletes them when it is promoted', () => {
+    const { a, b, bReplica, migrate, until } = start(profile, 4);
+    run(a, 'DEBUG SLOTMIGRATION PREVENT-PAUSE 1');
+    run(a, 'SET b v');
+    run(bReplica, 'CLUSTER RESET SOFT');
+    migrate();
+    until(() => b.node.engine.size === 1);
+    run(bReplica, `CLUSTER MEET 127.0.0.1 ${b.port}`);
+    until(() => run(bReplica, `CLUSTER REPLICATE ${idOf(b)}`) === '+OK');
+    until(() => bReplica.node.replication.isConnected);
+    expect([bReplica.node.engine.size, run(bReplica, 'DBSIZE')]).toEqual([1, ':0']);
+    run(bReplica, 'CLUSTER FAILOVER TAKEOVER');
+    expect(bReplica.node.engine.size).toBe(0);
+  });
+
   test('the target does not expire a key whose TTL the source removes later', () => {
     const { network, a, b, migrate, untilMoved } = start(profile, 2);
     run(a, 'DEBUG SLOTMIGRATION PREVENT-PAUSE 1');
@@ -327,6 +342,7 @@ describe('a redis-7.0 replica follows the import of a newer primary', () => {
     const { network, b, bReplica } = start('redis-7.0', 4);
     const send = (...commands: string[][]) => {
       for (const command of commands) b.node.dispatcher.propagation.command(...command);
+      b.host.finishIteration();
       network.advance(20);
       return [bReplica.node.engine.size, run(bReplica, 'DBSIZE'), bReplica.node.replication.unexpectedErrors];
     };

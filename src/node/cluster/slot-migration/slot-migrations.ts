@@ -7,18 +7,20 @@ import type { Session } from '../../../commands/handler.js';
 import { FLAG } from '../../../commands/row.js';
 import { randomId } from '../../../gossip/cluster-state.js';
 import { ImportingSlots } from '../../../keyspace/importing-slots.js';
+import { SLOT_IMPORT_AUX } from '../../../persistence/versions/rdb-versions.js';
 import type { Request } from '../../../resp/request.js';
 import {
   type Dialect,
   type Failure,
   type JobSpec,
   type Outcome,
+  parseRangesText,
   rangesText,
   type Side,
   slotsOf,
 } from '../../../slots/atomic/dialect.js';
 import { Job } from '../../../slots/atomic/job.js';
-import { INTERNAL_USER, REDIS } from '../../../slots/atomic/redis.js';
+import { INTERNAL_USER, parseImportTask, REDIS } from '../../../slots/atomic/redis.js';
 import { VALKEY } from '../../../slots/atomic/valkey.js';
 import { SLOT_COUNT, type SlotRange } from '../../../slots/slot-set.js';
 import type { Client } from '../../client.js';
@@ -33,6 +35,8 @@ import { type SlotExporter, WriteTap } from './slot-exporter.js';
 const RETRY_MS = 1000;
 /** The number of finished tasks that Redis remembers. Valkey has a directive for it. */
 const REDIS_HISTORY = 32;
+/** The aux field in which Redis saves its running task, in the form of its notice to replicas. */
+const TASK_AUX = 'cluster-asm-task';
 const [HOLDS_WRITES, HOLDS_ALL] = [1, 2];
 const PEER_LISTENER = { onInput: () => {}, onDown: () => {} };
 
@@ -262,12 +266,15 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
     this.node.slotsLost([...slotsOf(ranges)].filter((slot) => slots.ownerOf(slot) !== myId));
   }
 
-  private updateHidden(): void {
-    const imports = this.entries.filter(
+  private get runningImports(): Entry[] {
+    return this.entries.filter(
       ({ spec, runner, isActive, isOnPrimary }) =>
         spec.side === 'target' && (runner !== null || (isActive && isOnPrimary)),
     );
-    const slots = new Set(imports.flatMap(({ spec }) => [...slotsOf(spec.ranges)]));
+  }
+
+  private updateHidden(): void {
+    const slots = new Set(this.runningImports.flatMap(({ spec }) => [...slotsOf(spec.ranges)]));
     this.node.engine.importing = slots.size === 0 ? null : new ImportingSlots([...slots]);
   }
 
@@ -287,6 +294,27 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
   endFollowedImport(name: string, outcome: Outcome, message: string): void {
     const entry = this.entries.find((each) => each.spec.name === name);
     if (entry?.isOnPrimary) this.end(entry, outcome, message);
+  }
+
+  /** The aux fields that record the running imports in an RDB file, whose keys then include unfinished slots. */
+  get aux(): [string, string][] {
+    if (this.node.engine.importing === null) return [];
+    return this.runningImports.map(({ spec, dialect }) =>
+      dialect === REDIS
+        ? [TASK_AUX, REDIS.notice(spec, null, '')?.at(-1) ?? '']
+        : [SLOT_IMPORT_AUX + spec.name, rangesText(spec.ranges)],
+    );
+  }
+
+  /** Follows the imports that were running when an RDB file was written. */
+  followImportsIn(aux: ReadonlyMap<string, string>): void {
+    const task = parseImportTask(aux.get(TASK_AUX) ?? '');
+    if (task !== null && !['completed', 'failed', 'canceled'].includes(task.state))
+      this.followImport('redis', task.name, task.ranges);
+    for (const [field, text] of aux) {
+      const ranges = field.startsWith(SLOT_IMPORT_AUX) ? parseRangesText(text) : null;
+      if (ranges !== null) this.followImport('valkey', field.slice(SLOT_IMPORT_AUX.length), ranges);
+    }
   }
 
   /** Ends the imports of our former primary. A node that is now a primary deletes their keys. */

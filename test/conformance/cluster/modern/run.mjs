@@ -6,6 +6,7 @@
  *    --logs                   prints the end of each node's log after a failure
  */
 import assert from 'node:assert/strict';
+import { rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { serverCommand, stopAll } from '../../../support/launcher.mjs';
@@ -131,6 +132,28 @@ async function rollback(shards) {
     await untilAgreed(shards.flat());
     await expectNoKeysIn3300(from);
   }
+}
+
+/** Makes both replicas sync in full while a slow import runs on their primaries. */
+async function syncDuringImport(shards) {
+  const expected = await fill(shards[0][0]);
+  for (const [from, to] of [shards, shards.toReversed()]) {
+    const [[source], [target, replica]] = [from, to];
+    await replica.server.stop();
+    rmSync(join(replica.dir, 'dump.rdb'), { force: true });
+    await source.call('CONFIG', 'SET', 'rdb-key-save-delay', 1500);
+    const moving = migrate(source, target, 3300, 3300);
+    await replica.start();
+    await replica.untilSynced(target);
+    assert.equal(await replica.call('DBSIZE'), 0);
+    await moving;
+    await source.call('CONFIG', 'SET', 'rdb-key-save-delay', 0);
+    await untilAgreed(shards.flat());
+    await expectSamples(to, expected);
+    assert.equal(await replica.call('DBSIZE'), await target.call('DBSIZE'));
+    await expectNoKeysIn3300(from);
+  }
+  await expectNoReplicationErrors(shards.flat());
 }
 
 async function databases(shards) {
@@ -312,6 +335,7 @@ const CHECKS = [
   ['migration between sextet nodes',          [[OURS, REAL], [OURS, OURS]],                   migration],
   ['migration seen by redis-7.0 replicas',    [[REAL, OLD], [REAL, OLD]],                     migration],
   ['migration that is cancelled',             [[REAL, OURS], [OURS, REAL]],                   rollback],
+  ['migration during a full sync',            [[REAL, OURS], [OURS, REAL]],                   syncDuringImport],
   ['migration of several databases',          [[REAL, OLD], [OURS, REAL]],                    databases,     { 'cluster-databases': 4 }, 'valkey-9'],
   ['bus extensions',                          [[REAL, OURS], [OURS, REAL]],                   bus],
   ['reshard and fix',                         [[REAL, OURS], [OURS, REAL]],                   reshardAndFix],
