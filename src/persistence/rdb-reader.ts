@@ -22,7 +22,16 @@ import { describeDatabase, type FeedResult, type LoadOptions, type LoadTarget } 
 import { ELEMENTS, EMPTY, ValueBuilder } from './rdb-builder.js';
 import { BAD, MORE, moduleName, OK, RdbInput, RdbString } from './rdb-input.js';
 import { CHECKSUM_BYTES, CHECKSUM_SINCE, MAGIC_BYTES, OPCODE, UNSUPPORTED_TYPES } from './rdb-layout.js';
-import { isNewerOpcode, NO_HEADER, skipNewerOpcode, readHeader, typeIn, typeInFile } from './versions/rdb-versions.js';
+import {
+  isNewerOpcode,
+  isSlotImport,
+  SLOT_IMPORT_AUX,
+  NO_HEADER,
+  skipNewerOpcode,
+  readHeader,
+  typeIn,
+  typeInFile,
+} from './versions/rdb-versions.js';
 
 const NEED_MORE: FeedResult = { kind: 'more' };
 
@@ -253,7 +262,7 @@ export class RdbLoader {
   private readSlotImport(): number {
     const { input, key } = this;
     const r = input.text(key);
-    if (r !== OK) return r === MORE ? MORE : this.bad('Invalid name of a slot import.');
+    if (r !== OK) return this.checkLength(r);
     const count = input.length();
     if (count < 0) return this.checkLength(count);
     const ranges: string[] = [];
