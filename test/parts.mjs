@@ -134,6 +134,8 @@ export const PARTS = [
   part('proxy-counters', 'counters through the proxy during failovers and a reshard', js('proxy/counters.mjs'), {
     long: ['', '--server real --failovers 10 --threads 2'],
   }),
+  part('containers', 'clients behind NAT, in network namespaces (Linux)', js('containers/nat.mjs')),
+  part('metrics', 'the metrics port against promtool and redis_exporter', js('containers/metrics.mjs')),
 
   part('limits-memory', 'huge requests to a server with little memory', js('limits/run.mjs'), {
     ci: [2, 30, '--rounds 1 --requests 400 --seed 2'],

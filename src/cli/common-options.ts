@@ -1,5 +1,7 @@
 /** Options and limits that several subcommands share. */
 import { isModuleName, MODULE_NAMES, type ModuleName } from '../base/modules.js';
+import { parseSetting, type Setting } from '../tools/redis-conf.js';
+import { UserError } from '../tools/user-error.js';
 import { flagOption, stringOption, UsageError, withDefault } from './subcommand.js';
 
 export const DEFAULT_DIR = 'sextet-data';
@@ -29,3 +31,17 @@ function parseModule(name: string): ModuleName {
 
 /** This option is handled in main.ts, because the terminal is created before the command line is parsed. */
 export const NO_COLOR_OPTION = flagOption('--no-color', 'disable colored output');
+
+export const CONFIG_OPTION = {
+  flags: '--config <name=value>',
+  description: 'set a redis.conf directive on all nodes; can be repeated',
+  parse: (values: readonly string[]) => values.map(parseDirective),
+};
+
+function parseDirective(text: string): Setting {
+  try {
+    return parseSetting(text);
+  } catch (error) {
+    throw error instanceof UserError ? new UsageError(error.message) : error;
+  }
+}

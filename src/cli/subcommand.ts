@@ -92,6 +92,21 @@ export function integerOption(
   return { flags, description, ...details, parse };
 }
 
+/** Declares an option that takes one of a few words. The help lists them after the description. */
+export function choiceOption<Choice extends string>(
+  flags: string,
+  description: string,
+  choices: readonly Choice[],
+  details: OptionDetails = {},
+): OptionSpec<Choice | null> {
+  const parse = (values: readonly string[]): Choice | null => {
+    const choice = choices.find((one) => one === values.at(-1));
+    if (choice !== undefined || values.length === 0) return choice ?? null;
+    throw new UsageError(`${flags.split(' ')[0]} must be one of ${choices.join(', ')}, got "${values.at(-1)}"`);
+  };
+  return { flags, description: `${description}; one of ${choices.join(', ')}`, ...details, parse };
+}
+
 export function withDefault<Value extends string | number>(
   option: OptionSpec<Value | null>,
   fallback: NoInfer<Value>,

@@ -8,6 +8,7 @@ import { cliCommand } from './client/cli.js';
 import { completionCommand } from './completion.js';
 import { doctorCommand } from './doctor.js';
 import { downCommand } from './down.js';
+import { execCommand } from './exec.js';
 import { labCommand } from './lab/lab.js';
 import { proxyCommand } from './proxy/proxy.js';
 import { checkRdbCommand } from './rdb/check-rdb.js';
@@ -22,6 +23,7 @@ export const SUBCOMMANDS: readonly Subcommand[] = [
   upCommand,
   statusCommand,
   downCommand,
+  execCommand,
   cliCommand,
   logsCommand,
   addNodeCommand,

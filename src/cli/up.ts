@@ -9,17 +9,18 @@
 import { moduleFile } from '../base/modules.js';
 import { startCluster, DEFAULT_SHAPE, type RunningCluster } from '../tools/cluster.js';
 import { ClusterDirectory } from '../tools/cluster-directory.js';
+import { exposureSettings } from '../tools/exposure.js';
 import { type ServerCommand, serverCommand } from '../tools/launch.js';
 import type { Progress } from '../tools/manager.js';
 import { PRIMARIES_FOR_FAILOVER } from '../tools/plan.js';
 import { DEFAULT_PORT, DEFAULT_STANDALONE_PORT, startAnywhere } from '../tools/ports.js';
-import { inQuotes, parseSetting, type Setting } from '../tools/redis-conf.js';
+import { inQuotes, type Setting } from '../tools/redis-conf.js';
 import type { DirectoryClaim } from '../tools/running/directory-claim.js';
 import { killOrphans, orphansOf } from '../tools/running/orphans.js';
 import { claimOrDelegate, restartDetachedNodes } from '../tools/running/restart.js';
 import { PRIMARY_NAME, sentinelsOf } from '../tools/sentinel/local.js';
-import { counted, UserError } from '../tools/user-error.js';
-import { DIR_OPTION, MAX_NODES, MODULES_OPTION, NO_COLOR_OPTION, PORT_RANGE } from './common-options.js';
+import { counted } from '../tools/user-error.js';
+import { CONFIG_OPTION, DIR_OPTION, MAX_NODES, MODULES_OPTION, NO_COLOR_OPTION, PORT_RANGE } from './common-options.js';
 import {
   flagOption,
   integerOption,
@@ -28,6 +29,7 @@ import {
   stringOption,
   UsageError,
 } from './subcommand.js';
+import { EXPOSURE_OPTIONS, warnIfUnprotected } from './cluster/exposure-options.js';
 import { ForegroundSupervisor } from './cluster/foreground.js';
 import { catchStopSignals, onParentExit } from './cluster/stop-request.js';
 import { connectionExamples } from './cluster/connection-examples.js';
@@ -65,12 +67,14 @@ const OPTIONS = {
   tls: flagOption('--tls', 'use TLS for clients and nodes, with generated certificates'),
   modules: MODULES_OPTION,
   ...PROXY_OPTIONS,
+  ...EXPOSURE_OPTIONS,
+  metricsPort: integerOption(
+    '--metrics-port <port>',
+    'first of the consecutive HTTP ports for metrics and health checks',
+    { ...PORT_RANGE, env: 'SEXTET_METRICS_PORT' },
+  ),
   dir: DIR_OPTION,
-  settings: {
-    flags: '--config <name=value>',
-    description: 'set a redis.conf directive on all nodes; can be repeated',
-    parse: (values: readonly string[]) => values.map(parseDirective),
-  },
+  settings: CONFIG_OPTION,
   detach: flagOption('--detach', 'run the nodes in the background'),
   noColor: NO_COLOR_OPTION,
 };
@@ -88,25 +92,20 @@ export const upCommand: Subcommand<typeof OPTIONS> = {
     'up',
     'up --standalone',
     'up --sentinel',
+    'up --bind 0.0.0.0 --password secret --metrics-port 9121',
     'up --detach --nodes 9 --replicas 2 --port 7100',
     'up --tls --password secret --config maxmemory=64mb',
   ],
   run: runUp,
 };
 
-function parseDirective(text: string): Setting {
-  try {
-    return parseSetting(text);
-  } catch (error) {
-    throw error instanceof UserError ? new UsageError(error.message) : error;
-  }
-}
-
 async function runUp(options: UpOptions, terminal: Terminal, root: string): Promise<number> {
   const mode = options.sentinel ? '--sentinel' : options.standalone ? '--standalone' : null;
   if (mode !== null && options.nodes !== null)
     throw new UsageError(`--nodes does not apply to ${mode}; use --replicas to add replicas`);
   if (mode !== null && wantsProxy(options)) throw new UsageError(`--proxy does not apply to ${mode}`);
+  if (mode !== null && (options.publicHost !== null || options.announce.length > 0))
+    throw new UsageError('--public-host and --announce apply only to a cluster');
   const clusterDir = new ClusterDirectory(options.dir);
   const found = await terminal.withProgress(async (progress) => {
     await clearOrphans(clusterDir, progress);
@@ -154,6 +153,7 @@ async function start(
     await cluster.stop();
     throw error;
   });
+  warnIfUnprotected(cluster, terminal);
   const command = (name: string) => terminal.paint('bold', formatCommand(currentShell(root), name, clusterDir.path));
   if (options.detach) {
     cluster.detach();
@@ -173,10 +173,12 @@ async function start(
   return supervisor.run().finally(() => stopLocalProxy(clusterDir));
 }
 
-/** Returns the redis.conf directives given by --config, --modules and --password. */
-function settingsOf({ settings, modules, password }: UpOptions): readonly Setting[] {
-  const all = [...settings, ...modules.map((module): Setting => ['loadmodule', moduleFile(module)])];
-  return password === null ? all : [...all, ['requirepass', inQuotes(password)]];
+/** Returns the redis.conf directives given by the options. --config overrides those that make the nodes reachable. */
+function settingsOf(options: UpOptions): readonly Setting[] {
+  const { password } = options;
+  const modules = options.modules.map((module): Setting => ['loadmodule', moduleFile(module)]);
+  const settings = [...exposureSettings(options), ...modules, ...options.settings];
+  return password === null ? settings : [...settings, ['requirepass', inQuotes(password)]];
 }
 
 const PARENT_EXITED = 'The parent process has exited. Use --detach to keep the nodes running after the parent exits.';

@@ -72,6 +72,8 @@ export const SETTINGS = {
   'maxclients':                   fixed(int('n', 1, 2 ** 31 - 1), 10_000, 'maximum number of clients'),
   'tcpkeepalive':                 fixed(int('seconds', 0, 32_767), 300, 'TCP keepalive interval'),
   'tcp-backlog':                  fixed(int('n', 0, 2 ** 31 - 1), 511, 'length of the listen queue'),
+  'metrics-port':                 fixed(PORT, 0, 'HTTP port for metrics and health checks'),
+  'metrics-bind':                 fixed(text('addresses'), '127.0.0.1 -::1', 'addresses of the metrics port'),
   'daemonize':                    fixed(flag, false, 'run in the background'),
   'pidfile':                      fixed(FILE, '', 'write the process ID to this file'),
   'logfile':                      fixed(FILE, '', 'log to this file instead of standard output'),

@@ -25,6 +25,8 @@ import type { Log } from './logger.js';
 import { installSignalHandlers, realMachine } from './machine.js';
 import { RealHost } from './real-host.js';
 import { reclaimMemory } from './memory/reclaim.js';
+import { openMetricsPort } from './metrics/metrics-port.js';
+import { nodeInfo } from './metrics/node-info.js';
 import { fitOpenFiles } from './net/open-files.js';
 import { RealSupervisor } from './supervisor.js';
 import { Tls } from './tls/tls.js';
@@ -83,6 +85,7 @@ async function start(setSignalReceiver: ReturnType<typeof installSignalHandlers>
   };
   if (!(await openClientPorts(node, listenerDeps))) return process.exit(1);
   if (!(await openBusPort(node, listenerDeps))) return process.exit(1);
+  if (!(await openMetricsPort(config, () => nodeInfo(node), listenerDeps))) return process.exit(1);
   writePidFile(config);
   showTitle(config);
   showLogo(config, log);

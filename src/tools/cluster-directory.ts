@@ -110,16 +110,21 @@ export class ClusterDirectory {
    * Creates any missing files and writes the ports and settings, preserving all other content. Returns an undo
    * function. The caller uses it when startup fails, so that a mistyped setting does not stay in the configuration.
    */
-  prepare(description: ClusterDescription, settings: readonly Setting[]): () => void {
+  prepare(
+    description: ClusterDescription,
+    settings: readonly Setting[],
+    metricsPort: number | null = null,
+  ): () => void {
     const previous = this.describe();
-    const undo = description.members.map((member) => {
+    const undo = description.members.map((member, i) => {
+      const metrics: Setting[] = metricsPort === null ? [] : [['metrics-port', String(metricsPort && metricsPort + i)]];
       if (member.isSentinel) {
         const own = sentinelConfig(member, this.configOf(member), previous, description, settings);
-        return this.writeConfig(member, own.config, own.settings);
+        return this.writeConfig(member, own.config, [...metrics, ...own.settings]);
       }
       const before = this.configOf(member) ?? newConfig(member.port, [], description.standalone);
       const role = description.standalone ? replicaofFor(member, before, previous, description, this) : [];
-      return this.writeConfig(member, before, [...role, ...settings]);
+      return this.writeConfig(member, before, [...role, ...metrics, ...settings]);
     });
     undo.push(this.record(description));
     return () => {

@@ -15,6 +15,7 @@ import {
   type ServerCommand,
   whenReady,
 } from './launch.js';
+import { exposedHosts } from './exposure.js';
 import { formCluster, type ManagedNode, type Progress } from './manager.js';
 import {
   choosePorts,
@@ -49,6 +50,8 @@ export interface StartOptions {
   readonly standalone?: boolean;
   /** Creates a primary, its replicas and three sentinels. */
   readonly sentinel?: boolean;
+  /** The `metrics-port` of the first node. The other nodes get the following ports. */
+  readonly metricsPort?: number | null;
   readonly server: ServerCommand;
 }
 
@@ -127,9 +130,9 @@ async function tryStartCluster(
     const sentinels = previous ? sentinelsOf(previous) : [];
     if (options.sentinel || sentinels.length > 0)
       description = await withSentinels(description, sentinels, options.port !== null, take);
-    if (options.tls === true) provideCertificates(dir.path, Date.now());
+    if (options.tls === true) provideCertificates(dir.path, Date.now(), exposedHosts(options.settings));
     const settings = [...(options.tls === true ? WITH_TLS : []), ...withReplicaPassword(options.settings)];
-    undo = dir.prepare(description, settings);
+    undo = dir.prepare(description, settings, options.metricsPort ?? null);
     progress.step(`starting ${counted(description.members.length, 'node', 'nodes')}`);
     const processes = children.start(description.members);
     recordRunning(dir, children, false);

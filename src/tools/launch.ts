@@ -15,7 +15,7 @@ import { DETACHED, LENT, NODE_VARIABLE } from '../server/start/launcher-protocol
 import { Connection, type Login } from './connection.js';
 import { type ClusterDirectory, isCode, type Member } from './cluster-directory.js';
 import { fieldOf } from './manager.js';
-import { LOCALHOST } from './ports.js';
+import { BUS_OFFSET, LOCALHOST } from './ports.js';
 import { UserError } from './user-error.js';
 import { until, within } from './wait.js';
 
@@ -145,7 +145,8 @@ export async function whenReady(node: NodeProcess, login: Login | null): Promise
   const logTail = `Last log lines:\n${node.logTail(LOG_TAIL_LINES)}`;
   if (connection === null) throw new UserError(`${name} on port ${port} is not responding. ${logTail}`);
   const text = `${name} on port ${port} exited during startup (${describeExit(node.exitStatus())}). ${logTail}`;
-  throw logTail.includes('Address already in use') ? new PortInUseError(text, port) : new StartupError(text);
+  const isOwnPort = [port, port + BUS_OFFSET].some((one) => logTail.includes(`:${one}: bind: Address already in use`));
+  throw isOwnPort ? new PortInUseError(text, port) : new StartupError(text);
 }
 
 /**

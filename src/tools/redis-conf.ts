@@ -119,7 +119,7 @@ export function parseSetting(text: string): Setting {
   const value = text.slice(at + 1).trim();
   if (/[\r\n]/.test(value)) throw new UserError(`--config ${name} must not contain a line break`);
   if (MANAGED_DIRECTIVES.has(name))
-    throw new UserError(`--config ${name} is set by "sextet up" itself${MANAGED_DIRECTIVES.get(name)}`);
+    throw new UserError(`--config ${name} is set by sextet itself${MANAGED_DIRECTIVES.get(name)}`);
   return [name, value];
 }
 

@@ -58,6 +58,7 @@ export const CONNECTION_LAYER = {
 export const PACKAGE_IMPORTERS: ReadonlyMap<string, string> = new Map([
   ['redis-parser', 'src/resp/reply-reader.ts'],
   ['commander', 'src/cli/command-line.ts'],
+  ['cross-spawn', 'src/cli/exec.ts'],
   ['pino', 'src/server/logger.ts'],
   ['re2js', 'src/server/regex-engine.ts'],
   ['denque', 'src/'], // a simple data structure, allowed everywhere

@@ -109,12 +109,12 @@ function checkCombination(options: CliOptions): void {
   const hasCommand = args.length > 0 || options.script !== null;
   // biome-ignore format: a table
   const conflicts: readonly (readonly [boolean, string])[] = [
-    [[scan, pipe, hasCommand].filter(Boolean).length > 1,                   'use only one of --scan, --pipe and a command'],
+    [[scan, pipe, hasCommand].filter(Boolean).length > 1,                   'use either --scan, --pipe or a command'],
     [[raw, noRaw, json, csv].filter(Boolean).length > 1,                    'use only one output format'],
     [options.resp2 && options.resp3,                                        'use only one of -2 and -3'],
     [!scan && (options.pattern ?? options.count) !== null,                  '--pattern and --count need --scan'],
     [!hasCommand && (options.lastArgFromStdin || options.times !== 1),      '-x and -r need a command'],
-    [pipe && options.followsRedirects,                                      '--pipe cannot follow redirections; omit --pipe or -c'],
+    [pipe && options.followsRedirects,                                      '--pipe cannot follow redirections; omit -c'],
   ];
   for (const [isConflict, message] of conflicts) if (isConflict) throw new UsageError(message);
 }

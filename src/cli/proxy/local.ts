@@ -10,10 +10,10 @@ import { defaultSettings, SETTINGS } from '../../proxy/settings.js';
 import { couldListen } from '../../server/net/port-probe.js';
 import { loadConfigFile, type ProxyConfig } from '../../server/proxy/config-file.js';
 import { spawnProxy } from '../../server/proxy/main.js';
-import type { ClusterDirectory } from '../../tools/cluster-directory.js';
+import type { ClusterDescription, ClusterDirectory } from '../../tools/cluster-directory.js';
 import { isAlive } from '../../tools/launch.js';
 import { LOCALHOST, startAnywhere } from '../../tools/ports.js';
-import { inQuotes } from '../../tools/redis-conf.js';
+import { inQuotes, passwordIn, valueIn } from '../../tools/redis-conf.js';
 import { UserError, withFile } from '../../tools/user-error.js';
 import { until } from '../../tools/wait.js';
 import { PORT_RANGE } from '../common-options.js';
@@ -70,6 +70,7 @@ async function launch(dir: ClusterDirectory, { proxyPort, detach }: LocalProxyOp
     `pidfile ${file(PID_FILE)}`,
     'enable-cross-slot yes',
     `port ${tls === null ? port : 0}`,
+    ...exposureLines(dir, description),
   ];
   if (password !== null) lines.push(`auth ${inQuotes(password)}`, 'require-client-auth yes');
   if (tls !== null) {
@@ -87,6 +88,20 @@ async function launch(dir: ClusterDirectory, { proxyPort, detach }: LocalProxyOp
   if (problem === null) return port;
   const advice = problem.startsWith('Cannot listen') ? ' Use --proxy-port to pick another port.' : '';
   throw new UserError(`Cannot start the proxy. ${problem}${advice}`);
+}
+
+/** The proxy listens where the nodes do. Its metrics port precedes theirs, because added nodes take the next ones. */
+function exposureLines(dir: ClusterDirectory, { members: [first] }: ClusterDescription): string[] {
+  const config = (first && dir.configOf(first)) ?? '';
+  const [addresses, metricsPort] = [valueIn(config, 'metrics-bind'), Number(valueIn(config, 'metrics-port'))];
+  // The proxy has no protected mode, so it must not open a cluster that relies on that.
+  const isOpen = valueIn(config, 'protected-mode') === 'no' || passwordIn(config) !== '';
+  const bind = isOpen ? (valueIn(config, 'bind')?.split(' ') ?? []) : [];
+  return [
+    ...bind.map((address) => `bind ${address}`),
+    ...(addresses === null ? [] : [`metrics-bind ${inQuotes(addresses)}`]),
+    ...(metricsPort > 0 ? [`metrics-port ${metricsPort - 1}`] : []),
+  ];
 }
 
 function readConfig(path: string): ProxyConfig {

@@ -29,7 +29,7 @@ export const info: Handler = inCluster(({ reply, cluster, session }) => {
   reply.verbatim(lines.map(([name, value]) => `${name}:${value}\r\n`).join(''));
 });
 
-function linesOf(view: ClusterView, { valkeyClusterCommands }: Profile): [string, string | number][] {
+export function linesOf(view: ClusterView, { valkeyClusterCommands }: Profile): [string, string | number][] {
   return [
     ['cluster_state', view.health.state],
     ['cluster_slots_assigned', view.slots.assigned],

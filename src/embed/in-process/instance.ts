@@ -11,6 +11,8 @@ import type { Config } from '../../node/config/config.js';
 import { startRefusal } from '../../node/config/unsupported.js';
 import { inMemoryEnv } from '../../node/config/env.js';
 import type { Reply } from '../../resp/reply-reader.js';
+import { openMetricsPort } from '../../server/metrics/metrics-port.js';
+import { nodeInfo } from '../../server/metrics/node-info.js';
 import { type BusHost, openBusPort, openClientPorts } from '../../server/net/open-ports.js';
 import { Tls } from '../../server/tls/tls.js';
 import { checkNextTick } from '../calls.js';
@@ -108,6 +110,8 @@ export class InProcessInstance implements Instance {
     this.host.tls = tls;
     const hooks = { tls, note, needsSockets: true, opened: (listener: Listener) => this.opened(listener) };
     if (!tls.begin() || !(await openClientPorts(node, hooks)) || !(await openBusPort(this.bus, hooks)))
+      throw new SextetError('START_FAILED', warnings.join('\n'));
+    if (!(await openMetricsPort(node.config, () => nodeInfo(node), hooks)))
       throw new SextetError('START_FAILED', warnings.join('\n'));
   }
 

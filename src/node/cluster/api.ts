@@ -9,6 +9,7 @@ import type { AdminCommand, AdminReply } from '../../gossip/operator/admin-comma
 import type { ClusterView } from '../../gossip/operator/views.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { shortestHashTags } from '../../slots/hash-tags.js';
+import { type AnnounceRule, applyAnnounceRules, parseAnnounceRules } from '../../slots/announce-rules.js';
 import { addressesFor, type ClientAddresses, type EndpointType, type NodeAddresses } from '../../slots/endpoint.js';
 import type { SlotMap } from '../../slots/slot-map.js';
 import type { Client } from '../client.js';
@@ -39,6 +40,7 @@ export class NodeCluster implements ClusterApi {
   readonly setSlot: ReplicatedSetSlot;
   slotCounters: SlotStats | null = null;
   private readonly config: Config;
+  private announceRules: readonly AnnounceRule[] = [];
   private hashTags: readonly string[] | null = null;
 
   constructor(
@@ -53,6 +55,8 @@ export class NodeCluster implements ClusterApi {
   }
 
   private applyConfig(): void {
+    const rules = parseAnnounceRules(this.config.clusterAnnounceRules);
+    if (typeof rules !== 'string') this.announceRules = rules; // the directive has been validated
     const isEnabled = this.config.clusterSlotStatsEnabled && this.config.profile.shardIds;
     this.slotCounters = isEnabled ? (this.slotCounters ?? new SlotStats(this.node)) : null;
     this.node.checks.set('slotStats', isEnabled);
@@ -81,8 +85,10 @@ export class NodeCluster implements ClusterApi {
   }
 
   addressesOf(node: NodeAddresses, session: Session): ClientAddresses {
-    const { isSecure = false, remote } = (session as Client).link;
-    return addressesFor(node, { isSecure, isIpv6: remote.startsWith('[') }, this.config.tlsCluster);
+    const { link } = session as Client;
+    const view = { isSecure: link.isSecure ?? false, isIpv6: link.remote.startsWith('[') };
+    const addresses = addressesFor(node, view, this.config.tlsCluster);
+    return this.announceRules.length === 0 ? addresses : applyAnnounceRules(this.announceRules, link, addresses);
   }
 
   hashTagOf(slot: number): string {

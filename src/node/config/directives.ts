@@ -6,6 +6,7 @@
 import { isAuxText } from '../../gossip/node-details.js';
 import { normalizeIp } from '../../gossip/operator/ip-address.js';
 import { profilesIn } from '../../base/profiles.js';
+import { parseAnnounceRules } from '../../slots/announce-rules.js';
 import { ALIASES, DIRECTIVES, type DirectiveRow } from './table.js';
 import { NumberSetting, OneOf, SomeOf, Text, YesNo } from './kinds.js';
 import { expandTitle } from './proc-title.js';
@@ -57,8 +58,15 @@ const CHECKS = new Map<string, Check>([
   ['availability-zone', (name) => checkAuxField(name, 'Availability zone')],
   ['cluster-announce-client-ipv4', (ip) => checkIp(ip, 4)],
   ['cluster-announce-client-ipv6', (ip) => checkIp(ip, 6)],
+  ['cluster-announce-rules', checkAnnounceRules],
+  ['metrics-bind', (addresses) => (addresses.trim() === '' ? "metrics-bind can't be empty" : null)],
   ['proc-title-template', checkTitle],
 ]);
+
+function checkAnnounceRules(text: string): string | null {
+  const rules = parseAnnounceRules(text);
+  return typeof rules === 'string' ? rules : null;
+}
 
 function checkName(name: string, directive: string, what: string): string | null {
   if (name === '') return `${directive} can't be empty`;

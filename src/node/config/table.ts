@@ -154,6 +154,8 @@ export const DIRECTIVES = [
   ['logfile',                              'text',              '',            null,         'start',       '',            'Path of the log file. Empty means standard output.'],
   ['loglevel',                             'one of',            'notice',      LOG_LEVELS,   'live',        '',            'Lowest level that is logged.'],
   ['log-format',                           'one of',            'text',        LOG_FORMATS,  'start extension', '',            'Log as plain text or as one JSON object per line.'],
+  ['metrics-port',                         'signed',            0,             PORT,         'start extension', '',            'HTTP port for metrics and health checks; 0 disables it.'],
+  ['metrics-bind',                         'text',              '127.0.0.1 -::1', null,      'start extension', '',            'Addresses of the metrics port, as one quoted value.'],
   ['syslog-enabled',                       'yes/no',            'no',          null,         'start',       '',            'Also log to syslog.'],
   ['syslog-ident',                         'text',              'redis',       null,         'start',       '',            'Program name in syslog.'],
   ['syslog-facility',                      'one of',            'local0',      FACILITIES,   'start',       '',            'Syslog facility.'],
@@ -257,6 +259,7 @@ export const DIRECTIVES = [
   ['cluster-slot-migration-handoff-max-lag-bytes', 'signed memory',     1_048_576,     LONG,         'live redis-8', '',            'Unapplied bytes up to which the source of a slot migration pauses writes.'],
   ['cluster-slot-migration-write-pause-timeout', 'signed',            10_000,        LONG,         'live redis-8', '',            'Milliseconds that the source of a slot migration waits for the target to take the slots.'],
   ['cluster-compatibility-sample-ratio',   'signed',            0,             OFF,          'live redis-8', '',            'Percentage of commands checked for cluster compatibility. Only 0 is supported.'],
+  ['cluster-announce-rules',               'text',              '',            null,         'live extension', '',             'Node addresses to give to the clients of each network.'],
   ['cluster-link-sendbuf-limit',           'unsigned memory',   0,             ULONG,        'live',        '',            'Unsent bytes at which a bus link is closed. 0 means no limit.'],
 
   // Replication

@@ -40,7 +40,29 @@ export function statisticsOf(proxy: ClusterProxy) {
 
 /** Returns the totals of all workers. */
 export function* collectStatistics(client: ProxyClient): Task<Statistics> {
-  const answers = yield* askWorkers(client, { kind: 'statistics' });
+  return totalsOf(yield* askWorkers(client, { kind: 'statistics' }));
+}
+
+/** Reports the proxy's own state in the format of INFO, for the metrics port. It does not wait for any node. */
+export function describeProxy(proxy: ClusterProxy, done: (info: string) => void): void {
+  proxy.askAll({ kind: 'statistics' }, (answers) => {
+    const statistics = totalsOf(answers);
+    const { primaries } = proxy.map;
+    const fields = {
+      redis_mode: 'proxy',
+      ...processFields(proxy),
+      ...statistics,
+      maxclients: proxy.settings.maxclients,
+      used_memory_rss: statistics.proxy_memory_rss,
+      proxy_threads: proxy.workers.count,
+      proxy_primaries: primaries.length,
+      proxy_reachable_primaries: primaries.filter((node) => node.isUsable && node.isReachable).length,
+    };
+    done(formatSections([['Proxy', fields]]));
+  });
+}
+
+function totalsOf(answers: readonly string[]): Statistics {
   const [totals, ...others] = answers.filter((text) => text !== '').map((text) => JSON.parse(text) as Statistics);
   for (const other of others)
     for (const name of Object.keys(totals) as (keyof Statistics)[]) totals[name] += other[name];

@@ -9,12 +9,14 @@ import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import type { Server } from 'node:net';
 import { decodeText } from '../../base/text.js';
 import { SEXTET_VERSION } from '../../base/version.js';
+import { describeProxy } from '../../proxy/commands/info.js';
 import { LOG_LEVELS } from '../../proxy/commands/proxy-command.js';
 import { ClusterProxy } from '../../proxy/proxy.js';
 import type { Settings } from '../../proxy/settings.js';
 import { SINGLE_WORKER } from '../../proxy/workers.js';
 import { asFileError } from '../file-error.js';
 import { Log } from '../logger.js';
+import { openMetricsPort } from '../metrics/metrics-port.js';
 import { fitOpenFiles } from '../net/open-files.js';
 import { Tls } from '../tls/tls.js';
 import type { ProxyConfig } from './config-file.js';
@@ -129,6 +131,9 @@ async function start(proxy: ClusterProxy, host: ProxyHost, listeners: Server[]):
   const opened = (listener: Server): void => void listeners.push(listener);
   if (!(await openProxyPorts(proxy, config, { tls, needsSockets: false, note, opened })))
     return `Cannot listen on ${decodeText(describePorts(settings))}. ${notes.join(' ')}`;
+  const metrics = { metricsPort: settings['metrics-port'], metricsBind: settings['metrics-bind'] };
+  if (!(await openMetricsPort(metrics, () => new Promise((done) => describeProxy(proxy, done)), { note, opened })))
+    return `Cannot open the metrics port. ${notes.join(' ')}`;
   notes = null;
   return null;
 }

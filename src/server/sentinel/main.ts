@@ -13,6 +13,7 @@ import { reportCrashes } from '../crash.js';
 import { daemonize, writePidFile } from '../daemon.js';
 import { asFileError } from '../file-error.js';
 import { type installSignalHandlers, realMachine } from '../machine.js';
+import { openMetricsPort } from '../metrics/metrics-port.js';
 import { fitOpenFiles } from '../net/open-files.js';
 import { openClientPorts } from '../net/open-ports.js';
 import { RealHost } from '../real-host.js';
@@ -63,6 +64,7 @@ export async function startSentinel(setSignalReceiver: ReturnType<typeof install
   if (!tls.begin()) return process.exit(1);
   const opened = (listener: Server): void => void listeners.push(listener);
   if (!(await openClientPorts(server, { tls, needsSockets: false, note, opened }))) return process.exit(1);
+  if (!(await openMetricsPort(config, () => server.info(['all']), { note, opened }))) return process.exit(1);
   writePidFile(config);
   showTitle(config, 'sentinel');
   showLogo(config, log, 'sentinel');

@@ -3,7 +3,7 @@ import type { ClusterDescription, ClusterDirectory, Member } from '../cluster-di
 import { type ServerCommand, shutDown, stopNode } from '../launch.js';
 import type { Progress } from '../manager.js';
 import { choosePorts, LOCALHOST } from '../ports.js';
-import { newConfig, type Setting, without } from '../redis-conf.js';
+import { newConfig, type Setting, valueIn, without } from '../redis-conf.js';
 import { discoverNodes } from '../running/discovery.js';
 import { acquireLock } from '../running/named-lock.js';
 import { PortClaims } from '../running/port-claims.js';
@@ -49,7 +49,10 @@ export async function addMember(
     const member = { name: unusedName(dir, members), port: ports[0] ?? 0, isAdded: true };
     const template = dir.configOf(members[0] ?? member) ?? newConfig(member.port, [], standalone);
     const role: Setting[] = standalone && primary ? [['replicaof', `${LOCALHOST} ${primary.port}`]] : [];
-    const undoConfig = dir.writeConfig(member, PER_NODE_DIRECTIVES.reduce(without, template), role);
+    const undoConfig = dir.writeConfig(member, PER_NODE_DIRECTIVES.reduce(without, template), [
+      ...role,
+      ...nextMetricsPort(dir, members),
+    ]);
     const undoRecord = dir.record(withMembers(description, [...members, member]));
     try {
       progress.step(`starting ${member.name}`);
@@ -66,6 +69,11 @@ export async function addMember(
   } finally {
     claims.drop();
   }
+}
+
+function nextMetricsPort(dir: ClusterDirectory, members: readonly Member[]): Setting[] {
+  const last = Math.max(...members.map((member) => Number(valueIn(dir.configOf(member) ?? '', 'metrics-port'))));
+  return last > 0 ? [['metrics-port', String(last + 1)]] : [];
 }
 
 function unusedName(dir: ClusterDirectory, members: readonly Member[]): string {

@@ -17,7 +17,7 @@ const DEFAULT_SENTINEL_PORT = 26_379;
 const POLLING = { everyMs: 15, atMostMs: 60_000 };
 
 /** The directives given to `sextet up` that also apply to sentinels. */
-const SHARED = /^(requirepass|user|bind|protected-mode|loglevel|log-format|tls-.*)$/;
+const SHARED = /^(requirepass|user|bind|metrics-bind|protected-mode|loglevel|log-format|tls-.*)$/;
 
 export function sentinelsOf({ members }: Pick<ClusterDescription, 'members'>): Member[] {
   return members.filter(({ isSentinel }) => isSentinel);

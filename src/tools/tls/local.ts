@@ -36,13 +36,13 @@ export function authorityIn(clusterDir: string): string {
 }
 
 /** Generates the certificates, unless they already exist and remain valid for at least another month. */
-export function provideCertificates(clusterDir: string, nowMs: number): void {
+export function provideCertificates(clusterDir: string, nowMs: number, moreHosts: readonly string[] = []): void {
   const dir = join(clusterDir, 'tls');
   const certificate = join(dir, 'node.crt');
   if (existsSync(certificate) && expiryOf(certificate) > nowMs + MONTH_MS) return;
   mkdirSync(dir, { recursive: true });
   const authority = makeAuthority(`sextet on ${hostname()}`, nowMs, DAYS);
-  const node = certify(authority, 'sextet node', [...HOSTS, hostname()], nowMs, DAYS);
+  const node = certify(authority, 'sextet node', [...new Set([...HOSTS, hostname(), ...moreHosts])], nowMs, DAYS);
   writeFileSync(join(dir, 'ca.crt'), authority.certificate);
   writeFileSync(join(dir, 'node.key'), node.key, { mode: 0o600 });
   writeFileSync(certificate, node.certificate);

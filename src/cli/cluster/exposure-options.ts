@@ -1,0 +1,39 @@
+/** The options of `sextet up` that make the nodes reachable from other machines and containers. */
+import { isIP } from 'node:net';
+import type { RunningCluster } from '../../tools/cluster.js';
+import { isUnprotected } from '../../tools/exposure.js';
+import { stringOption, UsageError } from '../subcommand.js';
+import type { Terminal } from '../terminal.js';
+
+export const EXPOSURE_OPTIONS = {
+  bind: {
+    ...stringOption('--bind <ip>', 'also listen on this address, such as 0.0.0.0', { env: 'SEXTET_BIND' }),
+    parse(values: readonly string[]): string | null {
+      const ip = values.at(-1) ?? null;
+      if (ip === null || isIP(ip) !== 0) return ip;
+      throw new UsageError(`--bind must be an IP address, such as 0.0.0.0, got "${ip}"`);
+    },
+  },
+  publicHost: stringOption(
+    '--public-host <host>',
+    'host, or host:+offset, at which clients behind NAT reach the ports',
+    {
+      env: 'SEXTET_PUBLIC_HOST',
+      envDisabledBy: ['--standalone', '--sentinel'],
+    },
+  ),
+  announce: {
+    flags: '--announce <network=host>',
+    description: 'give this host to the clients in this network; can be repeated',
+    parse: (values: readonly string[]) => values,
+  },
+};
+
+/** Checks the nodes' files, because `--bind` stays in effect when the cluster is restarted without it. */
+export function warnIfUnprotected({ dir, description }: RunningCluster, terminal: Terminal): void {
+  if (!description.members.some((member) => isUnprotected(dir.configOf(member) ?? ''))) return;
+  terminal.printError(
+    '\nWarning: protected mode is off and there is no password, so anyone who can reach these ports can read and ' +
+      'change all data. Use --password, or --bind 127.0.0.1 to accept only local clients.',
+  );
+}

@@ -1,0 +1,17 @@
+import { linesOf as clusterInfoLines } from '../../commands/cluster/info.js';
+import type { Node } from '../../node/node.js';
+
+/** Returns a node's INFO, plus the fields that redis_exporter gets from CLUSTER INFO, SLOWLOG and CONFIG GET. */
+export function nodeInfo({ server, clusterApi, diagnosis: { slowlog }, config }: Node): string {
+  const [latest] = slowlog.latest(1);
+  const extras = [
+    `io_threads:${config.ioThreads}`,
+    `slowlog_length:${slowlog.length}`,
+    `slowlog_last_id:${latest?.id ?? 0}`,
+    `last_slow_execution_duration_seconds:${(latest?.micros ?? 0) / 1e6}`,
+  ];
+  const cluster = clusterApi
+    ? clusterInfoLines(clusterApi.describe(), config.profile).map((line) => line.join(':'))
+    : [];
+  return [server.info(['all']), ...cluster, ...extras].join('\r\n');
+}
