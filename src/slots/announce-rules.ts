@@ -6,7 +6,7 @@
  *
  * The first rule that matches both the client and the node applies. Nodes never use the rules among themselves.
  */
-import { type IpNetwork, isInNetwork, parseIp, parseNetwork } from '../base/ip-address.js';
+import { type IpNetwork, isInNetwork, normalizeIp, parseIp, parseNetwork } from '../base/ip-address.js';
 import type { ClientAddresses } from './endpoint.js';
 
 export interface AnnounceRule {
@@ -43,7 +43,7 @@ function splitAddress(text: string): [host: string, port: string | null] {
 
 function isHost(text: string): boolean {
   const isNameChar = (char: string) => 'abcdefghijklmnopqrstuvwxyz0123456789.-_'.includes(char);
-  return parseIp(text) !== null || (text.length < 256 && [...text.toLowerCase()].every(isNameChar));
+  return normalizeIp(text) !== null || (text.length < 256 && [...text.toLowerCase()].every(isNameChar));
 }
 
 function portOf(digits: string): number | null {

@@ -1,7 +1,7 @@
 /** Admin commands: validation, error texts and durability. */
 
 import { expect, test } from 'vitest';
-import { normalizeIp } from '../../src/gossip/operator/ip-address.js';
+import { normalizeIp } from '../../src/base/ip-address.js';
 import {
   describeAdminRefusal,
   type AdminCommand,

@@ -48,6 +48,7 @@ test.each([
   'any=a:+',
   'any=a,',
   'any=a\r\nb',
+  'any=::1%\r\nb',
   'any=a=b',
   'any@a@b=c',
 ])('the rules %j are invalid', (text) => expect(parseAnnounceRules(text)).toMatch(/^rule \d is invalid/));

@@ -114,7 +114,7 @@ function checkCombination(options: CliOptions): void {
     [options.resp2 && options.resp3,                                        'use only one of -2 and -3'],
     [!scan && (options.pattern ?? options.count) !== null,                  '--pattern and --count need --scan'],
     [!hasCommand && (options.lastArgFromStdin || options.times !== 1),      '-x and -r need a command'],
-    [pipe && options.followsRedirects,                                      '--pipe cannot follow redirections; omit -c'],
+    [pipe && options.followsRedirects,                                      '--pipe cannot be used with -c'],
   ];
   for (const [isConflict, message] of conflicts) if (isConflict) throw new UsageError(message);
 }

@@ -14,7 +14,7 @@ import { becomeReplicaOf } from '../members/roles.js';
 import { sendPongs } from '../heartbeat.js';
 import { NEVER } from '../node-table.js';
 import type { StepContext } from '../step.js';
-import { normalizeIp } from './ip-address.js';
+import { normalizeIp } from '../../base/ip-address.js';
 import { ACCEPTED, type AdminCommand, type AdminReply, refuse } from './admin-command.js';
 
 type CommandNamed<N extends AdminCommand['name']> = Extract<AdminCommand, { name: N }>;

@@ -4,7 +4,7 @@
  * This file also holds the validators that go beyond a value's kind, for file names, host names and the title template.
  */
 import { isAuxText } from '../../gossip/node-details.js';
-import { normalizeIp } from '../../gossip/operator/ip-address.js';
+import { normalizeIp } from '../../base/ip-address.js';
 import { profilesIn } from '../../base/profiles.js';
 import { parseAnnounceRules } from '../../slots/announce-rules.js';
 import { ALIASES, DIRECTIVES, type DirectiveRow } from './table.js';

@@ -37,6 +37,8 @@ export class Discovery {
   /** True if a new connection to the cluster must authenticate. Links that are already open would not show this. */
   requiresPassword = false;
   status: 'updated' | 'updating' | 'broken' = 'updating';
+  /** The addresses whose latest refresh failed. An idle proxy has no other sign that a node is down. */
+  readonly silent = new Set<string>();
   private readonly connections = new Map<string, RespConnection>();
   private timer: Timer | null = null;
   private isUrgent = false;
@@ -89,6 +91,8 @@ export class Discovery {
     this.ask(address, ['CLUSTER', 'NODES'], (reply) => {
       const isUpdated = Buffer.isBuffer(reply) && this.accept(reply, address);
       if (!isUpdated) this.status = 'broken';
+      if (isUpdated) this.silent.delete(formatAddress(address));
+      else this.silent.add(formatAddress(address));
       done(isUpdated);
     });
   }

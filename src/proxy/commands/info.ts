@@ -48,6 +48,7 @@ export function describeProxy(proxy: ClusterProxy, done: (info: string) => void)
   proxy.askAll({ kind: 'statistics' }, (answers) => {
     const statistics = totalsOf(answers);
     const { primaries } = proxy.map;
+    const answering = primaries.filter((node) => !proxy.discovery.silent.has(node.address));
     const fields = {
       redis_mode: 'proxy',
       ...processFields(proxy),
@@ -56,7 +57,7 @@ export function describeProxy(proxy: ClusterProxy, done: (info: string) => void)
       used_memory_rss: statistics.proxy_memory_rss,
       proxy_threads: proxy.workers.count,
       proxy_primaries: primaries.length,
-      proxy_reachable_primaries: primaries.filter((node) => node.isUsable && node.isReachable).length,
+      proxy_reachable_primaries: answering.filter((node) => node.isUsable && node.isReachable).length,
     };
     done(formatSections([['Proxy', fields]]));
   });

@@ -44,7 +44,10 @@ function compare(ownText, exportedText) {
   const [own, exported] = [samplesOf(ownText), samplesOf(exportedText)];
   assert.equal(exported.get('redis_up'), 1);
   assert.equal(exported.get('redis_exporter_last_scrape_error{err=""}'), 0);
-  const wanted = [...exported].filter(([series]) => !NOT_SERVED.test(series));
+  // The exporter also reports empty databases for a sentinel, which has none.
+  const isServed = (name) =>
+    !NOT_SERVED.test(name) && !(own.has('redis_sentinel_masters') && name.startsWith('redis_db_'));
+  const wanted = [...exported].filter(([series]) => isServed(series));
   assert.deepEqual(
     wanted.map(([series]) => series).filter((series) => !own.has(series)),
     [],
@@ -56,9 +59,7 @@ function compare(ownText, exportedText) {
     stable.map(([series]) => [series, own.get(series)]),
     stable,
   );
-  const types = exportedText
-    .match(/^# TYPE redis_.*/gm)
-    .filter((line) => !NOT_SERVED.test(line.slice('# TYPE '.length)));
+  const types = exportedText.match(/^# TYPE redis_.*/gm).filter((line) => isServed(line.slice('# TYPE '.length)));
   assert.deepEqual(
     types.filter((line) => !ownText.includes(`${line}\n`)),
     [],
