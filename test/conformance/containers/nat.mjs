@@ -122,7 +122,11 @@ try {
   await withCluster('--bind 0.0.0.0 --proxy --metrics-port 9121', {}, async () => {
     await check('--bind applies to the proxy', () => run(app, 'redis-cli -e -h 172.28.0.2 -p 7777 mset a 1 b 2'));
     await check('--metrics-port applies to the proxy', () =>
-      run(app, [process.execPath, '-e', "fetch('http://172.28.0.2:9120/readyz').then((r) => process.exit(Number(!r.ok)))"]),
+      run(app, [
+        process.execPath,
+        '-e',
+        "fetch('http://172.28.0.2:9120/readyz').then((r) => process.exit(Number(!r.ok)))",
+      ]),
     );
     await checkClients('--bind, from another container', app, '172.28.0.2', '7000');
     await check('--bind alone is not enough behind NAT', () =>
