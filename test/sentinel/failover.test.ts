@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { Random } from '../../src/sim/random.js';
 import { DOWN_AFTER_MS } from '../../src/sim/sentinel/deployment.js';
+import { CONFIG_FILE } from '../../src/sim/sentinel/machines.js';
 import { handOverUnderWrites, runSentinels } from '../../src/sim/sentinel/run.js';
 import { seeds } from '../support/tries.js';
 import { fileOf, run, Scene } from './support.js';
@@ -147,6 +148,19 @@ describe('SENTINEL FAILOVER', () => {
     run(sentinel, 'SENTINEL FAILOVER mymaster');
     scene.until(() => scene.events().includes('+switch-master'), 2500);
     expect(scene.logOf(sentinel).find((line) => line.includes('may lose writes'))).toContain(reason);
+  });
+
+  test('is forced if the primary has become a replica, but not if the sentinel only thinks so', () => {
+    for (const isStillReplica of [true, false]) {
+      const scene = Scene.started({ sentinels: 1 });
+      run(scene.servers[0]!, 'REPLICAOF 10.0.9.9 1');
+      scene.untilEvent('-role-change');
+      if (!isStillReplica) run(scene.servers[0]!, 'REPLICAOF NO ONE');
+      scene.sim.pass(1000);
+      run(scene.sentinels[0]!, 'SENTINEL FAILOVER mymaster');
+      scene.untilEvent('+switch-master');
+      expect(scene.logOf(scene.sentinels[0]!).join().includes('is already a replica')).toBe(isStillReplica);
+    }
   });
 
   test('sentinels agree again after two failovers with the same epoch', () => {
@@ -296,6 +310,48 @@ describe('scripts', () => {
     expect(run(sentinel, 'INFO sentinel')).toContain('running_scripts:16\r\nsentinel_scripts_queue_length:256');
     expect(run(sentinel, 'SENTINEL PENDING-SCRIPTS')).toMatch(/^\*256\r\n.*running.*run-time.*scheduled.*run-delay/s);
     scene.untilEvent('-script-timeout');
+  });
+});
+
+describe('the invariants report', () => {
+  function violationOf(scene: Scene): string | undefined {
+    const { violation } = scene.sim;
+    scene.sim.violation = null;
+    return violation?.invariant.slice(0, 2);
+  }
+
+  test('S1 if a sentinel loses its file and votes again', () => {
+    const scene = Scene.started();
+    const sentinel = scene.sentinels[0]!;
+    const before = Buffer.from(fileOf(sentinel).join('\n'));
+    run(sentinel, `${VOTE} 5 ${A}`);
+    sentinel.kill('killed');
+    sentinel.disk.replace(CONFIG_FILE, before);
+    sentinel.boot();
+    run(sentinel, `${VOTE} 5 ${'b'.repeat(40)}`);
+    expect(violationOf(scene)).toBe('S1');
+  });
+
+  test('S2 if the rename of the file is not synced', () => {
+    const scene = Scene.started();
+    scene.sentinels[0]!.disk.syncNames = () => {};
+    run(scene.sentinels[0]!, `${VOTE} 5 ${A}`);
+    expect(violationOf(scene)).toBe('S2');
+  });
+
+  test('S3 if an isolated sentinel forgets the others', () => {
+    const scene = Scene.started({ quorum: 1 });
+    scene.isolate(scene.sentinels[0]!);
+    run(scene.sentinels[0]!, 'SENTINEL RESET mymaster');
+    scene.sim.pass(10_000);
+    expect(violationOf(scene)).toBe('S3');
+  });
+
+  test('S4 if two sentinels are told different primaries for one epoch', () => {
+    const scene = Scene.started();
+    for (const i of [1, 2])
+      run(scene.sentinels[i]!, `PUBLISH __sentinel__:hello 10.0.9.9,1,${A},1,mymaster,10.0.0.${i + 1},${6379 + i},1`);
+    expect(violationOf(scene)).toBe('S4');
   });
 });
 

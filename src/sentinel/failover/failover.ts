@@ -13,7 +13,7 @@ import { type Failover, type FailoverMode, type Handover, instancesOf, isConnect
 import type { Primary, Replica } from '../model.js';
 import type { State } from '../state.js';
 import { ask, MAX_DESYNC_MS, tally, vote } from './election.js';
-import { cancelHandover, isReachable, isUnsupported, pauseLimitOf, pollHandover } from './handover.js';
+import { cancelHandover, obstacleToHandover, pauseLimitOf, pollHandover } from './handover.js';
 import { reconfigureReplicas } from './reconfiguration.js';
 import { rankReplicas } from './selection.js';
 
@@ -43,7 +43,7 @@ function ctime(wallMs: number): string {
 export function startFailover(state: State, primary: Primary, mode: FailoverMode): void {
   const { now } = state;
   const epoch = state.currentEpoch + 1n;
-  const isHandover = mode === 'coordinated' || (mode === 'manual' && primary.reportedRole === 'master');
+  const isHandover = mode === 'coordinated' || mode === 'manual';
   const failover: Failover = {
     mode,
     startedAt: now,
@@ -173,15 +173,15 @@ function promote(state: State, replica: Replica, failover: Failover): void {
 
 function driveHandover(state: State, replica: Replica, failover: Failover, handover: Handover): void {
   const { primary } = replica;
-  if (handover.stage === 'demoted') return;
-  if (isReachable(state, primary) && !isUnsupported(handover))
+  if (handover.stage === 'demoted' && primary.roleReportedAt >= failover.startedAt) return;
+  const obstacle = obstacleToHandover(state, primary, handover);
+  if (obstacle === null)
     return pollHandover(state, replica, handover, () => {
       const reason = `${state.nameOf(replica)} did not catch up within ${pauseLimitOf(primary)} ms`;
       state.log('warning', `The failover of '${primary.name}' was cancelled to keep all writes: ${reason}`);
       handover.stage = 'ready';
       abort(state, primary, 'slave-timeout', reason);
     });
-  const obstacle = isUnsupported(handover) ? `refuses FAILOVER (${handover.refusal.trim()})` : 'is not reachable';
   if (failover.mode === 'coordinated') return abort(state, primary, 'slave-timeout', `the primary ${obstacle}`);
   state.log('warning', `The primary of '${primary.name}' ${obstacle}. Forcing the failover, which may lose writes.`);
   failover.handover = null;

@@ -28,13 +28,14 @@ export function pauseLimitOf({ options }: Primary): number {
   return Math.floor(Math.max(MIN_PAUSE_MS, limitMs));
 }
 
-export function isReachable({ now, periods }: State, { link, downAt }: Primary): boolean {
-  return downAt === null && link.connectError === '' && now - link.lastValidReplyAt <= periods['ping-period'] * 5;
-}
-
-/** Returns true if the primary lacks FAILOVER (before Redis 6.2), or the sentinel's user may not run it. */
-export function isUnsupported({ refusal }: Handover): boolean {
-  return /^(NOPERM|ERR unknown command)/.test(refusal);
+/** Returns the reason why the primary cannot hand over, or null. */
+export function obstacleToHandover({ now, periods }: State, primary: Primary, handover: Handover): string | null {
+  const { link, downAt } = primary;
+  if (handover.stage === 'demoted') return 'is already a replica';
+  // FAILOVER exists since Redis 6.2, and the sentinel's user needs the permission to run it.
+  if (/^(NOPERM|ERR unknown command)/.test(handover.refusal)) return `refuses FAILOVER (${handover.refusal.trim()})`;
+  const isSilent = now - link.lastValidReplyAt > periods['ping-period'] * 5;
+  return downAt !== null || link.connectError !== '' || isSilent ? 'is not reachable' : null;
 }
 
 /** Polls the primary and requests the handover. `onFailed` is called if the primary gave up. */
