@@ -52,28 +52,29 @@ describe('streams recorded from Valkey 9.1 and Redis 8.8', () => {
   const path = new URL('../../golden/modern-streams/streams.json', import.meta.url);
   const recorded: { server: string; name: string; stream: string }[] = JSON.parse(readFileSync(path, 'utf8'));
   const HALTS_AT: Readonly<Record<string, string>> = {
-    RESTORE: 'restore',
-    HINCRBYFLOAT: 'hsetex',
-    'HINCRBYFLOAT in MULTI': 'hsetex',
-    'HINCRBYFLOAT in a script': 'hsetex',
-    'HSETEX in MULTI': 'hsetex',
-    HEXPIRE: 'hpexpireat',
     'SET IFEQ': 'set',
     'SET IFEQ in MULTI': 'set',
     MSETEX: 'msetex',
     'BITOP DIFF': 'bitop',
     'AGGREGATE COUNT': 'zunionstore',
-    'XADD ACKED': 'xadd',
-    XDELEX: 'xdelex',
     BYPOLYGON: 'geosearchstore',
     'SELECT 1': 'select',
     'SELECT 1 in MULTI': 'select',
-    'reshard to the primary': 'restore-asking',
-    'atomic migration to the primary': 'cluster',
-    'atomic migration from the primary': 'cluster',
   };
 
-  test.each(recorded)('replication stops at an unsupported write from $server: $name', ({ name, stream }) => {
+  const halting = recorded.filter(({ name }) => name in HALTS_AT);
+  const applied = recorded.filter(({ name }) => !(name in HALTS_AT));
+
+  test.each(applied)('a replica in the default profile applies every write from $server: $name', ({ stream }) => {
+    const { host, node, sync, info } = replicaOfTest('databases 1');
+    sync();
+    host.receive(stream);
+    expect([info().slave_halted_command, node.replication.history.offset]).toEqual([undefined, stream.length]);
+    const key = Buffer.from('{b}after');
+    expect(node.engine.database(0).peekBytes(key, viewOf(key), 0, key.length)).not.toBe(NONE);
+  });
+
+  test.each(halting)('replication stops at an unsupported write from $server: $name', ({ name, stream }) => {
     for (const chunkBytes of [stream.length, 7]) {
       const { host, node, sync, info } = replicaOfTest('databases 1');
       sync();
@@ -97,19 +98,19 @@ test('after a failed write, a replica reports slave_priority 0 and no offset in 
   const { host, node, handshake, sync, info } = replicaOfTest();
   sync();
   host.sent = '';
-  host.receive(resp('SET a 1', 'HSETEX h secret', 'REPLCONF GETACK *'));
+  host.receive(resp('SET a 1', 'ARSET h secret', 'REPLCONF GETACK *'));
   handshake();
   host.advance(2000);
   expect(host.sent).not.toContain('ACK');
   expect(host.sent).toContain(resp('PSYNC ? -1'));
   expect(auxOf(node).map(([name]) => name)).not.toContain('repl-offset');
-  expect(node.replication.clusterInfo).toMatchObject({ offset: 0, synced: false, halt: { command: 'hsetex' } });
+  expect(node.replication.clusterInfo).toMatchObject({ offset: 0, synced: false, halt: { command: 'arset' } });
   expect(info()).toMatchObject({
     slave_priority: 0,
-    slave_halted_error: "ERR unknown command 'HSETEX'",
+    slave_halted_error: "ERR unknown command 'ARSET'",
     slave_halted_offset: resp('SET a 1').length,
   });
-  expect(host.lines.filter((line) => line.includes('HSETEX'))).toHaveLength(1);
+  expect(host.lines.filter((line) => line.includes('ARSET'))).toHaveLength(1);
 });
 
 test('a replica promoted after a failed write drops its replication ID, as it may hold a partial transaction', () => {
@@ -124,7 +125,7 @@ test.each([
   ['an unknown REPLCONF option', 'yes', ['REPLCONF', 'future', '1'], true],
   ['a script that writes and then fails', 'yes', ['EVAL', "redis.call('set','b',1) redis.call('incr','a')", '0'], true],
   ['a script that fails before it writes', 'yes', ['EVAL', "redis.call('incr','a')", '0'], false],
-  ['a script with an unknown command', 'yes', ['EVAL', "redis.call('set','b',1) redis.call('hsetex')", '0'], false],
+  ['a script with an unknown command', 'yes', ['EVAL', "redis.call('set','b',1) redis.call('arset')", '0'], false],
   ['an unknown script', 'yes', ['EVALSHA', ID, '0'], false],
   ['a conflict', 'yes', ['INCR', 'a'], false],
   ['a conflict', 'no', ['INCR', 'a'], true],
@@ -235,7 +236,7 @@ describe('back-off between full syncs', () => {
       sync(goldenFile('of-7.4.rdb').bytes);
       host.events?.onDown('closed');
       const delays = Array.from({ length: 4 }, () => {
-        sync(goldenFile('of-7.4-mortal.rdb').bytes);
+        sync(Buffer.from('REDIS0014\x1c\x01k\x00', 'latin1')); // an array
         return waitForRetry();
       });
       expect([delays, node.engine.size]).toEqual([[0, 0, 1, 2], 11]);
