@@ -24,7 +24,7 @@ const whereInTest = (action) =>
   '            }\n';
 
 /** Patches to the harness. Tests are never patched. Each `from` must occur exactly once. */
-const HARNESS_CHANGES = [
+export const HARNESS_CHANGES = [
   {
     file: 'support/server.tcl',
     from: '    r function flush\n',

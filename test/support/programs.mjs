@@ -15,6 +15,8 @@ export const REFERENCE_SERVERS = {
   real: { program: 'redis-server', version: '7.0.15', variable: 'SEXTET_REDIS_SERVER', isFromConda: false },
   valkey: { program: 'valkey-server', version: '9.1.0', variable: 'SEXTET_VALKEY_SERVER', isFromConda: true },
   redis8: { program: 'redis-server', version: '8.8.0', variable: 'SEXTET_REDIS8_SERVER', isFromConda: true },
+  /** The version that matches the available test suite of Redis 8. */
+  redis86: { program: 'redis-server', version: '8.6.2', variable: 'SEXTET_REDIS86_SERVER', isFromConda: true },
 };
 
 /** @typedef {'ours' | keyof typeof REFERENCE_SERVERS} ServerKind */

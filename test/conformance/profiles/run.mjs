@@ -1,0 +1,147 @@
+/**
+ * Runs the official test suite of Valkey 9.1 or Redis 8.6 against sextet with the matching profile, and checks the
+ * baselines in the profile's directory. ../baseline.mjs describes the lists. The last line is `N passed, N failed`.
+ *
+ *    --profile valkey-9|redis-8
+ *    --mode external     one running server per unit (default)
+ *    --mode spawned      the suite starts its own servers; without unit/cluster
+ *    --mode cluster      the units in unit/cluster
+ *    --unit a,b          only these units             --except a,b         all units but these
+ *    --jobs n            units in parallel (2)        --limit s            seconds per unit (600)
+ *    --update            adds new names to the list   --server real|ours
+ *    --failures          prints each failure          --json file          also writes the results to a file
+ *    --desk n            the first work directory and port range, 0 to 7; concurrent runs need different ones
+ */
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { Missing } from '../../../scripts/apt.mjs';
+import { startServer, stopAll } from '../../support/launcher.mjs';
+import {
+  countNames,
+  describeProblems,
+  findProblems,
+  grown,
+  readList,
+  readReasons,
+  reasonFor,
+  writeList,
+} from '../baseline.mjs';
+import { endRuns, finish } from '../harness.mjs';
+import { printFailures, printTable } from '../table.mjs';
+import { runUnit } from '../unit.mjs';
+import { getSuite, makeWorkDir, SUITES, unitsIn } from './suites.mjs';
+
+const DIRECTORIES = {
+  external: ['unit', 'unit/type'],
+  spawned: ['unit', 'unit/type', 'integration'],
+  cluster: ['unit/cluster'],
+};
+const CONFIG = { 'enable-protected-configs': 'yes', 'enable-debug-command': 'yes', 'enable-module-command': 'yes' };
+const FIRST_PORT = 21_040;
+const PORTS_PER_DESK = 490;
+/** The harness itself listens up to 32 ports below its base port. */
+const PORT_COUNT = PORTS_PER_DESK - 40;
+const DESKS = 8;
+
+const { values: options } = parseArgs({
+  options: {
+    profile: { type: 'string', default: 'valkey-9' },
+    mode: { type: 'string', default: 'external' },
+    unit: { type: 'string' },
+    except: { type: 'string' },
+    server: { type: 'string', default: 'ours' },
+    jobs: { type: 'string', default: '2' },
+    desk: { type: 'string', default: '0' },
+    limit: { type: 'string', default: '600' },
+    update: { type: 'boolean', default: false },
+    failures: { type: 'boolean', default: false },
+    json: { type: 'string' },
+  },
+});
+const isOurs = options.server === 'ours';
+const listPath = (name) => join(import.meta.dirname, options.profile, `${name}.txt`);
+
+async function runOne(unit, { desk, server: program }, number, skips) {
+  const run = (port) =>
+    runUnit({
+      desk,
+      unit,
+      port,
+      basePort: FIRST_PORT + number * PORTS_PER_DESK,
+      limitMs: Number(options.limit) * 1000,
+      skip: skips.filter((skip) => skip.unit === unit).map((skip) => skip.name),
+      flags: ['--portcount', String(PORT_COUNT), '--clients', '1'],
+    });
+  if (options.mode !== 'external') return { unit, ...(await run(0)) };
+  const dir = join(desk, 'server');
+  rmSync(dir, { recursive: true, force: true });
+  mkdirSync(dir);
+  const config = { ...CONFIG, logfile: join(dir, 'log.txt'), loglevel: 'notice' };
+  const server = await startServer({ dir, config, command: [program, '{conf}'] });
+  try {
+    const result = await run(server.port);
+    if (server.hasExited()) result.ending = `the server ended: ${server.logTail()}\n${result.ending}`;
+    return { unit, ...result };
+  } finally {
+    await server.stop();
+  }
+}
+
+async function runAll(tests, units, skips, onResult) {
+  const waiting = [...units];
+  const work = async (number) => {
+    const desk = await makeWorkDir(options.profile, tests, number, isOurs);
+    for (let unit = waiting.shift(); unit !== undefined; unit = waiting.shift())
+      onResult(await runOne(unit, desk, number, skips));
+  };
+  await Promise.all(Array.from({ length: Number(options.jobs) }, (_, i) => work(Number(options.desk) + i)));
+}
+
+function selectUnits(known) {
+  const only = options.unit?.split(',') ?? known;
+  const except = options.except?.split(',') ?? [];
+  const unknown = only.filter((unit) => !known.includes(unit));
+  if (unknown.length > 0) throw new Missing(`the suite has no unit ${unknown.join(', ')} in this mode`);
+  return only.filter((unit) => !except.includes(unit));
+}
+
+/** Adds a unit's passing tests to the baseline at once, so that an interrupted run keeps them. */
+function updateBaseline(path, { unit, passed }, reasons) {
+  const added = [...countNames(unit, passed)].filter(([key]) => !isOurs || reasonFor(reasons, key) === undefined);
+  writeList(path, grown(readList(path), added), [`Tests that pass with ${isOurs ? 'sextet' : 'the real server'}.`]);
+}
+
+async function main() {
+  if (!Object.hasOwn(SUITES, options.profile)) throw new Missing('--profile must be valkey-9 or redis-8');
+  if (!Object.hasOwn(DIRECTORIES, options.mode)) throw new Missing('--mode must be external, spawned or cluster');
+  if (Number(options.desk) + Number(options.jobs) > DESKS) throw new Missing(`--desk must be below ${DESKS}`);
+  const tests = getSuite(options.profile);
+  const path = listPath(`${isOurs ? 'passing' : 'real'}-${options.mode}`);
+  const reference = readList(listPath(`real-${options.mode}`));
+  const skips = readReasons(listPath('skip')).filter(({ reason }) => isOurs || reason.startsWith('both:'));
+  const lists = { baseline: readList(path), reference, reasons: [...readReasons(listPath('missing')), ...skips] };
+  const results = [];
+  await runAll(tests, selectUnits(unitsIn(tests, DIRECTORIES[options.mode])), skips, (result) => {
+    // A test that the real server does not pass either says nothing about sextet.
+    const failed = result.failed.filter(({ name }) => reference.has([...countNames(result.unit, [name]).keys()][0]));
+    results.push({ ...result, problems: findProblems({ ...result, failed }, lists), retried: [] });
+    console.error(`${result.unit}: ${result.passed.length} passed in ${Math.round(result.seconds)} s`);
+    if (options.update) updateBaseline(path, result, lists.reasons);
+    if (options.json) writeFileSync(options.json, JSON.stringify(results));
+  });
+  printTable(results, reference);
+  if (options.failures) printFailures(results);
+  for (const line of results.flatMap(describeProblems)) console.log(line);
+  const total = (count) => results.reduce((sum, result) => sum + count(result), 0);
+  const failed = total(({ problems }) => problems.length);
+  console.log(`${total(({ passed }) => passed.length)} passed, ${failed} failed`);
+  return failed === 0 ? 0 : 1;
+}
+
+for (const signal of ['SIGINT', 'SIGTERM'])
+  process.once(signal, () => {
+    endRuns();
+    void stopAll().then(() => process.exit(130));
+  });
+await finish(main, stopAll);

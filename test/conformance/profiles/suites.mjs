@@ -1,0 +1,114 @@
+/**
+ * Fetches the official test suites of Valkey 9.1 and Redis 8.6 from Debian's source packages, and creates work
+ * directories for them. Only the tests are unpacked. They are not part of this repository.
+ */
+import { execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { Missing, needPrograms } from '../../../scripts/apt.mjs';
+import { PROJECT, serverCommand } from '../../support/programs.mjs';
+import { HARNESS_CHANGES } from '../suite.mjs';
+
+const ROOT = join(PROJECT, '.suite');
+
+/** `variable` names an environment variable with the path of the source archive, which spares the download. */
+export const SUITES = {
+  'valkey-9': {
+    name: 'valkey',
+    version: '9.1.2',
+    distribution: 'sid',
+    sha256: '8e8557da7426a51b4e0fb514a65ef6241dc7c85cb408243af389070abf379cec',
+    variable: 'SEXTET_VALKEY_SOURCE',
+    server: 'valkey',
+  },
+  'redis-8': {
+    name: 'redis',
+    version: '8.6.3',
+    distribution: 'experimental',
+    sha256: '58d0d1eb49a1ea6c2179659707fec171b1e2e2b8d5157ed2ec59d1d66ad5a654',
+    variable: 'SEXTET_REDIS8_SOURCE',
+    server: 'redis86',
+  },
+};
+
+/** Returns the test directory of a profile's suite. */
+export function getSuite(profile) {
+  needPrograms('tclsh');
+  const suite = SUITES[profile];
+  const directory = `${suite.name}-${suite.version}`;
+  const tests = join(ROOT, directory, 'tests');
+  const done = join(ROOT, directory, '.ready');
+  const changes = JSON.stringify(HARNESS_CHANGES);
+  if (existsSync(done) && readFileSync(done, 'utf8') === changes) return tests;
+  const archive = process.env[suite.variable] ?? download(suite);
+  if (createHash('sha256').update(readFileSync(archive)).digest('hex') !== suite.sha256)
+    throw new Missing(`${archive} is not the source archive of ${directory}`);
+  mkdirSync(join(ROOT, directory), { recursive: true });
+  const members = ['--strip-components=1', '--wildcards', '--no-wildcards-match-slash', '*/tests', `*/${suite.name}.conf`];
+  execFileSync('tar', ['-xzf', archive, '-C', join(ROOT, directory), ...members]);
+  // The changes were written for the harness of 7.0. Those whose text no longer occurs are left out.
+  for (const { file, from, to } of HARNESS_CHANGES) {
+    const parts = readFileSync(join(tests, file), 'utf8').split(from);
+    if (parts.length === 2) writeFileSync(join(tests, file), parts.join(to));
+  }
+  writeFileSync(done, changes);
+  return tests;
+}
+
+/** Downloads a source archive with a private apt state, so that the machine's package sources stay as they are. */
+function download({ name, version, distribution, variable }) {
+  const state = join(ROOT, `apt-${name}`);
+  mkdirSync(join(state, 'lists/partial'), { recursive: true });
+  const keyring = '[signed-by=/usr/share/keyrings/debian-archive-keyring.gpg]';
+  writeFileSync(join(state, 'sources.list'), `deb-src ${keyring} http://deb.debian.org/debian ${distribution} main\n`);
+  const settings = [`Etc::SourceList=${state}/sources.list`, 'Etc::SourceParts=-', `State::Lists=${state}/lists`];
+  const options = [...settings, `Cache=${state}`].flatMap((setting) => ['-o', `Dir::${setting}`]);
+  const archive = join(state, `${name}_${version}.orig.tar.gz`);
+  for (const action of [['update'], ['source', '--download-only', name]])
+    execFileSync('apt-get', ['-qq', ...options, ...action], { cwd: state, stdio: 'pipe' });
+  if (existsSync(archive)) return archive;
+  throw new Missing(`Debian ${distribution} no longer has ${name} ${version}. Set ${variable} to its source archive.`);
+}
+
+export function unitsIn(tests, directories) {
+  return directories.flatMap((directory) =>
+    readdirSync(join(tests, directory))
+      .filter((file) => file.endsWith('.tcl'))
+      .map((file) => `${directory}/${file.slice(0, -'.tcl'.length)}`),
+  );
+}
+
+/**
+ * Recreates a work directory. Its `src` has the real tools, and as the server either the real one or a script that
+ * starts a copy of the build with the profile. Returns the directory and the path of the server.
+ */
+export async function makeWorkDir(profile, tests, number, isOurs) {
+  const suite = SUITES[profile];
+  const desk = join(ROOT, `profile-desk-${number}`);
+  rmSync(desk, { recursive: true, force: true });
+  cpSync(tests, join(desk, 'tests'), { recursive: true }); // Valkey's harness cannot find units behind symlinks
+  mkdirSync(join(desk, 'tests/tmp'), { recursive: true });
+  mkdirSync(join(desk, 'src'));
+  symlinkSync(join(tests, '..', `${suite.name}.conf`), join(desk, `${suite.name}.conf`));
+  const [real] = await serverCommand(suite.server);
+  for (const tool of ['cli', 'benchmark', 'check-aof', 'check-rdb'])
+    symlinkSync(join(dirname(real), `${suite.name}-${tool}`), join(desk, 'src', `${suite.name}-${tool}`));
+  const server = join(desk, 'src', `${suite.name}-server`);
+  if (!isOurs) {
+    symlinkSync(real, server);
+    return { desk, server };
+  }
+  for (const name of ['bin', 'dist', 'package.json'])
+    cpSync(join(PROJECT, name), join(desk, 'product', name), { recursive: true });
+  const program = `'${process.execPath}' '${join(desk, 'product/bin/sextet-server.js')}'`;
+  // The option must follow the file, and must not become the value of a last option that a test left without one.
+  const script = [
+    '#!/bin/sh',
+    `case "$1" in -v|--version|-h|--help) exec ${program} "$@" ;; -*|'') exec ${program} --compat ${profile} "$@" ;; esac`,
+    'file="$1"; shift',
+    `exec ${program} "$file" --compat ${profile} "$@"`,
+  ];
+  writeFileSync(server, `${script.join('\n')}\n`, { mode: 0o755 });
+  return { desk, server };
+}
