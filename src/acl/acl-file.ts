@@ -19,7 +19,7 @@ export function readAclFile(lines: readonly string[], path: string, aclContext: 
   const errors: string[] = [];
   for (const [i, line] of lines.entries()) {
     if (line === '' || line.startsWith('#')) continue;
-    errors.push(...readLine(line, { path, number: i + 1 }, users, aclContext));
+    errors.push(...readLine(line, { path, number: i + 1 }, users, { ...aclContext, isFromFile: true }));
   }
   if (errors.length > 0) return `${errors.join('')}${NOTHING_CHANGED}`;
   return new Users(aclContext, [...users.values()]);

@@ -4,7 +4,7 @@
  *   +@all -@dangerous +config|get -select +select|0
  *
  * `+@all` also allows commands that are added in the future, so the output of `describe` always starts with `+@all` or
- * `-@all`. The rest of the output is derived from the flags, so equal permissions have the same description regardless
+ * `-@all`. In Redis 7.0 the rest is derived from the flags, so equal permissions have the same description regardless
  * of the rules that created them.
  */
 import { CATEGORIES } from '../commands/row.js';
@@ -29,11 +29,15 @@ export class AllowedCommands {
    */
   private readonly firstArguments = new Map<number, Map<string, string>>();
 
-  constructor(private readonly catalog: CommandCatalog) {}
+  /** The rules since the last `+@all` or `-@all`, by name. A rule replaces earlier ones for its command. */
+  private given = new Map<string, boolean>();
+
+  constructor(readonly catalog: CommandCatalog) {}
 
   copy(): AllowedCommands {
     const copy = new AllowedCommands(this.catalog);
     copy.isAll = this.isAll;
+    copy.given = new Map(this.given);
     copy.allowsFutureCommands = this.allowsFutureCommands;
     copy.bits = this.bits?.slice() ?? null;
     for (const [id, args] of this.firstArguments) copy.firstArguments.set(id, new Map(args));
@@ -58,12 +62,26 @@ export class AllowedCommands {
     this.isAll = this.allowsFutureCommands = allowed;
     this.bits = null;
     this.firstArguments.clear();
+    this.given.clear();
   }
 
-  /** Applies one command rule, such as `+get`, `-config|get`, `+@string` or `+select|0`. */
-  apply(rule: string): RuleError | null {
+  /**
+   * Applies one command rule, such as `+get`, `-config|get`, `+@string` or `+select|0`. A file may also name the
+   * commands of other profiles. Those rules have no effect, but are kept so that ACL SAVE does not lose them.
+   */
+  apply(rule: string, isFromFile: boolean): RuleError | null {
     const allowed = rule.startsWith('+');
     const name = lowerCase(rule.slice(1));
+    const error = isFromFile && this.catalog.isHidden(name) ? null : this.applyKnown(rule, name, allowed);
+    if (error !== null) return error;
+    this.given.delete(name);
+    if (!name.includes('|'))
+      for (const other of this.given.keys()) if (other.startsWith(`${name}|`)) this.given.delete(other);
+    this.given.set(name, allowed);
+    return null;
+  }
+
+  private applyKnown(rule: string, name: string, allowed: boolean): RuleError | null {
     if (name.startsWith('@')) return this.setCategory(name.slice(1), allowed) ? null : RULE_ERRORS.unknown;
     const bar = name.lastIndexOf('|');
     if (allowed && bar >= 0) return this.allowSubcommand(rule.slice(1), name, bar);
@@ -124,10 +142,21 @@ export class AllowedCommands {
   // ── description ───────────────────────────────────────────────────────────
 
   /**
-   * Returns ACL rules that recreate these permissions. The best-matching categories come first, followed by individual
-   * commands for the remaining differences.
+   * Returns ACL rules that recreate these permissions, as they were given if the profile does so.
    */
   describe(): string {
+    const { catalog } = this;
+    const asGiven = catalog.profile.aclRulesAsGiven;
+    const first = asGiven ? `${this.allowsFutureCommands ? '+' : '-'}@all` : this.derive();
+    const rest = [...this.given].filter(([name]) => asGiven || (!name.startsWith('@') && catalog.isHidden(name)));
+    return [first, ...rest.map(([name, allowed]) => `${allowed ? '+' : '-'}${name}`)].join(' ');
+  }
+
+  /**
+   * Derives the rules from the permissions. The best-matching categories come first, followed by individual
+   * commands for the remaining differences.
+   */
+  private derive(): string {
     const adds = !this.allowsFutureCommands;
     const args = [adds ? '-@all' : '+@all'];
     if (this.bits === null && this.firstArguments.size === 0) return args.join();

@@ -3,6 +3,7 @@
  *
  * These names are not affected by rename-command, so a rule means the same on every server.
  */
+import { DEFAULT_PROFILE, type Profile } from '../base/profiles.js';
 import { CATEGORIES } from '../commands/row.js';
 import type { Command } from '../commands/table.js';
 
@@ -34,6 +35,7 @@ export class CommandCatalog {
   constructor(
     private readonly read: () => readonly Command[],
     readonly warn: (text: string) => void,
+    readonly profile: Profile = DEFAULT_PROFILE,
   ) {}
 
   /** All commands, indexed by ID. */
@@ -45,6 +47,11 @@ export class CommandCatalog {
   find(name: string): Command | null {
     this.names ??= new Map(this.commands.filter(({ isHidden }) => !isHidden).map((command) => [command.name, command]));
     return this.names.get(name) ?? null;
+  }
+
+  /** Returns true if `name` is a command that only other profiles have. */
+  isHidden(name: string): boolean {
+    return this.find(name) === null && this.commands.some((command) => command.name === name);
   }
 
   /** Returns the commands in a category, or null if the category is unknown. */

@@ -17,6 +17,7 @@ export const RULE_ERRORS = {
   firstArgument: 'Allowing first-arg of a subcommand is not supported',
   noSuchPassword: 'The password you are trying to remove from the user does not exist',
   hash: 'The password hash must be exactly 64 characters and contain only lowercase hexadecimal characters',
+  databaseRange: 'The provided database ID is out of range',
   duplicateUser: 'Duplicate user found. A user can only be defined once in config files',
 } as const;
 

@@ -14,6 +14,13 @@ import { FLAG, KEY_FLAG } from '../commands/row.js';
 import type { Command } from '../commands/table.js';
 import type { Request } from '../resp/request.js';
 import type { AllowedCommands } from './allowed-commands.js';
+import {
+  type AllowedDatabases,
+  allowsDatabases,
+  describeDatabases,
+  isDatabaseRule,
+  parseDatabases,
+} from './allowed-databases.js';
 import { channelsOf } from './command-catalog.js';
 import { hasWhitespace, lowerCase, RULE_ERRORS, type RuleError } from './rule-error.js';
 
@@ -36,14 +43,24 @@ export interface AclCheck {
   readonly command: Command;
   readonly from: number;
   readonly keys: KeyPositions;
+  /** The selected database, and the number of databases. */
+  readonly database: number;
+  readonly databaseCount: number;
   /** The index of the most recently denied argument. */
   deniedIndex: number;
 }
 
 /** Prepares a request for checking. Its keys are located when the first selector needs them. */
-export function createCheck(command: Command, request: Request, from: number, keys: KeyPositions): AclCheck {
+export function createCheck(
+  command: Command,
+  request: Request,
+  from: number,
+  keys: KeyPositions,
+  database = 0,
+  databaseCount = 1,
+): AclCheck {
   keys.count = NOT_FOUND_YET;
-  return { request, command, from, keys, deniedIndex: 0 };
+  return { request, command, from, keys, database, databaseCount, deniedIndex: 0 };
 }
 
 const NOT_FOUND_YET = -1;
@@ -69,6 +86,7 @@ export class Selector {
   /** The key patterns, by their source text. */
   private keys = new Map<string, KeyPattern>();
   private channels = new Map<string, Glob>();
+  private databases: AllowedDatabases = null;
 
   constructor(
     private readonly commands: AllowedCommands,
@@ -78,6 +96,7 @@ export class Selector {
   copy(): Selector {
     const copy = new Selector(this.commands.copy(), this.allChannels);
     copy.allKeys = this.allKeys;
+    copy.databases = this.databases;
     copy.keys = new Map(this.keys);
     copy.channels = new Map(this.channels);
     return copy;
@@ -94,16 +113,23 @@ export class Selector {
   }
 
   get allowsAll(): boolean {
-    return this.allKeys && this.allChannels && this.commands.isAll;
+    return this.allKeys && this.allChannels && this.commands.isAll && this.databases === null;
   }
 
   // ── rules ─────────────────────────────────────────────────────────────────
 
-  apply(rule: string): RuleError | null {
+  /** A file may have database rules in every profile. They are enforced there too. */
+  apply(rule: string, isFromFile = false): RuleError | null {
+    if (isDatabaseRule(lowerCase(rule)) && (isFromFile || this.commands.catalog.profile.aclDatabases)) {
+      const databases = parseDatabases(lowerCase(rule));
+      if (typeof databases === 'string') return databases;
+      this.databases = databases;
+      return null;
+    }
     if (this.applyKeyword(lowerCase(rule))) return null;
     if (rule.startsWith('~') || rule.startsWith('%')) return this.addKeys(rule);
     if (rule.startsWith('&')) return this.addChannels(rule.slice(1));
-    return rule.startsWith('+') || rule.startsWith('-') ? this.commands.apply(rule) : RULE_ERRORS.syntax;
+    return rule.startsWith('+') || rule.startsWith('-') ? this.commands.apply(rule, isFromFile) : RULE_ERRORS.syntax;
   }
 
   /** Applies a keyword rule, given in lower case. Returns false if the rule is not a keyword. */
@@ -159,6 +185,10 @@ export class Selector {
     return this.allChannels ? '&*' : Array.from(this.channels.keys(), (text) => `&${text}`).join(' ');
   }
 
+  get databaseRules(): string {
+    return describeDatabases(this.databases);
+  }
+
   get commandRules(): string {
     return this.commands.describe();
   }
@@ -166,7 +196,9 @@ export class Selector {
   /** Returns rules that recreate this selector. */
   describe(): string {
     const channels = this.allChannels ? '&*' : `resetchannels ${this.channelRules}`;
-    return [this.keyRules, channels.trimEnd(), this.commandRules].filter((rules) => rules !== '').join(' ');
+    const hasDatabases = this.databases !== null || this.commands.catalog.profile.aclDatabases;
+    const databases = hasDatabases ? this.databaseRules || 'resetdbs' : '';
+    return [this.keyRules, channels.trimEnd(), databases, this.commandRules].filter((rules) => rules !== '').join(' ');
   }
 
   // ── checks ────────────────────────────────────────────────────────────────
@@ -174,6 +206,7 @@ export class Selector {
   /** Returns the kind of resource that is denied, or null if the request is allowed. */
   checkRequest(check: AclCheck): DeniedResource | null {
     const { command, request, from } = check;
+    if (this.databases !== null && !allowsDatabases(this.databases, check)) return 'database';
     const isAlwaysAllowed = (command.flags & FLAG.NO_AUTH) !== 0; // any user may run AUTH to switch users
     if (!isAlwaysAllowed && !this.commands.allows(command.id, request, from)) return 'command';
     if (!this.allKeys && !this.allowsKeysOf(check)) return 'key';

@@ -29,13 +29,15 @@ const SELECTOR_COPY_BYTES = 2048;
  */
 const TEXT_COPIES = 4;
 
-const RANK: Readonly<Record<DeniedResource, number>> = { command: 1, key: 2, channel: 3 };
+const RANK: Readonly<Record<DeniedResource, number>> = { database: 0, command: 1, key: 2, channel: 3 };
 
 /** The server state that is needed to create selectors. */
 export interface AclContext {
   readonly catalog: CommandCatalog;
   /** True if `acl-pubsub-default` gives new users access to all channels. */
   readonly allChannelsByDefault: boolean;
+  /** True for the rules in an ACL or configuration file, which may be those of any profile. */
+  readonly isFromFile?: boolean;
 }
 
 /** Creates a selector that allows nothing, except all channels if that is the configured default. */
@@ -65,6 +67,7 @@ export class User implements UserInfo {
     aclContext: AclContext,
   ) {
     this.root = newSelector(aclContext);
+    if (aclContext.catalog.profile.newerAcl) this.payload = 'sanitize-payload';
   }
 
   /** Creates a user with all permissions and no password, like an unconfigured `default` user. */
@@ -152,7 +155,7 @@ export class User implements UserInfo {
     if (rule.startsWith('<')) return this.dropDigest(digestOf(password));
     if (rule.startsWith('!')) return isDigest(password) ? this.dropDigest(password) : RULE_ERRORS.hash;
     if (rule.startsWith('(') && rule.endsWith(')')) return this.addSelector(rule.slice(1, -1), aclContext);
-    return this.root.apply(rule);
+    return this.root.apply(rule, aclContext.isFromFile);
   }
 
   private applyKeyword(keyword: string, aclContext: AclContext): boolean {
@@ -176,7 +179,7 @@ export class User implements UserInfo {
   private addSelector(rules: string, aclContext: AclContext): RuleError | null {
     const selector = newSelector(aclContext);
     for (const rule of splitArguments(Buffer.from(rules, 'latin1')) ?? []) {
-      const error = selector.apply(rule.toString('latin1'));
+      const error = selector.apply(rule.toString('latin1'), aclContext.isFromFile);
       if (error !== null) return error;
     }
     this.others = [...this.others, selector];

@@ -39,6 +39,8 @@ export const ERRORS = {
   GEO_HEIGHT:           'ERR need numeric height',
   GEO_BOX_NEGATIVE:     'ERR height or width cannot be negative',
   GEO_MEMBER:           'ERR could not decode requested zset member',
+  GEO_VERTEX_COUNT:     'ERR invalid number of vertices',
+  GEO_FEW_VERTICES:     'ERR GEOSEARCH BYPOLYGON must have at least 3 vertices',
   GEO_COUNT:            'ERR COUNT must be > 0',
   GEO_ANY:              'ERR the ANY argument requires COUNT argument',
   GEORADIUS_STORE:      'ERR STORE option in GEORADIUS is not compatible with WITHDIST, WITHHASH and WITHCOORD options',
@@ -74,6 +76,15 @@ export const ERRORS = {
   LCS_NOT_STRINGS:      'ERR The specified keys must contain string values',
   LCS_LEN_AND_IDX:      'ERR If you want both the length and indexes, please just use IDX.',
   LCS_MEMORY:           'ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len',
+  DIGEST_LENGTH:        'ERR must be exactly 16 hexadecimal characters',
+  DELEX_TYPE:           'ERR Key should be of string type if conditions are specified',
+  DELEX_CONDITION:      'ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE',
+  INCREX_INFINITE_STEP: 'ERR BYFLOAT increment cannot be Infinity',
+  INCREX_INFINITE:      'ERR value cannot be Infinity',
+  INCREX_BOUNDS:        "ERR LBOUND can't be greater than UBOUND",
+  INCREX_ENX:           'ERR ENX flag requires an expiration',
+  INCREX_INFINITE_RESULT: 'ERR applied increment would be Infinity',
+  INCREX_OVERFLOW:      'ERR applied increment would overflow',
   // keys
   EXPIRE_NX_WITH_OTHER: 'ERR NX and XX, GT or LT options at the same time are not compatible',
   EXPIRE_GT_WITH_LT:    'ERR GT and LT options at the same time are not compatible',
@@ -118,6 +129,13 @@ export const ERRORS = {
   FUNCTION_POLICY:      'ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.',
   NO_LIBRARY:           'ERR Library not found',
   NO_SCRIPT:            'NOSCRIPT No matching script. Please use EVAL.',
+  // scripts
+  SCRIPT_UNKNOWN:       'ERR Unknown Redis command called from script',
+  SCRIPT_ARITY:         'ERR Wrong number of args calling Redis command from script',
+  NOT_FROM_SCRIPT:      'ERR This Redis command is not allowed from script',
+  SCRIPT_NO_ARGUMENT:   'ERR Please specify at least one argument for this redis lib call',
+  SCRIPT_ARGUMENT:      'ERR Lua redis lib command arguments must be strings or integers',
+  SCRIPT_LOG_LEVEL:     'ERR Invalid debug level.',
   // MIGRATE
   MIGRATE_KEYS:         'ERR When using MIGRATE KEYS option, the key argument must be set to the empty string',
   NOT_IN_MULTI:         'ERR Command not allowed inside a transaction',
@@ -253,6 +271,8 @@ export const ERRORS = {
   PSYNC_FAILOVER_PRIMARY: "ERR PSYNC FAILOVER can't be sent to a master.",
   PSYNC_FAILOVER_ID:    'ERR PSYNC FAILOVER replid must match my replid.',
   WAIT_ON_REPLICA:      'ERR WAIT cannot be used with replica instances. Please also note that since Redis 4.0 if a replica is configured to be writable (which is not the default) writes to replicas are just local and are not propagated.',
+  WAITAOF_ON_REPLICA:   'ERR WAITAOF cannot be used with replica instances. Please also note that writes to replicas are just local and are not propagated.',
+  WAITAOF_WITHOUT_AOF:  'ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.',
   FAILOVER_IN_CLUSTER:  'ERR FAILOVER not allowed in cluster mode. Use CLUSTER FAILOVER command instead.',
   NO_FAILOVER:          'ERR No failover in progress.',
   FAILOVER_TIMEOUT:     'ERR FAILOVER timeout must be greater than 0',
@@ -292,6 +312,11 @@ export function quotedLast(text: string): string {
   let end = quoted(text).length;
   while (end > 0 && (text[end - 1] === '\r' || text[end - 1] === '\n')) end--;
   return text.slice(0, end);
+}
+
+/** The error for other clients while a slow script runs. `how` is the command that stops it. */
+export function busyError(how: 'SCRIPT KILL' | 'FUNCTION KILL'): string {
+  return `BUSY Redis is busy running a script. You can only call ${how} or SHUTDOWN NOSAVE.`;
 }
 
 /** The error for write commands after an AOF write has failed. `reason` is the operating system's message. */

@@ -24,8 +24,84 @@ const DIFFERENCES = {
   redisVersion:                ['7.0.15',      '7.2.4',        '8.8.0'],
 
   // ── Connections, ACL, scripts and other server commands ──
+  /** The keyspace events `overwritten` and `type_changed`. */
+  overwriteEvents:             [false,         false,          true],
+  /** `log-format json` has Valkey's fields instead of sextet's. */
+  valkeyLogFormats:            [false,         true,           false],
+  /** ACL errors name the user, new users have `sanitize-payload`, and ACL LOG has IDs and timestamps. */
+  newerAcl:                    [false,         true,           true],
+  /** Command rules are described as they were given, instead of being derived from the permissions. */
+  aclRulesAsGiven:             [false,         true,           true],
+  /** ACL LOAD keeps the connections of users that the file still has. */
+  aclLoadKeepsClients:         [false,         true,           true],
+  aclDatabases:                [false,         true,           false],
+  /** HELLO validates all its options before it applies any. */
+  atomicHello:                 [false,         true,           true],
+  /** The filters of CLIENT KILL and CLIENT LIST: those of 7.0, also MAXAGE, or all of Valkey's for both commands. */
+  clientFilters:               ['basic',       'all',          'maxage'],
+  /** The additional fields of CLIENT LIST. */
+  clientFields:                ['none',        'valkey',       'redis'],
+  /** A blocked command counts as a call when it is unblocked, not when it blocks. */
+  countsWhenUnblocked:         [false,         true,           true],
+  /** A message that a client's own command causes follows that command's reply. */
+  pushesAfterReply:            [false,         true,           true],
+  /** Client-side caching tracks the keys that a script reads, not the keys that it declares. */
+  tracksScriptReads:           [false,         true,           true],
+  /** The error for a command that MULTI does not allow names the command. */
+  multiErrorNamesCommand:      [false,         true,           false],
+  readonlyWithoutCluster:      [false,         true,           false],
+  /** A replica reports the offset that its AOF has fsynced, for WAITAOF. */
+  acksFsyncs:                  [false,         true,           true],
+  bgsaveCancel:                [false,         true,           false],
+  /** SHUTDOWN SAFE and SHUTDOWN FAILOVER. */
+  clusterShutdown:             [false,         true,           false],
+  /** The logs of large requests and large replies. */
+  commandLog:                  [false,         true,           false],
+  /** INFO commandstats has each command's slow log figures. */
+  slowlogStats:                [false,         false,          true],
+  /** The number of scripts that EVAL may add to the cache before the least recently used one is evicted. */
+  evalCacheLimit:              [Infinity,      500,            500],
+  /** Scripts have `os.clock`. */
+  luaOs:                       [false,         true,           true],
+  /** Scripts have the global `server`, with Valkey's name and version. */
+  luaServer:                   [false,         true,           false],
+  /** `redis.acl_check_cmd` checks the number of arguments. */
+  luaAclChecksArity:           [false,         false,          true],
+  scriptErrorsHaveSha:         [true,          false,          true],
+  /** The name of the count of hashes with field TTLs in INFO keyspace. */
+  volatileHashesField:         ['',            'keys_with_volatile_items', 'subexpiry'],
 
   // ── Strings, keys, bitmaps, sorted sets and geo ──
+  /** Doubles are printed in a short form that reads back exactly, instead of with 17 digits. */
+  shortestDoubles:             [false,         true,           true],
+  shortestCoordinates:         [false,         false,          true],
+  /** The rule for the `embstr` encoding: a limit on the value, or on the allocation that holds key and value. */
+  embstrRule:                  ['value',       '128 bytes',    '64 bytes'],
+  sharedIntegers:              [true,          false,          false],
+  /** SET with an expire time in the past deletes the key at once instead of storing it. */
+  setDeletesExpired:           [false,         true,           true],
+  /** A key that a command gives an expire time in the past counts as expired instead of deleted. */
+  pastTimeExpires:             [false,         true,           false],
+  setIfEq:                     [false,         true,           true],
+  /** SET IFNE, IFDEQ and IFDNE. A condition may also be repeated, or followed by NX or XX. */
+  setIfNe:                     [false,         false,          true],
+  /** MSETEX emits a key's `expire` event before its `set` event. */
+  msetexExpiresFirst:          [false,         false,          true],
+  msetexCountError:            ['', 'ERR invalid numkeys value or out of range', 'ERR invalid numkeys value'],
+  msetexPairsError:            ['',            'ERR syntax error', 'ERR wrong number of key-value pairs'],
+  /** SCAN and its relatives reject an empty or negative cursor. */
+  strictCursors:               [false,         true,           true],
+  /** The TYPE option of SCAN: looks each key up, only compares its type, or also rejects an unknown type name. */
+  scanType:                    ['lookup',      'known',        'compare'],
+  /** BITCOUNT and BITPOS check their arguments before they look up the key. */
+  bitArgumentsFirst:           [false,         true,           true],
+  bitcountOpenEnd:             [false,         true,           false],
+  /** BITOP DIFF, DIFF1, ANDOR and ONE. */
+  bitopSetOperations:          [false,         false,          true],
+  aggregateCount:              [false,         false,          true],
+  zscanNoScores:               [false,         true,           false],
+  geoPolygons:                 [false,         true,           false],
+  geoErrorNamesMember:         [false,         true,           false],
 
   // ── Hashes, sets, lists and streams ──
   /** Small sets and small lists have the encoding `listpack`. */

@@ -7,9 +7,11 @@
  */
 import { ERRORS } from '../base/errors.js';
 import { Glob } from '../base/glob.js';
+import { isSpace } from '../base/numbers.js';
+import type { Profile } from '../base/profiles.js';
 import type { Request } from '../resp/request.js';
 import type { ReplyWriter } from '../resp/writer.js';
-import { readInteger } from './arguments.js';
+import { integerAt, readInteger } from './arguments.js';
 
 /** Valid cursors have at most 45 bits. Larger values from a client are truncated. */
 const CURSOR_MASK = (1n << 45n) - 1n;
@@ -24,16 +26,22 @@ export interface ScanOptions {
   readonly count: number;
   /** The TYPE filter in lower case, or null if there is none. */
   readonly type: string | null;
+  readonly typeAsGiven: string;
+  /** NOSCORES or NOVALUES: the reply has only the members or fields. */
   readonly noValues: boolean;
 }
 
 /** Parses a cursor as C's strtoul does. Replies with an error and returns NaN if it is invalid. */
 export function readCursor(request: Request, i: number, reply: ReplyWriter): number {
-  const text = request.text(i).split('\0', 1)[0];
+  const [whole] = request.text(i).split('\0', 1);
+  let start = 0;
+  while (reply.profile.strictCursors && isSpace(whole.charCodeAt(start))) start++;
+  const text = whole.slice(start);
   const digits = text.startsWith('-') || text.startsWith('+') ? text.slice(1) : text;
   const n = isDecimal(digits) ? BigInt(digits) : null;
-  if (text === '') return 0;
-  if (n === null || n >= UINT64_END) {
+  const isStrict = reply.profile.strictCursors;
+  if (text === '' && !isStrict) return 0;
+  if (n === null || n >= UINT64_END || (isStrict && integerAt(request, i) < 0)) {
     reply.error(ERRORS.INVALID_CURSOR);
     return Number.NaN;
   }
@@ -57,7 +65,7 @@ export function readScanOptions(
   request: Request,
   from: number,
   reply: ReplyWriter,
-  typeOption: 'type' | 'novalues' | 'no type',
+  extraOption: 'type' | 'novalues' | 'noscores' | 'no type',
 ): ScanOptions | null {
   let glob: Glob | null = null;
   let count = DEFAULT_COUNT;
@@ -70,13 +78,13 @@ export function readScanOptions(
       if (Number.isNaN(count)) return null;
       if (count < 1) return syntaxError(reply);
     } else if (hasValue && request.is(i, 'match')) glob = globOf(request, i + 1);
-    else if (hasValue && typeOption === 'type' && request.is(i, 'type')) type = request.text(i + 1).toLowerCase();
-    else if (typeOption === 'novalues' && request.is(i, 'novalues')) {
+    else if (hasValue && extraOption === 'type' && request.is(i, 'type')) type = request.text(i + 1);
+    else if ((extraOption === 'novalues' || extraOption === 'noscores') && request.is(i, extraOption)) {
       noValues = true;
-      i--;
-    } else return syntaxError(reply);
+      i--; // the option has no value
+    } else return syntaxError(reply, misplacedOption(request, i, reply.profile));
   }
-  return { glob, count, type, noValues };
+  return { glob, count, type: type?.toLowerCase() ?? null, typeAsGiven: type ?? '', noValues };
 }
 
 /** Compiles a glob pattern. Returns null for '*', which matches everything. */
@@ -85,7 +93,15 @@ export function globOf(request: Request, i: number): Glob | null {
   return isStar ? null : new Glob(request.bytes(i));
 }
 
-function syntaxError(reply: ReplyWriter): null {
-  reply.error(ERRORS.SYNTAX);
+/** Returns the error for an option that this command lacks. */
+function misplacedOption(request: Request, i: number, profile: Profile): string {
+  if (profile.strictCursors && request.is(i, 'novalues')) return 'ERR NOVALUES option can only be used in HSCAN';
+  return profile.zscanNoScores && request.is(i, 'noscores')
+    ? 'ERR NOSCORES option can only be used in ZSCAN'
+    : ERRORS.SYNTAX;
+}
+
+function syntaxError(reply: ReplyWriter, text: string = ERRORS.SYNTAX): null {
+  reply.error(text);
   return null;
 }

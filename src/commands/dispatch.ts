@@ -28,7 +28,7 @@ import { FLAG } from './row.js';
 import { type CommandTable, UNKNOWN_COMMAND } from './table.js';
 
 /** The maximum request and reply size, in bytes, for a command to count as quick (see the file header). */
-const QUICK_BYTES = 64 * 1024;
+export const QUICK_BYTES = 64 * 1024;
 /** Requests with at most this many arguments and at most QUICK_BYTES bytes always fit in the heap reserve. */
 const FEW_ARGUMENTS = 1024;
 /** The commands allowed for a subscribed RESP2 client. */
@@ -50,6 +50,8 @@ export abstract class Dispatcher<S extends ConnectionSession> {
   private readonly untimed = new Int16Array(BATCH);
   private untimedCount = 0;
   startedMs = 0;
+  /** The size of the reply of the command that `recordDuration` reports. */
+  replyBytes = 0;
   /**
    * The number of error replies that have already been counted. This keeps the error of a queued command from also
    * counting as a failure of EXEC.
@@ -193,6 +195,7 @@ export abstract class Dispatcher<S extends ConnectionSession> {
     }
     if (isTimedAlone) this.divideTime(checks.monotonicMs());
     else this.startedMs = checks.monotonicMs();
+    this.replyBytes = wrote;
     this.recordDuration(request, id, session, (this.startedMs - began) * 1000);
   }
 

@@ -37,7 +37,7 @@ function writeSimpleSet(reply: ReplyWriter, words: readonly string[]): void {
 }
 
 function writeTips(reply: ReplyWriter, tips: string | undefined): void {
-  const words = tips === undefined ? [] : tips.split(' ');
+  const words = tips === undefined || tips === '' ? [] : tips.split(' ');
   reply.setHeader(words.length);
   for (const word of words) reply.bulkText(word);
 }

@@ -41,5 +41,7 @@ export function expireNow(request: Request, db: Database, e: number): void {
   if (lazily.expire) db.removeLazily(e);
   else db.remove(e);
   db.propagateAsDeletion(request, 1, lazily.expire);
-  db.wrote(request, 1, EVENT.del, 1);
+  const isExpiry = db.engine.profile.pastTimeExpires;
+  if (isExpiry) db.engine.expiredKeys++;
+  db.wrote(request, 1, isExpiry ? EVENT.expired : EVENT.del, 1);
 }

@@ -60,6 +60,8 @@ export interface ConnectionSession {
   /** The client library's name from CLIENT SETINFO as a byte string, or '' if not set. */
   libraryName: string;
   libraryVersion: string;
+  /** Set by CLIENT CAPA redirect: a replica outside a cluster sends this client to its primary. */
+  takesRedirects: boolean;
   /** The CLIENT REPLY mode. CLIENT REPLY SKIP sets `skip-next`, which becomes `skip` for the next command. */
   replies: 'on' | 'off' | 'skip-next' | 'skip';
   /** True while the client has at least one subscription. A subscribed RESP2 client may run only a few commands. */
@@ -94,11 +96,21 @@ export function allows(session: ConnectionSession, option: Feature): boolean {
   return session.node.profile[option] || session.fromPrimary;
 }
 
+/** How the server introduces itself in HELLO and INFO. */
+export interface Identity {
+  readonly server: Profile['server'];
+  readonly version: string;
+  /** The value of `availability-zone`, or ''. */
+  readonly zone: string;
+}
+
 /** The services that the connection, ACL and Pub/Sub commands use. Every server provides them. */
 export interface ConnectionApi {
   /** The `mode` field of the HELLO reply. */
   readonly mode: string;
   readonly profile: Profile;
+  readonly identity: Identity;
+  readonly databaseCount: number;
   /** The built-in modules that are on. */
   readonly modules: readonly LoadedModule[];
   readonly table: CommandTable<unknown>;
@@ -128,6 +140,8 @@ export interface Session extends ConnectionSession {
   asking: boolean;
   /** Set by CLIENT NO-TOUCH. The client's reads then do not update the keys' LRU/LFU data. */
   noTouch: boolean;
+  /** Set by CLIENT IMPORT-SOURCE. In import mode, the client then sees expired keys. */
+  isImportSource: boolean;
   /** The CLIENT TRACKING state, or null while tracking is off. */
   readonly tracking: TrackingState | null;
   /** Set by MONITOR. */
@@ -170,6 +184,8 @@ export interface Transaction {
   readonly bytes: number;
   /** True if a command was rejected while queuing. EXEC then fails with EXECABORT. */
   hasErrors: boolean;
+  /** The database of the last queued SELECT. The ACL check of the commands after it uses this database. */
+  database?: number;
 }
 
 /** The services that the node provides to command handlers, with one property per command group. */

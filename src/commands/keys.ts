@@ -181,7 +181,7 @@ function applySpec(spec: KeySpec, request: Request, from: number, keys: KeyPosit
   let isMalformed = false;
   if (spec.find === 'keynum') {
     if (first >= end) return false;
-    last = first + leadingCount(request, first) * spec.step;
+    last = first + leadingCount(request, first) * spec.step; // with a step, the last key's value
     isMalformed = !isPlainCount(request, first);
     first++;
   } else last = lastOfRange(spec, first, end);

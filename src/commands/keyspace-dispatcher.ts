@@ -98,7 +98,8 @@ export class KeyspaceDispatcher<S extends Session> extends Dispatcher<S> {
     const { transaction } = session;
     if (session.fromPrimary) return this.mayRunFromPrimary(request, id, session);
     if (transaction !== null && (flags & FLAG.NO_MULTI) !== 0) {
-      this.replyError(request, session, ERRORS.NOT_IN_MULTI, id);
+      const named = `ERR Command '${this.table.commands[id].name}' not allowed inside a transaction`;
+      this.replyError(request, session, this.table.profile.multiErrorNamesCommand ? named : ERRORS.NOT_IN_MULTI, id);
       return false;
     }
     if ((checks.alert & ALERT.cluster) !== 0) {
@@ -282,7 +283,8 @@ export class KeyspaceDispatcher<S extends Session> extends Dispatcher<S> {
   protected override reject(request: Request, session: S, text: string, id: number): void {
     if (id !== this.execId) return this.replyError(request, session, text, id);
     const why = text.startsWith('ERR ') ? text.slice('ERR '.length) : text;
-    this.replyError(request, session, `EXECABORT Transaction discarded because of: ${why}`, id);
+    const isRedirect = text.startsWith('REDIRECT ');
+    this.replyError(request, session, isRedirect ? text : `EXECABORT Transaction discarded because of: ${why}`, id);
     session.discardTransaction(); // also unwatches keys, even without a MULTI
     if ((this.checks.alert & ALERT.monitored) !== 0) this.checks.feedMonitors(request, session);
   }

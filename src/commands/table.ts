@@ -18,6 +18,7 @@ import { DEFAULT_PROFILE, type Profile, PROFILE_NAMES, type ProfileName } from '
 import type { Request } from '../resp/request.js';
 import type { DocRow } from './docs-syntax.js';
 import type { Handler } from './handler.js';
+import { RowChanges } from './profile-rows.js';
 import { FLAG, type Flags, KEY_FLAG, type KeySpec, parseFlags, parseKeys, profilesOf, type Row } from './row.js';
 
 /** Returned by `find` when the command or subcommand name is unknown. */
@@ -238,7 +239,12 @@ export class CommandTable<H = Handler> {
 
   /** Returns a command's docs row. The first call builds the docs tables. */
   docOf(command: Command): DocRow {
-    this.docs ??= new Map(this.groups.flatMap((group) => group.docs()).map((row) => [row[0], row]));
+    if (this.docs === null) {
+      const changes = new RowChanges(this.profile.name);
+      this.docs = new Map(
+        this.groups.flatMap((group) => group.docs()).map((row) => [row[0], changes.applyToDocs(row)]),
+      );
+    }
     const doc = this.docs.get(command.name);
     if (doc === undefined) throw new Error(`no docs for '${command.name}'`);
     return doc;
@@ -309,11 +315,14 @@ class RowReader {
   private readonly profiles = new Map<string, readonly ProfileName[]>();
 
   private module: ModuleName | null = null;
+  private readonly changes: RowChanges;
 
   constructor(
     private readonly modules: readonly ModuleName[],
     private readonly profile: ProfileName,
-  ) {}
+  ) {
+    this.changes = new RowChanges(profile);
+  }
 
   /** Of several rows with one name, the profile's row is used. If the profile has none, the first row is. */
   readGroup({ rows, name, module }: CommandGroup<unknown>): void {
@@ -327,7 +336,7 @@ class RowReader {
         if (more.includes(this.profile)) row = rows[i];
         profiles = PROFILE_NAMES.filter((profile) => profiles.includes(profile) || more.includes(profile));
       }
-      this.read(row, name, profiles);
+      this.read(this.changes.applyTo(row), name, profiles);
     }
   }
 

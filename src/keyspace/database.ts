@@ -53,6 +53,7 @@ import {
   STRING_RAW,
   TYPE_NAMES,
   TYPE_OF_KIND,
+  TYPE_STRING,
   type ValueType,
   WRONG,
 } from './entry.js';
@@ -124,7 +125,7 @@ export class Database {
   /** Looks up the key in argument `i` for a read. Counts a hit or miss and updates the LRU clock (`lookupKeyRead`). */
   lookup(request: Request, i: number): number {
     const e = this.lookupNoTouch(request, i);
-    if (e !== NONE) this.use(e);
+    if (e !== NONE && this.engine.readsTouch) this.use(e);
     return e;
   }
 
@@ -247,6 +248,7 @@ export class Database {
     let to = e;
     if (e === NONE) to = this.createWithExpiry(request, k, STRING, n, at);
     else {
+      if (this.engine.observer !== null) this.overwrote(request, k, this.type(e), TYPE_STRING);
       // Overwrite in place if the old value is a string without a TTL and the new one fits its block.
       const size = HEADER_BYTES + request.len[k] + n;
       const isSimple = (this.meta(e) & 0xff) === STRING && at === NO_EXPIRY && n < LONG_VALUE;
@@ -267,6 +269,7 @@ export class Database {
   replaceString(e: number, request: Request, k: number, n: number, write: (to: number) => void): void {
     const to = e === NONE ? this.create(request, k, STRING_RAW, n) : this.move(e, STRING_RAW, NO_EXPIRY, n);
     write(to);
+    if (e !== NONE) this.overwrote(request, k, this.type(e), TYPE_STRING);
     if (e !== NONE) this.discard(e, this.engine.lazily.serverDelete);
   }
 
@@ -389,7 +392,12 @@ export class Database {
     const before = count > 0 ? this.find(request, k) : this.peekIncludingExpired(request, k);
     if (count > 0) {
       if (before === NONE) this.adopt(temporary, request, k, NO_EXPIRY);
-      else this.replaceBy(temporary, before);
+      else {
+        const oldType = this.type(before);
+        const newType = this.type(temporary);
+        this.replaceBy(temporary, before);
+        this.overwrote(request, k, oldType, newType);
+      }
       this.wrote(request, k, event, countsEach ? count : 1);
       return count;
     }
@@ -507,6 +515,13 @@ export class Database {
     engine.dirty += changes;
     if (engine.observer !== null)
       engine.observer.keyChanged(this.index, request.buf, request.off[i], request.len[i], event);
+  }
+
+  /** Emits Redis 8's events for a value that replaces the one of the key in argument `i`. */
+  overwrote(request: Request, i: number, oldType: ValueType, newType: ValueType): void {
+    if (!this.engine.profile.overwriteEvents) return;
+    this.wrote(request, i, EVENT.overwritten, 0);
+    if (oldType !== newType) this.wrote(request, i, EVENT.type_changed, 0);
   }
 
   // ── fields of an entry ────────────────────────────────────────────────────

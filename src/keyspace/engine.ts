@@ -74,11 +74,14 @@ export class Engine {
   expiryLeadMs = 0;
   /** True while a command from the primary executes. */
   isExpirySuspended = false;
+  showsExpiredKeys = false;
   /** Bits 8–31 of `meta` for a new entry: the current LRU clock, or the initial LFU value. */
   usageBits = 0;
   private usageKind: UsageKind = 'lru';
   /** Selects the clock that is updated when a key is accessed. It is 'nothing' for a client with CLIENT NO-TOUCH. */
   touchMode: UsageKind | 'nothing' = 'lru';
+  /** False under the LRM (least recently modified) policies, where only writes update a key's clock. */
+  readsTouch = true;
   /** For OBJECT REFCOUNT: Redis shares small integers between keys unless the eviction policy needs a clock per key. */
   sharesIntegers = true;
   /** Whether this server deletes expired keys. False on a replica, which hides them until the primary deletes them. */
@@ -131,6 +134,7 @@ export class Engine {
     this.random = options.random;
     this.values = new TypeValues(this.arena, this.tables, this.hasher);
     this.values.limits.listpackSetsAndLists = this.profile.listpackSetsAndLists;
+    this.values.limits.shortestScores = this.profile.shortestDoubles;
     this.lazyFree = new LazyFree(this);
     for (let i = 0; i < options.databaseCount; i++) this.databases.push(new Database(this, i));
   }
@@ -202,14 +206,20 @@ export class Engine {
   setClock(now: number, inExec = false): void {
     this.now = now;
     if (!inExec) this.expiryClock = now + this.expiryLeadMs;
-    if (!this.isExpirySuspended) this.expiredBefore = this.expiryClock;
+    if (!this.isExpirySuspended && !this.showsExpiredKeys) this.expiredBefore = this.expiryClock;
     this.usageBits = this.usage === 'lru' ? this.usageClock.lruBits(now) : this.usageClock.freshLfuBits(now);
+  }
+
+  /** Makes expired keys visible, for a client with CLIENT IMPORT-SOURCE. */
+  showExpiredKeys(shows: boolean): void {
+    this.showsExpiredKeys = shows;
+    this.suspendExpiry(this.isExpirySuspended);
   }
 
   /** Suspends expiry while commands from the primary execute, because the primary propagates each expiry itself. */
   suspendExpiry(isSuspended: boolean): void {
     this.isExpirySuspended = isSuspended;
-    this.expiredBefore = isSuspended ? Number.NEGATIVE_INFINITY : this.expiryClock;
+    this.expiredBefore = isSuspended || this.showsExpiredKeys ? Number.NEGATIVE_INFINITY : this.expiryClock;
   }
 
   /** Calls `action` with expired keys still visible, and returns its result. */

@@ -7,8 +7,8 @@
 
 /**
  * Each event with its class character in `notify-keyspace-events`: g generic, $ string, l list, s set, h hash, z sorted
- * set, t stream, d module, x expired, e evicted, n new, m miss. A suffix after a colon distinguishes events that are
- * published under the same name.
+ * set, t stream, d module, x expired, e evicted, n new, m miss, o overwritten, c type changed. A suffix after a colon
+ * distinguishes events that are published under the same name.
  */
 /* biome-ignore format: a table */
 const ROWS = [
@@ -32,6 +32,7 @@ const ROWS = [
   ['d', 'json.strappend'], ['d', 'json.arrappend'], ['d', 'json.arrinsert'], ['d', 'json.arrpop'],
   ['d', 'json.arrtrim'],
   ['x', 'expired'],        ['e', 'evicted'],       ['n', 'new'],            ['m', 'keymiss'],
+  ['o', 'overwritten'],    ['c', 'type_changed'],
   ['h', 'hexpire'],        ['h', 'hpersist'],      ['h', 'hexpired'],       ['x', 'hexpired:active'],
 ] as const;
 

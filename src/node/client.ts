@@ -127,6 +127,8 @@ export class Client extends BaseClient implements Session {
    * to reach this offset.
    */
   waitOffset = 0;
+  /** The same position in the AOF, for WAITAOF. */
+  aofPosition = 0;
 
   constructor(id: number, node: ClientOwner, link: Connection, now: number) {
     super(id, node, link, now);
@@ -143,6 +145,10 @@ export class Client extends BaseClient implements Session {
     const { blocking, watchedKeys } = this.node;
     const queued = ((this.transaction ?? this.runningTransaction)?.queued.length ?? 0) * QUEUED_BYTES;
     return super.heapBytes + queued + watchedKeys.heapBytesOf(this) + blocking.heapBytesOf(this) + this.prefixBytes;
+  }
+
+  override get watchCount(): number {
+    return this.node.watchedKeys.countOf(this);
   }
 
   override get isReplica(): boolean {
@@ -226,7 +232,7 @@ export class Client extends BaseClient implements Session {
     this.discardTransaction();
     super.reset();
     this.database = 0;
-    this.readOnly = this.asking = this.noTouch = this.monitor = false;
+    this.readOnly = this.asking = this.noTouch = this.monitor = this.isImportSource = false;
     this.node.tracking.end(this);
   }
 

@@ -111,6 +111,7 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
   }
 
   afterRequest(id: number, client: Client): void {
+    if (this.node.profile.pushesAfterReply && !client.waiting) this.node.writeQueuedPushes(client);
     this.node.tracking.commandOver(id, client);
     if ((this.alert & ALERT.ready) !== 0) this.node.blocking.serveReady();
   }
@@ -192,6 +193,12 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
     client.waiting = client.postponed = true;
     this.waiting.push(client);
     return true;
+  }
+
+  /** Returns the cause of the strictest active pause, or null. */
+  get pauseCause(): PauseCause | null {
+    const kind = this.pause?.kind;
+    return [...this.pauses].find(([cause, pause]) => this.isPausedFor(cause) && pause.kind === kind)?.[0] ?? null;
   }
 
   get waitingCount(): number {

@@ -91,10 +91,15 @@ export class Memory {
   ) {
     this.eviction = new Eviction(engine);
     this.expiry = new Expiry(engine);
-    this.expiryCycle = new ExpiryCycle(this.expiry, host, (ms) => {
-      this.expiryMs += ms;
-      this.onCycle?.('expire-cycle', ms);
-    });
+    this.expiryCycle = new ExpiryCycle(
+      this.expiry,
+      host,
+      (ms) => {
+        this.expiryMs += ms;
+        this.onCycle?.('expire-cycle', ms);
+      },
+      () => engine.expiredKeys,
+    );
     engine.usageClock.random = engine.random;
     engine.lazyFree.onWork = () => this.freeSoon();
     engine.arena.onShort = () => this.updateCheck();
@@ -106,10 +111,12 @@ export class Memory {
   /** Applies the directives for memory, expiry and value encodings. */
   applyConfig(): void {
     const { config, engine, eviction } = this;
-    if (eviction.policy !== config.maxmemoryPolicy) eviction.clearPool();
-    eviction.policy = config.maxmemoryPolicy;
+    const policy = config.importMode ? 'noeviction' : config.maxmemoryPolicy;
+    if (eviction.policy !== policy) eviction.clearPool();
+    eviction.policy = policy;
     eviction.samples = config.maxmemorySamples;
     engine.usage = config.maxmemoryPolicy.endsWith('lfu') ? 'lfu' : 'lru';
+    engine.readsTouch = !config.maxmemoryPolicy.endsWith('lrm');
     engine.sharesIntegers = config.maxmemory === 0 || !config.maxmemoryPolicy.endsWith(engine.usage);
     engine.usageClock.logFactor = config.lfuLogFactor;
     engine.usageClock.decayMinutes = config.lfuDecayTime;
@@ -134,6 +141,7 @@ export class Memory {
   resetStatistics(): void {
     this.expiry.stalePercent = this.expiry.timeCapReached = this.expiryMs = this.exceededMs = 0;
     this.exceededAt = null;
+    this.expiryCycle.expiredKeys = 0;
   }
 
   /** Handles CONFIG SET maxmemory. Eviction starts after the command, or its transaction, has finished. */

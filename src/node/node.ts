@@ -9,6 +9,7 @@
  * A node uses no global state, so several nodes can run in one process.
  */
 import type { Host } from '../base/host.js';
+import { sha256 } from '../base/sha256.js';
 import { GROUPS } from '../commands/groups.js';
 import type { CommandGroup } from '../commands/table.js';
 import { Engine } from '../keyspace/engine.js';
@@ -58,6 +59,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   readonly clientControl: ClientControlApi = {
     pause: (kind, ms) => this.pause('command', kind, this.host.monotonicMs() + ms),
     unpause: () => this.unpause('command'),
+    isImporting: () => this.config.importMode,
     unblock: (id, withError, by) => this.blocking.unblock(id, withError, by),
   };
   readonly askingId: number;
@@ -95,7 +97,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     const random = (): number => (host.random() * 0x1_0000_0000) | 0;
     this.engine = new Engine({
       databaseCount: config.clusterEnabled ? config.clusterDatabases : config.databases,
-      hashKey: [random(), random()],
+      hashKey: config.hashSeed === '' ? [random(), random()] : hashKeyOf(config.hashSeed),
       random: () => host.random(),
       profile: this.profile,
     });
@@ -168,6 +170,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     this.server.tick();
     this.storage.tick();
     this.replication.tick();
+    this.replication.aofWaits.check();
     this.migration.tick(now);
     this.scripting.tick();
     this.membership?.replicated(this.replication.clusterInfo);
@@ -210,16 +213,19 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
 
   override afterCommands(client: Client): void {
     client.waitOffset = this.replication.history.offset;
+    client.aofPosition = this.storage.aof.log.position;
   }
 
   protected override beforeCommands(client: Client, now: number): void {
     this.updateTime(now, client.inExec);
     this.membership?.wakeIfLate(now);
+    const showsExpired = client.isImportSource && this.config.importMode;
+    if (showsExpired !== this.engine.showsExpiredKeys) this.engine.showExpiredKeys(showsExpired);
     if (client.noTouch === this.engine.touchesKeys) this.engine.setTouchKeys(!client.noTouch);
   }
 
   protected override heapLogs(): readonly HeapLog[] {
-    return [this.diagnosis.slowlog, ...super.heapLogs()];
+    return [this.diagnosis.slowlog, this.diagnosis.largeRequests, this.diagnosis.largeReplies, ...super.heapLogs()];
   }
 
   protected override onHeapShort(): void {
@@ -228,10 +234,13 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
 
   /**
    * Returns false while the client's script runs, because the output buffer then holds the replies that Lua is about to
-   * read.
+   * read. Also returns false during any command if the profile sends messages after the reply.
    */
   protected override ownsOutput(client: Client): boolean {
-    return super.ownsOutput(client) && this.scripting.caller !== client;
+    if (!super.ownsOutput(client) || this.scripting.caller === client) return false;
+    if (!this.profile.pushesAfterReply || !this.dispatcher.inCommand) return true;
+    this.checks.set('ready', true); // makes the dispatcher call `afterRequest`, which writes the queued messages
+    return false;
   }
 
   override gone(client: Client): void {
@@ -264,7 +273,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   updateExpiry(): void {
     const { isReplica } = this;
     const isPaused = this.checks.pause !== null;
-    this.engine.mayExpire = !isPaused && !isReplica && !this.storage.aof.isLoading;
+    this.engine.mayExpire = !isPaused && !isReplica && !this.config.importMode && !this.storage.aof.isLoading;
     this.keyEvents.onRoleChange(isReplica && !this.config.replicaReadOnly);
     this.memory.isUnlimited = isPaused || (isReplica && this.config.replicaIgnoreMaxmemory);
   }
@@ -283,6 +292,10 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
 
   get mode(): string {
     return this.isCluster ? 'cluster' : 'standalone';
+  }
+
+  override get databaseCount(): number {
+    return this.engine.databaseCount;
   }
 
   override get isCluster(): boolean {
@@ -380,4 +393,10 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     this.log('warning', `Fatal: can't update cluster config file: ${reason}`);
     this.fatal('the cluster configuration file cannot be written');
   }
+}
+
+/** Derives the key of the hash function from `hash-seed`, so that nodes with one seed scan in the same order. */
+function hashKeyOf(seed: string): [number, number] {
+  const digest = sha256(Buffer.from(seed, 'latin1'));
+  return [Number.parseInt(digest.slice(0, 8), 16) | 0, Number.parseInt(digest.slice(8, 16), 16) | 0];
 }

@@ -41,6 +41,8 @@ export class ReplicaState {
   /** The replica's cluster node ID from REPLCONF SET-CLUSTER-NODE-ID, or ''. */
   nodeId = '';
   ackedOffset = 0;
+  /** The offset that the replica's AOF has fsynced, or -1 if it has reported none. */
+  fsyncedOffset = -1;
   /** The monotonic time of the last ACK, in milliseconds. */
   ackedAt = 0;
   requestedAt = 0;

@@ -17,7 +17,9 @@
  * written with a single 32-bit store.
  */
 import { copyBytes, decimalLength, tryBuffer, viewOf, writeDigits, writeLatin1 } from '../base/bytes.js';
-import { formatScore } from '../base/numbers.js';
+import { errorTextsOf } from '../base/profile-errors.js';
+import { DEFAULT_PROFILE, type Profile } from '../base/profiles.js';
+import { formatDouble } from '../base/shortest-double.js';
 import type { Slice } from '../base/slice.js';
 
 export const BASE_SIZE = 256 * 1024;
@@ -74,6 +76,12 @@ export class ReplyWriter {
    * errorstats.
    */
   repeatedErrors = 0;
+  /** The profile's wording of error texts. */
+  errorTexts: ReadonlyMap<string, string> | null;
+
+  constructor(readonly profile: Profile = DEFAULT_PROFILE) {
+    this.errorTexts = errorTextsOf(profile);
+  }
 
   /**
    * Ensures space for `n` more bytes, which can then be written without bounds checks. Returns false if `n` is large
@@ -171,7 +179,12 @@ export class ReplyWriter {
     this.errorCount++;
     this.lastError = text;
     this.raw('-');
-    this.line(text);
+    this.line(this.reword(text));
+  }
+
+  /** Returns the profile's wording of an error text. */
+  reword(text: string): string {
+    return this.errorTexts?.get(text) ?? text;
   }
 
   /** Forwards an error that a script received from a command, without counting it in errorstats again. */
@@ -389,12 +402,12 @@ export class ReplyWriter {
     this.raw('\r\n');
   }
 
-  /** Writes a double: `,3.5` in RESP3, or a bulk string formatted like printf's %.17g in RESP2. */
+  /** Writes a double: `,3.5` in RESP3, or a bulk string in RESP2. */
   double(x: number): void {
     if (this.resp === 3) {
-      this.raw(`,${formatScore(x)}\r\n`);
+      this.raw(`,${formatDouble(x, this.profile)}\r\n`);
     } else if (Number.isSafeInteger(x) && !Object.is(x, -0)) this.bulkInteger(x);
-    else this.bulkText(formatScore(x));
+    else this.bulkText(formatDouble(x, this.profile));
   }
 
   /** Writes a sorted set member followed by its score. */

@@ -6,8 +6,10 @@
  * Arguments are not copied: they stay on Lua's stack, and therefore at the same address, until the command completes.
  * `redis.call` raises an error reply as a Lua error, while `redis.pcall` returns it as a table.
  */
-import { formatScore } from '../base/numbers.js';
+import { ERRORS } from '../base/errors.js';
+import type { Profile } from '../base/profiles.js';
 import { sha1 } from '../base/sha1.js';
+import { formatDouble } from '../base/shortest-double.js';
 import { Request } from '../resp/request.js';
 import { FromReply } from './from-reply.js';
 import { type Lua, type Native, TYPE } from './lua.js';
@@ -22,6 +24,9 @@ export interface CommandReply {
 
 /** The server operations that the `redis` table needs. */
 export interface ScriptApi {
+  readonly profile: Profile;
+  /** Returns the profile's wording of an error text. */
+  reword(text: string): string;
   /**
    * Runs a command and returns its reply, or an error message if the command is rejected. The caller must call `done`
    * after reading a reply.
@@ -38,16 +43,12 @@ export interface ScriptApi {
    * Implements redis.acl_check_cmd: returns whether the user may run the command, or null if the command does not
    * exist.
    */
-  mayRun(request: Request): boolean | null;
+  mayRun(request: Request): boolean | 'wrong-arity' | null;
 }
 
 export const LOG_LEVEL = { LOG_DEBUG: 0, LOG_VERBOSE: 1, LOG_NOTICE: 2, LOG_WARNING: 3 } as const;
 export const REPL_FLAGS = { REPL_NONE: 0, REPL_AOF: 1, REPL_SLAVE: 2, REPL_REPLICA: 2, REPL_ALL: 3 } as const;
-const VERSION = { REDIS_VERSION_NUM: 0x0007000f } as const;
-const VERSION_TEXT = '7.0.15';
 
-const NO_ARGUMENT = 'ERR Please specify at least one argument for this redis lib call';
-const WRONG_ARGUMENT = 'ERR Lua redis lib command arguments must be strings or integers';
 /**
  * Lua and Redis format integers below this limit identically. For larger ones, Lua prints 14 significant digits and
  * Redis prints 17.
@@ -75,14 +76,14 @@ export class RedisLibrary {
   /** Pushes the `redis` table. Only EVAL scripts get `replicate_commands`, `breakpoint` and `debug`. */
   push(state: number, kind: 'scripts' | 'functions'): void {
     this.lua.pushNatives(state, { ...this.natives(), ...(kind === 'scripts' ? this.forScripts() : {}) });
-    this.pushConstants(state, { ...LOG_LEVEL, ...REPL_FLAGS, ...VERSION });
+    this.pushConstants(state, { ...LOG_LEVEL, ...REPL_FLAGS, ...this.versions });
   }
 
   /** Pushes the restricted `redis` table that a function library sees while it loads. */
   pushForLoading(state: number, register: Native): void {
     this.lua.pushNatives(state, { register_function: register, log: (thread) => this.log(thread) });
     this.pushConstants(state, LOG_LEVEL);
-    this.pushConstants(state, VERSION);
+    this.pushConstants(state, this.versions);
   }
 
   private pushConstants(state: number, values: Readonly<Record<string, number>>): void {
@@ -91,8 +92,21 @@ export class RedisLibrary {
       api.lua_pushnumber(state, value);
       api.lua_setfield(state, -2, this.lua.name(name));
     }
-    this.lua.pushText(state, VERSION_TEXT);
-    api.lua_setfield(state, -2, this.lua.name('REDIS_VERSION'));
+    const { redisVersion, server, version, luaServer } = this.node.profile;
+    const texts = {
+      REDIS_VERSION: redisVersion,
+      ...(luaServer ? { SERVER_NAME: server, VALKEY_VERSION: version } : {}),
+    };
+    for (const [name, text] of Object.entries(texts)) {
+      this.lua.pushText(state, text);
+      api.lua_setfield(state, -2, this.lua.name(name));
+    }
+  }
+
+  private get versions(): Record<string, number> {
+    const { redisVersion, version, luaServer } = this.node.profile;
+    const packed = (text: string): number => text.split('.').reduce((sum, part) => sum * 256 + Number(part), 0);
+    return { REDIS_VERSION_NUM: packed(redisVersion), ...(luaServer ? { VALKEY_VERSION_NUM: packed(version) } : {}) };
   }
 
   private forScripts(): Record<string, Native> {
@@ -128,7 +142,7 @@ export class RedisLibrary {
     const { lua } = this;
     const error = this.read(state);
     if (error === null) this.run(state);
-    else this.pushField(state, 'err', error);
+    else this.pushField(state, 'err', this.node.reword(error));
     return raises && this.isError(state) ? lua.api.lua_error(state) : 1;
   }
 
@@ -150,12 +164,12 @@ export class RedisLibrary {
     const { lua, request, values } = this;
     const count = values.count(state);
     request.restart();
-    if (count === 0) return NO_ARGUMENT;
+    if (count === 0) return ERRORS.SCRIPT_NO_ARGUMENT;
     let bytes = 0;
     for (let i = 1; i <= count; i++) {
       const type = values.type(values.argument(state, i));
       if (type === TYPE.NUMBER) this.writeOut(state, i);
-      else if (type !== TYPE.STRING) return WRONG_ARGUMENT;
+      else if (type !== TYPE.STRING) return ERRORS.SCRIPT_ARGUMENT;
       const text = values.argument(state, i);
       const length = values.length(text);
       request.push(values.bytes(text), length);
@@ -176,7 +190,7 @@ export class RedisLibrary {
       this.lua.stringAt(state, i);
       return;
     }
-    this.lua.pushText(state, formatScore(n));
+    this.lua.pushText(state, formatDouble(n, this.node.profile));
     this.lua.api.lua_replace(state, i);
   }
 
@@ -230,7 +244,7 @@ export class RedisLibrary {
     if (lua.api.lua_isnumber(state, 1) === 0) return this.fail(state, 'First argument must be a number (log level).');
     const level = Math.trunc(lua.api.lua_tonumber(state, 1));
     if (!(level >= LOG_LEVEL.LOG_DEBUG && level <= LOG_LEVEL.LOG_WARNING))
-      return this.fail(state, 'Invalid debug level.');
+      return this.failAs(state, ERRORS.SCRIPT_LOG_LEVEL);
     const words: string[] = [];
     for (let i = 2; i <= count; i++) words.push(lua.text(state, i));
     node.log(level, words.join(' '));
@@ -248,7 +262,11 @@ export class RedisLibrary {
 
   private setRepl(state: number): number {
     const { api } = this.lua;
-    if (api.lua_gettop(state) !== 1) return this.fail(state, 'redis.set_repl() requires two arguments.');
+    if (api.lua_gettop(state) !== 1)
+      return this.fail(
+        state,
+        `redis.set_repl() requires ${this.node.profile.luaOs ? 'one argument' : 'two arguments'}.`,
+      );
     const targets = Math.trunc(api.lua_tonumber(state, 1));
     if (!(targets >= REPL_FLAGS.REPL_NONE && targets <= REPL_FLAGS.REPL_ALL)) {
       return this.fail(state, 'Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.');
@@ -262,16 +280,18 @@ export class RedisLibrary {
     if (error !== null) return this.failAs(state, error);
     const may = this.node.mayRun(this.request);
     if (may === null) return this.fail(state, 'Invalid command passed to redis.acl_check_cmd()');
+    if (may === 'wrong-arity') return this.fail(state, 'Wrong number of args for redis.acl_check_cmd()');
     this.lua.api.lua_pushboolean(state, may ? 1 : 0);
     return 1;
   }
 
   private fail(state: number, text: string): never {
-    return this.failAs(state, `ERR ${text}`);
+    const { luaServer } = this.node.profile;
+    return this.failAs(state, `ERR ${luaServer ? text.replace('redis.', 'server.') : text}`);
   }
 
   private failAs(state: number, text: string): never {
-    this.pushField(state, 'err', text);
+    this.pushField(state, 'err', this.node.reword(text));
     return this.lua.api.lua_error(state);
   }
 }

@@ -167,6 +167,8 @@ getmetatable('').__metatable = freeze { __index = globals.string }
 globals.coroutine = freeze(threads)
 for name, library in next, libraries do globals[name] = freeze(library) end
 function globals.__redis__err__handler(e) return e end
+local is_valkey = libraries.redis and libraries.redis.SERVER_NAME
+if is_valkey then globals.server, globals.__server__err__handler = globals.redis, globals.__redis__err__handler end
 
 local function miss(_, name)
   error("Script attempted to access nonexistent global variable '" .. tostring(name) .. "'", 2)
@@ -181,7 +183,7 @@ globals._G = env
 local function offer(redis)
   setmetatable(redis, { __index = miss })
   local shown = setmetatable({}, { __index = redis, __newindex = refuse, __metatable = false })
-  return setmetatable({ redis = shown }, { __index = miss })
+  return setmetatable({ redis = shown, server = is_valkey and shown or nil }, { __index = miss })
 end
 
 return env, globals, function(thread) hidden[thread] = false end, offer, look

@@ -27,6 +27,8 @@ export interface Program {
 
 export interface Script extends Program {
   readonly code: Buffer;
+  /** Orders the scripts by their last use, for eviction. */
+  lastUse?: number;
 }
 
 /** An entry in the digest index. `digest` is a DataView so that four hexadecimal digits can be compared at once. */
@@ -74,6 +76,13 @@ export class ScriptCache {
     this.bytes += script.code.length + SCRIPT_BYTES;
   }
 
+  remove(script: Script, hash: number): void {
+    take(this.byText, hash, (other) => other === script);
+    take(this.byDigest, headOf(viewOf(Buffer.from(script.name, 'latin1')), 0), (known) => known.script === script);
+    this.count--;
+    this.bytes -= script.code.length + SCRIPT_BYTES;
+  }
+
   /** Marks every script as not compiled. Called when the Lua instance is discarded. */
   forgetChunks(): void {
     for (const scripts of this.byText.values()) for (const script of scripts) script.chunk = NOT_COMPILED;
@@ -102,6 +111,12 @@ function put<T>(map: Map<number, T[]>, key: number, found: T): void {
   const same = map.get(key);
   if (same === undefined) map.set(key, [found]);
   else same.push(found);
+}
+
+function take<T>(map: Map<number, T[]>, key: number, isTaken: (item: T) => boolean): void {
+  const rest = map.get(key)?.filter((item) => !isTaken(item)) ?? [];
+  if (rest.length === 0) map.delete(key);
+  else map.set(key, rest);
 }
 
 /** Computes a case-insensitive hash of the first eight hexadecimal digits of a digest. */

@@ -15,11 +15,24 @@ const LEVELS = { debug: 20, verbose: 30, notice: 35, warning: 40 } as const;
 const MARKS: Record<number, string> = { 20: '.', 30: '-', 35: '*', 40: '#' };
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
 
+const LEVEL_NAMES: Record<number, string> = { 20: 'debug', 30: 'info', 35: 'notice', 40: 'warning' };
+const ROLE_NAMES: Record<string, string> = { X: 'sentinel', C: 'RDB/AOF', S: 'replica', M: 'primary' };
+
+/** The values of Valkey's `log-format` and `log-timestamp-format`. */
+export interface LineStyle {
+  readonly line: 'legacy' | 'logfmt' | 'json';
+  readonly time: 'legacy' | 'iso8601' | 'milliseconds';
+}
+
+const LEGACY: LineStyle = { line: 'legacy', time: 'legacy' };
+
 export interface LogOptions {
   /** The path of the log file, or an empty string for stdout. */
   readonly path: string;
-  readonly level: LogLevel;
+  readonly level: LogLevel | 'nothing';
   readonly format: 'text' | 'json';
+  /** For the `text` format: Valkey's styles. They can change while the server runs. Default: `legacy` for both. */
+  readonly style?: () => LineStyle;
   /** Returns the role character for the line prefix. It is called for each line, because the role can change. */
   readonly role: () => string;
 }
@@ -41,7 +54,8 @@ export class Log implements LogSink {
   }
 
   private makeLogger(): Logger {
-    const { level, format, role } = this.options;
+    const { format, role, style = () => LEGACY } = this.options;
+    const level = pinoLevel(this.options.level);
     const options = { level, customLevels: LEVELS, useOnlyCustomLevels: true, base: null } as const;
     if (format === 'json') {
       const timestamp = (): string => `,"time":"${new Date().toISOString()}"`;
@@ -51,7 +65,7 @@ export class Log implements LogSink {
         this.destination,
       );
     }
-    return pino({ ...options, timestamp: false }, new RedisLines(this.destination, role));
+    return pino({ ...options, timestamp: false }, new RedisLines(this.destination, role, style));
   }
 
   /** Logs a message. `message` is a byte string and may contain untrusted data from a client or peer. */
@@ -67,14 +81,18 @@ export class Log implements LogSink {
     this.copy = copy;
   }
 
-  setLevel(level: LogLevel): void {
-    this.logger.level = level;
+  setLevel(level: LogOptions['level']): void {
+    this.logger.level = pinoLevel(level);
   }
 
   /** Writes text without the line prefix. Used for the logo. */
   raw(text: string): void {
     this.destination.write(text);
   }
+}
+
+function pinoLevel(level: LogOptions['level']): string {
+  return level === 'nothing' ? 'silent' : level;
 }
 
 /** A pino destination that writes Redis' line format. */
@@ -88,15 +106,31 @@ class RedisLines {
   constructor(
     private readonly destination: { write(text: string): void },
     private readonly role: () => string,
+    private readonly style: () => LineStyle,
   ) {
     Object.assign(this, { [Symbol.for('pino.metadata')]: true }); // makes pino set lastLevel and lastMsg
   }
 
   write(): void {
+    const { line, time } = this.style();
+    const timestamp = time === 'legacy' ? this.stamp() : time === 'iso8601' ? isoTime(new Date()) : String(Date.now());
+    if (line !== 'legacy') return this.writeFields(line, timestamp);
     const mark = MARKS[this.lastLevel] ?? '*';
-    const prefix = `${process.pid}:${this.role()} ${this.stamp()} ${mark} `;
+    const prefix = `${process.pid}:${this.role()} ${timestamp} ${mark} `;
     // Prefix every line of the message, so that embedded newlines cannot be used to forge log entries.
     this.destination.write(`${prefix}${this.lastMsg.replaceAll('\n', `\n${prefix}`)}\n`);
+  }
+
+  private writeFields(line: 'logfmt' | 'json', timestamp: string): void {
+    const [pid, role, level, message] = [
+      process.pid,
+      ROLE_NAMES[this.role()],
+      LEVEL_NAMES[this.lastLevel],
+      this.lastMsg,
+    ];
+    if (line === 'json') return this.destination.write(`${JSON.stringify({ pid, role, timestamp, level, message })}\n`);
+    const text = message.replaceAll('"', "'").replace(/[\r\n]/g, ' ');
+    this.destination.write(`pid=${pid} role=${role} timestamp="${timestamp}" level=${level} message="${text}"\n`);
   }
 
   private stamp(): string {
@@ -108,6 +142,13 @@ class RedisLines {
     }
     return `${this.stampUpToSecond}.${String(now % 1000).padStart(3, '0')}`;
   }
+}
+
+/** Formats the local time with its offset from UTC, such as `2026-11-21T07:50:06.328+01:00`. */
+function isoTime(t: Date): string {
+  const offsetMs = -t.getTimezoneOffset() * 60_000;
+  const zone = new Date(Math.abs(offsetMs)).toISOString().slice(11, 16);
+  return new Date(t.getTime() + offsetMs).toISOString().replace('Z', `${offsetMs < 0 ? '-' : '+'}${zone}`);
 }
 
 function describeSecond(t: Date): string {

@@ -69,6 +69,7 @@ export const NEWER_TEMPLATES: readonly string[] = [
   'XACKDEL x g ACKED IDS 2 i i', 'XDELEX x DELREF IDS 2 i i', 'XTRIM x MAXLEN 4 ACKED', 'XTRIM x MINID ~ i DELREF',
   'XREADGROUP GROUP g m COUNT 3 CLAIM 0 STREAMS x >', 'XADD x IDMP m n * m v', 'XADD x IDMPAUTO p * m v',
   'XCFGSET x IDMP-MAXSIZE 2', 'XIDMPRECORD x p n i',
+  'DELEX k', 'DELEX s IFNE v', 'DELIFEQ s v', 'INCREX s PX n', 'MSETEX 2 s v k v PX n', 'SET s v IFNE v',
 ];
 
 /** Write commands without a template: RESTORE is handled below, and the others need a complete node. */

@@ -28,7 +28,7 @@ export const START_MS = 1_700_000_000_000;
 
 export class CommandRunner implements KeyObserver {
   readonly engine: Engine;
-  readonly reply = new ReplyWriter();
+  readonly reply: ReplyWriter;
   readonly session: Session;
   events: string[] = [];
   readonly settings = { rdbcompression: true, sanitizeDumpPayload: 'no' as const };
@@ -36,6 +36,7 @@ export class CommandRunner implements KeyObserver {
 
   constructor(databaseCount = 16, overrides: Partial<NodeApi> = {}) {
     const { profile = DEFAULT_PROFILE } = overrides;
+    this.reply = new ReplyWriter(profile);
     this.engine = new Engine({ databaseCount, hashKey: [0x1234_5678, 0x0fed_cba9], random: this.random, profile });
     this.engine.setClock(START_MS);
     this.engine.observer = this;

@@ -19,6 +19,9 @@ export const REFERENCE_SERVERS = {
   redis86: { program: 'redis-server', version: '8.6.2', variable: 'SEXTET_REDIS86_SERVER', isFromConda: true },
 };
 
+/** The real server that each profile follows. */
+export const REFERENCE_OF = { 'redis-7.0': 'real', 'valkey-9': 'valkey', 'redis-8': 'redis8' };
+
 /** @typedef {'ours' | keyof typeof REFERENCE_SERVERS} ServerKind */
 
 /** @type {Map<string, Promise<string>>} */

@@ -11,6 +11,7 @@ export interface SelectorInfo {
   readonly commandRules: string;
   readonly keyRules: string;
   readonly channelRules: string;
+  readonly databaseRules: string;
 }
 
 export interface UserInfo {
@@ -25,12 +26,15 @@ export interface UserInfo {
 }
 
 /** The kind of permission that a request is missing. */
-export type DeniedResource = 'command' | 'key' | 'channel';
+export type DeniedResource = 'command' | 'key' | 'channel' | 'database';
 
 /** An ACL LOG entry: one denied request, or several similar ones. */
 export interface Denial {
   readonly count: number;
-  readonly reason: DeniedResource | 'auth';
+  readonly id: number;
+  /** Unix time in milliseconds of the first of the requests. */
+  readonly createdAt: number;
+  readonly reason: DeniedResource | 'auth' | 'tls-cert';
   readonly context: 'toplevel' | 'multi' | 'lua';
   /** The command, key or channel that was denied. */
   readonly object: string;
@@ -64,6 +68,7 @@ export interface AclApi {
     user: UserInfo,
     request: Request,
     from: number,
+    session: ConnectionSession,
   ): { readonly lack: DeniedResource; readonly at: number } | null;
   /** Returns the ACL LOG entries, newest first. */
   denials(): readonly Denial[];
@@ -71,4 +76,15 @@ export interface AclApi {
   wallMs(): number;
   /** Returns a random number in [0, 1) for ACL GENPASS. */
   random(): number;
+}
+
+/**
+ * Describes a denial as Redis 7.2 and later do. `object` is the denied command, key, channel or database. Only a
+ * verbose
+ * message names a key, channel or database.
+ */
+export function describeDenial(user: string, lack: DeniedResource, object: string, isVerbose: boolean): string {
+  if (lack === 'command') return `User ${user} has no permissions to run the '${object}' command`;
+  if (!isVerbose) return `No permissions to access ${lack === 'database' ? lack : `a ${lack}`}`;
+  return `User ${user} has no permissions to access ${lack === 'database' ? `${lack} ${object}` : `the '${object}' ${lack}`}`;
 }

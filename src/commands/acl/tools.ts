@@ -71,7 +71,7 @@ export const aclLog: ConnectionHandler = (request, reply, _db, session) => {
   const denials = acl.denials().slice(0, Math.max(0, count));
   reply.arrayHeader(denials.length);
   for (const denial of denials) {
-    reply.mapHeader(7);
+    reply.mapHeader(reply.profile.newerAcl ? 10 : 7);
     reply.bulkText('count');
     reply.integer(denial.count);
     const { reason, context, object, user } = denial;
@@ -80,6 +80,16 @@ export const aclLog: ConnectionHandler = (request, reply, _db, session) => {
     reply.double((acl.wallMs() - denial.at) / 1000);
     reply.bulkText('client-info');
     reply.bulkText(denial.client);
+    if (!reply.profile.newerAcl) continue;
+    const numbers = {
+      'entry-id': denial.id,
+      'timestamp-created': denial.createdAt,
+      'timestamp-last-updated': denial.at,
+    };
+    for (const [name, value] of Object.entries(numbers)) {
+      reply.bulkText(name);
+      reply.integer(Math.floor(value));
+    }
   }
 };
 

@@ -1,10 +1,9 @@
 /** ACL SETUSER, GETUSER, DELUSER, LIST, USERS, WHOAMI and DRYRUN. The rules are parsed in src/acl/. */
 import { ERRORS, quoted } from '../../base/errors.js';
-import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { textsFrom } from '../arguments.js';
 import type { ConnectionHandler } from '../handler.js';
-import type { DeniedResource, SelectorInfo } from './api.js';
+import { describeDenial, type SelectorInfo } from './api.js';
 
 export const aclSetUser: ConnectionHandler = (request, reply, _db, session) => {
   const { acl } = session.node;
@@ -26,7 +25,8 @@ export const aclGetUser: ConnectionHandler = (request, reply, _db, session) => {
   const user = session.node.acl.find(request.text(2));
   if (user === null) return reply.nil();
   if (!session.node.acl.canCopy([user])) return reply.error(ERRORS.HEAP_FULL);
-  reply.mapHeader(6);
+  const added = Number(reply.profile.aclDatabases);
+  reply.mapHeader(6 + added);
   reply.bulkText('flags');
   reply.setHeader(user.flags.length);
   for (const flag of user.flags) reply.bulkText(flag);
@@ -36,14 +36,18 @@ export const aclGetUser: ConnectionHandler = (request, reply, _db, session) => {
   reply.bulkText('selectors');
   reply.arrayHeader(user.others.length);
   for (const selector of user.others) {
-    reply.mapHeader(3);
+    reply.mapHeader(3 + added);
     writeSelector(selector, reply);
   }
 };
 
-/** Writes a selector as three map entries: `commands`, `keys` and `channels`. */
-function writeSelector({ commandRules, keyRules, channelRules }: SelectorInfo, reply: ReplyWriter): void {
+/** Writes a selector as map entries. */
+function writeSelector(
+  { commandRules, keyRules, channelRules, databaseRules }: SelectorInfo,
+  reply: ReplyWriter,
+): void {
   for (const text of ['commands', commandRules, 'keys', keyRules, 'channels', channelRules]) reply.bulkText(text);
+  if (reply.profile.aclDatabases) for (const text of ['databases', databaseRules]) reply.bulkText(text);
 }
 
 function writeTexts(texts: readonly string[], reply: ReplyWriter): void {
@@ -83,17 +87,15 @@ export const aclDryRun: ConnectionHandler = (request, reply, _db, session) => {
   const count = request.argc - FIRST;
   const arityMatches = command.arity > 0 ? count === command.arity : count >= -command.arity;
   if (!arityMatches) return reply.error(`ERR wrong number of arguments for '${command.name}' command`);
-  const denied = acl.checkPermissions(user, request, FIRST);
-  if (denied === null) reply.ok();
+  const denied = acl.checkPermissions(user, request, FIRST, session);
+  if (denied === null) return reply.ok();
+  const object = denied.lack === 'command' ? command.name : request.text(denied.at);
+  if (reply.profile.newerAcl) reply.bulkText(describeDenial(user.name, denied.lack, object, true));
   else
-    reply.bulkText(`This user has no permissions to ${DENIED_ACTION[denied.lack](command.name, request, denied.at)}`);
+    reply.bulkText(
+      `This user has no permissions to ${denied.lack === 'command' ? 'run' : 'access'} the '${quoted(object)}' ${denied.lack}`,
+    );
 };
 
 /** The argument index at which the tested command starts in an ACL DRYRUN request. */
 const FIRST = 3;
-
-const DENIED_ACTION: Readonly<Record<DeniedResource, (command: string, request: Request, at: number) => string>> = {
-  command: (command) => `run the '${command}' command`,
-  key: (_command, request, at) => `access the '${quoted(request.text(at))}' key`,
-  channel: (_command, request, at) => `access the '${quoted(request.text(at))}' channel`,
-};

@@ -1,21 +1,36 @@
-/** BITOP AND, OR, XOR and NOT. Shorter strings are padded with zeros. The destination may also be a source. */
+/**
+ * BITOP. Shorter strings are padded with zeros. The destination may also be a source.
+ *
+ * Besides AND, OR, XOR and NOT, Redis 8 has four operations on a first source X and the union Y of the others:
+ *
+ *   DIFF  X and not Y       DIFF1  Y and not X       ANDOR  X and Y       ONE  set in exactly one source
+ */
 import { ERRORS } from '../../base/errors.js';
 import { NONE, TYPE_STRING, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
+import { allows, type Session } from '../handler.js';
 import { CHUNK_BYTES, getKernel } from './kernel.js';
 
 type Operation = 'and' | 'or' | 'xor' | 'not';
+type SetOperation = (typeof SET_OPERATIONS)[number];
 
 const OPERATIONS: readonly Operation[] = ['and', 'or', 'xor', 'not'];
+const SET_OPERATIONS = ['diff', 'diff1', 'andor', 'one'] as const;
 const FIRST_SOURCE = 3;
 
 /** BITOP operation destkey key … */
-export function bitop(request: Request, reply: ReplyWriter, db: Database): void {
+export function bitop(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
   const operation = OPERATIONS.find((name) => request.is(1, name));
-  if (operation === undefined) return reply.error(ERRORS.SYNTAX);
+  const setOperation =
+    operation === undefined && allows(session, 'bitopSetOperations')
+      ? SET_OPERATIONS.find((name) => request.is(1, name))
+      : undefined;
+  if (operation === undefined && setOperation === undefined) return reply.error(ERRORS.SYNTAX);
+  if (setOperation !== undefined && setOperation !== 'one' && request.argc === FIRST_SOURCE + 1)
+    return reply.error(`ERR BITOP ${setOperation.toUpperCase()} must be called with at least two source keys.`);
   if (operation === 'not' && request.argc !== FIRST_SOURCE + 1) return reply.error(ERRORS.BITOP_NOT);
   const sources: number[] = [];
   let length = 0;
@@ -27,7 +42,10 @@ export function bitop(request: Request, reply: ReplyWriter, db: Database): void 
   }
   const before = db.find(request, 2);
   if (length > 0) {
-    db.replaceString(before, request, 2, length, (to) => combine(operation, db, sources, to, length));
+    db.replaceString(before, request, 2, length, (to) => {
+      if (operation !== undefined) combine(operation, db, sources, to, length);
+      else if (setOperation !== undefined) combineSets(setOperation, db, sources, to, length);
+    });
     db.wrote(request, 2, EVENT.set, 1);
   } else if (before !== NONE) {
     db.remove(before);
@@ -53,6 +71,39 @@ function combine(operation: Operation, db: Database, sources: readonly number[],
         bits[operation](size);
       }
     result.set(size < CHUNK_BYTES ? bits.into.subarray(0, size) : bits.into, first + at);
+  }
+}
+
+/** Computes a set operation one chunk at a time, from the union of the other sources and the bits seen twice. */
+function combineSets(
+  operation: SetOperation,
+  db: Database,
+  sources: readonly number[],
+  to: number,
+  length: number,
+): void {
+  const words = Math.ceil(Math.min(CHUNK_BYTES, length) / 4);
+  const [chunk, union, repeated] = [new Int32Array(words), new Int32Array(words), new Int32Array(words)];
+  const bytes = new Uint8Array(chunk.buffer);
+  for (let at = 0; at < length; at += CHUNK_BYTES) {
+    const size = Math.min(CHUNK_BYTES, length - at);
+    union.fill(0);
+    repeated.fill(0);
+    for (let k = 1; k < sources.length; k++) {
+      readChunk(db, sources[k], at, size, bytes);
+      for (let i = 0; i < words; i++) {
+        repeated[i] |= union[i] & chunk[i];
+        union[i] |= chunk[i];
+      }
+    }
+    readChunk(db, sources[0], at, size, bytes);
+    for (let i = 0; i < words; i++) {
+      if (operation === 'diff') chunk[i] &= ~union[i];
+      else if (operation === 'diff1') chunk[i] = union[i] & ~chunk[i];
+      else if (operation === 'andor') chunk[i] &= union[i];
+      else chunk[i] = (chunk[i] ^ union[i]) & ~repeated[i];
+    }
+    db.bytes(to).set(bytes.subarray(0, size), db.valueOffset(to) + at);
   }
 }
 

@@ -58,19 +58,38 @@ export function getbit(request: Request, reply: ReplyWriter, db: Database): void
 
 /** BITCOUNT key [start end [BYTE|BIT]] */
 export function bitcount(request: Request, reply: ReplyWriter, db: Database): void {
+  const { bitArgumentsFirst, bitcountOpenEnd } = db.engine.profile;
+  const isOpen = request.argc === 3 && bitcountOpenEnd;
+  if (bitArgumentsFirst && request.argc === 3 && !isOpen) return reply.error(ERRORS.SYNTAX);
+  if (bitArgumentsFirst && !checkRange(request, 2, reply, !bitcountOpenEnd)) return;
   const e = db.lookupOf(request, 1, TYPE_STRING, reply);
   if (e === WRONG) return;
   if (e === NONE) return reply.integer(0);
   const length = db.valueLength(e);
   if (request.argc === 2) return reply.integer(countBits(db, e, { from: 0, to: length * 8 - 1 }));
-  if (request.argc === 3 || request.argc > 5) return reply.error(ERRORS.SYNTAX);
+  if ((request.argc === 3 && !isOpen) || request.argc > 5) return reply.error(ERRORS.SYNTAX);
   const start = readInteger(request, 2, reply);
   if (Number.isNaN(start)) return;
-  const end = readInteger(request, 3, reply);
+  const end = isOpen ? length - 1 : readInteger(request, 3, reply);
   if (Number.isNaN(end)) return;
   if (start < 0 && end < 0 && start > end) return reply.integer(0);
   const unit = request.argc === 5 ? readUnit(request, 4, reply) : 'byte';
   if (unit !== null) reply.integer(countBits(db, e, rangeOf(start, end, length, unit === 'bit')));
+}
+
+/**
+ * Validates `[start [end [BYTE|BIT]]]` at argument `from`. Replies with an error and returns false if it is invalid.
+ */
+function checkRange(request: Request, from: number, reply: ReplyWriter, isEndFirst: boolean): boolean {
+  const count = request.argc - from;
+  if (count > 3) {
+    reply.error(ERRORS.SYNTAX);
+    return false;
+  }
+  if (count > 0 && Number.isNaN(readInteger(request, from, reply))) return false;
+  if (count > 1 && isEndFirst && Number.isNaN(readInteger(request, from + 1, reply))) return false;
+  if (count > 2 && readUnit(request, from + 2, reply) === null) return false;
+  return count < 2 || !Number.isNaN(readInteger(request, from + 1, reply));
 }
 
 function countBits(db: Database, e: number, { from, to }: BitRange): number {
@@ -109,6 +128,7 @@ export function bitpos(request: Request, reply: ReplyWriter, db: Database): void
   const bit = readInteger(request, 2, reply);
   if (Number.isNaN(bit)) return;
   if (bit !== 0 && bit !== 1) return reply.error(ERRORS.BIT_ARGUMENT);
+  if (db.engine.profile.bitArgumentsFirst && !checkRange(request, 3, reply, false)) return;
   const e = db.lookupOf(request, 1, TYPE_STRING, reply);
   if (e === WRONG) return;
   if (e === NONE) return reply.integer(bit === 1 ? -1 : 0);

@@ -8,16 +8,28 @@ import type { ConnectionSession } from '../handler.js';
 /** The client types of CLIENT LIST TYPE and CLIENT KILL TYPE. A monitor counts as normal. */
 export type ClientKind = 'normal' | 'replica' | 'pubsub' | 'master';
 
-/** A filter that selects clients. A null field matches any client. Addresses use the CLIENT LIST format. */
-export interface ClientFilter {
-  id: number | null;
-  kind: ClientKind | null;
-  address: string | null;
-  localAddress: string | null;
-  user: string | null;
+/** What a filter can test about a client. Addresses and letters use the CLIENT LIST format. */
+export interface ClientFacts {
+  readonly id: number;
+  readonly kind: ClientKind;
+  readonly address: string;
+  readonly localAddress: string;
+  /** Null for a client on a Unix socket. */
+  readonly ip: string | null;
+  readonly user: string | null;
+  readonly name: string;
+  readonly libraryName: string;
+  readonly libraryVersion: string;
+  readonly database: number;
+  readonly flags: string;
+  readonly capa: string;
+  readonly ageSeconds: number;
+  readonly idleSeconds: number;
 }
 
-export const ANY_CLIENT: ClientFilter = { id: null, kind: null, address: null, localAddress: null, user: null };
+export type ClientFilter = (client: ClientFacts) => boolean;
+
+export const ANY_CLIENT: ClientFilter = () => true;
 
 export interface ClientsApi {
   /** Returns the CLIENT LIST line of the calling client, including its current request. */
@@ -35,6 +47,8 @@ export interface ClientControlApi {
   /** Postpones all commands, or only those that may write, for `ms` milliseconds. */
   pause(kind: 'all' | 'writes', ms: number): void;
   unpause(): void;
+  /** True while `import-mode` is on. */
+  isImporting?(): boolean;
   /** Unblocks a client with a timeout reply or an error. Returns false if the client is not blocked. */
   unblock(id: number, withError: boolean, by: Request): boolean;
 }

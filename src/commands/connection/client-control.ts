@@ -59,6 +59,22 @@ export const clientNoTouch: Handler = (request, reply, _db, session) => {
   reply.ok();
 };
 
+/** CLIENT CAPA capability …. Unknown capabilities are ignored. */
+export const clientCapa: Handler = (request, reply, _db, session) => {
+  for (let i = 2; i < request.argc; i++) if (request.is(i, 'redirect')) session.takesRedirects = true;
+  reply.ok();
+};
+
+export const clientImportSource: Handler = (request, reply, _db, session) => {
+  const on = request.is(2, 'on');
+  const off = request.is(2, 'off');
+  if (!off && !session.node.clientControl.isImporting?.()) return reply.error('ERR Server is not in import mode');
+  if (!on && !off) return reply.error(ERRORS.SYNTAX);
+  session.isImportSource = on;
+  session.node.engine.showExpiredKeys(on);
+  reply.ok();
+};
+
 const HELP = [
   'CLIENT <subcommand> [<arg> [value] [opt] ...]. Subcommands are:',
   'CACHING (YES|NO)',

@@ -1,9 +1,10 @@
-/** CLIENT ID, INFO, LIST, GETNAME, SETNAME and SETINFO. The node formats each client's line as Redis 7.0.15 does. */
+/** CLIENT ID, INFO, LIST, GETNAME, SETNAME and SETINFO. The node formats each client's line. */
 import { invalidClientAttribute, ERRORS, unknownClientAttribute, unknownClientType } from '../../base/errors.js';
 import type { Request } from '../../resp/request.js';
 import { integerAt } from '../arguments.js';
-import type { ConnectionHandler } from '../handler.js';
-import { ANY_CLIENT, type ClientFilter, type ClientKind } from './client-api.js';
+import type { ConnectionHandler, ConnectionSession } from '../handler.js';
+import { ANY_CLIENT, type ClientFilter } from './client-api.js';
+import { kindOf, readFilters } from './client-filters.js';
 import { isPrintable, setName } from './handshake.js';
 
 export const clientId: ConnectionHandler = (_request, reply, _db, session) => {
@@ -38,7 +39,7 @@ export const clientInfo: ConnectionHandler = (request, reply, _db, session) => {
  * single joined string might not fit on the JavaScript heap.
  */
 export const clientList: ConnectionHandler = (request, reply, _db, session) => {
-  const filters = readListFilters(request);
+  const filters = readListFilters(request, session);
   if (typeof filters === 'string') return reply.error(filters);
   const mark = reply.mark();
   if (reply.resp === 3) reply.raw('txt:');
@@ -48,25 +49,22 @@ export const clientList: ConnectionHandler = (request, reply, _db, session) => {
 };
 
 /** Returns the filters of CLIENT LIST, or an error message. */
-function readListFilters(request: Request): ClientFilter[] | string {
+function readListFilters(request: Request, session: ConnectionSession): ClientFilter[] | string {
   if (request.argc === 2) return [ANY_CLIENT];
+  if (request.argc > 3 && session.node.profile.clientFilters === 'all') {
+    const filter = readFilters(request, session, false);
+    return typeof filter === 'string' ? filter : [filter];
+  }
   if (request.argc === 4 && request.is(2, 'type')) {
-    const kind = kindAt(request, 3);
-    return kind === null ? unknownClientType(request.text(3)) : [{ ...ANY_CLIENT, kind }];
+    const kind = kindOf(request.text(3), session);
+    return kind === null ? unknownClientType(request.text(3)) : [(client) => client.kind === kind];
   }
   if (request.argc === 3 || !request.is(2, 'id')) return ERRORS.SYNTAX;
   const filters: ClientFilter[] = [];
   for (let i = 3; i < request.argc; i++) {
     const id = integerAt(request, i);
     if (Number.isNaN(id)) return ERRORS.CLIENT_ID;
-    filters.push({ ...ANY_CLIENT, id });
+    filters.push((client) => client.id === id);
   }
   return filters;
-}
-
-export function kindAt(request: Request, i: number): ClientKind | null {
-  if (request.is(i, 'normal')) return 'normal';
-  if (request.is(i, 'slave') || request.is(i, 'replica')) return 'replica';
-  if (request.is(i, 'pubsub')) return 'pubsub';
-  return request.is(i, 'master') ? 'master' : null;
 }

@@ -10,6 +10,8 @@ export const connectionDocs = (): readonly DocRow[] => [
   ],
   ['client', 'Depends on subcommand.', ''],
   ['client|caching', 'O(1)', 'mode(YES | NO)'],
+  ['client|capa', 'O(1)', 'capability*'],
+  ['client|import-source', 'O(1)', 'enabled(ON | OFF)'],
   ['client|getname', 'O(1)', ''],
   ['client|getredir', 'O(1)', ''],
   ['client|help', 'O(1)', ''],

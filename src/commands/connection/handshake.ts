@@ -2,7 +2,6 @@
 import { hasOneDatabase } from '../handler.js';
 import { INTERNAL_USER } from '../../slots/atomic/redis.js';
 import { ERRORS, helloOption } from '../../base/errors.js';
-import { REDIS_VERSION } from '../../base/version.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { integerAt, readInt32 } from '../arguments.js';
@@ -28,7 +27,8 @@ export const hello: ConnectionHandler = (request, reply, _db, session) => {
     if (Number.isNaN(version)) return reply.error(ERRORS.PROTOCOL_NOT_INTEGER);
     if (version < 2 || version > 3) return reply.error(ERRORS.NO_PROTOCOL);
   }
-  if (!applyHelloOptions(request, reply, session)) return;
+  const apply = session.node.profile.atomicHello ? applyAtomically : applyHelloOptions;
+  if (!apply(request, reply, session)) return;
   if (!session.authenticated) return reply.error(ERRORS.HELLO_NOAUTH);
   if (version !== 0) session.resp = reply.resp = version;
   writeHello(reply, session);
@@ -54,14 +54,36 @@ function applyHelloOptions(request: Request, reply: ReplyWriter, session: Connec
   return true;
 }
 
+/**
+ * Applies the last AUTH and the last SETNAME option, unless an option is invalid or the client is not authenticated.
+ */
+function applyAtomically(request: Request, reply: ReplyWriter, session: ConnectionSession): boolean {
+  const fail = (text: string): false => {
+    reply.error(text);
+    return false;
+  };
+  let user = 0;
+  let name = 0;
+  for (let i = 2; i < request.argc; i++) {
+    if (request.is(i, 'auth') && i + 2 < request.argc) user = (i += 2) - 1;
+    else if (!request.is(i, 'setname') || i + 1 === request.argc) return fail(helloOption(request.text(i)));
+    else if (!isPrintable(request, (name = ++i))) return fail(ERRORS.CLIENT_NAME);
+  }
+  if (user !== 0 && !session.node.access.authenticate(session, request, request.text(user), request.text(user + 1)))
+    return fail(ERRORS.WRONG_PASSWORD);
+  if (name !== 0 && session.authenticated) session.name = request.text(name);
+  return true;
+}
+
 function writeHello(reply: ReplyWriter, session: ConnectionSession): void {
   const { node } = session;
+  const { server, version, zone } = node.identity;
   const hasRole = node.mode !== 'sentinel';
-  reply.mapHeader(hasRole ? 7 : 6);
+  reply.mapHeader(6 + Number(hasRole) + Number(zone !== ''));
   reply.bulkText('server');
-  reply.bulkText('redis');
+  reply.bulkText(server);
   reply.bulkText('version');
-  reply.bulkText(REDIS_VERSION);
+  reply.bulkText(version);
   reply.bulkText('proto');
   reply.integer(session.resp);
   reply.bulkText('id');
@@ -74,6 +96,9 @@ function writeHello(reply: ReplyWriter, session: ConnectionSession): void {
   }
   reply.bulkText('modules');
   writeModules(reply, node.modules);
+  if (zone === '') return;
+  reply.bulkText('availability_zone');
+  reply.bulkText(zone);
 }
 
 /**

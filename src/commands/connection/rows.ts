@@ -6,7 +6,9 @@
 import type { ConnectionHandler } from '../handler.js';
 import type { Row } from '../row.js';
 import {
+  clientCapa,
   clientHelp,
+  clientImportSource,
   clientNoEvict,
   clientNoTouch,
   clientPause,
@@ -23,7 +25,8 @@ import { clientCaching, clientGetRedirect, clientTracking, clientTrackingInfo } 
 /** The commands that any server can run. */
 // biome-ignore format: a table
 export const BASIC_CONNECTION_ROWS: readonly Row<ConnectionHandler>[] = [
-  // name             arity flags and categories                                          keys since     handler         summary
+  // name             arity flags and categories                                          keys since     handler
+  // summary
   ['auth',            -2,   'noscript loading stale fast no_auth allow_busy @connection', '',  '1.0.0',  auth,           'Authenticates with a password and an optional user name.'],
   ['client',          -2,   '',                                                           '',  '2.4.0',  null,           'Groups the subcommands that inspect and control client connections.'],
   ['client|getname',  2,    'noscript loading stale @connection',                         '',  '2.6.9',  clientGetName,  'Returns the name set with CLIENT SETNAME.'],
@@ -47,6 +50,8 @@ export const BASIC_CONNECTION_ROWS: readonly Row<ConnectionHandler>[] = [
 // biome-ignore format: a table
 const NODE_CONNECTION_ROWS: readonly Row[] = [
   ['client|caching',  3,    'noscript loading stale @connection',                         '',  '6.0.0',  clientCaching,  'Includes or excludes the keys of the next command from tracking.'],
+  ['client|capa',     -3,   'noscript loading stale allow_busy valkey-9 @connection',     '',  '8.0.0',  clientCapa,     'Declares what the client can handle, such as redirects from a replica.'],
+  ['client|import-source', 3, 'noscript loading stale valkey-9 @connection',              '',  '8.1.0',  clientImportSource, 'Lets this connection see expired keys while import-mode is on.'],
   ['client|getredir', 2,    'noscript loading stale @connection',                         '',  '6.0.0',  clientGetRedirect, "Returns the ID of the client that receives this connection's invalidation messages."],
   ['client|no-touch', 3,    'noscript loading stale extension @connection',               '',  '7.2.0',  clientNoTouch,  'Stops or resumes LRU/LFU updates for keys that this connection reads.'],
   ['client|pause',    -3,   'admin noscript loading stale @connection',                   '',  '2.9.50', clientPause,    'Pauses all commands, or only writes, for a number of milliseconds.'],

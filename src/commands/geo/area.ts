@@ -21,6 +21,8 @@ export interface Area {
   radius: number;
   width: number;
   height: number;
+  /** The vertices if the area is a polygon. The centre is then their centroid. */
+  polygon: readonly Position[] | null;
 }
 
 /** The score range of a cell: `min` is inclusive and `end` is exclusive. */
@@ -35,6 +37,7 @@ const onMeridian: Position = { longitude: 0, latitude: 0 };
 /** Returns a position's distance from the centre in metres, or -1 if it is outside the area. */
 export function distanceWithin(area: Area, position: Position): number {
   const { centre, unit } = area;
+  if (area.polygon !== null) return isInside(area.polygon, position) ? distance(centre, position) : -1;
   if (!area.isBox) {
     const away = distance(centre, position);
     return away > area.radius * unit ? -1 : away;
@@ -45,6 +48,32 @@ export function distanceWithin(area: Area, position: Position): number {
   return distance(position, onMeridian) > (area.width * unit) / 2 ? -1 : distance(centre, position);
 }
 
+/** Ray casting: a point is inside if a line from it to the east crosses an odd number of edges. */
+function isInside(polygon: readonly Position[], { longitude, latitude }: Position): boolean {
+  let inside = false;
+  for (let i = 0, k = polygon.length - 1; i < polygon.length; k = i++) {
+    const a = polygon[i];
+    const b = polygon[k];
+    if (a.latitude > latitude === b.latitude > latitude) continue;
+    const crossing = ((b.longitude - a.longitude) * (latitude - a.latitude)) / (b.latitude - a.latitude) + a.longitude;
+    if (longitude < crossing) inside = !inside;
+  }
+  return inside;
+}
+
+/** Makes the area a polygon, and moves its centre to the mean of the vertices on the sphere. */
+export function setPolygon(area: Area, polygon: readonly Position[]): void {
+  let [x, y, z] = [0, 0, 0];
+  for (const { longitude, latitude } of polygon) {
+    x += Math.cos(latitude * RADIANS) * Math.cos(longitude * RADIANS);
+    y += Math.cos(latitude * RADIANS) * Math.sin(longitude * RADIANS);
+    z += Math.sin(latitude * RADIANS);
+  }
+  area.polygon = polygon;
+  area.centre.longitude = Math.atan2(y, x) / RADIANS;
+  area.centre.latitude = Math.atan2(z, Math.sqrt(x * x + y * y)) / RADIANS;
+}
+
 interface Bounds {
   readonly west: number;
   readonly east: number;
@@ -52,7 +81,14 @@ interface Bounds {
   readonly north: number;
 }
 
-function boundsOf({ centre, unit, isBox, radius, width, height }: Area): Bounds {
+function boundsOf({ centre, unit, isBox, radius, width, height, polygon }: Area): Bounds {
+  if (polygon !== null)
+    return {
+      west: polygon.reduce((min, { longitude }) => Math.min(min, longitude), LONGITUDE_MAX),
+      east: polygon.reduce((max, { longitude }) => Math.max(max, longitude), -LONGITUDE_MAX),
+      south: polygon.reduce((min, { latitude }) => Math.min(min, latitude), LATITUDE_MAX),
+      north: polygon.reduce((max, { latitude }) => Math.max(max, latitude), -LATITUDE_MAX),
+    };
   const { longitude, latitude } = centre;
   const up = (unit * (isBox ? height / 2 : radius)) / EARTH_RADIUS / RADIANS;
   // A degree of longitude is shortest on the edge nearest to the pole.
@@ -84,12 +120,21 @@ const CENTRE = [0, 0] as const;
 /** The [east, north] offsets of the cells, in search order. */
 const AROUND = [CENTRE, [0, 1], [0, -1], [1, 0], [-1, 0], [1, 1], [-1, 1], [1, -1], [-1, -1]] as const;
 
+/** Returns the distance from the centre to the area's farthest corner, in the area's unit. */
+function reachOf(
+  { isBox, radius, width, height, centre, polygon }: Area,
+  { west, east, south, north }: Bounds,
+): number {
+  if (polygon === null) return isBox ? Math.sqrt((width / 2) * (width / 2) + (height / 2) * (height / 2)) : radius;
+  const corners = [west, east].flatMap((longitude) => [south, north].map((latitude) => ({ longitude, latitude })));
+  return Math.max(...corners.map((corner) => distance(centre, corner)));
+}
+
 /** Returns the score ranges to search, in order. */
 export function spansOf(area: Area): Span[] {
-  const { isBox, radius, width, height, unit, centre } = area;
-  const reach = isBox ? Math.sqrt((width / 2) * (width / 2) + (height / 2) * (height / 2)) : radius;
+  const { unit, centre } = area;
   const bounds = boundsOf(area);
-  let step = estimateStep(reach * unit, centre.latitude);
+  let step = estimateStep(reachOf(area, bounds) * unit, centre.latitude);
   if (step > 1 && exceedsNeighbours(cellAt(centre, step), bounds, step)) step--;
   const middle = cellAt(centre, step);
   const isNeeded = step >= 2 ? sidesOf(middle, bounds, step) : (): boolean => true;

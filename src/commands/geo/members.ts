@@ -92,6 +92,7 @@ export function writePosition(reply: ReplyWriter, { longitude, latitude }: Posit
 }
 
 function writeCoordinate(reply: ReplyWriter, coordinate: number): void {
+  if (reply.profile.shortestCoordinates) return reply.double(coordinate);
   const text = formatHuman(coordinate);
   if (reply.resp === 3) reply.raw(`,${text}\r\n`);
   else reply.bulkText(text);

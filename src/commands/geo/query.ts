@@ -9,13 +9,14 @@
  * If the key does not exist, members are not looked up. The other arguments are still parsed, because the reply depends
  * on them.
  */
-import { ERRORS, needsOneOf } from '../../base/errors.js';
+import { ERRORS, needsOneOf, quoted } from '../../base/errors.js';
 import { NONE } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
-import { readInteger } from '../arguments.js';
-import type { Area } from './area.js';
+import { integerAt, readInteger } from '../arguments.js';
+import { allows, type Session } from '../handler.js';
+import { type Area, setPolygon } from './area.js';
 import { findMember, readBox, readCircle, readPosition } from './arguments.js';
 
 export interface Form {
@@ -35,6 +36,7 @@ export class Query {
     radius: 0,
     width: 0,
     height: 0,
+    polygon: null,
   };
   withDistance = false;
   withHash = false;
@@ -48,14 +50,22 @@ export class Query {
   store = 0;
   storesDistance = false;
   from: 'nowhere' | 'member' | 'position' = 'nowhere';
-  by: 'nothing' | 'radius' | 'box' = 'nothing';
+  by: 'nothing' | 'radius' | 'box' | 'polygon' = 'nothing';
 }
 
 /** Returned by an option parser after it has replied with an error. */
 const REJECTED = -1;
 
 /** Parses a search. Replies with an error and returns null if the arguments are invalid. */
-export function readQuery(request: Request, reply: ReplyWriter, db: Database, e: number, form: Form): Query | null {
+export function readQuery(
+  request: Request,
+  reply: ReplyWriter,
+  db: Database,
+  e: number,
+  form: Form,
+  session: Session,
+): Query | null {
+  const hasPolygons = form.centre === 'option' && allows(session, 'geoPolygons');
   const query = new Query();
   if (form.stores === 'always') query.store = 1;
   let i = form.source + 1;
@@ -69,12 +79,13 @@ export function readQuery(request: Request, reply: ReplyWriter, db: Database, e:
       readCount(request, i, reply, query) ||
       (form.centre === 'option' ? 0 : readStore(request, i, form, query)) ||
       (form.centre !== 'option' ? 0 : readFrom(request, i, reply, db, e, query) || readBy(request, i, reply, query)) ||
+      (hasPolygons ? readPolygon(request, i, reply, query) : 0) ||
       (form.stores === 'always' ? readStoredDistance(request, i, query) : 0);
     if (taken === 0) reply.error(ERRORS.SYNTAX);
     if (taken <= 0) return null;
     i += taken;
   }
-  const error = checkQuery(query, form, request);
+  const error = checkQuery(query, form, request, hasPolygons);
   if (error !== null) reply.error(error);
   return error === null ? query : null;
 }
@@ -91,8 +102,14 @@ function readCentre(
     return readPosition(request, 2, reply, area.centre) && readCircle(request, 4, reply, area);
   if (e === NONE) return true;
   if (findMember(request, 2, db, e, area.centre)) return readCircle(request, 3, reply, area);
-  reply.error(ERRORS.GEO_MEMBER);
+  reply.error(missingMember(request, 2, db));
   return false;
+}
+
+function missingMember(request: Request, i: number, db: Database): string {
+  return db.engine.profile.geoErrorNamesMember
+    ? `ERR member ${quoted(request.text(i))} does not exist`
+    : ERRORS.GEO_MEMBER;
 }
 
 // Each option parser below returns the number of arguments it consumed, or 0 if it does not recognise the option.
@@ -134,10 +151,11 @@ function readStoredDistance(request: Request, i: number, query: Query): number {
 
 function readFrom(request: Request, i: number, reply: ReplyWriter, db: Database, e: number, query: Query): number {
   const left = request.argc - i - 1;
+  if (query.by === 'polygon') return 0;
   if (request.is(i, 'frommember') && left >= 1 && query.from !== 'position') {
     query.from = 'member';
     if (e === NONE || findMember(request, i + 1, db, e, query.area.centre)) return 2;
-    reply.error(ERRORS.GEO_MEMBER);
+    reply.error(missingMember(request, i + 1, db));
     return REJECTED;
   }
   if (!request.is(i, 'fromlonlat') || left < 2 || query.from === 'member') return 0;
@@ -147,6 +165,7 @@ function readFrom(request: Request, i: number, reply: ReplyWriter, db: Database,
 
 function readBy(request: Request, i: number, reply: ReplyWriter, query: Query): number {
   const left = request.argc - i - 1;
+  if (query.by === 'polygon') return 0;
   if (request.is(i, 'byradius') && left >= 2 && query.by !== 'box') {
     query.by = 'radius';
     return readCircle(request, i + 1, reply, query.area) ? 3 : REJECTED;
@@ -156,12 +175,30 @@ function readBy(request: Request, i: number, reply: ReplyWriter, query: Query): 
   return readBox(request, i + 1, reply, query.area) ? 4 : REJECTED;
 }
 
-function checkQuery(query: Query, form: Form, request: Request): string | null {
+/** Parses `BYPOLYGON count longitude latitude …`, which replaces both the FROM… and the BY… option. */
+function readPolygon(request: Request, i: number, reply: ReplyWriter, query: Query): number {
+  const left = request.argc - i - 1;
+  const isFree = query.from === 'nowhere' && (query.by === 'nothing' || query.by === 'polygon');
+  if (!request.is(i, 'bypolygon') || left < 2 || !isFree) return 0;
+  const count = integerAt(request, i + 1);
+  if (!(count >= 3 && count * 2 < left)) {
+    reply.error(count >= -(2 ** 31) && count < 2 ** 31 ? ERRORS.GEO_FEW_VERTICES : ERRORS.GEO_VERTEX_COUNT);
+    return REJECTED;
+  }
+  const vertices = Array.from({ length: count }, () => ({ longitude: 0, latitude: 0 }));
+  if (!vertices.every((vertex, k) => readPosition(request, i + 2 + k * 2, reply, vertex))) return REJECTED;
+  query.by = 'polygon';
+  setPolygon(query.area, vertices);
+  return 2 + count * 2;
+}
+
+function checkQuery(query: Query, form: Form, request: Request, hasPolygons: boolean): string | null {
   if (query.store > 0 && (query.withDistance || query.withHash || query.withPosition))
     return form.stores === 'always' ? ERRORS.GEOSEARCHSTORE_WITH : ERRORS.GEORADIUS_STORE;
-  if (form.centre === 'option') {
+  if (form.centre === 'option' && query.by !== 'polygon') {
+    const shapes = hasPolygons ? 'BYRADIUS, BYBOX and BYPOLYGON' : 'BYRADIUS and BYBOX';
     if (query.from === 'nowhere') return needsOneOf('FROMMEMBER or FROMLONLAT', request.text(0));
-    if (query.by === 'nothing') return needsOneOf('BYRADIUS and BYBOX', request.text(0));
+    if (query.by === 'nothing') return needsOneOf(shapes, request.text(0));
   }
   return query.isAny && query.count === 0 ? ERRORS.GEO_ANY : null;
 }

@@ -15,6 +15,7 @@ import { LOWER_BOUND } from '../../keyspace/types/sorted-set.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { Copies } from '../../keyspace/types/copies.js';
+import type { Session } from '../handler.js';
 import { type Area, distanceWithin, type Span, spansOf } from './area.js';
 import { exactDistance, writeDistance } from './distance.js';
 import { locate, type Position } from './grid.js';
@@ -32,28 +33,28 @@ const FORMS = {
   geosearchstore:       { source: 2, centre: 'option',   stores: 'always' },
 } as const satisfies Readonly<Record<string, Form>>;
 
-export function georadius(request: Request, reply: ReplyWriter, db: Database): void {
-  search(request, reply, db, FORMS.georadius);
+export function georadius(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
+  search(request, reply, db, session, FORMS.georadius);
 }
 
-export function georadiusReadOnly(request: Request, reply: ReplyWriter, db: Database): void {
-  search(request, reply, db, FORMS.georadiusReadOnly);
+export function georadiusReadOnly(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
+  search(request, reply, db, session, FORMS.georadiusReadOnly);
 }
 
-export function georadiusbymember(request: Request, reply: ReplyWriter, db: Database): void {
-  search(request, reply, db, FORMS.georadiusbymember);
+export function georadiusbymember(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
+  search(request, reply, db, session, FORMS.georadiusbymember);
 }
 
-export function georadiusbymemberReadOnly(request: Request, reply: ReplyWriter, db: Database): void {
-  search(request, reply, db, FORMS.byMemberReadOnly);
+export function georadiusbymemberReadOnly(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
+  search(request, reply, db, session, FORMS.byMemberReadOnly);
 }
 
-export function geosearch(request: Request, reply: ReplyWriter, db: Database): void {
-  search(request, reply, db, FORMS.geosearch);
+export function geosearch(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
+  search(request, reply, db, session, FORMS.geosearch);
 }
 
-export function geosearchstore(request: Request, reply: ReplyWriter, db: Database): void {
-  search(request, reply, db, FORMS.geosearchstore);
+export function geosearchstore(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
+  search(request, reply, db, session, FORMS.geosearchstore);
 }
 
 /** The matches, as parallel lists of members, scores and distances from the centre in metres. */
@@ -65,10 +66,10 @@ interface Matches {
 
 const INITIAL_CAPACITY = 128;
 
-function search(request: Request, reply: ReplyWriter, db: Database, form: Form): void {
+function search(request: Request, reply: ReplyWriter, db: Database, session: Session, form: Form): void {
   const e = db.lookupOf(request, form.source, TYPE_ZSET, reply);
   if (e === WRONG) return;
-  const query = readQuery(request, reply, db, e, form);
+  const query = readQuery(request, reply, db, e, form, session);
   if (query === null) return;
   const matches: Matches = {
     members: new Copies(INITIAL_CAPACITY),

@@ -57,6 +57,7 @@ function put(request: Request, db: Database, options: RestoreOptions, restored: 
   const { engine } = db;
   const at = db.expireAt(restored);
   const old = options.replaces ? db.peekIncludingExpired(request, 1) : NONE;
+  const oldType = old === NONE ? null : db.type(old);
   if (old !== NONE) db.remove(old);
   if (at <= engine.now && engine.mayExpire) {
     db.release(restored);
@@ -69,6 +70,7 @@ function put(request: Request, db: Database, options: RestoreOptions, restored: 
   db.insert(restored);
   db.wrote(request, 1, EVENT.new, 0);
   db.wrote(request, 1, EVENT.restore, 1);
+  if (oldType !== null) db.overwrote(request, 1, oldType, db.type(restored));
   if (at !== NO_EXPIRY && !options.isAbsolute) propagateAbsolute(request, db, at);
 }
 

@@ -6,13 +6,16 @@
  */
 import { ERRORS } from '../../base/errors.js';
 import { parseInt64, parseInteger } from '../../base/numbers.js';
-import { KINDS, NONE, STRING, STRING_EMBSTR, STRING_RAW } from '../../keyspace/entry.js';
+import { KINDS, NO_EXPIRY, NONE, STRING, STRING_EMBSTR, STRING_RAW } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 
 /** The longest string that Redis stores with the embstr encoding. */
 const EMBSTR_MAX = 44;
+const EMBSTR_MAX_WITH_KEY = 41;
+/** The object header, the value's sds header and the terminators of key and value in Valkey. */
+const VALKEY_OVERHEAD = 14;
 /** Redis shares the objects for integers below this limit and reports their refcount as INT_MAX. */
 const SHARED_INTEGERS = 10_000;
 const SHARED_COUNT = 0x7fffffff;
@@ -58,7 +61,18 @@ export function encodingOf(db: Database, e: number): string {
   if (kind > STRING_EMBSTR) return KINDS[kind].encoding;
   if (kind === STRING_RAW) return 'raw';
   if (kind === STRING && parseInt64(db.bytes(e), db.valueOffset(e), db.valueLength(e)) !== null) return 'int';
-  return db.valueLength(e) <= EMBSTR_MAX ? 'embstr' : 'raw';
+  return isEmbedded(db, e) ? 'embstr' : 'raw';
+}
+
+/** Later versions keep the key and a short value in one allocation, so the key's length counts too. */
+function isEmbedded(db: Database, e: number): boolean {
+  const { embstrRule } = db.engine.profile;
+  const length = db.valueLength(e);
+  if (embstrRule === 'value') return length <= EMBSTR_MAX;
+  const keyLength = db.keyLength(e);
+  if (embstrRule === '64 bytes') return keyLength + length <= EMBSTR_MAX_WITH_KEY;
+  const keyHeader = keyLength < 32 ? 1 : 3;
+  return VALKEY_OVERHEAD + keyHeader + keyLength + length + (db.expireAt(e) === NO_EXPIRY ? 0 : 8) <= 128;
 }
 
 export function objectRefcount(request: Request, reply: ReplyWriter, db: Database): void {
@@ -73,7 +87,9 @@ export function objectRefcount(request: Request, reply: ReplyWriter, db: Databas
  */
 export function refcountOf(db: Database, e: number): number {
   const n = db.kind(e) === STRING ? parseInteger(db.bytes(e), db.valueOffset(e), db.valueLength(e)) : Number.NaN;
-  return n >= 0 && n < SHARED_INTEGERS && db.engine.sharesIntegers ? SHARED_COUNT : 1;
+  return n >= 0 && n < SHARED_INTEGERS && db.engine.sharesIntegers && db.engine.profile.sharedIntegers
+    ? SHARED_COUNT
+    : 1;
 }
 
 export function objectIdletime(request: Request, reply: ReplyWriter, db: Database): void {

@@ -20,8 +20,11 @@ export function rename(request: Request, reply: ReplyWriter, db: Database): void
   if (!request.same(1, 2)) {
     reserveCopy(db, e);
     const old = db.find(request, 2);
+    const type = db.type(e);
+    const oldType = old === NONE ? null : db.type(old);
     if (old !== NONE) db.remove(old);
     moveTo(e, request, db);
+    if (oldType !== null) db.overwrote(request, 2, oldType, type);
   }
   reply.ok();
 }
@@ -89,8 +92,11 @@ export function copy(request: Request, reply: ReplyWriter, db: Database, session
   if (old !== NONE && !replaces) return reply.integer(0);
   if (db.kind(e) === MODULE && db.engine.values.modules.typeAt(db.record(e)).copy === undefined)
     return reply.error('ERR not supported for this module key');
+  const type = db.type(e);
+  const oldType = old === NONE ? null : to.type(old);
   to.copyFrom(e, old, request, 2, db.expireAt(e));
   to.wrote(request, 2, EVENT.copy_to, 1);
+  if (oldType !== null) to.overwrote(request, 2, oldType, type);
   reply.integer(1);
 }
 

@@ -3,10 +3,12 @@
  *
  * The number of matches is not known in advance, so the array header is inserted after the elements are written.
  */
+import { quoted } from '../../base/errors.js';
 import type { Glob } from '../../base/glob.js';
-import { NONE } from '../../keyspace/entry.js';
+import { NONE, TYPE_NAMES } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
 import { expireIfNeeded, eachKey, KeyScan, randomKey } from '../../keyspace/scan.js';
+import { MODULE_TYPES } from '../../keyspace/types/modules/module-type.js';
 import { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { globOf, readCursor, readScanOptions } from '../cursor.js';
@@ -32,6 +34,9 @@ export function scan(request: Request, reply: ReplyWriter, db: Database): void {
   if (Number.isNaN(cursor)) return;
   const options = readScanOptions(request, 2, reply, 'type');
   if (options === null) return;
+  const { scanType } = db.engine.profile;
+  if (scanType === 'known' && options.type !== null && !isTypeName(options.type))
+    return reply.error(`ERR unknown type name '${quoted(options.typeAsGiven)}'`);
   const scanner = new KeyScan();
   const next = scanner.step(db, cursor, options.count);
   reply.arrayHeader(2);
@@ -47,8 +52,15 @@ export function scan(request: Request, reply: ReplyWriter, db: Database): void {
   reply.arrayAt(mark, count);
 }
 
-/** Applies SCAN's TYPE filter. The check counts as a keyspace hit, or as a miss if the key has expired. */
+function isTypeName(type: string): boolean {
+  return [...Object.values(TYPE_NAMES), ...MODULE_TYPES.map(({ name }) => name)].some(
+    (name) => name.toLowerCase() === type,
+  );
+}
+
+/** Applies SCAN's TYPE filter. In Redis 7.0 the check counts as a keyspace hit, or as a miss if the key has expired. */
 function isOfType(db: Database, e: number, type: string): boolean {
+  if (db.engine.profile.scanType !== 'lookup') return type === db.typeName(e).toLowerCase() && !expireIfNeeded(db, e);
   if (db.isExpired(e)) {
     db.lookupNoTouch(Request.of(db.keyBytes(e)), 0);
     return false;

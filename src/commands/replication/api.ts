@@ -19,7 +19,20 @@ export interface FailoverOptions {
   readonly force: boolean;
 }
 
+/** The condition of a WAITAOF. `position` and `offset` locate the client's last write in the AOF and in the stream. */
+export interface AofWait {
+  readonly position: number;
+  readonly offset: number;
+  readonly local: number;
+  readonly replicas: number;
+}
+
 export interface ReplicationApi {
+  readonly hasAof: boolean;
+  /** Like `lastOffsetOf`, for the position in the AOF. */
+  lastAofPositionOf(session: Session): number;
+  countFsyncs(wait: AofWait): [local: number, replicas: number];
+  waitForFsyncs(session: Session, wait: AofWait): void;
   /** This node's primary, or null if this node is a primary. */
   readonly primary: { readonly host: string; readonly port: number } | null;
   /** True while the replication link to the primary is up. */

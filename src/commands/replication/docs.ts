@@ -14,6 +14,12 @@ export const replicationDocs = (): readonly DocRow[] => [
 
 export const waitDocs = (): readonly DocRow[] => [
   [
+    'waitaof',
+    'O(1)',
+    'numlocal:integer numreplicas:integer timeout:integer',
+    { tips: 'request_policy:all_shards response_policy:agg_min' },
+  ],
+  [
     'wait',
     'O(1)',
     'numreplicas:integer timeout:integer',

@@ -96,6 +96,10 @@ function nodeId(request: Request, i: number, reply: ReplyWriter, session: Sessio
 function ack(request: Request, i: number, _reply: ReplyWriter, session: Session): boolean {
   const api = session.node.replicationApi;
   const offset = integerAt(request, i);
+  if (session.isReplica && i + 2 < request.argc && request.is(i + 1, 'fack')) {
+    const state = api.feedOf(session);
+    if (integerAt(request, i + 2) > state.fsyncedOffset) state.fsyncedOffset = integerAt(request, i + 2);
+  }
   if (session.isReplica && !Number.isNaN(offset)) api.acked(session, offset);
   return true;
 }

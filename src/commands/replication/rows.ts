@@ -8,7 +8,7 @@ import { failover } from './failover.js';
 import { psync, sync } from './psync.js';
 import { replConf } from './replconf.js';
 import { replicaOf } from './replicaof.js';
-import { wait } from './wait.js';
+import { wait, waitAof } from './wait.js';
 
 // biome-ignore format: a table
 export const REPLICATION_ROWS: readonly Row[] = [
@@ -24,4 +24,5 @@ export const REPLICATION_ROWS: readonly Row[] = [
 // biome-ignore format: a table
 export const WAIT_ROWS: readonly Row[] = [
   ['wait',      3,    'noscript @connection',                         '',  '3.0.0', wait,      "Blocks until enough replicas have acknowledged this connection's writes."],
+  ['waitaof',   4,    'blocking valkey-9 redis-8 @connection',        '',  '7.2.0', waitAof,   "Blocks until this connection's writes are fsynced locally or on replicas."],
 ];

@@ -5,6 +5,7 @@
  * This is not a durability guarantee: a failover may promote a replica that has not acknowledged the writes.
  */
 import { ERRORS } from '../../base/errors.js';
+import type { ReplyWriter } from '../../resp/writer.js';
 import { integerAt, readInteger } from '../arguments.js';
 import type { Handler } from '../handler.js';
 
@@ -22,3 +23,28 @@ export const wait: Handler = (request, reply, _db, session) => {
   api.wait(session, offset, replicas);
   session.block(request, { timeoutMs, keys: null, timedOut: (lateReply) => lateReply.integer(api.countAcks(offset)) });
 };
+
+/** WAITAOF numlocal numreplicas timeout. Like WAIT, but for fsyncs of the local AOF and of the replicas' AOFs. */
+export const waitAof: Handler = (request, reply, _db, session) => {
+  const api = session.node.replicationApi;
+  const local = readInteger(request, 1, reply);
+  if (Number.isNaN(local)) return;
+  if (local !== 0 && local !== 1) return reply.error(ERRORS.ZERO_OR_ONE);
+  const replicas = integerAt(request, 2);
+  if (!(replicas >= 0)) return reply.error(ERRORS.MUST_BE_POSITIVE);
+  const timeoutMs = integerAt(request, 3);
+  if (Number.isNaN(timeoutMs)) return reply.error(ERRORS.TIMEOUT_NOT_INTEGER);
+  if (timeoutMs < 0) return reply.error(ERRORS.TIMEOUT_NEGATIVE);
+  if (api.primary !== null) return reply.error(ERRORS.WAITAOF_ON_REPLICA);
+  if (local === 1 && !api.hasAof) return reply.error(ERRORS.WAITAOF_WITHOUT_AOF);
+  const wait = { position: api.lastAofPositionOf(session), offset: api.lastOffsetOf(session), local, replicas };
+  const counts = api.countFsyncs(wait);
+  if ((counts[0] >= local && counts[1] >= replicas) || session.inExec) return writeFsyncCounts(reply, counts);
+  api.waitForFsyncs(session, wait);
+  session.block(request, { timeoutMs, keys: null, timedOut: (late) => writeFsyncCounts(late, api.countFsyncs(wait)) });
+};
+
+export function writeFsyncCounts(reply: ReplyWriter, counts: readonly number[]): void {
+  reply.arrayHeader(counts.length);
+  for (const count of counts) reply.integer(count);
+}

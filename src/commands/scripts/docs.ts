@@ -27,6 +27,7 @@ export const scriptDocs = (): readonly DocRow[] => [
     'async(ASYNC | SYNC)?@6.2.0',
     { tips: ON_ALL_NODES, history: [['6.2.0', 'Adds the ASYNC and SYNC options.']] },
   ],
+  ['script|show', 'O(1)', 'sha1'],
   ['script|help', 'O(1)', ''],
   ['script|kill', 'O(1)', '', { tips: 'request_policy:all_shards response_policy:one_succeeded' }],
   ['script|load', 'O(N) with N being the length in bytes of the script body.', 'script', { tips: ON_ALL_NODES }],

@@ -65,6 +65,12 @@ export const scriptExists: Handler = (request, reply, _db, { node }) => {
   for (let i = 2; i < request.argc; i++) reply.integer(node.scripting.knownScript(request, i) === null ? 0 : 1);
 };
 
+export const scriptShow: Handler = (request, reply, _db, { node }) => {
+  const script = node.scripting.knownScript(request, 2);
+  if (script === null) reply.error(ERRORS.NO_SCRIPT);
+  else reply.bulkBytes(script.code);
+};
+
 export const scriptFlush: Handler = (request, reply, _db, { node }) => {
   if (request.argc > 3 || (request.argc === 3 && !request.is(2, 'sync') && !request.is(2, 'async')))
     return reply.error('ERR SCRIPT FLUSH only support SYNC|ASYNC option');

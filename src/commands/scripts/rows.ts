@@ -10,6 +10,7 @@ import {
   scriptFlush,
   scriptKill,
   scriptLoad,
+  scriptShow,
 } from './eval.js';
 import {
   callFunction,
@@ -42,6 +43,7 @@ export const SCRIPT_ROWS: readonly Row[] = [
   ['script|help',      2,   'loading stale @scripting',       '',  '5.0.0', scriptHelp,      'Lists the SCRIPT subcommands.'],
   ['script|kill',      2,   'noscript allow_busy @scripting', '',  '2.6.0', scriptKill,      'Stops the running script unless it has already written.'],
   ['script|load',      3,   'noscript stale @scripting',      '',  '2.6.0', scriptLoad,      'Adds a script to the cache without running it.'],
+  ['script|show',      3,   'noscript stale valkey-9 @scripting', '', '8.0.0', scriptShow,    'Returns the source of a cached script.'],
   ['fcall',            -3,  `${RUNS} may_replicate`,          'RW access update @2:numkeys', '7.0.0', callFunction, 'Calls a function from a loaded library.'],
   ['fcall_ro',         -3,  `readonly ${RUNS}`,               'RO access @2:numkeys',        '7.0.0', callFunctionReadOnly, 'Calls a function that may not write.'],
   ['function',         -2,  '',                                 '',  '7.0.0', null,            'Groups the subcommands that manage function libraries.'],

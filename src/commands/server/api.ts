@@ -1,6 +1,7 @@
 /** The node interface for the server commands. Each part is declared next to the commands that use it. */
 import type { Libraries } from '../../persistence/functions/libraries.js';
 import type { Session } from '../handler.js';
+import type { CommandLogType } from './commandlog.js';
 import type { DebugApi } from './debug/switches.js';
 import type { Role } from './time-role.js';
 import type { LatencyApi } from './latency.js';
@@ -26,6 +27,7 @@ export interface ServerApi {
   info(requested: readonly string[]): string;
   readonly debug: DebugApi;
   readonly slowlog: SlowLogApi;
+  commandLog(type: CommandLogType): SlowLogApi;
   readonly latency: LatencyApi;
   /** Registers the client as a monitor. */
   monitor(session: Session): void;

@@ -140,6 +140,26 @@ export const serverDocs = (): readonly DocRow[] => [
     'nosave_save(NOSAVE | SAVE)? NOW?@7.0.0 FORCE?@7.0.0 ABORT?@7.0.0',
     { history: [['7.0.0', 'Adds the NOW, FORCE and ABORT options.']] },
   ],
+  ['commandlog', 'Depends on subcommand.', ''],
+  [
+    'commandlog|get',
+    'O(N) where N is the number of entries returned',
+    'count:integer type',
+    { tips: 'request_policy:all_nodes nondeterministic_output' },
+  ],
+  ['commandlog|help', 'O(1)', ''],
+  [
+    'commandlog|len',
+    'O(1)',
+    'type',
+    { tips: 'request_policy:all_nodes response_policy:agg_sum nondeterministic_output' },
+  ],
+  [
+    'commandlog|reset',
+    'O(N) where N is the number of entries',
+    'type',
+    { tips: 'request_policy:all_nodes response_policy:all_succeeded' },
+  ],
   ['slowlog', 'Depends on subcommand.', ''],
   [
     'slowlog|get',

@@ -4,13 +4,11 @@
  * The picture shows cluster nodes and the gossip links between them. The last line matches Redis, because clients look
  * for it.
  */
-import { REDIS_VERSION } from '../../base/version.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { integerAt, readInteger } from '../arguments.js';
 import type { Handler } from '../handler.js';
 
-const VERSION_LINE = `Redis ver. ${REDIS_VERSION}\n`;
 const NODES = 6;
 /** The maximum width and height, as in Redis. */
 const MAX_SIDE = 1000;
@@ -34,7 +32,9 @@ export const lolwut: Handler = (request, reply, _db, session) => {
       if (Number.isNaN(rows)) return;
     }
   }
-  reply.verbatim(draw(columns, rows, () => session.node.server.random()) + VERSION_LINE);
+  const { server, version } = session.node.identity;
+  const versionLine = `${server === 'valkey' ? 'Valkey' : 'Redis'} ver. ${version}\n`;
+  reply.verbatim(draw(columns, rows, () => session.node.server.random()) + versionLine);
 };
 
 /** Only these LOLWUT versions accept size arguments. */

@@ -1,6 +1,7 @@
 /** The command table rows for server commands. See row.ts for the columns. */
 import type { Row } from '../row.js';
 import { COMMAND_ROWS } from './command-rows.js';
+import { commandlogGet, commandlogHelp, commandlogLen, commandlogReset } from './commandlog.js';
 import { configGet, configHelp, configResetStat, configRewrite, configSet } from './config.js';
 import { dbSize, flushAll, flushDb, swapDb } from './databases.js';
 import { debug } from './debug/debug.js';
@@ -26,7 +27,8 @@ import { shutdown } from './shutdown.js';
 
 // biome-ignore format: a table
 export const SERVER_ROWS: readonly Row[] = [
-  // name                     arity flags and categories                                keys     since     handler                 summary
+  // name                     arity flags and categories                                keys     since     handler
+  // summary
   ['bgrewriteaof',            1,    'admin noscript no_async_loading',                  '',      '1.0.0',  backgroundRewrite,      'Starts a background rewrite of the AOF from the current data.'],
   ['bgsave',                  -1,   'admin noscript no_async_loading',                  '',      '1.0.0',  backgroundSave,         'Saves an RDB snapshot in the background.'],
   ...COMMAND_ROWS,
@@ -69,6 +71,11 @@ export const SERVER_ROWS: readonly Row[] = [
   ['role',                    1,    'noscript loading stale fast @admin @dangerous',    '',      '2.8.12', role,                   'Returns the replication role, offset, and replicas or primary.'],
   ['save',                    1,    'admin noscript no_async_loading no_multi',         '',      '1.0.0',  save,                   'Saves an RDB snapshot and blocks the server until it is written.'],
   ['shutdown',                -1,   'admin noscript loading stale no_multi allow_busy', '',      '1.0.0',  shutdown,               'Saves the data if configured to, then stops the server.'],
+  ['commandlog',              -2,   'valkey-9',                                         '',      '8.1.0',  null,                   'Groups the subcommands of the logs of slow and large commands.'],
+  ['commandlog|get',          4,    'admin loading stale valkey-9',                     '',      '8.1.0',  commandlogGet,          'Returns the latest entries of a log.'],
+  ['commandlog|help',         2,    'loading stale valkey-9',                           '',      '8.1.0',  commandlogHelp,         'Lists the COMMANDLOG subcommands.'],
+  ['commandlog|len',          3,    'admin loading stale valkey-9',                     '',      '8.1.0',  commandlogLen,          'Returns the number of entries in a log.'],
+  ['commandlog|reset',        3,    'admin loading stale valkey-9',                     '',      '8.1.0',  commandlogReset,        'Empties a log.'],
   ['slowlog',                 -2,   '',                                                 '',      '2.2.12', null,                   'Groups the subcommands of the slow log.'],
   ['slowlog|get',             -2,   'admin loading stale',                              '',      '2.2.12', slowlogGet,             'Lists the most recent slow log entries.'],
   ['slowlog|help',            2,    'loading stale',                                    '',      '6.2.0',  slowlogHelp,            'Lists the SLOWLOG subcommands.'],

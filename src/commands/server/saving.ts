@@ -15,6 +15,8 @@ export interface SavingApi {
   saveInBackground(): void;
   /** Starts a background save as soon as possible. */
   schedule(): void;
+  /** Implements BGSAVE CANCEL. Returns which kind of save was cancelled, or null if there was none. */
+  cancel(): 'running' | 'scheduled' | null;
   /** Called after FLUSHALL. Rewrites the RDB file if save points are configured. */
   flushed(): void;
   /** Implements DEBUG RELOAD. Returns an error message or null. */
@@ -58,6 +60,11 @@ export const save: Handler = (_request, reply, _db, session) => {
 
 export const backgroundSave: Handler = (request, reply, _db, session) => {
   const { saving } = session.node.server;
+  if (request.argc === 2 && request.is(1, 'cancel') && session.node.profile.bgsaveCancel) {
+    const cancelled = saving.cancel();
+    if (cancelled === null) return reply.error('ERR Background saving is currently not in progress or scheduled');
+    return reply.simple(`${cancelled === 'running' ? 'Background' : 'Scheduled background'} saving cancelled`);
+  }
   if (request.argc > 2 || (request.argc === 2 && !request.is(1, 'schedule'))) return reply.error(ERRORS.SYNTAX);
   if (saving.isSaving) return reply.error(BUSY);
   if (saving.isBusy && request.argc === 1 && !session.inExec) return reply.error(OTHER_BUSY);

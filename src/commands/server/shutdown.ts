@@ -14,6 +14,10 @@ export interface ShutdownOptions {
   now: boolean;
   /** FORCE: exit even if saving fails. */
   force: boolean;
+  /** SAFE: refuse to exit while this node is a primary that serves slots. */
+  safe?: boolean;
+  /** FAILOVER: ask a replica that is in sync to take over. */
+  failover?: boolean;
 }
 
 export interface ShutdownApi {
@@ -32,8 +36,10 @@ export const shutdown: Handler = (request, reply, _db, session) => {
     else reply.error(ERRORS.NO_SHUTDOWN);
     return;
   }
-  const options = readShutdownOptions(request);
+  const options = readShutdownOptions(request, session.node.profile.clusterShutdown);
   if (options === null) return reply.error(ERRORS.SYNTAX);
+  if (options.failover && !session.node.isCluster)
+    return reply.error('ERR SHUTDOWN FAILOVER is only supported in cluster mode.');
   const { busyReply } = session.node.scripting;
   // While a script is running, only NOSAVE is allowed, because a save could include part of the script's writes.
   if (busyReply !== null && options.save !== false) return reply.error(busyReply);
@@ -52,7 +58,7 @@ export const shutdown: Handler = (request, reply, _db, session) => {
  * Parses the options of SHUTDOWN. Returns null for unknown or conflicting options, including ABORT combined with
  * others.
  */
-export function readShutdownOptions(request: Request): ShutdownOptions | null {
+export function readShutdownOptions(request: Request, hasClusterOptions = false): ShutdownOptions | null {
   const options: ShutdownOptions = { save: null, now: false, force: false };
   for (let i = 1; i < request.argc; i++) {
     const saves = request.is(i, 'save');
@@ -61,6 +67,8 @@ export function readShutdownOptions(request: Request): ShutdownOptions | null {
       options.save = saves;
     } else if (request.is(i, 'now')) options.now = true;
     else if (request.is(i, 'force')) options.force = true;
+    else if (hasClusterOptions && request.is(i, 'safe')) options.safe = true;
+    else if (hasClusterOptions && request.is(i, 'failover')) options.failover = true;
     else return null;
   }
   return options;

@@ -4,6 +4,7 @@
  *   *6  :id  :Unix seconds  :µs  *n truncated arguments  $client address  $client name
  */
 import { ERRORS, wrongSubcommand } from '../../base/errors.js';
+import type { ReplyWriter } from '../../resp/writer.js';
 import { integerAt } from '../arguments.js';
 import type { Handler } from '../handler.js';
 
@@ -31,10 +32,14 @@ export interface SlowLogApi {
 export const slowlogGet: Handler = (request, reply, _db, session) => {
   const { slowlog } = session.node.server;
   if (request.argc > 3) return reply.error(wrongSubcommand('SLOWLOG', request.text(1)));
-  let count = request.argc === 3 ? integerAt(request, 2) : DEFAULT_COUNT;
-  if (!(count >= ALL)) return reply.error(ERRORS.SLOWLOG_COUNT);
-  if (count === ALL) count = slowlog.length;
-  const entries = slowlog.latest(count);
+  const count = request.argc === 3 ? integerAt(request, 2) : DEFAULT_COUNT;
+  if (count >= ALL) writeEntries(reply, slowlog, count);
+  else reply.error(ERRORS.SLOWLOG_COUNT);
+};
+
+/** Writes the latest `count` entries of a log, or all of them for -1. */
+export function writeEntries(reply: ReplyWriter, log: SlowLogApi, count: number): void {
+  const entries = log.latest(count === ALL ? log.length : count);
   reply.arrayHeader(entries.length);
   for (const entry of entries) {
     reply.arrayHeader(6);
@@ -46,7 +51,7 @@ export const slowlogGet: Handler = (request, reply, _db, session) => {
     reply.bulkText(entry.address);
     reply.bulkText(entry.clientName);
   }
-};
+}
 
 export const slowlogLen: Handler = (_request, reply, _db, session) => {
   reply.integer(session.node.server.slowlog.length);

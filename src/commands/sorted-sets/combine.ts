@@ -14,6 +14,7 @@ import { LEFT, RIGHT } from '../../keyspace/types/common.js';
 import type { Slice } from '../../base/slice.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
+import type { Session } from '../handler.js';
 import { isLookupCheaper } from '../sets/combine.js';
 import { forEachMember, type Form, orZero, type Plan, readPlan, scoreIn, type Source } from './sources.js';
 
@@ -28,36 +29,36 @@ const FORMS = {
   zdiffstore:  { name: 'zdiffstore',  at: 2, options: [] },
 } as const satisfies Readonly<Record<string, Form>>;
 
-export function zunion(request: Request, reply: ReplyWriter, db: Database): void {
-  writeResult(request, reply, db, FORMS.zunion, union);
+export function zunion(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
+  writeResult(request, reply, db, session, FORMS.zunion, union);
 }
 
-export function zinter(request: Request, reply: ReplyWriter, db: Database): void {
-  writeResult(request, reply, db, FORMS.zinter, intersect);
+export function zinter(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
+  writeResult(request, reply, db, session, FORMS.zinter, intersect);
 }
 
-export function zdiff(request: Request, reply: ReplyWriter, db: Database): void {
-  writeResult(request, reply, db, FORMS.zdiff, subtract);
+export function zdiff(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
+  writeResult(request, reply, db, session, FORMS.zdiff, subtract);
 }
 
-export function zunionstore(request: Request, reply: ReplyWriter, db: Database): void {
-  const result = combined(request, reply, db, FORMS.zunionstore, union);
+export function zunionstore(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
+  const result = combined(request, reply, db, session, FORMS.zunionstore, union);
   if (result !== 0) reply.integer(db.store(shrink(db, result), request, 1, EVENT.zunionstore));
 }
 
-export function zinterstore(request: Request, reply: ReplyWriter, db: Database): void {
-  const result = combined(request, reply, db, FORMS.zinterstore, intersect);
+export function zinterstore(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
+  const result = combined(request, reply, db, session, FORMS.zinterstore, intersect);
   if (result !== 0) reply.integer(db.store(shrink(db, result), request, 1, EVENT.zinterstore));
 }
 
-export function zdiffstore(request: Request, reply: ReplyWriter, db: Database): void {
-  const result = combined(request, reply, db, FORMS.zdiffstore, subtract);
+export function zdiffstore(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
+  const result = combined(request, reply, db, session, FORMS.zdiffstore, subtract);
   if (result !== 0) reply.integer(db.store(shrink(db, result), request, 1, EVENT.zdiffstore));
 }
 
 /** ZINTERCARD numkeys key … [LIMIT limit] */
-export function zintercard(request: Request, reply: ReplyWriter, db: Database): void {
-  const plan = readPlan(request, FORMS.zintercard, reply, db);
+export function zintercard(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
+  const plan = readPlan(request, FORMS.zintercard, reply, db, session);
   if (plan === null) return;
   let count = 0;
   forEachCommon(db, plan, () => ++count !== plan.limit);
@@ -66,16 +67,30 @@ export function zintercard(request: Request, reply: ReplyWriter, db: Database): 
 
 type Combine = (db: Database, plan: Plan, result: number) => void;
 
-function writeResult(request: Request, reply: ReplyWriter, db: Database, form: Form, combine: Combine): void {
-  const plan = readPlan(request, form, reply, db);
+function writeResult(
+  request: Request,
+  reply: ReplyWriter,
+  db: Database,
+  session: Session,
+  form: Form,
+  combine: Combine,
+): void {
+  const plan = readPlan(request, form, reply, db, session);
   if (plan === null) return;
   const result = db.buildTemporary(ZSET_TREE, (to) => combine(db, plan, to));
   writeOut(reply, db, result, plan.withScores);
 }
 
 /** Returns a temporary sorted set with the result, or 0 after an error reply. */
-function combined(request: Request, reply: ReplyWriter, db: Database, form: Form, combine: Combine): number {
-  const plan = readPlan(request, form, reply, db);
+function combined(
+  request: Request,
+  reply: ReplyWriter,
+  db: Database,
+  session: Session,
+  form: Form,
+  combine: Combine,
+): number {
+  const plan = readPlan(request, form, reply, db, session);
   if (plan === null) return 0;
   return db.buildTemporary(ZSET_TREE, (result) => combine(db, plan, result));
 }
@@ -84,7 +99,7 @@ function union(db: Database, plan: Plan, result: number): void {
   const { sortedSets } = db.engine.values;
   for (const source of smallestFirst(plan)) {
     forEachMember(db, source, (member, x) => {
-      const score = orZero(source.weight * x);
+      const score = orZero(source.weight * (plan.isCount ? 1 : x));
       const before = sortedSets.score(result, member);
       const total = Number.isNaN(before) ? score : plan.aggregate(before, score);
       // Delete the member first, because `put` treats −0 and 0 as equal and would keep the old sign.
@@ -106,11 +121,11 @@ function intersect(db: Database, plan: Plan, result: number): void {
 function forEachCommon(db: Database, plan: Plan, take: (member: Slice, score: number) => boolean): void {
   const [first, ...others] = smallestFirst(plan);
   forEachMember(db, first, (member, x) => {
-    let score = orZero(first.weight * x);
+    let score = orZero(first.weight * (plan.isCount ? 1 : x));
     for (const other of others) {
       const y = scoreIn(db, other, member);
       if (Number.isNaN(y)) return true;
-      score = plan.aggregate(score, y * other.weight);
+      score = plan.aggregate(score, (plan.isCount ? 1 : y) * other.weight);
     }
     return take(member, score);
   });

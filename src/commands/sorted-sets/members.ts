@@ -3,7 +3,9 @@
  *
  * A missing key counts as an empty sorted set. A score is never NaN, so `score` returns NaN for a missing member.
  */
+import { ERRORS, wrongArity } from '../../base/errors.js';
 import { formatScore } from '../../base/numbers.js';
+import { formatDouble } from '../../base/shortest-double.js';
 import type { Slice } from '../../base/slice.js';
 import { NONE, TYPE_ZSET, WRONG, ZSET_LISTPACK } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
@@ -52,25 +54,26 @@ function writeScore(request: Request, i: number, reply: ReplyWriter, db: Databas
 }
 
 export function zrank(request: Request, reply: ReplyWriter, db: Database): void {
-  const e = db.lookupOf(request, 1, TYPE_ZSET, reply);
-  if (e === WRONG) return;
-  const rank = rankOf(request, db, e);
-  if (rank < 0) reply.nil();
-  else reply.integer(rank);
+  writeRank(request, reply, db, false);
 }
 
 export function zrevrank(request: Request, reply: ReplyWriter, db: Database): void {
-  const e = db.lookupOf(request, 1, TYPE_ZSET, reply);
-  if (e === WRONG) return;
-  const rank = rankOf(request, db, e);
-  if (rank < 0) reply.nil();
-  else reply.integer(db.engine.values.sortedSets.count(e) - 1 - rank);
+  writeRank(request, reply, db, true);
 }
 
-/** Returns the rank of the member in argument 2, or -1 if it is missing. */
-function rankOf(request: Request, db: Database, e: number): number {
+/** ZRANK key member [WITHSCORE]. The arity keeps the option from the profiles that lack it. */
+function writeRank(request: Request, reply: ReplyWriter, db: Database, isReversed: boolean): void {
+  if (request.argc > 4) return reply.error(wrongArity(isReversed ? 'zrevrank' : 'zrank'));
+  const withScore = request.argc === 4;
+  if (withScore && !request.is(3, 'withscore')) return reply.error(ERRORS.SYNTAX);
+  const e = db.lookupOf(request, 1, TYPE_ZSET, reply);
+  if (e === WRONG) return;
   const { values, slices } = db.engine;
-  return e === NONE ? -1 : values.sortedSets.rank(e, slices[0].argument(request, 2));
+  const rank = e === NONE ? -1 : values.sortedSets.rank(e, slices[0].argument(request, 2));
+  if (rank < 0) return withScore ? reply.nilArray() : reply.nil();
+  if (withScore) reply.arrayHeader(2);
+  reply.integer(isReversed ? values.sortedSets.count(e) - 1 - rank : rank);
+  if (withScore) writeScore(request, 2, reply, db, e);
 }
 
 export function zcard(request: Request, reply: ReplyWriter, db: Database): void {
@@ -84,7 +87,8 @@ export function zscan(request: Request, reply: ReplyWriter, db: Database): void 
   const e = db.lookupOf(request, 1, TYPE_ZSET, reply);
   if (e === WRONG) return;
   if (e === NONE) return writeEmptyScan(reply);
-  const options = readScanOptions(request, 3, reply, 'no type');
+  const { profile } = db.engine;
+  const options = readScanOptions(request, 3, reply, profile.zscanNoScores ? 'noscores' : 'no type');
   if (options === null) return;
   reply.arrayHeader(2);
   const { glob } = options;
@@ -97,10 +101,13 @@ export function zscan(request: Request, reply: ReplyWriter, db: Database): void 
     scores.push(score);
   };
   reply.bulkInteger(db.engine.values.sortedSets.scan(e, cursor, options.count, { scored }));
-  reply.arrayHeader(found.count * 2);
+  reply.arrayHeader(found.count * (options.noValues ? 1 : 2));
   for (let i = 0; i < found.count; i++) {
     found.write(i, reply);
-    reply.bulkText(isPacked ? packedText(scores.at(i)) : formatScore(scores.at(i)));
+    if (options.noValues) continue;
+    reply.bulkText(
+      isPacked && !profile.shortestDoubles ? packedText(scores.at(i)) : formatDouble(scores.at(i), profile),
+    );
   }
 }
 

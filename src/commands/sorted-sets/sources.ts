@@ -14,6 +14,7 @@ import { RIGHT } from '../../keyspace/types/common.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { readAtLeast, readInteger } from '../arguments.js';
+import { allows, type Session } from '../handler.js';
 
 export interface Source {
   readonly e: number;
@@ -39,6 +40,8 @@ export interface Form {
 export interface Plan {
   readonly sources: Source[];
   aggregate: Aggregate;
+  /** AGGREGATE COUNT: every member has the score 1, so the sum counts the sources that have it. */
+  isCount: boolean;
   withScores: boolean;
   /** The LIMIT of ZINTERCARD, or 0 for no limit. */
   limit: number;
@@ -71,20 +74,26 @@ export function orZero(x: number): number {
 }
 
 /** Parses the sources and options. Replies with an error and returns null if they are invalid. */
-export function readPlan(request: Request, form: Form, reply: ReplyWriter, db: Database): Plan | null {
+export function readPlan(
+  request: Request,
+  form: Form,
+  reply: ReplyWriter,
+  db: Database,
+  session: Session,
+): Plan | null {
   const n = readInteger(request, form.at, reply);
   if (Number.isNaN(n)) return null;
   if (n < 1) return refuse(reply, needsInputKey(form.name));
   const from = form.at + 1;
   if (n > request.argc - from) return refuse(reply, ERRORS.SYNTAX);
-  const plan: Plan = { sources: [], aggregate: sum, withScores: false, limit: 0 };
+  const plan: Plan = { sources: [], aggregate: sum, isCount: false, withScores: false, limit: 0 };
   for (let i = from; i < from + n; i++) {
     const source = sourceAt(request, i, db);
     if (source === null) return refuse(reply, ERRORS.WRONGTYPE);
     plan.sources.push(source);
   }
   for (let i = from + n; i < request.argc; ) {
-    const read = readOption(request, i, form, plan, reply);
+    const read = readOption(request, i, form, plan, reply, session);
     if (read === 0) return null;
     i += read;
   }
@@ -108,7 +117,7 @@ function sourceAt(request: Request, i: number, db: Database): Source | null {
 }
 
 /** Parses the option at argument i. Returns the number of arguments consumed, or 0 after an error reply. */
-function readOption(request: Request, i: number, form: Form, plan: Plan, reply: ReplyWriter): number {
+function readOption(request: Request, i: number, form: Form, plan: Plan, reply: ReplyWriter, session: Session): number {
   const option = form.options.find((name) => request.is(i, name));
   const left = request.argc - i - 1;
   const { sources } = plan;
@@ -123,7 +132,9 @@ function readOption(request: Request, i: number, form: Form, plan: Plan, reply: 
     plan.limit = readAtLeast(request, i + 1, 0, ERRORS.LIMIT_NEGATIVE, reply);
     return Number.isNaN(plan.limit) ? 0 : 2;
   }
-  const aggregate = option === 'aggregate' && left >= 1 ? AGGREGATES.get(request.text(i + 1).toLowerCase()) : undefined;
+  const name = option === 'aggregate' && left >= 1 ? request.text(i + 1).toLowerCase() : '';
+  plan.isCount = name === 'count' && allows(session, 'aggregateCount');
+  const aggregate = plan.isCount ? sum : AGGREGATES.get(name);
   if (aggregate === undefined) {
     reply.error(ERRORS.SYNTAX);
     return 0;

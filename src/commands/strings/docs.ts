@@ -1,6 +1,9 @@
 /** COMMAND DOCS data for the commands in rows.ts, built on first use. See docs-syntax.ts for the notation. */
 import type { DocRow } from '../docs-syntax.js';
 
+const TIMES =
+  'EX=seconds:integer | PX=milliseconds:integer | EXAT=unix-time-seconds:unix-time | PXAT=unix-time-milliseconds:unix-time';
+
 export const stringDocs = (): readonly DocRow[] => [
   [
     'append',
@@ -9,6 +12,24 @@ export const stringDocs = (): readonly DocRow[] => [
   ],
   ['decr', 'O(1)', 'key#0'],
   ['decrby', 'O(1)', 'key#0 decrement:integer'],
+  [
+    'delex',
+    'O(1) for IFEQ and IFNE, O(N) for a digest of N bytes',
+    'key#0 condition(IFEQ=ifeq-value | IFNE=ifne-value | IFDEQ=ifdeq-digest:integer | IFDNE=ifdne-digest:integer)?',
+  ],
+  ['delifeq', 'O(1)', 'key#0 value'],
+  ['digest', 'O(N) where N is the length of the string', 'key#0'],
+  [
+    'increx',
+    'O(1)',
+    `key#0 increment(BYFLOAT=float:double | BYINT=integer:integer)? SATURATE? LBOUND=lowerbound? UBOUND=upperbound? expiration(${TIMES} | PERSIST)? ENX?`,
+  ],
+  [
+    'msetex',
+    'O(N) where N is the number of keys to set.',
+    `numkeys:integer data{key#0 value}* condition(NX | XX)? expiration(${TIMES} | KEEPTTL)?`,
+    { tips: 'request_policy:multi_shard response_policy:all_succeeded' },
+  ],
   ['get', 'O(1)', 'key#0'],
   ['getdel', 'O(1)', 'key#0'],
   [

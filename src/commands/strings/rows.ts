@@ -1,15 +1,18 @@
 /** The command table rows for string commands. See row.ts for the columns. */
 import type { Row } from '../row.js';
+import { delex, delifeq, digest } from './conditions.js';
 import { decr, decrby, incr, incrby, incrbyfloat } from './counters.js';
 import { get, getdel, getrange, getset, strlen } from './get.js';
+import { increx } from './increx.js';
 import { lcs } from './lcs.js';
-import { mget, mset, msetnx } from './multi-key.js';
+import { mget, mset, msetex, msetnx } from './multi-key.js';
 import { getex, psetex, set, setex, setnx } from './set.js';
 import { append, setrange } from './splice.js';
 
 // biome-ignore format: a table
 export const STRING_ROWS: readonly Row[] = [
-  // name         arity flags and categories          keys                                  since    handler      summary
+  // name         arity flags and categories          keys                                  since    handler
+  // summary
   ['append',      3,    'write denyoom fast @string', 'RW insert @1',                       '2.0.0', append,      'Appends to a string, creating the key if needed.'],
   ['decr',        2,    'write denyoom fast @string', 'RW access update @1',                '1.0.0', decr,        'Subtracts 1 from an integer value.'],
   ['decrby',      3,    'write denyoom fast @string', 'RW access update @1',                '1.0.0', decrby,      'Subtracts a given amount from an integer value.'],
@@ -32,4 +35,10 @@ export const STRING_ROWS: readonly Row[] = [
   ['setrange',    4,    'write denyoom @string',      'RW update @1',                       '2.2.0', setrange,    'Overwrites part of a string at an offset, padding with zero bytes if needed.'],
   ['strlen',      2,    'readonly fast @string',      'RO @1',                              '2.2.0', strlen,      'Returns the length of a string in bytes.'],
   ['substr',      4,    'readonly @string',           'RO access @1',                       '1.0.0', getrange,    'Deprecated alias of GETRANGE.'],
+
+  ['delex',       -2,   'write fast redis-8 @string',             'RW delete variable_flags @1', '8.4.0', delex,   'Deletes a key if its value or digest meets a condition.'],
+  ['delifeq',     3,    'write fast valkey-9 @string',            'RM delete @1',                '9.0.0', delifeq, 'Deletes a string if it has a given value.'],
+  ['digest',      2,    'readonly fast redis-8 @string',          'RO access @1',                '8.4.0', digest,  'Returns the XXH3 hash of a string.'],
+  ['increx',      -2,   'write denyoom fast redis-8 @string',     'RW access update @1',         '8.8.0', increx,  'Increments a number within bounds and sets its TTL.'],
+  ['msetex',      -4,   'write denyoom valkey-9 redis-8 @string', 'OW update @1..+0/2:numkeys',      '8.4.0', msetex,  'Sets several keys atomically, with one TTL.'],
 ];

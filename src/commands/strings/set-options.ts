@@ -31,18 +31,18 @@ export const OPTIONS_END = 512;
  * The maximum number of arguments, because a larger index would not fit in the packed result. Only a request that
  * repeats options can reach this limit.
  */
-const ARGUMENTS_MAX = 1 << 20;
+export const ARGUMENTS_MAX = 1 << 20;
 /** Returned when an option is unknown or conflicts with an earlier option. */
 export const NO_OPTIONS = -1;
 
 /** The expiry options. They are mutually exclusive. */
-const TIMES = OPTION.EX | OPTION.PX | OPTION.EXAT | OPTION.PXAT;
+export const TIMES = OPTION.EX | OPTION.PX | OPTION.EXAT | OPTION.PXAT;
 
-/** Parses the options of SET, which start at argument 3. */
-export function readSetOptions(request: Request): number {
+/** Parses the options of SET or MSETEX, which start at argument `from`. */
+export function readSetOptions(request: Request, from: number): number {
   if (request.argc > ARGUMENTS_MAX) return NO_OPTIONS;
   let options = 0;
-  for (let i = 3; i < request.argc; i++) {
+  for (let i = from; i < request.argc; i++) {
     if (request.is(i, 'nx') && (options & OPTION.XX) === 0) options |= OPTION.NX;
     else if (request.is(i, 'xx') && (options & OPTION.NX) === 0) options |= OPTION.XX;
     else if (request.is(i, 'get')) options |= OPTION.GET;
@@ -75,7 +75,7 @@ export function readGetexOptions(request: Request): number {
  * Returns the OPTION bit of the expiry option at argument i, or 0 if the option is invalid or conflicts with an earlier
  * one. The same option may be repeated.
  */
-function timeOption(request: Request, i: number, options: number): number {
+export function timeOption(request: Request, i: number, options: number): number {
   if (i + 1 >= request.argc) return 0;
   const time = timeBit(request, i);
   const others = (TIMES & ~time) | OPTION.KEEPTTL | OPTION.PERSIST;

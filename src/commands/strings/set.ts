@@ -12,6 +12,8 @@ import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { expireNow, writeExpireTime } from '../expire-time.js';
+import type { Session } from '../handler.js';
+import { readSetCondition, testCondition } from './conditions.js';
 import { readString } from './get.js';
 import {
   NO_OPTIONS,
@@ -26,25 +28,39 @@ import {
   timeUnit,
 } from './set-options.js';
 
-export function set(request: Request, reply: ReplyWriter, db: Database): void {
-  if (request.argc > 3) return setWithOptions(request, reply, db);
+export function set(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
+  if (request.argc > 3) return setWithOptions(request, reply, db, session);
   db.setString(db.find(request, 1), request, 1, 2, NO_EXPIRY);
   db.wrote(request, 1, EVENT.set, 1);
   reply.ok();
 }
 
-function setWithOptions(request: Request, reply: ReplyWriter, db: Database): void {
-  const options = readSetOptions(request);
+function setWithOptions(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
+  const plain = readSetOptions(request, 3);
+  const condition = plain === NO_OPTIONS ? readSetCondition(request, session) : null;
+  const options = condition?.options ?? plain;
   if (options === NO_OPTIONS) return reply.error(ERRORS.SYNTAX);
   const isTimed = options >= OPTIONS_END;
   let at: number = NO_EXPIRY;
   if (isTimed) at = readExpireTime(request, options, db.engine.now, 'set', reply);
   if (Number.isNaN(at)) return;
   const returnsOld = (options & OPTION.GET) !== 0;
+  const mark = reply.mark();
   if (returnsOld && readString(request, reply, db) === WRONG) return;
   const e = db.find(request, 1);
-  if ((options & (e === NONE ? OPTION.XX : OPTION.NX)) !== 0) {
+  const isExcluded = (options & (e === NONE ? OPTION.XX : OPTION.NX)) !== 0;
+  const verdict = isExcluded ? false : condition === null || testCondition(request, condition.at, db, e);
+  if (typeof verdict === 'string') {
+    reply.dropFrom(mark); // Redis sends both the old value and the error, which breaks the protocol
+    return reply.error(verdict);
+  }
+  if (!verdict) {
     if (!returnsOld) reply.nil();
+    return;
+  }
+  if (isTimed && isOverdue(db, at)) {
+    if (e !== NONE) expireNow(request, db, e);
+    if (!returnsOld) reply.ok();
     return;
   }
   if ((options & OPTION.KEEPTTL) !== 0 && e !== NONE) at = db.expireAt(e);
@@ -52,17 +68,23 @@ function setWithOptions(request: Request, reply: ReplyWriter, db: Database): voi
   db.wrote(request, 1, EVENT.set, 1);
   if (isTimed) db.wrote(request, 1, EVENT.expire, 0);
   if (!returnsOld) reply.ok();
-  if (db.engine.changes !== null) propagateSet(request, db, options, at);
+  if (db.engine.changes !== null) propagateSet(request, db, options, at, condition?.at ?? 0);
+}
+
+/** True if the profile does not store a key with this expire time. */
+function isOverdue({ engine }: Database, at: number): boolean {
+  return at <= engine.now && engine.mayExpire && engine.profile.setDeletesExpired;
 }
 
 /** Propagates SET without the GET option, and with any expiry rewritten as PXAT. */
-function propagateSet(request: Request, db: Database, options: number, at: number): void {
+function propagateSet(request: Request, db: Database, options: number, at: number, conditionAt: number): void {
   if (options >= OPTIONS_END) return propagateSetPxat(request, db, 2, options, at);
   if ((options & OPTION.GET) === 0) return;
+  const isKept = (i: number): boolean => i < 3 || !request.is(i, 'get') || i === conditionAt + 1;
   let count = 3;
-  for (let i = 3; i < request.argc; i++) if (!request.is(i, 'get')) count++;
+  for (let i = 3; i < request.argc; i++) if (isKept(i)) count++;
   const args = db.engine.changes?.instead(db.index, count);
-  for (let i = 0; i < request.argc; i++) if (i < 3 || !request.is(i, 'get')) args?.argument(request, i);
+  for (let i = 0; i < request.argc; i++) if (isKept(i)) args?.argument(request, i);
 }
 
 function propagateSetPxat(request: Request, db: Database, value: number, options: number, at: number): void {

@@ -46,7 +46,7 @@ export const DEAD_LINK: ByteLink = {
 };
 
 export class EmbeddedHost implements Host {
-  loglevel: LogLevel = 'notice';
+  loglevel: LogLevel | 'nothing' = 'notice';
   readonly process: ProcessInfo;
   readonly log: { log(level: LogLevel, text: string): void };
   tls: Tls | null = null;
@@ -68,7 +68,7 @@ export class EmbeddedHost implements Host {
     this.process = { ...context.realHost.process, runId: randomBytes(20).toString('hex') };
     this.log = {
       log: (level, text) => {
-        if (LEVELS.indexOf(level) < LEVELS.indexOf(this.loglevel)) return;
+        if (this.loglevel === 'nothing' || LEVELS.indexOf(level) < LEVELS.indexOf(this.loglevel)) return;
         lines.push(`${level}: ${displayText(text)}`);
         if (lines.length > MIN_LOG_LINES * 2) lines.splice(0, MIN_LOG_LINES);
       },

@@ -28,9 +28,11 @@ const CROWDED_SHARE = 1 / 1024;
 export type Policy =
   | 'noeviction'
   | 'allkeys-lru'
+  | 'allkeys-lrm'
   | 'allkeys-lfu'
   | 'allkeys-random'
   | 'volatile-lru'
+  | 'volatile-lrm'
   | 'volatile-lfu'
   | 'volatile-random'
   | 'volatile-ttl';

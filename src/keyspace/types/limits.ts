@@ -25,6 +25,8 @@ export class TypeLimits {
   listpackSetsAndLists = false;
   zsetMaxListpackEntries = 128;
   zsetMaxListpackValue = 64;
+  /** The profile's `shortestDoubles`. It decides how long a score is in a listpack. */
+  shortestScores = false;
   /** The maximum size of a HyperLogLog in the sparse encoding, including its header. */
   hllSparseMaxBytes = 3000;
   /**

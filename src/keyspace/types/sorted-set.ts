@@ -13,6 +13,7 @@
  */
 import { compareBytes } from '../../base/bytes.js';
 import { formatScore, parseDouble } from '../../base/numbers.js';
+import { formatShortest } from '../../base/shortest-double.js';
 import { Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';
 import { type Kind, SEG_MASK, SEG_SHIFT, ZSET_LISTPACK, ZSET_TREE } from '../entry.js';
@@ -170,7 +171,7 @@ export class SortedSetType {
     if (Number.isSafeInteger(score)) return this.text.integer(score === 0 ? 0 : score); // -0 becomes 0, as in Redis
     if (Number.isInteger(score) && Math.abs(score) <= MAX_INTEGER_SCORE)
       return this.text.text(BigInt(score).toString());
-    return this.text.text(formatScore(score));
+    return this.text.text(this.limits.shortestScores ? formatShortest(score) : formatScore(score));
   }
 
   /** Deletes a member. Returns false if it does not exist. */

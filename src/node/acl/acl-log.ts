@@ -19,8 +19,11 @@ function truncate(text: string): string {
     : Buffer.from(text.slice(0, MAX_TEXT_LENGTH), 'latin1').toString('latin1');
 }
 
+export type NewDenial = Omit<Denial, 'count' | 'id' | 'createdAt'>;
+
 export class AclLog {
   readonly name = 'ACL log';
+  private nextId = 0;
   private entries: Denial[] = [];
 
   constructor(private readonly config: Pick<Config, 'acllogMaxLen'>) {}
@@ -33,7 +36,7 @@ export class AclLog {
     return this.entries.reduce((sum, { object, user, client }) => sum + object.length + user.length + client.length, 0);
   }
 
-  add(denial: Omit<Denial, 'count'>): void {
+  add(denial: NewDenial): void {
     const { object, user, client } = denial;
     const entry = {
       ...denial,
@@ -43,7 +46,12 @@ export class AclLog {
     };
     const index = this.entries.slice(0, MAX_SEARCHED_ENTRIES).findIndex((each) => isSame(each, entry));
     const [before] = index < 0 ? [] : this.entries.splice(index, 1);
-    this.entries.unshift({ ...entry, count: (before?.count ?? 0) + 1 });
+    this.entries.unshift({
+      ...entry,
+      count: (before?.count ?? 0) + 1,
+      id: before?.id ?? this.nextId++,
+      createdAt: before?.createdAt ?? entry.at,
+    });
     const { acllogMaxLen } = this.config;
     if (this.entries.length > acllogMaxLen) this.entries.length = acllogMaxLen;
   }
@@ -53,7 +61,7 @@ export class AclLog {
   }
 }
 
-function isSame(a: Denial, b: Omit<Denial, 'count'>): boolean {
+function isSame(a: Denial, b: NewDenial): boolean {
   if (a.reason !== b.reason || a.context !== b.context || Math.abs(a.at - b.at) > GROUPING_MS) return false;
   return a.object === b.object && a.user === b.user;
 }

@@ -3,7 +3,7 @@
  *
  *   SETUSER ─▶ takes effect immediately; clients subscribed to a channel that is now forbidden are closed
  *   DELUSER ─▶ closes the user's connections; the calling client gets its reply first
- *   LOAD    ─▶ as in Redis, closes the connections of all users except `default`, even if the file redefines them
+ *   LOAD    ─▶ as in Redis 7.0, closes the connections of all users except `default`, even if the file redefines them
  */
 import { hasWhitespace } from '../../acl/rule-error.js';
 import type { User } from '../../acl/user.js';
@@ -107,9 +107,24 @@ export class UserList implements AclApi {
     if (typeof read === 'string') return read;
     const note = applyRequirePass(config, read);
     if (note !== null) this.node.log('warning', note);
-    this.closeClientsOf(access.users.replaceWith(read), session);
+    const previous = access.users.replaceWith(read);
+    if (this.node.table.profile.aclLoadKeepsClients) this.moveClientsToNewUsers(session);
+    this.closeClientsOf(previous, session);
     clients.updateAccess();
     return null;
+  }
+
+  /** Gives each client the reloaded user of its name, unless that user forbids one of the client's subscriptions. */
+  private moveClientsToNewUsers(session: ConnectionSession): void {
+    const { access, clients, pubsub } = this.node;
+    for (const client of [...clients.all.values()]) {
+      const user = client.user === null ? null : access.users.find(client.user.name);
+      if (user === null) continue;
+      if (pubsub.subscriptionsOf(client).every(({ kind, topic }) => user.allowsChannel(topic, kind === 'pattern')))
+        client.user = user;
+      else if (client === session) client.closeAfterReply();
+      else this.node.drop(client);
+    }
   }
 
   save(): string | null {
@@ -123,9 +138,14 @@ export class UserList implements AclApi {
     return NOT_SAVED;
   }
 
-  checkPermissions(user: UserInfo, request: Request, from: number): { lack: DeniedResource; at: number } | null {
+  checkPermissions(
+    user: UserInfo,
+    request: Request,
+    from: number,
+    session: ConnectionSession,
+  ): { lack: DeniedResource; at: number } | null {
     const { access, table } = this.node;
-    const check = access.prepareCheck(request, table.findAt(request, from), from);
+    const check = access.prepareCheck(request, table.findAt(request, from), from, (session as BaseClient).database);
     const lack = (user as User).checkRequest(check);
     return lack === null ? null : { lack, at: check.deniedIndex };
   }

@@ -3,6 +3,7 @@
  * DEBUG, SHUTDOWN and the statistics.
  */
 import type { Session } from '../../commands/handler.js';
+import type { CommandLogType } from '../../commands/server/commandlog.js';
 import type { DebugApi } from '../../commands/server/debug/switches.js';
 import type { Clock, ServerApi } from '../../commands/server/api.js';
 import type { ReplicaInfo, PrimaryLinkState, Role } from '../../commands/server/time-role.js';
@@ -96,6 +97,11 @@ export class Administration implements ServerApi {
     return this.node.diagnosis.slowlog;
   }
 
+  commandLog(type: CommandLogType): SlowLogApi {
+    const { slowlog, largeRequests, largeReplies } = this.node.diagnosis;
+    return { slow: slowlog, 'large-request': largeRequests, 'large-reply': largeReplies }[type];
+  }
+
   get latency(): LatencyApi {
     return this.node.diagnosis.latency;
   }
@@ -159,6 +165,10 @@ export class Administration implements ServerApi {
       part.resetStatistics();
     this.node.clusterApi?.slotCounters?.reset();
     this.errorsBefore = this.totalErrors;
+    this.node.diagnosis.slowStats.clear();
+    this.node.access.denialCounts.clear();
+    this.node.scripting.evictedCount = 0;
+    Object.assign(this.node.clientLimits.disconnections, { query: 0, output: 0 });
     for (const rate of Object.values(this.rates)) rate.reset();
   }
 

@@ -3,7 +3,7 @@
  *
  * The compiler and event loop fields describe sextet and Node.js, so they have different values than in Redis.
  */
-import { REDIS_VERSION, SEXTET_VERSION } from '../../base/version.js';
+import { SEXTET_VERSION } from '../../base/version.js';
 import type { Node } from '../node.js';
 import type { Field } from './info.js';
 
@@ -16,7 +16,7 @@ export function serverFields(node: Node): readonly Field[] {
   const uptime = Math.floor((host.wallMs() - node.server.startedAt) / 1000);
   const { leftMs } = node.server.shutdown;
   const fields: Field[] = [
-    ['redis_version', REDIS_VERSION],
+    ['redis_version', node.profile.redisVersion],
     ['server_name', 'sextet'],
     ['sextet_version', SEXTET_VERSION],
     ['redis_git_sha1', '00000000'],
@@ -88,7 +88,9 @@ export function keyspaceFields({ engine }: Node): readonly Field[] {
     const db = engine.database(i);
     if (db.size === 0) continue;
     const ttl = db.volatileCount === 0 ? 0 : Math.floor(db.averageTtlMs);
-    fields.push([`db${i}`, `keys=${db.size},expires=${db.volatileCount},avg_ttl=${ttl}`]);
+    const { volatileHashesField } = engine.profile;
+    const hashes = volatileHashesField === '' ? '' : `,${volatileHashesField}=${db.volatileHashCount}`;
+    fields.push([`db${i}`, `keys=${db.size},expires=${db.volatileCount},avg_ttl=${ttl}${hashes}`]);
   }
   return fields;
 }

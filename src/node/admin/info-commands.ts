@@ -6,7 +6,7 @@
 import type { Node } from '../node.js';
 import type { Field } from './info.js';
 
-export function commandFields({ dispatcher, table }: Node): readonly Field[] {
+export function commandFields({ dispatcher, table, diagnosis }: Node): readonly Field[] {
   const { calls, failed, micros, rejected } = dispatcher.stats;
   const fields: Field[] = [];
   for (const { id, name } of table.commands) {
@@ -15,7 +15,12 @@ export function commandFields({ dispatcher, table }: Node): readonly Field[] {
     const took = Math.round(micros[id] ?? 0);
     const each = (ran === 0 ? 0 : took / ran).toFixed(2);
     const counts = `rejected_calls=${rejected[id]},failed_calls=${failed[id]}`;
-    fields.push([`cmdstat_${name}`, `calls=${ran},usec=${took},usec_per_call=${each},${counts}`]);
+    const slow = table.profile.slowlogStats ? diagnosis.slowStats.get(id) : undefined;
+    const ms = (us: number): string => (us / 1000).toFixed(2);
+    const slowText = slow
+      ? `,slowlog_count=${slow.count},slowlog_time_ms_sum=${ms(slow.sum)},slowlog_time_ms_max=${ms(slow.max)}`
+      : '';
+    fields.push([`cmdstat_${name}`, `calls=${ran},usec=${took},usec_per_call=${each},${counts}${slowText}`]);
   }
   return fields;
 }

@@ -11,6 +11,7 @@ import type { Node } from '../node.js';
 import { clusterFields, cpuFields, keyspaceFields, serverFields, clientFields } from './info-basics.js';
 import { commandFields, errorFields, latencyFields } from './info-commands.js';
 import { memoryFields } from './info-memory.js';
+import { withProfile } from './info-profiles.js';
 import { replicationFields } from './info-replication.js';
 import { persistenceFields, statsFields } from './info-stats.js';
 
@@ -51,7 +52,9 @@ export function infoText(node: Node, requested: readonly string[]): string {
     (section) =>
       everything || (isDefault && section.isDefault) || section.names.some((name) => requested.includes(name)),
   );
-  return selected.map((section) => `# ${section.title}\r\n${formatFields(section.fields(node))}`).join('\r\n');
+  return selected
+    .map((section) => `# ${section.title}\r\n${formatFields(withProfile(node, section.fields(node)))}`)
+    .join('\r\n');
 }
 
 /**

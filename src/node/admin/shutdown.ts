@@ -105,9 +105,10 @@ export class Shutdown implements ShutdownApi {
   private finish(options: ShutdownOptions): boolean {
     const { node } = this;
     this.logReplicas();
-    if (!this.abortSnapshots(options)) return false;
+    if (!this.isSafe(options) || !this.abortSnapshots(options)) return false;
     node.storage.aof.finish();
     if (this.saves(options) && !node.storage.saving.saveForShutdown() && !this.mayExitUnsaved(options)) return false;
+    if (options.failover) this.handOver();
     node.membership?.finish();
     node.machine.cleanUp();
     node.log('warning', 'Redis is now ready to exit, bye bye...');
@@ -132,6 +133,31 @@ export class Shutdown implements ShutdownApi {
     node.log('warning', 'There is a child rewriting the AOF. Killing it!');
     aof.rewriting.cancel();
     return true;
+  }
+
+  private isSafe({ safe, force }: ShutdownOptions): boolean {
+    const cluster = this.node.membership?.cluster;
+    if (!safe || cluster?.role !== 'primary' || cluster.slots.countOf(cluster.shardPrimaryId) === 0) return true;
+    const risk = 'This is a voting primary. Shutting down may cause the cluster to go down.';
+    this.node.log('warning', `${risk} ${force ? 'Exit anyway.' : "Can't exit."}`);
+    return force || this.refuse();
+  }
+
+  /**
+   * Tells a replica that has the whole stream to start an election, through the stream. The others ignore the command.
+   */
+  private handOver(): void {
+    const { node } = this;
+    const { replicas, history } = node.replication;
+    if (node.isReplica || !node.isCluster) return;
+    const states = [...replicas.clients].map(({ replicaState }) => replicaState);
+    const best = states.find(
+      (state) => state?.stage === 'online' && state.nodeId !== '' && state.ackedOffset === history.offset,
+    );
+    if (!best) return node.log('notice', 'Unable to find a replica to perform the auto failover on shutdown.');
+    node.dispatcher.propagation.command('CLUSTER', 'FAILOVER', 'FORCE', 'REPLICAID', best.nodeId);
+    node.replyQueue.prepare();
+    node.log('notice', `Perform auto failover to replica ${best.nodeId} on shutdown.`);
   }
 
   private refuse(): false {
@@ -180,5 +206,11 @@ export class Shutdown implements ShutdownApi {
 /** Converts the value of shutdown-on-sigint or shutdown-on-sigterm to SHUTDOWN options. */
 function optionsOf(words: readonly string[]): ShutdownOptions {
   const save = words.includes('save') ? true : words.includes('nosave') ? false : null;
-  return { save, now: words.includes('now'), force: words.includes('force') };
+  return {
+    save,
+    now: words.includes('now'),
+    force: words.includes('force'),
+    safe: words.includes('safe'),
+    failover: words.includes('failover'),
+  };
 }

@@ -73,6 +73,12 @@ export class AwaitedKeys<W> {
     this.groupReaders.add(waiter);
   }
 
+  /** The number of keys whose deletion unblocks a client. */
+  get unblockingKeyCount(): number {
+    const keys = [...this.groupReaders].flatMap((reader) => this.byWaiter.get(reader) ?? []);
+    return new Set(keys.map(({ database, key }) => `${database} ${key}`)).size;
+  }
+
   get hasGroupReaders(): boolean {
     return this.groupReaders.size > 0;
   }

@@ -19,12 +19,14 @@ import { ERRORS } from '../../base/errors.js';
 import type { Timer } from '../../base/host.js';
 import { ALERT } from '../../commands/command-checks.js';
 import type { KeyWait, Wait } from '../../commands/blocking.js';
+import { FLAG } from '../../commands/row.js';
 import { TYPE_STREAM } from '../../keyspace/entry.js';
 import type { Request } from '../../resp/request.js';
 import { BASE_SIZE, ReplyWriter } from '../../resp/writer.js';
 import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 import { afterSilence } from '../../base/silence.js';
+import { redirectOf } from '../replication/refusals.js';
 import { type AwaitedKey, NO_TYPE } from './awaited-keys.js';
 
 /** The maximum delay that `setTimeout` accepts. */
@@ -89,6 +91,7 @@ export class Blocking {
     const { node } = this;
     const waiter: Waiter = { client, request: request.copy(), wait, isMute: client.replies !== 'on', timer: null };
     client.waiting = true;
+    if (node.profile.countsWhenUnblocked) node.dispatcher.stats.calls[request.command]!--;
     this.waiters.set(client, waiter);
     if (wait.keys !== null) node.keyEvents.awaitKeys(client, client.database, keysOf(waiter.request, wait.keys));
     if (wait.keys?.keyLost !== undefined) node.keyEvents.awaited.unblockOnDelete(client);
@@ -113,6 +116,7 @@ export class Blocking {
     this.polled.delete(client);
     node.keyEvents.awaited.forget(client);
     node.replication.waits.remove(client);
+    node.replication.aofWaits.remove(client);
   }
 
   // ── keys ──────────────────────────────────────────────────────────────────
@@ -214,7 +218,8 @@ export class Blocking {
       else waiter.wait.timedOut(reply);
     });
     const { dispatcher, checks } = this.node;
-    dispatcher.stats.recordUnblocked(waiter.request.command, 0, true, checks.latencyTracking);
+    const isOld = !this.node.profile.countsWhenUnblocked;
+    dispatcher.stats.recordUnblocked(waiter.request.command, 0, withError || isOld, checks.latencyTracking);
     // As in Redis, the error also counts as a failed CLIENT UNBLOCK call, even though it is sent to the unblocked
     // client.
     if (withError) dispatcher.stats.recordUnblocked(by.command, 0, true, false);
@@ -232,9 +237,12 @@ export class Blocking {
 
   /** Unblocks and closes all blocked clients when this node becomes a replica. */
   endAll(): void {
-    for (const client of [...this.waiters.keys()]) {
-      this.unblockWith(client, (reply) => reply.error(ERRORS.UNBLOCKED_BY_ROLE));
-      client.closing = true;
+    for (const [client, { request, wait }] of [...this.waiters]) {
+      const redirect = wait.keys === null ? null : redirectOf(this.node, client);
+      const mayStay = client.readOnly && (this.node.table.flags[request.command]! & FLAG.WRITE) === 0;
+      if (redirect !== null && mayStay) continue;
+      this.unblockWith(client, (reply) => reply.error(redirect ?? ERRORS.UNBLOCKED_BY_ROLE));
+      if (redirect === null) client.closing = true;
     }
   }
 
@@ -256,7 +264,8 @@ export class Blocking {
     if (waiter === undefined) return false;
     this.forget(client);
     const { node } = this;
-    const reply = (this.replyWriter ??= new ReplyWriter());
+    if (node.profile.countsWhenUnblocked) node.dispatcher.stats.calls[waiter.request.command]!++;
+    const reply = (this.replyWriter ??= new ReplyWriter(this.node.profile));
     const errors = reply.errorCount;
     reply.resp = client.resp;
     node.tracking.whileServing(client, () => write(reply));

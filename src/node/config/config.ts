@@ -13,9 +13,11 @@ import { byteString, decodeText } from '../../base/text.js';
 import { ERRORS } from '../../base/errors.js';
 import { Glob } from '../../base/glob.js';
 import { checkAnnounced } from './announced.js';
-import { makeDirectives } from './directives.js';
-import { cText, type Directive, type SetContext, type SetResult } from './setting.js';
+import { makeDirectives, makeProfileDirectives } from './directives.js';
+import { refusalOf } from './refused.js';
+import { cText, type Directive, refused, type SetContext, type SetResult } from './setting.js';
 import type { ConfigEnv } from './env.js';
+import type { WorkingDirectory } from './specials.js';
 import type { Act } from './table.js';
 import type { ConfigFields } from './fields.js';
 
@@ -60,16 +62,20 @@ export class Config extends Fields {
   /** The `sentinel` lines without their first word, each with its position for an error report. */
   readonly sentinelLines: { readonly args: readonly string[]; readonly location: string }[] = [];
 
-  private readonly directives: ReadonlyMap<string, Directive>;
+  private readonly directives: Map<string, Directive>;
+  private readonly workingDir: WorkingDirectory;
+  /** The arguments that the file or the command line gave to each directive. */
+  private readonly given = new Map<string, readonly string[]>();
   private readonly hooks = new Map<Act, ConfigHook>();
   private readonly listeners: ((names: readonly string[]) => void)[] = [];
 
   constructor(env: Pick<ConfigEnv, 'cwd' | 'chdir'>) {
     super();
-    this.directives = makeDirectives({
+    this.workingDir = {
       cwd: () => byteString(env.cwd()),
       chdir: (folder) => env.chdir(decodeText(folder)),
-    });
+    };
+    this.directives = makeDirectives(this.workingDir);
     const fields: PropertyDescriptorMap = {};
     for (const { field, setting } of this.directives.values())
       fields[field] = { value: setting.field(), writable: true, enumerable: true };
@@ -122,9 +128,27 @@ export class Config extends Fields {
 
   /** Sets a directive's value and updates the corresponding field. */
   set(directive: Directive, args: readonly string[], context: SetContext): SetResult {
-    const taken = directive.setting.set(args, context);
+    const [name] = directive.row;
+    const taken = directive.setting.set(args, context.atStartup ? context : { ...context, profile: this.profile });
     Reflect.set(this, directive.field, directive.setting.field());
-    return taken;
+    if (!taken.ok) return taken;
+    const refusal = refusalOf(name, this);
+    if (refusal !== null) return refused(refusal);
+    if (context.atStartup) this.given.set(name, args);
+    return name === 'compat' && taken.changed ? this.applyProfile() : taken;
+  }
+
+  /** Replaces the directives that depend on the profile. Those that were already given a value keep it. */
+  private applyProfile(): SetResult {
+    for (const fresh of makeProfileDirectives(this.compat, this.workingDir)) {
+      for (const [name, { row }] of this.directives)
+        if (row[0] === fresh.name) this.directives.set(name, { ...fresh, name });
+      const args = this.given.get(fresh.name);
+      const taken = args === undefined ? null : fresh.setting.set(args, { inFile: true, atStartup: true });
+      if (taken?.ok === false) return refused(`'${fresh.name}' is invalid in this profile: ${taken.error}`);
+      Reflect.set(this, fresh.field, fresh.setting.field());
+    }
+    return { ok: true, changed: true };
   }
 
   /** Returns the name-value pairs for CONFIG GET. A name without wildcards is echoed as the client spelled it. */

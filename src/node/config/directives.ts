@@ -5,8 +5,9 @@
  */
 import { isAuxText } from '../../gossip/node-details.js';
 import { normalizeIp } from '../../base/ip-address.js';
-import { profilesIn } from '../../base/profiles.js';
 import { parseAnnounceRules } from '../../slots/announce-rules.js';
+import { type ProfileName, profilesIn } from '../../base/profiles.js';
+import { allChoicesOf, PROFILE_ALIASES, PROFILE_CHANGES, rowIn } from './profile-rows.js';
 import { ALIASES, DIRECTIVES, type DirectiveRow } from './table.js';
 import { NumberSetting, OneOf, SomeOf, Text, YesNo } from './kinds.js';
 import { expandTitle } from './proc-title.js';
@@ -61,6 +62,7 @@ const CHECKS = new Map<string, Check>([
   ['cluster-announce-rules', checkAnnounceRules],
   ['metrics-bind', (addresses) => (addresses.trim() === '' ? "metrics-bind can't be empty" : null)],
   ['proc-title-template', checkTitle],
+  ['hash-seed', (seed) => (seed.length > 256 ? 'hash-seed must be less than or equal to 256 characters' : null)],
 ]);
 
 function checkAnnounceRules(text: string): string | null {
@@ -134,15 +136,16 @@ function specialOf(row: DirectiveRow, workingDir: WorkingDirectory): Setting {
   }
 }
 
-function settingOf(row: DirectiveRow, workingDir: WorkingDirectory): Setting {
+/** `base` is the row of table.ts, and `row` is that row with the profile's changes. */
+function settingOf(row: DirectiveRow, base: DirectiveRow, workingDir: WorkingDirectory): Setting {
   const check = CHECKS.get(row[0]) ?? noCheck;
   switch (row[1]) {
     case 'yes/no':
       return new YesNo(row[2] === 'yes');
     case 'one of':
-      return new OneOf(row);
+      return new OneOf(row, () => allChoicesOf(base));
     case 'some of':
-      return new SomeOf(row, checkShutdown);
+      return new SomeOf(row, checkShutdown, () => allChoicesOf(base));
     case 'text':
     case 'text or none':
     case 'bytes or none':
@@ -186,12 +189,22 @@ const READ = DIRECTIVES.map((row) => ({
 }));
 
 /** Returns the directives by name, in table order. Each alias directly follows its directive. */
-export function makeDirectives(workingDir: WorkingDirectory): ReadonlyMap<string, Directive> {
+export function makeDirectives(workingDir: WorkingDirectory): Map<string, Directive> {
   const found = new Map<string, Directive>();
   for (const { info, oldNames } of READ) {
-    const directive = { ...info, setting: settingOf(info.row, workingDir) };
+    const directive = { ...info, setting: settingOf(info.row, info.row, workingDir) };
     found.set(info.name, directive);
     for (const old of oldNames) found.set(old, { ...directive, name: old });
   }
+  for (const [profiles, alias, name] of PROFILE_ALIASES)
+    found.set(alias, { ...found.get(name)!, name: alias, profiles });
   return found;
+}
+
+/** Creates the directives that depend on the profile, with the profile's default values. */
+export function makeProfileDirectives(profile: ProfileName, workingDir: WorkingDirectory): Directive[] {
+  return DIRECTIVES.filter(([name]) => PROFILE_CHANGES.some((change) => change[1] === name)).map((base) => {
+    const row = rowIn(profile, base);
+    return { ...infoOf(row), setting: settingOf(row, base, workingDir) };
+  });
 }

@@ -4,6 +4,7 @@
  * Names and types are derived from the directive table: the row ['hz', 'signed', …] yields `hz: number`, and an enum
  * row yields a union of its values. Only the types of the special directives are written by hand.
  */
+import type { PROFILE_CHANGES } from './profile-rows.js';
 import type { DIRECTIVES } from './table.js';
 
 type Row = (typeof DIRECTIVES)[number];
@@ -45,11 +46,20 @@ export interface SpecialFields {
   readonly save: readonly SavePoint[];
 }
 
+/** The values that the profiles add to an enum directive. */
+type AddedWord<Name, Change = (typeof PROFILE_CHANGES)[number]> = Change extends readonly [
+  unknown,
+  Name,
+  { readonly range: readonly (infer Word)[] },
+]
+  ? Word
+  : never;
+
 type Field<R extends Row> = R[1] extends 'yes/no'
   ? boolean
   : R[1] extends 'one of'
     ? R[3] extends readonly (infer Word)[]
-      ? Word
+      ? Word | AddedWord<R[0]>
       : never
     : R[1] extends 'some of'
       ? readonly string[]

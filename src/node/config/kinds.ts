@@ -169,14 +169,18 @@ export class OneOf implements Setting {
   private readonly choices: readonly string[];
   private readonly initial: string;
 
-  constructor(row: DirectiveRow) {
+  constructor(
+    row: DirectiveRow,
+    private readonly allChoices: () => readonly string[],
+  ) {
     this.choices = choicesOf(row);
     this.initial = this.value = String(row[2]);
   }
 
-  set(args: readonly string[]): SetResult {
-    const word = cText(args[0] ?? '').toLowerCase();
-    if (args.length !== 1 || !this.choices.includes(word)) return invalidChoice(this.choices);
+  set(args: readonly string[], { atStartup }: SetContext): SetResult {
+    const given = cText(args[0] ?? '').toLowerCase();
+    const word = (atStartup ? this.allChoices() : this.choices).find((choice) => choice.toLowerCase() === given);
+    if (args.length !== 1 || word === undefined) return invalidChoice(this.choices);
     const before = this.value;
     this.value = SYNONYMS.get(word) ?? word;
     return taken(this.value !== before);
@@ -213,14 +217,16 @@ export class SomeOf implements Setting {
   constructor(
     row: DirectiveRow,
     private readonly check: (choices: readonly string[]) => string | null,
+    private readonly allChoices: () => readonly string[],
   ) {
     this.choices = choicesOf(row);
   }
 
-  set(args: readonly string[]): SetResult {
+  set(args: readonly string[], { atStartup }: SetContext): SetResult {
+    const choices = atStartup ? this.allChoices() : this.choices;
     const given = args.map((word) => cText(word).toLowerCase());
-    if (given.length === 0 || given.some((word) => !this.choices.includes(word))) return invalidChoice(this.choices);
-    const value = this.choices.slice(1).filter((word) => given.includes(word));
+    if (given.length === 0 || given.some((word) => !choices.includes(word))) return invalidChoice(this.choices);
+    const value = choices.slice(1).filter((word) => given.includes(word));
     const wrong = this.check(value);
     if (wrong !== null) return refused(wrong);
     const before = this.text();

@@ -30,7 +30,12 @@ export interface LoadFailure {
 }
 
 /** Deprecated directives. They are accepted and ignored if they have exactly one argument. */
-const DEPRECATED = ['list-max-ziplist-entries', 'list-max-ziplist-value', 'lua-replicate-commands'];
+const DEPRECATED = [
+  'list-max-ziplist-entries',
+  'list-max-ziplist-value',
+  'lua-replicate-commands',
+  'events-per-io-thread',
+];
 
 /**
  * The limit on nested includes, which catches a file that includes itself. Redis has no such limit and overflows its
@@ -179,6 +184,7 @@ export class ConfigLoader {
     const isOneText = directive.severalArgs && args.length === 1 && args[0] !== '';
     const taken = this.config.set(directive, isOneText ? (splitArguments(args[0]!) ?? []) : args, {
       inFile: this.inFile,
+      atStartup: true,
     });
     if (!taken.ok) return taken.error;
     this.loaded.add(directive);

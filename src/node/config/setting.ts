@@ -8,7 +8,7 @@
  *                                  ├── lines()  the CONFIG REWRITE output
  *                                  └── field()  the value of `config.x`
  */
-import type { ProfileName } from '../../base/profiles.js';
+import type { Profile, ProfileName } from '../../base/profiles.js';
 import { quote as quoteBytes, splitArguments as splitBytes } from '../../base/quoting.js';
 import type { Act, DirectiveRow } from './table.js';
 
@@ -28,6 +28,10 @@ export interface SetContext {
    * save points.
    */
   readonly inFile: boolean;
+  /** True for the file and the command line, which may use the values of every profile. */
+  readonly atStartup?: boolean;
+  /** The profile of a running node. */
+  readonly profile?: Profile;
 }
 
 export interface Setting {

@@ -214,7 +214,10 @@ export const NOTIFY_BITS = [
   ['e',       1 << 9,    'keys that were evicted'],
   ['t',       1 << 10,   'streams'],
   ['d',       1 << 13,   'module types'],
+  ['a',       1 << 17,   'arrays'],
   ['n',       1 << 14,   'new keys'],
+  ['o',       1 << 15,   'overwritten keys'],
+  ['c',       1 << 16,   'keys whose type changed'],
   ['K',       1 << 0,    'keyspace channels'],
   ['E',       1 << 1,    'keyevent channels'],
   ['m',       1 << 11,   'key misses'],
@@ -222,6 +225,9 @@ export const NOTIFY_BITS = [
 
 const ALL_LETTERS = 'g$lshzxetd';
 const OUTSIDE_ALL = 'KEm';
+/** The classes that only Redis 8 has. It publishes the subkey classes for hash fields, which sextet does not do. */
+const REDIS_8_LETTERS = 'oca';
+const SUBKEY_LETTERS = 'STIV';
 
 const bitsOf = (chars: string): number =>
   NOTIFY_BITS.reduce((bits, [char, bit]) => (chars.includes(char) ? bits | bit : bits), 0);
@@ -230,11 +236,17 @@ const ALL_BITS = bitsOf(ALL_LETTERS);
 export class NotifyEvents extends Special<number> {
   protected value = 0;
 
-  set(args: readonly string[]): SetResult {
+  set(args: readonly string[], { atStartup, profile }: SetContext): SetResult {
     if (args.length !== 1) return refused(WRONG_COUNT);
     const chars = cText(args[0]!);
-    for (const char of chars)
-      if (char !== 'A' && bitsOf(char) === 0) return refused("Invalid event class character. Use 'Ag$lshzxeKEtmdn'.");
+    const added = profile?.overwriteEvents ? REDIS_8_LETTERS + SUBKEY_LETTERS : '';
+    const letters = `Ag$lshzxeKEtmdn${added}`;
+    for (const char of chars) {
+      if (!letters.includes(char) && !(atStartup && (REDIS_8_LETTERS + SUBKEY_LETTERS).includes(char)))
+        return refused(`Invalid event class character. Use '${letters}'.`);
+      if (SUBKEY_LETTERS.includes(char))
+        return refused('sextet does not publish the subkey notifications S, T, I and V');
+    }
     this.value = bitsOf(chars) | (chars.includes('A') ? ALL_BITS : 0);
     return taken(true);
   }

@@ -61,6 +61,9 @@ const SANITIZE = ['no', 'yes', 'clients'] as const;
 const FSYNCS = ['everysec', 'always', 'no'] as const;
 const CHANNELS = ['allchannels', 'resetchannels'] as const;
 const CLIENT_AUTH = ['no', 'yes', 'optional'] as const;
+const CERTIFICATE_FIELDS = ['CN', 'URI', 'off'] as const;
+const TIMESTAMP_FORMATS = ['legacy', 'iso8601', 'milliseconds'] as const;
+const VERSION_CHECKS = ['strict', 'relaxed'] as const;
 
 /** Default values that are too long for the table. */
 const SAVES = '3600 1 300 100 60 10000';
@@ -347,6 +350,54 @@ export const DIRECTIVES = [
   ['tls-session-caching',                  'yes/no',            'yes',         null,         'live',        'tls',         'Let clients resume TLS sessions.'],
   ['tls-session-cache-size',               'signed',            20_480,        NATURAL,      'live',        'tls',         'Maximum number of cached TLS sessions.'],
   ['tls-session-cache-timeout',            'signed',            300,           NATURAL,      'live',        'tls',         'Seconds for which a TLS session can be resumed.'],
+
+  // Directives of Valkey 9 and Redis 8
+  ['set-max-listpack-entries',              'unsigned',          128,           LONG,         'live valkey-9 redis-8', '', 'Maximum number of members of a set in the listpack encoding.'],
+  ['set-max-listpack-value',                'unsigned',          64,            LONG,         'live valkey-9 redis-8', '', 'Maximum member size of a set in the listpack encoding.'],
+  ['locale-collate',                        'text',              '',            null,         'live valkey-9 redis-8', '', 'Locale for comparing strings. Only the C locale is accepted.'],
+  ['hide-user-data-from-log',               'yes/no',            'no',          null,         'live valkey-9 redis-8', '', 'Keep keys, values and user names out of the log.'],
+  ['max-new-connections-per-cycle',         'unsigned',          10,            [1, 1000],    'live valkey-9 redis-8', '', 'Connections to accept per event-loop iteration.'],
+  ['max-new-tls-connections-per-cycle',     'unsigned',          1,             [1, 1000],    'live valkey-9 redis-8', '', 'TLS connections to accept per event-loop iteration.'],
+  ['tls-auth-clients-user',                 'one of',            'off',         CERTIFICATE_FIELDS, 'live valkey-9 redis-8', '', 'Field of a client certificate that names the ACL user to log in as.'],
+  ['commandlog-request-larger-than',        'signed',            1_048_576,     [-1, LONG_MAX], 'live valkey-9', '', 'Bytes from which a request enters the command log. -1 disables it.'],
+  ['commandlog-reply-larger-than',          'signed',            1_048_576,     [-1, LONG_MAX], 'live valkey-9', '', 'Bytes from which a reply enters the command log. -1 disables it.'],
+  ['commandlog-large-request-max-len',      'signed',            128,           LONG,         'live valkey-9', '', 'Maximum number of large requests in the command log.'],
+  ['commandlog-large-reply-max-len',        'signed',            128,           LONG,         'live valkey-9', '', 'Maximum number of large replies in the command log.'],
+  ['extended-redis-compatibility',          'yes/no',            'no',          null,         'live valkey-9', '', 'Use the name Redis in HELLO, INFO and error texts.'],
+  ['import-mode',                           'yes/no',            'no',          null,         'live valkey-9', '', 'Suspend expiry and eviction while a tool imports data.'],
+  ['log-timestamp-format',                  'one of',            'legacy',      TIMESTAMP_FORMATS, 'live valkey-9', '', 'Format of the time in log lines.'],
+  ['hash-seed',                             'bytes or none',     '',            null,         'start valkey-9', '', 'Fixed seed of the hash function, for the same SCAN order on every node.'],
+  ['unixsocketgroup',                       'text or none',      '',            null,         'start valkey-9', '', 'Group that owns the Unix socket.'],
+  ['tls-auto-reload-interval',              'signed',            0,             NATURAL,      'live valkey-9', '', 'Seconds between checks for changed TLS files. 0 disables them.'],
+  ['rdb-version-check',                     'one of',            'strict',      VERSION_CHECKS, 'live valkey-9', '', 'Whether to try loading an RDB file of a future version.'],
+  ['dual-channel-replication-enabled',      'yes/no',            'no',          null,         'live valkey-9', '', 'Send the snapshot of a full sync on a second connection.'],
+  ['prefetch-batch-max-size',               'signed',            16,            [0, 128],     'live valkey-9', '', 'Number of commands whose keys the I/O threads prefetch.'],
+  ['active-defrag-cycle-us',                'signed',            500,           [0, 100_000], 'live valkey-9', '', 'Duration of one defragmentation step, in microseconds.'],
+  ['mptcp',                                 'yes/no',            'no',          null,         'start valkey-9', '', 'Listen with Multipath TCP. Only `no` is accepted.'],
+  ['repl-mptcp',                            'yes/no',            'no',          null,         'start valkey-9', '', 'Connect to the primary with Multipath TCP. Only `no` is accepted.'],
+  ['rdma-port',                             'signed',            0,             PORT,         'live valkey-9', '', 'RDMA port for clients. Only 0 is accepted.'],
+  ['rdma-bind',                             'text',              '',            null,         'live valkey-9', '', 'Addresses to listen on with RDMA.'],
+  ['rdma-rx-size',                          'signed',            1_048_576,     [65_536, 16_777_216], 'start valkey-9', '', 'Size of the RDMA receive buffer.'],
+  ['rdma-completion-vector',                'signed',            -1,            [-1, 1024],   'start valkey-9', '', 'RDMA completion vector.'],
+  ['enable-debug-assert',                   'yes/no',            'no',          null,         'start hidden valkey-9', '', 'Enable expensive internal assertions.'],
+  ['debug-context',                         'text',              '',            null,         'live hidden valkey-9', '', 'Text that a crash report includes, for tests.'],
+  ['io-threads-always-active',              'yes/no',            'no',          null,         'live hidden valkey-9', '', 'Use the I/O threads even under low load.'],
+  ['min-io-threads-avoid-copy-reply',       'signed',            7,             NATURAL,      'live hidden valkey-9', '', 'Number of I/O threads from which replies are sent without a copy.'],
+  ['min-string-size-avoid-copy-reply',      'signed',            16_384,        NATURAL,      'live hidden valkey-9', '', 'String size from which a reply is sent without a copy.'],
+  ['min-string-size-avoid-copy-reply-threaded', 'signed',            65_536,        NATURAL,      'live hidden valkey-9', '', 'The same with I/O threads.'],
+  ['slowlog-entry-max-argc',                'signed',            32,            [2, INT_MAX], 'live redis-8', '', 'Maximum number of arguments in a slow log entry.'],
+  ['slowlog-entry-max-string-len',          'signed',            128,           LONG_FROM_1,  'live redis-8', '', 'Maximum argument length in a slow log entry.'],
+  ['stream-idmp-duration',                  'signed',            100,           [1, 86_400],  'live redis-8', '', 'Seconds for which a new stream remembers idempotent IDs.'],
+  ['stream-idmp-maxsize',                   'signed',            100,           [1, 10_000],  'live redis-8', '', 'Idempotent IDs that a new stream remembers per producer.'],
+  ['aof-load-corrupt-tail-max-size',        'signed',            0,             LONG,         'live redis-8', '', 'Bytes of a damaged AOF end to cut off when loading. Only 0 is accepted.'],
+  ['replica-full-sync-buffer-limit',        'signed memory',     0,             LONG,         'live redis-8', '', 'Stream that a replica buffers during a full sync on two connections.'],
+  ['repl-rdb-channel',                      'yes/no',            'yes',         null,         'live hidden redis-8', '', 'Send the snapshot of a full sync on a second connection.'],
+  ['key-memory-histograms',                 'yes/no',            'no',          null,         'live redis-8', '', 'Report memory histograms in INFO keysizes. Only `no` is accepted.'],
+  ['lookahead',                             'signed',            16,            POSITIVE,     'live redis-8', '', 'Number of pipelined commands to parse ahead.'],
+  ['array-slice-size',                      'unsigned',          4096,          [256, 65_536], 'live redis-8', '', 'Number of elements per slice of an array.'],
+  ['array-sparse-kmax',                     'unsigned',          10,            [0, 256],     'live redis-8', '', 'Elements from which a slice of an array becomes dense.'],
+  ['array-sparse-kmin',                     'unsigned',          5,             [0, 256],     'live redis-8', '', 'Elements below which a slice of an array becomes sparse.'],
+  ['vset-force-single-threaded-execution',  'yes/no',            'no',          null,         'live redis-8', '', 'Run vector set commands on the main thread.'],
 ] as const satisfies readonly DirectiveRow[];
 
 /**

@@ -14,6 +14,7 @@ const UNSUPPORTED: readonly Row[] = [
   ['io-threads',            (c) => c.ioThreads > 1,              'the server uses one thread'],
   ['server_cpulist',        (c) => c.serverCpulist !== '',       'the process runs on any CPU'],
   ['socket-mark-id',        (c) => c.socketMarkId !== 0,         'sockets are not marked'],
+  ['dual-channel-replication-enabled', (c) => c.dualChannelReplicationEnabled, 'a full sync uses one connection'],
 ];
 
 /** Returns one warning for each unsupported directive that is enabled. */

@@ -30,6 +30,7 @@ export class Declarations {
     this.origin ??= {
       catalog: new CommandCatalog(() => commandsOf(this.groups, undefined, MODULE_NAMES), SILENT),
       allChannelsByDefault: false,
+      isFromFile: true,
     };
     const user = new User(args[0]!, this.origin);
     for (const [i, rule] of rules.entries()) {

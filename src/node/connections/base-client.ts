@@ -59,6 +59,12 @@ export class BaseClient implements ConnectionSession, Recipient {
   replies: ConnectionSession['replies'] = 'on';
   libraryName = '';
   libraryVersion = '';
+  takesRedirects = false;
+  /** Totals for CLIENT LIST. */
+  receivedBytes = 0;
+  sentBytes = 0;
+  readCount = 0;
+  commandCount = 0;
   /**
    * The client's own parser, used while a request spans several socket reads or the client is blocked. Usually null.
    */
@@ -92,6 +98,7 @@ export class BaseClient implements ConnectionSession, Recipient {
   readOnly = false;
   monitor = false;
   noTouch = false;
+  isImportSource = false;
   tracking: TrackingState | null = null;
   fromPrimary = false;
   inExec = false;
@@ -126,6 +133,10 @@ export class BaseClient implements ConnectionSession, Recipient {
     const names = this.name.length + this.libraryName.length + this.libraryVersion.length;
     const queuedWrites = Math.min(this.backlogWrites, this.link.queuedBytes());
     return this.node.pubsub.bytesOf(this) + names + queuedWrites * QUEUED_WRITE_BYTES;
+  }
+
+  get watchCount(): number {
+    return 0;
   }
 
   get isReplica(): boolean {

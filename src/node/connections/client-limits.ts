@@ -42,7 +42,7 @@ const LOGGED_AS: ReadonlyMap<string, string> = new Map([
 
 export interface ClientLimitsOwner<C extends BaseClient> {
   readonly host: Pick<Host, 'monotonicMs' | 'process'>;
-  readonly config: Pick<Config, 'loglevel'>;
+  readonly config: Pick<Config, 'loglevel' | 'hideUserDataFromLog'>;
   readonly out: ReplyWriter;
   readonly dispatcher: { readonly stats: CommandStats };
   readonly clients: Clients<C>;
@@ -70,8 +70,12 @@ export class ClientLimits<C extends BaseClient> {
     node.log('verbose', `Protocol error (${reason}) from client: ${this.lineOf(client)}. ${sample}`);
   }
 
+  /** The number of clients closed for their query buffer and for their output buffer. */
+  readonly disconnections = { query: 0, output: 0 };
+
   queryBufferExceeded(client: C, parser: RequestParser): void {
-    const bytes = quote(parser.unparsed(SAMPLE_BYTES));
+    this.disconnections.query++;
+    const bytes = this.node.config.hideUserDataFromLog ? '*redacted*' : quote(parser.unparsed(SAMPLE_BYTES));
     const line = `Closing client that reached max query buffer length: ${this.lineOf(client)}`;
     this.node.log('warning', `${line} (qbuf initial bytes: ${bytes})`);
     this.node.drop(client);
@@ -103,6 +107,7 @@ export class ClientLimits<C extends BaseClient> {
       return false;
     }
     if (!this.node.clients.exceedsLimit(client, bytes, this.node.host.monotonicMs())) return true;
+    this.disconnections.output++;
     const line = `Client ${this.lineOf(client)} scheduled to be closed ASAP for overcoming of output buffer limits.`;
     this.node.log('warning', line);
     this.node.drop(client);

@@ -16,11 +16,16 @@ import type { PubSub } from '../pubsub/pubsub.js';
 /** The user name that Redis reports for a client without an ACL user, such as the primary's connection. */
 const NO_USER = '(superuser)';
 
+type Field = readonly [name: string, value: string | number];
+type AddedFields = Readonly<Record<'afterFlags' | 'afterMulti' | 'afterOutput' | 'last', readonly Field[]>>;
+
+const NO_FIELDS: AddedFields = { afterFlags: [], afterMulti: [], afterOutput: [], last: [] };
+
 export interface ClientListOwner {
   readonly host: Pick<Host, 'monotonicMs'>;
   readonly table: CommandTable<unknown>;
   readonly clients: { readonly all: ReadonlyMap<number, BaseClient> };
-  readonly requestHandler: { readonly currentReadBytes: number };
+  readonly requestHandler: { readonly currentReadBytes: number; readonly commandsInRead: number };
   readonly access: Pick<Access, 'users'>;
   readonly pubsub: Pick<PubSub, 'countOf'>;
   drop(client: BaseClient): void;
@@ -39,12 +44,26 @@ export class ClientList implements ClientsApi {
   }
 
   matches(filter: ClientFilter, session: ConnectionSession): boolean {
-    const { id, link } = session as BaseClient;
-    if (filter.id !== null && filter.id !== id) return false;
-    if (filter.address !== null && filter.address !== link.remote) return false;
-    if (filter.localAddress !== null && filter.localAddress !== link.local) return false;
-    if (filter.kind !== null && filter.kind !== kindOf(session as BaseClient)) return false;
-    return filter.user === null || filter.user === (session as BaseClient).user?.name;
+    const client = session as BaseClient;
+    const { id, link, name, libraryName, libraryVersion, database } = client;
+    const now = this.node.host.monotonicMs();
+    const host = link.remote.slice(0, link.remote.lastIndexOf(':'));
+    return filter({
+      id,
+      kind: kindOf(client),
+      address: link.remote,
+      localAddress: link.local,
+      ip: link.kind === 'unix' ? null : host.startsWith('[') ? host.slice(1, -1) : host,
+      user: client.user?.name ?? null,
+      name,
+      libraryName,
+      libraryVersion,
+      database,
+      flags: flagsOf(client),
+      capa: client.takesRedirects ? 'r' : '',
+      ageSeconds: Math.floor((now - client.createdAt) / 1000),
+      idleSeconds: Math.floor((now - client.lastActiveAt) / 1000),
+    });
   }
 
   closeOthers(filter: ClientFilter, session: ConnectionSession): number {
@@ -70,7 +89,8 @@ export class ClientList implements ClientsApi {
     const { outputBytes } = client;
     const queryBytes = request === null ? (client.parser?.unparsedBytes ?? 0) : node.requestHandler.currentReadBytes;
     const argumentBytes = request === null ? 0 : request.totalBytes();
-    const fields: readonly (readonly [string, string | number])[] = [
+    const added = this.addedFields(client, request !== null);
+    const fields: readonly Field[] = [
       ['id', client.id],
       ['addr', link.remote],
       ['laddr', link.local],
@@ -79,11 +99,13 @@ export class ClientList implements ClientsApi {
       ['age', Math.floor((now - client.createdAt) / 1000)],
       ['idle', Math.floor((now - client.lastActiveAt) / 1000)],
       ['flags', flagsOf(client)],
+      ...added.afterFlags,
       ['db', client.database],
       ['sub', node.pubsub.countOf('channel', client)],
       ['psub', node.pubsub.countOf('pattern', client)],
       ['ssub', node.pubsub.countOf('shard', client)],
       ['multi', transaction === null ? -1 : transaction.queued.length],
+      ...added.afterMulti,
       ['qbuf', queryBytes],
       ['qbuf-free', Math.max(0, (client.parser?.capacity ?? 0) - queryBytes)],
       ['argv-mem', argumentBytes],
@@ -93,6 +115,7 @@ export class ClientList implements ClientsApi {
       ['obl', 0],
       ['oll', outputBytes > 0 ? 1 : 0],
       ['omem', outputBytes],
+      ...added.afterOutput,
       ['tot-mem', client.memoryBytes + argumentBytes],
       ['events', outputBytes > 0 ? 'rw' : 'r'],
       ['cmd', node.table.commands[client.lastCommand]?.name ?? 'NULL'],
@@ -101,8 +124,34 @@ export class ClientList implements ClientsApi {
       ['resp', client.resp],
       ['lib-name', client.libraryName],
       ['lib-ver', client.libraryVersion],
+      ...added.last,
     ];
     return fields.map(([name, value]) => `${name}=${value}`).join(' ');
+  }
+
+  /** Returns the fields that the profile adds, by position. */
+  private addedFields(client: BaseClient, isCurrent: boolean): AddedFields {
+    const { clientFields } = this.node.table.profile;
+    if (clientFields === 'none') return NO_FIELDS;
+    const commands = client.commandCount + (isCurrent ? this.node.requestHandler.commandsInRead : 0);
+    const totals: Field[] = [
+      ['tot-net-in', client.receivedBytes],
+      ['tot-net-out', client.sentBytes],
+      ['tot-cmds', commands],
+    ];
+    const afterMulti: Field[] = [['watch', client.watchCount]];
+    if (clientFields === 'valkey')
+      return { afterFlags: [['capa', client.takesRedirects ? 'r' : '']], afterMulti, afterOutput: [], last: totals };
+    const reads: Field[] = [
+      ['read-events', client.readCount],
+      ['avg-pipeline-len-sum', commands + Number(isCurrent)],
+      ['avg-pipeline-len-cnt', client.readCount],
+    ];
+    const afterOutput: Field[] = [
+      ['omem-shared', 0],
+      ['omem-unshared', client.outputBytes],
+    ];
+    return { afterFlags: [], afterMulti, afterOutput, last: [['io-thread', 0], ...totals, ...reads] };
   }
 }
 
@@ -128,6 +177,7 @@ function flagsOf(client: BaseClient): string {
     (client.link.kind === 'unix' ? 'U' : '') +
     (client.readOnly ? 'r' : '') +
     (client.noEvict ? 'e' : '') +
-    (client.noTouch ? 'T' : '');
+    (client.noTouch ? 'T' : '') +
+    (client.isImportSource ? 'I' : '');
   return flags === '' ? 'N' : flags;
 }

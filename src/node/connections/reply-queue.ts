@@ -42,6 +42,7 @@ export interface Recipient {
   /** Complete push messages, such as MONITOR lines and Pub/Sub messages. They are sent after the replies. */
   pushed: Buffer[] | null;
   pushedBytes: number;
+  sentBytes: number;
   readonly closing: boolean;
 }
 
@@ -204,6 +205,7 @@ export class ReplyQueue {
   private write(to: Recipient, bytes: Buffer): number {
     if (this.writeAof !== null || this.replicate !== null) this.prepare();
     this.sentBytes += bytes.length;
+    to.sentBytes += bytes.length;
     this.writes++;
     to.link.write(bytes);
     const waiting = to.link.queuedBytes();

@@ -77,6 +77,8 @@ export class RequestHandler<C extends BaseClient> {
     if (client.closing || client.gone) return;
     this.receivedBytes += length;
     this.reads++;
+    client.receivedBytes += length;
+    client.readCount++;
     const own = client.parser;
     if (own !== null) {
       const grown = own.capacityFor(length);
@@ -110,6 +112,7 @@ export class RequestHandler<C extends BaseClient> {
     const status =
       parser.pendingBytes < LARGE_REQUEST_BYTES ? this.serve(client, parser) : this.serveLarge(client, parser);
     this.currentClient = null;
+    client.commandCount += this.commandsInRead;
     if (this.hasRunCommands) this.owner.afterCommands(client);
     if (client.gone) return this.abandon(parser);
     if (status === PROTOCOL_ERROR) {
@@ -140,6 +143,11 @@ export class RequestHandler<C extends BaseClient> {
   /** Whether a command has completed since the current socket read began. */
   get hasRunCommands(): boolean {
     return this.owner.dispatcher.processed !== this.processedBefore;
+  }
+
+  /** The number of commands that have completed since the current socket read began. */
+  get commandsInRead(): number {
+    return Math.max(0, this.owner.dispatcher.processed - this.processedBefore); // CONFIG RESETSTAT lowers the total
   }
 
   private abandon(parser: RequestParser): void {

@@ -13,9 +13,10 @@
  */
 import type { Host, LogLevel } from '../../base/host.js';
 import { type LoadedModule, loadedModules } from '../../base/modules.js';
+import { errorTextsOf } from '../../base/profile-errors.js';
 import type { Profile } from '../../base/profiles.js';
 import type { Dispatcher } from '../../commands/dispatch.js';
-import type { ConnectionHandler } from '../../commands/handler.js';
+import type { ConnectionHandler, Identity } from '../../commands/handler.js';
 import { type CommandGroup, CommandTable } from '../../commands/table.js';
 import type { Request } from '../../resp/request.js';
 import { ReplyWriter } from '../../resp/writer.js';
@@ -42,7 +43,7 @@ export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>>
   readonly profile: Profile;
   readonly modules: readonly LoadedModule[];
   readonly table: CommandTable<H>;
-  readonly out = new ReplyWriter();
+  readonly out: ReplyWriter;
   readonly replyQueue: ReplyQueue;
   readonly requestHandler: RequestHandler<C>;
   readonly clients: Clients<C>;
@@ -61,6 +62,7 @@ export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>>
   ) {
     this.profile = config.profile;
     this.modules = loadedModules(config.modules);
+    this.out = new ReplyWriter(this.profile);
     this.table = new CommandTable(
       groups,
       this.profile,
@@ -80,13 +82,22 @@ export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>>
       log: (level, text) => this.log(level, text),
     });
     this.clientEviction.applyConfig();
+    this.out.errorTexts = errorTextsOf(this.profile, this.identity.server);
     config.onChange(() => {
+      this.out.errorTexts = errorTextsOf(this.profile, this.identity.server);
       this.clientEviction.applyConfig();
       this.clients.updateAccess();
     });
   }
 
   abstract createClient(id: number, link: Connection, nowMs: number): C;
+
+  get identity(): Identity {
+    const { profile, config } = this;
+    const zone = config.show(['availability-zone'])[0]?.[1] ?? '';
+    if (config.extendedRedisCompatibility) return { server: 'redis', version: profile.redisVersion, zone };
+    return { server: profile.server, version: profile.version, zone };
+  }
 
   log(level: LogLevel, text: string): void {
     this.host.log.log(level, text);
@@ -209,6 +220,10 @@ export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>>
   }
 
   // ── hooks ─────────────────────────────────────────────────────────────────
+
+  get databaseCount(): number {
+    return 1;
+  }
 
   get isCluster(): boolean {
     return false;

@@ -7,6 +7,8 @@
  * Each command is timed individually (`timeEach`) only if the latency monitor is on or the slow log threshold is low.
  * Otherwise fast commands share one clock reading, since they stay far below the default slow log threshold.
  */
+import { decimalLength } from '../../base/bytes.js';
+import { QUICK_BYTES } from '../../commands/dispatch.js';
 import type { LatencyApi, LatencyEvent } from '../../commands/server/latency.js';
 import type { Stopwatch } from '../../keyspace/engine.js';
 import type { Histogram } from '../../commands/statistics/histogram.js';
@@ -25,6 +27,11 @@ const PRECISE_TIMING_MICROS = 1000;
 
 export class Diagnosis {
   readonly slowlog: SlowLog;
+  /** The other two logs of COMMANDLOG. */
+  readonly largeRequests: SlowLog;
+  readonly largeReplies: SlowLog;
+  /** By command ID: the number of slow log entries, and the total and the longest duration in microseconds. */
+  readonly slowStats = new Map<number, { count: number; sum: number; max: number }>();
   readonly events: LatencyMonitor;
   readonly monitors: Monitors;
   readonly latency: LatencyApi;
@@ -34,6 +41,8 @@ export class Diagnosis {
     const { clock, config, checks, host, out, replyQueue } = node;
     const isSecret = (directive: string): boolean => config.isSecret(directive);
     this.slowlog = new SlowLog(isSecret, () => host.wallMs());
+    this.largeRequests = new SlowLog(isSecret, () => host.wallMs());
+    this.largeReplies = new SlowLog(isSecret, () => host.wallMs());
     this.events = new LatencyMonitor(() => host.wallMs());
     this.stopwatch = this.events.stopwatch(() => host.monotonicMs());
     this.monitors = new Monitors(
@@ -74,7 +83,29 @@ export class Diagnosis {
     this.events.thresholdMs = config.latencyMonitorThreshold;
     memory.onCycle = this.events.isOn ? this.recordCycle : null;
     engine.stopwatch = this.events.isOn ? this.stopwatch : null;
-    checks.set('timeEach', this.events.isOn || (slowerThan >= 0 && slowerThan <= PRECISE_TIMING_MICROS));
+    this.slowlog.maxArguments = config.slowlogEntryMaxArgc;
+    this.slowlog.maxBytes = config.slowlogEntryMaxStringLen;
+    const isPrecise = slowerThan >= 0 && slowerThan <= PRECISE_TIMING_MICROS;
+    checks.set('timeEach', this.configureSizeLogs() || this.events.isOn || isPrecise);
+  }
+
+  /** Returns true if a threshold is so low that the dispatcher must also report quick commands. */
+  private configureSizeLogs(): boolean {
+    const { config, profile } = this.node;
+    if (!profile.commandLog) return false;
+    this.largeRequests.slowerThan = config.commandlogRequestLargerThan;
+    this.largeRequests.limitTo(config.commandlogLargeRequestMaxLen);
+    this.largeReplies.slowerThan = config.commandlogReplyLargerThan;
+    this.largeReplies.limitTo(config.commandlogLargeReplyMaxLen);
+    return [this.largeRequests, this.largeReplies].some(
+      ({ slowerThan }) => slowerThan >= 0 && slowerThan <= QUICK_BYTES * 2,
+    );
+  }
+
+  private recordSlow(command: Command, request: Request, client: Client, micros: number): void {
+    if (!this.slowlog.recordCommand(command, request, client, micros)) return;
+    const { count, sum, max } = this.slowStats.get(command.id) ?? { count: 0, sum: 0, max: 0 };
+    this.slowStats.set(command.id, { count: count + 1, sum: sum + micros, max: Math.max(max, micros) });
   }
 
   private readonly recordCycle = (event: string, ms: number): void => this.events.addSample(event, ms);
@@ -87,7 +118,11 @@ export class Diagnosis {
     const command = this.node.table.commands[id];
     if (command === undefined) return;
     const wholeMicros = Math.round(micros);
-    if (!client.waiting) this.slowlog.recordCommand(command, request, client, wholeMicros);
+    if (!client.waiting) this.recordSlow(command, request, client, wholeMicros);
+    if (this.node.profile.commandLog && !client.waiting) {
+      this.largeRequests.recordCommand(command, request, client, wireSizeOf(request));
+      this.largeReplies.recordCommand(command, request, client, this.node.dispatcher.replyBytes);
+    }
     this.events.recordCommand(command, wholeMicros);
   }
 
@@ -95,14 +130,14 @@ export class Diagnosis {
   onSuspendedCommand(request: Request, client: Client, micros: number): void {
     const command = this.node.table.commands[request.command];
     if (command === undefined) return;
-    this.slowlog.recordCommand(command, request, client, Math.round(micros));
+    this.recordSlow(command, request, client, Math.round(micros));
     this.events.recordCommand(command, Math.round(micros));
   }
 
   /** Records the time spent serving a command that was blocked. */
   onUnblocked(request: Request, client: Client, micros: number): void {
     const command = this.node.table.commands[request.command];
-    if (command !== undefined) this.slowlog.recordCommand(command, request, client, Math.round(micros));
+    if (command !== undefined) this.recordSlow(command, request, client, Math.round(micros));
     this.events.addSample('command-unblocking', micros / 1000);
   }
 
@@ -111,4 +146,11 @@ export class Diagnosis {
     const command = this.node.table.commands[request.command];
     if (command !== undefined) this.monitors.feed(command, request, client);
   }
+}
+
+/** Returns the size of a request in RESP. */
+function wireSizeOf({ argc, len }: Request): number {
+  let bytes = 3 + decimalLength(argc);
+  for (let i = 0; i < argc; i++) bytes += 5 + decimalLength(len[i]!) + len[i]!;
+  return bytes;
 }

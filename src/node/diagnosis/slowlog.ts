@@ -14,8 +14,6 @@ import type { Request } from '../../resp/request.js';
 import type { Client } from '../client.js';
 import { hiddenArguments, type IsSecret, REDACTED } from './redaction.js';
 
-const MAX_ARGUMENTS = 32;
-const MAX_BYTES = 128;
 /** The approximate heap overhead per object. Counted once for each slow log entry and once for each argument Buffer. */
 const OBJECT_BYTES = 120;
 
@@ -23,6 +21,9 @@ export class SlowLog implements SlowLogApi {
   readonly name = 'slow log';
   /** The value of `slowlog-log-slower-than`, in µs. A negative value disables the slow log. */
   slowerThan = -1;
+  /** The limits on an entry's arguments: their number and the length of each. */
+  maxArguments = 32;
+  maxBytes = 128;
   private maxLength = 0;
   private nextId = 0;
   /** Ordered from oldest to newest. */
@@ -39,18 +40,22 @@ export class SlowLog implements SlowLogApi {
     while (this.entries.length > maxLength) this.entries.shift();
   }
 
-  /** Adds an entry if the command's execution time reaches the threshold. */
-  recordCommand(command: Command, request: Request, client: Client, micros: number): void {
-    if (this.slowerThan < 0 || micros < this.slowerThan || (command.flags & FLAG.SKIP_SLOWLOG) !== 0) return;
+  /**
+   * Adds an entry if `micros` reaches the threshold, and returns true in that case. The logs of large requests and
+   * replies pass a size instead.
+   */
+  recordCommand(command: Command, request: Request, client: Client, micros: number): boolean {
+    if (this.slowerThan < 0 || micros < this.slowerThan || (command.flags & FLAG.SKIP_SLOWLOG) !== 0) return false;
     this.entries.push({
       id: this.nextId++,
       at: Math.floor(this.wallMs() / 1000),
       micros,
-      args: shortened(request, hiddenArguments(command.name, request, this.isSecret)),
+      args: shortened(request, hiddenArguments(command.name, request, this.isSecret), this),
       address: client.link.remote,
       clientName: client.name,
     });
     this.limitTo(this.maxLength);
+    return true;
   }
 
   get length(): number {
@@ -76,19 +81,20 @@ export class SlowLog implements SlowLogApi {
   }
 }
 
-function shortened(request: Request, hidden: readonly number[]): Buffer[] {
+function shortened(request: Request, hidden: readonly number[], { maxArguments, maxBytes }: SlowLog): Buffer[] {
   const { argc } = request;
-  const kept = argc > MAX_ARGUMENTS ? MAX_ARGUMENTS - 1 : argc;
+  const kept = argc > maxArguments ? maxArguments - 1 : argc;
   const args: Buffer[] = [];
-  for (let i = 0; i < kept; i++) args.push(hidden.includes(i) ? Buffer.from(REDACTED) : shortArgument(request, i));
+  for (let i = 0; i < kept; i++)
+    args.push(hidden.includes(i) ? Buffer.from(REDACTED) : shortArgument(request, i, maxBytes));
   if (kept < argc) args.push(Buffer.from(`... (${argc - kept} more arguments)`));
   return args;
 }
 
-function shortArgument(request: Request, i: number): Buffer {
+function shortArgument(request: Request, i: number, maxBytes: number): Buffer {
   const length = request.len[i] ?? 0;
-  if (length <= MAX_BYTES) return request.bytes(i);
+  if (length <= maxBytes) return request.bytes(i);
   const at = request.off[i] ?? 0;
-  const more = Buffer.from(`... (${length - MAX_BYTES} more bytes)`);
-  return Buffer.concat([request.buf.subarray(at, at + MAX_BYTES), more]);
+  const more = Buffer.from(`... (${length - maxBytes} more bytes)`);
+  return Buffer.concat([request.buf.subarray(at, at + maxBytes), more]);
 }

@@ -82,6 +82,8 @@ export class KeyEvents implements KeyObserver {
   }
 
   keyChanged(database: number, bytes: Uint8Array, offset: number, length: number, event: number): void {
+    if (event === EVENT.overwritten || event === EVENT.type_changed)
+      return this.notify(database, bytes, offset, length, event);
     if (this.tracker !== null && event !== EVENT.new && !NON_MODIFYING_EVENTS.has(event)) {
       if (event === EVENT.evicted) this.tracker.vanished(bytes, offset, length);
       else this.tracker.changed(bytes, offset, length);
@@ -103,8 +105,13 @@ export class KeyEvents implements KeyObserver {
   }
 
   keyMissed(database: number, bytes: Uint8Array, offset: number, length: number): void {
+    this.notify(database, bytes, offset, length, EVENT.keymiss);
+  }
+
+  /** Publishes an event that no other feature needs. */
+  private notify(database: number, bytes: Uint8Array, offset: number, length: number, event: number): void {
     if (this.notifications.isOn && length <= MAX_TEXT_BYTES)
-      this.notifications.onKeyEvent(database, bytes, offset, length, EVENT.keymiss);
+      this.notifications.onKeyEvent(database, bytes, offset, length, event);
   }
 
   replacing(database: number, other: number | null): void {

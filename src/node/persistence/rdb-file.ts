@@ -84,7 +84,7 @@ export function writerFor(node: Node, version: RdbVersion = node.profile.rdbVers
   if (because !== null)
     node.log('warning', `Writing RDB version ${format.version}, because version ${version} cannot hold ${because}.`);
   const { rdbcompression, rdbchecksum, maxmemoryPolicy } = config;
-  const usage = maxmemoryPolicy.endsWith('lru') ? 'lru' : maxmemoryPolicy.endsWith('lfu') ? 'lfu' : 'none';
+  const usage = /lr[um]$/.test(maxmemoryPolicy) ? 'lru' : maxmemoryPolicy.endsWith('lfu') ? 'lfu' : 'none';
   return new RdbWriter({ compress: rdbcompression, checksum: rdbchecksum, usage, format });
 }
 

@@ -221,6 +221,18 @@ export class Saving implements SavingApi {
     this.snapshotEnded();
   }
 
+  cancel(): 'running' | 'scheduled' | null {
+    if (this.job !== null) {
+      this.node.log('notice', 'Background saving will be aborted due to user request');
+      this.abandon();
+      return 'running';
+    }
+    if (!this.isScheduled) return null;
+    this.node.log('notice', 'Scheduled background saving will be cancelled due to user request');
+    this.isScheduled = false;
+    return 'scheduled';
+  }
+
   private killJob(): void {
     this.job?.abandon();
     this.job = null;

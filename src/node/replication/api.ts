@@ -1,5 +1,5 @@
 /** Implements `ReplicationApi` for the command handlers. It maps sessions to clients and delegates to `Replication`. */
-import type { FailoverOptions, ReplicationApi } from '../../commands/replication/api.js';
+import type { AofWait, FailoverOptions, ReplicationApi } from '../../commands/replication/api.js';
 import type { Session } from '../../commands/handler.js';
 import type { ReplicaState } from '../../replication/primary.js';
 import type { PsyncRequest } from '../../replication/psync.js';
@@ -76,6 +76,24 @@ export class NodeReplication implements ReplicationApi {
 
   wait(session: Session, offset: number, replicas: number): void {
     this.replication.wait(session as Client, offset, replicas);
+  }
+
+  get hasAof(): boolean {
+    return this.node.config.appendonly;
+  }
+
+  lastAofPositionOf(session: Session): number {
+    const { requestHandler, storage } = this.node;
+    return requestHandler.hasRunCommands ? storage.aof.log.position : (session as Client).aofPosition;
+  }
+
+  countFsyncs(wait: AofWait): [local: number, replicas: number] {
+    return this.replication.aofWaits.count(wait);
+  }
+
+  waitForFsyncs(session: Session, wait: AofWait): void {
+    this.replication.aofWaits.add(session as Client, wait);
+    if (wait.replicas > 0) this.replication.requestAcks();
   }
 
   startFailover(order: FailoverOptions): string | null {

@@ -280,7 +280,9 @@ export class PrimaryLink {
     if (this.stream === null || !this.sendsAcks) return;
     const offset = String(this.node.replication.history.offset);
     this.node.replyQueue.prepare(); // flush the AOF before acknowledging
-    this.link?.write(encodeRequest(['REPLCONF', 'ACK', offset]));
+    const { aof } = this.node.storage;
+    const fsynced = this.node.profile.acksFsyncs && aof.state === 'on' ? aof.log.durableOffset : -1;
+    this.link?.write(encodeRequest(['REPLCONF', 'ACK', offset, ...(fsynced < 0 ? [] : ['FACK', String(fsynced)])]));
   }
 
   /** Sends a newline while the RDB is being checked or loaded, so that the primary does not time out the link. */

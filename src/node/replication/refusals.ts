@@ -1,6 +1,7 @@
 /**
  * Rejects commands that the node cannot run in its current state, with the same errors as Redis.
  *
+ *   REDIRECT     a replica sends a client that has asked for it to the primary
  *   MISCONF      the last save failed and stop-writes-on-bgsave-error is on, or the AOF cannot be written
  *   NOREPLICAS   fewer good replicas than min-replicas-to-write
  *   READONLY     a replica accepts writes only from its primary
@@ -30,6 +31,9 @@ export function refusal(node: Node, id: number, { flags, lacks }: FlagSummary, c
   const { busyReply } = node.scripting;
   if (busyReply !== null && (lacks & FLAG.ALLOW_BUSY) !== 0) return busyReply;
   const writes = (flags & FLAG.WRITE) !== 0;
+  const reads = (flags & FLAG.READONLY) !== 0 && !client.readOnly;
+  const redirect = writes || reads ? redirectOf(node, client) : null;
+  if (redirect !== null) return redirect;
   const error = diskError(node);
   if (error !== null && (writes || node.table.commands[id]?.name === 'ping')) return error;
   if (writes && !hasGoodReplicas(node)) return ERRORS.NO_REPLICAS;
@@ -40,6 +44,11 @@ export function refusal(node: Node, id: number, { flags, lacks }: FlagSummary, c
   if (loading === null) return null;
   const isRefused = loading.isAsync ? (flags & FLAG.NO_ASYNC_LOADING) !== 0 : (lacks & FLAG.LOADING) !== 0;
   return isRefused ? ERRORS.LOADING : null;
+}
+
+/** Returns the error that sends a client with CLIENT CAPA redirect to this replica's primary, or null. */
+export function redirectOf({ replication: { primary }, isCluster }: Node, client: Client): string | null {
+  return client.takesRedirects && primary !== null && !isCluster ? `REDIRECT ${primary.host}:${primary.port}` : null;
 }
 
 /** Returns the MISCONF error if writes are denied because they could not be persisted, otherwise null. */

@@ -17,6 +17,7 @@ import { History } from '../../replication/history.js';
 import { WaitList } from '../../replication/wait.js';
 import type { Client } from '../client.js';
 import type { Node } from '../node.js';
+import { AofWaits } from './aof-waits.js';
 import { Failover } from './failover.js';
 import { Replicas } from './replicas.js';
 import { SyncScheduler } from './sync-scheduler.js';
@@ -45,6 +46,7 @@ export class Replication implements ChangeSink {
   readonly scheduler: SyncScheduler;
   readonly failover: Failover;
   readonly waits = new WaitList<Client>();
+  readonly aofWaits: AofWaits;
   /** Total replication bytes sent and received, including RDB transfers. Reported by INFO. */
   readonly traffic = { sent: 0, received: 0 };
   /** The `unexpected_error_replies` counter in INFO. */
@@ -63,6 +65,7 @@ export class Replication implements ChangeSink {
       protocolError: (reason) => this.primaryLink.onProtocolError(reason),
       halted: (write) => this.primaryLink.haltAt(write),
     });
+    this.aofWaits = new AofWaits(node);
     this.replicas = new Replicas(node);
     this.scheduler = new SyncScheduler(node);
     this.failover = new Failover(node);
@@ -338,7 +341,7 @@ export class Replication implements ChangeSink {
   }
 
   /** Sends one REPLCONF GETACK for all clients that called WAIT in this event-loop iteration. */
-  private requestAcks(): void {
+  requestAcks(): void {
     if (this.wantsAcks) return;
     this.wantsAcks = true;
     this.node.host.endOfIteration(() => {
@@ -354,6 +357,7 @@ export class Replication implements ChangeSink {
   }
 
   acked(): void {
+    this.aofWaits.check();
     this.node.clusterApi?.setSlot.onAck();
     if (this.waits.size === 0) return;
     for (const { client, replicas } of this.waits.satisfied((offset) => this.replicas.countAcks(offset)))

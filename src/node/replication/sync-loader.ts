@@ -138,6 +138,7 @@ export class SyncLoader {
   private chooseMode(): Mode {
     const { config, engine } = this.node;
     if (config.replDisklessLoad === 'swapdb') return 'swap';
+    if (config.replDisklessLoad === 'flushdb' || config.replDisklessLoad === 'flush-before-load') return 'direct';
     return config.replDisklessLoad === 'on-empty-db' && engine.size === 0 ? 'direct' : 'disk';
   }
 

@@ -27,9 +27,6 @@ export interface RunContext {
   slot: number;
 }
 
-const UNKNOWN = 'ERR Unknown Redis command called from script';
-const WRONG_ARITY = 'ERR Wrong number of args calling Redis command from script';
-const NOT_FROM_SCRIPT = 'ERR This Redis command is not allowed from script';
 const STALE = 'ERR Can not execute the command on a stale replica';
 const READS_ONLY = 'ERR Write commands are not allowed from read-only scripts.';
 const OUT_OF_MEMORY = "OOM command not allowed when used memory > 'maxmemory'.";
@@ -66,7 +63,7 @@ export class Calls {
       if (request.command >= 0) dispatcher.stats.rejected[request.command]!++;
       dispatcher.countBlockedError(refusal);
       out.lastError = refusal; // Lets a replica detect that a command in a replicated script was rejected.
-      return refusal;
+      return out.reword(refusal);
     }
     if ((table.flags[request.command]! & FLAG.WRITE) !== 0) context.hasWritten = true;
     this.mark = out.mark();
@@ -105,14 +102,16 @@ export class Calls {
   private refusalOf(request: Request, context: RunContext): string | null {
     const { table } = this.node;
     const id = request.command;
-    if (id < 0) return UNKNOWN;
+    if (id < 0) return ERRORS.SCRIPT_UNKNOWN;
     const arity = table.arity[id]!;
-    if (arity > 0 ? request.argc !== arity : request.argc < -arity) return WRONG_ARITY;
+    if (arity > 0 ? request.argc !== arity : request.argc < -arity) return ERRORS.SCRIPT_ARITY;
     const flags = table.flags[id]!;
     const isMeantForClients = (flags & FLAG.NOSCRIPT) !== 0 && !this.node.server.debug.ignoresNoScript;
-    if (isMeantForClients || id === this.migrateId) return NOT_FROM_SCRIPT;
+    if (isMeantForClients || id === this.migrateId) return ERRORS.NOT_FROM_SCRIPT;
     if (this.isStale && (flags & FLAG.STALE) === 0) return STALE;
-    const denied = context.caller.isUnrestricted ? null : this.node.access.checkInScript(request, context.caller);
+    const denied = context.caller.isUnrestricted
+      ? null
+      : this.node.access.checkInScript(request, context.caller, this.client.database);
     if (denied !== null) return denied;
     // Read-only scripts may run during CLIENT PAUSE WRITE, so they must not propagate anything.
     if (context.readsOnly && (flags & (FLAG.WRITE | FLAG.MAY_REPLICATE)) !== 0) return READS_ONLY;

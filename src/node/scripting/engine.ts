@@ -66,6 +66,15 @@ function assemble(node: Node, api: ScriptApi, kind: 'scripts' | 'functions'): En
       pushLibraries(lua, state);
       library.push(state, kind);
       lua.api.lua_setfield(state, -2, lua.name('redis'));
+      if (!node.profile.luaOs) return;
+      lua.pushNatives(state, {
+        clock(thread) {
+          const { user, system } = node.host.process.cpu();
+          lua.api.lua_pushnumber(thread, user + system);
+          return 1;
+        },
+      });
+      lua.api.lua_setfield(state, -2, lua.name('os'));
     },
   );
   return { lua, interpreter, library, toReply: new ToReply(lua, (text) => node.dispatcher.stats.recordError(text)) };

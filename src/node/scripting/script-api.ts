@@ -4,6 +4,7 @@
  * The library itself, `src/scripting/redis-library.ts`, does not depend on the node.
  */
 import type { LogLevel } from '../../base/host.js';
+import type { Profile } from '../../base/profiles.js';
 import type { Request } from '../../resp/request.js';
 import type { CommandReply, ScriptApi } from '../../scripting/redis-library.js';
 import type { Node } from '../node.js';
@@ -18,6 +19,14 @@ export class NodeScriptApi implements ScriptApi {
     private readonly calls: Calls,
     private readonly context: () => RunContext,
   ) {}
+
+  get profile(): Profile {
+    return this.node.profile;
+  }
+
+  reword(text: string): string {
+    return this.node.out.reword(text);
+  }
 
   run(request: Request): CommandReply | string {
     return this.calls.run(request, this.context());
@@ -39,8 +48,11 @@ export class NodeScriptApi implements ScriptApi {
     this.node.dispatcher.propagation.setTargets(whom);
   }
 
-  mayRun(request: Request): boolean | null {
+  mayRun(request: Request): boolean | 'wrong-arity' | null {
     const id = this.node.table.find(request);
-    return id < 0 ? null : this.node.access.mayRun(request, id, this.context().caller);
+    const arity = this.node.table.arity[id] ?? 0;
+    if (this.profile.luaAclChecksArity && (arity > 0 ? request.argc !== arity : request.argc < -arity))
+      return 'wrong-arity';
+    return id < 0 ? null : this.node.access.mayRun(request, id, this.context().caller, this.calls.client.database);
   }
 }

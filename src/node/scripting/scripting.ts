@@ -13,6 +13,7 @@
  * A script is not suspended while a slot or role change is waiting for it to finish. A script from the primary or the
  * AOF is not suspended either, because the next command in that stream must not run before it ends.
  */
+import { busyError } from '../../base/errors.js';
 import { TARGET } from '../../commands/propagation-targets.js';
 import type { KillCommand, RunningProgram, ScriptCall, ScriptingApi } from '../../commands/scripts/api.js';
 import type { Session } from '../../commands/handler.js';
@@ -70,6 +71,10 @@ interface ScriptEngine extends Engine {
 
 export class Scripting implements ScriptingApi {
   private readonly cache = new ScriptCache();
+  /** The scripts that only EVAL has added, with the hashes of their sources. */
+  private readonly evictable = new Map<Script, number>();
+  private uses = 0;
+  evictedCount = 0;
   readonly random = new Rand48();
   private readonly calls: Calls;
   readonly functions: Functions;
@@ -95,7 +100,7 @@ export class Scripting implements ScriptingApi {
     const length = request.len[i]!;
     const hash = this.node.engine.hasher.hash(buf, view, offset, length);
     const known = this.cache.findText(buf, offset, length, hash);
-    if (known !== null) return known;
+    if (known !== null) return this.use(known, i);
     if (!this.node.checks.hasMapRoom(null, this.cache.size + 1)) return 'The script cache is full. Run SCRIPT FLUSH.';
     const code = request.bytes(i);
     const shebang = readShebang(code);
@@ -105,8 +110,33 @@ export class Scripting implements ScriptingApi {
     const chunk = this.compile(engine, code.subarray(shebang.from));
     if (typeof chunk === 'string') return chunk;
     const script = { name: digestOf(code), code, flags: shebang.flags, chunk };
+    if (i === 1) this.makeRoom(engine);
     this.cache.add(script, hash);
+    if (i === 1 && Number.isFinite(this.node.profile.evalCacheLimit)) this.evictable.set(script, hash);
+    return this.use(script, i);
+  }
+
+  /** Records a use of a script. A script that SCRIPT LOAD names, in argument 2, is never evicted. */
+  private use(script: Script, i: number): Script {
+    script.lastUse = ++this.uses & 0x3fff_ffff;
+    if (i === 2) this.evictable.delete(script);
     return script;
+  }
+
+  /** Evicts the least recently used of the scripts that EVAL has added, if there are too many. */
+  private makeRoom(engine: Engine): void {
+    if (this.evictable.size < this.node.profile.evalCacheLimit) return;
+    const age = ({ lastUse = 0 }: Script): number => (this.uses - lastUse) & 0x3fff_ffff;
+    const [script, hash] = [...this.evictable].reduce((a, b) => (age(b[0]) > age(a[0]) ? b : a));
+    this.evictable.delete(script);
+    this.cache.remove(script, hash);
+    if (script.chunk !== NOT_COMPILED) engine.interpreter.forget(script.chunk);
+    this.evictedCount++;
+  }
+
+  /** Returns the end of an error message, which names the script and the line. */
+  private describeOrigin({ name }: Program, location: string): string {
+    return ` script: ${this.node.profile.scriptErrorsHaveSha ? name + location : location.slice(', '.length)}`;
   }
 
   private compile(engine: Engine, source: Buffer): Chunk | string {
@@ -117,7 +147,8 @@ export class Scripting implements ScriptingApi {
   }
 
   knownScript(request: Request, i: number): Script | null {
-    return this.cache.findDigest(request.view, request.off[i]!, request.len[i]!);
+    const script = this.cache.findDigest(request.view, request.off[i]!, request.len[i]!);
+    return script !== null && i === 1 ? this.use(script, i) : script;
   }
 
   /** Returns the flags declared by the script or function that a request calls, or null if there are none. */
@@ -149,6 +180,7 @@ export class Scripting implements ScriptingApi {
 
   flushScripts(): void {
     this.cache.clear();
+    this.evictable.clear();
     this.engine = null;
   }
 
@@ -232,7 +264,7 @@ export class Scripting implements ScriptingApi {
     const { location } = interpreter;
     interpreter.drop();
     this.end(running);
-    reply.error(`${why} script: ${running.call.program.name}${location}`);
+    reply.error(why + this.describeOrigin(running.call.program, location));
     this.reclaim(running.engine);
   }
 
@@ -258,7 +290,7 @@ export class Scripting implements ScriptingApi {
     if (pass.kind === 'finished') this.answer(running, reply);
     else {
       const { text, location, isCounted } = pass.error;
-      const whole = location === '' ? cString(text) : `${cString(text)} script: ${call.program.name}${location}`;
+      const whole = location === '' ? cString(text) : cString(text) + this.describeOrigin(call.program, location);
       if (isCounted) reply.forwardError(whole);
       else reply.error(whole);
     }
@@ -418,5 +450,5 @@ function killCommandOf({ call }: Running): KillCommand {
 }
 
 function busyWith(how: KillCommand): string {
-  return `BUSY Redis is busy running a script. You can only call ${how} or SHUTDOWN NOSAVE.`;
+  return busyError(how);
 }

@@ -18,6 +18,8 @@ const SHARE_PER_EFFORT = 0.02;
 export class ExpiryCycle {
   /** Returns true while periodic tasks must not run, for example while a script is suspended. */
   isPaused: () => boolean = () => false;
+  /** The number of keys that the cycle has expired. */
+  expiredKeys = 0;
   private leftMs = 0;
   /** The end time of the last slice if another slice is scheduled, otherwise null. */
   private pausedAt: number | null = null;
@@ -27,6 +29,7 @@ export class ExpiryCycle {
     private readonly expiry: Expiry,
     private readonly host: Pick<Host, 'monotonicMs' | 'endOfIteration'>,
     private readonly spent: (ms: number) => void,
+    private readonly totalExpired: () => number = () => 0,
   ) {}
 
   private get share(): number {
@@ -45,7 +48,9 @@ export class ExpiryCycle {
     this.pausedAt = null;
     if (this.isPaused()) return;
     const until = since + Math.min(this.leftMs, Math.max(SLICE_MS, owedMs));
+    const before = this.totalExpired();
     const isDone = expiry.run(() => host.monotonicMs() > until);
+    this.expiredKeys += this.totalExpired() - before;
     const now = host.monotonicMs();
     this.spent(now - since);
     this.leftMs -= now - since;

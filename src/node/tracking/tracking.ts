@@ -131,7 +131,7 @@ export class Tracking implements TrackingApi {
     if (reader === null || state === null || state.broadcast) return;
     if ((state.optIn && !state.cachingSet) || (state.optOut && state.cachingSet)) return;
     const script = client.isScript ? scripting.runningProgram : null;
-    if (script !== null) this.rememberKeys(script.request, reader);
+    if (script !== null && !table.profile.tracksScriptReads) this.rememberKeys(script.request, reader);
     this.rememberKeys(request, reader);
   }
 

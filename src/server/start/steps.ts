@@ -11,7 +11,13 @@ import { Log } from '../logger.js';
 
 /** Opens the configured log. `role` returns the character that follows the pid in each line. */
 export function openLog(config: Config, role: () => string): Log {
-  const log = new Log({ path: decodeText(config.logfile), level: config.loglevel, format: config.logFormat, role });
+  const log = new Log({
+    path: decodeText(config.logfile),
+    level: config.loglevel,
+    format: config.logFormat === 'json' && !config.profile.valkeyLogFormats ? 'json' : 'text',
+    style: () => ({ line: config.logFormat === 'text' ? 'legacy' : config.logFormat, time: config.logTimestampFormat }),
+    role,
+  });
   if (config.syslogEnabled) log.copyTo(new Syslog(decodeText(config.syslogIdent), config.syslogFacility));
   return log;
 }

@@ -9,7 +9,7 @@
  *    clocks             may differ by `skewMs`; an expiry time that the client gave as a timestamp may not
  *    DUMP payloads      must restore to the same value
  *    stream lag         `lag` and `entries-read` may differ after the commands in which Redis miscounts them
- *    HELLO              the client ID may differ
+ *    HELLO              the client ID may differ; sextet lacks the built-in modules `lua` and `vectorset`
  *
  * The first three need the contents or the encoding of a key. The caller therefore sends `probeFor(args)` directly
  * before each such request. Requests are arrays of latin1 strings; replies come from `decodeTagged`.
@@ -136,7 +136,7 @@ export class Comparator {
 function absoluteExpiriesIn(name, args) {
   if (name === 'EXPIREAT') return [args[2] * 1000];
   if (name === 'PEXPIREAT') return [Number(args[2])];
-  if (name !== 'SET' && name !== 'GETEX') return [];
+  if (!['SET', 'GETEX', 'MSETEX', 'INCREX'].includes(name)) return [];
   const units = { EXAT: 1000, PXAT: 1 };
   return args.flatMap((arg, i) => (arg.toUpperCase() in units ? [args[i + 1] * units[arg.toUpperCase()]] : []));
 }
@@ -221,7 +221,14 @@ function sameStreamInfo({ theirs, ours, skewMs, mayDifferInLag }) {
 }
 
 function sameHello({ theirs, ours }) {
-  return isEqualBut(theirs, ours, (parent, i, _, id) => parent[i - 1] === '$id' && integerOf(id) > 0);
+  const hasBuiltIn = (modules) => modules.length === 2 && ['$lua', '$vectorset'].includes(modules[1][2]);
+  return isEqualBut(
+    theirs,
+    ours,
+    (parent, i, a, b) =>
+      (parent[i - 1] === '$id' && integerOf(b) > 0) ||
+      (parent[i - 1] === '$modules' && hasBuiltIn(a) && b.length === 1),
+  );
 }
 
 async function sameDump({ theirs, ours, skewMs, mayDifferInLag, restore }) {

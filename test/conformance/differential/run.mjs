@@ -8,6 +8,9 @@
  * DUMP, digest), and SCAN, SSCAN, HSCAN and ZSCAN are followed to their end. A difference is reported with the shortest
  * sequence of commands that reproduces it. The last line is `N passed, N failed`, counting cases.
  *
+ * `--profile valkey-9` or `--profile redis-8` compares that profile with its server, with the commands that it adds.
+ * `--except` leaves out commands.
+ *
  * With `--cluster` each server is a one-node cluster, and COMMAND GETKEYSANDFLAGS is compared for every request.
  *
  * commands.mjs has the grammar of the commands, comparator.mjs the rules for comparing replies.
@@ -20,6 +23,7 @@ import { compareWithRedis, CONFIG, LIMITS } from './server-pair.mjs';
 import { FAR, LINES, POOLS } from './commands.mjs';
 import { Comparator, probeFor } from './comparator.mjs';
 import { makeRequest, parseLine, Random } from './grammar.mjs';
+import { PROFILE_LINES } from './profile-commands.mjs';
 import { statsIn } from './replies.mjs';
 
 const MAX_REPORTS = 15;
@@ -36,6 +40,8 @@ const { values: options } = parseArgs({
     length: { type: 'string', default: '150' },
     seed: { type: 'string', default: '1' },
     cluster: { type: 'boolean', default: false },
+    profile: { type: 'string', default: 'redis-7.0' },
+    except: { type: 'string', default: '' },
     only: { type: 'string', default: '' },
   },
 });
@@ -44,7 +50,9 @@ for (const name of ['cases', 'length', 'seed'])
 
 const only = options.only === '' ? [] : options.only.toUpperCase().split(',');
 const isSelected = (line) => only.length === 0 || only.some((name) => line.split(/[^A-Z]+/).includes(name));
-const trees = LINES.filter(isSelected).map(parseLine);
+const except = options.except === '' ? null : new RegExp(`\\b(${options.except.replaceAll(',', '|')})\\b`, 'i');
+const lines = [...LINES, ...PROFILE_LINES[options.profile]];
+const trees = lines.filter((line) => isSelected(line) && !except?.test(line)).map(parseLine);
 if (trees.length === 0) throw new Error(`commands.mjs has no line with ${options.only}`);
 
 const split = (line) => line.split(' ');
@@ -206,16 +214,20 @@ async function takeAllSlots(port) {
   await until(async () => (await callOnce(port, 'CLUSTER', 'INFO')).includes('cluster_state:ok'));
 }
 
-await compareWithRedis({ ...CONFIG, 'cluster-enabled': options.cluster ? 'yes' : 'no' }, async (servers) => {
-  const ports = servers.map(({ port }) => port);
-  if (options.cluster) await Promise.all(ports.map(takeAllSlots));
-  const counts = { passed: 0, failed: 0 };
-  for (let i = 0; i < Number(options.cases); i++) {
-    const seed = Number(options.seed) + i;
-    const { setup, requests } = makeCase(seed);
-    const difference = await findDifference(ports, setup, requests);
-    if (difference === null) counts.passed++;
-    else if (++counts.failed <= MAX_REPORTS) report(seed, setup, await shrink(ports, setup, requests, difference));
-  }
-  return counts;
-});
+await compareWithRedis(
+  { ...CONFIG, 'cluster-enabled': options.cluster ? 'yes' : 'no' },
+  async (servers) => {
+    const ports = servers.map(({ port }) => port);
+    if (options.cluster) await Promise.all(ports.map(takeAllSlots));
+    const counts = { passed: 0, failed: 0 };
+    for (let i = 0; i < Number(options.cases); i++) {
+      const seed = Number(options.seed) + i;
+      const { setup, requests } = makeCase(seed);
+      const difference = await findDifference(ports, setup, requests);
+      if (difference === null) counts.passed++;
+      else if (++counts.failed <= MAX_REPORTS) report(seed, setup, await shrink(ports, setup, requests, difference));
+    }
+    return counts;
+  },
+  options.profile,
+);

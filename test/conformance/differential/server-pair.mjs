@@ -3,6 +3,7 @@
  * passed, N failed` and sets the exit code.
  */
 import { startServer, stopAll } from '../../support/launcher.mjs';
+import { REFERENCE_OF } from '../../support/programs.mjs';
 import { printTotals } from '../slice.mjs';
 
 /** The directives that limit compact encodings, with the values to try. */
@@ -23,11 +24,14 @@ export const LIMITS = {
 export const CONFIG = { rdbcompression: 'no', 'enable-debug-command': 'yes' };
 
 /** `compare` receives the two servers, Redis first, and returns the `passed` and `failed` counts. */
-export async function compareWithRedis(config, compare) {
+export async function compareWithRedis(config, compare, profile = 'redis-7.0') {
   for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => stopAll().finally(() => process.exit(130)));
   let servers = [];
   try {
-    servers = await Promise.all(['real', 'ours'].map((kind) => startServer({ kind, config })));
+    servers = await Promise.all([
+      startServer({ kind: REFERENCE_OF[profile], config }),
+      startServer({ kind: 'ours', config: { ...config, compat: profile } }),
+    ]);
     printTotals(await compare(servers));
   } catch (error) {
     for (const server of servers) console.log(`Log of ${server.kind}:\n${server.logTail()}`);

@@ -45,7 +45,13 @@ export function getSuite(profile) {
   if (createHash('sha256').update(readFileSync(archive)).digest('hex') !== suite.sha256)
     throw new Missing(`${archive} is not the source archive of ${directory}`);
   mkdirSync(join(ROOT, directory), { recursive: true });
-  const members = ['--strip-components=1', '--wildcards', '--no-wildcards-match-slash', '*/tests', `*/${suite.name}.conf`];
+  const members = [
+    '--strip-components=1',
+    '--wildcards',
+    '--no-wildcards-match-slash',
+    '*/tests',
+    `*/${suite.name}.conf`,
+  ];
   execFileSync('tar', ['-xzf', archive, '-C', join(ROOT, directory), ...members]);
   // The changes were written for the harness of 7.0. Those whose text no longer occurs are left out.
   for (const { file, from, to } of HARNESS_CHANGES) {

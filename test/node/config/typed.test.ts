@@ -132,7 +132,7 @@ describe('an unknown directive', () => {
     ['max_memory 5mb',                     "Hint: did you mean 'maxmemory'?"],
     ['maxmemory_policy noeviction',        "Hint: did you mean 'maxmemory-policy'?"],
     ['renam-command GET ""',               "Hint: did you mean 'rename-command'?"],
-    ['set-max-listpack-entries 128',       "Hint: 'set-max-listpack-entries' is a directive of Redis 7.2 and later"],
+    ['gopher-enabled yes',                 "Hint: 'gopher-enabled' is a directive of Redis 6"],
   ])('gets a hint in the error message: %s', (line, hint) => expect(errorOf(line)).toContain(`Bad directive or wrong number of arguments\n${hint}`));
 
   test('gets no hint if no name is similar', () => expect(errorOf('vm-enabled no')).not.toContain('Hint'));

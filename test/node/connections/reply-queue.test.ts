@@ -10,6 +10,7 @@ class Peer implements Recipient, ReplyLink {
   readonly closing = false;
   pushed: Buffer[] | null = null;
   pushedBytes = 0;
+  sentBytes = 0;
   isSlow = false;
   readonly backlogs: number[] = [];
   private readonly waiting: { bytes: Buffer; was: Buffer }[] = [];

@@ -7,8 +7,9 @@
  * The dataset digest is the XOR of all key digests. A key digest covers the key's name, type and value, plus the marker
  * "!!expire!!" if the key has a TTL.
  */
-import { formatScore } from '../../../base/numbers.js';
+import type { Profile } from '../../../base/profiles.js';
 import { sha1 } from '../../../base/sha1.js';
+import { formatDouble, formatGrisu } from '../../../base/shortest-double.js';
 import { Slice } from '../../../base/slice.js';
 import {
   NONE,
@@ -107,7 +108,7 @@ function addSortedSet(digest: Digest, db: Database, e: number): void {
   const { sortedSets } = db.engine.values;
   const cursor = new ScoreCursor();
   for (let more = sortedSets.seek(e, 0, cursor); more; more = sortedSets.step(cursor, RIGHT))
-    digest.xor(mixed(cursor.member.copy(), Buffer.from(formatScore(cursor.score))));
+    digest.xor(mixed(cursor.member.copy(), Buffer.from(formatDigestScore(cursor.score, db.engine.profile))));
 }
 
 function addHash(digest: Digest, db: Database, e: number): void {
@@ -166,3 +167,9 @@ export const debugDigestValue = withExpiredKeys((request, reply, db) => {
     reply.simple(digest.toString());
   }
 });
+
+/** Since 7.2, the digest has no special case for whole numbers, so 10^8 is hashed as `1e+8`. */
+function formatDigestScore(score: number, profile: Profile): string {
+  const isGrisu = profile.shortestDoubles && Number.isFinite(score) && score !== 0;
+  return isGrisu ? formatGrisu(score) : formatDouble(score, profile);
+}

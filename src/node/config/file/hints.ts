@@ -12,12 +12,7 @@ export const OTHER_LINES = ['include', 'rename-command', 'user', 'loadmodule', '
 
 /** Directives of other versions and forks, which appear in redis.conf files copied from the web. */
 const FOREIGN_DIRECTIVES = new Map([
-  ['set-max-listpack-entries', 'Redis 7.2 and later'],
-  ['set-max-listpack-value', 'Redis 7.2 and later'],
-  ['locale-collate', 'Redis 7.2 and later'],
   ['cluster-announce-human-nodename', 'Redis 7.2 and later'],
-  ['max-new-connections-per-cycle', 'Redis 7.4 and later'],
-  ['max-new-tls-connections-per-cycle', 'Redis 7.4 and later'],
   ['gopher-enabled', 'Redis 6'],
   ['server-threads', 'KeyDB'],
   ['active-replica', 'KeyDB'],

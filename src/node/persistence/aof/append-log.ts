@@ -63,6 +63,12 @@ export class AppendLog {
   private postponedAt = 0;
   private errorLoggedAt = Number.NEGATIVE_INFINITY;
   private annotatedAt = 0;
+  /** The number of bytes ever appended. WAITAOF waits for an fsync to cover such a position. */
+  position = 0;
+  /** The position that the last completed fsync covers, and the replication offset at that position if it is known. */
+  private durable = { position: 0, offset: -1 };
+  /** The number of earlier files whose final fsync is still running. */
+  private closingFiles = 0;
 
   constructor(
     private readonly node: Node,
@@ -79,7 +85,13 @@ export class AppendLog {
   open(file: AppendFile, bytes: number): void {
     if (this.file !== null) {
       const { number } = this;
-      this.file.syncInBackground((error) => this.syncEnded(number, error));
+      const covered = this.written;
+      this.closingFiles++;
+      this.file.syncInBackground((error) => {
+        this.closingFiles--;
+        this.syncEnded(number, error);
+        if (error === null) this.markDurable(covered);
+      });
       this.file.close();
       this.syncedAt = this.seconds;
     }
@@ -96,6 +108,7 @@ export class AppendLog {
     this.file.close();
     this.file = null;
     this.buffered = this.fileBytes = this.syncedBytes = 0;
+    this.durable = { position: this.position, offset: -1 }; // the next base file will contain these writes
     this.postponedAt = 0;
     this.fsyncFailures.begin();
   }
@@ -105,6 +118,7 @@ export class AppendLog {
     this.file?.close();
     this.file = null;
     this.buffered = 0;
+    this.durable = { position: this.position, offset: -1 };
     this.fsyncFailures.begin();
     this.onNewBase();
   }
@@ -119,6 +133,34 @@ export class AppendLog {
 
   get pendingFsyncs(): number {
     return this.isSyncing ? 1 : 0;
+  }
+
+  // ── durability ────────────────────────────────────────────────────────────
+
+  /** True if everything appended before `position` has been fsynced. */
+  isDurable(position: number): boolean {
+    return this.isTrusted && this.durable.position >= position;
+  }
+
+  /** The replication offset up to which the stream has been fsynced, or -1 if it is not known. */
+  get durableOffset(): number {
+    if (!this.isTrusted) return -1;
+    return this.durable.position >= this.position ? this.node.replication.history.offset : this.durable.offset;
+  }
+
+  private get isTrusted(): boolean {
+    return this.closingFiles === 0 && this.fsyncFailures.reason === null;
+  }
+
+  /** What an fsync that starts now will cover. */
+  private get written(): AppendLog['durable'] {
+    const offset = this.buffered === 0 ? this.node.replication.history.offset : this.durable.offset;
+    return { position: this.position - this.buffered, offset };
+  }
+
+  private markDurable(covered: AppendLog['durable']): void {
+    if (covered.position > this.durable.position) this.durable = covered;
+    this.node.replication.aofWaits.onFsync();
   }
 
   // ── errors ────────────────────────────────────────────────────────────────
@@ -177,6 +219,7 @@ export class AppendLog {
     if (this.buffered + length > this.buf.length) this.resize(Math.max(this.buffered + length, this.buf.length * 2));
     copyBytes(this.buf, this.view, this.buffered, bytes, view, from, length);
     this.buffered += length;
+    this.position += length;
   }
 
   private resize(size: number): void {
@@ -359,6 +402,7 @@ export class AppendLog {
     }
     node.diagnosis.events.addSample('aof-fsync-always', node.host.monotonicMs() - since);
     this.synced();
+    this.markDurable(this.written);
   }
 
   private synced(): void {
@@ -372,11 +416,13 @@ export class AppendLog {
       return;
     }
     const { number } = this;
+    const covered = this.written;
     this.isSyncing = true;
     this.synced();
     file.syncInBackground((error) => {
       this.isSyncing = false;
       this.syncEnded(number, error);
+      if (error === null) this.markDurable(covered);
       if (this.postponedAt !== 0) this.flush();
     });
   }
@@ -395,6 +441,7 @@ export class AppendLog {
     try {
       file.sync();
       this.synced();
+      this.markDurable(this.written);
       return null;
     } catch (error) {
       const reason = messageOf(error);

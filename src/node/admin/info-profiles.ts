@@ -1,0 +1,138 @@
+/**
+ * The INFO fields that the profiles add to those of Redis 7.0, and the few that they change or drop.
+ *
+ * A counter for a feature that sextet lacks, such as I/O threads, is zero. Measurements that sextet does not take, such
+ * as those of the event loop, are left out.
+ */
+import type { ProfileName } from '../../base/profiles.js';
+import type { Denial } from '../../commands/acl/api.js';
+import type { Client } from '../client.js';
+import type { PauseCause } from '../command-checks.js';
+import type { Node } from '../node.js';
+import type { Field } from './info.js';
+
+/** Inserts the fields after the one named `after`. */
+type Row = readonly [profiles: readonly ProfileName[], after: string, fields: (node: Node) => readonly Field[]];
+
+const VALKEY = ['valkey-9'] as const;
+const REDIS = ['redis-8'] as const;
+const BOTH = ['valkey-9', 'redis-8'] as const;
+
+const PAUSE_REASONS: Partial<Record<PauseCause, string>> = {
+  command: 'client_pause',
+  shutdown: 'shutdown_in_progress',
+  failover: 'failover_in_progress',
+  claim: 'failover_in_progress',
+};
+
+const zeros = (names: string) => (): Field[] => names.split(' ').map((name) => [name, 0]);
+const field =
+  (name: string, read: (node: Node) => string | number) =>
+  (node: Node): Field[] => [[name, read(node)]];
+const clientCount = (name: string, isCounted: (client: Client) => boolean): Row[2] =>
+  field(name, ({ clients }) => [...clients.all.values()].filter(isCounted).length);
+const denials = (name: string, reason: Denial['reason']): Row[2] =>
+  field(`acl_access_denied_${name}`, ({ access }) => access.denialCounts.get(reason) ?? 0);
+
+// biome-ignore format: a table
+const ROWS: readonly Row[] = [
+  [VALKEY, 'server_name',              ({ profile }) => [['valkey_version', profile.version], ['valkey_release_stage', 'ga']]],
+  [VALKEY, 'configured_hz',            field('clients_hz', ({ config }) => config.hz)],
+  [VALKEY, 'io_threads_active',        field('availability_zone', ({ identity }) => identity.zone)],
+  [BOTH,   'io_threads_active',        listenerFields],
+
+  [BOTH,   'tracking_clients',         clientCount('pubsub_clients', (client) => client.isSubscribed)],
+  [BOTH,   'tracking_clients',         clientCount('watching_clients', (client) => client.watchCount > 0)],
+  [REDIS,  'clients_in_timeout_table', activeClients],
+  [BOTH,   'clients_in_timeout_table', awaitedKeyFields],
+  [VALKEY, 'clients_in_timeout_table', pauseFields],
+
+  [BOTH,   'allocator_resident',       zeros('allocator_muzzy')],
+  [VALKEY, 'mem_total_replication_buffers', zeros('mem_replicas_repl_buffer')],
+  [REDIS,  'mem_total_replication_buffers', zeros('mem_replica_full_sync_buffer')],
+  [VALKEY, 'module_fork_last_cow_size', zeros('slot_migration_fork_in_progress')],
+
+  [REDIS,  'sync_partial_err',         field('expired_subkeys', ({ engine }) => engine.expiredFields)],
+  [REDIS,  'sync_partial_err',         field('expired_subkeys_active', ({ engine }) => engine.activelyExpiredFields)],
+  [VALKEY, 'expired_keys',             field('expired_fields', ({ engine }) => engine.expiredFields)],
+  [REDIS,  'expired_keys',             field('expired_keys_active', ({ memory }) => memory.expiryCycle.expiredKeys)],
+  [BOTH,   'evicted_clients',          field('evicted_scripts', ({ scripting }) => scripting.evictedCount)],
+  [VALKEY, 'io_threaded_writes_processed', zeros('io_threaded_freed_objects io_threaded_accept_processed io_threaded_poll_processed')],
+  [BOTH,   'io_threaded_writes_processed', zeros('io_threaded_total_prefetch_batches io_threaded_total_prefetch_entries')],
+  [BOTH,   'io_threaded_writes_processed', disconnectionFields],
+  [REDIS,  'reply_buffer_expands',     slowlogFields],
+  [BOTH,   'reply_buffer_expands',     denials('auth', 'auth')],
+  [BOTH,   'reply_buffer_expands',     denials('cmd', 'command')],
+  [BOTH,   'reply_buffer_expands',     denials('key', 'key')],
+  [BOTH,   'reply_buffer_expands',     denials('channel', 'channel')],
+  [BOTH,   'reply_buffer_expands',     denials('tls_cert', 'tls-cert')],
+  [VALKEY, 'reply_buffer_expands',     denials('db', 'database')],
+
+  [VALKEY, 'connected_slaves',         zeros('replicas_waiting_psync')],
+];
+
+/** Applies the node's profile to the fields of a section. */
+export function withProfile(node: Node, fields: readonly Field[]): readonly Field[] {
+  const rows = ROWS.filter(([profiles]) => profiles.includes(node.profile.name));
+  if (rows.length === 0) return fields;
+  return fields.flatMap((each) => [
+    ...asInValkey(node, each),
+    ...rows.flatMap(([, after, added]) => (after === each[0] ? added(node) : [])),
+  ]);
+}
+
+function asInValkey({ profile, identity }: Node, [name, value]: Field): Field[] {
+  if (profile.server !== 'valkey') return [[name, value]];
+  if (name === 'server_name') return [[name, profile.server]];
+  if (name === 'redis_mode' && identity.server === 'valkey') return [['server_mode', value]];
+  return name === 'atomicvar_api' ? [] : [[name, value]];
+}
+
+function listenerFields({ config }: Node): Field[] {
+  const binds = config.bind.map((address) => `,bind=${address}`).join('');
+  const fields: Field[] = [];
+  if (config.port !== 0) fields.push(['listener0', `name=tcp${binds},port=${config.port}`]);
+  if (config.unixsocket !== '') fields.push(['listener1', `name=unix,bind=${config.unixsocket}`]);
+  if (config.tlsPort !== 0) fields.push(['listener2', `name=tls${binds},port=${config.tlsPort}`]);
+  return fields;
+}
+
+/** Redis counts the clients that were active in about the last half second. */
+function activeClients(node: Node): readonly Field[] {
+  const since = node.host.monotonicMs() - 512;
+  return clientCount('active_clients', (client) => client.lastActiveAt >= since)(node);
+}
+
+function awaitedKeyFields({ keyEvents: { watchedKeys, awaited } }: Node): Field[] {
+  return [
+    ['total_watched_keys', watchedKeys.keyCount],
+    ['total_blocking_keys', awaited.keyCount],
+    ['total_blocking_keys_on_nokey', awaited.unblockingKeyCount],
+  ];
+}
+
+function pauseFields({ checks, host }: Node): Field[] {
+  const { pause, pauseCause } = checks;
+  const leftMs = pause === null || !Number.isFinite(pause.until) ? 0 : Math.ceil(pause.until - host.monotonicMs());
+  return [
+    ['paused_reason', pauseCause === null ? 'none' : (PAUSE_REASONS[pauseCause] ?? 'slot_migration_in_progress')],
+    ['paused_actions', pause === null ? 'none' : pause.kind === 'all' ? 'all' : 'write'],
+    ['paused_timeout_milliseconds', leftMs],
+  ];
+}
+
+function disconnectionFields({ clientLimits: { disconnections } }: Node): Field[] {
+  return [
+    ['client_query_buffer_limit_disconnections', disconnections.query],
+    ['client_output_buffer_limit_disconnections', disconnections.output],
+  ];
+}
+
+function slowlogFields({ diagnosis }: Node): Field[] {
+  const all = [...diagnosis.slowStats.values()];
+  return [
+    ['slowlog_commands_count', all.reduce((total, { count }) => total + count, 0)],
+    ['slowlog_commands_time_ms_max', (Math.max(0, ...all.map(({ max }) => max)) / 1000).toFixed(2)],
+    ['slowlog_commands_time_ms_sum', (all.reduce((total, { sum }) => total + sum, 0) / 1000).toFixed(2)],
+  ];
+}
