@@ -70,6 +70,14 @@ const DIFFERENCES = {
   scriptErrorsHaveSha:         [true,          false,          true],
   /** The name of the count of hashes with field TTLs in INFO keyspace. */
   volatileHashesField:         ['',            'keys_with_volatile_items', 'subexpiry'],
+  /** The error of a killed function names FUNCTION KILL instead of SCRIPT KILL. */
+  namesFunctionKill:           [false,         true,           false],
+  /** CONFIG GET sorts its reply by name. */
+  sortsConfig:                 [false,         true,           false],
+  /** The slow log hides the user names in ACL commands, and attributes a script's commands to its caller. */
+  newerSlowlog:                [false,         true,           true],
+  /** CLIENT LIST counts the running request in `qbuf`. */
+  qbufHasRequest:              [true,          false,          true],
 
   // ── Strings, keys, bitmaps, sorted sets and geo ──
   /** Doubles are printed in a short form that reads back exactly, instead of with 17 digits. */
@@ -102,6 +110,12 @@ const DIFFERENCES = {
   zscanNoScores:               [false,         true,           false],
   geoPolygons:                 [false,         true,           false],
   geoErrorNamesMember:         [false,         true,           false],
+  /** GETEX checks its time before it looks up the key. */
+  getexTimeFirst:              [false,         true,           false],
+  /** SET with PXAT is propagated as it came. */
+  keepsSetPxat:                [false,         true,           true],
+  /** A RESTORE that only deletes a key is propagated as UNLINK if `lazyfree-lazy-server-del` is on. */
+  restoreUnlinks:              [false,         true,           true],
 
   // ── Hashes, sets, lists and streams ──
   /** Small sets and small lists have the encoding `listpack`. */

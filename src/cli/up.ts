@@ -20,7 +20,7 @@ import { killOrphans, orphansOf } from '../tools/running/orphans.js';
 import { claimOrDelegate, restartDetachedNodes } from '../tools/running/restart.js';
 import { PRIMARY_NAME, sentinelsOf } from '../tools/sentinel/local.js';
 import { counted } from '../tools/user-error.js';
-import { CONFIG_OPTION, DIR_OPTION, MAX_NODES, MODULES_OPTION, NO_COLOR_OPTION, PORT_RANGE } from './common-options.js';
+import { COMPAT_OPTION, CONFIG_OPTION, DIR_OPTION, MAX_NODES, MODULES_OPTION, NO_COLOR_OPTION, PORT_RANGE } from './common-options.js';
 import {
   flagOption,
   integerOption,
@@ -66,6 +66,7 @@ const OPTIONS = {
   password: stringOption('--password <password>', 'require this password from clients and replicas'),
   tls: flagOption('--tls', 'use TLS for clients and nodes, with generated certificates'),
   modules: MODULES_OPTION,
+  compat: COMPAT_OPTION,
   ...PROXY_OPTIONS,
   ...EXPOSURE_OPTIONS,
   metricsPort: integerOption(

@@ -5,6 +5,7 @@
  */
 import { resolve } from 'node:path';
 import { MODULE_NAMES, moduleFile } from '../base/modules.js';
+import { PROFILE_NAMES } from '../base/profiles.js';
 import { quote } from '../base/quoting.js';
 import { directiveText } from './input-files.js';
 import type {
@@ -52,6 +53,7 @@ export const COMMON_RULES: Rules<CommonOptions> = {
   password:  TEXT,
   tls:       either(BOOLEAN, TLS_FILES),
   control:   BOOLEAN,
+  compat:    oneOf(...PROFILE_NAMES),
   modules:   arrayOf(oneOf(...MODULE_NAMES)),
 };
 
@@ -139,6 +141,7 @@ function directivesOf(options: CommonOptions): readonly Config[] {
   // Replicas log in with the password, wherever it is set.
   const primaryAuth = password ?? options.config?.requirepass;
   return [
+    options.compat === undefined ? {} : { compat: options.compat },
     { loadmodule: [...new Set(options.modules)].map(moduleFile) },
     password === null ? {} : { requirepass: password },
     primaryAuth === undefined ? {} : { masterauth: primaryAuth },

@@ -99,6 +99,15 @@ export interface CommonOptions {
    * assert.equal(await server.command('BF.ADD', 'seen', 'alice'), 1);
    */
   readonly modules?: readonly ('json' | 'bloom')[];
+  /**
+   * The [profile](PROFILES.md): the server whose commands, replies and file formats this one has.
+   *
+   * @default 'redis-7.0'
+   * @example
+   * const server = await startServer({ compat: 'valkey-9' });
+   * assert.equal(await server.command('DELIFEQ', 'lock', 'mine'), 0);
+   */
+  readonly compat?: 'redis-7.0' | 'valkey-9' | 'redis-8';
 }
 
 /** The options of `startServer`, in addition to `CommonOptions`. */

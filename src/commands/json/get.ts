@@ -78,7 +78,7 @@ function mayReadOtherKeys(request: Request, session: Session): boolean {
   const { acl } = session.node;
   const user = session.isUnrestricted ? null : acl.userOf(session);
   for (let i = 2; user !== null && i < request.argc - 1; i++) {
-    if (acl.checkPermissions(user, Request.of('json.mget', request.bytes(i), '$'), 0) !== null) return false;
+    if (acl.checkPermissions(user, Request.of('json.mget', request.bytes(i), '$'), 0, session) !== null) return false;
   }
   return true;
 }

@@ -63,7 +63,7 @@ function put(request: Request, db: Database, options: RestoreOptions, restored: 
     db.release(restored);
     if (old === NONE) return;
     db.wrote(request, 1, EVENT.del, 1);
-    db.propagateAsDeletion(request, 1, false);
+    db.propagateAsDeletion(request, 1, engine.profile.restoreUnlinks && engine.lazily.serverDelete);
     return;
   }
   applyUsage(db, options, restored);

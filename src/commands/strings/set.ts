@@ -78,6 +78,7 @@ function isOverdue({ engine }: Database, at: number): boolean {
 
 /** Propagates SET without the GET option, and with any expiry rewritten as PXAT. */
 function propagateSet(request: Request, db: Database, options: number, at: number, conditionAt: number): void {
+  if ((options & (OPTION.PXAT | OPTION.GET)) === OPTION.PXAT && db.engine.profile.keepsSetPxat) return;
   if (options >= OPTIONS_END) return propagateSetPxat(request, db, 2, options, at);
   if ((options & OPTION.GET) === 0) return;
   const isKept = (i: number): boolean => i < 3 || !request.is(i, 'get') || i === conditionAt + 1;
@@ -121,6 +122,8 @@ function setFor(request: Request, reply: ReplyWriter, db: Database, at: number, 
 export function getex(request: Request, reply: ReplyWriter, db: Database): void {
   const options = readGetexOptions(request);
   if (options === NO_OPTIONS) return reply.error(ERRORS.SYNTAX);
+  const checksFirst = db.engine.profile.getexTimeFirst && options >= OPTIONS_END;
+  if (checksFirst && Number.isNaN(readExpireTime(request, options, db.engine.now, 'getex', reply))) return;
   const e = db.lookupOf(request, 1, TYPE_STRING, reply);
   if (e === WRONG) return;
   if (e === NONE) return reply.nil();

@@ -42,7 +42,7 @@ export interface AccessOwner {
   readonly config: AclConfig & Pick<Config, 'aclPubsubDefault' | 'acllogMaxLen' | 'onChange'>;
   readonly table: CommandTable<unknown>;
   readonly databaseCount: number;
-  readonly clientsApi: { describe(client: BaseClient, request: Request): string };
+  readonly clientsApi: { describe(client: BaseClient, request: Request | null): string };
   log(level: LogLevel, text: string): void;
 }
 
@@ -102,6 +102,14 @@ export class Access implements AuthApi {
       user: name,
     });
     return false;
+  }
+
+  /** Logs a client in as the first enabled user among the names in its certificate (`tls-auth-clients-user`). */
+  authenticateByCertificate(client: BaseClient, names: readonly string[]): void {
+    const user = names.map((name) => this.users.find(name)).find((found) => found?.enabled);
+    if (user) client.setUser(user, true);
+    else if (names.length > 0)
+      this.logDenial(client, null, { reason: 'tls-cert', context: 'toplevel', object: '', user: names[0]! });
   }
 
   // ── permissions ───────────────────────────────────────────────────────────
@@ -171,7 +179,7 @@ export class Access implements AuthApi {
     return reason;
   }
 
-  private logDenial(client: BaseClient, request: Request, what: Omit<NewDenial, 'at' | 'client'>): void {
+  private logDenial(client: BaseClient, request: Request | null, what: Omit<NewDenial, 'at' | 'client'>): void {
     this.denialCounts.set(what.reason, (this.denialCounts.get(what.reason) ?? 0) + 1);
     const { host, clientsApi } = this.node;
     this.aclLog.add({ ...what, at: host.wallMs(), client: clientsApi.describe(client, request) });

@@ -163,7 +163,8 @@ export class Config extends Fields {
         found.set(key, [pattern, exact.setting.text()]);
       if (isPattern) this.showMatching(key, found);
     }
-    return [...found.values()];
+    const pairs = [...found.values()];
+    return this.profile.sortsConfig ? pairs.sort(([a], [b]) => (a < b ? -1 : 1)) : pairs;
   }
 
   private showMatching(pattern: string, found: Map<string, [string, string]>): void {

@@ -26,6 +26,8 @@ export const PROFILE_CHANGES = [
   [BOTH,   'maxmemory-samples',         { range: [1, 64] }],
   [BOTH,   'aof-disable-auto-gc',       { traits: 'live hidden' }],
   [BOTH,   'io-threads-do-reads',       { traits: 'start hidden' }],
+  [BOTH,   'tls-key-file-pass',         { traits: 'live secret' }],
+  [BOTH,   'tls-client-key-file-pass',  { traits: 'live secret' }],
 
   [VALKEY, 'dynamic-hz',                { traits: 'live hidden' }],
   [VALKEY, 'io-threads',                { range: [1, 256], traits: 'live' }],

@@ -367,7 +367,7 @@ export const DIRECTIVES = [
   ['import-mode',                           'yes/no',            'no',          null,         'live valkey-9', '', 'Suspend expiry and eviction while a tool imports data.'],
   ['log-timestamp-format',                  'one of',            'legacy',      TIMESTAMP_FORMATS, 'live valkey-9', '', 'Format of the time in log lines.'],
   ['hash-seed',                             'bytes or none',     '',            null,         'start valkey-9', '', 'Fixed seed of the hash function, for the same SCAN order on every node.'],
-  ['unixsocketgroup',                       'text or none',      '',            null,         'start valkey-9', '', 'Group that owns the Unix socket.'],
+  ['unixsocketgroup',                       'text or none',      '',            null,         'start valkey-9', '', 'Group that owns the Unix socket. Only an empty value is accepted.'],
   ['tls-auto-reload-interval',              'signed',            0,             NATURAL,      'live valkey-9', '', 'Seconds between checks for changed TLS files. 0 disables them.'],
   ['rdb-version-check',                     'one of',            'strict',      VERSION_CHECKS, 'live valkey-9', '', 'Whether to try loading an RDB file of a future version.'],
   ['dual-channel-replication-enabled',      'yes/no',            'no',          null,         'live valkey-9', '', 'Send the snapshot of a full sync on a second connection.'],

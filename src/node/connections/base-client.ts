@@ -29,6 +29,8 @@ export interface Connection extends ReplyLink {
   readonly kind: 'tcp' | 'unix';
   /** True for a TLS connection. */
   readonly isSecure?: boolean;
+  /** Returns the values of a field in the client's verified certificate. */
+  certificateNames?(field: 'CN' | 'URI'): readonly string[];
   /** The file descriptor for CLIENT LIST, or -1 if there is none. */
   readonly descriptor: number;
   /** The number of bytes that the kernel has not accepted yet. It decreases as long as the peer reads, even slowly. */

@@ -87,7 +87,10 @@ export class ClientList implements ClientsApi {
     const { link } = client;
     const transaction = client.transaction ?? client.runningTransaction;
     const { outputBytes } = client;
-    const queryBytes = request === null ? (client.parser?.unparsedBytes ?? 0) : node.requestHandler.currentReadBytes;
+    const queryBytes =
+      request === null || !node.table.profile.qbufHasRequest
+        ? (client.parser?.unparsedBytes ?? 0)
+        : node.requestHandler.currentReadBytes;
     const argumentBytes = request === null ? 0 : request.totalBytes();
     const added = this.addedFields(client, request !== null);
     const fields: readonly Field[] = [

@@ -124,7 +124,10 @@ export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>>
   /** Accepts a connection. Returns null if it was rejected. */
   accept(link: Connection): C | null {
     const client = this.clients.accept(link, this.host.monotonicMs());
-    if (client !== null) this.clientLimits.logAccepted(client);
+    if (client === null) return null;
+    this.clientLimits.logAccepted(client);
+    const field = this.config.tlsAuthClientsUser;
+    if (field !== 'off') this.access.authenticateByCertificate(client, link.certificateNames?.(field) ?? []);
     return client;
   }
 

@@ -26,7 +26,13 @@ const HIDERS: ReadonlyMap<string, Hide> = new Map([
 ]);
 
 /** Returns the indexes of the arguments to redact. `name` is the full command name, such as `config|set`. */
-export function hiddenArguments(name: string, request: Request, isSecret: IsSecret): readonly number[] {
+export function hiddenArguments(
+  name: string,
+  request: Request,
+  isSecret: IsSecret,
+  hidesUsers = false,
+): readonly number[] {
+  if (hidesUsers && (name === 'acl|getuser' || name === 'acl|deluser')) return from(2, request.argc);
   return HIDERS.get(name)?.(request, isSecret) ?? NOTHING;
 }
 

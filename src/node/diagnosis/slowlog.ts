@@ -12,6 +12,7 @@ import type { SlowEntry, SlowLogApi } from '../../commands/server/slowlog.js';
 import type { Command } from '../../commands/table.js';
 import type { Request } from '../../resp/request.js';
 import type { Client } from '../client.js';
+import type { Node } from '../node.js';
 import { hiddenArguments, type IsSecret, REDACTED } from './redaction.js';
 
 /** The approximate heap overhead per object. Counted once for each slow log entry and once for each argument Buffer. */
@@ -46,13 +47,15 @@ export class SlowLog implements SlowLogApi {
    */
   recordCommand(command: Command, request: Request, client: Client, micros: number): boolean {
     if (this.slowerThan < 0 || micros < this.slowerThan || (command.flags & FLAG.SKIP_SLOWLOG) !== 0) return false;
+    const { profile, scripting } = client.node as Node;
+    const sender = profile.newerSlowlog && client.isScript ? (scripting.caller ?? client) : client;
     this.entries.push({
       id: this.nextId++,
       at: Math.floor(this.wallMs() / 1000),
       micros,
-      args: shortened(request, hiddenArguments(command.name, request, this.isSecret), this),
-      address: client.link.remote,
-      clientName: client.name,
+      args: shortened(request, hiddenArguments(command.name, request, this.isSecret, profile.newerSlowlog), this),
+      address: sender.link.remote,
+      clientName: sender.name,
     });
     this.limitTo(this.maxLength);
     return true;

@@ -255,7 +255,8 @@ export class Scripting implements ScriptingApi {
   private resume(running: Running, reply: ReplyWriter): void {
     const { client } = running;
     if (!client.inExec) client.suspension = null;
-    if (running.isKilled) this.abort(running, KILLED, reply);
+    const namesFunction = 'library' in running.call.program && this.node.profile.namesFunctionKill;
+    if (running.isKilled) this.abort(running, namesFunction ? KILLED.replace('SCRIPT', 'FUNCTION') : KILLED, reply);
     else this.pass(running, 0, reply);
   }
 

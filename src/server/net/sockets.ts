@@ -8,7 +8,9 @@
  * To avoid closures per connection, the listeners are module-level functions that find the connection through a symbol
  * on the socket.
  */
+import type { TLSSocket } from 'node:tls';
 import * as net from 'node:net';
+import { byteString } from '../../base/text.js';
 import { ClientConnection, type SocketAddress, type ListenerContext } from './connection.js';
 import type { Probed } from './keep-alive.js';
 
@@ -101,6 +103,17 @@ class SecureConnection extends SocketConnection {
 
   get isSecure(): boolean {
     return true;
+  }
+
+  certificateNames(field: 'CN' | 'URI'): readonly string[] {
+    const socket = this.socket as unknown as TLSSocket;
+    if (!socket.authorized) return [];
+    const { subject, subjectaltname = '' } = socket.getPeerCertificate();
+    // Node quotes a name that contains a comma and escapes the comma, so a name cannot pose as two.
+    const uris = subjectaltname
+      .split(', ')
+      .flatMap((name) => (name.startsWith('URI:') ? [name.slice('URI:'.length)] : []));
+    return (field === 'URI' ? uris : [subject?.CN ?? []].flat().slice(0, 1)).map(byteString);
   }
 
   override get unsentBytes(): number {

@@ -6,8 +6,10 @@
  *
  * `node:tls` is loaded lazily, because it slows startup and most servers do not use it.
  */
+import { statSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import type * as tls from 'node:tls';
+import { decodeText } from '../../base/text.js';
 import type { Config } from '../../node/config/config.js';
 import { UNVERIFIED, describeSocketError } from '../net/socket-errors.js';
 import type { LinkTarget } from '../net/bus-links.js';
@@ -16,17 +18,51 @@ import { type Credentials, readCredentials, TlsConfigError } from './credentials
 /** Whether the peer must present a certificate, as in `tls-auth-clients`. */
 export type ClientAuth = 'no' | 'yes' | 'optional';
 
+const MAX_TIMER_MS = 2 ** 31 - 1;
 const UNABLE = 'Unable to update TLS configuration. Check server logs.';
 
 export class Tls {
   private found: Credentials | null = null;
   private clientContext: tls.SecureContext | null = null;
+  private reloadTimer: NodeJS.Timeout | undefined;
+  private loadedVersions = '';
 
   constructor(
     private readonly config: Config,
     private readonly note: (line: string) => void,
   ) {
     config.onAct('tls', () => (this.isWanted && !this.configure() ? UNABLE : null));
+    config.onChange((names) => {
+      if (names.includes('tls-auto-reload-interval')) this.scheduleReloads();
+    });
+    this.scheduleReloads();
+  }
+
+  private scheduleReloads(): void {
+    clearInterval(this.reloadTimer);
+    const intervalMs = Math.min(this.config.tlsAutoReloadInterval * 1000, MAX_TIMER_MS);
+    if (intervalMs > 0) this.reloadTimer = setInterval(() => this.reloadIfChanged(), intervalMs).unref();
+  }
+
+  /** Loads the credentials again if one of their files has changed. Invalid files leave the old credentials in use. */
+  private reloadIfChanged(): void {
+    if (this.found === null || this.fileVersions() === this.loadedVersions) return;
+    this.note(this.configure() ? 'TLS materials reloaded successfully' : 'Failed to reload the TLS materials');
+  }
+
+  private fileVersions(): string {
+    const { tlsCertFile, tlsKeyFile, tlsClientCertFile, tlsClientKeyFile, tlsCaCertFile, tlsCaCertDir } = this.config;
+    const versionOf = (path: string): string => {
+      try {
+        const { ino, mtimeMs, size } = statSync(decodeText(path));
+        return `${ino} ${mtimeMs} ${size}`;
+      } catch {
+        return ''; // not configured, or unreadable, which `configure` reports
+      }
+    };
+    return [tlsCertFile, tlsKeyFile, tlsClientCertFile, tlsClientKeyFile, tlsCaCertFile, tlsCaCertDir]
+      .map(versionOf)
+      .join();
   }
 
   get credentials(): Credentials | null {
@@ -54,6 +90,7 @@ export class Tls {
 
   private configure(): boolean {
     const { createSecureContext } = nodeTls();
+    this.loadedVersions = this.fileVersions();
     try {
       const found = readCredentials(this.config, createSecureContext, this.note);
       this.clientContext = createSecureContext(found.client);
