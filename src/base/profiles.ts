@@ -78,6 +78,10 @@ const DIFFERENCES = {
   newerSlowlog:                [false,         true,           true],
   /** CLIENT LIST counts the running request in `qbuf`. */
   qbufHasRequest:              [true,          false,          true],
+  /** A propagated transaction has its first SELECT after MULTI instead of before it. */
+  selectsInsideMulti:          [false,         true,           true],
+  /** LATENCY LATEST also has the sum and the number of an event's samples. */
+  latencyTotals:               [false,         true,           false],
 
   // ── Strings, keys, bitmaps, sorted sets and geo ──
   /** Doubles are printed in a short form that reads back exactly, instead of with 17 digits. */

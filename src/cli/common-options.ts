@@ -2,8 +2,8 @@
 import { isModuleName, MODULE_NAMES, type ModuleName } from '../base/modules.js';
 import { parseSetting, type Setting } from '../tools/redis-conf.js';
 import { UserError } from '../tools/user-error.js';
-import { DEFAULT_PROFILE, isProfileName, PROFILE_NAMES, type ProfileName } from '../base/profiles.js';
-import { flagOption, stringOption, UsageError, withDefault } from './subcommand.js';
+import { PROFILE_NAMES } from '../base/profiles.js';
+import { choiceOption, flagOption, stringOption, UsageError, withDefault } from './subcommand.js';
 
 export const DEFAULT_DIR = 'sextet-data';
 /**
@@ -46,13 +46,7 @@ function parseDirective(text: string): Setting {
     throw error instanceof UserError ? new UsageError(error.message) : error;
   }
 }
-export const COMPAT_OPTION = {
-  flags: '--compat <profile>',
-  description: `the server to behave as: ${PROFILE_NAMES.join(', ')}`,
-  defaultText: DEFAULT_PROFILE.name,
-  parse(values: readonly string[]): ProfileName | null {
-    const name = values.at(-1) ?? null;
-    if (name === null || isProfileName(name)) return name;
-    throw new UsageError(`--compat expects one of ${PROFILE_NAMES.join(', ')}, got "${name}"`);
-  },
-};
+
+export const COMPAT_OPTION = choiceOption('--compat <profile>', 'the server to behave as', PROFILE_NAMES, {
+  defaultText: 'redis-7.0',
+});

@@ -8,12 +8,11 @@ import { createRequire } from 'node:module';
 import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import spawn from 'cross-spawn';
-import { PROFILE_NAMES } from '../base/profiles.js';
 import { environmentOf } from '../embed/environment.js';
 import type * as api from '../embed/public.js';
 import { isCode } from '../tools/cluster-directory.js';
 import { UserError } from '../tools/user-error.js';
-import { CONFIG_OPTION, MAX_NODES, MODULES_OPTION, PORT_RANGE } from './common-options.js';
+import { COMPAT_OPTION, CONFIG_OPTION, MAX_NODES, MODULES_OPTION, PORT_RANGE } from './common-options.js';
 import {
   choiceOption,
   flagOption,
@@ -42,7 +41,7 @@ const OPTIONS = {
   clock: choiceOption('--clock <clock>', 'with manual, only SEXTET ADVANCE moves the time', ['real', 'manual'], {
     defaultText: 'real',
   }),
-  compat: choiceOption('--compat <profile>', 'the server to behave as', PROFILE_NAMES, { defaultText: 'redis-7.0' }),
+  compat: COMPAT_OPTION,
   modules: MODULES_OPTION,
   rdb: stringOption('--rdb <file>', 'load the keys of this RDB file; the file is not changed'),
   settings: CONFIG_OPTION,

@@ -20,7 +20,15 @@ import { killOrphans, orphansOf } from '../tools/running/orphans.js';
 import { claimOrDelegate, restartDetachedNodes } from '../tools/running/restart.js';
 import { PRIMARY_NAME, sentinelsOf } from '../tools/sentinel/local.js';
 import { counted } from '../tools/user-error.js';
-import { COMPAT_OPTION, CONFIG_OPTION, DIR_OPTION, MAX_NODES, MODULES_OPTION, NO_COLOR_OPTION, PORT_RANGE } from './common-options.js';
+import {
+  COMPAT_OPTION,
+  CONFIG_OPTION,
+  DIR_OPTION,
+  MAX_NODES,
+  MODULES_OPTION,
+  NO_COLOR_OPTION,
+  PORT_RANGE,
+} from './common-options.js';
 import {
   flagOption,
   integerOption,
@@ -178,7 +186,8 @@ async function start(
 function settingsOf(options: UpOptions): readonly Setting[] {
   const { password } = options;
   const modules = options.modules.map((module): Setting => ['loadmodule', moduleFile(module)]);
-  const settings = [...exposureSettings(options), ...modules, ...options.settings];
+  const compat: Setting[] = options.compat === null ? [] : [['compat', options.compat]];
+  const settings = [...exposureSettings(options), ...compat, ...modules, ...options.settings];
   return password === null ? settings : [...settings, ['requirepass', inQuotes(password)]];
 }
 

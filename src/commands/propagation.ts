@@ -193,22 +193,25 @@ export class Propagation implements Changes, ArgsBuilder {
     if (this.count === 0) return;
     if (!this.commandTargets.isUniform) return this.endSplitUnit(unwrapped);
     const { stream, log } = this.targets;
-    let from = FRONT;
-    if (this.count > 1 && !unwrapped) {
-      from -= MULTI.length;
-      MULTI.copy(this.buf, from);
+    const isWrapped = this.count > 1 && !unwrapped;
+    if (isWrapped) {
       this.reserve(EXEC.length);
       EXEC.copy(this.buf, this.at);
       this.at += EXEC.length;
     }
-    this.appendTo(log, from);
-    this.appendTo(stream, from);
-    this.appendTo(this.targets.export, from);
+    const { selectsInsideMulti } = this.engine.profile;
+    this.appendTo(log, isWrapped, selectsInsideMulti);
+    this.appendTo(stream, isWrapped, selectsInsideMulti);
+    this.appendTo(this.targets.export, isWrapped, false);
     this.resetUnit();
   }
 
-  private appendTo(target: Target, from: number): void {
-    if (target.sink !== null) target.sink.append(this.buf, this.prependSelect(target, from), this.at, this.view);
+  private appendTo(target: Target, isWrapped: boolean, selectsInsideMulti: boolean): void {
+    if (target.sink === null) return;
+    let from = selectsInsideMulti ? this.prependSelect(target, FRONT) : FRONT;
+    if (isWrapped) MULTI.copy(this.buf, (from -= MULTI.length));
+    if (!selectsInsideMulti) from = this.prependSelect(target, from);
+    target.sink.append(this.buf, from, this.at, this.view);
   }
 
   /** Prepends a SELECT if the target needs one, and returns the unit's start offset for that target. */

@@ -234,13 +234,16 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
 
   /**
    * Returns false while the client's script runs, because the output buffer then holds the replies that Lua is about to
-   * read. Also returns false during any command if the profile sends messages after the reply.
+   * read.
    */
   protected override ownsOutput(client: Client): boolean {
-    if (!super.ownsOutput(client) || this.scripting.caller === client) return false;
-    if (!this.profile.pushesAfterReply || !this.dispatcher.inCommand) return true;
+    return super.ownsOutput(client) && this.scripting.caller !== client;
+  }
+
+  protected override defersMessageTo(client: Client): boolean {
+    if (!this.profile.pushesAfterReply || !this.dispatcher.inCommand || !super.ownsOutput(client)) return false;
     this.checks.set('ready', true); // makes the dispatcher call `afterRequest`, which writes the queued messages
-    return false;
+    return true;
   }
 
   override gone(client: Client): void {

@@ -20,6 +20,9 @@ export interface LatencyEvent {
   readonly name: string;
   /** The highest latency ever recorded for this event, even if that sample has been dropped. */
   readonly worstMs: number;
+  /** The sum and the number of all samples, including those that are no longer kept. */
+  readonly totalMs?: number;
+  readonly count?: number;
   /** The retained samples, oldest first. There is always at least one. */
   readonly samples: readonly LatencySample[];
 }
@@ -37,13 +40,14 @@ export interface LatencyApi {
 export const latencyLatest: Handler = (_request, reply, _db, session) => {
   const events = session.node.server.latency.all();
   reply.arrayHeader(events.length);
-  for (const { name, samples, worstMs } of events) {
+  for (const { name, samples, worstMs, totalMs = 0, count = 0 } of events) {
     const { at, ms } = samples[samples.length - 1];
-    reply.arrayHeader(4);
+    reply.arrayHeader(reply.profile.latencyTotals ? 6 : 4);
     reply.bulkText(name);
     reply.integer(at);
     reply.integer(ms);
     reply.integer(worstMs);
+    if (reply.profile.latencyTotals) for (const n of [totalMs, count]) reply.integer(n);
   }
 };
 

@@ -205,9 +205,11 @@ export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>>
    * inside an EXEC reply, as in Redis 7.0. Other clients receive the message at the end of the event-loop iteration,
    * after their replies. The output buffer limit is checked immediately.
    */
-  deliver(client: C, message: Buffer): void {
+  deliver(client: C, message: Buffer, isConfirmation = false): void {
     if (client.closing || client.gone) return;
-    if (this.ownsOutput(client) && client.pushed === null && getsReplies(client)) return this.out.rawBytes(message);
+    const isDeferred = this.defersMessageTo(client);
+    const isInline = isDeferred ? isConfirmation : client.pushed === null;
+    if (isInline && this.ownsOutput(client) && getsReplies(client)) return this.out.rawBytes(message);
     this.replyQueue.push(client, message);
     if (client.pushedBytes > STATIC_REPLY_BYTES && !this.clientLimits.checkOutput(client, client.outputBytes)) return;
     this.clientEviction.update(client);
@@ -260,6 +262,11 @@ export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>>
   /** Returns true if data written to the shared reply writer currently goes to this client. */
   protected ownsOutput(client: C): boolean {
     return this.requestHandler.currentClient === client;
+  }
+
+  /** Returns true if a message must wait for the reply to the client's current command. */
+  protected defersMessageTo(_client: C): boolean {
+    return false;
   }
 
   /** The logs that may be cleared when the JavaScript heap is nearly full. */

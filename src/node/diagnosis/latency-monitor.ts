@@ -23,10 +23,15 @@ class Series implements LatencyEvent {
   /** Ordered from oldest to newest. */
   readonly samples: LatencySample[] = [];
 
+  totalMs = 0;
+  count = 0;
+
   constructor(readonly name: string) {}
 
   add(at: number, ms: number): void {
     this.worstMs = Math.max(this.worstMs, ms);
+    this.totalMs += ms;
+    this.count++;
     const last = this.samples.at(-1);
     if (last?.at === at) {
       if (ms > last.ms) this.samples[this.samples.length - 1] = { at, ms };

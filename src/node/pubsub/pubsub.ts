@@ -18,7 +18,7 @@ import { ShardSlots, type ShardView } from './shard-slots.js';
 
 export interface PubSubOwner {
   /** Queues a message after all output written for this client so far, including that of the running command. */
-  deliver(client: BaseClient, message: Buffer): void;
+  deliver(client: BaseClient, message: Buffer, isConfirmation?: boolean): void;
   /** Forwards a published message to other servers. */
   propagateMessage(channel: Buffer, message: Buffer, scope: MessageScope): void;
   /** Slot ownership information, or null if cluster mode is disabled. */
@@ -108,7 +108,7 @@ export class PubSub implements PubSubApi {
   private confirm(type: string, kind: TopicKind, topic: string | null, client: BaseClient): void {
     const { channel, pattern, shard } = this.indexes;
     const count = kind === 'shard' ? shard.countOf(client) : channel.countOf(client) + pattern.countOf(client);
-    this.owner.deliver(client, confirmation(type, topic, count, client.resp));
+    this.owner.deliver(client, confirmation(type, topic, count, client.resp), true);
   }
 
   /** Unsubscribes clients from the shard channels whose slots have changed owner. */

@@ -337,7 +337,7 @@ export class Scripting implements ScriptingApi {
 
   private end(running: Running): void {
     this.running = null;
-    this.node.writeQueuedPushes(running.client);
+    if (!this.node.profile.pushesAfterReply) this.node.writeQueuedPushes(running.client);
     this.node.dispatcher.propagation.setTargets(TARGET.ALL);
     if (running.isBusy) this.node.writeGuard.update();
   }
@@ -353,9 +353,8 @@ export class Scripting implements ScriptingApi {
     const limit = node.config.busyReplyThreshold;
     if (!running.isBusy && limit > 0 && ranMs >= limit) this.becomeBusy(running, ranMs);
     client.waiting = true;
-    if (client.inExec)
-      node.writeQueuedPushes(client); // Keeps push messages in order with those from earlier commands in the EXEC.
-    else client.suspension = { next: 0, replies: Buffer.alloc(0) };
+    if (client.inExec && !node.profile.pushesAfterReply) node.writeQueuedPushes(client); // Keeps push messages in order with those from earlier commands in the EXEC.
+    if (!client.inExec) client.suspension = { next: 0, replies: Buffer.alloc(0) };
     node.pause('migrate', 'all', Number.POSITIVE_INFINITY);
     node.migration.resumeExecSoon();
   }
