@@ -65,6 +65,7 @@ export class CommandRunner {
       this.session.disconnect();
       if (name !== 'shutdown' && !this.isInterrupted) throw error;
     }
+    if (this.isInterrupted) await this.session.connect();
     return true;
   }
 

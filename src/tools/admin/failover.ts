@@ -2,6 +2,7 @@
 import { formatAddress, resolveLoopback } from '../doctor/server-report.js';
 import { fieldOf } from '../manager.js';
 import { UserError } from '../user-error.js';
+import { until } from '../wait.js';
 import { replicasOf, send, waitForAgreement, waitUntil } from './operations.js';
 import { replicaAddressesOf } from './replication-topology.js';
 import { isReachable, type ReachableNode, type Survey, type SurveyedNode } from './survey.js';
@@ -11,6 +12,7 @@ export type FailoverMode = 'coordinated' | 'force' | 'takeover';
 
 /** The time that a standalone primary pauses writes for its replica to catch up. Redis Cluster uses the same. */
 const CATCH_UP_TIMEOUT_MS = 5_000;
+const CLUSTER_ATTEMPTS = 3;
 
 /** Returns `node` if it is a replica. For a primary, returns the replica that has received the most data. */
 export function replicaToPromote(survey: Survey, node: SurveyedNode): ReachableNode {
@@ -29,16 +31,26 @@ export async function failOver(survey: Survey, replica: ReachableNode, mode: Fai
       `${replica.member.name} has no link to its primary. Use --force to promote it anyway, which loses the writes that it has not received`,
     );
   }
-  if (!survey.isStandalone)
-    await send(replica, 'CLUSTER', 'FAILOVER', ...(mode === 'coordinated' ? [] : [mode.toUpperCase()]));
-  else if (mode === 'coordinated' && primary) await handOver(primary, replica);
+  if (!survey.isStandalone) {
+    await promoteInCluster(replica, mode);
+    return waitForAgreement(nodes);
+  }
+  if (mode === 'coordinated' && primary) await handOver(primary, replica);
   else await send(replica, 'REPLICAOF', 'NO', 'ONE');
-  await waitUntil('the failover', async () =>
-    (await replicationField(replica, 'role')) === 'master' ? [] : [`${replica.member.name} is still a replica`],
-  );
-  if (!survey.isStandalone) return waitForAgreement(nodes);
   const shard = nodes.filter((node) => node === primary || node.line.primaryId === replica.line.primaryId);
   await repoint(shard, replica, primary);
+}
+
+/** A replica silently gives up a manual failover after five seconds, so the command is repeated. */
+async function promoteInCluster(replica: ReachableNode, mode: FailoverMode): Promise<void> {
+  const isPromoted = async () => (await replicationField(replica, 'role')) === 'master' || null;
+  for (let attempt = 0; attempt < CLUSTER_ATTEMPTS; attempt++) {
+    await send(replica, 'CLUSTER', 'FAILOVER', ...(mode === 'coordinated' ? [] : [mode.toUpperCase()]));
+    if (await until(isPromoted, { everyMs: 25, atMostMs: 2 * CATCH_UP_TIMEOUT_MS })) return;
+  }
+  throw new UserError(
+    `${replica.member.name} is still a replica after ${CLUSTER_ATTEMPTS} attempts. It needs the votes of most primaries; see its log for the reason`,
+  );
 }
 
 async function replicationField(node: ReachableNode, name: string): Promise<string> {
@@ -57,6 +69,10 @@ function addressAt(primary: ReachableNode | undefined, replica: ReachableNode) {
 
 async function handOver(primary: ReachableNode, replica: ReachableNode): Promise<void> {
   const { host, port } = addressAt(primary, replica);
+  await waitUntil('the replica to finish its synchronization', async () => {
+    const info = String(await send(primary, 'INFO', 'replication'));
+    return info.includes(`port=${port},state=online`) ? [] : [`${replica.member.name} is not online`];
+  });
   await send(primary, 'FAILOVER', 'TO', host, port, 'TIMEOUT', CATCH_UP_TIMEOUT_MS);
   await waitUntil('the failover', async () => {
     const state = await replicationField(primary, 'master_failover_state');

@@ -5,7 +5,7 @@ import { formatAddress } from '../doctor/server-report.js';
 import { fieldOf, type Progress } from '../manager.js';
 import { parseView, type View } from '../topology.js';
 import { UserError } from '../user-error.js';
-import { type CommandTarget, primariesOf, replicasOf, send, waitForAgreement, waitUntil } from './operations.js';
+import { ask, type CommandTarget, primariesOf, replicasOf, send, waitForAgreement, waitUntil } from './operations.js';
 import { isReachable, openServer, type ReachableNode, type Survey, type SurveyedNode } from './survey.js';
 
 async function viewOf(node: CommandTarget): Promise<View> {
@@ -84,7 +84,7 @@ export async function leaveCluster(survey: Survey, leaving: SurveyedNode, progre
   }
   progress.step(`removing ${member.name} from the other nodes`);
   for (const node of others) {
-    const reply = await node.connection.ask('CLUSTER', 'FORGET', id);
+    const reply = await ask(node, 'CLUSTER', 'FORGET', id);
     if (reply instanceof ReplyError && !reply.text.startsWith('ERR Unknown node'))
       throw new UserError(`${node.member.name} refused CLUSTER FORGET: ${reply.text}`);
   }

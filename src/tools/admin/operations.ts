@@ -5,7 +5,7 @@ import { isLoopback } from '../doctor/server-report.js';
 import { verdictOf } from '../manager.js';
 import { describeDispute } from '../topology.js';
 import { firstFew, UserError } from '../user-error.js';
-import { until, within } from '../wait.js';
+import { pause, until, within } from '../wait.js';
 import { isReachable, type ReachableNode, type Survey, type SurveyedNode } from './survey.js';
 
 /** Longer than the timeout of MIGRATE, so that the server reports a slow target first. */
@@ -15,18 +15,33 @@ const MIN_ID_PREFIX = 6;
 
 export type CommandTarget = Pick<ReachableNode, 'member' | 'connection'>;
 
-/** Sends a command. Throws on an error reply, without the arguments, which may hold a password or a key. */
-export async function send(node: CommandTarget, ...args: Parameters<Connection['ask']>): Promise<Reply> {
-  const name = args.slice(0, args[0] === 'CLUSTER' ? 2 : 1).join(' ');
-  const result = await within(
-    REPLY_TIMEOUT_MS,
-    node.connection.ask(...args).then((reply) => ({ reply })),
-  );
-  if (result === null)
-    throw new UserError(`${node.member.name} did not reply to ${name} within ${REPLY_TIMEOUT_MS / 1000} s`);
-  if (result.reply instanceof ReplyError)
-    throw new UserError(`${node.member.name} refused ${name}: ${withoutArguments(result.reply)}`);
-  return result.reply;
+type Args = Parameters<Connection['ask']>;
+
+function nameOf(args: Args): string {
+  return args.slice(0, args[0] === 'CLUSTER' ? 2 : 1).join(' ');
+}
+
+/** Sends a command and returns its reply, which may be an error. Waits while the node loads data from its primary. */
+export async function ask({ member, connection }: CommandTarget, ...args: Args): Promise<Reply> {
+  const deadline = performance.now() + REPLY_TIMEOUT_MS;
+  for (;;) {
+    const result = await within(
+      REPLY_TIMEOUT_MS,
+      connection.ask(...args).then((reply) => ({ reply })),
+    );
+    if (result === null)
+      throw new UserError(`${member.name} did not reply to ${nameOf(args)} within ${REPLY_TIMEOUT_MS / 1000} s`);
+    const { reply } = result;
+    if (!(reply instanceof ReplyError) || reply.code !== 'LOADING' || performance.now() > deadline) return reply;
+    await pause(POLLING.everyMs);
+  }
+}
+
+/** Like `ask`, but throws on an error reply. The message omits the arguments, which may hold a password or a key. */
+export async function send(node: CommandTarget, ...args: Args): Promise<Reply> {
+  const reply = await ask(node, ...args);
+  if (!(reply instanceof ReplyError)) return reply;
+  throw new UserError(`${node.member.name} refused ${nameOf(args)}: ${withoutArguments(reply)}`);
 }
 
 /** Finds a node by its name, its port, `host:port`, or the start of its ID. */

@@ -60,6 +60,9 @@ export class ReplyStream {
 
   private async *parse(): AsyncGenerator<TypedReply, never> {
     const parser = createTypedParser();
+    // A TLS port closes a plaintext connection without a reply.
+    const hint = () =>
+      this.socket.bytesRead === 0 && !('encrypted' in this.socket) ? '. If it uses TLS, pass --tls' : '';
     try {
       for await (const chunk of this.socket) {
         for (let result = parser.parse(chunk); result.kind !== 'incomplete'; result = parser.parse(chunk, result.end)) {
@@ -68,9 +71,9 @@ export class ReplyStream {
         }
       }
     } catch (error) {
-      throw new ConnectionLostError(`The connection was lost: ${reasonOf(error)}`);
+      throw new ConnectionLostError(`The connection was lost: ${reasonOf(error)}${hint()}`);
     }
-    throw new ConnectionLostError('The server closed the connection');
+    throw new ConnectionLostError(`The server closed the connection${hint()}`);
   }
 }
 
