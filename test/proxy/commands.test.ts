@@ -125,6 +125,8 @@ test('CLIENT REPLY suppresses replies', () => {
     'GET a',
   );
   expect(client.take(3)).toEqual([2, 'OK', '3']);
+  client.send('CLIENT REPLY OFF', 'SUBSCRIBE news');
+  expect(client.take()).toEqual([['subscribe', 'news', 1]]);
 });
 
 test('a script that was sent to one shard runs on the others, also in a transaction, until SCRIPT FLUSH', () => {
@@ -174,6 +176,20 @@ describe('blocking commands', () => {
       1,
     ]);
     expect(client.take()).toEqual([containing('-UNBLOCKED client unblocked')]);
+  });
+
+  test('that need not block are answered after the client has closed its side', () => {
+    client.send('RPUSH a 1', 'BLPOP a 0');
+    client.hangUp();
+    expect(client.take(2)).toEqual([1, ['a', '1']]);
+    expect(client.isClosed).toBe(true);
+  });
+
+  test.each([[[]], [['PROXY MULTIPLEXING OFF']]])('include WAIT, which ends with CLIENT UNBLOCK after %j', (before) => {
+    const [id] = client.pipeline('CLIENT ID', ...before, 'SET a 1');
+    client.send('WAIT 1 0');
+    expect(stage.connect().call(`CLIENT UNBLOCK ${id}`)).toBe(1);
+    expect(client.take()).toEqual([0]);
   });
 
   test('pop nothing after their client has disconnected', () => {
@@ -229,6 +245,11 @@ describe('client tracking', () => {
       ['a', 'b'],
     ],
     [['CLIENT TRACKING on BCAST PREFIX b PREFIX c'], ['b', 'c']],
+    [
+      ['CLIENT TRACKING on BCAST PREFIX a', 'CLIENT TRACKING on BCAST PREFIX c'],
+      ['a', 'c'],
+    ],
+    [['CLIENT TRACKING on', 'GET a', 'CLIENT TRACKING on NOLOOP'], ['a']],
     [['CLIENT TRACKING on OPTIN', 'GET a', 'CLIENT CACHING yes', 'GET b', 'GET c'], ['b']],
     [['CLIENT TRACKING on OPTOUT', 'GET a', 'CLIENT CACHING no', 'GET b'], ['a']],
     [['CLIENT TRACKING on NOLOOP', 'GET a', 'GET b', 'SET a 1'], ['b']],
@@ -328,6 +349,7 @@ describe('limits', () => {
     expect(extra.take()).toEqual(['-ERR max number of clients reached']);
     writer.send(['SET', 'a', value.repeat(20)]);
     client.call(['SET', 'b', value.repeat(20)]);
+    reader.stopReading();
     reader.send('GET b');
     expect(other.pipeline('STRLEN b', 'EXISTS a')).toEqual([2_000_000, 0]);
     stage.until(() => reader.isClosed);

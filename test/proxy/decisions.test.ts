@@ -18,6 +18,7 @@ const catalog = new Catalog((name) => name === 'info');
 catalog.learn(decode(bytesOf(new TestNode().connect().run('COMMAND'))));
 // A module's command, in the format of Redis 6: without tips and key specifications.
 catalog.learn([[bytesOf('MOD.PAIRS'), -3, [], 1, -1, 2]]);
+catalog.learn([[bytesOf('JSON.MGET'), -1, [], 1, 1, 1]]);
 
 // biome-ignore format: a table
 test.each([
@@ -38,6 +39,7 @@ test.each([
   ['SLOWLOG RESET',                      'all-nodes',     ''],
   ['INFO',                               'proxy',         ''],
   ['mod.pairs a 1 {a}2 2',               'slot',          'a {a}2'],
+  ['JSON.MGET a b $',                    'nowhere',       'a b'],
   ['mod.pairs a 1 b 2',                  'nowhere',       'a b'],
 ])('%s goes to %s', (command, to, keys) => {
   const request = requestOf(command.split(' '));

@@ -76,6 +76,18 @@ test('after a primary is killed, reads are repeated, writes are not, and all cli
   expect(subscriber.take()).toEqual([['message', 'news', 'hi']]);
 });
 
+test('after a manual failover, WAIT does not confirm earlier writes, and confirms later ones', () => {
+  const stage = new ProxyStage({ replicasEach: 1 });
+  stage.untilStable();
+  const client = stage.connect();
+  const replica = stage.replicaOf(stage.ownerOf('a'));
+  client.call('SET a 1');
+  replica.command('CLUSTER', 'FAILOVER');
+  stage.until(() => stage.proxy.map.primaries.some((node) => node.description.port === replica.port));
+  stage.untilStable();
+  expect(client.pipeline('WAIT 1 10', 'SET a 2', 'WAIT 1 0')).toEqual([0, 'OK', 1]);
+});
+
 test('a request fails after retry-timeout if its slot stays down, and a silent node times out', () => {
   const settings = { 'retry-timeout': 500, 'reply-timeout': 300, 'enable-cross-slot': true };
   const stage = new ProxyStage({ settings, conf: ['cluster-require-full-coverage no'] });

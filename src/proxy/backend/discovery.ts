@@ -43,6 +43,8 @@ export class Discovery {
   private timer: Timer | null = null;
   private isUrgent = false;
   private isStopped = false;
+  /** The latest error reply to CLUSTER NODES. It is logged only once. */
+  private refusal = '';
   private turn = 0;
   private epoch = 0;
   private staleViews = 0;
@@ -93,6 +95,9 @@ export class Discovery {
       if (!isUpdated) this.status = 'broken';
       if (isUpdated) this.silent.delete(formatAddress(address));
       else this.silent.add(formatAddress(address));
+      const refusal = reply instanceof ReplyError ? describeAnswer(reply) : this.refusal;
+      if (refusal !== this.refusal) this.host.log.log('warning', `Cannot refresh the slot map: ${refusal}`);
+      this.refusal = refusal;
       done(isUpdated);
     });
   }

@@ -36,6 +36,7 @@ const HIGH_WATER_BYTES = 1024 * 1024;
 const MAX_PUSH_BACKLOG_BYTES = 32 * 1024 * 1024;
 /** A socket does not report when its queue has drained, so it is polled, less often while nothing changes. */
 const MAX_DRAIN_POLL_MS = 100;
+const UNBLOCK_TIMEOUT_MS = 1000;
 
 export class ProxyClient {
   name = '';
@@ -136,6 +137,11 @@ export class ProxyClient {
     this.writes.set(link.node, link);
   }
 
+  forgetWrites(node: BackendNode): void {
+    this.writes.delete(node);
+    this.lastWrite = null;
+  }
+
   /** Returns true if CLIENT REPLY suppresses the reply to the current request. */
   takeMute(): boolean {
     if (this.replyMode === 'on') return false;
@@ -194,9 +200,13 @@ export class ProxyClient {
   }
 
   private closeIfDone(): void {
-    const isDone = this.pipeline.isEmpty && this.output.length === 0 && !this.input.isStalled;
-    if (!isDone && !(this.hasPeerEnded && this.unblock !== null)) return;
-    if (this.output.length > 0) this.socket.write(this.output.take());
+    if (this.unblock !== null && !this.isClosing) {
+      // Redis drops a blocked client that closes its side. The command may not be blocked, so its reply is awaited.
+      this.unblock(false);
+      this.closeAfterReplies();
+      this.proxy.host.after(UNBLOCK_TIMEOUT_MS, () => this.disconnect());
+    }
+    if (!this.pipeline.isEmpty || this.output.length > 0 || this.input.isStalled) return;
     this.release();
     this.socket.end();
   }

@@ -52,7 +52,7 @@ function dispatchKnown(client: ProxyClient, spec: CommandSpec, request: Request,
   // PING is common in pipelines and depends on no earlier reply.
   if (!client.pipeline.isEmpty && spec.name !== 'ping') return false;
   client.tracking?.beginRequest(spec);
-  respond(client, perform(client, spec, request, slot, decision));
+  respond(client, perform(client, spec, request, slot, decision), spec.name.endsWith('subscribe'));
   return true;
 }
 

@@ -37,7 +37,7 @@ export function askWorkers(client: ProxyClient, message: WorkerMessage): Task<st
   return waitFor<string[]>((done) => client.proxy.askAll(message, done));
 }
 
-export function startCall(client: ProxyClient, request: NodeRequest, onDone: (call: Call) => void): Call {
+function startCall(client: ProxyClient, request: NodeRequest, onDone: (call: Call) => void): Call {
   const { command, slot = NO_SLOT } = request;
   const call = new Call(client);
   call.adoptRequest(Buffer.isBuffer(command) ? command : bytesOf(bulks(command)));
@@ -80,10 +80,10 @@ export function* send(client: ProxyClient, request: NodeRequest): Task<Buffer> {
   return (yield* sendAll(client, [request]))[0];
 }
 
-/** Replies with the result of a handler, which may be a task. */
-export function respond(client: ProxyClient, result: Frame | Task): void {
+/** Replies with the result of a handler, which may be a task. CLIENT REPLY does not suppress a push. */
+export function respond(client: ProxyClient, result: Frame | Task, isPush = false): void {
   if (typeof result === 'string' || Buffer.isBuffer(result)) return client.reply(result);
-  const position = client.pipeline.add(client.takeMute());
+  const position = client.pipeline.add(client.takeMute() && !isPush);
   client.isBusy = true;
   const step = (value: unknown): void => {
     if (client.isClosed) return;

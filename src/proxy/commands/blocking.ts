@@ -1,11 +1,13 @@
 /** Commands that run on a client's private link, because they would hold up a shared one. */
 import type { Request } from '../../resp/request.js';
-import { receiver } from '../backend/link.js';
+import { type Link, receiver } from '../backend/link.js';
 import type { Call } from '../clients/call.js';
 import type { ProxyClient } from '../clients/client.js';
-import { type NodeRequest, replyOf, send, startCall, type Task, waitFor } from '../clients/task.js';
+import { callAll, type NodeRequest, replyOf, send, type Task } from '../clients/task.js';
 import { encodeRequest, isError, lineOf } from '../frames.js';
 import type { CommandSpec } from '../routing/catalog.js';
+
+const UNBLOCK_RETRY_MS = 50;
 
 export function runOnPrivateLink(
   client: ProxyClient,
@@ -29,32 +31,34 @@ export function runOnPrivateLink(
 }
 
 function* block(client: ProxyClient, request: NodeRequest): Task {
-  const { discovery } = client.proxy;
-  const finished = yield* waitFor<Call>((done) => {
-    let unblock: (() => void) | null = null;
-    // The node must end the command. Closing the link instead could lose an element that was just popped.
-    client.unblock = (withError) => {
-      unblock = () => {
-        const { link } = call;
-        if (link === null || link.clientId === '') return;
-        discovery.ask(
-          link.node.description,
-          ['CLIENT', 'UNBLOCK', link.clientId, withError ? 'ERROR' : 'TIMEOUT'],
-          () => {},
-        );
-      };
-      unblock();
-    };
-    const beforeSend: NodeRequest['beforeSend'] = (link) => {
-      if (link.clientId !== '') return;
-      const onId = (reply: Buffer): void => {
-        if (!isError(reply)) link.clientId = lineOf(reply);
-        unblock?.();
-      };
-      link.send(['CLIENT', 'ID'], receiver(onId));
-    };
-    const call = startCall(client, { ...request, isBlocking: true, beforeSend }, done);
-  });
+  return replyOf((yield* blockOnAll(client, [request]))[0]);
+}
+
+/** Runs blocking commands, which `client.unblock` can end. */
+export function* blockOnAll(client: ProxyClient, requests: readonly NodeRequest[]): Task<Call[]> {
+  const { discovery, host } = client.proxy;
+  const links = new Set<Link>();
+  const beforeSend = (link: Link): void => {
+    links.add(link);
+    if (link.clientId !== '') return;
+    const onId = (reply: Buffer): void => void (link.clientId = isError(reply) ? '' : lineOf(reply));
+    link.send(['CLIENT', 'ID'], receiver(onId));
+  };
+  // The node must end the command, because closing the link could lose an element that was just popped. The request is
+  // repeated, because it can arrive before the command does.
+  const unblock = (withError: boolean): void => {
+    if (client.unblock !== unblock || client.isClosed) return;
+    for (const { node, clientId, isBlocked } of links)
+      if (isBlocked && clientId !== '')
+        discovery.ask(node.description, ['CLIENT', 'UNBLOCK', clientId, withError ? 'ERROR' : 'TIMEOUT'], () => {});
+    host.after(UNBLOCK_RETRY_MS, () => unblock(withError));
+  };
+  client.unblock = unblock;
+  client.wake(); // the client may have closed its side already
+  const calls = yield* callAll(
+    client,
+    requests.map((request) => ({ ...request, isBlocking: true, beforeSend })),
+  );
   client.unblock = null;
-  return replyOf(finished);
+  return calls;
 }

@@ -11,8 +11,11 @@ import { subscribe, unsubscribe } from './subscriptions.js';
 import { discard, exec, multi, unwatch, watch } from './transactions.js';
 import { wait } from './wait.js';
 
-/** A COMMAND reply that declares PROXY. */
-export const OWN_COMMANDS = array([array([bulk('proxy'), integer(-2), array([]), ...[0, 0, 0].map(integer)])]);
+const declaration = (name: string, arity: number): string =>
+  array([bulk(name), integer(arity), array([]), ...[0, 0, 0].map(integer)]);
+
+/** A COMMAND reply that declares PROXY, and QUIT, which Redis 6 does not list. */
+export const OWN_COMMANDS = array([declaration('proxy', -2), declaration('quit', -1)]);
 
 const NO_CLUSTER = 'This instance has cluster support disabled';
 const ONE_NODE = 'is not available through the proxy, because it concerns one node. Connect to that node.';

@@ -26,11 +26,13 @@ export class Tracking {
   /** False until CLIENT TRACKING has succeeded. */
   isStarted = false;
   private readonly redirectLinks = new Set<Link>();
+  /** The REDIRECT arguments of each RESP2 link. */
+  private readonly redirects = new WeakMap<Link, string[]>();
   private checksum: number;
 
   constructor(
     private readonly client: ProxyClient,
-    readonly options: TrackingOptions,
+    public options: TrackingOptions,
   ) {
     this.checksum = client.proxy.map.checksum;
     client.proxy.listeners.add(client);
@@ -47,12 +49,7 @@ export class Tracking {
 
   connect(node: BackendNode): Link {
     const { proxy, login, resp } = this.client;
-    const { bcast, optin, optout, noloop, prefixes } = this.options;
-    // OPTIN is expressed as OPTOUT, because CLIENT CACHING YES cannot be combined with ASKING.
-    const modes = Object.entries({ bcast, optout: optin || optout, noloop }).flatMap(([mode, isOn]) =>
-      isOn ? mode : [],
-    );
-    const command = ['CLIENT', 'TRACKING', 'ON', ...modes, ...prefixes.flatMap((prefix) => ['PREFIX', prefix])];
+    const command = commandFor(this.options);
     const pair: Link[] = [];
     let isTracking = false;
     const onClose = (closed: Link): void => {
@@ -66,7 +63,7 @@ export class Tracking {
     const onEnabled = (reply: Buffer): void => {
       if (isError(reply)) return link.reject(reply);
       isTracking = true;
-      if (bcast) this.invalidate(ALL_KEYS); // changes on this node went unreported until now
+      if (this.options.bcast) this.invalidate(ALL_KEYS); // changes on this node went unreported until now
     };
     if (resp === 3) link.prepare(command, onEnabled);
     else {
@@ -76,11 +73,30 @@ export class Tracking {
       this.redirectLinks.add(target);
       target.prepare(['CLIENT', 'ID'], (id) => {
         if (isError(id)) return link.reject(id);
-        link.prepare([...command, 'REDIRECT', lineOf(id)], onEnabled);
+        const redirect = ['REDIRECT', lineOf(id)];
+        this.redirects.set(link, redirect);
+        link.prepare([...command, ...redirect], onEnabled);
         release();
       });
     }
     return link;
+  }
+
+  /** Applies a repeated CLIENT TRACKING ON to the open links, so that the nodes keep the tracked keys. */
+  *update(options: TrackingOptions): Task {
+    const { client } = this;
+    const earlier = this.options;
+    for (const link of client.privateLinks.all) if (link.state !== 'ready') link.close('tracking has changed');
+    const requests = client.privateLinks.all.map((link) => ({
+      command: [...commandFor(options), ...(this.redirects.get(link) ?? [])],
+      node: link.node,
+    }));
+    this.options = { ...options, prefixes: [...new Set([...earlier.prefixes, ...options.prefixes])] };
+    // A link that fails is replaced by one with the new options.
+    const refused = (yield* callAll(client, requests)).find((call) => call.failure === null && isError(replyOf(call)));
+    if (refused === undefined) return OK;
+    this.options = earlier;
+    return replyOf(refused);
   }
 
   /** Called periodically. */
@@ -94,10 +110,6 @@ export class Tracking {
   /** Called after the private links were replaced. */
   restart(): void {
     this.close();
-    this.invalidateAll();
-  }
-
-  invalidateAll(): void {
     this.invalidate(ALL_KEYS);
   }
 
@@ -126,6 +138,12 @@ export class Tracking {
   }
 }
 
+function commandFor({ bcast, optin, optout, noloop, prefixes }: TrackingOptions): string[] {
+  // OPTIN is expressed as OPTOUT, because CLIENT CACHING YES cannot be combined with ASKING.
+  const modes = Object.entries({ bcast, optout: optin || optout, noloop }).filter(([, isOn]) => isOn);
+  return ['CLIENT', 'TRACKING', 'ON', ...modes.map(([mode]) => mode), ...prefixes.flatMap((it) => ['PREFIX', it])];
+}
+
 export function deliverInvalidation(client: ProxyClient | undefined, keys: string): void {
   if (client?.resp === 3) client.push(push(3, [bulk('invalidate'), keys]));
   else if (client?.subscriptions?.isActive === true)
@@ -147,7 +165,7 @@ export function* clientTracking(client: ProxyClient, [, , state = '', ...args]: 
     const found = yield* askWorkers(client, { kind: 'list-clients', filter: { ids: [options.redirect] } });
     if (found.join('') === '') return error('ERR The client ID you want redirect to does not exist');
   }
-  options.prefixes = [...new Set([...(earlier?.options.prefixes ?? []), ...options.prefixes])];
+  if (earlier !== null) return yield* earlier.update(options);
   const tracking = new Tracking(client, options);
   replaceTracking(client, tracking);
   // The handshake of a link enables tracking. If the node refuses it, the link closes with the node's error.
@@ -157,8 +175,7 @@ export function* clientTracking(client: ProxyClient, [, , state = '', ...args]: 
     (call) => call.link?.state !== 'ready' || call.failure !== null,
   );
   tracking.isStarted = true;
-  if (failed !== undefined) replaceTracking(client, earlier);
-  if (earlier !== null) client.tracking?.invalidateAll();
+  if (failed !== undefined) replaceTracking(client, null);
   return failed === undefined ? OK : replyOf(failed);
 }
 

@@ -55,6 +55,7 @@ const POLICIES = [
   ['all_shards',  'all_succeeded', 'flushall flushdb save bgsave bgrewriteaof'],
   ['all_shards',  'agg_min',       'lastsave'],
   ['all_nodes',   'all_succeeded', 'acl|setuser acl|deluser acl|load acl|save config|resetstat config|rewrite'],
+  ['all_nodes',   'all_succeeded', 'acl config'], // Redis 6 does not list subcommands
 ];
 const BLOCKING_IN_REDIS_6 = 'blpop brpop brpoplpush blmove bzpopmin bzpopmax xread xreadgroup'.split(' ');
 
@@ -97,8 +98,10 @@ export class Catalog {
     const tips = listOf(row[7]).map(textOf);
     const tip = (prefix: string): string => tips.find((text) => text.startsWith(prefix))?.slice(prefix.length) ?? '';
     const policies = POLICIES.find(([, , names]) => names.split(' ').includes(name));
-    const keyRange = row.slice(3, 6).map(Number);
-    const declared = listOf(row[8]).map(parseKeySpec);
+    // JSON.MGET declares only its first key, and a node answers null for the keys that it does not have.
+    const isJsonMget = name === 'json.mget';
+    const keyRange = isJsonMget ? [1, -2, 1] : row.slice(3, 6).map(Number);
+    const declared = isJsonMget ? [] : listOf(row[8]).map(parseKeySpec);
     const isScript = /^(eval|evalsha|fcall)(_ro)?$/.test(name);
     const subcommands = listOf(row[9]).map((sub) => this.parse(listOf(sub)));
     return {

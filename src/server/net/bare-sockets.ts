@@ -210,9 +210,10 @@ export function acceptBare(server: Server, context: ListenerContext): Server {
   return server.on('listening', () => {
     const listener = (server as { _handle?: Partial<Handle> | null })._handle;
     const usual = listener?.onconnection;
-    if (listener?.useUserBuffer === undefined || usual === undefined) return;
+    if (!listener || usual === undefined) return;
+    // In a worker of Node's cluster module the listener is a stand-in, but the accepted handles are real.
     listener.onconnection = (error, handle) => {
-      if (error !== 0) return usual.call(listener, error, handle);
+      if (error !== 0 || handle.useUserBuffer === undefined) return usual.call(listener, error, handle);
       handle.onread = onRead;
       handle.setNoDelay?.(true);
       const connection = new BareConnection(handle, writes, context);

@@ -3,12 +3,13 @@
  *
  * Each program exercises one package, including rare events: a worker dies during a job, a server goes down, a replica
  * takes over. Each program gets new servers. Those that support clusters run again in the `cluster` suite, on six
- * shared nodes.
+ * shared nodes. The `proxy` suite runs those whose keys fit a cluster through `sextet proxy`, as standalone clients.
  *
  * `--only redlock,cluster` selects suites. `--server real` runs against Redis, to validate the checks themselves. The
  * first run installs the packages from npm and PyPI (`install.mjs`).
  */
 import { startServer, stopAll } from '../../support/launcher.mjs';
+import { startProxy } from '../../support/proxy.mjs';
 import { manageOk, addressOf } from '../cluster/managed.mjs';
 import { withTempDir, startNodes, untilOk } from '../cluster/nodes.mjs';
 import { endRuns, runGroup } from '../harness.mjs';
@@ -37,16 +38,17 @@ async function checkStandalone(checks, kind, program, count) {
   await runProgram(checks, program, ['alone', ...servers.map(({ port }) => port)]).finally(stopAll);
 }
 
-function checkInCluster(checks, kind) {
-  return withTempDir((folder) => checkAll(checks, kind, folder).finally(stopAll));
+function checkInCluster(checks, kind, usesProxy) {
+  return withTempDir((folder) => checkAll(checks, kind, folder, usesProxy).finally(stopAll));
 }
 
-async function checkAll(checks, kind, folder) {
+async function checkAll(checks, kind, folder, usesProxy) {
   const nodes = await startNodes(Array(6).fill(kind), folder, NODE_TIMEOUT_MS);
   await manageOk(['create', ...nodes.map(addressOf), '--cluster-replicas', '1', '--cluster-yes']);
   await untilOk(nodes, PROGRAM_LIMIT_MS);
-  for (const [, program, , knowsClusters] of PROGRAMS)
-    if (knowsClusters) await runProgram(checks, program, ['cluster', nodes[0].port]);
+  const proxy = usesProxy ? await startProxy(nodes[0].port, ['--enable-cross-slot']) : null;
+  const target = proxy === null ? ['cluster', nodes[0].port] : ['alone', proxy.port];
+  for (const [, program, , knowsClusters] of PROGRAMS) if (knowsClusters) await runProgram(checks, program, target);
 }
 
 /** Runs a program, forwards its output, and adds its totals to `checks`. */
@@ -73,4 +75,8 @@ const alone = PROGRAMS.map(([name, program, servers]) => {
 });
 
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, endRuns);
-await runSuites('packages', ['redis-server', 'redis-cli'], { ...Object.fromEntries(alone), cluster: checkInCluster });
+await runSuites('packages', ['redis-server', 'redis-cli'], {
+  ...Object.fromEntries(alone),
+  cluster: (checks, kind) => checkInCluster(checks, kind, false),
+  proxy: (checks, kind) => checkInCluster(checks, kind, true),
+});
