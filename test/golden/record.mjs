@@ -3,6 +3,7 @@
  *
  *   node test/golden/record.mjs strings keys      test/golden/replies/strings.txt and keys.txt; default: all files
  *
+ * A file that is named after a profile is recorded from that profile's server.
  * test/support/golden-file.ts describes the format. Only the reply lines are replaced. Each command is sent as an
  * inline request, followed by an ECHO that marks the end of its reply.
  */
@@ -10,6 +11,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { realModulePath } from '../conformance/modules/real-modules.mjs';
 import { withServer } from '../support/launcher.mjs';
+import { REFERENCE_OF } from '../support/programs.mjs';
 
 const DIR = new URL('replies/', import.meta.url);
 
@@ -63,7 +65,7 @@ const groups = process.argv.slice(2);
 if (groups.length === 0) groups.push(...readdirSync(DIR).map((name) => name.replace('.txt', '')));
 for (const group of groups) {
   const args = group === 'json' ? ['--loadmodule', realModulePath('json')] : [];
-  await withServer({ kind: 'real', config: { 'enable-debug-command': 'yes' }, args }, async (_, client) => {
+  await withServer({ kind: REFERENCE_OF[group] ?? 'real', config: { 'enable-debug-command': 'yes' }, args }, async (_, client) => {
     await recordFile(client, group);
     client.close();
   });

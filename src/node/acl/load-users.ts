@@ -36,7 +36,8 @@ function fromDirectives(config: AclConfig, aclContext: AclContext): LoadedUsers 
     const user = new User(name!, aclContext);
     if (name === DEFAULT) user.apply('reset', aclContext);
     for (const rule of joinSelectors(args).rules) {
-      const error = user.apply(rule, { ...aclContext, isFromFile: true }); // a later acl-pubsub-default can invalidate a rule
+      // A later acl-pubsub-default can invalidate a rule.
+      const error = user.apply(rule, { ...aclContext, isFromFile: true });
       if (error === null) continue;
       return failed(aclContext, `Error loading ACL rule '${rule}' for the user named '${name}': ${error}`, LOAD_FAILED);
     }

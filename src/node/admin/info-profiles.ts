@@ -36,7 +36,8 @@ const denials = (name: string, reason: Denial['reason']): Row[2] =>
 
 // biome-ignore format: a table
 const ROWS: readonly Row[] = [
-  [VALKEY, 'server_name',              ({ profile }) => [['valkey_version', profile.version], ['valkey_release_stage', 'ga']]],
+  [VALKEY, 'server_name',              field('valkey_version', ({ profile }) => profile.version)],
+  [VALKEY, 'server_name',              field('valkey_release_stage', () => 'ga')],
   [VALKEY, 'configured_hz',            field('clients_hz', ({ config }) => config.hz)],
   [VALKEY, 'io_threads_active',        field('availability_zone', ({ identity }) => identity.zone)],
   [BOTH,   'io_threads_active',        listenerFields],
