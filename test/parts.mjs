@@ -58,6 +58,13 @@ export const PARTS = [
   }),
   part('official-tls', 'the official suite over TLS (needs tcl-tls)', js('run.mjs --spawned --tls')),
 
+  part('profile-official', 'the suites of Valkey and Redis 8 (downloads them)', js('profiles/run.mjs'), {
+    long: ['--profile valkey-9', '--profile redis-8'],
+  }),
+  part('profile-diff', 'a million random commands against Valkey and Redis 8', js('differential/run.mjs'), {
+    long: ['--profile valkey-9 --cases 6667', '--profile redis-8 --cases 6667'],
+  }),
+
   part('diff-commands', 'random commands: replies and keys', js('differential/run.mjs'), {
     ci: [2, 15, '--cases 40', '--cases 20 --cluster'],
     long: ['--cases 2000', '--cases 1000 --cluster'],

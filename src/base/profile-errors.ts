@@ -19,18 +19,13 @@ const ROWS: readonly Row[] = [
   [ERRORS.SCRIPT_ARITY,       'ERR Wrong number of args calling command from script', SAME],
   [ERRORS.SCRIPT_NO_ARGUMENT, 'ERR Please specify at least one argument for this call', SAME],
   [ERRORS.SCRIPT_ARGUMENT,    'ERR Command arguments must be strings or integers', SAME],
+  [ERRORS.NOT_FROM_SCRIPT,    'ERR This Valkey command is not allowed from script', SAME],
   both(ERRORS.SCRIPT_LOG_LEVEL, 'ERR Invalid log level.'),
   both(ERRORS.HELLO_NOAUTH,     ERRORS.HELLO_NOAUTH.replace('HELLO AUTH', 'HELLO <proto> AUTH')),
 ];
 
 /** The texts that contain the server's name. */
-const NAMING = [
-  ERRORS.LOADING,
-  ERRORS.CANNOT_SAVE,
-  ERRORS.NOT_FROM_SCRIPT,
-  busyError('SCRIPT KILL'),
-  busyError('FUNCTION KILL'),
-];
+const NAMING = [ERRORS.LOADING, ERRORS.CANNOT_SAVE, busyError('SCRIPT KILL'), busyError('FUNCTION KILL')];
 
 /**
  * Returns the profile's replacements for the error texts of Redis 7.0, or null if it has none. `server` is the name in

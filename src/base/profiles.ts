@@ -82,6 +82,8 @@ const DIFFERENCES = {
   selectsInsideMulti:          [false,         true,           true],
   /** LATENCY LATEST also has the sum and the number of an event's samples. */
   latencyTotals:               [false,         true,           false],
+  /** The time stands still during a script or a transaction, also for TIME and TTLs. */
+  freezesTime:                 [false,         true,           true],
 
   // ── Strings, keys, bitmaps, sorted sets and geo ──
   /** Doubles are printed in a short form that reads back exactly, instead of with 17 digits. */

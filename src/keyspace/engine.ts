@@ -204,6 +204,7 @@ export class Engine {
 
   /** Sets the cached wall-clock time in ms. During EXEC the time used for expiry does not advance. */
   setClock(now: number, inExec = false): void {
+    if (inExec && this.profile.freezesTime) return;
     this.now = now;
     if (!inExec) this.expiryClock = now + this.expiryLeadMs;
     if (!this.isExpirySuspended && !this.showsExpiredKeys) this.expiredBefore = this.expiryClock;

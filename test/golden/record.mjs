@@ -65,8 +65,11 @@ const groups = process.argv.slice(2);
 if (groups.length === 0) groups.push(...readdirSync(DIR).map((name) => name.replace('.txt', '')));
 for (const group of groups) {
   const args = group === 'json' ? ['--loadmodule', realModulePath('json')] : [];
-  await withServer({ kind: REFERENCE_OF[group] ?? 'real', config: { 'enable-debug-command': 'yes' }, args }, async (_, client) => {
-    await recordFile(client, group);
-    client.close();
-  });
+  await withServer(
+    { kind: REFERENCE_OF[group] ?? 'real', config: { 'enable-debug-command': 'yes' }, args },
+    async (_, client) => {
+      await recordFile(client, group);
+      client.close();
+    },
+  );
 }

@@ -19,7 +19,8 @@ export type Role =
 const MICROS = 1_000_000;
 
 export const time: Handler = (_request, reply, _db, session) => {
-  const micros = session.node.server.clock.wallMicros();
+  const { profile, engine, server } = session.node;
+  const micros = profile.freezesTime && session.inExec ? engine.now * 1000 : server.clock.wallMicros();
   reply.arrayHeader(2);
   reply.bulkInteger(Math.floor(micros / MICROS));
   reply.bulkInteger(micros % MICROS);

@@ -91,12 +91,19 @@ export class Blocking {
     const { node } = this;
     const waiter: Waiter = { client, request: request.copy(), wait, isMute: client.replies !== 'on', timer: null };
     client.waiting = true;
-    if (node.profile.countsWhenUnblocked) node.dispatcher.stats.calls[request.command]!--;
+    this.countCall(waiter, -1);
     this.waiters.set(client, waiter);
     if (wait.keys !== null) node.keyEvents.awaitKeys(client, client.database, keysOf(waiter.request, wait.keys));
     if (wait.keys?.keyLost !== undefined) node.keyEvents.awaited.unblockOnDelete(client);
     if (wait.keys?.dependsOnTime === true) this.polled.add(client);
     if (wait.timeoutMs > 0) this.setTimer(waiter, node.host.monotonicMs() + wait.timeoutMs);
+  }
+
+  /** Moves the count of a blocked call from the moment it blocks to the moment it is unblocked, if the profile does. */
+  private countCall({ client, request }: Waiter, change: 1 | -1): void {
+    if (!this.node.profile.countsWhenUnblocked) return;
+    this.node.dispatcher.stats.calls[request.command]! += change;
+    client.commandCount += change;
   }
 
   private setTimer(waiter: Waiter, deadline: number): void {
@@ -264,7 +271,7 @@ export class Blocking {
     if (waiter === undefined) return false;
     this.forget(client);
     const { node } = this;
-    if (node.profile.countsWhenUnblocked) node.dispatcher.stats.calls[waiter.request.command]!++;
+    this.countCall(waiter, 1);
     const reply = (this.replyWriter ??= new ReplyWriter(this.node.profile));
     const errors = reply.errorCount;
     reply.resp = client.resp;

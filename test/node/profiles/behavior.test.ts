@@ -14,7 +14,13 @@ describe('identity', () => {
     ['redis-8', 'redis', '8.8.0', 'redis_version:8.8.0\r\nserver_name:sextet', 'redis_mode'],
   ])('%s introduces itself as %s %s', (profile, server, version, lines, mode) => {
     const client = clientOf(profile);
-    expect(client.cmd('HELLO').split('\r\n').slice(4, 9)).toEqual([server, '$7', 'version', `$${version.length}`, version]);
+    expect(client.cmd('HELLO').split('\r\n').slice(4, 9)).toEqual([
+      server,
+      '$7',
+      'version',
+      `$${version.length}`,
+      version,
+    ]);
     const info = client.cmd('INFO server');
     expect(info).toContain(lines);
     expect(info).toContain('sextet_version:');
@@ -59,7 +65,12 @@ describe('a command of another profile', () => {
 
 test.each(NEWER)('%s replicates conditional and relative writes with the same result', (profile) => {
   const { all, primary, replica } = pair(`compat ${profile}`);
-  const lines = ['MSETEX 2 a get b 2 NX PX 5000', 'SET a 1 IFEQ get GET', 'INCREX n BYFLOAT 0.1 EX 9', 'INCREX n BYFLOAT 1'];
+  const lines = [
+    'MSETEX 2 a get b 2 NX PX 5000',
+    'SET a 1 IFEQ get GET',
+    'INCREX n BYFLOAT 0.1 EX 9',
+    'INCREX n BYFLOAT 1',
+  ];
   for (const line of [...lines, 'DELEX b IFEQ 2', 'DELIFEQ k v']) primary.run(...line.split(' '));
   all.advance(50);
   expect(replica.run('GET', 'a')).toBe('$1\r\n1\r\n');
@@ -113,7 +124,9 @@ describe('ACL rules of Valkey in a file', () => {
     expect(client.cmd('ACL LIST')).toContain('~* resetchannels db=1 +@all -delifeq\r\n');
     client.cmd('AUTH app x');
     expect(client.cmd('SET k v')).toContain('-NOPERM');
-    expect(['MULTI', 'SELECT 1', 'SET k v', 'EXEC'].map((line) => client.cmd(line)).at(-1)).toBe('*2\r\n+OK\r\n+OK\r\n');
+    expect(['MULTI', 'SELECT 1', 'SET k v', 'EXEC'].map((line) => client.cmd(line)).at(-1)).toBe(
+      '*2\r\n+OK\r\n+OK\r\n',
+    );
     expect(client.run('EVAL', "redis.call('select', 0)", '0')).toMatch(/^-ERR .*database/);
   });
 
