@@ -353,7 +353,8 @@ export class Scripting implements ScriptingApi {
     const limit = node.config.busyReplyThreshold;
     if (!running.isBusy && limit > 0 && ranMs >= limit) this.becomeBusy(running, ranMs);
     client.waiting = true;
-    if (client.inExec && !node.profile.pushesAfterReply) node.writeQueuedPushes(client); // Keeps push messages in order with those from earlier commands in the EXEC.
+    // Keeps push messages in order with those from earlier commands in the EXEC.
+    if (client.inExec && !node.profile.pushesAfterReply) node.writeQueuedPushes(client);
     if (!client.inExec) client.suspension = { next: 0, replies: Buffer.alloc(0) };
     node.pause('migrate', 'all', Number.POSITIVE_INFINITY);
     node.migration.resumeExecSoon();

@@ -14,8 +14,11 @@ import { seeded } from '../../golden/seeded.mjs';
 const MUTATION_RATE = 12;
 const MAX_REPEATS = 3;
 const DELICATE = new Set(['WAIT', 'XREAD', 'XREADGROUP', 'XADD']);
-/** Without its count, SPOP would leave a random state. The other commands would list items in an unspecified order. */
-const NEVER_MUTATED = new Set(['SPOP', 'COMMAND', 'CONFIG', 'SLOWLOG']);
+/**
+ * Without its count, SPOP would leave a random state, and WAITAOF could wait forever.
+ * The other commands would list items in an unspecified order.
+ */
+const NEVER_MUTATED = new Set(['SPOP', 'COMMAND', 'CONFIG', 'SLOWLOG', 'WAITAOF']);
 
 export class Random {
   constructor(seed) {

@@ -9,7 +9,7 @@
  * sequence of commands that reproduces it. The last line is `N passed, N failed`, counting cases.
  *
  * `--profile valkey-9` or `--profile redis-8` compares that profile with its server, with the commands that it adds.
- * `--except` leaves out commands.
+ * `--except` leaves out commands, and `--no-shrink` reports a difference without looking for a shorter case.
  *
  * With `--cluster` each server is a one-node cluster, and COMMAND GETKEYSANDFLAGS is compared for every request.
  *
@@ -42,6 +42,7 @@ const { values: options } = parseArgs({
     cluster: { type: 'boolean', default: false },
     profile: { type: 'string', default: 'redis-7.0' },
     except: { type: 'string', default: '' },
+    'no-shrink': { type: 'boolean', default: false },
     only: { type: 'string', default: '' },
   },
 });
@@ -143,6 +144,9 @@ async function compareScans(clients) {
   return null;
 }
 
+/** Every profile has the HELP texts of Redis 7.0. */
+const isNewerHelp = (args) => options.profile !== 'redis-7.0' && args[1]?.toUpperCase() === 'HELP';
+
 /** The first request whose replies differ, with both replies, or null. */
 async function findDifference(ports, setup, requests) {
   const all = [...setup, ...requests.flatMap(withPreparation), ...epilogue(requests)];
@@ -157,7 +161,8 @@ async function findDifference(ports, setup, requests) {
     // The comparator restores payloads, which adds a key, so the scans come first. Their result is reported last.
     const scanDifference = await compareScans(clients).catch((error) => error);
     for (const [i, args] of all.entries())
-      if (!(await comparator.accepts(args, theirs[i], ours[i]))) return { args, theirs: theirs[i], ours: ours[i] };
+      if (!(await comparator.accepts(args, theirs[i], ours[i])) && !isNewerHelp(args))
+        return { args, theirs: theirs[i], ours: ours[i] };
     if (scanDifference instanceof Error) throw scanDifference;
     return scanDifference;
   } finally {
@@ -167,6 +172,7 @@ async function findDifference(ports, setup, requests) {
 
 /** Removes requests for as long as the same command still differs. */
 async function shrink(ports, setup, requests, difference) {
+  if (options['no-shrink']) return { requests: [], difference };
   const name = difference.args[0].toUpperCase();
   let smallest = { requests, difference };
   for (let size = Math.ceil(requests.length / 2); size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2))
