@@ -59,8 +59,11 @@ export function readValue(
   reply: ReplyWriter,
 ): boolean {
   const { parser } = json;
-  if (parser.parse(json.text.argument(request, i), s, mode)) return true;
-  return refuse(reply, mode === 'operand' && parser.error !== NOT_UTF8 ? `ERR ${parser.error}` : parser.error);
+  if (!parser.parse(json.text.argument(request, i), s, mode))
+    return refuse(reply, mode === 'operand' && parser.error !== NOT_UTF8 ? `ERR ${parser.error}` : parser.error);
+  // A value can be much larger than its text. If it has used up the arena's reserve, storing it could fail half-way.
+  if (mode === 'value') json.slots.arena.claim(0);
+  return true;
 }
 
 /**

@@ -149,7 +149,7 @@ class PathParser {
       const isRecursive = this.accept('..');
       if (!isRecursive) this.fail('descendants');
       const takesName = isRecursive || this.accept('.') || start === first;
-      const selector = this.accept('[') ? this.bracket() : takesName ? this.nameOrWildcard() : null;
+      const selector = (takesName ? this.nameOrWildcard() : null) ?? (this.accept('[') ? this.bracket() : null);
       if (selector === null || this.exceededLimit !== null) {
         this.p = start;
         this.chainLength -= selectors.length;

@@ -265,7 +265,7 @@ export class JsonQuery {
   private search(text: Slice, pattern: Slice): boolean {
     if (this.regexes === null) return this.abandon('ERR regular expressions are not available in a simulation');
     if (pattern.len > MAX_PATTERN_BYTES) return this.abandon(REGEX_TOO_LARGE);
-    const regex = this.regexes.get(pattern);
+    const regex = this.regexes.get(pattern, text.len);
     const size = regex === null ? 0 : regex.programSize();
     if (size > MAX_PROGRAM_SIZE) return this.abandon(REGEX_TOO_LARGE);
     // A pattern from the document can differ every time. It is charged whether or not the cache had it, because the

@@ -10,7 +10,8 @@ import { ARRAY, isContainer, isNumber, NULL } from './slots.js';
 /** Removes the matches from their containers and returns their number. The root is never removed. */
 export function removeMatches(json: JsonDocuments, matches: Matches): number {
   const { slots } = json;
-  const doomed = outermost(json, matches).filter((i) => matches.parent(i) !== 0);
+  const doomed = outermost(json, matches);
+  if (doomed.length === 0 || matches.parent(doomed[0]) === 0) return 0;
   const [left, right] = [new Slice(), new Slice()];
   stableSort(doomed, (a, b) => {
     const parent = matches.parent(a);
@@ -48,14 +49,18 @@ export function clearMatches(json: JsonDocuments, matches: Matches): number {
 function outermost(json: JsonDocuments, matches: Matches): Uint32Array {
   const order = matches.deepestFirst();
   if (order.length < 2) return order;
-  const seen = new IntegerSet();
+  const seen = new IntegerSet(order.length);
   const covered = new IntegerSet();
   const deepest = matches.depth(order[0]);
-  return order.reverse().filter((i) => {
-    if (covered.has(matches.parent(i)) || !seen.add(matches.slot(i))) return false;
+  // Filters in place from the end, because `filter` collects its result on the JavaScript heap.
+  let first = order.length;
+  for (let n = order.length - 1; n >= 0; n--) {
+    const i = order[n];
+    if (covered.has(matches.parent(i)) || !seen.add(matches.slot(i))) continue;
     addContainers(json, matches.slot(i), deepest - matches.depth(i), covered);
-    return true;
-  });
+    order[--first] = i;
+  }
+  return order.subarray(first);
 }
 
 function addContainers(json: JsonDocuments, s: number, levels: number, containers: IntegerSet): void {
