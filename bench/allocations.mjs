@@ -71,13 +71,16 @@ const ROWS = [
   ['ZRANGE',            0,  (i) => ['ZRANGE', `z${i % 10}`, '0', '9']],
   ['ZRANGEBYSCORE',     0,  (i) => ['ZRANGEBYSCORE', `z${i % 10}`, '5000', '5010', 'LIMIT', '0', '10']],
   ['ZSCORE',            0,  (i) => ['ZSCORE', `z${i % 10}`, `m${any(i)}`]],
+  ['JSON.SET',          0,  (i) => ['JSON.SET', `j${small(i)}`, '$', `{"n":${i},"tags":["a","a long string"]}`]],
+  ['JSON.GET',          0,  (i) => ['JSON.GET', `j${small(i)}`, '$.tags[1]']],
+  ['JSON.NUMINCRBY',    0,  (i) => ['JSON.NUMINCRBY', `j${small(i)}`, '$.n', '1']],
   // The state of the call, and two closures that protect its setup against an out-of-memory error in Lua.
   ['EVAL of a GET',     440, (i) => ['EVAL', "return redis.call('get', KEYS[1])", '1', `k${any(i)}`]],
   ['ZPOPMIN',           0,  (i) => ['ZPOPMIN', `z${i % 10}`]],
   [FOR_REPLICAS,        0,  (i) => ['SET', `k${any(i)}`, `v${i % 10}`]],
 ];
 
-const server = new TestNode('save ""');
+const server = new TestNode('save ""', 'loadmodule rejson.so');
 const connection = server.connect();
 connection.write = () => {}; // discards the replies
 const { node, host } = server;

@@ -19,7 +19,8 @@ const { values: options } = parseArgs({
 
 const READS = /^JSON\.(M?GET|TYPE|RESP|DEBUG|STRLEN|OBJKEYS|OBJLEN|ARRLEN|ARRINDEX)$/;
 const CONFIG = { 'notify-keyspace-events': 'EA', 'crash-log-enabled': 'no' };
-const COMMANDS_PER_DUMP = 50;
+const END_OF_EVENTS = '__keyevent@0__:end';
+const BATCH = 25;
 const MAX_FAILURES = 20;
 
 class Side {
@@ -33,7 +34,8 @@ class Side {
     this.clients = { 2: await this.server.connect(), 3: await this.server.connect() };
     this.client = this.clients[3];
     await this.client.call('HELLO', 3);
-    await this.client.inline('PSUBSCRIBE __keyevent@0__:*');
+    this.subscriber = await this.server.connect();
+    await this.subscriber.call('PSUBSCRIBE', '__keyevent@0__:*');
   }
 
   /** Replaces all keys. */
@@ -42,19 +44,31 @@ class Side {
     await this.client.pipeline([['FLUSHALL'], ['SET', 'text', 'x'], ...sets]);
   }
 
-  /** Returns null if the server has crashed. */
-  async run(args, protocol) {
+  /** Runs commands in one pipeline, and returns what each has caused. Returns null if RedisJSON has crashed. */
+  async run(commands, protocol) {
+    const after = [...KEYS.map((key) => ['JSON.GET', key]), ['DEL', 'missing'], ['PUBLISH', END_OF_EVENTS, '']];
     try {
-      this.client.pushes.length = 0;
-      const reply = decodeTagged(await this.clients[protocol].callRaw(...args));
-      // PING collects the events of DEL, which follow its reply.
-      const reads = await this.client.pipeline([...KEYS.map((key) => ['JSON.GET', key]), ['DEL', 'missing'], ['PING']]);
-      const events = this.client.pushes.map((push) => decode(push).slice(2).join(' '));
-      return { reply: normalize(args, reply), documents: reads.slice(0, KEYS.length).map(decode), events };
+      const frames = await this.clients[protocol].pipeline(commands.flatMap((args) => [args, ...after]));
+      const results = [];
+      for (const args of commands) {
+        const [reply, ...reads] = frames.splice(0, 1 + after.length);
+        const documents = reads.slice(0, KEYS.length).map(decode);
+        results.push({ reply: normalize(args, decodeTagged(reply)), documents, events: await this.readEvents() });
+      }
+      return results;
     } catch (error) {
-      if (this.kind === 'ours') throw new Error(`${JSON.stringify(args)}: ${error}\n${this.server.logTail()}`);
+      if (this.kind === 'ours') throw new Error(`${JSON.stringify(commands)}: ${error}\n${this.server.logTail()}`);
       await this.start();
       return null;
+    }
+  }
+
+  async readEvents() {
+    const events = [];
+    for (;;) {
+      const [, , channel, key] = await this.subscriber.read();
+      if (channel === END_OF_EVENTS) return events;
+      events.push(`${channel} ${key}`);
     }
   }
 }
@@ -139,38 +153,75 @@ async function exchangeDumps(ours, real, key, document) {
   return restored === parsed ? null : 'RedisJSON restores another document';
 }
 
-async function main() {
-  const [ours, real] = [new Side('ours'), new Side('real')];
-  const generator = new JsonGenerator(Number(options.seed));
-  const { random } = generator;
-  const counts = { passed: 0, failed: 0, dumps: 0 };
-  const departures = new Map();
-  const fail = (details) => console.log(`FAILED ${++counts.failed}: ${JSON.stringify(details, null, 1)}`);
-  let before = KEYS.map(() => null);
-  await Promise.all([ours, real].map((side) => side.start().then(() => side.load(before))));
-  for (let n = 1; n <= Number(options.commands) && counts.failed < MAX_FAILURES; n++) {
-    const [args, protocol] = [generator.command(), 2 + random.below(2)];
-    const [ourResult, realResult] = await Promise.all([ours, real].map((side) => side.run(args, protocol)));
-    if (isDeepStrictEqual(ourResult, realResult)) {
-      counts.passed++;
-      before = ourResult.documents;
-    } else {
-      const reason = await departure(ours, args, before, ourResult, realResult);
-      if (reason === null) fail({ n, protocol, args, before, ours: ourResult, real: realResult });
-      else departures.set(reason, (departures.get(reason) ?? 0) + 1);
-      await Promise.all([ours, real].map((side) => side.load(before)));
-      before = (await ours.run(['PING'], 2)).documents;
-    }
-    const k = random.below(KEYS.length);
-    if (n % COMMANDS_PER_DUMP !== 0 || before[k] === null) continue;
-    const problem = await exchangeDumps(ours, real, KEYS[k], before[k]);
-    if (problem === null) counts.dumps++;
-    else fail({ n, problem, document: before[k] });
+class Comparison {
+  passed = 0;
+  failed = 0;
+  dumps = 0;
+  departures = new Map();
+  /** The documents that both servers hold. */
+  documents = KEYS.map(() => null);
+  sides = [new Side('ours'), new Side('real')];
+
+  fail(details) {
+    console.log(`FAILED ${++this.failed}: ${JSON.stringify(details, null, 1)}`);
   }
+
+  /** Puts both servers back to the last state in which they agreed. */
+  async rewind() {
+    await Promise.all(this.sides.map((side) => side.load(this.documents)));
+    const [[ours]] = await this.skipEvents();
+    this.documents = ours.documents; // parsing can change the last digit of a double
+  }
+
+  /** Consumes the events of commands that are not compared. */
+  skipEvents() {
+    return Promise.all(this.sides.map((side) => side.run([['PING']], 2)));
+  }
+
+  /** After a difference, repeats the commands one by one to find its cause. */
+  async compare(commands, protocol) {
+    const [ours, real] = await Promise.all(this.sides.map((side) => side.run(commands, protocol)));
+    if (isDeepStrictEqual(ours, real)) {
+      this.passed += commands.length;
+      this.documents = ours.at(-1).documents;
+      return;
+    }
+    if (commands.length === 1) await this.explain(commands[0], protocol, ours[0], real?.[0] ?? null);
+    await this.rewind();
+    if (commands.length > 1) for (const args of commands) await this.compare([args], protocol);
+  }
+
+  async explain(args, protocol, ours, real) {
+    const reason = await departure(this.sides[0], args, this.documents, ours, real);
+    if (reason === null) this.fail({ protocol, args, before: this.documents, ours, real });
+    else this.departures.set(reason, (this.departures.get(reason) ?? 0) + 1);
+  }
+
+  async compareDumps(k) {
+    const document = this.documents[k];
+    if (document === null) return;
+    const problem = await exchangeDumps(...this.sides, KEYS[k], document);
+    await this.skipEvents();
+    if (problem === null) this.dumps++;
+    else this.fail({ problem, document });
+  }
+}
+
+async function main() {
+  const generator = new JsonGenerator(Number(options.seed));
+  const comparison = new Comparison();
+  await Promise.all(comparison.sides.map((side) => side.start()));
+  await comparison.rewind();
+  for (let batch = 0; batch * BATCH < Number(options.commands) && comparison.failed < MAX_FAILURES; batch++) {
+    const commands = Array.from({ length: BATCH }, () => generator.command());
+    await comparison.compare(commands, 2 + (batch % 2));
+    if (batch % 4 === 0) await comparison.compareDumps(batch % KEYS.length);
+  }
+  const { passed, failed, dumps, departures } = comparison;
   for (const [reason, count] of departures) console.log(`documented difference, ${reason}: ${count}`);
-  console.log(`${counts.dumps} dumps were identical and loaded on the other server`);
-  console.log(`${counts.passed} passed, ${counts.failed} failed`);
-  return counts.failed === 0 ? 0 : 1;
+  console.log(`${dumps} dumps were identical and loaded on the other server`);
+  console.log(`${passed} passed, ${failed} failed`);
+  return failed === 0 ? 0 : 1;
 }
 
 await finish(main, stopAll);

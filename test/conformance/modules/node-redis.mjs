@@ -5,6 +5,7 @@
  *   node test/conformance/modules/node-redis.mjs [--server real]
  */
 import { deepStrictEqual, ok } from 'node:assert';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { createCluster } from 'redis';
 import { callOnce } from '../../support/client.mjs';
@@ -49,6 +50,17 @@ async function untilReplicated(nodes) {
   for (const node of nodes) await until(() => isCurrent(node), WAIT);
 }
 
+/** node-redis queues commands without a time limit while it reconnects. This turns such a wait into a failure. */
+function limited(step) {
+  return (client, round) => {
+    const timeout = sleep(WAIT.timeoutMs, null, { ref: false }).then(() => {
+      const states = client.masters.map(({ port, client }) => `${port} ${client?.isReady ? 'ready' : 'not ready'}`);
+      throw new Error(`${step.name} of round ${round} did not finish. Connections: ${states.join(', ')}`);
+    });
+    return Promise.race([step(client, round), timeout]);
+  };
+}
+
 async function writeRound(client, round) {
   for (const user of USERS) {
     if (round === 1) await client.json.set(`${user}:profile`, '$', { name: user, visits: 0, rounds: [], more: {} });
@@ -70,6 +82,8 @@ async function verify(client, round) {
   }
 }
 
+const [write, check] = [writeRound, verify].map(limited);
+
 async function connect(nodes) {
   const client = createCluster({ rootNodes: nodes.map(({ port }) => ({ url: `redis://127.0.0.1:${port}` })) });
   client.on('error', () => {}); // the connection to the killed node fails until it returns
@@ -86,8 +100,8 @@ async function scenario(folder, passed) {
   const [victim, ...survivors] = nodes;
   const client = await connect(nodes);
   try {
-    await writeRound(client, 1);
-    await verify(client, 1);
+    await write(client, 1);
+    await check(client, 1);
     passed('documents and filters are written and read on three primaries');
 
     await untilReplicated(nodes);
@@ -96,17 +110,17 @@ async function scenario(folder, passed) {
     // node-redis learns of a failover only from a MOVED reply, so the old primary has to answer again.
     await victim.start();
     await untilOk(nodes, WAIT.timeoutMs);
-    await verify(client, 1);
-    await writeRound(client, 2);
+    await check(client, 1);
+    await write(client, 2);
     passed('the promoted replica has every write, and the same client continues on it');
 
     await until(async () => (await callOnce(victim.port, 'ROLE'))[0] === 'slave', WAIT);
     await untilReplicated(nodes);
     await callOnce(victim.port, 'CLUSTER', 'FAILOVER');
     for (const node of nodes) await untilPrimary(node, (ids) => ids.includes(victim.id));
-    await verify(client, 2);
-    await writeRound(client, 3);
-    await verify(client, 3);
+    await check(client, 2);
+    await write(client, 3);
+    await check(client, 3);
     passed('the returned node has every write after its full sync and a manual failover');
   } finally {
     client.destroy();
