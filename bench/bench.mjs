@@ -9,6 +9,8 @@
  * The part proxy compares `sextet proxy` with nutcracker and a direct connection.
  * The part slot-migration compares with Valkey 9.1 instead.
  *
+ * The part field-expiry measures the longest stall while a million hash fields expire.
+ *
  * Ratios are sextet / Redis. The exit code is 1 if a threshold is missed or redis-server is missing. Wide ranges
  * indicate a busy machine.
  *
@@ -25,6 +27,7 @@ import { Verdicts } from './thresholds.mjs';
 import { measureCluster } from './cluster.mjs';
 import { measureEmbedded } from './embedded/embedded.mjs';
 import { measureAof, measureFresh, measureSingle, measureTls, measureVisits } from './latency/pairs.mjs';
+import { measureFieldExpiry } from './latency/field-expiry.mjs';
 import { measureRoles } from './latency/roles.mjs';
 import { measureStalls } from './latency/stalls.mjs';
 import { measureConnections, measureKeys, measureStart } from './memory.mjs';
@@ -98,6 +101,7 @@ const measure = {
   roles: () => measureRoles({ rounds, scale: size.scale, start }),
   proxy: (verdicts) => measureProxy({ rounds, scale: size.scale }, verdicts),
   stalls: () => measureStalls(size),
+  'field-expiry': (verdicts) => measureFieldExpiry({ scale: size.scale, start }, verdicts),
   start: (verdicts) => measureStart({ rounds: size.starts, start }, verdicts),
   connections: (verdicts) => measureConnections({ count: size.connections, start }, verdicts),
   cluster: (verdicts) => measureCluster({ idleMs: size.idleMs }, verdicts),

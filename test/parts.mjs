@@ -178,6 +178,7 @@ export const PARTS = [
   part('modules-redis-py', "redis-py's tests of JSON and the probabilistic types", js('modules/redis-py.mjs')),
   part('modules-node-redis', "node-redis' JSON and Bloom clients during a failover", js('modules/node-redis.mjs')),
 
+  part('formats', 'files, payloads and replication with Valkey and Redis 8', js('formats/exchange.mjs')),
   part('reference-servers', 'the launcher starts Valkey and Redis 8 (downloads them)', js('servers.mjs')),
   part('mutations-unit', 'the unit tests catch each seeded fault', 'test/mutation/faults.mjs'),
   part('mutations-sim', 'the simulator catches each seeded fault', 'test/mutation/mutations.mjs'),

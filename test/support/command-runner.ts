@@ -85,7 +85,8 @@ export class CommandRunner implements KeyObserver {
 
   private dispatch(request: Request): void {
     const { reply, session } = this;
-    const command = TABLE.commands[(request.command = TABLE.find(request))];
+    const table = session.node.table as typeof TABLE;
+    const command = table.commands[(request.command = table.find(request))];
     if (command === undefined) {
       if (!this.runFallback(request)) reply.error(`ERR unknown command '${request.text(0)}'`);
       return;

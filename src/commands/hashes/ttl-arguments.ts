@@ -9,7 +9,7 @@
  * Redis accepts options on either side of the fields. Valkey accepts them only before, allows an option twice, and adds
  * NX and XX to HSETEX. Each has its own errors. A primary's commands may be in either syntax.
  */
-import { ERRORS, quoted } from '../../base/errors.js';
+import { ERRORS, quoted, wrongArity } from '../../base/errors.js';
 import { MAX_EXPIRE_AT } from '../../keyspace/types/hash-ttls.js';
 import type { Request } from '../../resp/request.js';
 import { integerAt } from '../arguments.js';
@@ -150,8 +150,7 @@ function parseRedis(request: Request, grammar: Grammar, args: FieldArguments, no
     const group = grammar.groups.find(([options]) => findOption(request, i, options) !== undefined);
     const option = group && findOption(request, i, group[0]);
     if (group === undefined || option === undefined) return `ERR unknown argument: ${quoted(request.text(i))}`;
-    const mayRepeat = grammar === HEXPIRE;
-    if (group[0].some((other) => args.has(other) && !(mayRepeat && other === option))) return group[1];
+    if (grammar !== HEXPIRE && group[0].some((other) => args.has(other))) return group[1];
     if (!args.has(option)) args.options.push(option);
     if (!isTime(option)) continue;
     if (++i === request.argc) return ERRORS.FIELDS_NO_TIME;
@@ -159,12 +158,14 @@ function parseRedis(request: Request, grammar: Grammar, args: FieldArguments, no
     args.unit = UNITS[option];
     error = args.resolveTime(request, now);
   }
-  return error ?? (args.first === 0 ? ERRORS.FIELDS_MISSING : null);
+  if (error !== null || args.first === 0) return error ?? ERRORS.FIELDS_MISSING;
+  return grammar === HEXPIRE && args.options.length > 1 ? grammar.groups[0][1] : null;
 }
 
 function readRedisFields(request: Request, i: number, grammar: Grammar, args: FieldArguments): string | null {
   if (args.first !== 0) return ERRORS.FIELDS_TWICE;
-  if (i + 2 >= request.argc) return ERRORS.FIELDS_TOO_SHORT;
+  if (grammar === HEXPIRE && i + 2 >= request.argc) return ERRORS.FIELDS_TOO_SHORT;
+  if (i + 1 === request.argc) return wrongArity(request.text(0).toLowerCase());
   const count = integerAt(request, i + 1);
   if (!(count >= 1)) return grammar.countError;
   args.first = i + 2;
