@@ -148,6 +148,12 @@ const DIFFERENCES = {
   /** How the error for unbalanced streams lists the special IDs of XREAD. Null for the text of Redis 7.0. */
   xreadSpecialIds:             [null,          " or '$'",      ", '+', or '$'"],
   xsetidChecksMaxDeleted:      [false,         true,           true],
+  /** XADD with `ms-*` after the highest sequence number fails as too low, not as too large. */
+  xaddSequenceTooLow:          [false,         true,           true],
+  /** The lag of a group includes entries that were trimmed before it read them. */
+  lagCountsTrimmed:            [false,         true,           false],
+  /** LPOS refuses the RANK whose negation overflows. */
+  lposChecksRank:              [false,         true,           true],
   /** XGROUP lowers ENTRIESREAD to the number of entries that were ever added. */
   capsEntriesRead:             [false,         false,          true],
   /** KEEPREF, DELREF, ACKED, IDMP, XREADGROUP CLAIM, and their fields in XINFO. */

@@ -130,11 +130,16 @@ export class Memory {
     limits.hashMaxListpackEntries = config.hashMaxListpackEntries;
     limits.hashMaxListpackValue = config.hashMaxListpackValue;
     limits.setMaxIntsetEntries = config.setMaxIntsetEntries;
+    limits.setMaxListpackEntries = config.setMaxListpackEntries;
+    limits.setMaxListpackValue = config.setMaxListpackValue;
     limits.zsetMaxListpackEntries = config.zsetMaxListpackEntries;
     limits.zsetMaxListpackValue = config.zsetMaxListpackValue;
     limits.hllSparseMaxBytes = config.hllSparseMaxBytes;
     limits.streamNodeMaxBytes = config.streamNodeMaxBytes;
     limits.streamNodeMaxEntries = config.streamNodeMaxEntries;
+    if (!engine.profile.streamExtensions) return;
+    limits.streamIdmpDuration = config.streamIdmpDuration;
+    limits.streamIdmpMaxsize = config.streamIdmpMaxsize;
     this.updateCheck();
   }
 

@@ -19,7 +19,7 @@ import { CHECKSUM_BYTES, UNSUPPORTED_TYPES } from './rdb-layout.js';
 import { type OutputOptions, RdbOutput } from './rdb-output.js';
 import { isHuge, typeNumber, ValueWriter } from './rdb-values.js';
 import { formatOfValue, RDB_FORMATS } from './versions/formats.js';
-import { headerOfPayload, isTypeTooNew, NO_HEADER, typeIn } from './versions/rdb-versions.js';
+import { headerOfPayload, isTypeTooNew, NO_HEADER, type RdbHeader, typeIn } from './versions/rdb-versions.js';
 
 const VERSION_BYTES = 2;
 const FOOTER_BYTES = VERSION_BYTES + CHECKSUM_BYTES;
@@ -28,6 +28,7 @@ const MAX_PAYLOAD_BYTES = 512 * 1024 * 1024;
 
 export interface DumpSettings {
   readonly rdbcompression: boolean;
+  readonly rdbVersionCheck?: string;
   readonly sanitizeDumpPayload: 'no' | 'yes' | 'clients';
 }
 
@@ -116,13 +117,17 @@ export class Dumps implements OutputOptions {
     const { u8, view, off, len } = payload;
     if (len < FOOTER_BYTES) return false;
     const footer = off + len - FOOTER_BYTES;
-    if (headerOfPayload(view.getUint16(footer, true)) === null) return false;
+    if (this.headerOf(payload) === null) return false;
     const mayBeZero = fromPrimary || this.engine.profile.zeroPayloadChecksum;
     if (this.skipsChecksum || (mayBeZero && view.getBigUint64(footer + VERSION_BYTES) === 0n)) return true;
     const { crc } = this.out;
     crc.reset();
     crc.update(u8, view, off, len - CHECKSUM_BYTES);
     return crc.isAt(view, footer + VERSION_BYTES);
+  }
+
+  private headerOf({ view, off, len }: Slice): RdbHeader | null {
+    return headerOfPayload(view.getUint16(off + len - FOOTER_BYTES, true), this.settings.rdbVersionCheck === 'relaxed');
   }
 
   private count(validated: number): void {
@@ -139,7 +144,7 @@ export class Dumps implements OutputOptions {
   build(payload: Slice, key: Slice, at: number): number {
     const { builder } = this;
     const input = bodyOf(payload);
-    const header = headerOfPayload(payload.view.getUint16(payload.off + payload.len - FOOTER_BYTES, true)) ?? NO_HEADER;
+    const header = this.headerOf(payload) ?? NO_HEADER;
     const type = typeIn(header, input.byte());
     this.isUnsupported = UNSUPPORTED_TYPES.has(type) && !isTypeTooNew(header, type) && header.version > 10;
     if (isTypeTooNew(header, type)) {

@@ -1,5 +1,6 @@
 /** The option and result types of the RDB loader. */
 import type { Database } from '../keyspace/database.js';
+import type { Slice } from '../base/slice.js';
 
 /** The databases into which keys are loaded. */
 export interface LoadTarget {
@@ -23,6 +24,10 @@ export interface LoadOptions {
   readonly skipped?: (key: Uint8Array) => void;
   /** Called when an expired key is dropped. */
   readonly expired?: (database: number, key: Uint8Array) => void;
+  /** Called when an expired hash field is dropped. */
+  readonly expiredField?: (database: number, key: Uint8Array, field: Slice) => void;
+  /** If true, a version that is newer than all known ones is tried anyway (rdb-version-check relaxed). */
+  readonly triesNewerVersions?: boolean;
 }
 
 export type FeedResult =

@@ -80,6 +80,7 @@ export class RdbLoader {
     this.input = new RdbInput(options.checksum);
     this.builder = new ValueBuilder(this.engine);
     if (options.isPrimary) this.builder.fieldTtls.dropsBefore = options.now;
+    this.builder.fieldTtls.onDropped = (field) => options.expiredField?.(this.db.index, this.keyBytes(), field);
     this.inserter = new BulkInserter(this.engine);
   }
 
@@ -174,7 +175,7 @@ export class RdbLoader {
   protected readMagic(): number {
     const { input } = this;
     if (!input.has(MAGIC_BYTES)) return MORE;
-    const header = readHeader(input.u8.subarray(input.p, input.p + MAGIC_BYTES));
+    const header = readHeader(input.u8.subarray(input.p, input.p + MAGIC_BYTES), this.options.triesNewerVersions);
     if (typeof header === 'string') return this.bad(header);
     this.header = header;
     input.p += MAGIC_BYTES;
@@ -294,8 +295,6 @@ export class RdbLoader {
     const read = input.text(value);
     if (read !== OK) return this.checkLength(read);
     this.aux.set(key.toString().toLowerCase(), value.toString());
-    // Replicas may resume from this file's offset. They delete an expired field only if the primary propagates HDEL.
-    if (this.aux.has('repl-id')) this.builder.fieldTtls.dropsBefore = Number.NEGATIVE_INFINITY;
     return OK;
   }
 

@@ -10,7 +10,7 @@ import type { Database } from '../../keyspace/database.js';
 import { type Side, LEFT, RIGHT } from '../../keyspace/types/common.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
-import { rangeEnd, rangeStart, readAtLeast, readInteger } from '../arguments.js';
+import { rangeEnd, rangeStart, readAtLeast, readInteger, readSignedCount } from '../arguments.js';
 
 export function llen(request: Request, reply: ReplyWriter, db: Database): void {
   const e = db.lookupOf(request, 1, TYPE_LIST, reply);
@@ -115,7 +115,7 @@ export function lpos(request: Request, reply: ReplyWriter, db: Database): void {
   for (let i = 3; i < request.argc; i += 2) {
     const hasValue = i + 1 < request.argc;
     if (hasValue && request.is(i, 'rank')) {
-      rank = readInteger(request, i + 1, reply);
+      rank = (db.engine.profile.lposChecksRank ? readSignedCount : readInteger)(request, i + 1, reply);
       if (rank === 0) return reply.error(ERRORS.RANK_IS_ZERO);
       if (Number.isNaN(rank)) return;
     } else if (hasValue && request.is(i, 'count')) {

@@ -47,7 +47,7 @@ export const xadd: Handler = (request, reply, db, session) => {
     if (message.find(e, id) || session.fromPrimary) return replyDuplicate(reply, db, e, id);
   }
   const last = e === NONE ? streams.ids[2].min() : streams.lastId(e, streams.ids[2]);
-  const error = completeId(options, last, db.engine.now);
+  const error = completeId(options, last, db);
   if (error !== null) return reply.error(error);
   if (sizeOf(request) > ENTRY_BYTES_MAX) return reply.error(ERRORS.XADD_TOO_LARGE);
   if (e === NONE) e = createStream(request, 1, db);
@@ -79,15 +79,16 @@ function replyDuplicate(reply: ReplyWriter, db: Database, e: number, id: StreamI
 }
 
 /** Generates the missing parts of a new entry's ID. Returns an error message or null. */
-function completeId({ id, chosen }: StreamOptions, last: StreamId, now: number): string | null {
+function completeId({ id, chosen }: StreamOptions, last: StreamId, { engine }: Database): string | null {
   if (last.isMax) return ERRORS.XADD_EXHAUSTED;
-  if (chosen === 'nothing') id.time(now);
+  if (chosen === 'nothing') id.time(engine.now);
   if (id.compare(last) > 0) return null;
   const isOfLastTime = id.msHigh === last.msHigh && id.msLow === last.msLow;
   if (chosen === 'all' || (chosen === 'time' && !isOfLastTime)) return ERRORS.XADD_LOW;
   id.setFrom(last).increment();
   const isUsedUp = chosen === 'time' && id.seqLow === 0 && id.seqHigh === 0;
-  return isUsedUp ? ERRORS.XADD_TOO_LARGE : null; // Redis reports the same misleading error
+  if (!isUsedUp) return null;
+  return engine.profile.xaddSequenceTooLow ? ERRORS.XADD_LOW : ERRORS.XADD_TOO_LARGE;
 }
 
 /** XTRIM key MAXLEN|MINID [=|~] threshold [LIMIT count] */

@@ -217,7 +217,7 @@ function writeIdField(reply: ReplyWriter, db: Database, name: string, id: Stream
 function writeProgress(reply: ReplyWriter, db: Database, e: number, g: number): void {
   const { streams } = db.engine.values;
   const read = streams.groups.entriesRead(g);
-  const lag = lagOf(streams, e, g);
+  const lag = lagOf(streams, e, g, db.engine.profile.lagCountsTrimmed);
   reply.bulkText('entries-read');
   if (read === UNKNOWN) reply.nil();
   else reply.integer(read);

@@ -71,12 +71,21 @@ export function seekAfter(streams: StreamType, e: number, id: StreamId): boolean
   return streams.next(cursor);
 }
 
+/** True if XDEL has removed the group's last delivered entry or a later one (`streamRangeHasTombstones`). */
+function hasGapAhead(streams: StreamType, e: number, g: number): boolean {
+  const deleted = streams.maxDeletedId(e, streams.ids[4]);
+  if (streams.length(e) === 0 || deleted.isZero) return false;
+  return streams.groups.lastDelivered(g, streams.ids[3]).compare(deleted) <= 0;
+}
+
 /**
  * Returns the number of entries not yet delivered to the group, or NaN if it is unknown. The result can be negative if
  * a client has set a wrong ENTRIESREAD.
  */
-export function lagOf(streams: StreamType, e: number, g: number): number {
+export function lagOf(streams: StreamType, e: number, g: number, countsTrimmed: boolean): number {
   const added = streams.entriesAdded(e);
+  if (countsTrimmed && added > 0 && streams.groups.entriesRead(g) !== UNKNOWN && !hasGapAhead(streams, e, g))
+    return added - streams.groups.entriesRead(g);
   if (added === 0 || streams.length(e) === 0) return 0;
   const last = streams.groups.lastDelivered(g, streams.ids[3]);
   // Like every Redis version, ignore the stored counter if the last delivered entry itself was deleted.

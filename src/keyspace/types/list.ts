@@ -48,7 +48,9 @@ export class ListType {
   updateEncoding(e: number, change: 'new' | 'grew' | 'shrank'): void {
     if (!this.limits.listpackSetsAndLists) return;
     if (change !== 'new' && kindOf(this.arena, e) !== (change === 'grew' ? LIST_LISTPACK : LIST)) return;
-    const fits = this.lists.nodes.fitsOneNode(recordOf(this.arena, e), change === 'shrank' ? 0.5 : 1);
+    const { nodes } = this.lists;
+    const r = recordOf(this.arena, e);
+    const fits = change === 'shrank' ? nodes.nodeCount(r) === 1 && nodes.fitsOneNode(r, 0.5) : nodes.fitsOneNode(r, 1);
     setKind(this.arena, e, fits ? LIST_LISTPACK : LIST);
   }
 

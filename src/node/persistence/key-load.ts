@@ -23,13 +23,14 @@ export class KeyLoad {
   constructor(
     private readonly node: Node,
     target: LoadTarget,
-    options: Pick<LoadOptions, 'isPrimary' | 'replaces' | 'expired'>,
+    options: Pick<LoadOptions, 'isPrimary' | 'replaces' | 'expired' | 'expiredField'>,
   ) {
     const { config, dumps, engine } = node;
     this.isChecked = config.rdbchecksum && !dumps.skipsChecksum;
     this.loader = new RdbLoader(target, {
       ...options,
       checksum: this.isChecked,
+      triesNewerVersions: config.rdbVersionCheck === 'relaxed',
       now: engine.now,
       skipped: (key) => this.skipped(key),
     });

@@ -36,6 +36,7 @@ export class RdbLoad implements Load {
       isPrimary: !isReplica,
       replaces: merge,
       expired: (index, key) => replication.expiredWhileLoading(index, key, this.loader.aux),
+      expiredField: (index, key, field) => replication.expiredWhileLoading(index, key, this.loader.aux, field),
     });
   }
 

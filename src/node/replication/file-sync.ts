@@ -6,10 +6,11 @@
 import { FileError, messageOf } from '../../base/host.js';
 import type { Client } from '../client.js';
 import type { Node } from '../node.js';
-import { type Aux, discard, writerFor } from '../persistence/rdb-file.js';
+import { type Aux, discard } from '../persistence/rdb-file.js';
 import { type SnapshotFileResult, SnapshotFile } from '../persistence/snapshot-file.js';
 import { FullSync, MAX_QUEUED_BYTES, RETRY_MS } from './full-sync.js';
 import { keepsFiles, syncFileName } from './temp-rdb-file.js';
+import type { RdbWriter } from '../../persistence/rdb-writer.js';
 
 const CHUNK_BYTES = 128 * 1024;
 /** Maximum time spent sending before yielding to the event loop. */
@@ -29,13 +30,13 @@ export class FileSync extends FullSync {
   /** Bytes of the file sent to each replica. */
   private readonly sent = new Map<Client, number>();
 
-  constructor(node: Node, clients: Set<Client>, aux: Aux, done: () => void) {
+  constructor(node: Node, clients: Set<Client>, writer: RdbWriter, aux: Aux, done: () => void) {
     super(node, clients, done);
     const { host, storage } = node;
     storage.saving.fileSaveStarted();
     const syncsIncrementally = node.config.rdbSaveIncrementalFsync;
     const nameOf = (pid: number): string => syncFileName(host, pid);
-    const options = { writer: writerFor(node), aux: () => aux, nameOf, syncsIncrementally };
+    const options = { writer, aux: () => aux, nameOf, syncsIncrementally };
     this.file = new SnapshotFile(node, options, (end) => this.onSaved(end));
     node.log('notice', `Background saving started by pid ${this.file.pid}`);
   }

@@ -23,6 +23,7 @@ import { Replicas } from './replicas.js';
 import { SyncScheduler } from './sync-scheduler.js';
 import type { Loading } from './sync-loader.js';
 import { PrimaryLink } from './primary-link.js';
+import type { Slice } from '../../base/slice.js';
 
 const ID_DIGITS = 40;
 const SECOND_MS = 1000;
@@ -325,11 +326,12 @@ export class Replication implements ChangeSink {
    * Propagates the deletion of an expired key that this primary skipped while loading an RDB file. Otherwise replicas
    * that reconnect with a partial resync would keep the key.
    */
-  expiredWhileLoading(database: number, key: Uint8Array, aux: ReadonlyMap<string, string>): void {
+  expiredWhileLoading(database: number, key: Uint8Array, aux: ReadonlyMap<string, string>, field?: Slice): void {
     this.restore(aux);
     const { propagation } = this.node.dispatcher;
     if (this.backlog === null || propagation.sinkOf('stream') === null) return;
-    propagation.removed(database, key, viewOf(key), 0, key.length, false);
+    if (field === undefined) propagation.removed(database, key, viewOf(key), 0, key.length, false);
+    else propagation.expired(database, 3).text('HDEL').bytes(key, viewOf(key), 0, key.length).slice(field);
     propagation.endDeletions();
   }
 

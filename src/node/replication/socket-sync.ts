@@ -13,7 +13,7 @@ import type { RdbFilter } from '../../replication/primary.js';
 import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 import { KeyThrottle } from '../persistence/key-throttle.js';
-import { type Aux, writeLibraries, writerFor } from '../persistence/rdb-file.js';
+import { type Aux, writeLibraries } from '../persistence/rdb-file.js';
 import { TimeShare } from '../persistence/time-share.js';
 import { FullSync, MAX_QUEUED_BYTES, RETRY_MS } from './full-sync.js';
 
@@ -29,7 +29,7 @@ export class SocketSync extends FullSync {
   private readonly throttle: KeyThrottle;
   private readonly timeShare: TimeShare;
 
-  constructor(node: Node, clients: Set<Client>, filter: RdbFilter, aux: Aux, done: () => void) {
+  constructor(node: Node, clients: Set<Client>, filter: RdbFilter, writer: RdbWriter, aux: Aux, done: () => void) {
     super(node, clients, done);
     const { config, engine, host } = node;
     node.storage.saving.snapshotStarted();
@@ -39,7 +39,7 @@ export class SocketSync extends FullSync {
       randomId(() => host.random()),
       'latin1',
     );
-    this.writer = writerFor(node);
+    this.writer = writer;
     this.snapshot = filter.withoutKeys ? null : new Snapshot(engine, this.writer, aux, node.host.process.heap);
     if (this.snapshot === null) this.writer.begin(aux);
     if (!filter.withoutFunctions) writeLibraries(node, this.writer);

@@ -241,7 +241,13 @@ export class SyncLoader {
     if (engine.size === 0) return this.loadFile();
     const checksum = config.rdbchecksum && !dumps.skipsChecksum;
     this.isChecking = true;
-    this.checkSlice(new RdbDryRun(engine.databaseCount, { checksum, now: engine.now, isPrimary: false }), 0);
+    const options = {
+      checksum,
+      now: engine.now,
+      isPrimary: false,
+      triesNewerVersions: config.rdbVersionCheck === 'relaxed',
+    };
+    this.checkSlice(new RdbDryRun(engine.databaseCount, options), 0);
   }
 
   /**

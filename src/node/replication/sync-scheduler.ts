@@ -9,10 +9,11 @@ import { describePsync, decidePsync } from '../../replication/psync.js';
 import { ReplicaState, decideFullSync } from '../../replication/primary.js';
 import type { Client } from '../client.js';
 import type { Node } from '../node.js';
-import { syncAux } from '../persistence/rdb-file.js';
+import { syncAux, writerFor } from '../persistence/rdb-file.js';
 import { FileSync } from './file-sync.js';
 import type { FullSync } from './full-sync.js';
 import { SocketSync } from './socket-sync.js';
+import { type RdbVersion, versionForReplica } from '../../persistence/versions/formats.js';
 
 const CANNOT_ATTACH = "Can't attach the replica to the current BGSAVE.";
 
@@ -28,6 +29,8 @@ export class SyncScheduler {
   private readonly sending = new Set<FullSync>();
   /** The replication offset of the current snapshot. */
   private syncOffset = 0;
+  /** The RDB version that the replicas of the current snapshot asked for. */
+  private syncVersion: RdbVersion = 10;
 
   constructor(private readonly node: Node) {}
 
@@ -97,7 +100,7 @@ export class SyncScheduler {
   private joinOrWait(client: Client, feed: ReplicaState, sync: FullSync): void {
     const { withoutKeys, withoutFunctions } = feed.filter;
     const wantsAll = !withoutKeys && !withoutFunctions;
-    if (wantsAll && sync.join(client)) {
+    if (wantsAll && this.versionFor(client) === this.syncVersion && sync.join(client)) {
       this.attach(client, feed);
       return this.log('notice', 'Waiting for end of BGSAVE for SYNC');
     }
@@ -131,8 +134,15 @@ export class SyncScheduler {
     return 'begun';
   }
 
-  private start(clients: readonly Client[], target: 'sockets' | 'disk'): void {
+  private versionFor(client: Client): RdbVersion {
+    return versionForReplica(this.node.profile, this.stateOf(client).version);
+  }
+
+  /** Starts a snapshot for the first replica and all that read the same RDB version. The others wait for the next. */
+  private start(waiting: readonly Client[], target: 'sockets' | 'disk'): void {
     const { node } = this;
+    const version = (this.syncVersion = this.versionFor(waiting[0] as Client));
+    const clients = waiting.filter((client) => this.versionFor(client) === version);
     const { history } = node.replication;
     this.log('notice', `Starting BGSAVE for SYNC with target: ${target === 'disk' ? 'disk' : 'replicas sockets'}`);
     const filter = this.stateOf(clients[0] as Client).filter;
@@ -141,11 +151,12 @@ export class SyncScheduler {
     node.dispatcher.propagation.forceSelect('stream');
     const recipients = new Set(clients);
     const aux = syncAux(node);
+    const writer = writerFor(node, version);
     const done = (): void => this.ended(sync);
     const sync: FullSync =
       target === 'disk'
-        ? new FileSync(node, recipients, aux, done)
-        : new SocketSync(node, recipients, filter, aux, done);
+        ? new FileSync(node, recipients, writer, aux, done)
+        : new SocketSync(node, recipients, filter, writer, aux, done);
     this.sync = sync;
   }
 

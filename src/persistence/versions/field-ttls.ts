@@ -40,6 +40,7 @@ export function hasMinimum(type: number): boolean {
 export class FieldTtlReader {
   /** Fields that expire before this time are dropped. By default they are loaded, and expire like any other. */
   dropsBefore = Number.NEGATIVE_INFINITY;
+  onDropped: (field: Slice) => void = () => {};
   private earliest = 0;
   private readonly field = new RdbString();
   private readonly value = new RdbString();
@@ -88,7 +89,10 @@ export class FieldTtlReader {
   /** Returns false for a negative time or a duplicate field. */
   private add(e: number, field: Slice, value: Slice, at: number): boolean {
     if (at < 0) return false;
-    if (at < this.dropsBefore) return true;
+    if (at < this.dropsBefore) {
+      this.onDropped(field);
+      return true;
+    }
     const time = at === NO_EXPIRY ? at : Math.min(Math.max(at, 1), MAX_EXPIRE_AT);
     return this.engine.values.hashes.ttls.put(e, field, value, time, 'after');
   }

@@ -9,6 +9,7 @@ import type { Database } from '../../keyspace/database.js';
 import type { Engine } from '../../keyspace/engine.js';
 import { TYPE } from '../rdb-layout.js';
 import { STREAM } from '../../keyspace/entry.js';
+import type { Profile } from '../../base/profiles.js';
 
 export interface RdbFormat {
   /** The version in the footer of a DUMP payload. */
@@ -57,6 +58,14 @@ export function formatOfDataset(engine: Engine, preferred: RdbVersion): FormatCh
   let hasFieldTtls = false;
   for (let i = 0; i < engine.databaseCount; i++) hasFieldTtls ||= engine.database(i).volatileHashCount > 0;
   return choose(preferred, { hasFieldTtls, hasStreamExtras: engine.values.streams.nodes.extrasCount > 0 });
+}
+
+/** The first Valkey version, as REPLCONF VERSION states it, that reads RDB version 80. */
+const VALKEY_9 = 0x09_00_00;
+
+/** Returns the preferred RDB version for a replica. `announced` is its version, or 0 if it has not sent one. */
+export function versionForReplica(profile: Profile, announced: number): RdbVersion {
+  return announced >= VALKEY_9 ? profile.rdbVersion : profile.replicaRdbVersion;
 }
 
 /** Chooses the format for the DUMP payload of one key. */

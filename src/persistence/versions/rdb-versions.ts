@@ -48,7 +48,7 @@ export const HEADER_ERRORS = {
  * Parses the first nine bytes of a file, or returns an error. The version must consist only of digits. If a corrupt
  * "001?" were read as version 1, which has no checksum, any further corruption would go undetected.
  */
-export function readHeader(bytes: Uint8Array): RdbHeader | string {
+export function readHeader(bytes: Uint8Array, triesNewer = false): RdbHeader | string {
   const magic = Buffer.from(bytes).toString('latin1');
   const flavor = flavorOf(magic);
   if (flavor === undefined) return HEADER_ERRORS.signature;
@@ -56,7 +56,7 @@ export function readHeader(bytes: Uint8Array): RdbHeader | string {
   const version = Number.parseInt(digits, 10) || 0;
   const oldest = flavor.releases[0]?.[0] ?? 0;
   const isKnown =
-    version >= oldest && version <= flavor.newest && String(version).padStart(digits.length, '0') === digits;
+    version >= oldest && (triesNewer || version <= flavor.newest) && String(version).padStart(digits.length, '0') === digits;
   return isKnown ? { flavor, version } : `${HEADER_ERRORS.version} ${version}`;
 }
 
@@ -79,7 +79,8 @@ export function newestReleases(): string {
 }
 
 /** Returns the header that the version in a DUMP payload stands for, or null if the version is unknown. */
-export function headerOfPayload(version: number): RdbHeader | null {
+export function headerOfPayload(version: number, triesNewer: boolean): RdbHeader | null {
+  if (triesNewer) return { flavor: version < VALKEY.releases[0][0] ? REDIS : VALKEY, version };
   if (version <= REDIS.newest) return { flavor: REDIS, version };
   return VALKEY.releases.some(([known]) => known === version) ? { flavor: VALKEY, version } : null;
 }

@@ -132,15 +132,14 @@ export class ListNodes {
     return fill >= 0 ? SIZE_SAFETY_LIMIT : NODE_BYTES[Math.min(-fill, NODE_BYTES.length) - 1];
   }
 
-  /** True if the list has one node that uses at most `share` of the limits of a node (`quicklistNodeExceedsLimit`). */
+  /** True if all elements together use at most `share` of the limits of one node (`quicklistNodeExceedsLimit`). */
   fitsOneNode(r: number, share: number): boolean {
-    if (this.nodeCount(r) !== 1) return false;
-    const node = this.end(r, LEFT);
     const fill = this.limits.listMaxListpackSize;
-    const maxBytes = fill < 0 ? this.maxBytes() * share : this.maxBytes();
-    if (this.bytes(node) + LISTPACK_FRAME > maxBytes || this.isPlainNode(this.bytes(node), this.count(node)))
-      return false;
-    return fill < 0 || this.count(node) <= Math.max(fill, 1) * share;
+    if (fill >= 0 && this.length(r) > Math.max(fill, 1) * share) return false;
+    let left = (fill < 0 ? this.maxBytes() * share : this.maxBytes()) - LISTPACK_FRAME;
+    for (let node = this.end(r, LEFT); node !== 0 && left >= 0; node = this.neighbour(node, RIGHT))
+      left -= this.bytes(node);
+    return left >= 0;
   }
 
   /** Returns true if `node` is not 0 and has room for `value` (`_quicklistNodeAllowInsert`). */

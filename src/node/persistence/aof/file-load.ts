@@ -7,7 +7,8 @@
  *
  * If the last file is truncated and aof-load-truncated is set, it is cut after its last complete command. Trailing zero
  * bytes count as truncation, because a file system can leave them after a power failure and no command ends with one.
- * Zeros that belong to an RDB are kept. Any other error fails the load and leaves the file unchanged.
+ * Zeros that belong to an RDB are kept. A corrupt end of the last file is cut if it is no longer than
+ * aof-load-corrupt-tail-max-size. Any other error fails the load and leaves the file unchanged.
  */
 import { messageOf } from '../../../base/host.js';
 import { AofReader, isRdb } from '../../../persistence/aof/aof-reader.js';
@@ -175,7 +176,14 @@ export class FileLoad {
     return this.log(`Cannot apply '${command}' reading the append only file ${this.file.name}: ${error}. ${advice}`);
   }
 
-  private badFormat(): 'failed' {
+  private badFormat(): FileStep {
+    const { file, node, reader } = this;
+    const validUpTo = reader?.validBeforeMulti ?? 0;
+    const corruptBytes = (node.host.files.size(file.path) ?? Number.POSITIVE_INFINITY) - validUpTo;
+    if (file.isLast && corruptBytes > 0 && corruptBytes <= node.config.aofLoadCorruptTailMaxSize) {
+      this.log(`!!! Warning: corrupt AOF file tail!!! The last ${corruptBytes} bytes of ${file.name} are dropped.`);
+      return this.truncate(validUpTo, 'aof-load-corrupt-tail-max-size');
+    }
     if (this.diagnosis !== null) this.log(this.diagnosis);
     const advice = 'make a backup of your AOF file, then use ./redis-check-aof --fix <filename.manifest>';
     return this.log(`Bad file format reading the append only file ${this.file.name}: ${advice}`);
@@ -204,13 +212,19 @@ export class FileLoad {
     }
     this.log(`!!! Warning: short read while loading the AOF file ${name}!!!`);
     if (!file.isLast) return this.log('Fatal error: the truncated file is not the last file');
+    return this.truncate(validUpTo, 'aof-load-truncated');
+  }
+
+  private truncate(validUpTo: number, directive: string): FileStep {
+    const { node, file } = this;
+    const { name } = file;
     this.log(`!!! Truncating the AOF ${name} at offset ${validUpTo} !!!`);
     try {
       node.host.files.truncate(file.path, validUpTo);
     } catch (error) {
       return this.log(`Error truncating the AOF file ${name}: ${messageOf(error)}`);
     }
-    this.log(`AOF ${name} loaded anyway because aof-load-truncated is enabled`);
+    this.log(`AOF ${name} loaded anyway because ${directive} is enabled`);
     return 'done';
   }
 }
