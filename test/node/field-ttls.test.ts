@@ -8,9 +8,11 @@ import { INCR, serverWithAof, textOf, written } from './persistence/aof/aof-serv
 import { ServerWithFiles } from './persistence/server-with-files.js';
 
 const FAR = 4_000_000_000_000;
-const start = (profile: string, ...conf: string[]) => new ServerWithFiles(new Map(), { conf: [`compat ${profile}`, ...conf] });
+const start = (profile: string, ...conf: string[]) =>
+  new ServerWithFiles(new Map(), { conf: [`compat ${profile}`, ...conf] });
 const pairs = (count: number): string[] => Array.from({ length: count }, (_, i) => [`f${i}`, 'v']).flat();
-const magicOf = (server: ServerWithFiles): string => Buffer.from(server.pages.get('dump.rdb') ?? []).toString('latin1', 0, 9);
+const magicOf = (server: ServerWithFiles): string =>
+  Buffer.from(server.pages.get('dump.rdb') ?? []).toString('latin1', 0, 9);
 
 describe.each(['valkey-9', 'redis-8'] as const)('%s', (profile) => {
   test('active expiry deletes the fields, and the key after the last one', () => {
@@ -30,7 +32,14 @@ describe.each(['valkey-9', 'redis-8'] as const)('%s', (profile) => {
   test('an expiring field aborts WATCH and invalidates a tracked key', () => {
     const server = start(profile);
     const client = server.connect();
-    for (const line of ['HSET h a 1 b 2', 'HPEXPIRE h 50 FIELDS 1 a', 'HELLO 3', 'CLIENT TRACKING ON', 'HLEN h', 'WATCH h'])
+    for (const line of [
+      'HSET h a 1 b 2',
+      'HPEXPIRE h 50 FIELDS 1 a',
+      'HELLO 3',
+      'CLIENT TRACKING ON',
+      'HLEN h',
+      'WATCH h',
+    ])
       client.cmd(line);
     server.pass(300);
     expect(client.take()).toContain('invalidate');
@@ -60,18 +69,21 @@ describe.each(['valkey-9', 'redis-8'] as const)('%s', (profile) => {
     expect(replies).toEqual([one, `*1\r\n${one}`, `*2\r\n${one}${one}`]);
   });
 
-  test.each(['yes', 'no'])('a rewrite with aof-use-rdb-preamble %s does not bring an expired field back', (preamble) => {
-    const server = serverWithAof([`compat ${profile}`, `aof-use-rdb-preamble ${preamble}`]);
-    server.cmd('DEBUG SET-ACTIVE-EXPIRE 0');
-    server.cmd('HSET h gone 1 kept 2');
-    server.cmd('HPEXPIREAT h 1700000000050 FIELDS 1 gone');
-    server.pass(100);
-    server.cmd('BGREWRITEAOF');
-    server.pass(200);
-    const restarted = serverWithAof([`compat ${profile}`], server.disk);
-    restarted.pass(60);
-    expect(restarted.cmd('HKEYS h')).toBe('*1\r\n$4\r\nkept\r\n');
-  });
+  test.each(['yes', 'no'])(
+    'a rewrite with aof-use-rdb-preamble %s does not bring an expired field back',
+    (preamble) => {
+      const server = serverWithAof([`compat ${profile}`, `aof-use-rdb-preamble ${preamble}`]);
+      server.cmd('DEBUG SET-ACTIVE-EXPIRE 0');
+      server.cmd('HSET h gone 1 kept 2');
+      server.cmd('HPEXPIREAT h 1700000000050 FIELDS 1 gone');
+      server.pass(100);
+      server.cmd('BGREWRITEAOF');
+      server.pass(200);
+      const restarted = serverWithAof([`compat ${profile}`], server.disk);
+      restarted.pass(60);
+      expect(restarted.cmd('HKEYS h')).toBe('*1\r\n$4\r\nkept\r\n');
+    },
+  );
 
   test('a replica hides an expired field until its primary deletes it', () => {
     const network = new TestNetwork(2, 1, 'cluster-enabled no', `compat ${profile}`, 'enable-debug-command yes');
@@ -86,7 +98,10 @@ describe.each(['valkey-9', 'redis-8'] as const)('%s', (profile) => {
     expect([replica.run('HEXISTS', 'h', 'a'), replica.run('HLEN', 'h')]).toEqual([':0\r\n', ':1\r\n']);
     primary.run('HINCRBY', 'h', 'a', '5');
     network.advance(10);
-    expect([replica.run('HGET', 'h', 'a'), replica.run('HTTL', 'h', 'FIELDS', '1', 'a')]).toEqual(['$1\r\n5\r\n', '*1\r\n:-1\r\n']);
+    expect([replica.run('HGET', 'h', 'a'), replica.run('HTTL', 'h', 'FIELDS', '1', 'a')]).toEqual([
+      '$1\r\n5\r\n',
+      '*1\r\n:-1\r\n',
+    ]);
   });
 
   test('a field TTL does not make a key volatile for eviction', () => {
@@ -108,7 +123,9 @@ describe.each(['valkey-9', 'redis-8'] as const)('%s', (profile) => {
     const older = new ServerWithFiles(newer.pages);
     older.cmd('SAVE');
     expect(magicOf(older)).toBe('REDIS0012');
-    expect(older.log.join()).toContain('Writing RDB version 12, because version 10 cannot hold hash fields with a TTL.');
+    expect(older.log.join()).toContain(
+      'Writing RDB version 12, because version 10 cannot hold hash fields with a TTL.',
+    );
     older.pass(1000);
     older.cmd('SAVE');
     expect([magicOf(older), older.cmd('HKEYS h')]).toEqual(['REDIS0010', '*1\r\n$1\r\nb\r\n']);
@@ -143,7 +160,8 @@ test.each([
 
 test('rdb-version-check relaxed tries a file of an unknown version', () => {
   const pages = new Map([['dump.rdb', Buffer.from(`VALKEY099\x00\x01k\x01v\xff${'\0'.repeat(8)}`, 'latin1')]]);
-  const load = (check: string) => new ServerWithFiles(pages, { conf: ['compat valkey-9', `rdb-version-check ${check}`] });
+  const load = (check: string) =>
+    new ServerWithFiles(pages, { conf: ['compat valkey-9', `rdb-version-check ${check}`] });
   expect([load('strict').isReady, load('relaxed').cmd('GET k')]).toEqual([false, '$1\r\nv\r\n']);
 });
 

@@ -5,7 +5,8 @@ import { TestNode } from '../../support/test-node.js';
 function withPendingEntry(profile: string) {
   const server = new TestNode(`compat ${profile}`);
   const [client, reader] = [server.connect(), server.connect()];
-  for (const line of ['XADD s 1-0 f v', 'XGROUP CREATE s g 0', 'XREADGROUP GROUP g first STREAMS s >']) client.cmd(line);
+  for (const line of ['XADD s 1-0 f v', 'XGROUP CREATE s g 0', 'XREADGROUP GROUP g first STREAMS s >'])
+    client.cmd(line);
   return { server, client, reader };
 }
 
