@@ -137,9 +137,10 @@ export class Memory {
     limits.hllSparseMaxBytes = config.hllSparseMaxBytes;
     limits.streamNodeMaxBytes = config.streamNodeMaxBytes;
     limits.streamNodeMaxEntries = config.streamNodeMaxEntries;
-    if (!engine.profile.streamExtensions) return;
-    limits.streamIdmpDuration = config.streamIdmpDuration;
-    limits.streamIdmpMaxsize = config.streamIdmpMaxsize;
+    if (engine.profile.streamExtensions) {
+      limits.streamIdmpDuration = config.streamIdmpDuration;
+      limits.streamIdmpMaxsize = config.streamIdmpMaxsize;
+    }
     this.updateCheck();
   }
 

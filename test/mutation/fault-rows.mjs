@@ -42,7 +42,7 @@ export const FAULTS = [
   ['copy-told-in-the-wrong-database', 'commands/keys/rename.ts',               'to.wrote(request, 2, EVENT.copy_to, 1);',                      'db.wrote(request, 2, EVENT.copy_to, 1);',  'commands/keys node/pubsub'],
   ['move-told-in-the-wrong-database', 'commands/keys/rename.ts',               'to.wrote(request, 1, EVENT.move_to, 1);',                      'db.wrote(request, 1, EVENT.move_to, 1);',  'commands/keys node/pubsub'],
   ['lrem-leaves-an-empty-list',      'commands/lists/elements.ts',               'EVENT.lrem, removed);\n    db.removeIfEmpty(request, 1, e);',   'EVENT.lrem, removed);',                    'commands/collections'],
-  ['hdel-leaves-an-empty-hash',      'commands/hashes/fields.ts',              'EVENT.hdel, deleted);\n    db.removeIfEmpty(request, 1, e);',   'EVENT.hdel, deleted);',                    'commands/collections'],
+  ['hdel-leaves-an-empty-hash',      'commands/hashes/fields.ts',              'EVENT.hdel, deleted);\n    finishChange(request, db, e);',       'EVENT.hdel, deleted);',                    'commands/collections'],
   ['ltrim-is-one-change',            'commands/lists/elements.ts',               'EVENT.ltrim, length - kept',                                   'EVENT.ltrim, 1',                           'commands/collections commands/propagation'],
   ['sinterstore-says-sunionstore',   'commands/sets/combine.ts',               'intersect, EVENT.sinterstore',                                 'intersect, EVENT.sunionstore',             'commands/collections node/pubsub'],
   ['spop-of-all-tells-no-del',       'commands/sets/random.ts',                'return db.wrote(request, 1, EVENT.del, 0);',                   'return;',                                  'commands/collections node/pubsub'],
@@ -87,7 +87,7 @@ export const FAULTS = [
 
   // ── persistence ───────────────────────────────────────────────────────────
   ['rewritten-list-is-immortal',     'persistence/aof/entry-commands.ts',      'if (--this.left === 0) writeExpire(this.out, this.key, this.expireAt);', '--this.left;',                    'persistence/aof'],
-  ['own-version-refused',            'persistence/dump.ts',                    '> RDB_VERSION) return',                                        '>= RDB_VERSION) return',                   'persistence/dump'],
+  ['own-version-refused',            'persistence/versions/rdb-versions.ts',   'if (version <= REDIS.newest)',                                 'if (version < 10)',                        'persistence/dump'],
   ['log-twice-in-a-manifest',        'persistence/aof/manifest.ts',            'part.seq <= manifest.lastIncrSeq',                                'part.seq < manifest.lastIncrSeq',             'persistence/aof/manifest'],
   ['mortals-hint-is-keys',           'persistence/rdb-writer.ts',              'out.length(volatileKeys);',                                         'out.length(keys);',                        'persistence/rdb-writer'],
   ['replica-drops-expired',          'persistence/rdb-reader.ts',              'this.options.isPrimary && this.expireAt',                      'this.expireAt',                            'persistence/rdb-reader'],

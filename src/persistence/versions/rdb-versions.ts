@@ -56,7 +56,9 @@ export function readHeader(bytes: Uint8Array, triesNewer = false): RdbHeader | s
   const version = Number.parseInt(digits, 10) || 0;
   const oldest = flavor.releases[0]?.[0] ?? 0;
   const isKnown =
-    version >= oldest && (triesNewer || version <= flavor.newest) && String(version).padStart(digits.length, '0') === digits;
+    version >= oldest &&
+    (triesNewer || version <= flavor.newest) &&
+    String(version).padStart(digits.length, '0') === digits;
   return isKnown ? { flavor, version } : `${HEADER_ERRORS.version} ${version}`;
 }
 
