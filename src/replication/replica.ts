@@ -12,6 +12,7 @@
  *
  * `step(event, now)` returns an ordered list of effects. The RDB and the replication stream do not pass through here.
  */
+import { PROFILES } from '../base/profiles.js';
 export type FollowState = 'none' | 'connect' | 'connecting' | 'ping' | 'handshake' | 'psync' | 'transfer' | 'connected';
 
 /** The configuration and replication state that the state machine reads. */
@@ -88,6 +89,13 @@ export class Follower {
   retryAt = 0;
   /** Consecutive failed full syncs. */
   private failedSyncs = 0;
+  /** The number of full syncs in a row whose connection was lost. */
+  private lostTransfers = 0;
+  /**
+   * Valkey drops a full sync if a hash has field TTLs and the replica has not announced Valkey 9. sextet reads that
+   * format in every profile, so after repeated losses it announces the version even if its profile would not.
+   */
+  private announcesVersion = false;
   /**
    * The number of consecutive times that replication stopped on a write that could not be applied. Reset after
    * MAX_BACKOFF_MS without such a failure.
@@ -157,7 +165,8 @@ export class Follower {
     this.state = 'none';
     this.lastError = '';
     this.isFailover = false;
-    this.failedSyncs = this.halts = this.retryAt = 0;
+    this.failedSyncs = this.lostTransfers = this.halts = this.retryAt = 0;
+    this.announcesVersion = false;
   }
 
   private connect(now: number): void {
@@ -210,7 +219,8 @@ export class Follower {
     enqueue('listening-port', 'REPLCONF', 'listening-port', String(listeningPort));
     if (announcedAddress !== '') enqueue('ip-address', 'REPLCONF', 'ip-address', announcedAddress);
     enqueue('capa', 'REPLCONF', 'capa', 'eof', 'capa', 'psync2');
-    if (info.version !== undefined) enqueue('VERSION', 'REPLCONF', 'version', info.version);
+    const version = info.version ?? (this.announcesVersion ? PROFILES['valkey-9'].version : undefined);
+    if (version !== undefined) enqueue('VERSION', 'REPLCONF', 'version', version);
     if (info.version !== undefined && info.nodeId !== undefined)
       enqueue('SET-CLUSTER-NODE-ID', 'REPLCONF', 'SET-CLUSTER-NODE-ID', info.nodeId);
     if (info.primaryId !== undefined) enqueue('MYID', 'CLUSTER', 'MYID');
@@ -309,7 +319,7 @@ export class Follower {
 
   private synced(now: number): void {
     if (this.state !== 'transfer') return;
-    this.failedSyncs = 0;
+    this.failedSyncs = this.lostTransfers = 0;
     this.syncedAt = now;
     this.state = 'connected';
     this.lastError = '';
@@ -365,6 +375,7 @@ export class Follower {
       case 'transfer':
         this.log('warning', `I/O error trying to sync with MASTER: ${reason === '' ? 'connection lost' : reason}`);
         this.recordError('the connection was lost during the full sync; see the log of the primary');
+        if (++this.lostTransfers > IMMEDIATE_RETRIES) this.announcesVersion = true;
         // Do not back off after an interrupted diskless load. Redis' test 'diskless loading short read' interrupts 100
         // loads in a row and expects an immediate retry each time.
         return this.retry(wasLoading ? 0 : ++this.failedSyncs, now);

@@ -46,8 +46,15 @@ function forEachCommon(db: Database, sources: readonly number[], take: (member: 
 type Combine = (db: Database, sources: readonly number[], result: number) => void;
 
 function intersect(db: Database, sources: readonly number[], result: number): void {
+  const { limits, sets } = db.engine.values;
+  if (limits.listpackSetsAndLists && limits.setMaxIntsetEntries < limits.setMaxListpackEntries) {
+    // Integers that are too many for an intset stay in a listpack, which needs their number in advance.
+    let count = 0;
+    forEachCommon(db, sources, () => ++count <= limits.setMaxListpackEntries);
+    sets.expect(result, count);
+  }
   forEachCommon(db, sources, (member) => {
-    db.engine.values.sets.add(result, member);
+    sets.add(result, member);
     return true;
   });
 }

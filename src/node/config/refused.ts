@@ -16,7 +16,6 @@ const REFUSED = new Map<string, Row>([
   ['rdma-port',                      [(c) => c.rdmaPort !== 0,                   'sextet does not support RDMA']],
   ['unixsocketgroup',                [(c) => c.unixsocketgroup !== '',           'sextet cannot look up groups. Put the socket in a set-group-ID directory of that group instead']],
   ['key-memory-histograms',          [(c) => c.keyMemoryHistograms,              'sextet does not keep memory histograms. Use `sextet rdb` on a snapshot instead']],
-  ['aof-load-corrupt-tail-max-size', [(c) => c.aofLoadCorruptTailMaxSize !== 0,  'sextet does not cut off a damaged AOF by itself. Use `sextet check-aof --fix` instead']],
 ]);
 
 /** Returns the reason why the directive's current value is refused, or null. */

@@ -389,7 +389,7 @@ export const DIRECTIVES = [
   ['slowlog-entry-max-string-len',          'signed',            128,           LONG_FROM_1,  'live redis-8', '', 'Maximum argument length in a slow log entry.'],
   ['stream-idmp-duration',                  'signed',            100,           [1, 86_400],  'live redis-8', '', 'Seconds for which a new stream remembers idempotent IDs.'],
   ['stream-idmp-maxsize',                   'signed',            100,           [1, 10_000],  'live redis-8', '', 'Idempotent IDs that a new stream remembers per producer.'],
-  ['aof-load-corrupt-tail-max-size',        'signed',            0,             LONG,         'live redis-8', '', 'Bytes of a damaged AOF end to cut off when loading. Only 0 is accepted.'],
+  ['aof-load-corrupt-tail-max-size',        'signed',            0,             LONG,         'live redis-8', '', 'Bytes of a damaged AOF end to cut off when loading.'],
   ['replica-full-sync-buffer-limit',        'signed memory',     0,             LONG,         'live redis-8', '', 'Stream that a replica buffers during a full sync on two connections.'],
   ['repl-rdb-channel',                      'yes/no',            'yes',         null,         'live hidden redis-8', '', 'Send the snapshot of a full sync on a second connection.'],
   ['key-memory-histograms',                 'yes/no',            'no',          null,         'live redis-8', '', 'Report memory histograms in INFO keysizes. Only `no` is accepted.'],

@@ -24,8 +24,9 @@ function replicaOfTest(...conf: string[]) {
   const { host, node } = connectedReplica(...conf);
   const handshake = (): void => {
     host.events?.onUp();
+    const before = host.sent.length;
     host.receive('+PONG\r\n');
-    host.receive('+OK\r\n+OK\r\n');
+    host.receive('+OK\r\n'.repeat(host.sent.includes('version', before) ? 3 : 2));
   };
   const sync = (rdb: Uint8Array = EMPTY_RDB): void => {
     handshake();
@@ -52,12 +53,6 @@ describe('streams recorded from Valkey 9.1 and Redis 8.8', () => {
   const path = new URL('../../golden/modern-streams/streams.json', import.meta.url);
   const recorded: { server: string; name: string; stream: string }[] = JSON.parse(readFileSync(path, 'utf8'));
   const HALTS_AT: Readonly<Record<string, string>> = {
-    'SET IFEQ': 'set',
-    'SET IFEQ in MULTI': 'set',
-    MSETEX: 'msetex',
-    'BITOP DIFF': 'bitop',
-    'AGGREGATE COUNT': 'zunionstore',
-    BYPOLYGON: 'geosearchstore',
     'SELECT 1': 'select',
     'SELECT 1 in MULTI': 'select',
   };
@@ -113,10 +108,23 @@ test('after a failed write, a replica reports slave_priority 0 and no offset in 
   expect(host.lines.filter((line) => line.includes('ARSET'))).toHaveLength(1);
 });
 
+test('after three lost full syncs a replica announces Valkey 9, which is what Valkey needs to send field TTLs', () => {
+  const { host, handshake, waitForRetry } = replicaOfTest();
+  const announced = Array.from({ length: 4 }, () => {
+    host.sent = '';
+    handshake();
+    host.receive(`+FULLRESYNC ${ID} 0\r\n`);
+    host.events?.onDown('');
+    waitForRetry();
+    return host.sent.includes(resp('REPLCONF version 9.1.0'));
+  });
+  expect(announced).toEqual([false, false, false, true]);
+});
+
 test('a replica promoted after a failed write drops its replication ID, as it may hold a partial transaction', () => {
   const { host, node, sync } = replicaOfTest();
   sync();
-  host.receive(resp('MULTI', 'SET a 1', 'SET a 2 IFEQ 1', 'EXEC'));
+  host.receive(resp('MULTI', 'SET a 1', 'SET a 2 UNKNOWN 1', 'EXEC'));
   node.replication.promote();
   expect([node.replication.history.id, node.replication.history.secondId]).not.toContain(ID);
 });
@@ -129,7 +137,7 @@ test.each([
   ['an unknown script', 'yes', ['EVALSHA', ID, '0'], false],
   ['a conflict', 'yes', ['INCR', 'a'], false],
   ['a conflict', 'no', ['INCR', 'a'], true],
-  ['an unknown option', 'no', ['SET', 'a', '1', 'IFEQ', 'x'], false],
+  ['an unknown option', 'no', ['SET', 'a', '1', 'UNKNOWN', 'x'], false],
 ])(
   'a failed command causes a full sync only if a write may be lost: %s, with replica-read-only %s',
   (_, readOnly, command, keepsFollowing) => {
