@@ -166,7 +166,8 @@ export const PARTS = [
     ci: [2, 60, '--only bullmq,redlock,rq,cluster'],
   }),
   part('runners', 'an installed package in Vitest, Jest, node:test, Mocha and pytest', js('runners/run.mjs'), {
-    ci: [2, 120, '--only tarball'],
+    ci: [2, 90, '--only slice'],
+    long: ['--only tarball,git'],
   }),
   part('browser', 'the lab in Chromium', `SEXTET_BROWSER=1 ${VITEST}`, {
     ci: [2, 60, 'test/e2e/lab/page'],

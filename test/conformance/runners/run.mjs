@@ -3,8 +3,8 @@
  * node:test, Mocha and pytest: `node test/conformance/runners/run.mjs`.
  *
  * The JavaScript runners run twice, with real and with fake timers. `--only tarball` installs the output of `npm pack`.
- * `--only git` installs the last commit from a git URL, which downloads the build tools. The first run also downloads
- * the runners, at the versions pinned in this directory.
+ * `--only git` installs the last commit from a git URL, which downloads the build tools. `--only slice` is the tarball
+ * with each runner once. The first run also downloads the runners, at the versions pinned in this directory.
  */
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -27,13 +27,13 @@ const MOCHA = 'mocha/bin/mocha.js --timeout 120000';
 const RUNS = [
   // name                 fake   tests  arguments of node; a program is in node_modules
   ['Vitest',              false, 12,    'vitest/vitest.mjs run --maxWorkers=1'],
-  ['Vitest',              true,  9,     'vitest/vitest.mjs run scenarios'],
+  ['Vitest',              true,  13,    'vitest/vitest.mjs run --maxWorkers=1'],
   ['Jest',                false, 11,    'jest/bin/jest.js --runInBand'],
-  ['Jest',                true,  9,     'jest/bin/jest.js --runInBand scenarios'],
+  ['Jest',                true,  12,    'jest/bin/jest.js --runInBand'],
   ['node:test',           false, 8,     '--test --test-reporter=tap node/scenarios.test.cjs'],
   ['node:test',           true,  9,     '--test --test-reporter=tap node/scenarios.test.cjs'],
   ['Mocha',               false, 10,    `${MOCHA} --require sextet/mocha mocha`],
-  ['Mocha',               true,  9,     `${MOCHA} mocha/scenarios.test.cjs`],
+  ['Mocha',               true,  11,    `${MOCHA} --require sextet/mocha mocha`],
   ['pytest',              false, 4,     `sextet/bin/sextet.js exec ${PYTEST} pytest/test_server.py`],
   ['pytest on a cluster', false, 2,     `sextet/bin/sextet.js exec --cluster --replicas 1 ${PYTEST} pytest/test_cluster.py`],
 ];
@@ -76,13 +76,13 @@ async function install(dir, source) {
   return app;
 }
 
-function suiteFor(sourceIn) {
+function suiteFor(sourceIn, runs) {
   return (checks) =>
     withTempDir(async (dir) => {
       const source = await sourceIn(dir);
       checks.heading(`installed from ${source}`);
       const app = await install(dir, source);
-      for (const [name, isFake, tests, command] of RUNS)
+      for (const [name, isFake, tests, command] of runs)
         await checks.check(`${name}${isFake ? ' with fake timers' : ''}`, async () => {
           const [first, ...args] = command.split(' ');
           const program = first.startsWith('-') ? first : join('node_modules', first);
@@ -95,4 +95,9 @@ function suiteFor(sourceIn) {
 }
 
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, endRuns);
-await runSuites('runners', ['npm', 'git', 'python3'], { tarball: suiteFor(packTarball), git: suiteFor(gitUrl) });
+const SLICE = RUNS.filter(([name, isFake]) => isFake || name.startsWith('pytest'));
+await runSuites('runners', ['npm', 'git', 'python3'], {
+  slice: suiteFor(packTarball, SLICE),
+  tarball: suiteFor(packTarball, RUNS),
+  git: suiteFor(gitUrl, RUNS),
+});
