@@ -32,6 +32,9 @@ export interface ClusterOptions {
   usesTls?: boolean; // tls-cluster
   forgottenForMs?: Millis; // cluster-blacklist-ttl
   manualFailoverTimeoutMs?: Millis;
+  pingIntervalMs?: Millis; // cluster-ping-interval; 0 = half the node timeout
+  skipsRandomPings?: boolean; // DEBUG DISABLE-CLUSTER-RANDOM-PING
+  skipsReconnects?: boolean; // DEBUG DISABLE-CLUSTER-RECONNECTION
   nodeTimeoutMs: Millis;
   requireFullCoverage: boolean;
   allowReplicaMigration: boolean;

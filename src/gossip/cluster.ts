@@ -73,7 +73,17 @@ export class Cluster {
     detectStall(this.state, ctx);
     this.dispatch(event, ctx);
     if (this.state.healthIsStale) updateHealth(this.state, ctx);
-    return ctx.effects(() => snapshot(this.state, ctx));
+    const effects = ctx.effects(() => snapshot(this.state, ctx));
+    if (this.state.profile.shardIds) for (const effect of effects) if (effect.kind === 'Log') this.addNames(effect);
+    return effects;
+  }
+
+  /** Follows the ID of each other node in a log line with its `cluster-announce-human-nodename`, if it has one. */
+  private addNames(line: { text: string }): void {
+    line.text = line.text.replace(/\b[0-9a-f]{40}\b/g, (id) => {
+      const name = id === this.myId ? undefined : this.state.table.get(id)?.details.nodename;
+      return name === undefined ? id : `${id} (${name})`;
+    });
   }
 
   // ── queries ───────────────────────────────────────────────────────────────

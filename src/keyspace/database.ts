@@ -301,9 +301,9 @@ export class Database {
 
   // ── deleting and moving keys ──────────────────────────────────────────────
 
-  /** Deletes a key and frees its value. */
-  remove(e: number): void {
-    this.unlink(e, this.tableOf(e));
+  /** Deletes a key and frees its value. `t` is the key's hash table, if the caller knows it. */
+  remove(e: number, t = this.tableOf(e)): void {
+    this.unlink(e, t);
     this.discard(e, this.engine.lazily.serverDelete);
   }
 

@@ -242,7 +242,7 @@ export class Engine {
       for (const e of found) {
         this.observer?.keyChanged(db.index, db.bytes(e), db.keyOffset(e), db.keyLength(e), event);
         db.propagateDeletion(e, this.lazily.serverDelete);
-        db.remove(e);
+        db.remove(e, t);
       }
     }
     this.changes?.endDeletions();

@@ -118,6 +118,13 @@ export function formatRanges(ranges: readonly SlotRange[]): string {
   return ranges.map(({ from, to }) => (from === to ? `${from}` : `${from}-${to}`)).join(' ');
 }
 
+/** Returns true if every slot of `part` is also in `whole`. */
+export function containsSlots(whole: Uint8Array, part: Uint8Array): boolean {
+  const [inWhole, inPart] = [wordsOf(whole), wordsOf(part)];
+  for (let word = 0; word < WORD_COUNT; word++) if ((inPart[word]! & ~inWhole[word]!) !== 0) return false;
+  return true;
+}
+
 export function sameBitmap(a: Uint8Array, b: Uint8Array): boolean {
   return Buffer.compare(a, b) === 0;
 }

@@ -94,6 +94,7 @@ export class OfflineClusterNode {
       hashTagOf: () => '',
       replicateSetSlot: () => false,
       confirmNow: () => {},
+      setBusSwitch: () => {},
       describe: () => cluster.describeCluster(CLOCKS),
       failureReportCount: (id) => cluster.failureReportCount(id, CLOCKS),
       links: () =>

@@ -62,6 +62,9 @@ export interface SlotMigrationApi {
   endFollowedImport(name: string, outcome: Outcome, message: string): void;
 }
 
+/** Valkey's DEBUG switches for the cluster bus. */
+export type BusSwitch = 'skipsRandomPings' | 'skipsReconnects' | 'closesOnDrop';
+
 /** Counters by slot. */
 export interface SlotCounters {
   readonly cpuMicros: Float64Array;
@@ -104,6 +107,7 @@ export interface ClusterApi {
   defersReply(session: Session): boolean;
   /** For DEBUG: drops incoming packets of this type. -1 turns the filter off. */
   dropPackets(type: number): void;
+  setBusSwitch(name: BusSwitch, isOn: boolean): void;
   /** For DEBUG: closes the outbound link to a node, the inbound link from it, or both. The links reconnect later. */
   killLinks(nodeId: NodeId, direction: 'to' | 'from' | 'all'): void;
 }

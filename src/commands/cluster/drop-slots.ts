@@ -1,6 +1,6 @@
 /**
- * Valkey's CLUSTER FLUSHSLOT and Redis' TRIMSLOTS, which delete the keys of slots in all databases. Both propagate the
- * deletion of each key, which a replica of any version can apply.
+ * Valkey's CLUSTER FLUSHSLOT and Redis' TRIMSLOTS, which delete the keys of slots in all databases. They propagate the
+ * deletion of each key, except where FLUSHSLOT can be sent as it is.
  */
 import { ERRORS } from '../../base/errors.js';
 import type { Engine } from '../../keyspace/engine.js';
@@ -26,7 +26,13 @@ export const flushSlot: Handler = (request, reply, db, session) => {
   const { lazily } = db.engine;
   const { serverDelete } = lazily;
   if (hasMode) lazily.serverDelete = request.is(3, 'async');
+  // A slot export forwards only commands that have keys, and the AOF of another profile must not contain this command.
+  const { changes } = db.engine;
+  const isExporting = (session.node.clusterApi?.migrations.activeSlots('source').size ?? 0) > 0;
+  const isSentAsItIs = session.node.profile.valkeyClusterCommands && !isExporting;
+  if (isSentAsItIs) db.engine.changes = null;
   dropSlots(db.engine, [slot], EVENT.del);
+  db.engine.changes = changes;
   lazily.serverDelete = serverDelete;
   reply.ok();
 };

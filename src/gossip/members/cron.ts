@@ -25,9 +25,9 @@ export function clusterCron(state: ClusterState, ctx: StepContext): void {
   const handshakeLimitMs = Math.max(state.options.nodeTimeoutMs, MIN_HANDSHAKE_MS);
   for (const node of state.table.others()) {
     if (node.inHandshake && ctx.now - node.createdAt > handshakeLimitMs) forgetNode(state, node, ctx);
-    else connect(state, node, ctx);
+    else if (!state.options.skipsReconnects) connect(state, node, ctx);
   }
-  if (state.tickCount % TICKS_PER_RANDOM_PING === 0) pingRandomNode(state, ctx);
+  if (state.tickCount % TICKS_PER_RANDOM_PING === 0 && !state.options.skipsRandomPings) pingRandomNode(state, ctx);
   for (const node of state.table.members()) if (node.noAddress) failIfLost(state, node, ctx);
   const members = state.table.members().filter((node) => !node.noAddress);
   for (const node of members) {
@@ -71,7 +71,8 @@ function retryMeet(state: ClusterState, node: Node, handshakeLimitMs: number, ct
 function checkNode(state: ClusterState, node: Node, ctx: StepContext): void {
   const { nodeTimeoutMs } = state.options;
   if (linkLooksDead(node, nodeTimeoutMs, ctx.now)) closeLink(state, node.link, ctx);
-  if (node.pingSentAt === NEVER && ctx.now - node.pongReceivedAt > nodeTimeoutMs / 2) return ping(state, node, ctx);
+  const intervalMs = state.options.pingIntervalMs || nodeTimeoutMs / 2;
+  if (node.pingSentAt === NEVER && ctx.now - node.pongReceivedAt > intervalMs) return ping(state, node, ctx);
   if (state.manualFailover?.by === node.id && state.manualFailover.paused) ping(state, node, ctx);
 }
 

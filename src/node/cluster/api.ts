@@ -1,7 +1,7 @@
 /**
  * Implements `ClusterApi`, the interface through which the CLUSTER command handlers query and control the cluster core.
  */
-import type { ClusterApi, LinkReport } from '../../commands/cluster/api.js';
+import type { BusSwitch, ClusterApi, LinkReport } from '../../commands/cluster/api.js';
 import type { Session } from '../../commands/handler.js';
 import type { NodeId } from '../../gossip/node-table.js';
 import type { ExplainSubject, ExplainValue } from '../../gossip/operator/explain.js';
@@ -132,6 +132,11 @@ export class NodeCluster implements ClusterApi {
 
   dropPackets(type: number): void {
     this.membership.droppedType = type;
+  }
+
+  setBusSwitch(name: BusSwitch, isOn: boolean): void {
+    this.membership.switches[name] = isOn;
+    this.membership.reconfigure();
   }
 
   killLinks(nodeId: NodeId, direction: 'to' | 'from' | 'all'): void {

@@ -6,6 +6,7 @@
  *
  * The core makes all protocol decisions. This layer only executes its effects, in order.
  */
+import type { BusSwitch } from '../../commands/cluster/api.js';
 import { decodeLightPacket, LIGHT_BIT } from '../../gossip/bus/light-packet.js';
 import type { NodeDetails } from '../../gossip/node-details.js';
 import { beginProbe, type Handoff, type Probe } from '../../gossip/slot-handoff.js';
@@ -26,6 +27,9 @@ import { type ClusterHooks, EffectRunner } from './effect-runner.js';
 
 /** The estimated memory usage of an idle link, in bytes. Clients use the same estimate. */
 const LINK_BYTES = 2048;
+
+/** Valkey's value of the packet filter that matches every type. */
+const DROP_ALL = -2;
 
 export type OpenResult = { ok: true; membership: Membership } | { ok: false; log: readonly string[] };
 
@@ -74,8 +78,13 @@ export class Membership {
   private accepted = 0;
   /** True if the reply to the last admin command must wait for an fsync, as it does in Redis. */
   private mustConfirm = false;
-  /** The packet type set by DEBUG DROP-CLUSTER-PACKET-FILTER, or -1. */
+  /** The packet type set by DEBUG DROP-CLUSTER-PACKET-FILTER, -1 for none, or DROP_ALL. */
   droppedType = -1;
+  readonly switches: Record<BusSwitch, boolean> = {
+    skipsRandomPings: false,
+    skipsReconnects: false,
+    closesOnDrop: false,
+  };
   /** The deadline for the next tick. Missing it means that the process stalled (gossip/members/stall.ts). */
   private lateAt = Number.POSITIVE_INFINITY;
   /**
@@ -209,7 +218,7 @@ export class Membership {
   }
 
   reconfigure(): void {
-    this.step({ kind: 'Configured', options: optionsOf(this.config, this.busPort) });
+    this.step({ kind: 'Configured', options: { ...optionsOf(this.config, this.busPort), ...this.switches } });
   }
 
   /** Saves pending changes at shutdown. */
@@ -273,8 +282,10 @@ export class Membership {
   private onBytes(peer: PeerLink, bytes: Uint8Array): void {
     const { id } = peer;
     for (const packet of peer.splitter.push(bytes)) {
-      if (this.droppedType >= 0 && (typeNumberOf(packet) & ~LIGHT_BIT) === this.droppedType) {
+      const dropsAll = this.droppedType === DROP_ALL && this.config.profile.valkeyBus;
+      if (dropsAll || (typeNumberOf(packet) & ~LIGHT_BIT) === this.droppedType) {
         this.host.log.log('warning', 'Dropping packet that matches debug drop filter');
+        if (this.switches.closesOnDrop) return peer.link.close();
         continue;
       }
       if ((typeNumberOf(packet) & LIGHT_BIT) !== 0 && this.config.profile.valkeyBus) {
@@ -368,6 +379,7 @@ function optionsOf(config: Config, ownBusPort: number): ClusterOptions {
     announceIp: isAnnounceable(config.clusterAnnounceIp) ? config.clusterAnnounceIp : '',
     hostname: config.clusterAnnounceHostname,
     details: detailsOf(config),
+    pingIntervalMs: config.clusterPingInterval,
     usesTls: config.tlsCluster,
     forgottenForMs: config.clusterBlacklistTtl * 1000,
     manualFailoverTimeoutMs: config.clusterManualFailoverTimeout,

@@ -246,6 +246,7 @@ export const DIRECTIVES = [
   ['cluster-migration-barrier',            'signed',            1,             NATURAL,      'live',        '',            'Number of replicas that a primary must keep when one of them migrates.'],
   ['cluster-allow-replica-migration',      'yes/no',            'yes',         null,         'live',        '',            'Let replicas migrate to primaries that have none.'],
   ['cluster-verify-primary-id',            'yes/no',            'yes',         null,         'live extension', '',            "Check the primary's node ID before each sync."],
+  ['cluster-ping-interval',                 'signed',            0,             LONG,         'live hidden valkey-9 redis-8', '', 'Milliseconds between pings to each node, for tests. 0 means half the node timeout.'],
   ['cluster-databases',                    'signed',            1,             POSITIVE,     'start valkey-9', '',            'Number of databases in cluster mode.'],
   ['cluster-announce-human-nodename',      'text or none',      '',            null,         'live valkey-9 redis-8', '',            'Human-readable name announced to other nodes.'],
   ['cluster-announce-client-ipv4',         'text or none',      '',            null,         'live valkey-9', '',            'Address of this node that IPv4 clients are given.'],

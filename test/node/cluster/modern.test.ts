@@ -130,6 +130,9 @@ describe('the bus', () => {
     expect([run(a, 'CLUSTER REPLICATE NO ONE'), a.node.isReplica]).toEqual(['+OK', false]);
     expect(run(a, 'CLUSTER MYSHARDID')).not.toBe(shardId);
 
+    run(bReplica, 'CONFIG SET cluster-announce-human-nodename spare');
+    until(() => b.log.some((line) => line.includes(`${idOf(bReplica)} (spare)`)));
+
     const gone = idOf(bReplica);
     bReplica.isUp = false;
     run(a, `CLUSTER FORGET ${gone}`);

@@ -3,8 +3,9 @@
  *
  * After a link is killed, the node that opened the link reconnects. A dropped packet has no effect on the receiver.
  */
-import { ERRORS } from '../../../base/errors.js';
+import { ERRORS, wrongSubcommand } from '../../../base/errors.js';
 import { readInteger } from '../../arguments.js';
+import type { BusSwitch } from '../../cluster/api.js';
 import type { Handler } from '../../handler.js';
 
 /** Drops incoming packets of the given type. An invalid type such as -1 turns the filter off. */
@@ -31,6 +32,7 @@ export const debugClusterLink: Handler = (request, reply, _db, session) => {
 
 /** Valkey's DEBUG SLOTMIGRATION PREVENT-PAUSE and PREVENT-FAILOVER, which stop atomic slot migrations at that step. */
 export const debugSlotMigration: Handler = (request, reply, _db, session) => {
+  if (!session.node.profile.valkeyBus) return reply.error(wrongSubcommand('DEBUG', request.text(1)));
   const debug = session.node.clusterApi?.migrations.debug;
   if (debug === undefined) return reply.error(ERRORS.CLUSTER_DISABLED);
   if (request.is(2, 'prevent-pause')) debug.preventsPause = !request.is(3, '0');
@@ -38,3 +40,12 @@ export const debugSlotMigration: Handler = (request, reply, _db, session) => {
   else return reply.error(ERRORS.SYNTAX);
   reply.ok();
 };
+
+/** Returns the handler of one of Valkey's switches for the cluster bus. */
+export function debugBusSwitch(name: BusSwitch): Handler {
+  return (request, reply, _db, { node }) => {
+    if (!node.profile.valkeyBus) return reply.error(wrongSubcommand('DEBUG', request.text(1)));
+    node.clusterApi?.setBusSwitch(name, !request.is(2, '0'));
+    reply.ok();
+  };
+}

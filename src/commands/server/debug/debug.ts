@@ -1,7 +1,7 @@
 /** The DEBUG subcommands and their arities. As in Redis, DEBUG is a single entry in the command table. */
 import { wrongSubcommand } from '../../../base/errors.js';
 import type { Handler } from '../../handler.js';
-import { debugClusterLink, debugDropPackets, debugSlotMigration } from './bus.js';
+import { debugBusSwitch, debugClusterLink, debugDropPackets, debugSlotMigration } from './bus.js';
 import { debugDigest, debugDigestValue } from './digest.js';
 import { debugHtstats, debugHtstatsKey, debugObject } from './objects.js';
 import { debugError, debugProtocol } from './protocol.js';
@@ -38,6 +38,9 @@ const ROWS: readonly Row[] = [
   ['digest',                     2,  2,    debugDigest],
   ['digest-value',               2,  ANY,  debugDigestValue],
   ['drop-cluster-packet-filter', 3,  3,    debugDropPackets],
+  ['close-cluster-link-on-packet-drop', 3, 3, debugBusSwitch('closesOnDrop')],
+  ['disable-cluster-random-ping', 3, 3,    debugBusSwitch('skipsRandomPings')],
+  ['disable-cluster-reconnection', 3, 3,   debugBusSwitch('skipsReconnects')],
   ['slotmigration',              4,  4,    debugSlotMigration],
   ['error',                      3,  3,    debugError],
   ['help',                       2,  2,    (_request, reply) => reply.lines(HELP)],

@@ -11,6 +11,7 @@ import { hasAnswered, hasQuorum, type Probe } from '../../../gossip/slot-handoff
 import type { Request } from '../../../resp/request.js';
 import { type Channel, type Failure, slotsOf } from '../../../slots/atomic/dialect.js';
 import type { Facts, Job, JobEffect, JobEvent } from '../../../slots/atomic/job.js';
+import { bitmapOf, containsSlots } from '../../../slots/slot-set.js';
 import type { Node } from '../../node.js';
 import { KeyThrottle } from '../../persistence/key-throttle.js';
 import type { Membership } from '../membership.js';
@@ -48,11 +49,14 @@ export class JobRunner {
     snapshot: new CommandBuffer(),
   };
   private readonly events: JobEvent[] = [];
+  private readonly bitmap: Uint8Array;
   private readonly flushCount: number;
   private readonly throttle: KeyThrottle;
   private probe: Probe | null = null;
   private streamBytes = 0;
   private lastUnsentBytes = 0;
+  /** The most that one slice of the scan has produced. A huge key does not count towards the output limit. */
+  private largestSliceBytes = 0;
   private isPumpScheduled = false;
   private timer: Timer | null = null;
   private scanResumesAt = 0;
@@ -66,6 +70,7 @@ export class JobRunner {
     private readonly owner: RunnerOwner,
   ) {
     this.slots = [...slotsOf(job.spec.ranges)];
+    this.bitmap = bitmapOf(this.slots);
     this.flushCount = node.engine.flushCount;
     this.throttle = new KeyThrottle(node.host, () => node.config.rdbKeySaveDelay);
   }
@@ -111,7 +116,7 @@ export class JobRunner {
     for (const { client } of this.channels.values()) if (client !== null) client.lastActiveAt = now;
     const { hard } = this.node.config.clientOutputBufferLimit.replica;
     const { unsentBytes } = this;
-    if (hard > 0 && unsentBytes > hard + MAX_QUEUED_BYTES) this.abort({ why: 'output-limit' });
+    if (hard > 0 && unsentBytes > hard + MAX_QUEUED_BYTES + this.largestSliceBytes) this.abort({ why: 'output-limit' });
     if (hard > 0 && this.inputBytes > hard) this.abort({ why: 'out-of-memory' });
     this.step({ kind: 'Check' });
     this.schedulePump();
@@ -158,10 +163,8 @@ export class JobRunner {
   private slotOwner(): Facts['owner'] {
     const { slots } = this.membership.cluster;
     const { sourceId, targetId } = this.job.spec;
-    const owner = slots.ownerOf(this.slots[0]!);
-    for (const slot of this.slots) if (slots.ownerOf(slot) !== owner) return 'other';
-    if (owner === sourceId) return 'source';
-    return owner === targetId ? 'target' : 'other';
+    if (containsSlots(slots.bitmapOf(sourceId), this.bitmap)) return 'source';
+    return containsSlots(slots.bitmapOf(targetId), this.bitmap) ? 'target' : 'other';
   }
 
   private perform(effects: readonly JobEffect[]): void {
@@ -301,6 +304,7 @@ export class JobRunner {
     let isDone = exporter.step(isEnabled);
     while (!isDone && !isEnabled && this.buffers[name].length < SLICE.bytes && host.monotonicMs() < deadline)
       isDone = exporter.step(false);
+    this.largestSliceBytes = Math.max(this.largestSliceBytes, this.buffers[name].length);
     this.flush(name);
     this.scanResumesAt = host.monotonicMs() + this.throttle.aheadMs(exporter.keys);
     if (isDone) this.step({ kind: 'SnapshotSent' });

@@ -17,7 +17,7 @@ import type { ChangeSink } from '../../../commands/propagation-targets.js';
 import type { CommandTable } from '../../../commands/table.js';
 import type { Database } from '../../../keyspace/database.js';
 import type { Engine } from '../../../keyspace/engine.js';
-import { NONE, TYPE_STRING } from '../../../keyspace/entry.js';
+import { NONE, TYPE_HASH, TYPE_LIST, TYPE_SET, TYPE_STRING, TYPE_ZSET } from '../../../keyspace/entry.js';
 import { EntryCommands } from '../../../persistence/aof/entry-commands.js';
 import type { Dumps } from '../../../persistence/dump.js';
 import { isHuge } from '../../../persistence/rdb-values.js';
@@ -29,6 +29,11 @@ import { SLOT_COUNT } from '../../../slots/slot-set.js';
 /** A slot with more keys than this in a database is scanned over several steps. */
 const KEYS_PER_STEP = 512;
 const [NOT_SENT, SCANNING, SENT] = [0, 1, 2];
+/**
+ * The types that are sent as ordinary commands, which the target applies about three times as fast as RESTORE. Other
+ * types use RESTORE unless they are huge, because commands do not reproduce all of their state.
+ */
+const SENT_AS_COMMANDS: readonly number[] = [TYPE_STRING, TYPE_LIST, TYPE_SET, TYPE_ZSET, TYPE_HASH];
 const CR = 13;
 const ZERO = 48;
 
@@ -105,11 +110,12 @@ export class SlotExporter {
     for (; this.database < engine.databaseCount; this.database++, this.cursor = 0) {
       const db = engine.database(this.database);
       if (db.keysInSlot(slot) === 0) continue;
+      const isWhole = this.cursor === 0 && this.keys + db.keysInSlot(slot) <= limit;
       const visit = (e: number): void => {
         this.keys++;
-        this.writeKey(db, e);
+        this.writeKey(db, e, !isWhole);
       };
-      if (this.cursor === 0 && this.keys + db.keysInSlot(slot) <= limit) engine.tables.each(db.slotTable(slot), visit);
+      if (isWhole) engine.tables.each(db.slotTable(slot), visit);
       else
         do {
           if (this.keys >= limit) return false;
@@ -136,18 +142,18 @@ export class SlotExporter {
         const e = this.engine.withExpiredKeys(() => db.peekBytes(key, viewOf(key), 0, name.length));
         this.snapshot.select(i);
         if (e === NONE) this.snapshot.command(['DEL', name]);
-        else this.writeKey(db, e);
+        else this.writeKey(db, e, true);
       }
     }
     return this.round.length === 0 && this.written.size === 0;
   }
 
-  private writeKey(db: Database, e: number): void {
+  private writeKey(db: Database, e: number, mayBeSentAlready: boolean): void {
     const { snapshot, commands } = this;
     snapshot.select(db.index);
-    const isString = db.type(e) === TYPE_STRING;
-    if (isString || isHuge(db, e)) {
-      if (!isString) snapshot.command(['DEL', db.keyBytes(e)]);
+    const type = db.type(e);
+    if (SENT_AS_COMMANDS.includes(type) || isHuge(db, e)) {
+      if (mayBeSentAlready && type !== TYPE_STRING) snapshot.command(['DEL', db.keyBytes(e)]);
       commands.start(db, e);
       while (!commands.step(Number.POSITIVE_INFINITY));
       return;

@@ -12,7 +12,7 @@ import type { Node } from '../../node.js';
 /** The commands without the write flag that a source may send. */
 const ALSO_ALLOWED: ReadonlySet<string> = new Set(['select', 'multi', 'exec', 'ping']);
 /** Room for a value is checked as this multiple of the size of its command, which may hold compressed data. */
-const MEMORY_FACTOR = 4;
+const MEMORY_FACTOR = 2;
 
 export class SlotImporter {
   private readonly client: Client;
