@@ -23,11 +23,13 @@ const TTL_BYTES = 8;
 /** Keeps a heartbeat within the size that peers accept, however many nodes were forgotten. */
 const MAX_FORGOTTEN_PER_PACKET = 1000;
 
-/** Returns the extensions of a heartbeat for `receiver`, which is null while the peer is unknown. */
-export function extensionsFor(state: ClusterState, receiver: Node | null, ctx: StepContext): PingExtension[] {
+export type Capabilities = Pick<Node, 'readsExtensions' | 'capabilities'>;
+
+/** Returns the extensions of a heartbeat. For a peer that is not a known node, `receiver` has no ID. */
+export function extensionsFor(state: ClusterState, receiver: Node | Capabilities, ctx: StepContext): PingExtension[] {
   const { me, profile } = state;
   const extensions: PingExtension[] = me.hostname ? [{ kind: 'hostname', hostname: me.hostname }] : [];
-  if (!profile.shardIds || !receiver?.readsExtensions) return extensions;
+  if (!profile.shardIds || !receiver.readsExtensions) return extensions;
   const add = (type: number, bytes: Uint8Array) => extensions.push({ kind: 'unknown', type, bytes });
   const isValkey = (receiver.capabilities & FLAG.supportsExtensions) !== 0;
   for (const [property, , type, , family] of DETAILS) {
@@ -43,14 +45,17 @@ export function extensionsFor(state: ClusterState, receiver: Node | null, ctx: S
     add(EXTENSION.forgottenNode, bytes);
   }
   add(EXTENSION.shardId, Buffer.from(state.shardIdOf(me), 'latin1'));
-  if (state.secret !== null && !isValkey) add(EXTENSION.internalSecret, Buffer.from(state.secret, 'latin1'));
+  if (state.secret !== null && !isValkey && 'id' in receiver)
+    add(EXTENSION.internalSecret, Buffer.from(state.secret, 'latin1'));
   return extensions;
 }
 
-/** Records what the sender of a heartbeat understands. Must run before the reply to that heartbeat is built. */
-export function recordCapabilities(sender: Node, header: Sender): void {
-  sender.readsExtensions = (header.messageFlags & MESSAGE_FLAG.extensions) !== 0;
-  sender.capabilities = header.flags & (FLAG.supportsExtensions | FLAG.supportsLightPublish);
+/** Returns what the sender of a heartbeat understands. */
+export function capabilitiesIn(header: Sender): Capabilities {
+  return {
+    readsExtensions: (header.messageFlags & MESSAGE_FLAG.extensions) !== 0,
+    capabilities: header.flags & (FLAG.supportsExtensions | FLAG.supportsLightPublish),
+  };
 }
 
 export function processExtensions(

@@ -8,7 +8,7 @@
  * reports about a node from each peer, so a quorum is reached in time even if many nodes fail at once.
  */
 
-import { extensionsFor } from './extensions.js';
+import { type Capabilities, extensionsFor } from './extensions.js';
 import type { ClusterState, LinkRecord } from './cluster-state.js';
 import { sendBack, sendTo } from './members/links.js';
 import type { Node } from './node-table.js';
@@ -51,7 +51,7 @@ function buildHeader(state: ClusterState): Sender {
   };
 }
 
-function heartbeat(state: ClusterState, type: HeartbeatName, receiver: Node | null, ctx: StepContext): Packet {
+function heartbeat(state: ClusterState, type: HeartbeatName, receiver: Node | Capabilities, ctx: StepContext): Packet {
   const entries = gossipTargets(state, receiver).map((node) => gossipAbout(node, state.me, ctx));
   const packet = packetFrom(state, type, { kind: 'gossip', entries, extensions: extensionsFor(state, receiver, ctx) });
   // The flag also tells the peer that we read extensions, so it is set even if the packet has none.
@@ -63,7 +63,7 @@ function heartbeat(state: ClusterState, type: HeartbeatName, receiver: Node | nu
  * Chooses the nodes to gossip about: a random sample, plus all PFAIL nodes so that failure reports reach a quorum in
  * time.
  */
-function gossipTargets(state: ClusterState, receiver: Node | null): Node[] {
+function gossipTargets(state: ClusterState, receiver: Node | Capabilities): Node[] {
   const suspects: Node[] = [];
   const rest: Node[] = [];
   for (const node of state.table.all()) {
@@ -131,7 +131,7 @@ export function meet(state: ClusterState, node: Node, ctx: StepContext): void {
   sendTo(state, [node], heartbeat(state, 'MEET', node, ctx), ctx);
 }
 
-export function replyPong(state: ClusterState, link: LinkRecord, sender: Node | null, ctx: StepContext): void {
+export function replyPong(state: ClusterState, link: LinkRecord, sender: Node | Capabilities, ctx: StepContext): void {
   sendBack(state, link, heartbeat(state, 'PONG', sender, ctx), ctx);
 }
 

@@ -12,7 +12,7 @@
 import { sameBitmap } from '../slots/slot-set.js';
 import type { ClusterState, LinkRecord } from './cluster-state.js';
 import { adoptEpochs, resolveCollision } from './epochs.js';
-import { processExtensions, recordCapabilities } from './extensions.js';
+import { capabilitiesIn, processExtensions } from './extensions.js';
 import { processPausedOffset } from './failover/manual-failover.js';
 import { replyPong } from './heartbeat.js';
 import { completePrimaryCheck, learnMyAddress, loseAddress } from './members/addresses.js';
@@ -54,7 +54,7 @@ export function processHeader(
   ctx: StepContext,
 ): void {
   attachInboundLink(state, link, sender, ctx);
-  if (packet.body.kind === 'gossip') recordCapabilities(sender, packet.sender);
+  if (packet.body.kind === 'gossip') Object.assign(sender, capabilitiesIn(packet.sender));
   sender.heardAt = ctx.now;
   sender.heardEpoch = Math.max(sender.heardEpoch, packet.sender.currentEpoch);
   sender.replOffset = packet.sender.replOffset;
@@ -76,7 +76,7 @@ export function processHeartbeat(
       acceptMeet(state, packet, link, ctx);
       for (const entry of packet.body.entries) addIfUnknown(state, entry, ctx);
     }
-    replyPong(state, link, sender, ctx);
+    replyPong(state, link, sender ?? capabilitiesIn(packet.sender), ctx);
   }
   if (!link.inbound && !processOnOutboundLink(state, packet, link, sender, ctx)) return;
   const isNew = sender === null && !link.inbound; // this packet completed the handshake

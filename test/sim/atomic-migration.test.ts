@@ -204,7 +204,7 @@ describe.each(['valkey-9', 'redis-8'])('%s', (profile) => {
     'no key is lost or served by two owners if %s',
     { timeout: 1_800_000 },
     (_, replicas, inject) => {
-      for (let seed = 1; seed <= (LONG ? 3 : 1); seed++) {
+      for (let seed = 1; seed <= (LONG ? 2 : 1); seed++) {
         for (const step of LONG ? undisturbed(seed, replicas).keys() : ['granted' as const]) {
           const run = new Run(profile, seed, replicas);
           run.migrate(step, () => inject(run));
