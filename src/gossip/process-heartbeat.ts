@@ -32,6 +32,7 @@ import { NEVER } from './node-table.js';
 import type { GossipEntry, Packet, PacketOf, Sender } from './bus/packet-codec.js';
 import { FLAG } from './bus/packet-layout.js';
 import { applyClaim, correctOldClaim } from './slot-claims.js';
+import { mayHoldFencedClaim, yieldToPromotedReplica } from './slot-handoff.js';
 import type { StepContext } from './step.js';
 
 export type Heartbeat = PacketOf<'PING'> | PacketOf<'PONG'> | PacketOf<'MEET'>;
@@ -142,6 +143,7 @@ function processKnownSender(
   const { flags, primaryId, configEpoch, slots } = packet.sender;
   sender.noFailover = (flags & FLAG.noFailover) !== 0;
   if (packet.type === 'PING' && link.inbound) updateAddress(state, sender, statedAddress(packet, link), ctx);
+  if (primaryId === '' && configEpoch === state.me.configEpoch) yieldToPromotedReplica(state, sender, slots, ctx);
   onRoleChange(state, sender, primaryId, ctx);
 
   const shardPrimary = sender.role === 'primary' ? sender : state.table.primaryOf(sender);
@@ -149,7 +151,7 @@ function processKnownSender(
     if (sender.role === 'primary') applyClaim(state, sender, configEpoch, slots, ctx);
     correctOldClaim(state, sender, configEpoch, slots, ctx);
   }
-  if (configEpoch === state.me.configEpoch) resolveCollision(state, sender, ctx);
+  if (configEpoch === state.me.configEpoch && !mayHoldFencedClaim(state, ctx)) resolveCollision(state, sender, ctx);
 
   for (const entry of packet.body.entries) {
     const node = state.table.get(entry.nodeId);

@@ -10,7 +10,7 @@ import type { SlotRange } from '../slots/slot-set.js';
 import type { ClusterState } from './cluster-state.js';
 import { bumpEpochWithoutConsensus, highestEpoch } from './epochs.js';
 import { ping } from './heartbeat.js';
-import type { NodeId } from './node-table.js';
+import type { Node, NodeId } from './node-table.js';
 import type { StepContext } from './step.js';
 
 export type Handoff =
@@ -40,6 +40,30 @@ export function runHandoff(state: ClusterState, handoff: Handoff, ctx: StepConte
     ctx.saveDurably('a slot export was rolled back');
   }
   for (const node of state.table.members()) ping(state, node, ctx);
+}
+
+/** A restarted node hears from the reachable nodes within this time. */
+const REJOIN_MS = 2000;
+
+/**
+ * Returns true while a restarted node may still hold a claim that the source has fenced. It must not resolve an epoch
+ * collision yet, because its new epoch would outrank the fence.
+ */
+export function mayHoldFencedClaim(state: ClusterState, ctx: StepContext): boolean {
+  return state.profile.slotMigration !== null && ctx.now - (state.startedAt ?? ctx.now) < REJOIN_MS;
+}
+
+/**
+ * Called when a primary announces our config epoch. If a target fails before its claim is announced, its replica is
+ * elected in the epoch of that claim. The election must win, so the target gives up its epoch.
+ */
+export function yieldToPromotedReplica(state: ClusterState, sender: Node, slots: Uint8Array, ctx: StepContext): void {
+  const { me } = state;
+  if (state.profile.slotMigration === null || sender.role !== 'replica' || sender.primaryId !== me.id) return;
+  const mine = state.slots.bitmapOf(me.id);
+  if (!slots.some((bits, i) => (bits & mine[i]!) !== 0)) return;
+  me.configEpoch = 0;
+  ctx.saveDurably('a replica was elected in my config epoch');
 }
 
 /** A primary propagates the deletion of a lost slot's keys within this time after its replica has seen the loss. */

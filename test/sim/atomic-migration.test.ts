@@ -132,8 +132,9 @@ class Run {
     expect({ isSettled, problems: this.problems }).toEqual({ isSettled: true, problems: [] });
     const ownerId = machines[2]!.node!.clusterApi!.slots.ownerOf(keySlot(Buffer.from('b'), 0, 1))!;
     const owner = sim.machineOf(ownerId)!;
+    const counters = TAGS.filter((tag) => String(owner.command('EXISTS', `{${tag}}counter`)) === ':1\r\n').length;
     for (const { node, name } of machines) {
-      const expected = node!.clusterApi!.shardPrimaryId === ownerId ? FIXED_KEYS + TAGS.length : 0;
+      const expected = node!.clusterApi!.shardPrimaryId === ownerId ? FIXED_KEYS + counters : 0;
       expect({ name, keys: node!.engine.size }).toEqual({ name, keys: expected });
     }
     for (const [key, highest] of this.highest)
@@ -183,6 +184,16 @@ const FAULTS: readonly (readonly [name: string, replicas: number, inject: (run: 
   ['the source stalls',                    0, (run) => run.source.pause(FAULT_MS)],
   ['the target stalls',                    0, (run) => run.target.pause(16_000)],
 ];
+
+test('a target that is killed before its claim is announced takes nothing back after a restart', () => {
+  // With this seed, the target's replica is elected in the epoch of the claim, and has the greater node ID.
+  const run = new Run('redis-8', 1, 1);
+  run.migrate(7, () => run.stop(run.target, 'kill', FAULT_MS));
+  run.sim.pass(3000);
+  expect(run.steps[7]).toBe('stream-eof takeover');
+  expect(run.finish()).toBe(run.source);
+  expect(run.target.node!.isReplica).toBe(true);
+});
 
 describe.each(['valkey-9', 'redis-8'])('%s', (profile) => {
   /** Returns the steps of an undisturbed migration. */

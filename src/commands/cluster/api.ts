@@ -55,6 +55,8 @@ export interface SlotMigrationApi {
   begin(side: Side, peerId: NodeId, ranges: readonly SlotRange[]): string;
   /** Starts the import that a Valkey source has requested. The migration takes over the session's connection. */
   acceptImport(session: Session, spec: JobSpec): void;
+  /** A checksum of the cluster's secret, which shows whether two nodes agree on it. */
+  secretChecksum(): number;
   /** Cancels the matching migrations that can still be rolled back, and returns their number. */
   cancel(matches: (record: MigrationRecord) => boolean): number;
   /** Hides the slots that our primary has begun to import. */

@@ -32,13 +32,20 @@ export const debugClusterLink: Handler = (request, reply, _db, session) => {
 
 /** Valkey's DEBUG SLOTMIGRATION PREVENT-PAUSE and PREVENT-FAILOVER, which stop atomic slot migrations at that step. */
 export const debugSlotMigration: Handler = (request, reply, _db, session) => {
-  if (!session.node.profile.valkeyBus) return reply.error(wrongSubcommand('DEBUG', request.text(1)));
+  if (session.node.profile.slotMigration === null) return reply.error(wrongSubcommand('DEBUG', request.text(1)));
   const debug = session.node.clusterApi?.migrations.debug;
   if (debug === undefined) return reply.error(ERRORS.CLUSTER_DISABLED);
   if (request.is(2, 'prevent-pause')) debug.preventsPause = !request.is(3, '0');
   else if (request.is(2, 'prevent-failover')) debug.preventsFailover = !request.is(3, '0');
   else return reply.error(ERRORS.SYNTAX);
   reply.ok();
+};
+
+/** Redis 8's DEBUG INTERNAL_SECRET. Its cluster tests wait until all nodes give the same reply. */
+export const debugInternalSecret: Handler = (request, reply, _db, { node }) => {
+  if (!node.profile.internalSecret) return reply.error(wrongSubcommand('DEBUG', request.text(1)));
+  if (node.clusterApi === null) return reply.error(ERRORS.CLUSTER_DISABLED);
+  reply.integer(node.clusterApi.migrations.secretChecksum());
 };
 
 /** Returns the handler of one of Valkey's switches for the cluster bus. */

@@ -1,7 +1,7 @@
 /** The DEBUG subcommands and their arities. As in Redis, DEBUG is a single entry in the command table. */
 import { wrongSubcommand } from '../../../base/errors.js';
 import type { Handler } from '../../handler.js';
-import { debugBusSwitch, debugClusterLink, debugDropPackets, debugSlotMigration } from './bus.js';
+import { debugBusSwitch, debugClusterLink, debugDropPackets, debugInternalSecret, debugSlotMigration } from './bus.js';
 import { debugDigest, debugDigestValue } from './digest.js';
 import { debugHtstats, debugHtstatsKey, debugObject } from './objects.js';
 import { debugError, debugProtocol } from './protocol.js';
@@ -46,6 +46,7 @@ const ROWS: readonly Row[] = [
   ['help',                       2,  2,    (_request, reply) => reply.lines(HELP)],
   ['htstats',                    3,  3,    debugHtstats],
   ['htstats-key',                3,  3,    debugHtstatsKey],
+  ['internal_secret',            2,  2,    debugInternalSecret],
   ['loadaof',                    2,  ANY,  debugLoadAof],
   ['log',                        3,  3,    debugLog],
   ['object',                     3,  3,    debugObject],

@@ -3,6 +3,7 @@
  * primary's stream. It keeps the state that jobs share: the hidden slots, the held slots and the tap on the writes.
  */
 import type { MigrationRecord, SlotMigrationApi } from '../../../commands/cluster/api.js';
+import { keySlot } from '../../../slots/key-slot.js';
 import type { Session } from '../../../commands/handler.js';
 import { FLAG } from '../../../commands/row.js';
 import { randomId } from '../../../gossip/cluster-state.js';
@@ -124,6 +125,11 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
 
   runnerOf(name: string): JobRunner | null {
     return this.runners.find(({ job }) => job.spec.name === name) ?? null;
+  }
+
+  secretChecksum(): number {
+    const secret = Buffer.from(this.membership.cluster.view.secret ?? '', 'latin1');
+    return keySlot(secret, 0, secret.length);
   }
 
   /** Implements `AUTH "internal connection"`. Returns false if the secret is wrong. */
