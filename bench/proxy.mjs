@@ -1,8 +1,9 @@
 /**
  * Compares `sextet proxy` with Debian's nutcracker (twemproxy) and with a direct connection.
  *
- * All of them use the same redis-server: a cluster of one node, because nutcracker cannot follow redirects. The order of
- * the targets rotates between rounds. `--threads` can only gain from cores that the server and redis-benchmark leave free.
+ * All of them use the same redis-server: a cluster of one node, because nutcracker cannot follow redirects. The order
+ * of the targets rotates between rounds. `--threads` can only gain from cores that the server and redis-benchmark leave
+ * free.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
