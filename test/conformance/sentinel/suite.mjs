@@ -7,6 +7,9 @@
  * Each unit gets new processes, because a failed check would otherwise fail the later units. With `alternate`, the
  * instances with an odd number are Debian's. Runs in different lanes use different ports, so they can run in parallel.
  * The logs of a failed unit are kept in `build/sentinel/`. The baseline is `passing.txt` for every combination.
+ *
+ * Unit 02 reads the primary's port once. If a stall of more than two seconds causes another failover, it reports "Redis
+ * slave 0 is replicating from wrong master", also with Redis alone. Look for a second +switch-master in the logs.
  */
 import { chmodSync, cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
@@ -67,6 +70,8 @@ function prepare(tests, deadPort) {
   replaceOnce(at('instances.tcl'), 'redis_base_port 30000', `redis_base_port ${30_000 + offset}`);
   replaceOnce(at('instances.tcl'), 'redis_port_count 1024', `redis_port_count ${PORTS_PER_LANE}`);
   replaceOnce(at('instances.tcl'), 'set ::global_config {}', 'set ::global_config {bind {127.0.0.1 -::1}}');
+  // The harness allows five seconds for a start, which a busy machine can exceed.
+  writeFileSync(at('instances.tcl'), readFileSync(at('instances.tcl'), 'utf8').replaceAll('$port 100]', '$port 1200]'));
   installWrapper(desk, options.server);
   installSentinelWrapper(desk);
   if (options.tls) generateCertificates(desk, tests);
