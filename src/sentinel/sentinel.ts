@@ -18,6 +18,7 @@ const SAVE_RETRY_MS = 10_000;
 
 export class Sentinel {
   readonly state: State;
+  private hasStarted = false;
 
   constructor(environment: Environment, monotonicMs: number) {
     this.state = new State(environment, monotonicMs);
@@ -42,7 +43,10 @@ export class Sentinel {
     const stalledMs = now.monotonicMs - state.now;
     state.now = now.monotonicMs;
     state.wallMs = now.wallMs;
-    if (event.kind !== 'Start' && stalledMs > state.periods['tilt-trigger']) enterTilt(state, stalledMs);
+    // A client can send a command as soon as the port is open, which is shortly before the Start event.
+    if (!this.hasStarted) start(state);
+    else if (stalledMs > state.periods['tilt-trigger']) enterTilt(state, stalledMs);
+    this.hasStarted = true;
     handle(state, event);
     return state.effects.splice(0);
   }
@@ -51,7 +55,7 @@ export class Sentinel {
 function handle(state: State, event: Event): void {
   switch (event.kind) {
     case 'Start':
-      return start(state);
+      return;
     case 'Tick':
       return tick(state);
     case 'Connected':

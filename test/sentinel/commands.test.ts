@@ -134,6 +134,13 @@ describe('commands', () => {
     expect(client.cmd(`SENTINEL ${valkey}`)).toBe(client.cmd(`SENTINEL ${redis}`));
   });
 
+  test('a command that arrives before the timer has started sees the ID, and causes no TILT mode', () => {
+    const { host, connect } = load([MONITOR]);
+    host.advance(5000);
+    expect(connect().cmd('SENTINEL MYID')).toMatch(/^\$40\r\n/);
+    expect(connect().cmd('INFO sentinel')).toContain('sentinel_tilt:0');
+  });
+
   test('events are published, without the password', () => {
     const { client, connect } = start([MONITOR]);
     const subscriber = connect();
