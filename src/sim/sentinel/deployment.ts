@@ -83,10 +83,10 @@ export class Deployment {
       if (known.length !== this.servers.length || view.peers.filter(isConnected).length !== this.sentinels.length - 1)
         return `${sentinel.name} is not connected to every instance`;
     }
-    for (const server of this.servers) {
-      const info = server.command('INFO', 'replication')?.toString() ?? '';
-      const expected = server === primary ? ['role:master'] : [`master_port:${primary.port}`, 'master_link_status:up'];
-      if (!expected.every((field) => info.includes(field))) return `${server.name} lacks ${expected.join(' ')}`;
+    if (primary.node?.isReplica !== false) return `${primary.name} is not a running primary`;
+    for (const { name, node, port } of this.servers) {
+      const isFollowing = node?.config.replicaof?.port === primary.port && node.replication.isConnected;
+      if (port !== primary.port && !isFollowing) return `${name} does not replicate from ${primary.name}`;
     }
     return null;
   }

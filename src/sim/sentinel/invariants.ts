@@ -16,7 +16,7 @@ export class SentinelInvariants {
   private readonly configs = new Map<string, number>();
   /** The epochs of manual failovers. These need no election, so another failover may use the same epoch. */
   private readonly manualEpochs = new Set<string>();
-  private readonly configEpochs = new WeakMap<Primary, bigint>();
+  private readonly lastConfigs = new WeakMap<Primary, { configEpoch: bigint; port: number }>();
 
   constructor(
     private readonly sim: Simulation,
@@ -83,11 +83,13 @@ export class SentinelInvariants {
 
   private checkConfig(machine: SentinelMachine, primary: Primary): void {
     const { configEpoch, name } = primary;
-    if (configEpoch < (this.configEpochs.get(primary) ?? 0n))
-      this.sim.violate('S4: one primary per config epoch', `${machine.name} went back to epoch ${configEpoch}`);
-    this.configEpochs.set(primary, configEpoch);
-    const key = `${name} ${configEpoch}`;
     const { port } = currentAddress(primary);
+    const before = this.lastConfigs.get(primary);
+    if (before?.configEpoch === configEpoch && before.port === port) return;
+    if (configEpoch < (before?.configEpoch ?? 0n))
+      this.sim.violate('S4: one primary per config epoch', `${machine.name} went back to epoch ${configEpoch}`);
+    this.lastConfigs.set(primary, { configEpoch, port });
+    const key = `${name} ${configEpoch}`;
     const known = this.configs.get(key) ?? port;
     if (known !== port && !this.manualEpochs.has(key))
       this.sim.violate('S4: one primary per config epoch', `${key} means both ${known} and ${port}`);
