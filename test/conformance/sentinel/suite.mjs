@@ -71,7 +71,8 @@ function prepare(tests, deadPort) {
   replaceOnce(at('instances.tcl'), 'redis_port_count 1024', `redis_port_count ${PORTS_PER_LANE}`);
   replaceOnce(at('instances.tcl'), 'set ::global_config {}', 'set ::global_config {bind {127.0.0.1 -::1}}');
   // The harness allows five seconds for a start, which a busy machine can exceed.
-  writeFileSync(at('instances.tcl'), readFileSync(at('instances.tcl'), 'utf8').replaceAll('$port 100]', '$port 1200]'));
+  for (const path of [at('instances.tcl'), at('sentinel/tests/12-master-reboot.tcl')])
+    writeFileSync(path, readFileSync(path, 'utf8').replaceAll('$port 100]', '$port 1200]'));
   installWrapper(desk, options.server);
   installSentinelWrapper(desk);
   if (options.tls) generateCertificates(desk, tests);
