@@ -453,3 +453,9 @@ export function wrongSubcommand(container: string, subcommand: string): string {
   const echoed = quoted(subcommand).slice(0, ECHO_MAX);
   return `ERR unknown subcommand or wrong number of arguments for '${echoed}'. Try ${container} HELP.`;
 }
+
+/** Why ACL LOAD and ACL SAVE fail without the directive `aclfile`. */
+export const NO_ACL_FILE =
+  'This Redis instance is not configured to use an ACL file. You may want to specify users via the ACL SETUSER ' +
+  'command and then issue a CONFIG REWRITE (assuming you have a Redis configuration file set) in order to store ' +
+  'users in the Redis configuration.';

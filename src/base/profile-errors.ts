@@ -2,7 +2,7 @@
  * Error texts that the profiles word differently. Handlers reply with the text of Redis 7.0, and the reply writer looks
  * it up here.
  */
-import { busyError, ERRORS } from './errors.js';
+import { busyError, ERRORS, NO_ACL_FILE } from './errors.js';
 import { PROFILE_NAMES, type Profile } from './profiles.js';
 
 /** Marks a text that a profile did not change. */
@@ -20,6 +20,7 @@ const ROWS: readonly Row[] = [
   [ERRORS.SCRIPT_NO_ARGUMENT, 'ERR Please specify at least one argument for this call', SAME],
   [ERRORS.SCRIPT_ARGUMENT,    'ERR Command arguments must be strings or integers', SAME],
   [ERRORS.NOT_FROM_SCRIPT,    'ERR This Valkey command is not allowed from script', SAME],
+  [`ERR ${NO_ACL_FILE}`,      `ERR ${NO_ACL_FILE.replaceAll('Redis ', '')}`, SAME],
   both(ERRORS.SCRIPT_LOG_LEVEL, 'ERR Invalid log level.'),
   both(ERRORS.HELLO_NOAUTH,     ERRORS.HELLO_NOAUTH.replace('HELLO AUTH', 'HELLO <proto> AUTH')),
 ];

@@ -7,6 +7,7 @@
  */
 import { hasWhitespace } from '../../acl/rule-error.js';
 import type { User } from '../../acl/user.js';
+import { NO_ACL_FILE } from '../../base/errors.js';
 import { type Host, type LogLevel, replaceFile } from '../../base/host.js';
 import type { AclApi, Denial, DeniedResource, UserInfo } from '../../commands/acl/api.js';
 import type { ConnectionSession } from '../../commands/handler.js';
@@ -17,10 +18,6 @@ import type { CommandTable } from '../../commands/table.js';
 import type { PubSub } from '../pubsub/pubsub.js';
 import type { Access } from './access.js';
 
-const NO_FILE =
-  'This Redis instance is not configured to use an ACL file. You may want to specify users via the ACL SETUSER ' +
-  'command and then issue a CONFIG REWRITE (assuming you have a Redis configuration file set) in order to store ' +
-  'users in the Redis configuration.';
 const NOT_SAVED = 'There was an error trying to save the ACLs. Please check the server logs for more information';
 
 /** Copies up to this size skip the heap check, because they always fit in the heap reserve. */
@@ -102,7 +99,7 @@ export class UserList implements AclApi {
 
   load(session: ConnectionSession): string | null {
     const { access, config, host, clients } = this.node;
-    if (config.aclfile === '') return NO_FILE;
+    if (config.aclfile === '') return NO_ACL_FILE;
     const read = readUsers(config, host.files, access.aclContext);
     if (typeof read === 'string') return read;
     const note = applyRequirePass(config, read);
@@ -129,7 +126,7 @@ export class UserList implements AclApi {
 
   save(): string | null {
     const { access, config, host } = this.node;
-    if (config.aclfile === '') return NO_FILE;
+    if (config.aclfile === '') return NO_ACL_FILE;
     const path = config.aclfile;
     const text = Buffer.from(access.users.text(), 'latin1');
     const error = replaceFile(host.files, path, `${path}.tmp-${host.process.pid}`, text);

@@ -32,6 +32,7 @@ const DATABASES = ['0', '1', '2'];
 const CLOCK_ROUNDING_MS = 2;
 /** No case runs this long, so no TTL of this length ends during a case. */
 const LONG_TIME = 100_000;
+const NUDGE_MS = 20;
 const SCAN_COMMANDS = { set: 'SSCAN', hash: 'HSCAN', zset: 'ZSCAN' };
 
 const { values: options } = parseArgs({
@@ -151,6 +152,8 @@ const isNewerHelp = (args) => options.profile !== 'redis-7.0' && args[1]?.toUppe
 async function findDifference(ports, setup, requests) {
   const all = [...setup, ...requests.flatMap(withPreparation), ...epilogue(requests)];
   const clients = await Promise.all(ports.map((port) => Client.connect(port)));
+  // Valkey 9.1 can leave the rest of a long pipeline with blocking commands unprocessed until more input arrives.
+  const nudges = options.profile === 'valkey-9' ? setInterval(() => clients[0].socket.write('\r\n'), NUDGE_MS) : null;
   try {
     const startedAt = performance.now();
     const [theirs, ours] = await Promise.all(clients.map((client) => send(client, all)));
@@ -166,6 +169,7 @@ async function findDifference(ports, setup, requests) {
     if (scanDifference instanceof Error) throw scanDifference;
     return scanDifference;
   } finally {
+    clearInterval(nudges);
     for (const client of clients) client.close();
   }
 }
