@@ -84,6 +84,8 @@ const DIFFERENCES = {
   latencyTotals:               [false,         true,           false],
   /** The time stands still during a script or a transaction, also for TIME and TTLs. */
   freezesTime:                 [false,         true,           true],
+  /** The error for an unknown command ends in "with args beginning with:" even if there are no arguments. */
+  echoesNoArguments:           [true,          true,           false],
 
   // ── Strings, keys, bitmaps, sorted sets and geo ──
   /** Doubles are printed in a short form that reads back exactly, instead of with 17 digits. */
@@ -122,6 +124,8 @@ const DIFFERENCES = {
   keepsSetPxat:                [false,         true,           true],
   /** A RESTORE that only deletes a key is propagated as UNLINK if `lazyfree-lazy-server-del` is on. */
   restoreUnlinks:              [false,         true,           true],
+  /** LREM accepts the count -2⁶³. */
+  lremAnyCount:                [true,          false,          false],
 
   // ── Hashes, sets, lists and streams ──
   /** Small sets and small lists have the encoding `listpack`. */

@@ -12,6 +12,7 @@
  */
 import { ERRORS, unknownCommand, unknownSubcommand } from '../base/errors.js';
 import { parseDouble, parseInt64, parseInteger } from '../base/numbers.js';
+import type { Profile } from '../base/profiles.js';
 import { MAX_TEXT_BYTES, type Request } from '../resp/request.js';
 import type { ReplyWriter } from '../resp/writer.js';
 import { FLAG } from './row.js';
@@ -182,10 +183,11 @@ export function isHttp(request: Request): boolean {
 }
 
 /** Returns the error message for an unknown command or subcommand. */
-export function unknownCommandError(request: Request): string {
+export function unknownCommandError(request: Request, profile: Profile): string {
   const name = request.text(0);
   if (request.command !== UNKNOWN_COMMAND) return unknownSubcommand(name.toUpperCase(), request.text(1));
-  return unknownCommand(name, argumentTexts(request));
+  const error = unknownCommand(name, argumentTexts(request));
+  return request.argc > 1 || profile.echoesNoArguments ? error : error.slice(0, error.lastIndexOf(','));
 }
 
 function* argumentTexts(request: Request): Generator<string> {

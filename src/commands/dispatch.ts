@@ -109,7 +109,7 @@ export abstract class Dispatcher<S extends ConnectionSession> {
     const id = request.command >= 0 ? request.command : this.resolveHidden(request, session);
     if (id < 0 && isHttp(request)) return this.checks.rejectHttp(session);
     session.lastCommand = id;
-    if (id < 0) return this.replyError(request, session, unknownCommandError(request), id);
+    if (id < 0) return this.replyError(request, session, unknownCommandError(request, session.node.profile), id);
     const arity = this.table.arity[id];
     if (arity > 0 ? request.argc !== arity : request.argc < -arity)
       return this.reject(request, session, wrongArity(this.table.commands[id].name), id);

@@ -11,6 +11,7 @@ import { type Side, LEFT, RIGHT } from '../../keyspace/types/common.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { rangeEnd, rangeStart, readAtLeast, readInteger, readSignedCount } from '../arguments.js';
+import { allows, type Session } from '../handler.js';
 
 export function llen(request: Request, reply: ReplyWriter, db: Database): void {
   const e = db.lookupOf(request, 1, TYPE_LIST, reply);
@@ -72,8 +73,8 @@ export function linsert(request: Request, reply: ReplyWriter, db: Database): voi
   reply.integer(values.lists.length(e));
 }
 
-export function lrem(request: Request, reply: ReplyWriter, db: Database): void {
-  const count = readInteger(request, 2, reply);
+export function lrem(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
+  const count = (allows(session, 'lremAnyCount') ? readInteger : readSignedCount)(request, 2, reply);
   if (Number.isNaN(count)) return;
   const e = db.findOf(request, 1, TYPE_LIST, reply);
   if (e === WRONG) return;

@@ -105,9 +105,10 @@ export function zscan(request: Request, reply: ReplyWriter, db: Database): void 
   for (let i = 0; i < found.count; i++) {
     found.write(i, reply);
     if (options.noValues) continue;
-    reply.bulkText(
-      isPacked && !profile.shortestDoubles ? packedText(scores.at(i)) : formatDouble(scores.at(i), profile),
-    );
+    const score = scores.at(i);
+    // For a skip list, every profile prints 17 digits here.
+    if (!isPacked) reply.bulkText(formatScore(score));
+    else reply.bulkText(profile.shortestDoubles ? formatDouble(score, profile) : packedText(score));
   }
 }
 

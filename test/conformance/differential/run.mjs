@@ -53,7 +53,9 @@ for (const name of ['cases', 'length', 'seed'])
 const only = options.only === '' ? [] : options.only.toUpperCase().split(',');
 const isSelected = (line) => only.length === 0 || only.some((name) => line.split(/[^A-Z]+/).includes(name));
 const except = options.except === '' ? null : new RegExp(`\\b(${options.except.replaceAll(',', '|')})\\b`, 'i');
-const lines = [...LINES, ...PROFILE_LINES[options.profile]];
+// Redis 8 does not reply to a failed authentication in the middle of a pipeline.
+const isAnswered = (line) => options.profile !== 'redis-8' || !/\bAUTH\b/.test(line);
+const lines = [...LINES, ...PROFILE_LINES[options.profile]].filter(isAnswered);
 const trees = lines.filter((line) => isSelected(line) && !except?.test(line)).map(parseLine);
 if (trees.length === 0) throw new Error(`commands.mjs has no line with ${options.only}`);
 
