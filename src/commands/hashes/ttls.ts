@@ -34,6 +34,13 @@ function refuse(request: Request, reply: ReplyWriter, db: Database, error: strin
   if (!checksTypeFirst || db.lookupOf(request, 1, TYPE_HASH, reply) !== WRONG) reply.error(error);
 }
 
+/**
+ * Redis converts a small hash to `listpackex` as soon as a command may change a TTL. Returns the hash, which may move.
+ */
+function convertEagerly(db: Database, e: number): number {
+  return e !== NONE && db.kind(e) === HASH_LISTPACK && db.engine.profile.listpackHashTtls ? db.allowFieldTtls(e) : e;
+}
+
 function isPast({ engine }: Database, at: number): boolean {
   return at <= engine.now && engine.mayExpire && !engine.isExpirySuspended;
 }
@@ -119,7 +126,7 @@ function expireIn(unit: TimeUnit): Handler {
     if (typeof args === 'string') return refuse(request, reply, db, args);
     const e = db.findOf(request, 1, TYPE_HASH, reply);
     if (e === WRONG) return;
-    const change = new TtlChange(request, db, e, args.at);
+    const change = new TtlChange(request, db, convertEagerly(db, e), args.at);
     reply.arrayHeader(args.count);
     for (let i = args.first; i < args.end; i++) {
       const old = readField(request, i, db, change.e);
@@ -189,7 +196,8 @@ export const hgetex: Handler = (request, reply, db, session) => {
   const error = args.resolveTime(request, db.engine.now);
   if (error !== null) return reply.error(error);
   db.willChange(e);
-  const change = new TtlChange(request, db, expireForRead(request, db, e, args), args.at);
+  const hash = expireForRead(request, db, args.options.length > 0 ? convertEagerly(db, e) : e, args);
+  const change = new TtlChange(request, db, hash, args.at);
   reply.arrayHeader(args.count);
   for (let i = args.first; i < args.end; i++) {
     const old = replyField(request, i, reply, db, change.e);
@@ -235,7 +243,11 @@ export const hsetex: Handler = (request, reply, db, session) => {
       if (Number.isNaN(readField(request, i, db, e)) === args.has('fxx')) return reply.integer(0);
   }
   if (e === NONE) e = db.create(request, 1, HASH_LISTPACK, 0);
-  finishChange(request, db, isPast(db, args.at) ? setInPast(request, db, e, args) : setFields(request, db, e, args));
+  finishChange(
+    request,
+    db,
+    isPast(db, args.at) ? setInPast(request, db, convertEagerly(db, e), args) : setFields(request, db, e, args),
+  );
   reply.integer(1);
 };
 
