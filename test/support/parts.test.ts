@@ -59,7 +59,7 @@ describe('the test suite runner', () => {
 
 describe('the PARTS table of test suites', () => {
   const commands = PARTS.flatMap(({ long, ci }) => [...long, ...(ci?.commands ?? [])]);
-  const programs = new Set(commands.map((command) => /\S+\.(mjs|ts)/.exec(command)![0]));
+  const programs = new Set(commands.map((command) => /\S+\.(m?js|ts)/.exec(command)![0]));
 
   test('refers only to programs that exist', () => {
     expect([...programs].filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
