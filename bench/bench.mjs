@@ -7,6 +7,7 @@
  * connections (10,000 idle), cluster (npm start, six idle nodes), embedded, memory and saving (4,000,000 keys),
  * sentinel, modules (JSON and Bloom filters beside the real modules, which it downloads).
  * The part proxy compares `sextet proxy` with nutcracker and a direct connection.
+ * The part copy compares `sextet copy` with a replica's full sync.
  * The part slot-migration compares with Valkey 9.1 instead.
  *
  * The part field-expiry measures the longest stall while a million hash fields expire.
@@ -25,6 +26,7 @@ import { Missing, needPrograms } from '../scripts/apt.mjs';
 import { startServer, stopAll } from '../test/support/launcher.mjs';
 import { Verdicts } from './thresholds.mjs';
 import { measureCluster } from './cluster.mjs';
+import { measureCopy } from './copy.mjs';
 import { measureEmbedded } from './embedded/embedded.mjs';
 import { measureAof, measureFresh, measureSingle, measureTls, measureVisits } from './latency/pairs.mjs';
 import { measureFieldExpiry } from './latency/field-expiry.mjs';
@@ -109,6 +111,7 @@ const measure = {
   sentinel: (verdicts) => measureSentinel({ rounds }, verdicts),
   memory: (verdicts) => measureKeys({ keys: Number(options.keys ?? size.keys), start }, verdicts),
   'slot-migration': (verdicts) => measureSlotMigration({ keys: Number(options.keys ?? size.keys), rounds }, verdicts),
+  copy: (verdicts) => measureCopy({ keys: Number(options.keys ?? size.keys), rounds }, verdicts),
   saving: (verdicts) => measureSaving({ keys: Number(options.keys ?? size.keys), rounds, start }, verdicts),
 };
 

@@ -40,6 +40,7 @@ const THRESHOLDS = [
   ['saving memory',            null,    10,    '% more while BGSAVE runs'],
   ['slot migration',           null,    1.2,   'time to move 4,096 slots under load, ours / valkey'],
   ['field expiry stall',       null,    5,     'ms of the slowest reply while hash fields expire'],
+  ['copy',                     null,    1.5,   'time of sextet copy / time of a full sync, between two redis'],
   ['load time',                null,    1.3,   'from start until all keys are loaded, ours / redis'],
   ['embedded further',         null,    30,    'ms until a server takes clients, after the first one'],
   ['embedded three',           null,    100,   'ms until three primaries agree'],

@@ -159,6 +159,13 @@ export const PARTS = [
   }),
   part('sentinel-sim', 'Sentinel deployments in the simulator', 'bin/sextet.js sim --sentinel --seeds 1000'),
 
+  part('copy-matrix', '`sextet copy` between all kinds of servers (downloads them)', js('copy/matrix.mjs'), {
+    long: ['--huge', '--huge --scan'],
+  }),
+  part('copy-follow', '`sextet copy --follow` under writers, kills, failovers and reshards', js('copy/follow.mjs'), {
+    long: ['', '--rounds 30 --source ours --target ours'],
+  }),
+
   part('tutorials', 'public tutorials, followed with redis-cli', js('tutorials.mjs'), {
     ci: [2, 60, '--only passwords,terminals,guide,pitfalls'],
   }),

@@ -6,6 +6,9 @@ import { removeNodeCommand } from './admin/remove-node.js';
 import { checkAofCommand } from './aof/check-aof.js';
 import { cliCommand } from './client/cli.js';
 import { completionCommand } from './completion.js';
+import { backupCommand, restoreCommand } from './copy/backup.js';
+import { compareCommand } from './copy/compare.js';
+import { copyCommand } from './copy/copy.js';
 import { doctorCommand } from './doctor.js';
 import { downCommand } from './down.js';
 import { execCommand } from './exec.js';
@@ -32,6 +35,10 @@ export const SUBCOMMANDS: readonly Subcommand[] = [
   failoverCommand,
   doctorCommand,
   proxyCommand,
+  copyCommand,
+  compareCommand,
+  backupCommand,
+  restoreCommand,
   simCommand,
   labCommand,
   checkRdbCommand,

@@ -60,6 +60,7 @@ export const PACKAGE_IMPORTERS: ReadonlyMap<string, string> = new Map([
   ['commander', 'src/cli/command-line.ts'],
   ['cross-spawn', 'src/cli/exec.ts'],
   ['pino', 'src/server/logger.ts'],
+  ['smol-toml', 'src/tools/copy/shake/config.ts'],
   ['re2js', 'src/server/regex-engine.ts'],
   ['denque', 'src/'], // a simple data structure, allowed everywhere
   ['vitest', 'src/embed/'], // an optional peer dependency, for `sextet/vitest`

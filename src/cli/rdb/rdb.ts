@@ -8,7 +8,9 @@
  *
  * A corrupt file is listed up to the corruption, and the exit code is 1.
  */
-import { isHeaderError, RdbFile, type RdbKey } from '../../tools/rdb/rdb-file.js';
+import { statSync } from 'node:fs';
+import { verifyBackup } from '../../tools/copy/backup.js';
+import { isHeaderError, RdbFile, type RdbKey, type RdbListener } from '../../tools/rdb/rdb-file.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
 import {
   flagOption,
@@ -44,7 +46,8 @@ export const rdbCommand: Subcommand<typeof OPTIONS> = {
   args: '<file>',
   summary: 'list the keys of an RDB file or summarize their memory usage',
   description:
-    'Summarize the memory usage of the keys in an RDB file by type, prefix, expiry time and slot, or list every key.',
+    'Summarize the memory usage of the keys in an RDB file by type, prefix, expiry time and slot, or list every key. ' +
+    'The file may also be a directory written by "backup".',
   options: OPTIONS,
   examples: ['rdb dump.rdb --top 20', 'rdb dump.rdb --csv'],
   run: runRdb,
@@ -76,20 +79,28 @@ const COLUMNS_AFTER_KEY: typeof COLUMNS = [
 ];
 
 export async function runRdb(options: RdbOptions, terminal: Terminal): Promise<number> {
-  const path = fileArgument(options.args);
   const { json, csv, stats } = options;
   if ([json, csv, stats].filter((one) => one).length > 1)
     throw new UsageError('only one of --json, --csv and --stats can be used');
-  if (json) return list(path, jsonLine, terminal);
-  if (!csv) return report(path, options.top, terminal);
+  const path = fileArgument(options.args);
+  const paths = statSync(path, { throwIfNoEntry: false })?.isDirectory() ? (await verifyBackup(path)).paths : [path];
+  if (json) return list(paths, jsonLine, terminal);
+  if (!csv) return report(paths, options.top, terminal);
   const namesOf = (columns: typeof COLUMNS): string => columns.map(([name]) => name).join(',');
   terminal.print(`${namesOf(COLUMNS)},key,${namesOf(COLUMNS_AFTER_KEY)}`);
-  return list(path, csvLine, terminal);
+  return list(paths, csvLine, terminal);
 }
 
-async function list(path: string, lineOf: (key: RdbKey) => string, terminal: Terminal): Promise<number> {
-  const file = new RdbFile(path, { key: (key) => terminal.print(lineOf(key)), note: () => {} });
-  await scanFile(file, terminal);
+/** Reads the files up to the first damaged one, and returns the last one that was read. */
+async function scanFiles(paths: readonly string[], listener: RdbListener, terminal: Terminal): Promise<RdbFile> {
+  const [path = '', ...others] = paths;
+  const file = new RdbFile(path, listener);
+  const isComplete = (await scanFile(file, terminal)) && file.damage === null;
+  return isComplete && others.length > 0 ? scanFiles(others, listener, terminal) : file;
+}
+
+async function list(paths: readonly string[], lineOf: (key: RdbKey) => string, terminal: Terminal): Promise<number> {
+  const file = await scanFiles(paths, { key: (key) => terminal.print(lineOf(key)), note: () => {} }, terminal);
   return exitCodeOf(file, terminal);
 }
 
@@ -107,10 +118,9 @@ function csvLine(key: RdbKey): string {
   return `${cellsOf(COLUMNS)},${csvKey(key.key)},${cellsOf(COLUMNS_AFTER_KEY)}`;
 }
 
-async function report(path: string, top: number, terminal: Terminal): Promise<number> {
+async function report(paths: readonly string[], top: number, terminal: Terminal): Promise<number> {
   const text = new RdbReport(Date.now(), top);
-  const file = new RdbFile(path, text);
-  await scanFile(file, terminal);
+  const file = await scanFiles(paths, text, terminal);
   terminal.print(text.text(terminal));
   if (file.libraries > 0) terminal.print(`\nFunction libraries: ${file.libraries}`);
   return exitCodeOf(file, terminal);

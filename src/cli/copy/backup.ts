@@ -1,0 +1,61 @@
+/** `sextet backup` and `sextet restore`. */
+import { backUp, verifyBackup } from '../../tools/copy/backup.js';
+import { withDeployment } from '../../tools/copy/deployment.js';
+import { Transfer } from '../../tools/copy/transfer.js';
+import { counted } from '../../tools/user-error.js';
+import { formatBytes } from '../byte-size.js';
+import { NO_COLOR_OPTION } from '../common-options.js';
+import type { Subcommand } from '../subcommand.js';
+import { exactlyTwo, parseLocation } from './locations.js';
+import { FILTER_OPTIONS, jobFrom, SCAN_OPTION, WRITE_OPTIONS } from './options.js';
+import { Meter, printSummary } from './output.js';
+
+const BACKUP_OPTIONS = { scan: SCAN_OPTION, noColor: NO_COLOR_OPTION };
+const RESTORE_OPTIONS = { ...FILTER_OPTIONS, ...WRITE_OPTIONS, noColor: NO_COLOR_OPTION };
+
+export const backupCommand: Subcommand<typeof BACKUP_OPTIONS> = {
+  name: 'backup',
+  args: '<source> <directory>',
+  checkArgs: exactlyTwo('the deployment and a new directory'),
+  summary: 'save a server or a whole cluster as RDB files',
+  description: 'Save one RDB file per primary, and a manifest with their checksums, in a new directory.',
+  options: BACKUP_OPTIONS,
+  examples: ['backup 7000 backups/monday'],
+  async run({ args: [from = '', directory = ''], scan }, terminal) {
+    const location = parseLocation(from, 'source');
+    const meter = new Meter(terminal, 'Saving');
+    const saved = withDeployment(location, (source) => backUp(source, directory, meter.report, scan));
+    const { files } = await saved.finally(() => meter.done());
+    const size = formatBytes(files.reduce((sum, { bytes }) => sum + bytes, 0));
+    const keys = counted(meter.report.read, 'key', 'keys');
+    terminal.print(
+      `Saved ${keys} in ${counted(files.length, 'file', 'files')} (${size}) to ${directory} in ${meter.seconds}.`,
+    );
+    return 0;
+  },
+};
+
+export const restoreCommand: Subcommand<typeof RESTORE_OPTIONS> = {
+  name: 'restore',
+  args: '<directory> <target>',
+  checkArgs: exactlyTwo('the backup directory and the deployment'),
+  summary: 'load a backup into a server or a cluster of any shape',
+  description: 'Verify the checksums of a backup, and then copy its keys and function libraries to the target.',
+  options: RESTORE_OPTIONS,
+  examples: ['restore backups/monday 7000', 'restore backups/monday 7000 --match "user:42:*" --replace'],
+  async run(options, terminal) {
+    const [directory = '', to = ''] = options.args;
+    const location = parseLocation(to, 'target');
+    const meter = new Meter(terminal, 'Restoring');
+    try {
+      const job = jobFrom(options, meter.report);
+      const { paths, keys } = await verifyBackup(directory);
+      job.report.expected = keys;
+      await withDeployment(location, (target) => new Transfer(target, job).fromFiles(paths));
+      meter.done();
+      return printSummary(terminal, job, meter.seconds);
+    } finally {
+      meter.done();
+    }
+  },
+};

@@ -1,0 +1,74 @@
+/** `sextet compare`: checks that two deployments have the same data. */
+import { Comparer } from '../../tools/copy/compare.js';
+import { withDeployment } from '../../tools/copy/deployment.js';
+import { UserError } from '../../tools/user-error.js';
+import { NO_COLOR_OPTION } from '../common-options.js';
+import { jsonKey, jsonText } from '../key-text.js';
+import { flagOption, integerOption, type ParsedOptions, type Subcommand, withDefault } from '../subcommand.js';
+import type { Terminal } from '../terminal.js';
+import { exactlyTwo, parseLocation } from './locations.js';
+import { FILTER_OPTIONS, selectionFrom } from './options.js';
+import { Meter, printComparison } from './output.js';
+
+const RECHECK_PAUSE_MS = 500;
+/** The exit code if the comparison could not be made. As with diff, 1 means only that the sides differ. */
+const FAILED = 2;
+
+const OPTIONS = {
+  ...FILTER_OPTIONS,
+  rechecks: withDefault(
+    integerOption('--rechecks <n>', 'check differences again this many times', { min: 0, max: 10_000 }),
+    3,
+  ),
+  ttlTolerance: withDefault(
+    integerOption('--ttl-tolerance <ms>', 'accept expiry times that differ by this much', { min: 0, max: 1e12 }),
+    100,
+  ),
+  limit: withDefault(integerOption('--limit <n>', 'list at most this many differences', { min: 0, max: 100_000 }), 50),
+  json: flagOption('--json', 'list the differences as JSON, one object per line', { env: 'SEXTET_JSON' }),
+  noColor: NO_COLOR_OPTION,
+};
+
+export const compareCommand: Subcommand<typeof OPTIONS> = {
+  name: 'compare',
+  args: '<a> <b>',
+  checkArgs: exactlyTwo('the two deployments'),
+  summary: 'check that two deployments have the same data',
+  description:
+    'Compare the keys, types, values, TTLs and function libraries of two servers, clusters or Sentinel groups. The ' +
+    'exit code is 0 if they are equal, 1 if they differ, and 2 if they could not be compared.',
+  options: OPTIONS,
+  examples: ['compare 6379 7000', 'compare redis://old.example.com redis://new.example.com --rechecks 10 --json'],
+  run: runCompare,
+};
+
+async function runCompare(options: ParsedOptions<typeof OPTIONS>, terminal: Terminal): Promise<number> {
+  const [a, b] = [parseLocation(options.args[0] ?? '', 'source'), parseLocation(options.args[1] ?? '', 'target')];
+  const selection = selectionFrom(options);
+  const meter = new Meter(terminal, 'Comparing');
+  const onProgress = (keys: number): void => void (meter.report.read = keys);
+  const settings = {
+    selection,
+    rechecks: options.rechecks,
+    pauseMs: RECHECK_PAUSE_MS,
+    ttlToleranceMs: options.ttlTolerance,
+    onProgress,
+  };
+  try {
+    const comparison = await withDeployment(a, async (first) => {
+      meter.report.expected = await first.keyCount();
+      return withDeployment(b, (second) => new Comparer(first, second, settings).compare());
+    }).finally(() => meter.done());
+    if (!options.json) return printComparison(terminal, comparison, options.limit);
+    const listed = comparison.differences.slice(0, options.limit);
+    for (const { database, key, kind, detail } of listed)
+      terminal.print(`{${jsonKey(key)},"database":${database},"difference":"${kind}","detail":${jsonText(detail)}}`);
+    const omitted = comparison.differences.length + comparison.unlisted - listed.length;
+    if (omitted > 0) terminal.printError(`${omitted} more differences are not listed; see --limit.`);
+    return comparison.differences.length > 0 ? 1 : 0;
+  } catch (error) {
+    if (!(error instanceof UserError)) throw error;
+    terminal.printError(error.message);
+    return FAILED;
+  }
+}

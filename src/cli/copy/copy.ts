@@ -1,0 +1,131 @@
+/** `sextet copy`: copies a deployment or a file to a deployment, once or continuously. */
+import { createHash } from 'node:crypto';
+import { resolve } from 'node:path';
+import { copyOnce } from '../../tools/copy/copy.js';
+import { describeLocation, type Location } from '../../tools/copy/deployment.js';
+import { Follower } from '../../tools/copy/follow.js';
+import type { Job } from '../../tools/copy/job.js';
+import { formatBytes } from '../byte-size.js';
+import { catchStopSignals } from '../cluster/stop-request.js';
+import { NO_COLOR_OPTION } from '../common-options.js';
+import {
+  flagOption,
+  integerOption,
+  type OptionSpec,
+  type ParsedOptions,
+  type Subcommand,
+  stringOption,
+  UsageError,
+  withDefault,
+} from '../subcommand.js';
+import type { Terminal } from '../terminal.js';
+import { exactlyTwo, isLocation, parseLocation } from './locations.js';
+import { FILTER_OPTIONS, jobFrom, SCAN_OPTION, WRITE_OPTIONS } from './options.js';
+import { Meter, printComparison, printSummary } from './output.js';
+import { runShake } from './shake.js';
+
+const OPTIONS = {
+  ...FILTER_OPTIONS,
+  ...WRITE_OPTIONS,
+  scan: SCAN_OPTION,
+  follow: flagOption('--follow', 'keep the target in step until Ctrl-C; the same command resumes'),
+  cutover: flagOption('--cutover', 'follow, then pause writes at the source, wait for zero lag and verify'),
+  hold: withDefault(
+    integerOption('--hold <seconds>', 'keep the source paused for this long after a cutover', { min: 10, max: 86_400 }),
+    300,
+  ),
+  state: stringOption('--state <file>', 'the file from which --follow resumes', { defaultText: 'sextet-copy-ID.json' }),
+  noColor: NO_COLOR_OPTION,
+};
+
+type CopyOptions = ParsedOptions<typeof OPTIONS>;
+
+const SHOWN_DIFFERENCES = 50;
+
+export const copyCommand: Subcommand<typeof OPTIONS> = {
+  name: 'copy',
+  args: '<source> <target> | <shake.toml>',
+  checkArgs: (args) => (isShakeFile(args) ? undefined : exactlyTwo('the source and the target')(args)),
+  summary: 'copy keys between servers, clusters and files',
+  description:
+    'Copy keys and function libraries to a server, cluster or Sentinel group of Redis, Valkey or sextet. The source ' +
+    'is another deployment, an RDB file, an AOF or a backup. The exit code is 1 if anything could not be copied.',
+  options: OPTIONS,
+  examples: [
+    'copy redis://old.example.com:6379 7000',
+    'copy dump.rdb 7000 --match "user:*" --db 3:0',
+    'copy redis+sentinel://10.0.0.1:26379/main rediss://new.example.com --follow',
+    'copy shake.toml',
+  ],
+  run: runCopy,
+};
+
+function isShakeFile(args: readonly string[]): boolean {
+  return args.length === 1 && /\.toml$/i.test(args[0] ?? '');
+}
+
+async function runCopy(options: CopyOptions, terminal: Terminal, root: string): Promise<number> {
+  const [from = '', to = ''] = options.args;
+  if (isShakeFile(options.args)) {
+    const isGiven = ([name, spec]: [string, OptionSpec<unknown>]): boolean =>
+      name !== 'noColor' && String(options[name as keyof CopyOptions]) !== String(spec.parse([]));
+    if (Object.entries(OPTIONS).some(isGiven))
+      throw new UsageError('a redis-shake file cannot be combined with options');
+    return runShake(from, terminal, root);
+  }
+  const target = parseLocation(to, 'target');
+  const source = isLocation(from) ? parseLocation(from, 'source') : from;
+  const follows = options.follow || options.cutover;
+  if (follows && (typeof source === 'string' || options.skip || options.dryRun))
+    throw new UsageError('--follow and --cutover need a server as the source, and exclude --skip and --dry-run');
+  if (!follows && options.state !== null) throw new UsageError('--state needs --follow or --cutover');
+  const meter = new Meter(terminal, 'Copying');
+  try {
+    const job = jobFrom(options, meter.report);
+    if (follows) return await follow(source as Location, target, job, options, meter, terminal);
+    await copyOnce(source, target, job, root);
+    meter.done();
+    return printSummary(terminal, job, meter.seconds);
+  } finally {
+    meter.done();
+  }
+}
+
+async function follow(
+  source: Location,
+  target: Location,
+  job: Job,
+  options: CopyOptions,
+  meter: Meter,
+  terminal: Terminal,
+): Promise<number> {
+  const { match, exclude, types, databases } = options;
+  const description = `${describeLocation(source)} to ${describeLocation(target)} ${JSON.stringify({ match, exclude, types, databases })}`;
+  const id = createHash('sha256').update(description).digest('hex').slice(0, 12);
+  const statePath = resolve(options.state ?? `sextet-copy-${id}.json`);
+  const follower = new Follower(source, target, job, {
+    statePath,
+    description,
+    cutoverHoldMs: options.cutover ? options.hold * 1000 : null,
+    signal: catchStopSignals().signal,
+    onPhase: (phase, lagBytes) => {
+      const lag = lagBytes === null ? '' : `, lag ${formatBytes(lagBytes)}`;
+      const following = `Following: ${job.report.copied} keys written${lag}`;
+      meter.status = { copying: null, following, cutover: 'Writes at the source are paused; verifying' }[phase];
+    },
+  });
+  const comparison = await follower.run();
+  meter.done();
+  const code = printSummary(terminal, job, meter.seconds, comparison === null ? follower.problems : 0);
+  if (comparison === null) {
+    terminal.print(`Stopped. The same command resumes from ${statePath}.`);
+    return options.cutover ? 1 : code;
+  }
+  const differs = printComparison(terminal, comparison, SHOWN_DIFFERENCES);
+  terminal.print(
+    differs
+      ? 'The cutover failed (A is the source, B the target). The source accepts writes again.'
+      : `The cutover is verified. Writes at the source stay paused for ${options.hold} s: switch the clients now.`,
+  );
+  return differs;
+}

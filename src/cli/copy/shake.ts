@@ -1,0 +1,42 @@
+/** `sextet copy shake.toml`: runs a redis-shake configuration, with its log on stderr and in its log file. */
+import { appendFileSync, mkdirSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { escapeControls } from '../../base/text.js';
+import { Report } from '../../tools/copy/job.js';
+import { readShakeConfig } from '../../tools/copy/shake/config.js';
+import { Shake } from '../../tools/copy/shake/run.js';
+import { withFile } from '../../tools/user-error.js';
+import { catchStopSignals } from '../cluster/stop-request.js';
+import type { Terminal } from '../terminal.js';
+import { describeProblem } from './output.js';
+
+export async function runShake(path: string, terminal: Terminal, root: string): Promise<number> {
+  const config = readShakeConfig(path, process.env);
+  const { dir, log_file, log_level, log_interval, status_port } = config.advanced;
+  const logPath = resolve(dir, log_file);
+  withFile(dir, () => mkdirSync(dir, { recursive: true }));
+  withFile(logPath, () => appendFileSync(logPath, ''));
+  const log = (level: 'INF' | 'WRN', text: string): void => {
+    if (level === 'INF' && log_level === 'warn') return;
+    const line = `${new Date().toISOString()} ${level} ${text}`;
+    terminal.printError(line);
+    try {
+      appendFileSync(logPath, `${escapeControls(line)}\n`);
+    } catch {
+      // A full disk must not stop the copy. The line is on stderr.
+    }
+  };
+  const report = new Report({ note: (text) => log('INF', text), problem: (one) => log('WRN', describeProblem(one)) });
+  if (config.ignored.length > 0) report.note(`These keys have no effect: ${config.ignored.join(', ')}`);
+  const shake = new Shake(config, report, root, () => catchStopSignals().signal);
+  const timer = setInterval(() => report.note(shake.status.line), Math.min(Math.max(1, log_interval), 86_400) * 1000);
+  try {
+    if (status_port > 0) await shake.status.listen(status_port);
+    await shake.run();
+    report.note(shake.status.line);
+    return report.problems > 0 ? 1 : 0;
+  } finally {
+    clearInterval(timer);
+    shake.status.close();
+  }
+}

@@ -1,0 +1,200 @@
+/**
+ * Compares two deployments in both directions. Values are equal if their content is, whatever their encodings.
+ * Differences are checked again in rounds, so that a target that is being kept in step can catch up.
+ */
+import { createHash } from 'node:crypto';
+import { isStream } from '../../persistence/streams/stream-builder.js';
+import { pause } from '../wait.js';
+import type { Deployment } from './deployment.js';
+import { readLibraries, unionOf } from './functions.js';
+import { isSelected, type Selection } from './job.js';
+import { askEach, KEYS_PER_BATCH, readKeys, releaseEntries, scanKeys } from './key-reader.js';
+import { isRedis6 } from './server-format.js';
+import { bytesOf, type Entry, isDecodable, READ_BYTES, sizeOf, typeNameOf, type Value } from './value.js';
+import { type Command, ValueCommands } from './value-commands.js';
+
+export interface Difference {
+  /** The database on side A. `key` is the name of the library if `kind` is 'function'. */
+  readonly database: number;
+  readonly key: Buffer;
+  readonly kind: 'only-in-a' | 'only-in-b' | 'type' | 'value' | 'ttl' | 'function';
+  readonly detail: string;
+}
+
+export interface CompareOptions {
+  readonly selection: Selection;
+  /** The number of times that differences are checked again, and the pause before each time. */
+  readonly rechecks: number;
+  readonly pauseMs: number;
+  readonly ttlToleranceMs: number;
+  onProgress(keys: number): void;
+}
+
+export interface Comparison {
+  readonly keys: number;
+  readonly differences: readonly Difference[];
+  /** The differences beyond MAX_DIFFERENCES, which were counted but neither kept nor checked again. */
+  readonly unlisted: number;
+}
+
+const MAX_DIFFERENCES = 100_000;
+const NO_KEY = Buffer.alloc(0);
+/** The arguments per element of the commands whose elements have no order. */
+const UNORDERED: Readonly<Record<string, number>> = { SADD: 1, HMSET: 2, ZADD: 2, HPEXPIREAT: 4 };
+
+export class Comparer {
+  private readonly converter = new ValueCommands();
+  private readonly databases = new Map<string, Promise<boolean>>();
+
+  constructor(
+    private readonly a: Deployment,
+    private readonly b: Deployment,
+    private readonly options: CompareOptions,
+  ) {}
+
+  async compare(): Promise<Comparison> {
+    const { selection, rechecks, pauseMs, onProgress } = this.options;
+    let differences: Difference[] = [];
+    let keys = 0;
+    let unlisted = 0;
+    for await (const { database, found } of this.candidates()) {
+      const different = await this.compareKeys(database, found);
+      const kept = different.slice(0, MAX_DIFFERENCES - differences.length);
+      differences.push(...kept.map((one) => ({ ...one, key: Buffer.from(one.key) })));
+      unlisted += different.length - kept.length;
+      onProgress((keys += found.length));
+    }
+    for (let round = 0; round < rechecks && differences.length > 0; round++) {
+      await pause(pauseMs);
+      differences = await this.recheck(differences);
+    }
+    if (selection.hasFunctions) differences.push(...(await this.compareFunctions()));
+    return { keys, differences, unlisted };
+  }
+
+  /** Yields the selected keys of A, and then those that only B has. */
+  private async *candidates(): AsyncGenerator<{ database: number; found: Buffer[] }> {
+    const { a, b } = this;
+    const { selection } = this.options;
+    for (const database of (await a.keyCounts()).keys()) {
+      if (selection.databaseFor(database) === null) continue;
+      for await (const keys of scanKeys(a, database)) yield { database, found: keys.filter(selection.hasKey) };
+    }
+    for (const inB of (await b.keyCounts()).keys()) {
+      const database = selection.sourceOf(inB);
+      if (database === null) continue;
+      for await (const all of scanKeys(b, inB)) {
+        const keys = all.filter(selection.hasKey);
+        const exists = (await this.has(a, database)) ? await askEach(a, database, 'EXISTS', keys) : [];
+        yield { database, found: keys.filter((_, i) => exists[i] !== 1) };
+      }
+    }
+  }
+
+  private async recheck(differences: readonly Difference[]): Promise<Difference[]> {
+    const remaining: Difference[] = [];
+    for (const database of new Set(differences.map((one) => one.database))) {
+      const keys = differences.filter((one) => one.database === database).map(({ key }) => key);
+      for (let at = 0; at < keys.length; at += KEYS_PER_BATCH)
+        remaining.push(...(await this.compareKeys(database, keys.slice(at, at + KEYS_PER_BATCH))));
+    }
+    return remaining;
+  }
+
+  private has(side: Deployment, database: number): Promise<boolean> {
+    const name = `${side === this.a}/${database}`;
+    if (!this.databases.has(name)) this.databases.set(name, side.hasDatabase(database));
+    return this.databases.get(name) as Promise<boolean>;
+  }
+
+  private async compareKeys(database: number, keys: readonly Buffer[]): Promise<Difference[]> {
+    const { selection } = this.options;
+    const read = async (side: Deployment, index: number): Promise<(Entry | null)[]> =>
+      (await this.has(side, index)) ? readKeys(side, index, keys) : [];
+    const [inA, inB] = await Promise.all([
+      read(this.a, database),
+      read(this.b, selection.databaseFor(database) as number),
+    ]);
+    const selected = (entry: Entry | null | undefined): Entry | null =>
+      entry && isSelected(selection, { ...entry, database }) ? entry : null;
+    try {
+      return keys.flatMap((key, i) => {
+        const difference = this.differenceOf(selected(inA[i]), selected(inB[i]));
+        return difference === null ? [] : [{ database, key, kind: difference[0], detail: difference[1] }];
+      });
+    } finally {
+      releaseEntries([...inA, ...inB]);
+    }
+  }
+
+  private differenceOf(a: Entry | null, b: Entry | null): [Difference['kind'], string] | null {
+    if (a === null) return b === null ? null : ['only-in-b', typeNameOf(b.value)];
+    if (b === null) return ['only-in-a', typeNameOf(a.value)];
+    const [typeA, typeB] = [typeNameOf(a.value), typeNameOf(b.value)];
+    if (typeA !== typeB) return ['type', `${typeA} and ${typeB}`];
+    if (!this.areEqual(a.value, b.value)) return ['value', typeA];
+    if (a.expireAt === b.expireAt) return null;
+    if (Math.abs((a.expireAt ?? Number.NaN) - (b.expireAt ?? Number.NaN)) <= this.options.ttlToleranceMs) return null;
+    return [
+      'ttl',
+      [a, b].map(({ expireAt }) => (expireAt === null ? 'no TTL' : `expires at ${expireAt}`)).join(' and '),
+    ];
+  }
+
+  private areEqual(a: Value, b: Value): boolean {
+    let isSame = a.type === b.type && sizeOf(a) === sizeOf(b);
+    for (let at = 0; isSame && at < sizeOf(a); at += READ_BYTES)
+      isSame = bytesOf(a, at, at + READ_BYTES).equals(bytesOf(b, at, at + READ_BYTES));
+    return isSame || (isDecodable(a) && isDecodable(b) && this.digestOf(a) === this.digestOf(b));
+  }
+
+  /** Hashes ordered content in sequence, and adds up the hashes of elements that have no order. */
+  private digestOf(value: Value): string {
+    const ordered = createHash('sha256');
+    let sum = 0n;
+    const add = (command: Command): void => {
+      const [name, , ...args] = command;
+      const width = UNORDERED[name];
+      if (name === 'SET' || name === 'APPEND') ordered.update(args[0] as Buffer);
+      else if (width === undefined)
+        ordered.update(joined(name === 'RPUSH' ? args : [Buffer.from(`${name} ${args.length}`), ...args]));
+      else
+        for (let i = 0; i < args.length; i += width)
+          sum += BigInt(
+            `0x${createHash('sha256')
+              .update(name)
+              .update(joined(args.slice(i, i + width)))
+              .digest('hex')}`,
+          );
+    };
+    for (const commands of this.converter.pieces(NO_KEY, value)) commands.forEach(add);
+    if (isStream(value.type))
+      for (const command of this.converter.streamState(NO_KEY, value)) this.comparablePart(command).forEach(add);
+    return `${ordered.digest('hex')} ${sum}`;
+  }
+
+  /** Leaves out the counters that Redis 6.2 lacks, and the IDMP settings, which only Redis 8 has. */
+  private comparablePart(command: Command): Command[] {
+    const [name, ...args] = command;
+    if (name === 'XCFGSET') return [];
+    if (!isRedis6(this.a.format) && !isRedis6(this.b.format)) return [command];
+    return [[name, ...args.slice(0, name === 'XSETID' ? 2 : name === 'XGROUP' ? 4 : args.length)]];
+  }
+
+  private async compareFunctions(): Promise<Difference[]> {
+    const all = (await Promise.all([readLibraries(this.a), readLibraries(this.b)])).flat();
+    return [...unionOf(all)]
+      .filter(([name, code]) => !all.every((libraries) => libraries.get(name)?.equals(code)))
+      .map(([name]) => ({
+        database: 0,
+        key: Buffer.from(name),
+        kind: 'function',
+        detail: 'missing or different on some primary',
+      }));
+  }
+}
+
+/** Joins byte strings with their lengths, so that different lists give different bytes. */
+function joined(parts: readonly Buffer[]): Buffer {
+  return Buffer.concat(parts.flatMap((part) => [Buffer.from(`${part.length}:`), part]));
+}

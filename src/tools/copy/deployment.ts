@@ -1,0 +1,288 @@
+/**
+ * One side of a copy: a server, a cluster or a Sentinel group. It finds the primaries and routes batches to them,
+ * following MOVED and ASK. It never reconnects: a lost link fails the call, and the caller opens a new Deployment.
+ */
+import { ReplyError } from '../../resp/reply-parser.js';
+import { SLOT_COUNT } from '../../slots/slot-set.js';
+import type { ClientAddress } from '../connection.js';
+import type { Credentials } from '../doctor/connect.js';
+import { formatAddress } from '../doctor/server-report.js';
+import { UserError } from '../user-error.js';
+import { pause } from '../wait.js';
+import { type Batch, encodeCommand } from './batch.js';
+import { arrayOf, errorOf, Interrupted, isTransient, Link, type Reply, releaseAll } from './link.js';
+import { type ServerFormat, serverFormatOf } from './server-format.js';
+
+export interface Location {
+  /** Addresses to try in order. For a Sentinel group, they are those of sentinels. */
+  readonly addresses: readonly ClientAddress[];
+  readonly credentials: Credentials;
+  /** The name of a Sentinel group, and the credentials for its sentinels. */
+  readonly sentinel: { readonly group: string; readonly credentials: Credentials } | null;
+}
+
+const ASKING = encodeCommand(['ASKING']);
+const REDIRECT = /^(MOVED|ASK) (\d+) (.*):(\d+)$/;
+/** A unit is retried for about half a minute while the cluster is down or its slot is being migrated. */
+const MAX_ATTEMPTS = 600;
+const RETRY_DELAY_MS = 50;
+
+/** Describes a location without its passwords. */
+export function describeLocation({ addresses, sentinel }: Location): string {
+  return addresses.map(formatAddress).join(',') + (sentinel === null ? '' : `/${sentinel.group}`);
+}
+
+/** Runs `use` with a connected deployment. */
+export async function withDeployment<T>(location: Location, use: (deployment: Deployment) => Promise<T>): Promise<T> {
+  const deployment = await Deployment.open(location);
+  return use(deployment).finally(() => deployment.close());
+}
+
+export class Deployment {
+  /** The addresses of the primaries, in the order of their names. */
+  primaries: readonly ClientAddress[] = [];
+  /** The addresses of all known nodes, from which a later Deployment can start. */
+  nodes: readonly ClientAddress[] = [];
+  format!: ServerFormat;
+  isCluster = false;
+  /** The error with which a link was lost, or null. Unconfirmed writes on that link may be lost as well. */
+  failure: Error | null = null;
+  /** True if a redirect has named a node that is not among `primaries`. */
+  hasNewOwner = false;
+  private readonly owners = new Array<ClientAddress | undefined>(SLOT_COUNT);
+  private readonly addresses = new Map<string, ClientAddress>();
+  private readonly links = new Map<string, Promise<Link>>();
+  private seed!: ClientAddress;
+
+  private constructor(readonly location: Location) {}
+
+  /** `knownNodes` are further addresses to try, from an earlier connection to the same cluster. */
+  static async open(location: Location, knownNodes: readonly ClientAddress[] = []): Promise<Deployment> {
+    let firstError: unknown = null;
+    for (const address of [...location.addresses, ...knownNodes]) {
+      const deployment = new Deployment(location);
+      try {
+        await deployment.discover(address);
+        return deployment;
+      } catch (error) {
+        deployment.close();
+        if (!(error instanceof Interrupted)) throw error;
+        firstError ??= error;
+      }
+    }
+    throw firstError;
+  }
+
+  private async discover(address: ClientAddress): Promise<void> {
+    this.seed = address;
+    const seed = this.location.sentinel === null ? address : await this.askSentinel();
+    const info = await (await this.link(seed)).info('default');
+    if ((info.get('redis_mode') ?? info.get('server_mode')) === 'sentinel')
+      throw new UserError(`${formatAddress(seed)} is a sentinel. Use redis+sentinel://${formatAddress(seed)}/GROUP.`);
+    this.isCluster = info.get('cluster_enabled') === '1';
+    await this.refresh();
+    const infos = await this.onPrimaries((link) => link.info('server'));
+    this.format = infos.map(serverFormatOf).reduce((a, b) => (a.rdbVersion <= b.rdbVersion ? a : b));
+  }
+
+  private async askSentinel(): Promise<ClientAddress> {
+    const { group, credentials } = this.location.sentinel as NonNullable<Location['sentinel']>;
+    const link = await Link.open(this.seed, credentials);
+    try {
+      const [host, port] = arrayOf(await link.call('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', Buffer.from(group)));
+      if (host === undefined) throw new UserError(`The sentinel ${link.name} does not monitor a group "${group}".`);
+      return this.addressOf(String(host), Number(String(port)));
+    } finally {
+      link.close();
+    }
+  }
+
+  /** Asks again which nodes are primaries. */
+  async refresh(): Promise<void> {
+    if (!this.isCluster) {
+      const primary = this.location.sentinel === null ? this.seed : await this.askSentinel();
+      this.primaries = [primary];
+      this.owners.fill(primary);
+      return;
+    }
+    const ranges = arrayOf(await (await this.link(this.seed)).call('CLUSTER', 'SLOTS')).map(arrayOf);
+    const nodes = new Set<ClientAddress>();
+    this.owners.fill(undefined);
+    for (const [first, last, ...members] of ranges) {
+      const shard = members.map(arrayOf).map(([host, port]) => this.addressOf(String(host ?? ''), Number(port)));
+      this.owners.fill(shard[0], Number(first), Number(last) + 1);
+      for (const node of shard) nodes.add(node);
+    }
+    if (this.owners.includes(undefined))
+      throw new Interrupted(`The cluster of ${formatAddress(this.seed)} has hash slots that no node serves.`);
+    this.nodes = [...nodes];
+    this.primaries = [...new Set(this.owners as ClientAddress[])].sort((a, b) =>
+      formatAddress(a).localeCompare(formatAddress(b)),
+    );
+  }
+
+  /** Returns one object per address, so that addresses can be compared by identity. An unknown host is the seed's. */
+  private addressOf(host: string, port: number): ClientAddress {
+    const address = { host: host === '' || host === '?' ? this.seed.host : host, port };
+    const name = formatAddress(address);
+    if (!this.addresses.has(name)) this.addresses.set(name, address);
+    return this.addresses.get(name) as ClientAddress;
+  }
+
+  /** A text that changes whenever a slot changes its owner. */
+  get slotMap(): string {
+    return this.owners
+      .flatMap((owner, slot) => (owner === this.owners[slot - 1] ? [] : [slot, owner?.port, owner?.host]))
+      .join();
+  }
+
+  /** Returns the shared link to a node, with a database selected. */
+  link(address: ClientAddress, database = 0): Promise<Link> {
+    const name = `${formatAddress(address)}/${database}`;
+    if (!this.links.has(name)) this.links.set(name, this.openLink(address, database));
+    return this.links.get(name) as Promise<Link>;
+  }
+
+  private async openLink(address: ClientAddress, database: number): Promise<Link> {
+    if (this.failure !== null) throw this.failure;
+    const link = await Link.open(address, this.location.credentials);
+    link.onLost = (error) => (this.failure ??= error);
+    const selected = database === 0 ? 'OK' : await link.ask('SELECT', database);
+    if (!(selected instanceof ReplyError)) return link;
+    link.close();
+    throw errorOf(`${link.name} refused SELECT ${database}`, selected);
+  }
+
+  async hasDatabase(database: number): Promise<boolean> {
+    try {
+      await Promise.all(this.primaries.map((primary) => this.link(primary, database)));
+      return true;
+    } catch (error) {
+      if (error instanceof Interrupted || !(error instanceof UserError)) throw error;
+      return false;
+    }
+  }
+
+  onPrimaries<T>(action: (link: Link) => Promise<T>): Promise<T[]> {
+    return Promise.all(this.primaries.map(async (primary) => action(await this.link(primary))));
+  }
+
+  /** Returns the open links to the primaries, for all databases. */
+  async primaryLinks(): Promise<Link[]> {
+    const names = new Set(this.primaries.map(formatAddress));
+    const links = await Promise.all([...this.links.values()].map((link) => link.catch(() => null)));
+    return links.filter((link): link is Link => link !== null && names.has(link.name));
+  }
+
+  /** Returns the number of keys in each database that has any. */
+  async keyCounts(): Promise<Map<number, number>> {
+    const counts = new Map<number, number>();
+    for (const info of await this.onPrimaries((link) => link.info('keyspace')))
+      for (const [name, value] of info) {
+        const [database, keys] = [/^db(\d+)$/.exec(name)?.[1], /keys=(\d+)/.exec(value)?.[1]].map(Number) as [
+          number,
+          number,
+        ];
+        if (keys > 0) counts.set(database, (counts.get(database) ?? 0) + keys);
+      }
+    return new Map([...counts].sort(([a], [b]) => a - b));
+  }
+
+  async keyCount(): Promise<number> {
+    return [...(await this.keyCounts()).values()].reduce((sum, keys) => sum + keys, 0);
+  }
+
+  /**
+   * Runs a batch and returns one result per unit: its first error, or else its last reply.
+   * Units may run in any order. Only a unit that the server has refused is sent again.
+   */
+  async run(batch: Batch, spools = false): Promise<Reply[]> {
+    const results = new Array<Reply>(batch.slots.length);
+    const asked = new Map<number, ClientAddress>();
+    let units = batch.slots.map((_, unit) => unit);
+    try {
+      for (let attempt = 1; units.length > 0; attempt++) {
+        if (attempt > 3) await pause(RETRY_DELAY_MS);
+        const sent = await Promise.allSettled(
+          this.route(batch, units, asked).map((route) => this.send(batch, route, spools, results)),
+        );
+        for (const outcome of sent) if (outcome.status === 'rejected') throw outcome.reason;
+        asked.clear();
+        units = units.filter((unit) => this.mustRetry(results[unit], unit, asked, attempt));
+      }
+      return results;
+    } catch (error) {
+      releaseAll(results);
+      throw error;
+    }
+  }
+
+  private route(batch: Batch, units: number[], asked: ReadonlyMap<number, ClientAddress>): Route[] {
+    if (!this.isCluster) return [{ address: this.primaries[0] as ClientAddress, units, isAsking: false }];
+    const routes: Route[] = [];
+    const byOwner = new Map<ClientAddress, Route>();
+    for (const unit of units) {
+      const importer = asked.get(unit);
+      const address = importer ?? (this.owners[batch.slots[unit] as number] as ClientAddress);
+      let route = importer === undefined ? byOwner.get(address) : undefined;
+      if (route === undefined) routes.push((route = { address, units: [], isAsking: importer !== undefined }));
+      if (importer === undefined) byOwner.set(address, route);
+      route.units.push(unit);
+    }
+    return routes;
+  }
+
+  /** ASKING covers one command or one transaction, so a unit must not have several commands outside a transaction. */
+  private async send(
+    batch: Batch,
+    { address, units, isAsking }: Route,
+    spools: boolean,
+    results: Reply[],
+  ): Promise<void> {
+    const link = await this.link(address, batch.database);
+    const bytes = isAsking ? Buffer.concat([ASKING, batch.bytesOf(units)]) : batch.bytesOf(units);
+    let at = isAsking ? 1 : 0;
+    const replies = await link.exchange(
+      bytes,
+      units.reduce((sum, unit) => sum + (batch.counts[unit] as number), at),
+      spools,
+    );
+    for (const unit of units) {
+      const count = batch.counts[unit] as number;
+      const own = count === 1 ? null : replies.slice(at, at + count);
+      results[unit] =
+        own === null
+          ? (replies[at] as Reply)
+          : (own.find((reply) => reply instanceof ReplyError) ?? (own.at(-1) as Reply));
+      at += count;
+    }
+  }
+
+  private mustRetry(
+    result: Reply | undefined,
+    unit: number,
+    asked: Map<number, ClientAddress>,
+    attempt: number,
+  ): boolean {
+    if (!(result instanceof ReplyError)) return false;
+    const [, kind, slot, host = '', port] = REDIRECT.exec(result.text) ?? [];
+    if (kind === undefined && !isTransient(result)) return false;
+    if (attempt === MAX_ATTEMPTS || /^(READONLY|REDIRECT) /.test(result.text))
+      throw new Interrupted(`${describeLocation(this.location)} replied: ${result.text}`);
+    if (kind === 'MOVED') this.hasNewOwner ||= !this.primaries.includes(this.addressOf(host, Number(port)));
+    if (kind === 'ASK') asked.set(unit, this.addressOf(host, Number(port)));
+    if (kind === 'MOVED') this.owners[Number(slot)] = this.addressOf(host, Number(port));
+    return true;
+  }
+
+  close(): void {
+    this.failure ??= new Interrupted('The connections were closed.');
+    for (const link of this.links.values()) link.then((open) => open.close()).catch(() => {});
+  }
+}
+
+interface Route {
+  readonly address: ClientAddress;
+  readonly units: number[];
+  readonly isAsking: boolean;
+}

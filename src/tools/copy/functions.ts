@@ -1,0 +1,66 @@
+/** Reads and writes function libraries, which every primary of a cluster must have. */
+import { readLibrary } from '../../persistence/functions/library.js';
+import { ReplyError } from '../../resp/reply-parser.js';
+import type { Deployment } from './deployment.js';
+import type { Job } from './job.js';
+import { arrayOf, errorOf, isTransient, type Link } from './link.js';
+import { isRedis6 } from './server-format.js';
+
+/** The code of each library, by name. */
+export type Libraries = Map<string, Buffer>;
+
+export function librariesOf(codes: readonly Buffer[]): Libraries {
+  return new Map(
+    codes.map((code) => {
+      const read = readLibrary(code);
+      return [read.ok ? read.library.name : (code.toString('latin1').split('\n')[0] ?? ''), code];
+    }),
+  );
+}
+
+async function librariesOn(link: Link): Promise<Libraries> {
+  const listed = arrayOf(await link.call('FUNCTION', 'LIST', 'WITHCODE')).map(arrayOf);
+  return librariesOf(
+    listed.map((fields) => fields[fields.findIndex((field) => String(field) === 'library_code') + 1] as Buffer),
+  );
+}
+
+/** Returns the libraries of each primary. */
+export async function readLibraries(deployment: Deployment): Promise<Libraries[]> {
+  return isRedis6(deployment.format) ? [new Map()] : deployment.onPrimaries(librariesOn);
+}
+
+export function unionOf(all: readonly Libraries[]): Libraries {
+  return new Map(all.flatMap((libraries) => [...libraries]));
+}
+
+/** Loads libraries on every primary. With `deletesOthers`, the target keeps no other library. */
+export async function writeLibraries(
+  target: Deployment,
+  libraries: Libraries,
+  job: Job,
+  deletesOthers = false,
+): Promise<void> {
+  const { report, existing } = job;
+  const refused = new Map<string, string>();
+  if (isRedis6(target.format))
+    for (const name of libraries.keys()) refused.set(name, `${target.format.name} has no functions`);
+  else if (libraries.size > 0 || deletesOthers)
+    await target.onPrimaries(async (link) => {
+      const present = await librariesOn(link);
+      for (const name of deletesOthers ? present.keys() : [])
+        if (!libraries.has(name)) await link.call('FUNCTION', 'DELETE', name);
+      for (const [name, code] of libraries) {
+        if (present.get(name)?.equals(code) || (present.has(name) && existing === 'skip')) continue;
+        if (present.has(name) && existing === 'error') refused.set(name, 'the target has another one with this name');
+        else if (!job.isDryRun) {
+          const reply = await link.ask('FUNCTION', 'LOAD', 'REPLACE', code);
+          if (reply instanceof ReplyError && isTransient(reply)) throw errorOf(`${link.name} refused a library`, reply);
+          if (reply instanceof ReplyError) refused.set(name, reply.text);
+        }
+      }
+    });
+  report.libraries = libraries.size - refused.size;
+  for (const [name, why] of refused)
+    report.problem({ database: 0, key: null, reason: `function library ${name}: ${why}` });
+}

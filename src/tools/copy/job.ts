@@ -1,0 +1,103 @@
+/** What a copy selects, and what it reports. */
+import type { Glob } from '../../base/glob.js';
+import { KEY_TYPE_NAMES } from '../../keyspace/types/modules/module-type.js';
+import { type Entry, typeNameOf } from './value.js';
+
+export interface Selection {
+  /** Returns the database of the target for one of the source, or null if the database is not selected. */
+  databaseFor(source: number): number | null;
+  /** The inverse of `databaseFor`. */
+  sourceOf(target: number): number | null;
+  hasKey(key: Buffer): boolean;
+  /** The selected TYPE names in lower case, or null for all types. */
+  readonly types: ReadonlySet<string> | null;
+  /** Function libraries belong to no key, so a filter on keys or types leaves them out. */
+  readonly hasFunctions: boolean;
+}
+
+export interface Filters {
+  readonly match: readonly Glob[];
+  readonly exclude: readonly Glob[];
+  readonly types: readonly string[];
+  /** Maps each selected database to its target. An empty map selects all databases. */
+  readonly databases: ReadonlyMap<number, number>;
+}
+
+/** The type of any module has a name of nine characters. */
+export function isTypeName(name: string): boolean {
+  return name.length === 9 || [...KEY_TYPE_NAMES, 'array'].includes(name.toLowerCase());
+}
+
+export function selectionOf({ match, exclude, types, databases }: Filters): Selection {
+  return {
+    databaseFor: (source) => (databases.size === 0 ? source : (databases.get(source) ?? null)),
+    sourceOf: (target) =>
+      databases.size === 0 ? target : ([...databases].find(([, to]) => to === target)?.[0] ?? null),
+    hasKey: (key) =>
+      (match.length === 0 || match.some((glob) => glob.matches(key))) && !exclude.some((glob) => glob.matches(key)),
+    types: types.length === 0 ? null : new Set(types.map((type) => type.toLowerCase())),
+    hasFunctions: match.length === 0 && types.length === 0,
+  };
+}
+
+export const EVERYTHING = selectionOf({ match: [], exclude: [], types: [], databases: new Map() });
+
+export function isSelected(selection: Selection, { database, key, value }: Entry): boolean {
+  return (
+    selection.databaseFor(database) !== null &&
+    selection.hasKey(key) &&
+    (selection.types === null || selection.types.has(typeNameOf(value).toLowerCase()))
+  );
+}
+
+/** Something that was not copied, or not completely. `key` is null for a function library. */
+export interface Problem {
+  readonly database: number;
+  readonly key: Buffer | null;
+  readonly reason: string;
+}
+
+export interface Listener {
+  problem(problem: Problem): void;
+  /** Reports an event that needs no action, such as a fallback or a reconnection. */
+  note(text: string): void;
+}
+
+export class Report {
+  /** The keys read from the source, including those that the filters leave out, and the expected total. */
+  read = 0;
+  expected = 0;
+  copied = 0;
+  skipped = 0;
+  deleted = 0;
+  libraries = 0;
+  problems = 0;
+  private readonly noted = new Set<string>();
+
+  constructor(private readonly listener: Listener) {}
+
+  problem(problem: Problem): void {
+    this.problems++;
+    this.listener.problem(problem);
+  }
+
+  note(text: string): void {
+    this.listener.note(text);
+  }
+
+  noteOnce(text: string): void {
+    if (!this.noted.has(text)) this.note(text);
+    this.noted.add(text);
+  }
+}
+
+export interface Job {
+  readonly selection: Selection;
+  /** What happens to a key that the target already has. */
+  readonly existing: 'error' | 'replace' | 'skip';
+  readonly keysPerSecond: number | null;
+  readonly isDryRun: boolean;
+  /** Reads with SCAN and DUMP even if the source allows PSYNC. */
+  readonly usesScan: boolean;
+  readonly report: Report;
+}

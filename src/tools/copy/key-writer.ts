@@ -1,0 +1,292 @@
+/**
+ * Writes keys to the target, each in the best form that the target accepts:
+ *
+ *   a plain string                           SET
+ *   an encoding that the target can load     RESTORE of the source's bytes; a stream loses only the newer fields
+ *   another encoding                         RESTORE of the plain encoding (plain-encoding.ts)
+ *   a large value                            commands into a temporary key in the same slot, then RENAME
+ *
+ * A key therefore appears complete or not at all.
+ *
+ * HOT path (benchmark: copy).
+ */
+import { LENGTH_32, TYPE } from '../../persistence/rdb-layout.js';
+import { isStream } from '../../persistence/streams/stream-builder.js';
+import { ReplyError } from '../../resp/reply-parser.js';
+import { SLOT_COUNT } from '../../slots/slot-set.js';
+import { pause } from '../wait.js';
+import { type Argument, Batch } from './batch.js';
+import type { Deployment } from './deployment.js';
+import type { Job } from './job.js';
+import { askEach, slotOf } from './key-reader.js';
+import { arrayOf, errorOf, type Reply } from './link.js';
+import { plainEncodingOf } from './plain-encoding.js';
+import { canLoad, hasFieldTtls, isRedis6 } from './server-format.js';
+import { readStringHeader } from './string-chunks.js';
+import {
+  bytesOf,
+  type Entry,
+  isDecodable,
+  lengthBytes,
+  payloadOf,
+  sizeOf,
+  streamPartsFor,
+  typeNameOf,
+  type Value,
+} from './value.js';
+import { ValueCommands } from './value-commands.js';
+import { CorruptData, type Layout } from './value-layout.js';
+
+/** Larger values are sent in pieces, so that neither this process nor the target holds a large request. */
+const MAX_PAYLOAD_BYTES = 4 << 20;
+/** Compression can make a value 88 times larger when it is converted. */
+const MAX_CONVERTED_BYTES = 128 * 1024;
+const MAX_BATCH_BYTES = 1 << 20;
+const STREAM_TYPES = [
+  TYPE.STREAM_LISTPACKS_5,
+  TYPE.STREAM_LISTPACKS_4,
+  TYPE.STREAM_LISTPACKS_3,
+  TYPE.STREAM_LISTPACKS_2,
+];
+/** An error that concerns one value. Any other error, such as OOM or NOPERM, ends the copy. */
+const VALUE_ERROR = /^ERR (Bad data format|DUMP payload|string exceeds|invalid expire|The ID specified)/;
+
+/** The target cannot hold a value. */
+class Unwritable extends Error {}
+
+export class KeyWriter {
+  private converter: ValueCommands | null = null;
+  private readonly databases = new Map<number, boolean>();
+  /** Values are built one after the other, because two of them could need the same temporary key. */
+  private building: Promise<unknown> = Promise.resolve();
+  private nextKeyAt = 0;
+  private tags: Int32Array | null = null;
+
+  constructor(
+    private readonly target: Deployment,
+    private readonly job: Job,
+  ) {}
+
+  /** Writes selected entries. Their keys must be distinct. */
+  async write(entries: readonly Entry[]): Promise<void> {
+    const { keysPerSecond } = this.job;
+    const most = keysPerSecond === null ? entries.length : Math.ceil(keysPerSecond / 20);
+    for (let from = 0, to = 0; from < entries.length; from = to) {
+      const { database } = entries[from] as Entry;
+      for (let bytes = 0; entries[to]?.database === database && to - from < most && bytes < MAX_BATCH_BYTES; to++)
+        bytes += sizeOf((entries[to] as Entry).value);
+      if (keysPerSecond !== null) await this.throttle(((to - from) * 1000) / keysPerSecond);
+      await this.writeBatch(this.job.selection.databaseFor(database) as number, entries.slice(from, to));
+    }
+  }
+
+  private async throttle(ms: number): Promise<void> {
+    const now = performance.now();
+    this.nextKeyAt = Math.max(this.nextKeyAt, now) + ms;
+    await pause(this.nextKeyAt - now);
+  }
+
+  async hasDatabase(database: number): Promise<boolean> {
+    if (!this.databases.has(database)) this.databases.set(database, await this.target.hasDatabase(database));
+    return this.databases.get(database) as boolean;
+  }
+
+  private async writeBatch(database: number, entries: readonly Entry[]): Promise<void> {
+    if (!(await this.hasDatabase(database))) {
+      for (const entry of entries)
+        this.refuse(entry, `the target has no database ${database}; use --db to choose another`);
+      return;
+    }
+    if (this.job.isDryRun) return this.check(database, entries);
+    const batch = new Batch(
+      database,
+      entries.reduce((sum, { key, value }) => sum + key.length + 64 + Math.min(sizeOf(value), MAX_BATCH_BYTES), 0),
+    );
+    const direct: Entry[] = [];
+    const indirect: Entry[] = [];
+    for (const entry of entries) {
+      const reason = this.refusalOf(entry.value);
+      if (reason !== null) this.refuse(entry, reason);
+      else (this.addDirectly(batch, entry) ? direct : indirect).push(entry);
+    }
+    const results = await this.target.run(batch);
+    for (let i = 0; i < direct.length; i++) this.count(direct[i] as Entry, results[i] as Reply);
+    for (const entry of indirect) {
+      const built = this.building.then(() => this.buildKey(database, entry));
+      this.building = built.catch(() => {});
+      await built;
+    }
+  }
+
+  /** A dry run reports what a copy would do, and only reads from the target. */
+  private async check(database: number, entries: readonly Entry[]): Promise<void> {
+    const exists = await askEach(
+      this.target,
+      database,
+      'EXISTS',
+      entries.map(({ key }) => key),
+    );
+    for (const [i, entry] of entries.entries()) {
+      const reason = this.refusalOf(entry.value);
+      if (reason !== null) this.refuse(entry, reason);
+      else this.count(entry, exists[i] === 1 && this.job.existing !== 'replace' ? null : 'OK');
+    }
+  }
+
+  /** Returns why the target cannot hold a value, or null. */
+  private refusalOf(value: Value): string | null {
+    const { format } = this.target;
+    const { type, layout } = value;
+    if (canLoad(format, type)) return null;
+    if (!isDecodable(value)) return `${format.name} has no values of type ${typeNameOf(value)}`;
+    if (isStream(type)) {
+      const { released, producers } = layout as Layout;
+      if (released > 0) return `${format.name} cannot hold stream entries that XNACK has released`;
+      return producers > 0 && !canLoad(format, TYPE.STREAM_LISTPACKS_4)
+        ? `${format.name} cannot hold the idempotent producers of a stream`
+        : null;
+    }
+    const hasTtls = type >= TYPE.HASH_FIELDS_TTL_RC;
+    return hasTtls && !hasFieldTtls(format) ? `${format.name} cannot hold hash fields with a TTL` : null;
+  }
+
+  /** Adds a SET or RESTORE command if the value allows one. */
+  private addDirectly(batch: Batch, { key, expireAt, value }: Entry): boolean {
+    const { isCluster } = this.target;
+    const { type, bytes, from, to } = value;
+    const replaces = this.job.existing === 'replace';
+    const first = type === TYPE.STRING && bytes instanceof Buffer ? (bytes[from] as number) : LENGTH_32;
+    if (first < LENGTH_32) {
+      batch.begin(3 + (replaces ? 0 : 1) + (expireAt === null ? 0 : 2));
+      batch.text('SET');
+      batch.bytes(key, 0, key.length);
+      batch.bytes(bytes as Buffer, from + (first < 64 ? 1 : 2), to);
+      if (!replaces) batch.text('NX');
+      if (expireAt !== null) {
+        batch.text('PXAT');
+        batch.text(timeText(expireAt));
+      }
+    } else {
+      const size = type === TYPE.STRING ? readStringHeader(value).length : sizeOf(value);
+      const isDivisible = type !== TYPE.MODULE_2 && isDecodable(value);
+      const payload = size > MAX_PAYLOAD_BYTES && isDivisible ? null : this.payloadFor(key, value);
+      if (payload === null) return false;
+      const time = expireAt === null ? '0' : timeText(expireAt);
+      batch.add(['RESTORE', key, time, payload, 'ABSTTL', ...(replaces ? ['REPLACE'] : [])]);
+    }
+    batch.endUnit(isCluster ? slotOf(key) : 0);
+    return true;
+  }
+
+  /** Returns the payload for RESTORE, or null if the value must be written with commands. */
+  private payloadFor(key: Buffer, value: Value): Buffer | null {
+    const { format } = this.target;
+    if (isStream(value.type)) return this.streamPayload(value, [], 0);
+    if (canLoad(format, value.type)) return payloadOf(value.type, [bytesOf(value)], format.rdbVersion);
+    if (sizeOf(value) > MAX_CONVERTED_BYTES) return null;
+    try {
+      const { type, bytes } = plainEncodingOf(
+        [...(this.converter ??= new ValueCommands()).pieces(key, value)].flat(),
+        format,
+      );
+      return payloadOf(type, [bytes], format.rdbVersion);
+    } catch (error) {
+      if (error instanceof CorruptData) return null; // `buildKey` reports it
+      throw error;
+    }
+  }
+
+  private streamTypeFor({ type }: Value): number {
+    const { format } = this.target;
+    if (isRedis6(format) && type !== TYPE.STREAM_LISTPACKS)
+      this.job.report.noteOnce(
+        `${format.name} does not keep entries-added, entries-read or the last deleted ID of streams.`,
+      );
+    return STREAM_TYPES.find((known) => known <= type && canLoad(format, known)) ?? TYPE.STREAM_LISTPACKS;
+  }
+
+  /** Returns a payload of `head` and the stream's encoding from offset `from` on. */
+  private streamPayload(value: Value, head: readonly Buffer[], from: number): Buffer {
+    const type = this.streamTypeFor(value);
+    return payloadOf(type, [...head, ...streamPartsFor(value, type, from)], this.target.format.rdbVersion);
+  }
+
+  /** A null result means that the key exists. */
+  private count(entry: Entry, result: Reply): void {
+    const { report, existing } = this.job;
+    if (result === null || (result instanceof ReplyError && result.text.startsWith('BUSYKEY'))) {
+      if (existing === 'skip') report.skipped++;
+      else this.refuse(entry, 'the key exists in the target; use --replace or --skip');
+    } else if (!(result instanceof ReplyError)) report.copied++;
+    else if (!VALUE_ERROR.test(result.text)) throw errorOf('The target refused a key', result);
+    else this.refuse(entry, `the target refused this value of type ${typeNameOf(entry.value)}: ${result.text}`);
+  }
+
+  private refuse({ database, key }: Entry, reason: string): void {
+    this.job.report.problem({ database, key, reason });
+  }
+
+  private async buildKey(database: number, entry: Entry): Promise<void> {
+    const { key, value, expireAt } = entry;
+    const replaces = this.job.existing === 'replace';
+    if (!replaces && (await askEach(this.target, database, 'EXISTS', [key]))[0] === 1) return this.count(entry, null);
+    const temporary = temporaryKey(this.target.isCluster ? ((this.tags ??= tagsOfSlots())[slotOf(key)] as number) : 0);
+    const run = async (commands: readonly (readonly Argument[])[]): Promise<Reply[]> => {
+      const [result] = await this.target.run(new Batch(database).addTransaction(commands).endUnit(slotOf(temporary)));
+      const error = [result, ...arrayOf(result)].find((reply) => reply instanceof ReplyError);
+      // RENAMENX finds no key if the key or all its fields have expired.
+      if (error === undefined || error.text === 'ERR no such key') return arrayOf(result);
+      throw VALUE_ERROR.test(error.text) ? new Unwritable(error.text) : errorOf('The target refused a key', error);
+    };
+    try {
+      await run([['UNLINK', temporary]]);
+      for (const commands of this.commandsOf(temporary, value)) if (commands.length > 0) await run(commands);
+      const expiry = expireAt === null ? [] : [['PEXPIREAT', temporary, timeText(expireAt)]];
+      const replies = await run([
+        ...expiry,
+        ...(replaces ? [['UNLINK', key]] : []),
+        ['RENAMENX', temporary, key],
+        ['UNLINK', temporary],
+      ]);
+      this.count(entry, replies.at(-2) === 0 ? null : 'OK');
+    } catch (error) {
+      if (!(error instanceof Unwritable || error instanceof CorruptData)) throw error;
+      this.refuse(entry, `this value of type ${typeNameOf(value)} cannot be written: ${error.message}`);
+      await run([['UNLINK', temporary]]);
+    }
+  }
+
+  private *commandsOf(key: Buffer, value: Value): Generator<readonly (readonly Argument[])[]> {
+    const converter = (this.converter ??= new ValueCommands());
+    if (!isStream(value.type)) return yield* converter.pieces(key, value);
+    // The groups are restored first, into an empty stream. XCLAIM could not recreate pending entries that were deleted.
+    const hasCounters = this.streamTypeFor(value) !== TYPE.STREAM_LISTPACKS;
+    const zeros = Array.from({ length: hasCounters ? 9 : 4 }, () => lengthBytes(0));
+    yield [['RESTORE', key, 0, this.streamPayload(value, zeros, (value.layout as Layout).groupsAt)]];
+    yield* converter.pieces(key, value);
+    const [setId = []] = converter.streamState(key, value);
+    yield [hasCounters && value.type !== TYPE.STREAM_LISTPACKS ? setId : setId.slice(0, 3)];
+  }
+}
+
+/** RESTORE takes 0 for "no TTL", and no command takes a negative time. Any time in the past has the same effect. */
+function timeText(at: number): string {
+  return at < 1e15 ? String(Math.max(1, at)) : BigInt(Math.min(at, 2 ** 63 - 1024)).toString();
+}
+
+/** The name is fixed, so a copy that starts again removes what an interrupted one has left. */
+function temporaryKey(tag: number): Buffer {
+  return Buffer.from(`sextet-copy-in-progress:{${tag}}`);
+}
+
+/** Returns a number for each slot that hashes to that slot. */
+function tagsOfSlots(): Int32Array {
+  const tags = new Int32Array(SLOT_COUNT);
+  for (let tag = 1, missing = SLOT_COUNT; missing > 0; tag++) {
+    const slot = slotOf(Buffer.from(String(tag)));
+    if (tags[slot] !== 0) continue;
+    tags[slot] = tag;
+    missing--;
+  }
+  return tags;
+}

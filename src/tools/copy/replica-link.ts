@@ -1,0 +1,131 @@
+/**
+ * Connects to a primary as a replica. It reads only as fast as its caller, so a slow target slows the source.
+ *
+ *   PSYNC ─▶ +CONTINUE ──────────────────────────────▶ the command stream
+ *        └─▶ +FULLRESYNC ─▶ $length or $EOF:mark ─▶ RDB ─┘
+ */
+import type { Socket } from 'node:net';
+import { ReplyError } from '../../resp/reply-parser.js';
+import type { ClientAddress } from '../connection.js';
+import type { Credentials } from '../doctor/connect.js';
+import { encodeCommand } from './batch.js';
+import type { StreamPosition } from './key-reader.js';
+import { errorOf, Interrupted, isTransient, Link } from './link.js';
+import type { RdbScanner } from './rdb-scanner.js';
+import type { Entry } from './value.js';
+
+const EOF_MARK_BYTES = 40;
+const KEEPALIVE_MS = 1000;
+/** Valkey sends field TTLs only to a replica that names a version which has them. */
+const VALKEY_VERSION = '9.1.0';
+
+/** The server does not allow PSYNC, as is usual for managed services. */
+export class PsyncRefused extends Error {}
+
+export class ReplicaLink {
+  /** The position of the first byte of the command stream. */
+  position!: StreamPosition;
+  hasSnapshot = false;
+  /** The offset to acknowledge, or null while the snapshot is being read. WAIT at the source counts it. */
+  acknowledged: number | null = null;
+  private readonly socket: Socket;
+  private readonly chunks: AsyncIterator<Buffer>;
+  private unread: Buffer | null = null;
+  private readonly keepalive: NodeJS.Timeout;
+
+  /** A primary closes a snapshot-only link at the end. A write would then reset it, and discard the unread bytes. */
+  private constructor(
+    private readonly link: Link,
+    private readonly isSilent: boolean,
+  ) {
+    this.socket = link.detach();
+    this.chunks = this.socket[Symbol.asyncIterator]();
+    this.keepalive = setInterval(() => this.acknowledge(), KEEPALIVE_MS);
+  }
+
+  /** Asks for the stream after `from`, or for a snapshot. With 'snapshot only', the primary buffers no stream. */
+  static async open(
+    address: ClientAddress,
+    credentials: Credentials,
+    from: StreamPosition | 'start' | 'snapshot only',
+  ): Promise<ReplicaLink> {
+    const link = await Link.open(address, credentials);
+    const settings = [
+      ['capa', 'eof', 'capa', 'psync2'],
+      ['version', VALKEY_VERSION],
+      ...(from === 'snapshot only' ? [['rdb-only', '1']] : []),
+    ];
+    await Promise.all(settings.map((args) => link.ask('REPLCONF', ...args))); // servers refuse what they lack
+    const replica = new ReplicaLink(link, from === 'snapshot only');
+    try {
+      await replica.handshake(typeof from === 'string' ? null : from);
+      return replica;
+    } catch (error) {
+      replica.close();
+      throw error;
+    }
+  }
+
+  private async handshake(from: StreamPosition | null): Promise<void> {
+    this.socket.write(encodeCommand(from === null ? ['PSYNC', '?', -1] : ['PSYNC', from.replid, from.offset + 1]));
+    const line = await this.readLine();
+    const [status, replid = from?.replid ?? '', offset] = line.split(' ');
+    this.hasSnapshot = status === '+FULLRESYNC';
+    if (!this.hasSnapshot && (status !== '+CONTINUE' || from === null)) {
+      const error = new ReplyError(line.slice(1));
+      const failure = errorOf(`${this.link.name} refused PSYNC`, error);
+      throw isTransient(error) ? failure : new PsyncRefused(failure.message);
+    }
+    this.position = { replid, offset: this.hasSnapshot ? Number(offset) : (from as StreamPosition).offset };
+    if (!this.hasSnapshot) this.acknowledged = this.position.offset;
+  }
+
+  /** Yields the keys of each chunk of the snapshot, and the chunk's part of the RDB file. */
+  async *snapshot(scanner: RdbScanner): AsyncGenerator<{ entries: Entry[]; bytes: Buffer }> {
+    const header = await this.readLine();
+    if (!header.startsWith('$')) throw new Interrupted(`${this.link.name} did not send its snapshot: ${header}`);
+    while (scanner.rest === null) {
+      const chunk = await this.read();
+      const entries = scanner.feed(chunk);
+      yield { entries, bytes: chunk.subarray(0, chunk.length - ((scanner.rest as Buffer | null)?.length ?? 0)) };
+    }
+    let rest: Buffer = scanner.rest;
+    const markBytes = header.startsWith('$EOF:') ? EOF_MARK_BYTES : 0;
+    while (rest.length < markBytes) rest = Buffer.concat([rest, await this.read()]);
+    this.unread = rest.subarray(markBytes);
+    // Nothing is confirmed in the target yet. After a diskless transfer, the primary waits for some acknowledgement.
+    this.acknowledged = 0;
+    this.acknowledge();
+  }
+
+  async read(): Promise<Buffer> {
+    const { unread } = this;
+    this.unread = null;
+    if (unread !== null && unread.length > 0) return unread;
+    const next = await this.chunks.next().catch(() => null);
+    if (next === null || next.done) throw new Interrupted(`${this.link.name}: the replication link was closed`);
+    return next.value;
+  }
+
+  /** Skips the empty lines that a primary sends while it prepares a snapshot. */
+  private async readLine(): Promise<string> {
+    for (let text = ''; ; ) {
+      const chunk = await this.read();
+      const end = chunk.indexOf(10);
+      text += chunk.toString('latin1', 0, end < 0 ? chunk.length : end);
+      if (end < 0) continue;
+      this.unread = chunk.subarray(end + 1);
+      if (text.trim() !== '') return text.trim();
+    }
+  }
+
+  acknowledge(): void {
+    if (this.isSilent || this.socket.destroyed) return;
+    this.socket.write(this.acknowledged === null ? '\n' : encodeCommand(['REPLCONF', 'ACK', this.acknowledged]));
+  }
+
+  close(): void {
+    clearInterval(this.keepalive);
+    this.link.close();
+  }
+}

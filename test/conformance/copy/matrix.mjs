@@ -1,0 +1,84 @@
+/**
+ * Copies sample data between every pair of servers, standalone and cluster. Each copy is checked with ordinary read
+ * commands, and by `sextet compare`.
+ *
+ *   --servers a,b   Default: ours,real,valkey,redis8. `redis6` is the program in SEXTET_REDIS6_SERVER
+ *   --scan          reads with SCAN and DUMP
+ *   --huge          adds values of 5 MB
+ */
+import { parseArgs } from 'node:util';
+import { differences, readAll, seed } from './data.mjs';
+import { ask, runCli, startDeployment } from './deployments.mjs';
+
+const { values: options } = parseArgs({
+  options: {
+    servers: { type: 'string', default: 'ours,real,valkey,redis8' },
+    scan: { type: 'boolean' },
+    huge: { type: 'boolean' },
+  },
+});
+
+const SERVERS = {
+  ours: { server: { kind: 'ours' } },
+  real: { server: { kind: 'real' } },
+  valkey: { server: { kind: 'valkey' }, hasFieldTtls: true },
+  redis8: { server: { kind: 'redis8' }, hasFieldTtls: true },
+  redis6: { server: { kind: 'real', command: [process.env.SEXTET_REDIS6_SERVER, '{conf}'] }, isOld: true },
+};
+
+async function start(name, primaries) {
+  const deployment = await startDeployment(SERVERS[name].server, { primaries });
+  return {
+    ...SERVERS[name],
+    ...deployment,
+    client: deployment.connect(),
+    title: `${name} ${primaries > 0 ? 'cluster' : 'standalone'}`,
+  };
+}
+
+/** Returns what is wrong, or null. A target must name exactly what it cannot hold. */
+async function check(source, target) {
+  for (const server of target.servers) {
+    await ask(server, 'FLUSHALL');
+    if (!target.isOld) await ask(server, 'FUNCTION', 'FLUSH');
+  }
+  const lost =
+    source.hasFieldTtls && !target.hasFieldTtls
+      ? ['fields', ...(options.huge ? ['huge hash'] : []), 'many fields']
+      : [];
+  const problems = lost.length + (target.isOld && !source.isOld ? 1 : 0);
+  const copy = await runCli('copy', source.address, target.address, ...(options.scan ? ['--scan'] : []));
+  if (copy.code !== Math.min(problems, 1) || copy.output.split('Not copied').length - 1 !== problems)
+    return copy.output;
+  const features = {
+    hasCounters: !source.isOld && !target.isOld,
+    hasFieldTtls: source.hasFieldTtls && target.hasFieldTtls,
+  };
+  const different = differences(await readAll(source.client, features), await readAll(target.client, features)).sort();
+  if (String(different) !== String(lost)) return `these differ: ${different}`;
+  const compare = await runCli('compare', source.address, target.address, '--rechecks', '0');
+  return compare.output.includes(problems > 0 ? `: ${problems} difference` : ': equal') ? null : compare.output;
+}
+
+const sides = options.servers.split(',').flatMap((name) => [0, 3].map((primaries) => [name, primaries]));
+const targets = [];
+for (const side of sides) targets.push(await start(...side));
+let [passed, failed] = [0, 0];
+for (const side of sides) {
+  const source = await start(...side);
+  await seed(source.client, { hasFunctions: !source.isOld, hasFieldTtls: source.hasFieldTtls, huge: options.huge });
+  for (const target of targets) {
+    const failure = await check(source, target);
+    console.log(
+      `${failure === null ? 'ok    ' : 'FAILED'} ${source.title} to ${target.title}${failure === null ? '' : `\n${failure}`}`,
+    );
+    if (failure === null) passed++;
+    else failed++;
+  }
+  source.client.disconnect();
+  await source.stop();
+}
+for (const { client } of targets) client.disconnect();
+await Promise.all(targets.map((target) => target.stop()));
+console.log(`${passed} passed, ${failed} failed`);
+process.exitCode = failed > 0 ? 1 : 0;

@@ -1,0 +1,29 @@
+import { expect, test } from 'vitest';
+import { locationOf, shakeConfigOf } from '../../../src/tools/copy/shake/config.js';
+import { needsCommands } from '../../../src/tools/copy/shake/rules.js';
+
+const BASE = '[rdb_reader]\nfilepath = "dump.rdb"\n[redis_writer]\naddress = "[::1]:6380"\n';
+
+test.each([
+  ['[advanced]\nspeed = 1', 'the key advanced.speed is not supported'],
+  ['[advanced]\naws_psync = "a@b"', 'the key advanced.aws_psync is not supported, except with its default'],
+  ['[advanced]\nrdb_restore_command_behavior = "merge"', 'must be one of panic, rewrite, skip'],
+  ['[filter]\nallow_db = ["0"]', 'the key filter.allow_db has a value of the wrong type'],
+  ['[scan_reader]', 'expected exactly one of [sync_reader], [scan_reader], [rdb_reader], [aof_reader]'],
+])('%j is refused', (toml, message) => {
+  expect(() => shakeConfigOf(BASE + toml)).toThrow(message);
+});
+
+test('keys that only tune redis-shake are listed as having no effect', () => {
+  const config = shakeConfigOf(`${BASE}off_reply = true\n[advanced]\nncpu = 4\naws_psync = ""\n`);
+  expect([config.ignored, needsCommands(config)]).toEqual([['redis_writer.off_reply', 'advanced.ncpu'], false]);
+});
+
+test('the top-level function and the sentinel flag of older versions are understood', () => {
+  const config = shakeConfigOf(`function = "shake.call(0, ARGV)"\n${BASE}sentinel = true\nmaster = "main"\n`);
+  expect(needsCommands(config)).toBe(true);
+  expect(locationOf(config.redis_writer, 'redis_writer')).toMatchObject({
+    addresses: [{ host: '::1', port: 6380 }],
+    sentinel: { group: 'main' },
+  });
+});
