@@ -3,7 +3,16 @@ import type { Slice } from '../../base/slice.js';
 import type { Database } from '../../keyspace/database.js';
 import { NONE } from '../../keyspace/entry.js';
 import { TOP_K_TYPE } from '../../keyspace/types/modules/module-type.js';
-import { bytesOfTopK, DECAY, DEPTH, K, type TopKs, WIDTH } from '../../keyspace/types/top-k/top-ks.js';
+import {
+  bytesOfTopK,
+  DECAY,
+  DEPTH,
+  K,
+  MAX_DEPTH,
+  MAX_K,
+  type TopKs,
+  WIDTH,
+} from '../../keyspace/types/top-k/top-ks.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { integerAt } from '../arguments.js';
 import type { Handler } from '../handler.js';
@@ -11,6 +20,7 @@ import { createModuleValue, isFound, moduleRecord, replyItemError, replyWrongAri
 import { doubleAt, itemAt, wrote } from './arguments.js';
 
 const MISSING = 'TopK: key does not exist';
+const LIMITS: Readonly<Record<string, number>> = { k: MAX_K, width: 2 ** 32 - 1, depth: MAX_DEPTH };
 const MAX_INCREMENT = 100_000;
 /** RedisBloom's message has this run of spaces. */
 const BAD_INCREMENT = `TopK: increment must be an integer greater or equal to 0${' '.repeat(28)}and smaller or equal to 100,000`;
@@ -27,7 +37,7 @@ export const topkReserve: Handler = (request, reply, db) => {
   const [width, depth, decay] =
     request.argc === 3 ? [8, 7, 0.9] : [integerAt(request, 3), integerAt(request, 4), doubleAt(request, 5)];
   for (const [name, value] of Object.entries({ k, width, depth }))
-    if (!(value >= 1 && value < 2 ** 32)) return reply.error(`TopK: invalid ${name}`);
+    if (!(value >= 1 && value <= LIMITS[name])) return reply.error(`TopK: invalid ${name}`);
   if (!(decay > 0 && decay <= 1)) return reply.error("TopK: invalid decay value. must be '<= 1' & '> 0'");
   if (!topKsOf(db).canAllocate(bytesOfTopK(k, width, depth)))
     return reply.error('ERR Insufficient memory to create topk data structure');

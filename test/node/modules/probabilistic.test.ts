@@ -61,7 +61,9 @@ test.each([
   ['CF.RESERVE k 9223372036854775807', 'ERR Insufficient memory to create filter'],
   ['CMS.INITBYDIM k 4294967296 4294967296', 'CMS: Insufficient memory to create the key'],
   ['CMS.INITBYPROB k 1e-300 0.5', 'CMS: Insufficient memory to create the key'],
-  ['TOPK.RESERVE k 4000000000', 'ERR Insufficient memory to create topk data structure'],
+  ['TOPK.RESERVE k 1000001', 'TopK: invalid k'],
+  ['TOPK.RESERVE k 1 1 101 0.9', 'TopK: invalid depth'],
+  ['TOPK.RESERVE k 1 4000000000 1 0.9', 'ERR Insufficient memory to create topk data structure'],
   ['TDIGEST.CREATE k COMPRESSION 9223372036854775807', 'ERR T-Digest: allocation failed'],
 ])('%s is refused and creates no key', (command, error) => {
   const client = connect();
@@ -73,6 +75,18 @@ test('a Bloom filter whose next layer would be too large refuses the item and ke
   client.cmd('BF.RESERVE k 0.01 1 EXPANSION 4000000000');
   expect(client.cmd('BF.MADD k a b')).toBe('*2\r\n:1\r\n-ERR problem inserting into filter\r\n');
   expect(client.cmd('BF.MEXISTS k a b')).toBe('*2\r\n:1\r\n:0\r\n');
+});
+
+test.each(['BF', 'CF'])('a %s filter whose item count was forged to the maximum can still be saved', (family) => {
+  const client = connect();
+  client.cmd(`${family}.ADD k a`);
+  const reply = client.cmd(`${family}.SCANDUMP k 0`);
+  const header = bytesOf(reply.slice(reply.indexOf('\n', reply.indexOf('$')) + 1, -2));
+  header.writeBigUInt64LE(2n ** 53n - 1n);
+  expect(client.run(`${family}.LOADCHUNK`, 'forged', '1', header)).toBe(OK);
+  expect(client.cmd(`${family}.ADD forged b`)).toBe(':1\r\n');
+  const dump = client.cmd('DUMP forged');
+  expect(client.run('RESTORE', 'copy', '0', bytesOf(dump.slice(dump.indexOf('\n') + 1, -2)))).toBe(OK);
 });
 
 test('the arguments of loadmodule set the defaults and the limit for cuckoo filters', () => {

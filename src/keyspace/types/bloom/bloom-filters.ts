@@ -165,7 +165,7 @@ export class BloomFilters extends Sketches {
   private grow(r: number, last: number): boolean {
     const capacity = this.getOfBlock(r, last, CAPACITY) * this.get(r, EXPANSION);
     const layer = newLayer(capacity, this.getOfBlock(r, last, ERROR_RATE) / 2);
-    if (!isValidLayer(layer) || !this.canAllocate(layer.bytes)) return false;
+    if (last + 1 === MAX_LAYERS || !isValidLayer(layer) || !this.canAllocate(layer.bytes)) return false;
     this.describeLayer(r, this.addBlock(r, layer.bytes), layer);
     return true;
   }

@@ -49,7 +49,7 @@ export class CountMinSketches extends Sketches {
       words[at] = count;
       estimate = Math.min(estimate, count);
     }
-    this.set(r, TOTAL, Math.min(this.get(r, TOTAL) + by, Number.MAX_SAFE_INTEGER));
+    this.increase(r, TOTAL, by);
     return estimate;
   }
 

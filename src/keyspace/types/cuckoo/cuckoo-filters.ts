@@ -29,7 +29,8 @@ const NOT_FOUND = -1;
 export const MAX_BUCKET_SIZE = 255;
 export const MAX_ITERATIONS_LIMIT = 65_535;
 export const MAX_EXPANSION = 32_768;
-const MAX_FILTERS = 65_535;
+/** Compaction takes time in the square of this. RedisBloom stops at 32 by default. */
+const MAX_FILTERS = 1024;
 /** A deletion compacts the filter once there are more deletions than this fraction of the items. */
 const COMPACT_ABOVE = 0.1;
 

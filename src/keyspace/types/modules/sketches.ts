@@ -51,8 +51,9 @@ export abstract class Sketches implements ModuleType {
     this.arena.f64[head >>> SEG_SHIFT][(head & SEG_MASK) + field] = value;
   }
 
+  /** The field stops at the largest exact integer, which is also the most that the loaders accept. */
   protected increase(r: number, field: number, by: number): void {
-    this.set(r, field, this.get(r, field) + by);
+    this.set(r, field, Math.min(this.get(r, field) + by, Number.MAX_SAFE_INTEGER));
   }
 
   blockCount(r: number): number {

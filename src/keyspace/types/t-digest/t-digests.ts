@@ -26,8 +26,8 @@ export const UNMERGED_WEIGHT = 7;
 
 export const NODE_BYTES = 16;
 const INITIAL_NODES = 4;
-/** With this compression, a full digest takes 960 MB. */
-export const MAX_COMPRESSION = 10_000_000;
+/** Saving a digest holds a field for each centroid on the JavaScript heap. */
+export const MAX_COMPRESSION = 100_000;
 
 /** The number of centroids that a digest may hold. */
 export function capacityOf(compression: number): number {
@@ -169,7 +169,7 @@ export class TDigests extends Sketches {
     let sum = 0;
     for (let i = 0; i < count; i++) {
       yield DOUBLE;
-      if (!Number.isSafeInteger(input.number) || input.number < 0) return false;
+      if (!Number.isSafeInteger(input.number) || input.number < 1) return false;
       sum += nodes[2 * i + 1] = input.number;
     }
     // RedisBloom leaves the only observation of a digest out of its dump. That observation is also the minimum.

@@ -45,6 +45,10 @@ const NOT_FOUND = -1;
  */
 const DUMPED = { fingerprint: 0, length: 4, count: 16, padding: 20, bytes: 24 } as const;
 
+/** Saving holds an object per item on the JavaScript heap, and TOPK.INCRBY draws up to 100,000 numbers per row. */
+export const MAX_K = 1_000_000;
+export const MAX_DEPTH = 100;
+
 export function bytesOfTopK(k: number, width: number, depth: number): number {
   return k * DUMPED.bytes + width * depth * BUCKET_BYTES;
 }
@@ -238,6 +242,7 @@ export class TopKs extends Sketches {
   *load(r: number, input: ModuleInput): ModuleLoader {
     const { UNSIGNED, DOUBLE, STRING } = FIELD;
     const [k, width, depth, decay] = yield* readNumbers(input, UNSIGNED, UNSIGNED, UNSIGNED, DOUBLE);
+    if (k > MAX_K || depth > MAX_DEPTH) return false;
     const { bytes } = input;
     yield STRING;
     if (!(decay > 0 && decay <= 1) || bytes.len === 0 || bytes.len !== width * depth * BUCKET_BYTES) return false;
