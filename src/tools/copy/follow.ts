@@ -1,4 +1,4 @@
-/** `copy --follow` and `--cutover`: runs sessions (follow-session.ts) until the user stops it or the cutover is done. */
+/** `copy --follow` and `--cutover`: runs sessions (follow-session.ts) until a stop or the end of the cutover. */
 import { quote } from '../../base/quoting.js';
 import { acquireLock } from '../running/named-lock.js';
 import { UserError } from '../user-error.js';

@@ -49,6 +49,7 @@ export async function withTemporaryServer<T>(
 function configOf(port: number, password: string): string {
   return [
     ...[`bind ${LOCALHOST}`, `port ${port}`, `requirepass ${password}`, 'compat redis-8', `databases ${DATABASES}`],
+    'lua-enable-deprecated-api yes', // for setfenv
     ...['appendonly yes', 'aof-load-truncated no', 'auto-aof-rewrite-percentage 0'],
     ...['save ""', 'repl-diskless-sync-delay 0', ...MODULE_NAMES.map((name) => `loadmodule ${moduleFile(name)}`), ''],
   ].join('\n');

@@ -1,4 +1,4 @@
-/** `sextet copy`, `compare`, `backup` and `restore` between sextet processes. test/conformance/copy has real servers. */
+/** `sextet copy`, `compare`, `backup` and `restore` between sextet processes. See also test/conformance/copy. */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
