@@ -34,7 +34,8 @@ const ELEMENTS: ReadonlyMap<number, readonly number[]> = new Map([
   [TYPE.LIST, [STRING]],                 [TYPE.LIST_QUICKLIST, [STRING]],    [TYPE.LIST_QUICKLIST_2, [LENGTH, STRING]],
   [TYPE.SET, [STRING]],                  [TYPE.ZSET, [STRING, OLD_SCORE]],   [TYPE.ZSET_2, [STRING, 8]],
   [TYPE.HASH, [STRING, STRING]],         [TYPE.VALKEY_HASH_TTL, [STRING, STRING, TIME_BYTES]],
-  [TYPE.HASH_FIELDS_TTL, [LENGTH, STRING, STRING]],                          [TYPE.HASH_FIELDS_TTL_RC, [LENGTH, STRING, STRING]],
+  [TYPE.HASH_FIELDS_TTL, [LENGTH, STRING, STRING]],
+  [TYPE.HASH_FIELDS_TTL_RC, [LENGTH, STRING, STRING]],
 ]);
 /** The operand of each tag in module data. */
 const MODULE_PARTS: Readonly<Record<number, number>> = { 1: LENGTH, 2: LENGTH, 3: 4, 4: 8, 5: STRING };

@@ -15,7 +15,9 @@ const SERVER = { ...LOGIN, cluster: false, sentinel: { ...LOGIN, master_name: ''
 // biome-ignore format: a table
 const DEFAULTS = {
   sync_reader: { ...SERVER, sync_rdb: true, sync_aof: true, prefer_replica: false, try_diskless: false },
-  scan_reader: { ...SERVER, dbs: numbers, scan: true, ksn: false, count: 1, prefer_replica: false, skip_unknown_type: texts },
+  scan_reader: {
+    ...SERVER, dbs: numbers, scan: true, ksn: false, count: 1, prefer_replica: false, skip_unknown_type: texts,
+  },
   rdb_reader: { filepath: '' },
   aof_reader: { filepath: '', timestamp: 0 },
   redis_writer: { ...SERVER, off_reply: false, master: '' },
@@ -36,8 +38,7 @@ const DEFAULTS = {
 };
 
 /** Keys that only tune redis-shake itself. They are accepted, and named in the log. */
-const NO_EFFECT =
-  /\.(try_diskless|count|off_reply|ncpu|pipeline_count_limit|target_redis_\w+_len|log_(rotation|max_\w+|compress)|target_mbbloom_version)$/;
+const NO_EFFECT = /\.(try_diskless|count|off_reply|ncpu|\w+_(limit|len|version)|log_(rotation|max_\w+|compress))$/;
 /** Keys that ask for something that sextet does not do. Only their default is accepted. */
 const ONLY_DEFAULT = /\.(prefer_replica|skip_unknown_type|pprof_port|aws_psync)$/;
 const CHOICES: Readonly<Record<string, readonly string[]>> = {

@@ -120,7 +120,8 @@ export function passesFilters(
 const WRAPPER = `
 local calls, logs = {}, {}
 local count = tonumber(ARGV[4])
-local env = { DB = tonumber(ARGV[1]), GROUP = ARGV[2], CMD = ARGV[3], KEYS = {}, KEY_INDEXES = {}, SLOTS = {}, ARGV = {} }
+local env = { DB = tonumber(ARGV[1]), GROUP = ARGV[2], CMD = ARGV[3] }
+env.KEYS, env.KEY_INDEXES, env.SLOTS, env.ARGV = {}, {}, {}, {}
 for i = 5 + 2 * count, #ARGV do env.ARGV[#env.ARGV + 1] = ARGV[i] end
 for i = 1, count do
   env.KEY_INDEXES[i], env.SLOTS[i] = tonumber(ARGV[3 + 2 * i]), tonumber(ARGV[4 + 2 * i])
