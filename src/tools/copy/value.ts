@@ -71,8 +71,8 @@ export function isDecodable(value: Value): boolean {
 /** Returns the value inside a DUMP payload. */
 export function valueOfPayload(bytes: Bytes): Value {
   const to = bytes.length - FOOTER_BYTES;
-  const header = to > 0 ? headerOfPayload(bytes.subarray(to, to + 2).readUInt16LE()) : null;
-  if (header === null) throw new CorruptData('DUMP returned a payload of an unknown version');
+  const header = to > 0 ? headerOfPayload(bytes.subarray(to, to + 2).readUInt16LE(), true) : null;
+  if (header === null) throw new CorruptData('DUMP returned a payload that is too short');
   const type = typeIn(header, bytes.subarray(0, 1).readUInt8());
   if (isSingleString(type) || !isKnownType(type)) return { type, bytes, from: 1, to, layout: null };
   const window = new Window();

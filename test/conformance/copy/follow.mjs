@@ -48,6 +48,8 @@ function settle(side) {
       side.servers.map(async (server) => JSON.stringify(await ask(server, 'CLUSTER', 'SLOTS'))),
     );
     const states = await Promise.all(side.servers.map((server) => ask(server, 'CLUSTER', 'INFO')));
+    const tables = await Promise.all(side.servers.map((server) => ask(server, 'CLUSTER', 'NODES')));
+    if (tables.some((table) => table.match(/slave/g)?.length !== shape.primaries)) return false;
     const inSync = infos.filter((info) => info.includes('master_link_status:up')).length;
     return (
       inSync === shape.primaries && new Set(maps).size === 1 && states.every((state) => state.includes('state:ok'))
