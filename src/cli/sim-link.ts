@@ -38,8 +38,10 @@ function play(scenario: Scenario): Playback {
 function lineOf({ atMs, who, kind, text }: Mark, { lesson }: Scenario): string {
   const timestamp = (atMs / 1000).toFixed(3).padStart(8);
   if (kind === 'scene') {
-    const scenes = LESSONS.find(({ name }) => name === lesson)?.scenes;
-    return `\n          ${scenes?.[Number(text)]?.text ?? 'Your turn.'}`;
+    const { scenes, question } = LESSONS.find(({ name }) => name === lesson) ?? {};
+    const scene = scenes?.[Number(text)];
+    const lines = scene === undefined ? ['Your turn.', question?.text] : [scene.text, scene.detail];
+    return lines.map((line) => `\n          ${line}`).join('');
   }
   const isNodeEvent = who !== null && kind !== 'deed';
   const message = kind === 'typed' ? `> ${text}` : text.trimEnd().replace(/\r?\n/g, `\n${' '.repeat(16)}`);

@@ -3,7 +3,8 @@
  * inspect the intermediate state. The `move` action finishes the migration.
  */
 import type { Lesson } from './lesson.js';
-import { FIXED_DURATION, nodeOf, owns, THREE_PRIMARIES, type, until, visit, lastReplyIs } from './helpers.js';
+import { correct, incorrect } from './checks.js';
+import { FIXED_DURATION, lastReplyIs, nodeOf, owns, THREE_PRIMARIES, type, until, visit } from './helpers.js';
 
 const SLOT = 3216;
 
@@ -11,15 +12,29 @@ export const ASK: Lesson = {
   name: 'ask',
   title: 'Slot migration and ASK',
   summary: 'During a migration, a slot is split between two nodes. ASK redirects one request; MOVED is permanent.',
+  terms: [
+    { term: 'MIGRATING', definition: 'The state of a slot on the node that gives it away.' },
+    { term: 'IMPORTING', definition: 'The state of a slot on the node that receives it.' },
+    {
+      term: 'ASK',
+      definition: 'A redirection for one request. Unlike MOVED, it does not change the client’s slot map.',
+    },
+  ],
   setup: THREE_PRIMARIES,
   scenes: [
     {
-      text: `Keys with the hash tag {tea} map to slot ${SLOT}. 7001 owns that slot and stores two of these keys.`,
+      text: '7001 owns slot 3216 and stores two keys in it.',
+      detail: 'Both keys have the hash tag {tea}, so they share the slot.',
+      focus: ['7001'],
+      key: '{tea}:green',
       actions: [visit('7001', 'SET {tea}:green 3'), visit('7001', 'SET {tea}:black 5')],
       ...until((snapshot) => nodeOf(snapshot, '7001').keys === 2 && lastReplyIs(snapshot, 'OK'), 3000),
     },
     {
-      text: 'The slot is marked IMPORTING on 7002 and MIGRATING on 7001. The keys are still on 7001, which still serves them.',
+      text: 'The slot is MIGRATING on 7001 and IMPORTING on 7002.',
+      detail: 'The keys are still on 7001, which still serves them.',
+      focus: ['7001', '7002'],
+      key: '{tea}:green',
       actions: [
         type('7002', `CLUSTER SETSLOT ${SLOT} IMPORTING ‹7001›`),
         type('7001', `CLUSTER SETSLOT ${SLOT} MIGRATING ‹7002›`),
@@ -28,25 +43,49 @@ export const ASK: Lesson = {
       ...FIXED_DURATION,
     },
     {
-      text: '7001 does not have {tea}:white, which may have migrated. 7001 replies with ASK to redirect this one request to 7002.',
+      text: 'For a key that it does not have, 7001 replies with ASK.',
+      detail: '{tea}:white may already have migrated, so this one request must go to 7002.',
+      focus: ['7001', '7002'],
+      key: '{tea}:white',
       actions: [type('7001', 'GET {tea}:white')],
       ...FIXED_DURATION,
     },
     {
-      text: 'After an ASK, a client sends ASKING and then the command to 7002. New keys are therefore created on 7002.',
+      text: 'The client follows ASK, so new keys are created on 7002.',
+      detail: 'It sends ASKING and then the command. The keys of the slot are now on two nodes.',
+      focus: ['7001', '7002'],
+      key: '{tea}:white',
       actions: [visit('7001', 'SET {tea}:white 8')],
       ...until((snapshot) => lastReplyIs(snapshot, 'OK'), 4000),
     },
     {
-      text: 'The remaining keys migrate. When 7001 has none left, 7002 becomes the owner of the slot and announces the change.',
+      text: 'The remaining keys migrate, and 7002 becomes the owner.',
+      detail: 'MIGRATE moves the keys in batches. The slot changes its owner when 7001 has none left.',
+      focus: ['7001', '7002'],
+      key: '{tea}:green',
       actions: [{ kind: 'move', from: '7001', to: '7002', slots: [SLOT, SLOT] }],
       ...until((snapshot) => owns(snapshot, '7002', SLOT) && !owns(snapshot, '7001', SLOT), 8000),
     },
     {
-      text: '7001 now replies with MOVED. Clients update their slot map and send later requests directly to 7002.',
+      text: 'From now on, 7001 replies with MOVED.',
+      detail: 'Clients update their slot map and send later requests directly to 7002.',
+      focus: ['7001', '7002'],
+      key: '{tea}:green',
       actions: [type('7001', 'GET {tea}:green')],
       ...FIXED_DURATION,
     },
   ],
-  task: 'Start three clients and move slots 0 to 9 from 7001 to 7003. Do the clients lose any writes?',
+  question: {
+    text: 'Move the three {tea} keys to 7003 by migrating a single slot.',
+    hint: 'Click the node that owns the keys now, and migrate their slot from its panel.',
+    check(attempt) {
+      const move = attempt.actions.findLast((action) => action.kind === 'move');
+      if (move?.slots.some((slot) => slot !== SLOT))
+        return incorrect(`All {tea} keys are in slot ${SLOT}. Migrate only that slot.`);
+      if (move !== undefined && move.to !== '7003') return incorrect(`The slot goes to ${move.to}, not to 7003.`);
+      if (!owns(attempt.now, '7003', SLOT)) return null;
+      return correct('Keys move with their slot, so keys with the same hash tag end up on the same node.');
+    },
+    solution: () => [{ kind: 'move', from: '7002', to: '7003', slots: [SLOT, SLOT] }],
+  },
 };

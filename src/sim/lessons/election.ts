@@ -3,12 +3,15 @@
  * the student sees the requests in flight.
  */
 import type { Lesson } from './lesson.js';
+import { correct, incorrect, killed } from './checks.js';
 import {
   allServe,
-  replicates,
   FIXED_DURATION,
   isServingPrimary,
+  kill,
   nodeOf,
+  replicates,
+  start,
   THREE_PRIMARIES,
   until,
   visit,
@@ -18,38 +21,70 @@ export const ELECTION: Lesson = {
   name: 'election',
   title: 'An election',
   summary: 'A primary fails. Its replica requests votes from the other primaries and is promoted.',
+  terms: [
+    { term: 'failover', definition: 'The promotion of a replica in place of its primary.' },
+    { term: 'current epoch', definition: 'A cluster-wide counter. Every election uses a new value.' },
+    {
+      term: 'config epoch',
+      definition: 'The version of a primary’s claim to its slots. The higher config epoch wins.',
+    },
+  ],
   setup: { ...THREE_PRIMARIES, replicasEach: 1, clients: 2 },
   scenes: [
     {
-      text: 'Two clients are writing. A third client sets user:1 on 7002, which replicates the write to its replica, 7005.',
+      text: '7002 stores a key and replicates it to 7005.',
+      detail: 'Two other clients keep writing in the background.',
+      focus: ['7002', '7005'],
+      key: 'user:1',
       actions: [visit('7002', 'SET user:1 Ada')],
       ...FIXED_DURATION,
     },
     {
-      text: '7002 is killed and stops replying to pings. When two of the three primaries report the failure, 7002 is marked FAIL.',
-      actions: [{ kind: 'kill', node: '7002' }],
+      text: '7002 is killed, and the other primaries mark it FAIL.',
+      detail: 'Each first waits for the node timeout. FAIL needs a quorum: two of the three primaries.',
+      focus: ['7002'],
+      actions: [kill('7002')],
       ...until((snapshot) => nodeOf(snapshot, '7005').failed.includes('7002'), 8000),
     },
     {
-      text: '7005 prepares to replace its primary. It first waits for a short random delay.',
+      text: 'Its replica 7005 prepares a failover.',
+      detail: 'It first waits for a short random delay, so that the FAIL message reaches every primary.',
+      focus: ['7005'],
       actions: [],
       ...until((snapshot) => nodeOf(snapshot, '7005').election !== null || isServingPrimary(snapshot, '7005'), 4000),
     },
     {
-      text: '7005 increments the current epoch and requests votes. Only primaries vote, and the quorum is two of three.',
+      text: '7005 asks the primaries for their votes.',
+      detail: 'It increments the current epoch for this election. It needs a quorum of two votes.',
+      focus: ['7005', '7001', '7003'],
       actions: [],
       ...until((snapshot) => isServingPrimary(snapshot, '7005'), 3000),
     },
     {
-      text: '7001 and 7003 granted their votes. 7005 announces that it is the new primary, and the clients switch to it.',
+      text: '7005 wins and takes over the slots of 7002.',
+      detail: 'The epoch of the election becomes its config epoch. The clients switch to 7005.',
+      focus: ['7005'],
       actions: [],
       ...until(allServe, 4000),
     },
     {
-      text: '7002 restarts and claims its old slots. It learns that 7005 has a higher config epoch and becomes its replica.',
-      actions: [{ kind: 'start', node: '7002' }],
+      text: '7002 returns and becomes a replica of 7005.',
+      detail: 'It claims its old slots, but the claim of 7005 has the higher config epoch.',
+      focus: ['7002', '7005'],
+      actions: [start('7002')],
       ...until((snapshot) => replicates(snapshot, '7002', '7005') && nodeOf(snapshot, '7002').keys > 0, 6000),
     },
   ],
-  task: 'Kill 7005. Which node takes over, and in which epoch?',
+  question: {
+    text: 'Kill one node so that 7002 is elected primary again.',
+    hint: 'A replica starts an election only when its own primary is marked FAIL.',
+    check(attempt) {
+      const other = killed(attempt).find((name) => name !== '7005');
+      if (other !== undefined) return incorrect(`${other} is not the primary of 7002. Start it and try again.`);
+      if (!isServingPrimary(attempt.now, '7002')) return null;
+      const [before, after] = [nodeOf(attempt.before, '7005'), nodeOf(attempt.now, '7002')];
+      return correct(`7002 won. Its config epoch ${after.configEpoch} beats the ${before.configEpoch} of 7005.`);
+    },
+    solution: () => [kill('7005')],
+  },
 };

@@ -3,39 +3,61 @@
  * data in this case, and the final exercise reproduces that loss.
  */
 import type { Lesson } from './lesson.js';
-import { isServingPrimary, nodeOf, THREE_PRIMARIES, until, visit, lastReplyIs } from './helpers.js';
+import { correct, incorrect, killed } from './checks.js';
+import { isServingPrimary, kill, lastReplyIs, nodeOf, start, THREE_PRIMARIES, type, until, visit } from './helpers.js';
 
 export const EMPTY: Lesson = {
   name: 'empty',
   title: 'A primary restarts empty',
   summary: 'A primary restarts without its data. Its replica refuses to sync with it and takes over.',
+  terms: [
+    { term: 'persistence', definition: 'Saving the data to disk, as an RDB snapshot or an append-only file.' },
+    { term: 'full sync', definition: 'A replica replaces all its data with a copy of the primary’s data.' },
+  ],
   setup: { ...THREE_PRIMARIES, replicasEach: 1 },
   scenes: [
     {
-      text: '7001 stores three keys and replicates them to 7004. Persistence is off, so the keys exist only in memory.',
+      text: '7001 and its replica 7004 hold three keys, in memory only.',
+      detail: 'Persistence is off, so a restart erases a node’s data.',
+      focus: ['7001', '7004'],
+      key: '{tea}:green',
       actions: ['green 3', 'black 5', 'white 8'].map((tea) => visit('7001', `SET {tea}:${tea}`)),
       ...until((snapshot) => nodeOf(snapshot, '7004').keys === 3 && lastReplyIs(snapshot, 'OK'), 3000),
     },
     {
-      text: '7001 crashes and restarts before any node marks it PFAIL. It is still a primary, but it has no keys.',
-      actions: [
-        { kind: 'kill', node: '7001' },
-        { kind: 'start', node: '7001' },
-      ],
+      text: '7001 crashes and restarts at once, without its keys.',
+      detail: 'No node had time to mark it PFAIL, so it is still the primary.',
+      focus: ['7001'],
+      actions: [kill('7001'), start('7001')],
       ...until((snapshot) => nodeOf(snapshot, '7001').role === 'primary' && nodeOf(snapshot, '7001').keys === 0, 1000),
     },
     {
-      text: 'A full sync would erase the data on 7004. Instead, 7004 keeps its three keys and requests votes.',
+      text: '7004 refuses to copy the empty primary and requests votes.',
+      detail: 'A full sync would erase the last copy. A Redis 7.0 replica does sync here, and loses the data.',
+      focus: ['7004', '7001'],
       actions: [],
       ...until((snapshot) => isServingPrimary(snapshot, '7004'), 6000),
     },
     {
-      text: 'The primaries, including 7001, voted for 7004. 7001 becomes a replica of 7004 and gets its keys back.',
+      text: '7004 is promoted, and 7001 gets its keys back.',
+      detail: 'The primaries, including 7001, voted for 7004.',
+      focus: ['7004', '7001'],
       actions: [],
       ...until((snapshot) => nodeOf(snapshot, '7001').keys === 3, 6000),
     },
   ],
-  task:
-    'In Redis 7.0 the replica loses its data too. To see that, run CONFIG SET cluster-replica-no-failover yes on 7001. ' +
-    'Then kill 7004 and restart it immediately. How many keys are left?',
+  question: {
+    text: 'Reproduce what Redis 7.0 does: make both nodes lose the three keys with one restart.',
+    hint: 'Enter CONFIG SET cluster-replica-no-failover yes on the replica. Then restart its primary.',
+    check(attempt) {
+      const { before, now } = attempt;
+      if (killed(attempt).includes('7001')) return incorrect('7001 is the replica. Keep it running.');
+      if (isServingPrimary(now, '7001') && !isServingPrimary(before, '7001'))
+        return incorrect('7001 took over and saved the keys. Rewind, and disable its failover first.');
+      const isEmpty = (name: string): boolean => nodeOf(now, name).life === 'runs' && nodeOf(now, name).keys === 0;
+      if (!killed(attempt).includes('7004') || !isEmpty('7001') || !isEmpty('7004')) return null;
+      return correct('The replica copied the empty primary. Replication does not replace persistence.');
+    },
+    solution: () => [type('7001', 'CONFIG SET cluster-replica-no-failover yes'), kill('7004'), start('7004')],
+  },
 };

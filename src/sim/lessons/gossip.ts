@@ -3,44 +3,75 @@
  * migrated slots.
  */
 import type { Lesson } from './lesson.js';
-import { FIXED_DURATION, owns, THREE_PRIMARIES, type, until } from './helpers.js';
+import { correct, incorrect, killed } from './checks.js';
+import { FIXED_DURATION, nodeOf, owns, THREE_PRIMARIES, type, until } from './helpers.js';
 
 export const GOSSIP: Lesson = {
   name: 'gossip',
   title: 'Heartbeats and gossip',
   summary: 'PING and PONG packets carry gossip, so a new node that meets one member becomes known to all members.',
+  terms: [
+    { term: 'heartbeat', definition: 'A PING or PONG packet on the cluster bus.' },
+    { term: 'gossip', definition: 'The part of a heartbeat that describes other nodes.' },
+  ],
   setup: { ...THREE_PRIMARIES, replicasEach: 1 },
   scenes: [
     {
-      text: 'The nodes exchange heartbeats even without clients. One node sends a PING, and the other replies with a PONG.',
+      text: 'Nodes exchange heartbeats, even without clients.',
+      detail: 'One node sends a PING over the cluster bus, and the other replies with a PONG.',
+      focus: [],
       actions: [],
       ...FIXED_DURATION,
     },
     {
-      text: 'Pause and click a PING. Its header has the sender’s role, slots and epochs. Its gossip section describes other nodes.',
+      text: 'Every heartbeat carries gossip about other nodes.',
+      detail: 'Pause and click a PING. Its header describes the sender, and its gossip section describes other nodes.',
+      focus: [],
       actions: [],
       ...FIXED_DURATION,
     },
     {
-      text: 'The new node 7007 meets only one node. The others discover it through gossip, one after another.',
+      text: 'The new node 7007 meets one node, and gossip does the rest.',
+      detail: 'The other nodes discover 7007 one after another.',
+      focus: ['7007', '7001'],
       actions: [{ kind: 'add' }],
       ...until(({ nodes }) => nodes.length === 7 && nodes.every(({ knows }) => knows.length === 6), 12_000),
     },
     {
-      text: '7001 migrates slots 5 and 6 to 7007. At first, only these two nodes know about the change.',
+      text: '7001 hands slots 5 and 6 to 7007.',
+      detail: 'At first, only these two nodes know about the change.',
+      focus: ['7001', '7007'],
       actions: [{ kind: 'move', from: '7001', to: '7007', slots: [5, 6] }],
       ...until((snapshot) => owns(snapshot, '7007', 6) && !owns(snapshot, '7001', 6), 12_000),
     },
     {
-      text: 'Every heartbeat from 7007 lists the slots that it owns. Each receiver updates its slot map.',
+      text: 'The heartbeats of 7007 announce its new slots.',
+      detail: 'Each receiver updates its own slot map. The cluster has no central registry.',
+      focus: ['7007'],
       actions: [],
       ...FIXED_DURATION,
     },
     {
-      text: '7003 took no part in the migration. Even so, it redirects a request for the key “opal” (slot 5) to 7007.',
+      text: '7003 now redirects slot 5 to 7007.',
+      detail: '7003 took no part in the migration. It learned about the new owner from a heartbeat.',
+      focus: ['7003', '7007'],
+      key: 'opal',
       actions: [type('7003', 'GET opal')],
       ...FIXED_DURATION,
     },
   ],
-  task: 'Pause 7003 for one second, and then for four seconds. When do the other nodes mark it PFAIL?',
+  question: {
+    text: 'Make the other nodes suspect that 7003 has failed, without killing it.',
+    hint: 'Nodes judge each other only by heartbeats. Click 7003 to see what you can do to it.',
+    check(attempt) {
+      if (killed(attempt).includes('7003')) return incorrect('7003 must stay alive. Start it and try again.');
+      const { now, actions } = attempt;
+      const isSuspected = now.nodes.some(({ suspects, failed }) => [...suspects, ...failed].includes('7003'));
+      if (isSuspected && nodeOf(now, '7003').life !== 'dead')
+        return correct('Its PONG is 2.5 seconds overdue. A silent node looks exactly like a dead one.');
+      if (!actions.some(({ kind }) => kind === 'resume')) return null;
+      return incorrect('The pause was shorter than the node timeout of 2.5 seconds. Try a longer one.');
+    },
+    solution: () => [{ kind: 'pause', node: '7003' }],
+  },
 };

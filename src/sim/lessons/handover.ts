@@ -3,12 +3,15 @@
  * maintenance, which is the usual purpose of a manual failover.
  */
 import type { Lesson } from './lesson.js';
+import { correct, incorrect, killed, lastCommand } from './checks.js';
 import {
   allServe,
-  replicates,
   FIXED_DURATION,
   isServingPrimary,
+  kill,
   nodeOf,
+  replicates,
+  start,
   THREE_PRIMARIES,
   type,
   until,
@@ -18,38 +21,80 @@ export const HANDOVER: Lesson = {
   name: 'handover',
   title: 'Manual failover',
   summary: 'CLUSTER FAILOVER swaps a primary and its replica while clients write, without losing a write.',
+  terms: [
+    {
+      term: 'manual failover',
+      definition: 'A planned swap of a primary and its replica, started with CLUSTER FAILOVER.',
+    },
+    {
+      term: 'replication offset',
+      definition: 'The number of bytes of the primary’s write stream that a node has applied.',
+    },
+  ],
   setup: { ...THREE_PRIMARIES, replicasEach: 1, clients: 6 },
   scenes: [
     {
-      text: 'Six clients are writing. 7001 must be stopped for maintenance, so its replica 7004 will take over first.',
+      text: '7001 needs maintenance while six clients are writing.',
+      detail: 'A manual failover lets its replica 7004 take over first.',
+      focus: ['7001', '7004'],
       actions: [],
       ...FIXED_DURATION,
     },
     {
-      text: '7004 receives CLUSTER FAILOVER and asks 7001 to pause writes. Once 7004 has caught up, it requests votes.',
+      text: '7004 receives CLUSTER FAILOVER and asks 7001 to pause.',
+      detail: '7004 requests votes only when its replication offset has caught up with that of 7001.',
+      focus: ['7004', '7001'],
       actions: [{ kind: 'failover', node: '7004', how: 'PLAIN' }],
       ...until((snapshot) => nodeOf(snapshot, '7004').election !== null || isServingPrimary(snapshot, '7004'), 5000),
     },
     {
-      text: 'A client sends a SET to 7001. Writes are paused, so the client gets no reply yet.',
+      text: 'Writes to 7001 wait, so none can be lost.',
+      detail: 'A client sends a SET to 7001 and gets no reply yet.',
+      focus: ['7001'],
+      key: 'score',
       actions: [type('7001', 'SET score 12')],
       ...until((snapshot) => isServingPrimary(snapshot, '7004'), 5000),
     },
     {
-      text: '7004 is promoted. 7001 becomes its replica and replies with MOVED, so the client can retry on 7004.',
+      text: '7004 is promoted, and the waiting write is redirected.',
+      detail: '7001 becomes a replica and replies with MOVED, so the client can retry on 7004.',
+      focus: ['7004', '7001'],
+      key: 'score',
       actions: [],
       ...until((snapshot) => replicates(snapshot, '7001', '7004') && allServe(snapshot), 5000),
     },
     {
-      text: '7001 is stopped, and the cluster keeps serving. The client counters show no lost writes.',
-      actions: [{ kind: 'kill', node: '7001' }],
+      text: '7001 is stopped, and the cluster keeps serving.',
+      detail: 'The clients have lost no writes.',
+      focus: ['7001'],
+      actions: [kill('7001')],
       ...FIXED_DURATION,
     },
     {
-      text: '7001 restarts after the maintenance and does a full sync from 7004.',
-      actions: [{ kind: 'start', node: '7001' }],
+      text: '7001 returns as a replica of 7004.',
+      detail: 'It has no data after the restart, so it does a full sync.',
+      focus: ['7001', '7004'],
+      actions: [start('7001')],
       ...until((snapshot) => nodeOf(snapshot, '7001').keys > 0, 6000),
     },
   ],
-  task: 'Make 7001 the primary again with a manual failover. How many writes do the clients lose?',
+  question: {
+    text: 'Make 7001 the primary again without risking a write. Which node must get the command?',
+    hint: 'Enter CLUSTER FAILOVER in the console of the right node.',
+    check(attempt) {
+      const command = lastCommand(attempt, /^cluster\s+failover/i);
+      const isForced =
+        /force|takeover/i.test(command?.line ?? '') ||
+        attempt.actions.some((action) => action.kind === 'failover' && action.how !== 'PLAIN');
+      if (isForced || killed(attempt).length > 0)
+        return incorrect(
+          'That does not wait for the replica to catch up, so it can lose writes. Rewind and try again.',
+        );
+      if (command !== undefined && command.node !== '7001')
+        return incorrect('CLUSTER FAILOVER goes to the replica that is to be promoted.');
+      if (!isServingPrimary(attempt.now, '7001')) return null;
+      return correct('The replica starts a manual failover. 7004 paused writes until 7001 had all of them.');
+    },
+    solution: () => [type('7001', 'CLUSTER FAILOVER')],
+  },
 };

@@ -10,10 +10,13 @@ export const THREE_PRIMARIES: Lesson['setup'] = {
   loners: 0,
   clients: 0,
   conf: [],
+  slotSplit: 'redis-cli',
 };
 
 // ── actions ─────────────────────────────────────────────────────────────────
 
+export const kill = (node: string): Action => ({ kind: 'kill', node });
+export const start = (node: string): Action => ({ kind: 'start', node });
 export const type = (node: string, line: string): Action => ({ kind: 'type', node, line });
 export const visit = (node: string, line: string): Action => ({ kind: 'visit', node, line });
 
@@ -61,6 +64,11 @@ export function nodeOf({ nodes }: Snapshot, name: string): NodeSnapshot {
 
 export function replicates(snapshot: Snapshot, replica: string, primary: string): boolean {
   return nodeOf(snapshot, replica).primary === primary;
+}
+
+/** Returns the running replicas of a primary. */
+export function replicasOf({ nodes }: Snapshot, primary: string): NodeSnapshot[] {
+  return nodes.filter((node) => node.life === 'runs' && node.primary === primary);
 }
 
 /** Returns true if every running node reports the cluster state `ok`. */

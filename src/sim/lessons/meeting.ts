@@ -3,41 +3,57 @@
  * and so on.
  */
 import type { Lesson } from './lesson.js';
+import { correct, incorrect, killed } from './checks.js';
 import {
   allServe,
-  replicates,
   FIXED_DURATION,
+  isServingPrimary,
+  kill,
+  lastReplyIs,
   nodeOf,
+  replicates,
   THREE_PRIMARIES,
   type,
   until,
   visit,
-  lastReplyIs,
 } from './helpers.js';
 
 export const MEETING: Lesson = {
   name: 'meeting',
   title: 'Creating a cluster',
   summary: 'Four nodes meet and form a cluster. Three divide the hash slots, and the fourth becomes a replica.',
+  terms: [
+    { term: 'cluster bus', definition: 'The connections over which the nodes of a cluster talk to each other.' },
+    { term: 'primary', definition: 'A node that owns hash slots and accepts writes for them.' },
+    { term: 'replica', definition: 'A node that keeps a copy of a primary’s data and can replace it.' },
+  ],
   setup: { ...THREE_PRIMARIES, primaries: 0, loners: 4 },
   scenes: [
     {
-      text: 'Four nodes are running, but they do not know each other. 7001 rejects a SET because no node owns a hash slot.',
+      text: 'Four Redis nodes are running, but they are not a cluster yet.',
+      detail: 'They do not know each other. 7001 rejects a SET because no node owns a hash slot.',
+      focus: ['7001'],
       actions: [type('7001', 'SET city Rome')],
       ...FIXED_DURATION,
     },
     {
-      text: 'CLUSTER MEET makes 7001 send a MEET packet to 7002. From then on, the two nodes exchange heartbeats.',
+      text: 'CLUSTER MEET introduces 7001 to 7002.',
+      detail: 'From now on, the two nodes exchange heartbeats over the cluster bus.',
+      focus: ['7001', '7002'],
       actions: [type('7001', 'CLUSTER MEET 10.0.0.2 7002')],
       ...until((snapshot) => ['7001', '7002'].every((name) => nodeOf(snapshot, name).knows.length === 1), 3000),
     },
     {
-      text: '7001 also meets 7003 and 7004. 7002 needs no command: it discovers them through gossip.',
+      text: '7001 meets 7003 and 7004, and the news spreads.',
+      detail: '7002 needs no command: it discovers the new nodes through gossip.',
+      focus: ['7001', '7003', '7004'],
       actions: [type('7001', 'CLUSTER MEET 10.0.0.3 7003'), type('7001', 'CLUSTER MEET 10.0.0.4 7004')],
       ...until(({ nodes }) => nodes.every(({ knows }) => knows.length === 3), 8000),
     },
     {
-      text: 'Keys are divided into 16384 hash slots. Three nodes take a third each. Once every slot has an owner, the cluster is up.',
+      text: 'Three primaries take a third of the hash slots each.',
+      detail: 'Keys are divided into 16384 hash slots. Once every slot has a primary, the cluster is up.',
+      focus: ['7001', '7002', '7003'],
       actions: [
         type('7001', 'CLUSTER ADDSLOTSRANGE 0 5460'),
         type('7002', 'CLUSTER ADDSLOTSRANGE 5461 10922'),
@@ -46,15 +62,31 @@ export const MEETING: Lesson = {
       ...until(allServe, 8000),
     },
     {
-      text: '7004 has no slots. CLUSTER REPLICATE makes it a replica of 7001, so it keeps a copy of that node’s data.',
+      text: '7004 becomes a replica of 7001.',
+      detail: 'A replica owns no slots. It keeps a copy of the data of its primary.',
+      focus: ['7004', '7001'],
       actions: [type('7004', 'CLUSTER REPLICATE ‹7001›')],
       ...until((snapshot) => replicates(snapshot, '7004', '7001'), 3000),
     },
     {
-      text: 'A client repeats the SET. 7001 redirects it to 7003, which owns the slot and stores the key.',
+      text: 'The SET now works: 7001 redirects it to 7003.',
+      detail: '7003 owns the hash slot of the key, so it stores the value.',
+      focus: ['7001', '7003'],
+      key: 'city',
       actions: [visit('7001', 'SET city Rome')],
       ...until((snapshot) => lastReplyIs(snapshot, 'OK'), 3000),
     },
   ],
-  task: 'Kill 7001. Which node owns its slots when the cluster is up again?',
+  question: {
+    text: 'Only one primary can fail without taking the cluster down for good. Kill it.',
+    hint: 'Click a node, then Kill. Look at which primary has a replica.',
+    check(attempt) {
+      const other = killed(attempt).find((name) => name !== '7001');
+      if (other === '7004') return incorrect('7004 is a replica, not a primary. Start it and try again.');
+      if (other !== undefined) return incorrect(`${other} has no replica to take its slots. Start it and try again.`);
+      if (!isServingPrimary(attempt.now, '7004')) return null;
+      return correct('7001 was the only primary with a replica. 7004 has taken over its slots.');
+    },
+    solution: () => [kill('7001')],
+  },
 };

@@ -3,39 +3,78 @@
  * slots differ.
  */
 import type { Lesson } from './lesson.js';
-import { FIXED_DURATION, nodeOf, THREE_PRIMARIES, type, until, visit, lastReplyIs } from './helpers.js';
+import { correct, errorCode, incorrect, lastCommand, redirectTarget } from './checks.js';
+import { FIXED_DURATION, lastReplyIs, nodeOf, THREE_PRIMARIES, type, until, visit } from './helpers.js';
 
 export const SLOTS: Lesson = {
   name: 'slots',
   title: 'Hash slots',
   summary: 'Each key maps to a hash slot, and each slot to a node. This lesson covers MOVED, CROSSSLOT and hash tags.',
+  terms: [
+    {
+      term: 'hash slot',
+      definition: 'One of 16384 groups of keys. A key’s slot is the CRC16 of its name modulo 16384.',
+    },
+    { term: 'MOVED', definition: 'The reply that names the node that owns a key’s slot.' },
+    { term: 'hash tag', definition: 'The part of a key between braces. If a key has one, only the tag is hashed.' },
+  ],
   setup: THREE_PRIMARIES,
   scenes: [
     {
-      text: 'Three nodes share 16384 hash slots. The slot is computed from the key name: user:1 maps to slot 10778.',
+      text: 'Every key belongs to one of 16384 hash slots.',
+      detail: 'The slot is computed from the key’s name: user:1 maps to slot 10778, which 7002 owns.',
+      focus: ['7002'],
+      key: 'user:1',
       actions: [type('7001', 'CLUSTER KEYSLOT user:1')],
       ...FIXED_DURATION,
     },
     {
-      text: '7001 receives a SET for user:1. It stores nothing and replies with MOVED, because 7002 owns slot 10778.',
+      text: '7001 does not own the slot, so it replies with MOVED.',
+      detail: '7001 stores nothing and forwards nothing. The reply names the owner, 7002.',
+      focus: ['7001', '7002'],
+      key: 'user:1',
       actions: [type('7001', 'SET user:1 Ada')],
       ...FIXED_DURATION,
     },
     {
-      text: 'A cluster client follows the redirection. It gets MOVED from 7001 and retries on 7002, which stores the value.',
+      text: 'A cluster client follows MOVED and retries on 7002.',
+      detail: '7002 stores the value. The client remembers the owner for its next request.',
+      focus: ['7001', '7002'],
+      key: 'user:1',
       actions: [visit('7001', 'SET user:1 Ada')],
       ...until((snapshot) => lastReplyIs(snapshot, 'OK'), 3000),
     },
     {
-      text: 'This command has two keys. 7002 owns both, but they are in different slots, so 7002 replies with CROSSSLOT.',
+      text: 'One command cannot use keys from two slots.',
+      detail: '7002 owns both user:1 and user:2, but their slots differ, so it replies with CROSSSLOT.',
+      focus: ['7002'],
+      key: 'user:2',
       actions: [type('7002', 'MSET user:1 Ada user:2 Grace')],
       ...FIXED_DURATION,
     },
     {
-      text: 'If a key has a hash tag in braces, only the tag is hashed. These two keys share a slot, so one command can set both.',
+      text: 'A hash tag puts related keys in the same slot.',
+      detail: 'Only the part in braces is hashed, so one MSET can set {user:1}:city and {user:1}:pet.',
+      focus: ['7002'],
+      key: '{user:1}:city',
       actions: [type('7002', 'MSET {user:1}:city London {user:1}:pet cat')],
       ...until((snapshot) => nodeOf(snapshot, '7002').keys === 3, 3000),
     },
   ],
-  task: 'Run CLUSTER KEYSLOT on any node, with your name as the key. Which node owns that slot? To check, SET the key there.',
+  question: {
+    text: 'MSET cart full total 20 fails with CROSSSLOT. Rename the keys so that one MSET sets both.',
+    hint: 'Click a node and enter the command in its console. Both keys need the same hash tag.',
+    check(attempt) {
+      const mset = lastCommand(attempt, /^mset\s/i);
+      if (mset === undefined) return null;
+      const code = errorCode(mset);
+      if (code === 'CROSSSLOT') return incorrect('The keys are in different slots. Give both the same tag in braces.');
+      if (code === 'MOVED') return incorrect(`Nearly: ${redirectTarget(mset)} owns that slot. Send the command there.`);
+      const [, ...pairs] = mset.line.trim().split(/\s+/);
+      const keys = new Set(pairs.filter((_, i) => i % 2 === 0));
+      if (code !== null || keys.size < 2) return incorrect('Set two different keys: MSET key value key value.');
+      return correct('Both keys hash to the same slot, so one node can set them atomically.');
+    },
+    solution: () => [type('7002', 'MSET {user:1}:cart full {user:1}:total 20')],
+  },
 };

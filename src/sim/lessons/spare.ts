@@ -2,47 +2,69 @@
  * A lesson on replica migration, in which a spare replica moves to an orphaned primary. The scene texts do not name the
  * replica, because the choice depends on the random node IDs.
  */
-import type { NodeSnapshot, Snapshot } from '../playback/types.js';
 import type { Lesson } from './lesson.js';
-import { allServe, nodeOf, THREE_PRIMARIES, until, visit } from './helpers.js';
+import { correct, errorCode, incorrect, lastCommand } from './checks.js';
+import { allServe, kill, nodeOf, owns, replicasOf, THREE_PRIMARIES, type, until, visit } from './helpers.js';
 
 const KILLED_REPLICAS = ['7004', '7007'] as const;
-
-function replicasOf({ nodes }: Snapshot, primary: string): NodeSnapshot[] {
-  return nodes.filter((node) => node.life === 'runs' && node.primary === primary);
-}
 
 export const SPARE: Lesson = {
   name: 'spare',
   title: 'Replica migration',
   summary: 'A primary that has lost its replicas receives a spare replica from a primary that has two.',
+  terms: [
+    { term: 'orphaned', definition: 'A primary is orphaned when it has no working replica.' },
+    { term: 'replica migration', definition: 'A spare replica leaves its primary and replicates an orphaned one.' },
+  ],
   setup: { ...THREE_PRIMARIES, replicasEach: 2 },
   scenes: [
     {
-      text: 'Each primary has two replicas. 7001 stores a key and replicates it to 7004 and 7007.',
+      text: 'Each primary has two replicas.',
+      detail: '7001 stores a key and replicates it to 7004 and 7007.',
+      focus: ['7001', '7004', '7007'],
+      key: 'moon',
       actions: [visit('7001', 'SET moon full')],
       ...until((snapshot) => KILLED_REPLICAS.every((name) => nodeOf(snapshot, name).keys === 1), 3000),
     },
     {
-      text: 'Both replicas of 7001 are killed. 7001 keeps serving, but it is orphaned: it has the only copy of its data.',
-      actions: KILLED_REPLICAS.map((node) => ({ kind: 'kill', node })),
+      text: 'Both replicas of 7001 are killed, so it is orphaned.',
+      detail: '7001 keeps serving, but it has the only copy of its data.',
+      focus: ['7001', '7004', '7007'],
+      actions: KILLED_REPLICAS.map(kill),
       ...until((snapshot) => KILLED_REPLICAS.every((name) => nodeOf(snapshot, '7001').failed.includes(name)), 8000),
     },
     {
-      text: 'The other primaries have two replicas each and need only one. After five seconds, a spare replica migrates to 7001.',
+      text: 'Replica migration: a spare replica moves to 7001.',
+      detail: 'The other primaries have two replicas each and need only one. The move starts after five seconds.',
+      focus: ['7001'],
       actions: [],
       ...until((snapshot) => replicasOf(snapshot, '7001').length > 0, 12_000),
     },
     {
-      text: 'The replica discards its old data and does a full sync from 7001.',
+      text: 'The new replica copies the data of 7001.',
+      detail: 'It discards the data of its old primary and does a full sync.',
+      focus: ['7001'],
       actions: [],
       ...until((snapshot) => replicasOf(snapshot, '7001').some(({ keys }) => keys === 1), 6000),
     },
     {
-      text: '7001 is killed too. Its new replica is promoted, and no data is lost.',
-      actions: [{ kind: 'kill', node: '7001' }],
+      text: '7001 is killed too, and no data is lost.',
+      detail: 'The replica that migrated is promoted.',
+      focus: ['7001'],
+      actions: [kill('7001')],
       ...until((snapshot) => nodeOf(snapshot, '7002').failed.includes('7001') && allServe(snapshot), 12_000),
     },
   ],
-  task: 'Start 7001, 7004 and 7007. Which node do they replicate?',
+  question: {
+    text: 'Which node has the key moon now? Read it there, without a redirection.',
+    hint: 'Find the replica that changed its shard, and enter GET moon in its console.',
+    check(attempt) {
+      const get = lastCommand(attempt, /^get\s+"?moon"?$/i);
+      if (get === undefined) return null;
+      if (errorCode(get) !== null) return incorrect(`${get.node} does not serve this key. Read its reply.`);
+      return correct(`${get.node} began in another shard. Without replica migration, the key would be lost.`);
+    },
+    solution: (snapshot) =>
+      snapshot.nodes.filter(({ name }) => owns(snapshot, name, 0)).map(({ name }) => type(name, 'GET moon')),
+  },
 };

@@ -2,13 +2,15 @@
  * A lesson in which a partitioned primary accepts writes until the node timeout and then loses them. The clients can
  * reach both sides of the partition, so they keep writing to the isolated primary as long as it replies with OK.
  */
+import type { NodeSnapshot } from '../playback/types.js';
 import type { Lesson } from './lesson.js';
+import { correct, incorrect, killed } from './checks.js';
 import {
-  replicates,
   FIXED_DURATION,
-  join,
   isServingPrimary,
+  join,
   nodeOf,
+  replicates,
   split,
   THREE_PRIMARIES,
   type,
@@ -16,6 +18,7 @@ import {
   visit,
 } from './helpers.js';
 
+const SHARD = ['7001', '7004'];
 const MINORITY = ['7001'];
 const MAJORITY = ['7002', '7003', '7004', '7005', '7006'];
 
@@ -23,38 +26,71 @@ export const SPLIT_BRAIN: Lesson = {
   name: 'split-brain',
   title: 'Split brain',
   summary: 'A partitioned primary accepts writes for a while. Those writes are lost when the partition heals.',
+  terms: [
+    { term: 'partition', definition: 'A network fault that separates groups of running nodes.' },
+    { term: 'split brain', definition: 'A state in which two primaries claim the same slots.' },
+  ],
   setup: { ...THREE_PRIMARIES, replicasEach: 1, clients: 4 },
   scenes: [
     {
-      text: 'The score is 10. 7001 stores it and replicates it to 7004.',
+      text: 'The score is 10 on 7001 and on its replica 7004.',
+      detail: 'Four other clients keep writing in the background.',
+      focus: ['7001', '7004'],
+      key: 'score',
       actions: [type('7001', 'SET score 10')],
       ...FIXED_DURATION,
     },
     {
-      text: 'A partition separates 7001 from the other nodes, but not from the clients. 7001 still replies to SET score 11 with OK.',
+      text: 'A partition isolates 7001, but it still accepts writes.',
+      detail: 'Clients can reach 7001, and it replies to SET score 11 with OK. 7004 never receives this write.',
+      focus: ['7001'],
+      key: 'score',
       actions: [...split(MINORITY, MAJORITY), type('7001', 'SET score 11')],
       ...until((snapshot) => nodeOf(snapshot, '7001').state === 'fail', 8000),
     },
     {
-      text: 'After the node timeout, 7001 detects that it is in the minority and rejects writes. The majority elects 7004.',
+      text: '7001 stops serving, and the majority elects 7004.',
+      detail: 'After the node timeout, 7001 detects that it is in the minority and rejects SET score 12.',
+      focus: ['7001', '7004'],
       actions: [type('7001', 'SET score 12')],
       ...until((snapshot) => isServingPrimary(snapshot, '7004'), 8000),
     },
     {
-      text: 'Two nodes now claim the same slots, but only 7004 serves them. 7004 never received SET score 11, so it returns 10.',
+      text: 'Split brain: 7001 and 7004 claim the same slots.',
+      detail: 'Only 7004 serves them, and its score is still 10.',
+      focus: ['7001', '7004'],
+      key: 'score',
       actions: [type('7004', 'GET score')],
       ...FIXED_DURATION,
     },
     {
-      text: 'The partition heals. 7004 has the higher config epoch, so 7001 becomes its replica and discards its own data.',
+      text: 'The partition heals, and the higher config epoch wins.',
+      detail: '7001 becomes a replica of 7004 and discards its own data.',
+      focus: ['7001', '7004'],
       actions: join(MINORITY, MAJORITY),
       ...until((snapshot) => replicates(snapshot, '7001', '7004'), 8000),
     },
     {
-      text: 'The score is 10: SET score 11 was acknowledged but is lost. The client counters show other lost writes.',
+      text: 'The score is 10: an acknowledged write is lost.',
+      detail: 'Every write that 7001 accepted during the partition is gone, including those of the other clients.',
+      focus: ['7004'],
+      key: 'score',
       actions: [visit('7002', 'GET score')],
       ...FIXED_DURATION,
     },
   ],
-  task: 'Partition 7001 and 7004 together from the other nodes. Which node accepts writes for their slots five seconds later?',
+  question: {
+    text: 'Partition the network so that 7004 is cut off and the majority cannot replace it.',
+    hint: 'Drag a line across the diagram. The majority can only promote a replica that is on its side.',
+    check(attempt) {
+      const { before, now } = attempt;
+      if (killed(attempt).length > 0) return incorrect('Use a partition, and keep all nodes running.');
+      if (isServingPrimary(now, '7001') && !isServingPrimary(before, '7001'))
+        return incorrect('7001 was on the side of the majority, which elected it. Rewind and try again.');
+      const hasLostShard = ({ failed }: NodeSnapshot): boolean => SHARD.every((name) => failed.includes(name));
+      if (nodeOf(now, '7004').state === 'ok' || !now.nodes.some(hasLostShard)) return null;
+      return correct('7004 and its replica are a minority, and the majority has no copy. No node serves their slots.');
+    },
+    solution: () => split(SHARD, ['7002', '7003', '7005', '7006']),
+  },
 };

@@ -3,16 +3,25 @@
  * being cleared.
  */
 import type { Lesson } from './lesson.js';
-import { allServe, FIXED_DURATION, join, nodeOf, split, THREE_PRIMARIES, type, until } from './helpers.js';
+import { correct, incorrect, killed } from './checks.js';
+import { allServe, FIXED_DURATION, join, kill, nodeOf, split, THREE_PRIMARIES, type, until } from './helpers.js';
 
 export const SUSPICION: Lesson = {
   name: 'suspicion',
   title: 'PFAIL and FAIL',
   summary: 'PFAIL is the view of one node. FAIL needs the agreement of a majority of the primaries.',
+  terms: [
+    { term: 'node timeout', definition: 'How long a node waits for a PONG before it suspects a failure.' },
+    { term: 'PFAIL', definition: 'Possible failure: one node’s own view that another node is unreachable.' },
+    { term: 'FAIL', definition: 'A failure that a majority of the primaries has reported.' },
+    { term: 'quorum', definition: 'The number of primaries that must agree: more than half.' },
+  ],
   setup: THREE_PRIMARIES,
   scenes: [
     {
-      text: 'The link between 7001 and 7002 is cut. After the node timeout of 2.5 seconds, each marks the other PFAIL.',
+      text: '7001 and 7002 lose contact and mark each other PFAIL.',
+      detail: 'Each waits for the node timeout of 2.5 seconds. PFAIL means possible failure.',
+      focus: ['7001', '7002'],
       actions: split(['7001'], ['7002']),
       ...until(
         (snapshot) =>
@@ -21,30 +30,55 @@ export const SUSPICION: Lesson = {
       ),
     },
     {
-      text: 'PFAIL means possible failure. 7003 still reaches both nodes, so the quorum of two is not met and nothing happens.',
+      text: 'One node’s suspicion is not enough.',
+      detail: '7003 still reaches both nodes, so the quorum of two primaries is not met and nothing happens.',
+      focus: ['7003'],
       actions: [],
       ...FIXED_DURATION,
     },
     {
-      text: 'The link is restored. A single PONG clears the PFAIL flag.',
+      text: 'The link is restored, and one PONG clears PFAIL.',
+      detail: 'No slot changed its owner, and the cluster never stopped serving.',
+      focus: ['7001', '7002'],
       actions: join(['7001'], ['7002']),
       ...until(({ nodes }) => nodes.every(({ suspects }) => suspects.length === 0), 4000),
     },
     {
-      text: '7002 is killed. Both 7001 and 7003 report the failure. Two of three primaries form a quorum, so 7002 is marked FAIL.',
-      actions: [{ kind: 'kill', node: '7002' }],
+      text: '7002 is killed, and a quorum turns PFAIL into FAIL.',
+      detail: 'Both 7001 and 7003 report the failure. Two of three primaries are a majority.',
+      focus: ['7002'],
+      actions: [kill('7002')],
       ...until((snapshot) => ['7001', '7003'].every((name) => nodeOf(snapshot, name).failed.includes('7002')), 8000),
     },
     {
-      text: '7002 has no replica, so its slots are not served and the whole cluster is down. 7001 rejects a write with CLUSTERDOWN.',
+      text: '7002 has no replica, so the whole cluster is down.',
+      detail: 'A third of the slots is not served. Even 7001 rejects a write with CLUSTERDOWN.',
+      focus: ['7001', '7002'],
+      key: 'moon',
       actions: [type('7001', 'SET moon full')],
       ...FIXED_DURATION,
     },
     {
-      text: '7002 restarts and replies to pings. After a delay, the other nodes clear the FAIL flag and the cluster is up.',
+      text: '7002 restarts, and the cluster recovers.',
+      detail: 'The other nodes wait for a while before they clear the FAIL flag of a primary.',
+      focus: ['7002'],
       actions: [{ kind: 'start', node: '7002' }],
       ...until(allServe, 12_000),
     },
   ],
-  task: 'Kill 7001 and 7003 at the same time. Does 7002 mark them FAIL? Use “Why?” in its panel to find out.',
+  question: {
+    text: 'Kill nodes so that they are marked PFAIL but can never be marked FAIL.',
+    hint: 'FAIL needs reports from two of the three primaries. Pause the clock to act on several nodes at once.',
+    check(attempt) {
+      if (killed(attempt).length === 0) return null;
+      const running = attempt.now.nodes.filter(({ life }) => life !== 'dead');
+      const [survivor] = running;
+      if (survivor === undefined) return incorrect('No node is left to mark the others. Start them and try again.');
+      const failed = survivor.failed.find((name) => killed(attempt).includes(name));
+      if (failed !== undefined) return incorrect(`Two primaries agreed, so ${failed} is FAIL. Start it and try again.`);
+      if (running.length > 1 || survivor.suspects.length < 2) return null;
+      return correct(`${survivor.name} suspects both nodes, but one primary of three is not a quorum.`);
+    },
+    solution: () => [kill('7001'), kill('7003')],
+  },
 };

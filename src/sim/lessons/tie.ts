@@ -5,7 +5,8 @@
  */
 import type { Snapshot } from '../playback/types.js';
 import type { Lesson } from './lesson.js';
-import { FIXED_DURATION, isServingPrimary, nodeOf, THREE_PRIMARIES, until } from './helpers.js';
+import { correct, incorrect, killed } from './checks.js';
+import { FIXED_DURATION, isServingPrimary, kill, nodeOf, replicasOf, THREE_PRIMARIES, until } from './helpers.js';
 
 const CANDIDATES = ['7004', '7007'] as const;
 
@@ -18,30 +19,44 @@ export const TIE: Lesson = {
   name: 'tie',
   title: 'A split vote',
   summary: 'Two replicas request votes in the same epoch and get one vote each. A new election picks the winner.',
+  terms: [
+    { term: 'split vote', definition: 'An election in which no replica gets a majority.' },
+    { term: 'epoch', definition: 'The number of an election. A primary votes at most once in each epoch.' },
+  ],
   setup: { ...THREE_PRIMARIES, seed: 7, replicasEach: 2, conf: ['cluster-node-timeout 1000'] },
   scenes: [
     {
-      text: '7001 has two replicas, 7004 and 7007. Both are fully in sync.',
+      text: '7001 has two replicas, 7004 and 7007.',
+      detail: 'Both are fully in sync, so either could replace it.',
+      focus: ['7001', '7004', '7007'],
       actions: [],
       ...FIXED_DURATION,
     },
     {
-      text: '7001 is killed. Each replica waits for a random delay, which usually keeps them from requesting votes at the same time.',
-      actions: [{ kind: 'kill', node: '7001' }],
+      text: '7001 is killed, and both replicas want to replace it.',
+      detail: 'Each waits for a random delay, which usually keeps their requests apart.',
+      focus: ['7004', '7007'],
+      actions: [kill('7001')],
       ...until(isTie, 5000),
     },
     {
-      text: 'This time the requests overlap. 7002 voted for one replica and 7003 for the other, but a replica needs two votes.',
+      text: 'A split vote: each replica gets one vote, but needs two.',
+      detail: 'The requests overlapped. 7002 voted for one replica, and 7003 voted for the other.',
+      focus: ['7004', '7007', '7002', '7003'],
       actions: [],
       ...FIXED_DURATION,
     },
     {
-      text: 'A primary votes only once per epoch, so this election has no winner. The replicas wait and retry in a new epoch.',
+      text: 'Nobody wins, so the replicas retry in a new epoch.',
+      detail: 'A primary votes only once per epoch. Two replicas can therefore never both win.',
+      focus: ['7004', '7007'],
       actions: [],
       ...until((snapshot) => CANDIDATES.some((name) => isServingPrimary(snapshot, name)), 12_000),
     },
     {
-      text: 'This time one replica sent its request first and got both votes. The other replica now replicates the winner.',
+      text: 'One replica asks first and gets both votes.',
+      detail: 'The other replica now replicates the winner.',
+      focus: ['7004', '7007'],
       actions: [],
       ...until(
         (snapshot) =>
@@ -50,5 +65,20 @@ export const TIE: Lesson = {
       ),
     },
   ],
-  task: 'Kill the new primary too. Can the vote be split again?',
+  question: {
+    text: 'Kill one node to cause an election that cannot end in a split vote.',
+    hint: 'A split vote needs two candidates. Count the running replicas of each primary.',
+    check(attempt) {
+      const { before, now } = attempt;
+      const [name] = killed(attempt);
+      if (name === undefined) return null;
+      const [candidate, ...rivals] = replicasOf(before, name);
+      if (candidate === undefined) return incorrect(`${name} has no replica to elect. Start it and try again.`);
+      if (rivals.length > 0)
+        return incorrect(`${name} has several replicas, which can split the vote. Start it again.`);
+      if (!isServingPrimary(now, candidate.name)) return null;
+      return correct(`${candidate.name} was the only candidate, so it got every vote.`);
+    },
+    solution: (snapshot) => CANDIDATES.filter((name) => isServingPrimary(snapshot, name)).map(kill),
+  },
 };

@@ -3,21 +3,38 @@
  * the link to the replica is cut, so the primary is not marked FAIL before it is killed.
  */
 import type { Lesson } from './lesson.js';
-import { FIXED_DURATION, isServingPrimary, THREE_PRIMARIES, type, until, visit } from './helpers.js';
+import { correct, errorCode, incorrect, lastCommand } from './checks.js';
+import { FIXED_DURATION, isServingPrimary, kill, start, THREE_PRIMARIES, type, until, visit } from './helpers.js';
 
 export const WAIT: Lesson = {
   name: 'wait',
   title: 'Asynchronous replication and WAIT',
   summary: 'OK means that the primary has applied a write. WAIT reports how many replicas have acknowledged it.',
+  terms: [
+    {
+      term: 'asynchronous replication',
+      definition: 'The primary replies to a write without waiting for its replicas.',
+    },
+    {
+      term: 'WAIT',
+      definition: 'A command that blocks until replicas have the connection’s writes, and returns their number.',
+    },
+  ],
   setup: { ...THREE_PRIMARIES, replicasEach: 1 },
   scenes: [
     {
-      text: '7001 replies with OK without waiting for its replica. WAIT returns the number of replicas that have the write: 1.',
+      text: 'WAIT confirms that one replica has the write.',
+      detail: 'With asynchronous replication, OK only means that the primary has applied SET moon full.',
+      focus: ['7001', '7004'],
+      key: 'moon',
       actions: [type('7001', 'SET moon full'), type('7001', 'WAIT 1 500')],
       ...FIXED_DURATION,
     },
     {
-      text: 'The link from 7001 to its replica 7004 is cut. The next write still gets OK, but WAIT returns 0.',
+      text: 'The link to the replica is cut: SET gets OK, but WAIT returns 0.',
+      detail: 'Only 7001 has the new value of moon.',
+      focus: ['7001', '7004'],
+      key: 'moon',
       actions: [
         { kind: 'cut', from: ['7001'], to: ['7004'] },
         type('7001', 'SET moon new'),
@@ -26,15 +43,39 @@ export const WAIT: Lesson = {
       ...FIXED_DURATION,
     },
     {
-      text: '7001 is killed. 7004 is promoted with the data that it has received.',
-      actions: [{ kind: 'kill', node: '7001' }],
+      text: '7001 is killed, and 7004 is promoted.',
+      detail: '7004 has only the writes that reached it.',
+      focus: ['7001', '7004'],
+      actions: [kill('7001')],
       ...until((snapshot) => isServingPrimary(snapshot, '7004'), 8000),
     },
     {
-      text: 'GET moon returns “full”. The write that WAIT confirmed has survived, but the unconfirmed write is lost.',
+      text: 'The confirmed write survives, and the other is lost.',
+      detail: 'GET moon returns “full”. WAIT did not prevent the loss, but it warned the client.',
+      focus: ['7004'],
+      key: 'moon',
       actions: [visit('7002', 'GET moon')],
       ...FIXED_DURATION,
     },
   ],
-  task: 'Start 7001 and restore the link from 7001 to 7004. Then run SET and WAIT on 7004. What does WAIT return?',
+  question: {
+    text: 'Make a write on 7004 for which WAIT returns 1.',
+    hint: '7004 needs a running replica that can reach it. Then enter SET moon new and WAIT 1 500.',
+    check(attempt) {
+      const wait = lastCommand(attempt, /^wait\s/i);
+      if (wait === undefined) return null;
+      if (wait.node !== '7004' || errorCode(wait) !== null) return incorrect('Enter WAIT 1 500 on 7004.');
+      if (wait.reply === '(integer) 0')
+        return incorrect('No replica has the write. Is 7001 running, and is its link to 7004 restored?');
+      const hasWritten = attempt.commands.some(({ node, reply }) => node === '7004' && reply === 'OK');
+      if (!hasWritten) return incorrect('WAIT confirms earlier writes. Enter SET moon new first.');
+      return correct('7001 is now the replica of 7004, and it has acknowledged your write.');
+    },
+    solution: () => [
+      start('7001'),
+      { kind: 'mend', from: ['7001'], to: ['7004'] },
+      type('7004', 'SET moon new'),
+      type('7004', 'WAIT 1 0'),
+    ],
+  },
 };

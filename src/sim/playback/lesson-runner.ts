@@ -2,12 +2,13 @@
  * Runs a lesson. The runner applies a scene's actions when the scene starts, and checks its end condition every 100 ms.
  *
  * The start of each scene is recorded as a `scene` mark with the scene's index. An index equal to the number of scenes
- * marks the start of the final exercise.
+ * marks the start of the question, which `QuestionChecker` then follows.
  *
  * A scene that times out aborts the lesson. This happens when the user changes the run so that the condition can no
  * longer be met.
  */
 import type { Lesson } from '../lessons/lesson.js';
+import { QuestionChecker } from './question-checker.js';
 import type { Recording } from './recording/recording.js';
 import type { Action } from './types.js';
 
@@ -15,6 +16,8 @@ export class LessonRunner {
   private scene = -1;
   private sinceMs = 0;
   private isOver = false;
+  /** Null until the question has been asked. */
+  checker: QuestionChecker | null = null;
 
   constructor(
     private readonly lesson: Lesson,
@@ -24,6 +27,7 @@ export class LessonRunner {
 
   /** Starts the next scene if the current scene has ended. Must be called every 100 ms, starting at time 0. */
   tick(atMs: number): void {
+    this.checker?.tick(atMs);
     if (this.isOver) return;
     const scene = this.lesson.scenes[this.scene];
     const lastedMs = atMs - this.sinceMs;
@@ -42,7 +46,9 @@ export class LessonRunner {
     this.sinceMs = atMs;
     this.recording.mark('scene', null, String(this.scene));
     const scene = this.lesson.scenes[this.scene];
-    if (scene === undefined) this.isOver = true;
-    for (const action of scene?.actions ?? []) this.act(action);
+    if (scene === undefined) {
+      this.isOver = true;
+      this.checker = new QuestionChecker(this.lesson.question, this.recording);
+    } else for (const action of scene.actions) this.act(action);
   }
 }

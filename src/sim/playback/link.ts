@@ -186,13 +186,16 @@ export function readAction(text: string): Action | { wrong: string } {
  * The fields of a link, in order. `atMs` comes last so that the link ends with a digit. A chat application could
  * otherwise mistake the last character for punctuation.
  */
-const PARTS: Codecs<LinkFields> = {
+const PARTS: Codecs<Required<LinkFields>> = {
   seed: integer(MAX_SEED),
   primaries: integer(MAX_NODES),
   replicasEach: integer(MAX_NODES),
   loners: integer(MAX_NODES),
   clients: integer(MAX_CLIENTS),
   conf: list(LINE, ','),
+  slotSplit: oneOf('redis-cli'),
+  sentinels: integer(MAX_NODES),
+  proxy: YES_NO,
   lesson: LESSON,
   steps: list(STEP, ','),
   atMs: AT,
@@ -200,12 +203,15 @@ const PARTS: Codecs<LinkFields> = {
 
 /** Default values, which are omitted from a link. */
 const DEFAULTS = { replicasEach: 0, loners: 0, clients: 0, conf: [], lesson: null, steps: [] };
+/** Fields that a scenario and its link can lack. */
+const OPTIONAL: readonly string[] = ['slotSplit', 'sentinels', 'proxy'];
 
 /** Returns the URL fragment, without `#`. */
 export function linkOf(scenario: Scenario, atMs: number): string {
   const fields: Record<string, unknown> = { ...scenario, atMs };
   const defaults: Record<string, unknown> = DEFAULTS;
   const parts = Object.entries(PARTS as Codecs<Record<string, unknown>>)
+    .filter(([name]) => fields[name] !== undefined)
     .map(
       ([name, codec]) =>
         [name, codec.write(fields[name]), name in defaults ? codec.write(defaults[name]) : null] as const,
@@ -238,15 +244,20 @@ function readFields(text: string): LinkFields | ParseError {
     if (read instanceof ParseError) return new ParseError(`${name}: ${read.message}`);
     fields[name] = read;
   }
-  for (const name of missing) if (!(name in DEFAULTS)) return new ParseError(`the field ${name} is missing`);
+  for (const name of missing)
+    if (!(name in DEFAULTS || OPTIONAL.includes(name))) return new ParseError(`the field ${name} is missing`);
   return bounded(fields as unknown as LinkFields);
 }
 
+/** Returns the number of processes that a scenario starts with. */
+export function nodeCount({ primaries, replicasEach, loners, sentinels = 0, proxy }: Scenario): number {
+  return primaries * (1 + replicasEach) + loners + sentinels + (proxy ? 1 : 0);
+}
+
 function bounded(fields: LinkFields): LinkFields | ParseError {
-  const { primaries, replicasEach, loners, steps } = fields;
+  const { steps } = fields;
   const added = steps.filter(({ action }) => action.kind === 'add').length;
-  if (primaries * (1 + replicasEach) + loners + added > MAX_NODES)
-    return new ParseError(`it has more than ${MAX_NODES} nodes`);
+  if (nodeCount(fields) + added > MAX_NODES) return new ParseError(`it has more than ${MAX_NODES} nodes`);
   const isInOrder = steps.every(({ atMs }, i) => atMs >= (steps[i - 1]?.atMs ?? 0));
   return isInOrder ? fields : new ParseError('its steps are not in chronological order');
 }

@@ -107,9 +107,14 @@ export class ScenarioRun {
       if (until === tickAt) this.tick(tickAt);
       else if (step !== undefined && until === step.atMs) {
         this.stepsDone++;
-        this.actionRunner.do(step.action);
+        this.applyStep(step);
       } else return;
     }
+  }
+
+  private applyStep({ atMs, action }: Step): void {
+    const before = this.recording.snapshot(atMs);
+    if (this.actionRunner.do(action)) this.lessonRunner?.checker?.acted(action, before);
   }
 
   private tick(atMs: number): void {

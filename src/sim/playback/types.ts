@@ -24,6 +24,15 @@ export interface Scenario {
   readonly clients: number;
   /** Additional redis.conf lines for all nodes. */
   readonly conf: readonly string[];
+  /**
+   * With `redis-cli`, the primaries get the slot ranges that `redis-cli --cluster create` and `sextet up` assign. New
+   * runs set this field. Links without it round the boundaries down, which keeps their checksums.
+   */
+  readonly slotSplit?: 'redis-cli';
+  /** The number of sentinels. If set, the nodes are one primary and its replicas, outside cluster mode. */
+  readonly sentinels?: number;
+  /** True to run a cluster proxy. The background clients then connect only to the proxy. */
+  readonly proxy?: boolean;
   /** The name of the lesson to run, or null. The lesson's actions are not included in `steps`. */
   readonly lesson: string | null;
   /** The user's actions, in chronological order. */
@@ -83,8 +92,17 @@ export interface Snapshot {
 export interface NodeSnapshot {
   readonly name: string;
   readonly id: string;
+  /** Absent for a cluster node. The other kinds have no slots, no cluster bus and no CLUSTER EXPLAIN. */
+  readonly kind?: 'standalone' | 'sentinel' | 'proxy';
+  /**
+   * For a sentinel, the server that it reports as the primary. Its `suspects` are the servers that it has marked SDOWN,
+   * and `failed` holds the primary once it is ODOWN.
+   */
+  readonly monitors?: string | null;
+  /** The atomic slot migration that this node takes part in, if any. */
+  readonly atomicMigration?: AtomicMigration | null;
   readonly life: 'runs' | 'paused' | 'dead';
-  /** Null while the node is down. */
+  /** Null while the node is down, and for a sentinel or a proxy. */
   readonly role: 'primary' | 'replica' | null;
   /** The name of this node's primary, or null if this node is not a replica. */
   readonly primary: string | null;
@@ -106,6 +124,12 @@ export interface NodeSnapshot {
   readonly election: { readonly epoch: number; readonly votes: number; readonly needed: number } | null;
   readonly clockErrorMs: number;
   readonly diskIsFull: boolean;
+}
+
+export interface AtomicMigration {
+  readonly direction: 'export' | 'import';
+  readonly peer: string;
+  readonly slots: readonly SlotRange[];
 }
 
 export interface ClientSnapshot {
@@ -196,6 +220,9 @@ export type MarkKind =
   | 'answer'
   /** The start of a lesson's scene. The text is the zero-based scene index. */
   | 'scene'
+  /** The verdict on the student's answer to the lesson's question. The text explains the verdict. */
+  | 'correct'
+  | 'incorrect'
   /** An acknowledged write was lost. */
   | 'loss';
 

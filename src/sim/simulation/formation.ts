@@ -3,7 +3,7 @@
  * nodes have converged.
  */
 import { configFingerprint as pictureOfCluster } from '../../gossip/text/fingerprint.js';
-import { SLOT_COUNT } from '../../slots/slot-set.js';
+import { divideSlots, SLOT_COUNT, type SlotRange } from '../../slots/slot-set.js';
 import type { Machine } from './machine.js';
 import type { Simulation } from './simulation.js';
 
@@ -12,6 +12,8 @@ export interface ClusterShape {
   readonly replicasEach: number;
   readonly firstPort: number;
   readonly conf: readonly string[];
+  /** Default: round the boundaries down, which recorded seeds and old lab links depend on. */
+  readonly slotSplit?: 'redis-cli';
 }
 
 const KNOWN_IN_MS = 15_000;
@@ -29,11 +31,9 @@ export function addMachines(sim: Simulation, shape: ClusterShape): Machine[] {
 export function formCluster(sim: Simulation, machines: readonly Machine[], shape: ClusterShape): boolean {
   const primaries = machines.slice(0, shape.primaries);
   for (const [i, machine] of machines.entries()) clusterCommand(machine, 'SET-CONFIG-EPOCH', String(i + 1));
-  for (const [i, machine] of primaries.entries()) {
-    const from = Math.floor((i * SLOT_COUNT) / primaries.length);
-    const to = Math.floor(((i + 1) * SLOT_COUNT) / primaries.length) - 1;
-    clusterCommand(machine, 'ADDSLOTSRANGE', String(from), String(to));
-  }
+  const ranges = (shape.slotSplit === 'redis-cli' ? divideSlots : divideRoundingDown)(primaries.length);
+  for (const [i, { from, to }] of ranges.entries())
+    clusterCommand(primaries[i] as Machine, 'ADDSLOTSRANGE', String(from), String(to));
   const [first, ...others] = machines;
   for (const other of others) if (first) clusterCommand(first, 'MEET', other.address, String(other.port));
   const known = sim.passUntil(() => machines.every((machine) => knows(machine, machines.length)), KNOWN_IN_MS);
@@ -43,6 +43,11 @@ export function formCluster(sim: Simulation, machines: readonly Machine[], shape
     clusterCommand(machine, 'REPLICATE', primary ?? '');
   }
   return sim.passUntil(() => agree(machines), AGREED_IN_MS);
+}
+
+function divideRoundingDown(primaries: number): SlotRange[] {
+  const startOf = (i: number): number => Math.floor((i * SLOT_COUNT) / primaries);
+  return Array.from({ length: primaries }, (_, i) => ({ from: startOf(i), to: startOf(i + 1) - 1 }));
 }
 
 /** Runs a CLUSTER subcommand and throws unless the reply is OK. */

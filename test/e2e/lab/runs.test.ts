@@ -55,7 +55,7 @@ inBrowser('runs in the browser', (lab) => {
       await told.getByText(text).waitFor();
       await button(page, 'Continue').press('Enter');
     }
-    await told.getByText(lesson.task).waitFor();
+    await told.getByText(lesson.question.text).waitFor();
     expect(await expectSameUnderNode(page)).toMatchObject({ lesson: lesson.name });
   });
 

@@ -14,13 +14,13 @@ describe('lessons', () => {
     for (const name of names) expect(name).toMatch(/^[a-z]+(-[a-z]+)*$/);
   });
 
-  it.each(LESSONS)('lesson $name has four to eight scenes of at most three short sentences', ({ scenes, task }) => {
+  it.each(LESSONS)('lesson $name has four to eight scenes of at most three short sentences', ({ scenes, question }) => {
     expect(scenes.length).toBeGreaterThanOrEqual(4);
     expect(scenes.length).toBeLessThanOrEqual(8);
     for (const { text } of scenes) {
       expect(text.length, text).toBeLessThanOrEqual(MAX_TEXT_LENGTH);
       expect(text.match(SENTENCE_END)?.length, text).toBeLessThanOrEqual(MAX_SENTENCES);
     }
-    expect(task).toMatch(/[?.]$/);
+    expect(question.text).toMatch(/[?.]$/);
   });
 });

@@ -35,7 +35,7 @@ export function LessonText({ lab }: { lab: Lab }): JSX.Element | null {
   const at = lab.scene;
   const box = useScrollIntoView(`${lesson?.name} ${at}`);
   if (lesson === undefined) return null;
-  const { scenes, title, task } = lesson;
+  const { scenes, title, question } = lesson;
   const { isPlaying } = lab.player;
   const isOver = at >= scenes.length;
   return (
@@ -48,7 +48,7 @@ export function LessonText({ lab }: { lab: Lab }): JSX.Element | null {
           </button>
         )}
       </h2>
-      <p aria-live="polite">{isOver ? task : scenes[at]?.text}</p>
+      <p aria-live="polite">{isOver ? question.text : scenes[at]?.text}</p>
     </section>
   );
 }

@@ -31,11 +31,13 @@ export class ActionRunner {
     sim.watchers.push({ ran: (machine) => this.recordReplies(machine) });
   }
 
-  do(action: Action): void {
+  /** Returns false if the action was refused. */
+  do(action: Action): boolean {
     this.recording.mark('deed', 'node' in action ? action.node : null, describeAction(action));
     const refusal = validateAction(action) ?? this.perform(action);
     if (refusal !== null) this.recording.mark('refusal', 'node' in action ? action.node : null, refusal);
     for (const machine of this.sim.machines) this.recording.capture(machine);
+    return refusal === null;
   }
 
   private perform(action: Action): Refusal {

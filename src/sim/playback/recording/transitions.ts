@@ -4,8 +4,10 @@
  */
 import type { NodeSnapshot } from '../types.js';
 
+export const STOPPED = 'is down';
+
 export function transitionsBetween(before: NodeSnapshot, after: NodeSnapshot, all: readonly NodeSnapshot[]): string[] {
-  if (after.life === 'dead') return before.life === 'dead' ? [] : ['is down'];
+  if (after.life === 'dead') return before.life === 'dead' ? [] : [STOPPED];
   if (before.life === 'dead') return ['starts'];
   const known = new Set(all.flatMap(({ failed }) => failed));
   const transitions = [
