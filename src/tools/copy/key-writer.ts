@@ -1,7 +1,7 @@
 /**
  * Writes keys to the target, each in the best form that the target accepts:
  *
- *   a plain string                           SET
+ *   a short string                           SET, or MSET together with its neighbours
  *   an encoding that the target can load     RESTORE of the source's bytes; a stream loses only the newer fields
  *   another encoding                         RESTORE of the plain encoding (plain-encoding.ts)
  *   a large value                            commands into a temporary key in the same slot, then RENAME
@@ -10,7 +10,7 @@
  *
  * HOT path (benchmark: copy).
  */
-import { LENGTH_32, TYPE } from '../../persistence/rdb-layout.js';
+import { TYPE } from '../../persistence/rdb-layout.js';
 import { isStream } from '../../persistence/streams/stream-builder.js';
 import { ReplyError } from '../../resp/reply-parser.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
@@ -22,6 +22,7 @@ import { askEach, slotOf } from './key-reader.js';
 import { arrayOf, errorOf, type Reply } from './link.js';
 import { plainEncodingOf } from './plain-encoding.js';
 import { canLoad, hasFieldTtls, isRedis6 } from './server-format.js';
+import { isShortString, ShortStrings } from './short-strings.js';
 import { readStringHeader } from './string-chunks.js';
 import {
   bytesOf,
@@ -42,6 +43,8 @@ const MAX_PAYLOAD_BYTES = 4 << 20;
 /** Compression can make a value 88 times larger when it is converted. */
 const MAX_CONVERTED_BYTES = 128 * 1024;
 const MAX_BATCH_BYTES = 1 << 20;
+const MAX_RUN_KEYS = 64;
+const TYPICAL_KEY_BYTES = 48;
 const STREAM_TYPES = [
   TYPE.STREAM_LISTPACKS_5,
   TYPE.STREAM_LISTPACKS_4,
@@ -59,6 +62,7 @@ export class KeyWriter {
   private readonly databases = new Map<number, boolean>();
   /** Values are built one after the other, because two of them could need the same temporary key. */
   private building: Promise<unknown> = Promise.resolve();
+  private readonly strings = new ShortStrings();
   private nextKeyAt = 0;
   private tags: Int32Array | null = null;
 
@@ -98,10 +102,53 @@ export class KeyWriter {
       return;
     }
     if (this.job.isDryRun) return this.check(database, entries);
-    const batch = new Batch(
-      database,
-      entries.reduce((sum, { key, value }) => sum + key.length + 64 + Math.min(sizeOf(value), MAX_BATCH_BYTES), 0),
-    );
+    const rest = await this.writeRuns(database, entries);
+    if (rest.length > 0) await this.writeEach(database, rest);
+  }
+
+  /**
+   * Writes each run of short strings without a TTL with one MSET or MSETNX. Returns the other entries, and
+   * those of a run in which a key exists.
+   */
+  private async writeRuns(database: number, entries: readonly Entry[]): Promise<Entry[]> {
+    const batch = new Batch(database, 2 * entries.length * TYPICAL_KEY_BYTES);
+    const runs: Entry[][] = [];
+    const rest: Entry[] = [];
+    let run: Entry[] = [];
+    let runSlot = 0;
+    const endRun = (): void => {
+      if (run.length === 0) return;
+      batch.begin(1 + 2 * run.length);
+      batch.text(this.job.existing === 'replace' ? 'MSET' : 'MSETNX');
+      for (const { key, value } of run) {
+        batch.bytes(key, 0, key.length);
+        this.strings.add(batch, value);
+      }
+      batch.endUnit(runSlot);
+      runs.push(run);
+      run = [];
+    };
+    for (const entry of entries) {
+      if (entry.expireAt !== null || !isShortString(entry.value)) {
+        rest.push(entry);
+        continue;
+      }
+      // In a cluster a run has one key, because a node refuses several keys of a slot that is being migrated.
+      if (run.length === MAX_RUN_KEYS || this.target.isCluster) endRun();
+      runSlot = this.target.isCluster ? slotOf(entry.key) : 0;
+      run.push(entry);
+    }
+    endRun();
+    for (const [i, result] of (await this.target.run(batch)).entries()) {
+      const written = runs[i] as Entry[];
+      if (result === 0 || result instanceof ReplyError) rest.push(...written);
+      else this.job.report.copied += written.length;
+    }
+    return rest;
+  }
+
+  private async writeEach(database: number, entries: readonly Entry[]): Promise<void> {
+    const batch = new Batch(database);
     const direct: Entry[] = [];
     const indirect: Entry[] = [];
     for (const entry of entries) {
@@ -153,14 +200,13 @@ export class KeyWriter {
   /** Adds a SET or RESTORE command if the value allows one. */
   private addDirectly(batch: Batch, { key, expireAt, value }: Entry): boolean {
     const { isCluster } = this.target;
-    const { type, bytes, from, to } = value;
+    const { type } = value;
     const replaces = this.job.existing === 'replace';
-    const first = type === TYPE.STRING && bytes instanceof Buffer ? (bytes[from] as number) : LENGTH_32;
-    if (first < LENGTH_32) {
+    if (isShortString(value)) {
       batch.begin(3 + (replaces ? 0 : 1) + (expireAt === null ? 0 : 2));
       batch.text('SET');
       batch.bytes(key, 0, key.length);
-      batch.bytes(bytes as Buffer, from + (first < 64 ? 1 : 2), to);
+      this.strings.add(batch, value);
       if (!replaces) batch.text('NX');
       if (expireAt !== null) {
         batch.text('PXAT');

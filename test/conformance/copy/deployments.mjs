@@ -12,7 +12,7 @@ const CONFIG = { 'repl-diskless-sync-delay': 0 };
 
 /** A standalone server if `primaries` is 0, and otherwise a cluster. */
 export async function startDeployment(server, { primaries = 0, replicas = 0, config = {} } = {}) {
-  const clustered = primaries > 0 ? { 'cluster-enabled': 'yes', 'cluster-node-timeout': 15_000 } : {};
+  const clustered = primaries > 0 ? { 'cluster-enabled': 'yes', 'cluster-node-timeout': 10_000 } : {};
   const options = { ...server, config: { ...CONFIG, ...clustered, ...server.config, ...config } };
   const count = Math.max(1, primaries * (1 + replicas));
   const servers = await Promise.all(Array.from({ length: count }, () => startServer(options)));

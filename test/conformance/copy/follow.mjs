@@ -57,9 +57,14 @@ function settle(side) {
   });
 }
 
+/** A manual failover gives up after five seconds, for example if the voters have recently voted for the same shard. */
 async function promote(replica, ...how) {
-  await ask(replica, 'CLUSTER', 'FAILOVER', ...how);
-  await until(async () => (await ask(replica, 'ROLE'))[0] === 'master');
+  const isPrimary = async () => (await ask(replica, 'ROLE'))[0] === 'master';
+  const attempt = async () => {
+    await ask(replica, 'CLUSTER', 'FAILOVER', ...how).catch(() => {}); // refused if an election has just been won
+    return until(isPrimary, { timeoutMs: 6000 }).catch(() => false);
+  };
+  await until(attempt, { timeoutMs: 180_000 });
 }
 
 const FAULTS = {

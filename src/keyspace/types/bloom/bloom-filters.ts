@@ -13,7 +13,7 @@ import type { Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';
 import { SEG_MASK, SEG_SHIFT } from '../../entry.js';
 import { FIELD, type ModuleInput, type ModuleLoader, type ModuleOutput, readNumbers } from '../modules/module-type.js';
-import { BLOCK_FIELDS, Sketches } from '../modules/sketches.js';
+import { ADDRESS, BLOCK_FIELDS, Sketches } from '../modules/sketches.js';
 import { logarithm } from './logarithm.js';
 
 /** The fields of the head. */
@@ -188,16 +188,18 @@ export class BloomFilters extends Sketches {
    */
   private visitBits(r: number, b: number, sets: boolean): boolean {
     const { first, stride } = this;
-    const address = this.address(r, b);
+    const fields = this.fieldsOf(r);
+    const layer = this.indexOfBlock(r, b);
+    const address = fields[layer + ADDRESS] | 0;
     const u8 = this.arena.u8[address >>> SEG_SHIFT];
     const start = (address & SEG_MASK) << 3;
-    const bits = this.getOfBlock(r, b, BITS);
-    const wrap = this.getOfBlock(r, b, WRAP);
+    const bits = fields[layer + BITS];
+    const wrap = fields[layer + WRAP];
     const step = modulo64(stride.high, stride.low, bits);
     let position = modulo64(first.high, first.low, bits);
     let { high, low } = first;
     let missing = 0;
-    for (let left = this.getOfBlock(r, b, HASHES) | 0; left > 0; left--) {
+    for (let left = fields[layer + HASHES] | 0; left > 0; left--) {
       const at = start + ((position * 0.125) | 0);
       const bit = 1 << (position & 7);
       missing |= ~u8[at] & bit;

@@ -21,7 +21,7 @@ const BLOCK_COUNT = 2;
 /** The index of a double in the record. */
 const OWNED_BYTES = 2;
 /** The first two fields of every block. A type's own block fields start at BLOCK_FIELDS. */
-const ADDRESS = 0;
+export const ADDRESS = 0;
 const LENGTH = 1;
 export const BLOCK_FIELDS = 2;
 
@@ -54,6 +54,15 @@ export abstract class Sketches implements ModuleType {
   /** The field stops at the largest exact integer, which is also the most that the loaders accept. */
   protected increase(r: number, field: number, by: number): void {
     this.set(r, field, Math.min(this.get(r, field) + by, Number.MAX_SAFE_INTEGER));
+  }
+
+  /** For reading several fields of a block at once: the array that holds the head, and the block's index in it. */
+  protected fieldsOf(r: number): Float64Array {
+    return this.arena.f64[this.word(r, HEAD) >>> SEG_SHIFT];
+  }
+
+  protected indexOfBlock(r: number, b: number): number {
+    return (this.word(r, HEAD) & SEG_MASK) + this.headFields + b * this.blockFields;
   }
 
   blockCount(r: number): number {
