@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { extname, join } from 'node:path';
-import { gzipSync } from 'node:zlib';
+import { brotliCompressSync, gzipSync } from 'node:zlib';
 import { chromium } from 'playwright-core';
 import { fixed, median, sum } from './numbers.mjs';
 
@@ -79,6 +79,8 @@ async function reportMemory(when) {
 try {
   console.log(`Chromium ${browser.version()}`);
   console.log(`size: ${Math.round(sum([...files.values()].map(({ length }) => length)) / 1024)} KB gzipped`);
+  const brotli = names.map((name) => brotliCompressSync(readFileSync(join(DIR, name))).length);
+  console.log(`size: ${Math.round(sum(brotli) / 1024)} KB with Brotli`);
   await reportFirstRender();
   const { page } = await visit();
   await reportMemory('at the first render');

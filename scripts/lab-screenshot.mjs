@@ -25,10 +25,11 @@ async function takeScreenshot(url) {
   const executablePath = process.argv[2] ?? '/usr/bin/chromium';
   const browser = await chromium.launch({ executablePath, args: ['--no-sandbox'] });
   try {
-    const page = await browser.newPage({ viewport: { width: 1366, height: 768 }, reducedMotion: 'reduce' });
+    const page = await browser.newPage({ viewport: { width: 1440, height: 900 }, reducedMotion: 'reduce' });
     page.setDefaultTimeout(120_000);
     await page.goto(url);
     await page.locator('.node').first().waitFor();
+    await page.getByText('of 2 votes').waitFor();
     await page.screenshot({ path: join(ROOT, 'docs', 'lab.png') });
   } finally {
     await browser.close();

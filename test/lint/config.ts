@@ -45,7 +45,7 @@ export const LAYERS: ReadonlyMap<string, Layer> = new Map([
 
 /** Directories that may import only part of what their layer allows. */
 export const RESTRICTED_IMPORTS: readonly { readonly from: string; readonly mayImport: RegExp }[] = [
-  { from: 'src/lab/page/', mayImport: /^src\/(lab\/|sim\/lessons\/|sim\/playback\/(types|link)\.js$)/ },
+  { from: 'src/lab/page/', mayImport: /^src\/(lab\/|sim\/lessons\/|sim\/playback\/(types|link|routing)\.js$)/ },
 ];
 
 /** The client connection layer, which must load without a node or a keyspace. */

@@ -26,7 +26,7 @@ export function followAddress(lab: Lab): void {
 }
 
 async function openAddress(lab: Lab, hash: string): Promise<void> {
-  if (hash.length < 2) return lab.open(DEFAULT_SCENARIO);
+  if (hash.length < 2) return lab.open(DEFAULT_SCENARIO).then(() => lab.autoplay());
   const link = readLink(hash);
   if (!('wrong' in link)) await lab.open(link.scenario, link.atMs);
   const wrong = 'wrong' in link ? link.wrong : lab.problem && `Cannot start the run of this link: ${lab.problem}`;

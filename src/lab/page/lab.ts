@@ -13,7 +13,10 @@ import type {
   Scenario,
   View,
 } from '../../sim/playback/types.js';
+import type { Lesson } from '../../sim/lessons/lesson.js';
+import { LESSONS } from '../../sim/lessons/table.js';
 import type { Backend } from '../backend.js';
+import { orderOf } from './stage/shards.js';
 import { Player } from './time/player.js';
 
 export type Selected =
@@ -31,6 +34,7 @@ export const DEFAULT_SCENARIO: Scenario = {
   loners: 0,
   clients: 1,
   conf: [],
+  slotSplit: 'redis-cli',
   lesson: null,
   steps: [],
 };
@@ -43,6 +47,10 @@ export const NOTABLE_KINDS: readonly MarkKind[] = ['scene', 'deed', 'turn', 'los
 const SKIP_STEP_MS = 500;
 const MAX_SKIP_MS = 60_000;
 const KEPT_EVENTS = 200;
+/** The lowest speed at which playback starts by itself. A failover then takes about eight seconds. */
+const AUTOPLAY_SPEED = 0.5;
+/** Slow enough to follow a single packet. */
+const LESSON_SPEED = 0.2;
 
 export class Lab {
   scenario: Scenario = DEFAULT_SCENARIO;
@@ -54,6 +62,9 @@ export class Lab {
   problem: string | null = null;
   /** Node names in display order, grouped by shard. */
   order: readonly string[] = [];
+  /** The nodes at the start of the run. They determine positions and colours, so a link looks the same to everyone. */
+  initialNodes: readonly NodeSnapshot[] | null = null;
+  hasLegend = false;
   /** The number of scenes that the student has read. Playback pauses at the first unread scene. */
   readScenes = 0;
   window: WindowName | null = null;
@@ -121,8 +132,10 @@ export class Lab {
       this.scenario = scenario;
       this.marks = [];
       this.order = [];
+      this.initialNodes = null;
       this.selected = null;
       this.readScenes = 0;
+      await this.player.explore(0);
       this.player.atMs = atMs;
       this.player.seek(atMs);
     });
@@ -135,6 +148,43 @@ export class Lab {
       for (const action of actions) this.scenario = await this.backend.act(atMs, action);
       if (this.backend.capabilities.time) this.marks = this.marks.filter((mark) => mark.atMs <= atMs);
     });
+    // The answer to a lesson's question is checked only while time passes.
+    if (this.isAsking) this.autoplay();
+  }
+
+  get lesson(): Lesson | undefined {
+    return LESSONS.find(({ name }) => name === this.scenario.lesson);
+  }
+
+  /** True once the lesson has reached its closing question. */
+  get isAsking(): boolean {
+    return this.lesson !== undefined && this.scene >= this.lesson.scenes.length;
+  }
+
+  /** The marks up to the displayed time. */
+  get pastMarks(): readonly Mark[] {
+    return this.marks.filter(({ atMs }) => atMs <= this.player.atMs);
+  }
+
+  startLesson({ name, setup }: Lesson): Promise<void> {
+    if (this.player.speed === AUTOPLAY_SPEED) this.player.speed = LESSON_SPEED;
+    return this.open({ ...setup, lesson: name, steps: [] });
+  }
+
+  async snapshotAt(atMs: number): Promise<Snapshot> {
+    const view = await this.backend.view(atMs);
+    this.keep(view);
+    return view.picture;
+  }
+
+  autoplay(): void {
+    this.player.speed = Math.max(this.player.speed, AUTOPLAY_SPEED);
+    this.play();
+  }
+
+  toggleLegend(): void {
+    this.hasLegend = !this.hasLegend;
+    this.changed();
   }
 
   /** The zero-based index of the current scene. */
@@ -199,10 +249,13 @@ export class Lab {
     await this.player.during(action).catch((error: unknown) => this.fail(error));
   }
 
-  private keep({ marks, picture: snapshot }: View): void {
+  private keep({ marks, picture: snapshot, initialNodes }: View): void {
     if (marks.length > 0) this.marks = [...this.marks, ...marks].sort((a, b) => a.atMs - b.atMs);
     if (!this.backend.capabilities.time) this.marks = withoutOldEvents(this.marks);
-    this.order = withNewNodes(this.order, snapshot.nodes);
+    this.initialNodes ??= initialNodes ?? snapshot.nodes;
+    this.order = [
+      ...new Set([...orderOf(this.initialNodes), ...this.order, ...snapshot.nodes.map(({ name }) => name)]),
+    ];
   }
 
   private nextScene(atMs: number): number {
@@ -214,17 +267,4 @@ export class Lab {
 /** Discards old keyspace events of a live cluster, because the list would otherwise grow without bound. */
 function withoutOldEvents(marks: readonly Mark[]): readonly Mark[] {
   return marks.filter(({ kind }, at) => kind !== 'log' || at >= marks.length - KEPT_EVENTS);
-}
-
-/** Inserts a new replica after its primary and appends any other new node. Existing nodes keep their order. */
-function withNewNodes(order: readonly string[], nodes: readonly NodeSnapshot[]): readonly string[] {
-  const fresh = nodes.filter(({ name }) => !order.includes(name));
-  if (fresh.length === 0) return order;
-  const layout = [...order, ...fresh.filter(({ primary }) => primary === null).map(({ name }) => name)];
-  for (const { name, primary } of fresh) {
-    if (primary === null) continue;
-    const at = layout.indexOf(primary);
-    layout.splice(at < 0 ? layout.length : at + 1, 0, name);
-  }
-  return layout;
 }

@@ -12,10 +12,11 @@ import { useScrollIntoView } from './scroll-into-view.js';
 import { onKey } from './keys.js';
 import type { Lab } from './lab.js';
 import { KeyList } from './dialogs/key-list.js';
-import { LessonList, LessonText } from './dialogs/lessons.js';
+import { LessonList } from './dialogs/lessons.js';
 import { NewRun } from './dialogs/new-run.js';
 import { Share } from './dialogs/share.js';
-import { Caption } from './inspect/caption.js';
+import { Headline } from './story/headline.js';
+import { Terms } from './story/terms.js';
 import { Flights } from './inspect/flights.js';
 import { EventLog } from './inspect/event-log.js';
 import { PacketPanel } from './inspect/packet-panel.js';
@@ -34,7 +35,7 @@ export function Page({ lab }: { lab: Lab }): JSX.Element {
       <Head lab={lab} />
       <div class="room">
         <main>
-          <Caption lab={lab} />
+          <Headline lab={lab} />
           <Stage lab={lab} />
           <Legend lab={lab} />
         </main>
@@ -44,9 +45,9 @@ export function Page({ lab }: { lab: Lab }): JSX.Element {
               {lab.problem}
             </section>
           )}
-          <LessonText lab={lab} />
           <FaultList lab={lab} />
           <Selection lab={lab} />
+          <Terms lab={lab} />
           <EventLog lab={lab} />
           <Flights lab={lab} />
         </aside>
@@ -60,7 +61,7 @@ export function Page({ lab }: { lab: Lab }): JSX.Element {
 function Head({ lab }: { lab: Lab }): JSX.Element {
   return (
     <header>
-      <h1>sextet lab</h1>
+      <h1>sextet lab {!lab.backend.capabilities.time && <span class="live">Live</span>}</h1>
       {lab.backend.capabilities.time && (
         <>
           <button type="button" onClick={() => lab.show('lessons')}>

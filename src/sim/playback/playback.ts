@@ -40,7 +40,8 @@ export class Playback {
     const { recording, now } = this.run;
     const marks = recording.marks.slice(this.marksReturned);
     this.marksReturned = recording.marks.length;
-    return { picture: recording.snapshot(timeMs), marks, knownUntilMs: now };
+    const view = { picture: recording.snapshot(timeMs), marks, knownUntilMs: now };
+    return timeMs === 0 ? { ...view, initialNodes: recording.initialNodes } : view;
   }
 
   private reach(timeMs: number): void {

@@ -124,6 +124,32 @@ export interface NodeSnapshot {
   readonly election: { readonly epoch: number; readonly votes: number; readonly needed: number } | null;
   readonly clockErrorMs: number;
   readonly diskIsFull: boolean;
+  /** The node's running timers. Absent for a live node. */
+  readonly timers?: readonly Timer[];
+  /** The slots that are marked MIGRATING or IMPORTING. Absent for a live node. */
+  readonly openSlots?: readonly OpenSlots[];
+}
+
+export interface Timer {
+  readonly kind: 'node-timeout' | 'election-delay';
+  /** The peer whose pong is overdue, or the replica that waits to start its election. */
+  readonly node: string;
+  readonly endsAtMs: number;
+  readonly lengthMs: number;
+}
+
+export interface OpenSlots {
+  readonly state: 'MIGRATING' | 'IMPORTING';
+  readonly peer: string;
+  /** The lowest of the `count` slots. */
+  readonly first: number;
+  readonly count: number;
+}
+
+export interface Redirection {
+  readonly kind: 'MOVED' | 'ASK';
+  readonly from: string;
+  readonly to: string;
 }
 
 export interface AtomicMigration {
@@ -138,6 +164,8 @@ export interface ClientSnapshot {
   readonly request: string;
   readonly node: string;
   readonly answer: string | null;
+  /** The latest redirection that the last request received. */
+  readonly redirection?: Redirection | null;
   readonly acknowledged: number;
   readonly refused: number;
   /** The number of acknowledged writes that were lost. */
@@ -257,4 +285,6 @@ export interface View {
   readonly marks: readonly Mark[];
   /** The time up to which the run has been simulated. */
   readonly knownUntilMs: number;
+  /** In a view of time 0: the nodes before the first action, which can itself be at time 0. */
+  readonly initialNodes?: readonly NodeSnapshot[];
 }

@@ -13,10 +13,63 @@ inBrowser('the page', (lab) => {
 
   const open = (rest: string): Promise<Page> => lab().open(`${lab().address}#${SIX}/${rest}`);
 
-  test('on a laptop screen, nodes show role, epoch and offset, and a heartbeat can be inspected', async () => {
-    const page = await lab().open(lab().address, { viewport: { width: 1366, height: 768 } });
+  test('the first screen runs by itself, hides details, and shows a failover within the shard', async () => {
+    const page = await lab().open();
+    await page.getByRole('heading', { name: /^This is a Redis Cluster/ }).waitFor();
+    await moment(page, '0.000 s').waitFor({ state: 'detached' });
+    expect(await page.locator('main').innerText()).not.toMatch(/epoch|offset|pong/);
+    const colourOf = async (name: string): Promise<string | undefined> =>
+      /--shard-\d/.exec((await node(page, name).getAttribute('style')) ?? '')?.[0];
+    expect(await Promise.all(['7001', '7004', '7002'].map(colourOf))).toEqual(['--shard-0', '--shard-0', '--shard-1']);
+    await button(page, 'Kill a primary').click();
+    await node(page, '7001', 'down').waitFor();
+    await press(page, '+', '+', '+');
+    await page.getByRole('heading', { name: /^7004 took over as primary/ }).waitFor();
+    expect(await colourOf('7004')).toBe('--shard-0');
+    await button(page, 'Start the tour').click();
+    await page.getByText(/^Lesson 1: /).waitFor();
+  });
+
+  test('a link to a moment after a failover puts the nodes where they started', async () => {
+    const positions = async (page: Page): Promise<string[]> => {
+      const labels = await page.locator('.node b').allInnerTexts();
+      expect(labels).toHaveLength(6);
+      return labels;
+    };
+    const later = await open('steps=0:kill:7001/atMs=6000');
+    await node(later, '7004', 'primary').waitFor();
+    expect(await positions(later)).toEqual(await positions(await open('atMs=0')));
+  });
+
+  test('"Show me" answers the closing question, and the verdict leads to the next lesson', async () => {
+    const page = await lab().open(`${lab().address}#v1/seed=1/primaries=3/lesson=slots/atMs=20000`);
+    await button(page, 'Show me').click();
+    await page.getByText('Correct.', { exact: true }).waitFor();
+    await button(page, 'Next lesson').click();
+    await page.getByText(/^Lesson 3: /).waitFor();
+  });
+
+  test('on a phone, the diagram stays in view when a node is selected', async () => {
+    const page = await lab().open(`${lab().address}#${SIX}/clients=1/atMs=0`, {
+      viewport: { width: 390, height: 844 },
+    });
+    await node(page, '7001').click();
+    await button(page, 'Kill').waitFor();
+    const [stage, kill] = [await page.locator('.stage').boundingBox(), await button(page, 'Kill').boundingBox()];
+    expect(stage!.y).toBeGreaterThan(0);
+    expect(kill!.y).toBeGreaterThan(stage!.y + stage!.height);
+  });
+
+  test('on a laptop screen, a selected node shows epoch and offset, and a heartbeat can be inspected', async () => {
+    const page = await lab().open(`${lab().address}#${SIX}/clients=1/atMs=0`, {
+      viewport: { width: 1366, height: 768 },
+    });
     expect(await page.getByRole('button', { name: /^Node \d+: primary, \d+ slots/ }).count()).toBe(3);
-    expect(await node(page, '7004').innerText()).toMatch(/replica of 7001\s+epoch \d+, 0 keys\s+offset \d+/);
+    await node(page, '7004').click();
+    await node(page, '7004')
+      .getByText(/^current epoch \d+/)
+      .waitFor();
+    expect(await node(page, '7004').innerText()).toMatch(/replica of 7001\s.*epoch \d+\s+0 keys\s+offset \d+/s);
     await button(page, 'Next heartbeat').click();
     await moment(page, '0.000 s').waitFor({ state: 'detached' });
     await page.getByText('Packets in flight', { exact: true }).click();
@@ -50,7 +103,7 @@ inBrowser('the page', (lab) => {
   });
 
   test('opening the URL of a run in another window gives the same checksum', async () => {
-    const page = await lab().open();
+    const page = await open('clients=1/atMs=0');
     await press(page, 'ArrowRight', '2', 'k', 'ArrowRight');
     await page.waitForURL(/3000:kill:7002\/atMs=6000$/);
     const other = await lab().open(page.url());
@@ -90,6 +143,7 @@ inBrowser('the page', (lab) => {
 
   test('clicking selects a link, and dragging partitions the network', async () => {
     const page = await open('atMs=0');
+    await button(page, 'Packet legend').click();
     for (const look of ['ping', 'pong', 'stream']) await button(page, look).click();
     const [left, right, low] = await Promise.all(
       ['7006', '7001', '7002'].map((name) => node(page, name).boundingBox()),
@@ -138,9 +192,9 @@ inBrowser('the page', (lab) => {
   test('a lesson fits a phone screen and pauses on the state that its scene describes', async () => {
     const page = await lab().open(lab().address, { viewport: { width: 390, height: 844 }, reducedMotion: 'reduce' });
     await button(page, 'Lessons').click();
-    await page.getByRole('button', { name: /^An election A primary fails/ }).click();
+    await page.getByRole('button', { name: /^An election / }).click();
     await page.getByText('1 of 6').waitFor();
-    for (let i = 0; i < 6; i++) await button(page, 'Faster').click();
+    for (let i = 0; i < 4; i++) await button(page, 'Faster').click();
     await button(page, 'Continue').click();
     await page.getByText('2 of 6').waitFor();
     await node(page, '7002', 'down').waitFor();

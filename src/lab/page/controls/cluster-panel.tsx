@@ -6,7 +6,7 @@ import type { Lab } from '../lab.js';
 const MAX_CLIENTS = 6;
 
 export function ClusterPanel({ lab }: { lab: Lab }): JSX.Element {
-  const count = lab.snapshot?.clients.filter(({ name }) => !name.startsWith('visitor')).length ?? 0;
+  const count = lab.snapshot?.clients.filter(({ name }) => name.startsWith('client')).length ?? 0;
   const setClients = (next: number): void => void lab.act({ kind: 'clients', count: next });
   return (
     <section>
@@ -17,7 +17,7 @@ export function ClusterPanel({ lab }: { lab: Lab }): JSX.Element {
           : 'This is a live cluster. Select a node. Every action asks for confirmation first.'}
       </p>
       <div class="controls">
-        {lab.can('add') && (
+        {lab.can('add') && !lab.scenario.sentinels && (
           <button type="button" onClick={() => void lab.act({ kind: 'add' })}>
             Add a node
           </button>

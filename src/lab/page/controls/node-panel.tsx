@@ -17,8 +17,8 @@ export function NodePanel({ lab, name }: { lab: Lab; name: string }): JSX.Elemen
   return (
     <Panel title={`Node ${name}`} aside={roleOf(node)} onClose={() => lab.select(null)}>
       <NodeControls lab={lab} node={node} />
-      {node.life !== 'dead' && <Facts node={node} />}
-      <Why lab={lab} node={name} />
+      {node.life !== 'dead' && node.kind === undefined && <Facts node={node} />}
+      {node.kind === undefined && <Why lab={lab} node={name} />}
       <Console lab={lab} node={name} />
     </Panel>
   );
@@ -46,8 +46,8 @@ function NodeControls({ lab, node }: { lab: Lab; node: NodeSnapshot }): JSX.Elem
         {isAlive && actionButton('Clock + 1 min', { kind: 'clock', node: name, byMs: 60_000 })}
         {isAlive && !node.diskIsFull && actionButton('Fill disk', { kind: 'disk', node: name, isFull: true })}
       </div>
-      {node.role === 'replica' && lab.can('failover') && <FailoverForm lab={lab} name={name} />}
-      {node.role === 'primary' && lab.can('move') && <MoveForm lab={lab} node={node} />}
+      {!node.kind && node.role === 'replica' && lab.can('failover') && <FailoverForm lab={lab} name={name} />}
+      {!node.kind && node.role === 'primary' && lab.can('move') && <MoveForm lab={lab} node={node} />}
       {lab.can('cut') && <LinkForm lab={lab} from={name} others={others} />}
     </>
   );
@@ -59,7 +59,7 @@ function Facts({ node }: { node: NodeSnapshot }): JSX.Element {
     ['Cluster', node.state === 'ok' ? 'ok' : `down: ${node.why ?? 'unknown'}`],
     ['Epoch', `config ${node.configEpoch}, current ${node.currentEpoch}`],
     ['Slots', slots === '' ? 'none' : `${slots} (${slotCount(node)})`],
-    ['Keys', node.keys],
+    ['Stored keys', node.keys],
     ['Repl. offset', `${node.offset} bytes`],
     ['Marked PFAIL', node.suspects.join(', ') || 'none'],
     ['Marked FAIL', node.failed.join(', ') || 'none'],

@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Scenario } from '../../../sim/playback/types.js';
 import { Dialog } from '../dialog.js';
-import type { Lab } from '../lab.js';
+import { DEFAULT_SCENARIO, type Lab } from '../lab.js';
 
 type Count = 'primaries' | 'replicasEach' | 'loners' | 'clients' | 'seed';
 
@@ -17,7 +17,9 @@ const COUNTS: readonly (readonly [Count, string, number, string])[] = [
 ];
 
 export function NewRun({ lab, onClose }: { lab: Lab; onClose: () => void }): JSX.Element {
-  const [scenario, setPlot] = useState<Scenario>({ ...lab.scenario, lesson: null, steps: [] });
+  const { seed, primaries, replicasEach, loners, clients, conf } = lab.scenario;
+  const current = { ...DEFAULT_SCENARIO, seed, primaries, replicasEach, loners, clients, conf };
+  const [scenario, setPlot] = useState<Scenario>(lab.scenario.sentinels ? DEFAULT_SCENARIO : current);
   const submit = (event: Event): void => {
     event.preventDefault();
     onClose();

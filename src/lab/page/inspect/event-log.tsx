@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import type { Mark } from '../../../sim/playback/types.js';
 import type { Lab } from '../lab.js';
 import { timeText } from '../time/format.js';
-import { sentenceOf, SHOWN_KINDS } from './sentence.js';
+import { merged, sentenceOf, SHOWN_KINDS } from './sentence.js';
 
 /** The maximum number of entries shown. To see older entries, the user rewinds the playback. */
 const SHOWN = 100;
@@ -15,8 +15,8 @@ export function EventLog({ lab }: { lab: Lab }): JSX.Element {
   // Hide the entry "a command is entered on …" if the next entry shows the command itself.
   const isPreface = (at: number): boolean =>
     lab.backend.capabilities.time && lab.marks[at]?.kind === 'deed' && lab.marks[at + 1]?.kind === 'typed';
-  const past = lab.marks.filter(
-    ({ kind, atMs }, at) => kinds.includes(kind) && !isPreface(at) && atMs <= lab.player.atMs,
+  const past = merged(
+    lab.marks.filter(({ kind, atMs }, at) => kinds.includes(kind) && !isPreface(at) && atMs <= lab.player.atMs),
   );
   return (
     <section class="journal">

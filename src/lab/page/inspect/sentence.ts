@@ -3,17 +3,46 @@
  * name. Actions need no prefix, because their text already contains the name.
  */
 import type { Mark, MarkKind } from '../../../sim/playback/types.js';
+import { VISITOR } from '../stage/clients.js';
 
 /** The kinds of marks that are always shown. Log lines are optional. */
 export const SHOWN_KINDS: readonly MarkKind[] = ['deed', 'refusal', 'turn', 'loss', 'typed', 'answer'];
 
-/** The maximum length of a reply in the event log and the caption. The node's console shows longer replies in full. */
+/** The maximum length of a reply in the event log. The node's console shows longer replies in full. */
 const MAX_REPLY_LENGTH = 80;
 
 export function sentenceOf({ kind, who, text }: Mark): string {
-  if (kind === 'typed') return `${who}> ${text}`;
-  if (kind === 'answer') return `${who}: ${shortened(text)}`;
+  const sender = who === VISITOR ? 'redis-cli' : who;
+  if (kind === 'typed') return `${sender}> ${text}`;
+  if (kind === 'answer') return `${sender}: ${shortened(text)}`;
   return kind === 'deed' || kind === 'refusal' || who === null ? text : `${who} ${text}`;
+}
+
+/** Nodes that make the same transition within this time share one entry. */
+const MERGE_MS = 1500;
+
+/** Merges the same transition of several nodes into the first of their marks: "7002, 7003 mark 7001 as PFAIL". */
+export function merged(marks: readonly Mark[]): Mark[] {
+  const result: Mark[] = [];
+  const groups = new Map<string, { at: number; first: Mark; names: Set<string | null> }>();
+  for (const mark of marks) {
+    const group = mark.kind === 'turn' ? groups.get(mark.text) : undefined;
+    if (group && mark.atMs - group.first.atMs <= MERGE_MS && !group.names.has(mark.who)) {
+      group.names.add(mark.who);
+      result[group.at] = { ...group.first, who: [...group.names].sort().join(', '), text: plural(mark.text) };
+      continue;
+    }
+    if (mark.kind === 'turn') groups.set(mark.text, { at: result.length, first: mark, names: new Set([mark.who]) });
+    result.push(mark);
+  }
+  return result;
+}
+
+function plural(predicate: string): string {
+  return predicate
+    .replace(/^is now a (replica|primary)/, 'each become a $1')
+    .replace(/^is /, 'are ')
+    .replace(/^((?:now )?\w+)s\b/, '$1');
 }
 
 function shortened(answer: string): string {

@@ -25,6 +25,9 @@ export interface Layout {
   readonly card: Point;
   /** True if space is so limited that nodes show only their name and role. */
   readonly isSmall: boolean;
+  /** The width of the slot ring's band. */
+  readonly band: number;
+  readonly clientWidth: number;
   readonly nodes: ReadonlyMap<string, Point>;
   readonly clients: ReadonlyMap<string, Point>;
 }
@@ -34,25 +37,33 @@ export const SLOTS = 16384;
  * The width reserved for clients beside the ring. On a narrow screen, clients are placed in rows below the ring
  * instead. This width and the lengths below are multiples of `Layout.unit`.
  */
-const SIDE = 11;
-const CLIENT_ROW = 3.6;
-const CLIENTS_IN_ROW = 3;
+const SIDE = 16;
+const CLIENT_ROW = 4.6;
+export const CLIENTS_IN_ROW = 3;
 const NARROW_BELOW = 38;
 /** The maximum aspect ratio of the ring. */
-const FLATTEST = 1.9;
+const FLATTEST = 1.4;
 
 /**
  * `x` and `y` are half the width and height of a node in stage.css. `inside` is the gap between the nodes and the ring,
- * and `outside` is the margin for the ring's labels.
+ * and `outside` is the margin for the labels of lost keys.
  */
-const LARGE = { x: 4.1, y: 2.5, inside: 1.7, outside: 1.9 };
-const SMALL = { x: 2.1, y: 1.3, inside: 1, outside: 1.4 };
+const LARGE = { x: 3.7, y: 2, inside: 2.6, outside: 1.6, band: 1.5 };
+const SMALL = { x: 2.1, y: 1.3, inside: 1.3, outside: 1.1, band: 1.1 };
 
 type Size = readonly [width: number, height: number, unit: number];
 
-export function computeLayout(space: Size, nodes: readonly string[], clients: readonly string[]): Layout {
-  const large = laidOut(space, nodes, clients, LARGE);
-  return isCrowded(large) ? laidOut(space, nodes, clients, SMALL) : large;
+export interface Actors {
+  /** The nodes along the ring, clockwise from the top. */
+  readonly nodes: readonly string[];
+  /** The proxy, which is placed in the centre. */
+  readonly proxy: string | undefined;
+  readonly clients: readonly string[];
+}
+
+export function computeLayout(space: Size, actors: Actors): Layout {
+  const large = laidOut(space, actors, LARGE);
+  return isCrowded(large) ? laidOut(space, actors, SMALL) : large;
 }
 
 function isCrowded({ nodes, card, unit, width }: Layout): boolean {
@@ -62,7 +73,7 @@ function isCrowded({ nodes, card, unit, width }: Layout): boolean {
   return width < NARROW_BELOW * unit || all.some((a, at) => all.slice(at + 1).some((b) => touch(a, b)));
 }
 
-function laidOut(space: Size, nodes: readonly string[], clients: readonly string[], size: typeof LARGE): Layout {
+function laidOut(space: Size, { nodes, proxy, clients }: Actors, size: typeof LARGE): Layout {
   const [width, height, unit] = space;
   const [side, clientRow] = [SIDE * unit, CLIENT_ROW * unit];
   const isNarrow = width < NARROW_BELOW * unit;
@@ -73,6 +84,8 @@ function laidOut(space: Size, nodes: readonly string[], clients: readonly string
   const ring = { x: Math.min(wide, high * FLATTEST), y: Math.min(high, wide * FLATTEST) };
   const card = { x: size.x * unit, y: size.y * unit };
   const inner = grown({ x: ring.x - card.x, y: ring.y - card.y }, -size.inside * unit);
+  const positions = new Map(nodes.map((name, at) => [name, onOval(centre, inner, (at + 0.5) / nodes.length)]));
+  if (proxy !== undefined) positions.set(proxy, centre);
   return {
     width,
     height,
@@ -81,7 +94,9 @@ function laidOut(space: Size, nodes: readonly string[], clients: readonly string
     ring,
     card,
     isSmall: size === SMALL,
-    nodes: new Map(nodes.map((name, at) => [name, onOval(centre, inner, (at + 0.5) / nodes.length)])),
+    band: size.band * unit,
+    clientWidth: isNarrow ? width / Math.min(CLIENTS_IN_ROW, clients.length || 1) - unit / 2 : side - unit,
+    nodes: positions,
     clients: new Map(clients.map((name, at) => [name, isNarrow ? inRow(at) : inColumn(at)])),
   };
 

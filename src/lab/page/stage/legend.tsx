@@ -1,12 +1,28 @@
 /**
- * The legend of packet types. Clicking an entry hides or shows packets of that type without affecting the simulation.
+ * The legend of links and, on request, of packet types. Clicking a packet type hides or shows those packets without
+ * affecting the simulation.
  */
 import type { JSX } from 'preact';
 import type { Lab } from '../lab.js';
 import { PACKET_STYLES, type PacketStyle } from './packet-styles.js';
 
-export function Legend({ lab }: { lab: Lab }): JSX.Element | null {
-  if (!lab.backend.capabilities.packets) return null;
+export function Legend({ lab }: { lab: Lab }): JSX.Element {
+  const hasPackets = lab.backend.capabilities.packets;
+  return (
+    <div class="key">
+      <span class="replication">replication</span>
+      <span class="bus">{lab.scenario.sentinels ? 'monitoring' : 'cluster bus'}</span>
+      {hasPackets && (
+        <button type="button" class="quiet" aria-expanded={lab.hasLegend} onClick={() => lab.toggleLegend()}>
+          Packet legend
+        </button>
+      )}
+      {hasPackets && lab.hasLegend && <PacketLegend lab={lab} />}
+    </div>
+  );
+}
+
+function PacketLegend({ lab }: { lab: Lab }): JSX.Element {
   return (
     <fieldset class="legend">
       <legend>Packets</legend>

@@ -31,3 +31,16 @@ export function arcsOf(nodes: readonly NodeSnapshot[]): readonly Arc[] {
 export function slotCount(node: NodeSnapshot): number {
   return node.slots.reduce((sum, [first, last]) => sum + last - first + 1, 0);
 }
+
+/** Returns the number of slots that both nodes claim. */
+export function commonSlots(a: NodeSnapshot, b: NodeSnapshot): number {
+  let count = 0;
+  for (const [first, last] of a.slots)
+    for (const [from, to] of b.slots) count += Math.max(0, Math.min(last, to) - Math.max(first, from) + 1);
+  return count;
+}
+
+/** Returns true if another primary claims some of the node's slots with a higher config epoch. */
+export function isSuperseded(node: NodeSnapshot, nodes: readonly NodeSnapshot[]): boolean {
+  return nodes.some((other) => other.configEpoch > node.configEpoch && commonSlots(node, other) > 0);
+}

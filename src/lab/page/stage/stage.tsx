@@ -7,9 +7,14 @@ import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Action } from '../../../sim/playback/types.js';
 import type { Lab, Selected } from '../lab.js';
 import { ClientCard } from './client-card.js';
-import { coloursOf, type Frame, Painter, positionOf } from './draw.js';
+import { clientsOf, pinsOf } from './clients.js';
+import { Painter } from './draw.js';
+import { positionOf } from './draw-traffic.js';
+import { type Diagram, type Frame, Pen } from './pen.js';
+import { shardsOf } from './shards.js';
+import { wallsOf } from './walls.js';
 import { NodeButton } from './node-button.js';
-import { distance, distanceToLine, type Layout, type Point, computeLayout } from './layout.js';
+import { CLIENTS_IN_ROW, distance, distanceToLine, type Point, computeLayout } from './layout.js';
 import { cutsOf } from './stroke.js';
 
 /** The hit radius in pixels. It is larger than a packet, to allow for touch input. */
@@ -20,13 +25,13 @@ const STROKE_FROM = 12;
 export function Stage({ lab }: { lab: Lab }): JSX.Element {
   const box = useRef<HTMLDivElement>(null);
   const size = useSize(box);
-  const { snapshot } = lab;
-  const present = lab.order.filter((name) => lab.node(name) !== null);
-  const layout = computeLayout(size, present, snapshot?.clients.map(({ name }) => name) ?? []);
+  const diagram = diagramOf(lab, size);
+  const { layout, clients, shards } = diagram;
   const stroke = useRef<Point[]>([]);
-  const canvas = useCanvas(lab, layout, stroke);
+  const canvas = useCanvas(lab, diagram, stroke);
+  const style = { '--client-rows': Math.ceil(clients.length / CLIENTS_IN_ROW) };
   return (
-    <div class={layout.isSmall ? 'stage small' : 'stage'} ref={box}>
+    <div class={layout.isSmall ? 'stage small' : 'stage'} style={style} ref={box}>
       <canvas
         ref={canvas}
         onPointerDown={(event) => {
@@ -42,23 +47,42 @@ export function Stage({ lab }: { lab: Lab }): JSX.Element {
         onPointerUp={(event) => {
           const [from] = stroke.current;
           stroke.current = [];
-          if (from) finish(lab, frameOf(lab, layout, []), [from, pointOf(event)]);
+          if (from) finish(lab, frameOf(lab, diagram, []), [from, pointOf(event)]);
         }}
       />
-      {present.map((name) => (
+      {[...layout.nodes].map(([name, position]) => (
         <NodeButton
           key={name}
           lab={lab}
           node={lab.node(name)!}
-          position={layout.nodes.get(name)!}
+          position={position}
           isSmall={layout.isSmall}
+          shard={shards.get(name)}
         />
       ))}
-      {snapshot?.clients.map((client) => (
-        <ClientCard key={client.name} client={client} position={layout.clients.get(client.name)!} />
+      {clients.map((client) => (
+        <ClientCard key={client.name} client={client} layout={layout} />
       ))}
     </div>
   );
+}
+
+function diagramOf(lab: Lab, size: readonly [number, number, number]): Diagram {
+  const { nodes = [], ways = [] } = lab.snapshot ?? {};
+  const marks = lab.pastMarks;
+  const proxy = nodes.find(({ kind }) => kind === 'proxy')?.name;
+  const clients = clientsOf(lab.snapshot?.clients ?? [], lab.can('clients') ? marks : []);
+  const present = lab.order.filter((name) => name !== proxy && lab.node(name) !== null);
+  const layout = computeLayout(size, { nodes: present, proxy, clients: clients.map(({ name }) => name) });
+  const hasRing = nodes.some(({ kind }) => kind === undefined);
+  return {
+    layout,
+    clients,
+    hasRing,
+    shards: shardsOf(lab.initialNodes ?? [], nodes),
+    walls: wallsOf(layout, ways),
+    pins: hasRing ? pinsOf(lab.lesson?.scenes[lab.scene]?.key, lab.lesson ? [] : clients, marks, lab.player.atMs) : [],
+  };
 }
 
 /** Handles the end of a click or a drag. */
@@ -84,7 +108,7 @@ function nearest(frame: Frame, point: Point): Selected | null {
   return way && way.away < REACH / 2 ? { kind: 'way', from: way.from, to: way.to } : null;
 }
 
-function frameOf(lab: Lab, layout: Layout, stroke: readonly Point[]): Frame | null {
+function frameOf(lab: Lab, diagram: Diagram, stroke: readonly Point[]): Frame | null {
   const { snapshot, selected, player, hidden } = lab;
   if (snapshot === null) return null;
   const chosen =
@@ -92,25 +116,26 @@ function frameOf(lab: Lab, layout: Layout, stroke: readonly Point[]): Frame | nu
   const chosenFlight = selected?.kind === 'packet' ? selected.id : null;
   const isStill = matchMedia('(prefers-reduced-motion: reduce)').matches;
   const flights = player.flights();
-  return { layout, picture: snapshot, flights, atMs: player.atMs, hidden, chosen, chosenFlight, stroke, isStill };
+  return { ...diagram, picture: snapshot, flights, atMs: player.atMs, hidden, chosen, chosenFlight, stroke, isStill };
 }
 
 type ReadonlyRef<T> = { readonly current: T };
 
-/** Redraws the canvas on each animation frame in which something changed, using the layout of the latest render. */
+/** Redraws the canvas on each animation frame in which something changed, using the diagram of the latest render. */
 function useCanvas(
   lab: Lab,
-  layout: Layout,
+  diagram: Diagram,
   stroke: ReadonlyRef<readonly Point[]>,
 ): ReadonlyRef<HTMLCanvasElement | null> {
   const canvas = useRef<HTMLCanvasElement>(null);
-  const latest = useRef(layout);
-  latest.current = layout;
+  const { layout } = diagram;
+  const latest = useRef(diagram);
+  latest.current = diagram;
   const isStale = useRef(true);
   isStale.current = true;
   useEffect(() => {
     const element = canvas.current!;
-    const painter = new Painter(element.getContext('2d')!, coloursOf(element));
+    const painter = new Painter(new Pen(element));
     isStale.current = true;
     let [request, before] = [0, performance.now()];
     const onFrame = (now: number): void => {

@@ -8,6 +8,7 @@ import { Random } from '../../random.js';
 import type { Simulation } from '../../simulation/simulation.js';
 import type { ClientSnapshot } from '../types.js';
 import { RedirectingClient } from './redirecting-client.js';
+import { redirectionIn } from '../routing.js';
 
 const THINK_MS = [300, 1200] as const;
 const KEYS = 10;
@@ -69,11 +70,15 @@ export class BackgroundClient {
     const value = this.random.chance(WRITE_RATIO) ? ++this.written : null;
     const args = value === null ? ['GET', key] : ['SET', key, String(value)];
     const endpoint = this.owners.get(slot) ?? this.random.pick(endpoints);
-    this.change({ request: args.join(' '), node: this.events.nameAt(endpoint), answer: null });
+    this.change({ request: args.join(' '), node: this.events.nameAt(endpoint), answer: null, redirection: null });
     this.client.follow(
       args,
       endpoint,
-      (answer, from) => this.change({ node: this.events.nameAt(from), answer: answer ?? 'no reply' }),
+      (answer, from) => {
+        const node = this.events.nameAt(from);
+        const redirection = redirectionIn(answer, node) ?? this.snapshot.redirection ?? null;
+        this.change({ node, answer: answer ?? 'no reply', redirection });
+      },
       (answer, from) => {
         const isRefused = answer === null || answer.startsWith('(error) ');
         if (isRefused) this.owners.delete(slot);

@@ -2,6 +2,7 @@
 import type { Simulation } from '../../simulation/simulation.js';
 import type { ClientSnapshot } from '../types.js';
 import { RedirectingClient } from './redirecting-client.js';
+import { redirectionIn } from '../routing.js';
 
 interface CliRequest {
   readonly args: readonly Buffer[];
@@ -52,7 +53,8 @@ export class CliClient {
 
   private publish({ line }: CliRequest, endpoint: string, answer: string | null): void {
     const node = this.events.nameAt(endpoint);
-    this.snapshot = { name: this.name, request: line, node, answer, acknowledged: 0, refused: 0, lost: 0 };
+    const redirection = answer === null ? null : (redirectionIn(answer, node) ?? this.snapshot?.redirection ?? null);
+    this.snapshot = { name: this.name, request: line, node, answer, redirection, acknowledged: 0, refused: 0, lost: 0 };
     this.events.onChange();
   }
 }

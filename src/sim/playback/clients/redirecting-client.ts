@@ -9,6 +9,7 @@ import type { Endpoint } from '../../simulation/endpoint.js';
 import type { Party } from '../../simulation/network.js';
 import type { Simulation } from '../../simulation/simulation.js';
 import { CliReader } from '../actions/cli-reader.js';
+import { parseRedirection } from '../routing.js';
 
 /** Receives a reply as redis-cli prints it, or null if the connection closed or timed out. */
 export type OnReply = (answer: string | null, endpoint: string) => void;
@@ -47,12 +48,10 @@ export class RedirectingClient implements Party {
     let redirections = 0;
     const handleReply: OnReply = (answer, from) => {
       onStep(answer, from);
-      const [kind, , target] = (answer ?? '').replace('(error) ', '').split(' ');
-      const isRedirected =
-        answer?.startsWith('(error) ') && (kind === 'MOVED' || kind === 'ASK') && target !== undefined;
-      if (!isRedirected || ++redirections > MAX_REDIRECTIONS) return onReply(answer, from);
-      if (kind === 'ASK') this.send(['ASKING'], target, () => {});
-      this.send(args, target, handleReply);
+      const redirection = parseRedirection(answer);
+      if (redirection === null || ++redirections > MAX_REDIRECTIONS) return onReply(answer, from);
+      if (redirection.kind === 'ASK') this.send(['ASKING'], redirection.endpoint, () => {});
+      this.send(args, redirection.endpoint, handleReply);
     };
     this.send(args, endpoint, handleReply);
   }

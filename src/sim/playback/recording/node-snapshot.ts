@@ -6,16 +6,20 @@ import { type ClusterHealth, describeNotServing } from '../../../gossip/members/
 import type { ClusterState } from '../../../gossip/cluster-state.js';
 import type { NodeId } from '../../../gossip/node-table.js';
 import type { Machine } from '../../simulation/machine.js';
-import type { NodeSnapshot } from '../types.js';
+import type { NodeSnapshot, Timer } from '../types.js';
+import { openSlotsOf, timersOf } from './node-activity.js';
 
 export type NameOf = (id: NodeId) => string;
 
 type Election = NodeSnapshot['election'];
 
 /** Takes a snapshot of the machine's node. Returns `before` itself if nothing has changed. */
-export function snapshotOf(machine: Machine, before: NodeSnapshot | null, nameOf: NameOf): NodeSnapshot {
+export function snapshotOf(machine: Machine, before: NodeSnapshot | null, nameOf: NameOf, nowMs: number): NodeSnapshot {
   const view = machine.node?.membership?.cluster.view;
-  const after = view === undefined ? stoppedSnapshot(machine, before) : runningSnapshot(machine, view, nameOf);
+  const after =
+    view === undefined
+      ? stoppedSnapshot(machine, before)
+      : runningSnapshot(machine, view, nameOf, timersOf(machine, view, before, nowMs, nameOf));
   return before !== null && isSame(before, after) ? before : after;
 }
 
@@ -46,7 +50,12 @@ function machineState({ wallErrorMs, disk }: Machine): Pick<NodeSnapshot, 'clock
   return { clockErrorMs: wallErrorMs, diskIsFull: disk.isFull };
 }
 
-function runningSnapshot(machine: Machine, view: Readonly<ClusterState>, nameOf: NameOf): NodeSnapshot {
+function runningSnapshot(
+  machine: Machine,
+  view: Readonly<ClusterState>,
+  nameOf: NameOf,
+  timers: readonly Timer[],
+): NodeSnapshot {
   const { me, health, table } = view;
   const others = table.members();
   const isReplica = me.role === 'replica';
@@ -67,6 +76,8 @@ function runningSnapshot(machine: Machine, view: Readonly<ClusterState>, nameOf:
     suspects: others.filter((node) => node.health === 'suspected').map(({ id }) => nameOf(id)),
     failed: others.filter((node) => node.health === 'failed').map(({ id }) => nameOf(id)),
     election: electionOf(view),
+    timers,
+    openSlots: openSlotsOf(view, nameOf),
     ...machineState(machine),
   };
 }

@@ -44,6 +44,10 @@ export class Recording implements Watcher {
     };
   }
 
+  get initialNodes(): readonly NodeSnapshot[] {
+    return this.nodes.at(-1);
+  }
+
   /** Replaces known node IDs with names in the form `‹7002›`. */
   readable(text: string): string {
     return text.replace(ID, (id) => (this.names.has(id) ? `‹${this.names.get(id)}›` : id));
@@ -86,7 +90,7 @@ export class Recording implements Watcher {
   capture(machine: Machine): void {
     const all = this.nodes.last;
     const before = all[machine.index] ?? null;
-    const after = snapshotOf(machine, before, this.nameOf);
+    const after = snapshotOf(machine, before, this.nameOf, this.now());
     if (after === before) return;
     if (before !== null)
       for (const transition of transitionsBetween(before, after, all)) this.mark('turn', machine.name, transition);

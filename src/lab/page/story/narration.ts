@@ -1,0 +1,116 @@
+/** Chooses the headline: the lesson's current scene or question, or else a description of the cluster's state. */
+import type { NodeSnapshot, Snapshot } from '../../../sim/playback/types.js';
+import type { Lab } from '../lab.js';
+import { nodeTimeoutOf } from '../stage/badges.js';
+import { isSuperseded } from '../stage/owners.js';
+import { sidesOf } from '../stage/walls.js';
+
+export interface Narration {
+  readonly text: string;
+  readonly detail: string;
+  /** The names of the nodes to highlight. */
+  readonly focus: readonly string[];
+}
+
+export function narrationOf({ lesson, scene, snapshot, initialNodes }: Lab): Narration {
+  if (lesson) return lesson.scenes[scene] ?? { text: lesson.question.text, detail: lesson.question.hint, focus: [] };
+  return snapshot === null ? say('Starting the nodes…', '') : describeCluster(snapshot, initialNodes ?? []);
+}
+
+function say(text: string, detail: string, ...focus: string[]): Narration {
+  return { text, detail, focus };
+}
+
+export function describeCluster(snapshot: Snapshot, initial: readonly NodeSnapshot[]): Narration {
+  const { nodes } = snapshot;
+  if (nodes.some(({ kind }) => kind === 'sentinel'))
+    return say(
+      'Redis Sentinel: a primary, its replicas and their sentinels.',
+      'The sentinels promote a replica if the primary fails.',
+    );
+  return describeFailover(nodes) ?? describeFault(snapshot) ?? describeHealthy(nodes, initial);
+}
+
+function describeFailover(nodes: readonly NodeSnapshot[]): Narration | null {
+  const stale = nodes.find((node) => isSuperseded(node, nodes))?.name;
+  if (stale)
+    return say(
+      `${stale} still claims slots that now have a new owner.`,
+      'The claim with the higher config epoch wins once the nodes hear from each other.',
+      stale,
+    );
+  const candidate = nodes.find(({ election }) => election !== null)?.name;
+  if (candidate)
+    return say(
+      `${candidate} asks the primaries for their votes.`,
+      'With a majority, the replica takes over the slots of its primary.',
+      candidate,
+    );
+  const waiting = nodes.find(({ primary, failed }) => primary !== null && failed.includes(primary));
+  if (waiting)
+    return say(
+      `${waiting.primary} is marked FAIL, so ${waiting.name} prepares an election.`,
+      'The replica first waits for a short random delay.',
+      waiting.name,
+      waiting.primary!,
+    );
+  return null;
+}
+
+function describeFault({ nodes, ways }: Snapshot): Narration | null {
+  const names = nodes.map(({ name }) => name);
+  if (new Set(sidesOf(names, ways).values()).size > 1)
+    return say(
+      'A network partition divides the cluster.',
+      'After the node timeout, only a side with a majority of the primaries can accept writes.',
+    );
+  const suspect = nodes.flatMap(({ suspects }) => suspects)[0];
+  if (suspect)
+    return say(
+      `${suspect} missed the node timeout and is flagged PFAIL.`,
+      'PFAIL becomes FAIL when a majority of the primaries agree.',
+      suspect,
+    );
+  const isFlagged = (name: string): boolean => nodes.some(({ failed }) => failed.includes(name));
+  const silent = nodes.find(
+    ({ name, life }) => !isFlagged(name) && (life !== 'runs' || nodeTimeoutOf(name, nodes)),
+  )?.name;
+  if (silent)
+    return say(
+      `${silent} has stopped replying to pings.`,
+      'The other nodes wait for the node timeout before they suspect a failure.',
+      silent,
+    );
+  const refusing = nodes.find(({ kind, life, state }) => kind === undefined && life === 'runs' && state === 'fail');
+  return refusing
+    ? say(`${refusing.name} reports that the cluster is down.`, `Reason: ${refusing.why ?? 'unknown'}.`, refusing.name)
+    : null;
+}
+
+function describeHealthy(nodes: readonly NodeSnapshot[], initial: readonly NodeSnapshot[]): Narration {
+  for (const { name, openSlots } of nodes) {
+    const target = openSlots?.find(({ state }) => state === 'MIGRATING')?.peer;
+    if (target)
+      return say(
+        `Slots are migrating from ${name} to ${target}.`,
+        'Clients get an ASK redirection for keys that have already moved.',
+        name,
+        target,
+      );
+  }
+  const owners = nodes.filter(({ role, slots }) => role === 'primary' && slots.length > 0);
+  const promoted = owners
+    .map(({ name }) => name)
+    .filter((name) => initial.some((was) => was.name === name && was.role === 'replica'));
+  if (promoted.length > 0)
+    return say(
+      `${promoted.join(' and ')} took over as primary, and every slot is served.`,
+      'Select a node and ask “Why?” to see how it decided.',
+      ...promoted,
+    );
+  const share = owners.length === 1 ? '1 primary holds' : `${owners.length} primaries share`;
+  return say(
+    `This is a Redis Cluster: ${share} all the keys.`,
+    'Each colour is a shard: a primary, the replicas that copy it, and its part of the ring of hash slots.',
+  );
+}

@@ -1,0 +1,77 @@
+/** Tests what the diagram derives from a run: colours, badges, walls, redirections, the headline and the event log. */
+import { describe, expect, test } from 'vitest';
+import { merged, sentenceOf } from '../../src/lab/page/inspect/sentence.js';
+import { badgesOf } from '../../src/lab/page/stage/badges.js';
+import { clientsOf, pinsOf } from '../../src/lab/page/stage/clients.js';
+import { computeLayout } from '../../src/lab/page/stage/layout.js';
+import { orderOf, shardsOf } from '../../src/lab/page/stage/shards.js';
+import { firstWall, wallsOf } from '../../src/lab/page/stage/walls.js';
+import { split, THREE_PRIMARIES, type, visit } from '../../src/sim/lessons/helpers.js';
+import { Playback } from '../../src/sim/playback/playback.js';
+import type { Action, Snapshot } from '../../src/sim/playback/types.js';
+
+function run(...actions: readonly Action[]): Playback {
+  const steps = actions.map((action) => ({ atMs: 1, action }));
+  return new Playback({ ...THREE_PRIMARIES, replicasEach: 1, lesson: null, steps }, { lessons: [], lua: null });
+}
+
+function badges({ nodes, atMs }: Snapshot, name: string): string[] {
+  return badgesOf(nodes.find((node) => node.name === name)!, nodes, atMs).map(({ text }) => text);
+}
+
+describe('a failover', () => {
+  const playback = run({ kind: 'kill', node: '7001' });
+  const { marks, picture: after } = playback.view(6000);
+  const at = (atMs: number): Snapshot => playback.view(atMs).picture;
+  const timeOf = (text: string): number => marks.find((mark) => mark.text.startsWith(text))!.atMs;
+
+  test('keeps the shard colour', () => {
+    const { nodes } = at(0);
+    expect(orderOf(nodes)).toEqual(['7001', '7004', '7002', '7005', '7003', '7006']);
+    const expected = { 7001: 0, 7004: 0, 7002: 1, 7005: 1, 7003: 2, 7006: 2 };
+    expect(Object.fromEntries(shardsOf(nodes, nodes))).toEqual(expected);
+    expect(Object.fromEntries(shardsOf(nodes, after.nodes))).toEqual(expected);
+  });
+
+  test.each([
+    ['node timeout', '7001', 'marks 7001 as PFAIL'],
+    ['election delay', '7004', 'requests votes'],
+  ])('shows the %s on %s, which runs out before a node %s', (timer, name, event) => {
+    const [badge] = badges(at(timeOf(event) - 300), name);
+    expect(badge).toMatch(new RegExp(`^${timer} 0\\.[23] s$`));
+  });
+
+  test('logs a transition of several nodes once', () => {
+    const stops = merged(marks)
+      .map(sentenceOf)
+      .filter((text) => text.includes('serving:'));
+    expect(stops).toEqual([expect.stringMatching(/^7002, 7003, 7004, 7005, 7006 stop serving: /)]);
+  });
+});
+
+test('a wall separates exactly the two sides of a partition, and the old primary is marked as stale', () => {
+  const playback = run(...split(['7001'], ['7002', '7003', '7004', '7005', '7006']));
+  const { picture } = playback.view(7000);
+  const nodes = orderOf(playback.view(0).picture.nodes);
+  const layout = computeLayout([1000, 600, 16], { nodes, proxy: undefined, clients: [] });
+  const walls = wallsOf(layout, picture.ways);
+  const isWalledOff = (a: string, b: string): boolean =>
+    firstWall(walls, layout.nodes.get(a)!, layout.nodes.get(b)!) !== null;
+  expect(['7004', '7002', '7003', '7006'].every((name) => isWalledOff('7001', name))).toBe(true);
+  expect(isWalledOff('7002', '7003')).toBe(false);
+  expect(wallsOf(layout, picture.ways.slice(1))).toEqual([]);
+  expect(badges(picture, '7001')).toContain('stale primary');
+  expect(badges(picture, '7002')).toEqual([]);
+});
+
+test('an open slot shows as MIGRATING and IMPORTING, and a client keeps the ASK that it followed', () => {
+  const { picture, marks } = run(
+    type('7002', 'CLUSTER SETSLOT 3216 IMPORTING ‹7001›'),
+    type('7001', 'CLUSTER SETSLOT 3216 MIGRATING ‹7002›'),
+    visit('7001', 'SET {tea}:white 8'),
+  ).view(1500);
+  expect([badges(picture, '7001'), badges(picture, '7002')]).toEqual([['MIGRATING 3216'], ['IMPORTING 3216']]);
+  const clients = clientsOf(picture.clients, marks);
+  expect(clients).toMatchObject([{ answer: 'OK', redirection: { kind: 'ASK', from: '7001', to: '7002' } }]);
+  expect(pinsOf(undefined, clients, marks, 1500)).toMatchObject([{ slot: 3216 }]);
+});
