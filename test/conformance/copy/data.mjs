@@ -87,6 +87,7 @@ const pairs = (flat) => range(flat.length / 2, (i) => [flat.slice(2 * i, 2 * i +
 const pick = (flat, names) => pairs(flat).filter(([name]) => names.includes(name));
 
 async function contentOf(ask, type, key, { hasCounters, hasFieldTtls }) {
+  if (type === 'none') return null; // deleted since KEYS
   if (type === 'string') return ask('GET', key);
   if (type === 'list') return ask('LRANGE', key, 0, -1);
   if (type === 'set') return (await ask('SMEMBERS', key)).sort();

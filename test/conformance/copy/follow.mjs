@@ -34,6 +34,7 @@ const [source, target] = await Promise.all(
 const KEYS = Array.from({ length: 12 }, (_, i) => `{${i}}`);
 const startFollower = () => startCli(['copy', source.address, target.address, '--follow'], { cwd });
 let follower = startFollower();
+process.once('exit', () => follower.child.kill('SIGKILL'));
 
 async function withRole(side, role) {
   const roles = await Promise.all(side.servers.map((server) => ask(server, 'ROLE')));
@@ -152,7 +153,9 @@ for (let round = 1; round <= Number(options.rounds) && failed === 0; round++) {
   await settle(side);
   let different = [];
   const isEqual = async () => (different = differences(await readSide(source), await readSide(target))).length === 0;
-  const isOk = await until(isEqual, { timeoutMs: 60_000, intervalMs: 200 }).catch(() => false);
+  const isOk = await until(isEqual, { timeoutMs: 60_000, intervalMs: 200 }).catch((error) =>
+    console.log(error.message),
+  );
   console.log(`${isOk ? 'ok    ' : 'FAILED'} round ${round}: ${name} (${side === source ? 'source' : 'target'})`);
   if (isOk) passed++;
   else console.log(`${++failed}: these differ: ${different}\n${follower.output.slice(-2000)}`);
