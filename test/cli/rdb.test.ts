@@ -53,7 +53,7 @@ describe('check-rdb', () => {
       '[info] 1 keys are in databases other than 0, which cluster mode does not support',
       '',
       '  database  type    encoding  rdb type   keys  expiring  length  bytes  memory  in redis',
-      '  0         stream  stream    stream-v2  2     1         2       256    712     3732',
+      '  0         stream  stream    stream-v2  2     1         2       256    768     3732',
       '  0         string  int       string     1     0         1       10     24      48',
       '  9         string  int       string     1     0         1       9      24      48',
     ]);
@@ -146,7 +146,7 @@ describe('rdb', () => {
         form: 'stream-v2',
         length: 2,
         bytes: 239,
-        memory: 592,
+        memory: 640,
         expireAt: 4102444800000,
         offset: 160,
       },

@@ -74,7 +74,7 @@ export const NEWER_TEMPLATES: readonly string[] = [
 
 /** Write commands without a template: RESTORE is handled below, and the others need a complete node. */
 export const ELSEWHERE: ReadonlySet<string> = new Set(
-  'restore restore-asking migrate blpop brpop blmove brpoplpush blmpop bzpopmin bzpopmax bzmpop'.split(' '),
+  'restore restore-asking migrate blpop brpop blmove brpoplpush blmpop bzpopmin bzpopmax bzmpop trimslots'.split(' '),
 );
 
 /** Changes that do not come from a template. */

@@ -87,7 +87,9 @@ export class NodeCluster implements ClusterApi {
   addressesOf(node: NodeAddresses, session: Session): ClientAddresses {
     const { link } = session as Client;
     const view = { isSecure: link.isSecure ?? false, isIpv6: link.remote.startsWith('[') };
-    const addresses = addressesFor(node, view, this.config.tlsCluster);
+    // In Redis 7.0 only a node with a TLS main port has a second port, also after CONFIG SET tls-cluster no.
+    const isMainPortTls = this.config.tlsCluster || (!this.config.profile.shardIds && node.address.plainPort !== 0);
+    const addresses = addressesFor(node, view, isMainPortTls);
     return this.announceRules.length === 0 ? addresses : applyAnnounceRules(this.announceRules, link, addresses);
   }
 
