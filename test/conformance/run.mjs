@@ -129,7 +129,9 @@ async function runFresh(unit, desk, number, skips) {
       desk,
       unit,
       port: server.port,
-      basePort: 31_000 + number * 100,
+      // The harness listens on one of the 32 ports below, and needs the port 10,000 above it. Both must lie outside the
+      // ephemeral range, which a test with many short connections can fill.
+      basePort: 4100 + number * 40,
       limitMs: Number(options.limit) * 1000,
       skip: skips.filter((skip) => skip.unit === unit).map((skip) => skip.name),
       flags: options['cluster-mode'] ? ['--cluster-mode'] : [],
