@@ -26,6 +26,19 @@ const BROWSER_ALIASES = {
   'redis-errors': join(PACKAGES, 'redis-errors', 'lib', 'modern.js'),
 };
 
+/** A scenario cannot set `loadmodule`, so the lab leaves out the commands and value types of the built-in modules. */
+const WITHOUT_MODULES = {
+  'src/commands/json/rows.ts': 'export const JSON_ROWS = [];',
+  'src/commands/json/docs.ts': 'export const jsonDocs = () => [];',
+  'src/commands/probabilistic/rows.ts': 'export const PROBABILISTIC_ROWS = [];',
+  'src/commands/probabilistic/docs.ts': 'export const probabilisticDocs = () => [];',
+  'src/keyspace/types/modules/constructors.ts': 'export const CONSTRUCTORS = {};',
+};
+const omitModules = {
+  name: 'omit-modules',
+  load: (id) => Object.entries(WITHOUT_MODULES).find(([path]) => id.endsWith(`/${path}`))?.[1],
+};
+
 async function buildLab() {
   const { build } = await import('vite');
   const { readDeciders } = await import('./rule-code.mjs');
@@ -49,22 +62,27 @@ async function buildLab() {
     build: { outDir: OUT, emptyOutDir: true, target: 'es2022', modulePreload: { polyfill: false } },
     worker: {
       format: 'es',
-      plugins: () => [recordInputs],
+      plugins: () => [omitModules, recordInputs],
       rolldownOptions: { transform: { inject: { Buffer: ['buffer', 'Buffer'] } } },
     },
   });
   writeFileSync(join(OUT, 'LICENSES.txt'), licencesOf([...inputs], ROOT));
 }
 
-/** The gzipped size of the page's assets. */
-function gzippedSize() {
-  const files = readdirSync(join(OUT, 'assets')).map((name) => readFileSync(join(OUT, 'assets', name)));
-  return files.reduce((sum, bytes) => sum + gzipSync(bytes).length, 0);
+/** Returns the gzipped size in KB of the assets whose names match. */
+function gzippedSize(pattern) {
+  const names = readdirSync(join(OUT, 'assets')).filter((name) => pattern.test(name));
+  const sizes = names.map((name) => gzipSync(readFileSync(join(OUT, 'assets', name))).length);
+  return Math.round(sizes.reduce((sum, size) => sum + size, 0) / 1024);
 }
 
 if (existsSync(join(PACKAGES, 'vite'))) {
   const startedAt = performance.now();
   await buildLab();
-  const [size, ms] = [Math.round(gzippedSize() / 1024), Math.round(performance.now() - startedAt)];
-  console.log(`build: dist/lab ${size} KB gzipped, ${ms} ms`);
+  const [size, lua, ms] = [
+    gzippedSize(/(?<!\.wasm)$/),
+    gzippedSize(/\.wasm$/),
+    Math.round(performance.now() - startedAt),
+  ];
+  console.log(`build: dist/lab ${size} KB gzipped, plus ${lua} KB of Lua at the first script, ${ms} ms`);
 }

@@ -9,13 +9,32 @@ import type { Call } from './worker-backend.js';
 /** scripts/build-lab.mjs copies this file from the Lua package. */
 const LUA = new URL('lua51.wasm', import.meta.url);
 
-const ready = fetch(LUA)
-  .then((response) => response.arrayBuffer())
-  .then((bytes) => new PlaybackHost({ lessons: LESSONS, lua: luaFrom(bytes) }));
+let lua: ReturnType<typeof luaFrom> | undefined;
+/** The reason why Lua could not be loaded during the current call. The node that needed it has crashed. */
+let problem: string | null = null;
+
+/**
+ * Downloads Lua when a node runs its first script, because most visits never need it. A node cannot wait in the middle
+ * of a command, so the request is synchronous. It blocks only this worker.
+ */
+function loadLua(): ReturnType<typeof luaFrom> {
+  try {
+    const request = new XMLHttpRequest();
+    request.open('GET', LUA, false);
+    request.responseType = 'arraybuffer';
+    request.send();
+    if (request.status !== 200) throw new Error(`HTTP status ${request.status}`);
+    return luaFrom(request.response);
+  } catch (error) {
+    problem = `Cannot load ${LUA}: ${error}. Reload the page.`;
+    throw error;
+  }
+}
+
+const host = new PlaybackHost({ lessons: LESSONS, lua: () => (lua ??= loadLua()) });
 
 addEventListener('message', ({ data }: MessageEvent<Call>) => {
-  ready.then(
-    (host) => postMessage(host.handle(data)),
-    (error: unknown) => postMessage({ id: data.id, problem: `Cannot load ${LUA}: ${error}` }),
-  );
+  const result = host.handle(data);
+  postMessage(problem === null ? result : { id: data.id, problem });
+  problem = null;
 });

@@ -77,7 +77,7 @@ export class Instance implements Host, Party {
     const { lua } = this.machine.sim;
     if (lua === null) throw new Error('cannot run scripts: Simulation.lua is not set');
     this.hasLua = true;
-    return lua;
+    return typeof lua === 'function' ? lua() : lua;
   }
 
   monotonicMs(): number {

@@ -49,8 +49,8 @@ export class Simulation {
   /** The first invariant violation, or null. The run stops as soon as it is set. */
   violation: Violation | null = null;
   events = 0;
-  /** The Lua 5.1 module. Needed only if clients run scripts. */
-  lua: WasmModule | null = null;
+  /** The Lua 5.1 module, or a function that loads it. Needed only if clients run scripts. */
+  lua: WasmModule | (() => WasmModule) | null = null;
 
   constructor(
     readonly seed: number,
