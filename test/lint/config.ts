@@ -35,7 +35,7 @@ export const LAYERS: ReadonlyMap<string, Layer> = new Map([
   ['acl',         layer(true,  false, 'base resp commands')],
   ['node',        layer(true,  false, ALL_BELOW_NODE)],
   ['proxy',       layer(true,  false, 'base resp slots')],
-  ['sim',         layer(true,  false, `${ALL_BELOW_NODE} node`)],
+  ['sim',         layer(true,  false, `${ALL_BELOW_NODE} node proxy`)],
   ['lab',         layer(false, false, 'sim')], // only sim/playback and sim/lessons
   ['server',      layer(false, false, `${ALL_BELOW_NODE} node proxy`)],
   ['tools',       layer(false, false, `${ALL_BELOW_NODE} node sim server`)],

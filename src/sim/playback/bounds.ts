@@ -6,10 +6,11 @@ import type { Lesson } from '../lessons/lesson.js';
 import { parseCommandLine } from '../../node/config/command-line.js';
 import { inMemoryEnv } from '../../node/config/env.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
-import { MAX_CLIENTS, MAX_NODES } from './link.js';
+import { MAX_CLIENTS, MAX_NODES, nodeCount } from './link.js';
 import type { Action, Scenario } from './types.js';
 
 export const MAX_RUN_MS = 3_600_000;
+export const NO_CLIENTS_WITH_SENTINELS = 'background clients need a cluster, and this run uses sentinels';
 const MAX_STEPS = 2000;
 const MAX_LINE = 4096;
 const MAX_DELAY_MS = 60_000;
@@ -20,19 +21,25 @@ const CONF_PATH = '/plot.conf';
 // biome-ignore format: a table
 const ALLOWED_DIRECTIVES = [
   'cluster-node-timeout ', 'cluster-replica-', 'cluster-migration-barrier ', 'cluster-allow-', 'cluster-require-',
-  'repl-', 'min-replicas-', 'append', 'save ', 'maxmemory', 'notify-keyspace-events ',
+  'repl-', 'min-replicas-', 'append', 'save ', 'maxmemory', 'notify-keyspace-events ', 'compat ',
 ];
 
 /** Returns the reason why a scenario is invalid, or null. */
 export function validateScenario(scenario: Scenario, lessons: readonly Lesson[]): string | null {
-  const { primaries, replicasEach, loners, clients, steps, lesson } = scenario;
-  const nodes = primaries * (1 + replicasEach) + loners;
+  const { primaries, replicasEach, loners, clients, steps, lesson, sentinels = 0 } = scenario;
+  const nodes = nodeCount(scenario);
   if (
-    ![scenario.seed, primaries, replicasEach, loners, clients].every((count) => Number.isInteger(count) && count >= 0)
+    ![scenario.seed, primaries, replicasEach, loners, clients, sentinels].every(
+      (count) => Number.isInteger(count) && count >= 0,
+    )
   )
     return 'the seed and the numbers of nodes and clients must be non-negative integers';
   if (nodes < 1 || nodes > MAX_NODES) return `a run must have 1 to ${MAX_NODES} nodes, not ${nodes}`;
   if (clients > MAX_CLIENTS) return `a run can have at most ${MAX_CLIENTS} clients, not ${clients}`;
+  if (sentinels > 0 && (primaries !== 1 || loners > 0 || scenario.proxy))
+    return 'a run with sentinels must have one primary, and no proxy or other nodes';
+  if (sentinels > 0 && clients > 0) return NO_CLIENTS_WITH_SENTINELS;
+  if (scenario.proxy && primaries === 0) return 'a proxy needs a cluster with at least one primary';
   if (steps.length > MAX_STEPS) return `a run can have at most ${MAX_STEPS} actions, not ${steps.length}`;
   if (lesson !== null && !lessons.some(({ name }) => name === lesson)) return `there is no lesson "${lesson}"`;
   const isInOrder = steps.every(({ atMs }, i) => atMs >= (steps[i - 1]?.atMs ?? 0) && atMs <= MAX_RUN_MS);

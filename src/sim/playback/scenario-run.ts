@@ -7,7 +7,6 @@
  * Within one instant, simulation events run first, then the tick (every 100 ms), then actions. An action therefore has
  * the same effect whether it is applied interactively or read from a scenario.
  */
-import type { WasmModule } from '../../base/host.js';
 import type { Lesson } from '../lessons/lesson.js';
 import { addMachines, agree, formCluster, type ClusterShape } from '../simulation/formation.js';
 import type { Machine } from '../simulation/machine.js';
@@ -18,13 +17,14 @@ import { ActionRunner } from './actions/action-runner.js';
 import { Recording } from './recording/recording.js';
 import { TICK_MS } from './recording/flights.js';
 import { LessonRunner } from './lesson-runner.js';
+import { startProxy, startSentinels } from './services.js';
 import type { Scenario, Step } from './types.js';
 
 /** The dependencies of a run that are not part of its scenario. */
 export interface PlaybackOptions {
   readonly lessons: readonly Lesson[];
-  /** The Lua 5.1 module, or null to disable scripting. */
-  readonly lua: WasmModule | null;
+  /** The Lua 5.1 module, a function that loads it, or null to disable scripting. */
+  readonly lua: Simulation['lua'];
 }
 
 /** The network latency range in milliseconds. The latency is high enough for the user to watch a packet travel. */
@@ -74,12 +74,18 @@ export class ScenarioRun {
       lesson === undefined ? null : new LessonRunner(lesson, this.recording, (action) => this.actionRunner.do(action));
     this.clients = scenario.clients;
     this.conf = [...CONF, ...(options.lua === null ? NO_SCRIPTS : []), ...scenario.conf];
+    if (scenario.sentinels) startSentinels(this.sim, scenario.replicasEach, scenario.sentinels, this.conf);
+    else this.startCluster(scenario);
+    this.runTo(0);
+  }
+
+  private startCluster(scenario: Scenario): void {
     const shape: ClusterShape = { ...scenario, firstPort: FIRST_PORT, conf: this.conf };
     const machines = addMachines(this.sim, shape);
     if (scenario.primaries > 0 && !(formCluster(this.sim, machines, shape) && agree(machines)))
       throw new Error('the cluster does not form with this configuration');
     for (let i = 0; i < scenario.loners; i++) this.addMachine();
-    this.runTo(0);
+    if (scenario.proxy) startProxy(this.sim);
   }
 
   private addMachine(): Machine {

@@ -8,7 +8,7 @@ import { SentinelServer } from '../../node/sentinel/server.js';
 import type { SentinelSystem } from '../../node/sentinel/system.js';
 import type { Effect, Event } from '../../sentinel/step.js';
 import type { Instance } from '../simulation/instance.js';
-import { Machine } from '../simulation/machine.js';
+import { type LocalConsole, Machine } from '../simulation/machine.js';
 import type { Acceptor } from '../simulation/network.js';
 import { ServerConnection } from '../simulation/server-connection.js';
 import type { Simulation } from '../simulation/simulation.js';
@@ -112,6 +112,10 @@ export class SentinelMachine extends ConfiguredMachine {
     const { server } = this;
     if (server === null || port !== this.port) return null;
     return (end) => ServerConnection.acceptOn(end, server, (run) => run());
+  }
+
+  override openConsole(): LocalConsole | null {
+    return this.server && ServerConnection.console(this.server);
   }
 
   override commands(...requests: readonly (readonly string[])[]): Buffer | null {

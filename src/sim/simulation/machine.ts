@@ -21,6 +21,9 @@ import type { Simulation } from './simulation.js';
 
 const CONFIG_PATH = '/redis.conf';
 
+/** A client connection on the machine itself. */
+export type LocalConsole = Pick<ServerConnection, 'send' | 'takeReplies'>;
+
 export class Machine implements Site {
   readonly name: string;
   readonly disk: Disk;
@@ -223,6 +226,11 @@ export class Machine implements Site {
     const { membership } = node;
     if (port === membership?.busPort) return (end) => membership.accept(end);
     return port === node.config.port ? (end: Endpoint) => ServerConnection.accept(end, this, node) : null;
+  }
+
+  /** Opens a connection that bypasses the network. Returns null if the process does not accept clients. */
+  openConsole(): LocalConsole | null {
+    return this.node && ServerConnection.console(this.node);
   }
 
   /** Runs a command locally and synchronously. Returns null if the process is down or paused. */

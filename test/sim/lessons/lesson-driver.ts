@@ -1,23 +1,24 @@
-/** Runs a lesson to its end, then lets a test inspect each scene and perform the task. */
+/** Runs a lesson to its end, then lets a test inspect each scene and answer the question. */
 import type { Lesson } from '../../../src/sim/lessons/lesson.js';
 import { LESSONS } from '../../../src/sim/lessons/table.js';
 import { Playback } from '../../../src/sim/playback/playback.js';
-import type { Action, Mark, MarkKind, NodeSnapshot, Snapshot } from '../../../src/sim/playback/types.js';
+import type { Action, Mark, MarkKind, NodeSnapshot, Scenario, Snapshot } from '../../../src/sim/playback/types.js';
 
+const OPTIONS = { lessons: LESSONS, lua: null };
 const TICK_MS = 100;
+const VERDICT_WITHIN_MS = 12_000;
 
 export class LessonDriver {
   readonly lesson: Lesson;
   readonly marks: Mark[] = [];
   atMs = 0;
-  private readonly playback: Playback;
+  private readonly scenario: Scenario;
+  private playback: Playback;
 
   constructor(name: string, seed = LESSONS.find((lesson) => lesson.name === name)?.setup.seed ?? 1) {
     this.lesson = LESSONS.find((lesson) => lesson.name === name) as Lesson;
-    this.playback = new Playback(
-      { ...this.lesson.setup, seed, lesson: name, steps: [] },
-      { lessons: LESSONS, lua: null },
-    );
+    this.scenario = { ...this.lesson.setup, seed, lesson: name, steps: [] };
+    this.playback = new Playback(this.scenario, OPTIONS);
     const longestMs = this.lesson.scenes.reduce((sum, { withinMs }) => sum + withinMs + TICK_MS, 0);
     while (!this.isOver && this.atMs < longestMs) this.pass(TICK_MS);
   }
@@ -32,7 +33,7 @@ export class LessonDriver {
     return this.marks.filter(({ kind }) => kind === 'scene').map(({ atMs }) => atMs);
   }
 
-  /** Returns the texts of the marks of one kind in a scene. The index after the last scene selects the task. */
+  /** Returns the texts of the marks of one kind in a scene. The index after the last scene selects the question. */
   texts(kind: MarkKind, scene: number): string[] {
     const [from, to = Number.POSITIVE_INFINITY] = this.starts.slice(scene);
     return this.marks
@@ -47,7 +48,7 @@ export class LessonDriver {
     return Array.from({ length: count }, (_, i) => this.playback.view(from + i * TICK_MS).picture);
   }
 
-  // ── the task ──────────────────────────────────────────────────────────────
+  // ── the question ──────────────────────────────────────────────────────────
 
   act(...actions: readonly Action[]): void {
     for (const action of actions) this.playback.act(this.atMs, action);
@@ -56,6 +57,26 @@ export class LessonDriver {
   pass(ms: number): void {
     this.atMs += ms;
     this.marks.push(...this.playback.view(this.atMs).marks);
+  }
+
+  /** Applies the actions and returns the next verdict, or null if none arrives. */
+  answer(...actions: readonly Action[]): Mark | null {
+    const seen = this.marks.length;
+    this.act(...actions);
+    for (let waitedMs = 0; waitedMs < VERDICT_WITHIN_MS; waitedMs += TICK_MS) {
+      this.pass(TICK_MS);
+      const verdict = this.marks.slice(seen).find(({ kind }) => kind === 'correct' || kind === 'incorrect');
+      if (verdict !== undefined) return verdict;
+    }
+    return null;
+  }
+
+  /** Replays the lesson up to its question, without any of the test's actions. */
+  rewind(): void {
+    this.atMs = this.starts.at(-1) ?? 0;
+    this.marks.length = 0;
+    this.playback = new Playback(this.scenario, OPTIONS);
+    this.pass(0);
   }
 
   get picture(): Snapshot {

@@ -1,18 +1,15 @@
 /**
- * Checks that every lesson finishes, that the cluster behaves as the lesson's text says, and that the lesson's task has
- * the result given in docs/TEACHING.md.
+ * Checks that every lesson finishes, that the cluster behaves as the lesson's text says, and that its question accepts
+ * the solution and rejects a typical mistake.
  */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { LESSONS } from '../../../src/sim/lessons/table.js';
-import { join, split, type } from '../../../src/sim/lessons/helpers.js';
+import { join, kill, split, start, type } from '../../../src/sim/lessons/helpers.js';
 import type { Action, Snapshot } from '../../../src/sim/playback/types.js';
 import { LessonDriver } from './lesson-driver.js';
 
 const TEACHING = readFileSync(new URL('../../../docs/TEACHING.md', import.meta.url), 'utf8');
-
-const kill = (node: string): Action => ({ kind: 'kill', node });
-const start = (node: string): Action => ({ kind: 'start', node });
 
 const nodeIn = ({ nodes }: Snapshot, name: string) => nodes.find((node) => node.name === name)!;
 
@@ -21,7 +18,7 @@ function seedWithTie(): number {
   for (let seed = 1; ; seed++) if (new LessonDriver('tie', seed).isOver) return seed;
 }
 
-/** The assertions for each lesson and its task. */
+/** The assertions for each lesson, and for further experiments after it. */
 const CLAIMS: Readonly<Record<string, (driver: LessonDriver) => void>> = {
   meeting(driver) {
     expect(driver.texts('answer', 0)).toEqual(['(error) CLUSTERDOWN Hash slot not served']);
@@ -164,19 +161,111 @@ const CLAIMS: Readonly<Record<string, (driver: LessonDriver) => void>> = {
     driver.pass(6000);
     expect(['7001', '7004'].map((name) => driver.node(name).keys)).toEqual([0, 0]);
   },
+
+  atomic(driver) {
+    expect(driver.texts('answer', 2)).toEqual(['OK']);
+    const copying = driver.seen(2)[0]!;
+    expect(nodeIn(copying, '7001').atomicMigration).toEqual({
+      direction: 'export',
+      peer: '7002',
+      slots: [[3216, 3216]],
+    });
+    expect(nodeIn(copying, '7002').atomicMigration).toMatchObject({ direction: 'import', peer: '7001' });
+    expect(nodeIn(driver.seen(3)[0]!, '7001').keys).toBe(3);
+    expect(driver.texts('answer', 4)).toEqual(['(error) MOVED 3216 10.0.0.2:7002', '"8"']);
+    expect(driver.picture.nodes.map(({ keys }) => keys)).toEqual([0, 3, 0]);
+    expect(driver.picture.nodes.map(({ atomicMigration }) => atomicMigration)).toEqual([null, null, null]);
+  },
+
+  sentinel(driver) {
+    expect(driver.texts('answer', 1)).toEqual(['1) "10.0.0.1"\n2) "6379"']);
+    expect(driver.texts('turn', 2)).toContain('marks 6379 as SDOWN');
+    expect(driver.texts('turn', 3)).toContain('marks 6379 as ODOWN');
+    const promoted = driver.picture.nodes.find(({ role }) => role === 'primary')!;
+    expect(driver.texts('answer', 5)).toEqual([expect.stringContaining(`2) "${promoted.name}"`)]);
+    expect(nodeIn(driver.seen(6)[1]!, '6379')).toMatchObject({ role: 'primary', keys: 0 });
+    expect(driver.node('6379')).toMatchObject({ kind: 'standalone', primary: promoted.name, keys: 1 });
+    const sentinelTraffic = driver.seen(1).flatMap(({ flights }) => flights.filter(({ to }) => to === '26379'));
+    expect(new Set(sentinelTraffic.map(({ look }) => look))).toEqual(new Set(['request', 'reply']));
+    driver.act(type('26380', 'PING'), { kind: 'clients', count: 1 }, { kind: 'failover', node: '6379', how: 'PLAIN' });
+    driver.pass(100);
+    expect(driver.texts('answer', 7)).toEqual(['PONG']);
+    expect(driver.texts('refusal', 7)).toEqual([
+      expect.stringContaining('need a cluster'),
+      '6379 is not a cluster node',
+    ]);
+  },
+
+  proxy(driver) {
+    expect([0, 1, 3, 4].map((scene) => driver.texts('answer', scene))).toEqual([['OK'], ['OK'], ['"Ada"'], ['"full"']]);
+    expect(['7001', '7002', '7003'].map((name) => nodeIn(driver.seen(2)[0]!, name).keys)).toEqual([1, 2, 1]);
+    const sentByProxy = driver.seen(3).flatMap(({ flights }) => flights.filter(({ from }) => from === '7777'));
+    expect(sentByProxy.map(({ to }) => to)).toEqual(expect.arrayContaining(['7002', '7003']));
+    driver.act(kill('7777'), start('7777'), type('7777', 'PING'), { kind: 'clients', count: 2 });
+    driver.pass(5000);
+    expect(driver.texts('refusal', 6)).toEqual(['7777 is still starting']);
+    const clients = driver.picture.clients.filter(({ acknowledged }) => acknowledged > 0);
+    expect(clients.map(({ node }) => node)).toEqual(['7777', '7777']);
+    expect(driver.lost).toBe(0);
+  },
+};
+
+/** A typical wrong answer to each lesson's question, and a part of the explanation that it gets. */
+const MISTAKES: Readonly<Record<string, readonly [explanation: string, ...actions: Action[]]>> = {
+  meeting: ['7002 has no replica', kill('7002')],
+  slots: ['7002 owns that slot', type('7001', 'MSET {user:1}:a 1 {user:1}:b 2')],
+  gossip: ['shorter than the node timeout', { kind: 'pause', node: '7003' }, { kind: 'resume', node: '7003' }],
+  suspicion: ['7001 is FAIL', kill('7001')],
+  election: ['not the primary of 7002', kill('7001')],
+  tie: ['several replicas', kill('7002')],
+  handover: ['goes to the replica', type('7004', 'CLUSTER FAILOVER')],
+  'split-brain': ['which elected it', ...split(['7004'], ['7001', '7002', '7003', '7005', '7006'])],
+  wait: ['No replica has the write', type('7004', 'SET moon new'), type('7004', 'WAIT 1 500')],
+  ask: ['Migrate only that slot', { kind: 'move', from: '7001', to: '7003', slots: [0, 1] }],
+  atomic: ['that is to receive the slot', type('7002', 'CLUSTER MIGRATION IMPORT 3216 3216')],
+  spare: ['does not serve this key', type('7002', 'GET moon')],
+  empty: ['7001 took over', kill('7004'), start('7004')],
+  sentinel: ['Two sentinels are a quorum', kill('26381'), kill('6381')],
+  proxy: ['could route or split', type('7777', 'MGET moon city')],
 };
 
 describe('lessons', () => {
   it.each(LESSONS.map(({ name }) => name))(
-    'lesson %s finishes, and the cluster behaves as its text describes',
+    'lesson %s finishes, and the cluster behaves as its text and its question describe',
     (name) => {
       const driver = new LessonDriver(name);
       if (name === 'tie' && !driver.isOver) expect.fail(`The vote is no longer split. Use seed ${seedWithTie()}.`);
       expect(driver.marks.filter(({ kind }) => kind === 'refusal')).toEqual([]);
       expect(driver.isOver).toBe(true);
-      const { title, summary } = driver.lesson;
+      const { title, summary, scenes, question } = driver.lesson;
       expect(TEACHING).toContain(`| ${title} | ${summary} | ${Math.round(driver.atMs / 1000)} |`);
+      expect(TEACHING).toContain(`| ${title} | ${question.text} |`);
+      const asked = driver.picture;
+      const names = asked.nodes.map((node) => node.name);
+      expect(names).toEqual(expect.arrayContaining(scenes.flatMap(({ focus }) => focus)));
       CLAIMS[name]!(driver);
+
+      const [explanation, ...mistake] = MISTAKES[name]!;
+      driver.rewind();
+      expect(driver.answer(...mistake)).toMatchObject({
+        kind: 'incorrect',
+        text: expect.stringContaining(explanation),
+      });
+      driver.rewind();
+      expect(driver.answer(...question.solution(asked))).toMatchObject({ kind: 'correct' });
     },
   );
+
+  it('a student can try again after an incorrect answer, and a correct answer ends the checks', () => {
+    const driver = new LessonDriver('slots');
+    const mset = (line: string) => driver.answer(type('7002', line))?.kind;
+    expect(mset('MSET cart full total 20')).toBe('incorrect');
+    expect(mset('MSET {user:1} 1')).toBe('incorrect');
+    expect(mset('mset {user:1}a 1 {user:1}b 2')).toBe('correct');
+    expect(mset('MSET cart full total 20')).toBeUndefined();
+  });
+
+  it('a refused action is not an answer', () => {
+    expect(new LessonDriver('meeting').answer(kill('9999'))).toBeNull();
+  });
 });

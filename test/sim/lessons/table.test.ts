@@ -3,9 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { LESSONS } from '../../../src/sim/lessons/table.js';
 
 /** A scene's text must be short enough to read from a projector while watching the diagram. */
-const MAX_TEXT_LENGTH = 130;
-const SENTENCE_END = /[.?](?= |$)/g;
-const MAX_SENTENCES = 3;
+const MAX_HEADLINE_LENGTH = 70;
+const MAX_DETAIL_LENGTH = 130;
 
 describe('lessons', () => {
   it('have unique IDs that can be used in a lab link', () => {
@@ -14,13 +13,32 @@ describe('lessons', () => {
     for (const name of names) expect(name).toMatch(/^[a-z]+(-[a-z]+)*$/);
   });
 
-  it.each(LESSONS)('lesson $name has four to eight scenes of at most three short sentences', ({ scenes, question }) => {
+  it.each(LESSONS)('lesson $name has four to eight scenes with a one-sentence headline', ({ scenes }) => {
     expect(scenes.length).toBeGreaterThanOrEqual(4);
     expect(scenes.length).toBeLessThanOrEqual(8);
-    for (const { text } of scenes) {
-      expect(text.length, text).toBeLessThanOrEqual(MAX_TEXT_LENGTH);
-      expect(text.match(SENTENCE_END)?.length, text).toBeLessThanOrEqual(MAX_SENTENCES);
+    for (const { text, detail } of scenes) {
+      expect(text).toMatch(/^[^.]+\.$/);
+      expect(text.length, text).toBeLessThanOrEqual(MAX_HEADLINE_LENGTH);
+      expect(detail.length, detail).toBeLessThanOrEqual(MAX_DETAIL_LENGTH);
     }
-    expect(question.text).toMatch(/[?.]$/);
+  });
+
+  it.each(LESSONS)('lesson $name uses every term that it defines', ({ scenes, terms }) => {
+    const narration = scenes.map(({ text, detail }) => `${text} ${detail}`.toLowerCase()).join(' ');
+    for (const { term } of terms) expect(narration).toContain(term.toLowerCase());
+  });
+
+  it('define the core terms of Redis Cluster', () => {
+    const core = [
+      'hash slot',
+      'hash tag',
+      'PFAIL',
+      'FAIL',
+      'quorum',
+      'config epoch',
+      'split brain',
+      'replica migration',
+    ];
+    expect(LESSONS.flatMap(({ terms }) => terms.map(({ term }) => term))).toEqual(expect.arrayContaining(core));
   });
 });

@@ -1,5 +1,5 @@
 /**
- * A lab link keeps its checksum in every later release. The expected values come from commit caac76c and never change.
+ * A lab link keeps its checksum in every later release. An expected value never changes once it is released.
  *
  * The checksum covers every byte that arrives over the simulated network, its arrival time, and the text of every log
  * line at every level. Rewording a log line therefore fails this test.
@@ -27,6 +27,10 @@ const RELEASED = [
   ['4ed7c996', 'v1/seed=7/primaries=3/replicasEach=1/steps=500:failover:7004:FORCE,3000:failover:7005:TAKEOVER/atMs=6000'],
   ['aa87074e', 'v1/seed=7/primaries=3/replicasEach=1/clients=1/steps=500:move:7001:7002:0-3/atMs=6000'],
   ['863381a2', 'v1/seed=7/primaries=3/replicasEach=1/steps=500:type:7001:CLUSTER_EXPLAIN/atMs=2000'],
+  ['febccb9d', 'v1/seed=1/primaries=3/replicasEach=1/clients=2/slotSplit=redis-cli/lesson=election/atMs=12000'],
+  ['3a0fa7e8', 'v1/seed=1/primaries=3/conf=compat_redis-8/slotSplit=redis-cli/lesson=atomic/atMs=12000'],
+  ['0e78af99', 'v1/seed=3/primaries=1/replicasEach=2/slotSplit=redis-cli/sentinels=3/lesson=sentinel/atMs=12000'],
+  ['61bc4c14', 'v1/seed=1/primaries=3/replicasEach=1/conf=cluster-node-timeout_1000/slotSplit=redis-cli/proxy=yes/lesson=proxy/atMs=12000'],
 ] as const;
 
 test.each(RELEASED)('a lab link from an earlier release still produces checksum %s: %s', (checksum, link) => {

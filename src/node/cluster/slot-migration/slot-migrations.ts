@@ -78,6 +78,11 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
     return this.entries;
   }
 
+  /** The oldest job that is running on this node. Unlike `records()`, this does not read the clock. */
+  get runningJob(): JobSpec | undefined {
+    return this.runners[0]?.job.spec;
+  }
+
   get openSlots(): 'importing' | 'migrating' | null {
     const { moves } = this.membership.cluster;
     if (moves.isEmpty) return null;

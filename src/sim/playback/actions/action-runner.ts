@@ -3,11 +3,12 @@
  * reason is recorded instead of thrown.
  */
 import { splitArguments } from '../../../base/quoting.js';
+import { ServerMachine } from '../../sentinel/machines.js';
 import type { Machine } from '../../simulation/machine.js';
 import type { Simulation } from '../../simulation/simulation.js';
 import { MAX_NODES } from '../link.js';
 import { LinkFaults } from './link-faults.js';
-import { validateAction } from '../bounds.js';
+import { NO_CLIENTS_WITH_SENTINELS, validateAction } from '../bounds.js';
 import type { Workload } from '../clients/workload.js';
 import type { Recording } from '../recording/recording.js';
 import { ConsoleSession } from './console-session.js';
@@ -54,6 +55,7 @@ export class ActionRunner {
       case 'move':
         return this.move(action);
       case 'clients':
+        if (action.count > 0 && this.sim.machines[0] instanceof ServerMachine) return NO_CLIENTS_WITH_SENTINELS;
         this.workload.resize(action.count);
         return null;
       default: {
@@ -134,6 +136,7 @@ export class ActionRunner {
         machine.resume();
         return null;
       case 'failover':
+        if (!machine.node?.membership) return `${machine.name} is not a cluster node`;
         return runCommand(machine, 'CLUSTER', 'FAILOVER', ...(action.how === 'PLAIN' ? [] : [action.how]));
       case 'type':
         return this.type(machine, action.line);
@@ -148,7 +151,9 @@ export class ActionRunner {
     if (instance === null) return `${machine.name} is down`;
     let session = this.sessions.get(machine);
     if (session === undefined || session.isClosed) {
-      session = new ConsoleSession(machine, instance);
+      const connection = machine.openConsole();
+      if (connection === null) return `${machine.name} is still starting`;
+      session = new ConsoleSession(machine, instance, connection);
       this.sessions.set(machine, session);
     }
     const fault = session.type(this.recording.withIds(line));

@@ -3,22 +3,18 @@
  * commands work.
  */
 import { splitArguments } from '../../../base/quoting.js';
-import { ServerConnection } from '../../simulation/server-connection.js';
 import type { Instance } from '../../simulation/instance.js';
-import type { Machine } from '../../simulation/machine.js';
+import type { LocalConsole, Machine } from '../../simulation/machine.js';
 import { CliReader } from './cli-reader.js';
 
 export class ConsoleSession {
-  private readonly guest: ServerConnection;
   private readonly reader = new CliReader();
 
   constructor(
     private readonly machine: Machine,
     private readonly life: Instance,
-  ) {
-    if (life.node === null) throw new Error(`${machine.name} has no node yet`);
-    this.guest = ServerConnection.console(life.node);
-  }
+    private readonly guest: LocalConsole,
+  ) {}
 
   /** True once the node has stopped or restarted. */
   get isClosed(): boolean {

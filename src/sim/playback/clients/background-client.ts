@@ -17,7 +17,7 @@ const WRITE_RATIO = 0.6;
 export interface BackgroundClientEvents {
   readonly onChange: () => void;
   readonly onAcknowledged: (client: string, key: string, value: number, endpoint: string) => void;
-  /** The `host:port` of every running cluster member. */
+  /** The `host:port` of the proxy, or else of every running cluster member. */
   readonly endpoints: () => readonly string[];
   readonly nameAt: (endpoint: string) => string;
 }

@@ -2,6 +2,7 @@
  * Manages a run's clients: the background clients, the redis-cli client and the slot migrator. Also checks for lost
  * writes once per second.
  */
+import { ProxyMachine } from '../../proxy/machine.js';
 import type { Machine } from '../../simulation/machine.js';
 import type { Simulation } from '../../simulation/simulation.js';
 import type { Recording } from '../recording/recording.js';
@@ -74,7 +75,10 @@ export class Workload {
   private readonly events: BackgroundClientEvents = {
     onChange: () => this.publish(),
     onAcknowledged: (client, key, value, endpoint) => this.writeTracker.track(client, key, value, endpoint),
-    endpoints: () => this.sim.running.filter(isMember).map(endpointOf),
+    endpoints: () => {
+      const proxy = this.sim.machines.find((machine) => machine instanceof ProxyMachine);
+      return (proxy ? [proxy] : this.sim.running.filter(isMember)).map(endpointOf);
+    },
     nameAt: this.nameAt,
   };
 

@@ -9,6 +9,7 @@
  */
 import { keySlot } from '../../../slots/key-slot.js';
 import { readDirectly } from '../../invariants/read-directly.js';
+import { ProxyMachine } from '../../proxy/machine.js';
 import type { Machine } from '../../simulation/machine.js';
 import type { Simulation } from '../../simulation/simulation.js';
 
@@ -35,11 +36,14 @@ export class WriteTracker {
   constructor(private readonly sim: Simulation) {}
 
   track(client: string, key: string, value: number, endpoint: string): void {
-    const holder = this.sim.machines.find(({ address, port }) => `${address}:${port}` === endpoint);
+    const slot = keySlot(Buffer.from(key), 0, key.length);
+    const { machines } = this.sim;
+    const replier = machines.find(({ address, port }) => `${address}:${port}` === endpoint);
+    const holder =
+      replier instanceof ProxyMachine ? machines.find((one) => clusterStateOf(one)?.slots.isMine(slot)) : replier;
     if (holder === undefined) return;
     const known = this.tracked.get(key);
     if (known === undefined) {
-      const slot = keySlot(Buffer.from(key), 0, key.length);
       this.tracked.set(key, { client, key, slot, values: [value], holder: processOf(holder) });
     } else {
       known.values.push(value);

@@ -71,7 +71,7 @@ export class Flights {
     const now = this.now();
     const id = this.flights.length;
     const [from, target] = [to.peer?.party.name ?? '', to.party.name];
-    this.flights.push({ id, from, to: target, look: this.kindOf(from, target, bytes), leftAtMs: now, dueAtMs: dueMs });
+    this.flights.push({ id, from, to: target, look: this.kindOf(from, to, bytes), leftAtMs: now, dueAtMs: dueMs });
     this.bytes.push(bytes);
     this.endedAt.push(to.isClosed ? dueMs : Number.POSITIVE_INFINITY);
     this.inFlight.add(id);
@@ -86,10 +86,11 @@ export class Flights {
     else queue.push(flight);
   }
 
-  private kindOf(from: string, to: string, bytes: Uint8Array): FlightKind {
+  private kindOf(from: string, to: Endpoint, bytes: Uint8Array): FlightKind {
     if (isPacket(bytes)) return PACKET_KINDS[typeOf(bytes)] ?? 'ping';
-    if (!this.isNode(from)) return 'request';
-    return this.isNode(to) ? 'stream' : 'reply';
+    if (this.isNode(from) && this.isNode(to.party.name)) return 'stream';
+    // A process is named after the port on which it accepts requests.
+    return String(to.localPort) === to.party.name ? 'request' : 'reply';
   }
 
   private arrive(at: Endpoint, length: number): void {

@@ -6,7 +6,8 @@ import { type ClusterHealth, describeNotServing } from '../../../gossip/members/
 import type { ClusterState } from '../../../gossip/cluster-state.js';
 import type { NodeId } from '../../../gossip/node-table.js';
 import type { Machine } from '../../simulation/machine.js';
-import type { NodeSnapshot, Timer } from '../types.js';
+import { serviceSnapshot } from '../services.js';
+import type { AtomicMigration, NodeSnapshot, Timer } from '../types.js';
 import { openSlotsOf, timersOf } from './node-activity.js';
 
 export type NameOf = (id: NodeId) => string;
@@ -18,7 +19,7 @@ export function snapshotOf(machine: Machine, before: NodeSnapshot | null, nameOf
   const view = machine.node?.membership?.cluster.view;
   const after =
     view === undefined
-      ? stoppedSnapshot(machine, before)
+      ? serviceSnapshot(machine, stoppedSnapshot(machine, before))
       : runningSnapshot(machine, view, nameOf, timersOf(machine, view, before, nowMs, nameOf));
   return before !== null && isSame(before, after) ? before : after;
 }
@@ -78,6 +79,7 @@ function runningSnapshot(
     election: electionOf(view),
     timers,
     openSlots: openSlotsOf(view, nameOf),
+    atomicMigration: atomicMigrationOf(machine, nameOf),
     ...machineState(machine),
   };
 }
@@ -89,6 +91,17 @@ function whyOf(health: ClusterHealth, nameOf: NameOf): string | null {
 
 function rangesOf({ slots, me }: Readonly<ClusterState>): NodeSnapshot['slots'] {
   return slots.rangesOf(me.id).map(({ from, to }) => [from, to] as const);
+}
+
+function atomicMigrationOf({ node }: Machine, nameOf: NameOf): AtomicMigration | null {
+  const spec = node?.clusterApi?.migrations.runningJob;
+  if (spec === undefined) return null;
+  const isSource = spec.side === 'source';
+  return {
+    direction: isSource ? 'export' : 'import',
+    peer: nameOf(isSource ? spec.targetId : spec.sourceId),
+    slots: spec.ranges.map(({ from, to }) => [from, to] as const),
+  };
 }
 
 function electionOf(view: Readonly<ClusterState>): Election {

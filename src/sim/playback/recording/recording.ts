@@ -31,7 +31,9 @@ export class Recording implements Watcher {
     private readonly now: () => number,
   ) {
     sim.watchers.push(this);
-    this.flights = new Flights(sim.network, now, (name) => sim.machines.some((machine) => machine.name === name));
+    this.flights = new Flights(sim.network, now, (name) =>
+      this.nodes.last.some((node) => node.name === name && storesKeys(node)),
+    );
   }
 
   snapshot(atMs: number): Snapshot {
@@ -92,6 +94,7 @@ export class Recording implements Watcher {
     const before = all[machine.index] ?? null;
     const after = snapshotOf(machine, before, this.nameOf, this.now());
     if (after === before) return;
+    if (after.kind === 'sentinel' && after.id !== '') this.names.set(after.id, after.name);
     if (before !== null)
       for (const transition of transitionsBetween(before, after, all)) this.mark('turn', machine.name, transition);
     const snapshots = [...all];
@@ -121,4 +124,8 @@ export class Recording implements Watcher {
     const departure = this.flights.nextDeparture(afterMs, () => true) ?? Number.POSITIVE_INFINITY;
     return Math.min(mark, departure, this.flights.nextArrival(afterMs));
   }
+}
+
+function storesKeys({ kind }: NodeSnapshot): boolean {
+  return kind !== 'sentinel' && kind !== 'proxy';
 }

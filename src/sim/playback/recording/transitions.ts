@@ -9,12 +9,13 @@ export const STOPPED = 'is down';
 export function transitionsBetween(before: NodeSnapshot, after: NodeSnapshot, all: readonly NodeSnapshot[]): string[] {
   if (after.life === 'dead') return before.life === 'dead' ? [] : [STOPPED];
   if (before.life === 'dead') return ['starts'];
+  const [suspected, confirmed] = after.kind === 'sentinel' ? ['SDOWN', 'ODOWN'] : ['PFAIL', 'FAIL'];
   const known = new Set(all.flatMap(({ failed }) => failed));
   const transitions = [
-    ...newIn(before.suspects, after.suspects).map((name) => `marks ${name} as PFAIL`),
+    ...newIn(before.suspects, after.suspects).map((name) => `marks ${name} as ${suspected}`),
     ...newIn(before.failed, after.failed)
       .filter((name) => !known.has(name))
-      .map((name) => `marks ${name} as FAIL`),
+      .map((name) => `marks ${name} as ${confirmed}`),
   ];
   const { election } = after;
   if (election !== null && election.epoch !== before.election?.epoch)
@@ -22,6 +23,8 @@ export function transitionsBetween(before: NodeSnapshot, after: NodeSnapshot, al
   if (before.role !== after.role) transitions.push(newRole(before, after));
   else if (before.primary !== after.primary && after.primary !== null)
     transitions.push(`now replicates ${after.primary}`);
+  if (after.monitors && before.monitors !== after.monitors)
+    transitions.push(`reports ${after.monitors} as the primary`);
   if (before.state !== after.state)
     transitions.push(after.state === 'ok' ? 'starts serving' : `stops serving: ${after.why}`);
   return transitions;
