@@ -68,7 +68,7 @@ export const SUSPICION: Lesson = {
   ],
   question: {
     text: 'Kill nodes so that they are marked PFAIL but can never be marked FAIL.',
-    hint: 'FAIL needs reports from two of the three primaries. Pause the clock to act on several nodes at once.',
+    hint: 'FAIL needs reports from two of the three primaries. Each report takes a node timeout.',
     check(attempt) {
       if (killed(attempt).length === 0) return null;
       const running = attempt.now.nodes.filter(({ life }) => life !== 'dead');
