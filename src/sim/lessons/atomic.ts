@@ -1,4 +1,4 @@
-/** A lesson on atomic slot migration in Redis 8. It moves the slot and the keys of ask.ts, so the two can be compared. */
+/** A lesson on atomic slot migration in Redis 8. It moves the same slot and keys as ask.ts, for comparison. */
 import { correct, errorCode, incorrect, lastCommand } from './checks.js';
 import { FIXED_DURATION, lastReplyIs, nodeOf, owns, THREE_PRIMARIES, type, until, visit } from './helpers.js';
 import type { Lesson } from './lesson.js';

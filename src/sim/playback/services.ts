@@ -1,4 +1,4 @@
-/** Starts and describes the processes that are not cluster nodes: sentinels, the servers they monitor, and the proxy. */
+/** Starts and describes the processes that are not cluster nodes: sentinels, their servers, and the proxy. */
 import { tally } from '../../sentinel/failover/election.js';
 import { currentAddress } from '../../sentinel/model.js';
 import type { State } from '../../sentinel/state.js';
