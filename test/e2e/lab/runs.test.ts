@@ -1,14 +1,13 @@
 /**
- * Runs every lesson, ten seeds and commands of each group in a browser. The browser has a different Buffer
+ * Runs ten seeds and commands of each group in a browser. The browser has a different Buffer
  * implementation, but the nodes must send the same bytes at the same times as under Node.
  */
 import type { Page } from 'playwright-core';
 import { beforeAll, expect, test } from 'vitest';
 import { THREE_PRIMARIES } from '../../../src/sim/lessons/helpers.js';
-import { LESSONS } from '../../../src/sim/lessons/table.js';
 import { linkOf } from '../../../src/sim/playback/link.js';
 import type { Scenario, Step } from '../../../src/sim/playback/types.js';
-import { button, expectSameUnderNode, follow, inBrowser, moment, press, underNode } from './gestures.js';
+import { expectSameUnderNode, follow, inBrowser, moment, press, underNode } from './gestures.js';
 
 const SIX: Scenario = { ...THREE_PRIMARIES, replicasEach: 1, clients: 2, lesson: null, steps: [] };
 
@@ -44,19 +43,6 @@ inBrowser('runs in the browser', (lab) => {
   let page: Page;
   beforeAll(async () => {
     page = await lab().open();
-    await press(page, ...'++++++');
-  });
-
-  test.each(LESSONS)('lesson $name pauses at each scene and ends with its task', async (lesson) => {
-    await press(page, 'l');
-    await button(page, `${lesson.title} ${lesson.summary}`).press('Enter');
-    const told = page.getByRole('region', { name: `Lesson: ${lesson.title}` });
-    for (const { text } of lesson.scenes) {
-      await told.getByText(text).waitFor();
-      await button(page, 'Continue').press('Enter');
-    }
-    await told.getByText(lesson.question.text).waitFor();
-    expect(await expectSameUnderNode(page)).toMatchObject({ lesson: lesson.name });
   });
 
   test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])('seed %i gives the same checksum as in Node.js', async (seed) => {

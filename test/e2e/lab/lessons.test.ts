@@ -1,0 +1,66 @@
+/** Plays every lesson in a browser, answers its question, and compares the run with the same run under Node.js. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { gzipSync } from 'node:zlib';
+import type { Page } from 'playwright-core';
+import { beforeAll, expect, test } from 'vitest';
+import type { Action } from '../../../src/sim/playback/types.js';
+import { LESSONS } from '../../../src/sim/lessons/table.js';
+import { LessonDriver } from '../../sim/lessons/lesson-driver.js';
+import { button, expectSameUnderNode, inBrowser, node, press } from './gestures.js';
+
+const ASSETS = new URL('../../../dist/lab/assets/', import.meta.url);
+const MAX_DOWNLOAD_BYTES = 600_000;
+const BUTTONS = { kill: 'Kill', pause: 'Pause' } as const;
+
+/**
+ * Performs a single action with the controls of a node. "Show me" performs any other solution, because the clock runs
+ * between two gestures and the result would depend on the speed of the machine.
+ */
+async function answer(page: Page, [action, ...more]: readonly Action[]): Promise<void> {
+  if (more.length > 0 || (action?.kind !== 'kill' && action?.kind !== 'pause' && action?.kind !== 'type'))
+    return button(page, 'Show me').press('Enter');
+  await node(page, action.node).press('Enter');
+  if (action.kind !== 'type')
+    return page.locator('.controls').getByRole('button', { name: BUTTONS[action.kind], exact: true }).press('Enter');
+  const input = page.getByRole('textbox', { name: `Command for ${action.node}` });
+  await input.fill(action.line);
+  await input.press('Enter');
+  await input.blur();
+}
+
+inBrowser('lessons in the browser', (lab) => {
+  let page: Page;
+  const downloads: string[] = [];
+  beforeAll(async () => {
+    page = await lab().open();
+    page.on('request', (request) => downloads.push(request.url()));
+    await press(page, ...'++++++');
+  });
+
+  test('the files that the lessons need stay under 600 KB gzipped', () => {
+    const names = readdirSync(ASSETS).filter((name) => !name.endsWith('.wasm'));
+    const sizes = names.map((name) => gzipSync(readFileSync(new URL(name, ASSETS))).length);
+    expect(sizes.reduce((sum, size) => sum + size)).toBeLessThan(MAX_DOWNLOAD_BYTES);
+  });
+
+  test.each(LESSONS)('lesson $name pauses at each scene and accepts the answer to its question', async (lesson) => {
+    await press(page, 'Escape', 'l');
+    await button(page, `${lesson.title} ${lesson.summary}`).press('Enter');
+    const story = page.getByRole('region', { name: `Lesson: ${lesson.title}` });
+    for (const { text } of lesson.scenes) {
+      await story.getByRole('heading', { name: text }).waitFor();
+      await button(page, 'Continue').press('Enter');
+    }
+    await story.getByRole('heading', { name: lesson.question.text }).waitFor();
+
+    const driver = new LessonDriver(lesson.name);
+    const solution = lesson.question.solution(driver.picture);
+    const verdict = driver.answer(...solution);
+    expect(verdict?.kind).toBe('correct');
+    await answer(page, solution);
+    await story.getByText(verdict!.text).waitFor();
+    const { steps } = await expectSameUnderNode(page);
+    expect(steps.map(({ action }) => action)).toEqual(solution);
+    expect(downloads.filter((url) => url.endsWith('.wasm'))).toEqual([]);
+  });
+});
