@@ -64,6 +64,12 @@ test('a wall separates exactly the two sides of a partition, and the old primary
   expect(badges(picture, '7002')).toEqual([]);
 });
 
+test('a console command with two keys pins both to the ring', () => {
+  const { picture, marks } = run(type('7002', 'MSET user:1 Ada user:2 Grace')).view(100);
+  const pins = pinsOf('user:1', clientsOf(picture.clients, marks), marks, 100);
+  expect(pins.map(({ label }) => label)).toEqual(['user:1 → slot 10778', 'user:2 → slot 6777']);
+});
+
 test('an open slot shows as MIGRATING and IMPORTING, and a client keeps the ASK that it followed', () => {
   const { picture, marks } = run(
     type('7002', 'CLUSTER SETSLOT 3216 IMPORTING ‹7001›'),

@@ -17,6 +17,8 @@ export interface Pin {
 
 /** The client that sends the user's requests. Its card also shows the commands entered in a node's console. */
 export const VISITOR = 'visitor';
+/** The client that migrates slots key by key. */
+export const OPERATOR = 'operator';
 const LOSS_SHOWN_MS = 8000;
 const MAX_KEY_LABEL = 24;
 
@@ -50,7 +52,7 @@ export function clientsOf(snapshots: readonly ClientSnapshot[], marks: readonly 
   return visitorAt < 0 ? [...clients, typed] : clients.with(visitorAt, typed);
 }
 
-/** Pins the recently lost keys, and the scene's key or else the key that a client is reading or writing. */
+/** Pins the keys that a client is using, or else the scene's key, and the recently lost keys. */
 export function pinsOf(
   sceneKey: string | undefined,
   clients: readonly Client[],
@@ -60,10 +62,24 @@ export function pinsOf(
   const lost = marks
     .filter((mark) => mark.kind === 'loss' && atMs - mark.atMs < LOSS_SHOWN_MS)
     .flatMap(({ text }) => / to (\S+): /.exec(text)?.[1] ?? []);
-  const pins = [...new Set(lost)].map((key) => ({ slot: slotOf(key), label: `${key} lost`, isLost: true }));
-  const client = clients.find(({ name }) => name === VISITOR) ?? clients[0];
-  const key = sceneKey ?? /^(?:GET|SET|DEL|INCR|CLUSTER KEYSLOT) ([^\s"']+)(?: |$)/i.exec(client?.request ?? '')?.[1];
-  if (key === undefined) return pins;
-  const name = key.length > MAX_KEY_LABEL ? `${key.slice(0, MAX_KEY_LABEL)}…` : key;
-  return [...pins, { slot: slotOf(key), label: `${name} → slot ${slotOf(key)}`, isLost: false }];
+  const client =
+    clients.find(({ name, isStale }) => name === VISITOR && !isStale) ?? clients.find(({ isStale }) => !isStale);
+  const used = keysIn(client?.request ?? '');
+  const keys = sceneKey === undefined || used.includes(sceneKey) ? used : [sceneKey];
+  return [
+    ...[...new Set(lost)].map((key) => ({ slot: slotOf(key), label: `${key} lost`, isLost: true })),
+    ...keys.map((key) => {
+      const name = key.length > MAX_KEY_LABEL ? `${key.slice(0, MAX_KEY_LABEL)}…` : key;
+      return { slot: slotOf(key), label: `${name} → slot ${slotOf(key)}`, isLost: false };
+    }),
+  ];
+}
+
+/** Returns the first two keys of the commands that the lessons use. A line with quotes is not parsed. */
+function keysIn(request: string): string[] {
+  const [, command, rest] = /^(GET|SET|INCR|MGET|MSET|DEL|CLUSTER KEYSLOT) +([^"']+)$/i.exec(request.trim()) ?? [];
+  if (command === undefined) return [];
+  const args = rest!.split(/ +/);
+  if (/^MSET$/i.test(command)) return args.filter((_, at) => at === 0 || at === 2);
+  return args.slice(0, /^(MGET|DEL)$/i.test(command) ? 2 : 1);
 }

@@ -42,7 +42,7 @@ function drawLink(
 ): void {
   const [a, b] = [layout.nodes.get(from)!, layout.nodes.get(to)!];
   const isChosen = chosen.length === 2 && chosen.includes(from) && chosen.includes(to);
-  const line = isChosen ? { width: 3, colour: '--accent' } : { width: 1, colour: '--line' };
+  const line = isChosen ? { width: 3, colour: '--accent' } : { width: 1, colour: '--bus' };
   const faults = ways.filter((way) => (way.from === from && way.to === to) || (way.from === to && way.to === from));
   const cuts = faults.filter((way) => way.isCut).length;
   if (cuts === 2 && !isChosen && firstWall(walls, a, b) !== null) return;

@@ -54,17 +54,19 @@ export function drawPins(pen: Pen, { layout, pins, walls, picture }: Frame): voi
   const { centre, ring, band, unit } = layout;
   const isCentreTaken = walls.length > 0 || picture.nodes.some(({ kind }) => kind === 'proxy');
   const taken: Point[] = [];
+  let y = centre.y + (isCentreTaken ? layout.card.y + unit : 0);
   for (const { slot, label, isLost } of pins) {
     const turn = (slot + 0.5) / SLOTS;
     const [inner, outer] = [onOval(centre, grown(ring, -band / 2), turn), onOval(centre, grown(ring, band / 2), turn)];
     if (isLost) {
       const at = { ...outer };
-      while (taken.some(({ x, y }) => Math.abs(x - at.x) < 7 * unit && Math.abs(y - at.y) < 1.4 * unit))
+      while (taken.some((other) => Math.abs(other.x - at.x) < 7 * unit && Math.abs(other.y - at.y) < 1.4 * unit))
         at.y += unit / 2;
       taken.push(at);
       pen.label(layout, label, at, '--bad');
     } else {
-      const at = { x: centre.x, y: centre.y + (isCentreTaken ? layout.card.y + unit : 0) };
+      const at = { x: centre.x, y };
+      y += 1.7 * unit;
       pen.arrow(at, inner, { width: 2, colour: '--ink', dash: [2, 4] });
       pen.line(inner, outer, { width: 4, colour: '--ink' });
       pen.label(layout, label, at, '--ink');

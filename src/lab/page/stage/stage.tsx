@@ -7,7 +7,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Action } from '../../../sim/playback/types.js';
 import type { Lab, Selected } from '../lab.js';
 import { ClientCard } from './client-card.js';
-import { clientsOf, pinsOf } from './clients.js';
+import { clientsOf, OPERATOR, pinsOf, VISITOR } from './clients.js';
 import { Painter } from './draw.js';
 import { positionOf } from './draw-traffic.js';
 import { type Diagram, type Frame, Pen } from './pen.js';
@@ -71,7 +71,10 @@ function diagramOf(lab: Lab, size: readonly [number, number, number]): Diagram {
   const { nodes = [], ways = [] } = lab.snapshot ?? {};
   const marks = lab.pastMarks;
   const proxy = nodes.find(({ kind }) => kind === 'proxy')?.name;
-  const clients = clientsOf(lab.snapshot?.clients ?? [], lab.can('clients') ? marks : []);
+  const isMigrating = nodes.some(({ openSlots = [] }) => openSlots.length > 0);
+  const clients = clientsOf(lab.snapshot?.clients ?? [], lab.can('clients') ? marks : []).filter(
+    ({ name }) => name !== OPERATOR || isMigrating,
+  );
   const present = lab.order.filter((name) => name !== proxy && lab.node(name) !== null);
   const layout = computeLayout(size, { nodes: present, proxy, clients: clients.map(({ name }) => name) });
   const hasRing = nodes.some(({ kind }) => kind === undefined);
@@ -81,7 +84,14 @@ function diagramOf(lab: Lab, size: readonly [number, number, number]): Diagram {
     hasRing,
     shards: shardsOf(lab.initialNodes ?? [], nodes),
     walls: wallsOf(layout, ways),
-    pins: hasRing ? pinsOf(lab.lesson?.scenes[lab.scene]?.key, lab.lesson ? [] : clients, marks, lab.player.atMs) : [],
+    pins: hasRing
+      ? pinsOf(
+          lab.lesson?.scenes[lab.scene]?.key,
+          lab.lesson ? clients.filter(({ name }) => name === VISITOR) : clients,
+          marks,
+          lab.player.atMs,
+        )
+      : [],
   };
 }
 
