@@ -2,6 +2,7 @@
  * Draws the connections between nodes. Bus links are thin and grey, and replication links are arrows in the shard's
  * colour. A cut link has a gap, and a partition is a wall that no link crosses.
  */
+import type { NodeSnapshot } from '../../../sim/playback/types.js';
 import { between, distance, edgeOf, type Point } from './layout.js';
 import type { Frame, Pen } from './pen.js';
 import { shardColour } from './shards.js';
@@ -13,9 +14,7 @@ export function drawLinks(pen: Pen, frame: Frame): void {
   for (const [at, a] of nodes.entries())
     for (const b of nodes.slice(at + 1)) {
       const isUp = a.life !== 'dead' && b.life !== 'dead';
-      const isKnown =
-        a.kind !== undefined || b.kind !== undefined || a.knows.includes(b.name) || b.knows.includes(a.name);
-      drawLink(pen, frame, a.name, b.name, isUp && isKnown);
+      drawLink(pen, frame, a.name, b.name, isUp && areConnected(a, b));
     }
   for (const { name, primary, suspects } of nodes) {
     const here = layout.nodes.get(name)!;
@@ -31,6 +30,12 @@ export function drawLinks(pen: Pen, frame: Frame): void {
       if (firstWall(frame.walls, here, there) === null)
         pen.arrow(here, edgeOf(layout, there, here), { width: 1.5, colour: '--warn', dash: [6, 5] });
   }
+}
+
+/** Sentinels and proxies connect to every server. Cluster nodes connect once they have met. */
+function areConnected(a: NodeSnapshot, b: NodeSnapshot): boolean {
+  if (a.kind === 'standalone' && b.kind === 'standalone') return false;
+  return a.kind !== undefined || b.kind !== undefined || a.knows.includes(b.name) || b.knows.includes(a.name);
 }
 
 function drawLink(

@@ -106,7 +106,9 @@ function laidOut(space: Size, { nodes, proxy, clients }: Actors, size: typeof LA
   }
 
   function inColumn(at: number): Point {
-    return { x: width - side / 2, y: (height * (at + 0.5)) / clients.length };
+    // A single client stands off the middle, where its line would disappear behind the rightmost node.
+    const alone = proxy === undefined ? 0.7 : 0.2;
+    return { x: width - side / 2, y: height * (clients.length === 1 ? alone : (at + 0.5) / clients.length) };
   }
 }
 
