@@ -6,6 +6,7 @@ import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Action } from '../../../sim/playback/types.js';
 import type { Lab, Selected } from '../lab.js';
+import { narrationOf } from '../story/narration.js';
 import { ClientCard } from './client-card.js';
 import { clientsOf, OPERATOR, pinsOf, VISITOR } from './clients.js';
 import { Painter } from './draw.js';
@@ -77,6 +78,9 @@ function diagramOf(lab: Lab, size: readonly [number, number, number]): Diagram {
   );
   const present = lab.order.filter((name) => name !== proxy && lab.node(name) !== null);
   const layout = computeLayout(size, { nodes: present, proxy, clients: clients.map(({ name }) => name) });
+  // A background client's key would distract from a lesson or from the nodes that the headline names.
+  const isIdle = lab.lesson === undefined && narrationOf(lab).focus.length === 0;
+  const pinned = clients.filter(({ name }) => isIdle || name === VISITOR);
   const hasRing = nodes.some(({ kind }) => kind === undefined);
   return {
     layout,
@@ -84,14 +88,7 @@ function diagramOf(lab: Lab, size: readonly [number, number, number]): Diagram {
     hasRing,
     shards: shardsOf(lab.initialNodes ?? [], nodes),
     walls: wallsOf(layout, ways),
-    pins: hasRing
-      ? pinsOf(
-          lab.lesson?.scenes[lab.scene]?.key,
-          lab.lesson ? clients.filter(({ name }) => name === VISITOR) : clients,
-          marks,
-          lab.player.atMs,
-        )
-      : [],
+    pins: hasRing ? pinsOf(lab.lesson?.scenes[lab.scene]?.key, pinned, marks, lab.player.atMs) : [],
   };
 }
 
