@@ -7,9 +7,9 @@
  *
  * A node uses KeyspaceDispatcher. A server without a keyspace uses ConnectionDispatcher.
  *
- * A "quick" command is SET, BF.ADD or a command flagged FAST, with a small request and reply. To save clock reads, consecutive
- * quick commands are timed together and the elapsed time is divided evenly among them. Other commands are timed
- * individually, as are all commands when the slow log or latency monitor needs that precision.
+ * A "quick" command is SET, BF.ADD or a command flagged FAST, with a small request and reply. To save clock reads,
+ * consecutive quick commands are timed together and the elapsed time is divided evenly among them. Other commands are
+ * timed individually, as are all commands when the slow log or latency monitor needs that precision.
  *
  * HOT path (all benchmarks).
  */
