@@ -6,7 +6,7 @@
  *   src/embed/public.d.ts ─▶ dist/index.d.cts                 ─▶ the types of `import 'sextet'`
  *   src/embed/lib/        ─▶ lib/                             ─▶ the package's entry points (build-lib.mjs)
  *   wasmoon-lua5.1        ─▶ dist/lua51.wasm                  ─▶ loaded when the first script runs
- *   re2js                 ─▶ dist/re2js.cjs                   ─▶ loaded when the first JSONPath filter uses `=~`
+ *   re2js                 ─▶ dist/re2js.cjs                   ─▶ loaded for the first user-supplied pattern
  *   third-party licences  ─▶ dist/LICENSES.txt
  *
  * Bundling avoids loading hundreds of modules, which costs at least 50 ms per start. The bundles are CommonJS because

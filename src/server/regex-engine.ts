@@ -1,7 +1,7 @@
 /**
- * The regular expressions of JSONPath filters. JavaScript's own engine backtracks, so a client's pattern could run for
- * years; re2js takes linear time. It is as large as a quarter of the server, so it is a separate file in the build
- * output and is loaded on first use.
+ * The regular expressions of JSONPath filters and of redis-shake's key filters. JavaScript's own engine backtracks, so
+ * a client's pattern or key could take years to match; re2js takes linear time. It is as large as a quarter of the
+ * server, so it is a separate file in the build output and is loaded on first use.
  */
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';

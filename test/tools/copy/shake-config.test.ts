@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { locationOf, shakeConfigOf } from '../../../src/tools/copy/shake/config.js';
-import { needsCommands } from '../../../src/tools/copy/shake/rules.js';
+import { needsCommands, selectionOfShake } from '../../../src/tools/copy/shake/rules.js';
 
 const BASE = '[rdb_reader]\nfilepath = "dump.rdb"\n[redis_writer]\naddress = "[::1]:6380"\n';
 
@@ -26,4 +26,22 @@ test('the top-level function and the sentinel flag of older versions are underst
     addresses: [{ host: '::1', port: 6380 }],
     sentinel: { group: 'main' },
   });
+});
+
+const allows = (pattern: string, key: string) =>
+  selectionOfShake(shakeConfigOf(`${BASE}[filter]\nallow_key_regex = ['${pattern}']`)).hasKey(Buffer.from(key));
+
+test.each([
+  ['(?i)^USER:', 'user:1', true],
+  ['^user:(?i)ADA\\z', 'user:ada', true],
+  ['^[[:digit:]]+$', '42', true],
+  ['^\\p{Greek}.$', 'λ😀', true],
+  ['^user:', 'session:user:1', false],
+  ['^(a+)+$', `${'a'.repeat(100)}b`, false], // a backtracking engine would never finish
+])('the key pattern %s has the RE2 syntax of redis-shake', (pattern, key, expected) => {
+  expect(allows(pattern, key)).toBe(expected);
+});
+
+test('a key pattern that RE2 does not support is refused', () => {
+  expect(() => allows('a(?=b)', 'ab')).toThrow('filter.allow_key_regex has an invalid pattern: a(?=b)');
 });

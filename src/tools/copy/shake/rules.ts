@@ -1,9 +1,11 @@
 /** The filters and the Lua function of a redis-shake configuration. */
+import type { Regex } from '../../../base/host.js';
 import { GROUPS } from '../../../commands/groups.js';
 import { findKeys, KeyPositions } from '../../../commands/keys.js';
 import { CommandTable } from '../../../commands/table.js';
 import { ReplyError } from '../../../resp/reply-parser.js';
 import { Request } from '../../../resp/request.js';
+import { regexCompiler } from '../../../server/regex-engine.js';
 import { UserError } from '../../user-error.js';
 import { Batch } from '../batch.js';
 import type { Deployment } from '../deployment.js';
@@ -52,18 +54,17 @@ function isAllowed<T>(value: T, allowed: readonly T[], blocked: readonly T[]): b
 }
 
 function keyTests(filter: ShakeConfig['filter'], list: 'allow' | 'block'): ((key: string) => boolean)[] {
-  const regexOf = (pattern: string): RegExp => {
-    try {
-      return new RegExp(pattern.replace(/^\(\?i\)/, ''), pattern.startsWith('(?i)') ? 'i' : '');
-    } catch {
-      throw new UserError(`filter.${list}_key_regex has an invalid pattern: ${pattern}`);
-    }
+  const compile = regexCompiler();
+  const regexOf = (pattern: string): Regex => {
+    const regex = compile(pattern);
+    if (regex === null) throw new UserError(`filter.${list}_key_regex has an invalid pattern: ${pattern}`);
+    return regex;
   };
   return [
     ...filter[`${list}_keys`].map((name) => (key: string) => key === name),
     ...filter[`${list}_key_prefix`].map((prefix) => (key: string) => key.startsWith(prefix)),
     ...filter[`${list}_key_suffix`].map((suffix) => (key: string) => key.endsWith(suffix)),
-    ...filter[`${list}_key_regex`].map(regexOf).map((regex) => (key: string) => regex.test(key)),
+    ...filter[`${list}_key_regex`].map(regexOf).map((regex) => (key: string) => regex.test(Buffer.from(key))),
   ];
 }
 
