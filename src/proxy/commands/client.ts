@@ -3,6 +3,7 @@ import type { ProxyClient } from '../clients/client.js';
 import { askWorkers, type Handler, type Task } from '../clients/task.js';
 import { arityError, bulk, error, integer, NOT_AN_INTEGER, nil, OK, SYNTAX_ERROR, verbatim } from '../frames.js';
 import type { ClientFilter } from '../workers.js';
+import { integerOf } from './arguments.js';
 import { describeClient, selectClients } from './client-list.js';
 import { checkPermission, INVALID_NAME, isValidName } from './connection.js';
 import { onAnyPrimary } from './fan-out.js';
@@ -68,7 +69,7 @@ function* muteAfterwards(client: ProxyClient, mode: 'off' | 'skip'): Task {
 function* list(client: ProxyClient, [, , option, ...values]: readonly string[]): Task {
   let filter: ClientFilter = {};
   if (option?.toLowerCase() === 'id' && values.length > 0) {
-    if (!values.every((id) => /^\d+$/.test(id))) return error('ERR Invalid client ID');
+    if (values.map(integerOf).some(Number.isNaN)) return error('ERR Invalid client ID');
     filter = { ids: values.map(Number) };
   } else if (option?.toLowerCase() === 'type' && values.length === 1) {
     filter = { type: values[0].toLowerCase() };
@@ -99,7 +100,7 @@ function parseKillFilter(args: readonly string[]): { filter: ClientFilter; skips
   if (args.length === 0 || args.length % 2 !== 0) return SYNTAX_ERROR;
   for (let i = 0; i < args.length; i += 2) {
     const [name, value, word] = [args[i].toLowerCase(), args[i + 1], args[i + 1].toLowerCase()];
-    if (name === 'id' && !/^[1-9]\d*$/.test(value)) return error('ERR client-id should be greater than 0');
+    if (name === 'id' && !(integerOf(value) > 0)) return error('ERR client-id should be greater than 0');
     if (name === 'type' && !TYPES.includes(word)) return error(`ERR Unknown client type '${value}'`);
     if (name === 'id') filter = { ...filter, ids: [Number(value)] };
     else if (name === 'type') filter = { ...filter, type: word };
@@ -111,7 +112,7 @@ function parseKillFilter(args: readonly string[]): { filter: ClientFilter; skips
 }
 
 function* unblock(client: ProxyClient, [, , id = '', mode = 'timeout', extra]: readonly string[]): Task {
-  if (!/^\d+$/.test(id)) return NOT_AN_INTEGER;
+  if (Number.isNaN(integerOf(id))) return NOT_AN_INTEGER;
   if (extra !== undefined || !/^(timeout|error)$/i.test(mode))
     return error('ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR');
   const refusal = yield* checkPermission(client, ['CLIENT', 'UNBLOCK', NO_CLIENT]);

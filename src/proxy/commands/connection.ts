@@ -5,6 +5,7 @@ import type { ProxyClient } from '../clients/client.js';
 import { type Handler, send, type Task } from '../clients/task.js';
 import { arityError, array, bulk, bulks, error, fieldsOf, type Frame, integer, isError, lineOf } from '../frames.js';
 import { listOf, map, NOT_AN_INTEGER, OK, SYNTAX_ERROR, textOf } from '../frames.js';
+import { integerOf } from './arguments.js';
 
 /** A node closes an unauthenticated connection that sends a longer argument. */
 const MAX_CREDENTIAL_BYTES = 16_384;
@@ -26,7 +27,7 @@ export const ping: Handler = (client, [, message, extra]) => {
 export const echo: Handler = (_client, [, message]) => bulk(message);
 
 export const select: Handler = (_client, [, index]) => {
-  if (!/^(0|-?[1-9]\d*)$/.test(index)) return NOT_AN_INTEGER;
+  if (Number.isNaN(integerOf(index))) return NOT_AN_INTEGER;
   return index === '0' ? OK : error('ERR DB index is out of range: a cluster has only database 0');
 };
 
@@ -69,7 +70,7 @@ function* checkLogin(client: ProxyClient, login: Login): Task<Frame | null> {
 
 export function* hello(client: ProxyClient, args: readonly string[]): Task {
   const [, version = String(client.resp)] = args;
-  if (!/^-?\d+$/.test(version)) return error('ERR Protocol version is not an integer or out of range');
+  if (Number.isNaN(integerOf(version))) return error('ERR Protocol version is not an integer or out of range');
   if (version !== '2' && version !== '3') return error('NOPROTO unsupported protocol version');
   let login: Login | null = null;
   let { name } = client;

@@ -1,6 +1,6 @@
 /**
  * Computes the read-only operations on sets and sorted sets whose keys are in several slots. Each key is read on its
- * own, so the result is not a snapshot of one moment.
+ * own, so the result is not a point-in-time snapshot.
  */
 import { formatScore, parseDouble } from '../../base/numbers.js';
 import type { ProxyClient } from '../clients/client.js';
@@ -8,6 +8,7 @@ import { sendAll, type Task } from '../clients/task.js';
 import { array, bulk, bytesOf, decode, error, type Frame, integer, isError, listOf, textOf } from '../frames.js';
 import { SYNTAX_ERROR } from '../frames.js';
 import { slotOfKey } from '../routing/keys.js';
+import { integerOf } from './arguments.js';
 
 type Members = Map<string, number>;
 
@@ -64,7 +65,7 @@ function parse(args: readonly string[]): Operation | string {
       if (aggregate === undefined) return SYNTAX_ERROR;
       operation.aggregate = aggregate;
     } else if (option === 'limit' && kind === 'intercard' && left > 0) {
-      if (!/^\d+$/.test(args[++i])) return error("ERR LIMIT can't be negative");
+      if (!(integerOf(args[++i]) >= 0)) return error("ERR LIMIT can't be negative");
       operation.limit = Number(args[i]);
     } else return SYNTAX_ERROR;
   }

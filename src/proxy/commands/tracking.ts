@@ -12,6 +12,7 @@ import { askWorkers, callAll, type Handler, replyOf, type Task } from '../client
 import { bulk, bulks, decode, elementsOf, error, integer, isError, lineOf, map, nil, OK, push } from '../frames.js';
 import { NOT_AN_INTEGER, SYNTAX_ERROR, textOf } from '../frames.js';
 import type { CommandSpec } from '../routing/catalog.js';
+import { integerOf } from './arguments.js';
 
 const CHANNEL = '__redis__:invalidate';
 const MODES = ['bcast', 'optin', 'optout', 'noloop'] as const;
@@ -201,7 +202,7 @@ function parseOptions(args: readonly string[]): TrackingOptions | string {
     if (mode !== undefined) options[mode] = true;
     else if (word === 'prefix' && i + 1 < args.length) options.prefixes.push(args[++i]);
     else if (word === 'redirect' && i + 1 < args.length) {
-      if (!/^\d+$/.test(args[++i])) return NOT_AN_INTEGER;
+      if (Number.isNaN(integerOf(args[++i]))) return NOT_AN_INTEGER;
       options.redirect = Number(args[i]);
     } else return SYNTAX_ERROR;
   }

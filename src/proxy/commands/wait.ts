@@ -9,13 +9,14 @@ import type { BackendNode } from '../backend/cluster-map.js';
 import type { ProxyClient } from '../clients/client.js';
 import { replyOf, send, sleep, type Task, waitFor } from '../clients/task.js';
 import { array, bytesOf, error, integer, isError, listOf, NOT_AN_INTEGER, textOf } from '../frames.js';
+import { integerOf } from './arguments.js';
 import { blockOnAll } from './blocking.js';
 import { combine } from './fan-out.js';
 
 const POLL_MS = 10;
 
 export function* wait(client: ProxyClient, command: readonly string[]): Task {
-  if (!command.slice(1).every((arg) => /^-?\d+$/.test(arg))) return NOT_AN_INTEGER;
+  if (command.slice(1).map(integerOf).some(Number.isNaN)) return NOT_AN_INTEGER;
   const timeoutMs = Number(command.at(-1));
   if (timeoutMs < 0) return error('ERR timeout is negative');
   const isAof = command[0].toLowerCase() === 'waitaof';
