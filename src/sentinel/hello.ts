@@ -14,7 +14,7 @@ import {
 } from './instances.js';
 import { dropConnections, send } from './links.js';
 import { type Address, currentAddress, type Instance, isSameAddress, type Peer, type Primary } from './model.js';
-import { addressOf, afterLookup, isLookedUp, parseIp } from './names.js';
+import { addressOf, afterLookup, ipOf, isLookedUp } from './names.js';
 import { isPort, parseEpoch, parseWhole } from './settings.js';
 import type { State } from './state.js';
 
@@ -76,7 +76,7 @@ function findOrAddPeer(state: State, primary: Primary, address: Address, runId: 
   const known = primary.peers.find((peer) => peer.runId === runId);
   if (known !== undefined && isSameAddress(known.address, address)) return known;
   // An unresolved name may belong to the known address.
-  if (known !== undefined && parseIp(address.host) === null && !isLookedUp(state, address.host)) return known;
+  if (known !== undefined && ipOf(address.host) === null && !isLookedUp(state, address.host)) return known;
   // A sentinel that lost its file returns at the same address with a new ID. It must not count twice.
   const replaced = primary.peers.find((peer) => peer !== known && isSameAddress(peer.address, address));
   if (known !== undefined) {

@@ -2,6 +2,7 @@
  * Host names. Redis calls getaddrinfo wherever it compares two addresses, so a slow DNS server stalls it until it
  * enters TILT. Here a lookup is an effect and its result is cached. Only the work that needs an unknown name waits.
  */
+import { normalizeIp } from '../base/ip-address.js';
 import { removeAliases } from './instances.js';
 import { dropConnections } from './links.js';
 import { type Address, instancesOf } from './model.js';
@@ -12,25 +13,20 @@ const FRESH_MS = 5000;
 /** Names that have not been used for this long leave the cache. */
 const UNUSED_MS = 600_000;
 
-const OCTET = '(25[0-5]|2[0-4]\\d|1\\d\\d|[1-9]?\\d)';
-const IPV4 = new RegExp(`^${OCTET}(\\.${OCTET}){3}$`);
-
-/** Returns the canonical form of an IP address, or null if the host is a name. */
-export function parseIp(host: string): string | null {
-  if (IPV4.test(host)) return host;
-  const [, address] = /^([\da-f.:]{2,45})(%[\w.-]+)?$/i.exec(host) ?? [];
-  if (address === undefined || !URL.canParse(`http://[${address}]`)) return null;
-  // The URL parser would drop a zone and write an embedded IPv4 address in hexadecimal.
-  return /[.%]/.test(host) ? host : new URL(`http://[${address}]`).hostname.slice(1, -1);
+/** Returns the canonical form of an IP address, or null if the host is a name. An IPv6 zone (`%eth0`) is kept. */
+export function ipOf(host: string): string | null {
+  const [, address] = /^([\da-f.:]{2,45})%[\w.-]+$/i.exec(host) ?? [];
+  if (address === undefined) return normalizeIp(host);
+  return address.includes(':') && normalizeIp(address) !== null ? host : null;
 }
 
 export function needsLookup(state: State, host: string): boolean {
-  return state.globals['resolve-hostnames'] && parseIp(host) === null;
+  return state.globals['resolve-hostnames'] && ipOf(host) === null;
 }
 
 /** Returns an address with its last known IP address. Returns null for a name if names are not enabled. */
 export function addressOf(state: State, host: string, port: number): Address | null {
-  const ip = parseIp(host);
+  const ip = ipOf(host);
   if (ip !== null) return { host, ip, port };
   if (!state.globals['resolve-hostnames'] || host === '') return null;
   return { host, ip: state.names.get(host.toLowerCase())?.ip ?? '', port };
