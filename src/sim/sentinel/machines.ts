@@ -8,7 +8,7 @@ import { SentinelServer } from '../../node/sentinel/server.js';
 import type { SentinelSystem } from '../../node/sentinel/system.js';
 import type { Effect, Event } from '../../sentinel/step.js';
 import type { Instance } from '../simulation/instance.js';
-import { type LocalConsole, Machine } from '../simulation/machine.js';
+import { Machine } from '../simulation/machine.js';
 import type { Acceptor } from '../simulation/network.js';
 import { ServerConnection } from '../simulation/server-connection.js';
 import type { Simulation } from '../simulation/simulation.js';
@@ -75,7 +75,7 @@ export class SentinelMachine extends ConfiguredMachine {
     super(sim, port, lines);
   }
 
-  get server(): SentinelServer | null {
+  override get server(): SentinelServer | null {
     return this.started?.host === this.instance ? this.started : null;
   }
 
@@ -112,25 +112,5 @@ export class SentinelMachine extends ConfiguredMachine {
     const { server } = this;
     if (server === null || port !== this.port) return null;
     return (end) => ServerConnection.acceptOn(end, server, (run) => run());
-  }
-
-  override openConsole(): LocalConsole | null {
-    return this.server && ServerConnection.console(this.server);
-  }
-
-  override commands(...requests: readonly (readonly string[])[]): Buffer | null {
-    const { instance, server } = this;
-    if (instance === null || server === null || this.isPaused) return null;
-    let reply: Buffer | null = null;
-    this.deliver(instance, () => {
-      const operator = ServerConnection.console(server);
-      for (const args of requests) {
-        operator.send(args);
-        instance.finishIteration();
-        reply = operator.takeReplies();
-      }
-      operator.disconnect();
-    });
-    return reply;
   }
 }

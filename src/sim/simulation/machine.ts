@@ -13,7 +13,7 @@ import { parseCommandLine } from '../../node/config/command-line.js';
 import { inMemoryEnv } from '../../node/config/env.js';
 import { Node } from '../../node/node.js';
 import { Disk } from './disk.js';
-import { ServerConnection } from './server-connection.js';
+import { type AnyServer, ServerConnection } from './server-connection.js';
 import type { Endpoint } from './endpoint.js';
 import type { Acceptor, Site } from './network.js';
 import { Halt, Instance } from './instance.js';
@@ -228,9 +228,14 @@ export class Machine implements Site {
     return port === node.config.port ? (end: Endpoint) => ServerConnection.accept(end, this, node) : null;
   }
 
+  /** The server that local connections reach, or null if the process is down. */
+  get server(): AnyServer | null {
+    return this.node;
+  }
+
   /** Opens a connection that bypasses the network. Returns null if the process does not accept clients. */
   openConsole(): LocalConsole | null {
-    return this.node && ServerConnection.console(this.node);
+    return this.server && ServerConnection.console(this.server);
   }
 
   /** Runs a command locally and synchronously. Returns null if the process is down or paused. */
@@ -240,11 +245,11 @@ export class Machine implements Site {
 
   /** Runs several commands on one local connection and returns the last reply. */
   commands(...requests: readonly (readonly string[])[]): Buffer | null {
-    const { instance, node } = this;
-    if (instance === null || node === null || this.isPaused) return null;
+    const { instance, server } = this;
+    if (instance === null || server === null || this.isPaused) return null;
     let reply: Buffer | null = null;
     this.deliver(instance, () => {
-      const operator = ServerConnection.console(node);
+      const operator = ServerConnection.console(server);
       for (const args of requests) {
         operator.send(args);
         instance.finishIteration();

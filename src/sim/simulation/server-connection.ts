@@ -13,7 +13,7 @@ import type { Endpoint } from './endpoint.js';
 import type { Machine } from './machine.js';
 import type { EndpointEvents } from './network.js';
 
-type AnyServer = RespServer<BaseClient, unknown>;
+export type AnyServer = RespServer<BaseClient, unknown>;
 
 export class ServerConnection implements Connection {
   readonly kind = 'tcp';
