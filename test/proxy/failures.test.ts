@@ -100,7 +100,7 @@ test('a request fails after retry-timeout if its slot stays down, and a silent n
   expect(client.call('MSET a 1 b 2')).toContain('-UNKNOWNOUTCOME The command succeeded in only 1 of 2 slots');
 });
 
-test('--read-from-replicas reads from the replica, except behind a write or when the replica is down', () => {
+test('--read-from-replicas reads from the replica, except after a write or when the replica is down', () => {
   const stage = new ProxyStage({ replicasEach: 1, settings: { 'read-from-replicas': true } });
   stage.untilStable();
   const client = stage.connect();

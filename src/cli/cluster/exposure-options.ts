@@ -29,7 +29,7 @@ export const EXPOSURE_OPTIONS = {
   },
 };
 
-/** Checks the nodes' files, because `--bind` stays in effect when the cluster is restarted without it. */
+/** Checks the nodes' files, because they keep the address of an earlier `--bind` across restarts. */
 export function warnIfUnprotected({ dir, description }: RunningCluster, terminal: Terminal): void {
   if (!description.members.some((member) => isUnprotected(dir.configOf(member) ?? ''))) return;
   terminal.printError(

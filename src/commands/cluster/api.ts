@@ -24,7 +24,7 @@ export interface LinkReport extends LinkView {
 /** One side of a running or past atomic slot migration. Times are Unix milliseconds. */
 export interface MigrationRecord {
   readonly spec: JobSpec;
-  /** True until the migration has ended for good. A failed import of Redis stays active, because it is retried. */
+  /** True until the migration is in a final state. A failed import of Redis stays active, because it is retried. */
   isActive: boolean;
   /** True if the import runs on our primary. */
   isOnPrimary: boolean;

@@ -143,7 +143,7 @@ function updateNumbers(json: JsonDocuments, operation: Operation, operand: numbe
   const { slots, arrays, trees } = json;
   const { matches } = json.query;
   const { count } = matches;
-  // The old values wait behind the results. A value can match twice, so a failure restores them in reverse order.
+  // The old values are stored after the results. A value can match twice, so a failure restores them in reverse order.
   arrays.grow(results, count * 2);
   for (let i = 0; i < count; i++) {
     const s = matches.slot(i);

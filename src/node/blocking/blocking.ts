@@ -99,7 +99,7 @@ export class Blocking {
     if (wait.timeoutMs > 0) this.setTimer(waiter, node.host.monotonicMs() + wait.timeoutMs);
   }
 
-  /** Moves the count of a blocked call from the moment it blocks to the moment it is unblocked, if the profile does. */
+  /** Counts a blocked call when it is unblocked instead of when it blocks, if the profile does. */
   private countCall({ client, request }: Waiter, change: 1 | -1): void {
     if (!this.node.profile.countsWhenUnblocked) return;
     this.node.dispatcher.stats.calls[request.command]! += change;

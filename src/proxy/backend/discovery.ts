@@ -16,7 +16,7 @@ import { authCommand, type Login } from './link.js';
 const REFRESH_MS = 1000;
 const URGENT_REFRESH_MS = 50;
 const TIMEOUT_MS = 5000;
-/** After this many views in a row with an older epoch, the cluster is assumed to have been created anew. */
+/** After this many views in a row with an older epoch, the cluster is assumed to have been recreated. */
 const MAX_STALE_VIEWS = 20;
 const MAX_REPLY_BYTES = 256 * 1024 * 1024;
 

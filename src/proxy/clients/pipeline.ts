@@ -10,7 +10,7 @@ import { Call, REUSED_BYTES } from './call.js';
 import type { ProxyClient } from './client.js';
 
 /**
- * The window limits the requests that one client has on shared links, and so how long others wait behind them. It grows
+ * The window limits the requests that one client has on shared links, and so how long others wait for them. It grows
  * with each reply, up to the number of replies of that size that fit in WINDOW_BYTES.
  */
 const INITIAL_WINDOW = 16;

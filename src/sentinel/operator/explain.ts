@@ -90,7 +90,7 @@ function obstaclesOf(state: State, primary: Primary): string[] {
   if (usable < majorityOf(primary))
     obstacles.push(
       `a leader needs ${majorityOf(primary)} votes of the ${known} known sentinels, but the number of usable ones is ` +
-        `${usable}; if the others are gone for good, run SENTINEL RESET ${primary.name}`,
+        `${usable}; if the others were removed, run SENTINEL RESET ${primary.name}`,
     );
   if (rankReplicas(state, primary).length === 0)
     obstacles.push(primary.replicas.length === 0 ? 'no replica is known' : 'no replica is eligible');

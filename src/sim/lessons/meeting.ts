@@ -78,7 +78,7 @@ export const MEETING: Lesson = {
     },
   ],
   question: {
-    text: 'Only one primary can fail without taking the cluster down for good. Kill it.',
+    text: 'Only one primary can fail without a permanent outage. Kill it.',
     hint: 'Click a node, then Kill. Look at which primary has a replica.',
     check(attempt) {
       const other = killed(attempt).find((name) => name !== '7001');

@@ -186,7 +186,7 @@ export class Job {
     const { phase, dialect } = this;
     if (message.kind === 'ack' || message.kind === 'ignored') return;
     if (this.isCommitted) {
-      // The grant is queued behind the writes. While the target is still applying them, its window stays open.
+      // The grant is queued after the writes. While the target is still applying them, its window stays open.
       if (phase !== 'granted' || message.kind !== 'ready' || message.appliedBytes === this.appliedBytes) return;
       this.appliedBytes = message.appliedBytes;
       this.enteredAt = facts.now;

@@ -89,7 +89,7 @@ function votes(view: PrimaryView): Problem[] {
 /** A sentinel never forgets an instance. Dead sentinels keep counting towards the majority. */
 function staleEntries(view: PrimaryView): Problem[] {
   const name = nameOf(view);
-  const remedy = `start it again; if it is gone for good, run SENTINEL RESET ${name} on each sentinel, 30 seconds apart`;
+  const remedy = `start it again; if it was removed, run SENTINEL RESET ${name} on each sentinel, 30 seconds apart`;
   return [
     ...view.sentinels
       .filter(isDown)

@@ -62,10 +62,10 @@ const { values: options } = parseArgs({
 const isOurs = options.server === 'ours';
 const listPath = (name) => join(import.meta.dirname, options.profile, `${name}.txt`);
 
-async function runOne(unit, { desk, server: program }, number, skips) {
+async function runOne(unit, { workDir, server: program }, number, skips) {
   const run = (port) =>
     runUnit({
-      desk,
+      workDir,
       unit,
       port,
       basePort: FIRST_PORT + number * PORTS_PER_DESK,
@@ -74,7 +74,7 @@ async function runOne(unit, { desk, server: program }, number, skips) {
       flags: ['--portcount', String(PORT_COUNT), '--clients', '1'],
     });
   if (options.mode !== 'external') return { unit, ...(await run(0)) };
-  const dir = join(desk, 'server');
+  const dir = join(workDir, 'server');
   rmSync(dir, { recursive: true, force: true });
   mkdirSync(dir);
   const config = { ...CONFIG, logfile: join(dir, 'log.txt'), loglevel: 'notice' };
@@ -91,9 +91,9 @@ async function runOne(unit, { desk, server: program }, number, skips) {
 async function runAll(tests, units, skips, onResult) {
   const waiting = [...units];
   const work = async (number) => {
-    const desk = await makeWorkDir(options.profile, tests, number, isOurs);
+    const workDir = await makeWorkDir(options.profile, tests, number, isOurs);
     for (let unit = waiting.shift(); unit !== undefined; unit = waiting.shift())
-      onResult(await runOne(unit, desk, number, skips));
+      onResult(await runOne(unit, workDir, number, skips));
   };
   await Promise.all(Array.from({ length: Number(options.jobs) }, (_, i) => work(Number(options.desk) + i)));
 }

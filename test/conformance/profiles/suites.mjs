@@ -91,23 +91,23 @@ export function unitsIn(tests, directories) {
  */
 export async function makeWorkDir(profile, tests, number, isOurs) {
   const suite = SUITES[profile];
-  const desk = join(ROOT, `profile-desk-${number}`);
-  rmSync(desk, { recursive: true, force: true });
-  cpSync(tests, join(desk, 'tests'), { recursive: true }); // Valkey's harness cannot find units behind symlinks
-  mkdirSync(join(desk, 'tests/tmp'), { recursive: true });
-  mkdirSync(join(desk, 'src'));
-  symlinkSync(join(tests, '..', `${suite.name}.conf`), join(desk, `${suite.name}.conf`));
+  const workDir = join(ROOT, `profile-desk-${number}`);
+  rmSync(workDir, { recursive: true, force: true });
+  cpSync(tests, join(workDir, 'tests'), { recursive: true }); // Valkey's harness cannot find units behind symlinks
+  mkdirSync(join(workDir, 'tests/tmp'), { recursive: true });
+  mkdirSync(join(workDir, 'src'));
+  symlinkSync(join(tests, '..', `${suite.name}.conf`), join(workDir, `${suite.name}.conf`));
   const [real] = await serverCommand(suite.server);
   for (const tool of ['cli', 'benchmark', 'check-aof', 'check-rdb'])
-    symlinkSync(join(dirname(real), `${suite.name}-${tool}`), join(desk, 'src', `${suite.name}-${tool}`));
-  const server = join(desk, 'src', `${suite.name}-server`);
+    symlinkSync(join(dirname(real), `${suite.name}-${tool}`), join(workDir, 'src', `${suite.name}-${tool}`));
+  const server = join(workDir, 'src', `${suite.name}-server`);
   if (!isOurs) {
     symlinkSync(real, server);
-    return { desk, server };
+    return { workDir, server };
   }
   for (const name of ['bin', 'dist', 'package.json'])
-    cpSync(join(PROJECT, name), join(desk, 'product', name), { recursive: true });
-  const program = `'${process.execPath}' '${join(desk, 'product/bin/sextet-server.js')}'`;
+    cpSync(join(PROJECT, name), join(workDir, 'product', name), { recursive: true });
+  const program = `'${process.execPath}' '${join(workDir, 'product/bin/sextet-server.js')}'`;
   // The option must follow the file, and must not become the value of a last option that a test left without one.
   const script = [
     '#!/bin/sh',
@@ -116,5 +116,5 @@ export async function makeWorkDir(profile, tests, number, isOurs) {
     `exec ${program} "$file" --compat ${profile} "$@"`,
   ];
   writeFileSync(server, `${script.join('\n')}\n`, { mode: 0o755 });
-  return { desk, server };
+  return { workDir, server };
 }

@@ -57,8 +57,8 @@ function replaceOnce(path, from, to) {
 
 /** Prepares a work directory with a private copy of the suite, in which every address belongs to this run. */
 function prepare(tests, deadPort) {
-  const desk = makeWorkDir(tests, FIRST_DESK + lane);
-  const at = (path) => join(desk, 'tests', path);
+  const workDir = makeWorkDir(tests, FIRST_DESK + lane);
+  const at = (path) => join(workDir, 'tests', path);
   for (const name of ['sentinel', 'instances.tcl']) {
     rmSync(at(name));
     cpSync(join(tests, name), at(name), { recursive: true });
@@ -73,29 +73,29 @@ function prepare(tests, deadPort) {
   // The harness allows five seconds for a start, which a busy machine can exceed.
   for (const path of [at('instances.tcl'), at('sentinel/tests/12-master-reboot.tcl')])
     writeFileSync(path, readFileSync(path, 'utf8').replaceAll('$port 100]', '$port 1200]'));
-  installWrapper(desk, options.server);
-  installSentinelWrapper(desk);
-  if (options.tls) generateCertificates(desk, tests);
-  return desk;
+  installWrapper(workDir, options.server);
+  installSentinelWrapper(workDir);
+  if (options.tls) generateCertificates(workDir, tests);
+  return workDir;
 }
 
-function installSentinelWrapper(desk) {
-  const ours = `exec '${process.execPath}' '${join(desk, 'product/bin/sextet-sentinel.js')}' "$@"`;
+function installSentinelWrapper(workDir) {
+  const ours = `exec '${process.execPath}' '${join(workDir, 'product/bin/sextet-sentinel.js')}' "$@"`;
   const real = `exec '${pathOf('redis-server')}' "$@" --sentinel`;
   const alternate = `case "$1" in sentinel_*[13579]/*) ${real} ;; esac\n${ours}`;
-  const wrapper = join(desk, 'src/redis-sentinel');
+  const wrapper = join(workDir, 'src/redis-sentinel');
   writeFileSync(wrapper, `#!/bin/sh\n${{ ours, real, alternate }[options.sentinel]}\n`);
   chmodSync(wrapper, 0o755);
 }
 
-async function runUnit(desk, unit, round) {
-  const tmp = join(desk, 'tests/sentinel/tmp');
+async function runUnit(workDir, unit, round) {
+  const tmp = join(workDir, 'tests/sentinel/tmp');
   rmSync(tmp, { recursive: true, force: true });
   mkdirSync(tmp);
   const args = ['tests/sentinel/run.tcl', '--single', `${unit}.tcl`, '--dont-clean'];
   if (options.tls) args.push('--tls');
   const hear = options.show ? (chunk) => process.stderr.write(chunk) : undefined;
-  const { text, seconds } = await runGroup('tclsh', args, { cwd: desk, limitMs: LIMIT_MS, hear });
+  const { text, seconds } = await runGroup('tclsh', args, { cwd: workDir, limitMs: LIMIT_MS, hear });
   const { passed, failed } = readInstances(text);
   if (failed.length === 0 && !text.includes('GOOD! No errors.'))
     failed.push({ name: 'outside of a check', why: text.slice(-600) });
@@ -117,12 +117,12 @@ async function main() {
     .filter((name) => name.endsWith('.tcl') && options.unit.split(',').some((prefix) => name.startsWith(prefix)))
     .map((name) => name.slice(0, -'.tcl'.length))
     .sort();
-  const desk = prepare(tests, await openDeadPort());
+  const workDir = prepare(tests, await openDeadPort());
   const baseline = readList(BASELINE);
   const results = [];
   for (let round = 1; round <= Number(options.times); round++)
     for (const unit of units) {
-      const result = await runWithRetries({ baseline, retries: [] }, () => runUnit(desk, unit, round));
+      const result = await runWithRetries({ baseline, retries: [] }, () => runUnit(workDir, unit, round));
       results.push(result);
       const { failed, passed, seconds } = result;
       console.log(

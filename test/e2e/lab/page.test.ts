@@ -30,7 +30,7 @@ inBrowser('the page', (lab) => {
     await page.getByText(/^Lesson 1: /).waitFor();
   });
 
-  test('a link to a moment after a failover puts the nodes where they started', async () => {
+  test('a link to a time after a failover puts the nodes where they started', async () => {
     const positions = async (page: Page): Promise<string[]> => {
       const labels = await page.locator('.node b').allInnerTexts();
       expect(labels).toHaveLength(6);

@@ -1,6 +1,6 @@
 /**
  * Assigns positions and shard colours to the nodes. Both depend only on the nodes at the start of the run and on the
- * current snapshot, so a link looks the same however its moment was reached.
+ * current snapshot, so a link looks the same however its time was reached.
  */
 import type { NodeSnapshot } from '../../../sim/playback/types.js';
 import { commonSlots, slotCount } from './owners.js';
