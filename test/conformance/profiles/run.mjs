@@ -65,7 +65,7 @@ const listPath = (name) => join(import.meta.dirname, options.profile, `${name}.t
 async function runOne(unit, { workDir, server: program }, number, skips) {
   const run = (port) =>
     runUnit({
-      workDir,
+      desk: workDir,
       unit,
       port,
       basePort: FIRST_PORT + number * PORTS_PER_DESK,
