@@ -1,36 +1,45 @@
 /**
- * `npm run bench`: compares sextet with Debian's Redis 7.0.15 on this machine and checks the thresholds.
+ * `npm run bench`: compares sextet with the real servers on this machine and checks the thresholds.
  *
- * Parts: throughput (redis-benchmark, 50 clients, 1,000,000 keys), scripts (EVALSHA), streams, types (bitmaps,
- * HyperLogLog, geo, SORT), single, fresh, visits, aof, tls (see latency/pairs.mjs), stalls (event-loop stalls and their
- * causes), roles (a full cache, large values, a primary with a replica, cluster PUBLISH), start (first PONG),
- * connections (10,000 idle), cluster (npm start, six idle nodes), embedded, memory and saving (4,000,000 keys),
- * sentinel, modules (JSON and Bloom filters beside the real modules, which it downloads).
- * The part proxy compares `sextet proxy` with nutcracker and a direct connection.
- * The part copy compares `sextet copy` with a replica's full sync.
- * The part slot-migration compares with Valkey 9.1 instead.
+ * Beside Valkey 9.1 and Redis 8.8, which the first run downloads:
+ *    applications       cluster-enabled nodes under the workloads in applications/workloads.mjs
+ *    defaults           redis-benchmark's default tests at depths 16 and 64, beside Valkey
+ *    memory             memory per key                    slot-migration   atomic slot migration, beside Valkey
+ * Beside Debian's Redis 7.0.15:
+ *    throughput         the default tests                 scripts          EVALSHA
+ *    streams            stream commands                   types            bitmaps, HyperLogLog, geo, SORT
+ *    single, fresh, visits, aof, tls                      see latency/pairs.mjs
+ *    start              the time to the first PONG        connections      10,000 idle clients
+ *    cluster            npm start, and six idle nodes     saving           BGSAVE, AOF rewrite, loading
+ *    sentinel           failover times                    modules          JSON and Bloom, beside the real modules
+ *    proxy              beside nutcracker                 copy             beside a replica's full sync
+ * Alone: embedded (the test API), stalls (event-loop stalls and their causes), field-expiry (the longest stall while a
+ * million hash fields expire).
  *
- * The part field-expiry measures the longest stall while a million hash fields expire.
- *
- * Ratios are sextet / Redis. The exit code is 1 if a threshold is missed or redis-server is missing. Wide ranges
- * indicate a busy machine.
+ * Ratios are sextet / the other server. The exit code is 1 if a threshold is missed or redis-server is missing. Wide
+ * ranges indicate a busy machine.
  *
  *    --quick            fewer rounds, requests and keys: a smoke test only
- *    --p 1,16,64        pipeline depths       --only SET,GET     these tests
+ *    --p 1,16,64        pipeline depths       --only SET,GET     these default tests
  *    --rounds 5         an odd number         --parts a,b        these parts (--memory: only memory)
  *    --keys 4000000     for memory and saving --json             prints the results as JSON on the last line
+ *    --scale 0.5        multiplies the number of requests
+ *    --workloads a,b    these applications    --peers valkey     these peers for applications, or none
+ *    --baseline DIR     applications also runs the build in this checkout, to compare before and after a change
  *    --command "node x.js {port}"             benchmarks another server instead of sextet
  */
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Missing, needPrograms } from '../scripts/apt.mjs';
 import { startServer, stopAll } from '../test/support/launcher.mjs';
 import { Verdicts } from './thresholds.mjs';
+import { measureApplications, PEERS } from './applications/applications.mjs';
+import { WORKLOADS } from './applications/workloads.mjs';
 import { measureCluster } from './cluster.mjs';
 import { measureCopy } from './copy.mjs';
 import { measureEmbedded } from './embedded/embedded.mjs';
 import { measureAof, measureFresh, measureSingle, measureTls, measureVisits } from './latency/pairs.mjs';
 import { measureFieldExpiry } from './latency/field-expiry.mjs';
-import { measureRoles } from './latency/roles.mjs';
 import { measureStalls } from './latency/stalls.mjs';
 import { measureConnections, measureKeys, measureStart } from './memory.mjs';
 import { measureModules } from './modules.mjs';
@@ -53,6 +62,10 @@ const { values: options } = parseArgs({
     keys: { type: 'string' },
     json: { type: 'boolean', default: false },
     command: { type: 'string' },
+    scale: { type: 'string' },
+    workloads: { type: 'string', default: Object.keys(WORKLOADS).join(',') },
+    peers: { type: 'string', default: PEERS.join(',') },
+    baseline: { type: 'string' },
   },
 });
 
@@ -60,23 +73,41 @@ const { values: options } = parseArgs({
 const size = options.quick
   ? { rounds: 1, scale: 0.2, keys: 400_000, connections: 2_000, starts: 2, idleMs: 3_000 }
   : { rounds: 5, scale: 1, keys: 4_000_000, connections: 10_000, starts: 5, idleMs: 20_000 };
+size.scale = Number(options.scale ?? size.scale);
 const rounds = Number(options.rounds ?? size.rounds);
 
 function start(kind, config, dir) {
   return startServer({ kind, config, dir, command: kind === 'ours' ? options.command?.split(' ') : undefined });
 }
 
-async function throughput(verdicts) {
-  const [ours, real] = [await start('ours'), await start('real')];
-  const tests = options.only.split(',');
-  const strange = tests.filter((test) => !TESTS.includes(test));
-  if (strange.length > 0) throw new Missing(`redis-benchmark has no default test ${strange.join(', ')}`);
-  const result = await measureThroughput(
-    { ours, real, depths: options.p.split(',').map(Number), tests, rounds, scale: size.scale },
-    verdicts,
-  );
+/** Splits the value of a list option, and rejects unknown names. */
+function namesIn(option, known) {
+  const names = options[option] === 'none' ? [] : options[option].split(',');
+  const unknown = names.filter((name) => !known.includes(name));
+  if (unknown.length > 0) throw new Missing(`--${option} has no ${unknown.join(', ')}; use ${known.join(', ')}`);
+  return names;
+}
+
+const AS_VALKEY = { compat: 'valkey-9' };
+
+/** Runs redis-benchmark's default tests beside one peer. */
+async function defaultTests({ peer, config, depths, bars }, verdicts) {
+  const tests = namesIn('only', TESTS);
+  const [ours, real] = [await start('ours', config), await start(peer)];
+  const result = await measureThroughput({ ours, real, depths, tests, rounds, scale: size.scale, bars }, verdicts);
   await Promise.all([ours.stop(), real.stop()]);
   return result;
+}
+
+function applications(verdicts) {
+  const servers = { ours: (config) => start('ours', { ...AS_VALKEY, ...config }) };
+  if (options.baseline !== undefined) {
+    const command = [process.execPath, join(options.baseline, 'bin/sextet-server.js'), '{conf}'];
+    servers.baseline = (config) => startServer({ command, config: { ...AS_VALKEY, ...config } });
+  }
+  for (const peer of namesIn('peers', PEERS)) servers[peer] = (config) => start(peer, config);
+  const names = namesIn('workloads', Object.keys(WORKLOADS));
+  return measureApplications({ names, servers, rounds, scale: size.scale }, verdicts);
 }
 
 /** Benchmarks commands that redis-benchmark has no default test for, in a shorter run at two pipeline depths. */
@@ -89,7 +120,10 @@ async function commands(plan, bars, verdicts) {
 }
 
 const measure = {
-  throughput,
+  applications,
+  defaults: (verdicts) =>
+    defaultTests({ peer: 'valkey', config: AS_VALKEY, depths: [16, 64], bars: 'valkey ' }, verdicts),
+  throughput: (verdicts) => defaultTests({ peer: 'real', depths: options.p.split(',').map(Number) }, verdicts),
   scripts: (verdicts) => commands(SCRIPT_PLAN, 'scripts ', verdicts),
   streams: (verdicts) => commands(STREAMS, 'types ', verdicts),
   types: (verdicts) => commands(TYPES, 'types ', verdicts),
@@ -100,7 +134,6 @@ const measure = {
   visits: (verdicts) => measureVisits({ rounds, start }, verdicts),
   aof: (verdicts) => measureAof({ rounds, scale: size.scale, start }, verdicts),
   tls: (verdicts) => measureTls({ rounds, scale: size.scale, start }, verdicts),
-  roles: () => measureRoles({ rounds, scale: size.scale, start }),
   proxy: (verdicts) => measureProxy({ rounds, scale: size.scale }, verdicts),
   stalls: () => measureStalls(size),
   'field-expiry': (verdicts) => measureFieldExpiry({ scale: size.scale, start }, verdicts),

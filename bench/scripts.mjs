@@ -8,6 +8,11 @@
 import { createHash } from 'node:crypto';
 import { encode } from '../test/support/resp.mjs';
 
+export const LIMITER_SCRIPT = `
+  local n = redis.call('INCR', KEYS[1])
+  if n == 1 then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end
+  return {n <= tonumber(ARGV[1]) and 1 or 0, redis.call('PTTL', KEYS[1])}`;
+
 /** [name, source, arguments after the key] */
 const SCRIPTS = [
   ['get', "return redis.call('GET', KEYS[1])", []],
@@ -26,14 +31,7 @@ const SCRIPTS = [
      return n`,
     [],
   ],
-  [
-    'limiter',
-    `local n = redis.call('INCR', KEYS[1])
-     if n == 1 then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end
-     if n > tonumber(ARGV[1]) then return {0, redis.call('PTTL', KEYS[1])} end
-     return {1, 0}`,
-    ['100', '60000'],
-  ],
+  ['limiter', LIMITER_SCRIPT, ['100', '60000']],
   [
     'json',
     `local old = redis.call('GET', KEYS[1])

@@ -8,6 +8,12 @@
 // biome-ignore format: a table
 const THRESHOLDS = [
   // name                  at least  at most   unit
+  ['each application',         1.0,     null,  'throughput, ours / the faster of valkey and redis 8'],
+  ['applications geo-mean',    1.2,     null,  'throughput, ours / the faster of valkey and redis 8'],
+  ['application p99.9',        null,    1.0,   'ours / the faster of valkey and redis 8'],
+  ['valkey P=16 geo-mean',     1.3,     null,  'throughput, ours / valkey'],
+  ['valkey P=64 geo-mean',     1.3,     null,  'throughput, ours / valkey'],
+  ['valkey p99.9',             null,    1.0,   'geo-mean of the tests, ours / valkey'],
   ['P=1 each test',            0.95,    null,  'throughput, ours / redis'],
   ['P=1 geo-mean',             0.98,    null,  'throughput, ours / redis'],
   ['P=1 cpu',                  null,    1.15,  'CPU per request, ours / redis'],

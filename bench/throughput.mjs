@@ -1,5 +1,5 @@
 /**
- * Compares throughput, CPU per request and p99.9 latency with Redis, on redis-benchmark's default tests.
+ * Compares throughput, CPU per request and p99.9 latency with a real server, on redis-benchmark's default tests.
  *
  * Each test runs on both servers back to back, and the order alternates between rounds. Temporary load therefore
  * affects both, and the median of the ratios is more reliable than any single value. CPU time covers all threads,
@@ -56,7 +56,7 @@ async function runRounds(plan, depth) {
     for (const test of tests) {
       const sample = {};
       for (const server of round % 2 === 0 ? [ours, real] : [real, ours]) {
-        sample[server.kind] = await runTest(server, test, depth, plan);
+        sample[server === ours ? 'ours' : 'real'] = await runTest(server, test, depth, plan);
       }
       samples.get(test).push(sample);
     }
@@ -141,7 +141,7 @@ function run(program, args) {
 function printDepth({ rounds, depths, bars: kind = '' }, depth, rows, verdicts) {
   console.log(`\nP=${depth}, ${CLIENTS} clients, ${rounds} rounds (of ${depths.map((d) => `P=${d}`).join(', ')})`);
   console.log(
-    'test           ours req/s  redis req/s  ratio  range        cpu us, redis, ratio   p99.9 ms, redis, ratio',
+    'test           ours req/s   peer req/s  ratio  range        cpu us,  peer, ratio   p99.9 ms,  peer, ratio',
   );
   for (const row of rows) {
     const bars = [verdicts.judge(`${kind}P=${depth} each test`, row.test, row.ratio)];

@@ -7,7 +7,7 @@
  * key by slot, hash and address. A key whose entry has moved must have been written since, and is skipped. The random
  * policies pick one of the samples at random.
  *
- * HOT path (benchmark: --parts roles), because a full cache evicts on every write. Variables: `t` is a slot's hash
+ * HOT path (benchmark: --workloads evict), because a full cache evicts on every write. Variables: `t` is a slot's hash
  * table, and `e` is an entry address.
  */
 import { visibleSize } from '../importing-slots.js';

@@ -1,0 +1,104 @@
+/**
+ * Compares sextet (`compat valkey-9`) with Valkey 9.1 and Redis 8.8 on the workloads of applications.
+ *
+ * Each round runs a workload on every server in turn, and the order rotates. A ratio is the median over the rounds. The
+ * time of a run ends when the other nodes have caught up, and CPU time is that of all nodes of the deployment.
+ */
+import { callOnce } from '../../test/support/client.mjs';
+import { fixed, geoMean, median, sum, thousands } from '../numbers.mjs';
+import { cpuUs } from '../throughput.mjs';
+import { DEPLOYMENTS, startDeployment } from './deployments.mjs';
+import { WORKLOADS } from './workloads.mjs';
+
+export const PEERS = ['valkey', 'redis8'];
+const NAME_WIDTH = 38;
+
+/**
+ * @param {{ names: string[], servers: Record<string, (config: object) => Promise<object>>, rounds: number,
+ *   scale: number }} plan `servers` has a start function for `ours` and for each server to compare it with.
+ * @param {import('../thresholds.mjs').Verdicts} verdicts
+ */
+export async function measureApplications({ names, servers, rounds, scale }, verdicts) {
+  const rows = {};
+  console.log(`\napplication workloads, ${rounds} rounds; in parentheses: sextet / that server`);
+  console.log(`${''.padEnd(NAME_WIDTH)}${['per second', 'per CPU second', 'p99.9 ms'].map(cell).join('')}`);
+  for (const deployment of Object.keys(DEPLOYMENTS)) {
+    const selected = names.filter((name) => WORKLOADS[name].on === deployment);
+    if (selected.length === 0) continue;
+    const starts = Object.entries(servers).map(async ([kind, start]) => [
+      kind,
+      await startDeployment(deployment, start),
+    ]);
+    const clusters = await Promise.all(starts);
+    for (const name of selected) {
+      const workload = WORKLOADS[name];
+      rows[name] = summarize(await runRounds(workload, clusters, rounds, Math.round(workload.requests * scale)));
+      printRow(workload, rows[name], verdicts);
+    }
+    await Promise.all(clusters.flatMap(([, nodes]) => nodes.map((node) => node.stop())));
+  }
+  const ratios = Object.values(rows).flatMap((row) => fasterPeer(row)?.perSecond.ratio ?? []);
+  if (ratios.length > 0) {
+    const verdict = verdicts.judge('applications geo-mean', '', geoMean(ratios));
+    console.log(`geo-mean of the throughput, sextet / the faster peer: ${fixed(geoMean(ratios))} ${verdict}`);
+  }
+  return rows;
+}
+
+async function runRounds(workload, clusters, rounds, requests) {
+  for (const [, nodes] of clusters) {
+    await callOnce(nodes[0].port, 'FLUSHALL');
+    await workload.prepare?.(nodes[0]);
+    await runOnce(workload, nodes, requests); // warms up the JIT compiler, and fills a cache
+  }
+  const samples = Object.fromEntries(clusters.map(([kind]) => [kind, []]));
+  for (let round = 0; round < rounds; round++)
+    for (let turn = 0; turn < clusters.length; turn++) {
+      const [kind, nodes] = clusters[(round + turn) % clusters.length];
+      samples[kind].push(await runOnce(workload, nodes, requests));
+    }
+  return samples;
+}
+
+async function runOnce({ run, drain }, nodes, requests) {
+  const cpuOfAll = () => sum(nodes.map(({ pid }) => cpuUs(pid)));
+  const cpuBefore = cpuOfAll();
+  const { perSecond, tailMs = Number.NaN } = await run(nodes[0], requests);
+  const endedAt = performance.now();
+  await drain?.(nodes);
+  const seconds = requests / perSecond + (performance.now() - endedAt) / 1000;
+  return { perSecond: requests / seconds, perCpuSecond: (requests * 1e6) / (cpuOfAll() - cpuBefore), tailMs };
+}
+
+/** For each server and figure: its median, and the median of sextet's ratios to it. */
+function summarize(samples) {
+  const figure = (runs, name) => ({
+    value: median(runs.map((run) => run[name])),
+    ratio: median(runs.map((run, round) => samples.ours[round][name] / run[name])),
+  });
+  const figures = (runs) => Object.fromEntries(Object.keys(runs[0]).map((name) => [name, figure(runs, name)]));
+  return Object.fromEntries(Object.entries(samples).map(([kind, runs]) => [kind, figures(runs)]));
+}
+
+function fasterPeer(row) {
+  return PEERS.flatMap((kind) => row[kind] ?? []).sort((a, b) => a.perSecond.ratio - b.perSecond.ratio)[0];
+}
+
+const cell = (text) => text.padStart(20);
+
+function printRow({ about }, row, verdicts) {
+  const peer = fasterPeer(row);
+  const missed = [];
+  if (peer !== undefined) {
+    if (verdicts.judge('each application', about, peer.perSecond.ratio) === 'short') missed.push('throughput');
+    const tail = peer.tailMs.ratio;
+    if (!Number.isNaN(tail) && verdicts.judge('application p99.9', about, tail) === 'short') missed.push('p99.9');
+  }
+  console.log(`${about}${missed.length > 0 ? `   short: ${missed.join(', ')}` : ''}`);
+  for (const [kind, { perSecond, perCpuSecond, tailMs }] of Object.entries(row)) {
+    const show = ({ value, ratio }, format) =>
+      cell(Number.isNaN(value) ? '' : `${format(value)}${kind === 'ours' ? ' '.repeat(7) : ` (${fixed(ratio)})`}`);
+    const cells = [show(perSecond, thousands), show(perCpuSecond, thousands), show(tailMs, fixed)];
+    console.log(`  ${(kind === 'ours' ? 'sextet' : kind).padEnd(NAME_WIDTH - 2)}${cells.join('')}`);
+  }
+}

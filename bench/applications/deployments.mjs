@@ -1,0 +1,54 @@
+/** The deployments of `--parts applications`. All nodes have cluster mode enabled, and the first owns every slot. */
+import { callOnce } from '../../test/support/client.mjs';
+import { until } from '../../test/support/until.mjs';
+
+const CLUSTER = { 'cluster-enabled': 'yes', 'repl-diskless-sync-delay': 0 };
+
+// biome-ignore format: a table
+export const DEPLOYMENTS = {
+  node:       { nodes: 1 },
+  cache:      { nodes: 1, config: { maxmemory: '50mb', 'maxmemory-policy': 'allkeys-lru' } },
+  replicated: { nodes: 2, hasReplica: true },
+  three:      { nodes: 3 },
+};
+
+function untilReply({ port }, request, text) {
+  const reply = () => callOnce(port, ...request.split(' ')).catch(String);
+  return until(async () => (await reply()).includes(text), { describe: reply });
+}
+
+/** Starts a deployment with `start(config)`, and returns its nodes once the cluster is up. */
+export async function startDeployment(name, start) {
+  const { nodes: count, config, hasReplica } = DEPLOYMENTS[name];
+  const nodes = await Promise.all(Array.from({ length: count }, () => start({ ...CLUSTER, ...config })));
+  const [primary, ...others] = nodes;
+  await callOnce(primary.port, 'CLUSTER', 'ADDSLOTSRANGE', 0, 16383);
+  for (const node of others) await callOnce(primary.port, 'CLUSTER', 'MEET', '127.0.0.1', node.port);
+  if (hasReplica) {
+    await untilReply(others[0], `CLUSTER REPLICATE ${await callOnce(primary.port, 'CLUSTER', 'MYID')}`, 'OK');
+    await untilReply(others[0], 'INFO replication', 'master_link_status:up');
+  }
+  for (const node of nodes) {
+    await untilReply(node, 'CLUSTER INFO', 'cluster_state:ok');
+    await untilReply(node, 'CLUSTER INFO', `cluster_known_nodes:${count}`);
+  }
+  return nodes;
+}
+
+/** Waits until the replica has applied every write, so that its work counts for the run that caused it. */
+export async function untilReplicated([primary, replica]) {
+  const offsetOf = async ({ port }) => /master_repl_offset:(\d+)/.exec(await callOnce(port, 'INFO', 'replication'))[1];
+  const offset = Number(await offsetOf(primary));
+  await until(async () => Number(await offsetOf(replica)) >= offset, { intervalMs: 2 });
+}
+
+/** Waits until the other nodes have received every published message. They arrive in order, so one marker is enough. */
+export async function untilPublished([publisher, ...others]) {
+  const subscribers = await Promise.all(others.map((node) => node.connect()));
+  for (const subscriber of subscribers) await subscriber.call('SUBSCRIBE', 'marker');
+  await callOnce(publisher.port, 'PUBLISH', 'marker', 'end');
+  for (const subscriber of subscribers) {
+    await subscriber.read();
+    subscriber.close();
+  }
+}
