@@ -320,3 +320,6 @@ declare global {
 
 /** A compiled module, which can be instantiated any number of times. */
 export type WasmModule = WebAssembly.Module;
+
+/** The longest delay of a Node.js timer. A longer one fires at once. */
+export const MAX_TIMER_MS = 2 ** 31 - 1;

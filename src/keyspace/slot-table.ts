@@ -51,6 +51,9 @@ const RANDOM_DEPTH = 6;
 export const TABLE_BYTES = 16;
 
 export class TableOps {
+  /** False after DEBUG DICT-RESIZING 0. */
+  mayShrink = true;
+
   constructor(readonly arena: Arena) {}
 
   count(t: number): number {
@@ -159,7 +162,8 @@ export class TableOps {
       ti = (t & SEG_MASK) << 1;
     const count = --tw[ti + T_COUNT];
     if (count === 0) this.drop(t);
-    else for (let k = 0; k < 4 && count * 4 < tw[ti + T_N] && tw[ti + T_N] > MIN_BUCKETS; k++) this.merge(t);
+    else if (this.mayShrink)
+      for (let k = 0; k < 4 && count * 4 < tw[ti + T_N] && tw[ti + T_N] > MIN_BUCKETS; k++) this.merge(t);
   }
 
   private relink(t: number, e: number, hash: number, to: number): void {

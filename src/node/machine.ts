@@ -14,6 +14,8 @@ export interface Machine {
   /** Removes the pid file and the Unix socket. */
   cleanUp(): void;
   exit(code: number): void;
+  /** Replaces the node with one that reads its configuration and files again. Only a standalone server can. */
+  restart?(delayMs: number): void;
 }
 
 /** The process supervisor, as configured by the `supervised` directive. */

@@ -219,7 +219,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   protected override beforeCommands(client: Client, now: number): void {
     this.updateTime(now, client.inExec);
     this.membership?.wakeIfLate(now);
-    const showsExpired = client.isImportSource && this.config.importMode;
+    const showsExpired = (client.isImportSource && this.config.importMode) || this.server.debug.showsExpired;
     if (showsExpired !== this.engine.showsExpiredKeys) this.engine.showExpiredKeys(showsExpired);
     if (client.noTouch === this.engine.touchesKeys) this.engine.setTouchKeys(!client.noTouch);
   }

@@ -8,8 +8,8 @@ import { byteString } from '../base/text.js';
 import type { Log } from './logger.js';
 
 /**
- * Installs the crash handlers and returns the function that reports a crash. `beforeExit` runs after the report, to
- * persist any data that can still be saved.
+ * Installs the crash handlers in place of earlier ones, and returns the function that reports a crash. `beforeExit`
+ * runs after the report, to persist any data that can still be saved.
  */
 export function reportCrashes(log: Log, beforeExit: () => void): (error: unknown) => never {
   const die = (error: unknown): never => {
@@ -25,6 +25,7 @@ export function reportCrashes(log: Log, beforeExit: () => void): (error: unknown
     }
     process.exit(1);
   };
+  for (const event of ['uncaughtException', 'unhandledRejection', 'SIGABRT']) process.removeAllListeners(event);
   process.on('uncaughtException', die);
   process.on('unhandledRejection', die);
   process.on('SIGABRT', () => die(new Error('crashed by signal: 6')));

@@ -36,7 +36,7 @@ function isInBackground(): boolean {
  * The working directory at startup, before the `dir` directive changes it. The background process starts here, so that
  * relative paths on the command line still resolve.
  */
-const START_DIR = process.cwd();
+export const START_DIR = process.cwd();
 
 /** Writes the pid file if `pidfile` is set or the server is daemonized. */
 export function writePidFile(config: Config): void {

@@ -20,6 +20,7 @@ import {
   statSync,
   writeSync,
 } from 'node:fs';
+import { resolve } from 'node:path';
 import type { FileError, Files, AppendFile } from '../base/host.js';
 import { asFileError, attempt, codeOf, isDirFsyncUnsupported } from './file-error.js';
 import { overwriteInPlace } from './in-place.js';
@@ -41,10 +42,11 @@ const APPEND = constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND | (co
 export class RealFiles implements Files {
   private hasWarnedDirFsync = false;
 
-  /** The `note` callback logs warnings about file system limitations. */
+  /** The `note` callback logs warnings about file system limitations. `locks` has the locked paths. */
   constructor(
     private readonly note: (text: string) => void = () => {},
     private readonly isWindows = process.platform === 'win32',
+    private readonly locks = new Set<string>(),
   ) {}
 
   read(path: string): Uint8Array | null {
@@ -167,7 +169,10 @@ export class RealFiles implements Files {
   }
 
   lock(path: string): boolean {
-    return takeLock(systemPath(path));
+    const absolute = resolve(systemPath(path));
+    if (!this.locks.has(absolute) && !takeLock(systemPath(path))) return false;
+    this.locks.add(absolute);
+    return true;
   }
 
   /** Runs an action that removes or replaces the file at `path`. */

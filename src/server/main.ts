@@ -14,6 +14,7 @@ import { reportCrashes } from './crash.js';
 import { daemonize, writePidFile } from './daemon.js';
 import { enterNodeDirectory } from './start/home.js';
 import { followLauncher } from './start/launcher.js';
+import { Restarter } from './start/restart.js';
 import { cleanUp, openLog, print, refuseConfig, showTitle } from './start/steps.js';
 import { isSentinelMode, startSentinel } from './sentinel/main.js';
 import type { Config } from '../node/config/config.js';
@@ -35,7 +36,11 @@ export function main(): void {
   void (isSentinelMode(process.argv) ? startSentinel : start)(installSignalHandlers());
 }
 
-async function start(setSignalReceiver: ReturnType<typeof installSignalHandlers>): Promise<void> {
+/** `locks` has the paths of the files that the process has locked. They stay locked during DEBUG RESTART. */
+async function start(
+  setSignalReceiver: ReturnType<typeof installSignalHandlers>,
+  locks = new Set<string>(),
+): Promise<void> {
   const line = parseCommandLine(enterNodeDirectory(process.argv.slice(2)), realConfigEnv(isCommandName));
   if (!line.ok) return refuseConfig(line.stderr, [...line.notes, line.log]);
   if (!line.run) {
@@ -52,17 +57,18 @@ async function start(setSignalReceiver: ReturnType<typeof installSignalHandlers>
   let beforeExit = (): void => {};
   const die = reportCrashes(log, () => beforeExit());
   logStartup(process.argv.length - 2, log);
-  const host = new RealHost(log, config.file ?? '');
+  const host = new RealHost(log, config.file ?? '', locks);
   const node = new Node(host, config);
   node.fatal = (reason) => die(new Error(decodeText(reason)));
   beforeExit = () => node.storage.aof.finish();
   const listeners: Server[] = [];
-  node.machine = realMachine(die, () => cleanUp(config, log, listeners));
+  const restarter = new Restarter(node, host, setSignalReceiver, () => void start(setSignalReceiver, locks));
+  node.machine = { ...realMachine(die, () => cleanUp(config, log, listeners)), restart: restarter.restart };
   node.supervisor = supervisor;
   setSignalReceiver((signal) => node.server.shutdown.signal(signal));
   followLauncher(
     (line) => log.log('warning', line),
-    () => node.server.shutdown.signal('SIGTERM'),
+    () => process.emit('SIGTERM'),
   );
   role = () => (node.isReplica ? 'S' : 'M');
   const refusal = node.access.startupErrors ?? startRefusal(config);
@@ -81,7 +87,7 @@ async function start(setSignalReceiver: ReturnType<typeof installSignalHandlers>
     tls,
     needsSockets: false,
     note: (text: string, level: LogLevel = 'warning') => log.log(level, text),
-    opened: (listener: Server) => void listeners.push(listener),
+    opened: (listener: Server) => void listeners.push(restarter.watch(listener)),
   };
   if (!(await openClientPorts(node, listenerDeps))) return process.exit(1);
   if (!(await openBusPort(node, listenerDeps))) return process.exit(1);

@@ -29,12 +29,15 @@ export class RealHost implements Host {
   private drawn = 256;
   private lua: WasmModule | null = null;
   private readonly missing = new Set<string>();
+  private readonly links = new Set<SocketLink>();
+  private isStopped = false;
 
   constructor(
     readonly log: LogSink,
     configFile: string,
+    locks = new Set<string>(),
   ) {
-    this.files = new RealFiles((text) => log.log('warning', text));
+    this.files = new RealFiles((text) => log.log('warning', text), undefined, locks);
     this.process = processInfo(configFile);
     if (process.platform === 'linux') this.oomScores = OOM_SCORES;
   }
@@ -63,16 +66,16 @@ export class RealHost implements Host {
   }
 
   endOfIteration(run: () => void): void {
-    setImmediate(run);
+    if (!this.isStopped) setImmediate(run);
   }
 
   after(ms: number, run: () => void): Timer {
-    const timer = setTimeout(run, ms);
+    const timer = setTimeout(() => this.isStopped || run(), ms);
     return { cancel: () => clearTimeout(timer) };
   }
 
   every(ms: number, run: () => void): Timer {
-    const timer = setInterval(run, ms);
+    const timer = setInterval(() => (this.isStopped ? clearInterval(timer) : run()), ms);
     return { cancel: () => clearInterval(timer) };
   }
 
@@ -80,9 +83,27 @@ export class RealHost implements Host {
   connect(address: StreamAddress, events: LinkEvents, tls: Tls | null = this.tls): SocketLink {
     const isSecure = address.isSecure === true && tls !== null;
     const open = isSecure ? (place: LinkTarget) => tls.connect(place) : openPlaintext;
-    return openLink({ ...address, host: decodeText(address.host) }, events, open, (from, reason) =>
+    const watched: LinkEvents = {
+      onUp: () => events.onUp(),
+      onBytes: (bytes) => events.onBytes(bytes),
+      onDown: (reason) => {
+        this.links.delete(link);
+        if (!this.isStopped) events.onDown(reason);
+      },
+    };
+    const link = openLink({ ...address, host: decodeText(address.host) }, watched, open, (from, reason) =>
       this.connectsWithout(from, reason),
     );
+    this.links.add(link);
+    if (this.isStopped) link.close();
+    return link;
+  }
+
+  /** Ends the node's timers and outbound links, so that another node can take its place in the process. */
+  stop(): void {
+    this.isStopped = true;
+    for (const link of this.links) link.close();
+    this.tls?.stopReloads();
   }
 
   /** Warns that the source address is unusable. Links reconnect repeatedly, so each address is logged only once. */

@@ -27,6 +27,8 @@ export interface ShutdownApi {
   wait(session: Session): void;
   /** Cancels a pending shutdown. Returns false if there is none. */
   abort(): boolean;
+  /** Shuts down and starts again after `delayMs`. Returns false on failure, and logs the reason. */
+  restart(delayMs: number): boolean;
 }
 
 export const shutdown: Handler = (request, reply, _db, session) => {

@@ -82,6 +82,7 @@ export class Administration implements ServerApi {
     return {
       cronPaused: false,
       ignoresNoScript: false,
+      showsExpired: false,
       block: (ms) => node.machine.block(ms),
       crash: (what) => node.machine.crash(what),
       get activeExpire() {

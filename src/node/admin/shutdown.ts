@@ -101,8 +101,22 @@ export class Shutdown implements ShutdownApi {
     node.unpause('shutdown');
   }
 
+  /** Rewrites the configuration file, shuts down and starts again (`restartServer`). Returns false on failure. */
+  restart(delayMs: number): boolean {
+    const { machine, config, configApi } = this.node;
+    const error =
+      machine.restart === undefined
+        ? 'the server is embedded'
+        : config.file === null
+          ? null
+          : configApi.rewrite('changed');
+    if (error === null) return this.finish({ save: null, now: true, force: false }, () => machine.restart?.(delayMs));
+    this.node.log('warning', `Can't restart: ${error}`);
+    return false;
+  }
+
   /** Performs the final steps and exits. Returns false if an error prevents the exit. */
-  private finish(options: ShutdownOptions): boolean {
+  private finish(options: ShutdownOptions, exit = (): void => this.node.machine.exit(0)): boolean {
     const { node } = this;
     this.logReplicas();
     if (!this.isSafe(options) || !this.abortSnapshots(options)) return false;
@@ -112,7 +126,7 @@ export class Shutdown implements ShutdownApi {
     node.membership?.finish();
     node.machine.cleanUp();
     node.log('warning', 'Redis is now ready to exit, bye bye...');
-    node.machine.exit(0);
+    exit();
     return true;
   }
 

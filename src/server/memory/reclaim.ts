@@ -21,7 +21,7 @@ const MAX_CHECKS = 60;
 export function reclaimMemory(node: Node): void {
   let checks = 0; // consecutive checks over the threshold
   let checksNeeded = 2;
-  setInterval(() => {
+  node.host.every(CHECK_INTERVAL_MS, () => {
     const garbage = process.memoryUsage().arrayBuffers - node.engine.arena.held - node.memory.clientBytes();
     if (garbage < WORTH_BYTES) {
       checks = 0;
@@ -31,7 +31,7 @@ export function reclaimMemory(node: Node): void {
       checks = 0;
       checksNeeded = Math.min(checksNeeded * 2, MAX_CHECKS);
     }
-  }, CHECK_INTERVAL_MS).unref();
+  });
 }
 
 /**

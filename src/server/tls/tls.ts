@@ -9,6 +9,7 @@
 import { statSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import type * as tls from 'node:tls';
+import { MAX_TIMER_MS } from '../../base/host.js';
 import { decodeText } from '../../base/text.js';
 import type { Config } from '../../node/config/config.js';
 import { UNVERIFIED, describeSocketError } from '../net/socket-errors.js';
@@ -18,7 +19,6 @@ import { type Credentials, readCredentials, TlsConfigError } from './credentials
 /** Whether the peer must present a certificate, as in `tls-auth-clients`. */
 export type ClientAuth = 'no' | 'yes' | 'optional';
 
-const MAX_TIMER_MS = 2 ** 31 - 1;
 const UNABLE = 'Unable to update TLS configuration. Check server logs.';
 
 export class Tls {
@@ -38,8 +38,12 @@ export class Tls {
     this.scheduleReloads();
   }
 
-  private scheduleReloads(): void {
+  stopReloads(): void {
     clearInterval(this.reloadTimer);
+  }
+
+  private scheduleReloads(): void {
+    this.stopReloads();
     const intervalMs = Math.min(this.config.tlsAutoReloadInterval * 1000, MAX_TIMER_MS);
     if (intervalMs > 0) this.reloadTimer = setInterval(() => this.reloadIfChanged(), intervalMs).unref();
   }

@@ -111,3 +111,27 @@ describe('DEBUG HTSTATS', () => {
 test('DEBUG STRINGMATCH-TEST runs to completion', () => {
   expect(testServer().connect().cmd('DEBUG STRINGMATCH-TEST')).toBe('+Apparently Redis did not crash: test passed\r\n');
 });
+
+test('DEBUG SET-ALLOW-ACCESS-EXPIRED shows expired keys until it is turned off', () => {
+  const server = new TestNode('enable-debug-command yes', 'compat redis-8');
+  const client = server.connect();
+  for (const command of ['DEBUG SET-ACTIVE-EXPIRE 0', 'DEBUG SET-ALLOW-ACCESS-EXPIRED 1', 'SET k v PX 1'])
+    client.cmd(command);
+  server.advance(10);
+  expect(client.cmd('EXISTS k')).toBe(':1\r\n');
+  client.cmd('DEBUG SET-ALLOW-ACCESS-EXPIRED 0');
+  expect(client.cmd('EXISTS k')).toBe(':0\r\n');
+});
+
+test('DEBUG DICT-RESIZING 0 keeps a hash table from shrinking', () => {
+  const client = new TestNode('enable-debug-command yes', 'compat valkey-9').connect();
+  const size = (): number => Number(/table size: (\d+)/.exec(client.cmd('DEBUG HTSTATS 0 FULL'))?.[1]);
+  client.cmd('DEBUG POPULATE 200 {a}');
+  const before = size();
+  client.cmd('DEBUG DICT-RESIZING 0');
+  for (let i = 2; i < 200; i++) client.cmd(`DEL {a}:${i}`);
+  expect(size()).toBe(before);
+  client.cmd('DEBUG DICT-RESIZING 1');
+  client.cmd('DEL {a}:1');
+  expect(size()).toBeLessThan(before);
+});

@@ -1,5 +1,6 @@
 /** The DEBUG subcommands and their arities. As in Redis, DEBUG is a single entry in the command table. */
 import { wrongSubcommand } from '../../../base/errors.js';
+import type { ProfileName } from '../../../base/profiles.js';
 import type { Handler } from '../../handler.js';
 import { debugBusSwitch, debugClusterLink, debugDropPackets, debugInternalSecret, debugSlotMigration } from './bus.js';
 import { debugDigest, debugDigestValue } from './digest.js';
@@ -7,9 +8,11 @@ import { debugHtstats, debugHtstatsKey, debugObject } from './objects.js';
 import { debugError, debugProtocol } from './protocol.js';
 import { debugLoadAof, debugAofFlushSleep, debugReload } from './reload.js';
 import {
+  debugAccessExpired,
   debugAssert,
   debugConfigRewrite,
   debugDenyScripts,
+  debugDictResizing,
   debugLog,
   debugPackedThreshold,
   debugPanic,
@@ -17,11 +20,13 @@ import {
   debugPopulate,
   debugReplicate,
   debugReplyBuffer,
+  debugRestart,
   debugSegfault,
   debugSetActiveExpire,
   debugSkipChecksum,
   debugSleep,
   debugStringMatch,
+  debugWithoutEffect,
 } from './switches.js';
 
 const ANY = Number.MAX_SAFE_INTEGER;
@@ -43,7 +48,7 @@ const ROWS: readonly Row[] = [
   ['disable-cluster-reconnection', 3, 3,   debugBusSwitch('skipsReconnects')],
   ['slotmigration',              4,  4,    debugSlotMigration],
   ['error',                      3,  3,    debugError],
-  ['help',                       2,  2,    (_request, reply) => reply.lines(HELP)],
+  ['help',                       2,  2,    (_request, reply, _db, { node }) => reply.lines(helpOf(node.profile.name))],
   ['htstats',                    3,  3,    debugHtstats],
   ['htstats-key',                3,  3,    debugHtstatsKey],
   ['internal_secret',            2,  2,    debugInternalSecret],
@@ -66,11 +71,34 @@ const ROWS: readonly Row[] = [
   ['stringmatch-test',           2,  2,    debugStringMatch],
 ];
 
-const BY_NAME: ReadonlyMap<string, Row> = new Map(ROWS.map((row) => [row[0], row]));
+const VALKEY = ['valkey-9'] as const;
+const REDIS = ['redis-8'] as const;
+const BOTH = [...VALKEY, ...REDIS] as const;
+
+/** The subcommands and forms that only the newer profiles have. They take precedence over `ROWS`. */
+// biome-ignore format: a table
+const PROFILE_ROWS: readonly (readonly [profiles: readonly ProfileName[], row: Row, usage: string, help: string])[] = [
+  [BOTH,   ['dict-resizing',             3, 3,   debugDictResizing],  '<0|1>', 'Let hash tables shrink.'],
+  [BOTH,   ['htstats',                   3, 4,   debugHtstats],       '<dbid> FULL', 'The same as without FULL.'],
+  [BOTH,   ['htstats-key',               3, 4,   debugHtstatsKey],    '<key> FULL', 'The same as without FULL.'],
+  [BOTH,   ['restart',                   2, ANY, debugRestart],       '[<ms>]', 'Shut down and start again.'],
+  [VALKEY, ['client-enforce-reply-list', 3, 3,   debugWithoutEffect], '<0|1>', 'No effect.'],
+  [REDIS,  ['keysizes-hist-assert',      3, 3,   debugWithoutEffect], '<0|1>', 'No effect.'],
+  [REDIS,  ['reply-copy-avoidance',      3, 3,   debugWithoutEffect], '<0|1>', 'No effect.'],
+  [REDIS,  ['set-allow-access-expired',  3, 3,   debugAccessExpired], '<0|1>', 'Show expired keys and fields.'],
+];
+
+const rowsOf = (profile: ProfileName) => PROFILE_ROWS.filter(([profiles]) => profiles.includes(profile));
+
+function helpOf(profile: ProfileName): string[] {
+  const added = rowsOf(profile).flatMap(([, [name], usage, help]) => [`${name.toUpperCase()} ${usage}`, `    ${help}`]);
+  return [...HELP.slice(0, -2), ...added, ...HELP.slice(-2)];
+}
 
 export const debug: Handler = (request, reply, db, session) => {
   const name = request.text(1);
-  const row = BY_NAME.get(name.toLowerCase());
+  const rows = [...rowsOf(session.node.profile.name).map(([, row]) => row), ...ROWS];
+  const row = rows.find(([each]) => each === name.toLowerCase());
   if (row === undefined || request.argc < row[1] || request.argc > row[2])
     return reply.error(wrongSubcommand('DEBUG', name));
   row[3](request, reply, db, session);

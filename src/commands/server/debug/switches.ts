@@ -8,7 +8,7 @@ import { Glob } from '../../../base/glob.js';
 import { EVENT } from '../../../keyspace/events.js';
 import { NONE, STRING } from '../../../keyspace/entry.js';
 import { Request } from '../../../resp/request.js';
-import { readAtLeast } from '../../arguments.js';
+import { readAtLeast, readInteger } from '../../arguments.js';
 import type { Handler } from '../../handler.js';
 
 /** The node interface for the DEBUG commands. */
@@ -21,6 +21,8 @@ export interface DebugApi {
   cronPaused: boolean;
   /** Whether scripts may call commands flagged noscript. */
   ignoresNoScript: boolean;
+  /** Whether commands see keys and fields that have expired but are still stored. */
+  showsExpired: boolean;
   /** Terminates the process with a crash report. */
   crash(what: string): void;
 }
@@ -61,6 +63,30 @@ export const debugDenyScripts: Handler = (request, reply, _db, session) => {
   session.node.server.debug.ignoresNoScript = Math.trunc(leadingNumber(request.text(2))) !== 0;
   reply.ok();
 };
+
+export const debugAccessExpired: Handler = (request, reply, db, session) => {
+  const isOn = Math.trunc(leadingNumber(request.text(2))) !== 0;
+  session.node.server.debug.showsExpired = isOn;
+  db.engine.showExpiredKeys(isOn);
+  reply.ok();
+};
+
+/** DEBUG DICT-RESIZING 0 keeps hash tables from shrinking. They still grow, one bucket at a time. */
+export const debugDictResizing: Handler = (request, reply, db) => {
+  db.engine.tables.mayShrink = Math.trunc(leadingNumber(request.text(2))) !== 0;
+  reply.ok();
+};
+
+/** DEBUG RESTART [milliseconds]. On success the connection closes without a reply. */
+export const debugRestart: Handler = (request, reply, _db, session) => {
+  const delayMs = request.argc > 2 ? readInteger(request, 2, reply) : 0;
+  if (Number.isNaN(delayMs)) return;
+  if (!session.node.server.shutdown.restart(Math.max(0, delayMs)))
+    reply.error('ERR failed to restart the server. Check server logs.');
+};
+
+/** A switch that the official suites turn around unrelated tests, for a mechanism that sextet does not have. */
+export const debugWithoutEffect: Handler = (_request, reply) => reply.ok();
 
 export const debugLog: Handler = (request, reply, _db, session) => {
   session.node.log('warning', `DEBUG LOG: ${request.text(2)}`);
