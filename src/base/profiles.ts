@@ -172,6 +172,24 @@ const DIFFERENCES = {
   replconfVersion:             [false,         true,           false],
   /** RESTORE accepts a payload whose checksum is zero. */
   zeroPayloadChecksum:         [false,         false,          true],
+  /** A primary drops expired hash fields while it loads an RDB, instead of expiring them afterwards. */
+  dropsFieldsOnLoad:           [true,          true,           false],
+  /** DEBUG RELOAD keeps the dataset if the file has a wrong signature or version. */
+  checksHeaderBeforeFlush:     [false,         true,           false],
+  /** Without a backlog, each command that is written to the AOF advances the replication offset by one. */
+  aofAdvancesOffset:           [false,         true,           true],
+  /** The AOF manifest has the replication offsets at which each incremental file starts and ends. */
+  manifestOffsets:             [false,         false,          true],
+  /** A bad command in the AOF is logged with the error that a client would get. */
+  aofLogsCommandError:         [false,         true,           false],
+  /** The RDB file of a full sync becomes the base file of the AOF, which saves a rewrite. */
+  syncRdbAsAofBase:            [false,         true,           false],
+  /** FAILOVER leaves clients blocked until the target has taken over. */
+  failoverKeepsBlocked:        [false,         true,           false],
+  /** Log lines about replication say "primary" and "replica" instead of "master" and "slave". */
+  logsSayPrimary:              [false,         true,           false],
+  /** The end of each replica's line in INFO replication. */
+  replicaInfoSuffix:           ['',            ',type=replica', ',io-thread=0'],
 
   // ── Cluster ──
   /** Shard IDs, node names and forgotten nodes on the bus, and aux fields in nodes.conf. */

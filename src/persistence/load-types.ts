@@ -15,6 +15,8 @@ export interface LoadOptions {
   readonly now: number;
   /** True on a primary, which drops expired keys while loading. */
   readonly isPrimary: boolean;
+  /** If true, a primary loads expired hash fields too. They expire afterwards like any other. */
+  readonly keepsExpiredFields?: boolean;
   /**
    * If true, an existing key or an earlier library with the same name is replaced. If false, a duplicate makes the load
    * fail.

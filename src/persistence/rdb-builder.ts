@@ -56,6 +56,7 @@ const LONG_STRING = 1 << 20;
 /** Memory for a long string is allocated only after 1/16 of the string has arrived. */
 const ALLOCATE_AFTER_FRACTION = 16;
 
+export const UNKNOWN_TYPE = 'Unknown RDB encoding type';
 const BAD_STRING = 'Invalid length or string.';
 
 const OLD_NAMES: ReadonlyMap<number, string> = new Map([
@@ -126,7 +127,7 @@ export class ValueBuilder {
     const unreadable = UNSUPPORTED_TYPES.get(type);
     if (unreadable !== undefined)
       return this.bad(`Values of type ${typeInFile(type)} (${unreadable}) cannot be loaded.`);
-    if (!SINGLE_STRING.has(type)) return this.bad(`Unknown RDB encoding type ${type}`);
+    if (!SINGLE_STRING.has(type)) return this.bad(`${UNKNOWN_TYPE} ${type}`);
     if (type === TYPE.STRING) return this.startString(input);
     const read = input.text(this.value);
     return read === OK ? this.readEncoded() : read;

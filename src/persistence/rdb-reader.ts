@@ -19,10 +19,11 @@ import { BulkInserter } from '../keyspace/bulk-inserter.js';
 import { Libraries } from './functions/libraries.js';
 import { readCode } from './functions/library-encoding.js';
 import { describeDatabase, type FeedResult, type LoadOptions, type LoadTarget } from './load-types.js';
-import { ELEMENTS, EMPTY, ValueBuilder } from './rdb-builder.js';
+import { ELEMENTS, EMPTY, UNKNOWN_TYPE, ValueBuilder } from './rdb-builder.js';
 import { BAD, MORE, moduleName, OK, RdbInput, RdbString } from './rdb-input.js';
 import { CHECKSUM_BYTES, CHECKSUM_SINCE, MAGIC_BYTES, OPCODE, UNSUPPORTED_TYPES } from './rdb-layout.js';
 import {
+  describeNewerType,
   isNewerOpcode,
   isSlotImport,
   SLOT_IMPORT_AUX,
@@ -79,7 +80,7 @@ export class RdbLoader {
     this.engine = this.db.engine;
     this.input = new RdbInput(options.checksum);
     this.builder = new ValueBuilder(this.engine);
-    if (options.isPrimary) this.builder.fieldTtls.dropsBefore = options.now;
+    if (options.isPrimary && !options.keepsExpiredFields) this.builder.fieldTtls.dropsBefore = options.now;
     this.builder.fieldTtls.onDropped = (field) => options.expiredField?.(this.db.index, this.keyBytes(), field);
     this.inserter = new BulkInserter(this.engine);
   }
@@ -341,6 +342,8 @@ export class RdbLoader {
   protected finishKey(r: number): number {
     if (r === MORE) return MORE;
     if (r === BAD) {
+      const tooNew = this.builder.reason.startsWith(UNKNOWN_TYPE) ? describeNewerType(this.header, this.type) : null;
+      if (tooNew !== null) return this.unsupported(`${tooNew} ${this.describeKey()}`);
       this.isUnsupported = UNSUPPORTED_TYPES.has(this.type);
       return this.bad(`${this.builder.reason} ${this.describeKey()}`);
     }

@@ -32,6 +32,7 @@ export class KeyLoad {
       checksum: this.isChecked,
       triesNewerVersions: config.rdbVersionCheck === 'relaxed',
       now: engine.now,
+      keepsExpiredFields: !node.profile.dropsFieldsOnLoad,
       skipped: (key) => this.skipped(key),
     });
     node.storage.saving.loaded({ usedMemBytes: 0 });

@@ -4,7 +4,8 @@
 import { messageOf } from '../../base/host.js';
 import type { ReloadOptions } from '../../commands/server/saving.js';
 import { diagnoseFile, HEAD_BYTES } from './file-kinds.js';
-import { HEADER_ERRORS } from '../../persistence/versions/rdb-versions.js';
+import { MAGIC_BYTES } from '../../persistence/rdb-layout.js';
+import { HEADER_ERRORS, readHeader } from '../../persistence/versions/rdb-versions.js';
 import type { FeedResult } from '../../persistence/load-types.js';
 import type { RdbLoader } from '../../persistence/rdb-reader.js';
 import type { Node } from '../node.js';
@@ -107,9 +108,27 @@ export function describeRdbError(
   ];
 }
 
+/** Returns the reason why the RDB file cannot be opened or has an unusable header, or null. */
+function checkHeader({ host, config }: Node): string | null {
+  try {
+    const header = readHeader(
+      host.files.readPart(config.dbfilename, 0, MAGIC_BYTES),
+      config.rdbVersionCheck === 'relaxed',
+    );
+    return typeof header === 'string' ? header : null;
+  } catch (error) {
+    return `Fatal error loading the DB: ${messageOf(error)}.`;
+  }
+}
+
 /** Loads the RDB file synchronously for DEBUG RELOAD. Logs the error and returns false on failure. */
 export function reloadNow(node: Node, { flush, merge }: ReloadOptions): boolean {
   const { config } = node;
+  const error = flush && node.profile.checksHeaderBeforeFlush ? checkHeader(node) : null;
+  if (error !== null) {
+    node.log('warning', error);
+    return false;
+  }
   if (flush) node.storage.emptyAll();
   const load = new RdbLoad(node, config.dbfilename, 0, merge);
   let isLoaded = false;

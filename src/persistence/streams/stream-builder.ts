@@ -304,6 +304,7 @@ export class StreamBuilder {
     input.p += ID_BYTES;
     const p = groups.findPending(g, id);
     if (p === 0) return this.bad('Consumer entry not found in group global PEL');
+    if (groups.owner(p) === this.c) return this.bad('Duplicated consumer PEL entry loading a stream consumer group');
     if (groups.owner(p) !== 0) return this.bad('Stream consumer PEL entry already has a consumer assigned');
     groups.assign(g, c, id);
     this.orphans--;

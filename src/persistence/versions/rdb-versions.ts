@@ -108,6 +108,17 @@ export function isTypeTooNew(header: RdbHeader, code: number): boolean {
   return header.version < SLOT_INFO_SINCE && code > TYPE.STREAM_LISTPACKS_2;
 }
 
+/**
+ * Returns Valkey's error for an unknown type in a version that only `rdb-version-check relaxed` admits. Returns null
+ * for a known version, in which such a type means corruption. Valkey calls the versions of Redis below its own foreign.
+ */
+export function describeNewerType({ flavor, version }: RdbHeader, type: number): string | null {
+  if (version <= flavor.newest) return null;
+  if (version < VALKEY.releases[0][0])
+    return `Can't handle foreign type or opcode ${typeInFile(type)} in RDB with version ${version}`;
+  return 'Unknown type or opcode when loading DB. Unrecoverable error, aborting now.';
+}
+
 /** Maps an internal type number back to the number in the file. */
 export function typeInFile(type: number): number {
   return type % VALKEY_TYPES;
