@@ -21,8 +21,8 @@ const ZERO = 48;
 
 /** Receives propagated commands in RESP, including SELECT. The sink must copy any bytes that it keeps. */
 export interface ChangeSink {
-  /** `view` is a DataView over the same bytes. */
-  append(bytes: Uint8Array, from: number, to: number, view: DataView): void;
+  /** `view` is a DataView over the same bytes. `commands` counts the commands other than SELECT. Default: 1. */
+  append(bytes: Uint8Array, from: number, to: number, view: DataView, commands?: number): void;
 }
 
 /** A propagation target: its sink (null if none is attached) and its currently selected database. */

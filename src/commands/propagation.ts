@@ -211,7 +211,7 @@ export class Propagation implements Changes, ArgsBuilder {
     let from = selectsInsideMulti ? this.prependSelect(target, FRONT) : FRONT;
     if (isWrapped) MULTI.copy(this.buf, (from -= MULTI.length));
     if (!selectsInsideMulti) from = this.prependSelect(target, from);
-    target.sink.append(this.buf, from, this.at, this.view);
+    target.sink.append(this.buf, from, this.at, this.view, this.count + (isWrapped ? 2 : 0));
   }
 
   /** Prepends a SELECT if the target needs one, and returns the unit's start offset for that target. */

@@ -45,6 +45,7 @@ export const PROFILE_CHANGES = [
   [VALKEY, 'shutdown-on-sigint',        { range: SHUTDOWN }],
   [VALKEY, 'shutdown-on-sigterm',       { range: SHUTDOWN }],
 
+  [REDIS,  'appendonly',                { traits: 'live' }],
   [REDIS,  'maxmemory-policy',          { range: POLICIES }],
   [REDIS,  'repl-diskless-load',        { range: ['disabled', 'on-empty-db', 'swapdb', 'flushdb'] }],
   [REDIS,  'tls-auth-clients-user',     { range: ['CN', 'off'] }],

@@ -112,6 +112,7 @@ export class StartupLoader {
   private loaded(): void {
     const { node } = this;
     node.storage.aof.directory.removeHistory();
+    if (node.storage.aof.applyConfig() !== null) return this.exit(); // CONFIG SET appendonly during the load
     node.clusterApi?.migrations.abandonFollowedImports('restarted');
     node.membership?.loaded(populatedSlots(node));
     node.replication.begin();

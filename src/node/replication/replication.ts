@@ -9,6 +9,7 @@
  * in `src/replication` makes the decisions, and this directory performs them.
  */
 import { viewOf } from '../../base/bytes.js';
+import type { LogLevel } from '../../base/host.js';
 import type { ChangeSink } from '../../commands/propagation-targets.js';
 import { randomId } from '../../gossip/cluster-state.js';
 import type { Replicated } from '../../gossip/step.js';
@@ -32,6 +33,8 @@ const DISK_WARNING_INTERVAL_MS = 10_000;
 const SYNTHESIZED =
   'Before turning into a replica, using my own master parameters to synthesize a cached master: ' +
   'I may be able to synchronize with the new master with just a partial transfer.';
+const NEW_TERMS: Record<string, string> = { master: 'primary', Master: 'Primary', MASTER: 'PRIMARY', slave: 'replica' };
+const OLD_TERM = /(?<=^| )(?:master|slave)\b/gi;
 
 export class Replication implements ChangeSink {
   readonly history: History;
@@ -101,6 +104,12 @@ export class Replication implements ChangeSink {
     this.unexpectedErrors++;
   }
 
+  /** Logs a line of Redis in the terms of the profile. */
+  log(level: LogLevel, text: string): void {
+    const { node } = this;
+    node.log(level, node.profile.logsSayPrimary ? text.replace(OLD_TERM, (word) => NEW_TERMS[word] ?? word) : text);
+  }
+
   get isReplica(): boolean {
     return this.primary !== null;
   }
@@ -123,6 +132,11 @@ export class Replication implements ChangeSink {
     backlog.append(bytes, from, to, view);
     this.history.offset = backlog.end;
     this.sendOrTrim(backlog);
+  }
+
+  /** Advances the offset of a primary that has no backlog, for commands that were written to the AOF. */
+  advanceWithoutBacklog(commands: number): void {
+    if (this.backlog === null && this.primary === null) this.history.offset += commands;
   }
 
   /** Appends applied bytes of the primary's stream to the backlog, for sub-replicas. */
@@ -179,9 +193,9 @@ export class Replication implements ChangeSink {
     const wasPrimary = this.primary === null;
     this.primary = { host, port };
     primaryLink.isSynced = false;
-    node.blocking.endAll();
+    if (!isFailover || !node.profile.failoverKeepsBlocked) node.blocking.endAll();
     if (wasPrimary) {
-      node.log('notice', SYNTHESIZED);
+      this.log('notice', SYNTHESIZED);
       primaryLink.canResume = true;
       primaryLink.setStreamDatabase(0);
     }
@@ -284,7 +298,7 @@ export class Replication implements ChangeSink {
    */
   continueHistory(id: string | null): void {
     if (id !== null && this.history.continueAs(id)) {
-      this.node.log('warning', `Master replication ID changed to ${id}`);
+      this.log('warning', `Master replication ID changed to ${id}`);
       this.replicas.disconnectAll();
     }
     if (this.backlog === null) this.createBacklog();

@@ -19,6 +19,9 @@ import { needsQuotes, quote, splitArguments } from '../../base/quoting.js';
 export interface ManifestPart {
   readonly name: string;
   readonly seq: bigint;
+  /** The replication offsets at which an incremental file was opened and closed (`startoffset`, `endoffset`). */
+  readonly startOffset?: number | undefined;
+  readonly endOffset?: number | undefined;
 }
 
 export interface Manifest {
@@ -72,7 +75,8 @@ type MutableManifest = { -readonly [key in keyof Manifest]: Manifest[key] } & {
   incrs: ManifestPart[];
 };
 
-export function parseManifest(bytes: Uint8Array): ParsedManifest {
+/** Replication offsets are ignored unless `withOffsets` is set. */
+export function parseManifest(bytes: Uint8Array, withOffsets = false): ParsedManifest {
   const manifest: MutableManifest = { base: null, history: [], incrs: [], lastIncrSeq: 0n };
   let lineNumber = 0;
   for (let at = 0; at < bytes.length; ) {
@@ -84,7 +88,7 @@ export function parseManifest(bytes: Uint8Array): ParsedManifest {
     if (isCut && at === bytes.length && line.length < MAX_LINE - 1) return parseError('noEnd', lineNumber, null);
     if (isCut || line.includes(0)) return parseError('longLine', lineNumber, null);
     const trimmed = trim(line);
-    const why = addLine(manifest, trimmed);
+    const why = addLine(manifest, trimmed, withOffsets);
     if (why !== null) return parseError(why, lineNumber, textOf(trimmed));
   }
   return lineNumber === 0 ? parseError('empty', 0, null) : { ok: true, manifest };
@@ -110,12 +114,13 @@ function trim(line: Uint8Array): Uint8Array {
 }
 
 /** Parses a manifest line and adds the file that it lists to `manifest`. Returns the error, or null on success. */
-function addLine(manifest: MutableManifest, line: Uint8Array): ManifestError['why'] | null {
+function addLine(manifest: MutableManifest, line: Uint8Array, withOffsets: boolean): ManifestError['why'] | null {
   const args = splitArguments(line);
   if (args === null || args.length < 6 || args.length % 2 === 1) return 'format';
   let name: string | null = null;
   let seq = 0n;
   let type = '';
+  const offsets: { startOffset?: number; endOffset?: number } = {};
   for (let i = 0; i < args.length; i += 2) {
     const value = untilNul(args[i + 1]);
     const field = textOf(untilNul(args[i])).toLowerCase();
@@ -124,9 +129,14 @@ function addLine(manifest: MutableManifest, line: Uint8Array): ManifestError['wh
       name = textOf(value);
     } else if (field === 'seq') seq = readSeq(value);
     else if (field === 'type') type = String.fromCharCode(...value.subarray(0, 1));
+    else if (withOffsets && (field === 'startoffset' || field === 'endoffset')) {
+      const offset = Number(readSeq(value));
+      if (Number.isSafeInteger(offset) && offset >= 0)
+        offsets[field === 'startoffset' ? 'startOffset' : 'endOffset'] = offset;
+    }
   }
   if (name === null || seq === 0n || type === '') return 'format';
-  return addPart(manifest, { name, seq }, type);
+  return addPart(manifest, { name, seq, ...offsets }, type);
 }
 
 function addPart(manifest: MutableManifest, part: ManifestPart, type: string): ManifestError['why'] | null {
@@ -189,10 +199,12 @@ export function formatManifest({ base, history, incrs }: Manifest): Buffer {
   return Buffer.concat(lines);
 }
 
-function formatPart({ name, seq }: ManifestPart, type: string): Buffer {
+function formatPart({ name, seq, startOffset, endOffset }: ManifestPart, type: string): Buffer {
   const bytes = Buffer.from(name, 'latin1');
   const shown = needsQuotes(bytes) || name.includes("'") ? quote(bytes) : name; // an unquoted `'` is a parse error
-  return Buffer.from(`file ${shown} seq ${seq} type ${type}\n`, 'latin1');
+  const end = endOffset === undefined ? '' : ` endoffset ${endOffset}`;
+  const offsets = type === 'i' && startOffset !== undefined ? ` startoffset ${startOffset}${end}` : '';
+  return Buffer.from(`file ${shown} seq ${seq} type ${type}${offsets}\n`, 'latin1');
 }
 
 // ── operations ──────────────────────────────────────────────────────────────
@@ -208,9 +220,17 @@ export function lastIncr({ incrs }: Manifest): ManifestPart | null {
 }
 
 /** Adds a new incremental file, which becomes `lastIncr`. `filename` is the value of `appendfilename`. */
-export function withNewIncr(manifest: Manifest, filename: string): Manifest {
+export function withNewIncr(manifest: Manifest, filename: string, startOffset?: number): Manifest {
   const seq = manifest.lastIncrSeq + 1n;
-  return { ...manifest, incrs: [...manifest.incrs, { name: `${filename}.${seq}.incr.aof`, seq }], lastIncrSeq: seq };
+  const part = { name: `${filename}.${seq}.incr.aof`, seq, startOffset };
+  return { ...manifest, incrs: [...manifest.incrs, part], lastIncrSeq: seq };
+}
+
+/** Sets or clears the end offset of the last incremental file. A file without a start offset gets none. */
+export function withEndOffset(manifest: Manifest, endOffset: number | undefined): Manifest {
+  const last = lastIncr(manifest);
+  if (last?.startOffset === undefined || last.endOffset === endOffset) return manifest;
+  return { ...manifest, incrs: [...manifest.incrs.slice(0, -1), { ...last, endOffset }] };
 }
 
 /** Adds the new base file of a rewrite, in RDB or AOF format. The old base file is marked as a history file. */

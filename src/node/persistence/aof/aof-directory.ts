@@ -54,7 +54,7 @@ export class AofDirectory {
       return false;
     }
     if (bytes === null) return true;
-    const parsed = parseManifest(bytes);
+    const parsed = parseManifest(bytes, node.profile.manifestOffsets);
     if (parsed.ok) this.manifest = this.persisted = parsed.manifest;
     else for (const line of describeManifestError(parsed.error)) node.log('warning', line);
     return parsed.ok;

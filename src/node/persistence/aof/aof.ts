@@ -12,7 +12,15 @@
  */
 import { type AppendFile, messageOf, writeDurably } from '../../../base/host.js';
 import type { AofApi, RewriteResult } from '../../../commands/server/saving.js';
-import { lastIncr, tempIncrName, withNewBase, withNewIncr } from '../../../persistence/aof/manifest.js';
+import {
+  lastIncr,
+  type ManifestPart,
+  tempIncrName,
+  withEndOffset,
+  withHistory,
+  withNewBase,
+  withNewIncr,
+} from '../../../persistence/aof/manifest.js';
 import type { Node } from '../../node.js';
 import { loadAtOnce } from '../load.js';
 import { writeAll } from '../rdb-file.js';
@@ -33,6 +41,8 @@ export class Aof implements AofApi {
   readonly directory: AofDirectory;
   readonly log: AppendLog;
   readonly rewriting: Rewriting;
+  /** The replication offset at which the current incremental file was opened, if the manifest records offsets. */
+  incrStartOffset: number | undefined;
 
   constructor(private readonly node: Node) {
     this.directory = new AofDirectory(node);
@@ -50,7 +60,9 @@ export class Aof implements AofApi {
     return this.state === 'off' ? null : this.log.error;
   }
 
-  private applyConfig(): string | null {
+  /** Starts or stops the AOF according to `appendonly`. A change during a load takes effect when the load ends. */
+  applyConfig(): string | null {
+    if (this.node.replication.loading !== null) return null;
     const { appendonly } = this.node.config;
     if (!appendonly && this.state !== 'off') this.stop();
     else if (appendonly && this.state === 'off' && !this.begin()) return 'Unable to turn on AOF. Check server logs.';
@@ -70,7 +82,11 @@ export class Aof implements AofApi {
     if (!directory.create()) return false;
     const last = lastIncr(directory.manifest);
     if (directory.manifest.base === null && last === null && !this.createFirstBase()) return false;
-    const manifest = last === null ? withNewIncr(directory.manifest, directory.filename) : directory.manifest;
+    if (last !== null) this.restoreOffset(last);
+    const manifest =
+      last === null
+        ? withNewIncr(directory.manifest, directory.filename, this.manifestOffset)
+        : withEndOffset(directory.manifest, undefined);
     const name = lastIncr(manifest)?.name ?? '';
     const file = directory.open(name, 'append');
     if (file === null || !directory.adopt(manifest)) return false;
@@ -79,7 +95,28 @@ export class Aof implements AofApi {
     return true;
   }
 
+  /**
+   * Continues the replication offset of the previous run, so that the offsets in the manifest never decrease. After a
+   * crash there is no end offset, and the size of the file stands in for the distance from the start offset.
+   */
+  private restoreOffset({ name, startOffset, endOffset }: ManifestPart): void {
+    if (startOffset === undefined) return;
+    this.node.replication.history.offset = endOffset ?? startOffset + (this.directory.sizeOf(name) ?? 0);
+  }
+
+  /** The current replication offset, or undefined if the profile writes none to the manifest. */
+  private get manifestOffset(): number | undefined {
+    const { profile, replication } = this.node;
+    return profile.manifestOffsets ? replication.history.offset : undefined;
+  }
+
+  private recordEndOffset(): void {
+    const { directory } = this;
+    if (this.state === 'on') directory.adopt(withEndOffset(directory.manifest, this.manifestOffset));
+  }
+
   private openLog(file: AppendFile, bytes: number): void {
+    this.incrStartOffset = this.manifestOffset;
     this.log.open(file, bytes);
     this.updateSink();
   }
@@ -130,6 +167,7 @@ export class Aof implements AofApi {
   stop(): void {
     if (this.state === 'off') return;
     this.log.close();
+    this.recordEndOffset();
     this.state = 'off';
     this.updateSink();
     this.rewriting.cancel();
@@ -151,6 +189,37 @@ export class Aof implements AofApi {
     node.machine.exit(1);
   }
 
+  /**
+   * Restarts the AOF with the RDB file of a full sync as its base file, if the profile and the configuration allow it
+   * (Valkey: restartAOFWithSyncRdb). On failure the AOF stays off, and `restart` falls back to a rewrite.
+   */
+  restartWithBase(path: string): void {
+    const { directory, node } = this;
+    const { appendonly, aofUseRdbPreamble } = node.config;
+    if (!node.profile.syncRdbAsAofBase || !appendonly || !aofUseRdbPreamble || this.state !== 'off') return;
+    this.rewriting.cancel();
+    if (!directory.create()) return;
+    const onNewBase = withHistory(withNewBase(directory.manifest, directory.filename, 'rdb'), 'none');
+    const manifest = withNewIncr(onNewBase, directory.filename, this.manifestOffset);
+    const base = manifest.base?.name ?? '';
+    const error = directory.rename(path, directory.pathOf(base));
+    if (error !== null) return node.log('warning', `Error trying to rename ${path} into ${base}: ${error}`);
+    const file = directory.open(lastIncr(manifest)?.name ?? '', 'new');
+    if (file === null || !directory.adopt(manifest)) {
+      file?.close();
+      directory.rename(directory.pathOf(base), path);
+      return;
+    }
+    node.engine.dirty++; // there is no RDB file any more, so the next save point must write one
+    node.dispatcher.propagation.forceSelect('log');
+    this.state = 'waiting';
+    this.openLog(file, 0);
+    this.log.clearErrors();
+    this.rewritten();
+    directory.removeHistory();
+    node.log('notice', `Reused RDB file from primary sync as AOF base file: ${base}`);
+  }
+
   // ── rewrites ──────────────────────────────────────────────────────────────
 
   /** Opens a new incremental file for the writes that the upcoming base file will not contain. */
@@ -165,7 +234,9 @@ export class Aof implements AofApi {
     }
     if (log.fsyncFailures.reason !== null && log.isUntouched) return true; // reuse the empty file of a failed rewrite
     const isFirst = this.state === 'waiting';
-    const manifest = isFirst ? directory.manifest : withNewIncr(directory.manifest, directory.filename);
+    const manifest = isFirst
+      ? directory.manifest
+      : withNewIncr(directory.manifest, directory.filename, this.manifestOffset);
     const name = isFirst ? tempIncrName(directory.filename) : (lastIncr(manifest)?.name ?? '');
     const file = directory.open(name, 'new');
     if (file === null) return false;
@@ -238,6 +309,7 @@ export class Aof implements AofApi {
     this.log.flushNow();
     const error = this.log.syncNow();
     if (error !== null) this.node.log('warning', `Fail to fsync the AOF file: ${error}.`);
+    else this.recordEndOffset();
   }
 
   tick(tenths: number): void {

@@ -204,7 +204,8 @@ export class AppendLog {
 
   // ── appending ─────────────────────────────────────────────────────────────
 
-  append(bytes: Uint8Array, from: number, to: number, view: DataView): void {
+  append(bytes: Uint8Array, from: number, to: number, view: DataView, commands = 1): void {
+    if (this.node.profile.aofAdvancesOffset) this.node.replication.advanceWithoutBacklog(commands);
     if (this.node.config.aofTimestampEnabled) this.annotate();
     this.add(bytes, from, to, view);
     const { replyQueue, host } = this.node;

@@ -7,8 +7,9 @@
  *
  * If the last file is truncated and aof-load-truncated is set, it is cut after its last complete command. Trailing zero
  * bytes count as truncation, because a file system can leave them after a power failure and no command ends with one.
- * Zeros that belong to an RDB are kept. A corrupt end of the last file is cut if it is no longer than
- * aof-load-corrupt-tail-max-size. Any other error fails the load and leaves the file unchanged.
+ * Zeros that belong to an RDB are kept. A corrupt end is cut if it is no longer than aof-load-corrupt-tail-max-size.
+ * As in Redis 8, the load then still fails unless the file is the last one. Any other error fails the load and leaves
+ * the file unchanged.
  */
 import { messageOf } from '../../../base/host.js';
 import { AofReader, isRdb } from '../../../persistence/aof/aof-reader.js';
@@ -24,6 +25,8 @@ const HEAD_BYTES = 5;
 const ZEROS_BYTES = 4096;
 /** The number of commands that are replayed between two clock checks. */
 const BATCH_SIZE = 256;
+const CORRUPT_TAIL = 'aof-load-corrupt-tail-max-size';
+const NOT_LAST = 'Fatal error: the truncated file is not the last file';
 
 export type FileStep = 'more' | 'done' | 'failed';
 
@@ -157,18 +160,21 @@ export class FileLoad {
     for (; n < limit && unknown === null && replayer.guard.unapplied === null; n++) {
       const request = reader.next();
       if (request === null) break;
-      unknown = replayer.run(request);
+      const error = replayer.run(request);
+      if (error !== null) unknown = this.describeBadCommand(request.text(0), error);
     }
     engine.suspendExpiry(false);
     this.commands += n;
-    if (unknown !== null) return this.unknown(unknown);
+    if (unknown !== null) return this.log(unknown);
     if (replayer.guard.unapplied !== null) return this.unapplied(replayer.guard.unapplied);
     if (reader.error !== null) return this.badFormat();
     return n === 0 ? 'none' : 'more';
   }
 
-  private unknown(name: string): 'failed' {
-    return this.log(`Unknown command '${name}' reading the append only file ${this.file.name}`);
+  private describeBadCommand(name: string, error: string): string {
+    const where = `reading the append only file ${this.file.name}`;
+    if (!this.node.profile.aofLogsCommandError) return `Unknown command '${name}' ${where}`;
+    return `Error ${where}, error: ${error.slice('ERR '.length)}`;
   }
 
   private unapplied({ command, error }: UnappliedWrite): 'failed' {
@@ -180,13 +186,17 @@ export class FileLoad {
     const { file, node, reader } = this;
     const validUpTo = reader?.validBeforeMulti ?? 0;
     const corruptBytes = (node.host.files.size(file.path) ?? Number.POSITIVE_INFINITY) - validUpTo;
-    if (file.isLast && corruptBytes > 0 && corruptBytes <= node.config.aofLoadCorruptTailMaxSize) {
+    if (corruptBytes > 0 && corruptBytes <= node.config.aofLoadCorruptTailMaxSize) {
       this.log(`!!! Warning: corrupt AOF file tail!!! The last ${corruptBytes} bytes of ${file.name} are dropped.`);
-      return this.truncate(validUpTo, 'aof-load-corrupt-tail-max-size');
+      const step = this.truncate(validUpTo, CORRUPT_TAIL);
+      return step === 'done' && !file.isLast ? this.log(NOT_LAST) : step;
     }
     if (this.diagnosis !== null) this.log(this.diagnosis);
     const advice = 'make a backup of your AOF file, then use ./redis-check-aof --fix <filename.manifest>';
-    return this.log(`Bad file format reading the append only file ${this.file.name}: ${advice}`);
+    const directive = node.config.find(CORRUPT_TAIL);
+    const isOffered = directive !== undefined && node.config.has(directive);
+    const alternative = isOffered ? `, or set ${CORRUPT_TAIL} to ${corruptBytes}` : '';
+    return this.log(`Bad file format reading the append only file ${this.file.name}: ${advice}${alternative}`);
   }
 
   // ── end of file ───────────────────────────────────────────────────────────
@@ -211,7 +221,7 @@ export class FileLoad {
       return this.log(`Unexpected end of file reading the append only file ${name}. You can: ${first}${second}`);
     }
     this.log(`!!! Warning: short read while loading the AOF file ${name}!!!`);
-    if (!file.isLast) return this.log('Fatal error: the truncated file is not the last file');
+    if (!file.isLast) return this.log(NOT_LAST);
     return this.truncate(validUpTo, 'aof-load-truncated');
   }
 

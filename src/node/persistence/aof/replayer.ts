@@ -6,6 +6,8 @@
  * conflicts with the data is logged as critical and the load continues, as in Redis, because hand-edited files contain
  * such commands.
  */
+import { wrongArity } from '../../../base/errors.js';
+import { unknownCommandError } from '../../../commands/arguments.js';
 import type { Request } from '../../../resp/request.js';
 import { Client, NO_CONNECTION } from '../../client.js';
 import type { Node } from '../../node.js';
@@ -27,15 +29,17 @@ export class Replayer {
   }
 
   /**
-   * Replays one command. Returns the command name if the command is unknown or has the wrong number of arguments, and
-   * null otherwise.
+   * Replays one command. Returns the error if the command is unknown or has the wrong number of arguments, and null
+   * otherwise.
    */
   run(request: Request): string | null {
     const { client, node } = this;
     const id = node.table.findAny(request);
-    const arity = id < 0 ? 0 : (node.table.arity[id] ?? 0);
-    if (id < 0 || (arity > 0 ? request.argc !== arity : request.argc < -arity)) return request.text(0);
-    request.command = id;
+    request.command = id < 0 ? node.table.find(request) : id; // tells an unknown command from an unknown subcommand
+    if (id < 0) return unknownCommandError(request, node.profile);
+    const arity = node.table.arity[id] ?? 0;
+    if (arity > 0 ? request.argc !== arity : request.argc < -arity)
+      return wrongArity(node.table.commands[id]?.name ?? '');
     if (client.transaction !== null && id !== this.execId) client.transaction.queue(request);
     else this.replay(request);
     return null;

@@ -218,11 +218,11 @@ export class Rewriting {
 
   /** Renames the temporary files and persists the new manifest. Returns false on failure. */
   private installFiles(path: string): boolean {
-    const { directory, state } = this.aof;
+    const { directory, state, incrStartOffset } = this.aof;
     const onNewBase = withNewBase(directory.manifest, directory.filename, this.format);
     const base = onNewBase.base?.name ?? '';
     if (!this.rename('base', path, base)) return false;
-    const manifest = state === 'waiting' ? withNewIncr(onNewBase, directory.filename) : onNewBase;
+    const manifest = state === 'waiting' ? withNewIncr(onNewBase, directory.filename, incrStartOffset) : onNewBase;
     const incr = lastIncr(manifest)?.name ?? '';
     if (state === 'waiting' && !this.rename('incr', directory.pathOf(tempIncrName(directory.filename)), incr)) {
       directory.remove(directory.pathOf(base));
