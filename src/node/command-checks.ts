@@ -11,7 +11,7 @@ import { SCRIPT_FLAG } from '../scripting/shebang.js';
 import type { Client } from './client.js';
 import { ClientChecks } from './connections/client-checks.js';
 import type { Node } from './node.js';
-import { refusal } from './replication/refusals.js';
+import { awaitsFailover, redirectedFlags, refusal } from './replication/refusals.js';
 
 /**
  * Why clients are paused: CLIENT PAUSE, a manual failover, a shutdown that waits for replicas, a running MIGRATE, a
@@ -187,8 +187,9 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
     const { pause } = this;
     if ((client.monitor || client.isReplica) && !this.isExecSuspended) return false;
     if (this.node.scripting.busyReply !== null) return false; // The BUSY check has already filtered the commands.
-    const isPaused =
-      pause !== null && (pause.kind === 'all' || this.wouldRun(FLAG.WRITE | FLAG.MAY_REPLICATE, request, client));
+    const pausedFlags =
+      FLAG.WRITE | FLAG.MAY_REPLICATE | (awaitsFailover(this.node, client) ? redirectedFlags(client) : 0);
+    const isPaused = pause !== null && (pause.kind === 'all' || this.wouldRun(pausedFlags, request, client));
     if (!isPaused && this.isHeld?.(request, client) !== true) return false;
     client.waiting = client.postponed = true;
     this.waiting.push(client);

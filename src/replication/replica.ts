@@ -87,6 +87,8 @@ export class Follower {
   lastIoAt = 0;
   /** The earliest monotonic time for the next connection attempt. */
   retryAt = 0;
+  /** The connection attempts since the link was last up, and since the primary was set. */
+  readonly attempts = { current: 0, total: 0 };
   /** Consecutive failed full syncs. */
   private failedSyncs = 0;
   /** The number of full syncs in a row whose connection was lost. */
@@ -166,11 +168,14 @@ export class Follower {
     this.lastError = '';
     this.isFailover = false;
     this.failedSyncs = this.lostTransfers = this.halts = this.retryAt = 0;
+    this.attempts.current = this.attempts.total = 0;
     this.announcesVersion = false;
   }
 
   private connect(now: number): void {
     this.state = 'connecting';
+    this.attempts.current++;
+    this.attempts.total++;
     this.hasRecordedError = false;
     this.lastIoAt = now;
     this.emit({ kind: 'Connect', host: this.host, port: this.port });
@@ -397,6 +402,7 @@ export class Follower {
 
   /** Ends the stream. The replication ID and offset, if any, are kept for a partial resync. */
   private endStream(): void {
+    this.attempts.current = 0;
     this.log('warning', 'Connection with master lost.');
     this.emit({ kind: 'Lost' });
     if (this.info().resume !== null) this.log('notice', 'Caching the disconnected master state.');

@@ -39,6 +39,8 @@ export interface ReplicationApi {
   readonly isConnected: boolean;
   readonly isFailingOver: boolean;
   readonly replicationId: string;
+  /** Generates a new replication ID and clears the secondary one, so that the next sync is a full sync. */
+  changeReplicationId(): void;
   /** Makes this node a replica of the given server. `by` is the requesting client. */
   replicaOf(host: string, port: number, by: Session): void;
   /** Promotes this node. Returns false if it was already a primary. */

@@ -10,6 +10,7 @@ import type { Client } from '../client.js';
 import type { PauseCause } from '../command-checks.js';
 import type { Node } from '../node.js';
 import type { Field } from './info.js';
+import { linkHistoryFields } from './info-replication.js';
 
 /** Inserts the fields after the one named `after`. */
 type Row = readonly [profiles: readonly ProfileName[], after: string, fields: (node: Node) => readonly Field[]];
@@ -51,6 +52,7 @@ const ROWS: readonly Row[] = [
   [BOTH,   'allocator_resident',       zeros('allocator_muzzy')],
   [VALKEY, 'mem_total_replication_buffers', zeros('mem_replicas_repl_buffer')],
   [REDIS,  'mem_total_replication_buffers', zeros('mem_replica_full_sync_buffer')],
+  [REDIS,  'rdb_saves', field('rdb_saves_consecutive_failures', (node) => node.storage.saving.failures)],
   [VALKEY, 'module_fork_last_cow_size', zeros('slot_migration_fork_in_progress')],
 
   [REDIS,  'sync_partial_err',         field('expired_subkeys', ({ engine }) => engine.expiredFields)],
@@ -69,6 +71,9 @@ const ROWS: readonly Row[] = [
   [BOTH,   'reply_buffer_expands',     denials('tls_cert', 'tls-cert')],
   [VALKEY, 'reply_buffer_expands',     denials('db', 'database')],
 
+  [VALKEY, 'slave_repl_offset',        zeros('replicas_repl_buffer_size replicas_repl_buffer_peak')],
+  [REDIS,  'slave_repl_offset',        zeros('replica_full_sync_buffer_size replica_full_sync_buffer_peak')],
+  [REDIS,  'slave_repl_offset',        linkHistoryFields],
   [VALKEY, 'connected_slaves',         zeros('replicas_waiting_psync')],
 ];
 

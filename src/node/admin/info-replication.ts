@@ -69,6 +69,21 @@ function replicaFields(node: Node, host: string, port: number, feed: PrimaryLink
   ];
 }
 
+/** Returns the fields of Redis 8 about connection attempts and interruptions. */
+export function linkHistoryFields({ replication: { primaryLink, isConnected }, host }: Node): readonly Field[] {
+  const { attempts } = primaryLink.follower;
+  const whileUp: readonly Field[] = [
+    ['master_link_up_since_seconds', secondsSince(primaryLink.upAt, host.monotonicMs())],
+    ['master_client_io_thread', 0],
+  ];
+  return [
+    ['master_current_sync_attempts', attempts.current],
+    ['master_total_sync_attempts', attempts.total],
+    ...(isConnected ? whileUp : []),
+    ['total_disconnect_time_sec', Math.floor(primaryLink.disconnectedMs / 1000)],
+  ];
+}
+
 function syncFields({ replication }: Node, now: number): readonly Field[] {
   const { loader } = replication.primaryLink;
   if (loader === null) return [];
@@ -107,13 +122,13 @@ function goodReplicas({ config, replication }: Node): readonly Field[] {
   return isEnabled ? [['min_slaves_good_slaves', replication.replicas.goodCount]] : [];
 }
 
-function replicaLine({ replication, host }: Node, client: Client): string {
+function replicaLine({ replication, host, profile }: Node, client: Client): string {
   const { replicaState } = client;
   if (replicaState === null) return '';
   const lag =
     replicaState.stage === 'online' || replicaState.stage === 'sent' ? lagSeconds(replicaState, host.monotonicMs()) : 0;
   const place = `ip=${replication.replicas.hostOf(client)},port=${replicaState.listeningPort}`;
-  return `${place},state=${stateOf(replicaState)},offset=${replicaState.ackedOffset},lag=${lag}`;
+  return `${place},state=${stateOf(replicaState)},offset=${replicaState.ackedOffset},lag=${lag}${profile.replicaInfoSuffix}`;
 }
 
 /** Returns a replica's state name, as used in INFO and in the log. */

@@ -30,6 +30,8 @@ export class Saving implements SavingApi {
   lastSaveAt: number;
   private savedAt: number;
   status: 'ok' | 'err' = 'ok';
+  /** The number of saves in a row that have failed. */
+  failures = 0;
   /** Duration of the last background snapshot (BGSAVE or full sync) in seconds, or -1 if there has been none. */
   lastSeconds = -1;
   /** The number of saves started (INFO rdb_saves). */
@@ -210,6 +212,7 @@ export class Saving implements SavingApi {
 
   private setStatus(status: 'ok' | 'err'): void {
     this.status = status;
+    this.failures = status === 'ok' ? 0 : this.failures + 1;
     this.node.writeGuard.update();
   }
 

@@ -26,6 +26,11 @@ export class NodeReplication implements ReplicationApi {
     return this.replication.history.id;
   }
 
+  changeReplicationId(): void {
+    this.node.log('notice', 'Changing replication IDs after receiving DEBUG change-repl-id');
+    this.replication.history.renew();
+  }
+
   replicaOf(host: string, port: number, by: Session): void {
     this.replication.follow(host, port, false);
     this.node.log('notice', `REPLICAOF ${host}:${port} enabled (user request from '${this.describeClient(by)}')`);
@@ -35,7 +40,7 @@ export class NodeReplication implements ReplicationApi {
     const command = this.node.table.commands[by.lastCommand]?.name;
     const origin = command === 'psync' ? 'failover request' : 'user request';
     if (!this.replication.promote()) return false;
-    this.node.log('notice', `MASTER MODE enabled (${origin} from '${this.describeClient(by)}')`);
+    this.replication.log('notice', `MASTER MODE enabled (${origin} from '${this.describeClient(by)}')`);
     return true;
   }
 

@@ -82,8 +82,9 @@ export class Failover {
   /** Handles the target's reply to PSYNC … FAILOVER. */
   onPsyncReply(accepted: boolean): void {
     if (this.state !== 'failover-in-progress') return;
-    if (accepted) this.reset();
-    else this.abort('Failover target rejected psync request');
+    if (!accepted) return void this.abort('Failover target rejected psync request');
+    if (this.node.profile.failoverKeepsBlocked) this.node.blocking.endAll();
+    this.reset();
   }
 
   /** Aborts the failover. Returns false if none is in progress. */

@@ -17,7 +17,7 @@ export function reportErrorToPeer(node: Node, client: Client, command: number, e
   const end = `to its ${peerRole}`;
   const what = `after processing the command '${name}'`;
   const text = node.config.hideUserDataFromLog ? '*redacted*' : asLogged(error).slice(0, MAX_LOGGED_LENGTH);
-  node.log('warning', `== CRITICAL == This ${localRole} is sending an error ${end}: '${text}' ${what}`);
+  node.replication.log('warning', `== CRITICAL == This ${localRole} is sending an error ${end}: '${text}' ${what}`);
   node.replication.countUnexpectedError();
   const behavior = node.config.propagationErrorBehavior;
   const mayPanic = behavior === 'panic' || behavior === 'panic-on-replicas';

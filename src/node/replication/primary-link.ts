@@ -29,6 +29,10 @@ export class PrimaryLink {
   isSynced = false;
   /** Monotonic time at which the link went down. Null while it is up, or if it has never been up. */
   downAt: number | null = null;
+  /** Monotonic time at which the link last came up. */
+  upAt = 0;
+  /** The duration of the finished interruptions, and the start of the current one. A promotion does not end it. */
+  private readonly interruptions: { totalMs: number; startedAt: number | null } = { totalMs: 0, startedAt: null };
   /** The replicated write that could not be applied, or null. Cleared only by a completed full sync or a promotion. */
   halt: ReplicationHalt | null = null;
   loader: SyncLoader | null = null;
@@ -69,6 +73,12 @@ export class PrimaryLink {
     return this.follower.lastIoAt;
   }
 
+  /** The total time without a link since the first sync (INFO total_disconnect_time_sec). */
+  get disconnectedMs(): number {
+    const { totalMs, startedAt } = this.interruptions;
+    return totalMs + (startedAt === null ? 0 : this.node.host.monotonicMs() - startedAt);
+  }
+
   step(event: FollowEvent): void {
     const effects = this.follower.step(event, this.node.host.monotonicMs());
     for (const effect of effects) this.perform(effect);
@@ -84,7 +94,7 @@ export class PrimaryLink {
         for (const args of effect.requests) this.connection?.send(args, this.onReply);
         return this.connection?.flush();
       case 'Log':
-        return this.node.log(effect.level, effect.text);
+        return this.node.replication.log(effect.level, effect.text);
       case 'Transfer':
         return this.beginSync(effect.id, effect.offset);
       case 'Resume':
@@ -210,9 +220,10 @@ export class PrimaryLink {
     node.replication.adoptHistory(this.syncId, this.syncOffset);
     this.openStream(link, outcome.database);
     this.step({ kind: 'Synced' });
-    node.log('notice', SYNC_FINISHED);
+    node.replication.log('notice', SYNC_FINISHED);
     node.supervisor.notify(`STATUS=${SYNC_FINISHED}. Ready to accept connections in read-write mode.`);
     if (outcome.wantsAck) this.sendAck();
+    if (outcome.isOnDisk) node.storage.aof.restartWithBase(node.config.dbfilename);
     node.storage.aof.restart();
     for (const bytes of this.pendingStream.splice(0)) this.stream?.feed(bytes);
   }
@@ -228,6 +239,9 @@ export class PrimaryLink {
   private openStream(link: ByteLink, database: number): void {
     const { node } = this;
     this.downAt = null;
+    this.upAt = node.host.monotonicMs();
+    this.interruptions.totalMs = this.disconnectedMs;
+    this.interruptions.startedAt = null;
     this.canResume = this.isSynced = true;
     this.stream = new PrimaryStream(node, link, node.replication.history.offset, database, this.listener);
   }
@@ -237,6 +251,7 @@ export class PrimaryLink {
     this.stream = null;
     this.downAt = stream?.endedAt ?? this.node.host.monotonicMs();
     if (stream === null) return;
+    this.interruptions.startedAt = this.downAt;
     this.database = stream.database;
     if (!this.sendsAcks) this.canResume = false;
     stream.end();
@@ -272,7 +287,7 @@ export class PrimaryLink {
 
   /** Discards the state needed for a partial resync (Redis: replicationDiscardCachedMaster). */
   discardResumeState(): void {
-    if (this.canResume) this.node.log('notice', 'Discarding previously cached master state.');
+    if (this.canResume) this.node.replication.log('notice', 'Discarding previously cached master state.');
     this.canResume = false;
   }
 

@@ -31,9 +31,8 @@ export function refusal(node: Node, id: number, { flags, lacks }: FlagSummary, c
   const { busyReply } = node.scripting;
   if (busyReply !== null && (lacks & FLAG.ALLOW_BUSY) !== 0) return busyReply;
   const writes = (flags & FLAG.WRITE) !== 0;
-  const reads = (flags & FLAG.READONLY) !== 0 && !client.readOnly;
-  const redirect = writes || reads ? redirectOf(node, client) : null;
-  if (redirect !== null) return redirect;
+  const redirect = (flags & redirectedFlags(client)) !== 0 ? redirectOf(node, client) : null;
+  if (redirect !== null) return awaitsFailover(node, client) ? null : redirect; // `postpone` holds the command
   const error = diskError(node);
   if (error !== null && (writes || node.table.commands[id]?.name === 'ping')) return error;
   if (writes && !hasGoodReplicas(node)) return ERRORS.NO_REPLICAS;
@@ -49,6 +48,16 @@ export function refusal(node: Node, id: number, { flags, lacks }: FlagSummary, c
 /** Returns the error that sends a client with CLIENT CAPA redirect to this replica's primary, or null. */
 export function redirectOf({ replication: { primary }, isCluster }: Node, client: Client): string | null {
   return client.takesRedirects && primary !== null && !isCluster ? `REDIRECT ${primary.host}:${primary.port}` : null;
+}
+
+/** Returns the flags of the commands that REDIRECT applies to. */
+export function redirectedFlags({ readOnly }: Client): number {
+  return readOnly ? FLAG.WRITE : FLAG.WRITE | FLAG.READONLY;
+}
+
+/** True if a REDIRECT must wait, because the target of a FAILOVER has not taken over yet and may still refuse. */
+export function awaitsFailover({ replication }: Node, client: Client): boolean {
+  return client.takesRedirects && replication.failover.state === 'failover-in-progress';
 }
 
 /** Returns the MISCONF error if writes are denied because they could not be persisted, otherwise null. */

@@ -125,7 +125,7 @@ export class SocketSync extends FullSync {
       feed.ackedAt = node.host.monotonicMs(); // the ACK timeout starts now
       if (feed.rdbOnly) node.replication.scheduler.closeRdbOnly(client);
       else
-        node.log(
+        node.replication.log(
           'notice',
           `Streamed RDB transfer with replica ${name} succeeded (socket). ` +
             'Waiting for REPLCONF ACK from slave to enable streaming',

@@ -36,7 +36,7 @@ const THROTTLED_CHUNK_BYTES = 64;
 type Mode = 'disk' | 'direct' | 'swap';
 
 export type SyncOutcome =
-  | { ok: true; database: number; wantsAck: boolean }
+  | { ok: true; database: number; wantsAck: boolean; isOnDisk: boolean }
   | { ok: false; isRefused: boolean; unapplied?: UnappliedWrite };
 
 /** Loading progress, for INFO persistence. */
@@ -334,14 +334,14 @@ export class SyncLoader {
     }
     const error = node.storage.libraries.adopt(keys.loader.libraries);
     if (error !== null) return this.failLibraries(error);
-    if (this.mode === 'disk') this.installFile();
-    else node.engine.dirty++; // the new dataset is not on disk
+    const isOnDisk = this.mode === 'disk' && this.installFile();
+    if (this.mode !== 'disk') node.engine.dirty++; // the new dataset is not on disk
     const stated = Number(keys.loader.aux.get('repl-stream-db') ?? 0);
     const database = Number.isInteger(stated) && stated >= 0 && stated < node.engine.databaseCount ? stated : 0;
     this.cleanUp();
     node.clusterApi?.migrations.abandonFollowedImports('resynced');
     node.clusterApi?.migrations.followImportsIn(keys.loader.aux);
-    this.done({ ok: true, database, wantsAck: this.endsWithMark });
+    this.done({ ok: true, database, wantsAck: this.endsWithMark, isOnDisk });
     this.throttle.resume();
   }
 
@@ -357,19 +357,22 @@ export class SyncLoader {
 
   /**
    * Renames the temp file to dbfilename if persistence is enabled. No separate save is needed, because the file matches
-   * the dataset that was just loaded.
+   * the dataset that was just loaded. Returns true if the file was renamed.
    */
-  private installFile(): void {
+  private installFile(): boolean {
     const { node, tempFile } = this;
     const { config, host } = node;
-    if (tempFile === null || !keepsFiles(config)) return;
+    if (tempFile === null || !keepsFiles(config)) return false;
     try {
       host.files.rename(tempFile.path, config.dbfilename);
       host.files.syncDirectory('.');
       this.tempFile = null;
+      return true;
     } catch (error) {
       const what = `Failed trying to rename the temp DB into ${config.dbfilename} in MASTER <-> REPLICA synchronization`;
       this.log('warning', `${what}: ${messageOf(error)}`);
+      node.engine.dirty++; // the next save point tries again
+      return false;
     }
   }
 
@@ -429,7 +432,7 @@ export class SyncLoader {
   }
 
   private log(level: 'notice' | 'warning', text: string): void {
-    this.node.log(level, text);
+    this.node.replication.log(level, text);
   }
 }
 

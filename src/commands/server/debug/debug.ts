@@ -10,6 +10,7 @@ import { debugLoadAof, debugAofFlushSleep, debugReload } from './reload.js';
 import {
   debugAccessExpired,
   debugAssert,
+  debugChangeReplId,
   debugConfigRewrite,
   debugDenyScripts,
   debugDictResizing,
@@ -38,6 +39,7 @@ const ROWS: readonly Row[] = [
   // name                       arguments  handler
   ['aof-flush-sleep',            3,  3,    debugAofFlushSleep],
   ['assert',                     2,  ANY,  debugAssert],
+  ['change-repl-id',             2,  2,    debugChangeReplId],
   ['clusterlink',                5,  5,    debugClusterLink],
   ['config-rewrite-force-all',   2,  2,    debugConfigRewrite],
   ['digest',                     2,  2,    debugDigest],
@@ -110,6 +112,8 @@ const HELP = [
   '    Server will sleep before flushing the AOF, this is used for testing.',
   'ASSERT',
   '    Crash by assertion failed.',
+  'CHANGE-REPL-ID',
+  '    Generate a new replication ID, so that the next sync of a replica is a full sync.',
   'CONFIG-REWRITE-FORCE-ALL',
   '    Like CONFIG REWRITE but writes all configuration options, including',
   '    keywords not listed in original configuration file or default values.',

@@ -54,6 +54,11 @@ export const debugReplicate: Handler = (request, reply, db) => {
   reply.ok();
 };
 
+export const debugChangeReplId: Handler = (_request, reply, _db, session) => {
+  session.node.replicationApi.changeReplicationId();
+  reply.ok();
+};
+
 export const debugPauseCron: Handler = (request, reply, _db, session) => {
   session.node.server.debug.cronPaused = Math.trunc(leadingNumber(request.text(2))) !== 0;
   reply.ok();
