@@ -170,6 +170,8 @@ const DIFFERENCES = {
   replicaRdbVersion:           [10,            11,             14],
   /** A replica sends REPLCONF VERSION, and a primary acknowledges it. */
   replconfVersion:             [false,         true,           false],
+  /** A primary at offset 0 pings a new replica at once, so that CLUSTER SLOTS and SHARDS show it as online. */
+  pingsEmptyStream:            [false,         true,           false],
   /** RESTORE accepts a payload whose checksum is zero. */
   zeroPayloadChecksum:         [false,         false,          true],
   /** A primary drops expired hash fields while it loads an RDB, instead of expiring them afterwards. */
@@ -196,6 +198,12 @@ const DIFFERENCES = {
   shardIds:                    [false,         true,           true],
   /** Valkey's node flags, light header, addresses for clients and availability zones. */
   valkeyBus:                   [false,         true,           false],
+  /** Valkey's election delays and ranks, and no pause between two votes for one shard (gossip/failover/election.ts). */
+  valkeyElections:             [false,         true,           false],
+  /** Only primaries with slots report failures, and role changes are broadcast and take their slots along. */
+  valkeyMembership:            [false,         true,           false],
+  /** The cluster core logs in Valkey's wording, and logs the events that only Valkey reports. */
+  valkeyClusterLog:            [false,         true,           false],
   /** The secret that nodes share over the bus for `AUTH "internal connection"`. */
   internalSecret:              [false,         false,          true],
   /** CLUSTER SETSLOT reaches the replicas before it takes effect, and an open slot survives a failover. */

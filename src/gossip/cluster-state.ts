@@ -33,6 +33,7 @@ export interface ClusterOptions {
   forgottenForMs?: Millis; // cluster-blacklist-ttl
   manualFailoverTimeoutMs?: Millis;
   pingIntervalMs?: Millis; // cluster-ping-interval; 0 = half the node timeout
+  gossipPercent?: number; // cluster-message-gossip-perc
   skipsRandomPings?: boolean; // DEBUG DISABLE-CLUSTER-RANDOM-PING
   skipsReconnects?: boolean; // DEBUG DISABLE-CLUSTER-RECONNECTION
   nodeTimeoutMs: Millis;
@@ -331,6 +332,11 @@ export class ClusterState {
     const index = typeNumber(type);
     this.receivedCounts[index]! += 1;
     this.receivedBytes[index]! += bytes;
+  }
+
+  resetCounters(): void {
+    for (const counters of [this.sentCounts, this.receivedCounts, this.sentBytes, this.receivedBytes]) counters.fill(0);
+    this.linksOverLimit = 0;
   }
 }
 

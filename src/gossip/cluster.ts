@@ -49,6 +49,7 @@ import {
 import { describeMalformed, type Packet } from './bus/packet-codec.js';
 import { restore } from './members/restore.js';
 import { processUpdate, checkSubReplica } from './slot-claims.js';
+import { adaptLogLine } from './text/log-line.js';
 import { type Clocks, type Effect, type Event, type Replicated, StepContext } from './step.js';
 
 export class Cluster {
@@ -74,16 +75,10 @@ export class Cluster {
     this.dispatch(event, ctx);
     if (this.state.healthIsStale) updateHealth(this.state, ctx);
     const effects = ctx.effects(() => snapshot(this.state, ctx));
-    if (this.state.profile.shardIds) for (const effect of effects) if (effect.kind === 'Log') this.addNames(effect);
+    if (!this.state.profile.shardIds) return effects;
+    for (const effect of effects)
+      if (effect.kind === 'Log' && !effect.isVerbatim) effect.text = adaptLogLine(this.state, effect.text);
     return effects;
-  }
-
-  /** Follows the ID of each other node in a log line with its `cluster-announce-human-nodename`, if it has one. */
-  private addNames(line: { text: string }): void {
-    line.text = line.text.replace(/\b[0-9a-f]{40}\b/g, (id) => {
-      const name = id === this.myId ? undefined : this.state.table.get(id)?.details.nodename;
-      return name === undefined ? id : `${id} (${name})`;
-    });
   }
 
   // ── queries ───────────────────────────────────────────────────────────────
@@ -164,6 +159,10 @@ export class Cluster {
         return runHandoff(state, event.handoff, ctx);
       case 'ReceivedMalformed':
         return ctx.log('warning', describeMalformed(event.malformed));
+      case 'Discarded':
+        return state.countReceived(event.type, event.byteCount);
+      case 'ResetStatistics':
+        return state.resetCounters();
       case 'AdminCommand':
         ctx.requireWritten();
         return ctx.emit({ kind: 'Reply', reply: executeAdminCommand(state, event.command, ctx) });
@@ -185,6 +184,10 @@ export class Cluster {
   }
 
   private start(ctx: StepContext): void {
+    const { state } = this;
+    const isMisfiled = (node: Node): boolean => node.shardId !== '' && node.shardId !== state.shardIdOf(node);
+    if (state.profile.valkeyMembership && state.table.all().some(isMisfiled))
+      ctx.saveDurably("a replica's shard ID differed from its primary's");
     if (!this.isNew) return ctx.log('notice', `Node configuration loaded, I'm ${this.myId}`);
     ctx.log('notice', `No cluster configuration found, I'm ${this.myId}`);
     ctx.saveDurably('new node');

@@ -17,7 +17,7 @@ import type { BodyOf, GossipEntry, Packet, PacketOf, Sender } from './bus/packet
 import { FLAG, MESSAGE_FLAG, type MessageName, STATE } from './bus/packet-layout.js';
 import type { StepContext } from './step.js';
 
-const GOSSIP_SHARE = 1 / 10;
+const GOSSIP_PERCENT = 10;
 const GOSSIP_MINIMUM = 3;
 
 export type HeartbeatName = 'PING' | 'PONG' | 'MEET';
@@ -41,7 +41,7 @@ function buildHeader(state: ClusterState): Sender {
     busPort: options.busPort,
     senderId: me.id,
     primaryId: me.primaryId ?? '',
-    flags: flagsOf(me, me) | (profile.valkeyBus ? FLAG.supportsExtensions | FLAG.supportsLightPublish : 0),
+    flags: flagsOf(me, me) | (profile.valkeyBus ? valkeyFlags(shardPrimary) : 0),
     currentEpoch: state.currentEpoch,
     configEpoch: shardPrimary.configEpoch,
     slots: state.slots.snapshotOf(shardPrimary.id),
@@ -49,6 +49,11 @@ function buildHeader(state: ClusterState): Sender {
     clusterState: state.health.state === 'ok' ? STATE.ok : STATE.fail,
     messageFlags: paused ? MESSAGE_FLAG.paused : 0,
   };
+}
+
+function valkeyFlags(shardPrimary: Node): number {
+  const failed = shardPrimary.health === 'failed' ? FLAG.primaryFailed : 0;
+  return FLAG.supportsExtensions | FLAG.supportsLightPublish | failed;
 }
 
 function heartbeat(state: ClusterState, type: HeartbeatName, receiver: Node | Capabilities, ctx: StepContext): Packet {
@@ -72,7 +77,8 @@ function gossipTargets(state: ClusterState, receiver: Node | Capabilities): Node
     if (node.health === 'suspected') suspects.push(node);
     else if (node.link !== null || state.slotCount(node) > 0) rest.push(node);
   }
-  const wanted = Math.max(GOSSIP_MINIMUM, Math.floor(state.table.size * GOSSIP_SHARE));
+  const share = (state.table.size * (state.options.gossipPercent ?? GOSSIP_PERCENT)) / 100;
+  const wanted = Math.max(GOSSIP_MINIMUM, Math.floor(share));
   return [...sample(rest, wanted, state.random), ...suspects];
 }
 
@@ -114,12 +120,13 @@ export function ping(state: ClusterState, node: Node, ctx: StepContext): void {
   if (!state.links.get(node.link)?.up) return;
   node.unanswered++;
   node.pingCount++;
+  if (state.profile.valkeyClusterLog) ctx.log('debug', `Sending ping packet to node ${node.id} on outbound link`);
   sendTo(state, [node], heartbeat(state, 'PING', node, ctx), ctx);
 }
 
 /** Sends a PING or MEET as soon as a link is up, so that a node that has just reconnected does not time out. */
 export function sendFirstPacket(state: ClusterState, node: Node, ctx: StepContext): void {
-  const isMeeting = node.inHandshake && node.metByCommand; // an earlier MEET may have been lost with its link
+  const isMeeting = node.inHandshake && node.repeatsMeet; // an earlier MEET may have been lost with its link
   if (node.meetPending || isMeeting) meet(state, node, ctx);
   else ping(state, node, ctx);
 }

@@ -60,9 +60,10 @@ export interface Node {
   formerPrimaryId: NodeId | null; // for a promoted replica: its previous primary
   primarySince: Millis; // when we saw it become a primary, or NEVER
   health: Health;
+  seesPrimaryFailed: boolean; // the node's last packet had the `primaryFailed` flag
   inHandshake: boolean;
   meetPending: boolean; // the first packet must be a MEET, so that the node adds us
-  metByCommand: boolean; // added by CLUSTER MEET; we repeat MEET until the node connects back
+  repeatsMeet: boolean; // the node may not know us, so we repeat MEET until the node connects back
   noAddress: boolean; // a different node replied at this node's address
   noFailover: boolean; // the node never starts an automatic failover
   canBeOrphaned: boolean; // may receive a migrating replica (Redis' MIGRATE_TO flag)
@@ -223,9 +224,10 @@ export function newNode(id: NodeId, address: BusAddress, createdAt: Millis): Nod
     formerPrimaryId: null,
     primarySince: NEVER,
     health: 'ok',
+    seesPrimaryFailed: false,
     inHandshake: false,
     meetPending: false,
-    metByCommand: false,
+    repeatsMeet: false,
     noAddress: false,
     noFailover: false,
     canBeOrphaned: false,

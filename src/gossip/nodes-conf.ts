@@ -41,16 +41,19 @@ const HALTED_OFFSET = 'haltedOffset';
 /**
  * Parses the content of nodes.conf. The caller must handle an empty file, which means a new node: Redis creates and
  * locks the file before it first writes to it.
+ *
+ * With `acceptsCutVariables`, the line of variables may lack its newline, as it may in a file written by hand.
  */
-export function parseNodesConf(text: Uint8Array): ReadConf {
+export function parseNodesConf(text: Uint8Array, acceptsCutVariables = false): ReadConf {
   const reader = new ConfReader();
   let line = 0;
   for (let at = 0; at < text.length; ) {
     line++;
     const end = text.indexOf(LINE_END, at);
-    const fault = end < 0 ? ({ why: 'cut-line' } as const) : reader.readLine(text.subarray(at, end));
+    const rest = text.subarray(at, end < 0 ? text.length : end);
+    const fault = end < 0 ? reader.readCutLine(rest, acceptsCutVariables) : reader.readLine(rest);
     if (fault) return { ok: false, line, fault };
-    at = end + 1;
+    at += rest.length + 1;
   }
   const saved = reader.finish();
   if (!saved) return { ok: false, line, fault: { why: 'no-myself' } };
@@ -72,6 +75,15 @@ class ConfReader {
     const fields = bytes.map((token) => token.toString('latin1'));
     if (fields.length === 0) return null;
     return fields[0]!.toLowerCase() === 'vars' ? this.readVariables(fields) : this.readNode(fields);
+  }
+
+  /** The last number may have lost digits, so the node must assume that it has voted in the current epoch. */
+  readCutLine(line: Uint8Array, acceptsVariables: boolean): ConfFault | null {
+    const isComplete = /^vars currentEpoch \d+ lastVoteEpoch \d+$/.test(Buffer.from(line).toString('latin1'));
+    if (!acceptsVariables || !isComplete) return { why: 'cut-line' };
+    const fault = this.readLine(line);
+    this.saved.lastVoteEpoch = Math.max(this.saved.lastVoteEpoch, this.saved.currentEpoch);
+    return fault;
   }
 
   /** Returns the parsed configuration, or null if no node is flagged `myself`. */

@@ -31,7 +31,7 @@ import type { BusAddress, Node } from './node-table.js';
 import { NEVER } from './node-table.js';
 import type { GossipEntry, Packet, PacketOf, Sender } from './bus/packet-codec.js';
 import { FLAG } from './bus/packet-layout.js';
-import { applyClaim, correctOldClaim } from './slot-claims.js';
+import { applyClaim, correctOldClaim, followGrandPrimary, inferFailover } from './slot-claims.js';
 import { mayHoldFencedClaim, yieldToPromotedReplica } from './slot-handoff.js';
 import type { StepContext } from './step.js';
 
@@ -58,6 +58,7 @@ export function processHeader(
   if (packet.body.kind === 'gossip') Object.assign(sender, capabilitiesIn(packet.sender));
   sender.heardAt = ctx.now;
   sender.heardEpoch = Math.max(sender.heardEpoch, packet.sender.currentEpoch);
+  sender.seesPrimaryFailed = (packet.sender.flags & FLAG.primaryFailed) !== 0;
   sender.replOffset = packet.sender.replOffset;
   adoptEpochs(state, sender, packet.sender, ctx);
   processPausedOffset(state, sender, packet.sender.messageFlags, ctx);
@@ -144,7 +145,10 @@ function processKnownSender(
   sender.noFailover = (flags & FLAG.noFailover) !== 0;
   if (packet.type === 'PING' && link.inbound) updateAddress(state, sender, statedAddress(packet, link), ctx);
   if (primaryId === '' && configEpoch === state.me.configEpoch) yieldToPromotedReplica(state, sender, slots, ctx);
+  const { valkeyMembership } = state.profile;
+  if (valkeyMembership) inferFailover(state, sender, packet.sender, ctx);
   onRoleChange(state, sender, primaryId, ctx);
+  if (valkeyMembership && sender.id === state.me.primaryId) followGrandPrimary(state, ctx);
 
   const shardPrimary = sender.role === 'primary' ? sender : state.table.primaryOf(sender);
   if (shardPrimary && !sameBitmap(slots, state.slots.bitmapOf(shardPrimary.id))) {
@@ -186,13 +190,18 @@ function moveTo(state: ClusterState, node: Node, address: BusAddress, ctx: StepC
 
 // ── gossip ──────────────────────────────────────────────────────────────────
 function addIfUnknown(state: ClusterState, entry: GossipEntry, ctx: StepContext): void {
-  if (!state.table.get(entry.nodeId)) addFromGossip(state, entry, ctx);
+  if (state.table.get(entry.nodeId)) return;
+  const node = addFromGossip(state, entry, ctx);
+  // If the handshake with the sender of the MEET fails, no other node tells this one about us.
+  if (node !== null && state.profile.valkeyMembership) node.repeatsMeet = true;
 }
 
 function processGossipEntry(state: ClusterState, node: Node, entry: GossipEntry, sender: Node, ctx: StepContext): void {
   if (node === state.me) return;
   const isDown = (entry.flags & (FLAG.suspected | FLAG.failed)) !== 0;
-  if (sender.role === 'primary') processFailureReport(state, node, sender, isDown, ctx);
+  // In Valkey, a primary that has become a replica can still withdraw its report.
+  if (sender.role === 'primary' || state.profile.valkeyMembership)
+    processFailureReport(state, node, sender, isDown, ctx);
   if (isDown) return;
   adoptPongTime(state, node, entry, ctx);
 

@@ -14,6 +14,7 @@
  */
 
 import { countSlots, differingSlots, firstCommonSlot, hasSlot, SLOT_COUNT } from '../slots/slot-set.js';
+import type { Sender } from './bus/packet-codec.js';
 import type { ClusterState } from './cluster-state.js';
 import { updatePacket } from './heartbeat.js';
 import { sendTo } from './members/links.js';
@@ -81,8 +82,53 @@ export function applyClaim(
     ctx.log('warning', `Configuration change detected. Reconfiguring myself as a replica of ${claimant.id}`);
     becomeReplicaOf(state, claimant, claimant.formerPrimaryId === shardPrimary.id ? 'of-shard' : 'none', ctx);
   } else if (!leaveSubReplica(state, ctx) && outcome.lostByMe.length > 0) {
+    logIfEmptied(state, claimant, ctx);
     ctx.emit({ kind: 'SlotsLost', slots: outcome.lostByMe });
   }
+}
+
+export function logIfEmptied(state: ClusterState, owner: Node, ctx: StepContext): void {
+  if (state.profile.valkeyClusterLog && state.me.role === 'primary' && state.slotCount(state.me) === 0)
+    ctx.log('notice', `My last slot was migrated to node ${owner.id}. I am now an empty primary.`);
+}
+
+/**
+ * Handles a primary that announces itself as a replica of one of its own replicas. That replica has replaced it, so it
+ * gets the slots now. Otherwise they would be unassigned, and the cluster down, until the winner's own packet arrives.
+ */
+export function inferFailover(state: ClusterState, old: Node, header: Sender, ctx: StepContext): void {
+  const winner = state.table.get(header.primaryId);
+  const epoch = header.configEpoch;
+  if (old.role !== 'primary' || winner === null || winner === state.me || winner.primaryId !== old.id) return;
+  if (epoch <= winner.configEpoch || epoch < old.configEpoch) return; // the packet is from before an earlier failover
+  const slots = state.slots.slotsOf(old.id);
+  becomePrimary(state, winner, ctx);
+  winner.configEpoch = epoch;
+  for (const slot of slots) {
+    state.assignSlot(slot, winner);
+    if (!hasSlot(header.slots, slot)) state.abandoned.add(slot);
+  }
+  ctx.saveDurably('a newer config epoch');
+  const loss = `node ${old.id} lost ${slots.length} slot(s) and failed over to node ${winner.id}`;
+  ctx.log('notice', `A failover occurred in shard ${state.shardIdOf(winner)}; ${loss} with a config epoch of ${epoch}`);
+  redirectOpenSlots(state, old, winner, ctx);
+}
+
+function redirectOpenSlots(state: ClusterState, old: Node, winner: Node, ctx: StepContext): void {
+  const imports = state.moves.imports().filter((move) => move.with === old.id);
+  const migrations = state.moves.migrations().filter((move) => move.with === old.id);
+  state.moves.rename(old.id, winner.id);
+  const to = `to node ${winner.id} in shard ${state.shardIdOf(winner)}.`;
+  for (const { slot } of imports)
+    ctx.log('verbose', `Failover occurred in migration source. Update importing source for slot ${slot} ${to}`);
+  for (const { slot } of migrations)
+    ctx.log('verbose', `Failover occurred in migration target. Slot ${slot} is now being migrated ${to}`);
+  const logTotal = (side: string, mode: string, { length }: readonly unknown[]): void => {
+    const change = `Update ${mode} ${side} of ${length} slot(s) ${to}`;
+    if (length > 0) ctx.log('notice', `A failover occurred in migration ${side}. ${change}`);
+  };
+  logTotal('source', 'importing', imports);
+  logTotal('target', 'migrating', migrations);
 }
 
 /** Points our open slots at the replica that has replaced the node on their other side. */
@@ -92,7 +138,7 @@ function followFailover(state: ClusterState, claimant: Node, epoch: number, ctx:
   if (state.shardIdOf(replaced) !== state.shardIdOf(claimant)) return;
   const imports = state.moves.imports().filter((move) => move.with === replaced.id);
   for (const { slot } of imports) if (state.ownerOf(slot) === replaced) state.assignSlot(slot, claimant);
-  state.moves.rename(replaced.id, claimant.id);
+  redirectOpenSlots(state, replaced, claimant, ctx);
   ctx.save('the other side of an open slot failed over');
 }
 
@@ -169,9 +215,19 @@ function leaveSubReplica(state: ClusterState, ctx: StepContext): boolean {
   const primary = state.table.primaryOf(state.me);
   const grandPrimary = primary && state.table.primaryOf(primary);
   if (!grandPrimary || grandPrimary === state.me) return false; // a replication cycle is left to the operator
-  ctx.log('warning', `I'm a sub-replica! Reconfiguring myself as a replica of grandmaster ${grandPrimary.id}`);
-  becomeReplicaOf(state, grandPrimary, 'of-shard', ctx);
+  const { valkeyClusterLog, valkeyMembership } = state.profile;
+  const message = "I'm a sub-replica! Reconfiguring myself as a replica of";
+  if (valkeyClusterLog) ctx.logVerbatim('warning', `${message} ${grandPrimary.id} from ${primary.id}`);
+  else ctx.log('warning', `${message} grandmaster ${grandPrimary.id}`);
+  const changesShard = valkeyMembership && grandPrimary.formerPrimaryId !== primary.id;
+  becomeReplicaOf(state, grandPrimary, changesShard ? 'none' : 'of-shard', ctx);
   return true;
+}
+
+/** Like `checkSubReplica`, but without its delay, which `inferFailover` makes unnecessary. */
+export function followGrandPrimary(state: ClusterState, ctx: StepContext): void {
+  const primary = state.table.primaryOf(state.me);
+  if (primary !== null && state.table.primaryOf(primary)?.role === 'primary') leaveSubReplica(state, ctx);
 }
 
 /**

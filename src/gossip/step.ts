@@ -22,6 +22,7 @@ import type { ResyncOffer, ResyncVerdict } from './failover/rescue.js';
 import type { LinkId, Millis, NodeId, SavedCluster } from './node-table.js';
 import type { AdminCommand, AdminReply } from './operator/admin-command.js';
 import type { Malformed, Packet } from './bus/packet-codec.js';
+import type { MessageName } from './bus/packet-layout.js';
 
 /**
  * The current time on both clocks. Timeouts use the monotonic `nowMs`, and timestamps in packets and files use
@@ -42,6 +43,8 @@ export type Event =
   | { kind: 'Received'; link: LinkId; packet: Packet; byteCount: number }
   | { kind: 'ReceivedLight'; link: LinkId; packet: LightPacket; byteCount: number }
   | { kind: 'ReceivedMalformed'; link: LinkId; malformed: Malformed }
+  | { kind: 'Discarded'; type: MessageName; byteCount: number } // a malformed or filtered packet, to be counted
+  | { kind: 'ResetStatistics' } // CONFIG RESETSTAT
   | { kind: 'AdminCommand'; command: AdminCommand }
   | { kind: 'Configured'; options: ClusterOptions } // CONFIG SET
   | Replicated
@@ -100,7 +103,7 @@ export type Effect =
   | { kind: 'StateChanged'; state: 'ok' | 'fail' }
   | { kind: 'Published'; channel: Uint8Array; message: Uint8Array; sharded: boolean } // deliver to local subscribers
   | { kind: 'Reply'; reply: AdminReply } // exactly one per AdminCommand
-  | { kind: 'Log'; level: LogLevel; text: string };
+  | { kind: 'Log'; level: LogLevel; text: string; isVerbatim?: true };
 
 /**
  * The context of one `step` call: its clocks and the effects collected so far.
@@ -131,6 +134,11 @@ export class StepContext {
 
   log(level: LogLevel, text: string): void {
     this.collected.push({ kind: 'Log', level, text });
+  }
+
+  /** Logs a line that text/log-line.ts must not change. */
+  logVerbatim(level: LogLevel, text: string): void {
+    this.collected.push({ kind: 'Log', level, text, isVerbatim: true });
   }
 
   send(links: readonly LinkId[], packet: Packet): void {

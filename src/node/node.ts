@@ -339,12 +339,20 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
 
   /** Deletes the keys of slots that another node now owns. */
   slotsLost(slots: readonly number[]): void {
+    if (this.config.profile.valkeyClusterLog)
+      for (const slot of slots) if (this.hasKeysIn(slot)) this.log('notice', `Deleting keys in dirty slot ${slot}`);
     this.migration.finishExec();
     for (const slot of slots) this.engine.dropSlot(slot);
   }
 
   keysOutdated(): void {
     this.storage.emptyAll();
+  }
+
+  private hasKeysIn(slot: number): boolean {
+    const { engine } = this;
+    for (let i = 0; i < engine.databaseCount; i++) if (engine.database(i).keysInSlot(slot) > 0) return true;
+    return false;
   }
 
   writesPaused(untilMs: number): void {

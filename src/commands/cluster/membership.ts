@@ -53,7 +53,7 @@ export const failover: Handler = inCluster((call) => {
   if (request.argc > 3 && !namesReplica) return wrongSubcommandForm(call);
   const how = failoverMode(request);
   if (how === null) return reply.error(ERRORS.SYNTAX);
-  runAdminCommand(call, { name: 'FAILOVER', how });
+  runAdminCommand(call, { name: 'FAILOVER', how: how === 'forced' && namesReplica ? 'handed-over' : how });
 });
 
 function failoverMode(request: Request): 'agreed' | 'forced' | 'takeover' | null {

@@ -97,7 +97,7 @@ function isFit(text: string, rule: Exclude<Rule, 'safe'>): boolean {
     case 'id-or-none':
       return text === '' || isNodeId(text);
     case 'address':
-      return isAddressText(text);
+      return isAnnouncedIp(text);
   }
 }
 
@@ -112,6 +112,11 @@ export function isNodeId(text: string): boolean {
     if (!((c >= 97 && c <= 122) || (c >= 48 && c <= 57))) return false;
   }
   return true;
+}
+
+/** Valkey also lets a node announce an address with slashes and bytes above 127. */
+export function isAnnouncedIp(text: string): boolean {
+  return isAddressText(text) || isAddressText(text.replace(/[/\x80-\xff]/g, ''));
 }
 
 /**

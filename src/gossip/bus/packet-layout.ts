@@ -161,8 +161,9 @@ export const FLAG = {
   meet: 128,
   migrateTo: 256,
   noFailover: 512,
-  supportsExtensions: 1024, // only Valkey sets this flag and the next
+  supportsExtensions: 1024, // only Valkey sets this flag and the following ones
   supportsLightPublish: 2048,
+  primaryFailed: 8192, // the sender has marked its own primary FAIL
 } as const;
 
 /** Bits of `messageFlags`. */

@@ -8,7 +8,14 @@
 
 import { dropLostSlots } from '../slot-handoff.js';
 import type { ClusterState } from '../cluster-state.js';
-import { type Candidacy, cantFailoverMessage, ELECTION, judgeCandidacy, type NotPromoted } from './election.js';
+import {
+  type Candidacy,
+  cantFailoverMessage,
+  ELECTION,
+  electionDelay,
+  judgeCandidacy,
+  type NotPromoted,
+} from './election.js';
 import { packetFrom, sendPongs } from '../heartbeat.js';
 import { updateHealth } from '../members/health.js';
 import { sendTo } from '../members/links.js';
@@ -22,8 +29,8 @@ const RELOG_PERIOD_MS = 5 * 60_000;
 const LOG_GRACE_MS = 5000; // logging starts this long plus one node timeout after FAIL
 
 /**
- * Advances the election. For a manual failover, one call both schedules the election and requests votes. An automatic
- * failover advances one step per tick or received vote.
+ * Advances the election. If it needs no delay, one call both schedules the election and requests votes. Otherwise it
+ * advances one step per tick or received vote.
  */
 export function advanceElection(state: ClusterState, ctx: StepContext): void {
   for (;;) {
@@ -35,16 +42,17 @@ export function advanceElection(state: ClusterState, ctx: StepContext): void {
       case 'wait':
         return logCantFailover(state, judgement.because, ctx);
       case 'schedule':
-        scheduleElection(state, ctx);
-        if (state.manualFailover === null) return;
+        scheduleElection(state, input, ctx);
+        if (state.manualFailover === null && !input.isBestRanked) return;
         break;
       case 'yield':
         updateRank(state, judgement.rank, judgement.delayMs, ctx);
         break;
       case 'ask':
-        return startElection(state, ctx);
+        if (judgement.skipsDelay) ctx.log('notice', 'Now the best ranked replica. The election starts immediately.');
+        return startElection(state, input, ctx);
       case 'ask-again':
-        return requestVotes(state, ctx);
+        return requestVotes(state, input, ctx);
       case 'promote':
         return promoteByVotes(state, judgement.epoch, ctx);
       default:
@@ -58,6 +66,10 @@ export function candidacy(state: Readonly<ClusterState>, now: Millis): Candidacy
   const { nodeTimeoutMs, replicaValidityFactor, replicaPingPeriodMs } = options;
   const primary = state.table.primaryOf(me);
   const silentMs = now - (state.rescue?.dataAt ?? state.replicatedAt);
+  const { valkeyElections } = state.profile;
+  const rank = rankOf(state);
+  const ahead = primariesAhead(state, primary);
+  const epoch = election?.epoch ?? Number.POSITIVE_INFINITY;
   return {
     role: me.role,
     noFailover: options.noFailover,
@@ -70,7 +82,7 @@ export function candidacy(state: Readonly<ClusterState>, now: Millis): Candidacy
     data: state.data,
     halt: state.halt,
     betterSibling: state.data === 'synced' ? null : betterSibling(state, now),
-    ahead: primariesAhead(state, primary),
+    ahead,
     currentEpoch: state.currentEpoch,
     manual: manualFailover === null ? 'none' : manualFailover.agreed ? 'agreed' : 'wanted',
     // Detecting the failure takes one node timeout, so subtract that from the data age.
@@ -80,7 +92,10 @@ export function candidacy(state: Readonly<ClusterState>, now: Millis): Candidacy
         ? Number.POSITIVE_INFINITY
         : replicaPingPeriodMs + nodeTimeoutMs * replicaValidityFactor,
     election,
-    rank: rankOf(state),
+    rank,
+    delayScale: valkeyElections ? Math.min(nodeTimeoutMs / ELECTION.fullDelayTimeoutMs, 1) : 1,
+    isBestRanked: valkeyElections && manualFailover === null && rank === 0 && ahead === 0 && areOffsetsFinal(state),
+    isOutbid: valkeyElections && state.voters().some(({ configEpoch }) => configEpoch >= epoch),
     quorum: state.quorum(),
     nodeTimeoutMs,
   };
@@ -94,16 +109,18 @@ export function recordProgress(state: ClusterState, ctx: StepContext): void {
   if (state.election !== null) state.election.progressAt = ctx.now;
 }
 
-function scheduleElection(state: ClusterState, ctx: StepContext): void {
-  const manual = state.manualFailover !== null;
-  const rank = manual ? 0 : rankOf(state);
-  const jitterMs = Math.floor(state.random() * ELECTION.jitterMs);
-  const delayMs = manual ? 0 : ELECTION.settleMs + jitterMs + rank * ELECTION.perRankMs;
-  const ahead = primariesAhead(state, state.table.primaryOf(state.me));
+function scheduleElection(state: ClusterState, input: Candidacy, ctx: StepContext): void {
+  const { ahead } = input;
+  const rank = input.manual === 'none' ? input.rank : 0;
+  const delayMs = electionDelay(input, state.random());
   const startsAt = ctx.now + delayMs;
   state.election = { startsAt, rank, ahead, progressAt: ctx.now, epoch: null, claimEpoch: 0, votes: new Set() };
-  const { replOffset } = state.me;
-  ctx.log('warning', `Start of election delayed for ${delayMs} milliseconds (rank #${rank}, offset ${replOffset}).`);
+  const position = state.profile.valkeyClusterLog
+    ? `rank #${rank}, primary rank #${ahead}, offset ${state.announcedOffset()}`
+    : `rank #${rank}, offset ${state.me.replOffset}`;
+  if (input.isBestRanked)
+    ctx.log('notice', 'This is the best ranked replica and can initiate the election immediately.');
+  ctx.log('warning', `Start of election delayed for ${delayMs} milliseconds (${position}).`);
   sendPongs(state, siblingReplicas(state), ctx); // siblings need our offset to compute their ranks
 }
 
@@ -117,19 +134,20 @@ function updateRank(state: ClusterState, rank: number, delayMs: Millis, ctx: Ste
  * Starts the election in a new epoch. The election timeout is measured from now, so time spent waiting for other
  * replicas does not count.
  */
-function startElection(state: ClusterState, ctx: StepContext): void {
+function startElection(state: ClusterState, input: Candidacy, ctx: StepContext): void {
   state.currentEpoch++;
   state.election!.epoch = state.currentEpoch;
   state.election!.startsAt = ctx.now;
   ctx.saveDurably(`a candidacy in epoch ${state.currentEpoch}`);
   ctx.log('warning', `Starting a failover election for epoch ${state.currentEpoch}.`);
-  requestVotes(state, ctx);
+  requestVotes(state, input, ctx);
 }
 
-function requestVotes(state: ClusterState, ctx: StepContext): void {
+function requestVotes(state: ClusterState, { manual, rescue, isBestRanked }: Candidacy, ctx: StepContext): void {
   const request = packetFrom(state, 'FAILOVER_AUTH_REQUEST', { kind: 'empty' });
   state.election!.claimEpoch = request.sender.configEpoch;
-  if (state.manualFailover !== null || state.rescue !== null) request.sender.messageFlags |= MESSAGE_FLAG.forceAck;
+  // The best ranked replica does not wait, so its request may reach a voter before the FAIL message does.
+  if (manual !== 'none' || rescue || isBestRanked) request.sender.messageFlags |= MESSAGE_FLAG.forceAck;
   sendTo(state, state.table.members(), request, ctx);
 }
 
@@ -185,11 +203,19 @@ function siblingReplicas(state: Readonly<ClusterState>): Node[] {
 
 /**
  * Returns this replica's rank: the number of sibling replicas with a higher replication offset. Our own offset is
- * treated as 0 until we have synced.
+ * treated as 0 until we have synced. In Valkey, the smaller ID wins if the offsets are equal.
  */
 function rankOf(state: Readonly<ClusterState>): number {
   const offset = state.announcedOffset();
-  return siblingReplicas(state).filter((node) => !node.noFailover && node.replOffset > offset).length;
+  const winsTie = (node: Node): boolean => state.profile.valkeyElections && node.id < state.me.id;
+  const isBetter = (node: Node): boolean => node.replOffset > offset || (node.replOffset === offset && winsTie(node));
+  return siblingReplicas(state).filter((node) => !node.noFailover && isBetter(node)).length;
+}
+
+/** Returns true if this replica has data, and all replicas of the shard have marked their primary FAIL. */
+function areOffsetsFinal(state: Readonly<ClusterState>): boolean {
+  const hasFailed = state.table.primaryOf(state.me)?.health === 'failed';
+  return hasFailed && state.announcedOffset() > 0 && siblingReplicas(state).every((node) => node.seesPrimaryFailed);
 }
 
 function betterSibling(state: Readonly<ClusterState>, now: Millis): Candidacy['betterSibling'] {
@@ -200,12 +226,13 @@ function betterSibling(state: Readonly<ClusterState>, now: Millis): Candidacy['b
 }
 
 /**
- * Counts the unreachable primaries that have an eligible replica and a smaller ID than our primary. PFAIL primaries are
- * included, because they are likely to be marked FAIL soon.
+ * Counts the unreachable primaries that have an eligible replica and a smaller ID than our primary. Valkey compares
+ * shard IDs instead. PFAIL primaries are included, because they are likely to be marked FAIL soon.
  */
 function primariesAhead(state: Readonly<ClusterState>, mine: Node | null): number {
   if (mine === null) return 0;
-  const isAhead = (node: Node): boolean => node.health !== 'ok' && node.id < mine.id && state.isVoter(node);
+  const idOf = (node: Node): string => (state.profile.valkeyElections ? state.shardIdOf(node) : node.id);
+  const isAhead = (node: Node): boolean => node.health !== 'ok' && idOf(node) < idOf(mine) && state.isVoter(node);
   const isEligible = (node: Node): boolean => node.health === 'ok' && !node.noFailover;
   return state.table.all().filter((node) => isAhead(node) && state.table.replicasOf(node).some(isEligible)).length;
 }

@@ -15,6 +15,9 @@
  * epoch, so simultaneous candidates could split the votes for minutes. A replica starts when those ahead of it have
  * won, or when there has been no progress for half a second per primary still ahead.
  *
+ * With `valkeyElections`, the delays shrink with the node timeout, and the node ID breaks ties between ranks. A replica
+ * that knows it is the best skips the delay, and one that has lost its epoch to another primary tries again at once.
+ *
  * `judgeCandidacy` only decides. candidate.ts executes the step, and CLUSTER EXPLAIN reports the reason for waiting.
  */
 
@@ -24,6 +27,7 @@ export const ELECTION = {
   settleMs: 500, // lets the FAIL message reach the voters before our request
   jitterMs: 500, // keeps replicas of equal rank from starting together
   perRankMs: 1000,
+  fullDelayTimeoutMs: 15_000, // below this node timeout, Valkey scales the three delays above down
   minTimeoutMs: 2000,
   timeoutFactor: 2, // the election timeout, in node timeouts
   retryFactor: 2, // the time between two attempts, in election timeouts
@@ -75,6 +79,12 @@ export interface Candidacy {
   dataAgeLimitMs: Millis;
   election: Election | null;
   rank: number;
+  /** The factor for the delays before an election, at most 1. */
+  delayScale: number;
+  /** All siblings have announced their final offsets, ours is the best, and no other failover is ahead. */
+  isBestRanked: boolean;
+  /** A primary has a config epoch that is at least the epoch of our election. */
+  isOutbid: boolean;
   quorum: number;
   nodeTimeoutMs: Millis;
 }
@@ -99,7 +109,7 @@ export type ElectionStep =
   | { next: 'wait'; because: NotPromoted }
   | { next: 'schedule' }
   | { next: 'yield'; rank: number; delayMs: Millis } // our rank got worse
-  | { next: 'ask' }
+  | { next: 'ask'; skipsDelay?: true }
   | { next: 'ask-again' } // same epoch, but our primary's config epoch has increased
   | { next: 'promote'; epoch: number };
 
@@ -121,6 +131,13 @@ export function judgeCandidacy(c: Candidacy, now: Millis): ElectionStep {
   return election.epoch === null ? judgeStart(c, election, now) : judgeVotes(c, election, election.epoch, now);
 }
 
+/** Returns the delay before an election. `random` is in [0, 1). */
+export function electionDelay({ manual, isBestRanked, rank, delayScale }: Candidacy, random: number): Millis {
+  if (manual !== 'none' || isBestRanked) return 0;
+  const jitterMs = Math.floor(random * ELECTION.jitterMs);
+  return Math.floor((ELECTION.settleMs + jitterMs + rank * ELECTION.perRankMs) * delayScale);
+}
+
 function electionTimes(nodeTimeoutMs: Millis): { timeoutMs: Millis; retryMs: Millis } {
   const timeoutMs = Math.max(nodeTimeoutMs * ELECTION.timeoutFactor, ELECTION.minTimeoutMs);
   return { timeoutMs, retryMs: timeoutMs * ELECTION.retryFactor };
@@ -130,8 +147,9 @@ function electionTimes(nodeTimeoutMs: Millis): { timeoutMs: Millis; retryMs: Mil
 function judgeStart(c: Candidacy, { startsAt, rank, progressAt }: Election, now: Millis): ElectionStep {
   const isManual = c.manual !== 'none';
   if (!isManual && c.rank > rank) {
-    return { next: 'yield', rank: c.rank, delayMs: (c.rank - rank) * ELECTION.perRankMs };
+    return { next: 'yield', rank: c.rank, delayMs: Math.floor((c.rank - rank) * ELECTION.perRankMs * c.delayScale) };
   }
+  if (now < startsAt && c.isBestRanked) return { next: 'ask', skipsDelay: true };
   if (now < startsAt) return wait({ why: 'waiting-for-delay', leftMs: startsAt - now, rank });
   if (isManual) return { next: 'ask' };
   const leftMs = Math.max(startsAt, progressAt) + c.ahead * ELECTION.perPrimaryMs - now;
@@ -149,6 +167,7 @@ function judgeVotes(
   const { timeoutMs, retryMs } = electionTimes(c.nodeTimeoutMs);
   const votes = voters.size;
   const overtaken = currentEpoch > epoch;
+  if (c.isOutbid && votes < quorum) return { next: 'schedule' };
   if (now - startsAt > timeoutMs) {
     if (overtaken && votes < quorum) return { next: 'schedule' };
     return wait({ why: 'election-expired', votes, quorum, retryInMs: startsAt + retryMs - now });

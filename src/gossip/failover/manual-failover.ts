@@ -28,20 +28,24 @@ const MANUAL_FAILOVER = {
 
 const INITIAL_STATE = { by: null, paused: false, primaryOffset: null, agreed: false } as const;
 
-/** Starts a manual failover on the replica. */
+/** Starts a manual failover on the replica. `handed-over` is FORCE, requested by a primary that shuts down. */
 export function beginManualFailover(
   state: ClusterState,
-  how: 'agreed' | 'forced',
+  how: 'agreed' | 'forced' | 'handed-over',
   primary: Node,
   ctx: StepContext,
 ): void {
   endManualFailover(state, ctx);
+  const epoch = state.election?.epoch ?? null;
+  if (epoch !== null && state.profile.valkeyClusterLog)
+    ctx.log('warning', `Failover election in progress for epoch ${epoch}. Resetting the election.`);
   state.election = null; // an earlier election must not delay this one
   const endsAt = ctx.now + timeoutOf(state);
-  state.manualFailover = { ...INITIAL_STATE, endsAt, agreed: how === 'forced' };
+  state.manualFailover = { ...INITIAL_STATE, endsAt, agreed: how !== 'agreed' };
   // Only heartbeats announce our role, and we may have just become a replica. A node that still sees us as a primary
   // would ignore MFSTART and refuse its vote.
   for (const node of new Set([primary, ...state.voters()])) ping(state, node, ctx);
+  if (how === 'handed-over') return ctx.log('warning', 'Forced failover primary request accepted.');
   if (how === 'forced') return ctx.log('warning', 'Forced failover user request accepted.');
   ctx.log('warning', 'Manual failover user request accepted.');
   sendTo(state, [primary], packetFrom(state, 'MFSTART', { kind: 'empty' }), ctx);

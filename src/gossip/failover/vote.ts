@@ -25,6 +25,8 @@ export interface Ballot {
   /** A slot that the candidate claims but whose owner has a higher config epoch. */
   newerOwner: { slot: number; configEpoch: number } | null;
   nodeTimeoutMs: Millis;
+  /** False in Valkey, whose replicas never have equal ranks and so do not compete. */
+  pausesAfterVote: boolean;
 }
 
 export type VoteRefusal =
@@ -61,7 +63,7 @@ export function decideVote(ballot: Ballot): VoteVerdict {
   if (!primary.failed && !request.forced) return refuse({ why: 'primary-is-up' });
 
   const waitMs = ballot.nodeTimeoutMs * REVOTE_PAUSE - primary.votedAgoMs;
-  if (waitMs > 0) return refuse({ why: 'voted-recently', waitMs });
+  if (ballot.pausesAfterVote && waitMs > 0) return refuse({ why: 'voted-recently', waitMs });
   if (newerOwner !== null) {
     return refuse({
       why: 'slot-claim-is-old',

@@ -88,6 +88,14 @@ export function describeNotServing(reason: NotServing): string {
   }
 }
 
+/** The text that Valkey logs after "Cluster is currently down: ", or null if it logs nothing. */
+export function downMessage(health: ClusterHealth): string | null {
+  if (health.state === 'ok') return null;
+  if (health.why === 'in-minority') return 'I am part of a minority partition.';
+  if (health.why !== 'slots-unassigned' && health.why !== 'slot-owner-failed') return null;
+  return 'At least one hash slot is not served by any available node.';
+}
+
 function fail(reason: NotServing): ClusterHealth {
   return { state: 'fail', ...reason };
 }

@@ -31,7 +31,7 @@ export function clusterCron(state: ClusterState, ctx: StepContext): void {
   for (const node of state.table.members()) if (node.noAddress) failIfLost(state, node, ctx);
   const members = state.table.members().filter((node) => !node.noAddress);
   for (const node of members) {
-    if (node.metByCommand) retryMeet(state, node, handshakeLimitMs, ctx);
+    if (node.repeatsMeet) retryMeet(state, node, handshakeLimitMs, ctx);
     checkNode(state, node, ctx);
   }
   const silent = members.filter((node) => silenceOf(node, ctx.now) > state.options.nodeTimeoutMs);
@@ -59,7 +59,7 @@ function pingRandomNode(state: ClusterState, ctx: StepContext): void {
 function retryMeet(state: ClusterState, node: Node, handshakeLimitMs: number, ctx: StepContext): void {
   const isUp = node.link !== null && state.links.get(node.link)?.up === true;
   const answers = isUp && silenceOf(node, ctx.now) <= state.options.nodeTimeoutMs / 2;
-  if (node.inboundLink !== null && ctx.now - node.inboundCreatedAt > handshakeLimitMs * 2) node.metByCommand = false;
+  if (node.inboundLink !== null && ctx.now - node.inboundCreatedAt > handshakeLimitMs * 2) node.repeatsMeet = false;
   if (node.inboundLink !== null || !answers) node.noInboundLinkSince = NEVER;
   else if (node.noInboundLinkSince === NEVER) node.noInboundLinkSince = ctx.now;
   if (node.noInboundLinkSince === NEVER || ctx.now - node.noInboundLinkSince <= handshakeLimitMs) return;

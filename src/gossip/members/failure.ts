@@ -58,9 +58,14 @@ function pfailRecipients(state: ClusterState): Node[] {
   return others.sort((a, b) => (a.id < b.id ? -1 : 1)).slice(0, PFAIL_RECIPIENTS);
 }
 
+/** Redis counts the reports of all primaries, although the quorum is a majority of those with slots. */
+function mayReport(state: ClusterState, node: Node): boolean {
+  return state.profile.valkeyMembership ? state.isVoter(node) : node.role === 'primary';
+}
+
 function failIfQuorum(state: ClusterState, node: Node, ctx: StepContext): void {
   if (node.health !== 'suspected') return;
-  const agreeing = state.failReportCount(node, ctx.now) + (state.me.role === 'primary' ? 1 : 0);
+  const agreeing = state.failReportCount(node, ctx.now) + (mayReport(state, state.me) ? 1 : 0);
   if (agreeing < state.quorum()) return;
   ctx.log('notice', `Marking node ${node.id} as failing (quorum reached).`);
   announceFail(state, node, ctx);
@@ -97,7 +102,7 @@ function markFailed(state: ClusterState, node: Node, by: NodeId | null, ctx: Ste
   ctx.save('a node failed');
 }
 
-/** Adds or removes a primary's failure report about another node. The caller ignores reports from replicas. */
+/** Adds or removes a failure report about another node. */
 export function processFailureReport(
   state: ClusterState,
   about: Node,
@@ -106,6 +111,7 @@ export function processFailureReport(
   ctx: StepContext,
 ): void {
   if (isDown) {
+    if (!mayReport(state, sender) || (state.profile.valkeyMembership && about.health === 'failed')) return;
     const isNew = !about.failReports.has(sender.id);
     about.failReports.set(sender.id, ctx.now);
     if (isNew) ctx.log('verbose', `Node ${sender.id} reported node ${about.id} as not reachable.`);

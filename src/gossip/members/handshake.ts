@@ -27,7 +27,7 @@ export function startHandshake(state: ClusterState, address: BusAddress, ctx: St
   const known = state.table.all().some((node) => node.inHandshake && sameAddress(node.address, address));
   if (known) return;
   const node = newNode(randomId(state.random), address, ctx.now);
-  state.table.add({ ...node, inHandshake: true, meetPending: true, metByCommand: true });
+  state.table.add({ ...node, inHandshake: true, meetPending: true, repeatsMeet: true });
 }
 
 /** Starts a handshake with the sender of a MEET. The sender is trusted because an operator told it to meet us. */
@@ -59,8 +59,8 @@ export function completeHandshake(state: ClusterState, node: Node, packet: Packe
 }
 
 /** Adds a node from a gossip entry, unless CLUSTER FORGET removed it within the last minute. */
-export function addFromGossip(state: ClusterState, entry: GossipEntry, ctx: StepContext): void {
-  if (entry.flags & (FLAG.noAddress | FLAG.handshake) || isForgotten(state, entry.nodeId, ctx)) return;
+export function addFromGossip(state: ClusterState, entry: GossipEntry, ctx: StepContext): Node | null {
+  if (entry.flags & (FLAG.noAddress | FLAG.handshake) || isForgotten(state, entry.nodeId, ctx)) return null;
   const { ip, port, busPort, plainPort } = entry;
   const node = state.table.add(newNode(entry.nodeId, { ip, port, busPort, plainPort }, ctx.now));
   node.role = roleOf(entry.flags);
@@ -71,6 +71,7 @@ export function addFromGossip(state: ClusterState, entry: GossipEntry, ctx: Step
     node.failedAt = ctx.now;
   }
   state.healthIsStale = true;
+  return node;
 }
 
 /** Removes a node along with its slot assignments, slot migrations, links and failure reports. */

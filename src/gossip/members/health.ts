@@ -8,19 +8,22 @@ import { SLOT_COUNT } from '../../slots/slot-set.js';
 import type { ClusterState } from '../cluster-state.js';
 import type { Millis, Node, NodeId } from '../node-table.js';
 import type { StepContext } from '../step.js';
-import { type HealthInput, judgeHealth } from './coverage.js';
+import { downMessage, type HealthInput, judgeHealth } from './coverage.js';
 
 /** Re-evaluates the cluster state. If the state has changed, logs it and emits StateChanged. */
 export function updateHealth(state: ClusterState, ctx: StepContext): void {
   state.healthIsStale = false;
   const input = healthInputOf(state, ctx.now);
-  const before = state.health.state;
+  const before = state.health;
   const health = judgeHealth(input);
   if (health.state === 'fail' && health.why === 'in-minority') state.inMinorityAt = ctx.now;
   state.health = health;
-  if (health.state === before) return;
-  ctx.log('warning', `Cluster state changed: ${health.state}`);
-  ctx.emit({ kind: 'StateChanged', state: health.state });
+  if (health.state !== before.state) {
+    ctx.log('warning', `Cluster state changed: ${health.state}`);
+    ctx.emit({ kind: 'StateChanged', state: health.state });
+  }
+  const reason = state.profile.valkeyClusterLog ? downMessage(health) : null;
+  if (reason !== null && reason !== downMessage(before)) ctx.log('warning', `Cluster is currently down: ${reason}`);
 }
 
 /**

@@ -6,6 +6,7 @@
 
 import type { ClusterState } from '../cluster-state.js';
 import { endManualFailover } from '../failover/manual-failover.js';
+import { sendPongs } from '../heartbeat.js';
 import type { Node, NodeId } from '../node-table.js';
 import { NEVER } from '../node-table.js';
 import type { StepContext } from '../step.js';
@@ -43,6 +44,7 @@ export function becomeReplicaOf(state: ClusterState, primary: Node, data: 'of-sh
   state.healthIsStale = true;
   ctx.saveDurably('my primary changed');
   followPrimary(state, primary, ctx);
+  if (state.profile.valkeyMembership) sendPongs(state, state.table.members(), ctx);
   endManualFailover(state, ctx); // last, so that paused clients resume only after the role change
 }
 

@@ -21,7 +21,7 @@ export type AdminCommand =
   | { name: 'REPLICATE NO ONE' }
   | { name: 'RESET'; hard: boolean; holdsKeys: boolean }
   | { name: 'SAVECONFIG' }
-  | { name: 'FAILOVER'; how: 'agreed' | 'forced' | 'takeover' };
+  | { name: 'FAILOVER'; how: 'agreed' | 'forced' | 'handed-over' | 'takeover' };
 
 export type SetSlotAction =
   | { to: 'migrating'; nodeId: string }
@@ -54,6 +54,7 @@ export type AdminRefusal =
   | { why: 'replicate-a-replica' }
   | { why: 'replicate-with-data' }
   | { why: 'reset-with-keys' }
+  | { why: 'save-failed'; reason: string }
   | { why: 'failover-on-primary' }
   | { why: 'failover-primary-unknown' }
   | { why: 'failover-primary-down' };
@@ -85,6 +86,8 @@ export function describeAdminRefusal(refusal: AdminRefusal): string {
       return `I'm already the owner of hash slot ${refusal.slot}`;
     case 'slot-holds-keys':
       return `Can't assign hashslot ${refusal.slot} to a different node while I still hold keys for this hash slot.`;
+    case 'save-failed':
+      return `error saving the cluster node config: ${refusal.reason}`;
     case 'epoch-negative':
       return `Invalid config epoch specified: ${refusal.epoch}`;
     default:
@@ -92,7 +95,10 @@ export function describeAdminRefusal(refusal: AdminRefusal): string {
   }
 }
 
-type FixedRefusal = Exclude<AdminRefusal, { slot: number } | { nodeId: string } | { ip: string } | { epoch: number }>;
+type FixedRefusal = Exclude<
+  AdminRefusal,
+  { slot: number } | { nodeId: string } | { ip: string } | { epoch: number } | { reason: string }
+>;
 
 const FIXED_MESSAGES: Record<FixedRefusal['why'], string> = {
   'target-not-primary': 'Target node is not a master',

@@ -56,7 +56,8 @@ export function replicate(state: ClusterState, nodeId: string, holdsKeys: boolea
   if (occupied) return refuse({ why: 'replicate-with-data' });
   if (state.profile.valkeyClusterCommands && me.primaryId === nodeId) return ACCEPTED;
   becomeReplicaOf(state, primary, 'none', ctx);
-  if (state.profile.shardIds) sendPongs(state, state.table.members(), ctx);
+  const isAnnounced = state.profile.valkeyMembership; // by becomeReplicaOf
+  if (state.profile.shardIds && !isAnnounced) sendPongs(state, state.table.members(), ctx);
   return ACCEPTED;
 }
 

@@ -14,6 +14,7 @@ import { bumpEpochWithoutConsensus } from '../epochs.js';
 import { sendPongs } from '../heartbeat.js';
 import { becomeReplicaOf } from '../members/roles.js';
 import type { Node, NodeId } from '../node-table.js';
+import { logIfEmptied } from '../slot-claims.js';
 import type { StepContext } from '../step.js';
 import {
   ACCEPTED,
@@ -140,7 +141,8 @@ function assignOnReplica(state: ClusterState, slot: number, node: Node, ctx: Ste
 
 /** A shard that has given away its last slot follows the slot's new owner. */
 function followIfEmpty(state: ClusterState, shardPrimary: Node, owner: Node, ctx: StepContext): void {
-  if (state.slotCount(shardPrimary) > 0 || !state.options.allowReplicaMigration) return;
+  if (state.slotCount(shardPrimary) > 0) return;
+  if (!state.options.allowReplicaMigration) return logIfEmptied(state, owner, ctx);
   ctx.log('warning', `Configuration change detected. Reconfiguring myself as a replica of ${owner.id}`);
   becomeReplicaOf(state, owner, 'none', ctx);
 }

@@ -10,7 +10,7 @@ import { SLOT_COUNT, type SlotRange } from '../../slots/slot-set.js';
 import { FLAG_NAMES, NO_FLAGS } from './node-line.js';
 import type { Health, NodeId, Role, SavedNode } from '../node-table.js';
 import { FLAG } from '../bus/packet-layout.js';
-import { isAddressText, isNodeId } from '../bus/malformed.js';
+import { isAddressText, isAnnouncedIp, isNodeId } from '../bus/malformed.js';
 
 export type LineFault =
   | { why: 'too-few-fields'; count: number }
@@ -100,7 +100,7 @@ export class NodeLineReader {
     const aux = fields.map((field): AuxField => [field.split('=', 1)[0]!, field.slice(field.indexOf('=') + 1)]);
     if (!fields.every((field) => FIELD.test(field)) || !aux.every(isValidField)) this.bad('address', text);
     const colon = address.lastIndexOf(':');
-    if (colon < 0 || !isAddressText(address.slice(0, colon)) || !isAddressText(hostname)) this.bad('address', text);
+    if (colon < 0 || !isAnnouncedIp(address.slice(0, colon)) || !isAddressText(hostname)) this.bad('address', text);
     const [portText = '', busPortText, ...rest] = address.slice(colon + 1).split('@');
     const port = readNumber(portText);
     const busPort = busPortText === undefined ? (port ?? 0) + BUS_PORT_OFFSET : readNumber(busPortText);

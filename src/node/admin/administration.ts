@@ -165,6 +165,7 @@ export class Administration implements ServerApi {
     ])
       part.resetStatistics();
     this.node.clusterApi?.slotCounters?.reset();
+    this.node.membership?.resetStatistics();
     this.errorsBefore = this.totalErrors;
     this.node.diagnosis.slowStats.clear();
     this.node.access.denialCounts.clear();

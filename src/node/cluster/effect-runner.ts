@@ -6,12 +6,15 @@
  *
  * A vote is therefore never sent before it is persisted. Only three things wait for the disk: bus packets, replies to
  * admin commands that Redis sends after its fsync, and client writes on a newly promoted primary.
+ *
+ * A failed save stops the node. With `cluster-config-save-behavior best-effort`, all three proceed without the save.
  */
 import { type ByteLink, FileError, type Host } from '../../base/host.js';
 import type { LinkId } from '../../gossip/node-table.js';
 import { encodeLightPacket } from '../../gossip/bus/light-packet.js';
 import { encodePacket } from '../../gossip/bus/packet-codec.js';
 import type { Effect } from '../../gossip/step.js';
+import type { Config } from '../config/config.js';
 import type { NodesFile } from './nodes-file.js';
 
 /** The callbacks through which the cluster core affects the rest of the node. */
@@ -62,15 +65,21 @@ export class EffectRunner {
   private isPromotionPending = false;
   /** Callbacks to run once all pending durable saves have been fsynced. */
   private waiters: (() => void)[] = [];
+  /** Why the last save failed, or null if a save has succeeded since. Set only in best-effort mode. */
+  saveError: string | null = null;
 
   constructor(
     private readonly host: Host,
+    private readonly config: Pick<Config, 'clusterConfigSaveBehavior'>,
     private readonly file: NodesFile,
     private readonly hooks: ClusterHooks,
     private readonly links: Links,
   ) {
-    file.onSynced = () => this.release();
-    file.onFailed = (reason) => hooks.saveFailed(reason);
+    file.onSynced = () => {
+      this.saveError = null;
+      this.release(file.syncedUpTo);
+    };
+    file.onFailed = (reason) => this.onSaveFailed(reason);
   }
 
   run(effects: readonly Effect[]): void {
@@ -164,10 +173,20 @@ export class EffectRunner {
     this.attempt(() => this.file.syncNow());
   }
 
-  private release(): void {
-    const { held, file } = this;
+  private onSaveFailed(reason: string): void {
+    if (this.config.clusterConfigSaveBehavior === 'sync') return this.hooks.saveFailed(reason);
+    const message = 'Cluster config updated even though writing the cluster config file to disk failed';
+    if (this.saveError === null) this.host.log.log('warning', `${message}: ${reason}`);
+    this.saveError = reason;
+    this.needed = 0;
+    this.release(Number.POSITIVE_INFINITY);
+  }
+
+  /** Sends the packets that wait for a save with at most this sequence number. */
+  private release(upTo: number): void {
+    const { held } = this;
     let count = 0;
-    while (count < held.length && (held[count] as HeldSend).state <= file.syncedUpTo) count++;
+    while (count < held.length && (held[count] as HeldSend).state <= upTo) count++;
     for (const { links, bytes } of held.splice(0, count)) {
       this.heldBytes -= bytes.length;
       this.cork(links);
@@ -203,7 +222,7 @@ export class EffectRunner {
       run();
     } catch (error) {
       if (!(error instanceof FileError)) throw error;
-      this.hooks.saveFailed(error.message);
+      this.onSaveFailed(error.message);
     }
   }
 }

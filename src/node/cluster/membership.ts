@@ -17,7 +17,8 @@ import type { ResyncOffer } from '../../gossip/failover/rescue.js';
 import type { LinkId } from '../../gossip/node-table.js';
 import { describeConfFault } from '../../gossip/nodes-conf.js';
 import type { AdminCommand, AdminReply } from '../../gossip/operator/admin-command.js';
-import { decodePacket, LastHeader, typeNumberOf } from '../../gossip/bus/packet-codec.js';
+import { decodePacket, LastHeader, type Malformed, typeNumberOf } from '../../gossip/bus/packet-codec.js';
+import { MESSAGES } from '../../gossip/bus/packet-layout.js';
 import { describeBroken, PacketSplitter } from '../../gossip/bus/packet-splitter.js';
 import type { Clocks, Effect, Event, Replicated } from '../../gossip/step.js';
 import type { Config } from '../config/config.js';
@@ -100,7 +101,7 @@ export class Membership {
     hooks: ClusterHooks,
   ) {
     this.busPort = busPortOf(config);
-    this.effectRunner = new EffectRunner(host, file, hooks, {
+    this.effectRunner = new EffectRunner(host, config, file, hooks, {
       connect: (id, ip, busPort) => this.connect(id, ip, busPort),
       close: (id) => this.close(id),
       linkOf: (id) => this.links.get(id)?.link ?? null,
@@ -117,7 +118,7 @@ export class Membership {
     if (locked instanceof FileError) return refuse(`Can't open ${path} in order to acquire a lock: ${locked.message}`);
     if (!locked) return refuse(alreadyUsed(path));
     const file = new NodesFile(host, path);
-    const read = attempt(() => file.read());
+    const read = attempt(() => file.read(config.profile.valkeyMembership));
     if (read instanceof FileError) return refuse(`Loading the cluster node config from ${path}: ${read.message}`);
     if (read !== null && !read.ok) {
       const where = `${path}, line ${read.line}: ${describeConfFault(read.fault)}`;
@@ -126,10 +127,11 @@ export class Membership {
     const clocks = { nowMs: host.monotonicMs(), wallMs: host.wallMs() };
     const cluster = new Cluster(optionsOf(config, busPortOf(config)), read?.saved ?? null, () => host.random(), clocks);
     for (const line of read?.warnings ?? []) host.log.log('warning', line);
-    if (!isAnnounceable(config.clusterAnnounceIp))
-      host.log.log('warning', `WARNING: cluster-announce-ip is ignored. ${checkAnnounceIp(config.clusterAnnounceIp)}.`);
+    if (!isAnnounceable(config))
+      host.log.log('warning', `WARNING: cluster-announce-ip is ignored. ${checkAnnounceIp(config)}.`);
     const membership = new Membership(cluster, host, config, file, hooks);
-    membership.step({ kind: 'Start' });
+    const [first] = membership.step({ kind: 'Start' });
+    if (read !== null && first?.kind === 'Save') membership.finish(); // the core has corrected the file's content
     return { ok: true, membership };
   }
 
@@ -160,6 +162,11 @@ export class Membership {
   adminCommand(adminCommand: AdminCommand): AdminReply {
     const effects = this.step({ kind: 'AdminCommand', command: adminCommand });
     this.mustConfirm = effects.some((effect) => effect.kind === 'Save' && effect.durability === 'confirmed');
+    if (adminCommand.name === 'SAVECONFIG' && this.config.clusterConfigSaveBehavior === 'best-effort') {
+      this.syncNow(); // a failure does not stop the node, so the reply must report it
+      const reason = this.effectRunner.saveError;
+      if (reason !== null) return { ok: false, refusal: { why: 'save-failed', reason } };
+    }
     for (const effect of effects) if (effect.kind === 'Reply') return effect.reply;
     throw new Error(`the cluster core did not reply to ${adminCommand.name}`);
   }
@@ -221,7 +228,12 @@ export class Membership {
     this.step({ kind: 'Configured', options: { ...optionsOf(this.config, this.busPort), ...this.switches } });
   }
 
-  /** Saves pending changes at shutdown. */
+  /** Implements CONFIG RESETSTAT. Redis keeps the counters of CLUSTER INFO. */
+  resetStatistics(): void {
+    if (this.config.profile.valkeyClusterCommands) this.step({ kind: 'ResetStatistics' });
+  }
+
+  /** Writes pending changes to nodes.conf synchronously, as at shutdown. */
   finish(): void {
     this.effectRunner.finish();
   }
@@ -285,18 +297,19 @@ export class Membership {
       const dropsAll = this.droppedType === DROP_ALL && this.config.profile.valkeyBus;
       if (dropsAll || (typeNumberOf(packet) & ~LIGHT_BIT) === this.droppedType) {
         this.host.log.log('warning', 'Dropping packet that matches debug drop filter');
+        this.countDiscarded(packet);
         if (this.switches.closesOnDrop) return peer.link.close();
         continue;
       }
       if ((typeNumberOf(packet) & LIGHT_BIT) !== 0 && this.config.profile.valkeyBus) {
         const light = decodeLightPacket(packet);
-        if ('why' in light) this.step({ kind: 'ReceivedMalformed', link: id, malformed: light });
+        if ('why' in light) this.onMalformed(id, packet, light);
         else this.step({ kind: 'ReceivedLight', link: id, packet: light, byteCount: packet.length });
         continue;
       }
       const decoded = decodePacket(packet, this.lastHeader);
       if (!decoded.ok) {
-        this.step({ kind: 'ReceivedMalformed', link: id, malformed: decoded.malformed });
+        this.onMalformed(id, packet, decoded.malformed);
         continue;
       }
       if (this.cluster.node(decoded.packet.sender.senderId) !== null) peer.splitter.trust();
@@ -306,6 +319,17 @@ export class Membership {
     if (peer.splitter.broken === null) return;
     this.host.log.log('warning', describeBroken(peer.splitter.broken));
     peer.link.close();
+  }
+
+  private onMalformed(link: LinkId, packet: Uint8Array, malformed: Malformed): void {
+    this.countDiscarded(packet);
+    this.step({ kind: 'ReceivedMalformed', link, malformed });
+  }
+
+  private countDiscarded(packet: Uint8Array): void {
+    const type = MESSAGES[typeNumberOf(packet) & ~LIGHT_BIT]?.[0];
+    if (type !== undefined && this.config.profile.shardIds)
+      this.step({ kind: 'Discarded', type, byteCount: packet.length });
   }
 
   /** Simulates a network failure by closing a link. The core receives a LinkDown event. */
@@ -376,10 +400,11 @@ function optionsOf(config: Config, ownBusPort: number): ClusterOptions {
   return {
     profile: config.profile,
     ...announcedPorts(config, ownBusPort),
-    announceIp: isAnnounceable(config.clusterAnnounceIp) ? config.clusterAnnounceIp : '',
+    announceIp: isAnnounceable(config) ? config.clusterAnnounceIp : '',
     hostname: config.clusterAnnounceHostname,
     details: detailsOf(config),
     pingIntervalMs: config.clusterPingInterval,
+    gossipPercent: config.clusterMessageGossipPerc,
     usesTls: config.tlsCluster,
     forgottenForMs: config.clusterBlacklistTtl * 1000,
     manualFailoverTimeoutMs: config.clusterManualFailoverTimeout,

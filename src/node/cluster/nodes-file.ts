@@ -60,7 +60,7 @@ export class NodesFile {
    * Reads the saved cluster configuration, recovering it from the log if necessary. Returns null if nothing has been
    * saved.
    */
-  read(): ReadConf | null {
+  read(acceptsCutVariables = false): ReadConf | null {
     const { files, log, path } = this;
     const inPlace = files.read(path);
     if (inPlace === null) return this.startFresh();
@@ -68,7 +68,7 @@ export class NodesFile {
     const newest = states?.at(-1);
     if (newest !== undefined && newest.text.length > 0) return this.recoverFromLog(newest);
     if (inPlace.length === 0) return this.startFresh();
-    const read = parseNodesConf(inPlace);
+    const read = parseNodesConf(inPlace, acceptsCutVariables);
     if (!read.ok) return read; // keep the log, in case the operator restores nodes.conf
     log.remove();
     log.inPlace = [inPlace];
@@ -115,7 +115,9 @@ export class NodesFile {
     } catch (error) {
       if (!(error instanceof FileError)) throw error;
       this.log.written++;
+      this.waiting = state; // for the next tick, if the following line throws
       this.checkpointNow(text); // the disk is full, but overwriting nodes.conf may still work
+      this.waiting = null;
     }
   }
 
@@ -157,7 +159,7 @@ export class NodesFile {
     if (isDue && this.log.synced === this.log.written && this.checkpointed < this.log.synced) this.checkpoint();
   }
 
-  /** Writes the final checkpoint at shutdown and removes the log. */
+  /** Writes a checkpoint synchronously and removes the log. */
   finish(): void {
     if (this.waiting !== null) this.write(this.waiting);
     const { log } = this;

@@ -33,7 +33,7 @@ const MEGABYTE_UP = [1_048_576, LONG_MAX] as const;
 const PORT = [0, 65_535] as const;
 const NONE_OR_LONG = [-1, LONG_MAX] as const;
 const OFF = [0, 0] as const;
-const SAVE_MODES = ['sync'] as const;
+const SAVE_MODES = ['sync', 'best-effort'] as const;
 const PER_CENT = [1, 99] as const;
 const PER_MILLE = [0, 1000] as const;
 
@@ -247,6 +247,7 @@ export const DIRECTIVES = [
   ['cluster-allow-replica-migration',      'yes/no',            'yes',         null,         'live',        '',            'Let replicas migrate to primaries that have none.'],
   ['cluster-verify-primary-id',            'yes/no',            'yes',         null,         'live extension', '',            "Check the primary's node ID before each sync."],
   ['cluster-ping-interval',                 'signed',            0,             LONG,         'live hidden valkey-9 redis-8', '', 'Milliseconds between pings to each node, for tests. 0 means half the node timeout.'],
+  ['cluster-message-gossip-perc',          'signed',            10,            [1, 100],     'live hidden valkey-9', '',     'Percentage of the nodes that each heartbeat gossips about.'],
   ['cluster-databases',                    'signed',            1,             POSITIVE,     'start valkey-9', '',            'Number of databases in cluster mode.'],
   ['cluster-announce-human-nodename',      'text or none',      '',            null,         'live valkey-9 redis-8', '',            'Human-readable name announced to other nodes.'],
   ['cluster-announce-client-ipv4',         'text or none',      '',            null,         'live valkey-9', '',            'Address of this node that IPv4 clients are given.'],
@@ -256,7 +257,7 @@ export const DIRECTIVES = [
   ['availability-zone',                    'text',              '',            null,         'live valkey-9', '',            'Zone reported in HELLO, INFO, CLUSTER SLOTS and CLUSTER SHARDS.'],
   ['cluster-blacklist-ttl',                'signed',            60,            LONG,         'live valkey-9', '',            'Seconds during which gossip cannot add a forgotten node again.'],
   ['cluster-manual-failover-timeout',      'signed',            5000,          POSITIVE,     'live valkey-9', '',            'Milliseconds after which a manual failover is aborted.'],
-  ['cluster-config-save-behavior',         'one of',            'sync',        SAVE_MODES,   'live valkey-9', '',            'What happens if nodes.conf cannot be saved. Only sync, which stops the node, is supported.'],
+  ['cluster-config-save-behavior',         'one of',            'sync',        SAVE_MODES,   'live valkey-9', '',            'Whether the node stops (sync) or continues if nodes.conf cannot be saved.'],
   ['cluster-slot-stats-enabled',           'yes/no',            'no',          null,         'live valkey-9 redis-8', '',            'Count CPU time and network bytes per slot for CLUSTER SLOT-STATS.'],
   ['cluster-slot-migration-log-max-len',   'signed',            1000,          LONG,         'live valkey-9', '',            'Number of slot migrations that CLUSTER GETSLOTMIGRATIONS remembers.'],
   ['slot-migration-max-failover-repl-bytes', 'signed',            0,             NONE_OR_LONG, 'live valkey-9', '',            'Unsent bytes up to which the source of a slot migration pauses writes. -1 means no limit.'],

@@ -411,7 +411,7 @@ export class Replication implements ChangeSink {
    * Sends PING to the replicas, so that they can tell an idle primary from a broken link. No PING is sent during a
    * FAILOVER, because it would advance the replication offset.
    */
-  private pingReplicas(): void {
+  pingReplicas(): void {
     const isPaused = this.node.checks.isPausedFor('failover');
     if (this.primary === null && this.replicas.size > 0 && !isPaused) this.node.dispatcher.propagation.command('PING');
   }

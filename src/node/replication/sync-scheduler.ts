@@ -195,6 +195,7 @@ export class SyncScheduler {
     feed.ackedAt = this.node.host.monotonicMs();
     this.log('notice', `Synchronization with replica ${replication.replicas.nameOf(client)} succeeded`);
     this.node.clusterApi?.setSlot.sendOpenSlots();
+    if (this.node.config.profile.pingsEmptyStream && replication.history.offset === 0) replication.pingReplicas();
     replication.replicas.wake();
   }
 

@@ -5,6 +5,7 @@ import {
   type Candidacy,
   cantFailoverMessage,
   type Election,
+  electionDelay,
   judgeCandidacy,
 } from '../../../src/gossip/failover/election.js';
 import type { Health } from '../../../src/gossip/node-table.js';
@@ -25,6 +26,9 @@ const FRESH: Candidacy = {
   dataAgeLimitMs: 60_000,
   election: null,
   rank: 0,
+  delayScale: 1,
+  isBestRanked: false,
+  isOutbid: false,
   quorum: 2,
   nodeTimeoutMs: 5000,
 };
@@ -100,6 +104,10 @@ test.each<[string, Candidacy, string]>([
   // the primary is up but empty
   ['the primary restarted empty',            but({ ...UP, rescue: true }),                      'schedule'],
   ['rescue, with failover disabled',         but({ ...UP, rescue: true, noFailover: true }),    'failover-switched-off'],
+  // Valkey's elections
+  ['best ranked during the delay',           but({ ...since(-100), isBestRanked: true }),       'ask'],
+  ['outbid without a quorum',                but({ ...since(1, 8, ['a']), isOutbid: true }),    'schedule'],
+  ['outbid with a quorum',                   but({ ...since(1, 8, ['a', 'b']), isOutbid: true }), 'promote'],
   // manual failover
   ['manual, and the primary is up',          but({ ...UP, manual: 'agreed' }),                  'schedule'],
   ['manual, but not caught up yet',          but({ ...UP, manual: 'wanted' }),                  'primary-is-up'],
@@ -115,6 +123,17 @@ test.each<[string, Candidacy, string]>([
 
 test('the election delay grows by one second per replica rank', () => {
   expect(judgeCandidacy(but({ ...since(-1), rank: 2 }), NOW)).toEqual({ next: 'yield', rank: 2, delayMs: 2000 });
+});
+
+// biome-ignore format: a table
+test.each<[string, Candidacy, number]>([
+  ['rank 0',                FRESH,                               750],
+  ['rank 2',                but({ rank: 2 }),                    2750],
+  ['a short node timeout',  but({ rank: 2, delayScale: 0.2 }),   550],
+  ['the best ranked',       but({ isBestRanked: true }),         0],
+  ['a manual failover',     but({ rank: 2, manual: 'agreed' }),  0],
+])('electionDelay() returns the delay for %s', (_, candidacy, expected) => {
+  expect(electionDelay(candidacy, 0.5)).toBe(expected);
 });
 
 test('cantFailoverMessage() returns the text that Redis logs, or null', () => {

@@ -12,6 +12,7 @@ const BASE: Ballot = {
   request: { currentEpoch: 7, configEpoch: 3, forced: false },
   newerOwner: null,
   nodeTimeoutMs: 5000,
+  pausesAfterVote: true,
 };
 const but = (change: Partial<Ballot>): Ballot => ({ ...BASE, ...change });
 const voter = (change: Partial<Ballot['voter']>) => ({ voter: { ...BASE.voter, ...change } });
@@ -23,6 +24,7 @@ const candidate = (role: Ballot['candidate']['role']) => ({ candidate: { ...BASE
 test.each<[string, Ballot, string]>([
   // case                              ballot                                              verdict
   ['a valid request',                  BASE,                                               'granted'],
+  ['a recent vote, without the pause', but({ ...primary(true, 0), pausesAfterVote: false }), 'granted'],
   ['the voter is a replica',           but(voter({ role: 'replica' })),                    'voter-has-no-vote'],
   ['the voter serves no slots',        but(voter({ slotCount: 0 })),                       'voter-has-no-vote'],
   ['a request from a past epoch',      but(request({ currentEpoch: 6 })),                  'request-is-old'],

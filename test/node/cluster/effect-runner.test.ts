@@ -15,7 +15,7 @@ const MAX_HELD_MS = 1000;
  * Creates an EffectRunner and records its file and link operations in order. Background fsyncs take SYNC_MS. An
  * operation fails if its description starts with the `fails` string.
  */
-function setUp({ path = 'nodes.conf', fails = 'nothing' } = {}) {
+function setUp({ path = 'nodes.conf', fails = 'nothing', isBestEffort = false } = {}) {
   const host = new TestHost();
   Object.assign(host, { endOfIteration: (run: () => void) => void host.after(0, run) });
   const calls: string[] = [];
@@ -67,7 +67,13 @@ function setUp({ path = 'nodes.conf', fails = 'nothing' } = {}) {
   const file = new NodesFile(host, path);
   host.files.lock(path);
   file.read();
-  const runner = new EffectRunner(host, file, hooks, links);
+  const runner = new EffectRunner(
+    host,
+    { clusterConfigSaveBehavior: isBestEffort ? 'best-effort' : 'sync' },
+    file,
+    hooks,
+    links,
+  );
   return { one: runner, host, diary: calls, tick: () => runner.tick(MAX_HELD_MS) };
 }
 
@@ -87,6 +93,14 @@ test('packets that follow a `durable` save are held until the fsync completes, b
   expect(calls.slice(2)).toEqual([...SYNCED, 'sent', 'sent', 'overwrite nodes.conf']);
   runner.run([SEND]);
   expect(calls.at(-1)).toBe('sent');
+});
+
+test('in best-effort mode, a failed fsync releases the held packets instead of stopping the node', () => {
+  const { one: runner, host, diary: calls } = setUp({ fails: 'synced', isBestEffort: true });
+  runner.run([save('durable'), SEND]);
+  host.advance(4 * SYNC_MS);
+  expect(calls.filter((line) => line === 'sent' || line.startsWith('failed'))).toEqual(['sent']);
+  expect(runner.saveError).toContain('Input/output error');
 });
 
 test('`durable` saves made while an fsync is running are covered by a single following fsync', () => {

@@ -86,6 +86,13 @@ describe('nodes.conf', () => {
     expect(saveAgain(fileOf(aux), profile)).toBe(fileOf(aux));
   });
 
+  test('a last line without a newline is accepted on request, and counts as a vote in the current epoch', () => {
+    const text = Buffer.from(fileOf(VALKEY).trimEnd());
+    expect(parseNodesConf(text)).toMatchObject({ fault: { why: 'cut-line' } });
+    expect(parseNodesConf(text, true)).toMatchObject({ saved: { currentEpoch: 1, lastVoteEpoch: 1 } });
+    expect(parseNodesConf(text.subarray(0, -2), true)).toMatchObject({ fault: { why: 'cut-line' } });
+  });
+
   test('redis-7.0 reads the aux fields and saves the file without them', () => {
     expect(saveAgain(fileOf(VALKEY), 'redis-7.0')).toContain(`${OTHER} 127.0.0.1:7001@17001,h slave`);
   });
@@ -96,6 +103,20 @@ describe('nodes.conf', () => {
 });
 
 describe('the bus', () => {
+  test('valkey-9 counts filtered packets, and CONFIG RESETSTAT resets the counters of CLUSTER INFO', () => {
+    const { a, until } = start('valkey-9', 2);
+    const received = () => Number(/cluster_stats_messages_received:(\d+)/.exec(a.text('CLUSTER', 'INFO'))?.[1]);
+    run(a, 'DEBUG DROP-CLUSTER-PACKET-FILTER -2');
+    run(a, 'CONFIG RESETSTAT');
+    expect(received()).toBe(0);
+    until(() => received() > 0);
+  });
+
+  test('valkey-9 shows a new replica as online before the first write or periodic ping', () => {
+    const { a } = start('valkey-9', 4, 'repl-ping-replica-period 3600', 'cluster-ping-interval 100');
+    expect(run(a, 'CLUSTER SHARDS').match(/health online/g)).toHaveLength(4);
+  });
+
   test("a light PUBLISH has Valkey's bytes, and only a splitter that expects it accepts it", () => {
     const bytes = Buffer.from('52436d620000001c00010000800400000000000200000002' + '63686869', 'hex');
     const packet = { type: 'PUBLISH', channel: Uint8Array.of(99, 104), message: Uint8Array.of(104, 105) } as const;

@@ -1,0 +1,23 @@
+/**
+ * Adapts the core's log lines, which are written as in Redis 7.0, to the newer profiles.
+ *
+ * Redis 7.2 and later follow a node's ID with its `cluster-announce-human-nodename`. Valkey uses the node's address if
+ * it has no name, and writes "primary" for "master".
+ */
+
+import type { ClusterState } from '../cluster-state.js';
+import type { Node } from '../node-table.js';
+
+export function adaptLogLine(state: ClusterState, text: string): string {
+  const isValkey = state.profile.valkeyClusterLog;
+  const worded = isValkey ? text.replace(/\bmaster(s?)\b/g, (_, plural) => (plural ? 'primaries' : 'primary')) : text;
+  return worded.replace(/\b[0-9a-f]{40}\b/g, (id) => {
+    const node = id === state.me.id ? null : state.table.get(id);
+    const name = node?.details.nodename ?? (node && isValkey ? addressOf(node) : undefined);
+    return name === undefined ? id : `${id} (${name})`;
+  });
+}
+
+function addressOf({ address: { ip, port } }: Node): string {
+  return ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`;
+}
