@@ -255,12 +255,13 @@ function timingSafeEqual(a: string, b: string): boolean {
  * Groups arguments into rules, joining those in parentheses into one rule. `open` is the index of an argument with an
  * unmatched opening parenthesis, or -1.
  */
-export function joinSelectors(args: readonly string[]): { rules: string[]; open: number } {
+export function joinSelectors(args: readonly string[], keepsOpen = false): { rules: string[]; open: number } {
   const rules: string[] = [];
   let open = -1;
   let selector = '';
   for (const [i, keyword] of args.entries()) {
-    if (keyword.startsWith('(') && !keyword.endsWith(')')) {
+    // In Redis 7.0, a second opening parenthesis discards the unfinished selector.
+    if (keyword.startsWith('(') && !keyword.endsWith(')') && !(keepsOpen && open >= 0)) {
       selector = keyword;
       open = i;
     } else if (open < 0) rules.push(keyword);

@@ -40,7 +40,7 @@ export class Users {
    * effect only when it is passed to `commit`.
    */
   draft(name: string, args: readonly string[]): User | string {
-    const { rules, open } = joinSelectors(args);
+    const { rules, open } = joinSelectors(args, this.aclContext.catalog.profile.newerAcl);
     if (open >= 0) return `Unmatched parenthesis in acl selector starting at '${quoted(args[open]!)}'.`;
     const draft = new User(name, this.aclContext);
     const before = this.find(name);

@@ -214,6 +214,7 @@ export const ERRORS = {
   AUTH_WITHOUT_PASSWORD: 'ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?',
   PROTOCOL_NOT_INTEGER: 'ERR Protocol version is not an integer or out of range',
   NO_PROTOCOL:          'NOPROTO unsupported protocol version',
+  NO_AUTH:              'NOAUTH Authentication required.',
   HELLO_NOAUTH:         'NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time',
   CLIENT_ID:            'ERR Invalid client ID',
   CLIENT_ID_POSITIVE:   'ERR client-id should be greater than 0',

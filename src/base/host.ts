@@ -42,6 +42,16 @@ export interface Host {
   readonly process: ProcessInfo;
   /** Access to the OOM killer scores of processes. Absent if the operating system has none. */
   readonly oomScores?: OomScores;
+  /** The TLS certificate in use for a role, or null. Of several CAs, the one that expires first. */
+  certificate?(role: CertificateRole): CertificateInfo | null;
+}
+
+export type CertificateRole = 'server' | 'client' | 'ca';
+
+export interface CertificateInfo {
+  /** In hexadecimal. */
+  readonly serial: string;
+  readonly expiresAt: number;
 }
 
 export type CompileRegex = (pattern: string) => Regex | null;
@@ -292,6 +302,8 @@ export interface ProcessInfo {
   freeMemoryBytes(): number;
   /** The user and system CPU time of this process and of its children, in seconds. */
   cpu(): { user: number; system: number; childrenUser: number; childrenSystem: number };
+  /** The iterations of the event loop so far, and the time that it did not spend waiting. Absent in a simulation. */
+  eventLoop?(): { cycles: number; activeMs: number };
 }
 
 // TypeScript ships the WebAssembly types only with the DOM library, which would also declare browser globals.

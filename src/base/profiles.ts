@@ -86,6 +86,20 @@ const DIFFERENCES = {
   freezesTime:                 [false,         true,           true],
   /** The error for an unknown command ends in "with args beginning with:" even if there are no arguments. */
   echoesNoArguments:           [true,          true,           false],
+  /** The parser checks every CRLF of a request, and an inline argument may continue after a closing quote. */
+  valkeyRequests:              [false,         true,           false],
+  /** An unauthenticated client gets NOAUTH even for an unknown command or a wrong number of arguments. */
+  authenticatesFirst:          [false,         true,           false],
+  /** `client-query-buffer-limit` also applies to the read that completes a request. */
+  limitsWholeRequest:          [false,         true,           true],
+  /** CLIENT UNBLOCK ERROR counts the blocked command as rejected instead of failed. */
+  unblockRejects:              [false,         true,           false],
+  /** Too many error codes disable INFO errorstats, instead of sharing one counter. */
+  disablesErrorStats:          [false,         false,          true],
+  /** The log has a "Ready to accept connections" line for each kind of listener. */
+  logsEachListener:            [false,         true,           true],
+  /** COMMAND INFO calls the flag `skip_slowlog` by this name. */
+  skipSlowlogFlag:             ['skip_slowlog', 'skip_commandlog', 'skip_slowlog'],
 
   // ── Strings, keys, bitmaps, sorted sets and geo ──
   /** Doubles are printed in a short form that reads back exactly, instead of with 17 digits. */

@@ -64,3 +64,6 @@ function decode(bytes: string, onInvalid: (byte: string) => string): string {
 function hexEscape(byte: string): string {
   return `\\x${byte.charCodeAt(0).toString(16).padStart(2, '0')}`;
 }
+
+/** Stands for client data in the log under `hide-user-data-from-log`. */
+export const REDACTED = '*redacted*';

@@ -20,6 +20,7 @@ export const ALERT = {
   ready: 128, // a key that a client is blocked on is ready, or invalidation messages are pending
   tracked: 256, // a client uses CLIENT TRACKING
   slotStats: 512, // cluster-slot-stats-enabled
+  sampled: 16_384, // cluster-compatibility-sample-ratio
   heap: 4096, // the JavaScript heap is nearly full
 } as const;
 

@@ -113,6 +113,8 @@ export abstract class Dispatcher<S extends ConnectionSession> {
     const id = request.command >= 0 ? request.command : this.resolveHidden(request, session);
     if (id < 0 && isHttp(request)) return this.checks.rejectHttp(session);
     session.lastCommand = id;
+    if (!session.isUnrestricted && this.needsAuthFirst(id, session))
+      return this.replyError(request, session, ERRORS.NO_AUTH, id);
     if (id < 0) return this.replyError(request, session, unknownCommandError(request, session.node.profile), id);
     const arity = this.table.arity[id];
     if (arity > 0 ? request.argc !== arity : request.argc < -arity)
@@ -126,6 +128,12 @@ export abstract class Dispatcher<S extends ConnectionSession> {
       if (error !== null) return this.reject(request, session, error, id);
     }
     this.dispatch(request, id, session);
+  }
+
+  private needsAuthFirst(id: number, session: S): boolean {
+    const { flags, profile } = this.table;
+    if (session.authenticated || !profile.authenticatesFirst) return false;
+    return id < 0 || (flags[id] & FLAG.NO_AUTH) === 0;
   }
 
   /**

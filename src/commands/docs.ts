@@ -18,7 +18,10 @@ export function writeInfo(reply: ReplyWriter, table: CommandTable<unknown>, comm
   reply.arrayHeader(10);
   reply.bulkText(command.name);
   reply.integer(command.arity);
-  writeSimpleSet(reply, flagNames(command.flags));
+  const flags = flagNames(command.flags).map((flag) =>
+    flag === 'skip_slowlog' ? table.profile.skipSlowlogFlag : flag,
+  );
+  writeSimpleSet(reply, flags);
   reply.integer(range.first);
   reply.integer(range.last);
   reply.integer(range.step);

@@ -32,6 +32,9 @@ export class KeyPositions {
   /** The access flags of each key, as a bit mask of KEY_FLAG values. */
   flags = new Int32Array(32);
 
+  /** `readsForCondition` makes SET with IFEQ or a similar option RW instead of OW, as in Redis 8. ACLs ignore both. */
+  constructor(readonly readsForCondition = false) {}
+
   push(at: number, flags: number): void {
     if (this.count === this.at.length) this.grow();
     this.at[this.count] = at;
@@ -49,6 +52,7 @@ export class KeyPositions {
 }
 
 const READ = KEY_FLAG.RO | KEY_FLAG.ACCESS;
+const CONDITIONS = ['ifeq', 'ifne', 'ifdeq', 'ifdne'];
 const STORED = KEY_FLAG.OW | KEY_FLAG.UPDATE;
 
 /** Commands whose key positions depend on their options, each with the function that finds the keys. */
@@ -106,7 +110,7 @@ export function findBySpecs(command: Command, request: Request, from: number, ke
     }
     if (spec.begin === 'unknown') return command.name === 'sort' ? findSortKeys(request, from, keys) : keys.count;
     if (!applySpec(spec, request, from, keys)) return (keys.count = 0);
-    if ((spec.flags & KEY_FLAG.VARIABLE_FLAGS) !== 0) keys.flags[0] = keyFlagsOf(command, request, keys.at[0]);
+    if ((spec.flags & KEY_FLAG.VARIABLE_FLAGS) !== 0) keys.flags[0] = keyFlagsOf(command, request, keys);
   }
   return keys.count;
 }
@@ -253,17 +257,25 @@ function wrappedCount(digits: Uint8Array, isNegative: boolean): number {
 }
 
 /**
- * Returns the key flags for SET or BITFIELD, which depend on the options. The command table lists all possible flags.
+ * Returns the key flags for SET, DELEX or BITFIELD, which depend on the options. Their rows list all possible flags.
  */
-function keyFlagsOf(command: Command, request: Request, key: number): number {
+function keyFlagsOf(command: Command, request: Request, { at, readsForCondition }: KeyPositions): number {
+  const key = at[0];
+  if (command.name === 'delex') return (request.argc > key + 1 ? KEY_FLAG.RW : KEY_FLAG.RM) | KEY_FLAG.DELETE;
   if (command.name === 'bitfield' && onlyReads(request, key)) return READ;
-  if (command.name === 'set' && !readsOld(request, key)) return STORED;
+  if (command.name === 'set' && !readsOld(request, key))
+    return readsForCondition && hasCondition(request, key) ? KEY_FLAG.RW | KEY_FLAG.UPDATE : STORED;
   return KEY_FLAG.RW | KEY_FLAG.ACCESS | KEY_FLAG.UPDATE;
 }
 
 /** Returns true if SET has the GET option and therefore reads the old value. */
 function readsOld(request: Request, key: number): boolean {
   for (let i = key + 2; i < request.argc; i++) if (request.is(i, 'get')) return true;
+  return false;
+}
+
+function hasCondition(request: Request, key: number): boolean {
+  for (let i = key + 2; i < request.argc; i++) for (const word of CONDITIONS) if (request.is(i, word)) return true;
   return false;
 }
 

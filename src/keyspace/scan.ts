@@ -71,11 +71,15 @@ export function expireIfNeeded(db: Database, e: number): boolean {
 
 /** Calls `visit` for every key that has not expired. `visit` must not modify the database. */
 export function eachKey(db: Database, visit: (e: number) => void): void {
-  const visitLive = (e: number): void => {
+  eachStoredKey(db, (e) => {
     if (!db.isExpired(e)) visit(e);
-  };
+  });
+}
+
+/** Like `eachKey`, but includes the keys that have expired and are not deleted yet. */
+export function eachStoredKey(db: Database, visit: (e: number) => void): void {
   for (let slot = nextSlot(db, -1); slot < SLOT_COUNT; slot = nextSlot(db, slot))
-    if (!db.engine.importing?.has(slot)) db.engine.tables.each(db.slotTable(slot), visitLive);
+    if (!db.engine.importing?.has(slot)) db.engine.tables.each(db.slotTable(slot), visit);
 }
 
 /** Returns up to `limit` keys of a slot. Expired keys are included, because a migration must remove them too. */

@@ -103,6 +103,7 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
   afterCommand(request: Request, client: Client): void {
     if ((this.alert & ALERT.monitored) !== 0) this.feedMonitors(request, client);
     if ((this.alert & ALERT.tracked) !== 0) this.node.tracking.hasRun(request, client);
+    if ((this.alert & ALERT.sampled) !== 0) this.node.compatibility.afterCommand(request, client);
   }
 
   limitTracking(client: Client): void {
@@ -113,6 +114,7 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
   afterRequest(id: number, client: Client): void {
     if (this.node.profile.pushesAfterReply && !client.waiting) this.node.writeQueuedPushes(client);
     this.node.tracking.commandOver(id, client);
+    if ((this.alert & ALERT.sampled) !== 0) this.node.compatibility.afterRequest();
     if ((this.alert & ALERT.ready) !== 0) this.node.blocking.serveReady();
   }
 

@@ -52,6 +52,8 @@ export class Memory {
   readonly expiry: Expiry;
   readonly expiryCycle: ExpiryCycle;
   peakBytes = BASE_BYTES;
+  /** The Unix time in ms at which `peakBytes` was measured, or 0. */
+  peakAt = 0;
   /** The total time spent on active expiry. */
   expiryMs = 0;
   /** Called with the duration of each expiry or eviction cycle. Null while the latency monitor is disabled. */
@@ -202,7 +204,10 @@ export class Memory {
     const { backlog, libraries, scripts, busLinks, appendLog, tracking } = this.usageOf;
     const other = this.clientBytes() + backlog() + libraries() + scripts() + busLinks() + appendLog() + tracking();
     const used = BASE_BYTES + this.dataBytes() + other + snapshotBytes;
-    if (used > this.peakBytes) this.peakBytes = used;
+    if (used > this.peakBytes) {
+      this.peakBytes = used;
+      this.peakAt = this.engine.now;
+    }
     return used;
   }
 

@@ -24,6 +24,7 @@ import type { Config } from './config/config.js';
 import { watchClusterConfig, NodeCluster } from './cluster/api.js';
 import { NodeConfig } from './config/api.js';
 import { NodeCommandChecks, type PauseCause } from './command-checks.js';
+import { ClusterCompatibility } from './diagnosis/cluster-compatibility.js';
 import { Diagnosis } from './diagnosis/diagnosis.js';
 import { KeyEvents } from './key-events/key-events.js';
 import { Membership } from './cluster/membership.js';
@@ -73,6 +74,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   machine = NO_MACHINE;
   supervisor = NO_SUPERVISOR;
   readonly diagnosis: Diagnosis;
+  readonly compatibility: ClusterCompatibility;
   membership: Membership | null = null;
   clusterApi: NodeCluster | null = null;
   redirector: Redirector | null = null;
@@ -128,6 +130,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     this.writeGuard = new WriteGuard(this);
     this.server = new Administration(this);
     this.diagnosis = new Diagnosis(this);
+    this.compatibility = new ClusterCompatibility(this);
     this.memory.usageOf.busLinks = () => this.membership?.linkBytes ?? 0;
     this.memory.expiryCycle.isPaused = () => this.migration.isExecSuspended || this.loading.progress !== null;
     this.memory.onCheckChange = (isOn) => this.checks.set('memory', isOn);

@@ -30,6 +30,8 @@ export interface LoadOptions {
   readonly expiredField?: (database: number, key: Uint8Array, field: Slice) => void;
   /** If true, a version that is newer than all known ones is tried anyway (rdb-version-check relaxed). */
   readonly triesNewerVersions?: boolean;
+  /** If true, error messages do not name keys (hide-user-data-from-log). */
+  readonly hidesKeys?: boolean;
 }
 
 export type FeedResult =

@@ -10,6 +10,7 @@
  *
  * HOT path. Variables: `r` is the result of a step, either OK to continue or one of the codes in rdb-input.ts.
  */
+import { REDACTED } from '../base/text.js';
 import { SLOT_COUNT } from '../slots/slot-set.js';
 import { quote } from '../base/quoting.js';
 import type { Database } from '../keyspace/database.js';
@@ -390,7 +391,7 @@ export class RdbLoader {
 
   private rejectDuplicate(): boolean {
     const { db, inserter } = this;
-    this.reason = `RDB has duplicated key '${formatKey(db.keyBytes(inserter.duplicate))}' in DB ${db.index}`;
+    this.reason = `RDB has duplicated key '${this.nameOf(db.keyBytes(inserter.duplicate))}' in DB ${db.index}`;
     db.release(inserter.duplicate);
     return false;
   }
@@ -406,8 +407,12 @@ export class RdbLoader {
     return this.db.index;
   }
 
+  private nameOf(key: Uint8Array): string {
+    return this.options.hidesKeys ? REDACTED : formatKey(key);
+  }
+
   private describeKey(): string {
-    return `(key '${formatKey(this.keyBytes())}' in DB ${this.databaseIndex}, type ${typeInFile(this.type)})`;
+    return `(key '${this.nameOf(this.keyBytes())}' in DB ${this.databaseIndex}, type ${typeInFile(this.type)})`;
   }
 
   protected keyBytes(): Uint8Array {

@@ -5,6 +5,7 @@
  *    "a \x41"   escapes: \n \r \t \b \a \xHH; any other escaped character stands for itself
  *    'it\'s'    only \' is an escape
  *    "a"b       invalid: a closing quote must be followed by whitespace or the end of the line
+ *               (Valkey reads `ab`, as a shell does)
  *
  * Escapes only shorten the text, so arguments are decoded in place and a line can be parsed only once. base/quoting.ts
  * implements the same rules for configuration files, and favours clarity over speed.
@@ -13,18 +14,18 @@
  */
 import type { Request } from './request.js';
 
-/** Parses the line buf[p, stop) into a request. Returns false for unbalanced quotes. */
-export function parseInlineArguments(buf: Buffer, p: number, stop: number, request: Request): boolean {
+/** Parses the line buf[p, stop) into a request. Returns false for unbalanced quotes. `joins` is Valkey's rule. */
+export function parseInlineArguments(buf: Buffer, p: number, stop: number, request: Request, joins: boolean): boolean {
   for (;;) {
     while (p < stop && isSpace(buf[p])) p++;
     if (p >= stop) return true;
-    p = parseArgument(buf, p, stop, request);
+    p = parseArgument(buf, p, stop, request, joins);
     if (p < 0) return false;
   }
 }
 
 /** Parses the argument that starts at p. Returns the offset after it, or -1 for unbalanced quotes. */
-function parseArgument(buf: Buffer, p: number, stop: number, request: Request): number {
+function parseArgument(buf: Buffer, p: number, stop: number, request: Request, joins: boolean): number {
   const start = p;
   let w = p,
     quote = 0;
@@ -38,7 +39,8 @@ function parseArgument(buf: Buffer, p: number, stop: number, request: Request): 
       if (isSpace(c) && c !== 11 && c !== 12) break; // VT and FF do not end an argument
       if (c === 34 || c === 39) quote = c;
       else buf[w++] = c;
-    } else if (c === quote) {
+    } else if (c === quote && joins) quote = 0;
+    else if (c === quote) {
       if (p + 1 < stop && !isSpace(buf[p + 1])) return -1;
       p++;
       break;

@@ -15,6 +15,7 @@
  *
  * HOT path (benchmarks: all). The parser never throws on invalid input. Limits and error messages match Redis 7.0.15.
  * As in Redis, a line ends at its first CR or LF, and a NUL byte stops the search for the line ending.
+ * Redis skips the byte after a CR and the two bytes after an argument. Valkey checks them.
  */
 import { viewOf } from '../base/bytes.js';
 import { parseInlineArguments } from './inline.js';
@@ -60,11 +61,15 @@ const GROW_MAX = 64 << 20;
 /** Extra bytes allocated after a large value for trailing options, such as `EX 60` in SET. */
 const TRAILING_BYTES = 256;
 
+const INVALID_CRLF = 'invalid CRLF in request';
+
 export const BATCH = 64;
 
 /** The configured request limits. They are read for each bulk string, so CONFIG SET applies immediately. */
 export interface RequestLimits {
   readonly protoMaxBulkLen: number;
+  /** Default: the syntax of Redis. */
+  readonly profile?: { readonly valkeyRequests: boolean };
 }
 
 export class RequestParser {
@@ -84,12 +89,14 @@ export class RequestParser {
   private inline = false; // true if the last request parsed was inline
   private kept = false; // true if reqs[0] holds an inline request that was rewound
   private req: Request; // the request being parsed
+  private readonly isValkey: boolean;
 
   constructor(
     private buf: Buffer,
     private readonly limits: RequestLimits,
     private readonly pool = new BufferPool(),
   ) {
+    this.isValkey = limits.profile?.valkeyRequests ?? false;
     this.req = new Request(buf, viewOf(buf));
     this.reqs.push(this.req);
   }
@@ -175,6 +182,7 @@ export class RequestParser {
       // Fast path: "*<digit>\r\n".
       const d = buf[this.pos + 1] - ZERO;
       if (d > 0 && d <= 9 && buf[this.pos + 2] === CR && this.pos + 4 <= this.end) {
+        if (this.isValkey && buf[this.pos + 3] !== LF) return this.fail(INVALID_CRLF);
         this.pos += 4;
         this.argsLeft = d;
         break;
@@ -212,11 +220,13 @@ export class RequestParser {
           if (n < 0 || n > this.limits.protoMaxBulkLen || n > BULK_MAX) return this.fail('invalid bulk length');
           if (n > MAX_UNAUTHENTICATED_BULK && this.unauthenticated) return this.fail('unauthenticated bulk length');
         }
+        if (this.isValkey && buf[this.pos - 1] !== LF) return this.fail(INVALID_CRLF);
       }
       if (this.pos + n + 2 > end) {
         this.bulkLen = n;
         return NEED_MORE;
       }
+      if (this.isValkey && (buf[this.pos + n] !== CR || buf[this.pos + n + 1] !== LF)) return this.fail(INVALID_CRLF);
       this.bulkLen = -1;
       req.push(this.pos, n);
       this.pos += n + 2;
@@ -241,6 +251,10 @@ export class RequestParser {
       this.fail(`expected '$', got '${String.fromCharCode(buf[this.pos])}'`);
       return COUNT_MORE;
     }
+    if (this.isValkey && buf[p + 1] !== LF) {
+      this.fail(INVALID_CRLF);
+      return COUNT_MORE;
+    }
     const n = countOf(buf, this.pos + 1, p);
     if (n !== COUNT_BAD) this.pos = p + 2;
     return n;
@@ -261,7 +275,7 @@ export class RequestParser {
     const start = this.pos;
     const stop = nl > start && buf[nl - 1] === CR ? nl - 1 : nl;
     this.pos = nl + 1;
-    if (parseInlineArguments(buf, start, stop, this.req)) return COMMAND;
+    if (parseInlineArguments(buf, start, stop, this.req, this.isValkey)) return COMMAND;
     this.pos = start;
     return this.fail('unbalanced quotes in request');
   }

@@ -3,17 +3,19 @@
  *
  * The logo is shown on a terminal, or with `always-show-logo yes`. Some tools wait for the text ` PID: n` in the logo.
  */
+import type { Profile } from '../base/profiles.js';
 import type { Config } from '../node/config/config.js';
 import type { Log } from './logger.js';
 
-export const VERSION = '7.0.15';
 export const TITLE = 'sextet-server';
 
-export function logStartup(argumentCount: number, log: Log): void {
-  log.log('warning', 'oO0OoO0OoO0Oo Redis is starting oO0OoO0OoO0Oo');
+const nameOf = ({ server }: Profile): string => (server === 'valkey' ? 'Valkey' : 'Redis');
+
+export function logStartup({ profile }: Config, argumentCount: number, log: Log): void {
+  log.log('warning', `oO0OoO0OoO0Oo ${nameOf(profile)} is starting oO0OoO0OoO0Oo`);
   log.log(
     'warning',
-    `Redis version=${VERSION}, bits=64, commit=00000000, modified=0, pid=${process.pid}, just started`,
+    `${nameOf(profile)} version=${profile.version}, bits=64, commit=00000000, modified=0, pid=${process.pid}, just started`,
   );
   log.log('warning', argumentCount > 0 ? 'Configuration loaded' : noFile());
 }
@@ -26,14 +28,14 @@ function noFile(): string {
 export function showLogo(config: Config, log: Log, mode = config.clusterEnabled ? 'cluster' : 'standalone'): void {
   const port = config.port || config.tlsPort;
   const onTerminal = config.logfile === '' && !config.syslogEnabled && process.stdout.isTTY;
-  if (config.alwaysShowLogo || onTerminal) log.raw(logo(mode, port));
+  if (config.alwaysShowLogo || onTerminal) log.raw(logo(config.profile, mode, port));
   else log.log('notice', `Running mode=${mode}, port=${port}.`);
 }
 
-function logo(mode: string, port: number): string {
+function logo(profile: Profile, mode: string, port: number): string {
   return `
           o-----------o
-         / \\         / \\        sextet, as Redis ${VERSION} (00000000/0) 64 bit
+         / \\         / \\        sextet, as ${nameOf(profile)} ${profile.version} (00000000/0) 64 bit
         /   \\       /   \\
        /     \\     /     \\      Running in ${mode} mode
       o-------o---o-------o     Port: ${port}

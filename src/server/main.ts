@@ -56,7 +56,7 @@ async function start(
   supervisor.start(log);
   let beforeExit = (): void => {};
   const die = reportCrashes(log, () => beforeExit());
-  logStartup(process.argv.length - 2, log);
+  logStartup(config, process.argv.length - 2, log);
   const host = new RealHost(log, config.file ?? '', locks);
   const node = new Node(host, config);
   node.fatal = (reason) => die(new Error(decodeText(reason)));
@@ -107,7 +107,15 @@ async function start(
 }
 
 /** Returns the "ready to accept connections" log lines. External tools wait for these exact texts. */
-function readyLines({ port, tlsPort, bind, unixsocket }: Config): string[] {
+function readyLines({ port, tlsPort, bind, unixsocket, profile }: Config): string[] {
+  if (profile.logsEachListener) {
+    const kinds = {
+      tcp: port !== 0 && bind.length > 0,
+      unix: unixsocket !== '',
+      tls: tlsPort !== 0 && bind.length > 0,
+    };
+    return Object.entries(kinds).flatMap(([kind, isOpen]) => (isOpen ? [`Ready to accept connections ${kind}`] : []));
+  }
   const lines = (port !== 0 || tlsPort !== 0) && bind.length > 0 ? ['Ready to accept connections'] : [];
   if (unixsocket !== '') lines.push(`The server is now ready to accept connections at ${unixsocket}`);
   return lines;

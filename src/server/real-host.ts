@@ -7,7 +7,7 @@ import { arch, freemem, release, totalmem, type } from 'node:os';
 import { performance } from 'node:perf_hooks'; // faster than the global, which is a getter
 import { byteString, decodeText } from '../base/text.js';
 import type { Files, Host, LinkEvents, LogSink, OomScores, ProcessInfo, StreamAddress, Timer } from '../base/host.js';
-import type { WasmModule } from '../base/host.js';
+import type { CertificateInfo, CertificateRole, WasmModule } from '../base/host.js';
 import { asFileError, attempt } from './file-error.js';
 import { RealFiles } from './files.js';
 import { addressSpaceCheck } from './memory/address-space.js';
@@ -46,6 +46,10 @@ export class RealHost implements Host {
 
   luaModule(): WasmModule {
     return (this.lua ??= compileLua());
+  }
+
+  certificate(role: CertificateRole): CertificateInfo | null {
+    return this.tls?.credentials?.certificates[role] ?? null;
   }
 
   monotonicMs(): number {
@@ -128,6 +132,10 @@ function processInfo(configFile: string): ProcessInfo {
     heap: heapWatch(),
     totalMemoryBytes: totalmem,
     freeMemoryBytes: freemem,
+    eventLoop: () => ({
+      cycles: performance.nodeTiming.uvMetricsInfo.loopCount,
+      activeMs: performance.eventLoopUtilization().active,
+    }),
     cpu() {
       const { user, system } = process.cpuUsage();
       return { user: user / 1e6, system: system / 1e6, childrenUser: 0, childrenSystem: 0 };

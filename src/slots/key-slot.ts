@@ -11,6 +11,8 @@
 import { crc16 } from '../base/crc16.js';
 import { SLOT_COUNT } from './slot-set.js';
 
+export const ANY_SLOT = -1;
+
 const OPEN = 0x7b; // {
 const CLOSE = 0x7d; // }
 
@@ -22,6 +24,20 @@ export function keySlot(bytes: Uint8Array, at: number, length: number): number {
     if (close < end && close > open + 1) return crc16(bytes, open + 1, close - open - 1) % SLOT_COUNT;
   }
   return crc16(bytes, at, length) % SLOT_COUNT;
+}
+
+export function slotOfText(text: string): number {
+  return keySlot(Buffer.from(text, 'latin1'), 0, text.length);
+}
+
+/** Returns the slot of all keys that a pattern can match, or ANY_SLOT (Valkey's `patternHashSlot`). */
+export function slotOfPattern(pattern: string): number {
+  let end = 0;
+  while (end < pattern.length && !'*?[\\'.includes(pattern[end]!)) end++;
+  const literal = pattern.slice(0, end);
+  const open = literal.indexOf('{');
+  const hasTag = open >= 0 && literal.indexOf('}', open) > open + 1;
+  return hasTag || literal === pattern ? slotOfText(literal) : ANY_SLOT;
 }
 
 /**

@@ -54,7 +54,7 @@ export interface AclApi {
   /** Returns the session's user, or null for an internal client that has none. */
   userOf(session: ConnectionSession): UserInfo | null;
   /** Creates or modifies a user. If any rule is invalid, applies none of them and returns the error message. */
-  set(name: string, rules: readonly string[]): string | null;
+  set(name: string, rules: readonly string[], session: ConnectionSession): string | null;
   /** Deletes users and closes their connections. Returns the number of users deleted. */
   remove(names: readonly string[], session: ConnectionSession): number;
   /** Replaces all users with those in the ACL file. Changes nothing on error. */

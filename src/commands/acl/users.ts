@@ -9,7 +9,7 @@ export const aclSetUser: ConnectionHandler = (request, reply, _db, session) => {
   const { acl } = session.node;
   const user = acl.find(request.text(2));
   if (user !== null && !acl.canCopy([user])) return reply.error(ERRORS.HEAP_FULL);
-  const error = acl.set(request.text(2), textsFrom(request, 3));
+  const error = acl.set(request.text(2), textsFrom(request, 3), session);
   if (error === null) reply.ok();
   else reply.error(`ERR ${error}`);
 };

@@ -1,4 +1,5 @@
 /** CLUSTER HELP. The text matches Redis, with sextet's extensions at the end. */
+import { helpLines } from '../help.js';
 import { inCluster } from './in-cluster.js';
 
 // biome-ignore format: a table
@@ -75,8 +76,4 @@ const LATER = [
   ['SLOT-STATS SLOTSRANGE <start> <end> | ORDERBY <metric> [LIMIT <limit>] [ASC|DESC]', 'Report the usage of slots.'],
 ] as const;
 
-export const help = inCluster(({ reply, session }) => {
-  const names = new Set(session.node.table.visible.map(({ name }) => name));
-  const later = LATER.filter(([usage]) => names.has(`cluster|${usage.split(' ', 1)[0]!.toLowerCase()}`));
-  reply.lines([...HELP.slice(0, -2), ...later.flatMap(([usage, text]) => [usage, `    ${text}`]), ...HELP.slice(-2)]);
-});
+export const help = inCluster(({ reply, session }) => reply.lines(helpLines(session.node.table, HELP, LATER)));

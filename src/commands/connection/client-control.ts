@@ -6,6 +6,7 @@
 import { ERRORS, wrongSubcommand } from '../../base/errors.js';
 import { integerAt, readInteger } from '../arguments.js';
 import type { ConnectionHandler, Handler } from '../handler.js';
+import { helpLines, type HelpRow } from '../help.js';
 
 /** CLIENT PAUSE ms [WRITE | ALL]. */
 export const clientPause: Handler = (request, reply, _db, session) => {
@@ -126,6 +127,23 @@ const HELP = [
   '    Prints this help.',
 ];
 
-export const clientHelp: ConnectionHandler = (_request, reply) => {
-  reply.lines(HELP);
+const LATER: readonly HelpRow[] = [
+  ['CAPA <capability> [<capability> ...]', 'Announce capabilities. REDIRECT: the client follows REDIRECT errors.'],
+  ['IMPORT-SOURCE (ON|OFF)', 'Let the current connection see expired keys while import-mode is enabled.'],
+  ['NO-TOUCH (ON|OFF)', 'Keep the commands of the current connection from updating LRU and LFU data.'],
+  ['SETINFO (LIB-NAME|LIB-VER) <value>', "Set the name or version of the current connection's client library."],
+];
+
+/** The help of the filters that Redis 7.0 lacks. */
+const FILTERS: Readonly<Record<'maxage' | 'all', readonly HelpRow[]>> = {
+  maxage: [['KILL MAXAGE <seconds>', 'Kill connections that are older than <seconds>.']],
+  all: [
+    ['KILL <filter> <value> [...]', 'Also by MAXAGE, IDLE, NAME, FLAGS, LIB-NAME, LIB-VER, DB, CAPA and IP.'],
+    ['LIST <filter> <value> [...]', 'Accepts the filters of KILL. NOT- negates any but SKIPME, MAXAGE and IDLE.'],
+  ],
+};
+
+export const clientHelp: ConnectionHandler = (_request, reply, _db, { node }) => {
+  const { clientFilters } = node.profile;
+  reply.lines(clientFilters === 'basic' ? HELP : helpLines(node.table, HELP, [...LATER, ...FILTERS[clientFilters]]));
 };

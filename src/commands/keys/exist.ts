@@ -9,7 +9,6 @@ import type { Database } from '../../keyspace/database.js';
 import { BATCH } from '../../resp/reader.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
-import type { Session } from '../handler.js';
 
 export function del(request: Request, reply: ReplyWriter, db: Database): void {
   let count = 0;
@@ -47,14 +46,15 @@ export function exists(request: Request, reply: ReplyWriter, db: Database): void
 }
 
 /** TOUCH updates the access time even under CLIENT NO-TOUCH. */
-export function touch(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
+export function touch(request: Request, reply: ReplyWriter, db: Database): void {
   let count = 0;
-  if (session.noTouch) db.engine.setTouchKeys(true);
+  const { touchesKeys } = db.engine; // false with CLIENT NO-TOUCH, also in that client's scripts
+  db.engine.setTouchKeys(true);
   for (let i = 1; i < request.argc; i++) {
     readAhead(request, i, db);
     if (db.lookup(request, i) !== NONE) count++;
   }
-  if (session.noTouch) db.engine.setTouchKeys(false);
+  db.engine.setTouchKeys(touchesKeys);
   reply.integer(count);
 }
 

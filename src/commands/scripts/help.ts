@@ -1,5 +1,6 @@
 /** SCRIPT HELP and FUNCTION HELP. The text matches Redis. */
 import type { Handler } from '../handler.js';
+import { helpLines } from '../help.js';
 
 // biome-ignore format: a table
 const SCRIPT_HELP = [
@@ -68,4 +69,5 @@ const FUNCTION_HELP = [
 
 export const functionHelp: Handler = (_request, reply) => reply.lines(FUNCTION_HELP);
 
-export const scriptHelp: Handler = (_request, reply) => reply.lines(SCRIPT_HELP);
+export const scriptHelp: Handler = (_request, reply, _db, { node }) =>
+  reply.lines(helpLines(node.table, SCRIPT_HELP, [['SHOW <sha1>', 'Return the source of a cached script.']]));

@@ -129,7 +129,7 @@ function keysOf(request: Request, reply: ReplyWriter, table: CommandTable<unknow
   const argc = request.argc - COMMAND_START;
   if (command.arity > 0 ? argc !== command.arity : argc < -command.arity)
     return refuse(reply, 'ERR Invalid number of arguments specified for command');
-  const keys = new KeyPositions();
+  const keys = new KeyPositions(table.profile.setIfNe);
   if (findBySpecs(command, request, COMMAND_START, keys) > 0 || (command.flags & FLAG.NO_MANDATORY_KEYS) !== 0)
     return keys;
   return refuse(reply, 'ERR Invalid arguments specified for command');

@@ -3,6 +3,7 @@
  *
  * `recordCalls` is a HOT path. The counters are indexed by command ID.
  */
+import { ERRORS } from '../../base/errors.js';
 import { Histogram } from './histogram.js';
 
 const LONGEST_CODE = 30;
@@ -12,6 +13,12 @@ const LONGEST_CODE = 30;
  */
 const MAX_CODES = 128;
 const OVERFLOW_CODE = 'ERRORSTATS_OVERFLOW';
+const DISABLED_CODE = 'ERRORSTATS_DISABLED';
+
+/** These codes keep their own counters beyond the limit. */
+const BUILT_IN_CODES: ReadonlySet<string> = new Set(
+  Object.values(ERRORS).map((text) => text.slice(0, text.indexOf(' '))),
+);
 
 export class CommandStats {
   readonly calls: Float64Array;
@@ -20,6 +27,9 @@ export class CommandStats {
   readonly failed: Float64Array;
   /** The number of error replies per error code, such as `ERR` or `WRONGTYPE`. */
   readonly errors = new Map<string, number>();
+  /** If set, too many codes stop the counting until the next reset, as in Redis 8. Receives the dropped codes. */
+  onErrorsDisabled: ((codes: string[]) => void) | null = null;
+  private areErrorsDisabled = false;
   private readonly histograms: (Histogram | null)[];
 
   constructor(commandCount: number) {
@@ -52,11 +62,19 @@ export class CommandStats {
    * message.
    */
   recordError(text: string): void {
+    if (this.areErrorsDisabled) return;
     let end = 0;
     while (end <= LONGEST_CODE && end < text.length && !' \r\n'.includes(text[end]!)) end++;
     let code = end === text.length || end > LONGEST_CODE ? 'ERR' : text.slice(0, end);
+    if (this.onErrorsDisabled !== null && this.errors.size >= MAX_CODES && !this.errors.has(code)) {
+      this.onErrorsDisabled([...this.errors.keys()].sort());
+      this.errors.clear();
+      this.areErrorsDisabled = true;
+      code = DISABLED_CODE;
+    }
     // Copy a new code, because a V8 string slice would keep the whole error message in memory.
-    if (!this.errors.has(code)) code = this.errors.size < MAX_CODES ? [...code].join('') : OVERFLOW_CODE;
+    if (!this.errors.has(code))
+      code = this.errors.size < MAX_CODES || BUILT_IN_CODES.has(code) ? [...code].join('') : OVERFLOW_CODE;
     this.errors.set(code, (this.errors.get(code) ?? 0) + 1);
   }
 
@@ -71,6 +89,7 @@ export class CommandStats {
     this.rejected.fill(0);
     this.failed.fill(0);
     this.errors.clear();
+    this.areErrorsDisabled = false;
     this.histograms.fill(null);
   }
 }

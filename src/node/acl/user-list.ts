@@ -60,25 +60,27 @@ export class UserList implements AclApi {
     return (session as BaseClient).user;
   }
 
-  set(name: string, rules: readonly string[]): string | null {
+  set(name: string, rules: readonly string[], session: ConnectionSession): string | null {
     if (hasWhitespace(name)) return "Usernames can't contain spaces or null characters";
     const { users } = this.node.access;
     const draft = users.draft(name, rules);
     if (typeof draft === 'string') return draft;
     const before = users.find(name);
-    if (before !== null) this.closeForbiddenSubscribers(before, draft);
+    if (before !== null) this.closeForbiddenSubscribers(before, draft, session);
     users.commit(draft);
     this.node.clients.updateAccess();
     return null;
   }
 
-  private closeForbiddenSubscribers(user: User, draft: User): void {
+  private closeForbiddenSubscribers(user: User, draft: User, session: ConnectionSession): void {
     if (!user.hasChannels) return; // as in Redis, even if a client subscribed before AUTH
     const { clients, pubsub } = this.node;
     for (const client of [...clients.all.values()]) {
       if (client.user !== user || !client.isSubscribed) continue;
-      if (!pubsub.subscriptionsOf(client).every(({ kind, topic }) => draft.allowsChannel(topic, kind === 'pattern')))
-        this.node.drop(client);
+      if (pubsub.subscriptionsOf(client).every(({ kind, topic }) => draft.allowsChannel(topic, kind === 'pattern')))
+        continue;
+      if (client === session && this.node.table.profile.newerAcl) client.closeAfterReply();
+      else this.node.drop(client);
     }
   }
 

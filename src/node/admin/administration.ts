@@ -2,6 +2,7 @@
  * Implements `ServerApi`, the node state that the commands in `commands/server/` read and change: INFO, ROLE, TIME,
  * DEBUG, SHUTDOWN and the statistics.
  */
+import { REDACTED } from '../../base/text.js';
 import type { Session } from '../../commands/handler.js';
 import type { CommandLogType } from '../../commands/server/commandlog.js';
 import type { DebugApi } from '../../commands/server/debug/switches.js';
@@ -15,6 +16,7 @@ import type { Node } from '../node.js';
 import type { Libraries } from '../../persistence/functions/libraries.js';
 import type { Aof } from '../persistence/aof/aof.js';
 import type { Saving } from '../persistence/saving.js';
+import { EventLoopStats } from './event-loop.js';
 import { infoText } from './info.js';
 import { NodeMemory } from './memory-api.js';
 import { OomScore } from './oom-score.js';
@@ -46,6 +48,7 @@ export class Administration implements ServerApi {
     replicationInput: new Rate(),
     replicationOutput: new Rate(),
   };
+  readonly eventLoop: EventLoopStats;
   readonly debug: DebugApi;
   readonly shutdown: Shutdown;
   readonly memory: NodeMemory;
@@ -58,6 +61,8 @@ export class Administration implements ServerApi {
     const { host } = node;
     this.clock = node.clock;
     this.startedAt = host.wallMs();
+    this.eventLoop = new EventLoopStats(host.process);
+    if (node.profile.disablesErrorStats) node.dispatcher.stats.onErrorsDisabled = (codes) => this.logErrorCodes(codes);
     this.debug = this.debugApi();
     this.shutdown = new Shutdown(node);
     this.memory = new NodeMemory(node);
@@ -124,6 +129,7 @@ export class Administration implements ServerApi {
     this.rates.output.sample(replyQueue.sentBytes + replication.traffic.sent, now);
     this.rates.replicationInput.sample(replication.traffic.received, now);
     this.rates.replicationOutput.sample(replication.traffic.sent, now);
+    this.eventLoop.sample(now);
     if (now - this.memorySampledAt >= SECOND_MS) {
       this.memorySampledAt = now;
       this.node.memory.usedBytes(); // Called for its side effect of updating peak memory usage.
@@ -148,6 +154,12 @@ export class Administration implements ServerApi {
     return this.totalErrors - this.errorsBefore;
   }
 
+  private logErrorCodes(codes: readonly string[]): void {
+    const { node } = this;
+    node.log('warning', 'Errorstats stopped adding new errors: there are too many codes. CONFIG RESETSTAT resumes it.');
+    node.log('warning', `Current errors code list: ${node.config.hideUserDataFromLog ? REDACTED : codes.join(', ')}`);
+  }
+
   /** Implements CONFIG RESETSTAT. */
   resetStatistics(): void {
     const { clientEviction, clients, dispatcher, dumps, engine, requestHandler, memory, replyQueue, replication } =
@@ -170,8 +182,10 @@ export class Administration implements ServerApi {
     this.node.diagnosis.slowStats.clear();
     this.node.access.denialCounts.clear();
     this.node.scripting.evictedCount = 0;
+    this.node.compatibility.incompatibleCount = 0;
     Object.assign(this.node.clientLimits.disconnections, { query: 0, output: 0 });
     for (const rate of Object.values(this.rates)) rate.reset();
+    this.eventLoop.reset();
   }
 
   role(): Role {

@@ -1,8 +1,8 @@
 /**
  * The INFO fields that the profiles add to those of Redis 7.0, and the few that they change or drop.
  *
- * A counter for a feature that sextet lacks, such as I/O threads, is zero. Measurements that sextet does not take, such
- * as those of the event loop, are left out.
+ * A counter for a feature that sextet lacks, such as I/O threads, is zero. Measurements that sextet does not take are
+ * left out.
  */
 import type { ProfileName } from '../../base/profiles.js';
 import type { Denial } from '../../commands/acl/api.js';
@@ -11,6 +11,7 @@ import type { PauseCause } from '../command-checks.js';
 import type { Node } from '../node.js';
 import type { Field } from './info.js';
 import { linkHistoryFields } from './info-replication.js';
+import { ratio } from './memory-report.js';
 
 /** Inserts the fields after the one named `after`. */
 type Row = readonly [profiles: readonly ProfileName[], after: string, fields: (node: Node) => readonly Field[]];
@@ -49,9 +50,12 @@ const ROWS: readonly Row[] = [
   [BOTH,   'clients_in_timeout_table', awaitedKeyFields],
   [VALKEY, 'clients_in_timeout_table', pauseFields],
 
+  [REDIS,  'used_memory_peak_human', field('used_memory_peak_time', ({ memory }) => Math.floor(memory.peakAt / 1000))],
   [BOTH,   'allocator_resident',       zeros('allocator_muzzy')],
   [VALKEY, 'mem_total_replication_buffers', zeros('mem_replicas_repl_buffer')],
   [REDIS,  'mem_total_replication_buffers', zeros('mem_replica_full_sync_buffer')],
+  [REDIS,  'mem_clients_normal',       zeros('mem_clients_normal_shared mem_clients_normal_unshared')],
+  [BOTH,   'mem_allocator',            zeros('mem_overhead_db_hashtable_rehashing')],
   [REDIS,  'rdb_saves', field('rdb_saves_consecutive_failures', (node) => node.storage.saving.failures)],
   [VALKEY, 'module_fork_last_cow_size', zeros('slot_migration_fork_in_progress')],
 
@@ -63,6 +67,8 @@ const ROWS: readonly Row[] = [
   [VALKEY, 'io_threaded_writes_processed', zeros('io_threaded_freed_objects io_threaded_accept_processed io_threaded_poll_processed')],
   [BOTH,   'io_threaded_writes_processed', zeros('io_threaded_total_prefetch_batches io_threaded_total_prefetch_entries')],
   [BOTH,   'io_threaded_writes_processed', disconnectionFields],
+  [BOTH,   'reply_buffer_expands',     (node) => node.server.eventLoop.fields(node.requestHandler.pipelines.ms)],
+  [REDIS,  'reply_buffer_expands',     pipelineFields],
   [REDIS,  'reply_buffer_expands',     slowlogFields],
   [BOTH,   'reply_buffer_expands',     denials('auth', 'auth')],
   [BOTH,   'reply_buffer_expands',     denials('cmd', 'command')],
@@ -70,11 +76,13 @@ const ROWS: readonly Row[] = [
   [BOTH,   'reply_buffer_expands',     denials('channel', 'channel')],
   [BOTH,   'reply_buffer_expands',     denials('tls_cert', 'tls-cert')],
   [VALKEY, 'reply_buffer_expands',     denials('db', 'database')],
+  [REDIS,  'reply_buffer_expands',     compatibilityFields],
 
   [VALKEY, 'slave_repl_offset',        zeros('replicas_repl_buffer_size replicas_repl_buffer_peak')],
   [REDIS,  'slave_repl_offset',        zeros('replica_full_sync_buffer_size replica_full_sync_buffer_peak')],
   [REDIS,  'slave_repl_offset',        linkHistoryFields],
   [VALKEY, 'connected_slaves',         zeros('replicas_waiting_psync')],
+  [VALKEY, 'used_cpu_user_main_thread', activeTimeFields],
 ];
 
 /** Applies the node's profile to the fields of a section. */
@@ -132,6 +140,24 @@ function disconnectionFields({ clientLimits: { disconnections } }: Node): Field[
     ['client_query_buffer_limit_disconnections', disconnections.query],
     ['client_output_buffer_limit_disconnections', disconnections.output],
   ];
+}
+
+function pipelineFields({ requestHandler: { reads, pipelines } }: Node): Field[] {
+  return [
+    ['total_client_processing_events', reads],
+    ['avg_pipeline_length_sum', pipelines.commands],
+    ['avg_pipeline_length_cnt', pipelines.count],
+    ['avg_pipeline_length', ratio(pipelines.commands, pipelines.count)],
+  ];
+}
+
+function compatibilityFields({ compatibility }: Node): Field[] {
+  return compatibility.isOn ? [['cluster_incompatible_ops', compatibility.incompatibleCount]] : [];
+}
+
+function activeTimeFields({ host }: Node): Field[] {
+  const loop = host.process.eventLoop?.();
+  return loop === undefined ? [] : [['used_active_time_main_thread', (loop.activeMs / 1000).toFixed(6)]];
 }
 
 function slowlogFields({ diagnosis }: Node): Field[] {

@@ -4,8 +4,9 @@
  *   # Clients\r\n
  *   connected_clients:1\r\n          each section starts with its title; an empty line separates sections
  *
- * Section names and order match Redis 7.0.15. Fields for features that sextet lacks are zero.
+ * Section names and order match the profile's server. Fields for features that sextet lacks are zero.
  */
+import type { ProfileName } from '../../base/profiles.js';
 import { moduleFields } from '../modules.js';
 import type { Node } from '../node.js';
 import { clusterFields, cpuFields, keyspaceFields, serverFields, clientFields } from './info-basics.js';
@@ -13,6 +14,7 @@ import { commandFields, errorFields, latencyFields } from './info-commands.js';
 import { memoryFields } from './info-memory.js';
 import { withProfile } from './info-profiles.js';
 import { replicationFields } from './info-replication.js';
+import { clusterInfoFields, engineFields, keySizeFields, threadFields, tlsFields } from './info-sections.js';
 import { persistenceFields, statsFields } from './info-stats.js';
 
 export type Field = readonly [name: string, value: string | number];
@@ -20,37 +22,48 @@ export type Field = readonly [name: string, value: string | number];
 interface Section {
   readonly names: readonly string[];
   readonly title: string;
-  /** True if INFO without arguments shows the section. */
-  readonly isDefault: boolean;
+  /** The narrowest request that shows the section: INFO without arguments, INFO ALL, or only the section's name. */
+  readonly shown: 'default' | 'all' | 'name';
+  /** The only profile that has the section. */
+  readonly only?: ProfileName;
   readonly fields: (node: Node) => readonly Field[];
 }
 
 const loadedModuleFields = (node: Node): readonly Field[] => moduleFields(node.modules);
 
+const VALKEY = 'valkey-9';
+const REDIS = 'redis-8';
+
 // biome-ignore format: a table
 const SECTIONS: readonly Section[] = [
-  { names: ['server'],                 title: 'Server',       isDefault: true,  fields: serverFields },
-  { names: ['clients'],                title: 'Clients',      isDefault: true,  fields: clientFields },
-  { names: ['memory'],                 title: 'Memory',       isDefault: true,  fields: memoryFields },
-  { names: ['persistence'],            title: 'Persistence',  isDefault: true,  fields: persistenceFields },
-  { names: ['stats'],                  title: 'Stats',        isDefault: true,  fields: statsFields },
-  { names: ['replication'],            title: 'Replication',  isDefault: true,  fields: replicationFields },
-  { names: ['cpu'],                    title: 'CPU',          isDefault: true,  fields: cpuFields },
-  { names: ['module_list', 'modules'], title: 'Modules',      isDefault: true,  fields: loadedModuleFields },
-  { names: ['commandstats'],           title: 'Commandstats', isDefault: false, fields: commandFields },
-  { names: ['errorstats'],             title: 'Errorstats',   isDefault: true,  fields: errorFields },
-  { names: ['latencystats'],           title: 'Latencystats', isDefault: false, fields: latencyFields },
-  { names: ['cluster'],                title: 'Cluster',      isDefault: true,  fields: clusterFields },
-  { names: ['keyspace'],               title: 'Keyspace',     isDefault: true,  fields: keyspaceFields },
+  { names: ['server'],                 title: 'Server',       shown: 'default', fields: serverFields },
+  { names: ['tls'],                    title: 'TLS',          shown: 'all',     fields: tlsFields, only: VALKEY },
+  { names: ['clients'],                title: 'Clients',      shown: 'default', fields: clientFields },
+  { names: ['memory'],                 title: 'Memory',       shown: 'default', fields: memoryFields },
+  { names: ['persistence'],            title: 'Persistence',  shown: 'default', fields: persistenceFields },
+  { names: ['threads'],                title: 'Threads',      shown: 'default', fields: threadFields, only: REDIS },
+  { names: ['stats'],                  title: 'Stats',        shown: 'default', fields: statsFields },
+  { names: ['replication'],            title: 'Replication',  shown: 'default', fields: replicationFields },
+  { names: ['cpu'],                    title: 'CPU',          shown: 'default', fields: cpuFields },
+  { names: ['module_list', 'modules'], title: 'Modules',      shown: 'default', fields: loadedModuleFields },
+  { names: ['commandstats'],           title: 'Commandstats', shown: 'all',     fields: commandFields },
+  { names: ['errorstats'],             title: 'Errorstats',   shown: 'default', fields: errorFields },
+  { names: ['latencystats'],           title: 'Latencystats', shown: 'all',     fields: latencyFields },
+  { names: ['cluster'],                title: 'Cluster',      shown: 'default', fields: clusterFields },
+  { names: ['cluster_info'],        title: 'Cluster Info', shown: 'all',     fields: clusterInfoFields, only: VALKEY },
+  { names: ['scriptingengines'],  title: 'Scripting Engines', shown: 'all',     fields: engineFields, only: VALKEY },
+  { names: ['keyspace'],               title: 'Keyspace',     shown: 'default', fields: keyspaceFields },
+  { names: ['keysizes'],               title: 'Keysizes',     shown: 'name',    fields: keySizeFields, only: REDIS },
 ];
 
 /** Builds the INFO reply. `requested` holds lower-case section names; an empty list selects the default sections. */
 export function infoText(node: Node, requested: readonly string[]): string {
   const everything = requested.includes('all') || requested.includes('everything');
   const isDefault = requested.length === 0 || requested.includes('default');
+  const isShown = { default: everything || isDefault, all: everything, name: false };
   const selected = SECTIONS.filter(
-    (section) =>
-      everything || (isDefault && section.isDefault) || section.names.some((name) => requested.includes(name)),
+    ({ names, shown, only = node.profile.name }) =>
+      only === node.profile.name && (isShown[shown] || names.some((name) => requested.includes(name))),
   );
   return selected
     .map((section) => `# ${section.title}\r\n${formatFields(withProfile(node, section.fields(node)))}`)

@@ -3,6 +3,7 @@
  *
  * The field names match Redis, including `clients.slaves`, because clients parse them.
  */
+import type { ProfileName } from '../../base/profiles.js';
 import type { MemoryApi, MemoryStat, MemoryStats } from '../../commands/server/memory.js';
 import type { Node } from '../node.js';
 import { type DatabaseOverhead, type MemoryReport, reportMemory } from './memory-report.js';
@@ -18,11 +19,44 @@ const TOLERATED_GAP = 32 * 1024 * 1024;
 const TOLERATED_RSS = 100 * 1024 * 1024;
 const MAX_BYTES_PER_CLIENT = 200 * 1024;
 
+type Added = readonly [profiles: readonly ProfileName[], after: string, name: string, read?: (node: Node) => number];
+
+const VALKEY = ['valkey-9'] as const;
+const REDIS = ['redis-8'] as const;
+const BOTH = [...VALKEY, ...REDIS] as const;
+
+/** The figures of the newer profiles. Those without a function are zero, because sextet has no such memory. */
+// biome-ignore format: a table
+const ADDED: readonly Added[] = [
+  [VALKEY, 'replication.backlog', 'replicas.repl.buffer'],
+  [REDIS,  'replication.backlog', 'replica.fullsync.buffer'],
+  [REDIS,  'clients.normal',      'clients.normal.shared'],
+  [REDIS,  'clients.normal',      'clients.normal.unshared'],
+  [REDIS,  'functions.caches',    'script.VMs', ({ scripting }) => scripting.usage.lua + scripting.functions.usedBytes],
+  [BOTH,   'overhead.total',      'overhead.db.hashtable.lut', directoryBytes],
+  [BOTH,   'overhead.total',      'overhead.db.hashtable.rehashing'],
+  [BOTH,   'overhead.total',      'db.dict.rehashing.count'],
+  [BOTH,   'allocator.resident',  'allocator.muzzy'],
+];
+
+function directoryBytes({ engine }: Node): number {
+  let bytes = 0;
+  for (let i = 0; i < engine.databaseCount; i++)
+    if (engine.database(i).size > 0) bytes += engine.database(i).directoryBytes;
+  return bytes;
+}
+
 export class NodeMemory implements MemoryApi {
   constructor(private readonly node: Node) {}
 
   stats(): MemoryStats {
-    return statsOf(reportMemory(this.node));
+    const report = reportMemory(this.node);
+    const { name } = this.node.profile;
+    const added = ADDED.filter(([profiles]) => profiles.includes(name));
+    return statsOf(report, added.length === 0).flatMap((row) => [
+      row,
+      ...added.flatMap(([, after, stat, read]) => (after === row[0] ? [integer(stat, read?.(this.node) ?? 0)] : [])),
+    ]);
   }
 
   diagnosis(): string {
@@ -74,7 +108,7 @@ function ratio(name: string, part: number, total: number): MemoryStat {
   return [name, total === 0 ? 0 : part / total, 'ratio'];
 }
 
-function statsOf(report: MemoryReport): MemoryStats {
+function statsOf(report: MemoryReport, hasSlotToKeys: boolean): MemoryStats {
   const { active, allocated, rss, startup, used } = report;
   return [
     integer('peak.allocated', report.peak),
@@ -87,7 +121,7 @@ function statsOf(report: MemoryReport): MemoryStats {
     integer('aof.buffer', report.appendLog),
     integer('lua.caches', report.scripts),
     integer('functions.caches', report.libraries),
-    ...report.databases.map((each) => [`db.${each.index}`, databaseStats(each)] as const),
+    ...report.databases.map((each) => [`db.${each.index}`, databaseStats(each, hasSlotToKeys)] as const),
     integer('overhead.total', report.overhead),
     integer('keys.count', report.keyCount),
     integer('keys.bytes-per-key', report.keyCount === 0 ? 0 : Math.floor((used - startup) / report.keyCount)),
@@ -108,10 +142,10 @@ function statsOf(report: MemoryReport): MemoryStats {
   ];
 }
 
-function databaseStats({ main, expires }: DatabaseOverhead): readonly MemoryStat[] {
+function databaseStats({ main, expires }: DatabaseOverhead, hasSlotToKeys: boolean): readonly MemoryStat[] {
   return [
     integer('overhead.hashtable.main', main),
     integer('overhead.hashtable.expires', expires),
-    integer('overhead.hashtable.slot-to-keys', 0),
+    ...(hasSlotToKeys ? [integer('overhead.hashtable.slot-to-keys', 0)] : []),
   ];
 }

@@ -190,12 +190,20 @@ export class Blocking {
     if (keys.isReady?.(request, i, db, db.peek(request, i)) === false) return;
     // Permissions may have changed while the client was blocked.
     const refusal = client.isUnrestricted ? null : access.check(request, client);
-    if (refusal !== null) return this.completeCommand(waiter, (reply) => reply.error(refusal));
+    if (refusal !== null) return this.rejectWoken(waiter, refusal);
     this.completeCommand(waiter, (reply) =>
       dispatcher.propagation.serveBlocked(database, request, () =>
         keys.take(request, i, reply, db, db.find(request, i)),
       ),
     );
+  }
+
+  /** Since Redis 7.2 a woken command runs again, so a failed check makes it a rejected call. */
+  private rejectWoken(waiter: Waiter, refusal: string): void {
+    if (!this.node.profile.countsWhenUnblocked) return this.completeCommand(waiter, (reply) => reply.error(refusal));
+    this.unblockWith(waiter.client, (reply) => reply.error(refusal));
+    this.countCall(waiter, -1);
+    this.node.dispatcher.stats.rejected[waiter.request.command]!++;
   }
 
   /** Completes a blocked command and records it in the command statistics, the slow log and the latency monitor. */
@@ -226,7 +234,10 @@ export class Blocking {
     });
     const { dispatcher, checks } = this.node;
     const isOld = !this.node.profile.countsWhenUnblocked;
-    dispatcher.stats.recordUnblocked(waiter.request.command, 0, withError || isOld, checks.latencyTracking);
+    const isRejected = withError && this.node.profile.unblockRejects;
+    if (isRejected) dispatcher.stats.rejected[waiter.request.command]!++;
+    const hasFailed = (withError || isOld) && !isRejected;
+    dispatcher.stats.recordUnblocked(waiter.request.command, 0, hasFailed, checks.latencyTracking);
     // As in Redis, the error also counts as a failed CLIENT UNBLOCK call, even though it is sent to the unblocked
     // client.
     if (withError) dispatcher.stats.recordUnblocked(by.command, 0, true, false);

@@ -186,7 +186,8 @@ export class ConfigLoader {
       inFile: this.inFile,
       atStartup: true,
     });
-    if (!taken.ok) return taken.error;
+    if (!taken.ok)
+      return this.config.profile.server === 'valkey' ? taken.error.replace('master port', 'primary port') : taken.error;
     this.loaded.add(directive);
     if (taken.note !== undefined) this.notes.push(taken.note);
     return null;

@@ -47,6 +47,7 @@ export const PROFILE_CHANGES = [
 
   [REDIS,  'appendonly',                { traits: 'live' }],
   [REDIS,  'maxmemory-policy',          { range: POLICIES }],
+  [REDIS,  'prefetch-batch-max-size',   { traits: 'live hidden redis-8' }],
   [REDIS,  'repl-diskless-load',        { range: ['disabled', 'on-empty-db', 'swapdb', 'flushdb'] }],
   [REDIS,  'tls-auth-clients-user',     { range: ['CN', 'off'] }],
 ] as const satisfies readonly (readonly [readonly ProfileName[], string, Change])[];

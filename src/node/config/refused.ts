@@ -14,7 +14,6 @@ const REFUSED = new Map<string, Row>([
   ['mptcp',                          [(c) => c.mptcp,                            'MPTCP is not supported on this platform']],
   ['repl-mptcp',                     [(c) => c.replMptcp,                        'MPTCP is not supported on this platform']],
   ['rdma-port',                      [(c) => c.rdmaPort !== 0,                   'sextet does not support RDMA']],
-  ['unixsocketgroup',                [(c) => c.unixsocketgroup !== '',           'sextet cannot look up groups. Put the socket in a set-group-ID directory of that group instead']],
   ['key-memory-histograms',          [(c) => c.keyMemoryHistograms,              'sextet does not keep memory histograms. Use `sextet rdb` on a snapshot instead']],
 ]);
 

@@ -32,7 +32,6 @@ const ULONG = [0, ULONG_MAX] as const;
 const MEGABYTE_UP = [1_048_576, LONG_MAX] as const;
 const PORT = [0, 65_535] as const;
 const NONE_OR_LONG = [-1, LONG_MAX] as const;
-const OFF = [0, 0] as const;
 const SAVE_MODES = ['sync', 'best-effort'] as const;
 const PER_CENT = [1, 99] as const;
 const PER_MILLE = [0, 1000] as const;
@@ -263,7 +262,7 @@ export const DIRECTIVES = [
   ['slot-migration-max-failover-repl-bytes', 'signed',            0,             NONE_OR_LONG, 'live valkey-9', '',            'Unsent bytes up to which the source of a slot migration pauses writes. -1 means no limit.'],
   ['cluster-slot-migration-handoff-max-lag-bytes', 'signed memory',     1_048_576,     LONG,         'live redis-8', '',            'Unapplied bytes up to which the source of a slot migration pauses writes.'],
   ['cluster-slot-migration-write-pause-timeout', 'signed',            10_000,        LONG,         'live redis-8', '',            'Milliseconds that the source of a slot migration waits for the target to take the slots.'],
-  ['cluster-compatibility-sample-ratio',   'signed',            0,             OFF,          'live redis-8', '',            'Percentage of commands checked for cluster compatibility. Only 0 is supported.'],
+  ['cluster-compatibility-sample-ratio',   'signed',            0,             [0, 100],     'live redis-8', '',            'Percentage of requests that are checked for `cluster_incompatible_ops` in INFO.'],
   ['cluster-announce-rules',               'text',              '',            null,         'live extension', '',             'Node addresses to give to the clients of each network.'],
   ['cluster-link-sendbuf-limit',           'unsigned memory',   0,             ULONG,        'live',        '',            'Unsent bytes at which a bus link is closed. 0 means no limit.'],
 
@@ -369,11 +368,11 @@ export const DIRECTIVES = [
   ['import-mode',                           'yes/no',            'no',          null,         'live valkey-9', '', 'Suspend expiry and eviction while a tool imports data.'],
   ['log-timestamp-format',                  'one of',            'legacy',      TIMESTAMP_FORMATS, 'live valkey-9', '', 'Format of the time in log lines.'],
   ['hash-seed',                             'bytes or none',     '',            null,         'start valkey-9', '', 'Fixed seed of the hash function, for the same SCAN order on every node.'],
-  ['unixsocketgroup',                       'text or none',      '',            null,         'start valkey-9', '', 'Group that owns the Unix socket. Only an empty value is accepted.'],
+  ['unixsocketgroup',                       'text or none',      '',            null,         'start valkey-9', '', 'Group that owns the Unix socket.'],
   ['tls-auto-reload-interval',              'signed',            0,             NATURAL,      'live valkey-9', '', 'Seconds between checks for changed TLS files. 0 disables them.'],
   ['rdb-version-check',                     'one of',            'strict',      VERSION_CHECKS, 'live valkey-9', '', 'Whether to try loading an RDB file of a future version.'],
   ['dual-channel-replication-enabled',      'yes/no',            'no',          null,         'live valkey-9', '', 'Send the snapshot of a full sync on a second connection.'],
-  ['prefetch-batch-max-size',               'signed',            16,            [0, 128],     'live valkey-9', '', 'Number of commands whose keys the I/O threads prefetch.'],
+  ['prefetch-batch-max-size',               'signed',            16,            [0, 128],     'live valkey-9 redis-8', '', 'Number of commands whose keys the I/O threads prefetch.'],
   ['active-defrag-cycle-us',                'signed',            500,           [0, 100_000], 'live valkey-9', '', 'Duration of one defragmentation step, in microseconds.'],
   ['mptcp',                                 'yes/no',            'no',          null,         'start valkey-9', '', 'Listen with Multipath TCP. Only `no` is accepted.'],
   ['repl-mptcp',                            'yes/no',            'no',          null,         'start valkey-9', '', 'Connect to the primary with Multipath TCP. Only `no` is accepted.'],

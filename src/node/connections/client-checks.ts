@@ -1,4 +1,5 @@
 /** The checks that every server applies before a command: authentication, ACL, protected commands and heap space. */
+import { ERRORS } from '../../base/errors.js';
 import type { Host } from '../../base/host.js';
 import type { ConnectionChecks } from '../../commands/command-checks.js';
 import type { IndexName } from '../../commands/heap-use.js';
@@ -34,7 +35,7 @@ export class ClientChecks<C extends BaseClient> implements ConnectionChecks<C> {
 
   checkAcl(request: Request, client: C): string | null {
     const flags = this.node.table.flags[request.command] ?? 0;
-    if (!client.authenticated && (flags & FLAG.NO_AUTH) === 0) return 'NOAUTH Authentication required.';
+    if (!client.authenticated && (flags & FLAG.NO_AUTH) === 0) return ERRORS.NO_AUTH;
     // The dispatcher rejects this command inside MULTI.
     if (client.transaction !== null && (flags & FLAG.NO_MULTI) !== 0) return null;
     return this.node.access.check(request, client);

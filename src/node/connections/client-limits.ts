@@ -7,6 +7,7 @@
  * The log messages match Redis. Verbose messages are formatted only if the log level includes them.
  */
 import { quote } from '../../base/quoting.js';
+import { REDACTED } from '../../base/text.js';
 import type { RequestParser } from '../../resp/reader.js';
 import type { BaseClient } from './base-client.js';
 import type { Host, LogLevel } from '../../base/host.js';
@@ -42,11 +43,11 @@ const LOGGED_AS: ReadonlyMap<string, string> = new Map([
 
 export interface ClientLimitsOwner<C extends BaseClient> {
   readonly host: Pick<Host, 'monotonicMs' | 'process'>;
-  readonly config: Pick<Config, 'loglevel' | 'hideUserDataFromLog'>;
+  readonly config: Pick<Config, 'loglevel' | 'hideUserDataFromLog' | 'profile'>;
   readonly out: ReplyWriter;
   readonly dispatcher: { readonly stats: CommandStats };
   readonly clients: Clients<C>;
-  readonly clientsApi: Pick<ClientList, 'describe'>;
+  readonly clientsApi: Pick<ClientList, 'describeForLog'>;
   drop(client: C): void;
   log(level: LogLevel, text: string): void;
 }
@@ -66,7 +67,8 @@ export class ClientLimits<C extends BaseClient> {
     const reason = parser.error.startsWith('expected')
       ? 'expected $ but got something else'
       : (LOGGED_AS.get(parser.error) ?? parser.error);
-    const sample = sampleOf(parser);
+    const title = node.config.profile.valkeyRequests ? 'Query buffer' : 'Query buffer during protocol error';
+    const sample = `${title}: ${node.config.hideUserDataFromLog ? REDACTED : sampleOf(parser)}`;
     node.log('verbose', `Protocol error (${reason}) from client: ${this.lineOf(client)}. ${sample}`);
   }
 
@@ -75,7 +77,7 @@ export class ClientLimits<C extends BaseClient> {
 
   queryBufferExceeded(client: C, parser: RequestParser): void {
     this.disconnections.query++;
-    const bytes = this.node.config.hideUserDataFromLog ? '*redacted*' : quote(parser.unparsed(SAMPLE_BYTES));
+    const bytes = this.node.config.hideUserDataFromLog ? REDACTED : quote(parser.unparsed(SAMPLE_BYTES));
     const line = `Closing client that reached max query buffer length: ${this.lineOf(client)}`;
     this.node.log('warning', `${line} (qbuf initial bytes: ${bytes})`);
     this.node.drop(client);
@@ -153,7 +155,7 @@ export class ClientLimits<C extends BaseClient> {
   }
 
   private lineOf(client: C): string {
-    return this.node.clientsApi.describe(client, null);
+    return this.node.clientsApi.describeForLog(client);
   }
 
   private get isVerbose(): boolean {
@@ -166,8 +168,8 @@ export class ClientLimits<C extends BaseClient> {
 function sampleOf(parser: RequestParser): string {
   const bytes = parser.unparsed(Number.POSITIVE_INFINITY);
   const text = (part: Buffer): string => part.toString('latin1').replace(/[^\x20-\x7e]/g, '.');
-  if (bytes.length < SAMPLE_BYTES * 2) return `Query buffer during protocol error: '${text(bytes)}'`;
+  if (bytes.length < SAMPLE_BYTES * 2) return `'${text(bytes)}'`;
   const more = `(... more ${bytes.length - SAMPLE_BYTES * 2} bytes ...)`;
   const [head, tail] = [bytes.subarray(0, SAMPLE_BYTES), bytes.subarray(-SAMPLE_BYTES)];
-  return `Query buffer during protocol error: '${text(head)}' ${more} '${text(tail)}'`;
+  return `'${text(head)}' ${more} '${text(tail)}'`;
 }

@@ -4,6 +4,7 @@
  * The memory fields differ from Redis, because clients share the read and write buffers and an idle client has no
  * buffers of its own. For the calling client, `qbuf` and `argv-mem` include the current request.
  */
+import { REDACTED } from '../../base/text.js';
 import type { ClientFilter, ClientKind, ClientsApi } from '../../commands/connection/client-api.js';
 import type { ConnectionSession } from '../../commands/handler.js';
 import type { Request } from '../../resp/request.js';
@@ -23,6 +24,7 @@ const NO_FIELDS: AddedFields = { afterFlags: [], afterMulti: [], afterOutput: []
 
 export interface ClientListOwner {
   readonly host: Pick<Host, 'monotonicMs'>;
+  readonly config: { readonly hideUserDataFromLog: boolean };
   readonly table: CommandTable<unknown>;
   readonly clients: { readonly all: ReadonlyMap<number, BaseClient> };
   readonly requestHandler: { readonly currentReadBytes: number; readonly commandsInRead: number };
@@ -81,7 +83,7 @@ export class ClientList implements ClientsApi {
   }
 
   /** Returns a client's CLIENT LIST line. `request` is the request that the client is currently running, if any. */
-  describe(client: BaseClient, request: Request | null): string {
+  describe(client: BaseClient, request: Request | null, isRedacted = false): string {
     const { node } = this;
     const now = node.host.monotonicMs();
     const { link } = client;
@@ -98,7 +100,7 @@ export class ClientList implements ClientsApi {
       ['addr', link.remote],
       ['laddr', link.local],
       ['fd', link.descriptor],
-      ['name', client.name],
+      ['name', isRedacted ? REDACTED : client.name],
       ['age', Math.floor((now - client.createdAt) / 1000)],
       ['idle', Math.floor((now - client.lastActiveAt) / 1000)],
       ['flags', flagsOf(client)],
@@ -122,7 +124,7 @@ export class ClientList implements ClientsApi {
       ['tot-mem', client.memoryBytes + argumentBytes],
       ['events', outputBytes > 0 ? 'rw' : 'r'],
       ['cmd', node.table.commands[client.lastCommand]?.name ?? 'NULL'],
-      ['user', client.user?.name ?? NO_USER],
+      ['user', isRedacted ? REDACTED : (client.user?.name ?? NO_USER)],
       ['redir', client.tracking?.redirect ?? -1],
       ['resp', client.resp],
       ['lib-name', client.libraryName],
@@ -130,6 +132,11 @@ export class ClientList implements ClientsApi {
       ...added.last,
     ];
     return fields.map(([name, value]) => `${name}=${value}`).join(' ');
+  }
+
+  /** Returns a client's line for the log, without its name and user under `hide-user-data-from-log`. */
+  describeForLog(client: BaseClient): string {
+    return this.describe(client, null, this.node.config.hideUserDataFromLog);
   }
 
   /** Returns the fields that the profile adds, by position. */

@@ -6,6 +6,7 @@
  *
  * HOT path (benchmarks: all). The data from one socket read is fully processed before the next read starts.
  */
+import type { Profile } from '../../base/profiles.js';
 import type { Dispatcher } from '../../commands/dispatch.js';
 import { PROTOCOL_ERROR, type RequestLimits, RequestParser } from '../../resp/reader.js';
 import type { Request } from '../../resp/request.js';
@@ -23,6 +24,7 @@ const LARGE_REQUEST_BYTES = 1024 * 1024;
 const FLUSH_THRESHOLD = 192 * 1024;
 
 export interface InputLimits extends RequestLimits {
+  readonly profile?: Profile;
   readonly clientQueryBufferLimit: number;
   readonly clientOutputBufferLimit: { readonly normal: { readonly hard: number } };
 }
@@ -44,6 +46,8 @@ export class RequestHandler<C extends BaseClient> {
   receivedBytes = 0;
   /** The number of socket reads (`total_reads_processed` in INFO). */
   reads = 0;
+  /** The number of times that a client's commands ran, the number of those commands, and their duration. */
+  readonly pipelines = { count: 0, commands: 0, ms: 0 };
   /** The number of input bytes being processed, including any left over from the client's previous socket read. */
   currentReadBytes = 0;
   /** The client whose requests are being served. */
@@ -70,6 +74,7 @@ export class RequestHandler<C extends BaseClient> {
 
   resetStatistics(): void {
     this.receivedBytes = this.reads = 0;
+    Object.assign(this.pipelines, { count: 0, commands: 0, ms: 0 });
   }
 
   /** Processes `length` bytes received from the client. The bytes are at the start of `readBuffer`. */
@@ -85,7 +90,8 @@ export class RequestHandler<C extends BaseClient> {
       if (grown > LARGE_REQUEST_BYTES && !this.clientLimits.canAllocate(grown))
         return this.clientLimits.outOfMemory(client, 'its request');
       if (!own.append(this.readBuffer, length)) return this.clientLimits.queryBufferExceeded(client, own);
-      if (client.waiting) return this.checkLimit(client, own);
+      if (client.waiting || this.limits.profile?.limitsWholeRequest) this.checkLimit(client, own);
+      if (client.waiting || client.gone) return;
       this.currentReadBytes = own.pendingBytes;
       this.runAll(client, own);
     } else if (client.waiting) {
@@ -108,12 +114,12 @@ export class RequestHandler<C extends BaseClient> {
   private runAll(client: C, parser: RequestParser): void {
     this.currentClient = client;
     this.processedBefore = this.owner.dispatcher.processed;
+    const beganAt = this.owner.dispatcher.startedMs;
     if (client.pushed !== null) this.replyQueue.inlinePushes(client);
     const status =
       parser.pendingBytes < LARGE_REQUEST_BYTES ? this.serve(client, parser) : this.serveLarge(client, parser);
     this.currentClient = null;
-    client.commandCount += this.commandsInRead;
-    if (this.hasRunCommands) this.owner.afterCommands(client);
+    if (this.hasRunCommands) this.afterCommands(client, beganAt);
     if (client.gone) return this.abandon(parser);
     if (status === PROTOCOL_ERROR) {
       this.clientLimits.protocolError(client, parser);
@@ -129,6 +135,15 @@ export class RequestHandler<C extends BaseClient> {
     this.replyQueue.flush(client);
     // A suspended EXEC must finish before the client is closed.
     if (client.closing && !client.gone && !client.waiting) this.owner.close(client);
+  }
+
+  private afterCommands(client: C, beganAt: number): void {
+    const { pipelines, commandsInRead } = this;
+    client.commandCount += commandsInRead;
+    pipelines.count++;
+    pipelines.commands += commandsInRead;
+    pipelines.ms += this.owner.dispatcher.startedMs - beganAt; // the dispatcher read the clock after the last command
+    this.owner.afterCommands(client);
   }
 
   private serveLarge(client: C, parser: RequestParser): number {

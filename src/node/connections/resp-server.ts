@@ -73,7 +73,7 @@ export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>>
     this.replyQueue = new ReplyQueue(this.out, host);
     this.requestHandler = new RequestHandler(this.out, this.replyQueue, config, this.clientLimits, this);
     this.clientEviction = new ClientEviction(this.clients, config, {
-      describe: (client) => this.clientsApi.describe(client, null),
+      describe: (client) => this.clientsApi.describeForLog(client),
       drop: (client) => this.drop(client),
       heap: host.process.heap,
       logs: () => this.heapLogs(),

@@ -48,6 +48,7 @@ export class SlowLog implements SlowLogApi {
   recordCommand(command: Command, request: Request, client: Client, micros: number): boolean {
     if (this.slowerThan < 0 || micros < this.slowerThan || (command.flags & FLAG.SKIP_SLOWLOG) !== 0) return false;
     const { profile, scripting } = client.node as Node;
+    if (this.maxLength === 0 && profile.newerSlowlog) return true; // takes no ID
     const sender = profile.newerSlowlog && client.isScript ? (scripting.caller ?? client) : client;
     this.entries.push({
       id: this.nextId++,

@@ -2,6 +2,7 @@
  * Wraps `RdbLoader` for a node, for both local files and full syncs. It logs the version and age of the RDB and the
  * result, and records the loaded and expired key counts for INFO persistence.
  */
+import { REDACTED } from '../../base/text.js';
 import { OutOfMemoryError } from '../../keyspace/memory/segment-pool.js';
 import type { FeedResult, LoadOptions, LoadTarget } from '../../persistence/load-types.js';
 import { RdbLoader } from '../../persistence/rdb-reader.js';
@@ -31,6 +32,7 @@ export class KeyLoad {
       ...options,
       checksum: this.isChecked,
       triesNewerVersions: config.rdbVersionCheck === 'relaxed',
+      hidesKeys: config.hideUserDataFromLog,
       now: engine.now,
       keepsExpiredFields: !node.profile.dropsFieldsOnLoad,
       skipped: (key) => this.skipped(key),
@@ -85,7 +87,8 @@ export class KeyLoad {
   /** Logs a skipped empty key. Only the first few are logged, because a file may contain many. */
   private skipped(key: Uint8Array): void {
     if (this.loader.emptyKeysSkipped > MAX_LOGGED_KEYS) return;
-    this.node.log('warning', `rdbLoadObject skipping empty key: ${Buffer.from(key).toString('latin1')}`);
+    const name = this.node.config.hideUserDataFromLog ? REDACTED : Buffer.from(key).toString('latin1');
+    this.node.log('warning', `rdbLoadObject skipping empty key: ${name}`);
   }
 
   private done(): void {

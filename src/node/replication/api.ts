@@ -110,6 +110,6 @@ export class NodeReplication implements ReplicationApi {
   }
 
   private describeClient(session: Session): string {
-    return this.node.clientsApi.describe(session as Client, null);
+    return this.node.clientsApi.describeForLog(session as Client);
   }
 }

@@ -4,6 +4,7 @@
  * An error means that the two datasets differ, or that the peer is not a real replica. Redis logs it as critical. With
  * propagation-error-behavior, a replica can be configured to panic instead of continuing.
  */
+import { REDACTED } from '../../base/text.js';
 import type { Request } from '../../resp/request.js';
 import type { Client } from '../client.js';
 import type { Node } from '../node.js';
@@ -16,7 +17,7 @@ export function reportErrorToPeer(node: Node, client: Client, command: number, e
   const name = node.table.commands[command]?.name ?? '<unknown>';
   const end = `to its ${peerRole}`;
   const what = `after processing the command '${name}'`;
-  const text = node.config.hideUserDataFromLog ? '*redacted*' : asLogged(error).slice(0, MAX_LOGGED_LENGTH);
+  const text = node.config.hideUserDataFromLog ? REDACTED : asLogged(error).slice(0, MAX_LOGGED_LENGTH);
   node.replication.log('warning', `== CRITICAL == This ${localRole} is sending an error ${end}: '${text}' ${what}`);
   node.replication.countUnexpectedError();
   const behavior = node.config.propagationErrorBehavior;
@@ -43,7 +44,7 @@ export function serveReplica(node: Node, client: Client, request: Request): void
   if (!wasReplica || client.gone || out.mark() === mark) return;
   out.dropFrom(mark);
   const name = node.table.commands[request.command]?.name ?? '<unknown>';
-  const line = node.clientsApi.describe(client, null);
+  const line = node.clientsApi.describeForLog(client);
   node.log('warning', `Replica generated a reply to command '${name}', disconnecting it: ${line}`);
   if (out.errorCount !== errors) reportErrorToPeer(node, client, request.command, out.lastError);
   node.drop(client);

@@ -168,7 +168,16 @@ export async function listenOnPath(config: Config, server: Server, note: (line: 
   if (error !== null)
     return { ok: false, line: `Failed opening Unix socket: ${describeError(asBindError(error, path))}` };
   if (mode !== 0) chmodSync(path, mode);
-  return { ok: true, servers: [server] };
+  const refusal = config.unixsocketgroup === '' ? null : changeGroup(path, decodeText(config.unixsocketgroup));
+  if (refusal === null) return { ok: true, servers: [server] };
+  server.close();
+  return { ok: false, line: `Failed opening Unix socket: ${byteString(refusal)}` };
+}
+
+/** Returns an error message or null. Runs `chgrp`, because Node cannot look up a group by name. */
+function changeGroup(path: string, group: string): string | null {
+  const { status, stderr, error } = spawnSync('chgrp', ['-h', '--', group, path], { encoding: 'utf8' });
+  return status === 0 ? null : (error?.message ?? stderr.trim());
 }
 
 /**

@@ -49,7 +49,7 @@ export async function startSentinel(setSignalReceiver: ReturnType<typeof install
   for (const text of notes) note(text);
   supervisor.start(log);
   const die = reportCrashes(log, () => {});
-  logStartup(process.argv.length - 2, log);
+  logStartup(config, process.argv.length - 2, log);
   const listeners: Server[] = [];
   server.machine = realMachine(die, () => cleanUp(config, log, listeners));
   server.supervisor = supervisor;

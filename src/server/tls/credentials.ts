@@ -10,6 +10,7 @@ import { constants, createPrivateKey, X509Certificate } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { SecureContextOptions } from 'node:tls';
+import type { CertificateInfo, CertificateRole } from '../../base/host.js';
 import { decodeText } from '../../base/text.js';
 import type { Config } from '../../node/config/config.js';
 import { asFileError } from '../file-error.js';
@@ -19,6 +20,7 @@ export interface Credentials {
   readonly server: SecureContextOptions;
   /** The TLS options for outbound connections. */
   readonly client: SecureContextOptions;
+  readonly certificates: Readonly<Record<CertificateRole, CertificateInfo | null>>;
 }
 
 /** An invalid TLS configuration. The message is written to the log. */
@@ -67,8 +69,9 @@ export function readCredentials(config: Config, makeContext: MakeContext, warn: 
   const wantsAuthority = config.tlsAuthClients !== 'no' || config.tlsCluster || config.tlsReplication;
   if (wantsAuthority && config.tlsCaCertFile === '' && config.tlsCaCertDir === '')
     throw new TlsConfigError(NO_AUTHORITY);
+  const ca = authoritiesOf(config, warn);
   const common = {
-    ca: authoritiesOf(config, warn),
+    ca,
     ...ciphersOf(config, makeContext),
     ...protocolsOf(config.tlsProtocols),
   };
@@ -84,7 +87,24 @@ export function readCredentials(config: Config, makeContext: MakeContext, warn: 
   const server = { ...common, ...own, ...forServer(config, withCommon) };
   if (server.maxVersion !== 'TLSv1.3') checkCipherFits(config, { ...server, ...own }, makeContext);
   if (!config.tlsSessionCaching) server.secureOptions = (server.secureOptions ?? 0) | constants.SSL_OP_NO_TICKET;
-  return { server, client: { ...common, ...other } };
+  const certificates = {
+    server: firstToExpire([own.cert]),
+    client: hasOther ? firstToExpire([other.cert]) : null,
+    ca: firstToExpire(ca.flatMap((file) => file.toString('latin1').match(CERTIFICATE) ?? [])),
+  };
+  return { server, client: { ...common, ...other }, certificates };
+}
+
+function firstToExpire(certificates: readonly (string | Buffer)[]): CertificateInfo | null {
+  const all = certificates.flatMap((pem) => {
+    try {
+      const { serialNumber, validTo } = new X509Certificate(pem);
+      return [{ serial: serialNumber, expiresAt: Date.parse(validTo) }];
+    } catch {
+      return []; // a CA file may also hold entries that are not certificates
+    }
+  });
+  return all.sort((a, b) => a.expiresAt - b.expiresAt)[0] ?? null;
 }
 
 /** Loads a certificate and its private key, and checks that they match. */

@@ -108,11 +108,13 @@ export async function makeWorkDir(profile, tests, number, isOurs) {
   for (const name of ['bin', 'dist', 'package.json'])
     cpSync(join(PROJECT, name), join(workDir, 'product', name), { recursive: true });
   const program = `'${process.execPath}' '${join(workDir, 'product/bin/sextet-server.js')}'`;
-  // The option must follow the file, and must not become the value of a last option that a test left without one.
+  // The option must follow the file, must not become the value of a last option that a test left without one, and must
+  // not take the words of a first directive without dashes as further values.
   const script = [
     '#!/bin/sh',
     `case "$1" in -v|--version|-h|--help) exec ${program} "$@" ;; -*|'') exec ${program} --compat ${profile} "$@" ;; esac`,
     'file="$1"; shift',
+    `case "$1" in [!-]*) exec ${program} "$file" "$@" --compat ${profile} ;; esac`,
     `exec ${program} "$file" --compat ${profile} "$@"`,
   ];
   writeFileSync(server, `${script.join('\n')}\n`, { mode: 0o755 });
