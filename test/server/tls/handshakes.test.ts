@@ -43,7 +43,11 @@ interface TestListener {
 
 async function openListener(timeoutMs: number): Promise<TestListener> {
   const waiting: { welcome: () => void; failed: (reason: string) => void } = { welcome: () => {}, failed: () => {} };
-  const credentials = { server: { cert: node.certificate, key: node.key, ca: ours.certificate }, client: {} };
+  const credentials = {
+    server: { cert: node.certificate, key: node.key, ca: ours.certificate },
+    client: {},
+    certificates: { server: null, client: null, ca: null },
+  };
   const greeter = new TlsAcceptor(
     { credentials },
     {
