@@ -7,6 +7,7 @@ import { ERRORS, quotedLast, wrongSubcommand } from '../../base/errors.js';
 import type { Database } from '../../keyspace/database.js';
 import type { AdminCommand, AdminReply } from '../../gossip/operator/admin-command.js';
 import { describeAdminRefusal } from '../../gossip/operator/admin-command.js';
+import type { NodeView } from '../../gossip/operator/views.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { emptyBitmap, hasSlot, rangesIn, SLOT_COUNT, type SlotRange, setSlot } from '../../slots/slot-set.js';
@@ -77,6 +78,12 @@ export function readSlotRanges(request: Request, start: number, reply: ReplyWrit
     }
   }
   return rangesIn(bitmap);
+}
+
+/** Since Redis 7.2, replicas are sorted by ID, so that all nodes give the same reply. */
+export function replicasOf(primaryId: string, nodes: readonly NodeView[], { session }: ClusterCall): NodeView[] {
+  const replicas = nodes.filter((node) => node.primaryId === primaryId);
+  return session.node.profile.shardIds ? replicas.sort((a, b) => (a.id < b.id ? -1 : 1)) : replicas;
 }
 
 export type Fields = readonly (readonly [name: string, value: string | number])[];

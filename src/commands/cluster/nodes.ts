@@ -6,7 +6,7 @@ import type { NodeView } from '../../gossip/operator/views.js';
 import { flagsOfNode, formatNodeLine, type NodeLine } from '../../gossip/text/node-line.js';
 import type { Handler } from '../handler.js';
 import type { LinkReport } from './api.js';
-import { type ClusterCall, inCluster, writeFields } from './in-cluster.js';
+import { type ClusterCall, inCluster, replicasOf, writeFields } from './in-cluster.js';
 
 export const myId: Handler = inCluster(({ reply, cluster }) => reply.bulkText(cluster.myId));
 
@@ -27,7 +27,7 @@ export const replicas: Handler = inCluster((call) => {
   const primary = known.find((node) => node.id === id);
   if (primary === undefined) return reply.error(`ERR Unknown node ${quotedLast(id)}`);
   if (primary.role === 'replica') return reply.error(ERRORS.NOT_A_PRIMARY);
-  const replicaNodes = known.filter((node) => node.primaryId === id);
+  const replicaNodes = replicasOf(id, known, call);
   reply.arrayHeader(replicaNodes.length);
   for (const node of replicaNodes) reply.bulkText(formatNodeLine(lineOf(node, call), [], []));
 });

@@ -7,7 +7,7 @@
 import type { NodeView } from '../../gossip/operator/views.js';
 import { preferredHost } from '../../slots/endpoint.js';
 import type { Handler } from '../handler.js';
-import { type ClusterCall, type Fields, inCluster, writeFields } from './in-cluster.js';
+import { type ClusterCall, type Fields, inCluster, replicasOf, writeFields } from './in-cluster.js';
 
 export const slots: Handler = inCluster((call) => {
   const view = call.cluster.describe();
@@ -15,7 +15,7 @@ export const slots: Handler = inCluster((call) => {
   runs.sort((a, b) => a.range.from - b.range.from);
   call.reply.arrayHeader(runs.length);
   for (const { range, owner } of runs) {
-    const replicaNodes = view.nodes.filter((node) => node.primaryId === owner.id && canServeReads(node));
+    const replicaNodes = replicasOf(owner.id, view.nodes, call).filter(canServeReads);
     call.reply.arrayHeader(3 + replicaNodes.length);
     call.reply.integer(range.from);
     call.reply.integer(range.to);

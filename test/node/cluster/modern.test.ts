@@ -103,6 +103,14 @@ describe('nodes.conf', () => {
 });
 
 describe('the bus', () => {
+  test.each(['valkey-9', 'redis-8'])('%s sorts replicas by ID, so all nodes agree on CLUSTER SLOTS', (profile) => {
+    const { network, a, aReplica, bReplica, until } = start(profile, 4, 'repl-ping-replica-period 1');
+    run(bReplica, `CLUSTER REPLICATE ${idOf(a)}`);
+    const sorted = [aReplica, bReplica].map(idOf).sort().join('.*');
+    until(() => network.nodes.every((node) => run(node, 'CLUSTER SLOTS').match(`${sorted}.* :8192 `)));
+    expect(run(a, `CLUSTER REPLICAS ${idOf(a)}`)).toMatch(new RegExp(sorted));
+  });
+
   test('valkey-9 counts filtered packets, and CONFIG RESETSTAT resets the counters of CLUSTER INFO', () => {
     const { a, until } = start('valkey-9', 2);
     const received = () => Number(/cluster_stats_messages_received:(\d+)/.exec(a.text('CLUSTER', 'INFO'))?.[1]);
