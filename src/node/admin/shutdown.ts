@@ -125,7 +125,8 @@ export class Shutdown implements ShutdownApi {
     if (options.failover) this.handOver();
     node.membership?.finish();
     node.machine.cleanUp();
-    node.log('warning', 'Redis is now ready to exit, bye bye...');
+    const name = node.config.profile.server === 'valkey' ? 'Valkey' : 'Redis';
+    node.log('warning', `${name} is now ready to exit, bye bye...`);
     exit();
     return true;
   }
