@@ -28,12 +28,21 @@ const VARIABLE_PARTS = [
  */
 const TIME_BOUNDED_UNITS = new Set(['integration/psync2', 'integration/psync2-reg']);
 
+/** Valkey's failover unit kills random nodes and names them. Some of its tests run only if the node is a primary. */
+const RANDOM_NODES = {
+  unit: 'unit/cluster/failover',
+  part: /(?<=^(Terminating node|Restarting node) #)\d$|(?<=#)\d(?= is now a slave$| to sync$)|\d with old epoch \d+$/,
+  isOptional: /^Wait (for slave of|failover by) #/,
+};
+
 /** @returns {Map<string, number>} how often each `unit :: name` passed */
 export function countNames(unit, names) {
   const counts = new Map();
   for (const name of names) {
     const key = keyOf(unit, name);
-    counts.set(key, TIME_BOUNDED_UNITS.has(unit) ? 1 : (counts.get(key) ?? 0) + 1);
+    const countsOnce =
+      TIME_BOUNDED_UNITS.has(unit) || (unit === RANDOM_NODES.unit && RANDOM_NODES.isOptional.test(name));
+    counts.set(key, countsOnce ? 1 : (counts.get(key) ?? 0) + 1);
   }
   return counts;
 }
@@ -152,5 +161,6 @@ function nameOf(key) {
 }
 
 function keyOf(unit, name) {
-  return unit + SEPARATOR + VARIABLE_PARTS.reduce((text, [part, fixed]) => text.replace(part, fixed), name.trim());
+  const parts = unit === RANDOM_NODES.unit ? [[RANDOM_NODES.part, 'n']] : VARIABLE_PARTS;
+  return unit + SEPARATOR + parts.reduce((text, [part, fixed]) => text.replace(part, fixed), name.trim());
 }
