@@ -35,6 +35,7 @@ const OPTIONS = {
     300,
   ),
   state: stringOption('--state <file>', 'the file from which --follow resumes', { defaultText: 'sextet-copy-ID.json' }),
+  acceptLoss: flagOption('--accept-loss', 'if the source restarts without its data, delete the keys in the target too'),
   noColor: NO_COLOR_OPTION,
 };
 
@@ -68,10 +69,11 @@ async function runCopy(options: CopyOptions, terminal: Terminal, root: string): 
   const [from = '', to = ''] = options.args;
   if (isShakeFile(options.args)) {
     const isGiven = ([name, spec]: [string, OptionSpec<unknown>]): boolean =>
-      name !== 'noColor' && String(options[name as keyof CopyOptions]) !== String(spec.parse([]));
+      !['noColor', 'acceptLoss'].includes(name) &&
+      String(options[name as keyof CopyOptions]) !== String(spec.parse([]));
     if (Object.entries(OPTIONS).some(isGiven))
       throw new UsageError('a redis-shake file cannot be combined with options');
-    return runShake(from, terminal, root);
+    return runShake(from, options.acceptLoss, terminal, root);
   }
   const target = parseLocation(to, 'target');
   const source = isLocation(from) ? parseLocation(from, 'source') : from;
@@ -79,6 +81,7 @@ async function runCopy(options: CopyOptions, terminal: Terminal, root: string): 
   if (follows && (typeof source === 'string' || options.skip || options.dryRun))
     throw new UsageError('--follow and --cutover need a server as the source, and exclude --skip and --dry-run');
   if (!follows && options.state !== null) throw new UsageError('--state needs --follow or --cutover');
+  if (!follows && options.acceptLoss) throw new UsageError('--accept-loss needs --follow or --cutover');
   const meter = new Meter(terminal, 'Copying');
   try {
     const job = jobFrom(options, meter.report);
@@ -107,11 +110,13 @@ async function follow(
     statePath,
     description,
     cutoverHoldMs: options.cutover ? options.hold * 1000 : null,
+    acceptsLoss: options.acceptLoss,
     signal: catchStopSignals().signal,
     onPhase: (phase, lagBytes) => {
       const lag = lagBytes === null ? '' : `, lag ${formatBytes(lagBytes)}`;
       const following = `Following: ${job.report.copied} keys written${lag}`;
-      meter.status = { copying: null, following, cutover: 'Writes at the source are paused; verifying' }[phase];
+      const cutover = 'Writes at the source are paused; verifying';
+      meter.status = { connecting: 'Reconnecting', copying: null, following, cutover }[phase];
     },
   });
   const comparison = await follower.run();

@@ -38,7 +38,7 @@ export class Meter {
   }
 
   private draw(): void {
-    const { read, expected } = this.report;
+    const { read, estimate: expected } = this.report;
     const now = performance.now();
     if (read === 0) this.countingSince = now;
     if (this.status !== null) this.progress.step(this.status);

@@ -10,7 +10,7 @@ import { catchStopSignals } from '../cluster/stop-request.js';
 import type { Terminal } from '../terminal.js';
 import { describeProblem } from './output.js';
 
-export async function runShake(path: string, terminal: Terminal, root: string): Promise<number> {
+export async function runShake(path: string, acceptsLoss: boolean, terminal: Terminal, root: string): Promise<number> {
   const config = readShakeConfig(path, process.env);
   const { dir, log_file, log_level, log_interval, status_port } = config.advanced;
   const logPath = resolve(dir, log_file);
@@ -32,7 +32,7 @@ export async function runShake(path: string, terminal: Terminal, root: string): 
   const timer = setInterval(() => report.note(shake.status.line), Math.min(Math.max(1, log_interval), 86_400) * 1000);
   try {
     if (status_port > 0) await shake.status.listen(status_port);
-    await shake.run();
+    await shake.run(acceptsLoss);
     report.note(shake.status.line);
     return report.problems > 0 ? 1 : 0;
   } finally {

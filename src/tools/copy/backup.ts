@@ -9,7 +9,6 @@ import { join } from 'node:path';
 import { viewOf } from '../../base/bytes.js';
 import { Crc64 } from '../../base/crc64.js';
 import { OPCODE } from '../../persistence/rdb-layout.js';
-import { typeInFile } from '../../persistence/versions/rdb-versions.js';
 import { asFileError } from '../../server/file-error.js';
 import { configText } from '../redis-conf.js';
 import { UserError, withFile } from '../user-error.js';
@@ -22,7 +21,7 @@ import { RdbScanner, UnknownEncoding } from './rdb-scanner.js';
 import type { ReplicaLink } from './replica-link.js';
 import { rdbMagic } from './server-format.js';
 import { isMigrating, openReplicaLinks } from './transfer.js';
-import { bytesOf, type Entry, lengthBytes, READ_BYTES, sizeOf } from './value.js';
+import { lengthBytes, READ_BYTES, rdbRecordOf } from './value.js';
 
 const MANIFEST = 'manifest.json';
 const VERSION = 1;
@@ -119,24 +118,24 @@ function snapshotContent(link: ReplicaLink): RdbContent {
 
 /** Builds one RDB file from DUMP payloads. */
 function scannedContent(source: Deployment): RdbContent {
-  const stringParts = (bytes: Buffer): Buffer[] => [lengthBytes(bytes.length), bytes];
   async function* records(count: (keys: number) => void): AsyncGenerator<Buffer> {
     yield Buffer.from(rdbMagic(source.format));
     for (const code of unionOf(await readLibraries(source)).values())
-      yield Buffer.concat([Buffer.from([OPCODE.FUNCTION2]), ...stringParts(code)]);
+      yield Buffer.concat([Buffer.from([OPCODE.FUNCTION2]), lengthBytes(code.length), code]);
     for (const database of (await source.keyCounts()).keys()) {
       yield Buffer.concat([Buffer.from([OPCODE.SELECTDB]), lengthBytes(database)]);
       for await (const keys of scanKeys(source, database)) {
         const entries = (await readKeys(source, database, keys)).filter((entry) => entry !== null);
         count(entries.length);
-        let parts: Buffer[] = [];
-        for (const entry of entries) {
-          parts.push(keyHeader(entry), ...stringParts(entry.key), bytesOf(entry.value, 0, READ_BYTES));
-          for (let at = READ_BYTES; at < sizeOf(entry.value); at += READ_BYTES) {
-            yield Buffer.concat(parts);
-            parts = [bytesOf(entry.value, at, at + READ_BYTES)];
+        const parts: Buffer[] = [];
+        let bytes = 0;
+        for (const entry of entries)
+          for (const part of rdbRecordOf(entry)) {
+            parts.push(part);
+            if ((bytes += part.length) < READ_BYTES) continue;
+            yield Buffer.concat(parts.splice(0));
+            bytes = 0;
           }
-        }
         releaseEntries(entries);
         yield Buffer.concat(parts);
       }
@@ -153,14 +152,6 @@ function scannedContent(source: Deployment): RdbContent {
     crc.write(viewOf(checksum), 0);
     yield checksum;
   };
-}
-
-function keyHeader({ expireAt, value }: Entry): Buffer {
-  if (expireAt === null) return Buffer.from([typeInFile(value.type)]);
-  const header = Buffer.alloc(10, OPCODE.EXPIRETIME_MS);
-  header.writeBigInt64LE(BigInt(Math.min(expireAt, 2 ** 63 - 1024)), 1);
-  header[9] = typeInFile(value.type);
-  return header;
 }
 
 /** Reads the manifest and checks every file against it. Returns the paths of the files and the number of keys. */

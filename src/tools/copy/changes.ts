@@ -15,11 +15,13 @@ import type { Selection } from './job.js';
 import type { StreamPosition } from './key-reader.js';
 
 /** Commands with one key that set no TTL and have the same effect in every supported release. */
-const REPLAYABLE: ReadonlySet<string> = new Set(
+export const REPLAYABLE: ReadonlySet<string> = new Set(
   `append setrange setbit lpush rpush lpushx rpushx lpop rpop lset lrem ltrim linsert sadd srem hset hmset hsetnx hdel
    hincrby zadd zincrby zrem zpopmin zpopmax zremrangebyrank zremrangebyscore zremrangebylex geoadd xadd xdel xtrim xack
    xclaim xgroup|setid xgroup|createconsumer`.split(/\s+/),
 );
+/** The commands that treat each key on its own, with their number of arguments per key. */
+export const SPLITTABLE: ReadonlyMap<string, number> = new Map(Object.entries({ del: 1, unlink: 1, mset: 2 }));
 const IGNORED: ReadonlySet<string> = new Set('ping replconf multi exec publish spublish script'.split(' '));
 /** The estimated memory for a key or an argument, beyond its bytes. */
 const OVERHEAD_BYTES = 80;
@@ -84,8 +86,11 @@ export class ChangeCollector {
     return changes;
   }
 
-  addKey(database: number, key: Buffer): void {
+  /** Returns true if the key is selected and was not among the changes yet. */
+  addKey(database: number, key: Buffer): boolean {
+    const { size } = this.changes.keys;
     if (this.selects(database, key)) this.changes.addKey(idOf(database, key));
+    return this.changes.keys.size > size;
   }
 
   private selects(database: number, key: Buffer): boolean {

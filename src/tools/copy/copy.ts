@@ -1,6 +1,7 @@
 /** A single copy from any kind of source. */
 import { statSync } from 'node:fs';
-import { findAof, withAofServer } from './aof-source.js';
+import { AofCopy } from './aof/copy.js';
+import { findAof } from './aof/source.js';
 import { verifyBackup } from './backup.js';
 import { type Location, withDeployment } from './deployment.js';
 import type { Job } from './job.js';
@@ -10,11 +11,13 @@ import { Transfer } from './transfer.js';
 export function copyOnce(source: Location | string, target: Location, job: Job, root: string): Promise<void> {
   return withDeployment(target, async (deployment) => {
     const transfer = new Transfer(deployment, job);
-    const fromServer = (location: Location): Promise<void> =>
-      withDeployment(location, (from) => transfer.fromDeployment(from));
-    if (typeof source !== 'string') return fromServer(source);
-    const aof = findAof(source);
-    if (aof !== null) return withAofServer(aof, root, fromServer);
+    if (typeof source !== 'string')
+      return withDeployment(source, async (from) => {
+        job.report.expected = await from.keyCount();
+        await transfer.fromDeployment(from);
+      });
+    const aof = findAof(source) ?? (job.aofUntil === undefined ? null : source);
+    if (aof !== null) return new AofCopy(transfer, job, root).run(aof);
     if (!statSync(source).isDirectory()) return transfer.fromFiles([source]);
     const { paths, keys } = await verifyBackup(source);
     job.report.expected = keys;

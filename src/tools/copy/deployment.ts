@@ -52,9 +52,14 @@ export class Deployment {
   private readonly owners = new Array<ClientAddress | undefined>(SLOT_COUNT);
   private readonly addresses = new Map<string, ClientAddress>();
   private readonly links = new Map<string, Promise<Link>>();
+  private readonly opened: Link[] = [];
+  private readonly views: Deployment[] = [];
   private seed!: ClientAddress;
 
-  private constructor(readonly location: Location) {}
+  private constructor(
+    readonly location: Location,
+    private readonly isReadOnly = false,
+  ) {}
 
   /** `knownNodes` are further addresses to try, from an earlier connection to the same cluster. */
   static async open(location: Location, knownNodes: readonly ClientAddress[] = []): Promise<Deployment> {
@@ -129,6 +134,30 @@ export class Deployment {
     return this.addresses.get(name) as ClientAddress;
   }
 
+  /** Returns a view for reading, in which each of `nodes` stands in for a primary. It closes with this deployment. */
+  through(nodes: readonly ClientAddress[]): Deployment {
+    const view = new Deployment(this.location, true);
+    Object.assign(view, { seed: this.seed, format: this.format, isCluster: this.isCluster, failure: this.failure });
+    view.primaries = nodes.map(({ host, port }) => view.addressOf(host, port));
+    for (const [slot, owner] of this.owners.entries())
+      view.owners[slot] = view.primaries[this.primaries.indexOf(owner as ClientAddress)] ?? owner;
+    this.views.push(view);
+    return view;
+  }
+
+  ownerOf(slot: number): ClientAddress {
+    return this.owners[slot] as ClientAddress;
+  }
+
+  /** The commands that await their replies from a node, which is given as host:port. */
+  unanswered(name: string): Link['unanswered'] {
+    const links = this.opened.filter((link) => link.name === name).map((link) => link.unanswered);
+    return {
+      bytes: links.reduce((sum, { bytes }) => sum + bytes, 0),
+      commands: links.reduce((sum, { commands }) => sum + commands, 0),
+    };
+  }
+
   /** A text that changes whenever a slot changes its owner. */
   get slotMap(): string {
     return this.owners
@@ -147,6 +176,8 @@ export class Deployment {
     if (this.failure !== null) throw this.failure;
     const link = await Link.open(address, this.location.credentials);
     link.onLost = (error) => (this.failure ??= error);
+    this.opened.push(link);
+    if (this.isReadOnly && this.isCluster) await link.ask('READONLY'); // if it fails, reads are redirected
     const selected = database === 0 ? 'OK' : await link.ask('SELECT', database);
     if (!(selected instanceof ReplyError)) return link;
     link.close();
@@ -223,7 +254,7 @@ export class Deployment {
     const byOwner = new Map<ClientAddress, Route>();
     for (const unit of units) {
       const importer = asked.get(unit);
-      const address = importer ?? (this.owners[batch.slots[unit] as number] as ClientAddress);
+      const address = importer ?? this.ownerOf(batch.slots[unit] as number);
       let route = importer === undefined ? byOwner.get(address) : undefined;
       if (route === undefined) routes.push((route = { address, units: [], isAsking: importer !== undefined }));
       if (importer === undefined) byOwner.set(address, route);
@@ -277,6 +308,7 @@ export class Deployment {
 
   close(): void {
     this.failure ??= new Interrupted('The connections were closed.');
+    for (const view of this.views) view.close();
     for (const link of this.links.values()) link.then((open) => open.close()).catch(() => {});
   }
 }

@@ -9,6 +9,7 @@ import type { ChangeCollector } from './changes.js';
 import type { Deployment } from './deployment.js';
 import type { StreamPosition } from './key-reader.js';
 import { arrayOf, Interrupted, Link } from './link.js';
+import type { Progress, ShardProgress } from './progress.js';
 import type { ReplicaLink } from './replica-link.js';
 
 /** A feed stops reading while this many bytes of changes wait for the target. */
@@ -44,13 +45,14 @@ export class StreamFeed implements Feed {
 
   async run(): Promise<never> {
     const { link, collector } = this;
+    if (link.hasSnapshot) this.checkpoint = { ...link.position, database: link.database };
     const { replid } = this.checkpoint;
     let { database, offset } = this.checkpoint;
     let selected = database;
     const reader = new AofReader(offset);
     for (;;) {
       while (collector.bytes > MAX_CHANGE_BYTES && !this.isClosed) await pause(BACKPRESSURE_POLL_MS);
-      reader.feed(await link.read());
+      reader.feed(await link.readStream());
       for (let request = reader.next(); request !== null; request = reader.next()) {
         if (request.is(0, 'select')) selected = Number(request.text(1));
         else collector.addCommand(request, selected, replid, reader.validUpTo);
@@ -65,9 +67,7 @@ export class StreamFeed implements Feed {
   }
 
   confirm(checkpoint: Checkpoint | null): void {
-    if (checkpoint === null || checkpoint.offset === this.link.acknowledged) return;
-    this.link.acknowledged = checkpoint.offset;
-    this.link.acknowledge();
+    if (checkpoint !== null) this.link.confirm(checkpoint.offset);
   }
 
   close(): void {
@@ -83,6 +83,7 @@ export class NotificationFeed implements Feed {
   private constructor(
     private readonly link: Link,
     collector: ChangeCollector,
+    progress: ShardProgress,
     onSubscribed: () => void,
   ) {
     const socket = link.detach();
@@ -93,7 +94,7 @@ export class NotificationFeed implements Feed {
             return reject(new UserError(`${link.name} refused PSUBSCRIBE: ${reply.text}`));
           const [kind, , channel, key] = Array.isArray(reply) ? reply : [];
           if (String(kind) === 'psubscribe') onSubscribed();
-          else collector.addKey(Number(/@(\d+)/.exec(String(channel))?.[1]), key as Buffer);
+          else if (collector.addKey(Number(/@(\d+)/.exec(String(channel))?.[1]), key as Buffer)) progress.pendingKeys++;
         },
         onProtocolError: (reason) => reject(new UserError(`${link.name}: ${reason}`)),
       });
@@ -112,8 +113,14 @@ export class NotificationFeed implements Feed {
     socket.resume().write(encodeCommand(['PSUBSCRIBE', '__keyevent@*__:*']));
   }
 
-  /** Resolves once the subscription is active. */
-  static async open(source: Deployment, address: ClientAddress, collector: ChangeCollector): Promise<NotificationFeed> {
+  /** Subscribes at the primary with this index. Resolves once the subscription is active. */
+  static async open(
+    source: Deployment,
+    primary: number,
+    collector: ChangeCollector,
+    progress: Progress,
+  ): Promise<NotificationFeed> {
+    const address = source.primaries[primary] as ClientAddress;
     // Managed services often refuse CONFIG. The setting then cannot be checked.
     const [, flags = 'EA'] = arrayOf(await (await source.link(address)).ask('CONFIG', 'GET', 'notify-keyspace-events'));
     if (!String(flags).includes('E') || !String(flags).includes('A'))
@@ -122,7 +129,9 @@ export class NotificationFeed implements Feed {
       );
     const link = await Link.open(address, source.location.credentials);
     return new Promise((resolve, reject) => {
-      const feed: NotificationFeed = new NotificationFeed(link, collector, () => resolve(feed));
+      const feed: NotificationFeed = new NotificationFeed(link, collector, progress.shard(primary), () =>
+        resolve(feed),
+      );
       feed.ended.catch((error) => {
         link.close();
         reject(error);

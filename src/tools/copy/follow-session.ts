@@ -8,11 +8,10 @@
  *
  * If either side has lost writes that a round has read or written (lineage.ts), the checkpoints are dropped.
  */
-import { TYPE } from '../../persistence/rdb-layout.js';
 import { ReplyError } from '../../resp/reply-parser.js';
 import type { ClientAddress } from '../connection.js';
 import { formatAddress } from '../doctor/server-report.js';
-import { counted } from '../user-error.js';
+import { counted, UserError } from '../user-error.js';
 import { Batch } from './batch.js';
 import { ChangeCollector, type Changes, idOf, parseId } from './changes.js';
 import type { Deployment } from './deployment.js';
@@ -28,12 +27,14 @@ import {
   releaseEntries,
   type StreamPosition,
   scanKeys,
+  selectKeys,
   slotOf,
 } from './key-reader.js';
-import { continues, hasKeptAll, readLineages } from './lineage.js';
+import { continues, hasKeptAll, hasLostHistory, readLineages } from './lineage.js';
 import { arrayOf, Interrupted } from './link.js';
+import { nodesToRead } from './replicas.js';
 import { openReplicaLinks, Transfer } from './transfer.js';
-import { sizeOf } from './value.js';
+import { hasFieldTtlEncoding, sizeOf } from './value.js';
 
 /** Commands on a value of at least this size are replayed (changes.ts). */
 const LARGE_BYTES = 8 * 1024;
@@ -59,6 +60,7 @@ export class FollowSession {
     private readonly job: Job,
     private readonly state: FollowState,
     private readonly save: () => Promise<void>,
+    private readonly acceptsLoss: boolean,
   ) {
     this.transfer = new Transfer(target, job);
     this.collector = new ChangeCollector(job.selection, (id) => this.large.has(id));
@@ -73,6 +75,7 @@ export class FollowSession {
   async start(): Promise<void> {
     const { source, state, job } = this;
     const isFirst = state.read.length === 0;
+    job.report.progress.shards.length = 0;
     await this.checkLineages().catch((error) => {
       if (!(error instanceof LostWrites)) throw error;
       job.report.note(error.message);
@@ -80,7 +83,9 @@ export class FollowSession {
     const resumed = state.read.map((now) =>
       state.checkpoints.find(({ replid, offset }) => continues(now, replid, offset)),
     );
-    const links = job.usesScan ? null : await openReplicaLinks(source, job, (i) => resumed[i] ?? 'start');
+    const links = job.usesScan
+      ? null
+      : await openReplicaLinks(await nodesToRead(source, job), job, (i) => resumed[i] ?? 'start');
     const feeds = (links ?? []).map((link, i) => new StreamFeed(link, resumed[i]?.database ?? 0, this.collector));
     this.feeds = feeds;
     if (links === null || links.some(({ hasSnapshot }) => hasSnapshot)) {
@@ -103,8 +108,8 @@ export class FollowSession {
   }
 
   private async startByScan(): Promise<void> {
-    for (const primary of this.source.primaries) {
-      const feed = await NotificationFeed.open(this.source, primary, this.collector);
+    for (const primary of this.source.primaries.keys()) {
+      const feed = await NotificationFeed.open(this.source, primary, this.collector, this.job.report.progress);
       this.feeds.push(feed);
       this.watch(feed);
     }
@@ -122,12 +127,14 @@ export class FollowSession {
     if (failure !== null) throw failure;
     const checkpoints = this.feeds.map(({ checkpoint }) => checkpoint);
     const changes = collector.take();
+    const clearPending = this.job.report.progress.markPending();
     const isDue = performance.now() - this.checkedAt >= TOPOLOGY_CHECK_MS;
     const hasWork = !changes.isEmpty || state.needsPruning;
     const resumable = checkpoints.filter((checkpoint) => checkpoint !== null);
     if (!hasWork && !isDue && JSON.stringify(resumable) === JSON.stringify(state.checkpoints)) return false;
     if (changes.hasSwap) await this.startOver('The source has swapped databases.');
     if (hasWork) await this.apply(changes);
+    clearPending();
     // A redirect may have led to a new primary, whose history must be checked too.
     if (isDue || this.source.hasNewOwner || this.target.hasNewOwner) await this.checkTopology();
     await this.checkLineages();
@@ -198,8 +205,9 @@ export class FollowSession {
     }
   }
 
-  private async copyBatch(database: number, keys: readonly Buffer[]): Promise<void> {
+  private async copyBatch(database: number, all: readonly Buffer[]): Promise<void> {
     const { selection, report } = this.job;
+    const keys = await selectKeys(this.source, database, all, selection);
     const { writer } = this.transfer;
     const usesStream = this.feeds[0] instanceof StreamFeed;
     const read = await readKeys(this.source, database, keys, (key) => this.large.has(idOf(database, key)));
@@ -210,13 +218,24 @@ export class FollowSession {
       await writer.write(entries.filter((entry) => entry !== null));
       for (const [i, key] of keys.entries())
         this.noteSize(idOf(database, key), usesStream && report.problems === problems ? (entries[i] ?? null) : null);
-      const inTarget = selection.databaseFor(database) as number;
-      const gone = keys.filter((_, i) => entries[i] === null);
-      if (gone.length > 0 && (await writer.hasDatabase(inTarget)))
-        for (const removed of await askEach(this.target, inTarget, 'UNLINK', gone)) report.deleted += Number(removed);
+      const written = new Set(keys.filter((_, i) => entries[i] !== null));
+      await this.remove(
+        database,
+        all.filter((key) => !written.has(key)),
+      );
     } finally {
       releaseEntries(read);
     }
+  }
+
+  /** Deletes keys in the target, except those of a type that the filters leave out. */
+  private async remove(database: number, keys: readonly Buffer[]): Promise<void> {
+    const { selection, report } = this.job;
+    const inTarget = selection.databaseFor(database) as number;
+    for (const key of keys) this.large.delete(idOf(database, key));
+    if (keys.length === 0 || !(await this.transfer.writer.hasDatabase(inTarget))) return;
+    const selected = await selectKeys(this.target, inTarget, keys, selection);
+    for (const removed of await askEach(this.target, inTarget, 'UNLINK', selected)) report.deleted += Number(removed);
   }
 
   /** A key or field with a TTL could expire in the target before a replayed command reaches it. */
@@ -224,29 +243,54 @@ export class FollowSession {
     const { large } = this;
     large.delete(id);
     if (entry === null || entry.expireAt !== null || sizeOf(entry.value) < LARGE_BYTES) return;
-    const { type } = entry.value;
-    const hasFieldTtls =
-      type >= TYPE.HASH_FIELDS_TTL_RC && type !== TYPE.STREAM_LISTPACKS_4 && type !== TYPE.STREAM_LISTPACKS_5;
-    if (hasFieldTtls) return;
+    if (hasFieldTtlEncoding(entry.value.type)) return;
     if (large.size === MAX_LARGE_KEYS) large.delete(large.keys().next().value as string);
     large.set(id, entry.readAt);
   }
 
-  /** Deletes the selected keys of the target that the source lacks, if they are known to have come from the source. */
-  private async prune(): Promise<void> {
+  /** Yields the selected keys of the target, and those of them that the source lacks. */
+  private async *targetKeys(): AsyncGenerator<{ database: number; keys: Buffer[]; missing: Buffer[] }> {
     const { source, target } = this;
-    const { selection, report } = this.job;
-    let kept = 0;
+    const { selection } = this.job;
     for (const inTarget of (await target.keyCounts()).keys()) {
       const database = selection.sourceOf(inTarget);
       if (database === null || !(await source.hasDatabase(database))) continue;
       for await (const all of scanKeys(target, inTarget)) {
-        const keys = await selectKeys(target, inTarget, all, this.job);
+        const keys = await selectKeys(target, inTarget, all, selection);
         const exists = await askEach(source, database, 'EXISTS', keys);
-        const missing = keys.filter((_, i) => exists[i] === 0);
-        if (!this.state.ownsTarget) kept += missing.length;
-        else if (missing.length > 0) await this.copyBatch(database, missing);
+        yield { database, keys, missing: keys.filter((_, i) => exists[i] === 0) };
       }
+    }
+  }
+
+  /** Throws if a primary of the source lacks most of its keys. The target may then have the only copy of them. */
+  private async refuseEmptiedSource(): Promise<void> {
+    const counts = new Map<string, { copied: number; lost: number }>();
+    const countsOf = (key: Buffer): { copied: number; lost: number } => {
+      const owner = formatAddress(this.source.ownerOf(slotOf(key)));
+      if (!counts.has(owner)) counts.set(owner, { copied: 0, lost: 0 });
+      return counts.get(owner) as { copied: number; lost: number };
+    };
+    for await (const { keys, missing } of this.targetKeys()) {
+      for (const key of keys) countsOf(key).copied++;
+      for (const key of missing) countsOf(key).lost++;
+    }
+    for (const [owner, { copied, lost }] of counts)
+      if (lost > copied / 2)
+        throw new UserError(
+          `The source seems to have restarted without its data: ${owner} lacks ${lost} of the ` +
+            `${counted(copied, 'key', 'keys')} that the target has from it. The target is unchanged. Restore the ` +
+            'source and run the same command again, or add --accept-loss to delete these keys in the target too.',
+        );
+  }
+
+  /** Deletes the selected keys of the target that the source lacks, if they are known to have come from the source. */
+  private async prune(): Promise<void> {
+    const { report } = this.job;
+    let kept = 0;
+    for await (const { database, missing } of this.targetKeys()) {
+      if (!this.state.ownsTarget) kept += missing.length;
+      else if (missing.length > 0) await this.copyBatch(database, missing);
     }
     if (kept > 0)
       report.problem({
@@ -272,6 +316,8 @@ export class FollowSession {
   private async checkLineages(): Promise<void> {
     const { state, source, target } = this;
     const [read, written] = await Promise.all([readLineages(source), readLineages(target)]);
+    // The state is not changed before this check, so the next run stops here too.
+    if (state.ownsTarget && !this.acceptsLoss && hasLostHistory(state.read, read)) await this.refuseEmptiedSource();
     const lost = hasKeptAll(state.read, read) ? (hasKeptAll(state.written, written) ? null : 'target') : 'source';
     Object.assign(state, { read, written, sourceNodes: source.nodes, targetNodes: target.nodes });
     if (lost !== null) await this.startOver(describeLoss(lost));
@@ -309,17 +355,4 @@ class LostWrites extends Interrupted {}
 
 function describeLoss(side: 'source' | 'target'): string {
   return `The ${side} may have lost writes in a failover or a restart.`;
-}
-
-/** Returns the keys of a target database that the filters select. */
-export async function selectKeys(
-  target: Deployment,
-  database: number,
-  all: readonly Buffer[],
-  { selection }: Job,
-): Promise<Buffer[]> {
-  const { types, hasKey } = selection;
-  const keys = all.filter(hasKey);
-  const found = types === null ? null : await askEach(target, database, 'TYPE', keys);
-  return keys.filter((_, i) => found === null || types?.has(String(found[i]).toLowerCase()));
 }

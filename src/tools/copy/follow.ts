@@ -5,11 +5,11 @@ import { UserError } from '../user-error.js';
 import { pause } from '../wait.js';
 import { Comparer, type Comparison } from './compare.js';
 import { Deployment, type Location } from './deployment.js';
-import { FollowSession, selectKeys } from './follow-session.js';
+import { FollowSession } from './follow-session.js';
 import { type FollowState, loadState, newState, saveState } from './follow-state.js';
 import { readLibraries, unionOf } from './functions.js';
 import type { Job } from './job.js';
-import { scanKeys } from './key-reader.js';
+import { scanKeys, selectKeys } from './key-reader.js';
 import { Interrupted } from './link.js';
 
 export interface FollowOptions {
@@ -18,8 +18,10 @@ export interface FollowOptions {
   readonly description: string;
   /** For a cutover: the time for which the source stays paused after the verification. Otherwise null. */
   readonly cutoverHoldMs: number | null;
+  /** Mirrors a source that has restarted without its data, instead of stopping. */
+  readonly acceptsLoss: boolean;
   readonly signal: AbortSignal;
-  onPhase(phase: 'copying' | 'following' | 'cutover', lagBytes: number | null): void;
+  onPhase(phase: 'connecting' | 'copying' | 'following' | 'cutover', lagBytes: number | null): void;
 }
 
 const IDLE_MS = 20;
@@ -69,6 +71,7 @@ export class Follower {
         if (!(error instanceof Interrupted) || this.state === null) throw error;
         if (error.message !== retry.reason) this.job.report.note(`${error.message.replace(/\.$/, '')}. Reconnecting.`);
         retry.reason = error.message;
+        this.options.onPhase('connecting', null);
         await pause(retry.delayMs);
         retry.delayMs = Math.min(2 * retry.delayMs, RETRY_DELAY_MS.most);
       }
@@ -89,7 +92,14 @@ export class Follower {
       opened.push(target);
       const state = (this.state ??= newState(options.description, await isUnused(target, job)));
       const save = (): Promise<void> => saveState(options.statePath, Object.assign(state, { problems: this.problems }));
-      const session = new FollowSession(source, target, { ...job, existing: 'replace' }, state, save);
+      const session = new FollowSession(
+        source,
+        target,
+        { ...job, existing: 'replace' },
+        state,
+        save,
+        options.acceptsLoss,
+      );
       opened.push(session);
       options.onPhase('copying', null);
       options.signal.addEventListener('abort', closeAll);
@@ -171,7 +181,7 @@ async function isUnused(target: Deployment, job: Job): Promise<boolean> {
   for (const database of (await target.keyCounts()).keys()) {
     if (job.selection.sourceOf(database) === null) continue;
     for await (const all of scanKeys(target, database)) {
-      const [key] = await selectKeys(target, database, all, job);
+      const [key] = await selectKeys(target, database, all, job.selection);
       if (key === undefined) continue;
       if (job.existing === 'replace') return false;
       throw new UserError(

@@ -1,6 +1,8 @@
 /** What a copy selects, and what it reports. */
 import type { Glob } from '../../base/glob.js';
 import { KEY_TYPE_NAMES } from '../../keyspace/types/modules/module-type.js';
+import type { Deployment } from './deployment.js';
+import { Progress } from './progress.js';
 import { type Entry, typeNameOf } from './value.js';
 
 export interface Selection {
@@ -9,8 +11,8 @@ export interface Selection {
   /** The inverse of `databaseFor`. */
   sourceOf(target: number): number | null;
   hasKey(key: Buffer): boolean;
-  /** The selected TYPE names in lower case, or null for all types. */
-  readonly types: ReadonlySet<string> | null;
+  /** Tests a name that TYPE returns. Null if all types are selected. */
+  readonly hasType: ((name: string) => boolean) | null;
   /** Function libraries belong to no key, so a filter on keys or types leaves them out. */
   readonly hasFunctions: boolean;
 }
@@ -28,6 +30,10 @@ export function isTypeName(name: string): boolean {
   return name.length === 9 || [...KEY_TYPE_NAMES, 'array'].includes(name.toLowerCase());
 }
 
+export function includesType(types: readonly string[], name: string): boolean {
+  return types.some((type) => type.toLowerCase() === name.toLowerCase());
+}
+
 export function selectionOf({ match, exclude, types, databases }: Filters): Selection {
   return {
     databaseFor: (source) => (databases.size === 0 ? source : (databases.get(source) ?? null)),
@@ -35,7 +41,7 @@ export function selectionOf({ match, exclude, types, databases }: Filters): Sele
       databases.size === 0 ? target : ([...databases].find(([, to]) => to === target)?.[0] ?? null),
     hasKey: (key) =>
       (match.length === 0 || match.some((glob) => glob.matches(key))) && !exclude.some((glob) => glob.matches(key)),
-    types: types.length === 0 ? null : new Set(types.map((type) => type.toLowerCase())),
+    hasType: types.length === 0 ? null : (name) => includesType(types, name),
     hasFunctions: match.length === 0 && types.length === 0,
   };
 }
@@ -46,7 +52,7 @@ export function isSelected(selection: Selection, { database, key, value }: Entry
   return (
     selection.databaseFor(database) !== null &&
     selection.hasKey(key) &&
-    (selection.types === null || selection.types.has(typeNameOf(value).toLowerCase()))
+    (selection.hasType === null || selection.hasType(typeNameOf(value)))
   );
 }
 
@@ -72,9 +78,18 @@ export class Report {
   deleted = 0;
   libraries = 0;
   problems = 0;
+  readonly progress = new Progress();
+  /** The target that is being written to, once it is connected. */
+  target: Deployment | null = null;
   private readonly noted = new Set<string>();
 
   constructor(private readonly listener: Listener) {}
+
+  /** The expected number of keys. For an RDB file, it is extrapolated from the bytes read so far. */
+  get estimate(): number {
+    const { bytes, read } = this.progress.files;
+    return this.expected > 0 || read === 0 ? this.expected : Math.round((this.read * bytes) / read);
+  }
 
   problem(problem: Problem): void {
     this.problems++;
@@ -99,5 +114,11 @@ export interface Job {
   readonly isDryRun: boolean;
   /** Reads with SCAN and DUMP even if the source allows PSYNC. */
   readonly usesScan: boolean;
+  /** Takes snapshots, streams and scans from replicas where there are any. */
+  readonly prefersReplica?: boolean;
+  /** The name of the PSYNC command at each host:port that has renamed it. */
+  readonly psyncCommands?: ReadonlyMap<string, string>;
+  /** Set if the source is known to be an AOF: the Unix time in seconds up to which it is read, or 0 for all of it. */
+  readonly aofUntil?: number;
   readonly report: Report;
 }

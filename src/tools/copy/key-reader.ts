@@ -3,7 +3,9 @@ import { ReplyError } from '../../resp/reply-parser.js';
 import { keySlot } from '../../slots/key-slot.js';
 import { type Argument, Batch } from './batch.js';
 import type { Deployment } from './deployment.js';
+import type { Selection } from './job.js';
 import { arrayOf, errorOf, parseInfo, type Reply, releaseAll } from './link.js';
+import type { Progress } from './progress.js';
 import { isRedis6 } from './server-format.js';
 import { release, Spool } from './spool.js';
 import { type Entry, valueOfPayload } from './value.js';
@@ -27,15 +29,22 @@ export function slotOf(key: Buffer): number {
 }
 
 /** Yields the keys of a database in batches. As with SCAN, a key may appear twice if the source changes meanwhile. */
-export async function* scanKeys(deployment: Deployment, database: number): AsyncGenerator<Buffer[]> {
-  for (const primary of deployment.primaries) {
+export async function* scanKeys(
+  deployment: Deployment,
+  database: number,
+  progress?: Progress,
+): AsyncGenerator<Buffer[]> {
+  for (const [i, primary] of deployment.primaries.entries()) {
     const link = await deployment.link(primary, database);
+    const scan = progress?.shard(i).scan;
+    if (scan) Object.assign(scan, { database, keys: 0, expected: Number(await link.ask('DBSIZE')) || 0 });
     let cursor = '0';
     do {
       const [next, found] = arrayOf(await link.call('SCAN', cursor, 'COUNT', KEYS_PER_BATCH));
       const keys = arrayOf(found) as Buffer[];
       for (let at = 0; at < keys.length; at += KEYS_PER_BATCH) yield keys.slice(at, at + KEYS_PER_BATCH);
       cursor = String(next);
+      if (scan) Object.assign(scan, { cursor, keys: scan.keys + keys.length });
     } while (cursor !== '0');
   }
 }
@@ -98,4 +107,17 @@ export async function askEach(
   const error = results.find((reply) => reply instanceof ReplyError);
   if (error !== undefined) throw errorOf(`${name} failed`, error);
   return results;
+}
+
+/** Returns the keys that the filters on names and types select. `database` is the number in this deployment. */
+export async function selectKeys(
+  deployment: Deployment,
+  database: number,
+  all: readonly Buffer[],
+  { hasKey, hasType }: Selection,
+): Promise<Buffer[]> {
+  const keys = all.filter(hasKey);
+  if (hasType === null) return keys;
+  const types = await askEach(deployment, database, 'TYPE', keys);
+  return keys.filter((_, i) => types[i] !== 'none' && hasType(String(types[i])));
 }

@@ -13,20 +13,21 @@
 import { TYPE } from '../../persistence/rdb-layout.js';
 import { isStream } from '../../persistence/streams/stream-builder.js';
 import { ReplyError } from '../../resp/reply-parser.js';
-import { SLOT_COUNT } from '../../slots/slot-set.js';
 import { pause } from '../wait.js';
 import { type Argument, Batch } from './batch.js';
 import type { Deployment } from './deployment.js';
 import type { Job } from './job.js';
 import { askEach, slotOf } from './key-reader.js';
-import { arrayOf, errorOf, type Reply } from './link.js';
+import { errorOf, type Reply } from './link.js';
 import { plainEncodingOf } from './plain-encoding.js';
 import { canLoad, hasFieldTtls, isRedis6 } from './server-format.js';
 import { isShortString, ShortStrings } from './short-strings.js';
+import { StagedKey, tagsOfSlots, timeText, Unwritable, VALUE_ERROR } from './staged-key.js';
 import { readStringHeader } from './string-chunks.js';
 import {
   bytesOf,
   type Entry,
+  hasFieldTtlEncoding,
   isDecodable,
   lengthBytes,
   payloadOf,
@@ -51,11 +52,8 @@ const STREAM_TYPES = [
   TYPE.STREAM_LISTPACKS_3,
   TYPE.STREAM_LISTPACKS_2,
 ];
-/** An error that concerns one value. Any other error, such as OOM or NOPERM, ends the copy. */
-const VALUE_ERROR = /^ERR (Bad data format|DUMP payload|string exceeds|invalid expire|The ID specified)/;
 
-/** The target cannot hold a value. */
-class Unwritable extends Error {}
+type KeyName = Pick<Entry, 'database' | 'key'>;
 
 export class KeyWriter {
   private converter: ValueCommands | null = null;
@@ -176,12 +174,12 @@ export class KeyWriter {
     for (const [i, entry] of entries.entries()) {
       const reason = this.refusalOf(entry.value);
       if (reason !== null) this.refuse(entry, reason);
-      else this.count(entry, exists[i] === 1 && this.job.existing !== 'replace' ? null : 'OK');
+      else this.countKey(entry, exists[i] !== 1 || this.job.existing === 'replace');
     }
   }
 
   /** Returns why the target cannot hold a value, or null. */
-  private refusalOf(value: Value): string | null {
+  refusalOf(value: Value): string | null {
     const { format } = this.target;
     const { type, layout } = value;
     if (canLoad(format, type)) return null;
@@ -193,8 +191,9 @@ export class KeyWriter {
         ? `${format.name} cannot hold the idempotent producers of a stream`
         : null;
     }
-    const hasTtls = type >= TYPE.HASH_FIELDS_TTL_RC;
-    return hasTtls && !hasFieldTtls(format) ? `${format.name} cannot hold hash fields with a TTL` : null;
+    return hasFieldTtlEncoding(type) && !hasFieldTtls(format)
+      ? `${format.name} cannot hold hash fields with a TTL`
+      : null;
   }
 
   /** Adds a SET or RESTORE command if the value allows one. */
@@ -259,47 +258,49 @@ export class KeyWriter {
 
   /** A null result means that the key exists. */
   private count(entry: Entry, result: Reply): void {
-    const { report, existing } = this.job;
-    if (result === null || (result instanceof ReplyError && result.text.startsWith('BUSYKEY'))) {
-      if (existing === 'skip') report.skipped++;
-      else this.refuse(entry, 'the key exists in the target; use --replace or --skip');
-    } else if (!(result instanceof ReplyError)) report.copied++;
+    if (!(result instanceof ReplyError)) this.countKey(entry, result !== null);
+    else if (result.text.startsWith('BUSYKEY')) this.countKey(entry, false);
     else if (!VALUE_ERROR.test(result.text)) throw errorOf('The target refused a key', result);
     else this.refuse(entry, `the target refused this value of type ${typeNameOf(entry.value)}: ${result.text}`);
   }
 
-  private refuse({ database, key }: Entry, reason: string): void {
+  /** Counts a key that was written, or that was not because it exists in the target. */
+  countKey(name: KeyName, isWritten: boolean): void {
+    const { report, existing } = this.job;
+    if (isWritten) report.copied++;
+    else if (existing === 'skip') report.skipped++;
+    else this.refuse(name, 'the key exists in the target; use --replace or --skip');
+  }
+
+  private refuse({ database, key }: KeyName, reason: string): void {
     this.job.report.problem({ database, key, reason });
   }
 
   private async buildKey(database: number, entry: Entry): Promise<void> {
     const { key, value, expireAt } = entry;
     const replaces = this.job.existing === 'replace';
-    if (!replaces && (await askEach(this.target, database, 'EXISTS', [key]))[0] === 1) return this.count(entry, null);
-    const temporary = temporaryKey(this.target.isCluster ? ((this.tags ??= tagsOfSlots())[slotOf(key)] as number) : 0);
-    const run = async (commands: readonly (readonly Argument[])[]): Promise<Reply[]> => {
-      const [result] = await this.target.run(new Batch(database).addTransaction(commands).endUnit(slotOf(temporary)));
-      const error = [result, ...arrayOf(result)].find((reply) => reply instanceof ReplyError);
-      // RENAMENX finds no key if the key or all its fields have expired.
-      if (error === undefined || error.text === 'ERR no such key') return arrayOf(result);
-      throw VALUE_ERROR.test(error.text) ? new Unwritable(error.text) : errorOf('The target refused a key', error);
-    };
+    if (!replaces && (await askEach(this.target, database, 'EXISTS', [key]))[0] === 1)
+      return this.countKey(entry, false);
+    const staged = this.stage(database, key);
     try {
-      await run([['UNLINK', temporary]]);
-      for (const commands of this.commandsOf(temporary, value)) if (commands.length > 0) await run(commands);
-      const expiry = expireAt === null ? [] : [['PEXPIREAT', temporary, timeText(expireAt)]];
-      const replies = await run([
-        ...expiry,
-        ...(replaces ? [['UNLINK', key]] : []),
-        ['RENAMENX', temporary, key],
-        ['UNLINK', temporary],
-      ]);
-      this.count(entry, replies.at(-2) === 0 ? null : 'OK');
+      await staged.remove();
+      await this.fill(staged, value);
+      this.countKey(entry, await staged.publish(expireAt, replaces));
     } catch (error) {
       if (!(error instanceof Unwritable || error instanceof CorruptData)) throw error;
       this.refuse(entry, `this value of type ${typeNameOf(value)} cannot be written: ${error.message}`);
-      await run([['UNLINK', temporary]]);
+      await staged.remove();
     }
+  }
+
+  /** Only one staged key may be in use at a time. */
+  stage(database: number, key: Buffer): StagedKey {
+    const tag = this.target.isCluster ? ((this.tags ??= tagsOfSlots())[slotOf(key)] as number) : 0;
+    return new StagedKey(this.target, database, key, tag);
+  }
+
+  async fill(staged: StagedKey, value: Value): Promise<void> {
+    for (const commands of this.commandsOf(staged.name, value)) await staged.run(commands);
   }
 
   private *commandsOf(key: Buffer, value: Value): Generator<readonly (readonly Argument[])[]> {
@@ -313,26 +314,4 @@ export class KeyWriter {
     const [setId = []] = converter.streamState(key, value);
     yield [hasCounters && value.type !== TYPE.STREAM_LISTPACKS ? setId : setId.slice(0, 3)];
   }
-}
-
-/** RESTORE takes 0 for "no TTL", and no command takes a negative time. Any time in the past has the same effect. */
-function timeText(at: number): string {
-  return at < 1e15 ? String(Math.max(1, at)) : BigInt(Math.min(at, 2 ** 63 - 1024)).toString();
-}
-
-/** The name is fixed, so a copy that starts again removes what an interrupted one has left. */
-function temporaryKey(tag: number): Buffer {
-  return Buffer.from(`sextet-copy-in-progress:{${tag}}`);
-}
-
-/** Returns a number for each slot that hashes to that slot. */
-function tagsOfSlots(): Int32Array {
-  const tags = new Int32Array(SLOT_COUNT);
-  for (let tag = 1, missing = SLOT_COUNT; missing > 0; tag++) {
-    const slot = slotOf(Buffer.from(String(tag)));
-    if (tags[slot] !== 0) continue;
-    tags[slot] = tag;
-    missing--;
-  }
-  return tags;
 }

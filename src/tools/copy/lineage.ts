@@ -6,6 +6,7 @@ import type { Deployment } from './deployment.js';
 
 /** The replication history of a primary, from INFO. */
 export interface Lineage {
+  readonly address: string;
   readonly runId: string;
   readonly replid: string;
   readonly offset: number;
@@ -26,6 +27,7 @@ export function readLineages(deployment: Deployment): Promise<Lineage[]> {
     const [server, info] = await Promise.all([link.info('server'), link.info('replication')]);
     const replicas = [...info].filter(([name, fields]) => /^slave\d+$/.test(name) && isResponsive(fields));
     return {
+      address: link.name,
       runId: server.get('run_id') ?? '',
       replid: info.get('master_replid') ?? '',
       offset: Number(info.get('master_repl_offset') ?? 0),
@@ -38,7 +40,7 @@ export function readLineages(deployment: Deployment): Promise<Lineage[]> {
 }
 
 /** A port of 0 marks a tool such as this one, which can never be promoted. */
-function isResponsive(fields: string): boolean {
+export function isResponsive(fields: string): boolean {
   return (
     /state=online/.test(fields) && !/port=0,/.test(fields) && Number(/lag=(\d+)/.exec(fields)?.[1]) <= MAX_LAG_SECONDS
   );
@@ -53,7 +55,16 @@ export function continues(now: Lineage, replid: string, offset: number): boolean
 
 /** Returns true if every earlier primary has a successor with all of its writes. */
 export function hasKeptAll(before: readonly Lineage[], now: readonly Lineage[]): boolean {
-  return before.every((old) =>
-    now.some((node) => (old.hasBacklog ? continues(node, old.replid, old.offset) : node.runId === old.runId)),
-  );
+  return before.every((old) => isKept(old, now));
+}
+
+/** Returns true if writes were lost in another way than by the promotion of a replica, such as a restart. */
+export function hasLostHistory(before: readonly Lineage[], now: readonly Lineage[]): boolean {
+  const hasFailedOver = (old: Lineage): boolean =>
+    now.some((node) => node.previousReplid === old.replid && node.address !== old.address);
+  return before.some((old) => !isKept(old, now) && !hasFailedOver(old));
+}
+
+function isKept(old: Lineage, now: readonly Lineage[]): boolean {
+  return now.some((node) => (old.hasBacklog ? continues(node, old.replid, old.offset) : node.runId === old.runId));
 }

@@ -29,6 +29,7 @@ const TRANSIENT_ERRORS = /^(LOADING|BUSY|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|READONL
 const NO_BYTES = Buffer.alloc(0);
 
 interface Exchange {
+  readonly bytes: number;
   readonly count: number;
   readonly spools: boolean;
   readonly replies: Reply[];
@@ -84,9 +85,17 @@ export class Link {
   exchange(bytes: Uint8Array, count: number, spools = false): Promise<Reply[]> {
     if (this.lost !== null) return Promise.reject(this.lost);
     return new Promise((resolve, reject) => {
-      this.exchanges.push({ count, spools, replies: [], resolve, reject });
+      this.exchanges.push({ bytes: bytes.length, count, spools, replies: [], resolve, reject });
       this.socket.write(bytes);
     });
+  }
+
+  /** The size and the number of the commands that await their replies. */
+  get unanswered(): { bytes: number; commands: number } {
+    return {
+      bytes: this.exchanges.reduce((sum, { bytes }) => sum + bytes, 0),
+      commands: this.exchanges.reduce((sum, { count, replies }) => sum + count - replies.length, 0),
+    };
   }
 
   /** Returns an error reply as a value. */

@@ -46,6 +46,8 @@ export class RdbScanner {
   /** The code of the function libraries found so far. */
   readonly libraries: Buffer[] = [];
   readonly aux = new Map<string, string>();
+  /** The magic string and version. */
+  header: Buffer = Buffer.alloc(0);
   /** The bytes after the end of the RDB data, or null before the end. */
   rest: Buffer | null = null;
   private entries: Entry[] = [];
@@ -83,7 +85,8 @@ export class RdbScanner {
 
   private *parse(): Parser<void> {
     const { window } = this;
-    const header = readHeader(yield* this.readBytes(MAGIC_BYTES));
+    this.header = Buffer.from(yield* this.readBytes(MAGIC_BYTES));
+    const header = readHeader(this.header);
     if (typeof header === 'string') throw new CorruptData(header);
     let database = 0;
     let expireAt: number | null = null;

@@ -11,6 +11,7 @@ import type { Credentials } from '../doctor/connect.js';
 import { encodeCommand } from './batch.js';
 import type { StreamPosition } from './key-reader.js';
 import { errorOf, Interrupted, isTransient, Link } from './link.js';
+import type { ShardProgress } from './progress.js';
 import type { RdbScanner } from './rdb-scanner.js';
 import type { Entry } from './value.js';
 
@@ -26,8 +27,10 @@ export class ReplicaLink {
   /** The position of the first byte of the command stream. */
   position!: StreamPosition;
   hasSnapshot = false;
+  /** The database that the stream has selected after the snapshot. A replica's stream does not start with SELECT. */
+  database = 0;
   /** The offset to acknowledge, or null while the snapshot is being read. WAIT at the source counts it. */
-  acknowledged: number | null = null;
+  private acknowledged: number | null = null;
   private readonly socket: Socket;
   private readonly chunks: AsyncIterator<Buffer>;
   private unread: Buffer | null = null;
@@ -37,6 +40,7 @@ export class ReplicaLink {
   private constructor(
     private readonly link: Link,
     private readonly isSilent: boolean,
+    private readonly progress: ShardProgress,
   ) {
     this.socket = link.detach();
     this.chunks = this.socket[Symbol.asyncIterator]();
@@ -48,6 +52,8 @@ export class ReplicaLink {
     address: ClientAddress,
     credentials: Credentials,
     from: StreamPosition | 'start' | 'snapshot only',
+    progress: ShardProgress,
+    command = 'PSYNC',
   ): Promise<ReplicaLink> {
     const link = await Link.open(address, credentials);
     const settings = [
@@ -56,9 +62,9 @@ export class ReplicaLink {
       ...(from === 'snapshot only' ? [['rdb-only', '1']] : []),
     ];
     await Promise.all(settings.map((args) => link.ask('REPLCONF', ...args))); // servers refuse what they lack
-    const replica = new ReplicaLink(link, from === 'snapshot only');
+    const replica = new ReplicaLink(link, from === 'snapshot only', progress);
     try {
-      await replica.handshake(typeof from === 'string' ? null : from);
+      await replica.handshake(command, typeof from === 'string' ? null : from);
       return replica;
     } catch (error) {
       replica.close();
@@ -66,8 +72,8 @@ export class ReplicaLink {
     }
   }
 
-  private async handshake(from: StreamPosition | null): Promise<void> {
-    this.socket.write(encodeCommand(from === null ? ['PSYNC', '?', -1] : ['PSYNC', from.replid, from.offset + 1]));
+  private async handshake(command: string, from: StreamPosition | null): Promise<void> {
+    this.socket.write(encodeCommand(from === null ? [command, '?', -1] : [command, from.replid, from.offset + 1]));
     const line = await this.readLine();
     const [status, replid = from?.replid ?? '', offset] = line.split(' ');
     this.hasSnapshot = status === '+FULLRESYNC';
@@ -78,17 +84,31 @@ export class ReplicaLink {
     }
     this.position = { replid, offset: this.hasSnapshot ? Number(offset) : (from as StreamPosition).offset };
     if (!this.hasSnapshot) this.acknowledged = this.position.offset;
+    this.progress.phase = this.hasSnapshot ? 'waiting' : 'stream';
+    this.progress.stream.received = this.progress.stream.sent = this.position.offset;
   }
 
   /** Yields the keys of each chunk of the snapshot, and the chunk's part of the RDB file. */
   async *snapshot(scanner: RdbScanner): AsyncGenerator<{ entries: Entry[]; bytes: Buffer }> {
     const header = await this.readLine();
     if (!header.startsWith('$')) throw new Interrupted(`${this.link.name} did not send its snapshot: ${header}`);
+    const progress = Object.assign(this.progress.snapshot, {
+      bytes: Number(header.slice(1)) || 0,
+      received: 0,
+      sent: 0,
+    });
+    this.progress.phase = 'snapshot';
     while (scanner.rest === null) {
       const chunk = await this.read();
       const entries = scanner.feed(chunk);
-      yield { entries, bytes: chunk.subarray(0, chunk.length - ((scanner.rest as Buffer | null)?.length ?? 0)) };
+      const bytes = chunk.subarray(0, chunk.length - ((scanner.rest as Buffer | null)?.length ?? 0));
+      progress.received += bytes.length;
+      yield { entries, bytes };
+      progress.sent = progress.received;
     }
+    progress.bytes = progress.received;
+    this.progress.phase = 'stream';
+    this.database = Math.max(0, Number(scanner.aux.get('repl-stream-db') ?? 0));
     let rest: Buffer = scanner.rest;
     const markBytes = header.startsWith('$EOF:') ? EOF_MARK_BYTES : 0;
     while (rest.length < markBytes) rest = Buffer.concat([rest, await this.read()]);
@@ -98,7 +118,22 @@ export class ReplicaLink {
     this.acknowledge();
   }
 
-  async read(): Promise<Buffer> {
+  /** Returns the next bytes of the command stream. */
+  async readStream(): Promise<Buffer> {
+    const chunk = await this.read();
+    this.progress.stream.bytes += chunk.length;
+    this.progress.stream.received += chunk.length;
+    return chunk;
+  }
+
+  /** Tells the source that the target has the stream up to an offset. */
+  confirm(offset: number): void {
+    if (offset === this.acknowledged) return;
+    this.acknowledged = this.progress.stream.sent = offset;
+    this.acknowledge();
+  }
+
+  private async read(): Promise<Buffer> {
     const { unread } = this;
     this.unread = null;
     if (unread !== null && unread.length > 0) return unread;
@@ -119,7 +154,7 @@ export class ReplicaLink {
     }
   }
 
-  acknowledge(): void {
+  private acknowledge(): void {
     if (this.isSilent || this.socket.destroyed) return;
     this.socket.write(this.acknowledged === null ? '\n' : encodeCommand(['REPLCONF', 'ACK', this.acknowledged]));
   }

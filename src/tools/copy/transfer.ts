@@ -4,15 +4,20 @@ import { pipeline } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { isGzip } from '../../node/persistence/file-kinds.js';
 import { asFileError } from '../../server/file-error.js';
+import { sizeOf } from '../aof-file.js';
+import type { ClientAddress } from '../connection.js';
+import { formatAddress } from '../doctor/server-report.js';
 import { isZlibError } from '../rdb/gunzip.js';
 import { UserError } from '../user-error.js';
 import type { Deployment } from './deployment.js';
 import { librariesOf, readLibraries, unionOf, writeLibraries } from './functions.js';
-import { isSelected, type Job } from './job.js';
-import { readKeys, releaseEntries, scanKeys } from './key-reader.js';
+import { isSelected, type Job, type Report } from './job.js';
+import { readKeys, releaseEntries, scanKeys, selectKeys } from './key-reader.js';
 import { KeyWriter } from './key-writer.js';
+import type { ShardProgress } from './progress.js';
 import { RdbScanner, UnknownEncoding } from './rdb-scanner.js';
 import { PsyncRefused, ReplicaLink } from './replica-link.js';
+import { nodesToRead } from './replicas.js';
 import type { Entry } from './value.js';
 import { CorruptData } from './value-layout.js';
 
@@ -28,15 +33,17 @@ export class Transfer {
     private readonly job: Job,
   ) {
     this.writer = new KeyWriter(target, job);
+    job.report.target = target;
   }
 
   /** Copies a running deployment once. */
   async fromDeployment(source: Deployment): Promise<void> {
     const { job } = this;
-    job.report.expected = await source.keyCount();
     const slotMap = source.slotMap;
     const wasMigrating = await isMigrating(source);
-    const links = job.usesScan ? null : await openReplicaLinks(source, job, () => 'snapshot only');
+    const links = job.usesScan
+      ? null
+      : await openReplicaLinks(await nodesToRead(source, job), job, () => 'snapshot only');
     try {
       if (links === null) await this.byScan(source);
       else await Promise.all(links.map((link) => this.fromSnapshot(link)));
@@ -64,19 +71,11 @@ export class Transfer {
   }
 
   async byScan(source: Deployment): Promise<void> {
-    const { selection, report } = this.job;
+    const { job } = this;
+    const nodes = await nodesToRead(source, job);
     async function* batches(): AsyncGenerator<{ entries: Entry[] }> {
-      for (const database of (await source.keyCounts()).keys()) {
-        if (selection.databaseFor(database) === null) continue;
-        // SCAN repeats keys only while a table shrinks, and then in neighbouring calls.
-        let previous = new Set<string>();
-        for await (const found of scanKeys(source, database)) {
-          const keys = found.filter((key) => selection.hasKey(key) && !previous.has(key.toString('latin1')));
-          previous = new Set(found.map((key) => key.toString('latin1')));
-          report.read += found.length - keys.length;
-          yield { entries: (await readKeys(source, database, keys)).filter((entry) => entry !== null) };
-        }
-      }
+      for await (const { database, keys } of scanSelection(nodes, job))
+        yield { entries: (await readKeys(nodes, database, keys)).filter((entry) => entry !== null) };
     }
     await this.writeAll(batches());
   }
@@ -84,21 +83,24 @@ export class Transfer {
   /** Copies RDB files, which may be compressed with gzip. */
   async fromFiles(paths: readonly string[]): Promise<void> {
     const libraries: Buffer[] = [];
+    const { files } = this.job.report.progress;
+    files.bytes = paths.reduce((sum, path) => sum + sizeOf(path), 0);
     for (const path of paths) {
       const scanner = new RdbScanner();
-      await this.writeAll(readRdbFile(path, scanner));
+      await this.writeAll(readRdbFile(path, scanner, files));
       this.noteModuleData(scanner);
       libraries.push(...scanner.libraries);
     }
     if (this.job.selection.hasFunctions) await writeLibraries(this.target, librariesOf(libraries), this.job);
   }
 
-  private noteModuleData({ aux }: RdbScanner): void {
+  noteModuleData({ aux }: RdbScanner): void {
     if (aux.has('module-aux'))
       this.job.report.noteOnce('Module data that belongs to no key, such as search indexes, is not copied.');
   }
 
-  private async writeAll(batches: AsyncIterable<{ entries: Entry[] }>): Promise<void> {
+  /** Writes the selected entries, and releases all. */
+  async writeAll(batches: AsyncIterable<{ entries: Entry[] }>): Promise<void> {
     const { selection, report } = this.job;
     const inFlight: Promise<void>[] = [];
     try {
@@ -118,11 +120,46 @@ export class Transfer {
   }
 }
 
+/** Yields the selected keys of all databases. Types are checked first, because DUMP may fail for an unselected one. */
+export async function* scanSelection(
+  source: Deployment,
+  { selection, report }: Job,
+): AsyncGenerator<{ database: number; keys: Buffer[] }> {
+  const shards = trackShards(source, report);
+  for (const database of (await source.keyCounts()).keys()) {
+    if (selection.databaseFor(database) === null) continue;
+    // SCAN repeats keys only while a table shrinks, and then in neighbouring calls.
+    let previous = new Set<string>();
+    for await (const found of scanKeys(source, database, report.progress)) {
+      const fresh = found.filter((key) => !previous.has(key.toString('latin1')));
+      const keys = await selectKeys(source, database, fresh, selection);
+      previous = new Set(found.map((key) => key.toString('latin1')));
+      report.read += found.length - keys.length;
+      yield { database, keys };
+    }
+  }
+  for (const { scan } of shards) scan.isFinished = true;
+}
+
+/** Returns the progress of each shard, with the address of the node that is about to be read. */
+export function trackShards({ primaries }: Deployment, { progress }: Report): ShardProgress[] {
+  return primaries.map((node, i) => Object.assign(progress.shard(i), { address: formatAddress(node) }));
+}
+
 /** Yields the keys of an RDB file. Throws a UserError that names the file if it is unreadable or incomplete. */
-export async function* readRdbFile(path: string, scanner: RdbScanner): AsyncGenerator<{ entries: Entry[] }> {
+export async function* readRdbFile(
+  path: string,
+  scanner: RdbScanner,
+  progress = { read: 0 },
+): AsyncGenerator<{ entries: Entry[] }> {
   try {
-    for await (const chunk of await openChunks(path)) {
+    const before = progress.read;
+    const [head = Buffer.alloc(0)] = await createReadStream(path, { end: 15 }).toArray();
+    const file = createReadStream(path, { highWaterMark: FILE_CHUNK_BYTES });
+    const chunks = isGzip(head) ? pipeline(file, createGunzip({ chunkSize: FILE_CHUNK_BYTES }), () => {}) : file;
+    for await (const chunk of chunks) {
       yield { entries: scanner.feed(chunk) };
+      progress.read = before + file.bytesRead;
       if (scanner.rest !== null) return;
     }
     throw new CorruptData('the file ends too early');
@@ -136,21 +173,23 @@ export async function* readRdbFile(path: string, scanner: RdbScanner): AsyncGene
   }
 }
 
-async function openChunks(path: string): Promise<AsyncIterable<Buffer>> {
-  const [head = Buffer.alloc(0)] = await createReadStream(path, { end: 15 }).toArray();
-  const file = createReadStream(path, { highWaterMark: FILE_CHUNK_BYTES });
-  return isGzip(head) ? pipeline(file, createGunzip({ chunkSize: FILE_CHUNK_BYTES }), () => {}) : file;
-}
-
 /** Opens a replication link to every primary. Returns null if the source refuses PSYNC. */
 export async function openReplicaLinks(
   source: Deployment,
-  { report }: Pick<Job, 'report'>,
+  { report, psyncCommands }: Pick<Job, 'report' | 'psyncCommands'>,
   startOf: (primary: number) => Parameters<typeof ReplicaLink.open>[2],
 ): Promise<ReplicaLink[] | null> {
   const { primaries, location } = source;
   const attempts = await Promise.allSettled(
-    primaries.map((address, i) => ReplicaLink.open(address, location.credentials, startOf(i))),
+    trackShards(source, report).map((shard, i) =>
+      ReplicaLink.open(
+        primaries[i] as ClientAddress,
+        location.credentials,
+        startOf(i),
+        shard,
+        psyncCommands?.get(shard.address),
+      ),
+    ),
   );
   const links = attempts.flatMap((attempt) => (attempt.status === 'fulfilled' ? [attempt.value] : []));
   const failure = attempts.find((attempt) => attempt.status === 'rejected');

@@ -3,7 +3,7 @@ import { viewOf } from '../../base/bytes.js';
 import { Crc64 } from '../../base/crc64.js';
 import { MODULE_TYPES } from '../../keyspace/types/modules/module-type.js';
 import { moduleName, RdbInput } from '../../persistence/rdb-input.js';
-import { LENGTH_32, RDB_TYPE_NAMES, TYPE, UNSUPPORTED_TYPES } from '../../persistence/rdb-layout.js';
+import { LENGTH_32, OPCODE, RDB_TYPE_NAMES, TYPE, UNSUPPORTED_TYPES } from '../../persistence/rdb-layout.js';
 import { isStream } from '../../persistence/streams/stream-builder.js';
 import { headerOfPayload, typeIn, typeInFile } from '../../persistence/versions/rdb-versions.js';
 import type { Bytes } from './spool.js';
@@ -68,6 +68,10 @@ export function isDecodable(value: Value): boolean {
   return MODULE_TYPES.some(({ name }) => name === typeNameOf(value));
 }
 
+export function hasFieldTtlEncoding(type: number): boolean {
+  return type >= TYPE.HASH_FIELDS_TTL_RC && !isStream(type);
+}
+
 /** Returns the value inside a DUMP payload. */
 export function valueOfPayload(bytes: Bytes): Value {
   const to = bytes.length - FOOTER_BYTES;
@@ -98,6 +102,14 @@ export function payloadOf(type: number, parts: readonly Buffer[], rdbVersion: nu
   crc.update(payload, view, 0, end + 2);
   crc.write(view, end + 2);
   return payload;
+}
+
+/** Yields a key with its TTL and value as in an RDB file, in parts of bounded size. */
+export function* rdbRecordOf({ key, expireAt, value }: Entry): Generator<Buffer> {
+  const expiry = Buffer.alloc(expireAt === null ? 0 : 9, OPCODE.EXPIRETIME_MS);
+  if (expireAt !== null) expiry.writeBigInt64LE(BigInt(Math.min(expireAt, 2 ** 63 - 1024)), 1);
+  yield Buffer.concat([expiry, Buffer.from([typeInFile(value.type)]), lengthBytes(key.length), key]);
+  for (let at = 0; at < sizeOf(value); at += READ_BYTES) yield bytesOf(value, at, at + READ_BYTES);
 }
 
 /** Encodes a length below 2^32. */

@@ -6,7 +6,7 @@ import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { differences, readAll, seed } from '../../conformance/copy/data.mjs';
 import { ask, moveSlot, runCli, startCli, startDeployment } from '../../conformance/copy/deployments.mjs';
-import { freePort } from '../../support/ports.mjs';
+import { freePort, startServer } from '../../support/launcher.mjs';
 
 const dir = mkdtempSync(join(tmpdir(), 'sextet-copy-test-'));
 const NO_PSYNC = 'scanner:hunter2@127.0.0.1';
@@ -154,15 +154,62 @@ test.each([[[]], [['--scan']]])(
 );
 
 describe('a redis-shake configuration', () => {
-  function shake(reader: string, rest: string) {
+  function shake(reader: string, rest: string, from = source.address) {
     const writer = rest.includes('file_writer')
       ? ''
       : `[redis_writer]\ncluster = true\naddress = "127.0.0.1:${target.address}"`;
     writeFileSync(join(dir, 'shake.toml'), `${reader}\naddress = "\${FROM}"\n${writer}\n${rest}\n`);
-    const run = startCli(['copy', 'shake.toml'], { cwd: dir, env: { FROM: `127.0.0.1:${source.address}` } });
+    const run = startCli(['copy', 'shake.toml'], { cwd: dir, env: { FROM: `127.0.0.1:${from}` } });
     onTestFinished(() => void run.child.kill('SIGKILL'));
     return run;
   }
+
+  const status = async (port: number) => (await fetch(`http://127.0.0.1:${port}`)).json();
+
+  test('with prefer_replica and aws_psync follows a replica, and reports each reader and writer', async () => {
+    const primary = await start({ 'repl-ping-replica-period': 3600 });
+    const replica = await start({ replicaof: `127.0.0.1 ${primary.address}`, 'rename-command': 'PSYNC hiddensync' });
+    const third = primary.connect(3);
+    onTestFinished(async () => {
+      third.disconnect();
+      await Promise.all([stop(primary), stop(replica)]);
+    });
+    await expect.poll(() => primary.client.info('replication')).toContain('state=online');
+    await primary.client.set('before', 1);
+    await third.set('selects database 3', 1);
+    await third.wait(1, 0);
+    const [port, address] = [await freePort(), `127.0.0.1:${replica.address}`];
+    const advanced = `[advanced]\ndir = "replica"\nstatus_port = ${port}\naws_psync = "${address}@hiddensync"`;
+    const run = shake('[sync_reader]\nprefer_replica = true', advanced, primary.address);
+    await expect.poll(() => target.client.get('before')).toBe('1');
+    await third.set('no SELECT precedes it', 1);
+    await expect.poll(() => run.output).toContain('precedes it (database 3)');
+    const offset = Number(/master_repl_offset:(\d+)/.exec(await primary.client.info('replication'))?.[1]);
+    const reader = { address, status: 'syncing aof', aof_received_offset: offset, aof_sent_offset: offset };
+    const writer = target.servers.map(() => ({ name: expect.stringMatching(/^writer_127.0.0.1_\d+$/) }));
+    await expect.poll(() => status(port)).toMatchObject({ consistent: true, reader, writer });
+    const { rdb_file_size_bytes: bytes, ...fields } = ((await status(port)) as { reader: Record<string, unknown> })
+      .reader;
+    expect(fields).toMatchObject({ rdb_received_bytes: bytes, rdb_sent_human: `${bytes} B` });
+    expect(bytes).toBeGreaterThan(100);
+    expect(await primary.client.info('stats')).toContain('sync_full:1\r');
+  });
+
+  test('with skip_unknown_type leaves those types out, and reports its scan', async () => {
+    await source.client.config('SET', 'notify-keyspace-events', 'EA');
+    await target.client.sadd('set', 'own');
+    const port = await freePort();
+    const rest = `[advanced]\ndir = "scan"\nstatus_port = ${port}`;
+    shake('[scan_reader]\nksn = true\nprefer_replica = true\nskip_unknown_type = ["SET", "stream"]', rest);
+    const reader = { scan_finished: true, scan_cursor: 0, scan_percent: '100.00%', need_update_count: 0 };
+    await expect.poll(() => status(port).catch(() => null)).toMatchObject({ consistent: true, reader });
+    expect(await differing()).toEqual(['empty stream', 'integers', 'large set', 'set', 'stream']);
+    await source.client.multi().sadd('set', 'new').srem('set', 'new').set('marker', 1).exec();
+    await expect.poll(() => target.client.get('marker')).toBe('1');
+    await source.client.del('marker');
+    await expect.poll(() => target.client.get('marker')).toBe(null);
+    expect(await target.client.smembers('set')).toEqual(['own']);
+  });
 
   test('with key filters runs as an ordinary copy', async () => {
     expect(
@@ -180,9 +227,8 @@ describe('a redis-shake configuration', () => {
     await expect.poll(() => target.client.llen('new:long list')).toBe(3000);
     await source.client.multi().lpush('live', 'blocked').rpush('live', 'passed').del('live').exec();
     await expect.poll(() => target.client.lrange('new:live', 0, -1)).toEqual(['passed']);
-    const status = async () => (await fetch(`http://127.0.0.1:${port}`)).json();
     await expect
-      .poll(status)
+      .poll(() => status(port))
       .toMatchObject({ consistent: true, per_cmd_entries_count: { RPUSH: { write_count: 3004 } } });
     expect(Object.keys(await readAll(target.client)).sort()).toEqual([
       'functions: ',
@@ -245,6 +291,33 @@ describe('copy --follow', () => {
     await expect.poll(() => ask(cluster.servers[1], 'INFO', 'clients')).toContain('blocked_clients:1');
     for (const server of cluster.servers) await ask(server, 'CLIENT', 'UNPAUSE');
     await paused;
+  });
+
+  test('stops if the source restarts without its data, unless --accept-loss is given', async () => {
+    let server = await startServer({ config: { 'repl-diskless-sync-delay': 0 } });
+    onTestFinished(() => server.stop('SIGKILL'));
+    const restart = async () => {
+      await server.stop('SIGKILL');
+      server = await startServer({ port: server.port, config: { 'repl-diskless-sync-delay': 0 } });
+    };
+    const run = (...flags: string[]) => follow(String(server.port), target.address, '--follow', ...flags);
+    const values = () => Promise.all(['a', 'b', 'c'].map((key) => target.client.get(key)));
+    const refusal = { code: 1, output: expect.stringMatching(/lacks \d of the 3 keys.*--accept-loss/) };
+    await ask(server, 'MSET', 'a', 1, 'b', 1, 'c', 1);
+    const first = run();
+    await expect.poll(values).toEqual(['1', '1', '1']);
+    await restart();
+    expect(await first.ended).toMatchObject(refusal);
+    await ask(server, 'SET', 'a', 2);
+    expect([await run().ended, await values()]).toMatchObject([refusal, ['1', '1', '1']]);
+    await ask(server, 'SET', 'b', 2);
+    const restored = run();
+    await expect.poll(values).toEqual(['2', '2', null]);
+    restored.child.kill('SIGKILL');
+    await restored.ended;
+    await restart();
+    run('--accept-loss');
+    await expect.poll(values).toEqual([null, null, null]);
   });
 
   test.each([

@@ -1,12 +1,11 @@
 import { expect, test } from 'vitest';
-import { locationOf, shakeConfigOf } from '../../../src/tools/copy/shake/config.js';
+import { locationOf, psyncCommandsOf, shakeConfigOf } from '../../../src/tools/copy/shake/config.js';
 import { needsCommands, selectionOfShake } from '../../../src/tools/copy/shake/rules.js';
 
 const BASE = '[rdb_reader]\nfilepath = "dump.rdb"\n[redis_writer]\naddress = "[::1]:6380"\n';
 
 test.each([
   ['[advanced]\nspeed = 1', 'the key advanced.speed is not supported'],
-  ['[advanced]\naws_psync = "a@b"', 'the key advanced.aws_psync is not supported, except with its default'],
   ['[advanced]\nrdb_restore_command_behavior = "merge"', 'must be one of panic, rewrite, skip'],
   ['[filter]\nallow_db = ["0"]', 'the key filter.allow_db has a value of the wrong type'],
   ['[scan_reader]', 'expected exactly one of [sync_reader], [scan_reader], [rdb_reader], [aof_reader]'],
@@ -15,8 +14,14 @@ test.each([
 });
 
 test('keys that only tune redis-shake are listed as having no effect', () => {
-  const config = shakeConfigOf(`${BASE}off_reply = true\n[advanced]\nncpu = 4\naws_psync = ""\n`);
-  expect([config.ignored, needsCommands(config)]).toEqual([['redis_writer.off_reply', 'advanced.ncpu'], false]);
+  const config = shakeConfigOf(`${BASE}off_reply = true\n[advanced]\npprof_port = 6060\naws_psync = ""\n`);
+  expect([config.ignored, needsCommands(config)]).toEqual([['redis_writer.off_reply', 'advanced.pprof_port'], false]);
+});
+
+test('aws_psync names a command for each node', () => {
+  const parse = (text: string) => psyncCommandsOf(shakeConfigOf(`${BASE}[advanced]\naws_psync = "${text}"`));
+  expect(Object.fromEntries(parse('a:1@one, b:2@two'))).toEqual({ 'a:1': 'one', 'b:2': 'two' });
+  expect(() => parse('one')).toThrow('must have the form host:port@command');
 });
 
 test('the top-level function and the sentinel flag of older versions are understood', () => {

@@ -38,9 +38,8 @@ const DEFAULTS = {
 };
 
 /** Keys that only tune redis-shake itself. They are accepted, and named in the log. */
-const NO_EFFECT = /\.(try_diskless|count|off_reply|ncpu|\w+_(limit|len|version)|log_(rotation|max_\w+|compress))$/;
-/** Keys that ask for something that sextet does not do. Only their default is accepted. */
-const ONLY_DEFAULT = /\.(prefer_replica|skip_unknown_type|pprof_port|aws_psync)$/;
+const NO_EFFECT =
+  /\.(try_diskless|count|off_reply|ncpu|pprof_port|\w+_(limit|len|version)|log_(rotation|max_\w+|compress))$/;
 const CHOICES: Readonly<Record<string, readonly string[]>> = {
   'file_writer.type': ['cmd', 'aof', 'json'],
   'advanced.log_level': ['debug', 'info', 'warn'],
@@ -107,8 +106,6 @@ function merged(defaults: Table, given: Table, prefix: string, ignored: string[]
     if (!Object.hasOwn(defaults, key)) throw new UserError(`the key ${name} is not supported`);
     const fallback = defaults[key];
     if (!hasTypeOf(fallback, value)) throw new UserError(`the key ${name} has a value of the wrong type`);
-    if (ONLY_DEFAULT.test(name) && String(value) !== String(fallback))
-      throw new UserError(`the key ${name} is not supported, except with its default`);
     if (CHOICES[name]?.includes(value as string) === false)
       throw new UserError(`the key ${name} must be one of ${CHOICES[name].join(', ')}`);
     if (NO_EFFECT.test(name)) ignored.push(name);
@@ -148,4 +145,16 @@ export function locationOf(server: Server, table: string): Location {
     credentials: credentialsOf(server),
     sentinel: usesSentinel ? { group: sentinel.master_name, credentials: credentialsOf(sentinel) } : null,
   };
+}
+
+/** Parses `aws_psync`: the name that ElastiCache gives PSYNC at each node. */
+export function psyncCommandsOf({ advanced }: ShakeConfig): Map<string, string> {
+  const items = advanced.aws_psync === '' ? [] : advanced.aws_psync.split(',');
+  return new Map(
+    items.map((item) => {
+      const [, address, command = ''] = /^\s*([^@\s]+:\d+)@(\S+)\s*$/.exec(item) ?? [];
+      if (address === undefined) throw new UserError('advanced.aws_psync must have the form host:port@command,….');
+      return [address, command];
+    }),
+  );
 }

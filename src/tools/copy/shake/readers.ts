@@ -2,24 +2,24 @@
  * redis-shake's readers as sources of commands, for configurations that filter or rewrite commands. A snapshot becomes
  * commands such as RPUSH, a scan becomes RESTORE, and a replication stream or an AOF is passed on as it is.
  */
-import { dirname, join } from 'node:path';
 import { AofReader } from '../../../persistence/aof/aof-reader.js';
-import { partsToLoad } from '../../../persistence/aof/manifest.js';
+import { TYPE } from '../../../persistence/rdb-layout.js';
 import { isStream } from '../../../persistence/streams/stream-builder.js';
 import type { Request } from '../../../resp/request.js';
-import { AofFile, describeManifestError, kindOfFile, readManifest } from '../../aof-file.js';
+import { sizeOf as sizeOfFile } from '../../aof-file.js';
 import { UserError } from '../../user-error.js';
 import { pause } from '../../wait.js';
-import { findAof } from '../aof-source.js';
+import { AofSource, findAof } from '../aof/source.js';
 import { ChangeCollector, parseId } from '../changes.js';
 import type { Deployment } from '../deployment.js';
 import { NotificationFeed } from '../feeds.js';
 import type { Job } from '../job.js';
-import { readKeys, releaseEntries, scanKeys } from '../key-reader.js';
+import { askEach, readKeys, releaseEntries, selectKeys } from '../key-reader.js';
 import { RdbScanner } from '../rdb-scanner.js';
 import type { ReplicaLink } from '../replica-link.js';
-import { openReplicaLinks, readRdbFile } from '../transfer.js';
-import { bytesOf, type Entry, isDecodable, payloadOf } from '../value.js';
+import { nodesToRead } from '../replicas.js';
+import { openReplicaLinks, readRdbFile, scanSelection, trackShards } from '../transfer.js';
+import { bytesOf, type Entry, isDecodable, payloadOf, READ_BYTES, sizeOf } from '../value.js';
 import { type Command, ValueCommands } from '../value-commands.js';
 import type { ShakeConfig } from './config.js';
 import type { ShakeCommand } from './rules.js';
@@ -30,6 +30,8 @@ export type Emit = (commands: readonly ShakeCommand[]) => Promise<void>;
 /** Commands of a stream that are not data. */
 const DROPPED = /^(multi|exec|ping|replconf)$/;
 const COMMANDS_PER_BATCH = 500;
+/** A scan sends a larger value element by element, as redis-shake does above its own limit. */
+const MAX_RESTORE_BYTES = 4 << 20;
 const IDLE_MS = 20;
 const MODULE_PAYLOAD_VERSION = 9;
 
@@ -37,8 +39,6 @@ const argsOf = (command: readonly (string | number | Buffer)[]): Buffer[] =>
   command.map((arg) => (Buffer.isBuffer(arg) ? arg : Buffer.from(String(arg))));
 
 export class CommandReader {
-  /** The state of the reader, in redis-shake's words. */
-  status = 'hand shaking';
   private readonly converter = new ValueCommands();
 
   constructor(
@@ -48,38 +48,33 @@ export class CommandReader {
     private readonly signal: AbortSignal,
   ) {}
 
-  async readRdb(path: string): Promise<RdbScanner> {
-    const scanner = new RdbScanner();
-    await this.emitSnapshot(readRdbFile(path, scanner), scanner);
-    return scanner;
+  /** True once the existing data of a running source has been read. */
+  get isFollowing(): boolean {
+    const { shards } = this.job.report.progress;
+    return shards.length > 0 && shards.every(({ phase, scan }) => phase === 'stream' || scan.isFinished);
   }
 
-  async readAof(): Promise<void> {
-    const { filepath, timestamp } = this.config.aof_reader;
-    const path = findAof(filepath) ?? filepath;
-    const parsed = kindOfFile(path) === 'manifest' ? readManifest(path) : null;
-    if (parsed?.ok === false) throw new UserError(describeManifestError(parsed.error).join('').trim());
-    const names =
-      parsed === null ? [] : partsToLoad(parsed.manifest).map(({ name }) => Buffer.from(name, 'latin1').toString());
-    let isPast = false;
-    for (const part of parsed === null ? [path] : names.map((name) => join(dirname(path), name))) {
-      const offset = kindOfFile(part) === 'rdb' ? (await this.readRdb(part)).offset : 0;
-      const stream = new CommandStream();
-      const file = new AofFile(part, offset, {
-        command: (request) => isPast || stream.add(request),
-        annotation: (text) => (isPast ||= timestamp > 0 && Number(/TS:(\d+)/.exec(text)?.[1]) > timestamp),
-      });
-      this.status = 'syncing aof';
-      for (let more = true; more && !isPast && !this.signal.aborted; await this.emit(stream.take())) more = file.step();
-      file.close();
-      if (isPast || this.signal.aborted) return;
-      if (file.damage !== null)
-        throw new UserError(`${part} is damaged after offset ${file.validUpTo}. Run "check-aof".`);
-    }
+  async readRdb(path: string): Promise<void> {
+    const scanner = new RdbScanner();
+    const { files } = this.job.report.progress;
+    files.bytes = sizeOfFile(path);
+    await this.emitSnapshot(readRdbFile(path, scanner, files), scanner);
+  }
+
+  async readAof(path: string): Promise<void> {
+    const source = await AofSource.open(findAof(path) ?? path, this.config.aof_reader.timestamp, this.job.report);
+    const scanner = new RdbScanner();
+    await this.emitSnapshot(source.base(scanner), scanner);
+    if (this.signal.aborted) return;
+    const commands: ShakeCommand[] = [];
+    await source.commands(
+      (request, database) => commands.push(commandOf(request, database)),
+      () => this.emit(commands.splice(0)).then(() => !this.signal.aborted),
+    );
   }
 
   async sync(source: Deployment): Promise<void> {
-    const links = await openReplicaLinks(source, this.job, () =>
+    const links = await openReplicaLinks(await nodesToRead(source, this.job), this.job, () =>
       this.config.sync_reader.sync_aof ? 'start' : 'snapshot only',
     );
     if (links === null) throw new UserError('The source refuses PSYNC. Use [scan_reader].');
@@ -100,43 +95,50 @@ export class CommandReader {
     if (sync_rdb) await this.emitSnapshot(link.snapshot(scanner), scanner);
     else for await (const { entries } of link.snapshot(scanner)) releaseEntries(entries);
     const reader = new AofReader(link.position.offset);
-    const stream = new CommandStream();
+    const stream = new CommandStream(link.database);
     while (sync_aof) {
-      this.status = 'syncing aof';
-      reader.feed(await link.read());
+      reader.feed(await link.readStream());
       for (let request = reader.next(); request !== null; request = reader.next()) stream.add(request);
       if (reader.error !== null)
         throw new UserError(`The replication stream is invalid at offset ${reader.validUpTo}.`);
       await this.emit(stream.take());
-      link.acknowledged = reader.validUpTo;
+      link.confirm(reader.validUpTo);
     }
   }
 
   async scan(source: Deployment): Promise<void> {
     const { scan, ksn } = this.config.scan_reader;
-    const { selection } = this.job;
+    const { selection, report } = this.job;
+    const shards = trackShards(source, report);
     const collector = new ChangeCollector(selection, () => false);
     const feeds = ksn
-      ? await Promise.all(source.primaries.map((node) => NotificationFeed.open(source, node, collector)))
+      ? await Promise.all(shards.map((_, i) => NotificationFeed.open(source, i, collector, report.progress)))
       : [];
     const failure = Promise.race(feeds.map((feed) => feed.run()));
     failure.catch(() => {}); // thrown in the loop below
     try {
-      this.status = 'scanning';
-      for (const database of scan ? (await source.keyCounts()).keys() : [])
-        for await (const keys of selection.databaseFor(database) === null ? [] : scanKeys(source, database)) {
-          if (this.signal.aborted) return;
-          await this.emitRestores(source, database, keys.filter(selection.hasKey), false);
-        }
-      this.status = 'following';
+      const nodes = scan ? await nodesToRead(source, this.job) : source;
+      for await (const { database, keys } of scan ? scanSelection(nodes, this.job) : []) {
+        if (this.signal.aborted) return;
+        await this.emitRestores(nodes, database, keys, false);
+      }
+      for (const shard of shards) shard.scan.isFinished = true;
       while (ksn && !this.signal.aborted) {
+        const clearPending = report.progress.markPending();
         for (const { database, key } of [...collector.take().keys].map(parseId))
-          await this.emitRestores(source, database, [key], true);
+          await this.emitChange(source, database, key);
+        clearPending();
         await Promise.race([pause(IDLE_MS), failure]);
       }
     } finally {
       for (const feed of feeds) feed.close();
     }
+  }
+
+  private async emitChange(source: Deployment, database: number, key: Buffer): Promise<void> {
+    const isSelected = (await selectKeys(source, database, [key], this.job.selection)).length > 0;
+    if (isSelected || (await askEach(source, database, 'EXISTS', [key]))[0] === 0)
+      await this.emitRestores(source, database, [key], true);
   }
 
   private async emitRestores(
@@ -146,27 +148,46 @@ export class CommandReader {
     isChange: boolean,
   ): Promise<void> {
     const entries = await readKeys(source, database, keys);
-    const commands = entries.flatMap((entry, i): ShakeCommand[] => {
-      if (entry === null) return isChange ? [{ database, args: argsOf(['DEL', keys[i] as Buffer]), value: null }] : [];
-      const payload = payloadOf(entry.value.type, [bytesOf(entry.value)], source.format.rdbVersion);
-      const args = ['RESTORE', entry.key, entry.expireAt ?? 0, payload, 'ABSTTL', ...(isChange ? ['REPLACE'] : [])];
-      return [{ database, args: argsOf(args), value: isChange ? null : entry }];
-    });
+    const batch: ShakeCommand[] = [];
+    let bytes = 0;
+    for (const [i, entry] of entries.entries()) {
+      const add = (args: readonly (string | number | Buffer)[]): void =>
+        void batch.push({ database, args: argsOf(args), value: isChange ? null : entry });
+      const isLarge =
+        entry !== null &&
+        sizeOf(entry.value) > MAX_RESTORE_BYTES &&
+        entry.value.type !== TYPE.MODULE_2 &&
+        isDecodable(entry.value);
+      if (isChange && (entry === null || isLarge)) add(['DEL', keys[i] as Buffer]);
+      if (entry === null) continue;
+      if (isLarge)
+        for (const commands of this.commandsOf(entry)) {
+          commands.forEach(add);
+          await this.emit(batch.splice(0));
+        }
+      else {
+        const payload = payloadOf(entry.value.type, [bytesOf(entry.value)], source.format.rdbVersion);
+        add(['RESTORE', entry.key, entry.expireAt ?? 0, payload, 'ABSTTL', ...(isChange ? ['REPLACE'] : [])]);
+        if ((bytes += payload.length) < READ_BYTES) continue;
+        await this.emit(batch.splice(0));
+        bytes = 0;
+      }
+    }
     releaseEntries(entries);
-    await this.emit(commands);
+    await this.emit(batch);
   }
 
   private async emitSnapshot(chunks: AsyncIterable<{ entries: Entry[] }>, scanner: RdbScanner): Promise<void> {
     const { selection } = this.job;
     const batch: ShakeCommand[] = [];
     for await (const { entries } of chunks) {
-      this.status = 'syncing rdb';
       for (const entry of entries.filter(
         ({ database, key }) => selection.databaseFor(database) !== null && selection.hasKey(key),
       ))
         for (const commands of this.commandsOf(entry)) {
           for (const command of commands) batch.push({ database: entry.database, args: argsOf(command), value: entry });
-          if (batch.length >= COMMANDS_PER_BATCH || commands[0]?.[0] === 'APPEND') await this.emit(batch.splice(0));
+          if (batch.length >= COMMANDS_PER_BATCH || sizeOf(entry.value) > READ_BYTES || commands[0]?.[0] === 'APPEND')
+            await this.emit(batch.splice(0));
         }
       releaseEntries(entries);
       await this.emit(batch.splice(0));
@@ -209,18 +230,21 @@ function byElement(command: Command): Command[] {
   ]);
 }
 
-/** Collects the data commands of a replication stream or an AOF. */
+function commandOf(request: Request, database: number): ShakeCommand {
+  return { database, args: Array.from({ length: request.argc }, (_, i) => request.bytes(i)), value: null };
+}
+
+/** Collects the data commands of a replication stream. */
 class CommandStream {
-  private database = 0;
   private readonly commands: ShakeCommand[] = [];
+
+  constructor(private database: number) {}
 
   add(request: Request): void {
     const isHello = request.is(0, 'publish') && request.is(1, '__sentinel__:hello');
     if (request.is(0, 'select')) this.database = Number(request.text(1));
-    else if (!isHello && !DROPPED.test(request.text(0).toLowerCase())) {
-      const args = Array.from({ length: request.argc }, (_, i) => Buffer.from(request.bytes(i)));
-      this.commands.push({ database: this.database, args, value: null });
-    }
+    else if (!isHello && !DROPPED.test(request.text(0).toLowerCase()))
+      this.commands.push(commandOf(request, this.database));
   }
 
   take(): ShakeCommand[] {

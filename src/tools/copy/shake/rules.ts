@@ -9,7 +9,7 @@ import { regexCompiler } from '../../../server/regex-engine.js';
 import { UserError } from '../../user-error.js';
 import { Batch } from '../batch.js';
 import type { Deployment } from '../deployment.js';
-import type { Report, Selection } from '../job.js';
+import { includesType, type Report, type Selection } from '../job.js';
 import { slotOf } from '../key-reader.js';
 import { arrayOf } from '../link.js';
 import type { ShakeConfig } from './config.js';
@@ -68,7 +68,7 @@ function keyTests(filter: ShakeConfig['filter'], list: 'allow' | 'block'): ((key
   ];
 }
 
-/** The filters on keys and databases. */
+/** The filters on keys, types and databases. */
 export function selectionOfShake({ filter, reader, scan_reader }: ShakeConfig): Selection {
   const [allows, blocks] = [keyTests(filter, 'allow'), keyTests(filter, 'block')];
   const scanned = reader === 'scan_reader' ? scan_reader.dbs : [];
@@ -79,7 +79,9 @@ export function selectionOfShake({ filter, reader, scan_reader }: ShakeConfig): 
     const text = key.toString();
     return (allows.length === 0 || allows.some((test) => test(text))) && !blocks.some((test) => test(text));
   };
-  return { databaseFor, sourceOf: databaseFor, hasKey, types: null, hasFunctions: true };
+  const skipped = reader === 'scan_reader' ? scan_reader.skip_unknown_type : [];
+  const hasType = skipped.length === 0 ? null : (name: string) => !includesType(skipped, name);
+  return { databaseFor, sourceOf: databaseFor, hasKey, hasType, hasFunctions: true };
 }
 
 /** True if the configuration must see each command, and not only keys and their values. */
@@ -90,7 +92,7 @@ export function needsCommands(config: ShakeConfig): boolean {
     sync_reader: !config.sync_reader.sync_rdb,
     scan_reader: !config.scan_reader.scan,
     rdb_reader: false,
-    aof_reader: config.aof_reader.timestamp > 0,
+    aof_reader: false,
   };
   return writer === 'file_writer' || filter.function.trim() !== '' || lists.flat().length > 0 || isPartial[reader];
 }

@@ -15,7 +15,7 @@ import { type Deployment, describeLocation, type Location, withDeployment } from
 import { Follower } from '../follow.js';
 import type { Job, Report } from '../job.js';
 import { withTemporaryServer } from '../temporary-server.js';
-import { locationOf, type ShakeConfig } from './config.js';
+import { locationOf, psyncCommandsOf, type ShakeConfig } from './config.js';
 import { CommandReader } from './readers.js';
 import {
   CommandDescriber,
@@ -34,7 +34,7 @@ export class Shake {
   readonly status: ShakeStatus;
   private readonly job: Job;
   private readonly source: Location | string;
-  private snapshot: () => Snapshot = () => ({ status: 'hand shaking', isConsistent: false, counts: new Map() });
+  private snapshot: () => Snapshot = () => ({ isConsistent: false, counts: new Map() });
 
   /** `root` is the root directory of this package. `catchStop` is called if the run can end cleanly on a signal. */
   constructor(
@@ -43,7 +43,7 @@ export class Shake {
     private readonly root: string,
     private readonly catchStop: () => AbortSignal,
   ) {
-    const { reader, writer, advanced } = config;
+    const { reader, advanced } = config;
     const table = config[reader];
     this.source = 'filepath' in table ? table.filepath : locationOf(table, reader);
     this.job = {
@@ -52,13 +52,15 @@ export class Shake {
       keysPerSecond: advanced.target_redis_max_qps || null,
       isDryRun: false,
       usesScan: reader === 'scan_reader',
+      prefersReplica: 'prefer_replica' in table && table.prefer_replica,
+      psyncCommands: psyncCommandsOf(config),
+      ...('timestamp' in table ? { aofUntil: table.timestamp } : {}),
       report,
     };
-    const address = typeof this.source === 'string' ? this.source : describeLocation(this.source);
-    this.status = new ShakeStatus({ reader, address, writer, dir: resolve(advanced.dir) }, () => this.snapshot());
+    this.status = new ShakeStatus(config, report, () => this.snapshot());
   }
 
-  async run(): Promise<void> {
+  async run(acceptsLoss: boolean): Promise<void> {
     const { config, job } = this;
     if (config.writer === 'file_writer') {
       const writer = new FileWriter(config.file_writer.filepath, config.file_writer.type);
@@ -73,16 +75,15 @@ export class Shake {
     if (config.advanced.empty_db_before_sync && (usesCommands || !follows || !existsSync(statePath)))
       await withDeployment(target, (deployment) => deployment.onPrimaries((link) => link.call('FLUSHALL')));
     if (usesCommands) return withDeployment(target, (deployment) => this.pipe(new DeploymentWriter(deployment, job)));
-    return this.copy(target, follows ? statePath : null);
+    return this.copy(target, follows ? statePath : null, acceptsLoss);
   }
 
   /** Follows if there is a `statePath`. */
-  private async copy(target: Location, statePath: string | null): Promise<void> {
+  private async copy(target: Location, statePath: string | null, acceptsLoss: boolean): Promise<void> {
     const { config, job, source } = this;
     const { report } = job;
     let lagBytes: number | null | undefined;
     this.snapshot = () => ({
-      status: lagBytes === undefined ? 'syncing rdb' : `syncing aof, diff=[${lagBytes ?? 0}]`,
       isConsistent: lagBytes === 0 || lagBytes === null,
       counts: new Map([['RESTORE', { read: Math.max(report.read, report.copied), written: report.copied }]]),
     });
@@ -91,6 +92,7 @@ export class Shake {
       statePath,
       description: `${describeLocation(source)} to ${describeLocation(target)} ${JSON.stringify([config.filter, config.scan_reader.dbs])}`,
       cutoverHoldMs: null,
+      acceptsLoss,
       signal: this.catchStop(),
       onPhase: (phase, lag) => (lagBytes = phase === 'following' ? lag : undefined),
     }).run();
@@ -137,16 +139,14 @@ export class Shake {
     const signal = this.catchStop();
     const reader = new CommandReader(config, job, emit, signal);
     this.snapshot = () => ({
-      status: reader.status,
-      isConsistent: waiting === 0 && /aof|following/.test(reader.status),
+      isConsistent: waiting === 0 && reader.isFollowing,
       counts,
     });
     const readServer = (deployment: Deployment): Promise<void> =>
       job.usesScan ? reader.scan(deployment) : reader.sync(deployment);
     if (typeof source !== 'string') await withDeployment(source, readServer);
-    else await (config.reader === 'aof_reader' ? reader.readAof() : reader.readRdb(source));
+    else await (config.reader === 'aof_reader' ? reader.readAof(source) : reader.readRdb(source));
     await queue;
-    const isFollowing = typeof source !== 'string' && /aof|following/.test(reader.status);
-    if (signal.aborted && !isFollowing) throw new UserError('Stopped before all data was copied.');
+    if (signal.aborted && !reader.isFollowing) throw new UserError('Stopped before all data was copied.');
   }
 }

@@ -3,6 +3,9 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import { LOCALHOST } from '../../ports.js';
 import { UserError } from '../../user-error.js';
+import type { Report } from '../job.js';
+import type { ShakeConfig } from './config.js';
+import { readerFields, readerText, writerFields } from './status-fields.js';
 
 interface Count {
   read_count: number;
@@ -12,7 +15,6 @@ interface Count {
 }
 
 export interface Snapshot {
-  readonly status: string;
   readonly isConsistent: boolean;
   /** The commands, or keys, that have been read and written, by command name. */
   readonly counts: ReadonlyMap<string, { readonly read: number; readonly written: number }>;
@@ -26,12 +28,8 @@ export class ShakeStatus {
   private server: Server | null = null;
 
   constructor(
-    private readonly names: {
-      readonly reader: string;
-      readonly address: string;
-      readonly writer: string;
-      readonly dir: string;
-    },
+    private readonly config: ShakeConfig,
+    private readonly report: Report,
     private readonly snapshot: () => Snapshot,
   ) {}
 
@@ -71,20 +69,23 @@ export class ShakeStatus {
     const { read_count, read_ops, write_count, write_ops } = this.total();
     return (
       `read_count=[${read_count}], read_ops=[${read_ops.toFixed(2)}], write_count=[${write_count}], ` +
-      `write_ops=[${write_ops.toFixed(2)}], ${this.snapshot().status}`
+      `write_ops=[${write_ops.toFixed(2)}], ${readerText(this.config, this.report)}`
     );
   }
 
   private get document(): object {
-    const { reader, address, writer, dir } = this.names;
-    const { status, isConsistent } = this.snapshot();
+    const { config, report } = this;
+    const total = this.total();
+    const isDrained = report.progress.shards.every(
+      ({ stream, pendingKeys }) => stream.sent === stream.received && pendingKeys === 0,
+    );
     return {
       start_time: this.startTime,
-      consistent: isConsistent,
-      total_entries_count: this.total(),
+      consistent: this.snapshot().isConsistent && isDrained,
+      total_entries_count: total,
       per_cmd_entries_count: Object.fromEntries(this.currentCounts()),
-      reader: { name: reader, address, dir, status },
-      writer: { name: writer },
+      reader: readerFields(config, report),
+      writer: writerFields(config, report, total.write_count),
     };
   }
 

@@ -4,7 +4,7 @@ import { needsQuotes, quote } from '../../../base/quoting.js';
 import { ReplyError } from '../../../resp/reply-parser.js';
 import { UserError, withFile } from '../../user-error.js';
 import { Batch, encodeCommand } from '../batch.js';
-import { idOf } from '../changes.js';
+import { idOf, SPLITTABLE } from '../changes.js';
 import type { Deployment } from '../deployment.js';
 import type { Job } from '../job.js';
 import { askEach, slotOf } from '../key-reader.js';
@@ -18,9 +18,6 @@ export interface CommandWriter {
   write(commands: readonly Described[]): Promise<void>;
 }
 
-/** The arguments per key of the commands that can be split by slot. */
-const SPLITTABLE: Readonly<Record<string, number>> = { DEL: 1, UNLINK: 1, MSET: 2 };
-
 export class DeploymentWriter implements CommandWriter {
   /** For each value of a snapshot: the target keys that it has written to, and whether they are skipped. */
   private readonly claimed = new WeakMap<object, Map<string, boolean>>();
@@ -30,7 +27,9 @@ export class DeploymentWriter implements CommandWriter {
   constructor(
     private readonly target: Deployment,
     private readonly job: Job,
-  ) {}
+  ) {
+    job.report.target = target;
+  }
 
   async write(commands: readonly Described[]): Promise<void> {
     await this.claimKeys(commands);
@@ -38,7 +37,7 @@ export class DeploymentWriter implements CommandWriter {
       const keys = keyIndexes.map((i) => args[i] as Buffer);
       if (value !== null && keys.some((key) => this.claimed.get(value)?.get(idOf(database, key)))) continue;
       const slots = keys.map((key) => (this.target.isCluster ? slotOf(key) : 0));
-      const width = SPLITTABLE[name];
+      const width = SPLITTABLE.get(name.toLowerCase());
       if (keys.length === 0) await this.broadcast(database, name, args);
       else if (new Set(slots).size === 1) this.add(database, slots[0] as number, args);
       else if (width === undefined)

@@ -1,0 +1,44 @@
+/** Chooses replicas from which to read a source, so that its primaries need not save a snapshot or serve a scan. */
+import type { ClientAddress } from '../connection.js';
+import { formatAddress } from '../doctor/server-report.js';
+import { UserError } from '../user-error.js';
+import { until } from '../wait.js';
+import type { Deployment } from './deployment.js';
+import type { Job } from './job.js';
+import { isResponsive } from './lineage.js';
+import { Link } from './link.js';
+
+const CATCH_UP = { everyMs: 20, atMostMs: 5000 };
+
+/** Returns the nodes to read from. They have every write that the primaries had at the time of the call. */
+export async function nodesToRead(source: Deployment, { prefersReplica, report }: Job): Promise<Deployment> {
+  if (!prefersReplica) return source;
+  const nodes = source.primaries.map(async (primary) => {
+    const replica = await currentReplicaOf(source, primary);
+    if (replica === null)
+      report.noteOnce(`${formatAddress(primary)} has no replica that is in step. Reading from the primary instead.`);
+    return replica ?? primary;
+  });
+  return source.through(await Promise.all(nodes));
+}
+
+async function currentReplicaOf(source: Deployment, primary: ClientAddress): Promise<ClientAddress | null> {
+  const info = await (await source.link(primary)).info('replication');
+  const hasCaughtUp = (replica: ReadonlyMap<string, string>): boolean =>
+    replica.get('master_link_status') === 'up' &&
+    replica.get('master_replid') === info.get('master_replid') &&
+    Number(replica.get('master_repl_offset')) >= Number(info.get('master_repl_offset'));
+  for (const [name, fields] of info) {
+    const [, host, port] = /^ip=(.*?),port=(\d+)/.exec(fields) ?? [];
+    if (!/^slave\d+$/.test(name) || host === undefined || !isResponsive(fields)) continue;
+    const address = { host, port: Number(port) };
+    try {
+      const link = await Link.open(address, source.location.credentials);
+      const check = async (): Promise<true | null> => hasCaughtUp(await link.info('replication')) || null;
+      if (await until(check, CATCH_UP).finally(() => link.close())) return address;
+    } catch (error) {
+      if (!(error instanceof UserError)) throw error; // otherwise, try the next replica
+    }
+  }
+  return null;
+}
