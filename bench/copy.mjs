@@ -4,6 +4,7 @@
  * strings of 32 bytes. Pass `--keys 40000000 --rounds 1` to see how time and memory grow.
  */
 import { ask, startCli, startDeployment } from '../test/conformance/copy/deployments.mjs';
+import { callOnce } from '../test/support/client.mjs';
 import { residentKiB } from '../test/support/process-stats.mjs';
 import { until } from '../test/support/until.mjs';
 
@@ -24,7 +25,8 @@ async function timed(keys, fill) {
 
 export async function measureCopy({ keys, rounds }, verdicts) {
   const source = await start();
-  await ask(source.servers[0], 'DEBUG', 'POPULATE', keys, 'key', 32);
+  // Populating 40 million keys can outlast the client's usual time limit.
+  await callOnce({ port: source.servers[0].port, timeoutMs: 0 }, 'DEBUG', 'POPULATE', keys, 'key', 32);
   const times = { sync: [], copy: [] };
   let peakKiB = 0;
   const sync = async (replica) => {

@@ -28,7 +28,6 @@ function stream(key, entries, value) {
 export async function seed(client, { hasFunctions = true, hasFieldTtls = false, huge = false } = {}) {
   const kibibyte = (i) => noise(1024, i + 1);
   const commands = [
-    ...range(300, (i) => [['SET', `key:${i}`, `value ${i}`]]),
     [
       'MSET',
       '{s}integer',
@@ -77,7 +76,14 @@ export async function seed(client, { hasFunctions = true, hasFieldTtls = false, 
       ...stream('huge stream', 5000, kibibyte),
     );
   // ioredis finds no key in a command that it does not know, but follows the redirect.
-  for (const [name, ...args] of commands) await client.call(name, args);
+  const send = ([name, ...args]) => client.call(name, args);
+  await Promise.all(range(300, (i) => [send(['SET', `key:${i}`, `value ${i}`])]));
+  // Consecutive XADDs go to one node, so they can be pipelined.
+  const sent = [];
+  for (const command of commands) {
+    sent.push(send(command));
+    if (command[0] !== 'XADD') await Promise.all(sent.splice(0));
+  }
   if (hasFunctions) for (const node of primariesOf(client)) await node.call('FUNCTION', 'LOAD', LIBRARY);
 }
 
@@ -119,12 +125,13 @@ export async function readAll(client, { hasCounters = true, hasFieldTtls = false
   const all = {};
   for (const node of primariesOf(client)) {
     const ask = async (name, ...args) => text(await node.callBuffer(name, args));
-    for (const key of await node.keysBuffer('*')) {
+    const read = async (key) => {
       const type = await ask('TYPE', key);
       const content = JSON.stringify(await contentOf(ask, type, key, { hasCounters, hasFieldTtls }));
       const ttl = hasCounters ? await ask('PEXPIRETIME', key) : (await ask('PTTL', key)) > 0;
       all[text(key)] = `${type} ${ttl} ${createHash('sha1').update(content).digest('hex')}`;
-    }
+    };
+    await Promise.all((await node.keysBuffer('*')).map(read));
     const libraries = hasCounters ? await ask('FUNCTION', 'LIST', 'WITHCODE') : [];
     const codes = libraries.map((library) => pick(library, ['library_code'])[0][1]).sort();
     all[`functions: ${codes}`] = 'on some primary';
@@ -132,7 +139,7 @@ export async function readAll(client, { hasCounters = true, hasFieldTtls = false
   return all;
 }
 
-/** Returns the names that differ between two results of `readAll`. */
+/** Returns the sorted names that differ between two results of `readAll`. */
 export function differences(a, b) {
-  return [...new Set([...Object.keys(a), ...Object.keys(b)])].filter((name) => a[name] !== b[name]);
+  return [...new Set([...Object.keys(a), ...Object.keys(b)])].filter((name) => a[name] !== b[name]).sort();
 }

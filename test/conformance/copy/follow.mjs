@@ -152,7 +152,17 @@ for (let round = 1; round <= Number(options.rounds) && failed === 0; round++) {
   client.disconnect();
   await settle(side);
   let different = [];
-  const isEqual = async () => (different = differences(await readSide(source), await readSide(target))).length === 0;
+  // The follower may still be writing, so a key can change its type or vanish between two commands of a read.
+  const isEqual = async () => {
+    if (follower.child.exitCode !== null) throw new Error('The follower has exited.');
+    try {
+      different = differences(await readSide(source), await readSide(target));
+    } catch (error) {
+      console.log(`       round ${round}: reading again after: ${error.message}`);
+      return false;
+    }
+    return different.length === 0;
+  };
   const isOk = await until(isEqual, { timeoutMs: 60_000, intervalMs: 200 }).catch((error) =>
     console.log(error.message),
   );

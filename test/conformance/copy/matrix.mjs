@@ -2,9 +2,10 @@
  * Copies sample data between every pair of servers, standalone and cluster. Each copy is checked with ordinary read
  * commands, and by `sextet compare`.
  *
- *   --servers a,b   Default: ours,real,valkey,redis8. `redis6` is the program in SEXTET_REDIS6_SERVER
- *   --scan          reads with SCAN and DUMP
- *   --huge          adds values of 5 MB
+ *   --servers a,b     Default: ours,real,valkey,redis8. `redis6` is the program in SEXTET_REDIS6_SERVER
+ *   --pairs a:b,c:d   only the pairs with these servers as source and target
+ *   --scan            reads with SCAN and DUMP
+ *   --huge            adds values of 5 MB
  */
 import { parseArgs } from 'node:util';
 import { differences, readAll, seed } from './data.mjs';
@@ -13,6 +14,7 @@ import { ask, runCli, startDeployment } from './deployments.mjs';
 const { values: options } = parseArgs({
   options: {
     servers: { type: 'string', default: 'ours,real,valkey,redis8' },
+    pairs: { type: 'string' },
     scan: { type: 'boolean' },
     huge: { type: 'boolean' },
   },
@@ -31,6 +33,8 @@ async function start(name, primaries) {
   return {
     ...SERVERS[name],
     ...deployment,
+    name,
+    contents: {},
     client: deployment.connect(),
     title: `${name} ${primaries > 0 ? 'cluster' : 'standalone'}`,
   };
@@ -54,7 +58,8 @@ async function check(source, target) {
     hasCounters: !source.isOld && !target.isOld,
     hasFieldTtls: source.hasFieldTtls && target.hasFieldTtls,
   };
-  const different = differences(await readAll(source.client, features), await readAll(target.client, features)).sort();
+  const expected = (source.contents[JSON.stringify(features)] ??= await readAll(source.client, features));
+  const different = differences(expected, await readAll(target.client, features));
   if (String(different) !== String(lost)) return `these differ: ${different}`;
   const compare = await runCli('compare', source.address, target.address, '--rechecks', '0');
   return compare.output.includes(problems > 0 ? `: ${problems} difference` : ': equal') ? null : compare.output;
@@ -68,6 +73,7 @@ for (const side of sides) {
   const source = await start(...side);
   await seed(source.client, { hasFunctions: !source.isOld, hasFieldTtls: source.hasFieldTtls, huge: options.huge });
   for (const target of targets) {
+    if (options.pairs?.split(',').includes(`${source.name}:${target.name}`) === false) continue;
     const failure = await check(source, target);
     console.log(
       `${failure === null ? 'ok    ' : 'FAILED'} ${source.title} to ${target.title}${failure === null ? '' : `\n${failure}`}`,
