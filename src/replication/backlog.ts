@@ -84,8 +84,12 @@ export class Backlog {
     }
   }
 
+  private get blockBytes(): number {
+    return Math.min(Math.max(MIN_BLOCK_BYTES, Math.floor(this.limit / BLOCKS)), MAX_BLOCK_BYTES);
+  }
+
   private grow(offset: number): Block {
-    const size = Math.min(Math.max(MIN_BLOCK_BYTES, Math.floor(this.limit / BLOCKS)), MAX_BLOCK_BYTES);
+    const size = this.blockBytes;
     const bytes = this.pool.take(size);
     const block = { from: offset, bytes, view: viewOf(bytes), used: 0, isPinned: false };
     this.allocatedBytes += size;
@@ -141,5 +145,8 @@ export class Backlog {
       if (!block.isPinned) this.pool.release(block.bytes);
     }
     if (count > 0) this.blocks.splice(0, count);
+    // A block from before the limit was lowered can hold many times the new limit.
+    if (this.blocks.length > 0 && this.blocks[0].used > this.blockBytes)
+      this.firstOffset = Math.max(this.firstOffset, Math.min(needed, this.endOffset - this.limit));
   }
 }

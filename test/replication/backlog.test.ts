@@ -59,6 +59,17 @@ describe('backlog size', () => {
   });
 });
 
+test('a lowered limit also applies to a block that was allocated before', () => {
+  const backlog = new Backlog(10 << 20, START);
+  const bytes = Buffer.alloc(160_000, 'abc');
+  backlog.append(bytes, 0, bytes.length);
+  backlog.limit = 16_384;
+  backlog.trim(START + 1000);
+  expect(backlog.first).toBe(START + 1000);
+  backlog.trim(backlog.end);
+  expect(readAll(backlog, backlog.first).equals(bytes.subarray(-16_384))).toBe(true);
+});
+
 test('a buffer returned by read() is not changed by later appends', () => {
   const backlog = new Backlog(1 << 20, 0);
   backlog.append(Buffer.from('abc'), 0, 3);
