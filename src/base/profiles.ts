@@ -202,6 +202,8 @@ const DIFFERENCES = {
   syncRdbAsAofBase:            [false,         true,           false],
   /** FAILOVER leaves clients blocked until the target has taken over. */
   failoverKeepsBlocked:        [false,         true,           false],
+  /** How INFO commandstats counts a blocked command that ends because the node becomes a replica. */
+  roleChangeCounter:           [null,          'rejected',     'failed'],
   /** Log lines about replication say "primary" and "replica" instead of "master" and "slave". */
   logsSayPrimary:              [false,         true,           false],
   /** The end of each replica's line in INFO replication. */

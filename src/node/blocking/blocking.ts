@@ -260,6 +260,8 @@ export class Blocking {
       const mayStay = client.readOnly && (this.node.table.flags[request.command]! & FLAG.WRITE) === 0;
       if (redirect !== null && mayStay) continue;
       this.unblockWith(client, (reply) => reply.error(redirect ?? ERRORS.UNBLOCKED_BY_ROLE));
+      const counter = this.node.profile.roleChangeCounter;
+      if (counter !== null) this.node.dispatcher.stats[counter][request.command]!++;
       if (redirect === null) client.closing = true;
     }
   }

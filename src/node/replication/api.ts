@@ -72,7 +72,9 @@ export class NodeReplication implements ReplicationApi {
   }
 
   lastOffsetOf(session: Session): number {
-    return this.node.requestHandler.hasRunCommands ? this.replication.history.offset : (session as Client).waitOffset;
+    return this.node.requestHandler.hasRunCommands
+      ? this.replication.history.offset
+      : this.senderOf(session).waitOffset;
   }
 
   countAcks(offset: number): number {
@@ -89,7 +91,7 @@ export class NodeReplication implements ReplicationApi {
 
   lastAofPositionOf(session: Session): number {
     const { requestHandler, storage } = this.node;
-    return requestHandler.hasRunCommands ? storage.aof.log.position : (session as Client).aofPosition;
+    return requestHandler.hasRunCommands ? storage.aof.log.position : this.senderOf(session).aofPosition;
   }
 
   countFsyncs(wait: AofWait): [local: number, replicas: number] {
@@ -107,6 +109,12 @@ export class NodeReplication implements ReplicationApi {
 
   abortFailover(): boolean {
     return this.replication.failover.abort('Failover manually aborted');
+  }
+
+  /** WAIT and WAITAOF in a script refer to the earlier writes of the script's caller. */
+  private senderOf(session: Session): Client {
+    const client = session as Client;
+    return client.isScript ? (this.node.scripting.caller ?? client) : client;
   }
 
   private describeClient(session: Session): string {
