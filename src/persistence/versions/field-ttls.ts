@@ -68,20 +68,24 @@ export class FieldTtlReader {
       if (!input.has(TIMESTAMP_BYTES)) return MORE;
       const time = input.int64();
       if (time !== VALKEY_NO_TTL) at = time;
-    }
+    } else if (stored !== 0 && at > MAX_REDIS_EXPIRE_AT) return BAD;
     return this.add(e, field, value, at) ? OK : BAD;
   }
 
-  /** Adds the fields of a listpack to `e`. Returns false if the listpack is corrupt. */
+  /** Adds the fields of a listpack to `e`. Returns false if it is corrupt or not sorted by expiry time. */
   readListpack({ u8, view, off, len }: RdbString, e: number): boolean {
     const count = checkListpack(u8, view, off, len);
     if (count < 0 || count % PART_COUNT !== 0) return false;
     const [field, value, expireAt] = [new Slice(), new Slice(), new Slice()];
     let p = off + LISTPACK_HEADER;
+    let previous = 0;
     for (let left = count; left > 0; left -= PART_COUNT) {
       p = readEntry(u8, view, readEntry(u8, view, readEntry(u8, view, p, field), value), expireAt);
-      const at = expireAt.len > 20 ? Number.NaN : Number(expireAt.toString());
-      if (!Number.isInteger(at) || !this.add(e, field, value, at === 0 ? NO_EXPIRY : at)) return false;
+      const stored = expireAt.len > 20 ? Number.NaN : Number(expireAt.toString());
+      if (!Number.isInteger(stored) || stored > MAX_REDIS_EXPIRE_AT) return false;
+      const at = stored === 0 ? NO_EXPIRY : stored;
+      if (at < previous || !this.add(e, field, value, at)) return false;
+      previous = at;
     }
     return true;
   }

@@ -135,6 +135,50 @@ test('a replica of redis-8 counts its connection attempts and the time without a
   expect(counters()).toBe('1 1 2');
 });
 
+test("WAIT in a script counts the replicas that have the caller's last write", () => {
+  const { all, primary, replica } = pair(VALKEY);
+  const wait = (): string => primary.run('EVAL', "return redis.call('wait', '1', '0')", '0');
+  replica.isUp = false;
+  primary.run('SET', 'k', 'new');
+  expect(wait()).toBe(':0\r\n');
+  replica.isUp = true;
+  all.advance(1100);
+  expect(wait()).toBe(':1\r\n');
+});
+
+describe('RESTORE of a hash with field TTLs in the encodings of Redis', () => {
+  const FAR = 4_000_000_000_000n;
+  const int64 = (n: bigint): Buffer => Buffer.from(new BigInt64Array([n]).buffer);
+  const listpack = (...times: bigint[]): Buffer => {
+    const fields = times.flatMap((at, i) => [0x81, 0x61 + i, 2, 0x81, 0x76, 2, 0xf4, ...int64(at), 9]);
+    const size = fields.length + 7;
+    return Buffer.from([25, ...int64(FAR), size, size, 0, 0, 0, times.length * 3, 0, ...fields, 0xff]);
+  };
+  const table = (at: bigint): Buffer => Buffer.from([24, ...int64(at), 1, 1, 1, 0x61, 1, 0x76]);
+
+  test.each([
+    ['accepts a sorted listpack', listpack(FAR, FAR + 1n, 0n), '+OK'],
+    ['rejects an unsorted listpack', listpack(FAR + 1n, FAR), '-ERR Bad data format'],
+    ['rejects a volatile field after a persistent one', listpack(0n, FAR), '-ERR Bad data format'],
+    ['rejects a time beyond 48 bits in a listpack', listpack(2n ** 48n), '-ERR Bad data format'],
+    ['accepts a time of 48 bits in a table', table(2n ** 48n - 1n), '+OK'],
+    ['rejects a time beyond 48 bits in a table', table(2n ** 48n), '-ERR Bad data format'],
+  ])('%s', (_title, value, reply) => {
+    const payload = Buffer.concat([value, Buffer.from([14, 0]), Buffer.alloc(8)]);
+    const client = new ServerWithFiles(new Map(), { conf: [REDIS] }).connect();
+    expect(client.run('RESTORE', 'h', '0', payload)).toBe(`${reply}\r\n`);
+  });
+});
+
+test.each([
+  ['valkey-9', 'rejected_calls=1,failed_calls=0'],
+  ['redis-8', 'rejected_calls=0,failed_calls=1'],
+])('%s counts a BLPOP that REPLICAOF unblocks as %s', (profile, counts) => {
+  const server = new ServerWithFiles(new Map(), { conf: [`compat ${profile}`] });
+  for (const line of ['BLPOP list 0', 'REPLICAOF 127.0.0.1 7001']) server.cmd(line);
+  expect(server.field('cmdstat_blpop')).toContain(counts);
+});
+
 test('the sync after DEBUG CHANGE-REPL-ID is a full sync', () => {
   const { all, primary, replica } = pair();
   primary.run('DEBUG', 'CHANGE-REPL-ID');
