@@ -98,6 +98,8 @@ const DIFFERENCES = {
   disablesErrorStats:          [false,         false,          true],
   /** The log has a "Ready to accept connections" line for each kind of listener. */
   logsEachListener:            [false,         true,           true],
+  /** The log warns at startup if clients need no password. */
+  warnsWithoutAuth:            [false,         false,          true],
   /** COMMAND INFO calls the flag `skip_slowlog` by this name. */
   skipSlowlogFlag:             ['skip_slowlog', 'skip_commandlog', 'skip_slowlog'],
 

@@ -211,6 +211,11 @@ export abstract class Dispatcher<S extends ConnectionSession> {
     this.recordDuration(request, id, session, (this.startedMs - began) * 1000);
   }
 
+  /** Called before a script's command, so that a command that is timed alone is not charged with the script's time. */
+  beginInScript(request: Request): void {
+    if (this.untimedCount === 0 && !this.isQuick(request)) this.startedMs = this.checks.monotonicMs();
+  }
+
   /** Divides the time since the last clock read among the quick commands that ran. */
   flushTimings(): void {
     if (this.untimedCount > 0) this.divideTime(this.checks.monotonicMs());
@@ -233,7 +238,9 @@ export abstract class Dispatcher<S extends ConnectionSession> {
    * case, the quick commands before it and after it are still timed as one group.
    */
   protected recordDuration(_request: Request, id: number, session: S, micros: number): void {
-    this.stats.recordCalls(id, 1, micros, this.checks.latencyTracking && !session.waiting);
+    const isDeferred = session.waiting && this.table.profile.countsWhenUnblocked;
+    if (isDeferred) session.blockedMicros = micros;
+    this.stats.recordCalls(id, 1, isDeferred ? 0 : micros, this.checks.latencyTracking && !session.waiting);
   }
 
   /**

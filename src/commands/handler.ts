@@ -53,6 +53,8 @@ export interface ConnectionSession {
   resp: number;
   /** True if the client has authenticated or does not need to. */
   readonly authenticated: boolean;
+  /** The time that the blocked command ran before it blocked, in profiles that count a call when it is unblocked. */
+  blockedMicros?: number;
   /** True if the client is authenticated as an unrestricted user, so ACL checks can be skipped. */
   readonly isUnrestricted: boolean;
   /** Set by CLIENT NO-EVICT. */

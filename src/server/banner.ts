@@ -46,3 +46,13 @@ function logo(profile: Profile, mode: string, port: number): string {
 
 `;
 }
+
+/** Warns that clients need no password, and says which clients can connect. */
+export function warnIfOpen({ profile, protectedMode, bind }: Config, requiresAuth: boolean, log: Log): void {
+  if (!profile.warnsWithoutAuth || requiresAuth) return;
+  const warning = 'WARNING: Redis does not require authentication';
+  const isEverywhere = bind.some((address) => /^-?(\*|::\*?|0\.0\.0\.0)$/.test(address));
+  if (protectedMode) log.log('warning', `${warning}. Any local client can connect.`);
+  else if (isEverywhere) log.log('warning', `${warning} and is not protected by network restrictions.`);
+  else log.log('warning', `${warning}. Any client that reaches a configured network interface can connect.`);
+}

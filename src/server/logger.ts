@@ -72,7 +72,9 @@ export class Log implements LogSink {
   log(level: LogLevel, message: string): void {
     if (!this.logger.isLevelEnabled(level)) return;
     const text = displayText(message);
-    this.logger[level](text);
+    this.logger[level](
+      this.options.style?.().line === 'json' && this.options.format === 'text' ? forJson(message) : text,
+    );
     for (const line of text.split('\n')) this.copy?.write(level, line);
   }
 
@@ -89,6 +91,11 @@ export class Log implements LogSink {
   raw(text: string): void {
     this.destination.write(text);
   }
+}
+
+/** Like `displayText`, but leaves the control characters that JSON has short escapes for to `JSON.stringify`. */
+function forJson(message: string): string {
+  return message.replace(/[^\r\f\b]+/g, (part) => displayText(part));
 }
 
 function pinoLevel(level: LogOptions['level']): string {

@@ -9,7 +9,7 @@ import { decodeText } from '../base/text.js';
 import type { LogLevel } from '../base/host.js';
 import { isCommandName } from '../node/config/command-names.js';
 import { Node } from '../node/node.js';
-import { logStartup, showLogo } from './banner.js';
+import { logStartup, showLogo, warnIfOpen } from './banner.js';
 import { reportCrashes } from './crash.js';
 import { daemonize, writePidFile } from './daemon.js';
 import { enterNodeDirectory } from './start/home.js';
@@ -100,6 +100,7 @@ async function start(
   log.log('warning', 'Server initialized');
   node.start(() => {
     for (const line of readyLines(config)) log.log('notice', line);
+    warnIfOpen(config, node.access.requiresAuth, log);
     supervisor.ready(node.isReplica);
     node.server.oomScore.apply();
   });

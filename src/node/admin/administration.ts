@@ -24,6 +24,8 @@ import { Rate } from './rates.js';
 import { Shutdown } from './shutdown.js';
 
 const SECOND_MS = 1000;
+/** sextet could turn the histograms on at any time, but a script that does so would fail on Redis. */
+const ONLY_AT_STARTUP = 'key-memory-histograms cannot be enabled at runtime';
 
 /** Maps each replication link state to the name that ROLE reports. */
 const LINK_STATES: Readonly<Record<FollowState, PrimaryLinkState>> = {
@@ -63,6 +65,7 @@ export class Administration implements ServerApi {
     this.startedAt = host.wallMs();
     this.eventLoop = new EventLoopStats(host.process);
     if (node.profile.disablesErrorStats) node.dispatcher.stats.onErrorsDisabled = (codes) => this.logErrorCodes(codes);
+    node.config.onAct('key-memory', () => (node.config.keyMemoryHistograms ? ONLY_AT_STARTUP : null));
     this.debug = this.debugApi();
     this.shutdown = new Shutdown(node);
     this.memory = new NodeMemory(node);

@@ -1,5 +1,6 @@
 /** The sections of INFO that Redis 7.0 does not have. */
 import { linesOf } from '../../commands/cluster/info.js';
+import { bytesOf } from '../../commands/server/memory.js';
 import type { Database } from '../../keyspace/database.js';
 import { TYPE_HASH, TYPE_LIST, TYPE_SET, TYPE_STRING, TYPE_ZSET, type ValueType } from '../../keyspace/entry.js';
 import { eachStoredKey } from '../../keyspace/scan.js';
@@ -34,33 +35,42 @@ export function engineFields({ scripting }: Node): readonly Field[] {
   ];
 }
 
-const HISTOGRAMS: ReadonlyMap<ValueType, string> = new Map([
+type Histograms = readonly (readonly [type: ValueType, name: string])[];
+
+const LENGTHS: Histograms = [
   [TYPE_STRING, 'strings_sizes'],
   [TYPE_LIST, 'lists_items'],
   [TYPE_SET, 'sets_items'],
   [TYPE_ZSET, 'zsets_items'],
   [TYPE_HASH, 'hashes_items'],
-]);
+];
+/** Added by `key-memory-histograms`. */
+const MEMORY: Histograms = LENGTHS.slice(1).map(([type, name]) => [type, name.replace('items', 'sizes')]);
 
 /** Visits every key. Redis updates the histograms on each write instead, which would slow down all profiles here. */
-export function keySizeFields({ engine }: Node): readonly Field[] {
-  return Array.from({ length: engine.databaseCount }, (_, index) => histogramsOf(engine.database(index))).flat();
+export function keySizeFields({ engine, config }: Node): readonly Field[] {
+  const databases = Array.from({ length: engine.databaseCount }, (_, index) => engine.database(index));
+  const filled = databases.filter(({ size }) => size > 0);
+  return [
+    ...filled.flatMap((db) => histogramsOf(db, LENGTHS, lengthOf)),
+    ...(config.keyMemoryHistograms ? filled.flatMap((db) => histogramsOf(db, MEMORY, bytesOf)) : []),
+  ];
 }
 
-function histogramsOf(db: Database): Field[] {
-  if (db.size === 0) return [];
+function lengthOf(db: Database, e: number): number {
+  return db.type(e) === TYPE_STRING ? db.valueLength(e) : db.engine.values.count(db.kind(e), db.record(e));
+}
+
+function histogramsOf(db: Database, histograms: Histograms, sizeOf: (db: Database, e: number) => number): Field[] {
   // Bin 0 counts empty strings, and bin n counts the sizes from 2^(n-1) to 2^n - 1.
-  const bins = new Map([...HISTOGRAMS.keys()].map((type) => [type, new Array<number>(33).fill(0)]));
+  const bins = new Map(histograms.map(([type]) => [type, new Array<number>(41).fill(0)]));
   eachStoredKey(db, (e) => {
-    const type = db.type(e);
-    const counts = bins.get(type);
-    if (counts === undefined) return;
-    const size = type === TYPE_STRING ? db.valueLength(e) : db.engine.values.count(db.kind(e), db.record(e));
-    counts[32 - Math.clz32(size)]!++;
+    const counts = bins.get(db.type(e));
+    if (counts !== undefined) counts[Math.ceil(Math.log2(sizeOf(db, e) + 1))]!++;
   });
-  return [...bins].flatMap(([type, counts]): Field[] => {
-    const text = counts.flatMap((count, bin) => (count === 0 ? [] : [`${labelOf(bin)}=${count}`])).join();
-    return text === '' ? [] : [[`db${db.index}_distrib_${HISTOGRAMS.get(type)}`, text]];
+  return histograms.flatMap(([type, name]): Field[] => {
+    const parts = bins.get(type)!.flatMap((count, bin) => (count === 0 ? [] : [`${labelOf(bin)}=${count}`]));
+    return parts.length === 0 ? [] : [[`db${db.index}_distrib_${name}`, parts.join()]];
   });
 }
 

@@ -91,6 +91,7 @@ export class Blocking {
     const { node } = this;
     const waiter: Waiter = { client, request: request.copy(), wait, isMute: client.replies !== 'on', timer: null };
     client.waiting = true;
+    client.blockedMicros = 0;
     this.countCall(waiter, -1);
     this.waiters.set(client, waiter);
     if (wait.keys !== null) node.keyEvents.awaitKeys(client, client.database, keysOf(waiter.request, wait.keys));
@@ -103,6 +104,7 @@ export class Blocking {
   private countCall({ client, request }: Waiter, change: 1 | -1): void {
     if (!this.node.profile.countsWhenUnblocked) return;
     this.node.dispatcher.stats.calls[request.command]! += change;
+    this.node.dispatcher.stats.micros[request.command]! += change * client.blockedMicros;
     client.commandCount += change;
   }
 

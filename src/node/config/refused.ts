@@ -14,7 +14,6 @@ const REFUSED = new Map<string, Row>([
   ['mptcp',                          [(c) => c.mptcp,                            'MPTCP is not supported on this platform']],
   ['repl-mptcp',                     [(c) => c.replMptcp,                        'MPTCP is not supported on this platform']],
   ['rdma-port',                      [(c) => c.rdmaPort !== 0,                   'sextet does not support RDMA']],
-  ['key-memory-histograms',          [(c) => c.keyMemoryHistograms,              'sextet does not keep memory histograms. Use `sextet rdb` on a snapshot instead']],
 ]);
 
 /** Returns the reason why the directive's current value is refused, or null. */

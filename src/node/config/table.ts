@@ -101,6 +101,7 @@ export type Act =
   | 'crash-log'
   | 'good-replicas'
   | 'hz'
+  | 'key-memory'
   | 'maxclients'
   | 'maxmemory'
   | 'maxmemory-clients'
@@ -393,7 +394,7 @@ export const DIRECTIVES = [
   ['aof-load-corrupt-tail-max-size',        'signed',            0,             LONG,         'live redis-8', '', 'Bytes of a damaged AOF end to cut off when loading.'],
   ['replica-full-sync-buffer-limit',        'signed memory',     0,             LONG,         'live redis-8', '', 'Stream that a replica buffers during a full sync on two connections.'],
   ['repl-rdb-channel',                      'yes/no',            'yes',         null,         'live hidden redis-8', '', 'Send the snapshot of a full sync on a second connection.'],
-  ['key-memory-histograms',                 'yes/no',            'no',          null,         'live redis-8', '', 'Report memory histograms in INFO keysizes. Only `no` is accepted.'],
+  ['key-memory-histograms',                 'yes/no',            'no',          null,         'live redis-8', 'key-memory', 'Report memory histograms in INFO keysizes. CONFIG SET can only turn it off.'],
   ['lookahead',                             'signed',            16,            POSITIVE,     'live redis-8', '', 'Number of pipelined commands to parse ahead.'],
   ['array-slice-size',                      'unsigned',          4096,          [256, 65_536], 'live redis-8', '', 'Number of elements per slice of an array.'],
   ['array-sparse-kmax',                     'unsigned',          10,            [0, 256],     'live redis-8', '', 'Elements from which a slice of an array becomes dense.'],

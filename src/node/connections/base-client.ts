@@ -72,6 +72,7 @@ export class BaseClient implements ConnectionSession, Recipient {
    */
   parser: RequestParser | null = null;
   waiting = false;
+  blockedMicros = 0;
   /** True if the current request has not run yet and will run when the client is resumed. */
   postponed = false;
   pushed: Buffer[] | null = null;

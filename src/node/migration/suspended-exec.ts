@@ -55,7 +55,9 @@ export class SuspendedExec {
     dispatcher.propagation.resume(this.unit);
     client.waiting = false;
     requestHandler.currentClient = client;
+    const { processed } = dispatcher;
     dispatcher.call(this.request, client);
+    client.commandCount += Math.max(0, dispatcher.processed - processed);
     if (client.suspension === null) {
       node.updateTime(dispatcher.startedMs); // The expiry clock was frozen during the EXEC.
       checks.afterRequest(this.request.command, client);

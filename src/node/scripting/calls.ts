@@ -85,6 +85,7 @@ export class Calls {
     out.maySpill = NO_LIMIT;
     out.isOverLimit = false;
     this.isRunning = true;
+    dispatcher.beginInScript(request);
     dispatcher.call(request, this.client);
     this.isRunning = false;
     const isComplete = !out.isOverLimit;

@@ -69,6 +69,15 @@ describe('INFO', () => {
     expect(client.cmd('INFO everything')).not.toContain('Keysizes');
   });
 
+  test('key-memory-histograms adds histograms of memory, and can only be turned off', () => {
+    const client = clientOf('redis-8', 'key-memory-histograms yes');
+    client.cmd(`LPUSH l ${'x'.repeat(5000)}`);
+    expect(client.cmd('INFO keysizes')).toContain('db0_distrib_lists_sizes:4K=1');
+    client.cmd('CONFIG SET key-memory-histograms no');
+    expect(client.cmd('CONFIG SET key-memory-histograms yes')).toContain('cannot be enabled at runtime');
+    expect(client.cmd('INFO keysizes')).not.toContain('lists_sizes');
+  });
+
   test('too many error codes disable errorstats in redis-8 until CONFIG RESETSTAT', () => {
     const client = clientOf('redis-8');
     for (let i = 0; i < 130; i++) type(client, `EVAL "return redis.error_reply('E${i} x')" 0`);
@@ -97,10 +106,11 @@ describe.each(['valkey-9', 'redis-8'])('%s', (profile) => {
     const server = serverOf(profile, 'user u on nopass +@all ~*');
     const [admin, waiter] = [server.connect(), server.connect()];
     waiter.cmd('AUTH u x');
+    server.host.clockReadMicros = 30;
     waiter.cmd('BLPOP l 0');
     admin.cmd('ACL SETUSER u resetkeys');
     admin.cmd('LPUSH l a');
-    expect(admin.cmd('INFO commandstats')).toMatch(/cmdstat_blpop:calls=0,.*rejected_calls=1,failed_calls=0/);
+    expect(admin.cmd('INFO commandstats')).toMatch(/cmdstat_blpop:calls=0,usec=0,.*rejected_calls=1,failed_calls=0/);
   });
 
   test('replies to a subscriber that revokes its own channel', () => {
