@@ -56,6 +56,8 @@ const CHANGES: readonly (readonly [profiles: readonly ProfileName[], names: stri
   [BOTH,   'georadius georadiusbymember',
            { syntax: ['STORE=key#1? STOREDIST=key#2?', 'store(STORE=key#1 | STOREDIST=key#2)?'] }],
   [BOTH,   'hscan',                                                { syntax: ['', 'NOVALUES?'] }],
+  [BOTH,   'migrate',                                              { syntax: ['password?@4', 'password@4'] }],
+  [BOTH,   'migrate',                                              { syntax: ['password}?@6', 'password}@6'] }],
   [BOTH,   'pfmerge',                                              { syntax: ['#1*', '#1?*'] }],
 
   [VALKEY, 'client|caching client|getname client|getredir client|id client|no-evict client|no-touch client|setinfo client|setname select', { flags: '+allow_busy' }],
@@ -66,7 +68,7 @@ const CHANGES: readonly (readonly [profiles: readonly ProfileName[], names: stri
   [VALKEY, 'script|debug',                                         { arity: -3 }],
   [VALKEY, 'set',                                                  { syntax: ['NX | XX', 'NX | XX | IFEQ=comparison-value@8.1.0'] }],
   [VALKEY, 'zscan',                                                { syntax: ['', 'NOSCORES?@8.0.0'] }],
-  [VALKEY, 'geosearch geosearchstore',                             { syntax: ['by(', `by(${POLYGON} | `] }],
+  [VALKEY, 'geosearch geosearchstore',                             { syntax: [')}) ', `)} | ${POLYGON}) `] }],
   [VALKEY, 'bgsave',                                               { syntax: ['SCHEDULE?@3.2.2', 'operation(SCHEDULE@3.2.2 | CANCEL@8.1.0)?'] }],
   [VALKEY, 'bitcount',                                             { syntax: ['end:integer index_unit(BYTE | BIT)?@7.0.0', 'rest{end:integer index_unit(BYTE | BIT)?@7.0.0}?'] }],
   [VALKEY, 'client|kill',                                          { syntax: ['maxage:integer?', `maxage:integer? | ${VALKEY_FILTERS.join(' | ')}`] }],

@@ -112,6 +112,11 @@ function updateBaseline(path, { unit, passed }, reasons) {
   writeList(path, grown(readList(path), added), [`Tests that pass with ${isOurs ? 'sextet' : 'the real server'}.`]);
 }
 
+/** A skip applies to sextet, unless its reason starts with `real:` for the real server or `both:` for both. */
+function appliesToServer(reason) {
+  return reason.startsWith('both:') || reason.startsWith('real:') !== isOurs;
+}
+
 async function main() {
   if (!Object.hasOwn(SUITES, options.profile)) throw new Missing('--profile must be valkey-9 or redis-8');
   if (!Object.hasOwn(DIRECTORIES, options.mode)) throw new Missing('--mode must be external, spawned or cluster');
@@ -119,7 +124,7 @@ async function main() {
   const tests = getSuite(options.profile);
   const path = listPath(`${isOurs ? 'passing' : 'real'}-${options.mode}`);
   const reference = readList(listPath(`real-${options.mode}`));
-  const skips = readReasons(listPath('skip')).filter(({ reason }) => isOurs || reason.startsWith('both:'));
+  const skips = readReasons(listPath('skip')).filter(({ reason }) => appliesToServer(reason));
   const lists = { baseline: readList(path), reference, reasons: [...readReasons(listPath('missing')), ...skips] };
   const results = [];
   await runAll(tests, selectUnits(unitsIn(tests, DIRECTORIES[options.mode])), skips, (result) => {
