@@ -49,7 +49,8 @@ export function advanceElection(state: ClusterState, ctx: StepContext): void {
         updateRank(state, judgement.rank, judgement.delayMs, ctx);
         break;
       case 'ask':
-        if (judgement.skipsDelay) ctx.log('notice', 'Now the best ranked replica. The election starts immediately.');
+        if (input.isBestRanked && state.election!.startsAt !== ctx.now)
+          ctx.log('notice', 'Now the best ranked replica. The election starts immediately.');
         return startElection(state, input, ctx);
       case 'ask-again':
         return requestVotes(state, input, ctx);

@@ -109,7 +109,7 @@ export type ElectionStep =
   | { next: 'wait'; because: NotPromoted }
   | { next: 'schedule' }
   | { next: 'yield'; rank: number; delayMs: Millis } // our rank got worse
-  | { next: 'ask'; skipsDelay?: true }
+  | { next: 'ask' }
   | { next: 'ask-again' } // same epoch, but our primary's config epoch has increased
   | { next: 'promote'; epoch: number };
 
@@ -149,7 +149,7 @@ function judgeStart(c: Candidacy, { startsAt, rank, progressAt }: Election, now:
   if (!isManual && c.rank > rank) {
     return { next: 'yield', rank: c.rank, delayMs: Math.floor((c.rank - rank) * ELECTION.perRankMs * c.delayScale) };
   }
-  if (now < startsAt && c.isBestRanked) return { next: 'ask', skipsDelay: true };
+  if (c.isBestRanked) return { next: 'ask' };
   if (now < startsAt) return wait({ why: 'waiting-for-delay', leftMs: startsAt - now, rank });
   if (isManual) return { next: 'ask' };
   const leftMs = Math.max(startsAt, progressAt) + c.ahead * ELECTION.perPrimaryMs - now;

@@ -55,6 +55,7 @@ describe.each(FEW_SEEDS)('seed %i', (seed) => {
     sim.kill(7001);
     untilPrimary(sim, 7004, SURVIVORS);
     expect(traceOf(sim)).toMatch(/7005 {2}Start of election .*rank #1/);
+    expect(traceOf(sim)).toMatch(/7004 .*best ranked replica/);
     expect(traceOf(sim).match(/Starting a failover election/g)).toHaveLength(1);
     expect(traceOf(sim)).toContain('Cluster is currently down: At least one hash slot is not served');
   });
