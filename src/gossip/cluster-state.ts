@@ -53,6 +53,8 @@ export interface LinkRecord {
   up: boolean;
   remoteIp: string;
   localIp: string;
+  /** For CLUSTER LINKS, in Unix time. Converting a monotonic time would give a slightly different value each time. */
+  createdMs: Millis;
 }
 
 /** The state of a manual failover. See failover/manual-failover.ts. */

@@ -117,8 +117,8 @@ export class Cluster {
     const node = this.state.table.get(id);
     return node && viewNode(this.state, node, contextAt(clocks));
   }
-  describeLinks(clocks: Clocks): LinkView[] {
-    return viewLinks(this.state, contextAt(clocks));
+  describeLinks(): LinkView[] {
+    return viewLinks(this.state);
   }
   failureReportCount(id: NodeId, clocks: Clocks): number | null {
     const node = this.state.table.get(id);

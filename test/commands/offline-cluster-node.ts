@@ -97,8 +97,7 @@ export class OfflineClusterNode {
       setBusSwitch: () => {},
       describe: () => cluster.describeCluster(CLOCKS),
       failureReportCount: (id) => cluster.failureReportCount(id, CLOCKS),
-      links: () =>
-        cluster.describeLinks(CLOCKS).map((link) => ({ ...link, queuedBytes: link.direction === 'to' ? 0 : 42 })),
+      links: () => cluster.describeLinks().map((link) => ({ ...link, queuedBytes: link.direction === 'to' ? 0 : 42 })),
       explain: (subject) => cluster.explainSubject(subject, CLOCKS),
       execute: (order) => this.execute(order),
       defersReply: () => false,

@@ -197,7 +197,7 @@ test('granted and denied votes are logged with the same messages as in Redis', (
 
 test('a link over the send buffer limit is closed, counted and reopened', () => {
   const sim = sixNodes(1);
-  const [link] = sim.cluster(7001).describeLinks(sim.clocks());
+  const [link] = sim.cluster(7001).describeLinks();
   const effects = sim.inject(7001, { kind: 'LinkCongested', link: link!.link, queuedBytes: 5_000_000 });
   expect(effects).toMatchObject([
     {
@@ -207,7 +207,7 @@ test('a link over the send buffer limit is closed, counted and reopened', () => 
   ]);
   expect(sim.view(7001).linksOverLimit).toBe(1);
   sim.run(500);
-  expect(sim.cluster(7001).describeLinks(sim.clocks())).toHaveLength(10);
+  expect(sim.cluster(7001).describeLinks()).toHaveLength(10);
 });
 
 test('PUBLISH reaches all nodes, and SPUBLISH reaches only the nodes of the shard', () => {

@@ -20,7 +20,8 @@ export function connect(state: ClusterState, node: Node, ctx: StepContext): void
   const { ip, busPort } = node.address;
   if (node.link !== null || node.noAddress || ip === '' || busPort === 0) return;
   const id = ++state.linksOpened;
-  state.links.set(id, { id, inbound: false, node, up: false, remoteIp: ip, localIp: '' });
+  const createdMs = ctx.toWallTime(ctx.now);
+  state.links.set(id, { id, inbound: false, node, up: false, remoteIp: ip, localIp: '', createdMs });
   node.link = id;
   node.linkCreatedAt = ctx.now;
   node.unanswered = 0;
@@ -29,7 +30,7 @@ export function connect(state: ClusterState, node: Node, ctx: StepContext): void
 }
 
 export function acceptLink(state: ClusterState, id: LinkId, remoteIp: string, localIp: string): void {
-  state.links.set(id, { id, inbound: true, node: null, up: true, remoteIp, localIp });
+  state.links.set(id, { id, inbound: true, node: null, up: true, remoteIp, localIp, createdMs: 0 });
 }
 
 /** Associates an inbound link with the node that sent a packet on it, and closes that node's previous inbound link. */
@@ -41,6 +42,7 @@ export function attachInboundLink(state: ClusterState, link: LinkRecord, sender:
     closeLink(state, sender.inboundLink, ctx);
   }
   link.node = sender;
+  link.createdMs = ctx.toWallTime(ctx.now);
   sender.inboundLink = link.id;
   sender.inboundCreatedAt = ctx.now;
 }

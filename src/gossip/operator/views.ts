@@ -83,16 +83,12 @@ export function viewNode(state: ClusterState, node: Node, ctx: StepContext): Nod
   return Object.assign(savedNode(state, node, ctx), { inHandshake, replOffset, shardId, details });
 }
 
-export function viewLinks(state: ClusterState, ctx: StepContext): LinkView[] {
-  return state.table.all().flatMap((node): LinkView[] => {
-    const { id: nodeId, link, linkCreatedAt, inboundLink, inboundCreatedAt } = node;
-    const to = { direction: 'to', nodeId, createdMs: ctx.toWallTime(linkCreatedAt) } as const;
-    const from = { direction: 'from', nodeId, createdMs: ctx.toWallTime(inboundCreatedAt) } as const;
-    return [
-      ...(link === null ? [] : [{ ...to, link }]),
-      ...(inboundLink === null ? [] : [{ ...from, link: inboundLink }]),
-    ];
-  });
+export function viewLinks(state: ClusterState): LinkView[] {
+  const view = (nodeId: NodeId, direction: LinkView['direction'], link: LinkId | null): LinkView[] =>
+    link === null ? [] : [{ direction, nodeId, createdMs: state.links.get(link)!.createdMs, link }];
+  return state.table
+    .all()
+    .flatMap(({ id, link, inboundLink }) => [...view(id, 'to', link), ...view(id, 'from', inboundLink)]);
 }
 
 /** Returns the state to save in nodes.conf. Nodes in handshake are omitted, because their IDs are temporary. */

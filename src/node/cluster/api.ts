@@ -114,7 +114,7 @@ export class NodeCluster implements ClusterApi {
   }
 
   links(): LinkReport[] {
-    const links = this.membership.cluster.describeLinks(this.membership.clocks);
+    const links = this.membership.cluster.describeLinks();
     return links.map((link) => ({ ...link, queuedBytes: this.membership.queuedBytes(link.link) }));
   }
 

@@ -167,7 +167,7 @@ test('a forgotten-node extension that names its own sender is ignored (valkey #4
   if (!decoded.ok) throw new Error(decoded.malformed.why);
   const link = sim
     .cluster(7001)
-    .describeLinks(sim.clocks())
+    .describeLinks()
     .find(({ nodeId, direction }) => {
       return nodeId === idOf(7002) && direction === 'from';
     });

@@ -36,7 +36,7 @@ export function heartbeatOf(port: number, type: 'PING' | 'PONG', changes: Partia
  */
 export function deliver(sim: GossipSim, at: number, packet: Packet): void {
   const wanted = packet.type === 'PONG' ? 'to' : 'from';
-  const links = sim.cluster(at).describeLinks(sim.clocks());
+  const links = sim.cluster(at).describeLinks();
   const found = links.find(({ nodeId, direction }) => nodeId === packet.sender.senderId && direction === wanted);
   sim.inject(at, { kind: 'Received', link: found!.link, packet, byteCount: 2256 });
 }
