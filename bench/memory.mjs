@@ -7,12 +7,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { callOnce, Client } from '../test/support/client.mjs';
 import { residentKiB } from '../test/support/process-stats.mjs';
+import { measureClusterMemory, measureFlush } from './cluster-memory.mjs';
 import { fixed, median, thousands } from './numbers.mjs';
 
 const BATCH = 20_000;
 const VALUE = 'v'.repeat(32);
 const SETTLE_MS = 2_000;
 const CONNECT_AT_ONCE = 100;
+/** The share of `--keys` for the comparison with Valkey: 1,500,000 keys by default. */
+const CLUSTER_SHARE = 3 / 8;
 
 const keyOf = (i) => `key:${String(i).padStart(12, '0')}`;
 const setKey = (i) => `*3\r\n$3\r\nSET\r\n$16\r\n${keyOf(i)}\r\n$32\r\n${VALUE}\r\n`;
@@ -34,7 +37,8 @@ const SHAPES = [
 export async function measureKeys(setting, verdicts) {
   const found = [];
   for (const shape of SHAPES) found.push(await measureShape(shape, setting, verdicts));
-  return { ...found[0], types: found.slice(1) };
+  const cluster = await measureClusterMemory({ ...setting, keys: Math.round(setting.keys * CLUSTER_SHARE) }, verdicts);
+  return { ...found[0], types: found.slice(1), cluster, flush: await measureFlush(setting, verdicts) };
 }
 
 export async function measureShape([what, share, bar, requestOf], setting, verdicts) {

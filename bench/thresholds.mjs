@@ -35,6 +35,8 @@ const THRESHOLDS = [
   ['proxy',                    1.0,     null,  'throughput, sextet proxy / nutcracker'],
   ['memory per key',           null,    0.55,  'growth of resident memory, ours / redis'],
   ['memory of a type',         null,    1.0,   'growth of resident memory, ours / redis'],
+  ['memory beside valkey',     null,    0.85,  'growth of resident memory of a cluster node, ours / valkey'],
+  ['memory after FLUSHALL',    null,    30,    'MB above the start, after five seconds'],
   ['idle connection',          null,    12,    'KiB each, of 10,000'],
   ['idle node',                null,    2,     '% of a core, each of six nodes'],
   ['idle memory',              null,    60,    'MB resident, each of six nodes'],
