@@ -32,6 +32,8 @@ const FREE_SLICE_MS = 1;
 const FREE_DIRECTORIES_TICKS = 600;
 /** Unused memory is released every ten seconds, like `dirty_decay_ms` in Redis' allocator. */
 const TRIM_TICKS = 100;
+/** The interval while most of the arena's memory is unused, as after FLUSHALL. */
+const FAST_TRIM_TICKS = 10;
 /** When a system allocation fails, eviction frees the requested size plus this many bytes (two arena segments). */
 const EXTRA_EVICTION_BYTES = 32 * 1024 * 1024;
 const MIB = 1024 * 1024;
@@ -350,7 +352,8 @@ export class Memory {
   /** Called by the node's cron, at most `hz` times per second. */
   tick(periodMs: number): void {
     if (++this.ticks % FREE_DIRECTORIES_TICKS === 0) this.engine.freeEmptyDirectories();
-    if (this.ticks % TRIM_TICKS === 0) this.engine.arena.trim();
+    const { arena } = this.engine;
+    if (this.ticks % (arena.held > arena.reserved * 2 ? FAST_TRIM_TICKS : TRIM_TICKS) === 0) arena.trim();
     this.expiryCycle.tick(periodMs);
   }
 

@@ -8,9 +8,13 @@
  * V8 collects array buffers only when new ones are allocated, which may not happen for hours. After an MGET of nine 512
  * MiB values, 5,176 MiB stayed resident until exit. A collection takes about 5 ms, so small amounts of garbage are
  * ignored.
+ *
+ * Segments that the arena has released are certainly garbage. A collection runs as soon as the arena has shrunk to half
+ * its size, so a dataset that shrinks steadily causes only a few collections.
  */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import { SEG_BYTES } from '../../keyspace/memory/segment-pool.js';
 import type { Node } from '../../node/node.js';
 
 const CHECK_INTERVAL_MS = 1000;
@@ -21,8 +25,15 @@ const MAX_CHECKS = 60;
 export function reclaimMemory(node: Node): void {
   let checks = 0; // consecutive checks over the threshold
   let checksNeeded = 2;
+  let peakHeld = 0; // the largest size of the arena since it last shrank to half
   node.host.every(CHECK_INTERVAL_MS, () => {
-    const garbage = process.memoryUsage().arrayBuffers - node.engine.arena.held - node.memory.clientBytes();
+    const { held } = node.engine.arena;
+    peakHeld = Math.max(peakHeld, held);
+    if (peakHeld - held >= Math.max(held, SEG_BYTES)) {
+      peakHeld = held;
+      return collect();
+    }
+    const garbage = process.memoryUsage().arrayBuffers - held - node.memory.clientBytes();
     if (garbage < WORTH_BYTES) {
       checks = 0;
       checksNeeded = 2;

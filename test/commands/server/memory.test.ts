@@ -136,12 +136,21 @@ describe('empty arena segments that are kept for reuse', () => {
     return { server, client, held: () => server.node.engine.arena.held / MIB };
   }
 
-  test('are released after ten to twenty seconds', () => {
+  test('are released one to two seconds after FLUSHALL', () => {
     const { server, held } = emptied();
-    server.advance(9000);
+    server.advance(500);
     expect(held()).toBe(48 + RESERVE);
-    server.advance(11_000);
+    server.advance(1600);
     expect(held()).toBe(0);
+  });
+
+  test('are released after ten to twenty seconds while most segments are in use', () => {
+    const { server, client, held } = emptied();
+    for (let i = 0; i < 16; i++) client.run('SET', `k${i}`, Buffer.alloc(2 * MIB - 100));
+    server.advance(9000);
+    expect(held()).toBe(1 + 48 + RESERVE);
+    server.advance(11_100);
+    expect(held()).toBe(1 + 32 + RESERVE);
   });
 
   test('are released immediately by MEMORY PURGE', () => {
