@@ -11,7 +11,7 @@
  *                  \_ slab: 1..8 pages of ONE size class __/ \_ run: > 14 KiB _/
  *   slab           | obj | obj | free -> next free | ... | never used yet |
  *
- * Small blocks (up to 14 KiB) come from slabs, with four size classes per doubling. Medium blocks are runs of whole
+ * Small blocks (up to 14 KiB) come from slabs of one size (memory/size-classes.ts). Medium blocks are runs of whole
  * pages. A block above 4 MiB gets its own segment, which may be longer than 16 MiB. There are 2048 segment numbers;
  * once an eighth is in use, only blocks longer than a segment get their own. The first segment is short, because V8
  * counts reserved memory and would collect garbage more often in a nearly empty server. An empty slab releases its
@@ -25,6 +25,7 @@
  * valid until the next `alloc`. Page metadata is stored in typed arrays indexed by the global page number
  * (address >>> 9).
  */
+import { copyBytes } from '../base/bytes.js';
 import {
   CLASS_BYTES,
   CLASS_CAP,
@@ -147,8 +148,10 @@ export class Arena {
   /** Allocates a block of `bytes` bytes, copies the first `keep` bytes from `addr` into it, and frees `addr`. */
   realloc(addr: number, bytes: number, keep: number): number {
     const fresh = this.alloc(bytes);
-    const from = (addr & SEG_MASK) << 3;
-    this.u8[fresh >>> SEG_SHIFT].set(this.u8[addr >>> SEG_SHIFT].subarray(from, from + keep), (fresh & SEG_MASK) << 3);
+    const { u8, view } = this;
+    const to = fresh >>> SEG_SHIFT;
+    const from = addr >>> SEG_SHIFT;
+    copyBytes(u8[to], view[to], (fresh & SEG_MASK) << 3, u8[from], view[from], (addr & SEG_MASK) << 3, keep);
     this.free(addr);
     return fresh;
   }

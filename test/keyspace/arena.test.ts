@@ -198,3 +198,19 @@ describe('running out of memory', () => {
     expect([arena.canAllocate(1), arena.isShort]).toEqual([true, false]);
   });
 });
+
+test('rounding wastes less than 8 bytes of a block up to 256 bytes, and less than an eighth of a larger one', () => {
+  const arena = new Arena();
+  let worstShort = 0;
+  let worstShare = 0;
+  for (let bytes = 1; bytes <= 14 * KIB; bytes++) {
+    const addr = arena.alloc(bytes);
+    const waste = arena.capacity(addr) - bytes;
+    if (waste < 0) expect.fail(`a block for ${bytes} bytes is too short`);
+    if (bytes <= 256) worstShort = Math.max(worstShort, waste);
+    else worstShare = Math.max(worstShare, waste / bytes);
+    arena.free(addr);
+  }
+  expect(worstShort).toBe(7);
+  expect(worstShare).toBeLessThan(1 / 8);
+});
