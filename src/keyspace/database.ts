@@ -32,13 +32,12 @@ import {
   HASH_LISTPACK,
   HASH_LISTPACK_TTL,
   HASH_TABLE_TTL,
-  HEADER_BYTES,
+  keyStart,
   type Kind,
   KIND_MASK,
   KIND_SHIFT,
   LENS,
   LONG,
-  LONG_BYTES,
   LONG_KEY,
   LONG_VALUE,
   META,
@@ -54,6 +53,7 @@ import {
   TYPE_NAMES,
   TYPE_OF_KIND,
   TYPE_STRING,
+  VALUE_LENGTH_MASK,
   type ValueType,
   WRONG,
 } from './entry.js';
@@ -250,8 +250,9 @@ export class Database {
     else {
       if (this.engine.observer !== null) this.overwrote(request, k, this.type(e), TYPE_STRING);
       // Overwrite in place if the old value is a string without a TTL and the new one fits its block.
-      const size = HEADER_BYTES + request.len[k] + n;
-      const isSimple = (this.meta(e) & 0xff) === STRING && at === NO_EXPIRY && n < LONG_VALUE;
+      const meta = this.meta(e);
+      const size = keyStart(meta) + request.len[k] + n;
+      const isSimple = (meta & 0xff & ~LONG) === STRING && at === NO_EXPIRY && (n < LONG_VALUE || (meta & LONG) !== 0);
       if (isSimple && this.arena.fits(e, size)) this.putLength(e, n);
       else {
         to = this.move(e, STRING, at, n);
@@ -568,8 +569,8 @@ export class Database {
 
   keyOffset(e: number): number {
     const m = this.meta(e);
-    const start = ((e & SEG_MASK) << 3) + HEADER_BYTES + (m & EXTRA);
-    return (m & LONG) === 0 ? start : start + LONG_BYTES + RECORD_BYTES[(m >>> KIND_SHIFT) & KIND_MASK];
+    const start = ((e & SEG_MASK) << 3) + keyStart(m);
+    return (m & LONG) === 0 ? start : start + RECORD_BYTES[(m >>> KIND_SHIFT) & KIND_MASK];
   }
 
   keyLength(e: number): number {
@@ -596,13 +597,13 @@ export class Database {
   valueLength(e: number): number {
     const w = this.arena.i32[e >>> SEG_SHIFT];
     const i = (e & SEG_MASK) << 1;
-    return (w[i + META] & LONG) === 0 ? w[i + LENS] >>> 8 : w[i + 5 + ((w[i + META] & EXTRA) >> 2)];
+    return (w[i + META] & LONG) === 0 ? (w[i + LENS] >>> 8) & 255 : w[i + 5 + ((w[i + META] & EXTRA) >> 2)];
   }
 
   /** The address of a collection's fixed-size record (see entry.ts). Valid until the entry is reallocated. */
   record(e: number): number {
     const m = this.meta(e);
-    if ((m & LONG) !== 0) return e + ((HEADER_BYTES + (m & EXTRA) + LONG_BYTES) >> 3);
+    if ((m & LONG) !== 0) return e + (keyStart(m) >> 3);
     return ((e & ~SEG_MASK) + ((this.keyOffset(e) + this.keyLength(e) + 7) >>> 3)) | 0;
   }
 
@@ -625,7 +626,7 @@ export class Database {
   private putLength(e: number, n: number): void {
     const w = this.arena.i32[e >>> SEG_SHIFT];
     const i = (e & SEG_MASK) << 1;
-    if ((w[i + META] & LONG) === 0) w[i + LENS] = (w[i + LENS] & 255) | (n << 8);
+    if ((w[i + META] & LONG) === 0) w[i + LENS] = (w[i + LENS] & ~VALUE_LENGTH_MASK) | (n << 8);
     else w[i + 5 + ((w[i + META] & EXTRA) >> 2)] = n;
   }
 
@@ -846,7 +847,7 @@ export class Database {
     const n = recordBytes === 0 ? capacity : 0;
     const extra = at === NO_EXPIRY ? 0 : EXTRA;
     const long = keyLength >= LONG_KEY || n >= LONG_VALUE ? LONG : 0;
-    const keyAt = HEADER_BYTES + extra + (long === 0 ? 0 : LONG_BYTES + recordBytes);
+    const keyAt = keyStart(extra | long) + (long === 0 ? 0 : recordBytes);
     const keyEnd = keyAt + keyLength;
     const e = arena.alloc(recordBytes === 0 || long !== 0 ? keyEnd + n : ((keyEnd + 7) & ~7) + recordBytes);
     const seg = e >>> SEG_SHIFT;

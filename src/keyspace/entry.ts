@@ -1,11 +1,14 @@
 /**
  * The memory layout of an entry: a key with its value, or a member of a large set, hash or sorted set.
  *
- *   byte  0      4      8      12     16            (24)          (32)
- *         │ next │ hash │ meta │ lens │ [ f64 ]     │ [ long ]    │ key bytes │ value bytes or record │
- *                         │      │      │             └ only with LONG: key length u32, value length u32, record
- *                         │      │      └ only with EXTRA: the expire time in ms, or a member's score
- *                         │      └ key length (8 bits; 255 = see long) | value length << 8 (24 bits)
+ *   byte  0      4      8      12     14
+ *         │ next │ hash │ meta │ lens │ key bytes │ value bytes or record │
+ *
+ *   byte  0      4      8      12     14  16            (24)          (32)
+ *         │ next │ hash │ meta │ lens │ - │ [ f64 ]     │ [ long ]    │ key bytes │ value bytes or record │
+ *                         │      │          │             └ only with LONG: key length u32, value length u32, record
+ *                         │      │          └ only with EXTRA: the expire time in ms, or a member's score
+ *                         │      └ key length (8 bits; 255 = see long) | value length << 8 (8 bits)
  *                         └ bit 0 FIELD_TTLS · 1 EMITTED · 2 LONG · 3 EXTRA · 4–7 kind · 8–31 LRU or LFU clock
  *
  * The value of a collection is a fixed-size record, 8-byte aligned after the key; `types/` defines what it points to.
@@ -23,8 +26,12 @@ export const SEG_MASK = 0x1fffff;
 export const NEXT = 0;
 export const HASH = 1;
 export const META = 2;
+/** The upper half of this word may hold the first two bytes of the key. */
 export const LENS = 3;
+export const VALUE_LENGTH_MASK = 0xff00;
+/** The size of the header when an optional field follows it, and when the key does. */
 export const HEADER_BYTES = 16;
+const SHORT_HEADER_BYTES = 14;
 
 /**
  * Flag bits in `meta`. EXTRA equals the size in bytes of its optional field, so `meta & EXTRA` can be used as an
@@ -43,6 +50,11 @@ export const FIELD_TTLS = 1;
 export const LONG_BYTES = 8;
 export const KIND_SHIFT = 4;
 export const KIND_MASK = 15;
+
+/** The byte offset of the key in an entry with this `meta` word. The record of a LONG entry is not included. */
+export function keyStart(meta: number): number {
+  return (meta & (EXTRA | LONG)) === 0 ? SHORT_HEADER_BYTES : HEADER_BYTES + (meta & EXTRA) + ((meta & LONG) << 1);
+}
 
 /** A kind is a value type and its encoding in one number. */
 export const STRING = 0; // int, embstr or raw, depending on the bytes
@@ -151,7 +163,7 @@ export function canHaveFieldTtls(kind: Kind): boolean {
 
 /** The smallest key length and value length that need the LONG layout. */
 export const LONG_KEY = 255;
-export const LONG_VALUE = 1 << 24;
+export const LONG_VALUE = 256;
 
 /** The expire time of a key without a TTL. */
 export const NO_EXPIRY = Number.POSITIVE_INFINITY;

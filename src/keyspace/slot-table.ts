@@ -18,15 +18,17 @@
  * entry, or 0 for none. `tw`, `bw` and `w` are the word arrays of the segments that hold the table, the buckets and the
  * entry. `ti`, `bi` and `i` are the corresponding word indexes. Addresses are valid until the next write.
  */
+import { sameBytes } from '../base/bytes.js';
 import type { Arena } from './arena.js';
 import { bucketOf, nextCursor, halfOf } from './buckets.js';
 import {
-  EXTRA,
   HASH,
+  keyStart,
   KIND_MASK,
   KIND_SHIFT,
   LENS,
   LONG,
+  LONG_BYTES,
   LONG_KEY,
   META,
   NEXT,
@@ -95,34 +97,25 @@ export class TableOps {
     while (e !== 0) {
       const w = i32[e >>> SEG_SHIFT];
       const i = (e & SEG_MASK) << 1;
-      if (w[i + HASH] === hash && (w[i + LENS] & 255) === short && this.sameKey(e, w, i, buf, view, off, len)) return e;
+      if (w[i + HASH] === hash && (w[i + LENS] & 255) === short && this.sameKey(e, w[i + META], buf, view, off, len)) return e;
       e = w[i + NEXT];
     }
     return 0;
   }
 
   /** Compares the key of an entry whose hash and 8-bit length field already match. */
-  private sameKey(
-    e: number,
-    w: Int32Array,
-    i: number,
-    buf: Uint8Array,
-    view: DataView,
-    off: number,
-    len: number,
-  ): boolean {
-    const m = w[i + META];
-    let k = i + 4 + ((m & EXTRA) >> 2);
-    if ((m & LONG) !== 0) {
-      if (len >= LONG_KEY && w[k] !== len) return false;
-      k += 2 + (RECORD_BYTES[(m >>> KIND_SHIFT) & KIND_MASK] >> 2);
+  private sameKey(e: number, meta: number, buf: Uint8Array, view: DataView, off: number, len: number): boolean {
+    const stored = this.arena.view[e >>> SEG_SHIFT];
+    let a = ((e & SEG_MASK) << 3) + keyStart(meta);
+    if ((meta & LONG) !== 0) {
+      if (stored.getInt32(a - LONG_BYTES, true) !== len) return false;
+      a += RECORD_BYTES[(meta >>> KIND_SHIFT) & KIND_MASK];
     }
-    let p = off;
-    for (const stop = off + (len & ~3); p < stop; p += 4) if (w[k++] !== view.getInt32(p, true)) return false;
-    const bytes = this.arena.u8[e >>> SEG_SHIFT];
-    let a = k << 2;
-    for (const stop = off + len; p < stop; p++) if (bytes[a++] !== buf[p]) return false;
-    return true;
+    if (len < 4) return sameBytes(this.arena.u8[e >>> SEG_SHIFT], a, buf, off, len);
+    // The last word overlaps the previous one unless the length is a multiple of four.
+    const last = len - 4;
+    for (let k = 0; k < last; k += 4) if (stored.getInt32(a + k, true) !== view.getInt32(off + k, true)) return false;
+    return stored.getInt32(a + last, true) === view.getInt32(off + last, true);
   }
 
   /** Inserts an initialized entry. Its key must not be in the table. */

@@ -7,7 +7,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { SLOT_COUNT } from '../../src/slots/slot-set.js';
-import { HEADER_BYTES, NO_EXPIRY, LONG_KEY, LONG_VALUE, NONE, STRING, STRING_RAW } from '../../src/keyspace/entry.js';
+import { NO_EXPIRY, LONG_KEY, LONG_VALUE, NONE, STRING, STRING_RAW } from '../../src/keyspace/entry.js';
 import { setInteger } from '../../src/commands/strings/counters.js';
 import { keySlot } from '../../src/slots/key-slot.js';
 import { seeded } from '../golden/seeded.mjs';
@@ -20,7 +20,7 @@ const KEYS = [
   ...Array.from({ length: 30 }, (_, i) => `{tag}${i}`),
   ...Array.from({ length: 20 }, (_, i) => `user:${i}`),
 ];
-const LENGTHS = [0, 1, 2, 3, 4, 7, 8, 20, 44, 45, 64, 100, 191, 192, 255, 1000, 5000, 16_000, 40_000];
+const LENGTHS = [0, 1, 2, 3, 4, 7, 8, 20, 44, 45, 64, 100, 191, 192, 255, 256, 260, 1000, 5000, 16_000, 40_000];
 
 function runModel(seed: number, steps: number): void {
   const random = seeded(seed);
@@ -91,7 +91,36 @@ describe('key and value sizes', () => {
   }
 
   test('values just below, at and above 16 MiB are stored intact', () => {
-    for (const n of [LONG_VALUE - 1, LONG_VALUE, LONG_VALUE + 5]) roundTrip('big', 'v'.repeat(n));
+    for (const n of [(1 << 24) - 1, 1 << 24, (1 << 24) + 5]) roundTrip('big', 'v'.repeat(n));
+  });
+
+  test('values around the limit of the short header are stored intact', () => {
+    for (let n = LONG_VALUE - 6; n <= LONG_VALUE + 1; n++) roundTrip('\xff\xfekey', 'v'.repeat(n));
+  });
+
+  test('a short key and value take 14 bytes more than their length', () => {
+    const db = newEngine().database(0);
+    const e = db.setString(NONE, request('SET', 'key:1', 'value'), 1, 2, NO_EXPIRY);
+    expect(db.arena.capacity(e)).toBe(14 + 5 + 5);
+  });
+
+  test.each([10, 1000])('SET overwrites a value of %d bytes in place', (n) => {
+    const db = newEngine().database(0);
+    const e = db.setString(NONE, request('SET', 'key', 'a'.repeat(n)), 1, 2, NO_EXPIRY);
+    const set = request('SET', 'key', 'b'.repeat(n - 1));
+    expect(db.setString(db.find(set, 1), set, 1, 2, NO_EXPIRY)).toBe(e);
+    expect(textOf(db, db.find(set, 1))).toBe('b'.repeat(n - 1));
+  });
+
+  test('keys with the same hash are told apart by any one byte', () => {
+    const engine = newEngine();
+    engine.hasher.hash = () => 1;
+    const twin = new ModelledDatabase(engine, engine.database(0));
+    const keys = [1, 2, 3, 4, 5, 7, 8, 9, 300].flatMap((length) =>
+      Array.from({ length }, (_, at) => `${'a'.repeat(at)}b`.padEnd(length, 'a')),
+    );
+    for (const [i, key] of keys.entries()) twin.set(key, String(i), i % 2 === 0 ? NO_EXPIRY : START + 1000);
+    for (const key of keys) twin.get(key);
   });
 
   test('keys of 254, 255 and 256 bytes are stored intact', () => {
@@ -137,7 +166,6 @@ describe('key and value sizes', () => {
     const before = engine.arena.used;
     twin.set('k', 'x', NO_EXPIRY);
     expect(engine.arena.used).toBeLessThan(before - 9000);
-    expect(HEADER_BYTES).toBe(16);
   });
 });
 

@@ -11,8 +11,7 @@
  */
 import type { Arena } from '../arena.js';
 import {
-  EXTRA,
-  HEADER_BYTES,
+  keyStart,
   type Kind,
   KIND_MASK,
   KIND_SHIFT,
@@ -22,14 +21,6 @@ import {
   SEG_MASK,
   SEG_SHIFT,
 } from '../entry.js';
-
-/**
- * Returns the byte offset of the key within an entry, given the entry's `meta` word. Valid for all member entries, and
- * for key entries that do not have the LONG flag.
- */
-export function keyStart(meta: number): number {
-  return HEADER_BYTES + (meta & EXTRA) + ((meta & LONG) << 1);
-}
 
 export function recordOf(arena: Arena, e: number): number {
   const w = arena.i32[e >>> SEG_SHIFT];

@@ -87,12 +87,12 @@ test('a hash is converted to a hash table when it has more than 512 fields or a 
   expect(kindOf(long.arena, long.e)).toBe(HASH_TABLE);
 });
 
-test('hash fields of about 255 bytes and values of about 16 MiB are stored intact', () => {
+test('hash fields of about 255 bytes and values of about 256 bytes or 16 MiB are stored intact', () => {
   const w = fixture();
   const out = new Slice();
   const names = ['k'.repeat(254), 'k'.repeat(255), 'k'.repeat(256), 'k'.repeat(70_000)];
   for (const name of names) w.hash.set(w.e, slice(name), slice(name.slice(1)));
-  for (const size of [10, (1 << 24) - 1, 1 << 24, (1 << 24) + 5, 3]) {
+  for (const size of [10, 254, 255, 256, 257, 255, (1 << 24) - 1, 1 << 24, (1 << 24) + 5, 3]) {
     const text = Buffer.alloc(size, 'z');
     expect(w.hash.set(w.e, slice('f'), slice(text))).toBe(size === 10);
     expect(w.hash.get(w.e, slice('f'), out)).toBe(true);

@@ -8,12 +8,12 @@ import { kindOf, recordOf } from '../../../src/keyspace/types/record.js';
 import type { TypeLimits } from '../../../src/keyspace/types/limits.js';
 import { StreamId } from '../../../src/keyspace/types/stream-id.js';
 import { TypeValues } from '../../../src/keyspace/types/values.js';
-import { KIND_SHIFT, RECORD_BYTES } from '../../../src/keyspace/entry.js';
+import { keyStart, KIND_SHIFT, RECORD_BYTES } from '../../../src/keyspace/entry.js';
 import { seeded } from '../../golden/seeded.mjs';
 
 /** Allocates an unlinked entry with a key of `keyLength` bytes and a zeroed record, as Database does. */
 export function newEntry(arena: Arena, kind: number, keyLength = 3): number {
-  const start = 16 + ((keyLength + 7) & ~7);
+  const start = (keyStart(0) + keyLength + 7) & ~7;
   const e = arena.alloc(start + (RECORD_BYTES[kind] ?? 0));
   const w = arena.i32[e >>> 21]!;
   const i = (e & 0x1fffff) << 1;

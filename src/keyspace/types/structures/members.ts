@@ -18,7 +18,7 @@ import type { Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';
 import {
   EXTRA,
-  HEADER_BYTES,
+  keyStart,
   LENS,
   LONG,
   LONG_KEY,
@@ -27,11 +27,11 @@ import {
   NO_EXPIRY,
   SEG_MASK,
   SEG_SHIFT,
+  VALUE_LENGTH_MASK,
 } from '../../entry.js';
 import { IntegerSet } from '../../scratch.js';
 import type { KeyHasher } from '../../hash.js';
 import type { TableOps } from '../../slot-table.js';
-import { keyStart } from '../record.js';
 
 /** The number of buckets that an iteration prefetches at a time. */
 const AHEAD = 128;
@@ -91,7 +91,7 @@ export class Members {
     const { arena } = this;
     const length = key.len;
     const long = length >= LONG_KEY || n >= LONG_VALUE ? LONG : 0;
-    const start = HEADER_BYTES + extra + (long << 1);
+    const start = keyStart(extra | long);
     const m = arena.alloc(start + length + n);
     const seg = m >>> SEG_SHIFT;
     const w = arena.i32[seg];
@@ -125,7 +125,7 @@ export class Members {
     const start = keyStart(w[i + META]);
     const short = (w[i + META] & LONG) === 0;
     const length = short ? w[i + LENS] & 255 : w[i + ((start - 8) >> 2)];
-    const n = short ? w[i + LENS] >>> 8 : w[i + ((start - 4) >> 2)];
+    const n = short ? (w[i + LENS] >>> 8) & 255 : w[i + ((start - 4) >> 2)];
     out.set(this.arena.u8[seg], this.arena.view[seg], (i << 2) + start + length, n);
   }
 
@@ -139,12 +139,12 @@ export class Members {
     }
     if (this.guard !== null) this.guard.memberChanging(t, old);
     const long = (this.arena.i32[old >>> SEG_SHIFT][((old & SEG_MASK) << 1) + META] & LONG) !== 0;
-    const bytes = HEADER_BYTES + (long ? 8 : 0) + field.len + n;
+    const bytes = keyStart(long ? LONG : 0) + field.len + n;
     if ((long || n < LONG_VALUE) && this.arena.fits(old, bytes)) {
       const w = this.arena.i32[old >>> SEG_SHIFT];
       const i = (old & SEG_MASK) << 1;
       if (long) w[i + 5] = n;
-      else w[i + LENS] = (w[i + LENS] & 255) | (n << 8);
+      else w[i + LENS] = (w[i + LENS] & ~VALUE_LENGTH_MASK) | (n << 8);
       this.fill(old, field.len, value);
       return false;
     }
@@ -281,7 +281,7 @@ export class Members {
     const w = this.arena.i32[m >>> SEG_SHIFT];
     const i = (m & SEG_MASK) << 1;
     const start = keyStart(w[i + META]);
-    if ((w[i + META] & LONG) === 0) return start + (w[i + LENS] & 255) + (w[i + LENS] >>> 8);
+    if ((w[i + META] & LONG) === 0) return start + (w[i + LENS] & 255) + ((w[i + LENS] >>> 8) & 255);
     return start + w[i + ((start - 8) >> 2)] + w[i + ((start - 4) >> 2)];
   }
 
