@@ -47,6 +47,7 @@ import {
   RECORD_BYTES,
   SEG_MASK,
   SEG_SHIFT,
+  SEPARATE_BYTES,
   STRING,
   STRING_EMBSTR,
   STRING_RAW,
@@ -60,6 +61,7 @@ import {
 import { EVENT } from './events.js';
 import { TABLE_BYTES } from './slot-table.js';
 import { MODULE_TYPES } from './types/modules/module-type.js';
+import { initRecord, recordOf } from './types/record.js';
 
 /** Keys are also counted per group of slots, so that scanning a nearly empty keyspace takes few steps. */
 export const GROUP_SHIFT = 7;
@@ -469,8 +471,7 @@ export class Database {
     if (!profile.listpackHashTtls) values.hashes.convertIfTooLong(e, Number.POSITIVE_INFINITY);
     const isListpack = this.kind(e) === HASH_LISTPACK;
     const fresh = this.move(e, isListpack ? HASH_LISTPACK_TTL : HASH_TABLE_TTL, this.expireAt(e), 0);
-    this.copyRecord(e, fresh);
-    this.engine.snapshot?.recordMoved(this.record(e), this.record(fresh));
+    this.moveRecord(e, fresh);
     this.arena.free(e);
     if (isListpack) values.hashes.ttls.addTtlColumn(this.record(fresh));
     return fresh;
@@ -600,11 +601,9 @@ export class Database {
     return (w[i + META] & LONG) === 0 ? (w[i + LENS] >>> 8) & 255 : w[i + 5 + ((w[i + META] & EXTRA) >> 2)];
   }
 
-  /** The address of a collection's fixed-size record (see entry.ts). Valid until the entry is reallocated. */
+  /** The address of a collection's fixed-size record (types/record.ts). */
   record(e: number): number {
-    const m = this.meta(e);
-    if ((m & LONG) !== 0) return e + (keyStart(m) >> 3);
-    return ((e & ~SEG_MASK) + ((this.keyOffset(e) + this.keyLength(e) + 7) >>> 3)) | 0;
+    return recordOf(this.arena, e);
   }
 
   writeKey(e: number, reply: ReplyWriter): void {
@@ -630,14 +629,18 @@ export class Database {
     else w[i + 5 + ((w[i + META] & EXTRA) >> 2)] = n;
   }
 
-  /** Copies a collection's record. Both records then point to the same memory, so the caller must discard one. */
-  private copyRecord(from: number, to: number): void {
-    const bytes = RECORD_BYTES[this.kind(from)];
+  /** Moves a collection from entry `e` to the new entry `fresh`. The caller frees `e`. */
+  private moveRecord(e: number, fresh: number): void {
+    const kind = this.kind(e);
+    const from = this.record(e);
+    const to = this.record(fresh);
     const source = this.arena.i32[from >>> SEG_SHIFT];
     const target = this.arena.i32[to >>> SEG_SHIFT];
-    const a = (this.record(from) & SEG_MASK) << 1;
-    const b = (this.record(to) & SEG_MASK) << 1;
-    for (let x = (bytes >> 2) - 1; x >= 0; x--) target[b + x] = source[a + x];
+    const a = (from & SEG_MASK) << 1;
+    const b = (to & SEG_MASK) << 1;
+    for (let x = ((SEPARATE_BYTES[kind] || RECORD_BYTES[kind]) >> 2) - 1; x >= 0; x--) target[b + x] = source[a + x];
+    this.engine.snapshot?.recordMoved(from, to);
+    if (SEPARATE_BYTES[kind] !== 0) this.arena.free(from);
   }
 
   // ── slot tables ───────────────────────────────────────────────────────────
@@ -861,10 +864,7 @@ export class Database {
     }
     if (extra !== 0) arena.f64[seg][(e & SEG_MASK) + 2] = at;
     copyBytes(arena.u8[seg], arena.view[seg], (i << 2) + keyAt, src, view, off, keyLength);
-    if (recordBytes !== 0) {
-      const r = (this.record(e) & SEG_MASK) << 1;
-      for (let x = recordBytes >> 2; x > 0; x--) w[r + x - 1] = 0;
-    }
+    if (recordBytes !== 0) initRecord(arena, e, kind);
     return e;
   }
 
@@ -904,8 +904,7 @@ export class Database {
   /** Moves a value to another entry: copies a string's bytes, or transfers ownership of a collection's memory. */
   private moveValue(e: number, fresh: number): void {
     if (this.kind(e) > STRING_EMBSTR) {
-      this.copyRecord(e, fresh);
-      this.engine.snapshot?.recordMoved(this.record(e), this.record(fresh));
+      this.moveRecord(e, fresh);
       this.trackFieldTtls(fresh);
     } else this.putBytes(fresh, 0, this.bytes(e), this.view(e), this.valueOffset(e), this.valueLength(e));
   }

@@ -12,6 +12,7 @@
  *                         └ bit 0 FIELD_TTLS · 1 EMITTED · 2 LONG · 3 EXTRA · 4–7 kind · 8–31 LRU or LFU clock
  *
  * The value of a collection is a fixed-size record, 8-byte aligned after the key; `types/` defines what it points to.
+ * A hash table's record is a separate block, and the entry holds its address instead (types/record.ts).
  * With LONG the record comes before the key, because an address cannot reach past a key longer than 16 MiB. An entry
  * moves when it outgrows its block, so an address is valid until the next write.
  *
@@ -102,10 +103,10 @@ interface KindInfo {
   readonly type: ValueType;
   /** The name that OBJECT ENCODING returns. For strings, `encodingOf` may choose another name based on the value. */
   readonly encoding: string;
-  /**
-   * The size in bytes of a collection's fixed-size record. It is 0 for strings, which are stored directly in the entry.
-   */
+  /** The bytes in the entry for a collection's record or its address. It is 0 for strings. */
   readonly recordBytes: number;
+  /** The size in bytes of the record if it is a separate block, otherwise 0. */
+  readonly separate: number;
   /** True if the collection's record starts with a hash table that stores each member as a separate entry. */
   readonly hasMembers: boolean;
 }
@@ -116,22 +117,22 @@ interface KindInfo {
  */
 // biome-ignore format: a table
 export const KINDS = {
-  [STRING]:        { type: TYPE_STRING, encoding: 'raw',       recordBytes: 0,  hasMembers: false },
-  [STRING_RAW]:    { type: TYPE_STRING, encoding: 'raw',       recordBytes: 0,  hasMembers: false },
-  [STRING_EMBSTR]: { type: TYPE_STRING, encoding: 'embstr',    recordBytes: 0,  hasMembers: false },
-  [LIST]:          { type: TYPE_LIST,   encoding: 'quicklist', recordBytes: 16, hasMembers: false },
-  [SET_INTSET]:    { type: TYPE_SET,    encoding: 'intset',    recordBytes: 16, hasMembers: false },
-  [SET_TABLE]:     { type: TYPE_SET,    encoding: 'hashtable', recordBytes: 16, hasMembers: true },
-  [HASH_LISTPACK]: { type: TYPE_HASH,   encoding: 'listpack',  recordBytes: 16, hasMembers: false },
-  [HASH_TABLE]:    { type: TYPE_HASH,   encoding: 'hashtable', recordBytes: 16, hasMembers: true },
-  [ZSET_LISTPACK]: { type: TYPE_ZSET,   encoding: 'listpack',  recordBytes: 24, hasMembers: false },
-  [ZSET_TREE]:     { type: TYPE_ZSET,   encoding: 'skiplist',  recordBytes: 24, hasMembers: true },
-  [STREAM]:        { type: TYPE_STREAM, encoding: 'stream',    recordBytes: 104, hasMembers: false },
-  [SET_LISTPACK]:  { type: TYPE_SET,    encoding: 'listpack',  recordBytes: 16, hasMembers: false },
-  [LIST_LISTPACK]: { type: TYPE_LIST,   encoding: 'listpack',  recordBytes: 16, hasMembers: false },
-  [HASH_LISTPACK_TTL]: { type: TYPE_HASH, encoding: 'listpackex', recordBytes: 32, hasMembers: false },
-  [HASH_TABLE_TTL]:    { type: TYPE_HASH, encoding: 'hashtable',  recordBytes: 32, hasMembers: true },
-  [MODULE]:        { type: TYPE_MODULE, encoding: 'raw',       recordBytes: 32, hasMembers: false },
+  [STRING]:            { type: TYPE_STRING, encoding: 'raw',        recordBytes: 0,   separate: 0,  hasMembers: false },
+  [STRING_RAW]:        { type: TYPE_STRING, encoding: 'raw',        recordBytes: 0,   separate: 0,  hasMembers: false },
+  [STRING_EMBSTR]:     { type: TYPE_STRING, encoding: 'embstr',     recordBytes: 0,   separate: 0,  hasMembers: false },
+  [LIST]:              { type: TYPE_LIST,   encoding: 'quicklist',  recordBytes: 16,  separate: 0,  hasMembers: false },
+  [SET_INTSET]:        { type: TYPE_SET,    encoding: 'intset',     recordBytes: 8,   separate: 0,  hasMembers: false },
+  [SET_TABLE]:         { type: TYPE_SET,    encoding: 'hashtable',  recordBytes: 8,   separate: 16, hasMembers: true },
+  [HASH_LISTPACK]:     { type: TYPE_HASH,   encoding: 'listpack',   recordBytes: 8,   separate: 0,  hasMembers: false },
+  [HASH_TABLE]:        { type: TYPE_HASH,   encoding: 'hashtable',  recordBytes: 8,   separate: 16, hasMembers: true },
+  [ZSET_LISTPACK]:     { type: TYPE_ZSET,   encoding: 'listpack',   recordBytes: 8,   separate: 0,  hasMembers: false },
+  [ZSET_TREE]:         { type: TYPE_ZSET,   encoding: 'skiplist',   recordBytes: 8,   separate: 24, hasMembers: true },
+  [STREAM]:            { type: TYPE_STREAM, encoding: 'stream',     recordBytes: 104, separate: 0,  hasMembers: false },
+  [SET_LISTPACK]:      { type: TYPE_SET,    encoding: 'listpack',   recordBytes: 8,   separate: 0,  hasMembers: false },
+  [LIST_LISTPACK]:     { type: TYPE_LIST,   encoding: 'listpack',   recordBytes: 16,  separate: 0,  hasMembers: false },
+  [HASH_LISTPACK_TTL]: { type: TYPE_HASH,   encoding: 'listpackex', recordBytes: 32,  separate: 0,  hasMembers: false },
+  [HASH_TABLE_TTL]:    { type: TYPE_HASH,   encoding: 'hashtable',  recordBytes: 32,  separate: 0,  hasMembers: true },
+  [MODULE]:            { type: TYPE_MODULE, encoding: 'raw',        recordBytes: 32,  separate: 0,  hasMembers: false },
 } as const satisfies Record<number, KindInfo>;
 
 export type Kind = keyof typeof KINDS;
@@ -150,6 +151,7 @@ function column(read: (info: KindInfo) => number): Uint8Array {
 
 export const TYPE_OF_KIND = column((info) => info.type) as ArrayLike<ValueType>;
 export const RECORD_BYTES = column((info) => info.recordBytes);
+export const SEPARATE_BYTES = column((info) => info.separate);
 const HAS_MEMBERS = column((info) => Number(info.hasMembers));
 
 export function hasMembers(kind: Kind): kind is MemberKind {

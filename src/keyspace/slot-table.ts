@@ -97,7 +97,8 @@ export class TableOps {
     while (e !== 0) {
       const w = i32[e >>> SEG_SHIFT];
       const i = (e & SEG_MASK) << 1;
-      if (w[i + HASH] === hash && (w[i + LENS] & 255) === short && this.sameKey(e, w[i + META], buf, view, off, len)) return e;
+      if (w[i + HASH] === hash && (w[i + LENS] & 255) === short && this.sameKey(e, w[i + META], buf, view, off, len))
+        return e;
       e = w[i + NEXT];
     }
     return 0;

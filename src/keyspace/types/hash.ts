@@ -22,14 +22,11 @@ import {
   hasMembers,
   type Kind,
   NO_EXPIRY,
-  SEG_MASK,
-  SEG_SHIFT,
 } from '../entry.js';
 import type { TypeLimits } from './limits.js';
-import { readEntry } from './structures/listpack.js';
 import { type Members, TableCursor } from './structures/members.js';
 import { type Listpacks, PAIRS, TRIPLES } from './structures/listpack-block.js';
-import { kindOf, recordOf, setKind } from './record.js';
+import { attachRecord, kindOf, newRecord, recordOf } from './record.js';
 import type { HashTtls } from './hash-ttls.js';
 
 /** An iterator over a hash. Each step sets `field`, `value` and `expireAt`. Expired fields are included. */
@@ -104,7 +101,7 @@ export class HashType {
     if (kind !== HASH_LISTPACK) return this.ttls.put(e, field, value, NO_EXPIRY);
     if (field.len > limits.hashMaxListpackValue || value.len > limits.hashMaxListpackValue) {
       this.convertToTable(e);
-      return this.members.setField(r, field, value);
+      return this.set(e, field, value);
     }
     const p = listpacks.find(r, field, PAIRS);
     if (p >= 0) {
@@ -155,18 +152,11 @@ export class HashType {
   private convertToTable(e: number): void {
     const { arena, members, listpacks, iterator } = this;
     const r = recordOf(arena, e);
-    const end = listpacks.end(r);
-    const block = listpacks.detach(r);
-    setKind(arena, e, HASH_TABLE);
-    if (block === 0) return;
-    const seg = block >>> SEG_SHIFT;
-    const first = (block & SEG_MASK) << 3;
-    for (let p = first; p < first + end; ) {
-      p = readEntry(arena.u8[seg], arena.view[seg], p, iterator.field);
-      p = readEntry(arena.u8[seg], arena.view[seg], p, iterator.value);
-      members.setField(r, iterator.field, iterator.value);
-    }
-    arena.free(block);
+    const table = newRecord(arena, HASH_TABLE);
+    for (let p = 0; p < listpacks.end(r); members.setField(table, iterator.field, iterator.value))
+      p = listpacks.read(r, listpacks.read(r, p, iterator.field), iterator.value);
+    listpacks.clear(r);
+    attachRecord(arena, e, HASH_TABLE, table);
   }
 
   // ---- iteration -----------------------------------------------------------

@@ -18,9 +18,9 @@ import { type Kind, SEG_MASK, SEG_SHIFT, SET_INTSET, SET_LISTPACK, SET_TABLE } f
 import type { Intsets } from './structures/intset.js';
 import type { ElementSink } from './common.js';
 import type { TypeLimits } from './limits.js';
-import { ListpackValue, readEntry } from './structures/listpack.js';
+import { ListpackValue } from './structures/listpack.js';
 import { type Members, TableCursor, UNSCORED } from './structures/members.js';
-import { kindOf, recordOf, setKind } from './record.js';
+import { attachRecord, kindOf, newRecord, recordOf, setKind } from './record.js';
 import { EACH, type Listpacks } from './structures/listpack-block.js';
 
 /** The maximum number of intset entries, regardless of `set-max-intset-entries`. */
@@ -67,6 +67,7 @@ export class SetType {
   /** Adds a member. Returns false if it already exists. */
   add(e: number, member: Slice): boolean {
     const r = recordOf(this.arena, e);
+    if (kindOf(this.arena, e) === SET_TABLE) return this.addToTable(r, member);
     if (kindOf(this.arena, e) === SET_INTSET) {
       this.encoded.measure(member);
       if (this.encoded.isInteger) {
@@ -74,7 +75,7 @@ export class SetType {
         if (this.intsets.count(r) > Math.min(this.limits.setMaxIntsetEntries, MAX_INTSET)) this.convertToTable(e);
         return true;
       }
-      if (this.intsetFitsListpack(r, member)) this.convertIntset(e, SET_LISTPACK);
+      if (this.intsetFitsListpack(r, member)) this.convertToListpack(e);
       else this.convertToTable(e);
     }
     if (kindOf(this.arena, e) === SET_LISTPACK) {
@@ -85,6 +86,10 @@ export class SetType {
       }
       this.convertToTable(e);
     }
+    return this.addToTable(recordOf(this.arena, e), member);
+  }
+
+  private addToTable(r: number, member: Slice): boolean {
     if (this.members.find(r, member) !== 0) return false;
     this.members.add(r, member, 0, UNSCORED);
     return true;
@@ -117,7 +122,7 @@ export class SetType {
     const kind = kindOf(this.arena, e);
     if (kind === SET_TABLE || !this.limits.listpackSetsAndLists) return;
     if (kind === SET_INTSET ? count <= this.limits.setMaxIntsetEntries : this.fitsListpack(count, 0)) return;
-    if (this.count(e) === 0 && this.fitsListpack(count, 0)) this.convertIntset(e, SET_LISTPACK);
+    if (this.count(e) === 0 && this.fitsListpack(count, 0)) this.convertToListpack(e);
     else this.convertToTable(e);
   }
 
@@ -147,41 +152,29 @@ export class SetType {
   }
 
   private convertToTable(e: number): void {
-    const { arena, listpacks } = this;
-    if (kindOf(arena, e) === SET_INTSET) return this.convertIntset(e, SET_TABLE);
+    const { arena, iterator } = this;
+    const table = newRecord(arena, SET_TABLE);
+    for (this.start(e, iterator); this.next(iterator); ) this.addToTable(table, iterator.member);
+    if (iterator.kind === SET_INTSET) this.intsets.clear(iterator.r);
+    else this.listpacks.clear(iterator.r);
+    attachRecord(arena, e, SET_TABLE, table);
+  }
+
+  private convertToListpack(e: number): void {
+    const { arena, intsets } = this;
     const r = recordOf(arena, e);
     const { member } = this.iterator;
-    const bytes = listpacks.end(r);
-    const block = listpacks.detach(r);
-    setKind(arena, e, SET_TABLE);
-    if (block === 0) return;
-    const first = (block & SEG_MASK) << 3;
-    for (let p = first; p < first + bytes; this.addNew(r, member))
-      p = readEntry(arena.u8[block >>> SEG_SHIFT], arena.view[block >>> SEG_SHIFT], p, member);
-    arena.free(block);
-  }
-
-  private addNew(r: number, member: Slice): void {
-    this.members.find(r, member);
-    this.members.add(r, member, 0, UNSCORED);
-  }
-
-  private convertIntset(e: number, kind: typeof SET_TABLE | typeof SET_LISTPACK): void {
-    const { arena, intsets, iterator } = this;
-    const r = recordOf(arena, e);
-    const { member } = iterator;
     const count = intsets.count(r);
     const width = intsets.width(r);
     const block = intsets.detach(r);
-    setKind(arena, e, kind);
+    setKind(arena, e, SET_LISTPACK);
     if (block === 0) return;
     const view = arena.view[block >>> SEG_SHIFT];
     let at = (block & SEG_MASK) << 3;
     for (let k = count; k > 0; k--, at += width) {
       if (width === 8) member.int64(view.getInt32(at + 4, true), view.getInt32(at, true));
       else member.integer(width === 2 ? view.getInt16(at, true) : view.getInt32(at, true));
-      if (kind === SET_TABLE) this.addNew(r, member);
-      else this.listpacks.append(r, member);
+      this.listpacks.append(r, member);
     }
     arena.free(block);
   }

@@ -16,12 +16,11 @@ import { formatScore, parseDouble } from '../../base/numbers.js';
 import { formatShortest } from '../../base/shortest-double.js';
 import { Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';
-import { type Kind, SEG_MASK, SEG_SHIFT, ZSET_LISTPACK, ZSET_TREE } from '../entry.js';
+import { type Kind, ZSET_LISTPACK, ZSET_TREE } from '../entry.js';
 import { IntegerSet } from '../scratch.js';
 import { type Side, LEFT, RIGHT } from './common.js';
 import type { TypeLimits } from './limits.js';
-import { kindOf, recordOf, setKind } from './record.js';
-import { entryNumber, readEntry } from './structures/listpack.js';
+import { attachRecord, kindOf, newRecord, recordOf } from './record.js';
 import { type Members, SCORED, TableCursor } from './structures/members.js';
 import { PAIRS, type Listpacks } from './structures/listpack-block.js';
 import type { ScoreTreeLoader } from './structures/score-tree-loader.js';
@@ -115,7 +114,7 @@ export class SortedSetType {
     }
     if (listpacks.count(r) / 2 + 1 > limits.zsetMaxListpackEntries || member.len > limits.zsetMaxListpackValue) {
       this.convertToTree(e);
-      return this.putTree(r, member, score);
+      return this.putTree(recordOf(this.arena, e), member, score);
     }
     this.insertInListpack(r, member, score);
     return ADDED;
@@ -229,20 +228,13 @@ export class SortedSetType {
     const { arena, listpacks } = this;
     const { member } = this.iterator;
     const r = recordOf(arena, e);
-    const end = listpacks.end(r);
-    const block = listpacks.detach(r);
-    setKind(arena, e, ZSET_TREE);
-    if (block === 0) return;
-    const seg = block >>> SEG_SHIFT;
-    const first = (block & SEG_MASK) << 3;
-    for (let p = first; p < first + end; ) {
-      p = readEntry(arena.u8[seg], arena.view[seg], p, member);
-      let score = entryNumber(arena.u8[seg], arena.view[seg], p);
-      p = readEntry(arena.u8[seg], arena.view[seg], p, this.text);
-      if (Number.isNaN(score)) score = parseDouble(this.text.u8, this.text.off, this.text.len);
-      this.putTree(r, member, score);
+    const tree = newRecord(arena, ZSET_TREE);
+    for (let p = 0; p < listpacks.end(r); p = listpacks.skip(r, p)) {
+      p = listpacks.read(r, p, member);
+      this.putTree(tree, member, this.scoreAt(r, p));
     }
-    arena.free(block);
+    listpacks.clear(r);
+    attachRecord(arena, e, ZSET_TREE, tree);
   }
 
   // ---- ranks ---------------------------------------------------------------

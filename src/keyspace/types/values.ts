@@ -13,6 +13,7 @@ import {
   LIST,
   MODULE,
   LIST_LISTPACK,
+  SEPARATE_BYTES,
   SET_INTSET,
   SET_LISTPACK,
   SET_TABLE,
@@ -138,7 +139,11 @@ export class TypeValues {
   readonly modules: ModuleValues;
   private readonly ops: Record<Kind, ValueOps>;
 
-  constructor(arena: Arena, tables: TableOps, hasher: KeyHasher) {
+  constructor(
+    private readonly arena: Arena,
+    tables: TableOps,
+    hasher: KeyHasher,
+  ) {
     this.listpacks = new Listpacks(arena);
     this.intsets = new Intsets(arena);
     this.members = new Members(arena, tables, hasher);
@@ -163,9 +168,14 @@ export class TypeValues {
     return this.ops[kind].freeEffort(r);
   }
 
-  /** Frees about `budget` blocks of a collection that no key refers to. Returns true when nothing is left. */
+  /**
+   * Frees about `budget` blocks of a collection that no key refers to. Returns true when nothing is left, and `r` must
+   * not be used after that.
+   */
   freeSome(kind: Kind, r: number, budget: number): boolean {
-    return this.ops[kind].freeSome(r, budget);
+    if (!this.ops[kind].freeSome(r, budget)) return false;
+    if (SEPARATE_BYTES[kind] !== 0) this.arena.free(r);
+    return true;
   }
 
   /** Makes a deep copy of the collection at `from`. The destination record `to` must be zeroed. */
@@ -180,6 +190,6 @@ export class TypeValues {
 
   /** The arena bytes that a collection uses in addition to its entry, estimated from `samples` elements. */
   memory(kind: Kind, r: number, samples = Number.POSITIVE_INFINITY): number {
-    return this.ops[kind].memory(r, samples);
+    return SEPARATE_BYTES[kind] + this.ops[kind].memory(r, samples);
   }
 }

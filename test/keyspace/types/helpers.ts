@@ -4,11 +4,11 @@ import { type Arguments, Slice } from '../../../src/base/slice.js';
 import { Arena } from '../../../src/keyspace/arena.js';
 import { KeyHasher } from '../../../src/keyspace/hash.js';
 import { TableOps } from '../../../src/keyspace/slot-table.js';
-import { kindOf, recordOf } from '../../../src/keyspace/types/record.js';
+import { initRecord, kindOf, recordOf } from '../../../src/keyspace/types/record.js';
 import type { TypeLimits } from '../../../src/keyspace/types/limits.js';
 import { StreamId } from '../../../src/keyspace/types/stream-id.js';
 import { TypeValues } from '../../../src/keyspace/types/values.js';
-import { keyStart, KIND_SHIFT, RECORD_BYTES } from '../../../src/keyspace/entry.js';
+import { keyStart, type Kind, KIND_SHIFT, RECORD_BYTES } from '../../../src/keyspace/entry.js';
 import { seeded } from '../../golden/seeded.mjs';
 
 /** Allocates an unlinked entry with a key of `keyLength` bytes and a zeroed record, as Database does. */
@@ -20,6 +20,7 @@ export function newEntry(arena: Arena, kind: number, keyLength = 3): number {
   w.fill(0, i, i + ((start + (RECORD_BYTES[kind] ?? 0)) >> 2));
   w[i + 2] = kind << KIND_SHIFT;
   w[i + 3] = keyLength;
+  initRecord(arena, e, kind as Kind);
   return e;
 }
 

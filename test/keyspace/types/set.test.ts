@@ -161,7 +161,7 @@ test('freeing a set releases all of its memory', () => {
     const e = newEntry(w.arena, SET_INTSET);
     for (let n = 0; n < 300; n++) w.set.add(e, slice(prefix + n * 1000));
     const taken = w.arena.used - before - w.arena.capacity(e);
-    expect(w.set.memory(kindOf(w.arena, e), recordOf(w.arena, e))).toBe(taken);
+    expect(w.values.memory(kindOf(w.arena, e), recordOf(w.arena, e))).toBe(taken);
     freeValue(w.arena, w.values, e);
     w.arena.free(e);
     expect(w.arena.used).toBe(before);

@@ -39,7 +39,6 @@ test.each<[string, Kind, string, string, Fill]>([
       expect(slices).toBeLessThan(effort / 20 + 3);
     }
     if (n > 5 && kind !== LIST) expect(slices).toBeGreaterThan(5);
-    expect(values.count(now, r)).toBe(0);
     arena.free(other);
     expect(arena.used).toBe(before);
   }

@@ -1,7 +1,7 @@
 /**
  * The intset encoding: a sorted array of integers of equal width in one block, with binary search.
  *
- *   record   │ block │ count │ width: 2, 4 or 8 │ - │          zeros = empty, no block
+ *   record   │ block │ count (30 bits), log2 of the width (2 bits) │          zeros = empty, no block
  *
  *   block    │ -5 │ 3 │ 70 │ 1200 │                little endian, signed
  *
@@ -18,8 +18,9 @@ import { SEG_MASK, SEG_SHIFT } from '../../entry.js';
 import type { ListpackValue } from './listpack.js';
 
 const BLOCK = 0;
-const COUNT = 1;
-const WIDTH = 2;
+const SIZES = 1;
+const WIDTH_BITS = 2;
+const WIDTH_MASK = 3;
 /** The size of the header of a Redis intset: u32 width and u32 count. */
 export const INTSET_HEADER = 8;
 /** Blocks up to this size are not worth shrinking. */
@@ -32,12 +33,12 @@ export class Intsets {
   constructor(readonly arena: Arena) {}
 
   count(r: number): number {
-    return this.arena.i32[r >>> SEG_SHIFT][((r & SEG_MASK) << 1) + COUNT];
+    return this.arena.i32[r >>> SEG_SHIFT][((r & SEG_MASK) << 1) + SIZES] >>> WIDTH_BITS;
   }
 
   /** The size of each integer in bytes, or 0 if no integer has been added yet. */
   width(r: number): number {
-    return this.arena.i32[r >>> SEG_SHIFT][((r & SEG_MASK) << 1) + WIDTH];
+    return (1 << (this.arena.i32[r >>> SEG_SHIFT][((r & SEG_MASK) << 1) + SIZES] & WIDTH_MASK)) & ~1;
   }
 
   /** The size of the intset in Redis' format, including the header. */
@@ -118,8 +119,7 @@ export class Intsets {
     const w = this.arena.i32[r >>> SEG_SHIFT];
     const i = (r & SEG_MASK) << 1;
     w[i + BLOCK] = block;
-    w[i + COUNT] = count;
-    w[i + WIDTH] = width;
+    w[i + SIZES] = (count << WIDTH_BITS) | (31 - Math.clz32(width | 1));
   }
 
   /** Deletes an integer. Returns false if it does not exist. */
@@ -190,8 +190,8 @@ export class Intsets {
   }
 
   /**
-   * Resets the intset to empty and returns its data block, which the caller must free. Used when converting to a hash
-   * table.
+   * Resets the intset to empty and returns its data block, which the caller must free. Used when converting to a
+   * listpack.
    */
   detach(r: number): number {
     const block = this.block(r);

@@ -1,10 +1,13 @@
 /**
  * The listpack encoding of small hashes and sorted sets: consecutive listpack entries in one arena block.
  *
- *   record   │ block │ bytes used │ count of entries │ - │          zeros = empty, no block
+ *   record   │ block │ bytes used (20 bits), count of entries (11 bits) │      zeros = empty, no block
  *
  *   block    │ field │ value │ field │ value │ field │ value │     a hash; sorted sets have member, score
  *            0                        p                      bytes used
+ *
+ * Raised limits allow a listpack whose sizes do not fit in the record. The record then holds OVERSIZED, and the two
+ * sizes are in the last 8 bytes of the block.
  *
  * The entries are in Redis' format, so serialization only adds the header and terminator; `size` includes both. `p` is
  * an offset from the start of the block and is valid until the next write.
@@ -15,11 +18,23 @@
 import type { Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';
 import { SEG_MASK, SEG_SHIFT } from '../../entry.js';
-import { entryBefore, entryNumber, LISTPACK_FRAME, ListpackValue, readEntry, skipEntry } from './listpack.js';
+import {
+  backlenBytes,
+  contentBytes,
+  entryNumber,
+  LISTPACK_FRAME,
+  ListpackValue,
+  readEntry,
+  writeBacklen,
+} from './listpack.js';
 
 const BLOCK = 0;
-const USED = 1;
-const COUNT = 2;
+const SIZES = 1;
+const COUNT_BITS = 11;
+const MAX_COUNT = (1 << COUNT_BITS) - 1;
+const MAX_USED = (1 << (31 - COUNT_BITS)) - 1;
+const OVERSIZED = -1;
+const TRAILER_BYTES = 8;
 
 /** The stride of `find`: compare every entry, or only the first of each two or three (fields but not values). */
 export const EACH = 1;
@@ -35,12 +50,23 @@ export class Listpacks {
   constructor(readonly arena: Arena) {}
 
   count(r: number): number {
-    return this.arena.i32[r >>> SEG_SHIFT][((r & SEG_MASK) << 1) + COUNT];
+    const sizes = this.arena.i32[r >>> SEG_SHIFT][((r & SEG_MASK) << 1) + SIZES];
+    return sizes === OVERSIZED ? this.trailerWord(r, 1) : sizes & MAX_COUNT;
   }
 
   /** The total size of the entries, which is also the offset after the last one. */
   end(r: number): number {
-    return this.arena.i32[r >>> SEG_SHIFT][((r & SEG_MASK) << 1) + USED];
+    const sizes = this.arena.i32[r >>> SEG_SHIFT][((r & SEG_MASK) << 1) + SIZES];
+    return sizes === OVERSIZED ? this.trailerWord(r, 0) : sizes >> COUNT_BITS;
+  }
+
+  private trailerWord(r: number, word: number): number {
+    const block = this.block(r);
+    return this.arena.i32[block >>> SEG_SHIFT][this.trailerIndex(block) + word];
+  }
+
+  private trailerIndex(block: number): number {
+    return ((block & SEG_MASK) << 1) + ((this.arena.capacity(block) - TRAILER_BYTES) >>> 2);
   }
 
   /** The size of the listpack in Redis' format, including the header and terminator. */
@@ -171,9 +197,12 @@ export class Listpacks {
   private splice(r: number, p: number, cut: number, put: number, by: number): void {
     const { arena } = this;
     const used = this.end(r);
-    const need = used + put - cut;
+    const end = used + put - cut;
+    if (end === 0) return this.clear(r);
+    const count = this.count(r) + by;
+    const isOversized = end > MAX_USED || count > MAX_COUNT;
+    const need = isOversized ? end + TRAILER_BYTES : end;
     let block = this.block(r);
-    if (need === 0) return this.clear(r);
     if (block === 0) block = arena.alloc(need);
     else {
       const capacity = arena.capacity(block);
@@ -181,13 +210,20 @@ export class Listpacks {
       const u8 = arena.u8[block >>> SEG_SHIFT];
       const first = (block & SEG_MASK) << 3;
       if (p + cut < used && put !== cut) u8.copyWithin(first + p + put, first + p + cut, first + used);
-      if (need * 2 < capacity && capacity > SMALL_BLOCK && !arena.isShort) block = arena.realloc(block, need, need);
+      if (need * 2 < capacity && capacity > SMALL_BLOCK && !arena.isShort) block = arena.realloc(block, need, end);
     }
     const w = arena.i32[r >>> SEG_SHIFT];
     const i = (r & SEG_MASK) << 1;
     w[i + BLOCK] = block;
-    w[i + USED] = need;
-    w[i + COUNT] += by;
+    w[i + SIZES] = isOversized ? OVERSIZED : (end << COUNT_BITS) | count;
+    if (isOversized) this.writeTrailer(block, end, count);
+  }
+
+  private writeTrailer(block: number, end: number, count: number): void {
+    const w = this.arena.i32[block >>> SEG_SHIFT];
+    const i = this.trailerIndex(block);
+    w[i] = end;
+    w[i + 1] = count;
   }
 
   /** Frees the data block and resets the listpack to empty. */
@@ -195,19 +231,7 @@ export class Listpacks {
     const w = this.arena.i32[r >>> SEG_SHIFT];
     const i = (r & SEG_MASK) << 1;
     if (w[i + BLOCK] !== 0) this.arena.free(w[i + BLOCK]);
-    w[i + BLOCK] = w[i + USED] = w[i + COUNT] = 0;
-  }
-
-  /**
-   * Resets the listpack to empty and returns its data block, which the caller must free. Used when converting to
-   * another encoding.
-   */
-  detach(r: number): number {
-    const w = this.arena.i32[r >>> SEG_SHIFT];
-    const i = (r & SEG_MASK) << 1;
-    const block = w[i + BLOCK];
-    w[i + BLOCK] = w[i + USED] = w[i + COUNT] = 0;
-    return block;
+    w[i + BLOCK] = w[i + SIZES] = 0;
   }
 
   /** The number of bytes allocated for the listpack's data block. */

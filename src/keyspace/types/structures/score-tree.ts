@@ -1,7 +1,7 @@
 /**
  * The index of a large sorted set: a B+-tree of its members, sorted by (score, member), with subtree sizes for ranks.
  *
- *   record in the key's entry (24 bytes)   │ member table (16) │ root │ height │      height 1 = the root is a leaf
+ *   record (24 bytes)   │ member table (16) │ root │ height │      height 1 = the root is a leaf
  *
  *                    ┌ 90 members │ 120 │ 84 ┐                rank of a member = the sizes left of its path
  *              ┌ leaf ┬ leaf ┐  ┌ leaf ┐ …                     plus its index in the leaf

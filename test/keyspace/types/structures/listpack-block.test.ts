@@ -83,3 +83,26 @@ test('random listpack operations give the same results as an array', () => {
     { numRuns: tries(100) },
   );
 });
+
+test.each([
+  ['count', 2060, (i: number) => String(i % 100)],
+  ['size', 20, (i: number) => 'v'.repeat(60_000 + i)],
+])('a listpack keeps its entries while its %s crosses the limit of the record', (_, count, textOf) => {
+  const { arena, values } = newParts();
+  const { listpacks } = values;
+  const [r, copy] = [recordOf(arena, newEntry(arena, HASH_LISTPACK)), recordOf(arena, newEntry(arena, HASH_LISTPACK))];
+  const before = arena.used;
+  const model = Array.from({ length: count }, (_, i) => textOf(i));
+  for (const value of model) listpacks.append(r, slice(value));
+  listpacks.copy(r, copy);
+  expect(contents(listpacks, copy)).toEqual(model);
+  for (let removed = 0; removed < 16; removed++) {
+    listpacks.remove(r, 0, 1);
+    model.shift();
+    expect(listpacks.count(r)).toBe(model.length);
+    expect(contents(listpacks, r).join() === model.join()).toBe(true);
+  }
+  listpacks.clear(r);
+  listpacks.clear(copy);
+  expect(arena.used).toBe(before);
+});
