@@ -245,7 +245,7 @@ export class ValueBuilder {
     if (!isValid) return this.bad(`${isHash ? 'Hash' : 'Zset'} listpack integrity check failed.`);
     if (count === 0) return EMPTY;
     const e = this.allocate(isHash ? HASH_LISTPACK : ZSET_LISTPACK, 0);
-    listpacks.adopt(this.entries.record(e), listpack.u8, listpack.off, listpack.len, count);
+    listpacks.adopt(this.entries.record(e), listpack.u8, listpack.view, listpack.off, count);
     if (isHash) hashes.convertIfTooLarge(e);
     else sortedSets.convertIfTooLarge(e);
     if (type === TYPE.HASH_ZIPMAP) hashes.convertIfTooLong(e, this.list.longest);
@@ -349,7 +349,7 @@ export class ValueBuilder {
     this.listpack.set(entries.bytes(e), entries.view(e), entries.keyOffset(e), entries.keyLength(e));
     this.key = this.listpack;
     const small = this.allocate(ZSET_LISTPACK, 0);
-    listpacks.adopt(entries.record(small), list.u8, 0, list.end, list.count);
+    listpacks.adopt(entries.record(small), list.u8, list.view, 0, list.count);
     entries.release(e);
   }
 

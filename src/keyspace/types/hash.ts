@@ -108,8 +108,7 @@ export class HashType {
       listpacks.replace(r, listpacks.skip(r, p), value);
       return false;
     }
-    listpacks.append(r, field);
-    listpacks.append(r, value);
+    listpacks.insertPair(r, listpacks.end(r), field, value);
     if (listpacks.count(r) > limits.hashMaxListpackEntries * 2) this.convertToTable(e);
     return true;
   }

@@ -40,6 +40,8 @@ export const UPDATED = 2;
  */
 const MAX_INTEGER_SCORE = 2 ** 62;
 
+const NO_OFFSETS = new Int32Array(0);
+
 /** An iterator over a sorted set. `seek` and `step` set `member` and `score`. */
 export class ScoreCursor {
   readonly member = new Slice();
@@ -47,9 +49,12 @@ export class ScoreCursor {
   /** The address of the sorted set's fixed-size record (see record.ts). */
   r = 0;
   isTree = false;
-  /** In the listpack encoding, `p` is the offset of the current member and `q` is the offset of the next member. */
-  p = 0;
-  q = 0;
+  /**
+   * In the listpack encoding, `offsets` has the offset of each member up to the one after `rank`, because a listpack
+   * cannot be read backwards.
+   */
+  rank = 0;
+  offsets = NO_OFFSETS;
   readonly tree = new TreeCursor();
 }
 
@@ -161,8 +166,7 @@ export class SortedSetType {
       }
       p = listpacks.skip(r, q);
     }
-    p = listpacks.insert(r, p, member);
-    listpacks.insert(r, p, this.scoreText(score));
+    listpacks.insertPair(r, p, member, this.scoreText(score));
   }
 
   /** Formats a score as it is stored in a listpack. */
@@ -298,8 +302,15 @@ export class SortedSetType {
     cursor.isTree = kindOf(this.arena, e) === ZSET_TREE;
     if (rank < 0 || rank >= this.count(e)) return false;
     if (cursor.isTree) this.readMember(this.tree.seek(r, rank, cursor.tree), cursor);
-    else this.readListpackMember(this.listpacks.seek(r, rank * 2), cursor);
+    else this.seekInListpack(r, rank, cursor);
     return true;
+  }
+
+  private seekInListpack(r: number, rank: number, cursor: ScoreCursor): void {
+    const entries = this.listpacks.count(r);
+    if (cursor.offsets.length <= entries / 2) cursor.offsets = new Int32Array(entries);
+    this.listpacks.seekPairs(r, rank, cursor.offsets);
+    this.readListpackMember(rank, cursor);
   }
 
   /**
@@ -311,14 +322,9 @@ export class SortedSetType {
       if (m !== 0) this.readMember(m, cursor);
       return m !== 0;
     }
-    const { listpacks } = this;
-    if (towards === RIGHT) {
-      if (cursor.q >= listpacks.end(cursor.r)) return false;
-      this.readListpackMember(cursor.q, cursor);
-      return true;
-    }
-    if (cursor.p === 0) return false;
-    this.readListpackMember(listpacks.back(cursor.r, listpacks.back(cursor.r, cursor.p)), cursor);
+    const rank = cursor.rank + (towards === RIGHT ? 1 : -1);
+    if (rank < 0 || cursor.offsets[rank] >= this.listpacks.end(cursor.r)) return false;
+    this.readListpackMember(rank, cursor);
     return true;
   }
 
@@ -327,12 +333,12 @@ export class SortedSetType {
     cursor.score = this.tree.score(m);
   }
 
-  private readListpackMember(p: number, cursor: ScoreCursor): void {
+  private readListpackMember(rank: number, cursor: ScoreCursor): void {
     const { listpacks } = this;
-    const at = listpacks.read(cursor.r, p, cursor.member);
+    const at = listpacks.read(cursor.r, cursor.offsets[rank], cursor.member);
     cursor.score = this.scoreAt(cursor.r, at);
-    cursor.p = p;
-    cursor.q = listpacks.skip(cursor.r, at);
+    cursor.rank = rank;
+    cursor.offsets[rank + 1] = listpacks.skip(cursor.r, at);
   }
 
   /**

@@ -197,6 +197,23 @@ test('a sorted set is converted from a listpack to a tree when it exceeds 128 me
   expect(kindOf(w.arena, w.e)).toBe(ZSET_TREE);
 });
 
+test('a cursor in a listpack can change direction at any member', () => {
+  const { zset, e, random } = fixture();
+  const cursor = new ScoreCursor();
+  for (let count = 1; count <= 20; count++) {
+    zset.put(e, slice('m'.repeat(count)), count - 1);
+    let rank = Math.floor(random() * count);
+    zset.seek(e, rank, cursor);
+    for (let n = 0; n < 50; n++) {
+      const next = rank + (random() < 0.5 ? -1 : 1);
+      const exists = next >= 0 && next < count;
+      expect(zset.step(cursor, next < rank ? LEFT : RIGHT)).toBe(exists);
+      if (exists) rank = next;
+      expect([cursor.score, cursor.member.len]).toEqual([rank, rank + 1]);
+    }
+  }
+});
+
 test('a score of -0 is kept in a tree and becomes 0 in a listpack, as in Redis', () => {
   for (const entries of [0, 128]) {
     const w = fixture();

@@ -1,5 +1,5 @@
 /**
- * The listpack encoding of small hashes and sorted sets: consecutive listpack entries in one arena block.
+ * The listpack encoding of small hashes, sets and sorted sets: consecutive listpack entries in one arena block.
  *
  *   record   │ block │ bytes used (20 bits), count of entries (11 bits) │      zeros = empty, no block
  *
@@ -9,12 +9,14 @@
  * Raised limits allow a listpack whose sizes do not fit in the record. The record then holds OVERSIZED, and the two
  * sizes are in the last 8 bytes of the block.
  *
- * The entries are in Redis' format, so serialization only adds the header and terminator; `size` includes both. `p` is
- * an offset from the start of the block and is valid until the next write.
+ * The entries are in Redis' format, but without the backlen, which would be a tenth of a typical collection. They can
+ * therefore only be read forwards. `entries` adds the backlens for serialization, and `adopt` removes them. `p` is an
+ * offset from the start of the block and is valid until the next write.
  *
  * HOT path (benchmark: HSET). Variables: `r` is a record address. Input slices must not point into the block that is
  * being modified.
  */
+import { copyBytes, viewOf } from '../../../base/bytes.js';
 import type { Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';
 import { SEG_MASK, SEG_SHIFT } from '../../entry.js';
@@ -43,9 +45,15 @@ export const TRIPLES = 3;
 
 /** Blocks up to this size are not worth shrinking. */
 const SMALL_BLOCK = 32;
+/** The limits of the size of the buffer that `entries` reuses. */
+const MIN_SERIALIZED_BYTES = 4096;
+const MAX_IDLE_SERIALIZED_BYTES = 1 << 20;
 
 export class Listpacks {
   private readonly encoded = new ListpackValue();
+  private readonly second = new ListpackValue();
+  private serialized = new Uint8Array(0);
+  private serializedView = viewOf(this.serialized);
 
   constructor(readonly arena: Arena) {}
 
@@ -69,9 +77,16 @@ export class Listpacks {
     return ((block & SEG_MASK) << 1) + ((this.arena.capacity(block) - TRAILER_BYTES) >>> 2);
   }
 
-  /** The size of the listpack in Redis' format, including the header and terminator. */
+  /** The size of the listpack in Redis' format, including the backlens, the header and the terminator. */
   size(r: number): number {
-    return this.end(r) + LISTPACK_FRAME;
+    const end = this.end(r);
+    let size = end + LISTPACK_FRAME;
+    for (let p = 0; p < end; ) {
+      const next = this.skip(r, p);
+      size += backlenBytes(next - p);
+      p = next;
+    }
+    return size;
   }
 
   private block(r: number): number {
@@ -90,10 +105,10 @@ export class Listpacks {
     const view = this.arena.view[block >>> SEG_SHIFT];
     const first = (block & SEG_MASK) << 3;
     const stop = first + this.end(r);
-    for (let p = first; p < stop; p = skipEntry(u8, view, p)) {
+    for (let p = first; p < stop; p += contentBytes(u8, view, p)) {
       if (encoded.equals(u8, view, p)) return p - first;
-      if (stride >= PAIRS) p = skipEntry(u8, view, p);
-      if (stride === TRIPLES) p = skipEntry(u8, view, p);
+      if (stride >= PAIRS) p += contentBytes(u8, view, p);
+      if (stride === TRIPLES) p += contentBytes(u8, view, p);
     }
     return -1;
   }
@@ -101,21 +116,17 @@ export class Listpacks {
   /** Reads the entry at `p` into `out` and returns the offset of the next entry. */
   read(r: number, p: number, out: Slice): number {
     const block = this.block(r);
-    const first = (block & SEG_MASK) << 3;
-    return readEntry(this.arena.u8[block >>> SEG_SHIFT], this.arena.view[block >>> SEG_SHIFT], first + p, out) - first;
+    const u8 = this.arena.u8[block >>> SEG_SHIFT];
+    const view = this.arena.view[block >>> SEG_SHIFT];
+    const at = ((block & SEG_MASK) << 3) + p;
+    readEntry(u8, view, at, out);
+    return p + contentBytes(u8, view, at);
   }
 
   skip(r: number, p: number): number {
     const block = this.block(r);
-    const first = (block & SEG_MASK) << 3;
-    return skipEntry(this.arena.u8[block >>> SEG_SHIFT], this.arena.view[block >>> SEG_SHIFT], first + p) - first;
-  }
-
-  /** The offset of the entry that ends at `p`. */
-  back(r: number, p: number): number {
-    const block = this.block(r);
-    const first = (block & SEG_MASK) << 3;
-    return entryBefore(this.arena.u8[block >>> SEG_SHIFT], first + p) - first;
+    const at = ((block & SEG_MASK) << 3) + p;
+    return p + contentBytes(this.arena.u8[block >>> SEG_SHIFT], this.arena.view[block >>> SEG_SHIFT], at);
   }
 
   /** The integer at `p`, or NaN if the entry is a string. */
@@ -125,20 +136,54 @@ export class Listpacks {
     return entryNumber(this.arena.u8[block >>> SEG_SHIFT], this.arena.view[block >>> SEG_SHIFT], at);
   }
 
-  /** The offset of the entry at `index`, which may equal the count. Searches from the nearer end. */
+  /** The offset of the entry at `index`, which may equal the count. */
   seek(r: number, index: number): number {
-    const n = this.count(r);
-    let p: number;
-    if (index * 2 <= n) for (p = 0; index > 0; index--) p = this.skip(r, p);
-    else for (p = this.end(r); index < n; index++) p = this.back(r, p);
-    return p;
+    const block = this.block(r);
+    const u8 = this.arena.u8[block >>> SEG_SHIFT];
+    const view = this.arena.view[block >>> SEG_SHIFT];
+    const first = (block & SEG_MASK) << 3;
+    let p = first;
+    for (let k = index; k > 0; k--) p += contentBytes(u8, view, p);
+    return p - first;
   }
 
-  /** Points `out` at the raw entries, for serialization. */
+  /** Stores the offsets of the pairs 0 to `last` in `offsets`, so that the caller can read them backwards. */
+  seekPairs(r: number, last: number, offsets: Int32Array): void {
+    const block = this.block(r);
+    const u8 = this.arena.u8[block >>> SEG_SHIFT];
+    const view = this.arena.view[block >>> SEG_SHIFT];
+    const first = (block & SEG_MASK) << 3;
+    offsets[0] = 0;
+    for (let k = 1, p = first; k <= last; k++) {
+      p += contentBytes(u8, view, p);
+      p += contentBytes(u8, view, p);
+      offsets[k] = p - first;
+    }
+  }
+
+  /** Points `out` at the entries in Redis' format, for serialization. They are valid until the next call. */
   entries(r: number, out: Slice): void {
     const block = this.block(r);
-    const seg = block >>> SEG_SHIFT;
-    out.set(this.arena.u8[seg], this.arena.view[seg], (block & SEG_MASK) << 3, block === 0 ? 0 : this.end(r));
+    const u8 = this.arena.u8[block >>> SEG_SHIFT];
+    const view = this.arena.view[block >>> SEG_SHIFT];
+    const end = this.end(r);
+    // A backlen has one byte, and at most one more for every 128 bytes of its entry.
+    this.reserveSerialized(end + this.count(r) + (end >>> 7));
+    const { serialized, serializedView } = this;
+    let q = 0;
+    for (let p = (block & SEG_MASK) << 3, stop = p + end; p < stop; ) {
+      const n = contentBytes(u8, view, p);
+      copyBytes(serialized, serializedView, q, u8, view, p, n);
+      q = writeBacklen(serialized, q + n, n);
+      p += n;
+    }
+    out.set(serialized, serializedView, 0, q);
+  }
+
+  private reserveSerialized(bytes: number): void {
+    if (bytes <= this.serialized.length && this.serialized.length <= MAX_IDLE_SERIALIZED_BYTES) return;
+    this.serialized = new Uint8Array(Math.max(bytes, MIN_SERIALIZED_BYTES));
+    this.serializedView = viewOf(this.serialized);
   }
 
   // ---- writing -------------------------------------------------------------
@@ -150,22 +195,31 @@ export class Listpacks {
   /** Inserts a value at offset `p` and returns the offset after it. */
   insert(r: number, p: number, value: Slice): number {
     this.encoded.measure(value);
-    this.splice(r, p, 0, this.encoded.bytes, 1);
-    return this.write(r, p);
+    this.splice(r, p, 0, this.encoded.content, 1);
+    return this.write(r, p, this.encoded);
+  }
+
+  /** Inserts two values at offset `p`. This resizes the block once, and two calls of `insert` could do so twice. */
+  insertPair(r: number, p: number, a: Slice, b: Slice): void {
+    const { encoded, second } = this;
+    encoded.measure(a);
+    second.measure(b);
+    this.splice(r, p, 0, encoded.content + second.content, 2);
+    this.write(r, this.write(r, p, encoded), second);
   }
 
   /** Replaces the entry at `p` and returns the offset after the new entry. */
   replace(r: number, p: number, value: Slice): number {
     this.encoded.measure(value);
-    this.splice(r, p, this.skip(r, p) - p, this.encoded.bytes, 0);
-    return this.write(r, p);
+    this.splice(r, p, this.skip(r, p) - p, this.encoded.content, 0);
+    return this.write(r, p, this.encoded);
   }
 
-  private write(r: number, p: number): number {
+  private write(r: number, p: number, value: ListpackValue): number {
     const block = this.block(r);
     const at = ((block & SEG_MASK) << 3) + p;
-    this.encoded.write(this.arena.u8[block >>> SEG_SHIFT], this.arena.view[block >>> SEG_SHIFT], at);
-    return p + this.encoded.bytes;
+    value.writeContent(this.arena.u8[block >>> SEG_SHIFT], this.arena.view[block >>> SEG_SHIFT], at);
+    return p + value.content;
   }
 
   /** Removes `n` entries starting at offset `p`. */
@@ -176,21 +230,38 @@ export class Listpacks {
   }
 
   /**
-   * Initializes the empty listpack `r` with a copy of `count` entries from `u8`. The entries must have passed
+   * Initializes the empty listpack `r` with a copy of `count` entries in Redis' format. The entries must have passed
    * `checkListpack`.
    */
-  adopt(r: number, u8: Uint8Array, off: number, bytes: number, count: number): void {
+  adopt(r: number, u8: Uint8Array, view: DataView, off: number, count: number): void {
     if (count === 0) return;
+    let bytes = 0;
+    for (let k = count, p = off; k > 0; k--) {
+      const n = contentBytes(u8, view, p);
+      bytes += n;
+      p += n + backlenBytes(n);
+    }
     this.splice(r, 0, 0, bytes, count);
     const block = this.block(r);
-    this.arena.u8[block >>> SEG_SHIFT].set(u8.subarray(off, off + bytes), (block & SEG_MASK) << 3);
+    const to = this.arena.u8[block >>> SEG_SHIFT];
+    const toView = this.arena.view[block >>> SEG_SHIFT];
+    for (let k = count, p = off, q = (block & SEG_MASK) << 3; k > 0; k--) {
+      const n = contentBytes(u8, view, p);
+      copyBytes(to, toView, q, u8, view, p, n);
+      q += n;
+      p += n + backlenBytes(n);
+    }
   }
 
   copy(from: number, to: number): void {
-    const block = this.block(from);
-    if (block === 0) return;
-    const off = (block & SEG_MASK) << 3;
-    this.adopt(to, this.arena.u8[block >>> SEG_SHIFT], off, this.end(from), this.count(from));
+    const source = this.block(from);
+    if (source === 0) return;
+    const end = this.end(from);
+    this.splice(to, 0, 0, end, this.count(from));
+    const target = this.block(to);
+    const { u8 } = this.arena;
+    const off = (source & SEG_MASK) << 3;
+    u8[target >>> SEG_SHIFT].set(u8[source >>> SEG_SHIFT].subarray(off, off + end), (target & SEG_MASK) << 3);
   }
 
   /** Replaces `cut` bytes at offset `p` with `put` uninitialized bytes, and adds `by` to the entry count. */

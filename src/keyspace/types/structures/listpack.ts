@@ -57,6 +57,18 @@ export function backlenBytes(n: number): number {
   return n < 268_435_455 ? 4 : 5;
 }
 
+/** Writes the backlen for an entry of `n` bytes at offset `p`. Returns the offset after it. */
+export function writeBacklen(u8: Uint8Array, p: number, n: number): number {
+  if (n <= 127) {
+    u8[p] = n;
+    return p + 1;
+  }
+  const stop = p + backlenBytes(n);
+  for (let q = stop - 1; q > p; q--, n >>>= 7) u8[q] = (n & 127) | 128;
+  u8[p] = n & 127;
+  return stop;
+}
+
 /** The size of an entry that holds a string of `n` bytes. */
 export function textEntryBytes(n: number): number {
   const content = n + (n < 64 ? 1 : n < 4096 ? 2 : 5);
@@ -64,7 +76,7 @@ export function textEntryBytes(n: number): number {
 }
 
 /** The size of the entry at `p` without its backlen. */
-function contentBytes(u8: Uint8Array, view: DataView, p: number): number {
+export function contentBytes(u8: Uint8Array, view: DataView, p: number): number {
   const b = u8[p];
   if (b < TEXT_6) return 1;
   if (b < INT_13) return 1 + (b & 63);
@@ -149,7 +161,8 @@ export class ListpackValue {
   n = 0;
   hi = 0;
   lo = 0;
-  private content = 0;
+  /** The size of the encoded entry without its backlen. */
+  content = 0;
   private u8: Uint8Array;
   private view: DataView;
   private off = 0;
@@ -185,17 +198,15 @@ export class ListpackValue {
   /** Writes the encoded entry at offset `p`. Returns the offset after the entry. */
   write(u8: Uint8Array, view: DataView, p: number): number {
     const stop = p + this.bytes;
+    writeBacklen(u8, this.writeContent(u8, view, p), this.content);
+    return stop;
+  }
+
+  /** Like `write`, without the backlen. */
+  writeContent(u8: Uint8Array, view: DataView, p: number): number {
     if (this.isInteger) this.writeInteger(u8, view, p);
     else this.writeText(u8, view, p);
-    const n = this.content;
-    if (n <= 127) u8[stop - 1] = n;
-    else {
-      let q = stop - 1;
-      let rest = n;
-      for (const first = p + n; q > first; rest = Math.floor(rest / 128)) u8[q--] = (rest & 127) | 128;
-      u8[q] = rest & 127;
-    }
-    return stop;
+    return p + this.content;
   }
 
   /** Returns true if the entry at offset `p` holds this value. */

@@ -23,7 +23,7 @@ const text = fc.oneof(
   fc.integer({ min: 0, max: 5000 }).map((n) => 'z'.repeat(n)),
 );
 const step = fc.record({
-  what: fc.constantFrom('insert', 'insert', 'append', 'replace', 'remove'),
+  what: fc.constantFrom('insert', 'pair', 'append', 'replace', 'remove'),
   where: fc.nat(),
   many: fc.integer({ min: 1, max: 3 }),
   text,
@@ -47,6 +47,9 @@ test('random listpack operations give the same results as an array', () => {
         } else if (op === 'insert') {
           expect(listpacks.insert(r, p, slice(value))).toBe(listpacks.seek(r, index + 1));
           model.splice(index, 0, value);
+        } else if (op === 'pair') {
+          listpacks.insertPair(r, p, slice(value), slice(String(where)));
+          model.splice(index, 0, value, String(where));
         } else if (op === 'replace' && index < model.length) {
           expect(listpacks.replace(r, p, slice(value))).toBe(listpacks.seek(r, index + 1));
           model[index] = value;
@@ -71,7 +74,7 @@ test('random listpack operations give the same results as an array', () => {
       writeListpackHeader(listpack, viewOf(listpack), entries.len, model.length);
       expect(checkListpack(listpack, viewOf(listpack), 0, listpack.length)).toBe(model.length);
       const other = newEntry(arena, HASH_LISTPACK);
-      listpacks.adopt(recordOf(arena, other), listpack, 6, listpack.length - 7, model.length);
+      listpacks.adopt(recordOf(arena, other), listpack, viewOf(listpack), 6, model.length);
       expect(contents(listpacks, recordOf(arena, other))).toEqual(model);
 
       listpacks.clear(r);
@@ -105,4 +108,20 @@ test.each([
   listpacks.clear(r);
   listpacks.clear(copy);
   expect(arena.used).toBe(before);
+});
+
+test('serializing a loaded listpack returns the same bytes, even if an integer is not in its shortest form', () => {
+  const { arena, values } = newParts();
+  const r = recordOf(arena, newEntry(arena, HASH_LISTPACK));
+  const loaded = Buffer.concat([
+    Buffer.from([0xf1, 5, 0, 3]), // 5 in 16 bits
+    Buffer.from([0x81, 0x37, 2]), // "7"
+    Buffer.from([0xe0, 200, ...Buffer.alloc(200, 'x'), 1, 0xca]), // a backlen of two bytes
+  ]);
+  values.listpacks.adopt(r, loaded, viewOf(loaded), 0, 3);
+  expect(values.listpacks.end(r)).toBe(loaded.length - 4);
+  expect(contents(values.listpacks, r)).toEqual(['5', '7', 'x'.repeat(200)]);
+  const saved = new Slice();
+  values.listpacks.entries(r, saved);
+  expect(saved.copy()).toEqual(loaded);
 });
