@@ -32,6 +32,7 @@ import {
   HASH_LISTPACK,
   HASH_LISTPACK_TTL,
   HASH_TABLE_TTL,
+  HEADER_BYTES,
   keyStart,
   type Kind,
   KIND_MASK,
@@ -253,7 +254,7 @@ export class Database {
       if (this.engine.observer !== null) this.overwrote(request, k, this.type(e), TYPE_STRING);
       // Overwrite in place if the old value is a string without a TTL and the new one fits its block.
       const meta = this.meta(e);
-      const size = keyStart(meta) + request.len[k] + n;
+      const size = this.headerBytes(meta) + request.len[k] + n;
       const isSimple = (meta & 0xff & ~LONG) === STRING && at === NO_EXPIRY && (n < LONG_VALUE || (meta & LONG) !== 0);
       if (isSimple && this.arena.fits(e, size)) this.putLength(e, n);
       else {
@@ -288,7 +289,7 @@ export class Database {
   resize(e: number, n: number): number {
     const { arena } = this;
     const before = this.valueLength(e);
-    const size = this.valueOffset(e) - ((e & SEG_MASK) << 3) + n;
+    const size = this.headerBytes(this.meta(e)) + this.keyLength(e) + n;
     const fits = n > before ? size <= arena.capacity(e) : arena.fits(e, size);
     if (fits && (n < LONG_VALUE || (this.meta(e) & LONG) !== 0)) {
       this.putLength(e, n);
@@ -851,8 +852,8 @@ export class Database {
     const extra = at === NO_EXPIRY ? 0 : EXTRA;
     const long = keyLength >= LONG_KEY || n >= LONG_VALUE ? LONG : 0;
     const keyAt = keyStart(extra | long) + (long === 0 ? 0 : recordBytes);
-    const keyEnd = keyAt + keyLength;
-    const e = arena.alloc(recordBytes === 0 || long !== 0 ? keyEnd + n : ((keyEnd + 7) & ~7) + recordBytes);
+    const keyEnd = this.headerBytes(extra | long) + keyLength;
+    const e = arena.alloc(recordBytes === 0 ? keyEnd + n : ((keyEnd + 7) & ~7) + recordBytes);
     const seg = e >>> SEG_SHIFT;
     const w = arena.i32[seg];
     const i = (e & SEG_MASK) << 1;
@@ -866,6 +867,11 @@ export class Database {
     copyBytes(arena.u8[seg], arena.view[seg], (i << 2) + keyAt, src, view, off, keyLength);
     if (recordBytes !== 0) initRecord(arena, e, kind);
     return e;
+  }
+
+  /** The bytes to allocate for the header and the optional fields of an entry. */
+  private headerBytes(meta: number): number {
+    return this.engine.usesShortHeaders ? keyStart(meta) : Math.max(keyStart(meta), HEADER_BYTES);
   }
 
   /** Replaces `e` with a new entry for the same key, to change its size or add or remove its expire time. */

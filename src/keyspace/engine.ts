@@ -87,6 +87,9 @@ export class Engine {
   /** Whether this server deletes expired keys. False on a replica, which hides them until the primary deletes them. */
   mayExpire = true;
 
+  /** False with `short-entry-header no`: each entry gets a block that would also fit the full header. */
+  usesShortHeaders = true;
+
   /** proto-max-bulk-len: the longest string that a command may create. */
   maxStringBytes = 512 * 1024 * 1024;
 

@@ -279,6 +279,7 @@ export const DIRECTIVES = [
   ['replica-announce-port',                'signed',            0,             PORT,         'live',        '',            'Port that a replica reports to its primary.'],
   ['replica-ignore-maxmemory',             'yes/no',            'yes',         null,         'live',        '',            'Leave eviction to the primary.'],
   ['repl-stream-before-replies',           'yes/no',            'yes',         null,         'live extension', '',            'Send a write to the replicas before its reply.'],
+  ['short-entry-header',                   'yes/no',            'yes',         null,         'live extension', '',            'Allocate 14 instead of 16 bytes for the header of a key.'],
   ['replica-ignore-disk-write-errors',     'yes/no',            'no',          null,         'live',        '',            "Keep applying the primary's writes after a disk error."],
   ['repl-diskless-sync',                   'yes/no',            'yes',         null,         'live',        '',            'Send the snapshot of a full sync without writing it to disk.'],
   ['repl-diskless-sync-delay',             'signed',            5,             NATURAL,      'live',        '',            'Seconds to wait for more replicas before a diskless sync.'],

@@ -43,6 +43,8 @@ const CONF: readonly string[] = [
   // The order in which a node writes to its sockets determines the simulated latencies, so this setting affects the
   // checksum too.
   'repl-stream-before-replies no',
+  // A full sync sends the memory usage of the primary in the `used-mem` field of its RDB file.
+  'short-entry-header no',
 ];
 
 /** An ACL rule that rejects scripts. It is used when no Lua module is available. */
