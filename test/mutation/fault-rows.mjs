@@ -103,7 +103,7 @@ export const FAULTS = [
   ['selectors-add-up-to-nothing',    'acl/user.ts',                            'denied !== null && i < this.others.length',                      'denied === null && i < this.others.length',  'acl/'],
   ['sub-commands-stay-allowed',      'acl/allowed-commands.ts',                'for (const { id } of command.subcommands) bits[id] = bit;',     '',                                         'acl/'],
   ['exec-asks-nobody',               'node/client.ts',                         'this.isUnrestricted ? null : access.checkQueued(request, this)', 'null',                                     'acl/'],
-  ['listeners-stay',                 'node/acl/user-list.ts',               'if (before !== null) this.closeForbiddenSubscribers(before, draft);',    '',                                         'acl/'],
+  ['listeners-stay',                 'node/acl/user-list.ts',               'if (before !== null) this.closeForbiddenSubscribers(before, draft, session);',    '',                                         'acl/'],
   ['old-rights-last',                'node/acl/user-list.ts',               'users.commit(draft);\n    this.node.clients.updateAccess();',    'users.commit(draft);',                       'acl/'],
   ['waiters-keep-their-rights',      'node/blocking/blocking.ts',              'client.isUnrestricted ? null : access.check(request, client)',   'null',                                     'acl/'],
 ];

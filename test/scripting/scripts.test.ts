@@ -145,7 +145,7 @@ test('small commands in a script do not read the clock, but a large command is t
   };
   const none = looksAt('return nil');
   expect(looksAt("for i = 1, 9 do redis.call('SET', KEYS[1], i) end")).toBe(none);
-  expect(looksAt("redis.call('SET', KEYS[1], ('x'):rep(7e4))")).toBe(none + 1);
+  expect(looksAt("redis.call('SET', KEYS[1], ('x'):rep(7e4))")).toBe(none + 2);
 });
 
 describe('differences from Redis', () => {

@@ -10,7 +10,9 @@ test.skipIf(process.platform === 'win32')('valkey-9 sets unixsocketgroup and mea
   const dir = mkdtempSync(join(tmpdir(), 'sextet-'));
   const unixsocket = join(dir, 's');
   const group = process.getuid?.() === 0 ? 1 : process.getgroups?.().at(-1);
-  const server = await startServer({ config: { compat: 'valkey-9', unixsocket, unixsocketgroup: String(group) } });
+  const server = await startServer({
+    config: { compat: 'valkey-9', loglevel: 'notice', unixsocket, unixsocketgroup: String(group) },
+  });
   onTestFinished(async () => {
     await server.stop();
     rmSync(dir, { recursive: true });
