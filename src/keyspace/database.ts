@@ -803,6 +803,27 @@ export class Database {
     this.clearLookupCache();
   }
 
+  /**
+   * Moves all keys of a slot to a detached database in constant time. The slot must be empty there. The volatile key
+   * counts of `to` are not updated.
+   */
+  moveSlotTo(slot: number, to: Database): void {
+    if (to.directory === 0) to.makeDirectory();
+    const count = this.keysInSlot(slot);
+    this.engine.tables.moveTo(this.slotTable(slot), to.slotTable(slot));
+    this.size -= count;
+    this.groups[slot >> GROUP_SHIFT] -= count;
+    to.size += count;
+    to.groups[slot >> GROUP_SHIFT] += count;
+    this.volatileCount -= this.volatileInSlot[slot];
+    this.volatileInSlot[slot] = 0;
+    if (this.volatileHashCount > 0) {
+      this.volatileHashCount -= this.volatileHashesInSlot[slot];
+      this.volatileHashesInSlot[slot] = 0;
+    }
+    this.clearLookupCache();
+  }
+
   /** Exchanges all keys with another database. */
   exchange(other: Database): void {
     const mine = this.contents();

@@ -361,6 +361,14 @@ export class TableOps {
     return e;
   }
 
+  /** Moves the entries of table `t` to the empty table `to`. */
+  moveTo(t: number, to: number): void {
+    const ti = (t & SEG_MASK) << 1;
+    const record = this.arena.i32[t >>> SEG_SHIFT].subarray(ti, ti + (TABLE_BYTES >> 2));
+    this.arena.i32[to >>> SEG_SHIFT].set(record, (to & SEG_MASK) << 1);
+    record.fill(0);
+  }
+
   /** Frees about `n` entries of a table that is no longer used. Returns true once it is empty. */
   clearSome(t: number, n: number): boolean {
     const i32 = this.arena.i32;

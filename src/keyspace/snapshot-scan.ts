@@ -10,7 +10,8 @@
  * The scan misses no key. Unlinking an entry notifies the guard first, and a replacement entry inherits the mark, so an
  * unmarked key has been in its table since the start. The reverse-binary cursor (slot-table.ts) returns every such key
  * however buckets split and merge. A key that is visited twice is already marked the second time. A database is
- * identified by its index at the start, which follows its keys through SWAPDB and flushes.
+ * identified by its index at the start, which follows its keys through SWAPDB and flushes. Trimmed slots move to
+ * further databases with that index, which are scanned one after another.
  *
  * The sweep after an abort needs no guard: a value that moves to another key is linked as a new, marked entry.
  */
@@ -75,6 +76,8 @@ export class SnapshotScan {
   index = 0;
   private slot = -1;
   private cursor = 0;
+  /** The first table of the database that `slot` and `cursor` refer to. SWAPDB and flushes do not change it. */
+  private firstTable = NONE;
   private lastSlot = -1;
   private lastCursor = 0;
   /** The current entry of each chain in the batch. */
@@ -161,7 +164,9 @@ export class SnapshotScan {
       const holder = this.engine.holderOf(this.index);
       if (holder === null) return false;
       this.database = holder;
+      if (holder.slotTable(0) !== this.firstTable) this.slot = -1;
     }
+    this.firstTable = this.database.slotTable(0);
     if (this.slot >= 0 && this.slot < SLOT_COUNT && this.database.keysInSlot(this.slot) > 0) return true;
     if (this.slot < SLOT_COUNT) this.slot = nextSlot(this.database, this.slot);
     this.cursor = 0;
@@ -172,8 +177,10 @@ export class SnapshotScan {
     const { lazyFree } = this.engine;
     if (this.database.snapshotIndex === this.index) this.database.snapshotIndex = NO_SNAPSHOT;
     if (lazyFree.flushed.hasWork) lazyFree.onWork();
-    if (this.index + 1 >= this.engine.databaseCount) return false;
-    this.index++;
+    if (this.engine.holderOf(this.index) === null) {
+      if (this.index + 1 >= this.engine.databaseCount) return false;
+      this.index++;
+    }
     this.slot = -1;
     this.cursor = 0;
     return true;

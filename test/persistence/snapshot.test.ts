@@ -4,6 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { GROUPS } from '../../src/commands/groups.js';
 import { FLAG } from '../../src/commands/row.js';
 import { CommandTable } from '../../src/commands/table.js';
+import { randomSlot } from '../../src/keyspace/scan.js';
 import { RdbLoader } from '../../src/persistence/rdb-reader.js';
 import { RdbWriter } from '../../src/persistence/rdb-writer.js';
 import { Snapshot } from '../../src/persistence/snapshot.js';
@@ -89,6 +90,28 @@ describe('with random concurrent writes', () => {
         expect(leakedBytes(server)).toBe(0);
       }),
       { numRuns: tries(25) },
+    );
+  });
+
+  test('the snapshot contains the keys of slots that are trimmed while it runs', () => {
+    fc.assert(
+      fc.property(runs, ([before, turns, bytes]) => {
+        const server = filled(before);
+        const { engine } = server;
+        const moment = contentOf(engine);
+        const { recorder, snapshot } = begun(server);
+        for (const [i, turn] of turns.entries()) {
+          if (turn !== null) anyWrite(server, turn);
+          else if (snapshot.step(bytes) === 'more') recorder.take();
+          const db = engine.database(i % DATABASES);
+          if (i % 4 === 0 && db.size > 0) engine.lazyFree.flushed.takeSlot(db, randomSlot(db));
+          engine.lazyFree.work(() => true);
+        }
+        restOf(snapshot, recorder, bytes);
+        expect(recorder.content).toEqual(moment);
+        expect(leakedBytes(server)).toBe(0);
+      }),
+      { numRuns: tries(15) },
     );
   });
 

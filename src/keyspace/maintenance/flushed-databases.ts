@@ -1,11 +1,11 @@
 /**
- * Incrementally frees databases that are no longer used: those flushed during a snapshot, and those replaced by a full
- * sync.
+ * Incrementally frees databases that are no longer used: those flushed during a snapshot, those replaced by a full
+ * sync, and those that hold the keys of trimmed slots.
  *
  *   keys move to a detached Database ──▶ (a running snapshot finishes emitting them) ──▶ freed slot by slot
  */
 import { SLOT_COUNT } from '../../slots/slot-set.js';
-import { NO_SNAPSHOT, type Database } from '../database.js';
+import { NO_SNAPSHOT, Database } from '../database.js';
 import type { Engine } from '../engine.js';
 import { NONE, STRING_EMBSTR } from '../entry.js';
 import { nextSlot } from '../scan.js';
@@ -15,6 +15,8 @@ const SLICE = 256;
 
 export class FlushedDatabases {
   readonly databases: Database[] = [];
+  /** The databases whose keys are still being read. They are not freed until they leave this set. */
+  readonly pinned = new Set<Database>();
   /** The first slot of `current` that may still have keys. */
   private slot = 0;
   private current: Database | null = null;
@@ -33,9 +35,32 @@ export class FlushedDatabases {
     return keys;
   }
 
-  /** The first flushed database that is no longer needed by a snapshot and can be freed. */
+  /** Creates an empty database that can take over slots of `db`. A running snapshot treats it as a part of `db`. */
+  addHolder(db: Database): Database {
+    const holder = new Database(this.engine, db.index);
+    holder.mark = db.mark;
+    holder.snapshotIndex = db.snapshotIndex;
+    this.databases.push(holder);
+    return holder;
+  }
+
+  /**
+   * Takes over the keys of a slot in constant time. Slots share a holder where possible, because each holder has a slot
+   * directory.
+   */
+  takeSlot(db: Database, slot: number): void {
+    const hasRoom = (each: Database): boolean =>
+      each.snapshotIndex === db.snapshotIndex &&
+      each.mark === db.mark &&
+      each.keysInSlot(slot) === 0 &&
+      !this.pinned.has(each);
+    db.moveSlotTo(slot, this.databases.find(hasRoom) ?? this.addHolder(db));
+    this.slot = Math.min(this.slot, slot);
+  }
+
+  /** The first flushed database that is no longer needed by a snapshot or a reader and can be freed. */
   private get next(): Database | undefined {
-    return this.databases.find((db) => db.snapshotIndex === NO_SNAPSHOT);
+    return this.databases.find((db) => db.snapshotIndex === NO_SNAPSHOT && !this.pinned.has(db));
   }
 
   get hasWork(): boolean {
@@ -88,6 +113,7 @@ export class FlushedDatabases {
   /** Discards all pending work, after the arena has been reset. */
   reset(): void {
     this.databases.length = 0;
+    this.pinned.clear();
     this.entry = NONE;
     this.current = null;
   }
