@@ -28,6 +28,9 @@ export class KeyScan {
     this.found.push(e);
   };
 
+  /** A step does not end within a slot that has at most `wholeSlotKeys` keys. */
+  constructor(private readonly wholeSlotKeys = 0) {}
+
   /** Scans from `cursor` and collects about `count` keys in `found`. Returns the next cursor, or 0 after `lastSlot`. */
   step(db: Database, cursor: number, count: number, lastSlot = SLOT_COUNT - 1): number {
     const { tables, importing } = db.engine;
@@ -41,7 +44,7 @@ export class KeyScan {
       while (t !== NONE) {
         inner = tables.scan(t, inner, this.collect);
         const isEnough = this.found.length >= count || --visits <= 0;
-        if (isEnough && inner !== 0) return inner * SLOT_COUNT + slot;
+        if (isEnough && inner !== 0 && db.keysInSlot(slot) > this.wholeSlotKeys) return inner * SLOT_COUNT + slot;
         if (inner === 0) break;
       }
       inner = 0;

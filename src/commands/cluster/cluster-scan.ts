@@ -19,6 +19,8 @@ import type { Handler } from '../handler.js';
 import { type ClusterCall, inCluster, readSlot } from './in-cluster.js';
 
 const DEFAULT_COUNT = 10;
+/** Valkey keeps this many keys in one bucket, so a slot with no more is returned in one page. */
+const WHOLE_SLOT_KEYS = 7;
 const ANY_SLOT = -1;
 /** No table has more positions than this, and a cursor stays exact in a double. */
 const POSITIONS = 2 ** 32;
@@ -56,7 +58,7 @@ export const clusterScan: Handler = inCluster((call) => {
     lastSlot++;
   const fingerprint = fingerprintOf(db);
   const position = givenFingerprint === fingerprint ? Number(digits) % POSITIONS : 0;
-  const scanner = new KeyScan();
+  const scanner = new KeyScan(WHOLE_SLOT_KEYS);
   const next = scanner.step(db, position * SLOT_COUNT + slot, options.count, lastSlot);
   const keys = [...scanner.found].filter((e) => isWanted(db, e, options) && !expireIfNeeded(db, e));
   if (next !== 0)
