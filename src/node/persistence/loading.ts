@@ -137,8 +137,10 @@ export class StartupLoader {
 }
 
 function populatedSlots({ engine }: Node): number[] {
-  const db = engine.database(0);
+  const databases = Array.from({ length: engine.databaseCount }, (_, i) => engine.database(i));
+  const used = databases.filter((db) => db.size > 0);
   const slots: number[] = [];
-  if (db.size > 0) for (let slot = 0; slot < SLOT_COUNT; slot++) if (db.keysInSlot(slot) > 0) slots.push(slot);
+  if (used.length === 0) return slots;
+  for (let slot = 0; slot < SLOT_COUNT; slot++) if (used.some((db) => db.keysInSlot(slot) > 0)) slots.push(slot);
   return slots;
 }
