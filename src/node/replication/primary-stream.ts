@@ -14,7 +14,7 @@ import { Backlog } from '../../replication/backlog.js';
 import { PROTOCOL_ERROR, RequestParser } from '../../resp/reader.js';
 import type { Request } from '../../resp/request.js';
 import type { Client } from '../client.js';
-import type { Connection } from '../connections/base-client.js';
+import { OutboundConnection } from '../connections/outbound-connection.js';
 import type { Node } from '../node.js';
 import { ApplyGuard, type UnappliedWrite } from './apply-guard.js';
 import { reportErrorToPeer } from './peer-errors.js';
@@ -42,38 +42,6 @@ export interface StreamListener {
   protocolError(reason: string): void;
   /** Called when a write could not be applied. No later command has been applied. */
   halted(write: UnappliedWrite): void;
-}
-
-/** Adapts the link to `Connection`, so that the primary appears in the client list. */
-class PrimaryConnection implements Connection {
-  readonly kind = 'tcp';
-  readonly descriptor = -1;
-  readonly unsentBytes = 0;
-
-  constructor(
-    private readonly link: ByteLink,
-    private readonly onClose: () => void,
-  ) {}
-
-  get remote(): string {
-    return `${this.link.remoteHost}:${this.link.remotePort}`;
-  }
-  get local(): string {
-    return `${this.link.localHost}:${this.link.localPort}`;
-  }
-  write(bytes: Buffer): void {
-    this.link.write(bytes);
-  }
-  queuedBytes(): number {
-    return this.link.queuedBytes();
-  }
-  end(): void {
-    this.close();
-  }
-  close(): void {
-    this.onClose();
-    this.link.close();
-  }
 }
 
 export class PrimaryStream {
@@ -106,7 +74,7 @@ export class PrimaryStream {
     this.readOffset = this.forwardedOffset = this.appliedOffset = startOffset;
     this.parser = this.createParser();
     this.pending = new Backlog(0, 0, node.requestHandler.bufferPool);
-    const connection = new PrimaryConnection(link, () => (this.endedAt ??= node.host.monotonicMs()));
+    const connection = new OutboundConnection(link, () => (this.endedAt ??= node.host.monotonicMs()));
     this.client = node.clients.adopt(connection, node.host.monotonicMs());
     this.client.fromPrimary = true;
     this.client.database = database;
