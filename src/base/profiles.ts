@@ -232,6 +232,10 @@ const DIFFERENCES = {
   clusterDatabases:            [false,         true,           false],
   /** The protocol of atomic slot migration. */
   slotMigration:               [null,          'valkey',       'redis'],
+  /** A replica serves a transaction whose only routed commands use shard channels. */
+  shardChannelsInExec:         [false,         true,           true],
+  /** A cluster node that becomes a replica redirects the clients that are blocked on keys, instead of closing them. */
+  redirectsBlockedClients:     [false,         true,           false],
   /** CLUSTER SLOT-STATS reports `memory-bytes`. */
   slotMemoryStats:             [false,         false,          true],
 

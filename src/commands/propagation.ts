@@ -116,6 +116,11 @@ export class Propagation implements Changes, ArgsBuilder {
     return Math.max(0, this.targets.stream.selected);
   }
 
+  /** The size of the SELECT that the replication stream needs before a write to this database, or 0. */
+  selectBytes(database: number): number {
+    return this.targets.stream.selected === database ? 0 : selectLength(database);
+  }
+
   /** Forces a SELECT before the next command, because a new replica or AOF file has no database selected. */
   forceSelect(target: TargetName): void {
     this.targets[target].selected = NO_DATABASE;

@@ -9,6 +9,8 @@
 export interface Machine {
   /** Blocks the event loop, so that no timer or socket is served. */
   block(ms: number): void;
+  /** Stops the process until it receives SIGCONT. */
+  suspend?(): void;
   /** Ends the process with a crash report. */
   crash(reason: string): void;
   /** Removes the pid file and the Unix socket. */

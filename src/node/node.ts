@@ -345,7 +345,8 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     if (this.config.profile.valkeyClusterLog)
       for (const slot of slots) if (this.hasKeysIn(slot)) this.log('notice', `Deleting keys in dirty slot ${slot}`);
     this.migration.finishExec();
-    for (const slot of slots) this.engine.dropSlot(slot);
+    if (this.clusterApi !== null) this.clusterApi.trimmer.trim(slots);
+    else for (const slot of slots) this.engine.dropSlot(slot);
   }
 
   keysOutdated(): void {
@@ -395,7 +396,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
 
   stepDone(): void {
     this.pubsub.unsubscribeLostSlots();
-    this.clusterApi?.migrations.clusterChanged();
+    this.clusterApi?.clusterChanged();
   }
 
   promotionPending(isPending: boolean): void {

@@ -15,6 +15,7 @@ export function realMachine(die: (error: unknown) => never, cleanUp: () => void)
   const never = new Int32Array(new SharedArrayBuffer(4));
   return {
     block: (ms) => void Atomics.wait(never, 0, 0, ms), // never notified, so it sleeps for `ms`
+    ...(process.platform === 'win32' ? {} : { suspend: () => void process.kill(process.pid, 'SIGSTOP') }),
     crash: (what) => die(new Error(what)),
     cleanUp,
     exit: (code) => process.exit(code),

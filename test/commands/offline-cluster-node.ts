@@ -89,6 +89,7 @@ export class OfflineClusterNode {
       slots: cluster.slots,
       shardPrimaryId: cluster.shardPrimaryId,
       migrations: stubOf('slot migrations', {}),
+      trimmer: stubOf('slot trimmer', {}),
       slotCounters: null,
       addressesOf: (node) => addressesFor(node, { isSecure: false, isIpv6: false }, false),
       hashTagOf: () => '',

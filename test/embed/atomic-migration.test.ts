@@ -29,3 +29,17 @@ test.each([
     expect(await from.command('GET', 'b')).toBe('v');
   },
 );
+
+test.each([
+  ['valkey-9', ['CLUSTER', 'GETSLOTMIGRATIONS'], 'success'],
+  ['redis-8', ['CLUSTER', 'MIGRATION', 'STATUS', 'ALL'], 'completed'],
+])('under %s, a slot migrates atomically over TLS with a password', async (compat, status, state) => {
+  const cluster = await startTestCluster({ primaries: 2, password: 'secret', tls: true, config: { compat } });
+  const value = 'v'.repeat(200_000); // many TLS records, and more output than a client without a login may have
+  await cluster.command('SET', 'b', value);
+  const [from, to] = [cluster.primaryOf('b'), cluster.primaryOf('a')];
+  await cluster.moveSlot('b', to);
+  expect(await to.command(...(status as [string]))).toEqual([expect.arrayContaining([state])]);
+  expect(await to.command('STRLEN', 'b')).toBe(value.length);
+  expect(await from.command('DBSIZE')).toBe(0);
+});

@@ -20,6 +20,7 @@ const TAGS = ['f', 'b'];
 const RANGE = ['3000', '3400'];
 const FIXED_KEYS = 600;
 const FAULT_MS = 9000;
+const GRANTED = /^(failover-granted|stream-eof) /;
 
 class Run {
   readonly sim: Simulation;
@@ -57,17 +58,16 @@ class Run {
   }
 
   /**
-   * Starts the migration, and calls `inject` at its `step`-th change of state, or as soon as the source has granted the
-   * slots.
+   * Starts the migration, and calls `inject` at its `step`-th change of state, or once the states match.
    */
-  migrate(step: number | 'granted', inject: () => void): void {
+  migrate(step: number | RegExp, inject: () => void): void {
     const { sim, source, target, steps } = this;
     const stateOf = ({ node }: Machine) => node?.clusterApi?.migrations.records()[0]?.state ?? 'none';
     sim.watchers.push({
       ran: () => {
         const states = `${stateOf(source)} ${stateOf(target)}`;
         if (states === steps.at(-1)) return;
-        const isDue = step === 'granted' ? /^(failover-granted|stream-eof) /.test(states) : step === steps.length;
+        const isDue = step instanceof RegExp ? step.test(states) : step === steps.length;
         steps.push(states);
         if (!isDue || this.hasInjected) return;
         this.hasInjected = true;
@@ -188,9 +188,9 @@ const FAULTS: readonly (readonly [name: string, replicas: number, inject: (run: 
 test('a target that is killed before its claim is announced takes nothing back after a restart', () => {
   // With this seed, the target's replica is elected in the epoch of the claim, and has the greater node ID.
   const run = new Run('redis-8', 1, 1);
-  run.migrate(7, () => run.stop(run.target, 'kill', FAULT_MS));
+  run.migrate(/^stream-eof takeover$/, () => run.stop(run.target, 'kill', FAULT_MS));
   run.sim.pass(3000);
-  expect(run.steps[7]).toBe('stream-eof takeover');
+  expect(run.hasInjected).toBe(true);
   expect(run.finish()).toBe(run.source);
   expect(run.target.node!.isReplica).toBe(true);
 });
@@ -216,7 +216,7 @@ describe.each(['valkey-9', 'redis-8'])('%s', (profile) => {
     { timeout: 1_800_000 },
     (_, replicas, inject) => {
       for (let seed = 1; seed <= (LONG ? 2 : 1); seed++) {
-        for (const step of LONG ? undisturbed(seed, replicas).keys() : ['granted' as const]) {
+        for (const step of LONG ? undisturbed(seed, replicas).keys() : [GRANTED]) {
           const run = new Run(profile, seed, replicas);
           run.migrate(step, () => inject(run));
           run.sim.pass(replicas === 0 ? FAULT_MS : 3000);

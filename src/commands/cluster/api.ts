@@ -8,7 +8,7 @@ import type { NodeId } from '../../gossip/node-table.js';
 import type { AdminCommand, AdminReply } from '../../gossip/operator/admin-command.js';
 import type { ExplainSubject, ExplainValue } from '../../gossip/operator/explain.js';
 import type { ClusterView, LinkView } from '../../gossip/operator/views.js';
-import type { JobSpec, Outcome, Side } from '../../slots/atomic/dialect.js';
+import type { Channel, JobSpec, Outcome, Side } from '../../slots/atomic/dialect.js';
 import type { SlotRange } from '../../slots/slot-set.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import type { ClientAddresses, EndpointType, NodeAddresses } from '../../slots/endpoint.js';
@@ -42,9 +42,19 @@ export interface MigrationRecord {
   unsentBytes: number;
 }
 
+/** The faults that DEBUG injects into atomic slot migrations. */
+export interface MigrationSwitches {
+  /** These stop a migration before its pause, and before its claim. */
+  preventsPause: boolean;
+  preventsFailover: boolean;
+  /** Suspends the process of a target once, when it begins to apply the writes that arrived during the snapshot. */
+  stopsWhenDraining: boolean;
+  /** Closes a channel when it reaches a state. */
+  failpoint: { readonly side: Side; readonly channel: Channel; readonly state: string } | null;
+}
+
 export interface SlotMigrationApi {
-  /** Switches for DEBUG SLOTMIGRATION, which stop a migration before its pause or before its claim. */
-  readonly debug: { preventsPause: boolean; preventsFailover: boolean };
+  readonly debug: MigrationSwitches;
   /** Whether CLUSTER SETSLOT has left any slot open. */
   readonly openSlots: 'importing' | 'migrating' | null;
   /** Newest first. */
@@ -57,11 +67,25 @@ export interface SlotMigrationApi {
   acceptImport(session: Session, spec: JobSpec): void;
   /** A checksum of the cluster's secret, which shows whether two nodes agree on it. */
   secretChecksum(): number;
-  /** Cancels the matching migrations that can still be rolled back, and returns their number. */
+  /** Cancels the matching migrations and returns the number that ended at once. A handoff is resolved first. */
   cancel(matches: (record: MigrationRecord) => boolean): number;
   /** Hides the slots that our primary has begun to import. */
   followImport(protocol: 'valkey' | 'redis', name: string, ranges: readonly SlotRange[]): void;
   endFollowedImport(name: string, outcome: Outcome, message: string): void;
+}
+
+export const TRIM_METHODS = ['default', 'none', 'active', 'bg'] as const;
+export type TrimMethod = (typeof TRIM_METHODS)[number];
+
+export interface SlotTrimmerApi {
+  /** Set by DEBUG ASM-TRIM-METHOD. An active trim waits `delayMicros` per key, and stands still if that is negative. */
+  readonly debug: { method: TrimMethod; delayMicros: number };
+  /** The number of unfinished active trims. */
+  readonly running: number;
+  /** Counts the active trims. `jobKeys` and `jobTrimmed` describe the current or the last one. */
+  readonly stats: Readonly<Record<'started' | 'completed' | 'cancelled' | 'jobKeys' | 'jobTrimmed', number>>;
+  /** Deletes the keys of these slots in all databases, without keyspace notifications, and propagates the deletion. */
+  trim(slots: readonly number[]): void;
 }
 
 /** Valkey's DEBUG switches for the cluster bus. */
@@ -69,6 +93,8 @@ export type BusSwitch = 'skipsRandomPings' | 'skipsReconnects' | 'closesOnDrop';
 
 /** Counters by slot. */
 export interface SlotCounters {
+  /** The groups of metrics that `cluster-slot-stats-enabled` selects. */
+  readonly enabled: readonly ('cpu' | 'net' | 'mem')[];
   readonly cpuMicros: Float64Array;
   readonly bytesIn: Float64Array;
   readonly bytesOut: Float64Array;
@@ -82,6 +108,7 @@ export interface ClusterApi {
   /** The primary of our shard: this node, or the node that it replicates. */
   readonly shardPrimaryId: NodeId;
   readonly migrations: SlotMigrationApi;
+  readonly trimmer: SlotTrimmerApi;
   /** Null unless `cluster-slot-stats-enabled` is set. */
   readonly slotCounters: SlotCounters | null;
   /** Returns the addresses that this client is given for a node. */

@@ -1,6 +1,6 @@
 /**
- * Valkey's CLUSTER FLUSHSLOT and Redis' TRIMSLOTS, which delete the keys of slots in all databases. They propagate the
- * deletion of each key, except where FLUSHSLOT can be sent as it is.
+ * Valkey's CLUSTER FLUSHSLOT and Redis' TRIMSLOTS, which delete the keys of slots in all databases. TRIMSLOTS and
+ * an asynchronous FLUSHSLOT leave the work to the node's slot trimmer, which does not stall other clients.
  */
 import { ERRORS } from '../../base/errors.js';
 import type { Engine } from '../../keyspace/engine.js';
@@ -25,11 +25,20 @@ export const flushSlot: Handler = (request, reply, db, session) => {
   if (request.argc > 3 && !hasMode) return reply.error(ERRORS.SYNTAX);
   const { lazily } = db.engine;
   const { serverDelete } = lazily;
-  if (hasMode) lazily.serverDelete = request.is(3, 'async');
+  const isLazy = hasMode ? request.is(3, 'async') : serverDelete;
   // A slot export forwards only commands that have keys, and the AOF of another profile must not contain this command.
   const { changes } = db.engine;
-  const isExporting = (session.node.clusterApi?.migrations.activeSlots('source').size ?? 0) > 0;
+  const cluster = session.node.clusterApi;
+  const isExporting = cluster?.migrations.activeSlots('source').has(slot) ?? false;
   const isSentAsItIs = session.node.profile.valkeyClusterCommands && !isExporting;
+  // A primary also sends this command for the slots that it has lost, whose keys cause no notifications.
+  const needsEvents = db.engine.observer !== null && cluster?.slots.ownerOf(slot) === cluster?.shardPrimaryId;
+  if (cluster !== null && isLazy && isSentAsItIs && !needsEvents) {
+    cluster.trimmer.trim([slot]);
+    changes?.prevent();
+    return reply.ok();
+  }
+  lazily.serverDelete = isLazy;
   if (isSentAsItIs) db.engine.changes = null;
   dropSlots(db.engine, [slot], EVENT.del);
   db.engine.changes = changes;
@@ -53,6 +62,8 @@ export const trimSlots: Handler = (request, reply, db, session) => {
       if (importing.has(slot)) return reply.error(`ERR the slot ${slot} is being imported`);
     }
   }
-  dropSlots(db.engine, slotsOf(ranges), EVENT.none);
+  if (cluster === null) dropSlots(db.engine, slotsOf(ranges), EVENT.none);
+  else cluster.trimmer.trim([...slotsOf(ranges)]);
+  db.engine.changes?.prevent();
   reply.ok();
 };

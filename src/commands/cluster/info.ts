@@ -6,26 +6,13 @@
 import type { Profile } from '../../base/profiles.js';
 import type { ClusterView, MessageCount } from '../../gossip/operator/views.js';
 import type { Handler } from '../handler.js';
+import type { ClusterApi } from './api.js';
 import { inCluster } from './in-cluster.js';
-
-/** Redis can delete the keys of lost slots incrementally. Here they are deleted at once, so these counters stay 0. */
-const ACTIVE_TRIM_FIELDS = [
-  'active_trim_running',
-  'active_trim_current_job_keys',
-  'active_trim_current_job_trimmed',
-  'stats_active_trim_started',
-  'stats_active_trim_completed',
-  'stats_active_trim_cancelled',
-];
 
 export const info: Handler = inCluster(({ reply, cluster, session }) => {
   const { profile } = session.node;
   const lines = linesOf(cluster.describe(), profile);
-  if (profile.slotMigration === 'redis') {
-    const tasks = cluster.migrations.records().filter(({ isActive, isOnPrimary }) => isActive && !isOnPrimary);
-    lines.push(['cluster_slot_migration_active_tasks', tasks.length]);
-    for (const name of ACTIVE_TRIM_FIELDS) lines.push([`cluster_slot_migration_${name}`, 0]);
-  }
+  if (profile.slotMigration === 'redis') lines.push(...migrationLines(cluster));
   reply.verbatim(lines.map(([name, value]) => `${name}:${value}\r\n`).join(''));
 });
 
@@ -46,6 +33,18 @@ export function linesOf(view: ClusterView, { valkeyClusterCommands }: Profile): 
     ...(valkeyClusterCommands ? byteLines(view) : []),
     ['total_cluster_links_buffer_limit_exceeded', view.linksOverLimit],
   ];
+}
+
+function migrationLines({ migrations, trimmer: { running, stats } }: ClusterApi): [string, number][] {
+  return Object.entries({
+    active_tasks: migrations.records().filter(({ isActive, isOnPrimary }) => isActive && !isOnPrimary).length,
+    active_trim_running: running,
+    active_trim_current_job_keys: stats.jobKeys,
+    active_trim_current_job_trimmed: stats.jobTrimmed,
+    stats_active_trim_started: stats.started,
+    stats_active_trim_completed: stats.completed,
+    stats_active_trim_cancelled: stats.cancelled,
+  }).map(([name, value]) => [`cluster_slot_migration_${name}`, value]);
 }
 
 function failingNodeLines({ nodes }: ClusterView): [string, number][] {

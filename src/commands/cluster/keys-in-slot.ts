@@ -1,9 +1,10 @@
 /**
  * CLUSTER KEYSLOT, COUNTKEYSINSLOT and GETKEYSINSLOT.
  *
- * As in Redis, expired keys are included until they are deleted.
+ * As in Redis, expired keys are included until they are deleted. Redis 8 leaves out the keys of an unfinished import.
  */
 import { ERRORS } from '../../base/errors.js';
+import type { Database } from '../../keyspace/database.js';
 import { keysOfSlot } from '../../keyspace/scan.js';
 import { keySlot } from '../../slots/key-slot.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
@@ -15,11 +16,15 @@ export const slotOfKey: Handler = inCluster(({ request, reply }) => {
   reply.integer(keySlot(request.buf, request.off[2], request.len[2]));
 });
 
+function isHidden({ engine }: Database, slot: number): boolean {
+  return engine.profile.slotMigration === 'redis' && engine.importing?.has(slot) === true;
+}
+
 export const countKeysInSlot: Handler = inCluster(({ request, reply, db }) => {
   const slot = readInteger(request, 2, reply);
   if (Number.isNaN(slot)) return;
   if (slot < 0 || slot >= SLOT_COUNT) return reply.error(ERRORS.INVALID_SLOT_COUNT);
-  reply.integer(db.keysInSlot(slot));
+  reply.integer(isHidden(db, slot) ? 0 : db.keysInSlot(slot));
 });
 
 export const getKeysInSlot: Handler = inCluster(({ request, reply, db }) => {
@@ -28,7 +33,7 @@ export const getKeysInSlot: Handler = inCluster(({ request, reply, db }) => {
   const max = readInteger(request, 3, reply);
   if (Number.isNaN(max)) return;
   if (slot < 0 || slot >= SLOT_COUNT || max < 0) return reply.error(ERRORS.INVALID_SLOT_OR_KEYS);
-  const found = keysOfSlot(db, slot, max);
+  const found = keysOfSlot(db, slot, isHidden(db, slot) ? 0 : max);
   reply.arrayHeader(found.length);
   for (const e of found) db.writeKey(e, reply);
 });

@@ -21,13 +21,15 @@ function metricsOf({ db: { engine }, cluster }: ClusterCall): Metric[] {
   const metrics: Metric[] = [['key-count', (slot) => sum((db) => db.keysInSlot(slot))]];
   const counters = cluster.slotCounters;
   if (counters === null) return metrics;
-  if (engine.profile.slotMemoryStats) metrics.push(['memory-bytes', (slot) => sum((db) => memoryOf(db, slot))]);
-  return [
-    ...metrics,
-    ['cpu-usec', (slot) => Math.ceil(counters.cpuMicros[slot])],
-    ['network-bytes-in', (slot) => counters.bytesIn[slot]],
-    ['network-bytes-out', (slot) => counters.bytesOut[slot]],
-  ];
+  if (engine.profile.slotMemoryStats && counters.enabled.includes('mem'))
+    metrics.push(['memory-bytes', (slot) => sum((db) => memoryOf(db, slot))]);
+  if (counters.enabled.includes('cpu')) metrics.push(['cpu-usec', (slot) => counters.cpuMicros[slot]]);
+  if (counters.enabled.includes('net'))
+    metrics.push(
+      ['network-bytes-in', (slot) => counters.bytesIn[slot]],
+      ['network-bytes-out', (slot) => counters.bytesOut[slot]],
+    );
+  return metrics;
 }
 
 function memoryOf(db: Database, slot: number): number {

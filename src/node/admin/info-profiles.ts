@@ -57,6 +57,8 @@ const ROWS: readonly Row[] = [
   [REDIS,  'mem_clients_normal',       zeros('mem_clients_normal_shared mem_clients_normal_unshared')],
   [BOTH,   'mem_allocator',            zeros('mem_overhead_db_hashtable_rehashing')],
   [REDIS,  'rdb_saves', field('rdb_saves_consecutive_failures', (node) => node.storage.saving.failures)],
+  [REDIS,  'mem_clients_normal',       slotMigrationBuffers],
+  [VALKEY, 'mem_cluster_links',        slotMigrationBuffers],
   [VALKEY, 'module_fork_last_cow_size', zeros('slot_migration_fork_in_progress')],
 
   [REDIS,  'sync_partial_err',         field('expired_subkeys', ({ engine }) => engine.expiredFields)],
@@ -128,10 +130,25 @@ function awaitedKeyFields({ keyEvents: { watchedKeys, awaited } }: Node): Field[
 function pauseFields({ checks, host }: Node): Field[] {
   const { pause, pauseCause } = checks;
   const leftMs = pause === null || !Number.isFinite(pause.until) ? 0 : Math.ceil(pause.until - host.monotonicMs());
+  const [idleReason, idleActions] = checks.isHeld === null ? ['none', 'none'] : ['slot_migration_in_progress', 'write'];
   return [
-    ['paused_reason', pauseCause === null ? 'none' : (PAUSE_REASONS[pauseCause] ?? 'slot_migration_in_progress')],
-    ['paused_actions', pause === null ? 'none' : pause.kind === 'all' ? 'all' : 'write'],
+    ['paused_reason', pauseCause === null ? idleReason : (PAUSE_REASONS[pauseCause] ?? 'slot_migration_in_progress')],
+    ['paused_actions', pause === null ? idleActions : pause.kind === 'all' ? 'all' : 'write'],
     ['paused_timeout_milliseconds', leftMs],
+  ];
+}
+
+function slotMigrationBuffers({ clusterApi, profile }: Node): Field[] {
+  const { exports, imports } = clusterApi?.migrations.bufferedBytes ?? { exports: 0, imports: 0 };
+  if (profile.slotMigration === 'valkey')
+    return [
+      ['mem_cluster_slot_import', imports],
+      ['mem_cluster_slot_export', exports],
+    ];
+  return [
+    ['mem_cluster_slot_migration_output_buffer', exports],
+    ['mem_cluster_slot_migration_input_buffer', imports],
+    ['mem_cluster_slot_migration_input_buffer_peak', clusterApi?.migrations.peakInputBytes ?? 0],
   ];
 }
 

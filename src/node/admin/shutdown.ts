@@ -120,6 +120,7 @@ export class Shutdown implements ShutdownApi {
     const { node } = this;
     this.logReplicas();
     if (!this.isSafe(options) || !this.abortSnapshots(options)) return false;
+    node.clusterApi?.migrations.interrupt('shutdown');
     node.storage.aof.finish();
     if (this.saves(options) && !node.storage.saving.saveForShutdown() && !this.mayExitUnsaved(options)) return false;
     if (options.failover) this.handOver();

@@ -215,6 +215,7 @@ export class Blocking {
     const hasFailed = this.unblockWith(client, write);
     const now = host.monotonicMs();
     const micros = (now - began) * 1000;
+    this.node.clusterApi?.slotCounters?.countServing(request, micros);
     dispatcher.stats.recordUnblocked(request.command, micros, hasFailed, checks.latencyTracking);
     dispatcher.begin(now);
     diagnosis.onUnblocked(request, client, micros);
@@ -257,10 +258,13 @@ export class Blocking {
 
   /** Unblocks and closes all blocked clients when this node becomes a replica. */
   endAll(): void {
+    const redirector = this.node.profile.redirectsBlockedClients ? this.node.redirector : null;
+    this.redirect(redirector);
     for (const [client, { request, wait }] of [...this.waiters]) {
+      const isReader = client.readOnly && (this.node.table.flags[request.command]! & FLAG.WRITE) === 0;
+      if (redirector !== null && wait.keys !== null && isReader) continue;
       const redirect = wait.keys === null ? null : redirectOf(this.node, client);
-      const mayStay = client.readOnly && (this.node.table.flags[request.command]! & FLAG.WRITE) === 0;
-      if (redirect !== null && mayStay) continue;
+      if (redirect !== null && isReader) continue;
       this.unblockWith(client, (reply) => reply.error(redirect ?? ERRORS.UNBLOCKED_BY_ROLE));
       const counter = this.node.profile.roleChangeCounter;
       if (counter !== null) this.node.dispatcher.stats[counter][request.command]!++;
@@ -290,7 +294,10 @@ export class Blocking {
     const reply = (this.replyWriter ??= new ReplyWriter(this.node.profile));
     const errors = reply.errorCount;
     reply.resp = client.resp;
+    const slotCounters = node.clusterApi?.slotCounters;
+    const position = slotCounters?.streamPosition(client) ?? 0;
     node.tracking.whileServing(client, () => write(reply));
+    slotCounters?.countUnblocked(client, reply.mark(), position);
     const parts = takeAll(reply);
     if (!waiter.isMute) for (const part of parts) node.replyQueue.push(client, part);
     node.tracking.flushDeferred(client);

@@ -17,6 +17,7 @@ import type { Node } from '../node.js';
 import { ReplicatedSetSlot } from './replicated-setslot.js';
 import { SlotMigrations } from './slot-migration/slot-migrations.js';
 import { SlotStats } from './slot-stats.js';
+import { SlotTrimmer } from './slot-trimmer.js';
 import type { Config } from '../config/config.js';
 import type { Membership } from './membership.js';
 
@@ -37,6 +38,7 @@ export function watchClusterConfig(config: Config, membership: Membership): void
 
 export class NodeCluster implements ClusterApi {
   readonly migrations: SlotMigrations;
+  readonly trimmer: SlotTrimmer;
   readonly setSlot: ReplicatedSetSlot;
   slotCounters: SlotStats | null = null;
   private readonly config: Config;
@@ -49,6 +51,7 @@ export class NodeCluster implements ClusterApi {
   ) {
     this.config = node.config;
     this.migrations = new SlotMigrations(node, membership);
+    this.trimmer = new SlotTrimmer(node);
     this.setSlot = new ReplicatedSetSlot(node);
     node.config.onChange(() => this.applyConfig());
     this.applyConfig();
@@ -57,13 +60,20 @@ export class NodeCluster implements ClusterApi {
   private applyConfig(): void {
     const rules = parseAnnounceRules(this.config.clusterAnnounceRules);
     if (typeof rules !== 'string') this.announceRules = rules; // the directive has been validated
-    const isEnabled = this.config.clusterSlotStatsEnabled && this.config.profile.shardIds;
+    const isEnabled = this.config.clusterSlotStatsEnabled.length > 0 && this.config.profile.shardIds;
     this.slotCounters = isEnabled ? (this.slotCounters ?? new SlotStats(this.node)) : null;
     this.node.checks.set('slotStats', isEnabled);
+    this.node.pubsub.onShardMessage = this.slotCounters?.countMessage ?? null;
   }
 
   tick(): void {
     this.migrations.tick();
+    this.trimmer.tick();
+  }
+
+  /** Called after each step of the cluster core. */
+  clusterChanged(): void {
+    this.migrations.clusterChanged();
     this.slotCounters?.resetForeign(this.slots, this.shardPrimaryId);
   }
 

@@ -183,7 +183,7 @@ export class Redirector implements SlotView<NodeId> {
     const flags = this.table.flags[id] ?? 0;
     const isExec = id === this.execId;
     const queued = isExec ? (client.transaction?.flags ?? 0) : 0;
-    const isChannel = this.onShardChannels[id] === 1 && id !== this.clusterScanId;
+    const isChannel = isExec ? this.hasOnlyChannels(client.transaction?.queued ?? []) : this.usesChannels(id);
     const declared = this.programs.declaredBy(request);
     const writes = declared === null ? (flags & FLAG.WRITE) !== 0 : (declared & SCRIPT_FLAG['no-writes']) === 0;
     return {
@@ -197,6 +197,15 @@ export class Redirector implements SlotView<NodeId> {
       asking: client.asking || (flags & FLAG.ASKING) !== 0,
       readsFromReplicas: client.readOnly,
     };
+  }
+
+  private usesChannels(id: number): boolean {
+    return this.onShardChannels[id] === 1 && id !== this.clusterScanId;
+  }
+
+  private hasOnlyChannels(queued: readonly Request[]): boolean {
+    if (!this.config.profile.shardChannelsInExec) return false;
+    return queued.every(({ command }) => this.keyless[command] === 1 || this.usesChannels(command));
   }
 
   /** Counts how many of the requested keys exist on this node and how many are missing. */

@@ -22,6 +22,7 @@ import {
   Percentiles,
   ReplicaOf,
   Save,
+  SlotMetrics,
 } from './specials.js';
 
 type Check = (value: string) => string | null;
@@ -119,6 +120,8 @@ function specialOf(row: DirectiveRow, workingDir: WorkingDirectory): Setting {
       return new Bind(row);
     case 'client-output-buffer-limit':
       return new OutputLimits(row);
+    case 'cluster-slot-stats-enabled':
+      return new SlotMetrics();
     case 'dir':
       return new Dir(workingDir);
     case 'latency-tracking-info-percentiles':

@@ -34,9 +34,12 @@ export interface OutputLimit {
 
 export type ClientClass = 'normal' | 'replica' | 'pubsub';
 
+export type SlotMetric = 'cpu' | 'net' | 'mem';
+
 export interface SpecialFields {
   readonly bind: readonly string[];
   readonly 'client-output-buffer-limit': Readonly<Record<ClientClass, OutputLimit>>;
+  readonly 'cluster-slot-stats-enabled': readonly SlotMetric[];
   readonly dir: string;
   readonly 'latency-tracking-info-percentiles': readonly number[];
   /** A bitmask of `NOTIFY_BITS` values. 0 disables notifications. */

@@ -6,7 +6,7 @@
  *   latency-tracking-info-percentiles 50 99.9    client-output-buffer-limit class hard soft seconds …
  */
 import type { DirectiveRow } from './table.js';
-import type { ClientClass, OutputLimit, SavePoint, SpecialFields } from './fields.js';
+import type { ClientClass, OutputLimit, SavePoint, SlotMetric, SpecialFields } from './fields.js';
 import { decimal, looseNumber, memory, roundMemory, shortDecimal } from './numbers.js';
 import { cText, type Line, quote, type SetContext, refused, type Setting, type SetResult, taken } from './setting.js';
 import { formatArgument, formatArguments } from './format-arguments.js';
@@ -66,6 +66,36 @@ export class Save extends Special<readonly SavePoint[]> {
 
   override field(): SpecialFields['save'] {
     return this.value;
+  }
+}
+
+const SLOT_METRICS: readonly SlotMetric[] = ['cpu', 'net', 'mem'];
+
+/** `cluster-slot-stats-enabled`: a boolean in Valkey, and a list of metrics in Redis, where `yes` means all of them. */
+export class SlotMetrics extends Special<readonly SlotMetric[]> {
+  protected value: readonly SlotMetric[] = [];
+
+  set(args: readonly string[], { atStartup, profile }: SetContext): SetResult {
+    const words = args.map((arg) => cText(arg).toLowerCase());
+    const isList = atStartup === true || profile?.slotMemoryStats !== false;
+    if (!isList && !['yes', 'no'].includes(words.join(' '))) return refused("argument must be 'yes' or 'no'");
+    const choices = ['no', 'yes', ...SLOT_METRICS];
+    if (words.length === 0 || words.some((word) => !choices.includes(word)))
+      return refused(`argument(s) must be one of the following: ${choices.join(', ')}`);
+    const value = SLOT_METRICS.filter((metric) => words.includes(metric) || words.includes('yes'));
+    if (!atStartup && profile?.slotMemoryStats && value.includes('mem') && !this.value.includes('mem'))
+      return refused('memory tracking cannot be enabled at runtime');
+    const before = this.text();
+    this.value = value;
+    return taken(this.text() !== before);
+  }
+
+  text(): string {
+    return this.value.length === SLOT_METRICS.length ? 'yes' : this.value.join(' ') || 'no';
+  }
+
+  lines(name: string): readonly Line[] {
+    return [{ text: `${name} ${this.text()}`, needed: this.value.length > 0 }];
   }
 }
 

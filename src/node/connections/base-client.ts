@@ -102,6 +102,8 @@ export class BaseClient implements ConnectionSession, Recipient {
   monitor = false;
   noTouch = false;
   isImportSource = false;
+  /** This node's role in the atomic slot migration that uses the connection, and the flag for CLIENT LIST. */
+  migration: { readonly side: 'source' | 'target'; readonly flag: string } | null = null;
   tracking: TrackingState | null = null;
   fromPrimary = false;
   inExec = false;
@@ -127,7 +129,8 @@ export class BaseClient implements ConnectionSession, Recipient {
 
   /** The memory that grows with the client's activity, such as its buffers and subscriptions. */
   protected get dynamicBytes(): number {
-    const output = this.isReplica ? 0 : this.outputBytes; // a replica's output is counted with the backlog
+    // A replica's output is counted with the backlog. Evicting keys for a slot export would only add to its output.
+    const output = this.isReplica || this.migration !== null ? 0 : this.outputBytes;
     return (this.parser?.capacity ?? 0) + output + this.node.pubsub.bytesOf(this);
   }
 
@@ -153,7 +156,7 @@ export class BaseClient implements ConnectionSession, Recipient {
 
   /** The class that selects the output buffer limits. As in Redis, a monitor is a normal client. */
   get class(): ClientClass {
-    if (this.isReplica) return 'replica';
+    if (this.isReplica || this.migration?.side === 'source') return 'replica';
     return this.isSubscribed ? 'pubsub' : 'normal';
   }
 

@@ -188,6 +188,7 @@ function flagsOf(client: BaseClient): string {
     (client.readOnly ? 'r' : '') +
     (client.noEvict ? 'e' : '') +
     (client.noTouch ? 'T' : '') +
-    (client.isImportSource ? 'I' : '');
+    (client.isImportSource ? 'I' : '') +
+    (client.migration?.flag ?? '');
   return flags === '' ? 'N' : flags;
 }

@@ -104,6 +104,15 @@ export class KeyEvents implements KeyObserver {
     if (this.notifications.isOn) this.notifications.onKeyEvent(database, bytes, offset, length, EVENT.expired);
   }
 
+  get isTracked(): boolean {
+    return this.tracker !== null;
+  }
+
+  /** Invalidates a key that was deleted with its slot (cluster/slot-trimmer.ts). */
+  keyTrimmed(bytes: Uint8Array, offset: number, length: number): void {
+    this.tracker?.vanished(bytes, offset, length);
+  }
+
   keyMissed(database: number, bytes: Uint8Array, offset: number, length: number): void {
     this.notify(database, bytes, offset, length, EVENT.keymiss);
   }

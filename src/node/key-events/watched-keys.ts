@@ -4,6 +4,7 @@
  * The engine reports changes only while it has an observer (`Engine.observer`).
  */
 import type { Engine } from '../../keyspace/engine.js';
+import { keySlot } from '../../slots/key-slot.js';
 
 /** The client state that WATCH needs. */
 export interface Watcher {
@@ -82,6 +83,15 @@ export class WatchedKeys<W extends Watcher> {
       if (!this.exists(database, key) && (other === null || !this.exists(other, key))) continue;
       for (const watcher of watchers) watcher.isWatchDirty = true;
     }
+  }
+
+  /** Called before slots are emptied. Each watched key that exists in one of them counts as modified. */
+  trimming(isTrimmed: (slot: number) => boolean): void {
+    for (const [database, keys] of this.byDatabase)
+      for (const [key, watchers] of keys) {
+        if (!isTrimmed(keySlot(Buffer.from(key, 'latin1'), 0, key.length)) || !this.exists(database, key)) continue;
+        for (const watcher of watchers) watcher.isWatchDirty = true;
+      }
   }
 
   /** Deletes the client's watched keys that have expired, which marks its transaction as dirty. */

@@ -41,6 +41,8 @@ const UNSUBSCRIBED: Readonly<Record<TopicKind, string>> = {
 const KINDS: readonly TopicKind[] = ['channel', 'pattern', 'shard'];
 
 export class PubSub implements PubSubApi {
+  /** Called with the bytes that a shard message adds to the output of its subscribers. */
+  onShardMessage: ((channel: string, bytes: number) => void) | null = null;
   private readonly indexes: Readonly<Record<TopicKind, SubscriptionIndex<BaseClient>>> = {
     channel: new SubscriptionIndex(),
     pattern: new SubscriptionIndex(),
@@ -147,7 +149,11 @@ export class PubSub implements PubSubApi {
   }
 
   broadcastToShard(channel: string, message: Uint8Array): number {
-    return this.send(this.indexes.shard.subscribers(channel), ['smessage', channel, message]);
+    const subscribers = this.indexes.shard.subscribers(channel);
+    const parts = ['smessage', channel, message];
+    if (subscribers.size > 0)
+      this.onShardMessage?.(channel, subscribers.size * new Frame(...parts).encodedFor(2).length);
+    return this.send(subscribers, parts);
   }
 
   private send(clients: ReadonlySet<BaseClient>, parts: readonly (string | Uint8Array)[]): number {

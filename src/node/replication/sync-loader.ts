@@ -339,6 +339,7 @@ export class SyncLoader {
     const stated = Number(keys.loader.aux.get('repl-stream-db') ?? 0);
     const database = Number.isInteger(stated) && stated >= 0 && stated < node.engine.databaseCount ? stated : 0;
     this.cleanUp();
+    node.clusterApi?.trimmer.cancel();
     node.clusterApi?.migrations.abandonFollowedImports('resynced');
     node.clusterApi?.migrations.followImportsIn(keys.loader.aux);
     this.done({ ok: true, database, wantsAck: this.endsWithMark, isOnDisk });

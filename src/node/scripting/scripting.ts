@@ -70,6 +70,7 @@ interface ScriptEngine extends Engine {
 }
 
 export class Scripting implements ScriptingApi {
+  private lastContext: RunContext | null = null;
   private readonly cache = new ScriptCache();
   /** The scripts that only EVAL has added, with the hashes of their sources. */
   private readonly evictable = new Map<Script, number>();
@@ -240,7 +241,7 @@ export class Scripting implements ScriptingApi {
     const { flags } = program;
     const isDeclared = (flags & UNDECLARED) === 0;
     const neverWrites = isDeclared && (flags & SCRIPT_FLAG['no-writes']) !== 0;
-    return {
+    this.lastContext = {
       caller,
       readsOnly: isReadOnly || neverWrites,
       ignoresMemory: neverWrites || (flags & SCRIPT_FLAG['allow-oom']) !== 0,
@@ -249,6 +250,14 @@ export class Scripting implements ScriptingApi {
       hasWritten: false,
       slot: isDeclared ? (this.node.redirector?.slotOf(request, request.command) ?? -1) : -1,
     };
+    return this.lastContext;
+  }
+
+  /** Returns the only slot that the latest script was allowed to use and did use, or -1. Forgets that script. */
+  takeLastSlot(): number {
+    const context = this.lastContext;
+    this.lastContext = null;
+    return context === null || context.crossesSlots ? -1 : context.slot;
   }
 
   /** Resumes a suspended script when its command is dispatched again. */

@@ -22,6 +22,7 @@ export type Outcome = 'completed' | 'failed' | 'cancelled';
 export type Phase =
   | 'handshake'
   | 'snapshot'
+  | 'draining'
   | 'streaming'
   | 'pausing'
   | 'paused'
@@ -43,16 +44,33 @@ export type Message =
   | { kind: 'unknown' };
 
 export type Failure =
-  | { why: 'cannot-connect' | 'auth-refused' | 'handshake-refused' | 'bad-command' | 'cannot-start'; detail: string }
-  | { why: 'link-lost' | 'timeout' | 'unexpected-message' | 'unknown-message' | 'flushed' | 'out-of-memory' }
+  | { why: 'cannot-connect' | 'auth-refused' | 'handshake-refused' | 'bad-command'; detail: string }
+  | { why: 'link-lost'; channel: Channel }
+  | { why: 'timeout' | 'unexpected-message' | 'unknown-message' | 'flushed' | 'out-of-memory' }
   | { why: 'output-limit' | 'owner-changed' | 'assigned-to-me' | 'demoted' | 'promoted' | 'restarted' | 'resynced' }
-  | { why: 'pause-timeout' | 'not-claimed' | 'claim-lost' | 'user-request' };
+  | { why: 'pause-timeout' | 'drain-timeout' | 'grant-timeout' | 'not-claimed' | 'claim-lost' | 'peer-forgotten' }
+  | { why: 'user-request' | 'client-pause' | 'shutdown' };
+
+/** The state of each channel, as the protocol names it. The state of the main channel is also that of the job. */
+export type States = Readonly<Record<Channel, string>>;
+
+/** How far a job has come, in the detail that Redis reports. */
+export interface Progress {
+  readonly phase: Phase;
+  /** The request of the handshake that awaits its reply, and whether its connection is established. */
+  readonly request?: HandshakeStep | undefined;
+  readonly isConnected?: boolean;
+  /** True once the source has begun to read its keys. */
+  readonly isScanning?: boolean;
+}
 
 export interface HandshakeStep {
   readonly channel: Channel;
   readonly args: readonly string[];
   /** The status reply that means success. */
   readonly expected: string;
+  /** The state of the channel until the reply arrives. */
+  readonly state: string;
 }
 
 export interface Dialect {
@@ -63,14 +81,17 @@ export interface Dialect {
   readonly confirmsPause: boolean;
   /** The initiator's requests, in order. `auth` holds the arguments of AUTH, or nothing. */
   handshake(spec: JobSpec, auth: readonly string[]): HandshakeStep[];
-  /** Returns the command for a message, or null if this side does not send that message. */
-  encode(message: Message, side: Side, appliedBytes: number): string[] | null;
+  /** Returns the command for a message, or null if the protocol has none in this phase. */
+  encode(message: Message, phase: Phase, appliedBytes: number): string[] | null;
   /** Interprets the arguments that follow CLUSTER SYNCSLOTS. */
   decode(args: readonly string[]): Message;
   /** Returns the command that tells this node's replicas that a job has begun or ended, or null if there is none. */
   notice(spec: JobSpec, outcome: Outcome | null, message: string): string[] | null;
-  stateName(phase: Phase, side: Side): string;
-  describeFailure(failure: Failure, side: Side): string;
+  statesOf(progress: Progress, side: Side): States;
+  /** `states` are those in which the job failed. */
+  describeFailure(failure: Failure, side: Side, states: States): string;
+  /** Returns true if the failure cancels a job, which is then not retried. */
+  cancels(failure: Failure, side: Side): boolean;
 }
 
 export const SYNCSLOTS = ['CLUSTER', 'SYNCSLOTS'] as const;
@@ -112,8 +133,6 @@ export function describeFailure(failure: Failure, side: Side): string {
       return `Received error during handshake to ${peer}: ${failure.detail}`;
     case 'bad-command':
       return `Failed to process command during slot migration: ${failure.detail}`;
-    case 'cannot-start':
-      return failure.detail;
     case 'link-lost':
       return `Connection lost to ${peer}`;
     case 'owner-changed':
@@ -129,14 +148,19 @@ const FAILURE_TEXTS = {
   'unknown-message': 'Unknown SYNCSLOTS subcommand used',
   flushed: 'Data was flushed',
   'out-of-memory': 'Ran out of memory (OOM) during slot import',
-  'output-limit': 'The unsent writes exceeded the client-output-buffer-limit for replicas',
+  'output-limit': 'Connection lost to target: the unsent writes exceeded the client-output-buffer-limit for replicas',
   'assigned-to-me': 'Slots were unexpectedly assigned to myself during import',
   demoted: 'I was demoted to a replica',
   promoted: 'A failover occurred during slot import',
   restarted: 'Process restarted',
   resynced: 'Full resynchronization occurred',
   'pause-timeout': 'Timed out before streaming completed',
-  'not-claimed': 'The target did not take the slots in time',
+  'drain-timeout': 'Sync buffer drain timeout',
+  'grant-timeout': 'Connection lost to source: it was silent for too long before the handoff',
+  'not-claimed': 'Unpaused before migration completed',
+  'peer-forgotten': 'The other node was removed from the cluster',
+  'client-pause': 'Clients were paused',
+  shutdown: 'The server is shutting down',
   'claim-lost': 'Another node claimed the slots with a higher config epoch',
   'user-request': 'user request',
 } as const;

@@ -2,7 +2,9 @@
  * One side of an atomic slot migration, as a state machine that does no I/O. A `Dialect` supplies the wire format.
  *
  *   source   handshake ─▶ snapshot ─▶ streaming ─▶ pausing ─▶ paused ─▶ granted ─▶ (probing) ─▶ completed
- *   target   handshake ─▶ snapshot ─▶ streaming ────────────▶ paused ─▶ claiming ─────────────▶ completed
+ *   target   handshake ─▶ snapshot ─▶ (draining) ─▶ streaming ─▶ (paused) ─▶ claiming ───────▶ completed
+ *
+ * A target whose snapshot has a connection of its own drains the writes that arrived in the meantime.
  *
  * Until the grant, either side rolls back on any failure: the source keeps its slots, and the target deletes its copy.
  * After the grant the source cannot tell a lost grant from a lost claim. Three rules prevent two owners:
@@ -33,6 +35,7 @@ export interface Facts {
   readonly owner: 'source' | 'target' | 'other';
   /** True if the peer is marked FAIL, was forgotten, or is no longer a primary. */
   readonly isPeerGone: boolean;
+  readonly isPeerKnown: boolean;
   /** Who has answered the job's latest probe. */
   readonly hasPeerAnswered: boolean;
   readonly hasQuorumAnswered: boolean;
@@ -45,7 +48,9 @@ export interface Facts {
   /** The bytes of writes that the source has produced, or that the target has applied. */
   readonly streamBytes: number;
   readonly unsentBytes: number;
-  readonly limits: { readonly maxLagBytes: number; readonly pauseTimeoutMs: number; readonly timeoutMs: number };
+  /** On the target: the bytes of writes that have arrived and wait to be applied. */
+  readonly unappliedBytes: number;
+  readonly limits: Readonly<Record<'maxLagBytes' | 'pauseTimeoutMs' | 'drainTimeoutMs' | 'timeoutMs', number>>;
 }
 
 export type JobEvent =
@@ -57,7 +62,7 @@ export type JobEvent =
   | { kind: 'Progress' } // the target has received data, or the source's queue has shrunk
   | { kind: 'SnapshotSent' }
   | { kind: 'LinkDown'; channel: Channel; wasUp: boolean; reason: string }
-  | { kind: 'Abort'; failure: Failure; outcome: 'failed' | 'cancelled' };
+  | { kind: 'Abort'; failure: Failure };
 
 export type JobEffect =
   | { kind: 'Connect'; channel: Channel }
@@ -79,7 +84,11 @@ export class Job {
   private appliedBytes: number | null = null;
   /** On the target: the position that it last reported. */
   private reportedBytes = -1;
+  /** On the target: its position in the stream once it has drained the writes that arrived during the snapshot. */
+  private drainedBytes = 0;
   private isLinkDown = false;
+  /** True if the operator cancelled after the grant. That takes effect if the target turns out not to claim. */
+  private isCancelWanted = false;
   private effects: JobEffect[] = [];
 
   constructor(
@@ -99,22 +108,30 @@ export class Job {
     return this.phase === 'granted' || this.phase === 'probing' || this.phase === 'claiming';
   }
 
+  /** The request of the handshake that awaits its reply. */
+  get pendingRequest(): HandshakeStep | undefined {
+    return this.requests[0];
+  }
+
   step(event: JobEvent, facts: Facts): JobEffect[] {
     this.effects = [];
+    const { phase } = this;
     // Deadlines are checked first, so that a message that arrives after a long silence cannot revive the job.
     if (!this.isFinished && !this.isCommitted) this.checkPreconditions(facts);
     if (!this.isFinished) this.onEvent(event, facts);
+    // A target that has just entered a phase decides in its next step, because these facts predate its effects.
     if (!this.isFinished && this.spec.side === 'source') this.advanceSource(facts);
-    else if (!this.isFinished) this.advanceTarget(facts);
+    else if (!this.isFinished && this.phase === phase) this.advanceTarget(facts);
     return this.effects;
   }
 
-  private checkPreconditions({ now, isPrimary, owner, limits }: Facts): void {
+  private checkPreconditions({ now, isPrimary, isPeerKnown, owner, limits }: Facts): void {
     const isTarget = this.spec.side === 'target';
     const awaitsGrant = isTarget && this.phase === (this.dialect.confirmsPause ? 'paused' : 'streaming');
     if (owner !== 'source') this.fail({ why: isTarget && owner === 'target' ? 'assigned-to-me' : 'owner-changed' });
     else if (!isPrimary) this.fail({ why: 'demoted' });
-    else if (awaitsGrant && now - this.heardAt > GRANT_WINDOW_MS) this.fail({ why: 'pause-timeout' });
+    else if (!isPeerKnown) this.fail({ why: 'peer-forgotten' });
+    else if (awaitsGrant && now - this.heardAt > GRANT_WINDOW_MS) this.fail({ why: 'grant-timeout' });
     else if (now - this.heardAt > limits.timeoutMs) this.fail({ why: 'timeout' });
   }
 
@@ -141,9 +158,11 @@ export class Job {
         if (event.channel === 'snapshot' && this.phase !== 'handshake' && this.phase !== 'snapshot') return;
         this.isLinkDown = true;
         if (this.isCommitted) return;
-        return this.fail(event.wasUp ? { why: 'link-lost' } : { why: 'cannot-connect', detail: event.reason });
+        if (event.wasUp) return this.fail({ why: 'link-lost', channel: event.channel });
+        return this.fail({ why: 'cannot-connect', detail: event.reason });
       case 'Abort':
-        if (!this.isCommitted) this.finish(event.outcome, event.failure);
+        if (!this.isCommitted) this.fail(event.failure);
+        else if (event.failure.why === 'user-request') this.isCancelWanted = true;
         return;
       case 'Check':
         return;
@@ -195,12 +214,17 @@ export class Job {
     switch (`${this.spec.side} ${phase} ${message.kind}`) {
       case 'source streaming ready':
       case 'source pausing ready':
+      case 'source paused ready':
         this.appliedBytes = message.kind === 'ready' ? message.appliedBytes : null;
-        return this.enter('pausing', facts);
+        if (phase === 'streaming') this.enter('pausing', facts);
+        return;
       case 'source paused request-grant':
         return this.grant(facts);
       case 'target snapshot snapshot-end':
-        return this.enter('streaming', facts);
+        if (dialect.snapshotChannel === 'main') return this.enter('streaming', facts);
+        this.drainedBytes = facts.streamBytes + facts.unappliedBytes;
+        this.enter('draining', facts);
+        return this.send({ kind: 'ack' }, facts);
       case 'target streaming paused':
         this.send({ kind: 'request-grant' }, facts);
         return this.enter('paused', facts);
@@ -229,13 +253,14 @@ export class Job {
   private advanceSource(facts: Facts): void {
     const { now, limits } = facts;
     if (this.isCommitted) return this.resolveGrant(facts);
-    if (this.phase === 'paused' && now - this.enteredAt > limits.pauseTimeoutMs)
-      return this.fail({ why: 'pause-timeout' });
+    const waitedMs = now - this.enteredAt;
+    if (this.phase === 'paused' && waitedMs >= limits.pauseTimeoutMs) return this.fail({ why: 'pause-timeout' });
+    if (this.phase === 'pausing' && waitedMs > limits.drainTimeoutMs) return this.fail({ why: 'drain-timeout' });
+    if (this.phase === 'paused' && !this.dialect.confirmsPause && facts.unsentBytes === 0) return this.grant(facts);
     if (this.phase !== 'handshake' && this.isRepeatDue(now)) this.send({ kind: 'ack' }, facts);
     if (this.phase !== 'pausing' || !facts.mayHandOff) return;
     const lagBytes = this.appliedBytes === null ? facts.unsentBytes : facts.streamBytes - this.appliedBytes;
     if (lagBytes > limits.maxLagBytes) return;
-    if (!this.dialect.confirmsPause) return this.grant(facts);
     this.effects.push({ kind: 'Hold', commands: 'writes' });
     this.send({ kind: 'paused' }, facts);
     this.enter('paused', facts);
@@ -251,11 +276,12 @@ export class Job {
       this.effects.push({ kind: 'Probe' });
       return this.enter('probing', facts);
     }
-    if (facts.hasPeerAnswered && !facts.isPeerGone) return this.fail({ why: 'not-claimed' });
+    const failure: Failure = { why: this.isCancelWanted ? 'user-request' : 'not-claimed' };
+    if (facts.hasPeerAnswered && !facts.isPeerGone) return this.fail(failure);
     // The answers of a majority would have included an UPDATE if the target's claim had reached a majority.
     if (!facts.isPeerGone || !facts.hasQuorumAnswered || !facts.mayFence || now - this.enteredAt < REPEAT_MS) return;
     this.effects.push({ kind: 'Fence' });
-    this.fail({ why: 'not-claimed' });
+    this.fail(failure);
   }
 
   private advanceTarget(facts: Facts): void {
@@ -263,6 +289,8 @@ export class Job {
     if (this.phase === 'handshake') return;
     const isDue = this.isRepeatDue(facts.now);
     if (isDue) this.send({ kind: 'ack' }, facts);
+    if (this.phase === 'draining' && (facts.unappliedBytes === 0 || facts.streamBytes >= this.drainedBytes))
+      this.enter('streaming', facts);
     if (this.phase !== 'streaming') return;
     // Valkey's request is sent once. Redis' is also the acknowledgement, and is repeated with each new position.
     const isNews = !this.dialect.confirmsPause && (isDue || facts.streamBytes !== this.reportedBytes);
@@ -272,7 +300,6 @@ export class Job {
   }
 
   private resolveClaim(facts: Facts): void {
-    if (this.effects.some(({ kind }) => kind === 'Claim')) return; // this step's facts predate the claim
     if (facts.owner !== 'target') return this.fail({ why: 'claim-lost' });
     const isSourceSilent = facts.now - this.enteredAt >= REPEAT_MS;
     const isSeen = facts.hasPeerAnswered || (isSourceSilent && facts.hasQuorumAnswered);
@@ -290,7 +317,7 @@ export class Job {
   }
 
   private send(message: Message, { streamBytes }: Facts): void {
-    const args = this.dialect.encode(message, this.spec.side, streamBytes);
+    const args = this.dialect.encode(message, this.phase, streamBytes);
     const channel = message.kind === 'snapshot-end' ? this.dialect.snapshotChannel : 'main';
     if (args !== null) this.effects.push({ kind: 'Send', channel, args, expectsReply: false });
   }
@@ -301,7 +328,7 @@ export class Job {
   }
 
   private fail(failure: Failure): void {
-    this.finish('failed', failure);
+    this.finish(this.dialect.cancels(failure, this.spec.side) ? 'cancelled' : 'failed', failure);
   }
 
   private finish(outcome: Outcome, failure: Failure | null): void {

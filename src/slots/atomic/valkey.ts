@@ -21,6 +21,7 @@ const WORDS = [
 const STATES: Record<Phase, readonly [source: string, target: string]> = {
   handshake: ['connecting',       'waiting-for-ack'],
   snapshot:  ['snapshotting',     'receiving-snapshot'],
+  draining:  ['replicating',      'waiting-for-paused'],
   streaming: ['replicating',      'waiting-for-paused'],
   pausing:   ['waiting-to-pause', 'waiting-for-paused'],
   paused:    ['failover-paused',  'failover-requested'],
@@ -46,6 +47,7 @@ export const VALKEY: Dialect = {
       channel: 'main',
       args,
       expected: '+OK',
+      state: 'connecting',
     })),
 
   encode(message) {
@@ -65,7 +67,9 @@ export const VALKEY: Dialect = {
     return [...SYNCSLOTS, 'FINISH', 'STATE', state, 'NAME', spec.name, 'MESSAGE', message];
   },
 
-  stateName: (phase, side) => STATES[phase][side === 'source' ? 0 : 1],
+  statesOf: ({ phase }, side) => ({ main: STATES[phase][side === 'source' ? 0 : 1], snapshot: 'none' }),
+
+  cancels: ({ why }) => why === 'user-request',
 
   describeFailure(failure, side) {
     if (failure.why === 'user-request') return '';

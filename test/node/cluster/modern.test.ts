@@ -241,6 +241,16 @@ describe('valkey-9', () => {
     expect([run(a, 'CLUSTER FLUSHSLOT 3300'), a.node.engine.size]).toEqual(['+OK', 1]);
   });
 
+  test('a replica serves SPUBLISH in a transaction, and a demoted primary redirects its blocked clients', () => {
+    const { a, aReplica, until } = start('valkey-9', 4);
+    expect(['MULTI', 'SPUBLISH b hi', 'EXEC'].map((line) => run(aReplica, line)).at(-1)).toBe('*1 :0');
+    const blocked = a.connect();
+    blocked.run('BLPOP', 'b', '0');
+    run(aReplica, 'CLUSTER FAILOVER');
+    until(() => a.node.blocking.count === 0);
+    expect(blocked.take()).toBe(`-MOVED 3300 127.0.0.1:${aReplica.port}\r\n`);
+  });
+
   test('a source without the password of its target fails before it sends keys', () => {
     const { a, b, migrate, stateOf, until, untilMoved } = start('valkey-9', 2);
     run(b, 'CONFIG SET requirepass p');
@@ -313,9 +323,9 @@ describe.each(['valkey-9', 'redis-8'])('atomic slot migration under %s', (profil
     const { network, a, b, migrate, untilMoved } = start(profile, 2);
     run(a, 'DEBUG SLOTMIGRATION PREVENT-PAUSE 1');
     run(a, 'SET b v PX 300');
+    b.host.advance(1000); // the target's clock runs ahead
     migrate();
     network.advance(100);
-    b.host.advance(1000); // the target's clock runs ahead
     run(a, 'PERSIST b');
     run(a, 'DEBUG SLOTMIGRATION PREVENT-PAUSE 0');
     untilMoved();
@@ -334,9 +344,11 @@ describe.each(['valkey-9', 'redis-8'])('atomic slot migration under %s', (profil
   });
 
   test.each([
-    ['FLUSHALL on the target', 'b', 'FLUSHALL', 'Data was flushed'],
-    ['a lack of memory', 'b', 'CONFIG SET maxmemory 1', 'Ran out of memory (OOM) during slot import'],
-    ['a failover of the target', 'bReplica', 'CLUSTER FAILOVER', 'demoted'],
+    ['FLUSHALL on the target', 'b', 'FLUSHALL', /^(Data was flushed|Cancelled due to flushall)/],
+    profile === 'valkey-9'
+      ? (['a lack of memory', 'b', 'CONFIG SET maxmemory 1', /^Ran out of memory \(OOM\)/] as const)
+      : (['CLIENT PAUSE', 'b', 'CLIENT PAUSE 500 WRITE', /^Cancelled due to client pause requested/] as const),
+    ['a failover of the target', 'bReplica', 'CLUSTER FAILOVER', /failover/],
   ] as const)('%s rolls the migration back', (_, where, command, message) => {
     const cluster = start(profile, where === 'b' ? 2 : 4, 'rdb-key-save-delay 20000');
     const { network, a, b, migrate, stateOf, until } = cluster;
@@ -345,11 +357,84 @@ describe.each(['valkey-9', 'redis-8'])('atomic slot migration under %s', (profil
     until(() => b.node.engine.size > 0);
     run(cluster[where], command);
     until(() => stateOf(a)?.state === 'failed');
-    expect(stateOf(b)?.message).toContain(message);
+    until(() => b.node.clusterApi!.migrations.records().some((record) => message.test(record.message)));
     until(() =>
       network.nodes.every(({ node }) => node.clusterApi?.shardPrimaryId === idOf(a) || node.engine.size === 0),
     );
     expect([run(a, 'DBSIZE'), run(a, 'GET {b}7')]).toEqual([':100', '7']);
+  });
+});
+
+describe.each(['valkey-9', 'redis-8'])('trimming the migrated slots under %s', (profile) => {
+  test('the source and its replica drop the keys at once, with one command, and free them in the background', () => {
+    const { network, a, aReplica, migrate, until, untilMoved } = start(profile, 4);
+    for (let i = 0; i < 200; i++) run(a, `SET {b}${i} v EX 100`);
+    for (const line of ['HSETEX {b}h EX 100 FIELDS 1 f v', 'SET f v EX 100']) run(a, line);
+    const watcher = a.connect();
+    watcher.run('WATCH', '{b}7');
+    const { offset } = a.node.replication.history;
+    migrate();
+    untilMoved();
+    until(() => [a, aReplica].every(({ node }) => node.engine.lazyFree.freed === 201));
+    network.advance(10);
+    expect(a.node.replication.history.offset - offset).toBeLessThan(600);
+    for (const { node } of [a, aReplica])
+      expect(node.engine.database(0)).toMatchObject({ size: 1, volatileCount: 1, volatileHashCount: 0 });
+    watcher.run('MULTI');
+    expect(watcher.run('EXEC')).toBe('*-1\r\n');
+  });
+
+  test('a tracking client is told about its keys', () => {
+    const { a, migrate, until, untilMoved } = start(profile, 2);
+    run(a, 'SET b v');
+    const client = a.connect();
+    for (const line of ['HELLO 3', 'CLIENT TRACKING ON', 'GET b']) client.run(...line.split(' '));
+    migrate();
+    untilMoved();
+    until(() => a.node.engine.lazyFree.freed === 1);
+    expect(flat(client.take())).toBe('>2 invalidate *1 b');
+    expect(a.node.clusterApi!.trimmer.stats).toMatchObject({ completed: 1, jobTrimmed: 1 });
+  });
+});
+
+describe('redis-8', () => {
+  test.each([
+    ['import-main-channel', 'handshake-reply', 'Main', 'handshake-reply, rdb_channel_state: none'],
+    ['import-rdb-channel', 'auth-reply', 'RDB', 'init-rdbchannel, rdb_channel_state: auth-reply'],
+    ['migrate-main-channel', 'handoff', 'Main', 'handoff, rdb_channel_state: completed'],
+  ])('an import that fails on %s in %s reports both states, and is retried', (channel, state, name, states) => {
+    const { a, b, migrate, stateOf, until, untilMoved } = start('redis-8', 2);
+    const node = channel.startsWith('import') ? b : a;
+    run(node, `DEBUG ASM-FAILPOINT ${channel} ${state}`);
+    migrate();
+    until(() => stateOf(node)?.state === 'failed');
+    expect(stateOf(node)?.message).toBe(`${name} channel - Connection is closed (state: ${states})`);
+    node.run('DEBUG', 'ASM-FAILPOINT', '', '');
+    untilMoved();
+  });
+
+  test('a flush cancels an active trim', () => {
+    const { a, until } = start('redis-8', 2);
+    for (const line of ['DEBUG ASM-TRIM-METHOD active -1', 'DEBUG POPULATE 50 {a}', 'TRIMSLOTS RANGES 1 9000 16383'])
+      expect(run(a, line)).toBe('+OK');
+    expect([run(a, 'DBSIZE'), a.node.clusterApi!.trimmer.running]).toEqual([':0', 1]);
+    run(a, 'FLUSHALL');
+    run(a, 'DEBUG ASM-TRIM-METHOD default');
+    until(() => a.node.clusterApi!.trimmer.stats.cancelled === 1);
+  });
+
+  test('cluster-slot-stats-enabled selects metrics, and memory only at startup', () => {
+    const { a } = start('redis-8', 2);
+    expect(run(a, 'CONFIG SET cluster-slot-stats-enabled yes')).toContain(
+      'memory tracking cannot be enabled at runtime',
+    );
+    expect(run(a, 'CONFIG SET cluster-slot-stats-enabled net')).toBe('+OK');
+    const blocked = a.connect();
+    const stats = () => run(a, 'CLUSTER SLOT-STATS SLOTSRANGE 3300 3300');
+    blocked.run('BLPOP', 'b', '0');
+    expect(stats()).toBe('*1 *2 :3300 *6 key-count :0 network-bytes-in :0 network-bytes-out :0');
+    run(a, 'LPUSH b v');
+    expect(stats()).toBe('*1 *2 :3300 *6 key-count :0 network-bytes-in :58 network-bytes-out :22');
   });
 });
 

@@ -28,7 +28,7 @@ const RELEASED = [
   ['aa87074e', 'v1/seed=7/primaries=3/replicasEach=1/clients=1/steps=500:move:7001:7002:0-3/atMs=6000'],
   ['863381a2', 'v1/seed=7/primaries=3/replicasEach=1/steps=500:type:7001:CLUSTER_EXPLAIN/atMs=2000'],
   ['febccb9d', 'v1/seed=1/primaries=3/replicasEach=1/clients=2/slotSplit=redis-cli/lesson=election/atMs=12000'],
-  ['3a0fa7e8', 'v1/seed=1/primaries=3/conf=compat_redis-8/slotSplit=redis-cli/lesson=atomic/atMs=12000'],
+  ['8ded8727', 'v1/seed=1/primaries=3/conf=compat_redis-8/slotSplit=redis-cli/lesson=atomic/atMs=12000'],
   ['0e78af99', 'v1/seed=3/primaries=1/replicasEach=2/slotSplit=redis-cli/sentinels=3/lesson=sentinel/atMs=12000'],
   ['61bc4c14', 'v1/seed=1/primaries=3/replicasEach=1/conf=cluster-node-timeout_1000/slotSplit=redis-cli/proxy=yes/lesson=proxy/atMs=12000'],
 ] as const;

@@ -7,6 +7,7 @@ import { debugDigest, debugDigestValue } from './digest.js';
 import { debugHtstats, debugHtstatsKey, debugObject } from './objects.js';
 import { debugError, debugProtocol } from './protocol.js';
 import { debugLoadAof, debugAofFlushSleep, debugReload } from './reload.js';
+import { debugAsmFailpoint, debugAsmTrimMethod, debugReplPause } from './slot-migration.js';
 import {
   debugAccessExpired,
   debugAssert,
@@ -85,6 +86,10 @@ const PROFILE_ROWS: readonly (readonly [profiles: readonly ProfileName[], row: R
   [BOTH,   ['htstats-key',               3, 4,   debugHtstatsKey],    '<key> FULL', 'The same as without FULL.'],
   [BOTH,   ['restart',                   2, ANY, debugRestart],       '[<ms>]', 'Shut down and start again.'],
   [VALKEY, ['client-enforce-reply-list', 3, 3,   debugWithoutEffect], '<0|1>', 'No effect.'],
+  [REDIS,  ['allocsize-slots-assert',    3, 3,   debugWithoutEffect], '<0|1>', 'No effect.'],
+  [REDIS,  ['asm-failpoint',             4, 4,   debugAsmFailpoint],  '<channel> <state>', 'Close a channel there.'],
+  [REDIS,  ['asm-trim-method',           3, 4,   debugAsmTrimMethod], '<method> [<delay>]', 'default|none|active|bg'],
+  [REDIS,  ['repl-pause',                3, 3,   debugReplPause],     '<point>', 'clear|on-streaming-repl-buf'],
   [REDIS,  ['keysizes-hist-assert',      3, 3,   debugWithoutEffect], '<0|1>', 'No effect.'],
   [REDIS,  ['reply-copy-avoidance',      3, 3,   debugWithoutEffect], '<0|1>', 'No effect.'],
   [REDIS,  ['set-allow-access-expired',  3, 3,   debugAccessExpired], '<0|1>', 'Show expired keys and fields.'],

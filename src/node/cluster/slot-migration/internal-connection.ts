@@ -7,7 +7,7 @@ import type { Cluster } from '../../../gossip/cluster.js';
 import { isNodeId } from '../../../gossip/bus/malformed.js';
 import type { Request } from '../../../resp/request.js';
 import { slotsOf } from '../../../slots/atomic/dialect.js';
-import { SNAPSHOT_FOLLOWS, SYNC_ACCEPTED } from '../../../slots/atomic/redis.js';
+import { NOT_READY, SNAPSHOT_FOLLOWS, SYNC_ACCEPTED } from '../../../slots/atomic/redis.js';
 import { SLOT_COUNT, type SlotRange } from '../../../slots/slot-set.js';
 import { argumentsOf, isSyncSlots } from './job-runner.js';
 import type { ChannelListener, PeerChannel } from './peer-channel.js';
@@ -70,7 +70,8 @@ export class InternalConnection implements ChannelListener {
     if (migrations.openSlots !== null) return '-ERR all slot states must be STABLE to start a slot migration task.';
     for (const slot of slotsOf(ranges))
       if (!cluster.slots.isMine(slot)) return '-ERR This node is not the owner of the slots';
-    migrations.runnerOf(name)?.abort({ why: 'link-lost' });
+    if (!migrations.isReadyToExport) return `${NOT_READY} Cluster is not ready to migrate slots`;
+    migrations.runnerOf(name)?.abort({ why: 'link-lost', channel: 'main' });
     if (migrations.records().some(({ isActive }) => isActive)) return '-ERR Another ASM task is already in progress';
     migrations
       .acceptExport({ name, side: 'source', sourceId: cluster.myId, targetId, ranges })

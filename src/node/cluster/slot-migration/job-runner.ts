@@ -7,11 +7,13 @@
  *                          └─ other commands ──────▶ SlotImporter
  */
 import type { Timer } from '../../../base/host.js';
+import type { MigrationSwitches } from '../../../commands/cluster/api.js';
 import { hasAnswered, hasQuorum, type Probe } from '../../../gossip/slot-handoff.js';
 import type { Request } from '../../../resp/request.js';
-import { type Channel, type Failure, slotsOf } from '../../../slots/atomic/dialect.js';
+import { type Channel, type Failure, type States, slotsOf } from '../../../slots/atomic/dialect.js';
 import type { Facts, Job, JobEffect, JobEvent } from '../../../slots/atomic/job.js';
 import { bitmapOf, containsSlots } from '../../../slots/slot-set.js';
+import { OutboundConnection } from '../../connections/outbound-connection.js';
 import type { Node } from '../../node.js';
 import { KeyThrottle } from '../../persistence/key-throttle.js';
 import type { Membership } from '../membership.js';
@@ -24,10 +26,16 @@ const MAX_QUEUED_BYTES = 4 << 20;
 /** One time slice of the scan, or of applying buffered input, ends at whichever limit comes first. */
 const SLICE = { ms: 2, bytes: 512 * 1024 };
 const RETRY_MS = 1;
+/** `key-load-delay` applies once per this many bytes of drained writes. */
+const DELAYED_BYTES = 16 * 1024;
+/** The flags of a migration's connections in CLIENT LIST. */
+const CLIENT_FLAGS = { valkey: { source: 'E', target: 'i' }, redis: { source: 'g' } } as const;
 
 /** What a runner needs from the list of migrations. */
 export interface RunnerOwner {
-  readonly debug: { readonly preventsPause: boolean; readonly preventsFailover: boolean };
+  readonly debug: MigrationSwitches;
+  /** The most input that an import has had waiting. */
+  peakInputBytes: number;
   addExporter(exporter: SlotExporter): void;
   removeExporter(exporter: SlotExporter | null): void;
   /** Returns false if another export is committed and its target may still be alive. */
@@ -42,6 +50,8 @@ export class JobRunner {
   hold: 'writes' | 'all' | null = null;
   heldAt = 0;
   exporter: SlotExporter | null = null;
+  /** The states as of the last step. Once the job has ended, they are the states in which it ended. */
+  states: States;
   private readonly channels = new Map<Channel, PeerChannel>();
   private readonly importers = new Map<Channel, SlotImporter>();
   private readonly buffers: Record<Channel, CommandBuffer> = {
@@ -52,6 +62,7 @@ export class JobRunner {
   private readonly bitmap: Uint8Array;
   private readonly flushCount: number;
   private readonly throttle: KeyThrottle;
+  private readonly loadThrottle: KeyThrottle;
   private probe: Probe | null = null;
   private streamBytes = 0;
   private lastUnsentBytes = 0;
@@ -73,6 +84,8 @@ export class JobRunner {
     this.bitmap = bitmapOf(this.slots);
     this.flushCount = node.engine.flushCount;
     this.throttle = new KeyThrottle(node.host, () => node.config.rdbKeySaveDelay);
+    this.loadThrottle = new KeyThrottle(node.host, () => node.config.keyLoadDelay);
+    this.states = job.dialect.statesOf({ phase: job.phase }, job.spec.side);
   }
 
   get peerId(): string {
@@ -99,42 +112,95 @@ export class JobRunner {
     const { events, job } = this;
     if (job.isFinished || events.push(event) > 1) return;
     for (let i = 0; i < events.length; i++) {
-      if (this.node.engine.flushCount !== this.flushCount)
-        this.perform(job.step({ kind: 'Abort', failure: { why: 'flushed' }, outcome: 'failed' }, this.facts()));
-      this.perform(job.step(events[i]!, this.facts()));
+      this.updateStates(); // a connection may have come up
+      if (this.node.engine.flushCount !== this.flushCount) this.run({ kind: 'Abort', failure: { why: 'flushed' } });
+      this.run(events[i]!);
+      this.updateStates();
     }
     events.length = 0;
   }
 
-  abort(failure: Failure, outcome: 'failed' | 'cancelled' = 'failed'): void {
-    this.step({ kind: 'Abort', failure, outcome });
+  private run(event: JobEvent): void {
+    this.perform(this.job.step(event, this.facts()));
+  }
+
+  /** Updates `states`, and injects the faults that DEBUG has set up for them. */
+  private updateStates(): void {
+    const { job } = this;
+    if (job.isFinished) return;
+    const { phase, pendingRequest: request, spec } = job;
+    const isConnected = request !== undefined && this.channels.get(request.channel)?.isUp === true;
+    const progress = { phase, request, isConnected, isScanning: this.exporter?.hasBegun === true };
+    const states = (this.states = job.dialect.statesOf(progress, spec.side));
+    const { debug } = this.owner;
+    const { failpoint } = debug;
+    if (debug.stopsWhenDraining && phase === 'draining') {
+      debug.stopsWhenDraining = false;
+      this.node.machine.suspend?.();
+    }
+    if (failpoint?.side !== spec.side) return;
+    const { channel } = failpoint;
+    if (failpoint.state !== states[spec.side === 'source' ? 'main' : channel]) return;
+    this.channels.get(channel)?.close();
+    this.run({ kind: 'LinkDown', channel, wasUp: true, reason: '' });
+  }
+
+  abort(failure: Failure): void {
+    this.step({ kind: 'Abort', failure });
   }
 
   tick(): void {
     const now = this.node.host.monotonicMs();
     // The peer is silent on some connections for a long time, which must not count towards the idle timeout.
     for (const { client } of this.channels.values()) if (client !== null) client.lastActiveAt = now;
-    const { hard } = this.node.config.clientOutputBufferLimit.replica;
-    const { unsentBytes } = this;
-    if (hard > 0 && unsentBytes > hard + MAX_QUEUED_BYTES + this.largestSliceBytes) this.abort({ why: 'output-limit' });
-    if (hard > 0 && this.inputBytes > hard) this.abort({ why: 'out-of-memory' });
+    const client = this.job.spec.side === 'source' ? this.channels.get('main')?.client : null;
+    const writeBytes = this.unsentBytes - MAX_QUEUED_BYTES - this.largestSliceBytes;
+    if (client?.gone === false && !this.node.clientLimits.checkOutput(client, writeBytes))
+      this.abort({ why: 'output-limit' });
     this.step({ kind: 'Check' });
     this.schedulePump();
+  }
+
+  /** Bounds the input that waits to be applied. Where possible, the source has to buffer the rest. */
+  private limitInput(): void {
+    const { config } = this.node;
+    const main = this.channels.get('main');
+    if (main === undefined || this.job.spec.side === 'source') return;
+    this.owner.peakInputBytes = Math.max(this.owner.peakInputBytes, main.inputBytes);
+    const limit = config.replicaFullSyncBufferLimit || config.clientOutputBufferLimit.replica.hard;
+    const isFull = limit > 0 && main.inputBytes > limit;
+    if (isFull && main.outbound === null) this.abort({ why: 'out-of-memory' });
+    else if (main.setPaused(isFull) && isFull && !this.hasSnapshot)
+      this.node.log(
+        'notice',
+        `Slots sync buffer limit has been reached (${limit} bytes). The source buffers the rest.`,
+      );
   }
 
   /** Makes a connection that the peer has opened part of this job. */
   attach(name: Channel, channel: PeerChannel): void {
     channel.listener = this.listenerOf(name);
     this.channels.set(name, channel);
+    const { client } = channel;
+    if (client === null) return;
+    const { side } = this.job.spec;
+    client.migration = { side, flag: this.isValkey ? CLIENT_FLAGS.valkey[side] : CLIENT_FLAGS.redis.source };
+    // The internal secret is not a login, and the output of a client without one is limited to a few bytes.
+    if (client.user !== null) client.setUser(client.user, true);
+  }
+
+  private get isValkey(): boolean {
+    return this.job.dialect.confirmsPause;
   }
 
   // ── facts and effects ─────────────────────────────────────────────────────
 
   private facts(): Facts {
-    const { node, probe, peerId, job } = this;
+    const { node, probe, peerId, job, isValkey } = this;
+    const { preventsPause, failpoint } = this.owner.debug;
+    const isHeldBack = preventsPause || (failpoint?.side === 'source' && failpoint.state === 'handoff-prep');
     const { config } = node;
     const { view, role } = this.membership.cluster;
-    const isValkey = job.dialect.confirmsPause;
     const maxLagBytes = isValkey
       ? config.slotMigrationMaxFailoverReplBytes
       : config.clusterSlotMigrationHandoffMaxLagBytes;
@@ -143,18 +209,21 @@ export class JobRunner {
       isPrimary: role === 'primary',
       owner: this.slotOwner(),
       isPeerGone: this.isPeerGone,
+      isPeerKnown: this.membership.cluster.node(peerId) !== null,
       hasPeerAnswered: probe !== null && hasAnswered(view, probe, peerId),
       hasQuorumAnswered: probe !== null && hasQuorum(view, probe),
       outranksPeer: view.me.configEpoch > (view.table.get(peerId)?.configEpoch ?? 0),
-      mayHandOff: !node.migration.isExecSuspended && !node.dispatcher.inCommand && !this.owner.debug.preventsPause,
+      mayHandOff: !node.migration.isExecSuspended && !node.dispatcher.inCommand && !isHeldBack,
       mayFence: this.owner.mayFence(this),
       streamBytes: this.streamBytes + (job.spec.side === 'source' ? this.buffers.main.length : 0),
       unsentBytes: this.channels.get('main')?.queuedBytes ?? 0,
+      unappliedBytes: this.channels.get('main')?.inputBytes ?? 0,
       limits: {
         maxLagBytes: maxLagBytes < 0 ? Number.POSITIVE_INFINITY : maxLagBytes,
         pauseTimeoutMs: isValkey
           ? 2 * config.clusterManualFailoverTimeout
           : config.clusterSlotMigrationWritePauseTimeout,
+        drainTimeoutMs: isValkey ? Number.POSITIVE_INFINITY : config.clusterSlotMigrationSyncBufferDrainTimeout,
         timeoutMs: config.replTimeout * 1000,
       },
     };
@@ -180,7 +249,7 @@ export class JobRunner {
           this.beginExport();
           break;
         case 'Hold':
-          if (this.hold === null) this.heldAt = this.node.host.monotonicMs();
+          if (this.hold === null) this.beginHold();
           this.hold = effect.commands;
           if (this.hold === 'all') this.owner.removeExporter(this.exporter); // nothing may follow the grant
           this.owner.holdChanged();
@@ -195,13 +264,26 @@ export class JobRunner {
           break;
         case 'Finished':
           this.timer?.cancel();
-          for (const channel of this.channels.values()) channel.close();
+          for (const channel of this.channels.values()) {
+            channel.close();
+            if (channel.client !== null) this.node.gone(channel.client);
+          }
           this.owner.finished(this);
           break;
         default:
           effect satisfies never;
       }
     }
+  }
+
+  private beginHold(): void {
+    const { name, side } = this.job.spec;
+    this.heldAt = this.node.host.monotonicMs();
+    if (side === 'source')
+      this.node.log(
+        'notice',
+        `Pausing writes (remaining_repl_size is ${this.unsentBytes}) to allow slot migration ${name} to finalize failover.`,
+      );
   }
 
   private connect(name: Channel): void {
@@ -212,10 +294,13 @@ export class JobRunner {
     const from = config.bindSourceAddr === '' ? {} : { from: config.bindSourceAddr };
     const isSecure = config.tlsReplication;
     const address = { host: ip, port: isSecure === config.tlsCluster ? port : plainPort, isSecure, ...from };
-    this.channels.set(
-      name,
-      new PeerChannel(config, requestHandler.bufferPool, this.listenerOf(name)).connect(host, address),
-    );
+    const channel = new PeerChannel(config, requestHandler.bufferPool, this.listenerOf(name)).connect(host, address);
+    if (this.job.spec.side === 'source') {
+      const connection = new OutboundConnection(channel.outbound!, () => channel.down(''));
+      channel.client = this.node.clients.adopt(connection, host.monotonicMs());
+      channel.client.peerChannel = channel;
+    }
+    this.attach(name, channel);
   }
 
   private send(name: Channel, args: readonly string[], expectsReply: boolean): void {
@@ -269,12 +354,18 @@ export class JobRunner {
     if (node.migration.isExecSuspended) return this.retryIn(RETRY_MS);
     const deadline = node.host.monotonicMs() + SLICE.ms;
     for (const [name, channel] of this.channels) this.read(name, channel, deadline);
+    this.limitInput();
     if (job.isFinished || this.exporter === null) return;
     if (job.phase === 'snapshot') this.scan(this.exporter, deadline);
     this.flush('main');
-    if (job.phase !== 'pausing') return;
-    this.step({ kind: 'Check' });
-    this.retryIn(RETRY_MS);
+    // The first step can pause the writes, and the second can grant the slots.
+    for (let i = 0; i < 2 && this.awaitsDrain; i++) this.step({ kind: 'Check' });
+    if (this.awaitsDrain) this.retryIn(RETRY_MS);
+  }
+
+  /** True while the source waits for its output to shrink, which no event reports. */
+  private get awaitsDrain(): boolean {
+    return this.job.phase === 'pausing' || (this.job.phase === 'paused' && !this.isValkey);
   }
 
   private beginExport(): void {
@@ -298,16 +389,17 @@ export class JobRunner {
     // A Redis target says nothing during the snapshot, so a queue that drains is the only sign that it is alive.
     if (!isStuck && name === 'snapshot') this.step({ kind: 'Progress' });
     if (this.job.isFinished) return;
-    const waitMs = this.scanResumesAt - host.monotonicMs();
-    if (queuedBytes > MAX_QUEUED_BYTES || waitMs > 0) return this.retryIn(Math.max(RETRY_MS, waitMs));
     const { isEnabled } = this.throttle;
-    let isDone = exporter.step(isEnabled);
-    while (!isDone && !isEnabled && this.buffers[name].length < SLICE.bytes && host.monotonicMs() < deadline)
-      isDone = exporter.step(false);
-    this.largestSliceBytes = Math.max(this.largestSliceBytes, this.buffers[name].length);
+    const waitMs = isEnabled ? this.scanResumesAt - host.monotonicMs() : 0;
+    if (queuedBytes > MAX_QUEUED_BYTES || waitMs > 0) return this.retryIn(Math.max(RETRY_MS, waitMs));
+    do exporter.step(isEnabled);
+    while (!exporter.isDone && !isEnabled && this.buffers[name].length < SLICE.bytes && host.monotonicMs() < deadline);
+    if (name === 'main') this.largestSliceBytes = Math.max(this.largestSliceBytes, this.buffers[name].length);
     this.flush(name);
-    this.scanResumesAt = host.monotonicMs() + this.throttle.aheadMs(exporter.keys);
-    if (isDone) this.step({ kind: 'SnapshotSent' });
+    const aheadMs = this.throttle.aheadMs(exporter.keys);
+    this.scanResumesAt = host.monotonicMs() + aheadMs;
+    this.updateStates();
+    if (exporter.isDone && aheadMs === 0) this.step({ kind: 'SnapshotSent' });
     else this.schedulePump();
   }
 
@@ -325,6 +417,8 @@ export class JobRunner {
       else if (node.checks.pause !== null || (job.phase === 'paused' && this.owner.debug.preventsFailover))
         return this.retryIn(10 * RETRY_MS);
       else if (node.host.monotonicMs() > deadline) return this.schedulePump();
+      else if (job.phase === 'draining' && this.loadThrottle.aheadMs(this.streamBytes / DELAYED_BYTES) > 0)
+        return this.retryIn(10 * RETRY_MS);
       else this.readChunk(name, channel);
     }
     const down = this.closed.get(name);
@@ -361,7 +455,8 @@ export class JobRunner {
 
   private apply(name: Channel, channel: PeerChannel, from: number, to: number): void {
     if (this.job.spec.side === 'source' || this.job.isCommitted) return this.abort({ why: 'unexpected-message' });
-    const importer = this.importers.get(name) ?? new SlotImporter(this.node, channel.client?.user ?? null);
+    const importer =
+      this.importers.get(name) ?? new SlotImporter(this.node, channel.client?.user ?? null, !this.isValkey);
     this.importers.set(name, importer);
     const failure = importer.apply(channel.parser.reqs, from, to);
     if (failure !== null) this.abort(failure);

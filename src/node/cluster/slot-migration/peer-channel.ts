@@ -2,7 +2,7 @@
  * One connection of an atomic slot migration, opened by either node. After the handshake both nodes send only commands
  * and no replies, so the input is parsed here and not by the request handler.
  */
-import type { Host, StreamAddress } from '../../../base/host.js';
+import type { ByteLink, Host, StreamAddress } from '../../../base/host.js';
 import type { BufferPool } from '../../../resp/buffer-pool.js';
 import { PROTOCOL_ERROR, type RequestLimits, RequestParser } from '../../../resp/reader.js';
 import type { Client } from '../../client.js';
@@ -29,12 +29,15 @@ export class PeerChannel {
   /** The size of the input that has not been given to the parser. */
   inputBytes = 0;
   readonly parser: RequestParser;
-  /** The client that opened the connection, or null if this node opened it. */
+  /** The connection's entry in the client list, if it has one. */
   client: Client | null = null;
+  isUp = false;
+  /** Null if the peer opened the connection. */
+  outbound: ByteLink | null = null;
   private link!: Link;
   private input: Buffer[] = [];
   private line = '';
-  private isUp = false;
+  private isPaused = false;
   private isClosed = false;
 
   constructor(
@@ -46,7 +49,7 @@ export class PeerChannel {
   }
 
   connect(host: Pick<Host, 'connect'>, address: StreamAddress): this {
-    this.link = host.connect(address, {
+    this.link = this.outbound = host.connect(address, {
       onUp: () => (this.isUp = true),
       onBytes: (bytes) => this.receive(bytes),
       onDown: (reason) => this.down(reason),
@@ -65,6 +68,15 @@ export class PeerChannel {
 
   get queuedBytes(): number {
     return this.isClosed ? 0 : this.link.queuedBytes();
+  }
+
+  /** Stops or resumes reading from an outbound connection. Returns true if that changes anything. */
+  setPaused(isPaused: boolean): boolean {
+    if (isPaused === this.isPaused || this.outbound === null || this.isClosed) return false;
+    this.isPaused = isPaused;
+    if (isPaused) this.outbound.pauseReading();
+    else this.outbound.resumeReading();
+    return true;
   }
 
   write(bytes: Buffer): void {

@@ -26,8 +26,10 @@ import { ReplyWriter } from '../../../resp/writer.js';
 import { keySlot } from '../../../slots/key-slot.js';
 import { SLOT_COUNT } from '../../../slots/slot-set.js';
 
-/** A slot with more keys than this in a database is scanned over several steps. */
+/** A slot with more keys or bytes than this is scanned over several steps. */
 const KEYS_PER_STEP = 512;
+const BYTES_PER_STEP = 1 << 20;
+const KEYS_PER_THROTTLED_STEP = 16;
 const [NOT_SENT, SCANNING, SENT] = [0, 1, 2];
 /**
  * The types that are sent as ordinary commands, which the target applies about three times as fast as RESTORE. Other
@@ -92,35 +94,42 @@ export class SlotExporter {
     this.commands = new EntryCommands(snapshot.out);
   }
 
-  /** Sends some keys: about one if `isThrottled`. Returns true when all slots have been sent. */
-  step(isThrottled: boolean): boolean {
+  get hasBegun(): boolean {
+    return this.states[this.slots[0]!] !== NOT_SENT;
+  }
+
+  get isDone(): boolean {
+    return this.next === this.slots.length;
+  }
+
+  /** Sends some keys, and only a few if `isThrottled`. */
+  step(isThrottled: boolean): void {
     const slot = this.slots[this.next];
-    if (slot === undefined) return true;
+    if (slot === undefined) return;
+    const isResumed = this.states[slot] === SCANNING;
     this.states[slot] = SCANNING;
-    if (!this.scan(slot, isThrottled ? 1 : KEYS_PER_STEP) || !this.resend()) return false;
+    if (!this.scan(slot, isThrottled ? KEYS_PER_THROTTLED_STEP : KEYS_PER_STEP, isResumed) || !this.resend()) return;
     this.states[slot] = SENT;
     this.database = 0;
     this.lastRoundSize = Number.POSITIVE_INFINITY;
-    return ++this.next === this.slots.length;
+    this.next++;
   }
 
-  private scan(slot: number, maxKeys: number): boolean {
-    const { engine } = this;
-    const limit = this.keys + maxKeys;
+  private scan(slot: number, maxKeys: number, isResumed: boolean): boolean {
+    const { engine, snapshot } = this;
+    const keyLimit = this.keys + maxKeys;
+    const byteLimit = snapshot.length + BYTES_PER_STEP;
     for (; this.database < engine.databaseCount; this.database++, this.cursor = 0) {
       const db = engine.database(this.database);
       if (db.keysInSlot(slot) === 0) continue;
-      const isWhole = this.cursor === 0 && this.keys + db.keysInSlot(slot) <= limit;
       const visit = (e: number): void => {
         this.keys++;
-        this.writeKey(db, e, !isWhole);
+        this.writeKey(db, e, isResumed);
       };
-      if (isWhole) engine.tables.each(db.slotTable(slot), visit);
-      else
-        do {
-          if (this.keys >= limit) return false;
-          this.cursor = engine.tables.scan(db.slotTable(slot), this.cursor, visit);
-        } while (this.cursor !== 0);
+      do {
+        if (this.keys >= keyLimit || snapshot.length >= byteLimit) return false;
+        this.cursor = engine.tables.scan(db.slotTable(slot), this.cursor, visit);
+      } while (this.cursor !== 0);
     }
     return true;
   }

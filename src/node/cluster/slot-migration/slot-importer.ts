@@ -21,6 +21,8 @@ export class SlotImporter {
   constructor(
     private readonly node: Node,
     user: User | null,
+    /** A Redis target goes over `maxmemory`, and evicts its other keys. A Valkey target gives up. */
+    private readonly ignoresMaxmemory: boolean,
   ) {
     this.client = new Client(-1, node, NO_CONNECTION, node.host.monotonicMs());
     this.client.fromPrimary = true;
@@ -37,12 +39,18 @@ export class SlotImporter {
     if (!node.memory.canAllocate(bytes * MEMORY_FACTOR)) return { why: 'out-of-memory' };
     client.updateAccess();
     node.selectClient(client);
+    if (this.ignoresMaxmemory) {
+      node.memory.performEvictions();
+      node.memory.isUnlimited = true;
+    }
     engine.suspendExpiry(true);
+    engine.mayExpire = false; // a time in our past may still be in the source's future
     dispatcher.prepare(batch, to - from, client);
     let failure: Failure | null = null;
     for (let k = from; k < to && failure === null; k++) failure = this.applyOne(requests[k]!);
     dispatcher.flushTimings();
     engine.suspendExpiry(false);
+    node.updateExpiry();
     return failure;
   }
 

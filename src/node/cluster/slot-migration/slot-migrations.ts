@@ -2,7 +2,7 @@
  * The atomic slot migrations of a node: the running jobs, their history, and the imports that a replica follows in its
  * primary's stream. It keeps the state that jobs share: the hidden slots, the held slots and the tap on the writes.
  */
-import type { MigrationRecord, SlotMigrationApi } from '../../../commands/cluster/api.js';
+import type { MigrationRecord, MigrationSwitches, SlotMigrationApi } from '../../../commands/cluster/api.js';
 import { keySlot } from '../../../slots/key-slot.js';
 import type { Session } from '../../../commands/handler.js';
 import { FLAG } from '../../../commands/row.js';
@@ -12,7 +12,7 @@ import { SLOT_IMPORT_AUX } from '../../../persistence/versions/rdb-versions.js';
 import type { Request } from '../../../resp/request.js';
 import {
   type Dialect,
-  type Failure,
+  describeFailure,
   type JobSpec,
   type Outcome,
   parseRangesText,
@@ -21,7 +21,7 @@ import {
   slotsOf,
 } from '../../../slots/atomic/dialect.js';
 import { Job } from '../../../slots/atomic/job.js';
-import { INTERNAL_USER, parseImportTask, REDIS } from '../../../slots/atomic/redis.js';
+import { INTERNAL_USER, NOT_READY, parseImportTask, REDIS } from '../../../slots/atomic/redis.js';
 import { VALKEY } from '../../../slots/atomic/valkey.js';
 import { SLOT_COUNT, type SlotRange } from '../../../slots/slot-set.js';
 import type { Client } from '../../client.js';
@@ -34,8 +34,6 @@ import { type SlotExporter, WriteTap } from './slot-exporter.js';
 
 /** Redis starts a failed import again after this long, until it is cancelled. */
 const RETRY_MS = 1000;
-/** The number of finished tasks that Redis remembers. Valkey has a directive for it. */
-const REDIS_HISTORY = 32;
 /** The aux field in which Redis saves its running task, in the form of its notice to replicas. */
 const TASK_AUX = 'cluster-asm-task';
 const [HOLDS_WRITES, HOLDS_ALL] = [1, 2];
@@ -51,7 +49,13 @@ interface Entry extends MigrationRecord {
 }
 
 export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
-  readonly debug = { preventsPause: false, preventsFailover: false };
+  readonly debug: MigrationSwitches = {
+    preventsPause: false,
+    preventsFailover: false,
+    stopsWhenDraining: false,
+    failpoint: null,
+  };
+  peakInputBytes = 0;
   /** Newest first. */
   private entries: Entry[] = [];
   private runners: JobRunner[] = [];
@@ -71,7 +75,7 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
       const { runner } = entry;
       entry.unsentBytes = entry.spec.side === 'source' ? (runner?.unsentBytes ?? 0) : 0;
       if (runner === null) continue;
-      entry.state = entry.dialect.stateName(runner.job.phase, entry.spec.side);
+      entry.state = runner.states.main;
       entry.ackedAt = Math.floor(host.wallMs() - (host.monotonicMs() - runner.job.heardAt));
       entry.updatedAt = Math.floor(host.wallMs() - (host.monotonicMs() - runner.job.enteredAt));
     }
@@ -87,6 +91,16 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
     const { moves } = this.membership.cluster;
     if (moves.isEmpty) return null;
     return moves.imports().length > 0 ? 'importing' : 'migrating';
+  }
+
+  /** False while the source's side of Redis' protocol must tell a target to try again later. */
+  get isReadyToExport(): boolean {
+    const { failpoint } = this.debug;
+    return !this.isClientPaused && !(failpoint?.side === 'source' && failpoint.state === 'none');
+  }
+
+  private get isClientPaused(): boolean {
+    return this.node.checks.isPausedFor('command');
   }
 
   activeSlots(side: Side): ReadonlySet<number> {
@@ -107,7 +121,9 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
     const { myId } = this.membership.cluster;
     const name = randomId(() => this.node.host.random());
     const [sourceId, targetId] = side === 'source' ? [myId, peerId] : [peerId, myId];
-    this.run(this.add({ name, side, sourceId, targetId, ranges }, side === 'source' ? VALKEY : REDIS));
+    const entry = this.add({ name, side, sourceId, targetId, ranges }, side === 'source' ? VALKEY : REDIS);
+    if (entry.dialect === REDIS && this.isClientPaused) entry.retryAt = 0;
+    else this.run(entry);
     return name;
   }
 
@@ -152,16 +168,21 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
   cancel(matches: (record: MigrationRecord) => boolean): number {
     const chosen = this.entries.filter((entry) => entry.isActive && !entry.isOnPrimary && matches(entry));
     for (const entry of chosen) {
-      if (entry.runner !== null) entry.runner.abort({ why: 'user-request' }, 'cancelled');
+      if (entry.runner !== null) entry.runner.abort({ why: 'user-request' });
       else this.giveUp(entry, 'user request');
     }
     return chosen.filter((entry) => !entry.isActive).length;
   }
 
+  /** Redis cancels its tasks at CLIENT PAUSE and at a shutdown. Valkey's jobs go on, or end with their connection. */
+  interrupt(why: 'client-pause' | 'shutdown'): void {
+    for (const runner of this.runners) if (runner.job.dialect === REDIS) runner.abort({ why });
+  }
+
   private add(spec: JobSpec, dialect: Dialect): Entry {
     const now = Math.floor(this.node.host.wallMs());
     const times = { createdAt: now, startedAt: now, updatedAt: now, ackedAt: now, endedAt: -1, retryAt: null };
-    const progress = { state: '', message: '', retries: 0, pauseMs: 0, unsentBytes: 0 };
+    const progress = { state: 'none', message: '', retries: 0, pauseMs: 0, unsentBytes: 0 };
     const entry = { spec, dialect, runner: null, isActive: true, isOnPrimary: false, ...times, ...progress };
     this.entries.unshift(entry);
     return entry;
@@ -202,14 +223,19 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
     if (this.entries.length === 0) return;
     const { config, host } = this.node;
     const { cluster } = this.membership;
+    const { isClientPaused } = this;
+    if (isClientPaused) this.interrupt('client-pause');
     for (const runner of this.runners) runner.tick();
     for (const entry of this.entries) {
       if (!entry.isActive) continue;
-      if (entry.retryAt !== null && entry.retryAt <= host.monotonicMs()) this.retry(entry);
+      if (entry.retryAt !== null && entry.retryAt <= host.monotonicMs() && !isClientPaused) this.retry(entry);
       const isOurs = cluster.slots.ownerOf(entry.spec.ranges[0]!.from) === cluster.shardPrimaryId;
       if (entry.isOnPrimary && isOurs && !this.node.replication.isConnected) this.end(entry, 'completed', '');
     }
-    const limit = config.profile.slotMigration === 'redis' ? REDIS_HISTORY : config.clusterSlotMigrationLogMaxLen;
+    const limit =
+      config.profile.slotMigration === 'redis'
+        ? config.clusterSlotMigrationMaxArchivedTasks
+        : config.clusterSlotMigrationLogMaxLen;
     if (this.entries.length > limit) this.entries = this.entries.filter((entry, i) => i < limit || entry.isActive);
   }
 
@@ -217,7 +243,7 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
     const { cluster } = this.membership;
     const owners = new Set([...slotsOf(entry.spec.ranges)].map((slot) => cluster.slots.ownerOf(slot)));
     const [sourceId = null] = owners;
-    entry.retries++;
+    if (entry.state !== 'none') entry.retries++;
     if (cluster.role === 'replica') return this.giveUp(entry, 'switching to replica');
     if (this.openSlots !== null) return this.giveUp(entry, 'a slot that is not STABLE');
     if (owners.size > 1 || sourceId === null || sourceId === cluster.myId)
@@ -244,12 +270,17 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
     entry.runner = null;
     if (runner.hold !== null && spec.side === 'source')
       entry.pauseMs = Math.floor(node.host.monotonicMs() - runner.heldAt);
-    const isFinal = dialect !== REDIS || (failure !== null && FINAL_FAILURES.has(failure.why));
-    const outcome = dialect === REDIS && isFinal ? 'cancelled' : (phase as Outcome);
-    const reason = failure === null ? '' : dialect.describeFailure(failure, spec.side);
-    this.end(entry, outcome, dialect === REDIS && isFinal ? `Cancelled due to ${reason}` : reason);
+    const outcome = phase as Outcome;
+    this.end(entry, outcome, failure === null ? '' : dialect.describeFailure(failure, spec.side, runner.states));
     if (isPrimary) this.notifyReplicas(entry, outcome);
-    if (outcome !== 'failed' || isFinal || spec.side !== 'target') return;
+    else if (spec.side === 'target' && failure !== null) {
+      // The imported keys stay hidden until the new primary deletes them. Valkey reports the job as running until then.
+      if (dialect === VALKEY) this.entries = this.entries.filter((each) => each !== entry);
+      this.followImport(dialect === VALKEY ? 'valkey' : 'redis', spec.name, spec.ranges);
+    }
+    if (outcome !== 'failed' || dialect !== REDIS || spec.side !== 'target') return;
+    if (failure?.why === 'handshake-refused' && failure.detail.startsWith(NOT_READY))
+      node.log('notice', `Source node replied to SYNCSLOTS SYNC with ${NOT_READY}, will retry later...`);
     entry.isActive = true;
     entry.endedAt = -1;
     entry.retryAt = node.host.monotonicMs() + RETRY_MS;
@@ -257,7 +288,7 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
 
   private end(entry: Entry, outcome: Outcome, message: string): void {
     entry.isActive = false;
-    entry.state = entry.dialect.stateName(outcome, entry.spec.side);
+    entry.state = entry.dialect.statesOf({ phase: outcome }, entry.spec.side).main;
     entry.message = message;
     entry.endedAt = entry.updatedAt = Math.floor(this.node.host.wallMs());
     const detail = message === '' ? '.' : `: ${message.replace(/[^ -~]/g, '?')}`;
@@ -271,10 +302,12 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
     if (notice !== null) this.node.dispatcher.propagation.command(...notice);
   }
 
-  /** Deletes the keys of those slots that our shard does not own. */
-  private dropForeignKeys(ranges: readonly SlotRange[]): void {
+  /** Deletes the keys of those slots that our shard does not own, and returns their number. */
+  private dropForeignKeys(ranges: readonly SlotRange[]): number {
     const { slots, myId } = this.membership.cluster;
+    const { size } = this.node.engine;
     this.node.slotsLost([...slotsOf(ranges)].filter((slot) => slots.ownerOf(slot) !== myId));
+    return size - this.node.engine.size;
   }
 
   private get runningImports(): Entry[] {
@@ -292,7 +325,10 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
   // ── imports that run on our primary ───────────────────────────────────────
 
   followImport(protocol: 'valkey' | 'redis', name: string, ranges: readonly SlotRange[]): void {
-    this.entries = this.entries.filter((entry) => entry.spec.name !== name || entry.runner !== null);
+    this.entries = this.entries.filter((entry) => entry.spec.name !== name || !entry.isOnPrimary);
+    // A primary imports a slot in one job at a time, so an earlier import of these slots has ended.
+    for (const entry of this.entries)
+      if (entry.isActive && entry.isOnPrimary && overlap(entry.spec.ranges, ranges)) this.end(entry, 'failed', '');
     const { slots, shardPrimaryId } = this.membership.cluster;
     const sourceId = slots.ownerOf(ranges[0]!.from) ?? shardPrimaryId;
     const spec = { name, side: 'target', sourceId, targetId: shardPrimaryId, ranges } as const;
@@ -333,8 +369,12 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
     const isPrimary = this.membership.cluster.role === 'primary';
     if (why === 'restarted' && !isPrimary) return;
     for (const entry of this.entries.filter((each) => each.isActive && each.isOnPrimary)) {
-      if (isPrimary) this.dropForeignKeys(entry.spec.ranges);
-      this.end(entry, 'failed', entry.dialect.describeFailure({ why }, 'target'));
+      if (isPrimary && this.dropForeignKeys(entry.spec.ranges) > 0)
+        this.node.log(
+          'notice',
+          `Detected keys in slots that do not belong to this node. Scheduling trim for slots: ${rangesText(entry.spec.ranges)}`,
+        );
+      this.end(entry, 'failed', describeFailure({ why }, 'target'));
       if (isPrimary && this.node.profile.slotMigration !== null) this.notifyReplicas(entry, 'failed');
     }
   }
@@ -388,8 +428,10 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
   }
 }
 
-/** The failures after which Redis cancels a task instead of retrying it. */
-const FINAL_FAILURES: ReadonlySet<Failure['why']> = new Set(['user-request', 'flushed', 'demoted', 'assigned-to-me']);
+function overlap(a: readonly SlotRange[], b: readonly SlotRange[]): boolean {
+  const slots = new Set(slotsOf(a));
+  return [...slotsOf(b)].some((slot) => slots.has(slot));
+}
 
 function describeJob({ name, side, sourceId, targetId, ranges }: JobSpec): string {
   const what = side === 'source' ? `export to ${targetId}` : `import from ${sourceId}`;
