@@ -66,14 +66,16 @@ async function check(source, target) {
 }
 
 const sides = options.servers.split(',').flatMap((name) => [0, 3].map((primaries) => [name, primaries]));
+const isSelected = (source, target) => options.pairs?.split(',').includes(`${source}:${target}`) ?? true;
 const targets = [];
-for (const side of sides) targets.push(await start(...side));
+for (const side of sides) if (sides.some(([source]) => isSelected(source, side[0]))) targets.push(await start(...side));
 let [passed, failed] = [0, 0];
 for (const side of sides) {
+  if (!targets.some(({ name }) => isSelected(side[0], name))) continue;
   const source = await start(...side);
   await seed(source.client, { hasFunctions: !source.isOld, hasFieldTtls: source.hasFieldTtls, huge: options.huge });
   for (const target of targets) {
-    if (options.pairs?.split(',').includes(`${source.name}:${target.name}`) === false) continue;
+    if (!isSelected(source.name, target.name)) continue;
     const failure = await check(source, target);
     console.log(
       `${failure === null ? 'ok    ' : 'FAILED'} ${source.title} to ${target.title}${failure === null ? '' : `\n${failure}`}`,
