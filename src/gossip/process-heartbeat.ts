@@ -153,7 +153,8 @@ function processKnownSender(
   const shardPrimary = sender.role === 'primary' ? sender : state.table.primaryOf(sender);
   if (shardPrimary && !sameBitmap(slots, state.slots.bitmapOf(shardPrimary.id))) {
     if (sender.role === 'primary') applyClaim(state, sender, configEpoch, slots, ctx);
-    correctOldClaim(state, sender, configEpoch, slots, ctx);
+    // Valkey corrects a replica's claim only when that replica asks for votes.
+    if (sender.role === 'primary' || !valkeyMembership) correctOldClaim(state, sender, configEpoch, slots, ctx);
   }
   if (configEpoch === state.me.configEpoch && !mayHoldFencedClaim(state, ctx)) resolveCollision(state, sender, ctx);
 

@@ -100,7 +100,7 @@ export function inferFailover(state: ClusterState, old: Node, header: Sender, ct
   const winner = state.table.get(header.primaryId);
   const epoch = header.configEpoch;
   if (old.role !== 'primary' || winner === null || winner === state.me || winner.primaryId !== old.id) return;
-  if (epoch <= winner.configEpoch || epoch < old.configEpoch) return; // the packet is from before an earlier failover
+  if (epoch < Math.max(winner.configEpoch, old.configEpoch)) return; // the packet predates an earlier failover
   const slots = state.slots.slotsOf(old.id);
   becomePrimary(state, winner, ctx);
   winner.configEpoch = epoch;
