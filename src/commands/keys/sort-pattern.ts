@@ -14,6 +14,7 @@ import { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { Copies, allocateBuffer } from '../../keyspace/types/copies.js';
 import type { Permutation, Weights } from './sort-order.js';
+import { readLive } from '../hashes/expired.js';
 
 const STAR = 42;
 const ARROW = '->';
@@ -56,7 +57,7 @@ export class Pattern {
     if (this.isElement || this.isConstant) return this.isElement;
     const e = db.lookup(this.keyOf(slice), 0);
     if (e === NONE || db.type(e) !== (this.field === null ? TYPE_STRING : TYPE_HASH)) return false;
-    if (this.field !== null) return db.engine.values.hashes.get(e, this.field, slice);
+    if (this.field !== null) return !Number.isNaN(readLive(db, e, this.field, slice));
     slice.set(db.bytes(e), db.view(e), db.valueOffset(e), db.valueLength(e));
     return true;
   }

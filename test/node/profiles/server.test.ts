@@ -160,3 +160,12 @@ test('DELEX needs no read permission in redis-8', () => {
   expect(client.cmd('COMMAND GETKEYSANDFLAGS DELEX k IFEQ v')).toContain('+RW\r\n+delete');
   expect(client.cmd('COMMAND GETKEYSANDFLAGS SET k v IFEQ v')).toContain('+RW\r\n+update');
 });
+
+test.each(['valkey-9', 'redis-8'])('SORT in %s does not read a hash field that has expired', (profile) => {
+  const server = serverOf(profile);
+  const client = server.connect();
+  client.cmd('DEBUG SET-ACTIVE-EXPIRE 0');
+  for (const command of ['RPUSH l 1', 'HSET h1 a x b y', 'HPEXPIRE h1 1 FIELDS 1 a']) client.cmd(command);
+  server.advance(10);
+  expect(client.cmd('SORT l GET h*->a GET h*->b GET h*->c')).toBe('*3\r\n$-1\r\n$1\r\ny\r\n$-1\r\n');
+});
