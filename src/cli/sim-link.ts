@@ -7,6 +7,7 @@ import { compileLua } from '../server/lua-module.js';
 import { LESSONS } from '../sim/lessons/table.js';
 import { readLink } from '../sim/playback/link.js';
 import { Playback } from '../sim/playback/playback.js';
+import { SERVICES } from '../sim/playback/services/all.js';
 import type { Mark, Scenario } from '../sim/playback/types.js';
 import { UsageError } from './subcommand.js';
 import type { Terminal } from './terminal.js';
@@ -21,7 +22,7 @@ export function replayLink(link: string, terminal: Terminal): number {
   if ('wrong' in read) throw new UsageError(read.wrong.slice(0, -1));
   const { scenario, atMs } = read;
   const playback = play(scenario);
-  const marks = playback.view(atMs).marks.filter((mark) => mark.atMs <= atMs);
+  const marks = playback.view(atMs).marks.filter((mark) => mark.atMs <= atMs && mark.kind !== 'outcome');
   for (const mark of marks) terminal.print(lineOf(mark, scenario));
   terminal.print(`\nseed ${scenario.seed}, ${atMs / 1000} s after the start: checksum ${playback.checksum(atMs)}`);
   return 0;
@@ -29,7 +30,7 @@ export function replayLink(link: string, terminal: Terminal): number {
 
 function play(scenario: Scenario): Playback {
   try {
-    return new Playback(scenario, { lessons: LESSONS, lua: compileLua() });
+    return new Playback(scenario, { lessons: LESSONS, lua: compileLua(), services: SERVICES });
   } catch (error) {
     throw new UserError(`Cannot start the simulation of this link: ${error instanceof Error ? error.message : error}`);
   }

@@ -4,7 +4,7 @@
  */
 import type { Lesson } from './lesson.js';
 import { correct, incorrect } from './checks.js';
-import { FIXED_DURATION, lastReplyIs, nodeOf, owns, THREE_PRIMARIES, type, until, visit } from './helpers.js';
+import { FIXED_DURATION, inFlight, lastReplyIs, nodeOf, owns, THREE_PRIMARIES, type, until, visit } from './helpers.js';
 
 const SLOT = 3216;
 
@@ -26,7 +26,8 @@ export const ASK: Lesson = {
       text: '7001 owns slot 3216 and stores two keys in it.',
       detail: 'Both keys have the hash tag {tea}, so they share the slot.',
       focus: ['7001'],
-      key: '{tea}:green',
+      key: '{tea}:black',
+      facts: ['keys'],
       actions: [visit('7001', 'SET {tea}:green 3'), visit('7001', 'SET {tea}:black 5')],
       ...until((snapshot) => nodeOf(snapshot, '7001').keys === 2 && lastReplyIs(snapshot, 'OK'), 3000),
     },
@@ -35,6 +36,7 @@ export const ASK: Lesson = {
       detail: 'The keys are still on 7001, which still serves them.',
       focus: ['7001', '7002'],
       key: '{tea}:green',
+      facts: ['keys'],
       actions: [
         type('7002', `CLUSTER SETSLOT ${SLOT} IMPORTING ‹7001›`),
         type('7001', `CLUSTER SETSLOT ${SLOT} MIGRATING ‹7002›`),
@@ -47,30 +49,37 @@ export const ASK: Lesson = {
       detail: '{tea}:white may already have migrated, so this one request must go to 7002.',
       focus: ['7001', '7002'],
       key: '{tea}:white',
+      facts: ['keys'],
       actions: [type('7001', 'GET {tea}:white')],
       ...FIXED_DURATION,
     },
     {
+      leadIn: 'A cluster client sends a SET for a new key to 7001.',
       text: 'The client follows ASK, so new keys are created on 7002.',
       detail: 'It sends ASKING and then the command. The keys of the slot are now on two nodes.',
       focus: ['7001', '7002'],
       key: '{tea}:white',
+      facts: ['keys'],
       actions: [visit('7001', 'SET {tea}:white 8')],
       ...until((snapshot) => lastReplyIs(snapshot, 'OK'), 4000),
     },
     {
-      text: 'The remaining keys migrate, and 7002 becomes the owner.',
-      detail: 'MIGRATE moves the keys in batches. The slot changes its owner when 7001 has none left.',
+      leadIn: 'A tool asks 7001 to migrate the remaining keys.',
+      text: 'MIGRATE moves the remaining keys to 7002.',
+      detail: 'The keys move in batches. The slot changes its owner when 7001 has none left.',
       focus: ['7001', '7002'],
       key: '{tea}:green',
+      facts: ['keys'],
       actions: [{ kind: 'move', from: '7001', to: '7002', slots: [SLOT, SLOT] }],
       ...until((snapshot) => owns(snapshot, '7002', SLOT) && !owns(snapshot, '7001', SLOT), 8000),
+      shows: inFlight(({ name }) => name === 'RESTORE-ASKING'),
     },
     {
-      text: 'From now on, 7001 replies with MOVED.',
+      text: '7002 now owns the slot, so 7001 replies with MOVED.',
       detail: 'Clients update their slot map and send later requests directly to 7002.',
       focus: ['7001', '7002'],
       key: '{tea}:green',
+      facts: ['keys'],
       actions: [type('7001', 'GET {tea}:green')],
       ...FIXED_DURATION,
     },

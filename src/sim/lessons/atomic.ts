@@ -1,6 +1,7 @@
-/** A lesson on atomic slot migration in Redis 8. It moves the same slot and keys as ask.ts, for comparison. */
+/** A lesson on atomic slot migration in Redis 8. atomic-comparison.ts moves the same slot key by key. */
+import { ATOMIC_AND_KEY_BY_KEY } from './atomic-comparison.js';
 import { correct, errorCode, incorrect, lastCommand } from './checks.js';
-import { FIXED_DURATION, lastReplyIs, nodeOf, owns, THREE_PRIMARIES, type, until, visit } from './helpers.js';
+import { FIXED_DURATION, inFlight, lastReplyIs, nodeOf, owns, THREE_PRIMARIES, type, until, visit } from './helpers.js';
 import type { Lesson } from './lesson.js';
 
 const SLOT = 3216;
@@ -20,43 +21,53 @@ export const ATOMIC: Lesson = {
       text: `Again, 7001 owns slot ${SLOT} and stores two keys in it.`,
       detail: 'This time the nodes behave like Redis 8, which has atomic slot migration. So does Valkey 9.',
       focus: ['7001'],
-      key: '{tea}:green',
+      key: '{tea}:black',
+      facts: ['keys'],
       actions: [visit('7001', 'SET {tea}:green 3'), visit('7001', 'SET {tea}:black 5')],
       ...until((snapshot) => nodeOf(snapshot, '7001').keys === 2 && lastReplyIs(snapshot, 'OK'), 3000),
     },
     {
       text: 'One command tells 7002 to import the slot.',
-      detail: 'The nodes do the rest. Key by key, a tool has to send CLUSTER SETSLOT and MIGRATE for every step.',
+      detail: 'The two nodes do the rest themselves.',
       focus: ['7002', '7001'],
       key: '{tea}:green',
+      facts: ['keys'],
       actions: [type('7002', IMPORT)],
       ...until((snapshot) => nodeOf(snapshot, '7001').atomicMigration != null, 3000),
     },
     {
       text: '7001 sends a copy and keeps serving the whole slot.',
-      detail: 'It even stores the new key {tea}:white. Key by key, this SET was redirected with ASK.',
+      detail: 'It even stores the new key {tea}:white.',
       focus: ['7001', '7002'],
       key: '{tea}:white',
+      facts: ['keys'],
       actions: [type('7001', 'SET {tea}:white 8')],
       ...until((snapshot) => nodeOf(snapshot, '7002').keys > 0, 3000),
+      shows: inFlight(({ to, name }) => to === '7002' && name === 'SET'),
     },
     {
-      text: 'The handoff: 7001 pauses the slot, and 7002 takes over.',
+      leadIn: 'The handoff: 7001 pauses the slot until 7002 has caught up.',
+      text: 'After the handoff, 7002 owns the slot and all its keys.',
       detail: '7001 deletes its keys only afterwards. If the copy had failed, 7001 would simply have kept the slot.',
       focus: ['7001', '7002'],
-      key: '{tea}:white',
+      key: '{tea}:green',
+      facts: ['keys'],
       actions: [],
       ...until((snapshot) => owns(snapshot, '7002', SLOT) && nodeOf(snapshot, '7001').keys === 0, 5000),
     },
     {
+      leadIn: 'A client asks 7001 for a key of the slot.',
       text: 'Clients see one MOVED, and never ASK.',
       detail: 'All three keys are on 7002. At no time did two nodes serve parts of the slot.',
       focus: ['7001', '7002'],
       key: '{tea}:white',
+      facts: ['keys'],
       actions: [visit('7001', 'GET {tea}:white')],
       ...FIXED_DURATION,
+      shows: (snapshot) => lastReplyIs(snapshot, '"8"'),
     },
   ],
+  comparison: ATOMIC_AND_KEY_BY_KEY,
   question: {
     text: `Move slot ${SLOT} on to 7003 with one command. Which node must get it?`,
     hint: `Enter ${IMPORT} in the console of the right node.`,

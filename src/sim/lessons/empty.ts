@@ -4,7 +4,18 @@
  */
 import type { Lesson } from './lesson.js';
 import { correct, incorrect, killed } from './checks.js';
-import { isServingPrimary, kill, lastReplyIs, nodeOf, start, THREE_PRIMARIES, type, until, visit } from './helpers.js';
+import {
+  inFlight,
+  isServingPrimary,
+  kill,
+  lastReplyIs,
+  nodeOf,
+  start,
+  THREE_PRIMARIES,
+  type,
+  until,
+  visit,
+} from './helpers.js';
 
 export const EMPTY: Lesson = {
   name: 'empty',
@@ -20,28 +31,35 @@ export const EMPTY: Lesson = {
       text: '7001 and its replica 7004 hold three keys, in memory only.',
       detail: 'Persistence is off, so a restart erases a node’s data.',
       focus: ['7001', '7004'],
-      key: '{tea}:green',
+      key: '{tea}:white',
+      facts: ['keys'],
       actions: ['green 3', 'black 5', 'white 8'].map((tea) => visit('7001', `SET {tea}:${tea}`)),
       ...until((snapshot) => nodeOf(snapshot, '7004').keys === 3 && lastReplyIs(snapshot, 'OK'), 3000),
     },
     {
       text: '7001 crashes and restarts at once, without its keys.',
       detail: 'No node had time to mark it PFAIL, so it is still the primary.',
-      focus: ['7001'],
+      focus: ['7001', '7004'],
+      facts: ['keys'],
       actions: [kill('7001'), start('7001')],
       ...until((snapshot) => nodeOf(snapshot, '7001').role === 'primary' && nodeOf(snapshot, '7001').keys === 0, 1000),
     },
     {
+      leadIn: '7004 reconnects and finds that its primary is empty.',
       text: '7004 refuses to copy the empty primary and requests votes.',
       detail: 'A full sync would erase the last copy. A Redis 7.0 replica does sync here, and loses the data.',
       focus: ['7004', '7001'],
+      facts: ['keys'],
       actions: [],
       ...until((snapshot) => isServingPrimary(snapshot, '7004'), 6000),
+      shows: inFlight(({ look }) => look === 'vote-request'),
     },
     {
+      leadIn: '7004 is promoted, and 7001 becomes its replica.',
       text: '7004 is promoted, and 7001 gets its keys back.',
       detail: 'The primaries, including 7001, voted for 7004.',
       focus: ['7004', '7001'],
+      facts: ['keys'],
       actions: [],
       ...until((snapshot) => nodeOf(snapshot, '7001').keys === 3, 6000),
     },

@@ -4,7 +4,7 @@
  */
 import type { Lesson } from './lesson.js';
 import { correct, incorrect, killed } from './checks.js';
-import { FIXED_DURATION, nodeOf, owns, THREE_PRIMARIES, type, until } from './helpers.js';
+import { FIXED_DURATION, inFlight, nodeOf, owns, THREE_PRIMARIES, type, until } from './helpers.js';
 
 export const GOSSIP: Lesson = {
   name: 'gossip',
@@ -20,27 +20,36 @@ export const GOSSIP: Lesson = {
       text: 'Nodes exchange heartbeats, even without clients.',
       detail: 'One node sends a PING over the cluster bus, and the other replies with a PONG.',
       focus: [],
+      facts: ['heartbeats'],
       actions: [],
       ...FIXED_DURATION,
+      shows: (snapshot, sinceMs) =>
+        sinceMs >= 300 && ['ping', 'pong'].every((kind) => inFlight(({ look }) => look === kind)(snapshot)),
     },
     {
       text: 'Every heartbeat carries gossip about other nodes.',
-      detail: 'Pause and click a PING. Its header describes the sender, and its gossip section describes other nodes.',
+      detail: 'Click a PING. Its header describes the sender, and its gossip section describes other nodes.',
       focus: [],
+      facts: ['gossip'],
       actions: [],
       ...FIXED_DURATION,
+      shows: inFlight(({ look }) => look === 'ping'),
     },
     {
-      text: 'The new node 7007 meets one node, and gossip does the rest.',
+      leadIn: 'The new node 7007 meets one node, 7001.',
+      text: 'Through gossip, every node now knows 7007.',
       detail: 'The other nodes discover 7007 one after another.',
       focus: ['7007', '7001'],
+      facts: ['knows', 'heartbeats'],
       actions: [{ kind: 'add' }],
       ...until(({ nodes }) => nodes.length === 7 && nodes.every(({ knows }) => knows.length === 6), 12_000),
     },
     {
+      leadIn: 'A tool starts to migrate slots 5 and 6.',
       text: '7001 hands slots 5 and 6 to 7007.',
       detail: 'At first, only these two nodes know about the change.',
       focus: ['7001', '7007'],
+      key: 'opal',
       actions: [{ kind: 'move', from: '7001', to: '7007', slots: [5, 6] }],
       ...until((snapshot) => owns(snapshot, '7007', 6) && !owns(snapshot, '7001', 6), 12_000),
     },
@@ -48,8 +57,10 @@ export const GOSSIP: Lesson = {
       text: 'The heartbeats of 7007 announce its new slots.',
       detail: 'Each receiver updates its own slot map. The cluster has no central registry.',
       focus: ['7007'],
+      facts: ['heartbeats'],
       actions: [],
       ...FIXED_DURATION,
+      shows: inFlight(({ look, from }) => from === '7007' && (look === 'ping' || look === 'pong')),
     },
     {
       text: '7003 now redirects slot 5 to 7007.',

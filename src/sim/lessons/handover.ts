@@ -5,8 +5,10 @@
 import type { Lesson } from './lesson.js';
 import { correct, incorrect, killed, lastCommand } from './checks.js';
 import {
+  after,
   allServe,
   FIXED_DURATION,
+  inFlight,
   isServingPrimary,
   kill,
   nodeOf,
@@ -39,13 +41,16 @@ export const HANDOVER: Lesson = {
       focus: ['7001', '7004'],
       actions: [],
       ...FIXED_DURATION,
+      shows: after(1000),
     },
     {
       text: '7004 receives CLUSTER FAILOVER and asks 7001 to pause.',
       detail: '7004 requests votes only when its replication offset has caught up with that of 7001.',
       focus: ['7004', '7001'],
+      facts: ['offset'],
       actions: [{ kind: 'failover', node: '7004', how: 'PLAIN' }],
       ...until((snapshot) => nodeOf(snapshot, '7004').election !== null || isServingPrimary(snapshot, '7004'), 5000),
+      shows: inFlight(({ look }) => look === 'failover-start'),
     },
     {
       text: 'Writes to 7001 wait, so none can be lost.',
@@ -54,8 +59,10 @@ export const HANDOVER: Lesson = {
       key: 'score',
       actions: [type('7001', 'SET score 12')],
       ...until((snapshot) => isServingPrimary(snapshot, '7004'), 5000),
+      shows: after(20),
     },
     {
+      leadIn: '7004 is promoted.',
       text: '7004 is promoted, and the waiting write is redirected.',
       detail: '7001 becomes a replica and replies with MOVED, so the client can retry on 7004.',
       focus: ['7004', '7001'],
@@ -74,6 +81,7 @@ export const HANDOVER: Lesson = {
       text: '7001 returns as a replica of 7004.',
       detail: 'It has no data after the restart, so it does a full sync.',
       focus: ['7001', '7004'],
+      facts: ['keys'],
       actions: [start('7001')],
       ...until((snapshot) => nodeOf(snapshot, '7001').keys > 0, 6000),
     },

@@ -1,6 +1,6 @@
 /** Building blocks for lessons: the initial cluster, common actions, and the conditions that end a scene. */
-import type { Action, NodeSnapshot, Snapshot } from '../playback/types.js';
-import type { Lesson, Scene } from './lesson.js';
+import type { Action, Flight, NodeSnapshot, Snapshot } from '../playback/types.js';
+import type { Condition, Lesson, Scene } from './lesson.js';
 
 /** Three primaries, 7001 to 7003. With one replica each, 7004 replicates 7001, 7005 replicates 7002, and so on. */
 export const THREE_PRIMARIES: Lesson['setup'] = {
@@ -37,7 +37,7 @@ export function join(here: readonly string[], there: readonly string[]): readonl
 
 // ── conditions ──────────────────────────────────────────────────────────────
 
-type EndCondition = Pick<Scene, 'until' | 'withinMs'>;
+type EndCondition = Pick<Scene, 'until' | 'withinMs' | 'shows'>;
 
 /**
  * The duration of a fixed-length scene. It is long enough for a request to get its reply and for every pair of nodes to
@@ -49,7 +49,18 @@ const FIXED_DURATION_MS = 1500;
 export const FIXED_DURATION: EndCondition = {
   until: (_snapshot, sinceMs) => sinceMs >= FIXED_DURATION_MS,
   withinMs: FIXED_DURATION_MS + 100,
+  shows: after(500),
 };
+
+export function after(ms: number): Condition {
+  return (_snapshot, sinceMs) => sinceMs >= ms;
+}
+
+/** Holds while a matching packet is near the middle of its link. */
+export function inFlight(matches: (flight: Flight) => boolean): (snapshot: Snapshot) => boolean {
+  return ({ flights, atMs }) =>
+    flights.some((flight) => matches(flight) && atMs >= flight.leftAtMs + 0.4 * (flight.dueAtMs - flight.leftAtMs));
+}
 
 /** Ends the scene when `condition` holds. */
 export function until(condition: (snapshot: Snapshot) => boolean, withinMs: number): EndCondition {

@@ -6,25 +6,44 @@
  *                                                  ▲                             │
  *                                                  └───────── incorrect ─────────┘
  *
+ * Playback pauses once in each scene, at its outcome: the moment at which the diagram shows what the headline says.
+ *
  * Conditions and checks read only the recording, every 100 ms of virtual time, so a lesson is deterministic.
  *
  * Links replay a lesson by its name. Changing the actions or conditions of a released lesson changes their checksums.
  */
-import type { Action, Snapshot, Scenario } from '../playback/types.js';
+import type { Action, Mark, Snapshot, Scenario } from '../playback/types.js';
+
+/** `sinceMs` is the time since the start of the scene. */
+export type Condition = (snapshot: Snapshot, sinceMs: number) => boolean;
+
+/**
+ * A detail that the diagram shows only on request. `value` is a node's value of the scene's key. `heartbeats` are
+ * the PING and PONG packets, and `gossip` adds their contents.
+ */
+export type Topic = 'value' | 'keys' | 'knows' | 'configEpoch' | 'currentEpoch' | 'offset' | 'heartbeats' | 'gossip';
 
 export interface Scene {
+  /** The headline until the outcome, if `text` is not true from the start. */
+  readonly leadIn?: string;
   /** The headline: one short sentence. */
   readonly text: string;
-  /** One or two sentences that explain the headline. */
-  readonly detail: string;
+  /** One or two sentences that explain the headline. A counterpart's scenes have none. */
+  readonly detail?: string;
   /** The names of the nodes to highlight. */
   readonly focus: readonly string[];
   /** The key that the scene is about, so that the page can show its hash slot. */
   readonly key?: string;
+  /** The details to show. Those of nodes appear on the highlighted nodes, and on a small screen only the first does. */
+  readonly facts?: readonly Topic[];
+  /** True if the scene mostly waits for a long timer. It then plays faster. */
+  readonly isLong?: boolean;
   readonly actions: readonly Action[];
   /** The condition that ends the scene. If the condition is not met within `withinMs`, the lesson is aborted. */
-  readonly until: (snapshot: Snapshot, sinceMs: number) => boolean;
+  readonly until: Condition;
   readonly withinMs: number;
+  /** The condition for the outcome. It does not affect the run. Default: `until`. */
+  readonly shows?: Condition;
 }
 
 export interface Term {
@@ -66,6 +85,22 @@ export interface LessonQuestion {
   readonly solution: (snapshot: Snapshot) => readonly Action[];
 }
 
+/** A figure that is computed from the marks of a run. It is null until the run has produced it. */
+export interface Measure {
+  readonly label: string;
+  readonly unit: 'ms' | 'count';
+  readonly of: (marks: readonly Mark[]) => number | null;
+}
+
+/** Another design, which is drawn beside the lesson's own run. */
+export interface Comparison {
+  /** The name of the design that the lesson itself runs. */
+  readonly title: string;
+  /** The same task in the other design, with one scene for each scene of the lesson. Its question is not asked. */
+  readonly counterpart: Lesson;
+  readonly measures: readonly Measure[];
+}
+
 export interface Lesson {
   readonly name: string;
   readonly title: string;
@@ -75,5 +110,6 @@ export interface Lesson {
   readonly terms: readonly Term[];
   readonly setup: Omit<Scenario, 'lesson' | 'steps'>;
   readonly scenes: readonly Scene[];
+  readonly comparison?: Comparison;
   readonly question: LessonQuestion;
 }

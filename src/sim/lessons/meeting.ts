@@ -5,6 +5,7 @@
 import type { Lesson } from './lesson.js';
 import { correct, incorrect, killed } from './checks.js';
 import {
+  after,
   allServe,
   FIXED_DURATION,
   isServingPrimary,
@@ -40,19 +41,23 @@ export const MEETING: Lesson = {
       text: 'CLUSTER MEET introduces 7001 to 7002.',
       detail: 'From now on, the two nodes exchange heartbeats over the cluster bus.',
       focus: ['7001', '7002'],
+      facts: ['knows', 'heartbeats'],
       actions: [type('7001', 'CLUSTER MEET 10.0.0.2 7002')],
       ...until((snapshot) => ['7001', '7002'].every((name) => nodeOf(snapshot, name).knows.length === 1), 3000),
     },
     {
-      text: '7001 meets 7003 and 7004, and the news spreads.',
+      leadIn: '7001 also meets 7003 and 7004.',
+      text: 'The news spreads, and every node knows the other three.',
       detail: '7002 needs no command: it discovers the new nodes through gossip.',
-      focus: ['7001', '7003', '7004'],
+      focus: ['7001', '7002', '7003', '7004'],
+      facts: ['knows', 'heartbeats'],
       actions: [type('7001', 'CLUSTER MEET 10.0.0.3 7003'), type('7001', 'CLUSTER MEET 10.0.0.4 7004')],
       ...until(({ nodes }) => nodes.every(({ knows }) => knows.length === 3), 8000),
     },
     {
       text: 'Three primaries take a third of the hash slots each.',
-      detail: 'Keys are divided into 16384 hash slots. Once every slot has a primary, the cluster is up.',
+      detail:
+        'Keys are divided into 16384 hash slots. Every slot now has a primary, so the cluster will be up in a moment.',
       focus: ['7001', '7002', '7003'],
       actions: [
         type('7001', 'CLUSTER ADDSLOTSRANGE 0 5460'),
@@ -60,6 +65,7 @@ export const MEETING: Lesson = {
         type('7003', 'CLUSTER ADDSLOTSRANGE 10923 16383'),
       ],
       ...until(allServe, 8000),
+      shows: after(500),
     },
     {
       text: '7004 becomes a replica of 7001.',
@@ -69,10 +75,12 @@ export const MEETING: Lesson = {
       ...until((snapshot) => replicates(snapshot, '7004', '7001'), 3000),
     },
     {
+      leadIn: 'A client sends the SET to 7001 again.',
       text: 'The SET now works: 7001 redirects it to 7003.',
       detail: '7003 owns the hash slot of the key, so it stores the value.',
       focus: ['7001', '7003'],
       key: 'city',
+      facts: ['keys'],
       actions: [visit('7001', 'SET city Rome')],
       ...until((snapshot) => lastReplyIs(snapshot, 'OK'), 3000),
     },

@@ -1,6 +1,17 @@
 /** A lesson on what the cluster proxy hides from a client, and on the limits that it cannot hide. */
 import { correct, errorCode, incorrect } from './checks.js';
-import { FIXED_DURATION, kill, lastReplyIs, owns, THREE_PRIMARIES, type, until, visit } from './helpers.js';
+import {
+  FIXED_DURATION,
+  inFlight,
+  kill,
+  lastReplyIs,
+  nodeOf,
+  owns,
+  THREE_PRIMARIES,
+  type,
+  until,
+  visit,
+} from './helpers.js';
 import type { Lesson } from './lesson.js';
 
 const PROXY_NODE = '7777';
@@ -25,6 +36,7 @@ export const PROXY: Lesson = {
       key: 'user:1',
       actions: [visit(PROXY_NODE, 'SET user:1 Ada')],
       ...FIXED_DURATION,
+      shows: (snapshot) => lastReplyIs(snapshot, 'OK'),
     },
     {
       text: 'The proxy splits an MSET whose keys are on three nodes.',
@@ -32,35 +44,43 @@ export const PROXY: Lesson = {
       focus: [PROXY_NODE, '7001', '7002', '7003'],
       actions: [visit(PROXY_NODE, 'MSET moon full user:2 Grace city Rome')],
       ...FIXED_DURATION,
+      shows: (snapshot) => lastReplyIs(snapshot, 'OK'),
     },
     {
+      leadIn: 'A tool starts to migrate the slot of user:1.',
       text: 'The slot of user:1 migrates from 7002 to 7003.',
       detail: 'The client knows nothing about slots, so it has no slot map that could become stale.',
       focus: ['7002', '7003'],
       key: 'user:1',
       actions: [{ kind: 'move', from: '7002', to: '7003', slots: [SLOT, SLOT] }],
       ...until((snapshot) => owns(snapshot, '7003', SLOT) && !owns(snapshot, '7002', SLOT), 8000),
+      shows: inFlight(({ name }) => name === 'RESTORE-ASKING'),
     },
     {
+      leadIn: 'The client reads user:1, and the proxy asks the old owner.',
       text: 'The proxy hides MOVED: the client just gets “Ada”.',
       detail: '7002 redirects the proxy, which retries on 7003 and updates its slot map.',
       focus: [PROXY_NODE, '7002', '7003'],
       key: 'user:1',
       actions: [visit(PROXY_NODE, 'GET user:1')],
       ...FIXED_DURATION,
+      shows: (snapshot) => lastReplyIs(snapshot, '"Ada"'),
     },
     {
-      text: '7001 is killed, and the proxy holds a GET until 7004 is elected.',
+      leadIn: '7001 is killed, and the client asks for one of its keys.',
+      text: 'The proxy holds the GET until 7004 has replaced 7001.',
       detail: 'The client keeps its connection and sees no error, only a slow reply.',
       focus: [PROXY_NODE, '7001', '7004'],
       key: 'moon',
       actions: [kill('7001'), visit(PROXY_NODE, 'GET moon')],
       ...until((snapshot) => lastReplyIs(snapshot, '"full"'), 6000),
+      shows: (snapshot) => nodeOf(snapshot, '7004').election !== null,
     },
     {
-      text: 'The proxy hides the failover, but it is a process that can fail too.',
-      detail: 'It also adds a network hop, and it cannot make two nodes act atomically.',
-      focus: [PROXY_NODE],
+      text: 'The GET succeeds: the proxy has hidden the failover.',
+      detail: 'But the proxy can fail too. It also adds a network hop, and it cannot make two nodes act atomically.',
+      focus: ['7004'],
+      key: 'moon',
       actions: [],
       ...FIXED_DURATION,
     },

@@ -1,10 +1,10 @@
-/** A lesson on a failover by Sentinel. Each scene names the corresponding step of a cluster's failover. */
+/** A lesson on a failover by Sentinel. sentinel-comparison.ts runs the same steps in a cluster. */
 import type { NodeSnapshot, Snapshot } from '../playback/types.js';
 import { correct, incorrect } from './checks.js';
-import { FIXED_DURATION, kill, nodeOf, start, THREE_PRIMARIES, until, visit } from './helpers.js';
+import { after, FIXED_DURATION, kill, nodeOf, start, THREE_PRIMARIES, until, visit } from './helpers.js';
 import type { Lesson } from './lesson.js';
+import { SENTINEL_AND_CLUSTER } from './sentinel-comparison.js';
 
-const SENTINELS = ['26379', '26380', '26381'];
 const ASK_FOR_PRIMARY = visit('26379', 'SENTINEL GET-MASTER-ADDR-BY-NAME mymaster');
 
 function runningSentinels({ nodes }: Snapshot): NodeSnapshot[] {
@@ -36,21 +36,23 @@ export const SENTINEL: Lesson = {
       text: 'Without cluster mode, one primary holds all keys.',
       detail: 'There are no hash slots and no cluster bus. Three sentinels monitor 6379 and its two replicas.',
       focus: ['6379'],
+      facts: ['keys', 'heartbeats'],
       actions: [visit('6379', 'SET moon full')],
       ...FIXED_DURATION,
     },
     {
       text: 'A client asks a sentinel for the address of the primary.',
-      detail: 'The reply is 6379. In a cluster, the client would ask any node and follow MOVED.',
+      detail: 'The sentinel replies with 6379, and the client then connects to that server.',
       focus: ['26379', '6379'],
       actions: [ASK_FOR_PRIMARY],
       ...FIXED_DURATION,
     },
     {
-      text: '6379 is killed, and a sentinel marks it SDOWN.',
-      detail:
-        'Its PING has had no reply for 2.5 seconds. In a cluster, the nodes watch each other and call this PFAIL.',
+      leadIn: '6379 is killed, and the sentinels wait for its reply.',
+      text: '6379 stays silent, so a sentinel marks it SDOWN.',
+      detail: 'The timeout for a PING is 2.5 seconds, like the node timeout of the cluster.',
       focus: ['6379'],
+      facts: ['heartbeats'],
       actions: [kill('6379')],
       ...until(
         anySentinel(({ suspects, failed }) => [...suspects, ...failed].includes('6379')),
@@ -58,9 +60,10 @@ export const SENTINEL: Lesson = {
       ),
     },
     {
+      leadIn: 'The sentinels ask each other about 6379.',
       text: 'A quorum of two sentinels turns SDOWN into ODOWN.',
-      detail: 'The sentinels ask each other. In a cluster, a majority of the primaries turns PFAIL into FAIL.',
-      focus: SENTINELS,
+      detail: 'ODOWN allows a failover to begin.',
+      focus: ['6379'],
       actions: [],
       ...until(
         anySentinel(({ failed }) => failed.includes('6379')),
@@ -68,27 +71,34 @@ export const SENTINEL: Lesson = {
       ),
     },
     {
-      text: 'The sentinels elect a leader, which promotes a replica.',
-      detail: 'The leader sends REPLICAOF NO ONE. In a cluster, the replica requests the votes and promotes itself.',
-      focus: [...SENTINELS, '6380', '6381'],
+      leadIn: 'The sentinels elect a leader.',
+      text: 'The elected sentinel promotes a replica.',
+      detail: 'The leader sends it REPLICAOF NO ONE. The replicas take no part in the decision.',
+      focus: [],
       actions: [],
       ...until((snapshot) => runningSentinels(snapshot).every(({ monitors }) => monitors !== '6379'), 15_000),
+      shows: ({ nodes }) => nodes.some(({ role }) => role === 'primary'),
     },
     {
+      leadIn: 'The client asks a sentinel again.',
       text: 'The client asks again and gets the new primary.',
       detail: 'No server sends MOVED here. A client must ask a sentinel whenever it loses its connection.',
-      focus: ['26379', '6380', '6381'],
+      focus: ['26379'],
       actions: [ASK_FOR_PRIMARY],
       ...FIXED_DURATION,
+      shows: after(200),
     },
     {
-      text: '6379 restarts as a primary, until a sentinel demotes it.',
-      detail: 'That takes several seconds. A cluster node learns from its first heartbeats that it was replaced.',
+      leadIn: '6379 restarts and acts as a second primary.',
+      text: 'Seconds later, a sentinel makes 6379 a replica.',
+      detail: 'Until then, 6379 accepts writes that will be lost.',
       focus: ['6379'],
+      isLong: true,
       actions: [start('6379')],
       ...until((snapshot) => nodeOf(snapshot, '6379').keys === 1, 30_000),
     },
   ],
+  comparison: SENTINEL_AND_CLUSTER,
   question: {
     text: 'Kill the primary and as few sentinels as it takes to prevent a failover.',
     hint: 'Kill the sentinels first. Each step of a failover needs two of the three.',

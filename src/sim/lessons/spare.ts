@@ -4,7 +4,7 @@
  */
 import type { Lesson } from './lesson.js';
 import { correct, errorCode, incorrect, lastCommand } from './checks.js';
-import { allServe, kill, nodeOf, owns, replicasOf, THREE_PRIMARIES, type, until, visit } from './helpers.js';
+import { after, allServe, kill, nodeOf, owns, replicasOf, THREE_PRIMARIES, type, until, visit } from './helpers.js';
 
 const KILLED_REPLICAS = ['7004', '7007'] as const;
 
@@ -23,6 +23,7 @@ export const SPARE: Lesson = {
       detail: '7001 stores a key and replicates it to 7004 and 7007.',
       focus: ['7001', '7004', '7007'],
       key: 'moon',
+      facts: ['value'],
       actions: [visit('7001', 'SET moon full')],
       ...until((snapshot) => KILLED_REPLICAS.every((name) => nodeOf(snapshot, name).keys === 1), 3000),
     },
@@ -30,13 +31,18 @@ export const SPARE: Lesson = {
       text: 'Both replicas of 7001 are killed, so it is orphaned.',
       detail: '7001 keeps serving, but it has the only copy of its data.',
       focus: ['7001', '7004', '7007'],
+      key: 'moon',
+      facts: ['value'],
       actions: KILLED_REPLICAS.map(kill),
       ...until((snapshot) => KILLED_REPLICAS.every((name) => nodeOf(snapshot, '7001').failed.includes(name)), 8000),
+      shows: after(200),
     },
     {
+      leadIn: 'The other shards notice that 7001 has no replica.',
       text: 'Replica migration: a spare replica moves to 7001.',
       detail: 'The other primaries have two replicas each and need only one. The move starts after five seconds.',
       focus: ['7001'],
+      isLong: true,
       actions: [],
       ...until((snapshot) => replicasOf(snapshot, '7001').length > 0, 12_000),
     },
@@ -44,13 +50,18 @@ export const SPARE: Lesson = {
       text: 'The new replica copies the data of 7001.',
       detail: 'It discards the data of its old primary and does a full sync.',
       focus: ['7001'],
+      key: 'moon',
+      facts: ['value'],
       actions: [],
       ...until((snapshot) => replicasOf(snapshot, '7001').some(({ keys }) => keys === 1), 6000),
     },
     {
-      text: '7001 is killed too, and no data is lost.',
-      detail: 'The replica that migrated is promoted.',
-      focus: ['7001'],
+      leadIn: '7001 is killed too.',
+      text: 'The replica that migrated is promoted, so no data is lost.',
+      detail: 'Without replica migration, the slots of 7001 would now be offline.',
+      focus: [],
+      key: 'moon',
+      facts: ['value'],
       actions: [kill('7001')],
       ...until((snapshot) => nodeOf(snapshot, '7002').failed.includes('7001') && allServe(snapshot), 12_000),
     },

@@ -6,7 +6,17 @@
 import type { Snapshot } from '../playback/types.js';
 import type { Lesson } from './lesson.js';
 import { correct, incorrect, killed } from './checks.js';
-import { FIXED_DURATION, isServingPrimary, kill, nodeOf, replicasOf, THREE_PRIMARIES, until } from './helpers.js';
+import {
+  after,
+  FIXED_DURATION,
+  inFlight,
+  isServingPrimary,
+  kill,
+  nodeOf,
+  replicasOf,
+  THREE_PRIMARIES,
+  until,
+} from './helpers.js';
 
 const CANDIDATES = ['7004', '7007'] as const;
 
@@ -29,33 +39,43 @@ export const TIE: Lesson = {
       text: '7001 has two replicas, 7004 and 7007.',
       detail: 'Both are fully in sync, so either could replace it.',
       focus: ['7001', '7004', '7007'],
+      facts: ['offset'],
       actions: [],
       ...FIXED_DURATION,
     },
     {
-      text: '7001 is killed, and both replicas want to replace it.',
+      leadIn: '7001 is killed, and the others wait for its PONG.',
+      text: '7001 has failed, and both replicas want to replace it.',
       detail: 'Each waits for a random delay, which usually keeps their requests apart.',
       focus: ['7004', '7007'],
       actions: [kill('7001')],
       ...until(isTie, 5000),
+      shows: (snapshot) =>
+        CANDIDATES.every((name) => nodeOf(snapshot, name).timers?.some(({ kind }) => kind === 'election-delay')),
     },
     {
       text: 'A split vote: each replica gets one vote, but needs two.',
       detail: 'The requests overlapped. 7002 voted for one replica, and 7003 voted for the other.',
-      focus: ['7004', '7007', '7002', '7003'],
+      focus: ['7004', '7007'],
+      facts: ['currentEpoch'],
       actions: [],
       ...FIXED_DURATION,
     },
     {
-      text: 'Nobody wins, so the replicas retry in a new epoch.',
+      leadIn: 'Nobody wins, so the election times out.',
+      text: 'A replica tries again in a new epoch.',
       detail: 'A primary votes only once per epoch. Two replicas can therefore never both win.',
       focus: ['7004', '7007'],
+      facts: ['currentEpoch'],
+      isLong: true,
       actions: [],
       ...until((snapshot) => CANDIDATES.some((name) => isServingPrimary(snapshot, name)), 12_000),
+      shows: inFlight(({ look }) => look === 'vote-request'),
     },
     {
-      text: 'One replica asks first and gets both votes.',
-      detail: 'The other replica now replicates the winner.',
+      leadIn: 'This time, one replica gets both votes.',
+      text: 'The winner is promoted, and the other replica follows it.',
+      detail: 'It asked first, so both primaries voted for it.',
       focus: ['7004', '7007'],
       actions: [],
       ...until(
@@ -63,6 +83,7 @@ export const TIE: Lesson = {
           CANDIDATES.some((name) => CANDIDATES.some((candidate) => nodeOf(snapshot, name).primary === candidate)),
         4000,
       ),
+      shows: after(90),
     },
   ],
   question: {

@@ -4,7 +4,18 @@
  */
 import type { Lesson } from './lesson.js';
 import { correct, errorCode, incorrect, lastCommand } from './checks.js';
-import { FIXED_DURATION, isServingPrimary, kill, start, THREE_PRIMARIES, type, until, visit } from './helpers.js';
+import {
+  after,
+  FIXED_DURATION,
+  isServingPrimary,
+  kill,
+  lastReplyIs,
+  start,
+  THREE_PRIMARIES,
+  type,
+  until,
+  visit,
+} from './helpers.js';
 
 export const WAIT: Lesson = {
   name: 'wait',
@@ -27,35 +38,45 @@ export const WAIT: Lesson = {
       detail: 'With asynchronous replication, OK only means that the primary has applied SET moon full.',
       focus: ['7001', '7004'],
       key: 'moon',
+      facts: ['value'],
       actions: [type('7001', 'SET moon full'), type('7001', 'WAIT 1 500')],
       ...FIXED_DURATION,
     },
     {
-      text: 'The link to the replica is cut: SET gets OK, but WAIT returns 0.',
-      detail: 'Only 7001 has the new value of moon.',
+      leadIn: 'The link to the replica is cut, and a client writes again.',
+      text: 'The SET gets OK, but WAIT returns 0.',
+      detail: 'The link to the replica is cut, so only 7001 has the new value of moon.',
       focus: ['7001', '7004'],
       key: 'moon',
+      facts: ['value'],
       actions: [
         { kind: 'cut', from: ['7001'], to: ['7004'] },
         type('7001', 'SET moon new'),
         type('7001', 'WAIT 1 500'),
       ],
       ...FIXED_DURATION,
+      shows: after(550),
     },
     {
-      text: '7001 is killed, and 7004 is promoted.',
+      leadIn: '7001 is killed, and a failover begins.',
+      text: '7004 is promoted, with the old value of moon.',
       detail: '7004 has only the writes that reached it.',
-      focus: ['7001', '7004'],
+      focus: ['7004'],
+      key: 'moon',
+      facts: ['value'],
       actions: [kill('7001')],
       ...until((snapshot) => isServingPrimary(snapshot, '7004'), 8000),
     },
     {
+      leadIn: 'A client reads moon.',
       text: 'The confirmed write survives, and the other is lost.',
       detail: 'GET moon returns “full”. WAIT did not prevent the loss, but it warned the client.',
       focus: ['7004'],
       key: 'moon',
+      facts: ['value'],
       actions: [visit('7002', 'GET moon')],
       ...FIXED_DURATION,
+      shows: (snapshot) => lastReplyIs(snapshot, '"full"'),
     },
   ],
   question: {

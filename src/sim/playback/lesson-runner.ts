@@ -4,18 +4,31 @@
  * The start of each scene is recorded as a `scene` mark with the scene's index. An index equal to the number of scenes
  * marks the start of the question, which `QuestionChecker` then follows.
  *
+ * The outcome of each scene is recorded as an `outcome` mark. It is checked more often, because a packet can be in
+ * flight for less than 100 ms.
+ *
  * A scene that times out aborts the lesson. This happens when the user changes the run so that the condition can no
  * longer be met.
  */
 import type { Lesson } from '../lessons/lesson.js';
 import { QuestionChecker } from './question-checker.js';
+import { TICK_MS } from './recording/flights.js';
 import type { Recording } from './recording/recording.js';
 import type { Action } from './types.js';
+
+const OBSERVE_MS = 10;
+
+/** Returns the next time to look for an outcome. The last millisecond before a tick precedes the next scene's actions. */
+export function nextObservation(afterMs: number): number {
+  const next = afterMs + OBSERVE_MS;
+  return next % TICK_MS === 0 ? next - 1 : next;
+}
 
 export class LessonRunner {
   private scene = -1;
   private sinceMs = 0;
   private isOver = false;
+  private hasOutcome = true;
   /** Null until the question has been asked. */
   checker: QuestionChecker | null = null;
 
@@ -24,6 +37,23 @@ export class LessonRunner {
     private readonly recording: Recording,
     private readonly act: (action: Action) => void,
   ) {}
+
+  /** True while the current scene has not reached its outcome. */
+  get isObserving(): boolean {
+    return !this.hasOutcome && !this.isOver;
+  }
+
+  /** Must be called at each `nextObservation()` while `isObserving`, and before each `tick()`. */
+  observe(atMs: number): void {
+    if (!this.isObserving) return;
+    const { until, shows = until } = this.lesson.scenes[this.scene]!;
+    if (shows(this.recording.snapshot(atMs), atMs - this.sinceMs)) this.markOutcome();
+  }
+
+  private markOutcome(): void {
+    if (!this.hasOutcome) this.recording.mark('outcome', null, String(this.scene));
+    this.hasOutcome = true;
+  }
 
   /** Starts the next scene if the current scene has ended. Must be called every 100 ms, starting at time 0. */
   tick(atMs: number): void {
@@ -42,6 +72,8 @@ export class LessonRunner {
   }
 
   private next(atMs: number): void {
+    this.markOutcome();
+    this.hasOutcome = false;
     this.scene++;
     this.sinceMs = atMs;
     this.recording.mark('scene', null, String(this.scene));

@@ -10,9 +10,10 @@
  * that replay.
  */
 import { validateScenario, MAX_RUN_MS } from './bounds.js';
+import { recordLesson } from './lesson-record.js';
 import { dissect } from './packet/dissect.js';
 import { ScenarioRun, type PlaybackOptions } from './scenario-run.js';
-import type { Answer, Action, PacketDetails, Scenario, Question, View } from './types.js';
+import type { Answer, Action, LessonRecord, PacketDetails, Scenario, Question, View } from './types.js';
 import { answerTo } from './explain.js';
 
 /** How many milliseconds ahead `next()` searches for an event. */
@@ -23,6 +24,7 @@ export class Playback {
   /** A second run of the same scenario, stopped at an earlier time. */
   private replay: ScenarioRun | null = null;
   private marksReturned = 0;
+  private counterpart: LessonRecord | undefined;
 
   /** Throws if the scenario is invalid. */
   constructor(
@@ -41,7 +43,11 @@ export class Playback {
     const marks = recording.marks.slice(this.marksReturned);
     this.marksReturned = recording.marks.length;
     const view = { picture: recording.snapshot(timeMs), marks, knownUntilMs: now };
-    return timeMs === 0 ? { ...view, initialNodes: recording.initialNodes } : view;
+    if (timeMs > 0) return view;
+    const { comparison } = this.options.lessons.find(({ name }) => name === this.scenario.lesson) ?? {};
+    if (comparison === undefined) return { ...view, initialNodes: recording.initialNodes };
+    this.counterpart ??= recordLesson(comparison.counterpart, this.options);
+    return { ...view, initialNodes: recording.initialNodes, counterpart: this.counterpart };
   }
 
   private reach(timeMs: number): void {

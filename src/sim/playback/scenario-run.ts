@@ -16,8 +16,8 @@ import { Workload } from './clients/workload.js';
 import { ActionRunner } from './actions/action-runner.js';
 import { Recording } from './recording/recording.js';
 import { TICK_MS } from './recording/flights.js';
-import { LessonRunner } from './lesson-runner.js';
-import { startProxy, startSentinels } from './services.js';
+import { LessonRunner, nextObservation } from './lesson-runner.js';
+import { type Service, type ServiceName, serviceNameOf } from './services/service.js';
 import type { Scenario, Step } from './types.js';
 
 /** The dependencies of a run that are not part of its scenario. */
@@ -25,6 +25,8 @@ export interface PlaybackOptions {
   readonly lessons: readonly Lesson[];
   /** The Lua 5.1 module, a function that loads it, or null to disable scripting. */
   readonly lua: Simulation['lua'];
+  /** Needed for scenarios with sentinels or a proxy. */
+  readonly services?: Readonly<Partial<Record<ServiceName, Service>>>;
 }
 
 /** The network latency range in milliseconds. The latency is high enough for the user to watch a packet travel. */
@@ -61,6 +63,7 @@ export class ScenarioRun {
   private steps: readonly Step[];
   private stepsDone = 0;
   private ticks = 0;
+  private observedAtMs = 0;
   private readonly checksums: string[] = [];
 
   constructor(scenario: Scenario, options: PlaybackOptions) {
@@ -68,16 +71,18 @@ export class ScenarioRun {
     this.sim = new Simulation(scenario.seed, LAG);
     this.sim.trace.hashesContents = true;
     this.sim.lua = options.lua;
-    this.recording = new Recording(this.sim, () => this.now);
+    const lesson = options.lessons.find(({ name }) => name === scenario.lesson);
+    const followedKey = lesson?.scenes.find(({ facts }) => facts?.includes('value'))?.key;
+    const service = serviceFor(scenario, options);
+    this.recording = new Recording(this.sim, () => this.now, { service, followedKey });
     this.workload = new Workload(this.sim, this.recording);
     this.actionRunner = new ActionRunner(this.sim, this.recording, this.workload, () => this.addMachine());
-    const lesson = options.lessons.find(({ name }) => name === scenario.lesson);
     this.lessonRunner =
       lesson === undefined ? null : new LessonRunner(lesson, this.recording, (action) => this.actionRunner.do(action));
     this.clients = scenario.clients;
     this.conf = [...CONF, ...(options.lua === null ? NO_SCRIPTS : []), ...scenario.conf];
-    if (scenario.sentinels) startSentinels(this.sim, scenario.replicasEach, scenario.sentinels, this.conf);
-    else this.startCluster(scenario);
+    if (!scenario.sentinels) this.startCluster(scenario);
+    service?.start(this.sim, scenario, this.conf);
     this.runTo(0);
   }
 
@@ -87,7 +92,6 @@ export class ScenarioRun {
     if (scenario.primaries > 0 && !(formCluster(this.sim, machines, shape) && agree(machines)))
       throw new Error('the cluster does not form with this configuration');
     for (let i = 0; i < scenario.loners; i++) this.addMachine();
-    if (scenario.proxy) startProxy(this.sim);
   }
 
   private addMachine(): Machine {
@@ -110,9 +114,11 @@ export class ScenarioRun {
     for (;;) {
       const tickAt = this.ticks * TICK_MS;
       const step = this.steps[this.stepsDone];
-      const until = Math.min(atMs, tickAt, step?.atMs ?? atMs);
+      const observeAt = this.lessonRunner?.isObserving ? nextObservation(this.observedAtMs) : Number.POSITIVE_INFINITY;
+      const until = Math.min(atMs, tickAt, observeAt, step?.atMs ?? atMs);
       this.sim.clock.runUntil(FORMED_IN_MS + until, () => false);
       if (until === tickAt) this.tick(tickAt);
+      else if (until === observeAt) this.observe(observeAt);
       else if (step !== undefined && until === step.atMs) {
         this.stepsDone++;
         this.applyStep(step);
@@ -125,12 +131,18 @@ export class ScenarioRun {
     if (this.actionRunner.do(action)) this.lessonRunner?.checker?.acted(action, before);
   }
 
+  private observe(atMs: number): void {
+    this.observedAtMs = atMs;
+    this.lessonRunner?.observe(atMs);
+  }
+
   private tick(atMs: number): void {
     this.ticks++;
     this.recording.flights.tick();
     this.checksums.push(this.sim.trace.checksum);
     if (atMs === 0) this.workload.resize(this.clients);
     this.workload.tick(atMs);
+    this.observe(atMs);
     this.lessonRunner?.tick(atMs);
   }
 
@@ -138,4 +150,10 @@ export class ScenarioRun {
   checksum(atMs: number): string {
     return this.checksums[Math.floor(atMs / TICK_MS)] ?? '';
   }
+}
+
+function serviceFor(scenario: Scenario, { services = {} }: PlaybackOptions): Service | undefined {
+  const name = serviceNameOf(scenario);
+  if (name !== null && services[name] === undefined) throw new Error(`the ${name} service is not loaded`);
+  return name === null ? undefined : services[name];
 }

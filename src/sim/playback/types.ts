@@ -86,6 +86,15 @@ export interface Snapshot {
   readonly flights: readonly Flight[];
   /** The network links that have a fault. */
   readonly ways: readonly LinkFault[];
+  /** The parts of the user's last request that the proxy has sent to nodes. Absent for a live cluster. */
+  readonly forwards?: readonly Forward[];
+}
+
+export interface Forward {
+  readonly node: string;
+  readonly request: string;
+  /** The redirection with which the node replied, if any. */
+  readonly redirection: Redirection | null;
 }
 
 /** A node's own view of itself and the cluster. */
@@ -99,6 +108,8 @@ export interface NodeSnapshot {
    * and `failed` holds the primary once it is ODOWN.
    */
   readonly monitors?: string | null;
+  /** True for a sentinel that has won an election and is running the failover. */
+  readonly isLeader?: boolean;
   /** The atomic slot migration that this node takes part in, if any. */
   readonly atomicMigration?: AtomicMigration | null;
   readonly life: 'runs' | 'paused' | 'dead';
@@ -115,6 +126,8 @@ export interface NodeSnapshot {
   /** The replication offset. */
   readonly offset: number;
   readonly keys: number;
+  /** The value of the key that the lesson follows, or null if the node does not have that key. */
+  readonly value?: string | null;
   /** The other known nodes, excluding those still in handshake. */
   readonly knows: readonly string[];
   /** The names of the nodes that this node has marked PFAIL. Nodes marked FAIL are listed in `failed`. */
@@ -203,6 +216,10 @@ export interface Flight {
   readonly from: string;
   readonly to: string;
   readonly look: FlightKind;
+  /** For RESP, the name of the first command, or the status or error code of a reply. */
+  readonly name?: string;
+  /** For a cluster bus packet, the number of nodes in its gossip section. */
+  readonly gossip?: number;
   readonly leftAtMs: number;
   /** The scheduled arrival time. If the link is cut, delivery is delayed until the link is restored. */
   readonly dueAtMs: number;
@@ -248,6 +265,8 @@ export type MarkKind =
   | 'answer'
   /** The start of a lesson's scene. The text is the zero-based scene index. */
   | 'scene'
+  /** The moment at which playback pauses in a scene. The text is the scene index. */
+  | 'outcome'
   /** The verdict on the student's answer to the lesson's question. The text explains the verdict. */
   | 'correct'
   | 'incorrect'
@@ -287,4 +306,13 @@ export interface View {
   readonly knownUntilMs: number;
   /** In a view of time 0: the nodes before the first action, which can itself be at time 0. */
   readonly initialNodes?: readonly NodeSnapshot[];
+  /** In a view of time 0: the run with which the lesson compares itself, if any. */
+  readonly counterpart?: LessonRecord;
+}
+
+export interface LessonRecord {
+  readonly initialNodes: readonly NodeSnapshot[];
+  /** The snapshot at the outcome of each scene. */
+  readonly outcomes: readonly Snapshot[];
+  readonly marks: readonly Mark[];
 }

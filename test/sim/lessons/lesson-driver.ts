@@ -2,9 +2,10 @@
 import type { Lesson } from '../../../src/sim/lessons/lesson.js';
 import { LESSONS } from '../../../src/sim/lessons/table.js';
 import { Playback } from '../../../src/sim/playback/playback.js';
+import { SERVICES } from '../../../src/sim/playback/services/all.js';
 import type { Action, Mark, MarkKind, NodeSnapshot, Scenario, Snapshot } from '../../../src/sim/playback/types.js';
 
-const OPTIONS = { lessons: LESSONS, lua: null };
+const OPTIONS = { lessons: LESSONS, lua: null, services: SERVICES };
 const TICK_MS = 100;
 const VERDICT_WITHIN_MS = 12_000;
 

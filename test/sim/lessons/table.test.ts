@@ -16,7 +16,9 @@ describe('lessons', () => {
   it.each(LESSONS)('lesson $name has four to eight scenes with a one-sentence headline', ({ scenes }) => {
     expect(scenes.length).toBeGreaterThanOrEqual(4);
     expect(scenes.length).toBeLessThanOrEqual(8);
-    for (const { text, detail } of scenes) {
+    for (const { leadIn, text, detail = '' } of scenes) {
+      expect(leadIn?.length ?? 0, leadIn).toBeLessThanOrEqual(MAX_HEADLINE_LENGTH);
+      expect(detail).not.toBe('');
       expect(text).toMatch(/^[^.]+\.$/);
       expect(text.length, text).toBeLessThanOrEqual(MAX_HEADLINE_LENGTH);
       expect(detail.length, detail).toBeLessThanOrEqual(MAX_DETAIL_LENGTH);

@@ -8,6 +8,7 @@ import { expect, test } from 'vitest';
 import { LESSONS } from '../../../src/sim/lessons/table.js';
 import { readLink } from '../../../src/sim/playback/link.js';
 import { Playback } from '../../../src/sim/playback/playback.js';
+import { SERVICES } from '../../../src/sim/playback/services/all.js';
 
 // biome-ignore format: a table
 const RELEASED = [
@@ -36,7 +37,7 @@ const RELEASED = [
 test.each(RELEASED)('a lab link from an earlier release still produces checksum %s: %s', (checksum, link) => {
   const parsed = readLink(link);
   if (!('scenario' in parsed)) throw new Error(`Cannot parse ${link}`);
-  const playback = new Playback(parsed.scenario, { lessons: LESSONS, lua: null });
+  const playback = new Playback(parsed.scenario, { lessons: LESSONS, lua: null, services: SERVICES });
   playback.view(parsed.atMs);
   expect(playback.checksum(parsed.atMs)).toBe(checksum);
 });

@@ -3,7 +3,6 @@
  * reason is recorded instead of thrown.
  */
 import { splitArguments } from '../../../base/quoting.js';
-import { ServerMachine } from '../../sentinel/machines.js';
 import type { Machine } from '../../simulation/machine.js';
 import type { Simulation } from '../../simulation/simulation.js';
 import { MAX_NODES } from '../link.js';
@@ -55,7 +54,7 @@ export class ActionRunner {
       case 'move':
         return this.move(action);
       case 'clients':
-        if (action.count > 0 && this.sim.machines[0] instanceof ServerMachine) return NO_CLIENTS_WITH_SENTINELS;
+        if (action.count > 0 && this.recording.initialNodes[0]?.kind === 'standalone') return NO_CLIENTS_WITH_SENTINELS;
         this.workload.resize(action.count);
         return null;
       default: {

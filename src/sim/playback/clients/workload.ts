@@ -2,10 +2,10 @@
  * Manages a run's clients: the background clients, the redis-cli client and the slot migrator. Also checks for lost
  * writes once per second.
  */
-import { ProxyMachine } from '../../proxy/machine.js';
 import type { Machine } from '../../simulation/machine.js';
 import type { Simulation } from '../../simulation/simulation.js';
 import type { Recording } from '../recording/recording.js';
+import { isProxy } from '../services/service.js';
 import type { SlotRange } from '../types.js';
 import { SlotMigrator } from './slot-migrator.js';
 import { WriteTracker } from './write-tracker.js';
@@ -76,7 +76,7 @@ export class Workload {
     onChange: () => this.publish(),
     onAcknowledged: (client, key, value, endpoint) => this.writeTracker.track(client, key, value, endpoint),
     endpoints: () => {
-      const proxy = this.sim.machines.find((machine) => machine instanceof ProxyMachine);
+      const proxy = this.sim.machines.find(isProxy);
       return (proxy ? [proxy] : this.sim.running.filter(isMember)).map(endpointOf);
     },
     nameAt: this.nameAt,

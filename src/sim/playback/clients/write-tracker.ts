@@ -9,9 +9,9 @@
  */
 import { keySlot } from '../../../slots/key-slot.js';
 import { readDirectly } from '../../invariants/read-directly.js';
-import { ProxyMachine } from '../../proxy/machine.js';
 import type { Machine } from '../../simulation/machine.js';
 import type { Simulation } from '../../simulation/simulation.js';
+import { isProxy } from '../services/service.js';
 
 interface TrackedKey {
   readonly client: string;
@@ -40,7 +40,7 @@ export class WriteTracker {
     const { machines } = this.sim;
     const replier = machines.find(({ address, port }) => `${address}:${port}` === endpoint);
     const holder =
-      replier instanceof ProxyMachine ? machines.find((one) => clusterStateOf(one)?.slots.isMine(slot)) : replier;
+      replier && isProxy(replier) ? machines.find((one) => clusterStateOf(one)?.slots.isMine(slot)) : replier;
     if (holder === undefined) return;
     const known = this.tracked.get(key);
     if (known === undefined) {

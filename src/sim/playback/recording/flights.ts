@@ -10,6 +10,7 @@
 import type { Endpoint } from '../../simulation/endpoint.js';
 import type { Network } from '../../simulation/network.js';
 import { isPacket, typeOf } from '../../simulation/trace.js';
+import { summaryOf } from '../packet/summary.js';
 import type { Flight, FlightKind } from '../types.js';
 
 interface Tick {
@@ -55,6 +56,7 @@ export class Flights {
     network: Network,
     private readonly now: () => number,
     private readonly isNode: (name: string) => boolean,
+    private readonly onDeparture: (flight: Flight, bytes: Uint8Array) => void,
   ) {
     network.onDeparture = (to, bytes, inMs) => this.depart(to, bytes, this.now() + inMs);
     network.onClosed = (end) => this.drop(end);
@@ -71,7 +73,10 @@ export class Flights {
     const now = this.now();
     const id = this.flights.length;
     const [from, target] = [to.peer?.party.name ?? '', to.party.name];
-    this.flights.push({ id, from, to: target, look: this.kindOf(from, to, bytes), leftAtMs: now, dueAtMs: dueMs });
+    const look = this.kindOf(from, to, bytes);
+    const flight = { id, from, to: target, look, leftAtMs: now, dueAtMs: dueMs, ...summaryOf(look, bytes) };
+    this.flights.push(flight);
+    this.onDeparture(flight, bytes);
     this.bytes.push(bytes);
     this.endedAt.push(to.isClosed ? dueMs : Number.POSITIVE_INFINITY);
     this.inFlight.add(id);

@@ -5,22 +5,38 @@
 import { type ClusterHealth, describeNotServing } from '../../../gossip/members/coverage.js';
 import type { ClusterState } from '../../../gossip/cluster-state.js';
 import type { NodeId } from '../../../gossip/node-table.js';
+import { readDirectly } from '../../invariants/read-directly.js';
 import type { Machine } from '../../simulation/machine.js';
-import { serviceSnapshot } from '../services.js';
+import type { Service } from '../services/service.js';
 import type { AtomicMigration, NodeSnapshot, Timer } from '../types.js';
 import { openSlotsOf, timersOf } from './node-activity.js';
 
 export type NameOf = (id: NodeId) => string;
 
+export interface SnapshotOptions {
+  /** The service that runs the machines that are not cluster nodes. */
+  readonly service: Service | undefined;
+  /** The key whose value the snapshots include. */
+  readonly followedKey: string | undefined;
+}
+
 type Election = NodeSnapshot['election'];
 
 /** Takes a snapshot of the machine's node. Returns `before` itself if nothing has changed. */
-export function snapshotOf(machine: Machine, before: NodeSnapshot | null, nameOf: NameOf, nowMs: number): NodeSnapshot {
+export function snapshotOf(
+  machine: Machine,
+  before: NodeSnapshot | null,
+  nameOf: NameOf,
+  nowMs: number,
+  { service, followedKey }: SnapshotOptions,
+): NodeSnapshot {
   const view = machine.node?.membership?.cluster.view;
-  const after =
+  const state =
     view === undefined
-      ? serviceSnapshot(machine, stoppedSnapshot(machine, before))
+      ? (service?.snapshot(machine, stoppedSnapshot(machine, before)) ?? stoppedSnapshot(machine, before))
       : runningSnapshot(machine, view, nameOf, timersOf(machine, view, before, nowMs, nameOf));
+  const after =
+    followedKey === undefined ? state : { ...state, value: machine.node && readDirectly(machine.node, followedKey) };
   return before !== null && isSame(before, after) ? before : after;
 }
 

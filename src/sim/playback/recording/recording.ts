@@ -10,7 +10,8 @@ import type { LogLevel } from '../../../base/host.js';
 import type { Machine } from '../../simulation/machine.js';
 import type { Watcher, Simulation } from '../../simulation/simulation.js';
 import { Flights } from './flights.js';
-import { snapshotOf } from './node-snapshot.js';
+import { Forwards } from './forwards.js';
+import { type SnapshotOptions, snapshotOf } from './node-snapshot.js';
 import type { ClientSnapshot, Mark, MarkKind, NodeSnapshot, Snapshot, LinkFault } from '../types.js';
 import { Timeline } from './timeline.js';
 import { transitionsBetween } from './transitions.js';
@@ -23,16 +24,23 @@ export class Recording implements Watcher {
   private readonly clients = new Timeline<readonly ClientSnapshot[]>([]);
   private readonly linkFaults = new Timeline<readonly LinkFault[]>([]);
   private readonly nodes = new Timeline<readonly NodeSnapshot[]>([]);
+  private readonly forwards = new Forwards((name) =>
+    this.nodes.last.some((node) => node.name === name && node.kind === 'proxy'),
+  );
   private readonly names = new Map<string, string>();
 
   /** `now` returns the playback time, which is negative while the initial cluster forms. */
   constructor(
     sim: Simulation,
     private readonly now: () => number,
+    private readonly options: SnapshotOptions,
   ) {
     sim.watchers.push(this);
-    this.flights = new Flights(sim.network, now, (name) =>
-      this.nodes.last.some((node) => node.name === name && storesKeys(node)),
+    this.flights = new Flights(
+      sim.network,
+      now,
+      (name) => this.nodes.last.some((node) => node.name === name && storesKeys(node)),
+      (flight, bytes) => this.forwards.departed(flight, bytes),
     );
   }
 
@@ -43,6 +51,7 @@ export class Recording implements Watcher {
       clients: this.clients.at(atMs),
       flights: this.flights.at(atMs),
       ways: this.linkFaults.at(atMs),
+      forwards: this.forwards.at(atMs),
     };
   }
 
@@ -67,6 +76,8 @@ export class Recording implements Watcher {
 
   mark(kind: MarkKind, who: string | null, text: string): void {
     if (this.now() >= 0) this.marks.push({ atMs: this.now(), kind, who, text });
+    if (kind === 'typed') this.forwards.begin(this.now(), text);
+    if (kind === 'answer') this.forwards.end();
   }
 
   // ── Watcher ───────────────────────────────────────────────────────────────
@@ -92,7 +103,7 @@ export class Recording implements Watcher {
   capture(machine: Machine): void {
     const all = this.nodes.last;
     const before = all[machine.index] ?? null;
-    const after = snapshotOf(machine, before, this.nameOf, this.now());
+    const after = snapshotOf(machine, before, this.nameOf, this.now(), this.options);
     if (after === before) return;
     if (after.kind === 'sentinel' && after.id !== '') this.names.set(after.id, after.name);
     if (before !== null)

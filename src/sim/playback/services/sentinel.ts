@@ -1,30 +1,31 @@
-/** Starts and describes the processes that are not cluster nodes: sentinels, their servers, and the proxy. */
-import { tally } from '../../sentinel/failover/election.js';
-import { currentAddress } from '../../sentinel/model.js';
-import type { State } from '../../sentinel/state.js';
-import type { Node } from '../../node/node.js';
-import { ProxyMachine } from '../proxy/machine.js';
-import { SentinelMachine, ServerMachine, Services } from '../sentinel/machines.js';
-import type { Machine } from '../simulation/machine.js';
-import type { Simulation } from '../simulation/simulation.js';
-import type { NodeSnapshot } from './types.js';
+/** Runs sentinels and their servers instead of a cluster. */
+import { tally } from '../../../sentinel/failover/election.js';
+import { currentAddress } from '../../../sentinel/model.js';
+import type { State } from '../../../sentinel/state.js';
+import type { Node } from '../../../node/node.js';
+import { SentinelMachine, ServerMachine, Services } from '../../sentinel/machines.js';
+import type { Machine } from '../../simulation/machine.js';
+import type { Simulation } from '../../simulation/simulation.js';
+import type { NodeSnapshot, Scenario } from '../types.js';
+import { runningSnapshot, type Service } from './service.js';
 
 const PRIMARY_NAME = 'mymaster';
 const SERVER_PORT = 6379;
 const SENTINEL_PORT = 26_379;
-const PROXY_PORT = 7777;
 /** The same as the lab's node timeout, so that the two kinds of failover can be compared. */
 const DOWN_AFTER_MS = 2500;
 const FAILOVER_TIMEOUT_MS = 10_000;
 /** A sentinel learns the replicas from the primary's INFO, so the replicas connect first. */
 const REPLICAS_CONNECT_MS = 2000;
 
+export const SERVICE: Service = { start, snapshot };
+
 /** Starts a primary, its replicas and the sentinels. The quorum is a majority of the sentinels. */
-export function startSentinels(sim: Simulation, replicas: number, sentinels: number, conf: readonly string[]): void {
+function start(sim: Simulation, { replicasEach, sentinels = 0 }: Scenario, conf: readonly string[]): void {
   const lines = ['protected-mode no', 'save ""', ...conf];
   const primary = new ServerMachine(sim, SERVER_PORT, lines);
   primary.boot();
-  for (let i = 1; i <= replicas; i++)
+  for (let i = 1; i <= replicasEach; i++)
     new ServerMachine(sim, SERVER_PORT + i, [...lines, `replicaof ${primary.address} ${primary.port}`]).boot();
   sim.pass(REPLICAS_CONNECT_MS);
   const monitor = [
@@ -36,15 +37,8 @@ export function startSentinels(sim: Simulation, replicas: number, sentinels: num
   for (let i = 0; i < sentinels; i++) new SentinelMachine(sim, SENTINEL_PORT + i, monitor, services).boot();
 }
 
-/** Starts a proxy in front of the machines that exist so far. */
-export function startProxy(sim: Simulation): void {
-  new ProxyMachine(sim, PROXY_PORT, [...sim.machines]).boot();
-}
-
-/** Returns the snapshot of a machine that is not running a cluster node. `stopped` is its snapshot when it is down. */
-export function serviceSnapshot(machine: Machine, stopped: NodeSnapshot): NodeSnapshot {
-  const running = { ...stopped, life: machine.isPaused ? 'paused' : 'runs', state: 'ok' } as const;
-  if (machine instanceof ProxyMachine) return { ...(machine.proxy === null ? stopped : running), kind: 'proxy' };
+function snapshot(machine: Machine, stopped: NodeSnapshot): NodeSnapshot {
+  const running = runningSnapshot(machine, stopped);
   if (machine instanceof SentinelMachine) {
     const state = machine.server?.core.state;
     return { ...(state ? { ...running, ...sentinelView(state) } : stopped), kind: 'sentinel' };
@@ -82,6 +76,7 @@ function sentinelView({ myId, currentEpoch, primaries }: State): Partial<NodeSna
       .map(nameOf)
       .filter((name) => !failed.includes(name)),
     failed,
+    isLeader: failover !== null && failover.state !== 'wait_start',
     election: failover && ballot && { epoch: Number(failover.epoch), votes: ballot.votes, needed: ballot.needed },
   };
 }
