@@ -4,14 +4,15 @@
  *
  * Without the build tools (`npm ci --omit=dev`), `dist/lab/` is left unchanged.
  */
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { gzipSync } from 'node:zlib';
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { labSizes } from './lab-sizes.mjs';
 import { licencesOf } from './licences.mjs';
 
 const ROOT = join(import.meta.dirname, '..');
 const OUT = join(ROOT, 'dist', 'lab');
 const PACKAGES = join(ROOT, 'node_modules');
+const COMMAND_DOCS = join(ROOT, 'build', 'lab', 'command-docs.json');
 
 /** Browser replacements for the Node.js modules that the server code imports. */
 const NODE_SHIMS = join(import.meta.dirname, 'node-shims.cjs');
@@ -22,6 +23,7 @@ const BROWSER_ALIASES = {
   assert: NODE_SHIMS,
   string_decoder: NODE_SHIMS,
   'lua51.wasm': join(PACKAGES, 'wasmoon-lua5.1', 'dist', 'liblua5.1.wasm'),
+  'command-docs.json': COMMAND_DOCS,
   // The package's main file reads the Node.js version.
   'redis-errors': join(PACKAGES, 'redis-errors', 'lib', 'modern.js'),
 };
@@ -34,14 +36,40 @@ const WITHOUT_MODULES = {
   'src/commands/probabilistic/docs.ts': 'export const probabilisticDocs = () => [];',
   'src/keyspace/types/modules/constructors.ts': 'export const CONSTRUCTORS = {};',
 };
-const omitModules = {
-  name: 'omit-modules',
-  load: (id) => Object.entries(WITHOUT_MODULES).find(([path]) => id.endsWith(`/${path}`))?.[1],
-};
+
+/** Returns a plugin that replaces source files. `sources` maps paths to their replacements. */
+function replacing(sources) {
+  const entries = Object.entries(sources);
+  return { name: 'replace-sources', load: (id) => entries.find(([path]) => id.endsWith(`/${path}`))?.[1] };
+}
+
+/** Writes the data of COMMAND DOCS to one file, and returns replacements for the docs.ts files that download it. */
+async function extractCommandDocs() {
+  const { build } = await import('esbuild');
+  const paths = readdirSync(join(ROOT, 'src', 'commands'))
+    .map((group) => `src/commands/${group}/docs.ts`)
+    .filter((path) => existsSync(join(ROOT, path)) && !(path in WITHOUT_MODULES));
+  const contents = paths.map((path) => `export * as '${path}' from './${path}';`).join('\n');
+  const bundle = await build({ stdin: { contents, resolveDir: ROOT }, bundle: true, format: 'esm', write: false });
+  const modules = await import(`data:text/javascript,${encodeURIComponent(bundle.outputFiles[0].text)}`);
+  const [docs, sources] = [{}, {}];
+  for (const [path, exports] of Object.entries(modules)) {
+    const lines = ["import { downloadedDocs } from '../../lab/command-docs.js';"];
+    for (const [name, value] of Object.entries(exports)) {
+      if (typeof value === 'function') docs[name] = value();
+      lines.push(`export const ${name} = ${name in docs ? `() => downloadedDocs('${name}')` : JSON.stringify(value)};`);
+    }
+    sources[path] = lines.join('\n');
+  }
+  mkdirSync(dirname(COMMAND_DOCS), { recursive: true });
+  writeFileSync(COMMAND_DOCS, JSON.stringify(docs));
+  return sources;
+}
 
 async function buildLab() {
   const { build } = await import('vite');
   const { readDeciders } = await import('./rule-code.mjs');
+  const replacements = replacing({ ...WITHOUT_MODULES, ...(await extractCommandDocs()) });
   const inputs = new Set();
   const recordInputs = {
     name: 'inputs',
@@ -62,27 +90,25 @@ async function buildLab() {
     build: { outDir: OUT, emptyOutDir: true, target: 'es2022', modulePreload: { polyfill: false } },
     worker: {
       format: 'es',
-      plugins: () => [omitModules, recordInputs],
-      rolldownOptions: { transform: { inject: { Buffer: ['buffer', 'Buffer'] } } },
+      plugins: () => [replacements, recordInputs],
+      rolldownOptions: {
+        transform: { inject: { Buffer: ['buffer', 'Buffer'] } },
+        // Keeps shared code out of the worker's entry file. A chunk that imports that file could evaluate it again.
+        output: {
+          codeSplitting: { groups: [{ name: 'simulator', tags: ['$initial'], test: /^(?!.*lab\/worker\.ts$)/ }] },
+        },
+      },
     },
   });
   writeFileSync(join(OUT, 'LICENSES.txt'), licencesOf([...inputs], ROOT));
 }
 
-/** Returns the gzipped size in KB of the assets whose names match. */
-function gzippedSize(pattern) {
-  const names = readdirSync(join(OUT, 'assets')).filter((name) => pattern.test(name));
-  const sizes = names.map((name) => gzipSync(readFileSync(join(OUT, 'assets', name))).length);
-  return Math.round(sizes.reduce((sum, size) => sum + size, 0) / 1024);
-}
-
 if (existsSync(join(PACKAGES, 'vite'))) {
   const startedAt = performance.now();
   await buildLab();
-  const [size, lua, ms] = [
-    gzippedSize(/(?<!\.wasm)$/),
-    gzippedSize(/\.wasm$/),
-    Math.round(performance.now() - startedAt),
-  ];
-  console.log(`build: dist/lab ${size} KB gzipped, plus ${lua} KB of Lua at the first script, ${ms} ms`);
+  const { initial, onDemand } = labSizes();
+  const kb = (bytes) => `${Math.round(bytes / 1024)} KB`;
+  const parts = Object.entries(onDemand).map(([name, bytes]) => `${name} ${kb(bytes)}`);
+  const ms = Math.round(performance.now() - startedAt);
+  console.log(`build: dist/lab ${kb(initial)} gzipped (on demand: ${parts.join(', ')}), ${ms} ms`);
 }

@@ -3,38 +3,37 @@
  */
 import { LESSONS } from '../sim/lessons/table.js';
 import { luaFrom } from '../sim/playback/lua.js';
+import { type Service, type ServiceName, serviceNameOf } from '../sim/playback/services/service.js';
+import { download, takeDownloadFailure } from './download.js';
 import { PlaybackHost } from './playback-host.js';
-import type { Call } from './worker-backend.js';
+import type { Call, CallResult } from './worker-backend.js';
 
 /** scripts/build-lab.mjs copies this file from the Lua package. */
 const LUA = new URL('lua51.wasm', import.meta.url);
+const SERVICE_MODULES: Readonly<Record<ServiceName, () => Promise<{ SERVICE: Service }>>> = {
+  sentinel: () => import('../sim/playback/services/sentinel.js'),
+  proxy: () => import('../sim/playback/services/proxy.js'),
+};
 
 let lua: ReturnType<typeof luaFrom> | undefined;
-/** The reason why Lua could not be loaded during the current call. The node that needed it has crashed. */
-let problem: string | null = null;
+const services: Partial<Record<ServiceName, Service>> = {};
+const host = new PlaybackHost({ lessons: LESSONS, lua: () => (lua ??= download(LUA, luaFrom)), services });
 
-/**
- * Downloads Lua when a node runs its first script, because most visits never need it. A node cannot wait in the middle
- * of a command, so the request is synchronous. It blocks only this worker.
- */
-function loadLua(): ReturnType<typeof luaFrom> {
+async function handle(call: Call): Promise<CallResult> {
+  const name = call.method === 'open' ? serviceNameOf(...call.args) : null;
   try {
-    const request = new XMLHttpRequest();
-    request.open('GET', LUA, false);
-    request.responseType = 'arraybuffer';
-    request.send();
-    if (request.status !== 200) throw new Error(`HTTP status ${request.status}`);
-    return luaFrom(request.response);
+    if (name !== null) services[name] ??= (await SERVICE_MODULES[name]()).SERVICE;
   } catch (error) {
-    problem = `Cannot load ${LUA}: ${error}. Reload the page.`;
-    throw error;
+    return { id: call.id, problem: `Cannot load the ${name}: ${error}. Reload the page.` };
   }
+  const result = host.handle(call);
+  const problem = takeDownloadFailure();
+  return problem === null ? result : { id: call.id, problem };
 }
 
-const host = new PlaybackHost({ lessons: LESSONS, lua: () => (lua ??= loadLua()) });
+/** Calls that arrive during a download wait for it, so results keep the order of their calls. */
+let queue = Promise.resolve();
 
 addEventListener('message', ({ data }: MessageEvent<Call>) => {
-  const result = host.handle(data);
-  postMessage(problem === null ? result : { id: data.id, problem });
-  problem = null;
+  queue = queue.then(async () => postMessage(await handle(data)));
 });

@@ -36,6 +36,7 @@ const LINES = [
   'FCALL f 0',
   'ACL SETUSER ada on >secret',
   'CONFIG SET appendonly yes',
+  'COMMAND DOCS SET',
   'CLUSTER SHARDS',
 ];
 
