@@ -12,7 +12,13 @@ import { chromium } from 'playwright-core';
 import { fixed, median, sum } from './numbers.mjs';
 
 const DIR = join(import.meta.dirname, '..', 'dist', 'lab');
-const TYPES = { '.html': 'text/html', '.js': 'text/javascript', '.css': 'text/css', '.wasm': 'application/wasm' };
+const TYPES = {
+  '.html': 'text/html',
+  '.js': 'text/javascript',
+  '.css': 'text/css',
+  '.wasm': 'application/wasm',
+  '.json': 'application/json',
+};
 const NINE = 'v1/seed=1/primaries=3/replicasEach=2/clients=3';
 const VISITS = 5;
 const PLAY_MS = 10_000;
@@ -78,7 +84,9 @@ async function reportMemory(when) {
 
 try {
   console.log(`Chromium ${browser.version()}`);
-  console.log(`size: ${Math.round(sum([...files.values()].map(({ length }) => length)) / 1024)} KB gzipped`);
+  console.log(
+    `size: ${Math.round(sum([...files.values()].map(({ length }) => length)) / 1024)} KB gzipped, with the files that load on demand`,
+  );
   const brotli = names.map((name) => brotliCompressSync(readFileSync(join(DIR, name))).length);
   console.log(`size: ${Math.round(sum(brotli) / 1024)} KB with Brotli`);
   await reportFirstRender();

@@ -11,7 +11,7 @@ import { createInterface } from 'node:readline';
 import { chromium } from 'playwright-core';
 
 const ROOT = join(import.meta.dirname, '..');
-const LINK = 'v1/seed=1/primaries=3/replicasEach=1/clients=2/steps=0:kill:7001/atMs=3560';
+const LINK = 'v1/seed=1/primaries=3/replicasEach=1/clients=2/slotSplit=redis-cli/lesson=election/atMs=5010';
 
 async function readUrl(stdout) {
   for await (const line of createInterface({ input: stdout })) {
@@ -25,7 +25,7 @@ async function takeScreenshot(url) {
   const executablePath = process.argv[2] ?? '/usr/bin/chromium';
   const browser = await chromium.launch({ executablePath, args: ['--no-sandbox'] });
   try {
-    const page = await browser.newPage({ viewport: { width: 1440, height: 900 }, reducedMotion: 'reduce' });
+    const page = await browser.newPage({ viewport: { width: 1440, height: 900 } });
     page.setDefaultTimeout(120_000);
     await page.goto(url);
     await page.locator('.node').first().waitFor();

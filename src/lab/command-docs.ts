@@ -1,4 +1,4 @@
-/** scripts/build-lab.mjs moves the data of COMMAND DOCS into one file, and replaces each group's docs.ts with a call. */
+/** scripts/build-lab.mjs moves the data of COMMAND DOCS into one file. Each group's docs.ts then calls this file. */
 import { download } from './download.js';
 
 const FILE = new URL('command-docs.json', import.meta.url);

@@ -53,7 +53,7 @@ test('a wall separates exactly the two sides of a partition, and the old primary
   const playback = run(...split(['7001'], ['7002', '7003', '7004', '7005', '7006']));
   const { picture } = playback.view(7000);
   const nodes = orderOf(playback.view(0).picture.nodes);
-  const layout = computeLayout([1000, 600, 16], { nodes, proxy: undefined, clients: [] });
+  const layout = computeLayout([1000, 600, 16], { nodes, proxy: undefined, clients: [], hasRing: true });
   const walls = wallsOf(layout, picture.ways);
   const isWalledOff = (a: string, b: string): boolean =>
     firstWall(walls, layout.nodes.get(a)!, layout.nodes.get(b)!) !== null;

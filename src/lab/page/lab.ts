@@ -5,6 +5,7 @@
 import type {
   Action,
   ActionKind,
+  LessonRecord,
   FlightKind,
   Mark,
   MarkKind,
@@ -17,6 +18,7 @@ import type { Lesson } from '../../sim/lessons/lesson.js';
 import { LESSONS } from '../../sim/lessons/table.js';
 import type { Backend } from '../backend.js';
 import { orderOf } from './stage/shards.js';
+import { isWaiting, nextPause, type Progress, progressAt } from './story/progress.js';
 import { Player } from './time/player.js';
 
 export type Selected =
@@ -43,7 +45,7 @@ export const DEFAULT_SCENARIO: Scenario = {
  * The kinds of marks that appear as ticks on the timeline and at which `skip()` stops. When ticks overlap, the kind
  * that is listed later is shown.
  */
-export const NOTABLE_KINDS: readonly MarkKind[] = ['scene', 'deed', 'turn', 'loss'];
+export const NOTABLE_KINDS: readonly MarkKind[] = ['scene', 'outcome', 'deed', 'turn', 'loss'];
 const SKIP_STEP_MS = 500;
 const MAX_SKIP_MS = 60_000;
 const KEPT_EVENTS = 200;
@@ -65,8 +67,8 @@ export class Lab {
   /** The nodes at the start of the run. They determine positions and colours, so a link looks the same to everyone. */
   initialNodes: readonly NodeSnapshot[] | null = null;
   hasLegend = false;
-  /** The number of scenes that the student has read. Playback pauses at the first unread scene. */
-  readScenes = 0;
+  /** The run that is drawn beside a lesson that compares two designs. */
+  counterpart: LessonRecord | null = null;
   window: WindowName | null = null;
   theme: Theme = 'light';
   readonly player: Player;
@@ -79,7 +81,8 @@ export class Lab {
       view: (atMs) => backend.view(atMs),
       onView: (view) => this.keep(view),
       onChange: () => this.changed(),
-      haltAfter: (atMs) => this.nextScene(atMs),
+      haltAfter: (atMs) => (this.lesson ? nextPause(this.lesson, this.marks, atMs) : Number.POSITIVE_INFINITY),
+      isWaiting: (atMs) => this.lesson !== undefined && isWaiting(this.lesson, this.progress, atMs),
       onError: (error) => this.fail(error),
     });
   }
@@ -122,7 +125,7 @@ export class Lab {
 
   playOrPause(): void {
     if (this.player.isPlaying) this.player.pause();
-    else this.play();
+    else this.player.play();
   }
 
   async open(scenario: Scenario, atMs = 0): Promise<void> {
@@ -134,7 +137,7 @@ export class Lab {
       this.order = [];
       this.initialNodes = null;
       this.selected = null;
-      this.readScenes = 0;
+      this.counterpart = null;
       await this.player.explore(0);
       this.player.atMs = atMs;
       this.player.seek(atMs);
@@ -158,7 +161,7 @@ export class Lab {
 
   /** True once the lesson has reached its closing question. */
   get isAsking(): boolean {
-    return this.lesson !== undefined && this.scene >= this.lesson.scenes.length;
+    return this.lesson !== undefined && this.progress.scene >= this.lesson.scenes.length;
   }
 
   /** The marks up to the displayed time. */
@@ -166,9 +169,10 @@ export class Lab {
     return this.marks.filter(({ atMs }) => atMs <= this.player.atMs);
   }
 
-  startLesson({ name, setup }: Lesson): Promise<void> {
+  async startLesson({ name, setup }: Lesson): Promise<void> {
     if (this.player.speed === AUTOPLAY_SPEED) this.player.speed = LESSON_SPEED;
-    return this.open({ ...setup, lesson: name, steps: [] });
+    await this.open({ ...setup, lesson: name, steps: [] });
+    this.player.play();
   }
 
   async snapshotAt(atMs: number): Promise<Snapshot> {
@@ -179,7 +183,7 @@ export class Lab {
 
   autoplay(): void {
     this.player.speed = Math.max(this.player.speed, AUTOPLAY_SPEED);
-    this.play();
+    this.player.play();
   }
 
   toggleLegend(): void {
@@ -187,16 +191,8 @@ export class Lab {
     this.changed();
   }
 
-  /** The zero-based index of the current scene. */
-  get scene(): number {
-    const { atMs } = this.player;
-    return Number(this.marks.findLast((mark) => mark.kind === 'scene' && mark.atMs <= atMs)?.text ?? 0);
-  }
-
-  /** Resumes playback and marks the current scene as read. */
-  play(): void {
-    this.readScenes = this.scene + 1;
-    this.player.play();
+  get progress(): Progress {
+    return progressAt(this.marks, this.player.atMs);
   }
 
   /** Seeks to the next state change, simulating up to a minute ahead to find one. */
@@ -249,18 +245,14 @@ export class Lab {
     await this.player.during(action).catch((error: unknown) => this.fail(error));
   }
 
-  private keep({ marks, picture: snapshot, initialNodes }: View): void {
+  private keep({ marks, picture: snapshot, initialNodes, counterpart }: View): void {
     if (marks.length > 0) this.marks = [...this.marks, ...marks].sort((a, b) => a.atMs - b.atMs);
     if (!this.backend.capabilities.time) this.marks = withoutOldEvents(this.marks);
+    this.counterpart ??= counterpart ?? null;
     this.initialNodes ??= initialNodes ?? snapshot.nodes;
     this.order = [
       ...new Set([...orderOf(this.initialNodes), ...this.order, ...snapshot.nodes.map(({ name }) => name)]),
     ];
-  }
-
-  private nextScene(atMs: number): number {
-    const scene = this.marks.find(({ kind, text }) => kind === 'scene' && Number(text) >= this.readScenes);
-    return scene === undefined ? Number.POSITIVE_INFINITY : Math.max(scene.atMs, atMs);
   }
 }
 

@@ -15,13 +15,14 @@ import { KeyList } from './dialogs/key-list.js';
 import { LessonList } from './dialogs/lessons.js';
 import { NewRun } from './dialogs/new-run.js';
 import { Share } from './dialogs/share.js';
+import { Figures } from './story/figures.js';
 import { Headline } from './story/headline.js';
 import { Terms } from './story/terms.js';
 import { Flights } from './inspect/flights.js';
 import { EventLog } from './inspect/event-log.js';
 import { PacketPanel } from './inspect/packet-panel.js';
+import { Stages } from './stage/stages.js';
 import { Legend } from './stage/legend.js';
-import { Stage } from './stage/stage.js';
 import { TimeBar } from './time/time-bar.js';
 
 export function Page({ lab }: { lab: Lab }): JSX.Element {
@@ -36,7 +37,8 @@ export function Page({ lab }: { lab: Lab }): JSX.Element {
       <div class="room">
         <main>
           <Headline lab={lab} />
-          <Stage lab={lab} />
+          <Stages lab={lab} />
+          <Figures lab={lab} />
           <Legend lab={lab} />
         </main>
         <aside>

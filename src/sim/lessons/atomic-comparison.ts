@@ -1,4 +1,4 @@
-/** The steps of the atomic slot migration lesson with a key-by-key migration, and the counts that the lesson compares. */
+/** The steps of the atomic migration lesson with a key-by-key migration, and the counts that the lesson compares. */
 import type { MarkKind } from '../playback/types.js';
 import { ASK } from './ask.js';
 import { FIXED_DURATION, lastReplyIs, THREE_PRIMARIES, type, until, visit } from './helpers.js';

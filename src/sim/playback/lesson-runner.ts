@@ -18,7 +18,7 @@ import type { Action } from './types.js';
 
 const OBSERVE_MS = 10;
 
-/** Returns the next time to look for an outcome. The last millisecond before a tick precedes the next scene's actions. */
+/** Returns the next time to look for an outcome. It stops just before a tick, where the next scene could start. */
 export function nextObservation(afterMs: number): number {
   const next = afterMs + OBSERVE_MS;
   return next % TICK_MS === 0 ? next - 1 : next;

@@ -110,7 +110,7 @@ async function writeOnceWatched(port: number): Promise<void> {
 }
 
 test.skipIf(browserPath === undefined)(
-  'the page in a browser shows keyspace events and asks for confirmation before it kills a node',
+  'the page in a browser is labelled Live, shows keyspace events and asks for confirmation before it kills a node',
   async () => {
     const cluster = await startThree('page');
     const browser = await chromium.launch({ executablePath: browserPath ?? '', args: ['--no-sandbox'] });
@@ -126,6 +126,7 @@ test.skipIf(browserPath === undefined)(
         void dialog.accept();
       });
       await page.goto(/http:\S+/.exec(lab.output)?.[0] ?? '');
+      await page.getByRole('heading', { name: 'sextet lab Live', exact: true }).waitFor();
       await page.getByLabel('include keyspace events').check();
       await writeOnceWatched(Number(first));
       await page.getByText(`${first} set {06S}9`).waitFor();

@@ -8,6 +8,7 @@ import { compileLua } from '../../../src/server/lua-module.js';
 import { LESSONS } from '../../../src/sim/lessons/table.js';
 import { readLink } from '../../../src/sim/playback/link.js';
 import { Playback } from '../../../src/sim/playback/playback.js';
+import { SERVICES } from '../../../src/sim/playback/services/all.js';
 import type { Scenario } from '../../../src/sim/playback/types.js';
 import { browserPath, LabBrowser } from './browser.js';
 
@@ -51,7 +52,7 @@ export async function shared(page: Page): Promise<{ link: string; checksum: stri
 }
 
 export function underNode(scenario: Scenario): Playback {
-  return new Playback(scenario, { lessons: LESSONS, lua: compileLua() });
+  return new Playback(scenario, { lessons: LESSONS, lua: compileLua(), services: SERVICES });
 }
 
 /** Asserts that the page's link gives the same checksum under Node, and returns its scenario. */

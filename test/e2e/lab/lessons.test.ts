@@ -1,14 +1,12 @@
 /** Plays every lesson in a browser, answers its question, and compares the run with the same run under Node.js. */
-import { readdirSync, readFileSync } from 'node:fs';
-import { gzipSync } from 'node:zlib';
 import type { Page } from 'playwright-core';
 import { beforeAll, expect, test } from 'vitest';
+import { labSizes } from '../../../scripts/lab-sizes.mjs';
 import type { Action } from '../../../src/sim/playback/types.js';
 import { LESSONS } from '../../../src/sim/lessons/table.js';
 import { LessonDriver } from '../../sim/lessons/lesson-driver.js';
 import { button, expectSameUnderNode, inBrowser, node, press } from './gestures.js';
 
-const ASSETS = new URL('../../../dist/lab/assets/', import.meta.url);
 const MAX_DOWNLOAD_BYTES = 600_000;
 const BUTTONS = { kill: 'Kill', pause: 'Pause' } as const;
 
@@ -28,19 +26,28 @@ async function answer(page: Page, [action, ...more]: readonly Action[]): Promise
   await input.blur();
 }
 
+/** Runs in the page. Returns the texts of the nodes, clients and labels that cover each other. */
+const OVERLAPS = `(() => {
+  const all = [...document.querySelectorAll('.overlay > *')];
+  const overlap = (...pair) => {
+    const [a, b] = pair.map((element) => element.getBoundingClientRect());
+    return a.left < b.right - 1 && b.left < a.right - 1 && a.top < b.bottom - 1 && b.top < a.bottom - 1;
+  };
+  return all.filter((a) => all.some((b) => a !== b && overlap(a, b))).map((element) => element.textContent);
+})()`;
+
 inBrowser('lessons in the browser', (lab) => {
   let page: Page;
   const downloads: string[] = [];
   beforeAll(async () => {
-    page = await lab().open();
+    page = await lab().open(lab().address, { viewport: { width: 1440, height: 900 } });
     page.on('request', (request) => downloads.push(request.url()));
     await press(page, ...'++++++');
   });
 
   test('the files that the lessons need stay under 600 KB gzipped', () => {
-    const names = readdirSync(ASSETS).filter((name) => !name.endsWith('.wasm'));
-    const sizes = names.map((name) => gzipSync(readFileSync(new URL(name, ASSETS))).length);
-    expect(sizes.reduce((sum, size) => sum + size)).toBeLessThan(MAX_DOWNLOAD_BYTES);
+    const { initial, onDemand } = labSizes();
+    expect(initial + onDemand.sentinel + onDemand.proxy).toBeLessThan(MAX_DOWNLOAD_BYTES);
   });
 
   test.each(LESSONS)('lesson $name pauses at each scene and accepts the answer to its question', async (lesson) => {
@@ -49,6 +56,10 @@ inBrowser('lessons in the browser', (lab) => {
     const story = page.getByRole('region', { name: `Lesson: ${lesson.title}` });
     for (const { text } of lesson.scenes) {
       await story.getByRole('heading', { name: text }).waitFor();
+      await button(page, 'Continue').waitFor();
+      expect(await page.evaluate(OVERLAPS)).toEqual([]);
+      if (lesson.comparison)
+        await page.getByRole('columnheader', { name: lesson.comparison.counterpart.title }).waitFor();
       await button(page, 'Continue').press('Enter');
     }
     await story.getByRole('heading', { name: lesson.question.text }).waitFor();
@@ -61,6 +72,6 @@ inBrowser('lessons in the browser', (lab) => {
     await story.getByText(verdict!.text).waitFor();
     const { steps } = await expectSameUnderNode(page);
     expect(steps.map(({ action }) => action)).toEqual(solution);
-    expect(downloads.filter((url) => url.endsWith('.wasm'))).toEqual([]);
+    expect(downloads.filter((url) => /\.(wasm|json)$/.test(url))).toEqual([]);
   });
 });

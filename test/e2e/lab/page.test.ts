@@ -18,6 +18,7 @@ inBrowser('the page', (lab) => {
     await page.getByRole('heading', { name: /^This is a Redis Cluster/ }).waitFor();
     await moment(page, '0.000 s').waitFor({ state: 'detached' });
     expect(await page.locator('main').innerText()).not.toMatch(/epoch|offset|pong/);
+    expect(await page.getByRole('heading', { level: 1 }).innerText()).toBe('sextet lab');
     const colourOf = async (name: string): Promise<string | undefined> =>
       /--shard-\d/.exec((await node(page, name).getAttribute('style')) ?? '')?.[0];
     expect(await Promise.all(['7001', '7004', '7002'].map(colourOf))).toEqual(['--shard-0', '--shard-0', '--shard-1']);
@@ -197,7 +198,9 @@ inBrowser('the page', (lab) => {
     for (let i = 0; i < 4; i++) await button(page, 'Faster').click();
     await button(page, 'Continue').click();
     await page.getByText('2 of 6').waitFor();
-    await node(page, '7002', 'down').waitFor();
+    await page.getByRole('heading', { name: /mark it FAIL/ }).waitFor();
+    await button(page, 'Continue').waitFor();
+    await node(page, '7002', 'down.*FAIL by').waitFor();
     expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(390);
   });
 });

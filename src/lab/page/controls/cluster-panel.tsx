@@ -32,7 +32,7 @@ export function ClusterPanel({ lab }: { lab: Lab }): JSX.Element {
             >
               −
             </button>
-            {count} {count === 1 ? 'client' : 'clients'}
+            {count} background {count === 1 ? 'client' : 'clients'}
             <button
               type="button"
               aria-label="Add a client"
@@ -52,7 +52,8 @@ export function ClusterPanel({ lab }: { lab: Lab }): JSX.Element {
 function VisitForm({ lab }: { lab: Lab }): JSX.Element {
   const [line, setLine] = useState('GET name');
   const [chosen, setChosen] = useState('');
-  const node = lab.order.includes(chosen) ? chosen : lab.order[0];
+  const names = lab.order.toSorted((a, b) => Number(a) - Number(b));
+  const node = names.includes(chosen) ? chosen : names[0];
   const submit = (event: Event): void => {
     event.preventDefault();
     if (node === undefined || line.trim() === '') return;
@@ -64,7 +65,7 @@ function VisitForm({ lab }: { lab: Lab }): JSX.Element {
     <form onSubmit={submit}>
       <button type="submit">Send to</button>
       <select aria-label="Node" value={node} onChange={(event) => setChosen(event.currentTarget.value)}>
-        {lab.order.map((name) => (
+        {names.map((name) => (
           <option key={name}>{name}</option>
         ))}
       </select>

@@ -6,7 +6,7 @@ import type { Action, NodeSnapshot } from '../../../sim/playback/types.js';
 import type { Lab } from '../lab.js';
 import { Panel } from '../panel.js';
 import { Why } from '../inspect/why.js';
-import { roleOf } from '../stage/node-button.js';
+import { roleOf } from '../stage/node-text.js';
 import { slotCount } from '../stage/owners.js';
 import { Console } from './console.js';
 import { FailoverForm, LinkForm, MoveForm } from './node-forms.js';

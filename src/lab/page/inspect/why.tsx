@@ -27,6 +27,7 @@ export function Why({ lab, node }: { lab: Lab; node: string }): JSX.Element {
             <option value="cluster">The cluster state</option>
             <option value="slot">A slot</option>
             {lab.order
+              .toSorted()
               .filter((other) => other !== node)
               .map((other) => (
                 <option key={other} value={other}>

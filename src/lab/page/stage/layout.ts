@@ -25,33 +25,38 @@ export interface Layout {
   readonly card: Point;
   /** True if space is so limited that nodes show only their name and role. */
   readonly isSmall: boolean;
+  /** True if the clients are below the ring instead of beside it. */
+  readonly isNarrow: boolean;
   /** The width of the slot ring's band. */
   readonly band: number;
   readonly clientWidth: number;
+  readonly clientHeight: number;
   readonly nodes: ReadonlyMap<string, Point>;
   readonly clients: ReadonlyMap<string, Point>;
 }
 
 export const SLOTS = 16384;
 /**
- * The width reserved for clients beside the ring. On a narrow screen, clients are placed in rows below the ring
+ * The width reserved for clients beside the ring. On a narrow screen, clients are placed in a row below the ring
  * instead. This width and the lengths below are multiples of `Layout.unit`.
  */
 const SIDE = 16;
 const CLIENT_ROW = 4.6;
-export const CLIENTS_IN_ROW = 3;
-const NARROW_BELOW = 38;
+const CLIENT_HEIGHT = 6;
+const WIDEST_CLIENT = 20;
+const NARROW_BELOW = 42;
+const SMALL_BELOW = 28;
 /** The maximum aspect ratio of the ring. */
 const FLATTEST = 1.4;
 
 /**
- * `x` and `y` are half the width and height of a node in stage.css. `inside` is the gap between the nodes and the ring,
- * and `outside` is the margin for the labels of lost keys.
+ * `x` and `y` are half the width and height of a node. `inside` is the distance from the nodes to the middle of the
+ * ring's band, and `outside` is the margin around it.
  */
-const LARGE = { x: 3.7, y: 2, inside: 2.6, outside: 1.6, band: 1.5 };
-const SMALL = { x: 2.1, y: 1.3, inside: 1.3, outside: 1.1, band: 1.1 };
+const LARGE = { x: 3.7, y: 2, inside: 2, outside: 1.5, band: 1.5 };
+const SMALL = { x: 2.1, y: 1.3, inside: 1.35, outside: 0.8, band: 1.1 };
 
-type Size = readonly [width: number, height: number, unit: number];
+export type Size = readonly [width: number, height: number, unit: number];
 
 export interface Actors {
   /** The nodes along the ring, clockwise from the top. */
@@ -59,32 +64,39 @@ export interface Actors {
   /** The proxy, which is placed in the centre. */
   readonly proxy: string | undefined;
   readonly clients: readonly string[];
+  /** False without cluster mode. */
+  readonly hasRing: boolean;
 }
 
 export function computeLayout(space: Size, actors: Actors): Layout {
   const large = laidOut(space, actors, LARGE);
-  return isCrowded(large) ? laidOut(space, actors, SMALL) : large;
+  // A narrow diagram without a ring stands beside a cluster's, and so gets nodes of the same size.
+  return isCrowded(large) || (large.isNarrow && !actors.hasRing) ? laidOut(space, actors, SMALL) : large;
+}
+
+export function isNarrow([width, , unit]: Size): boolean {
+  return width < NARROW_BELOW * unit;
 }
 
 function isCrowded({ nodes, card, unit, width }: Layout): boolean {
   const all = [...nodes.values()];
+  // The gap leaves room for a line of facts.
   const touch = (a: Point, b: Point): boolean =>
-    Math.abs(a.x - b.x) < 2 * card.x + unit / 4 && Math.abs(a.y - b.y) < 2 * card.y + unit;
-  return width < NARROW_BELOW * unit || all.some((a, at) => all.slice(at + 1).some((b) => touch(a, b)));
+    Math.abs(a.x - b.x) < 2 * card.x + unit / 4 && Math.abs(a.y - b.y) < 2 * card.y + 1.1 * unit;
+  return width < SMALL_BELOW * unit || all.some((a, at) => all.slice(at + 1).some((b) => touch(a, b)));
 }
 
-function laidOut(space: Size, { nodes, proxy, clients }: Actors, size: typeof LARGE): Layout {
+function laidOut(space: Size, { nodes, proxy, clients, hasRing }: Actors, size: typeof LARGE): Layout {
   const [width, height, unit] = space;
   const [side, clientRow] = [SIDE * unit, CLIENT_ROW * unit];
-  const isNarrow = width < NARROW_BELOW * unit;
-  const rows = isNarrow ? Math.ceil(clients.length / CLIENTS_IN_ROW) : 0;
-  const centre = { x: (isNarrow ? width : width - side) / 2, y: (height - rows * clientRow) / 2 };
+  const isInRow = isNarrow(space);
+  const centre = { x: (isInRow ? width : width - side) / 2, y: (isInRow ? height - clientRow - unit / 2 : height) / 2 };
   const within = (half: number): number => Math.max(unit, half - size.outside * unit);
   const [wide, high] = [within(centre.x), within(centre.y)];
   const ring = { x: Math.min(wide, high * FLATTEST), y: Math.min(high, wide * FLATTEST) };
   const card = { x: size.x * unit, y: size.y * unit };
-  const inner = grown({ x: ring.x - card.x, y: ring.y - card.y }, -size.inside * unit);
-  const positions = new Map(nodes.map((name, at) => [name, onOval(centre, inner, (at + 0.5) / nodes.length)]));
+  const room = hasRing ? grown(ring, -size.inside * unit) : ring;
+  const positions = new Map(nodes.map((name, at) => [name, inside(centre, room, card, (at + 0.5) / nodes.length)]));
   if (proxy !== undefined) positions.set(proxy, centre);
   return {
     width,
@@ -94,22 +106,34 @@ function laidOut(space: Size, { nodes, proxy, clients }: Actors, size: typeof LA
     ring,
     card,
     isSmall: size === SMALL,
+    isNarrow: isInRow,
     band: size.band * unit,
-    clientWidth: isNarrow ? width / Math.min(CLIENTS_IN_ROW, clients.length || 1) - unit / 2 : side - unit,
+    clientWidth: isInRow ? Math.min(WIDEST_CLIENT * unit, width / (clients.length || 1) - unit / 2) : side - unit,
+    clientHeight: isInRow
+      ? clientRow - unit / 4
+      : Math.min(CLIENT_HEIGHT * unit, height / (clients.length || 1) - unit / 4),
     nodes: positions,
-    clients: new Map(clients.map((name, at) => [name, isNarrow ? inRow(at) : inColumn(at)])),
+    clients: new Map(clients.map((name, at) => [name, isInRow ? inRow(at) : inColumn(at)])),
   };
 
   function inRow(at: number): Point {
-    const x = (width * ((at % CLIENTS_IN_ROW) + 0.5)) / Math.min(CLIENTS_IN_ROW, clients.length);
-    return { x, y: 2 * centre.y + (Math.floor(at / CLIENTS_IN_ROW) + 0.5) * clientRow };
+    return { x: (width * (at + 0.5)) / clients.length, y: height - clientRow / 2 };
   }
 
   function inColumn(at: number): Point {
     // A single client stands off the middle, where its line would disappear behind the rightmost node.
-    const alone = proxy === undefined ? 0.7 : 0.2;
+    const alone = proxy === undefined ? 0.75 : 0.2;
     return { x: width - side / 2, y: height * (clients.length === 1 ? alone : (at + 0.5) / clients.length) };
   }
+}
+
+/** Returns the outermost position in a direction at which all corners of a node are inside an ellipse. */
+function inside(centre: Point, radii: Point, card: Point, turn: number): Point {
+  const { x, y } = onOval({ x: 0, y: 0 }, { x: 1, y: 1 }, turn);
+  const corner = { x: card.x / radii.x, y: card.y / radii.y };
+  const along = Math.abs(x) * corner.x + Math.abs(y) * corner.y;
+  const scale = Math.max(0.1, Math.sqrt(along ** 2 + 1 - corner.x ** 2 - corner.y ** 2) - along || 0);
+  return onOval(centre, { x: radii.x * scale, y: radii.y * scale }, turn);
 }
 
 /** Returns a point on an ellipse. `turn` is a fraction of a full turn, clockwise from the top. */
@@ -122,10 +146,9 @@ export function grown(radii: Point, by: number): Point {
   return { x: Math.max(0, radii.x + by), y: Math.max(0, radii.y + by) };
 }
 
-/** Returns the point where the line from a node's centre to `to` leaves the node's box. */
-export function edgeOf({ card, unit }: Layout, from: Point, to: Point): Point {
-  const { x, y } = grown(card, unit / 2);
-  return between(from, to, Math.min(0.5, x / Math.abs(to.x - from.x), y / Math.abs(to.y - from.y)));
+/** Returns the size of the text in labels and nodes, as set in stage.css. */
+export function fontSizeOf({ unit, isSmall }: Layout): number {
+  return unit * (isSmall ? 0.68 : 0.8);
 }
 
 export function angleOf(turn: number): number {

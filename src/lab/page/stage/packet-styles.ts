@@ -11,6 +11,8 @@ export interface PacketStyle {
   /** The name of the CSS custom property that holds the colour. */
   readonly colour: string;
   readonly name: string;
+  /** The text beside a packet in flight. */
+  readonly label: string;
   readonly description: string;
 }
 
@@ -19,10 +21,10 @@ const row = (
   path: string,
   how: 'full' | 'line',
   colour: string,
-  ...texts: [string, string]
+  ...texts: [string, string, string]
 ): PacketStyle => {
-  const [name, description] = texts;
-  return { look, path, isFilled: how === 'full', colour: `--${colour}`, name, description };
+  const [name, label, description] = texts;
+  return { look, path, isFilled: how === 'full', colour: `--${colour}`, name, label, description };
 };
 
 const DISC = 'M5 0A5 5 0 1 1-5 0A5 5 0 1 1 5 0Z';
@@ -36,18 +38,18 @@ const STAR = 'M0-7L2-2H7L3 2L4.5 7L0 4L-4.5 7L-3 2L-7-2H-2Z';
 
 // biome-ignore format: a table
 export const PACKET_STYLES: readonly PacketStyle[] = [
-  row('ping',           DISC,             'full', 'heartbeat', 'ping',    'a heartbeat with gossip'),
-  row('pong',           SMALL_DISC,       'line', 'heartbeat', 'pong',    'a reply to a ping, or an announcement'),
-  row('meet',           PLUS,             'full', 'heartbeat', 'meet',    'adds a node to the cluster'),
-  row('fail',           CROSS,            'line', 'failure',   'fail',    'a quorum marked a node FAIL'),
-  row('vote-request',   UP,               'line', 'election',  'vote?',   'a replica requests a vote'),
-  row('vote',           UP,               'full', 'election',  'vote',    'a primary grants its vote'),
-  row('failover-start', STAR,             'full', 'election',  'mfstart', 'starts a manual failover'),
-  row('update',         SQUARE,           'full', 'news',      'update',  'these slots have a new owner'),
-  row('publish',        SQUARE,           'line', 'news',      'publish', 'a Pub/Sub message'),
-  row('stream',         'M-6-3H6M-6 3H6', 'line', 'clients',   'stream',  'the replication stream'),
-  row('request',        DIAMOND,          'line', 'clients',   'request', 'a client request'),
-  row('reply',          DIAMOND,          'full', 'clients',   'reply',   'a reply to a client'),
+  row('ping',           DISC,             'full', 'heartbeat', 'ping',    'PING',         'a heartbeat with gossip'),
+  row('pong',           SMALL_DISC,       'line', 'heartbeat', 'pong',    'PONG',         'a reply or announcement'),
+  row('meet',           PLUS,             'full', 'heartbeat', 'meet',    'MEET',         'adds a node to the cluster'),
+  row('fail',           CROSS,            'line', 'failure',   'fail',    'FAIL',         'a node is marked FAIL'),
+  row('vote-request',   UP,               'line', 'election',  'vote?',   'vote?',        'a replica requests a vote'),
+  row('vote',           UP,               'full', 'election',  'vote',    'vote',         'a primary grants its vote'),
+  row('failover-start', STAR,             'full', 'election',  'mfstart', 'pause writes', 'starts a manual failover'),
+  row('update',         SQUARE,           'full', 'news',      'update',  'UPDATE',       'slots have a new owner'),
+  row('publish',        SQUARE,           'line', 'news',      'publish', 'PUBLISH',      'a Pub/Sub message'),
+  row('stream',         'M-6-3H6M-6 3H6', 'line', 'clients',   'stream',  'data',         'the replication stream'),
+  row('request',        DIAMOND,          'line', 'clients',   'request', 'request',      'a client request'),
+  row('reply',          DIAMOND,          'full', 'clients',   'reply',   'reply',        'a reply to a client'),
 ];
 
 export const STYLE_OF: ReadonlyMap<FlightKind, PacketStyle> = new Map(PACKET_STYLES.map((one) => [one.look, one]));

@@ -1,21 +1,9 @@
 /** The contents of a canvas frame, and the drawing primitives. Colours are names of CSS custom properties. */
-import type { Flight, FlightKind, Snapshot } from '../../../sim/playback/types.js';
-import type { Client, Pin } from './clients.js';
-import { between, distance, type Layout, type Point } from './layout.js';
-import type { Wall } from './walls.js';
-
-/** The part of a frame that changes only when the page renders. */
-export interface Diagram {
-  readonly layout: Layout;
-  readonly hasRing: boolean;
-  readonly shards: ReadonlyMap<string, number>;
-  readonly clients: readonly Client[];
-  readonly pins: readonly Pin[];
-  readonly walls: readonly Wall[];
-}
+import type { Flight, FlightKind } from '../../../sim/playback/types.js';
+import type { Diagram } from './diagram.js';
+import { between, distance, type Point } from './layout.js';
 
 export interface Frame extends Diagram {
-  readonly picture: Snapshot;
   readonly flights: readonly Flight[];
   readonly atMs: number;
   readonly hidden: ReadonlySet<FlightKind>;
@@ -79,26 +67,50 @@ export class Pen {
     context.fill();
   }
 
-  setFont({ unit, isSmall }: Layout): number {
-    const size = unit * (isSmall ? 0.7 : 0.85);
-    this.context.font = `600 ${size}px system-ui, sans-serif`;
-    this.context.textAlign = 'center';
-    this.context.textBaseline = 'middle';
-    return size;
+  /** Draws a path that ends in an arrowhead. */
+  path(points: readonly Point[], line: Line): void {
+    const end = points.at(-1)!;
+    const neck = Math.max(
+      0,
+      points.findLastIndex((point) => distance(point, end) > 8 + 2 * line.width),
+    );
+    this.context.beginPath();
+    for (const { x, y } of points.slice(0, neck + 1)) this.context.lineTo(x, y);
+    this.stroke(line);
+    this.arrow(points[neck]!, end, line);
   }
 
-  /** Draws text on a rounded background, moved if necessary to stay inside the canvas. */
-  label(layout: Layout, text: string, at: Point, colour: string): void {
-    const { context } = this;
-    const size = this.setFont(layout);
-    const [width, height] = [context.measureText(text).width + size, size * 1.6];
-    const x = Math.max(width / 2 + 2, Math.min(layout.width - width / 2 - 2, at.x));
-    const y = Math.max(height / 2, Math.min(layout.height - height / 2, at.y));
-    context.beginPath();
-    context.roundRect(x - width / 2, y - height / 2, width, height, height / 2);
-    context.fillStyle = this.colour(colour);
-    context.fill();
-    context.fillStyle = this.colour('--ground');
-    context.fillText(text, x, y + 1);
+  setFont(size: number): void {
+    this.context.font = fontOf(size);
+    this.context.textAlign = 'center';
+    this.context.textBaseline = 'middle';
   }
+
+  /** Writes text in the current font, with a halo that keeps lines from running through it. */
+  write(text: string, { x, y }: Point, colour: string): void {
+    const { context } = this;
+    context.lineJoin = 'round';
+    context.lineWidth = 5;
+    context.strokeStyle = this.colour('--ground');
+    context.strokeText(text, x, y);
+    context.fillStyle = this.colour(colour);
+    context.fillText(text, x, y);
+  }
+}
+
+function fontOf(size: number): string {
+  return `600 ${size}px system-ui, sans-serif`;
+}
+
+/** Texts are measured once at this size, because their width scales with the font size. */
+const MEASURED_SIZE = 100;
+const MAX_MEASURED = 2000;
+const widths = new Map<string, number>();
+const ruler = document.createElement('canvas').getContext('2d')!;
+ruler.font = fontOf(MEASURED_SIZE);
+
+export function measureText(text: string, fontSize: number): number {
+  if (widths.size > MAX_MEASURED) widths.clear();
+  if (!widths.has(text)) widths.set(text, ruler.measureText(text).width);
+  return (widths.get(text)! * fontSize) / MEASURED_SIZE;
 }

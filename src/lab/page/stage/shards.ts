@@ -19,9 +19,13 @@ function foundersOf(nodes: readonly NodeSnapshot[]): NodeSnapshot[] {
     .sort((a, b) => (a.slots[0]?.[0] ?? 0) - (b.slots[0]?.[0] ?? 0));
 }
 
-/** Returns the names in display order: each primary followed by its replicas, and then all other nodes. */
+/** Returns the names in display order: each primary among its replicas, and then all other nodes. */
 export function orderOf(initial: readonly NodeSnapshot[]): string[] {
-  const shards = foundersOf(initial).flatMap((one) => [one, ...initial.filter(({ primary }) => primary === one.name)]);
+  const shards = foundersOf(initial).flatMap((founder) => {
+    const replicas = initial.filter(({ primary }) => primary === founder.name);
+    // In the middle, a primary reaches two replicas without an arrow that passes behind one.
+    return replicas.toSpliced(Math.floor(replicas.length / 2), 0, founder);
+  });
   return [...new Set([...shards, ...initial].map(({ name }) => name))];
 }
 

@@ -3,19 +3,17 @@
  * cuts every link that it crosses.
  */
 import type { JSX } from 'preact';
-import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useRef } from 'preact/hooks';
 import type { Action } from '../../../sim/playback/types.js';
 import type { Lab, Selected } from '../lab.js';
 import { narrationOf } from '../story/narration.js';
-import { ClientCard } from './client-card.js';
-import { clientsOf, OPERATOR, pinsOf, VISITOR } from './clients.js';
-import { Painter } from './draw.js';
-import { positionOf } from './draw-traffic.js';
-import { type Diagram, type Frame, Pen } from './pen.js';
-import { shardsOf } from './shards.js';
-import { wallsOf } from './walls.js';
-import { NodeButton } from './node-button.js';
-import { CLIENTS_IN_ROW, distance, distanceToLine, type Point, computeLayout } from './layout.js';
+import { type ReadonlyRef, useResolution, useSize } from './canvas-size.js';
+import { type Diagram, diagramOf, type Subject } from './diagram.js';
+import { draw } from './draw.js';
+import { visiblePackets } from './draw-traffic.js';
+import { distance, distanceToLine, type Point } from './layout.js';
+import { Overlay } from './overlay.js';
+import { type Frame, measureText, Pen } from './pen.js';
 import { cutsOf } from './stroke.js';
 
 /** The hit radius in pixels. It is larger than a packet, to allow for touch input. */
@@ -26,13 +24,12 @@ const STROKE_FROM = 12;
 export function Stage({ lab }: { lab: Lab }): JSX.Element {
   const box = useRef<HTMLDivElement>(null);
   const size = useSize(box);
-  const diagram = diagramOf(lab, size);
-  const { layout, clients, shards } = diagram;
+  const diagram = diagramOf(subjectOf(lab), size, measureText);
   const stroke = useRef<Point[]>([]);
   const canvas = useCanvas(lab, diagram, stroke);
-  const style = { '--client-rows': Math.ceil(clients.length / CLIENTS_IN_ROW) };
+  useResolution(canvas, size);
   return (
-    <div class={layout.isSmall ? 'stage small' : 'stage'} style={style} ref={box}>
+    <div class="stage" ref={box}>
       <canvas
         ref={canvas}
         onPointerDown={(event) => {
@@ -51,44 +48,23 @@ export function Stage({ lab }: { lab: Lab }): JSX.Element {
           if (from) finish(lab, frameOf(lab, diagram, []), [from, pointOf(event)]);
         }}
       />
-      {[...layout.nodes].map(([name, position]) => (
-        <NodeButton
-          key={name}
-          lab={lab}
-          node={lab.node(name)!}
-          position={position}
-          isSmall={layout.isSmall}
-          shard={shards.get(name)}
-        />
-      ))}
-      {clients.map((client) => (
-        <ClientCard key={client.name} client={client} layout={layout} />
-      ))}
+      <Overlay lab={lab} diagram={diagram} />
     </div>
   );
 }
 
-function diagramOf(lab: Lab, size: readonly [number, number, number]): Diagram {
-  const { nodes = [], ways = [] } = lab.snapshot ?? {};
-  const marks = lab.pastMarks;
-  const proxy = nodes.find(({ kind }) => kind === 'proxy')?.name;
-  const isMigrating = nodes.some(({ openSlots = [] }) => openSlots.length > 0);
-  const clients = clientsOf(lab.snapshot?.clients ?? [], lab.can('clients') ? marks : []).filter(
-    ({ name }) => name !== OPERATOR || isMigrating,
-  );
-  const present = lab.order.filter((name) => name !== proxy && lab.node(name) !== null);
-  const layout = computeLayout(size, { nodes: present, proxy, clients: clients.map(({ name }) => name) });
-  // A background client's key would distract from a lesson or from the nodes that the headline names.
-  const isIdle = lab.lesson === undefined && narrationOf(lab).focus.length === 0;
-  const pinned = clients.filter(({ name }) => isIdle || name === VISITOR);
-  const hasRing = nodes.some(({ kind }) => kind === undefined);
+function subjectOf(lab: Lab): Subject {
+  const { lesson, progress, player } = lab;
   return {
-    layout,
-    clients,
-    hasRing,
-    shards: shardsOf(lab.initialNodes ?? [], nodes),
-    walls: wallsOf(layout, ways),
-    pins: hasRing ? pinsOf(lab.lesson?.scenes[lab.scene]?.key, pinned, marks, lab.player.atMs) : [],
+    picture: lab.snapshot ?? { atMs: 0, nodes: [], clients: [], flights: [], ways: [] },
+    atMs: player.atMs,
+    // Live mode does not draw clients.
+    marks: lab.can('clients') ? lab.pastMarks : lab.pastMarks.filter(({ kind }) => kind === 'turn'),
+    initialNodes: lab.initialNodes ?? [],
+    order: lab.order,
+    focus: narrationOf(lab).focus,
+    selectedNode: lab.selectedNode?.name,
+    lesson: lesson && { sinceMs: progress.startedAtMs, scene: lesson.scenes[progress.scene] },
   };
 }
 
@@ -102,9 +78,8 @@ function finish(lab: Lab, frame: Frame | null, [from, to]: readonly [Point, Poin
 }
 
 function nearest(frame: Frame, point: Point): Selected | null {
-  const flights = frame.flights
-    .filter(({ look }) => !frame.hidden.has(look))
-    .map((flight) => ({ id: flight.id, away: distance(positionOf(flight, frame) ?? { x: -1e6, y: 0 }, point) }))
+  const flights = visiblePackets(frame)
+    .map(({ flight, position }) => ({ id: flight.id, away: distance(position, point) }))
     .sort((a, b) => a.away - b.away);
   if (flights[0] && flights[0].away < REACH) return { kind: 'packet', id: flights[0].id };
   const nodes = [...frame.layout.nodes];
@@ -123,10 +98,8 @@ function frameOf(lab: Lab, diagram: Diagram, stroke: readonly Point[]): Frame | 
   const chosenFlight = selected?.kind === 'packet' ? selected.id : null;
   const isStill = matchMedia('(prefers-reduced-motion: reduce)').matches;
   const flights = player.flights();
-  return { ...diagram, picture: snapshot, flights, atMs: player.atMs, hidden, chosen, chosenFlight, stroke, isStill };
+  return { ...diagram, flights, atMs: player.atMs, hidden, chosen, chosenFlight, stroke, isStill };
 }
-
-type ReadonlyRef<T> = { readonly current: T };
 
 /** Redraws the canvas on each animation frame in which something changed, using the diagram of the latest render. */
 function useCanvas(
@@ -135,14 +108,13 @@ function useCanvas(
   stroke: ReadonlyRef<readonly Point[]>,
 ): ReadonlyRef<HTMLCanvasElement | null> {
   const canvas = useRef<HTMLCanvasElement>(null);
-  const { layout } = diagram;
   const latest = useRef(diagram);
   latest.current = diagram;
   const isStale = useRef(true);
   isStale.current = true;
   useEffect(() => {
     const element = canvas.current!;
-    const painter = new Painter(new Pen(element));
+    const pen = new Pen(element);
     isStale.current = true;
     let [request, before] = [0, performance.now()];
     const onFrame = (now: number): void => {
@@ -151,32 +123,13 @@ function useCanvas(
       const moves = lab.player.isPlaying || stroke.current.length > 0;
       const frame = moves || isStale.current ? frameOf(lab, latest.current, stroke.current) : null;
       isStale.current = moves;
-      if (frame) painter.draw(frame);
+      if (frame) draw(pen, frame);
       request = requestAnimationFrame(onFrame);
     };
     request = requestAnimationFrame(onFrame);
     return () => cancelAnimationFrame(request);
   }, [lab, lab.theme, stroke]);
-  useLayoutEffect(() => {
-    const [element, scale] = [canvas.current!, Math.min(2, devicePixelRatio)];
-    element.width = layout.width * scale;
-    element.height = layout.height * scale;
-  }, [layout.width, layout.height]);
   return canvas;
-}
-
-/** Tracks the width and height of the diagram, and the root font size. */
-function useSize(box: ReadonlyRef<HTMLElement | null>): readonly [number, number, number] {
-  const [size, setSize] = useState<readonly [number, number, number]>([800, 600, 16]);
-  useLayoutEffect(() => {
-    const watcher = new ResizeObserver(([entry]) => {
-      const unit = Number.parseFloat(getComputedStyle(document.documentElement).fontSize);
-      if (entry) setSize([Math.round(entry.contentRect.width), Math.round(entry.contentRect.height), unit]);
-    });
-    watcher.observe(box.current!);
-    return () => watcher.disconnect();
-  }, [box]);
-  return size;
 }
 
 function pointOf(event: PointerEvent): Point {

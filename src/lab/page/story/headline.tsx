@@ -6,12 +6,13 @@ import type { Mark } from '../../../sim/playback/types.js';
 import type { Lab } from '../lab.js';
 import { useScrollIntoView } from '../scroll-into-view.js';
 import { narrationOf } from './narration.js';
+import { askedAt } from './progress.js';
 
 export function Headline({ lab }: { lab: Lab }): JSX.Element {
   const { lesson } = lab;
   const { text, detail } = narrationOf(lab);
   const verdict = lab.pastMarks.findLast(({ kind }) => kind === 'correct' || kind === 'incorrect');
-  const box = useScrollIntoView(lesson ? `${lesson.name} ${lab.scene} ${verdict?.atMs}` : null);
+  const box = useScrollIntoView(lesson ? `${lesson.name} ${lab.progress.scene} ${verdict?.atMs}` : null);
   return (
     <section
       ref={box}
@@ -19,7 +20,7 @@ export function Headline({ lab }: { lab: Lab }): JSX.Element {
       aria-label={lesson ? `Lesson: ${lesson.title}` : 'Narration'}
     >
       <div aria-live="polite">
-        {lesson && <Progress lesson={lesson} scene={lab.scene} />}
+        {lesson && <Progress lesson={lesson} scene={lab.progress.scene} />}
         <h2>{text}</h2>
         {verdict ? (
           <p class={`verdict ${verdict.kind}`}>
@@ -95,10 +96,10 @@ function LessonButtons({ lab, lesson, verdict }: { lab: Lab; lesson: Lesson; ver
 }
 
 /** Rewinds to the question, because the solution applies to the state in which the question was asked. */
-async function showSolution(lab: Lab, { question }: Lesson): Promise<void> {
-  const askedAtMs = lab.marks.findLast(({ kind }) => kind === 'scene')?.atMs ?? 0;
+async function showSolution(lab: Lab, lesson: Lesson): Promise<void> {
+  const askedAtMs = askedAt(lesson, lab.marks);
   const steps = lab.scenario.steps.filter(({ atMs }) => atMs < askedAtMs);
   await lab.open({ ...lab.scenario, steps }, askedAtMs);
   const snapshot = await lab.snapshotAt(askedAtMs);
-  await lab.act(...question.solution(snapshot));
+  await lab.act(...lesson.question.solution(snapshot));
 }

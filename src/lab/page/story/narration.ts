@@ -1,5 +1,6 @@
 /** Chooses the headline: the lesson's current scene or question, or else a description of the cluster's state. */
 import type { NodeSnapshot, Snapshot } from '../../../sim/playback/types.js';
+import type { Scene } from '../../../sim/lessons/lesson.js';
 import type { Lab } from '../lab.js';
 import { nodeTimeoutOf } from '../stage/badges.js';
 import { isSuperseded } from '../stage/owners.js';
@@ -12,9 +13,16 @@ export interface Narration {
   readonly focus: readonly string[];
 }
 
-export function narrationOf({ lesson, scene, snapshot, initialNodes }: Lab): Narration {
-  if (lesson) return lesson.scenes[scene] ?? { text: lesson.question.text, detail: lesson.question.hint, focus: [] };
+export function narrationOf({ lesson, progress, snapshot, initialNodes }: Lab): Narration {
+  const scene = lesson?.scenes[progress.scene];
+  if (scene) return narrate(scene, progress.outcomeAtMs !== null);
+  if (lesson) return say(lesson.question.text, lesson.question.hint);
   return snapshot === null ? say('Starting the nodes…', '') : describeCluster(snapshot, initialNodes ?? []);
+}
+
+/** The detail explains the outcome, so a lead-in has none. */
+function narrate({ leadIn, text, detail = '', focus }: Scene, hasOutcome: boolean): Narration {
+  return leadIn === undefined || hasOutcome ? { text, detail, focus } : { text: leadIn, detail: '', focus };
 }
 
 function say(text: string, detail: string, ...focus: string[]): Narration {

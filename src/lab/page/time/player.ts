@@ -22,6 +22,8 @@ const LEAD_MS = 50;
  * hidden tab becomes visible again.
  */
 const MAX_STEP_MS = 100;
+/** While a lesson only waits, playback is this many times faster, up to real time. */
+const WAITING_FACTOR = 5;
 
 export interface PlayerEvents {
   view(atMs: number): Promise<View>;
@@ -31,8 +33,10 @@ export interface PlayerEvents {
    * Called when the page's components must re-render. Changes that affect only the canvas do not trigger this callback.
    */
   onChange(): void;
-  /** Returns the next time at which playback pauses for the student. */
+  /** Returns the first time after `atMs` at which playback pauses for the student. */
   haltAfter(atMs: number): number;
+  /** Returns true if there is nothing to watch at this time. */
+  isWaiting(atMs: number): boolean;
   onError(error: unknown): void;
 }
 
@@ -52,6 +56,12 @@ export class Player {
   /** The latest snapshot at or before the displayed time. */
   get snapshot(): Snapshot | null {
     return this.snapshots.findLast(({ atMs }) => atMs <= this.atMs) ?? this.snapshots[0] ?? null;
+  }
+
+  /** The speed at which playback currently advances. */
+  get currentSpeed(): number {
+    const isFaster = this.isPlaying && this.speed < 1 && this.events.isWaiting(this.atMs);
+    return isFaster ? Math.min(1, this.speed * WAITING_FACTOR) : this.speed;
   }
 
   /** True while a seek is waiting for its snapshot. */
@@ -131,7 +141,7 @@ export class Player {
   tick(passedMs: number): void {
     if (!this.isPlaying || this.isHeld || this.isSeeking) return;
     const halt = this.events.haltAfter(this.atMs);
-    const goal = this.atMs + Math.min(passedMs, MAX_STEP_MS) * this.speed;
+    const goal = this.atMs + Math.min(passedMs, MAX_STEP_MS) * this.currentSpeed;
     this.atMs = Math.max(this.atMs, Math.min(goal, halt, this.horizonMs));
     if (this.atMs === halt) this.pause();
     this.ask();
@@ -146,7 +156,7 @@ export class Player {
   }
 
   private ask(): void {
-    const leadMs = LEAD_MS * this.speed;
+    const leadMs = LEAD_MS * this.currentSpeed;
     const isShort = this.isPlaying && this.horizonMs < this.atMs + leadMs;
     const target = this.wantedMs ?? (isShort ? Math.ceil(this.atMs + 2 * leadMs) : null);
     if (target === null || this.isFetching || this.isHeld) return;

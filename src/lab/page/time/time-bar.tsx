@@ -47,7 +47,7 @@ function SpeedControl({ lab: { player } }: { lab: Lab }): JSX.Element {
       <button type="button" aria-label="Slower" disabled={isSlowest} onClick={() => player.shift(-1)}>
         −
       </button>
-      <output aria-label="Speed">{speedText(player.speed)}</output>
+      <output aria-label="Speed">{speedText(player.currentSpeed)}</output>
       <button type="button" aria-label="Faster" disabled={isFastest} onClick={() => player.shift(1)}>
         +
       </button>

@@ -9,7 +9,7 @@ import type { NodeSnapshot, Scenario } from '../types.js';
 export interface Service {
   /** Starts the processes. A cluster has already been formed. */
   start(sim: Simulation, scenario: Scenario, conf: readonly string[]): void;
-  /** Returns the snapshot of a machine that is not running a cluster node. `stopped` is its snapshot when it is down. */
+  /** Returns the snapshot of a machine that runs no cluster node. `stopped` is its snapshot when it is down. */
   snapshot(machine: Machine, stopped: NodeSnapshot): NodeSnapshot;
 }
 
