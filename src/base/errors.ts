@@ -221,6 +221,7 @@ export const ERRORS = {
   NO_SUCH_CLIENT:       'ERR No such client',
   PAUSE_MODE:           'ERR CLIENT PAUSE mode must be WRITE or ALL',
   TIMEOUT_NOT_INTEGER:  'ERR timeout is not an integer or out of range',
+  TIMEOUT_RANGE:        'ERR timeout is out of range',
   TIMEOUT_NEGATIVE:     'ERR timeout is negative',
   TIMEOUT_NOT_FLOAT:    'ERR timeout is not a float or out of range',
   UNBLOCKED_BY_CLIENT:  'UNBLOCKED client unblocked via CLIENT UNBLOCK',

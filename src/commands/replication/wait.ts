@@ -5,18 +5,21 @@
  * This is not a durability guarantee: a failover may promote a replica that has not acknowledged the writes.
  */
 import { ERRORS } from '../../base/errors.js';
+import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
-import { integerAt, readInteger } from '../arguments.js';
+import { int64At, integerAt, readInteger } from '../arguments.js';
 import type { Handler } from '../handler.js';
+
+/** A timeout above this overflows 64 bits when the current time is added. */
+const MAX_TIMEOUT_MS = 2n ** 63n - 2n ** 41n;
 
 export const wait: Handler = (request, reply, _db, session) => {
   const api = session.node.replicationApi;
   if (api.primary !== null) return reply.error(ERRORS.WAIT_ON_REPLICA);
   const replicas = readInteger(request, 1, reply);
   if (Number.isNaN(replicas)) return;
-  const timeoutMs = integerAt(request, 2);
-  if (Number.isNaN(timeoutMs)) return reply.error(ERRORS.TIMEOUT_NOT_INTEGER);
-  if (timeoutMs < 0) return reply.error(ERRORS.TIMEOUT_NEGATIVE);
+  const timeoutMs = readTimeoutMs(request, 2, reply);
+  if (Number.isNaN(timeoutMs)) return;
   const offset = api.lastOffsetOf(session);
   const acked = api.countAcks(offset);
   if (acked >= replicas || session.inExec) return reply.integer(acked);
@@ -32,9 +35,8 @@ export const waitAof: Handler = (request, reply, _db, session) => {
   if (local !== 0 && local !== 1) return reply.error(ERRORS.ZERO_OR_ONE);
   const replicas = integerAt(request, 2);
   if (!(replicas >= 0)) return reply.error(ERRORS.MUST_BE_POSITIVE);
-  const timeoutMs = integerAt(request, 3);
-  if (Number.isNaN(timeoutMs)) return reply.error(ERRORS.TIMEOUT_NOT_INTEGER);
-  if (timeoutMs < 0) return reply.error(ERRORS.TIMEOUT_NEGATIVE);
+  const timeoutMs = readTimeoutMs(request, 3, reply);
+  if (Number.isNaN(timeoutMs)) return;
   if (api.primary !== null) return reply.error(ERRORS.WAITAOF_ON_REPLICA);
   if (local === 1 && !api.hasAof) return reply.error(ERRORS.WAITAOF_WITHOUT_AOF);
   const wait = { position: api.lastAofPositionOf(session), offset: api.lastOffsetOf(session), local, replicas };
@@ -43,6 +45,16 @@ export const waitAof: Handler = (request, reply, _db, session) => {
   api.waitForFsyncs(session, wait);
   session.block(request, { timeoutMs, keys: null, timedOut: (late) => writeFsyncCounts(late, api.countFsyncs(wait)) });
 };
+
+/** Parses a timeout. Replies with an error and returns NaN if it is invalid. */
+function readTimeoutMs(request: Request, i: number, reply: ReplyWriter): number {
+  const ms = integerAt(request, i);
+  if (!(ms >= 0)) reply.error(Number.isNaN(ms) ? ERRORS.TIMEOUT_NOT_INTEGER : ERRORS.TIMEOUT_NEGATIVE);
+  else if (reply.profile.waitTimeoutRange && (int64At(request, i) ?? 0n) > MAX_TIMEOUT_MS)
+    reply.error(ERRORS.TIMEOUT_RANGE);
+  else return ms;
+  return Number.NaN;
+}
 
 export function writeFsyncCounts(reply: ReplyWriter, counts: readonly number[]): void {
   reply.arrayHeader(counts.length);

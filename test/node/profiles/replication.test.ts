@@ -146,6 +146,11 @@ test("WAIT in a script counts the replicas that have the caller's last write", (
   expect(wait()).toBe(':1\r\n');
 });
 
+test.each(['WAIT 1', 'WAITAOF 0 1'])('%s rejects a timeout that overflows when the time is added', (command) => {
+  const server = new ServerWithFiles(new Map(), { conf: [REDIS] });
+  expect(server.cmd(`${command} 9223372036854775807`)).toBe('-ERR timeout is out of range\r\n');
+});
+
 describe('RESTORE of a hash with field TTLs in the encodings of Redis', () => {
   const FAR = 4_000_000_000_000n;
   const int64 = (n: bigint): Buffer => Buffer.from(new BigInt64Array([n]).buffer);
