@@ -135,6 +135,7 @@ export const ERRORS = {
   NOT_FROM_SCRIPT:      'ERR This Redis command is not allowed from script',
   SCRIPT_NO_ARGUMENT:   'ERR Please specify at least one argument for this redis lib call',
   SCRIPT_ARGUMENT:      'ERR Lua redis lib command arguments must be strings or integers',
+  SCRIPT_EMPTY_ERROR:   'ERR the script raised an error table without an err field',
   SCRIPT_LOG_LEVEL:     'ERR Invalid debug level.',
   // MIGRATE
   MIGRATE_KEYS:         'ERR When using MIGRATE KEYS option, the key argument must be set to the empty string',
@@ -176,7 +177,6 @@ export const ERRORS = {
   RECORD_NO_MESSAGE:    'ERR No such message in stream',
   RECORD_CONFLICT:      'ERR IID already exists for this producer with a different stream ID',
   XCFGSET_EMPTY:        'ERR At least one parameter must be specified',
-  XREAD_TIMEOUT_RANGE:  'ERR timeout is out of range',
   XADD_ZERO:            'ERR The ID specified in XADD must be greater than 0-0',
   XADD_LOW:             'ERR The ID specified in XADD is equal or smaller than the target stream top item',
   XADD_EXHAUSTED:       'ERR The stream has exhausted the last possible ID, unable to add more items',

@@ -12,11 +12,13 @@
  */
 import { sameBytes } from './bytes.js';
 import { type NumberParts, splitNumber } from './number-syntax.js';
+import type { Profile } from './profiles.js';
 
 const MINUS = 45;
 const PLUS = 43;
 const DOT = 46;
 const ZERO = 48;
+const LETTER_X = 120;
 /**
  * An integer with up to this many digits is exactly representable as a double, so it can be parsed without rounding
  * errors.
@@ -114,10 +116,21 @@ export function parseBound(u8: Uint8Array, off: number, len: number): number {
   return parts === null ? Number.NaN : doubleOf(text, parts);
 }
 
-/** Parses a SORT weight. Like `parseBound`, but rejects overflow, underflow and subnormal values. */
-export function parseWeight(u8: Uint8Array, off: number, len: number): number {
+/** Whether a number starts with white space or is hexadecimal. `strtod` accepts both, and Valkey's parser neither. */
+export function needsStrtod(u8: Uint8Array, off: number, len: number): boolean {
+  if (len === 0) return false;
+  const p = u8[off] === MINUS || u8[off] === PLUS ? off + 1 : off;
+  return isSpace(u8[off]) || (p + 1 < off + len && u8[p] === ZERO && (u8[p + 1] | 0x20) === LETTER_X);
+}
+
+export type WeightSyntax = Profile['sortWeights'];
+
+/** Parses a SORT weight. A lenient one is like a bound, but may not overflow, underflow or be subnormal. */
+export function parseWeight(u8: Uint8Array, off: number, len: number, syntax: WeightSyntax = 'lenient'): number {
   const x = parseShortDecimal(u8, off, len);
   if (!Number.isNaN(x)) return x;
+  if (syntax === 'decimal' && needsStrtod(u8, off, len)) return Number.NaN;
+  if (syntax !== 'lenient') return parseDouble(u8, off, len);
   const zero = u8.subarray(off, off + len).indexOf(0);
   const end = off + (zero < 0 ? len : zero);
   if (end === off) return 0;

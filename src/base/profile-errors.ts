@@ -8,6 +8,8 @@ import { PROFILE_NAMES, type Profile } from './profiles.js';
 /** Marks a text that a profile did not change. */
 const SAME = null;
 
+const OTHER_SLOTS = ' when keys formed by the pattern may be in different slots.';
+
 type Row = readonly [redis70: string, valkey9: string | null, redis8: string | null];
 
 const both = (text: string, newer: string): Row => [text, newer, newer];
@@ -21,6 +23,9 @@ const ROWS: readonly Row[] = [
   [ERRORS.SCRIPT_ARGUMENT,    'ERR Command arguments must be strings or integers', SAME],
   [ERRORS.NOT_FROM_SCRIPT,    'ERR This Valkey command is not allowed from script', SAME],
   [`ERR ${NO_ACL_FILE}`,      `ERR ${NO_ACL_FILE.replaceAll('Redis ', '')}`, SAME],
+  both(ERRORS.SORT_BY_IN_CLUSTER,  ERRORS.SORT_BY_IN_CLUSTER.replace('.', OTHER_SLOTS)),
+  both(ERRORS.SORT_GET_IN_CLUSTER, ERRORS.SORT_GET_IN_CLUSTER.replace('.', OTHER_SLOTS)),
+  both(ERRORS.SCRIPT_EMPTY_ERROR, 'ERR unknown error'),
   both(ERRORS.SCRIPT_LOG_LEVEL, 'ERR Invalid log level.'),
   both(ERRORS.HELLO_NOAUTH,     ERRORS.HELLO_NOAUTH.replace('HELLO AUTH', 'HELLO <proto> AUTH')),
 ];

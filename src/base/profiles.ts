@@ -39,6 +39,8 @@ const DIFFERENCES = {
   atomicHello:                 [false,         true,           true],
   /** The filters of CLIENT KILL and CLIENT LIST: those of 7.0, also MAXAGE, or all of Valkey's for both commands. */
   clientFilters:               ['basic',       'all',          'maxage'],
+  /** CLIENT UNBLOCK ignores its reason if more arguments follow. */
+  unblockIgnoresExtra:         [false,         true,           false],
   /** The additional fields of CLIENT LIST. */
   clientFields:                ['none',        'valkey',       'redis'],
   /** A blocked command counts as a call when it is unblocked, not when it blocks. */
@@ -67,6 +69,10 @@ const DIFFERENCES = {
   luaServer:                   [false,         true,           false],
   /** `redis.acl_check_cmd` checks the number of arguments. */
   luaAclChecksArity:           [false,         false,          true],
+  /** `cjson.decode_array_with_array_mt`. */
+  cjsonArrayMetatable:         [false,         false,          true],
+  /** The engine in a script's shebang is looked up by its name in any case, after the options are checked. */
+  scriptEngines:               [false,         true,           false],
   scriptErrorsHaveSha:         [true,          false,          true],
   /** The name of the count of hashes with field TTLs in INFO keyspace. */
   volatileHashesField:         ['',            'keys_with_volatile_items', 'subexpiry'],
@@ -136,12 +142,32 @@ const DIFFERENCES = {
   geoErrorNamesMember:         [false,         true,           false],
   /** GETEX checks its time before it looks up the key. */
   getexTimeFirst:              [false,         true,           false],
-  /** SET with PXAT is propagated as it came. */
+  /** GETDEL is propagated as UNLINK if `lazyfree-lazy-user-del` is on. */
+  getdelUnlinks:               [true,          false,          true],
+  /** SET and MSETEX with PXAT are propagated as they came. */
   keepsSetPxat:                [false,         true,           true],
   /** A RESTORE that only deletes a key is propagated as UNLINK if `lazyfree-lazy-server-del` is on. */
   restoreUnlinks:              [false,         true,           true],
   /** LREM accepts the count -2⁶³. */
   lremAnyCount:                [true,          false,          false],
+  /** The weights of SORT: lenient ones may be empty or start with spaces, and decimal ones may not be hexadecimal. */
+  sortWeights:                 ['lenient',     'decimal',      'strict'],
+  /** Scores, bounds, weights and coordinates may be hexadecimal, and bounds may start with spaces. */
+  strtodSyntax:                [true,          false,          true],
+  /** A blocking timeout that overflows is out of range instead of negative. */
+  timeoutRangeError:           [false,         true,           true],
+  /** Checking whether a key can serve a blocked client deletes the key if it has expired. */
+  wakingExpires:               [true,          false,          false],
+  /** BLMOVE and BRPOPLPUSH are checked against `maxmemory` again when they are woken. */
+  wokenChecksMemory:           [false,         true,           true],
+  /** In a cluster, SORT accepts BY and GET patterns whose keys are all in the slot of the sorted key. */
+  sortPatternsInSlot:          [false,         true,           true],
+  /** ZADD and HSET choose the encoding from the number of their arguments before they add any. */
+  convertsByArgumentCount:     [false,         true,           true],
+  /** ZADD also does so from the length of its longest member. */
+  zaddConvertsByLength:        [false,         true,           false],
+  /** SET counts a keyspace hit for its condition. SET and RESTORE count an expired key for a time in the past. */
+  setCountsMore:               [false,         false,          true],
 
   // ── Hashes, sets, lists and streams ──
   /** Small sets and small lists have the encoding `listpack`. */
@@ -157,8 +183,10 @@ const DIFFERENCES = {
   batchesSpop:                 [false,         true,           true],
   /** XINFO reports when a consumer last got an entry, and a read or claim creates the consumer even if it gets none. */
   consumerActivity:            [false,         true,           true],
-  /** XREADGROUP also propagates XGROUP SETID, and rereading pending entries does not count as a change. */
+  /** XREADGROUP also propagates XGROUP SETID. */
   propagatesEntriesRead:       [false,         true,           true],
+  /** Rereading pending entries counts as a change. */
+  countsRereads:               [true,          true,           false],
   /** A blocked XREAD or XREADGROUP has no default COUNT, and fails with NOGROUP or WRONGTYPE if its stream is gone. */
   rerunsBlockedReads:          [false,         true,           true],
   /** XREAD BLOCK in a script returns at once instead of failing. */

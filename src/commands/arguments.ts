@@ -11,10 +11,11 @@
  * HOT path (benchmark: LRANGE). Of the number parsers, only `int64At` allocates.
  */
 import { ERRORS, unknownCommand, unknownSubcommand } from '../base/errors.js';
-import { parseDouble, parseInt64, parseInteger } from '../base/numbers.js';
+import { needsStrtod, parseDouble, parseInt64, parseInteger } from '../base/numbers.js';
 import type { Profile } from '../base/profiles.js';
 import { MAX_TEXT_BYTES, type Request } from '../resp/request.js';
 import type { ReplyWriter } from '../resp/writer.js';
+import { allows, type ConnectionSession } from './handler.js';
 import { FLAG } from './row.js';
 import { UNKNOWN_COMMAND } from './table.js';
 
@@ -110,10 +111,18 @@ export function fitsWhenDoubled(request: Request, i: number): boolean {
   return n !== null && n <= HALF_INT64_MAX && n >= -HALF_INT64_MAX;
 }
 
-/** Parses argument i as a double. Replies with an error and returns NaN if it is invalid. */
-export function readDouble(request: Request, i: number, reply: ReplyWriter): number {
-  const x = parseDouble(request.buf, request.off[i], request.len[i]);
-  if (Number.isNaN(x)) reply.error(ERRORS.NOT_FLOAT);
+/** Parses argument i as a double. Replies with `error` and returns NaN if it is invalid. */
+export function readDouble(
+  request: Request,
+  i: number,
+  reply: ReplyWriter,
+  session: ConnectionSession,
+  error: string = ERRORS.NOT_FLOAT,
+): number {
+  const { buf, off, len } = request;
+  const isRefused = needsStrtod(buf, off[i], len[i]) && !allows(session, 'strtodSyntax');
+  const x = isRefused ? Number.NaN : parseDouble(buf, off[i], len[i]);
+  if (Number.isNaN(x)) reply.error(error);
   return x;
 }
 

@@ -67,12 +67,13 @@ const TOO_LONG_MS = 2 ** 63;
  * Parses a timeout in seconds, which may be fractional, and returns it in milliseconds. Replies with an error and
  * returns NaN if the timeout is invalid.
  */
-export function readTimeout(request: Request, i: number, reply: ReplyWriter): number {
+export function readTimeout(request: Request, i: number, nowMs: number, reply: ReplyWriter): number {
   const seconds = parseDouble(request.buf, request.off[i], request.len[i]);
   if (Number.isNaN(seconds)) reply.error(ERRORS.TIMEOUT_NOT_FLOAT);
   const ms = Math.ceil(seconds * SECOND_MS);
-  if (ms >= 0 && ms < TOO_LONG_MS) return ms;
-  if (!Number.isNaN(seconds)) reply.error(ERRORS.TIMEOUT_NEGATIVE);
+  const isTooLong = reply.profile.timeoutRangeError && ms + nowMs >= TOO_LONG_MS;
+  if (ms >= 0 && ms < TOO_LONG_MS && !isTooLong) return ms;
+  if (!Number.isNaN(seconds)) reply.error(isTooLong ? ERRORS.TIMEOUT_RANGE : ERRORS.TIMEOUT_NEGATIVE);
   return Number.NaN;
 }
 
@@ -130,7 +131,7 @@ export function blockingPop(of: TwoEnded, side: Side): Handler {
   };
   return (request, reply, db, session) => {
     const last = request.argc - 2;
-    const timeoutMs = readTimeout(request, last + 1, reply);
+    const timeoutMs = readTimeout(request, last + 1, db.engine.now, reply);
     if (Number.isNaN(timeoutMs)) return;
     const keys: KeyWait = { type: of.type, first: 1, last, take };
     takeOrBlock(request, reply, db, session, { timeoutMs, keys, timedOut: replyNilArray });
@@ -156,7 +157,7 @@ export function blockingMultiPop(of: TwoEnded): Handler {
   return (request, reply, db, session) => {
     const args = readMultiPopArgs(of, request, 2, reply);
     if (args === null) return;
-    const timeoutMs = readTimeout(request, 1, reply);
+    const timeoutMs = readTimeout(request, 1, db.engine.now, reply);
     if (Number.isNaN(timeoutMs)) return;
     const keys: KeyWait = { type: of.type, first: 3, last: args.last, take: popUpTo(of, args) };
     takeOrBlock(request, reply, db, session, { timeoutMs, keys, timedOut: replyNilArray });

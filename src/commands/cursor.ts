@@ -5,10 +5,12 @@
  *
  * Only SCAN accepts TYPE, and only HSCAN accepts NOVALUES. If an option is repeated, the last one wins.
  */
-import { ERRORS } from '../base/errors.js';
+import { ERRORS, quoted } from '../base/errors.js';
 import { Glob } from '../base/glob.js';
 import { isSpace } from '../base/numbers.js';
 import type { Profile } from '../base/profiles.js';
+import { TYPE_NAMES } from '../keyspace/entry.js';
+import { MODULE_TYPES } from '../keyspace/types/modules/module-type.js';
 import type { Request } from '../resp/request.js';
 import type { ReplyWriter } from '../resp/writer.js';
 import { integerAt, readInteger } from './arguments.js';
@@ -26,7 +28,6 @@ export interface ScanOptions {
   readonly count: number;
   /** The TYPE filter in lower case, or null if there is none. */
   readonly type: string | null;
-  readonly typeAsGiven: string;
   /** NOSCORES or NOVALUES: the reply has only the members or fields. */
   readonly noValues: boolean;
 }
@@ -55,6 +56,12 @@ export function writeEmptyScan(reply: ReplyWriter): void {
   reply.arrayHeader(0);
 }
 
+function isTypeName(type: string): boolean {
+  return [...Object.values(TYPE_NAMES), ...MODULE_TYPES.map(({ name }) => name)].some(
+    (name) => name.toLowerCase() === type,
+  );
+}
+
 function isDecimal(text: string): boolean {
   for (let i = 0; i < text.length; i++) if (text.charCodeAt(i) < 48 || text.charCodeAt(i) > 57) return false;
   return text !== '';
@@ -78,13 +85,16 @@ export function readScanOptions(
       if (Number.isNaN(count)) return null;
       if (count < 1) return syntaxError(reply);
     } else if (hasValue && request.is(i, 'match')) glob = globOf(request, i + 1);
-    else if (hasValue && extraOption === 'type' && request.is(i, 'type')) type = request.text(i + 1);
-    else if ((extraOption === 'novalues' || extraOption === 'noscores') && request.is(i, extraOption)) {
+    else if (hasValue && extraOption === 'type' && request.is(i, 'type')) {
+      type = request.text(i + 1).toLowerCase();
+      if (reply.profile.scanType === 'known' && !isTypeName(type))
+        return syntaxError(reply, `ERR unknown type name '${quoted(request.text(i + 1))}'`);
+    } else if ((extraOption === 'novalues' || extraOption === 'noscores') && request.is(i, extraOption)) {
       noValues = true;
       i--; // the option has no value
     } else return syntaxError(reply, misplacedOption(request, i, reply.profile));
   }
-  return { glob, count, type: type?.toLowerCase() ?? null, typeAsGiven: type ?? '', noValues };
+  return { glob, count, type, noValues };
 }
 
 /** Compiles a glob pattern. Returns null for '*', which matches everything. */

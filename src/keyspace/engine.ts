@@ -86,6 +86,10 @@ export class Engine {
   sharesIntegers = true;
   /** Whether this server deletes expired keys. False on a replica, which hides them until the primary deletes them. */
   mayExpire = true;
+  /** Collects the hash fields that the next event is about. Null unless subkey notifications are on. */
+  subkeys: string[] | null = null;
+  /** Whether SCAN and RANDOMKEY delete expired keys inside a transaction or script. */
+  nestedScansExpire = true;
 
   /** False with `short-entry-header no`: each entry gets a block that would also fit the full header. */
   usesShortHeaders = true;

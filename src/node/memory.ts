@@ -129,6 +129,7 @@ export class Memory {
     engine.maxStringBytes = config.protoMaxBulkLen;
     engine.lazily.userDelete = config.lazyfreeLazyUserDel;
     engine.lazily.serverDelete = config.lazyfreeLazyServerDel;
+    engine.nestedScansExpire = config.lazyexpireNestedArbitraryKeys;
     engine.lazily.expire = config.lazyfreeLazyExpire;
     const { limits } = engine.values;
     limits.listMaxListpackSize = config.listMaxListpackSize;

@@ -258,6 +258,7 @@ export class ValueBuilder {
     if (list.count === 0) return EMPTY;
     const e = this.allocate(LIST, 0);
     list.each((element) => engine.values.lists.push(e, RIGHT, element));
+    engine.values.lists.updateEncoding(e, 'new');
     return OK;
   }
 

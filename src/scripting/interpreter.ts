@@ -15,6 +15,7 @@
  * a script cannot keep running by catching the error with pcall. A C loop without callbacks is also aborted
  * (lua-loops.ts), which destroys the Lua instance.
  */
+import { ERRORS } from '../base/errors.js';
 import { type Rand48, random } from './rand48.js';
 import { Guards } from './guards.js';
 import { asInt } from './libraries/json-settings.js';
@@ -285,8 +286,8 @@ export class Interpreter {
     if (type !== TYPE.TABLE) return { text: `ERR ${this.describe(thread, type)}`, location, isCounted: false };
     lua.pushName(thread, 'err');
     api.lua_rawget(thread, -2);
-    const isText = api.lua_type(thread, -1) === TYPE.STRING;
-    const text = isText ? lua.text(thread, -1) : 'ERR the script raised an error table without an err field';
+    const isText = api.lua_type(thread, -1) === TYPE.STRING || api.lua_type(thread, -1) === TYPE.NUMBER;
+    const text = isText ? lua.text(thread, -1) : ERRORS.SCRIPT_EMPTY_ERROR;
     api.lua_settop(thread, -2);
     lua.pushName(thread, 'ignore_error_stats_update');
     api.lua_rawget(thread, -2);

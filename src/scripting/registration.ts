@@ -6,6 +6,7 @@
  *
  * Registered functions are collected here until the library loader takes them. It discards them if loading fails.
  */
+import type { Profile } from '../base/profiles.js';
 import type { Chunk } from './interpreter.js';
 import { type Lua, REGISTRY, TYPE } from './lua.js';
 import { SCRIPT_FLAG } from './shebang.js';
@@ -33,7 +34,10 @@ export class Registration {
    */
   isOpen = false;
 
-  constructor(private readonly lua: Lua) {}
+  constructor(
+    private readonly lua: Lua,
+    private readonly profile: Profile,
+  ) {}
 
   /** Returns the functions registered since the last call. */
   take(): Registered[] {
@@ -134,7 +138,7 @@ export class Registration {
   private fail(state: number, text: string): never {
     const { lua } = this;
     lua.api.lua_createtable(state, 0, 1);
-    lua.pushText(state, `ERR ${text}`);
+    lua.pushText(state, `ERR ${this.profile.luaServer ? text.replace('redis.', 'server.') : text}`);
     lua.api.lua_setfield(state, -2, lua.name('err'));
     return lua.api.lua_error(state);
   }

@@ -102,8 +102,8 @@ end
 
 local real = setmetatable({}, { __mode = 'k' })
 local function refuse() error('Attempt to modify a readonly table', 2) end
-local function freeze(t)
-  local shown = setmetatable({}, { __index = t, __newindex = refuse, __metatable = false })
+local function freeze(t, proxy)
+  local shown = setmetatable(proxy or {}, { __index = t, __newindex = refuse, __metatable = false })
   real[shown] = t
   return shown
 end
@@ -165,6 +165,8 @@ for _, name in ipairs { 'insert', 'remove', 'sort', 'setn' } do table[name] = gu
 globals.string, globals.table, globals.math = freeze(string), freeze(table), freeze(math)
 getmetatable('').__metatable = freeze { __index = globals.string }
 globals.coroutine = freeze(threads)
+if libraries.array_metatable then freeze({ __is_cjson_array = true }, libraries.array_metatable) end
+libraries.array_metatable = nil
 for name, library in next, libraries do globals[name] = freeze(library) end
 function globals.__redis__err__handler(e) return e end
 local is_valkey = libraries.redis and libraries.redis.SERVER_NAME

@@ -4,6 +4,7 @@
  * The line is removed but its newline is kept, so line numbers do not change. A script without a shebang behaves as it
  * did before Redis 7.0: it may write, and may access keys in any slot that this node owns.
  */
+import type { Profile } from '../base/profiles.js';
 import { splitArguments } from '../base/quoting.js';
 import { cString } from './to-reply.js';
 
@@ -31,7 +32,7 @@ const ENGINE = '#!lua';
 const FLAGS = 'flags=';
 
 /** Parses the shebang if there is one. Returns an error message if it is invalid. */
-export function readShebang(code: Uint8Array): Shebang | string {
+export function readShebang(code: Uint8Array, { scriptEngines }: Profile): Shebang | string {
   if (code[0] !== MARK.charCodeAt(0) || code[1] !== MARK.charCodeAt(1)) return { flags: UNDECLARED, from: 0 };
   const end = code.indexOf(LF);
   if (end < 0 || code.subarray(0, end).includes(0)) return 'Invalid script shebang';
@@ -39,7 +40,7 @@ export function readShebang(code: Uint8Array): Shebang | string {
   const words = splitArguments(code.subarray(0, end));
   if (words === null) return 'Invalid engine in script shebang';
   const [engine, ...options] = words.map((word) => cString(word.toString('latin1')));
-  if (engine !== ENGINE) return `Unexpected engine in script shebang: ${engine}`;
+  if (engine !== ENGINE && !scriptEngines) return `Unexpected engine in script shebang: ${engine}`;
   let flags = 0;
   for (const option of options) {
     if (!option.startsWith(FLAGS)) return `Unknown lua shebang option: ${option}`;
@@ -50,5 +51,6 @@ export function readShebang(code: Uint8Array): Shebang | string {
       flags |= flag;
     }
   }
+  if (engine?.toLowerCase() !== ENGINE) return `Could not find scripting engine '${engine?.slice(MARK.length)}'`;
   return { flags, from: end };
 }

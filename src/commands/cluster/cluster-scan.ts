@@ -11,7 +11,7 @@ import type { Glob } from '../../base/glob.js';
 import type { Database } from '../../keyspace/database.js';
 import { TYPE_NAMES } from '../../keyspace/entry.js';
 import { expireIfNeeded, KeyScan } from '../../keyspace/scan.js';
-import { keySlot } from '../../slots/key-slot.js';
+import { ANY_SLOT, slotOfPattern, slotOfText } from '../../slots/key-slot.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
 import { readInteger } from '../arguments.js';
 import { globOf } from '../cursor.js';
@@ -21,7 +21,6 @@ import { type ClusterCall, inCluster, readSlot } from './in-cluster.js';
 const DEFAULT_COUNT = 10;
 /** Valkey keeps this many keys in one bucket, so a slot with no more is returned in one page. */
 const WHOLE_SLOT_KEYS = 7;
-const ANY_SLOT = -1;
 /** No table has more positions than this, and a cursor stays exact in a double. */
 const POSITIONS = 2 ** 32;
 
@@ -87,20 +86,6 @@ function fingerprintOf({ engine }: Database): string {
   const text = Buffer.from('CLUSTERSCAN\0\0\0\0\0');
   const hash = engine.hasher.hash(text, new DataView(text.buffer, text.byteOffset, text.length), 0, 11);
   return (hash >>> 1).toString(36).padStart(6, '0');
-}
-
-function slotOfText(text: string): number {
-  return keySlot(Buffer.from(text, 'latin1'), 0, text.length);
-}
-
-/** Returns the slot of all keys that a pattern can match, or ANY_SLOT (Valkey's `patternHashSlot`). */
-function slotOfPattern(pattern: string): number {
-  let end = 0;
-  while (end < pattern.length && !'*?[\\'.includes(pattern[end])) end++;
-  const literal = pattern.slice(0, end);
-  const open = literal.indexOf('{');
-  const hasTag = open >= 0 && literal.indexOf('}', open) > open + 1;
-  return hasTag || literal === pattern ? slotOfText(literal) : ANY_SLOT;
 }
 
 function readOptions({ request, reply }: ClusterCall): Options | null {

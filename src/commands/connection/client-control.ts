@@ -27,7 +27,8 @@ export const clientUnpause: Handler = (_request, reply, _db, session) => {
 
 /** CLIENT UNBLOCK id [TIMEOUT | ERROR]. */
 export const clientUnblock: Handler = (request, reply, _db, session) => {
-  if (request.argc > 4) return reply.error(wrongSubcommand('CLIENT', request.text(1)));
+  if (request.argc > 4 && !session.node.profile.unblockIgnoresExtra)
+    return reply.error(wrongSubcommand('CLIENT', request.text(1)));
   const withError = request.argc === 4 && request.is(3, 'error');
   if (request.argc === 4 && !withError && !request.is(3, 'timeout')) return reply.error(ERRORS.UNBLOCK_REASON);
   const id = readInteger(request, 2, reply);

@@ -4,19 +4,25 @@
  * Each `read…` function replies with an error and returns false or NaN if its arguments are invalid.
  */
 import { ERRORS, invalidPosition } from '../../base/errors.js';
-import { parseDouble } from '../../base/numbers.js';
 import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { readDouble } from '../arguments.js';
+import type { Session } from '../handler.js';
 import type { Area } from './area.js';
 import { LATITUDE_MAX, LONGITUDE_MAX, locate, type Position } from './grid.js';
 
 /** Parses the longitude in argument i and the latitude after it. */
-export function readPosition(request: Request, i: number, reply: ReplyWriter, position: Position): boolean {
-  const longitude = readDouble(request, i, reply);
+export function readPosition(
+  request: Request,
+  i: number,
+  reply: ReplyWriter,
+  session: Session,
+  position: Position,
+): boolean {
+  const longitude = readDouble(request, i, reply, session);
   if (Number.isNaN(longitude)) return false;
-  const latitude = readDouble(request, i + 1, reply);
+  const latitude = readDouble(request, i + 1, reply, session);
   if (Number.isNaN(latitude)) return false;
   position.longitude = longitude;
   position.latitude = latitude;
@@ -45,9 +51,9 @@ export function readUnit(request: Request, i: number, reply: ReplyWriter): numbe
 }
 
 /** Parses a radius and unit starting at argument i. */
-export function readCircle(request: Request, i: number, reply: ReplyWriter, area: Area): boolean {
+export function readCircle(request: Request, i: number, reply: ReplyWriter, session: Session, area: Area): boolean {
   area.isBox = false;
-  area.radius = readLength(request, i, reply, ERRORS.GEO_RADIUS);
+  area.radius = readDouble(request, i, reply, session, ERRORS.GEO_RADIUS);
   if (Number.isNaN(area.radius)) return false;
   if (area.radius < 0) return refuse(reply, ERRORS.GEO_RADIUS_NEGATIVE);
   area.unit = readUnit(request, i + 1, reply);
@@ -55,21 +61,15 @@ export function readCircle(request: Request, i: number, reply: ReplyWriter, area
 }
 
 /** Parses a width, height and unit starting at argument i. */
-export function readBox(request: Request, i: number, reply: ReplyWriter, area: Area): boolean {
+export function readBox(request: Request, i: number, reply: ReplyWriter, session: Session, area: Area): boolean {
   area.isBox = true;
-  area.width = readLength(request, i, reply, ERRORS.GEO_WIDTH);
+  area.width = readDouble(request, i, reply, session, ERRORS.GEO_WIDTH);
   if (Number.isNaN(area.width)) return false;
-  area.height = readLength(request, i + 1, reply, ERRORS.GEO_HEIGHT);
+  area.height = readDouble(request, i + 1, reply, session, ERRORS.GEO_HEIGHT);
   if (Number.isNaN(area.height)) return false;
   if (area.height < 0 || area.width < 0) return refuse(reply, ERRORS.GEO_BOX_NEGATIVE);
   area.unit = readUnit(request, i + 2, reply);
   return !Number.isNaN(area.unit);
-}
-
-function readLength(request: Request, i: number, reply: ReplyWriter, error: string): number {
-  const length = parseDouble(request.buf, request.off[i], request.len[i]);
-  if (Number.isNaN(length)) reply.error(error);
-  return length;
 }
 
 function refuse(reply: ReplyWriter, text: string): false {

@@ -14,6 +14,8 @@ import type { Database } from '../../keyspace/database.js';
 import { ADDED, SAME } from '../../keyspace/types/sorted-set.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
+import type { Session } from '../handler.js';
+import { convertBeforeAdding } from '../sorted-sets/add.js';
 import { findMember, readPosition, readUnit } from './arguments.js';
 import { distance, writeDistance } from './distance.js';
 import { geohashOf, type Position, scoreOf, scoreText } from './grid.js';
@@ -22,7 +24,7 @@ import { geohashOf, type Position, scoreOf, scoreText } from './grid.js';
 const here: Position = { longitude: 0, latitude: 0 };
 const there: Position = { longitude: 0, latitude: 0 };
 
-export function geoadd(request: Request, reply: ReplyWriter, db: Database): void {
+export function geoadd(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
   let isNew = false;
   let isOld = false;
   let countsChanges = false;
@@ -35,7 +37,7 @@ export function geoadd(request: Request, reply: ReplyWriter, db: Database): void
   }
   const count = request.argc - first;
   if (count % 3 !== 0 || (isNew && isOld)) return reply.error(ERRORS.SYNTAX);
-  for (let i = first; i < request.argc; i += 3) if (!readPosition(request, i, reply, here)) return;
+  for (let i = first; i < request.argc; i += 3) if (!readPosition(request, i, reply, session, here)) return;
   if (count === 0) return reply.error(ERRORS.SYNTAX);
   let e = db.findOf(request, 1, TYPE_ZSET, reply);
   if (e === WRONG) return;
@@ -43,6 +45,7 @@ export function geoadd(request: Request, reply: ReplyWriter, db: Database): void
     if (isOld) return reply.integer(0);
     e = db.create(request, 1, ZSET_LISTPACK, 0);
   }
+  convertBeforeAdding(request, first, 3, db, e);
   const { values, slices } = db.engine;
   const member = slices[0];
   let added = 0;

@@ -70,7 +70,7 @@ export function readQuery(
   if (form.stores === 'always') query.store = 1;
   let i = form.source + 1;
   if (form.centre !== 'option') {
-    if (!readCentre(request, reply, db, e, form, query)) return null;
+    if (!readCentre(request, reply, session, db, e, form, query)) return null;
     i += form.centre === 'position' ? 4 : 3;
   }
   while (i < request.argc) {
@@ -78,8 +78,10 @@ export function readQuery(
       readFlag(request, i, query) ||
       readCount(request, i, reply, query) ||
       (form.centre === 'option' ? 0 : readStore(request, i, form, query)) ||
-      (form.centre !== 'option' ? 0 : readFrom(request, i, reply, db, e, query) || readBy(request, i, reply, query)) ||
-      (hasPolygons ? readPolygon(request, i, reply, query) : 0) ||
+      (form.centre !== 'option'
+        ? 0
+        : readFrom(request, i, reply, session, db, e, query) || readBy(request, i, reply, session, query)) ||
+      (hasPolygons ? readPolygon(request, i, reply, session, query) : 0) ||
       (form.stores === 'always' ? readStoredDistance(request, i, query) : 0);
     if (taken === 0) reply.error(ERRORS.SYNTAX);
     if (taken <= 0) return null;
@@ -93,15 +95,16 @@ export function readQuery(
 function readCentre(
   request: Request,
   reply: ReplyWriter,
+  session: Session,
   db: Database,
   e: number,
   form: Form,
   { area }: Query,
 ): boolean {
   if (form.centre === 'position')
-    return readPosition(request, 2, reply, area.centre) && readCircle(request, 4, reply, area);
+    return readPosition(request, 2, reply, session, area.centre) && readCircle(request, 4, reply, session, area);
   if (e === NONE) return true;
-  if (findMember(request, 2, db, e, area.centre)) return readCircle(request, 3, reply, area);
+  if (findMember(request, 2, db, e, area.centre)) return readCircle(request, 3, reply, session, area);
   reply.error(missingMember(request, 2, db));
   return false;
 }
@@ -149,7 +152,15 @@ function readStoredDistance(request: Request, i: number, query: Query): number {
   return 1;
 }
 
-function readFrom(request: Request, i: number, reply: ReplyWriter, db: Database, e: number, query: Query): number {
+function readFrom(
+  request: Request,
+  i: number,
+  reply: ReplyWriter,
+  session: Session,
+  db: Database,
+  e: number,
+  query: Query,
+): number {
   const left = request.argc - i - 1;
   if (query.by === 'polygon') return 0;
   if (request.is(i, 'frommember') && left >= 1 && query.from !== 'position') {
@@ -160,23 +171,23 @@ function readFrom(request: Request, i: number, reply: ReplyWriter, db: Database,
   }
   if (!request.is(i, 'fromlonlat') || left < 2 || query.from === 'member') return 0;
   query.from = 'position';
-  return readPosition(request, i + 1, reply, query.area.centre) ? 3 : REJECTED;
+  return readPosition(request, i + 1, reply, session, query.area.centre) ? 3 : REJECTED;
 }
 
-function readBy(request: Request, i: number, reply: ReplyWriter, query: Query): number {
+function readBy(request: Request, i: number, reply: ReplyWriter, session: Session, query: Query): number {
   const left = request.argc - i - 1;
   if (query.by === 'polygon') return 0;
   if (request.is(i, 'byradius') && left >= 2 && query.by !== 'box') {
     query.by = 'radius';
-    return readCircle(request, i + 1, reply, query.area) ? 3 : REJECTED;
+    return readCircle(request, i + 1, reply, session, query.area) ? 3 : REJECTED;
   }
   if (!request.is(i, 'bybox') || left < 3 || query.by === 'radius') return 0;
   query.by = 'box';
-  return readBox(request, i + 1, reply, query.area) ? 4 : REJECTED;
+  return readBox(request, i + 1, reply, session, query.area) ? 4 : REJECTED;
 }
 
 /** Parses `BYPOLYGON count longitude latitude …`, which replaces both the FROM… and the BY… option. */
-function readPolygon(request: Request, i: number, reply: ReplyWriter, query: Query): number {
+function readPolygon(request: Request, i: number, reply: ReplyWriter, session: Session, query: Query): number {
   const left = request.argc - i - 1;
   const isFree = query.from === 'nowhere' && (query.by === 'nothing' || query.by === 'polygon');
   if (!request.is(i, 'bypolygon') || left < 2 || !isFree) return 0;
@@ -186,7 +197,7 @@ function readPolygon(request: Request, i: number, reply: ReplyWriter, query: Que
     return REJECTED;
   }
   const vertices = Array.from({ length: count }, () => ({ longitude: 0, latitude: 0 }));
-  if (!vertices.every((vertex, k) => readPosition(request, i + 2 + k * 2, reply, vertex))) return REJECTED;
+  if (!vertices.every((vertex, k) => readPosition(request, i + 2 + k * 2, reply, session, vertex))) return REJECTED;
   query.by = 'polygon';
   setPolygon(query.area, vertices);
   return 2 + count * 2;

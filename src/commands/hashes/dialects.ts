@@ -11,6 +11,8 @@ export interface Dialect {
   readonly pastEvent: number;
   /** HTTL and HEXPIRETIME add this many milliseconds before they round down to seconds. */
   readonly roundingMs: number;
+  /** HGETEX counts a keyspace hit or miss. */
+  readonly hgetexCountsHits: boolean;
   /** HGETDEL is propagated as HDEL. */
   readonly hgetdelAsHdel: boolean;
   /** The propagated HSETEX keeps its FNX or FXX. */
@@ -23,6 +25,7 @@ const DIALECTS = {
     countsExpired: true,
     pastEvent: EVENT.hdel,
     roundingMs: 999,
+    hgetexCountsHits: false,
     hgetdelAsHdel: true,
     propagatesConditions: true,
   },
@@ -31,6 +34,7 @@ const DIALECTS = {
     countsExpired: false,
     pastEvent: EVENT.hexpired,
     roundingMs: 500,
+    hgetexCountsHits: true,
     hgetdelAsHdel: false,
     propagatesConditions: false,
   },

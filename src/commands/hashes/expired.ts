@@ -9,7 +9,7 @@ import type { Slice } from '../../base/slice.js';
 import type { Database } from '../../keyspace/database.js';
 import { NONE } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
-import type { Request } from '../../resp/request.js';
+import { MAX_TEXT_BYTES, type Request } from '../../resp/request.js';
 import { dialectOf } from './dialects.js';
 
 /** The fields that a command names: every `step`th argument from `first` up to, but excluding, `end`. */
@@ -17,6 +17,17 @@ export interface FieldRange {
   readonly first: number;
   readonly end: number;
   readonly step: number;
+}
+
+/** Names the field in argument `i` in the next event, for subkey notifications. */
+export function noteField(request: Request, i: number, { engine }: Database): void {
+  // A field that is too long for a string cannot be part of a channel name or message.
+  if (engine.subkeys !== null && request.len[i] <= MAX_TEXT_BYTES) engine.subkeys.push(request.text(i));
+}
+
+/** Like `noteField`, for the field-value pairs from argument `first` up to `end`. */
+export function notePairs(request: Request, first: number, end: number, db: Database): void {
+  if (db.engine.subkeys !== null) for (let i = first; i < end; i += 2) noteField(request, i, db);
 }
 
 export function hasExpiredFields(db: Database, e: number): boolean {
@@ -35,7 +46,12 @@ export function readLive(db: Database, e: number, field: Slice, out: Slice): num
 
 /** Deletes the named fields that have expired. Returns the hash, or NONE if that has deleted the key. */
 export function expireForWrite(request: Request, db: Database, e: number, fields: FieldRange): number {
-  if (!hasExpiredFields(db, e)) return e;
+  return deleteExpired(request, db, e, fields) ? finishChange(request, db, e) : e;
+}
+
+/** Deletes the named fields that have expired. Returns true if there were any; the caller must then `finishChange`. */
+export function deleteExpired(request: Request, db: Database, e: number, fields: FieldRange): boolean {
+  if (!hasExpiredFields(db, e)) return false;
   const { engine } = db;
   const { hashes } = engine.values;
   const [field, value] = engine.slices;
@@ -45,11 +61,12 @@ export function expireForWrite(request: Request, db: Database, e: number, fields
     db.willChange(e);
     hashes.delete(e, field);
     engine.expiredFields++;
+    noteField(request, i, db);
     engine.changes?.expired(db.index, 3).text('HDEL').argument(request, 1).argument(request, i);
   }
-  if (engine.expiredFields === before) return e;
+  if (engine.expiredFields === before) return false;
   db.wrote(request, 1, EVENT.hexpired, 0);
-  return finishChange(request, db, e);
+  return true;
 }
 
 /** Like `expireForWrite`, for a command that only reads the fields. */

@@ -14,7 +14,16 @@ import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { int64At, readInteger } from '../arguments.js';
-import { expireForRead, expireForWrite, finishChange, hasExpiredFields, readLive, type FieldRange } from './expired.js';
+import {
+  expireForRead,
+  expireForWrite,
+  finishChange,
+  hasExpiredFields,
+  noteField,
+  notePairs,
+  readLive,
+  type FieldRange,
+} from './expired.js';
 import { dialectOf } from './dialects.js';
 
 /** The field of a command such as HGET. */
@@ -61,13 +70,12 @@ function setPairs(request: Request, reply: ReplyWriter, db: Database): number {
   const { values, slices } = db.engine;
   const { hashes } = values;
   const [field, value] = slices;
-  let longest = 0;
-  for (let i = 2; i < request.argc; i++) if (request.len[i] > longest) longest = request.len[i];
-  hashes.convertIfTooLong(e, longest);
+  convertBeforeSetting(request, 2, request.argc, db, e);
   let added = 0;
   for (let i = 2; i < request.argc; i += 2)
     if (hashes.set(e, field.argument(request, i), value.argument(request, i + 1))) added++;
   db.trackFieldTtls(e);
+  notePairs(request, 2, request.argc, db);
   db.wrote(request, 1, EVENT.hset, (request.argc - 2) / 2);
   return added;
 }
@@ -89,6 +97,7 @@ export function hsetnx(request: Request, reply: ReplyWriter, db: Database): void
   if (e === NONE) e = db.create(request, 1, HASH_LISTPACK, 0);
   else if (values.hashes.has(e, field)) return reply.integer(0);
   values.hashes.set(e, field, slices[1].argument(request, 3));
+  noteField(request, 2, db);
   db.wrote(request, 1, EVENT.hset, 1);
   reply.integer(1);
 }
@@ -120,7 +129,9 @@ export function hdel(request: Request, reply: ReplyWriter, db: Database): void {
   const skipsExpired = hasExpiredFields(db, e) && !dialectOf(db).countsExpired;
   for (let i = 2; i < request.argc && values.hashes.count(e) > 0; i++) {
     if (skipsExpired && !readValue(request, i, db, e)) continue;
-    if (values.hashes.delete(e, slices[0].argument(request, i))) deleted++;
+    if (!values.hashes.delete(e, slices[0].argument(request, i))) continue;
+    deleted++;
+    noteField(request, i, db);
   }
   if (deleted > 0) {
     db.wrote(request, 1, EVENT.hdel, deleted);
@@ -159,6 +170,7 @@ export function hincrby(request: Request, reply: ReplyWriter, db: Database): voi
   const sum = n + by;
   if (!Number.isSafeInteger(sum)) return incrementExactly(request, reply, db, e, exists ? old : null);
   put(request, db, e, slices[2].integer(sum));
+  noteField(request, 2, db);
   db.wrote(request, 1, EVENT.hincrby, 1);
   reply.integer(sum);
 }
@@ -170,6 +182,7 @@ function incrementExactly(request: Request, reply: ReplyWriter, db: Database, e:
   const sum = addInt64(n, int64At(request, 3) ?? 0n);
   if (sum === null) return reply.error(ERRORS.INCR_OVERFLOW);
   putText(request, db, e, String(sum));
+  noteField(request, 2, db);
   db.wrote(request, 1, EVENT.hincrby, 1);
   reply.bigInteger(sum);
 }
@@ -189,6 +202,7 @@ export function hincrbyfloat(request: Request, reply: ReplyWriter, db: Database)
   if (sum === null) return reply.error(ERRORS.INCR_NOT_FINITE);
   const text = formatLongDouble(sum);
   propagateResult(request, db, putText(request, db, e, text), text);
+  noteField(request, 2, db);
   db.wrote(request, 1, EVENT.hincrbyfloat, 1);
   reply.bulkText(text);
 }
@@ -227,4 +241,13 @@ function put(request: Request, db: Database, e: number, value: Slice): number {
   if (at === NO_EXPIRY) hashes.set(hash, field, value);
   else hashes.ttls.put(hash, field, value, at);
   return at;
+}
+
+/** Converts a listpack if the pairs in arguments `first` to `end` are assumed not to fit (`hashTypeTryConversion`). */
+export function convertBeforeSetting(request: Request, first: number, end: number, db: Database, e: number): void {
+  const { profile, values } = db.engine;
+  let longest = 0;
+  for (let i = first; i < end; i++) if (request.len[i] > longest) longest = request.len[i];
+  const isMany = profile.convertsByArgumentCount && (end - first) / 2 > values.limits.hashMaxListpackEntries;
+  values.hashes.convertIfTooLong(e, isMany ? Number.POSITIVE_INFINITY : longest);
 }

@@ -167,7 +167,7 @@ function readRedisFields(request: Request, i: number, grammar: Grammar, args: Fi
   if (grammar === HEXPIRE && i + 2 >= request.argc) return ERRORS.FIELDS_TOO_SHORT;
   if (i + 1 === request.argc) return wrongArity(request.text(0).toLowerCase());
   const count = integerAt(request, i + 1);
-  if (!(count >= 1)) return grammar.countError;
+  if (!(count >= 1 && count < 2 ** 31)) return grammar.countError;
   args.first = i + 2;
   args.end = args.first + count * grammar.step;
   return args.end > request.argc ? ERRORS.FIELDS_ARITY : null;

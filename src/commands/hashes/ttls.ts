@@ -13,7 +13,16 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import type { Handler } from '../handler.js';
 import { dialectOf } from './dialects.js';
-import { expireForRead, expireForWrite, finishChange, readLive } from './expired.js';
+import {
+  deleteExpired,
+  expireForRead,
+  expireForWrite,
+  finishChange,
+  noteField,
+  notePairs,
+  readLive,
+} from './expired.js';
+import { convertBeforeSetting } from './fields.js';
 import {
   type FieldArguments,
   HEXPIRE,
@@ -28,10 +37,13 @@ import {
 /** The reply for one field. */
 const RESULT = { NO_FIELD: -2, NO_TTL: -1, NOT_SET: 0, SET: 1, DELETED: 2 } as const;
 
+/** Only `lookupOf` counts a keyspace hit or miss. */
+type Lookup = 'findOf' | 'lookupOf';
+
 /** Replies with a syntax error. Redis checks the type of the key first. */
-function refuse(request: Request, reply: ReplyWriter, db: Database, error: string): void {
+function refuse(request: Request, reply: ReplyWriter, db: Database, error: string, lookup: Lookup = 'findOf'): void {
   const checksTypeFirst = db.engine.profile.fieldTtlDialect === 'redis';
-  if (!checksTypeFirst || db.lookupOf(request, 1, TYPE_HASH, reply) !== WRONG) reply.error(error);
+  if (!checksTypeFirst || db[lookup](request, 1, TYPE_HASH, reply) !== WRONG) reply.error(error);
 }
 
 /**
@@ -104,7 +116,10 @@ class TtlChange {
       args = at === NO_EXPIRY ? begin('HPERSIST', 2) : begin('HPEXPIREAT', 3)?.integer(at);
       args?.text('FIELDS').integer(changed.length);
     }
-    for (const i of changed) args?.argument(request, i);
+    for (const i of changed) {
+      args?.argument(request, i);
+      noteField(request, i, db);
+    }
     if (deletes) reportPast(request, db, changed.length, changed.length);
     else db.wrote(request, 1, at === NO_EXPIRY ? EVENT.hpersist : EVENT.hexpire, changed.length);
     finishChange(request, db, this.e);
@@ -166,7 +181,7 @@ export const hpersist: Handler = (request, reply, db, session) => {
 function ttlIn({ ms, isRelative }: TimeUnit): Handler {
   return (request, reply, db, session) => {
     const args = parseFields(request, session, ERRORS.SYNTAX);
-    if (typeof args === 'string') return refuse(request, reply, db, args);
+    if (typeof args === 'string') return refuse(request, reply, db, args, 'lookupOf');
     const e = db.lookupOf(request, 1, TYPE_HASH, reply);
     if (e === WRONG) return;
     const roundingMs = ms === 1 ? 0 : dialectOf(db).roundingMs;
@@ -191,7 +206,7 @@ export const hpexpiretime = ttlIn(UNITS.pxat);
 export const hgetex: Handler = (request, reply, db, session) => {
   const args = parseOptionsAndFields(request, session, HGETEX, db.engine.now);
   if (typeof args === 'string') return refuse(request, reply, db, args);
-  const e = db.lookupOf(request, 1, TYPE_HASH, reply);
+  const e = db[dialectOf(db).hgetexCountsHits ? 'lookupOf' : 'findOf'](request, 1, TYPE_HASH, reply);
   if (e === WRONG) return;
   const error = args.resolveTime(request, db.engine.now);
   if (error !== null) return reply.error(error);
@@ -215,8 +230,11 @@ export const hgetdel: Handler = (request, reply, db, session) => {
   const { changes, slices, values } = db.engine;
   let deleted = 0;
   reply.arrayHeader(args.count);
-  for (let i = args.first; i < args.end; i++)
-    if (!Number.isNaN(replyField(request, i, reply, db, e)) && values.hashes.delete(e, slices[0])) deleted++;
+  for (let i = args.first; i < args.end; i++) {
+    if (Number.isNaN(replyField(request, i, reply, db, e)) || !values.hashes.delete(e, slices[0])) continue;
+    deleted++;
+    noteField(request, i, db);
+  }
   if (deleted === 0) return;
   if (changes !== null && dialectOf(db).hgetdelAsHdel) {
     const command = changes
@@ -237,12 +255,20 @@ export const hsetex: Handler = (request, reply, db, session) => {
   if (args.has(e === NONE ? 'xx' : 'nx')) return reply.integer(0);
   const error = args.resolveTime(request, db.engine.now);
   if (error !== null) return reply.error(error);
-  e = expireForWrite(request, db, e, args);
+  // Redis keeps a hash whose last field has expired until the new fields are set. A replica deletes and recreates it,
+  // which would lose the TTL of the key.
+  const keepsEmpty = args.syntax === 'redis' && e !== NONE && db.expireAt(e) === NO_EXPIRY;
+  if (keepsEmpty) deleteExpired(request, db, e, args);
+  else e = expireForWrite(request, db, e, args);
   if (args.has('fnx') || args.has('fxx')) {
-    for (let i = args.first; i < args.end; i += 2)
-      if (Number.isNaN(readField(request, i, db, e)) === args.has('fxx')) return reply.integer(0);
+    for (let i = args.first; i < args.end; i += 2) {
+      if (Number.isNaN(readField(request, i, db, e)) !== args.has('fxx')) continue;
+      if (keepsEmpty) finishChange(request, db, e);
+      return reply.integer(0);
+    }
   }
   if (e === NONE) e = db.create(request, 1, HASH_LISTPACK, 0);
+  convertBeforeSetting(request, args.first, args.end, db, e);
   finishChange(
     request,
     db,
@@ -265,8 +291,11 @@ function setFields(request: Request, db: Database, hash: number, args: FieldArgu
     else hashes.set(e, field, value);
   }
   propagateSet(request, db, args);
+  notePairs(request, args.first, args.end, db);
   db.wrote(request, 1, EVENT.hset, args.count);
-  if (args.timeIndex > 0) db.wrote(request, 1, EVENT.hexpire, 0);
+  if (args.timeIndex === 0) return e;
+  notePairs(request, args.first, args.end, db);
+  db.wrote(request, 1, EVENT.hexpire, 0);
   return e;
 }
 
@@ -299,9 +328,12 @@ function setInPast(request: Request, db: Database, e: number, args: FieldArgumen
       .text('HDEL')
       .argument(request, 1);
     for (const i of deleted) command.argument(request, i);
-  }
-  db.wrote(request, 1, EVENT.hset, deleted.length);
-  if (dialectOf(db).pastEvent === EVENT.hexpired) db.wrote(request, 1, EVENT.hexpire, 0);
+  } else changes?.prevent();
+  const isExpiry = dialectOf(db).pastEvent === EVENT.hexpired;
+  notePairs(request, args.first, args.end, db);
+  db.wrote(request, 1, EVENT.hset, isExpiry ? deleted.length : args.count);
+  if (isExpiry) db.wrote(request, 1, EVENT.hexpire, 0);
+  notePairs(request, args.first, args.end, db);
   reportPast(request, db, args.count, 0);
   return e;
 }

@@ -61,6 +61,7 @@ function put(request: Request, db: Database, options: RestoreOptions, restored: 
   if (old !== NONE) db.remove(old);
   if (at <= engine.now && engine.mayExpire) {
     db.release(restored);
+    if (engine.profile.setCountsMore) engine.expiredKeys++;
     if (old === NONE) return;
     db.wrote(request, 1, EVENT.del, 1);
     db.propagateAsDeletion(request, 1, engine.profile.restoreUnlinks && engine.lazily.serverDelete);

@@ -3,15 +3,14 @@
  *
  * The number of matches is not known in advance, so the array header is inserted after the elements are written.
  */
-import { quoted } from '../../base/errors.js';
 import type { Glob } from '../../base/glob.js';
-import { NONE, TYPE_NAMES } from '../../keyspace/entry.js';
+import { NONE } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
 import { expireIfNeeded, eachKey, KeyScan, randomKey } from '../../keyspace/scan.js';
-import { MODULE_TYPES } from '../../keyspace/types/modules/module-type.js';
 import { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { globOf, readCursor, readScanOptions } from '../cursor.js';
+import type { Handler } from '../handler.js';
 
 export function keys(request: Request, reply: ReplyWriter, db: Database): void {
   const glob = globOf(request, 1);
@@ -29,14 +28,28 @@ function matches(glob: Glob | null, db: Database, e: number): boolean {
   return glob === null || glob.matches(db.bytes(e), db.keyOffset(e), db.keyLength(e));
 }
 
-export function scan(request: Request, reply: ReplyWriter, db: Database): void {
+/** Applies `lazyexpire-nested-arbitrary-keys`: a nested command may only hide the expired keys that it finds. */
+function touchingArbitraryKeys(handler: Handler): Handler {
+  return (request, reply, db, session) => {
+    const { engine } = db;
+    const { mayExpire } = engine;
+    if (!engine.nestedScansExpire && (session.inExec || session.isScript)) engine.mayExpire = false;
+    try {
+      handler(request, reply, db, session);
+    } finally {
+      engine.mayExpire = mayExpire;
+    }
+  };
+}
+
+export const scan = touchingArbitraryKeys(scanKeys);
+export const randomkey = touchingArbitraryKeys(writeRandomKey);
+
+function scanKeys(request: Request, reply: ReplyWriter, db: Database): void {
   const cursor = readCursor(request, 1, reply);
   if (Number.isNaN(cursor)) return;
   const options = readScanOptions(request, 2, reply, 'type');
   if (options === null) return;
-  const { scanType } = db.engine.profile;
-  if (scanType === 'known' && options.type !== null && !isTypeName(options.type))
-    return reply.error(`ERR unknown type name '${quoted(options.typeAsGiven)}'`);
   const scanner = new KeyScan();
   const next = scanner.step(db, cursor, options.count);
   reply.arrayHeader(2);
@@ -52,12 +65,6 @@ export function scan(request: Request, reply: ReplyWriter, db: Database): void {
   reply.arrayAt(mark, count);
 }
 
-function isTypeName(type: string): boolean {
-  return [...Object.values(TYPE_NAMES), ...MODULE_TYPES.map(({ name }) => name)].some(
-    (name) => name.toLowerCase() === type,
-  );
-}
-
 /** Applies SCAN's TYPE filter. In Redis 7.0 the check counts as a keyspace hit, or as a miss if the key has expired. */
 function isOfType(db: Database, e: number, type: string): boolean {
   if (db.engine.profile.scanType !== 'lookup') return type === db.typeName(e).toLowerCase() && !expireIfNeeded(db, e);
@@ -69,7 +76,7 @@ function isOfType(db: Database, e: number, type: string): boolean {
   return type === db.typeName(e).toLowerCase();
 }
 
-export function randomkey(_request: Request, reply: ReplyWriter, db: Database): void {
+function writeRandomKey(_request: Request, reply: ReplyWriter, db: Database): void {
   const e = randomKey(db);
   if (e === NONE) reply.nil();
   else db.writeKey(e, reply);

@@ -12,18 +12,20 @@
  *
  * HOT path (benchmark: SORT_1000). The variable `p` is an element index.
  */
+import type { WeightSyntax } from '../../base/numbers.js';
 import { allocate, indexes, stableSort } from '../../keyspace/scratch.js';
 
 export interface OrderOptions {
   readonly isAlpha: boolean;
   readonly isDescending: boolean;
+  readonly syntax: WeightSyntax;
 }
 
 /** The sort keys: the elements themselves, or the values that BY looked up. */
 export interface Weights {
   readonly count: number;
   /** Returns NaN if weight i is not a number. */
-  number(i: number): number;
+  number(i: number, syntax: WeightSyntax): number;
   /** Compares the bytes of two weights, like memcmp. */
   compare(i: number, k: number): number;
 }
@@ -38,9 +40,9 @@ export type Permutation = Uint32Array;
 export function order(
   elements: Weights,
   weights: Weights,
-  { isAlpha, isDescending }: OrderOptions,
+  { isAlpha, isDescending, syntax }: OrderOptions,
 ): Permutation | null {
-  const positions = isAlpha ? sortByBytes(weights, isDescending) : sortByNumbers(elements, weights);
+  const positions = isAlpha ? sortByBytes(weights, isDescending) : sortByNumbers(elements, weights, syntax);
   if (positions !== null && isDescending) positions.reverse();
   return positions;
 }
@@ -55,14 +57,14 @@ function sortByBytes(weights: Weights, isReversed: boolean): Permutation {
   return stableSort(identityOf(weights), (i, k) => weights.compare(i, k) || (isReversed ? k - i : i - k));
 }
 
-function sortByNumbers(elements: Weights, weights: Weights): Permutation | null {
+function sortByNumbers(elements: Weights, weights: Weights, syntax: WeightSyntax): Permutation | null {
   const { count } = weights;
   const numbers = allocate(Float64Array, count);
   let allIntegers = true;
   let low = Number.MAX_SAFE_INTEGER;
   let high = Number.MIN_SAFE_INTEGER;
   for (let i = 0; i < count; i++) {
-    const number = weights.number(i);
+    const number = weights.number(i, syntax);
     if (Number.isNaN(number)) return null;
     numbers[i] = number;
     allIntegers &&= Number.isInteger(number);

@@ -6,6 +6,7 @@
  *   user_*->age     a field of the hash at that key
  *   nosort          without *, the pattern is constant
  */
+import type { WeightSyntax } from '../../base/numbers.js';
 import { copyBytes, viewOf } from '../../base/bytes.js';
 import { Slice } from '../../base/slice.js';
 import { NONE, TYPE_HASH, TYPE_STRING } from '../../keyspace/entry.js';
@@ -96,8 +97,8 @@ export class PatternValues implements Weights {
       }
   }
 
-  number(i: number): number {
-    return this.texts.number(i);
+  number(i: number, syntax: WeightSyntax): number {
+    return this.isPresent[i] === 0 ? 0 : this.texts.number(i, syntax);
   }
 
   compare(i: number, k: number): number {

@@ -9,6 +9,7 @@
  * Copying is necessary because the destination key may be the same as the source key. A BY pattern without * skips
  * sorting.
  */
+import type { WeightSyntax } from '../../base/numbers.js';
 import { ERRORS } from '../../base/errors.js';
 import { LIST, NONE, TYPE_LIST, TYPE_SET, TYPE_ZSET, ZSET_LISTPACK } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
@@ -17,7 +18,8 @@ import { RIGHT } from '../../keyspace/types/common.js';
 import { Slice } from '../../base/slice.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
-import type { Handler, Session } from '../handler.js';
+import { slotOfPattern, slotOfText } from '../../slots/key-slot.js';
+import { allows, type Handler, type Session } from '../handler.js';
 import { readInteger } from '../arguments.js';
 import { Copies } from '../../keyspace/types/copies.js';
 import { elementsOf } from './sort-elements.js';
@@ -31,6 +33,7 @@ interface Options {
   count: number;
   isDescending: boolean;
   isAlpha: boolean;
+  readonly syntax: WeightSyntax;
   /** The argument index of the STORE destination, or 0 if there is none. */
   store: number;
 }
@@ -72,7 +75,17 @@ function enlarge(db: Database, e: number): void {
 }
 
 function readOptions(request: Request, reply: ReplyWriter, session: Session, mayStore: boolean): Options | null {
-  const options: Options = { by: null, gets: [], from: 0, count: -1, isDescending: false, isAlpha: false, store: 0 };
+  const syntax = session.fromPrimary ? 'lenient' : session.node.profile.sortWeights;
+  const options: Options = {
+    by: null,
+    gets: [],
+    from: 0,
+    count: -1,
+    isDescending: false,
+    isAlpha: false,
+    syntax,
+    store: 0,
+  };
   const fail = (text: string): null => {
     reply.error(text);
     return null;
@@ -92,15 +105,22 @@ function readOptions(request: Request, reply: ReplyWriter, session: Session, may
     else if (request.is(i, 'by') && left >= 1) {
       const by = new Pattern(request.bytes(++i));
       if (!options.by?.isConstant) options.by = by; // a BY pattern without * takes precedence over later BY options
-      if (!by.isConstant && session.node.isCluster) return fail(ERRORS.SORT_BY_IN_CLUSTER);
+      if (!by.isConstant && mayLeaveSlot(request, i, session)) return fail(ERRORS.SORT_BY_IN_CLUSTER);
       if (!by.isConstant && !session.mayReadAllKeys(request)) return fail(ERRORS.SORT_BY_DENIED);
     } else if (request.is(i, 'get') && left >= 1) {
-      if (session.node.isCluster) return fail(ERRORS.SORT_GET_IN_CLUSTER);
+      if (mayLeaveSlot(request, i + 1, session)) return fail(ERRORS.SORT_GET_IN_CLUSTER);
       if (!session.mayReadAllKeys(request)) return fail(ERRORS.SORT_GET_DENIED);
       options.gets.push(new Pattern(request.bytes(++i)));
     } else return fail(ERRORS.SYNTAX);
   }
   return options;
+}
+
+/** Whether the pattern in argument i may name keys outside the slot of the sorted key. */
+function mayLeaveSlot(request: Request, i: number, session: Session): boolean {
+  if (!session.node.isCluster) return false;
+  if (!allows(session, 'sortPatternsInSlot')) return true;
+  return request.text(i) !== '#' && slotOfPattern(request.text(i)) !== slotOfText(request.text(1));
 }
 
 function storedOrder(elements: Copies, isReversed: boolean): Permutation {
@@ -129,5 +149,6 @@ function listOf(copies: Copies, positions: Permutation | null, db: Database): nu
   const element = new Slice();
   return db.buildTemporary(LIST, (list) => {
     for (let n = 0; n < count; n++) lists.push(list, RIGHT, copies.read(positions?.[n] ?? n, element));
+    lists.updateEncoding(list, 'new');
   });
 }

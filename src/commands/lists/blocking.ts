@@ -18,7 +18,7 @@ export const blmove: Handler = (request, reply, db, session) => {
   if (from === -1) return;
   const to = readEnd(request, 4, reply);
   if (to === -1) return;
-  const timeoutMs = readTimeout(request, 5, reply);
+  const timeoutMs = readTimeout(request, 5, db.engine.now, reply);
   if (Number.isNaN(timeoutMs)) return;
   if (!mayMove(request, reply, db, session)) return;
   if (db.peek(request, 1) !== NONE) {
@@ -37,7 +37,7 @@ export const blmove: Handler = (request, reply, db, session) => {
 
 /** BRPOPLPUSH source destination timeout */
 export const brpoplpush: Handler = (request, reply, db, session) => {
-  const timeoutMs = readTimeout(request, 3, reply);
+  const timeoutMs = readTimeout(request, 3, db.engine.now, reply);
   if (Number.isNaN(timeoutMs)) return;
   if (!mayMove(request, reply, db, session)) return;
   if (db.peek(request, 1) !== NONE) return popAndPush(request, 1, reply, db);

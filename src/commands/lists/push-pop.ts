@@ -59,6 +59,9 @@ function pushIfExists(request: Request, reply: ReplyWriter, db: Database, side: 
 
 function pushAll(request: Request, reply: ReplyWriter, db: Database, e: number, side: Side): void {
   const { values, slices } = db.engine;
+  let bytes = 0;
+  for (let i = 2; i < request.argc; i++) bytes += request.len[i];
+  values.lists.willAdd(e, request.argc - 2, bytes);
   for (let i = 2; i < request.argc; i++) values.lists.push(e, side, slices[0].argument(request, i));
   db.wrote(request, 1, side === LEFT ? EVENT.lpush : EVENT.rpush, request.argc - 2);
   reply.integer(values.lists.length(e));
@@ -144,11 +147,13 @@ export function move(request: Request, reply: ReplyWriter, db: Database, from: S
   const max = values.lists.bytesAtEnd(source, from);
   if (!reply.reserve(max + MAX_HEADER_BYTES)) return false;
   db.arena.claim(max);
-  values.lists.pop(source, from, reply);
+  values.lists.take(source, from, reply);
   if (target === NONE) target = db.create(request, 2, LIST, 0);
   // The element is now the last bulk string in the reply, just before its CRLF.
   const n = reply.lastBulkLength;
+  values.lists.willAdd(target, 1, n);
   values.lists.push(target, to, slices[0].set(reply.buf, reply.view, reply.pos - 2 - n, n));
+  values.lists.updateEncoding(source, 'shrank');
   db.wrote(request, 2, to === LEFT ? EVENT.lpush : EVENT.rpush, 0);
   popped(request, 1, db, from, 1);
   db.removeIfEmpty(request, 1, source);

@@ -35,6 +35,8 @@ export interface FunctionsApi {
   find(name: string): Program | null;
   /** Loads the libraries that were stored while Lua was unavailable. Returns an error message or null. */
   loadPending(): string | null;
+  /** Discards the Lua instance if no library is left. */
+  releaseIfUnused(): void;
   /** Returns a library's functions in registration order. */
   of(library: Library): readonly FunctionInfo[];
 }

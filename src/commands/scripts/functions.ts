@@ -96,6 +96,7 @@ export const functionFlush: Handler = (request, reply, db, { node }) => {
   if (request.argc === 3 && !request.is(2, 'sync') && !request.is(2, 'async'))
     return reply.error(ERRORS.FUNCTION_FLUSH);
   node.server.libraries.clear();
+  node.scripting.functions.releaseIfUnused();
   db.engine.dirty++;
   reply.ok();
 };

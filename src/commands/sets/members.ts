@@ -10,15 +10,17 @@ import type { Database } from '../../keyspace/database.js';
 import { Copies } from '../../keyspace/types/copies.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
+import { integerAt } from '../arguments.js';
 import { readCursor, readScanOptions, writeEmptyScan } from '../cursor.js';
 
 export function sadd(request: Request, reply: ReplyWriter, db: Database): void {
   let e = db.findOf(request, 1, TYPE_SET, reply);
   if (e === WRONG) return;
+  const mayBeIntegers = e !== NONE || !Number.isNaN(integerAt(request, 2));
   if (e === NONE) e = db.create(request, 1, SET_INTSET, 0);
   const { values, slices } = db.engine;
   let added = 0;
-  values.sets.expect(e, request.argc - 2);
+  values.sets.expect(e, request.argc - 2, mayBeIntegers);
   for (let i = 2; i < request.argc; i++) if (values.sets.add(e, slices[0].argument(request, i))) added++;
   if (added > 0) db.wrote(request, 1, EVENT.sadd, added);
   reply.integer(added);

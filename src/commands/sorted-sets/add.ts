@@ -17,6 +17,7 @@ import { ADDED, SAME, UPDATED } from '../../keyspace/types/sorted-set.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { readDouble } from '../arguments.js';
+import type { Session } from '../handler.js';
 
 /** Option bits. */
 const NX = 1;
@@ -28,15 +29,15 @@ const INCR = 32;
 /** The options that make an update conditional. */
 const CONDITIONS = NX | XX | GT | LT;
 
-export function zadd(request: Request, reply: ReplyWriter, db: Database): void {
-  add(request, reply, db, 0);
+export function zadd(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
+  add(request, reply, db, session, 0);
 }
 
-export function zincrby(request: Request, reply: ReplyWriter, db: Database): void {
-  add(request, reply, db, INCR);
+export function zincrby(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
+  add(request, reply, db, session, INCR);
 }
 
-function add(request: Request, reply: ReplyWriter, db: Database, given: number): void {
+function add(request: Request, reply: ReplyWriter, db: Database, session: Session, given: number): void {
   let options = given;
   let first = 2;
   for (let option = optionAt(request, first); option !== 0; option = optionAt(request, ++first)) options |= option;
@@ -44,15 +45,29 @@ function add(request: Request, reply: ReplyWriter, db: Database, given: number):
   if (count === 0 || count % 2 !== 0) return reply.error(ERRORS.SYNTAX);
   const error = options === 0 ? null : checkOptions(options, count / 2);
   if (error !== null) return reply.error(error);
-  for (let i = first; i < request.argc; i += 2) if (Number.isNaN(readDouble(request, i, reply))) return;
+  for (let i = first; i < request.argc; i += 2) if (Number.isNaN(readDouble(request, i, reply, session))) return;
   let e = db.findOf(request, 1, TYPE_ZSET, reply);
   if (e === WRONG) return;
   if (e === NONE) {
     if ((options & XX) !== 0) return (options & INCR) !== 0 ? reply.nil() : reply.integer(0);
     e = db.create(request, 1, ZSET_LISTPACK, 0);
   }
+  convertBeforeAdding(request, first, 2, db, e);
   if ((options & INCR) !== 0) increment(request, reply, db, e, options);
   else putAll(request, reply, db, e, options, first);
+}
+
+/**
+ * Converts a listpack before a command adds members, if they are assumed not to fit (`zsetTypeMaybeConvert`). The
+ * arguments from `first` on are groups of `step`, each of which ends in a member.
+ */
+export function convertBeforeAdding(request: Request, first: number, step: number, db: Database, e: number): void {
+  const { profile, values } = db.engine;
+  if (!profile.convertsByArgumentCount || db.kind(e) !== ZSET_LISTPACK) return;
+  let fits = (request.argc - first) / step <= values.limits.zsetMaxListpackEntries;
+  for (let i = first + step - 1; i < request.argc && profile.zaddConvertsByLength; i += step)
+    fits &&= request.len[i] <= values.limits.zsetMaxListpackValue;
+  if (!fits) values.sortedSets.convertToTree(e);
 }
 
 /** Returns the bit of the option in argument i, or 0 if it is not an option. */

@@ -13,7 +13,7 @@
  */
 import { ERRORS } from '../../base/errors.js';
 import { compareBytes } from '../../base/bytes.js';
-import { parseBound } from '../../base/numbers.js';
+import { needsStrtod, parseBound } from '../../base/numbers.js';
 import type { Slice } from '../../base/slice.js';
 import { ZSET_LISTPACK } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
@@ -22,6 +22,7 @@ import { UPPER_BOUND, type Bound, LOWER_BOUND } from '../../keyspace/types/sorte
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { integerAt, rangeEnd, rangeStart } from '../arguments.js';
+import { allows, type Session } from '../handler.js';
 
 export type By = 'rank' | 'score' | 'name';
 
@@ -43,18 +44,29 @@ const LOWEST = 45; // -
 const HIGHEST = 43; // +
 
 /** Replies with an error and returns false unless arguments `low` and `high` are valid bounds. */
-export function checkBounds(by: By, request: Request, low: number, high: number, reply: ReplyWriter): boolean {
-  if (isBound(by, request, low) && isBound(by, request, high)) return true;
+export function checkBounds(
+  by: By,
+  request: Request,
+  low: number,
+  high: number,
+  reply: ReplyWriter,
+  session: Session,
+): boolean {
+  if (isBound(by, request, low, session) && isBound(by, request, high, session)) return true;
   if (by === 'rank') reply.error(ERRORS.NOT_INTEGER);
   else reply.error(by === 'score' ? ERRORS.BOUND_NOT_FLOAT : ERRORS.BOUND_NOT_STRING);
   return false;
 }
 
-function isBound(by: By, request: Request, i: number): boolean {
+function isBound(by: By, request: Request, i: number, session: Session): boolean {
   if (by === 'rank') return !Number.isNaN(integerAt(request, i));
-  if (by === 'score') return !Number.isNaN(scoreAt(request, i));
   const n = request.len[i];
   const c = firstByte(request, i);
+  if (by === 'score') {
+    const skip = c === OPEN ? 1 : 0;
+    if (needsStrtod(request.buf, request.off[i] + skip, n - skip) && !allows(session, 'strtodSyntax')) return false;
+    return !Number.isNaN(scoreAt(request, i));
+  }
   if (c === OPEN || c === CLOSED) return true;
   return (c === LOWEST || c === HIGHEST) && (n === 1 || request.buf[request.off[i] + 1] === 0);
 }

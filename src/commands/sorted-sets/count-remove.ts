@@ -8,21 +8,22 @@ import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
+import type { Session } from '../handler.js';
 import { checkBounds, type By, locate, Range } from './bounds.js';
 
 /** A scratch range shared by the commands in this file. It is valid only until the current command returns. */
 const range = new Range();
 
-export function zcount(request: Request, reply: ReplyWriter, db: Database): void {
-  count(request, reply, db, 'score');
+export function zcount(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
+  count(request, reply, db, session, 'score');
 }
 
-export function zlexcount(request: Request, reply: ReplyWriter, db: Database): void {
-  count(request, reply, db, 'name');
+export function zlexcount(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
+  count(request, reply, db, session, 'name');
 }
 
-function count(request: Request, reply: ReplyWriter, db: Database, by: By): void {
-  if (!checkBounds(by, request, 2, 3, reply)) return;
+function count(request: Request, reply: ReplyWriter, db: Database, session: Session, by: By): void {
+  if (!checkBounds(by, request, 2, 3, reply, session)) return;
   const e = db.lookupOf(request, 1, TYPE_ZSET, reply);
   if (e === WRONG) return;
   if (e === NONE) return reply.integer(0);
@@ -31,20 +32,27 @@ function count(request: Request, reply: ReplyWriter, db: Database, by: By): void
   reply.integer(Math.max(0, range.end - range.first));
 }
 
-export function zremrangebyrank(request: Request, reply: ReplyWriter, db: Database): void {
-  removeRange(request, reply, db, 'rank', EVENT.zremrangebyrank);
+export function zremrangebyrank(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
+  removeRange(request, reply, db, session, 'rank', EVENT.zremrangebyrank);
 }
 
-export function zremrangebyscore(request: Request, reply: ReplyWriter, db: Database): void {
-  removeRange(request, reply, db, 'score', EVENT.zremrangebyscore);
+export function zremrangebyscore(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
+  removeRange(request, reply, db, session, 'score', EVENT.zremrangebyscore);
 }
 
-export function zremrangebylex(request: Request, reply: ReplyWriter, db: Database): void {
-  removeRange(request, reply, db, 'name', EVENT.zremrangebylex);
+export function zremrangebylex(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
+  removeRange(request, reply, db, session, 'name', EVENT.zremrangebylex);
 }
 
-function removeRange(request: Request, reply: ReplyWriter, db: Database, by: By, event: number): void {
-  if (!checkBounds(by, request, 2, 3, reply)) return;
+function removeRange(
+  request: Request,
+  reply: ReplyWriter,
+  db: Database,
+  session: Session,
+  by: By,
+  event: number,
+): void {
+  if (!checkBounds(by, request, 2, 3, reply, session)) return;
   const e = db.findOf(request, 1, TYPE_ZSET, reply);
   if (e === WRONG) return;
   if (e === NONE) return reply.integer(0);

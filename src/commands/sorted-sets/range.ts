@@ -18,6 +18,7 @@ import { type Side, LEFT, RIGHT } from '../../keyspace/types/common.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { readInteger } from '../arguments.js';
+import type { Session } from '../handler.js';
 import { checkBounds, type By, locate, Range } from './bounds.js';
 
 /** The range settings implied by a command's name. A null field is determined by the command's options. */
@@ -52,32 +53,32 @@ class RangeQuery extends Range {
 /** A scratch query shared by the commands in this file. It is valid only until the current command returns. */
 const query = new RangeQuery();
 
-export function zrange(request: Request, reply: ReplyWriter, db: Database): void {
-  writeResult(request, reply, db, FORMS.zrange);
+export function zrange(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
+  writeResult(request, reply, db, session, FORMS.zrange);
 }
 
-export function zrevrange(request: Request, reply: ReplyWriter, db: Database): void {
-  writeResult(request, reply, db, FORMS.zrevrange);
+export function zrevrange(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
+  writeResult(request, reply, db, session, FORMS.zrevrange);
 }
 
-export function zrangebyscore(request: Request, reply: ReplyWriter, db: Database): void {
-  writeResult(request, reply, db, FORMS.zrangebyscore);
+export function zrangebyscore(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
+  writeResult(request, reply, db, session, FORMS.zrangebyscore);
 }
 
-export function zrevrangebyscore(request: Request, reply: ReplyWriter, db: Database): void {
-  writeResult(request, reply, db, FORMS.zrevrangebyscore);
+export function zrevrangebyscore(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
+  writeResult(request, reply, db, session, FORMS.zrevrangebyscore);
 }
 
-export function zrangebylex(request: Request, reply: ReplyWriter, db: Database): void {
-  writeResult(request, reply, db, FORMS.zrangebylex);
+export function zrangebylex(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
+  writeResult(request, reply, db, session, FORMS.zrangebylex);
 }
 
-export function zrevrangebylex(request: Request, reply: ReplyWriter, db: Database): void {
-  writeResult(request, reply, db, FORMS.zrevrangebylex);
+export function zrevrangebylex(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
+  writeResult(request, reply, db, session, FORMS.zrevrangebylex);
 }
 
-function writeResult(request: Request, reply: ReplyWriter, db: Database, form: Form): void {
-  if (!readQuery(request, form, reply)) return;
+function writeResult(request: Request, reply: ReplyWriter, db: Database, session: Session, form: Form): void {
+  if (!readQuery(request, form, reply, session)) return;
   const e = db.lookupOf(request, form.key, TYPE_ZSET, reply);
   if (e === WRONG) return;
   if (e === NONE) return reply.arrayHeader(0);
@@ -100,8 +101,8 @@ function writeResult(request: Request, reply: ReplyWriter, db: Database, form: F
 }
 
 /** ZRANGESTORE destination source low high … */
-export function zrangestore(request: Request, reply: ReplyWriter, db: Database): void {
-  if (!readQuery(request, FORMS.zrangestore, reply)) return;
+export function zrangestore(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
+  if (!readQuery(request, FORMS.zrangestore, reply, session)) return;
   const e = db.lookupOf(request, 2, TYPE_ZSET, reply);
   if (e === WRONG) return;
   const { sortedSets, limits } = db.engine.values;
@@ -120,7 +121,7 @@ export function zrangestore(request: Request, reply: ReplyWriter, db: Database):
 }
 
 /** Parses the bounds and options. Replies with an error and returns false if they are invalid. */
-function readQuery(request: Request, form: Form, reply: ReplyWriter): boolean {
+function readQuery(request: Request, form: Form, reply: ReplyWriter, session: Session): boolean {
   const stores = form === FORMS.zrangestore;
   let { by, towards } = form;
   query.withScores = false;
@@ -144,18 +145,18 @@ function readQuery(request: Request, form: Form, reply: ReplyWriter): boolean {
   }
   query.by = by ?? 'rank';
   query.towards = towards ?? RIGHT;
-  return checkQueryBounds(request, form.key, reply);
+  return checkQueryBounds(request, form.key, reply, session);
 }
 
 /** Validates the two bounds that follow the key. In a reversed score or lex range, the upper bound comes first. */
-function checkQueryBounds(request: Request, key: number, reply: ReplyWriter): boolean {
+function checkQueryBounds(request: Request, key: number, reply: ReplyWriter, session: Session): boolean {
   const { by } = query;
   const isSwapped = query.towards === LEFT && by !== 'rank';
   query.low = key + (isSwapped ? 2 : 1);
   query.high = key + (isSwapped ? 1 : 2);
   if (by === 'rank' && query.limit !== -1) reply.error(ERRORS.LIMIT_WITHOUT_BY);
   else if (by === 'name' && query.withScores) reply.error(ERRORS.SCORES_WITH_BYLEX);
-  else return checkBounds(by, request, query.low, query.high, reply);
+  else return checkBounds(by, request, query.low, query.high, reply, session);
   return false;
 }
 

@@ -6,14 +6,13 @@
  *   └ at ┘               └ for ZINTERCARD: [LIMIT limit]
  */
 import { ERRORS, needsInputKey } from '../../base/errors.js';
-import { parseDouble } from '../../base/numbers.js';
 import type { Slice } from '../../base/slice.js';
 import { NONE, TYPE_SET, TYPE_ZSET } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
 import { RIGHT } from '../../keyspace/types/common.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
-import { readAtLeast, readInteger } from '../arguments.js';
+import { readAtLeast, readDouble, readInteger } from '../arguments.js';
 import { allows, type Session } from '../handler.js';
 
 export interface Source {
@@ -126,7 +125,9 @@ function readOption(request: Request, i: number, form: Form, plan: Plan, reply: 
     return 1;
   }
   if (option === 'weights' && left >= sources.length) {
-    return sources.every((source, k) => readWeight(request, i + 1 + k, source, reply)) ? sources.length + 1 : 0;
+    return sources.every((source, k) => readWeight(request, i + 1 + k, source, reply, session))
+      ? sources.length + 1
+      : 0;
   }
   if (option === 'limit' && left >= 1) {
     plan.limit = readAtLeast(request, i + 1, 0, ERRORS.LIMIT_NEGATIVE, reply);
@@ -143,11 +144,9 @@ function readOption(request: Request, i: number, form: Form, plan: Plan, reply: 
   return 2;
 }
 
-function readWeight(request: Request, i: number, source: Source, reply: ReplyWriter): boolean {
-  source.weight = parseDouble(request.buf, request.off[i], request.len[i]);
-  if (!Number.isNaN(source.weight)) return true;
-  reply.error(ERRORS.WEIGHT_NOT_FLOAT);
-  return false;
+function readWeight(request: Request, i: number, source: Source, reply: ReplyWriter, session: Session): boolean {
+  source.weight = readDouble(request, i, reply, session, ERRORS.WEIGHT_NOT_FLOAT);
+  return !Number.isNaN(source.weight);
 }
 
 /** Returns a member's score in a source, or NaN if it is missing. */

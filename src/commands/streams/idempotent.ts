@@ -111,10 +111,9 @@ export const xcfgset: Handler = (request, reply, db) => {
   }
   if (values.size === 0) return reply.error(ERRORS.XCFGSET_EMPTY);
   const { producers } = db.engine.values.streams;
-  for (const [field, n] of values) {
-    if (producers.get(e, field) === n) continue;
+  if ([...values].some(([field, n]) => producers.get(e, field) !== n)) {
     producers.expireAll(e, Number.POSITIVE_INFINITY);
-    producers.set(e, field, n);
+    for (const [field, n] of values) producers.set(e, field, n);
     db.engine.dirty++;
   }
   reply.ok();

@@ -5,13 +5,14 @@
  * keeps the delivery count, and FATAL sets it to the maximum. FORCE also releases entries that are not pending.
  */
 import { ERRORS, quoted } from '../../base/errors.js';
-import { NONE } from '../../keyspace/entry.js';
+import { NONE, TYPE_STREAM, WRONG } from '../../keyspace/entry.js';
 import { MAX_DELIVERIES } from '../../keyspace/types/stream-pending.js';
 import type { Request } from '../../resp/request.js';
 import { integerAt } from '../arguments.js';
 import type { Handler } from '../handler.js';
 import { readId } from './ids.js';
-import { findGroupOrReply } from './pending.js';
+import { NamedGroup } from './named-group.js';
+import { checkGroupExists } from './pending.js';
 
 const MODE = 3;
 /** The new delivery count for each mode. */
@@ -30,15 +31,17 @@ interface NackOptions {
 }
 
 export const xnack: Handler = (request, reply, db) => {
-  const group = findGroupOrReply(request, reply, db);
-  if (group === null) return;
+  const e = db.findOf(request, 1, TYPE_STREAM, reply);
+  if (e === WRONG) return;
+  const group = new NamedGroup(db, request, 1, 2);
+  group.findIn(e);
+  if (!checkGroupExists(group, reply)) return;
   const options = parseOptions(request);
   if (typeof options === 'string') return reply.error(options);
   const { streams } = db.engine.values;
   const { groups, ids } = streams;
   const id = ids[0];
   for (let i = options.first; i < options.end; i++) if (!readId(request, i, id, reply)) return;
-  db.willChange(group.e);
   let count = 0;
   for (let i = options.first; i < options.end; i++) {
     readId(request, i, id, reply);

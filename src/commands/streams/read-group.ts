@@ -198,7 +198,7 @@ function redeliver(group: NamedGroup, options: ReadOptions, reply: ReplyWriter):
     p = groups.nextPending(position);
   }
   reply.arrayAt(mark, n);
-  if (!engine.profile.propagatesEntriesRead) engine.dirty++;
+  if (engine.profile.countsRereads) engine.dirty++;
 }
 
 // ── blocking ────────────────────────────────────────────────────────────────

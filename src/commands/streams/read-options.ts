@@ -63,7 +63,7 @@ export function readOptions(
     else if (request.is(i, 'block') && left > 0) {
       options.timeoutMs = readBlock(request, ++i, reply);
       if (Number.isNaN(options.timeoutMs)) return null;
-      if (profile.rerunsBlockedReads && overflows(request, i)) error = ERRORS.XREAD_TIMEOUT_RANGE;
+      if (profile.timeoutRangeError && overflows(request, i)) error = ERRORS.TIMEOUT_RANGE;
     } else if (request.is(i, 'claim') && left > 0 && profile.streamExtensions) {
       options.claimMs = integerAt(request, ++i);
       error = claimError(options.claimMs, isOfGroup);

@@ -119,8 +119,9 @@ export const xdelex: Handler = (request, reply, db) => deleteEntries(request, re
 export const xackdel: Handler = (request, reply, db) => deleteEntries(request, reply, db, true);
 
 function deleteEntries(request: Request, reply: ReplyWriter, db: Database, acknowledges: boolean): void {
-  const e = db.findOf(request, 1, TYPE_STREAM, reply);
+  const e = db[acknowledges ? 'lookupOf' : 'findOf'](request, 1, TYPE_STREAM, reply);
   if (e === WRONG) return;
+  db.willChange(e);
   const deletion = parseDeletion(request, acknowledges ? 3 : 2);
   if (typeof deletion === 'string') return reply.error(deletion);
   const { engine } = db;

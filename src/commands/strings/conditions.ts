@@ -93,7 +93,7 @@ export function delifeq(request: Request, reply: ReplyWriter, db: Database): voi
 /** DELEX key [condition argument] */
 export function delex(request: Request, reply: ReplyWriter, db: Database): void {
   if (request.argc !== 2 && request.argc !== 4) return reply.error(wrongArity('delex'));
-  const e = db.find(request, 1);
+  const e = request.argc === 2 ? db.find(request, 1) : db.lookup(request, 1);
   if (e === NONE) return reply.integer(0);
   if (request.argc === 2) return deleteKey(request, reply, db, e);
   if (db.type(e) !== TYPE_STRING) return reply.error(ERRORS.DELEX_TYPE);

@@ -28,7 +28,7 @@ export function getdel(request: Request, reply: ReplyWriter, db: Database): void
   const e = readString(request, reply, db);
   if (e === WRONG || e === NONE) return;
   db.removeForUser(e);
-  db.propagateAsDeletion(request, 1, db.engine.lazily.userDelete);
+  db.propagateAsDeletion(request, 1, db.engine.lazily.userDelete && db.engine.profile.getdelUnlinks);
   db.wrote(request, 1, EVENT.del, 1);
 }
 

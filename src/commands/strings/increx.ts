@@ -151,6 +151,7 @@ function store(request: Request, db: Database, e: number, options: Options, text
   const hadTtl = e !== NONE && db.expireAt(e) !== NO_EXPIRY;
   const setsTtl = at !== NO_EXPIRY && !(options.keepsTtl && hadTtl);
   if (setsTtl && at <= now && mayExpire) {
+    db.engine.expiredKeys++;
     if (e !== NONE) expireNow(request, db, e);
     return;
   }

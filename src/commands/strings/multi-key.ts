@@ -70,7 +70,8 @@ export function msetex(request: Request, reply: ReplyWriter, db: Database): void
     db.wrote(request, i, EVENT.set, 1);
     if (isTimed && !profile.msetexExpiresFirst) db.wrote(request, i, EVENT.expire, 0);
   }
-  if (isTimed) propagateWithPxat(request, db, end, options, at);
+  if (isTimed && !((options & OPTION.PXAT) !== 0 && profile.keepsSetPxat))
+    propagateWithPxat(request, db, end, options, at);
   reply.integer(1);
 }
 

@@ -49,6 +49,8 @@ function setWithOptions(request: Request, reply: ReplyWriter, db: Database, sess
   if (returnsOld && readString(request, reply, db) === WRONG) return;
   const e = db.find(request, 1);
   const isExcluded = (options & (e === NONE ? OPTION.XX : OPTION.NX)) !== 0;
+  const { engine } = db;
+  if (condition !== null && !isExcluded && e !== NONE && engine.profile.setCountsMore) engine.hits++;
   const verdict = isExcluded ? false : condition === null || testCondition(request, condition.at, db, e);
   if (typeof verdict === 'string') {
     reply.dropFrom(mark); // Redis sends both the old value and the error, which breaks the protocol
@@ -59,6 +61,7 @@ function setWithOptions(request: Request, reply: ReplyWriter, db: Database, sess
     return;
   }
   if (isTimed && isOverdue(db, at)) {
+    if (engine.profile.setCountsMore) engine.expiredKeys++;
     if (e !== NONE) expireNow(request, db, e);
     if (!returnsOld) reply.ok();
     return;

@@ -7,6 +7,7 @@
  * with a million expired fields is therefore emptied over many short time slices. Each hash keeps its fields sorted by
  * expiry time (types/hash-ttls.ts), so a hash with nothing to expire costs one comparison.
  */
+import { copyOf } from '../../base/bytes.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
 import type { Database } from '../database.js';
 import type { Engine } from '../engine.js';
@@ -47,6 +48,7 @@ export function deleteExpiredFields(db: Database, e: number, limit: number, even
   for (let n = count; n > 0; n--) {
     ttls.readEarliest(e, field);
     (batch ?? begin(1))?.slice(field);
+    engine.subkeys?.push(copyOf(field.u8, field.off, field.len).toString('latin1'));
     ttls.deleteEarliest(e);
   }
   engine.expiredFields += count;

@@ -9,7 +9,7 @@
  * HOT path (benchmarks: SORT_1000, GEOSEARCH_100). Variables: `i` and `k` are indexes of copied elements.
  */
 import { copyBytes, tryBuffer, viewOf } from '../../base/bytes.js';
-import { parseWeight } from '../../base/numbers.js';
+import { parseWeight, type WeightSyntax } from '../../base/numbers.js';
 import type { Slice } from '../../base/slice.js';
 import { NO_MEMORY, OutOfMemoryError } from '../memory/segment-pool.js';
 import { allocate } from '../scratch.js';
@@ -76,9 +76,9 @@ export class Copies {
     for (let i = 0; i < this.count; i++) this.write(i, reply);
   }
 
-  number(i: number): number {
+  number(i: number, syntax: WeightSyntax): number {
     const at = this.offsets[i];
-    return parseWeight(this.bytes, at, this.offsets[i + 1] - at);
+    return parseWeight(this.bytes, at, this.offsets[i + 1] - at, syntax);
   }
 
   compare(i: number, k: number): number {

@@ -39,15 +39,21 @@ export class ListType {
     return this.lists.length(recordOf(this.arena, e));
   }
 
+  /** Does not change the reported encoding. Call `willAdd` before, or `updateEncoding` after building a whole list. */
   push(e: number, side: Side, value: Slice): void {
     this.lists.push(recordOf(this.arena, e), side, value);
-    if (this.limits.listpackSetsAndLists) this.updateEncoding(e, this.length(e) === 1 ? 'new' : 'grew');
+  }
+
+  /** Sets the reported encoding before adding `count` elements of `bytes` in all (`listTypeTryConversionAppend`). */
+  willAdd(e: number, count: number, bytes: number): void {
+    if (!this.limits.listpackSetsAndLists || (kindOf(this.arena, e) === LIST && this.length(e) > 0)) return;
+    const fits = this.lists.nodes.fitsOneNode(recordOf(this.arena, e), 1, count, bytes);
+    setKind(this.arena, e, fits ? LIST_LISTPACK : LIST);
   }
 
   /** Sets the reported encoding after a change (`listTypeTryConversion`). */
-  updateEncoding(e: number, change: 'new' | 'grew' | 'shrank'): void {
-    if (!this.limits.listpackSetsAndLists) return;
-    if (change !== 'new' && kindOf(this.arena, e) !== (change === 'grew' ? LIST_LISTPACK : LIST)) return;
+  updateEncoding(e: number, change: 'new' | 'shrank'): void {
+    if (!this.limits.listpackSetsAndLists || (change === 'shrank' && kindOf(this.arena, e) !== LIST)) return;
     const { nodes } = this.lists;
     const r = recordOf(this.arena, e);
     const fits = change === 'shrank' ? nodes.nodeCount(r) === 1 && nodes.fitsOneNode(r, 0.5) : nodes.fitsOneNode(r, 1);
@@ -62,8 +68,13 @@ export class ListType {
 
   /** Removes the first (LEFT) or last (RIGHT) element and passes it to `sink`. The list must not be empty. */
   pop(e: number, side: Side, sink: ElementSink): void {
-    this.lists.pop(recordOf(this.arena, e), side, sink);
+    this.take(e, side, sink);
     this.updateEncoding(e, 'shrank');
+  }
+
+  /** Like `pop`, but does not change the reported encoding. */
+  take(e: number, side: Side, sink: ElementSink): void {
+    this.lists.pop(recordOf(this.arena, e), side, sink);
   }
 
   /** Removes the first (LEFT) or last (RIGHT) element without reading it. */
@@ -134,9 +145,9 @@ export class ListType {
   /** Replaces the element at `index` (LSET). Returns false if the index is out of range. */
   set(e: number, index: number, value: Slice): boolean {
     const r = recordOf(this.arena, e);
+    this.willAdd(e, 1, value.len);
     if (!this.lists.seek(r, index, this.cursor)) return false;
     this.lists.replace(r, this.cursor, value);
-    this.updateEncoding(e, 'grew');
     this.updateEncoding(e, 'shrank');
     return true;
   }
@@ -144,11 +155,11 @@ export class ListType {
   /** LINSERT: inserts a value next to the first element that equals `pivot`. Returns false if there is none. */
   insert(e: number, side: Side, pivot: Slice, value: Slice): boolean {
     const r = recordOf(this.arena, e);
+    this.willAdd(e, 1, value.len);
     this.lists.setSearchValue(pivot);
     this.lists.seek(r, 0, this.cursor);
     if (!this.lists.match(this.cursor, RIGHT, Number.MAX_SAFE_INTEGER)) return false;
     this.lists.insert(r, this.cursor, side, value);
-    this.updateEncoding(e, 'grew');
     return true;
   }
 

@@ -116,12 +116,14 @@ export class SetType {
 
   /**
    * Chooses the encoding before SADD adds `count` members, as if all of them were new (`setTypeCreate` and
-   * `setTypeMaybeConvert`). Redis 7.0 does not do this.
+   * `setTypeMaybeConvert`). Redis 7.0 does not do this. `mayBeIntegers` is false if the first member of a new set is
+   * not an integer.
    */
-  expect(e: number, count: number): void {
+  expect(e: number, count: number, mayBeIntegers = true): void {
     const kind = kindOf(this.arena, e);
     if (kind === SET_TABLE || !this.limits.listpackSetsAndLists) return;
-    if (kind === SET_INTSET ? count <= this.limits.setMaxIntsetEntries : this.fitsListpack(count, 0)) return;
+    if (kind === SET_INTSET && mayBeIntegers ? count <= this.limits.setMaxIntsetEntries : this.fitsListpack(count, 0))
+      return;
     if (this.count(e) === 0 && this.fitsListpack(count, 0)) this.convertToListpack(e);
     else this.convertToTable(e);
   }

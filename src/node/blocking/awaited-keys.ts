@@ -151,7 +151,9 @@ export class AwaitedKeys<W> {
     const bytes = Buffer.from(key, 'latin1');
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     const db = this.engine.database(database);
-    return db.peekBytes(bytes, view, 0, bytes.length) === 0 ? NO_TYPE : db.lastType;
+    const peek = (): number => db.peekBytes(bytes, view, 0, bytes.length);
+    const e = this.engine.profile.wakingExpires ? peek() : this.engine.withExpiredKeys(peek);
+    return e === 0 || db.isExpired(e) ? NO_TYPE : db.lastType;
   }
 
   private makeReady(database: number, key: string): void {

@@ -20,7 +20,7 @@ import type { Timer } from '../../base/host.js';
 import { ALERT } from '../../commands/command-checks.js';
 import type { KeyWait, Wait } from '../../commands/blocking.js';
 import { FLAG } from '../../commands/row.js';
-import { TYPE_STREAM } from '../../keyspace/entry.js';
+import { NONE, TYPE_STREAM } from '../../keyspace/entry.js';
 import type { Request } from '../../resp/request.js';
 import { BASE_SIZE, ReplyWriter } from '../../resp/writer.js';
 import type { Client } from '../client.js';
@@ -165,8 +165,9 @@ export class Blocking {
     for (const client of awaited.waitersOf(ready)) {
       if (type === NO_TYPE) break;
       const waiter = this.waiters.get(client);
-      if (waiter?.wait.keys?.type === type) this.serve(waiter, waiter.wait.keys, ready);
-      if (!this.waiters.has(client)) type = awaited.typeOf(ready);
+      if (waiter?.wait.keys?.type !== type) continue;
+      this.serve(waiter, waiter.wait.keys, ready);
+      type = awaited.typeOf(ready);
     }
     if (type !== TYPE_STREAM && awaited.hasGroupReaders) this.unblockGroupReaders(ready);
     this.node.engine.changes?.endDeletions(); // the lookup may have deleted an expired key
@@ -185,7 +186,7 @@ export class Blocking {
   }
 
   private serve(waiter: Waiter, keys: KeyWait, { database, key }: AwaitedKey): void {
-    const { access, dispatcher, engine } = this.node;
+    const { access, dispatcher, engine, memory } = this.node;
     const { client, request } = waiter;
     const db = engine.database(database);
     const i = argumentOf(request, keys, key);
@@ -193,6 +194,10 @@ export class Blocking {
     // Permissions may have changed while the client was blocked.
     const refusal = client.isUnrestricted ? null : access.check(request, client);
     if (refusal !== null) return this.rejectWoken(waiter, refusal);
+    if (this.mustCheckMemory(request)) {
+      if (!memory.performEvictions()) return this.rejectWoken(waiter, ERRORS.OUT_OF_MEMORY);
+      if (db.peek(request, i) === NONE) return; // the key itself was evicted
+    }
     this.completeCommand(waiter, (reply) =>
       dispatcher.propagation.serveBlocked(database, request, () =>
         keys.take(request, i, reply, db, db.find(request, i)),
@@ -206,6 +211,13 @@ export class Blocking {
     this.unblockWith(waiter.client, (reply) => reply.error(refusal));
     this.countCall(waiter, -1);
     this.node.dispatcher.stats.rejected[waiter.request.command]!++;
+  }
+
+  /** Whether a woken command is subject to `maxmemory` again. No keys are evicted during a pause. */
+  private mustCheckMemory(request: Request): boolean {
+    const { profile, table, config, checks } = this.node;
+    const takesMemory = (table.flags[request.command]! & FLAG.DENYOOM) !== 0;
+    return takesMemory && profile.wokenChecksMemory && config.maxmemory > 0 && checks.pause === null;
   }
 
   /** Completes a blocked command and records it in the command statistics, the slow log and the latency monitor. */

@@ -251,13 +251,16 @@ export const NOTIFY_BITS = [
   ['K',       1 << 0,    'keyspace channels'],
   ['E',       1 << 1,    'keyevent channels'],
   ['m',       1 << 11,   'key misses'],
+  ['S',       1 << 18,   'subkeyspace channels'],
+  ['T',       1 << 19,   'subkeyevent channels'],
+  ['I',       1 << 20,   'subkeyspaceitem channels'],
+  ['V',       1 << 21,   'subkeyspaceevent channels'],
 ] as const;
 
 const ALL_LETTERS = 'g$lshzxetd';
-const OUTSIDE_ALL = 'KEm';
-/** The classes that only Redis 8 has. It publishes the subkey classes for hash fields, which sextet does not do. */
-const REDIS_8_LETTERS = 'oca';
-const SUBKEY_LETTERS = 'STIV';
+const OUTSIDE_ALL = 'KEmSTIV';
+/** The classes that only Redis 8 has. */
+const REDIS_8_LETTERS = 'ocaSTIV';
 
 const bitsOf = (chars: string): number =>
   NOTIFY_BITS.reduce((bits, [char, bit]) => (chars.includes(char) ? bits | bit : bits), 0);
@@ -269,13 +272,11 @@ export class NotifyEvents extends Special<number> {
   set(args: readonly string[], { atStartup, profile }: SetContext): SetResult {
     if (args.length !== 1) return refused(WRONG_COUNT);
     const chars = cText(args[0]!);
-    const added = profile?.overwriteEvents ? REDIS_8_LETTERS + SUBKEY_LETTERS : '';
+    const added = profile?.overwriteEvents ? REDIS_8_LETTERS : '';
     const letters = `Ag$lshzxeKEtmdn${added}`;
     for (const char of chars) {
-      if (!letters.includes(char) && !(atStartup && (REDIS_8_LETTERS + SUBKEY_LETTERS).includes(char)))
+      if (!letters.includes(char) && !(atStartup && REDIS_8_LETTERS.includes(char)))
         return refused(`Invalid event class character. Use '${letters}'.`);
-      if (SUBKEY_LETTERS.includes(char))
-        return refused('sextet does not publish the subkey notifications S, T, I and V');
     }
     this.value = bitsOf(chars) | (chars.includes('A') ? ALL_BITS : 0);
     return taken(true);

@@ -398,6 +398,7 @@ export const DIRECTIVES = [
   ['replica-full-sync-buffer-limit',        'signed memory',     0,             LONG,         'live redis-8', '', 'Writes that the target of a slot migration buffers. 0 means the hard output limit for replicas.'],
   ['repl-rdb-channel',                      'yes/no',            'yes',         null,         'live hidden redis-8', '', 'Send the snapshot of a full sync on a second connection.'],
   ['key-memory-histograms',                 'yes/no',            'no',          null,         'live redis-8', 'key-memory', 'Report memory histograms in INFO keysizes. CONFIG SET can only turn it off.'],
+  ['lazyexpire-nested-arbitrary-keys',      'yes/no',            'yes',         null,         'live hidden redis-8', '', 'Let SCAN and RANDOMKEY delete expired keys inside a transaction or script.'],
   ['lookahead',                             'signed',            16,            POSITIVE,     'live redis-8', '', 'Number of pipelined commands to parse ahead.'],
   ['array-slice-size',                      'unsigned',          4096,          [256, 65_536], 'live redis-8', '', 'Number of elements per slice of an array.'],
   ['array-sparse-kmax',                     'unsigned',          10,            [0, 256],     'live redis-8', '', 'Elements from which a slice of an array becomes dense.'],

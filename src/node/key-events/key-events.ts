@@ -9,6 +9,7 @@
  *
  * While no feature needs events, the observer unregisters itself, so a write costs only a null check.
  */
+import { copyOf } from '../../base/bytes.js';
 import type { Engine } from '../../keyspace/engine.js';
 import { EVENT, type KeyObserver, NON_MODIFYING_EVENTS } from '../../keyspace/events.js';
 import { MAX_TEXT_BYTES, type Request } from '../../resp/request.js';
@@ -49,6 +50,7 @@ export class KeyEvents implements KeyObserver {
   /** Applies the value of notify-keyspace-events. */
   applyConfig(notify: number): void {
     this.notifications.applyConfig(notify);
+    this.engine.subkeys = this.notifications.subkeyFlags === 0 ? null : [];
     this.updateObserver();
   }
 
@@ -82,6 +84,7 @@ export class KeyEvents implements KeyObserver {
   }
 
   keyChanged(database: number, bytes: Uint8Array, offset: number, length: number, event: number): void {
+    const fields = this.engine.subkeys?.splice(0);
     if (event === EVENT.overwritten || event === EVENT.type_changed)
       return this.notify(database, bytes, offset, length, event);
     if (this.tracker !== null && event !== EVENT.new && !NON_MODIFYING_EVENTS.has(event)) {
@@ -94,6 +97,8 @@ export class KeyEvents implements KeyObserver {
     if (this.replicaExpiry !== null) this.replicaExpiry.onKeyEvent(database, bytes, offset, length, event);
     if (this.notifications.isOn) this.notifications.onKeyEvent(database, bytes, offset, length, event);
     else if (this.watchedKeys.isEmpty && this.tracker === null) this.updateObserver();
+    if (fields === undefined || fields.length === 0) return;
+    this.notifications.onSubkeyEvent(database, copyOf(bytes, offset, length).toString('latin1'), event, fields);
   }
 
   keyExpired(database: number, bytes: Uint8Array, offset: number, length: number): void {

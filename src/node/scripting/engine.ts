@@ -63,7 +63,7 @@ function assemble(node: Node, api: ScriptApi, kind: 'scripts' | 'functions'): En
     HARD_LIMIT_MS,
     luaEnableDeprecatedApi,
     (state) => {
-      pushLibraries(lua, state);
+      pushLibraries(lua, state, node.profile);
       library.push(state, kind);
       lua.api.lua_setfield(state, -2, lua.name('redis'));
       if (!node.profile.luaOs) return;

@@ -196,7 +196,7 @@ export class Functions implements LibraryCompiler {
     if (this.engineOrNone !== null) return this.engineOrNone;
     const api = new NodeScriptApi(this.node, this.calls, this.context);
     const engine = makeEngine(this.node, api, 'functions', ({ lua, interpreter, library }) => {
-      const registration = new Registration(lua);
+      const registration = new Registration(lua, this.node.profile);
       interpreter.offerWhileLoading((state) =>
         library.pushForLoading(state, (thread) => registration.register(thread)),
       );
@@ -221,7 +221,7 @@ export class Functions implements LibraryCompiler {
     this.engineOrNone = null;
   }
 
-  tick(): void {
+  releaseIfUnused(): void {
     if (this.engineOrNone !== null && this.byLibrary.size === 0) this.engineOrNone = null;
   }
 

@@ -13,7 +13,7 @@
  * A script is not suspended while a slot or role change is waiting for it to finish. A script from the primary or the
  * AOF is not suspended either, because the next command in that stream must not run before it ends.
  */
-import { busyError } from '../../base/errors.js';
+import { busyError, ERRORS } from '../../base/errors.js';
 import { TARGET } from '../../commands/propagation-targets.js';
 import type { KillCommand, RunningProgram, ScriptCall, ScriptingApi } from '../../commands/scripts/api.js';
 import type { Session } from '../../commands/handler.js';
@@ -104,7 +104,7 @@ export class Scripting implements ScriptingApi {
     if (known !== null) return this.use(known, i);
     if (!this.node.checks.hasMapRoom(null, this.cache.size + 1)) return 'The script cache is full. Run SCRIPT FLUSH.';
     const code = request.bytes(i);
-    const shebang = readShebang(code);
+    const shebang = readShebang(code, this.node.profile);
     if (typeof shebang === 'string') return shebang;
     const engine = this.start();
     if (typeof engine === 'string') return engine;
@@ -219,7 +219,7 @@ export class Scripting implements ScriptingApi {
   private beginScript(engine: ScriptEngine, { program, request, keys }: ScriptCall): string | null {
     const script = program as Script;
     if (script.chunk === NOT_COMPILED) {
-      const shebang = readShebang(script.code);
+      const shebang = readShebang(script.code, this.node.profile);
       const chunk = typeof shebang === 'string' ? shebang : this.compile(engine, script.code.subarray(shebang.from));
       if (typeof chunk === 'string') return chunk;
       script.chunk = chunk;
@@ -300,7 +300,8 @@ export class Scripting implements ScriptingApi {
     if (pass.kind === 'finished') this.answer(running, reply);
     else {
       const { text, location, isCounted } = pass.error;
-      const whole = location === '' ? cString(text) : cString(text) + this.describeOrigin(call.program, location);
+      const message = text === ERRORS.SCRIPT_EMPTY_ERROR ? reply.reword(text) : cString(text);
+      const whole = location === '' ? message : message + this.describeOrigin(call.program, location);
       if (isCounted) reply.forwardError(whole);
       else reply.error(whole);
     }
@@ -446,7 +447,7 @@ export class Scripting implements ScriptingApi {
   tick(): void {
     if (this.running !== null) return;
     if (this.engine !== null && isWorthReplacing(this.engine)) this.discardEngine();
-    this.functions.tick();
+    this.functions.releaseIfUnused();
   }
 
   /** Statistics for INFO memory. */

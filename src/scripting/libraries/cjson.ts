@@ -6,6 +6,7 @@
  * `cjson.new()` returns a copy of the library with independent settings.
  */
 import { type Lua, type Native, SHARED } from '../lua.js';
+import type { ArrayMetatable } from './json-arrays.js';
 import { JsonDecoder } from './json-decoder.js';
 import { JsonEncoder } from './json-encoder.js';
 import { pushSettings, SETTING, SettingFunctions } from './json-settings.js';
@@ -23,9 +24,10 @@ export class Cjson {
   constructor(
     private readonly lua: Lua,
     private readonly output: Output,
+    private readonly arrays: ArrayMetatable | null,
   ) {
-    this.encoder = new JsonEncoder(lua, output);
-    this.decoder = new JsonDecoder(lua, output);
+    this.encoder = new JsonEncoder(lua, output, arrays);
+    this.decoder = new JsonDecoder(lua, output, arrays);
     this.settings = new SettingFunctions(lua);
     this.functions = Object.entries(this.natives()).map(([name, native]) => [name, lua.register(native)]);
   }
@@ -76,6 +78,9 @@ export class Cjson {
       encode_keep_buffer: sets(1, (state) => settings.offOn(state, 1, of(state, SETTING.KEEP_BUFFER))),
       encode_invalid_numbers: sets(1, (state) => settings.offOnNull(state, 1, of(state, SETTING.ENCODE_INVALID))),
       decode_invalid_numbers: sets(1, (state) => settings.offOn(state, 1, of(state, SETTING.DECODE_INVALID))),
+      ...(this.arrays !== null && {
+        decode_array_with_array_mt: sets(1, (state) => settings.offOn(state, 1, of(state, SETTING.ARRAY_METATABLE))),
+      }),
       new: (state) => {
         this.push(state);
         return 1;

@@ -7,6 +7,7 @@
  * change.
  */
 import type { Lua } from '../lua.js';
+import type { ArrayMetatable } from './json-arrays.js';
 import { SETTING } from './json-settings.js';
 import { JsonTokens, TOKEN } from './json-tokens.js';
 import type { Output } from './output.js';
@@ -20,12 +21,14 @@ export class JsonDecoder {
   private readonly tokens: JsonTokens;
   private depth = 0;
   private maxDepth = 0;
+  private marksArrays = false;
   /** For each nesting level: 0 for an object, or the index of the current element for an array. */
   private readonly levels: number[] = [IS_OBJECT];
 
   constructor(
     private readonly lua: Lua,
     output: Output,
+    private readonly arrays: ArrayMetatable | null,
   ) {
     this.tokens = new JsonTokens(lua, output);
   }
@@ -40,6 +43,7 @@ export class JsonDecoder {
     }
     this.depth = 0;
     this.maxDepth = lua.view.getInt32(settings + SETTING.DECODE_DEPTH, true);
+    this.marksArrays = lua.view.getInt32(settings + SETTING.ARRAY_METATABLE, true) !== 0;
     tokens.begin(at, length, lua.view.getInt32(settings + SETTING.DECODE_INVALID, true) !== 0);
     tokens.next(state);
     let isComplete = this.value(state);
@@ -88,6 +92,7 @@ export class JsonDecoder {
       lua.raise(state, `Found too many nested data structures (${depth}) at character ${tokens.offset}`);
     }
     lua.api.lua_createtable(state, 0, 0);
+    if (this.marksArrays && level !== IS_OBJECT) this.arrays?.mark(state);
     tokens.next(state);
     this.levels[depth] = level;
     if (tokens.type !== end) return false;

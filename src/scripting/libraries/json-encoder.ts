@@ -11,6 +11,7 @@
 import { writeDigits } from '../../base/bytes.js';
 import { GLOBALS, type Lua, TYPE } from '../lua.js';
 import { LuaValues, NOTHING } from '../lua-values.js';
+import type { ArrayMetatable } from './json-arrays.js';
 import { AS_NULL, SETTING, DEFAULT_PRECISION } from './json-settings.js';
 import type { Output } from './output.js';
 
@@ -56,6 +57,7 @@ export class JsonEncoder {
   constructor(
     private readonly lua: Lua,
     private readonly output: Output,
+    private readonly arrays: ArrayMetatable | null,
   ) {
     this.values = new LuaValues(lua);
   }
@@ -99,12 +101,14 @@ export class JsonEncoder {
     if (depth > this.setting(SETTING.ENCODE_DEPTH) || api.lua_checkstack(state, STACK_SLOTS) === 0) {
       this.lua.raise(state, `Cannot serialise, excessive nesting (${depth})`);
     }
-    const length = this.listLength(state, this.values.top(state));
+    const isMarked = this.arrays?.isMarked(state) === true;
+    const length = isMarked ? api.lua_objlen(state, -1) : this.listLength(state, this.values.top(state));
     // Each element takes at least two bytes, so an array that cannot fit is rejected up front.
     if (length * 2 > this.lua.maxBytes) this.lua.raise(state, 'not enough memory');
     this.next[depth] = 1;
     this.last[depth] = length;
-    this.output.byte(state, length > 0 ? OPEN_LIST : OPEN_OBJECT);
+    this.output.byte(state, isMarked || length > 0 ? OPEN_LIST : OPEN_OBJECT);
+    if (isMarked && length === 0) this.close(state, CLOSE_LIST);
   }
 
   private close(state: number, bracket: number): void {

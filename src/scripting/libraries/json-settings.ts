@@ -15,8 +15,9 @@ export const SETTING = {
   KEEP_BUFFER: 24,
   DECODE_INVALID: 28,
   DECODE_DEPTH: 32,
+  ARRAY_METATABLE: 36,
 } as const;
-const DEFAULTS = [0, 2, 10, 1000, 0, 14, 1, 1, 1000];
+const DEFAULTS = [0, 2, 10, 1000, 0, 14, 1, 1, 1000, 0];
 
 /** The number of significant digits that Lua's `tostring` prints. */
 export const DEFAULT_PRECISION = 14;

@@ -54,6 +54,8 @@ export interface LuaApi {
   lua_rawgeti(state: Address, i: number, n: number): void;
   lua_rawseti(state: Address, i: number, n: number): void;
   lua_next(state: Address, i: number): number;
+  lua_getmetatable(state: Address, i: number): number;
+  lua_setmetatable(state: Address, i: number): number;
   lua_setfenv(state: Address, i: number): number;
   lua_call(state: Address, args: number, results: number): void;
   lua_pcall(state: Address, args: number, results: number, handler: number): number;

@@ -97,7 +97,6 @@ describe('directives', () => {
   test.each([
     ['valkey-9', 'rdma-port', '7000', '0'],
     ['valkey-9', 'locale-collate', 'de_DE', ''],
-    ['redis-8', 'notify-keyspace-events', 'Sh', ''],
   ])('%s refuses %s %s, which sextet would not honor', (profile, name, value, initial) => {
     const client = clientOf(profile);
     expect(client.run('CONFIG', 'SET', name, value)).toMatch(/^-ERR CONFIG SET failed.*sextet/);

@@ -90,6 +90,7 @@ const PROFILE_ROWS: readonly (readonly [profiles: readonly ProfileName[], row: R
   [REDIS,  ['asm-failpoint',             4, 4,   debugAsmFailpoint],  '<channel> <state>', 'Close a channel there.'],
   [REDIS,  ['asm-trim-method',           3, 4,   debugAsmTrimMethod], '<method> [<delay>]', 'default|none|active|bg'],
   [REDIS,  ['repl-pause',                3, 3,   debugReplPause],     '<point>', 'clear|on-streaming-repl-buf'],
+  [VALKEY, ['object',                    3, 4,   debugObject],        '<key> FAST', 'Leave out the sizes.'],
   [REDIS,  ['keysizes-hist-assert',      3, 3,   debugWithoutEffect], '<0|1>', 'No effect.'],
   [REDIS,  ['reply-copy-avoidance',      3, 3,   debugWithoutEffect], '<0|1>', 'No effect.'],
   [REDIS,  ['set-allow-access-expired',  3, 3,   debugAccessExpired], '<0|1>', 'Show expired keys and fields.'],

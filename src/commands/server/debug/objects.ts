@@ -25,24 +25,25 @@ export const debugObject = withExpiredKeys((request, reply, db, session) => {
   const { engine } = db;
   const idle = engine.usage === 'lru' ? engine.usageClock.idleSeconds(db.meta(e), engine.now) : 0;
   const clock = (db.meta(e) >>> 8) & LRU_CLOCK_MASK;
-  const length = session.node.dumps.payload(db, e).length - PAYLOAD_FRAME;
+  const isFast = request.argc === 4 && request.is(3, 'fast');
+  const length = isFast ? '' : `serializedlength:${session.node.dumps.payload(db, e).length - PAYLOAD_FRAME} `;
   reply.simple(
     `Value at:0x${(e >>> 0).toString(16)} refcount:${refcountOf(db, e)} encoding:${encodingOf(db, e)} ` +
-      `serializedlength:${length} lru:${clock} lru_seconds_idle:${idle}${listDetails(db, e)}`,
+      `${length}lru:${clock} lru_seconds_idle:${idle}${listDetails(db, e, isFast)}`,
   );
 });
 
-function listDetails(db: Database, e: number): string {
+function listDetails(db: Database, e: number, isFast: boolean): string {
   if (db.kind(e) !== LIST) return '';
   const { lists, limits } = db.engine.values;
   const r = db.record(e);
   const nodeCount = lists.lists.nodes.nodeCount(r);
   const average = (lists.length(e) / nodeCount).toFixed(2);
   let bytes = 0;
-  for (const each of nodeSizes(db, r)) bytes += each;
+  if (!isFast) for (const each of nodeSizes(db, r)) bytes += each;
   return (
     ` ql_nodes:${nodeCount} ql_avg_node:${average} ql_listpack_max:${limits.listMaxListpackSize} ` +
-    `ql_compressed:0 ql_uncompressed_size:${bytes}`
+    `ql_compressed:0${isFast ? '' : ` ql_uncompressed_size:${bytes}`}`
   );
 }
 

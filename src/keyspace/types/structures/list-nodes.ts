@@ -132,11 +132,14 @@ export class ListNodes {
     return fill >= 0 ? SIZE_SAFETY_LIMIT : NODE_BYTES[Math.min(-fill, NODE_BYTES.length) - 1];
   }
 
-  /** True if all elements together use at most `share` of the limits of one node (`quicklistNodeExceedsLimit`). */
-  fitsOneNode(r: number, share: number): boolean {
+  /**
+   * True if all elements, and `count` more of `bytes` in total, use at most `share` of the limits of one node
+   * (`quicklistNodeExceedsLimit`).
+   */
+  fitsOneNode(r: number, share: number, count = 0, bytes = 0): boolean {
     const fill = this.limits.listMaxListpackSize;
-    if (fill >= 0 && this.length(r) > Math.max(fill, 1) * share) return false;
-    let left = (fill < 0 ? this.maxBytes() * share : this.maxBytes()) - LISTPACK_FRAME;
+    if (fill >= 0 && this.length(r) + count > Math.max(fill, 1) * share) return false;
+    let left = (fill < 0 ? this.maxBytes() * share : this.maxBytes()) - LISTPACK_FRAME - bytes;
     for (let node = this.end(r, LEFT); node !== 0 && left >= 0; node = this.neighbour(node, RIGHT))
       left -= this.bytes(node);
     return left >= 0;
