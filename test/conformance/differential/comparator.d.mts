@@ -3,6 +3,6 @@
 export type Reply = string | Reply[];
 export function probeFor(args: string[]): string[] | undefined;
 export class Comparator {
-  constructor(options: { skewMs: number; restore(payload: string): Promise<Reply | undefined> });
+  constructor(options: { profile?: string; skewMs: number; restore(payload: string): Promise<Reply | undefined> });
   accepts(args: string[], theirs: Reply, ours: Reply): Promise<boolean>;
 }

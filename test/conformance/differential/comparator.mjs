@@ -15,15 +15,16 @@
  * before each such request. Requests are arrays of latin1 strings; replies come from `decodeTagged`.
  */
 import { isDeepStrictEqual as isEqual } from 'node:util';
-import { affectsLag, withoutLag } from './departures.mjs';
+import { affectsLag, isProfileDeparture, withoutLag } from './departures.mjs';
 import { statsIn } from './replies.mjs';
 
 const RDB_SET = 2;
-const RDB_HASH = 4;
+const RDB_HASHES = [4, 22, 24];
 const RDB_LIST = 18;
-const RDB_STREAM = 19;
+const RDB_STREAMS = [19, 21, 27];
 /** RDB types whose payload can vary: set and hash (table order), list (node boundaries), stream (timestamps). */
-const VARIABLE_RDB_TYPES = new Set([RDB_SET, RDB_HASH, RDB_LIST, RDB_STREAM]);
+const VARIABLE_RDB_TYPES = new Set([RDB_SET, ...RDB_HASHES, RDB_LIST, ...RDB_STREAMS]);
+const STREAM_TIMES = new Set(['$idle', '$inactive', '$seen-time', '$active-time']);
 const ORDERED_ENCODINGS = new Set(['$listpack', '$intset']);
 
 const members = ([, key]) => ['SMEMBERS', key];
@@ -54,10 +55,15 @@ const RULES = new Map(Object.entries({
   ZSCAN:       { probe: scores,  compare: validScan(2) },
   TTL:         { compare: sameTtl(1000) },
   PTTL:        { compare: sameTtl(1) },
+  HTTL:        { compare: sameFieldTtls(1000) },
+  HPTTL:       { compare: sameFieldTtls(1) },
   EXPIRETIME:  { compare: sameExpiryTime(1000) },
   PEXPIRETIME: { compare: sameExpiryTime(1) },
   XPENDING:    { compare: samePending },
   XINFO:       { compare: sameStreamInfo },
+  TIME:        { compare: sameClock },
+  LASTSAVE:    { compare: sameClock },
+  CLIENT:      { compare: sameClientList },
   HELLO:       { compare: sameHello },
   DUMP:        { compare: sameDump },
 }));
@@ -70,6 +76,7 @@ export function probeFor(args) {
 
 /** Compares the replies on one connection. Call `accepts` for every request, in order. */
 export class Comparator {
+  #profile;
   #skewMs;
   #restore;
   #queued = [];
@@ -83,7 +90,8 @@ export class Comparator {
    * `skewMs` is the longest time that can have passed between the two executions of one request. `restore` loads a DUMP
    * payload into the reference server and resolves to a reply that describes the value, or undefined if it is refused.
    */
-  constructor({ skewMs, restore }) {
+  constructor({ profile = 'redis-7.0', skewMs, restore }) {
+    this.#profile = profile;
     this.#skewMs = skewMs;
     this.#restore = restore;
   }
@@ -102,7 +110,7 @@ export class Comparator {
     this.#mayDifferInLag ||= !isError(theirs) && affectsLag(args.join(' '));
     const previous = this.#previous;
     this.#previous = { args, reply: theirs };
-    if (isEqual(theirs, ours)) return true;
+    if (isEqual(theirs, ours) || isProfileDeparture(this.#profile, args, theirs, ours)) return true;
     const rule = RULES.get(name);
     if (rule === undefined || isError(theirs) || isError(ours)) return false;
     return rule.compare({
@@ -180,8 +188,9 @@ function validScan(width) {
     const all = isComplete(theirs) ? theirs[2] : isKeyScan ? probed?.[2] : probed;
     if (!Array.isArray(all)) return false;
 
-    const expected = entriesOf(all, width);
-    const found = entriesOf(ours[2], width);
+    const step = options.some((option) => /^NO(SCORES|VALUES)$/i.test(option)) && isComplete(theirs) ? 1 : width;
+    const expected = entriesOf(all, step);
+    const found = entriesOf(ours[2], step);
     if (isComplete(ours) && (isComplete(theirs) || !isFiltered)) return isEqual(found.sort(), expected.sort());
     // COUNT is a hint, but one that is far above the size of the collection must finish the iteration.
     const count = Number(options.findLast((_, i) => /^COUNT$/i.test(options[i - 1])));
@@ -194,6 +203,16 @@ function validScan(width) {
 function sameTtl(unitMs) {
   return ({ theirs, ours, skewMs }) =>
     integerOf(theirs) >= 0 && integerOf(ours) >= 0 && isWithin(theirs, ours, Math.ceil(skewMs / unitMs));
+}
+
+/** The two servers read their clocks, and were started, at different times. */
+function sameClock({ theirs, ours }) {
+  return isEqual(shapeOf(theirs), shapeOf(ours));
+}
+
+function sameFieldTtls(unitMs) {
+  return ({ theirs, ours, skewMs }) =>
+    isEqualBut(theirs, ours, (_, __, a, b) => sameTtl(unitMs)({ theirs: a, ours: b, skewMs }));
 }
 
 function sameExpiryTime(unitMs) {
@@ -215,9 +234,15 @@ function sameStreamInfo({ theirs, ours, skewMs, mayDifferInLag }) {
   return isEqualBut(mask(theirs), mask(ours), (parent, i, a, b) => {
     // A pending entry is [id, (consumer,) delivery time, delivery count].
     const isDeliveryTime = /^\$\d+-\d+$/.test(parent[1]) && i === parent.length - 2;
-    const isTime = isDeliveryTime || parent[i - 1] === '$idle' || parent[i - 1] === '$seen-time';
+    const isTime = isDeliveryTime || STREAM_TIMES.has(parent[i - 1]);
     return isTime && isWithin(a, b, skewMs);
   });
+}
+
+/** CLIENT LIST has addresses and memory figures, so only the names of the fields are compared. */
+function sameClientList({ args, theirs, ours }) {
+  const names = (list) => String(list).split('\n')[0].replace(/=\S*/g, '');
+  return /^LIST$/i.test(args[1]) && names(theirs) === names(ours);
 }
 
 function sameHello({ theirs, ours }) {
@@ -235,7 +260,7 @@ async function sameDump({ theirs, ours, skewMs, mayDifferInLag, restore }) {
   if (theirs[0] !== '$' || ours[0] !== '$') return false;
   const type = theirs.charCodeAt(1);
   if (!VARIABLE_RDB_TYPES.has(type) || ours.charCodeAt(1) !== type) return false;
-  const mayDifferInLength = type === RDB_LIST || (type === RDB_STREAM && mayDifferInLag);
+  const mayDifferInLength = type === RDB_LIST || (RDB_STREAMS.includes(type) && mayDifferInLag);
   if (!mayDifferInLength && ours.length !== theirs.length) return false;
   const expected = await restore(theirs.slice(1));
   const actual = await restore(ours.slice(1));

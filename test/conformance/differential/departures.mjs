@@ -4,7 +4,7 @@
  * joined by spaces, which includes the source of scripts.
  */
 
-const REMOVES_ENTRIES = /\b(XDEL|XTRIM|MINID)\b|\bXADD\b.*\bMAXLEN\b/is;
+const REMOVES_ENTRIES = /\b(XDEL|XDELEX|XACKDEL|XTRIM|MINID)\b|\bXADD\b.*\bMAXLEN\b/is;
 const SETS_COUNTER = /\b(LASTID|ENTRIESREAD)\b/i;
 const LAG_FIELDS = new Set(['$lag', '$entries-read', '$ENTRIESREAD']);
 
@@ -28,4 +28,63 @@ export function wokeWithoutEntries(text, theirs, ours) {
   const hasNoEntries = (reply) => /^\["(\*",\["\*|%)","\$[^"]*",\["\*"\]\]\]?$/.test(JSON.stringify(reply));
   const isPrefix = ours.every((reply, i) => JSON.stringify(reply) === JSON.stringify(theirs[i]));
   return /\bBLOCK\b/i.test(text) && REMOVES_ENTRIES.test(text) && isPrefix && hasNoEntries(theirs[ours.length]);
+}
+
+/** Whether two replies differ in a way that docs/PROFILES.md lists for the profile. */
+export function isProfileDeparture(profile, args, theirs, ours) {
+  if (profile === 'redis-7.0' || !Array.isArray(theirs) || !Array.isArray(ours)) return false;
+  const [name, subcommand] = args.slice(0, 2).map((arg) => arg.toUpperCase());
+  if (subcommand === 'HELP') return String(theirs[1]).toUpperCase().startsWith(`+${name} <SUBCOMMAND>`);
+  return name === 'ACL' && subcommand === 'CAT' && String(theirs.filter((part) => part !== '$array')) === String(ours);
+}
+
+/**
+ * Bugs and documented differences of the newer servers, after which the keys could not be compared. Each row changes a
+ * request that would cause the difference.
+ */
+const AVOIDED = [
+  {
+    // LSET truncates its index to 32 bits, and then overwrites an element instead of failing.
+    profiles: ['valkey-9', 'redis-8'],
+    commands: /^LSET$/i,
+    avoid: (args) => Math.abs(Number(args[2])) >= 2 ** 31 && args.with(2, String(Math.sign(args[2]) * 2 ** 30)),
+  },
+  {
+    // A client name is validated only up to its first NUL byte.
+    profiles: ['valkey-9', 'redis-8'],
+    commands: /^(HELLO|CLIENT)$/i,
+    avoid: (args) => args.map((arg, i) => (arg === '\0' && /^SETNAME$/i.test(args[i - 1]) ? '\x01' : arg)),
+  },
+  {
+    // In a skiplist, a negative LIMIT offset counts from the other end of the range. In a listpack it selects nothing.
+    profiles: ['valkey-9'],
+    commands: /^Z(REV)?RANGE/i,
+    avoid: (args) => args.map((arg, i) => (/^-\d+$/.test(arg) && /^LIMIT$/i.test(args[i - 1]) ? '1000' : arg)),
+  },
+  {
+    // Valkey 9.1.0 accepts any word in the place of FIELDS. 9.1.2 checks it.
+    profiles: ['valkey-9'],
+    commands: /^H(P?TTL|P?EXPIRETIME|PERSIST|GETDEL)$/i,
+    avoid: (args) => args.length > 2 && args.with(2, 'FIELDS'),
+  },
+  {
+    // A key named FIELDS is taken for the keyword.
+    profiles: ['valkey-9'],
+    commands: /^H[GS]ETEX$/i,
+    avoid: (args) => /^FIELDS$/i.test(args[1]) && args.with(1, 'h1'),
+  },
+  {
+    // Valkey stores field expiry times beyond 2^53 ms exactly, and sextet rounds them.
+    profiles: ['valkey-9'],
+    commands: /^H(PEXPIREAT|[GS]ETEX)$/i,
+    avoid: (args) => {
+      const isTime = (i) => /^PXAT$/i.test(args[i - 1]) || (i === 2 && /^HPEXPIREAT$/i.test(args[0]));
+      return args.map((arg, i) => (arg === '9223372036854775807' && isTime(i) ? String(2n ** 62n) : arg));
+    },
+  },
+];
+
+export function withoutKnownDifferences(profile, request) {
+  const rows = AVOIDED.filter(({ profiles, commands }) => profiles.includes(profile) && commands.test(request[0]));
+  return rows.reduce((args, { avoid }) => avoid(args) || args, request);
 }

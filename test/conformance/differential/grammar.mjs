@@ -15,10 +15,11 @@ const MUTATION_RATE = 12;
 const MAX_REPEATS = 3;
 const DELICATE = new Set(['WAIT', 'XREAD', 'XREADGROUP', 'XADD']);
 /**
- * Without its count, SPOP would leave a random state, and WAITAOF could wait forever.
+ * Without its count, SPOP would leave a random state, WAITAOF could wait forever, and HEXPIRE could
+ * set a relative TTL.
  * The other commands would list items in an unspecified order.
  */
-const NEVER_MUTATED = new Set(['SPOP', 'COMMAND', 'CONFIG', 'SLOWLOG', 'WAITAOF']);
+const NEVER_MUTATED = new Set(['SPOP', 'COMMAND', 'CONFIG', 'SLOWLOG', 'WAITAOF', 'HEXPIRE', 'HPEXPIRE']);
 
 export class Random {
   constructor(seed) {

@@ -10,6 +10,7 @@
  *
  * `--profile valkey-9` or `--profile redis-8` compares that profile with its server, with the commands that it adds.
  * `--except` leaves out commands, and `--no-shrink` reports a difference without looking for a shorter case.
+ * `--jobs` runs that many pairs of servers at once.
  *
  * With `--cluster` each server is a one-node cluster, and COMMAND GETKEYSANDFLAGS is compared for every request.
  *
@@ -22,17 +23,21 @@ import { until } from '../../support/until.mjs';
 import { compareWithRedis, CONFIG, LIMITS } from './server-pair.mjs';
 import { FAR, LINES, POOLS } from './commands.mjs';
 import { Comparator, probeFor } from './comparator.mjs';
+import { withoutKnownDifferences } from './departures.mjs';
 import { makeRequest, parseLine, Random } from './grammar.mjs';
 import { PROFILE_LINES } from './profile-commands.mjs';
 import { statsIn } from './replies.mjs';
 
-const MAX_REPORTS = 15;
+const REPORTS_PER_KIND = 3;
 const DATABASES = ['0', '1', '2'];
 /** Both servers round their clocks down to whole milliseconds. */
 const CLOCK_ROUNDING_MS = 2;
 /** No case runs this long, so no TTL of this length ends during a case. */
 const LONG_TIME = 100_000;
 const NUDGE_MS = 20;
+const INFO = 'INFO persistence stats commandstats errorstats';
+/** The real servers check the timeouts of blocked commands once per tick. */
+const HZ = '100';
 const SCAN_COMMANDS = { set: 'SSCAN', hash: 'HSCAN', zset: 'ZSCAN' };
 
 const { values: options } = parseArgs({
@@ -40,6 +45,7 @@ const { values: options } = parseArgs({
     cases: { type: 'string', default: '200' },
     length: { type: 'string', default: '150' },
     seed: { type: 'string', default: '1' },
+    jobs: { type: 'string', default: '1' },
     cluster: { type: 'boolean', default: false },
     profile: { type: 'string', default: 'redis-7.0' },
     except: { type: 'string', default: '' },
@@ -47,7 +53,7 @@ const { values: options } = parseArgs({
     only: { type: 'string', default: '' },
   },
 });
-for (const name of ['cases', 'length', 'seed'])
+for (const name of ['cases', 'length', 'seed', 'jobs'])
   if (!/^[1-9]\d*$/.test(options[name])) throw new Error(`--${name} must be a positive integer`);
 
 const only = options.only === '' ? [] : options.only.toUpperCase().split(',');
@@ -59,26 +65,43 @@ const lines = [...LINES, ...PROFILE_LINES[options.profile]].filter(isAnswered);
 const trees = lines.filter((line) => isSelected(line) && !except?.test(line)).map(parseLine);
 if (trees.length === 0) throw new Error(`commands.mjs has no line with ${options.only}`);
 
+const databases = options.cluster ? ['0'] : DATABASES;
 const split = (line) => line.split(' ');
-const send = async (client, requests) => (await client.pipeline(requests)).map(decodeTagged);
+const encode = (args) => `*${args.length}\r\n${args.map((arg) => `$${arg.length}\r\n${arg}\r\n`).join('')}`;
+
+/** Sends the requests to each client as one pipeline, and returns each client's replies. */
+function sendToAll(clients, requests) {
+  const bytes = Buffer.from(requests.map(encode).join(''), 'latin1');
+  return Promise.all(
+    clients.map(async (client) => {
+      void client.write(bytes);
+      return (await Promise.all(requests.map(() => client.readFrame()))).map(decodeTagged);
+    }),
+  );
+}
 
 /** Empties the server, and picks its limits and the protocol. */
 function prologue(random) {
   const limits = Object.entries(LIMITS).map(([name, choices]) => `CONFIG SET ${name} ${random.pick(choices)}`);
-  const statistics = ['DEBUG SET-ACTIVE-EXPIRE 0', 'CONFIG RESETSTAT', 'INFO everything'];
+  const statistics = ['DEBUG SET-ACTIVE-EXPIRE 0', 'CONFIG RESETSTAT', INFO];
   return ['FLUSHALL', ...limits, ...statistics, `HELLO ${2 + random.below(2)}`].map(split);
 }
 
-/** Reads the statistics and every argument that may have become a key. */
-function epilogue(requests) {
-  const keys = [...new Set(requests.flat())].filter((text) => text.length < 400 && text.toUpperCase() !== FAR);
+/** Reads the statistics, and lists the keys of each database. */
+const EPILOGUE = [
+  ...['DISCARD', 'HELLO 2', INFO],
+  ...databases.flatMap((database) => [`SELECT ${database}`, 'DBSIZE', 'KEYS *']),
+].map(split);
+
+/** The requests that describe each key that the epilogue found. */
+function keyQueries(replies) {
   const queries = ['TYPE', 'OBJECT ENCODING', 'PEXPIRETIME', 'DUMP', 'DEBUG DIGEST-VALUE'].map(split);
-  const perDatabase = keys.flatMap((key) => queries.map((query) => [...query, key]));
-  const databases = options.cluster ? ['0'] : DATABASES;
-  return [
-    ...['DISCARD', 'HELLO 2', 'INFO everything'].map(split),
-    ...databases.flatMap((database) => [['SELECT', database], ['DBSIZE'], ...perDatabase]),
-  ];
+  return databases.flatMap((database, i) => {
+    const listed = replies.at(3 * (i - databases.length) + 2);
+    const keys = Array.isArray(listed) ? listed.slice(1).map((key) => key.slice(1)) : [];
+    const compared = keys.filter((key) => key.toUpperCase() !== FAR);
+    return [['SELECT', database], ...compared.flatMap((key) => queries.map((query) => [...query, key]))];
+  });
 }
 
 /**
@@ -105,69 +128,76 @@ function withPreparation(args) {
 
 /** Describes the value in a DUMP payload, as the server sees it after RESTORE. */
 async function restore(client, payload) {
-  const [, restored, ...description] = await send(client, [
-    split('CONFIG SET sanitize-dump-payload yes'),
-    ['RESTORE', 'restored', '0', payload, 'REPLACE'],
-    split('DEBUG DIGEST-VALUE restored'),
-    split('XINFO STREAM restored FULL COUNT 0'),
-    split('CONFIG SET sanitize-dump-payload no'),
-  ]);
+  const [[, restored, ...description]] = await sendToAll(
+    [client],
+    [
+      split('CONFIG SET sanitize-dump-payload yes'),
+      ['RESTORE', 'restored', '0', payload, 'REPLACE'],
+      split('DEBUG DIGEST-VALUE restored'),
+      split('XINFO STREAM restored FULL COUNT 0'),
+      split('CONFIG SET sanitize-dump-payload no'),
+    ],
+  );
   return restored === '+OK' ? ['*', ...description] : undefined;
 }
 
-/** The distinct entries of a complete iteration in small steps, sorted. */
-async function scanToEnd(client, command) {
-  const width = command[0] === 'HSCAN' || command[0] === 'ZSCAN' ? 2 : 1;
-  const entries = new Set();
-  let cursor = '0';
-  do {
-    const [next, elements] = await client.call(...command, cursor, 'COUNT', '3');
-    for (let i = 0; i < elements.length; i += width) entries.add(elements.slice(i, i + width).join(' => '));
-    cursor = next;
-  } while (cursor !== '0');
-  return [...entries].sort();
-}
-
-async function compareScans(clients) {
-  const compareScan = async (args) => {
-    const [theirs, ours] = await Promise.all(clients.map((client) => scanToEnd(client, args)));
-    return { args, theirs, ours };
-  };
-  for (const database of options.cluster ? ['0'] : DATABASES) {
-    await Promise.all(clients.map((client) => client.call('SELECT', database)));
-    const keyScan = await compareScan(['SCAN']);
-    const scans = [keyScan];
-    for (const key of keyScan.theirs.filter((name) => name.toUpperCase() !== FAR)) {
-      const command = SCAN_COMMANDS[await clients[0].call('TYPE', key)];
-      if (command !== undefined) scans.push(await compareScan([command, key]));
+/** The distinct entries of each command's complete iteration, sorted. The steps start small and grow. */
+async function scanToEnd(client, commands) {
+  const scans = commands.map(({ database, args }) => ({ database, args, cursor: '0', entries: new Set() }));
+  for (let open = scans, count = 2; open.length > 0; open = open.filter(({ cursor }) => cursor !== '0'), count *= 3) {
+    const requests = open.flatMap(({ database, args, cursor }) => [
+      ['SELECT', database],
+      [...args, cursor, 'COUNT', String(count)],
+    ]);
+    const [replies] = await sendToAll([client], requests);
+    for (const [i, scan] of open.entries()) {
+      const reply = replies[2 * i + 1];
+      if (!Array.isArray(reply)) throw new Error(`${format(scan.args)} failed: ${reply}`);
+      const [, cursor, [, ...elements]] = reply;
+      const width = scan.args[0] === 'HSCAN' || scan.args[0] === 'ZSCAN' ? 2 : 1;
+      for (let at = 0; at < elements.length; at += width) scan.entries.add(elements.slice(at, at + width).join(' => '));
+      scan.cursor = cursor.slice(1);
     }
-    const difference = scans.find(({ theirs, ours }) => !isDeepStrictEqual(theirs, ours));
-    if (difference !== undefined) return difference;
   }
-  return null;
+  return scans.map(({ entries }) => [...entries].sort());
 }
 
-/** Every profile has the HELP texts of Redis 7.0. */
-const isNewerHelp = (args) => options.profile !== 'redis-7.0' && args[1]?.toUpperCase() === 'HELP';
+/** Iterates over each database and over each collection that the replies to `keyQueries` show. */
+async function compareScans(clients, queries, replies) {
+  const commands = [];
+  for (const [i, [name, operand]] of queries.entries()) {
+    const scan = SCAN_COMMANDS[name === 'TYPE' && replies[i].slice(1)];
+    if (name === 'SELECT') commands.push({ database: operand, args: ['SCAN'] });
+    else if (scan !== undefined) commands.push({ database: commands.at(-1).database, args: [scan, operand] });
+  }
+  const [theirs, ours] = await Promise.all(clients.map((client) => scanToEnd(client, commands)));
+  const at = commands.findIndex((_, i) => !isDeepStrictEqual(theirs[i], ours[i]));
+  return at < 0 ? null : { args: commands[at].args, theirs: theirs[at], ours: ours[at] };
+}
 
 /** The first request whose replies differ, with both replies, or null. */
 async function findDifference(ports, setup, requests) {
-  const all = [...setup, ...requests.flatMap(withPreparation), ...epilogue(requests)];
+  const all = [...setup, ...requests.flatMap(withPreparation), ...EPILOGUE];
   const clients = await Promise.all(ports.map((port) => Client.connect(port)));
   // Valkey 9.1 can leave the rest of a long pipeline with blocking commands unprocessed until more input arrives.
   const nudges = options.profile === 'valkey-9' ? setInterval(() => clients[0].socket.write('\r\n'), NUDGE_MS) : null;
   try {
     const startedAt = performance.now();
-    const [theirs, ours] = await Promise.all(clients.map((client) => send(client, all)));
+    const [theirs, ours] = await sendToAll(clients, all);
+    const queries = keyQueries(theirs);
+    const [theirKeys, ourKeys] = await sendToAll(clients, queries);
+    all.push(...queries);
+    theirs.push(...theirKeys);
+    ours.push(...ourKeys);
     const comparator = new Comparator({
+      profile: options.profile,
       skewMs: Math.ceil(performance.now() - startedAt) + CLOCK_ROUNDING_MS,
       restore: (payload) => restore(clients[0], payload),
     });
     // The comparator restores payloads, which adds a key, so the scans come first. Their result is reported last.
-    const scanDifference = await compareScans(clients).catch((error) => error);
+    const scanDifference = await compareScans(clients, queries, theirKeys).catch((error) => error);
     for (const [i, args] of all.entries())
-      if (!(await comparator.accepts(args, theirs[i], ours[i])) && !isNewerHelp(args))
-        return { args, theirs: theirs[i], ours: ours[i] };
+      if (!(await comparator.accepts(args, theirs[i], ours[i]))) return { args, theirs: theirs[i], ours: ours[i] };
     if (scanDifference instanceof Error) throw scanDifference;
     return scanDifference;
   } finally {
@@ -176,16 +206,22 @@ async function findDifference(ports, setup, requests) {
   }
 }
 
-/** Removes requests for as long as the same command still differs. */
+/** The command that differs; for INFO, the first field that differs. */
+function kindOf(difference) {
+  const name = difference.args[0].toUpperCase();
+  return name === 'INFO' ? `INFO ${(differingParts(difference).flat()[0] ?? '').split(':')[0]}` : name;
+}
+
+/** Removes requests for as long as the same kind of difference remains. */
 async function shrink(ports, setup, requests, difference) {
   if (options['no-shrink']) return { requests: [], difference };
-  const name = difference.args[0].toUpperCase();
+  const kind = kindOf(difference);
   let smallest = { requests, difference };
   for (let size = Math.ceil(requests.length / 2); size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2))
     for (let at = smallest.requests.length - size; at > -size; at -= size) {
       const fewer = smallest.requests.filter((_, i) => i < at || i >= at + size);
       const found = await findDifference(ports, setup, fewer);
-      if (found?.args[0].toUpperCase() === name) smallest = { requests: fewer, difference: found };
+      if (found !== null && kindOf(found) === kind) smallest = { requests: fewer, difference: found };
     }
   return smallest;
 }
@@ -196,7 +232,11 @@ function format(args) {
 
 function report(seed, setup, { requests, difference }) {
   console.log(`\nseed ${seed}, ${format(difference.args)}`);
-  for (const args of setup) if (args[0] === 'CONFIG' || args[0] === 'HELLO') console.log(`    ${format(args)}`);
+  const limits = setup.filter(([, action]) => action === 'SET').map((args) => args.slice(2).join(' '));
+  const changed = limits.filter(
+    (limit) => !Object.entries(LIMITS).some(([name, [first]]) => limit === `${name} ${first}`),
+  );
+  console.log(`    ${[...changed, setup.at(-1).join(' ')].join(', ')}`);
   for (const args of requests) console.log(`  ${format(args)}`);
   const [theirs, ours] = differingParts(difference);
   console.log(`  redis  ${JSON.stringify(theirs).slice(0, 600)}`);
@@ -206,7 +246,7 @@ function report(seed, setup, { requests, difference }) {
 /** Both replies; for INFO, only the lines that differ. */
 function differingParts({ args, theirs, ours }) {
   if (args[0] !== 'INFO') return [theirs, ours];
-  const [a, b] = [theirs, ours].map((info) => [/rdb_changes_since_last_save.*/.exec(info)[0], ...statsIn(info)]);
+  const [a, b] = [theirs, ours].map((info) => [...statsIn(info), /rdb_changes_since_last_save.*/.exec(info)[0]]);
   return [a.filter((line) => !b.includes(line)), b.filter((line) => !a.includes(line))];
 }
 
@@ -215,7 +255,7 @@ function makeCase(seed) {
   const setup = prologue(random);
   const requests = Array.from({ length: Number(options.length) }, (_, index) => {
     const args = makeRequest(random.pick(trees), random, POOLS).map((arg) => arg.toString('latin1'));
-    return withoutClockRaces(args, index);
+    return withoutClockRaces(withoutKnownDifferences(options.profile, args), index);
   });
   if (options.cluster) requests.push(...requests.map((args) => ['COMMAND', 'GETKEYSANDFLAGS', ...args]));
   return { setup, requests };
@@ -226,20 +266,31 @@ async function takeAllSlots(port) {
   await until(async () => (await callOnce(port, 'CLUSTER', 'INFO')).includes('cluster_state:ok'));
 }
 
-await compareWithRedis(
-  { ...CONFIG, 'cluster-enabled': options.cluster ? 'yes' : 'no' },
-  async (servers) => {
-    const ports = servers.map(({ port }) => port);
-    if (options.cluster) await Promise.all(ports.map(takeAllSlots));
-    const counts = { passed: 0, failed: 0 };
-    for (let i = 0; i < Number(options.cases); i++) {
-      const seed = Number(options.seed) + i;
+async function runCases(servers) {
+  const ports = servers.map(({ port }) => port);
+  if (options.cluster) await Promise.all(ports.map(takeAllSlots));
+  for (const { kind, port } of servers) if (kind !== 'ours') await callOnce(port, 'CONFIG', 'SET', 'hz', HZ);
+  const counts = { passed: 0, failed: 0 };
+  const seedsByKind = new Map();
+  let started = 0;
+  const work = async (pair) => {
+    while (started < Number(options.cases)) {
+      const seed = Number(options.seed) + started++;
       const { setup, requests } = makeCase(seed);
-      const difference = await findDifference(ports, setup, requests);
-      if (difference === null) counts.passed++;
-      else if (++counts.failed <= MAX_REPORTS) report(seed, setup, await shrink(ports, setup, requests, difference));
+      const difference = await findDifference(pair, setup, requests).catch((cause) => {
+        throw new Error(`The case with the seed ${seed} could not be completed`, { cause });
+      });
+      counts[difference === null ? 'passed' : 'failed']++;
+      if (difference === null) continue;
+      const seeds = seedsByKind.get(kindOf(difference)) ?? [];
+      seedsByKind.set(kindOf(difference), [...seeds, seed]);
+      if (seeds.length < REPORTS_PER_KIND) report(seed, setup, await shrink(pair, setup, requests, difference));
     }
-    return counts;
-  },
-  options.profile,
-);
+  };
+  await Promise.all(Array.from({ length: ports.length / 2 }, (_, i) => work(ports.slice(2 * i, 2 * i + 2))));
+  for (const [kind, seeds] of seedsByKind) console.log(`${kind} differs with the seeds ${seeds.join(' ')}`);
+  return counts;
+}
+
+const config = { ...CONFIG, 'cluster-enabled': options.cluster ? 'yes' : 'no' };
+await compareWithRedis(config, runCases, options.profile, Number(options.jobs));

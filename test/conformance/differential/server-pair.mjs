@@ -23,15 +23,16 @@ export const LIMITS = {
 /** The configuration of both servers. */
 export const CONFIG = { rdbcompression: 'no', 'enable-debug-command': 'yes' };
 
-/** `compare` receives the two servers, Redis first, and returns the `passed` and `failed` counts. */
-export async function compareWithRedis(config, compare, profile = 'redis-7.0') {
+/** `compare` receives the servers in pairs, Redis first, and returns the `passed` and `failed` counts. */
+export async function compareWithRedis(config, compare, profile = 'redis-7.0', pairs = 1) {
   for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => stopAll().finally(() => process.exit(130)));
   let servers = [];
   try {
-    servers = await Promise.all([
+    const startPair = () => [
       startServer({ kind: REFERENCE_OF[profile], config }),
       startServer({ kind: 'ours', config: { ...config, compat: profile } }),
-    ]);
+    ];
+    servers = await Promise.all(Array.from({ length: pairs }, startPair).flat());
     printTotals(await compare(servers));
   } catch (error) {
     for (const server of servers) console.log(`Log of ${server.kind}:\n${server.logTail()}`);
