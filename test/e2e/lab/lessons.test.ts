@@ -47,7 +47,7 @@ inBrowser('lessons in the browser', (lab) => {
 
   test('the files that the lessons need stay under 600 KB gzipped', () => {
     const { initial, onDemand } = labSizes();
-    expect(initial + onDemand.sentinel + onDemand.proxy).toBeLessThan(MAX_DOWNLOAD_BYTES);
+    expect(initial + onDemand.sentinel + onDemand.proxy + onDemand.docs).toBeLessThan(MAX_DOWNLOAD_BYTES);
   });
 
   test.each(LESSONS)('lesson $name pauses at each scene and accepts the answer to its question', async (lesson) => {
@@ -72,6 +72,6 @@ inBrowser('lessons in the browser', (lab) => {
     await story.getByText(verdict!.text).waitFor();
     const { steps } = await expectSameUnderNode(page);
     expect(steps.map(({ action }) => action)).toEqual(solution);
-    expect(downloads.filter((url) => /\.(wasm|json)$/.test(url))).toEqual([]);
+    expect(downloads.filter((url) => url.endsWith('.wasm'))).toEqual([]);
   });
 });
