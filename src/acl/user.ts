@@ -6,6 +6,7 @@
  *
  * Only the SHA-256 hash of a password is stored. `#<hash>` is equivalent to `>password`.
  */
+import { quoted } from '../base/errors.js';
 import { splitArguments } from '../base/quoting.js';
 import { sha256 } from '../base/sha256.js';
 import type { DeniedResource, UserInfo } from '../commands/acl/api.js';
@@ -266,7 +267,7 @@ export function joinSelectors(args: readonly string[], keepsOpen = false): { rul
       open = i;
     } else if (open < 0) rules.push(keyword);
     else {
-      selector += ` ${keyword}`;
+      selector += ` ${quoted(keyword)}`; // Redis joins the words as C strings
       if (!keyword.endsWith(')')) continue;
       rules.push(selector);
       open = -1;

@@ -63,6 +63,10 @@ const DIFFERENCES = {
   slowlogStats:                [false,         false,          true],
   /** The number of scripts that EVAL may add to the cache before the least recently used one is evicted. */
   evalCacheLimit:              [Infinity,      500,            500],
+  /** CLIENT PAUSE rejects extra arguments. Otherwise they make it pause all clients. */
+  pauseChecksArity:            [true,          false,          true],
+  /** PFDEBUG has the subcommand SIMD. */
+  pfdebugSimd:                 [false,         true,           true],
   /** Scripts have `os.clock`. */
   luaOs:                       [false,         true,           true],
   /** Scripts have the global `server`, with Valkey's name and version. */
@@ -129,7 +133,7 @@ const DIFFERENCES = {
   msetexPairsError:            ['',            'ERR syntax error', 'ERR wrong number of key-value pairs'],
   /** SCAN and its relatives reject an empty or negative cursor. */
   strictCursors:               [false,         true,           true],
-  /** The TYPE option of SCAN: looks each key up, only compares its type, or also rejects an unknown type name. */
+  /** SCAN's TYPE: looks each key up; needs a known type and expires only keys of it; or expires, then compares. */
   scanType:                    ['lookup',      'known',        'compare'],
   /** BITCOUNT and BITPOS check their arguments before they look up the key. */
   bitArgumentsFirst:           [false,         true,           true],

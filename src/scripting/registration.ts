@@ -20,8 +20,7 @@ export interface Registered {
   readonly description: string | null;
 }
 
-const BAD_NAME =
-  'Library names can only contain letters, numbers, or underscores(_) and must be at least one character long';
+const NAME_RULE = 'names can only contain letters, numbers, or underscores(_) and must be at least one character long';
 const NOT_NAMED =
   'calling redis.register_function with a single argument is only applicable to Lua table (representing named arguments).';
 const ABOVE_ITEM = -2;
@@ -33,17 +32,20 @@ export class Registration {
    * calling it later.
    */
   isOpen = false;
+  /** The error for the first invalid or repeated name. Valkey reports it only after the library's code has run. */
+  private nameError: string | null = null;
 
   constructor(
     private readonly lua: Lua,
     private readonly profile: Profile,
   ) {}
 
-  /** Returns the functions registered since the last call. */
-  take(): Registered[] {
-    const found = [...this.found.values()];
+  /** Returns the functions registered since the last call, and the error that rejects them. */
+  take(): { found: Registered[]; nameError: string | null } {
+    const taken = { found: [...this.found.values()], nameError: this.nameError };
     this.found.clear();
-    return found;
+    this.nameError = null;
+    return taken;
   }
 
   register(state: number): number {
@@ -66,10 +68,16 @@ export class Registration {
 
   private keep(state: number, info: Omit<Registered, 'chunk'>, callback: number): void {
     const { api } = this.lua;
-    if (!isName(info.name)) return this.fail(state, BAD_NAME);
-    if (this.found.has(info.name)) return this.fail(state, 'Function already exists in the library');
+    if (!isName(info.name))
+      return this.rejectName(state, `${this.profile.luaServer ? 'Function' : 'Library'} ${NAME_RULE}`);
+    if (this.found.has(info.name)) return this.rejectName(state, 'Function already exists in the library');
     api.lua_pushvalue(state, callback);
     this.found.set(info.name, { ...info, chunk: api.luaL_ref(state, REGISTRY) });
+  }
+
+  private rejectName(state: number, text: string): void {
+    if (this.profile.luaServer) this.nameError ??= text;
+    else this.fail(state, text);
   }
 
   /**

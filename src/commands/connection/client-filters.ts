@@ -2,7 +2,7 @@
  * Parses the filters of CLIENT KILL, which Valkey also accepts for CLIENT LIST. A client must pass every filter. If a
  * filter is repeated, the last one counts.
  */
-import { ERRORS, noSuchUser, quoted, unknownClientType } from '../../base/errors.js';
+import { ERRORS, noSuchUser, quotedLast, unknownClientType } from '../../base/errors.js';
 import type { Request } from '../../resp/request.js';
 import { integerAt } from '../arguments.js';
 import type { ConnectionSession } from '../handler.js';
@@ -72,7 +72,7 @@ function byLetters({ name, text }: Value, field: 'flags' | 'capa', known: string
   const letters = [...new Set(text)];
   if (letters.every((letter) => known.includes(letter)))
     return (client) => letters.every((letter) => client[field].includes(letter));
-  return `ERR Unknown ${field} found in the ${name === field ? 'provided' : name.toUpperCase()} filter: ${quoted(text)}`;
+  return `ERR Unknown ${field} found in the ${name === field ? 'provided' : name.toUpperCase()} filter: ${quotedLast(text)}`;
 }
 
 function byDatabase({ name, integer, session }: Value): Test | string {

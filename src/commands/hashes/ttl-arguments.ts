@@ -9,7 +9,7 @@
  * Redis accepts options on either side of the fields. Valkey accepts them only before, allows an option twice, and adds
  * NX and XX to HSETEX. Each has its own errors. A primary's commands may be in either syntax.
  */
-import { ERRORS, quoted, wrongArity } from '../../base/errors.js';
+import { ERRORS, quotedLast, wrongArity } from '../../base/errors.js';
 import { MAX_EXPIRE_AT } from '../../keyspace/types/hash-ttls.js';
 import type { Request } from '../../resp/request.js';
 import { integerAt } from '../arguments.js';
@@ -149,7 +149,7 @@ function parseRedis(request: Request, grammar: Grammar, args: FieldArguments, no
     }
     const group = grammar.groups.find(([options]) => findOption(request, i, options) !== undefined);
     const option = group && findOption(request, i, group[0]);
-    if (group === undefined || option === undefined) return `ERR unknown argument: ${quoted(request.text(i))}`;
+    if (group === undefined || option === undefined) return `ERR unknown argument: ${quotedLast(request.text(i))}`;
     if (grammar !== HEXPIRE && group[0].some((other) => args.has(other))) return group[1];
     if (!args.has(option)) args.options.push(option);
     if (!isTime(option)) continue;
@@ -193,7 +193,7 @@ function parseValkey(request: Request, grammar: Grammar, args: FieldArguments, n
 function readConditions(request: Request, end: number, args: FieldArguments): string | null {
   for (let i = HEXPIRE.start; i < end; i++) {
     const option = findOption(request, i, HEXPIRE.groups[0][0]);
-    if (option === undefined) return `ERR Unsupported option ${quoted(request.text(i))}`;
+    if (option === undefined) return `ERR Unsupported option ${quotedLast(request.text(i))}`;
     if (!args.has(option)) args.options.push(option);
   }
   if (args.has('nx') && args.options.length > 1) return ERRORS.EXPIRE_NX_WITH_OTHER;

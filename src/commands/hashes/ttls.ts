@@ -268,11 +268,12 @@ export const hsetex: Handler = (request, reply, db, session) => {
     }
   }
   if (e === NONE) e = db.create(request, 1, HASH_LISTPACK, 0);
-  convertBeforeSetting(request, args.first, args.end, db, e);
+  const deletes = isPast(db, args.at);
+  if (!deletes || args.syntax === 'redis') convertBeforeSetting(request, args.first, args.end, db, e);
   finishChange(
     request,
     db,
-    isPast(db, args.at) ? setInPast(request, db, convertEagerly(db, e), args) : setFields(request, db, e, args),
+    deletes ? setInPast(request, db, convertEagerly(db, e), args) : setFields(request, db, e, args),
   );
   reply.integer(1);
 };

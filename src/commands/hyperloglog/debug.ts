@@ -24,8 +24,13 @@ import {
 import { scratch, isDense, storeScratch, sketchAt, loadScratch } from './sketch.js';
 import { countRuns, readRun, run } from './sparse.js';
 
-/** PFDEBUG GETREG|DECODE|ENCODING|TODENSE key */
+/** PFDEBUG GETREG|DECODE|ENCODING|TODENSE key, or PFDEBUG SIMD ON|OFF */
 export function pfdebug(request: Request, reply: ReplyWriter, db: Database): void {
+  if (reply.profile.pfdebugSimd && request.is(1, 'simd')) {
+    // The registers are always merged without SIMD, so the reply is that of a server on a CPU that lacks it.
+    const isValid = request.is(2, 'on') || request.is(2, 'off');
+    return isValid ? reply.simple('disabled') : reply.error('ERR Argument must be ON or OFF');
+  }
   const found = db.findOf(request, 2, TYPE_STRING, reply);
   if (found === NONE) return reply.error(ERRORS.KEY_MISSING);
   const e = sketchAt(found, db, reply);

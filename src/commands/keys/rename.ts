@@ -2,17 +2,18 @@
  * RENAME, RENAMENX, COPY and MOVE. All of them preserve the TTL.
  *
  * All databases share one arena. Moving a string copies its bytes, whereas moving a collection copies only the
- * collection's 16- or 24-byte header. Only COPY duplicates the elements.
+ * collection's record. Only COPY duplicates the elements.
  */
 import { hasOneDatabase } from '../handler.js';
 import { ERRORS } from '../../base/errors.js';
-import { MODULE, NONE, STRING_EMBSTR } from '../../keyspace/entry.js';
+import { MODULE, NONE, STRING, STRING_EMBSTR, STRING_RAW } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { readDatabase } from '../arguments.js';
 import type { Session } from '../handler.js';
+import { encodingOf } from './object.js';
 
 export function rename(request: Request, reply: ReplyWriter, db: Database): void {
   const e = db.find(request, 1);
@@ -46,7 +47,14 @@ function reserveCopy(db: Database, e: number): void {
   if (db.kind(e) <= STRING_EMBSTR) db.arena.claim(db.valueLength(e));
 }
 
+/** A string that is `raw` because its key is long stays `raw` under a shorter key. */
+function keepEncoding(db: Database, e: number): void {
+  if (db.engine.profile.embstrRule === 'value') return;
+  if (db.kind(e) === STRING && encodingOf(db, e) === 'raw') db.setKind(e, STRING_RAW);
+}
+
 function moveTo(e: number, request: Request, db: Database): void {
+  keepEncoding(db, e);
   const at = db.expireAt(e);
   db.unlink(e, db.tableOf(e));
   db.adopt(e, request, 2, at);
@@ -94,6 +102,7 @@ export function copy(request: Request, reply: ReplyWriter, db: Database, session
     return reply.error('ERR not supported for this module key');
   const type = db.type(e);
   const oldType = old === NONE ? null : to.type(old);
+  keepEncoding(db, e);
   to.copyFrom(e, old, request, 2, db.expireAt(e));
   to.wrote(request, 2, EVENT.copy_to, 1);
   if (oldType !== null) to.overwrote(request, 2, oldType, type);

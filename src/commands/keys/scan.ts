@@ -67,7 +67,9 @@ function scanKeys(request: Request, reply: ReplyWriter, db: Database): void {
 
 /** Applies SCAN's TYPE filter. In Redis 7.0 the check counts as a keyspace hit, or as a miss if the key has expired. */
 function isOfType(db: Database, e: number, type: string): boolean {
-  if (db.engine.profile.scanType !== 'lookup') return type === db.typeName(e).toLowerCase() && !expireIfNeeded(db, e);
+  const { scanType } = db.engine.profile;
+  if (scanType === 'known') return type === db.typeName(e).toLowerCase() && !expireIfNeeded(db, e);
+  if (scanType === 'compare') return !expireIfNeeded(db, e) && type === db.typeName(e).toLowerCase();
   if (db.isExpired(e)) {
     db.lookupNoTouch(Request.of(db.keyBytes(e)), 0);
     return false;

@@ -5,7 +5,7 @@
  *   ack offset                                                      from a replica, periodically; no reply
  *   getack *                                                        from the primary; triggers REPLCONF ACK
  */
-import { ERRORS, quoted } from '../../base/errors.js';
+import { ERRORS, quotedLast } from '../../base/errors.js';
 import { splitArguments } from '../../base/quoting.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
@@ -37,7 +37,7 @@ export const replConf: Handler = (request, reply, _db, session) => {
   for (let i = 1; i < request.argc; i += 2) {
     const options = session.node.profile.replconfVersion ? VALKEY_OPTIONS : OPTIONS;
     const option = options.find(([name]) => request.is(i, name));
-    if (option === undefined) return reply.error(`ERR Unrecognized REPLCONF option: ${quoted(request.text(i))}`);
+    if (option === undefined) return reply.error(`ERR Unrecognized REPLCONF option: ${quotedLast(request.text(i))}`);
     if (option[1](request, i + 1, reply, session)) return;
   }
   reply.ok();
@@ -74,7 +74,7 @@ function version(request: Request, i: number, reply: ReplyWriter, session: Sessi
     .split('.', 4)
     .map((part) => (String(Number(part)) === part ? Number(part) : -1));
   if (parts.length !== 3 || !parts.every((part) => part >= 0 && part <= 255)) {
-    reply.error(`ERR Unrecognized version format: ${quoted(request.text(i))}`);
+    reply.error(`ERR Unrecognized version format: ${quotedLast(request.text(i))}`);
     return true;
   }
   session.node.replicationApi.feedOf(session).version = parts.reduce((sum, part) => sum * 256 + part);
@@ -85,7 +85,7 @@ function nodeId(request: Request, i: number, reply: ReplyWriter, session: Sessio
   const cluster = session.node.clusterApi;
   const id = request.text(i);
   if (cluster === null) reply.error(ERRORS.CLUSTER_DISABLED);
-  else if (!cluster.describe().nodes.some((node) => node.id === id)) reply.error(`ERR Unknown node ${quoted(id)}`);
+  else if (!cluster.describe().nodes.some((node) => node.id === id)) reply.error(`ERR Unknown node ${quotedLast(id)}`);
   else {
     session.node.replicationApi.feedOf(session).nodeId = id;
     return false;
@@ -131,7 +131,7 @@ function rdbFilterOnly(request: Request, i: number, reply: ReplyWriter, session:
   let withoutFunctions = true;
   for (const filter of filters) {
     if (filter.toString('latin1').toLowerCase() !== 'functions') {
-      reply.error(`ERR Unsupported rdb-filter-only option: ${quoted(filter.toString('latin1'))}`);
+      reply.error(`ERR Unsupported rdb-filter-only option: ${quotedLast(filter.toString('latin1'))}`);
       return true;
     }
     withoutFunctions = false;

@@ -67,7 +67,7 @@ function parseOptions(request: Request): NackOptions | string {
       options.deliveries = () => count;
     } else if (request.is(i, 'ids') && hasValue) {
       const count = integerAt(request, i + 1);
-      if (!(count >= 1)) return ERRORS.XNACK_COUNT_POSITIVE;
+      if (!(count >= 1 && count < 2 ** 31)) return ERRORS.XNACK_COUNT_POSITIVE;
       options.first = i + 2;
       options.end = options.first + count;
       if (options.end > request.argc) return ERRORS.XNACK_COUNT;

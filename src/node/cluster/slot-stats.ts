@@ -19,7 +19,7 @@ export class SlotStats implements SlotCounters {
   readonly cpuMicros = new Float64Array(SLOT_COUNT);
   readonly bytesIn = new Float64Array(SLOT_COUNT);
   readonly bytesOut = new Float64Array(SLOT_COUNT);
-  private readonly blocked = new WeakMap<Client, { slot: number; micros: number; bytesIn: number }>();
+  private readonly blocked = new WeakMap<Client, { slot: number; id: number; bytesIn: number }>();
 
   constructor(private readonly node: Node) {}
 
@@ -49,10 +49,9 @@ export class SlotStats implements SlotCounters {
     dispatcher.flushTimings();
     if (slot < 0) slot = scripting.takeLastSlot(); // a script without declared keys gets the slot of its first command
     if (slot < 0) return;
+    if (client.waiting && blocking.bytesOf(client) > 0) return void this.blocked.set(client, { slot, id, bytesIn });
     // INFO commandstats rounds its totals, and the slots get exactly what it shows.
-    const micros = Math.max(0, Math.round(dispatcher.stats.micros[id]!) - before);
-    if (client.waiting && blocking.bytesOf(client) > 0) return void this.blocked.set(client, { slot, micros, bytesIn });
-    this.cpuMicros[slot]! += micros;
+    this.cpuMicros[slot]! += Math.max(0, Math.round(dispatcher.stats.micros[id]!) - before);
     this.bytesIn[slot]! += bytesIn;
     if (client.fromPrimary) return;
     const replies = Math.max(0, out.mark() - mark) + queued.length * '+QUEUED\r\n'.length;
@@ -84,7 +83,8 @@ export class SlotStats implements SlotCounters {
     const command = this.blocked.get(client);
     if (command === undefined) return;
     this.blocked.delete(client);
-    this.cpuMicros[command.slot]! += command.micros;
+    const total = this.node.dispatcher.stats.micros[command.id]!; // already includes the time before the command blocked
+    this.cpuMicros[command.slot]! += Math.round(total) - Math.round(total - client.blockedMicros);
     this.bytesIn[command.slot]! += command.bytesIn;
     this.bytesOut[command.slot]! += replyBytes + this.replicatedSince(position);
   }

@@ -165,12 +165,13 @@ export class Functions implements LibraryCompiler {
     registration.isOpen = true;
     const pass = this.resumeSafely(engine, limitMs);
     registration.isOpen = false;
-    const found = registration.take();
+    const { found, nameError } = registration.take();
     if (typeof pass === 'string') return `Error registering functions: ${pass}`;
     interpreter.limitNames(false);
-    if (pass.kind === 'finished' && found.length > 0) return found.map((each) => ({ ...each, library }));
+    if (pass.kind === 'finished' && found.length > 0 && nameError === null)
+      return found.map((each) => ({ ...each, library }));
     for (const each of found) interpreter.forget(each.chunk);
-    if (pass.kind === 'finished') return 'No functions registered';
+    if (pass.kind === 'finished') return nameError ?? 'No functions registered';
     if (pass.kind === 'suspended') interpreter.drop();
     return `Error registering functions: ${pass.kind === 'suspended' ? 'ERR FUNCTION LOAD timeout' : pass.error.text}`;
   }

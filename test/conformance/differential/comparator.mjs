@@ -20,6 +20,8 @@ import { statsIn } from './replies.mjs';
 
 const RDB_SET = 2;
 const RDB_HASHES = [4, 22, 24];
+/** Starts with the earliest expiry time, which Redis does not update when HSET removes a TTL. */
+const RDB_HASH_LISTPACK_EX = 25;
 const RDB_LIST = 18;
 const RDB_STREAMS = [19, 21, 27];
 /** RDB types whose payload can vary: set and hash (table order), list (node boundaries), stream (timestamps). */
@@ -259,6 +261,7 @@ function sameHello({ theirs, ours }) {
 async function sameDump({ theirs, ours, skewMs, mayDifferInLag, restore }) {
   if (theirs[0] !== '$' || ours[0] !== '$') return false;
   const type = theirs.charCodeAt(1);
+  if (type === RDB_HASH_LISTPACK_EX) return ours[1] === theirs[1] && ours.slice(10, -8) === theirs.slice(10, -8);
   if (!VARIABLE_RDB_TYPES.has(type) || ours.charCodeAt(1) !== type) return false;
   const mayDifferInLength = type === RDB_LIST || (RDB_STREAMS.includes(type) && mayDifferInLag);
   if (!mayDifferInLength && ours.length !== theirs.length) return false;
