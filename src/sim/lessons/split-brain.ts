@@ -66,7 +66,7 @@ export const SPLIT_BRAIN: Lesson = {
     },
     {
       text: 'Split brain: 7001 and 7004 claim the same slots.',
-      detail: 'Only 7004 serves them, and its score is still 10.',
+      detail: 'Only 7004 serves them, and there the key score is still 10.',
       focus: ['7001', '7004'],
       key: 'score',
       facts: ['value', 'configEpoch'],
