@@ -114,11 +114,12 @@ async function runChild(
 ): Promise<number> {
   // These may describe another server, and the command must not mix them with ours.
   const stale = { REDIS_PASSWORD: undefined, REDIS_CLUSTER_NODES: undefined, REDIS_CA_FILE: undefined };
-  const child = spawn(program, args, { stdio: 'inherit', env: { ...process.env, ...stale, ...variables } });
   // A terminal sends Ctrl-C to the command as well. A second SIGINT would make a test runner skip its cleanup.
   const hasTerminal = process.stdin.isTTY || process.stderr.isTTY;
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const)
     process.on(signal, () => (signal === 'SIGINT' && hasTerminal) || child.kill(signal));
+  // Without the handlers above, a signal right after the spawn would end this process and leave the command running.
+  const child = spawn(program, args, { stdio: 'inherit', env: { ...process.env, ...stale, ...variables } });
   try {
     const [code, signal] = (await once(child, 'exit')) as [number | null, NodeJS.Signals];
     return code ?? EXIT.signalBase + constants.signals[signal];
