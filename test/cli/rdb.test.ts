@@ -53,7 +53,7 @@ describe('check-rdb', () => {
       '[info] 1 keys are in databases other than 0, which cluster mode does not support',
       '',
       '  database  type    encoding  rdb type   keys  expiring  length  bytes  memory  in redis',
-      '  0         stream  stream    stream-v2  2     1         2       256    768     3732',
+      '  0         stream  stream    stream-v2  2     1         2       256    744     3732',
       '  0         string  int       string     1     0         1       10     24      48',
       '  9         string  int       string     1     0         1       9      24      48',
     ]);
@@ -146,7 +146,7 @@ describe('rdb', () => {
         form: 'stream-v2',
         length: 2,
         bytes: 239,
-        memory: 640,
+        memory: 616,
         expireAt: 4102444800000,
         offset: 160,
       },
@@ -189,7 +189,7 @@ describe('rdb', () => {
     const { code, lines } = await run('rdb', seven, '--top', '2');
     expect([code, lines[0]]).toEqual([
       0,
-      '26 keys, 19035 bytes in the file, 73232 bytes in memory; 3 with a TTL, 0 already expired',
+      '26 keys, 19035 bytes in the file, 64000 bytes in memory; 3 with a TTL, 0 already expired',
     ]);
     expect(lines.filter((line) => !line.startsWith(' ') && line !== '').slice(1)).toEqual([
       'about 108270 bytes in redis-server 7.0, including its hash tables',
@@ -200,8 +200,8 @@ describe('rdb', () => {
     ]);
     const at = lines.indexOf('Largest keys');
     expect(lines.slice(at + 2, at + 5)).toEqual([
-      '  21720   32296     6500   600     set   hashtable  0         9875   bigset',
-      '  18472   11952     4573   900     list  quicklist  0         13388  longlist',
+      '  17448   11952     4573   900     list  quicklist  0         13388  longlist',
+      '  17008   32296     6500   600     set   hashtable  0         9875   bigset',
       '',
     ]);
   });

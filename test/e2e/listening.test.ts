@@ -80,7 +80,12 @@ describe('bind', () => {
 
 describe.skipIf(process.platform === 'win32')('listening on a Unix socket', () => {
   async function listenToPath(unixsocket: string, unixsocketperm: number): Promise<Listening> {
-    const config = stubOf<Config>('the configuration', { unixsocket, unixsocketperm, tcpBacklog: BACKLOG });
+    const config = stubOf<Config>('the configuration', {
+      unixsocket,
+      unixsocketperm,
+      unixsocketgroup: '',
+      tcpBacklog: BACKLOG,
+    });
     const listening = await listenOnPath(config, createServer(), () => {});
     if (listening.ok) open.push(...listening.servers);
     return listening;
