@@ -10,7 +10,8 @@ import { helpLines, type HelpRow } from '../help.js';
 
 /** CLIENT PAUSE ms [WRITE | ALL]. */
 export const clientPause: Handler = (request, reply, _db, session) => {
-  if (request.argc > 4 && reply.profile.pauseChecksArity) return reply.error(wrongSubcommand('CLIENT', request.text(1)));
+  if (request.argc > 4 && reply.profile.pauseChecksArity)
+    return reply.error(wrongSubcommand('CLIENT', request.text(1)));
   const onlyWrites = request.argc === 4 && request.is(3, 'write');
   if (request.argc === 4 && !onlyWrites && !request.is(3, 'all')) return reply.error(ERRORS.PAUSE_MODE);
   const ms = integerAt(request, 2);
