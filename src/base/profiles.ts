@@ -242,6 +242,8 @@ const DIFFERENCES = {
   waitTimeoutRange:            [false,         true,           true],
   /** Log lines about replication say "primary" and "replica" instead of "master" and "slave". */
   logsSayPrimary:              [false,         true,           false],
+  /** A replica's hard output limit applies before the stream is written, not only to what its socket did not take. */
+  limitsReplicaBeforeWrite:    [false,         true,           true],
   /** The end of each replica's line in INFO replication. */
   replicaInfoSuffix:           ['',            ',type=replica', ',io-thread=0'],
 

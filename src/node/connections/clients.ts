@@ -131,13 +131,9 @@ export class Clients<C extends BaseClient> {
    * limit for too long. An unauthenticated client is limited to the static buffer size (CVE-2025-21605).
    */
   exceedsLimit(client: C, waiting: number, nowMs: number): boolean {
-    const bytes = Math.ceil(Math.max(0, waiting - STATIC_REPLY_BYTES) / BLOCK_BYTES) * BLOCK_COST;
-    if (bytes > 0 && !client.authenticated) return true;
-    const { hard, soft, softSeconds } = this.limitsOf(client.class);
-    // After a partial resync, a replica can be `repl-backlog-size` bytes behind, so its hard limit is at least that
-    // large.
-    const minLimit = client.isReplica ? this.config.replBacklogSize : 0;
-    if (hard !== 0 && bytes >= Math.max(hard, minLimit)) return true;
+    const bytes = outputCost(waiting);
+    if ((bytes > 0 && !client.authenticated) || this.exceedsHardLimit(client, waiting)) return true;
+    const { soft, softSeconds } = this.limitsOf(client.class);
     if (soft === 0 || bytes < soft) {
       client.softLimitAt = 0;
       return false;
@@ -147,6 +143,14 @@ export class Clients<C extends BaseClient> {
       return false;
     }
     return nowMs - client.softLimitAt > softSeconds * 1000;
+  }
+
+  exceedsHardLimit(client: C, waiting: number): boolean {
+    const { hard } = this.limitsOf(client.class);
+    // After a partial resync, a replica can be `repl-backlog-size` bytes behind, so its hard limit is at least that
+    // large.
+    const minLimit = client.isReplica ? this.config.replBacklogSize : 0;
+    return hard !== 0 && outputCost(waiting) >= Math.max(hard, minLimit);
   }
 
   /**
@@ -173,4 +177,9 @@ export function isLocal(client: BaseClient): boolean {
 /** As in Redis, only 127.0.0.1 and ::1 count as loopback, not all of 127.0.0.0/8. */
 function isLoopback(remote: string): boolean {
   return remote.startsWith('127.0.0.1:') || remote.startsWith('[::1]:');
+}
+
+/** The memory that Redis would use for this much pending output. */
+function outputCost(waiting: number): number {
+  return Math.ceil(Math.max(0, waiting - STATIC_REPLY_BYTES) / BLOCK_BYTES) * BLOCK_COST;
 }

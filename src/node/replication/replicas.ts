@@ -137,10 +137,14 @@ export class Replicas {
     return replicaState.stage === 'online' && replicaState.sendOffset < backlog.end;
   }
 
-  private write({ replicaState, link }: Client): void {
-    const { replication } = this.node;
+  private write(client: Client): void {
+    const { replicaState, link } = client;
+    const { replication, profile, clients } = this.node;
     const { backlog } = replication;
     if (replicaState?.stage !== 'online' || replicaState.sendOffset === null || backlog === null) return;
+    // `send` then disconnects the replica.
+    if (profile.limitsReplicaBeforeWrite && clients.exceedsHardLimit(client, backlog.end - replicaState.sendOffset))
+      return;
     const until = Math.min(backlog.end, replicaState.sendOffset + MAX_WRITE_BYTES);
     while (replicaState.sendOffset < until && link.queuedBytes() < MAX_QUEUED_BYTES) {
       const part = backlog.read(replicaState.sendOffset);

@@ -40,6 +40,19 @@ test('repl-backlog-ttl does not apply to a replica or to a primary with a replic
   for (const node of [primary, replica]) expect(field(node, 'repl_backlog_active')).toBe('1');
 });
 
+test.each([
+  ['redis-7.0', '1'],
+  ['valkey-9', '2'],
+  ['redis-8', '2'],
+])('under %s, one write over the hard limit of a replica leaves sync_full at %s', (profile, fullSyncs) => {
+  const limits = ['client-output-buffer-limit replica 1024 0 0', 'repl-backlog-size 16kb'];
+  const { all, primary, replica } = pair(`compat ${profile}`, ...limits);
+  primary.run('SET', 'big', 'x'.repeat(500_000));
+  all.advance(1500);
+  expect(field(primary, 'sync_full')).toBe(fullSyncs);
+  expectSame(primary, replica);
+});
+
 test('a replica over its client-output-buffer-limit is disconnected and syncs again', () => {
   const { all, primary, replica } = pair('client-output-buffer-limit replica 2mb 0 0', 'repl-backlog-size 16kb');
   const [client] = primary.node.replication.replicas.clients;
