@@ -195,7 +195,32 @@ test('a target that is killed before its claim is announced takes nothing back a
   expect(run.target.node!.isReplica).toBe(true);
 });
 
+test('the target accepts the next import as soon as the source reports the previous one as completed', () => {
+  const run = new Run('redis-8', 1, 1);
+  const replies: string[] = [];
+  const importSlot = () => replies.push(String(run.target.command('CLUSTER', 'MIGRATION', 'IMPORT', '0', '0')));
+  run.migrate(/^completed takeover$/, importSlot);
+  run.sim.pass(300);
+  expect(replies).toEqual([expect.stringMatching(/^\$40\r\n/)]);
+  expect(run.finish()).toBe(run.target);
+  expect(run.source.node!.clusterApi!.slots.ownerOf(0)).toBe(run.target.node!.clusterApi!.myId);
+});
+
 describe.each(['valkey-9', 'redis-8'])('%s', (profile) => {
+  test('a replica that has only the keys of an unfinished import follows a primary that restarts empty', () => {
+    const run = new Run(profile, 1, 1);
+    const { sim, source, target } = run;
+    const targetId = target.node!.clusterApi!.myId;
+    const replica = run.machines.find(({ node }) => node!.isReplica && node!.clusterApi!.shardPrimaryId === targetId)!;
+    source.command('CONFIG', 'SET', 'rdb-key-save-delay', '10000');
+    run.migrate(-1, () => {});
+    expect(sim.passUntil(() => replica.node!.engine.size > 0, 1000)).toBe(true);
+    run.stop(target, 'kill', 100);
+    sim.pass(4000);
+    expect(run.finish()).toBe(source);
+    expect(replica.node!.isReplica).toBe(true);
+  });
+
   /** Returns the steps of an undisturbed migration. */
   function undisturbed(seed: number, replicas: number): string[] {
     const run = new Run(profile, seed, replicas);

@@ -43,7 +43,8 @@ function beginImport({ request, reply, cluster }: ClusterCall): void {
   if (sourceId === cluster.myId) return reply.error('ERR this node is already the owner of the slot range');
   // An import that waits for its next attempt gives way to a new one.
   migrations.cancel(({ state }) => state === 'failed');
-  if (migrations.records().some(({ isActive }) => isActive))
+  // The source reports a task as completed just before this node leaves `takeover`. The new import waits for that.
+  if (migrations.records().some(({ isActive, state }) => isActive && state !== 'takeover'))
     return reply.error('ERR another ASM task is already in progress');
   reply.bulkText(migrations.begin('target', sourceId, ranges));
 }

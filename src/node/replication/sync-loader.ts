@@ -11,6 +11,7 @@
  */
 import { type FileError, messageOf } from '../../base/host.js';
 import type { ResyncOffer } from '../../gossip/failover/rescue.js';
+import { visibleSize } from '../../keyspace/importing-slots.js';
 import { OutOfMemoryError } from '../../keyspace/memory/segment-pool.js';
 import { RdbDryRun } from '../../persistence/inspect/dry-run.js';
 import type { FeedResult } from '../../persistence/load-types.js';
@@ -385,7 +386,10 @@ export class SyncLoader {
     const { membership, engine, replication } = this.node;
     const { history } = replication;
     const isShared = this.from.id === history.id || this.from.id === history.secondId;
-    const held = { keysHeld: engine.size, offsetHeld: history.offset };
+    // The keys of an unfinished import still belong to its source, so they are no reason to refuse an empty primary.
+    let keysHeld = 0;
+    for (let i = 0; i < engine.databaseCount; i++) keysHeld += visibleSize(engine.database(i));
+    const held = { keysHeld, offsetHeld: history.offset };
     const emptiedEpoch = Number(aux.get(EMPTIED_AUX)) || 0;
     const offered = { keysOffered, offsetOffered: this.from.offset, emptiedEpoch };
     const offer: ResyncOffer = { history: isShared ? 'shared' : 'unknown', ...offered, ...held };

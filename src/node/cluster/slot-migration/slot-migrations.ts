@@ -103,6 +103,11 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
     return this.node.checks.isPausedFor('command');
   }
 
+  /** Redis runs one task at a time, and none during CLIENT PAUSE. */
+  private get mayStartTask(): boolean {
+    return this.runners.length === 0 && !this.isClientPaused;
+  }
+
   activeSlots(side: Side): ReadonlySet<number> {
     const active = this.entries.filter((entry) => entry.isActive && entry.spec.side === side);
     return new Set(active.flatMap(({ spec }) => [...slotsOf(spec.ranges)]));
@@ -122,7 +127,7 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
     const name = randomId(() => this.node.host.random());
     const [sourceId, targetId] = side === 'source' ? [myId, peerId] : [peerId, myId];
     const entry = this.add({ name, side, sourceId, targetId, ranges }, side === 'source' ? VALKEY : REDIS);
-    if (entry.dialect === REDIS && this.isClientPaused) entry.retryAt = 0;
+    if (entry.dialect === REDIS && !this.mayStartTask) entry.retryAt = 0;
     else this.run(entry);
     return name;
   }
@@ -223,12 +228,11 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
     if (this.entries.length === 0) return;
     const { config, host } = this.node;
     const { cluster } = this.membership;
-    const { isClientPaused } = this;
-    if (isClientPaused) this.interrupt('client-pause');
+    if (this.isClientPaused) this.interrupt('client-pause');
     for (const runner of this.runners) runner.tick();
     for (const entry of this.entries) {
       if (!entry.isActive) continue;
-      if (entry.retryAt !== null && entry.retryAt <= host.monotonicMs() && !isClientPaused) this.retry(entry);
+      if (entry.retryAt !== null && entry.retryAt <= host.monotonicMs() && this.mayStartTask) this.retry(entry);
       const isOurs = cluster.slots.ownerOf(entry.spec.ranges[0]!.from) === cluster.shardPrimaryId;
       if (entry.isOnPrimary && isOurs && !this.node.replication.isConnected) this.end(entry, 'completed', '');
     }
