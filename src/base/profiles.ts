@@ -238,8 +238,6 @@ const DIFFERENCES = {
   failoverKeepsBlocked:        [false,         true,           false],
   /** How INFO commandstats counts a blocked command that ends because the node becomes a replica. */
   roleChangeCounter:           [null,          'rejected',     'failed'],
-  /** WAIT rejects a timeout that overflows when the current time is added. */
-  waitTimeoutRange:            [false,         true,           true],
   /** Log lines about replication say "primary" and "replica" instead of "master" and "slave". */
   logsSayPrimary:              [false,         true,           false],
   /** A replica's hard output limit applies before the stream is written, not only to what its socket did not take. */

@@ -50,7 +50,7 @@ export const waitAof: Handler = (request, reply, _db, session) => {
 function readTimeoutMs(request: Request, i: number, reply: ReplyWriter): number {
   const ms = integerAt(request, i);
   if (!(ms >= 0)) reply.error(Number.isNaN(ms) ? ERRORS.TIMEOUT_NOT_INTEGER : ERRORS.TIMEOUT_NEGATIVE);
-  else if (reply.profile.waitTimeoutRange && (int64At(request, i) ?? 0n) > MAX_TIMEOUT_MS)
+  else if (reply.profile.timeoutRangeError && (int64At(request, i) ?? 0n) > MAX_TIMEOUT_MS)
     reply.error(ERRORS.TIMEOUT_RANGE);
   else return ms;
   return Number.NaN;
