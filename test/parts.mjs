@@ -33,6 +33,11 @@ const VITEST = 'node_modules/vitest/vitest.mjs run';
 const js = (path) => `test/conformance/${path}`;
 const ts = (path) => `--import tsx test/conformance/${path}`;
 
+/** Units of the profiles' suites whose tests are all in skip.txt. Their setup code would still run. */
+const SKIPPED_UNITS = ['dual-channel-replication', 'replication-rdbchannel', 'replication-iothreads']
+  .map((unit) => `integration/${unit}`)
+  .join(',');
+
 /** @type {Part[]} */
 export const PARTS = [
   part('vitest', '`npm test` with all seeds and sizes', `SEXTET_LONG=1 ${VITEST}`, {
@@ -59,7 +64,11 @@ export const PARTS = [
   part('official-tls', 'the official suite over TLS (needs tcl-tls)', js('run.mjs --spawned --tls')),
 
   part('profile-official', 'the suites of Valkey and Redis 8 (downloads them)', js('profiles/run.mjs'), {
-    long: ['--profile valkey-9', '--profile redis-8'],
+    long: ['valkey-9', 'redis-8'].flatMap((profile) => [
+      `--profile ${profile}`,
+      `--profile ${profile} --mode spawned --except ${SKIPPED_UNITS}`,
+      `--profile ${profile} --mode cluster --limit 1200`,
+    ]),
   }),
   part('profile-diff', 'a million random commands against Valkey and Redis 8', js('differential/run.mjs'), {
     long: ['--profile valkey-9 --cases 6667', '--profile redis-8 --cases 6667'],
@@ -160,8 +169,10 @@ export const PARTS = [
   part('sentinel-sim', 'Sentinel deployments in the simulator', 'bin/sextet.js sim --sentinel --seeds 1000'),
 
   part('copy-matrix', '`sextet copy` between all kinds of servers (downloads them)', js('copy/matrix.mjs'), {
+    ci: [2, 10, '--servers real'],
     long: ['--huge', '--huge --scan'],
   }),
+  part('copy-memory', 'the memory of copy, compare, backup and restore with huge keys', js('copy/memory.mjs')),
   part('copy-follow', '`sextet copy --follow` under writers, kills, failovers and reshards', js('copy/follow.mjs'), {
     long: ['', '--rounds 30 --source ours --target ours'],
   }),
