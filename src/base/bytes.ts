@@ -39,6 +39,17 @@ export function writeLatin1(dst: Buffer, p: number, text: string): number {
   return p;
 }
 
+/** Up to this length, concatenating characters is faster than creating a Buffer, and V8 keeps the string flat. */
+const SHORT_STRING = 12;
+
+/** Allocates a Latin-1 string from `n` bytes. */
+export function latin1Of(bytes: Uint8Array, at: number, n: number): string {
+  if (n > SHORT_STRING) return Buffer.from(bytes.buffer, bytes.byteOffset + at, n).toString('latin1');
+  let text = '';
+  for (let i = 0; i < n; i++) text += String.fromCharCode(bytes[at + i]);
+  return text;
+}
+
 /** Copies `n` bytes from offset `s` of `src` to offset `d` of `dst`. The ranges must not overlap. */
 export function copyBytes(
   dst: Uint8Array,

@@ -324,15 +324,15 @@ export class ClusterState {
   }
 
   // ── counters ──────────────────────────────────────────────────────────────
-  countSent(type: MessageName, packets: number, bytesEach: number): void {
+  countSent(type: MessageName, packets: number, bytes: number): void {
     const index = typeNumber(type);
     this.sentCounts[index]! += packets;
-    this.sentBytes[index]! += packets * bytesEach;
+    this.sentBytes[index]! += bytes;
   }
 
-  countReceived(type: MessageName, bytes: number): void {
+  countReceived(type: MessageName, packets: number, bytes: number): void {
     const index = typeNumber(type);
-    this.receivedCounts[index]! += 1;
+    this.receivedCounts[index]! += packets;
     this.receivedBytes[index]! += bytes;
   }
 

@@ -13,7 +13,8 @@
  * and members/coverage. This file only dispatches events to the code that collects the inputs of those decisions.
  */
 
-import { type LightPacket, type LightPublish, lightSizeOf } from './bus/light-packet.js';
+import type { LightPacket } from './bus/light-packet.js';
+import { batchSize, type MessageBatch } from './bus/message-batch.js';
 import { FLAG } from './bus/packet-layout.js';
 import { NO_DETAILS } from './node-details.js';
 import { runHandoff } from './slot-handoff.js';
@@ -23,12 +24,12 @@ import { agreeIfCaughtUp, abortOnTimeout, onManualFailoverStart, onOffsetKnown }
 import { migrateIfNeeded, trackOrphans } from './failover/replica-migration.js';
 import { recordEmptied, onResyncOffered } from './failover/rescue.js';
 import { onVoteRequest } from './failover/voter.js';
-import { sendFirstPacket, packetFrom } from './heartbeat.js';
+import { buildHeader, sendFirstPacket } from './heartbeat.js';
 import { processHeartbeat, processHeader } from './process-heartbeat.js';
 import { verifyPrimary } from './members/addresses.js';
 import { processFail } from './members/failure.js';
 import { updateHealth } from './members/health.js';
-import { acceptLink, onLinkCongested, onLinkDown, sendTo } from './members/links.js';
+import { acceptLink, onLinkCongested, onLinkDown } from './members/links.js';
 import { adoptLoadedSlots } from './members/loaded-slots.js';
 import { clusterCron } from './members/cron.js';
 import { followWhenPossible } from './members/roles.js';
@@ -46,7 +47,7 @@ import {
   viewLinks,
   viewNode,
 } from './operator/views.js';
-import { describeMalformed, type Packet } from './bus/packet-codec.js';
+import { describeMalformed, type Packet, type Sender } from './bus/packet-codec.js';
 import { restore } from './members/restore.js';
 import { processUpdate, checkSubReplica } from './slot-claims.js';
 import { adaptLogLine } from './text/log-line.js';
@@ -155,12 +156,14 @@ export class Cluster {
         return this.onReceived(event.link, event.packet, event.byteCount, ctx);
       case 'ReceivedLight':
         return this.onLightPacket(event.link, event.packet, event.byteCount, ctx);
+      case 'ReceivedRun':
+        return state.countReceived(event.type, event.count, event.byteCount);
       case 'Handoff':
         return runHandoff(state, event.handoff, ctx);
       case 'ReceivedMalformed':
         return ctx.log('warning', describeMalformed(event.malformed));
       case 'Discarded':
-        return state.countReceived(event.type, event.byteCount);
+        return state.countReceived(event.type, 1, event.byteCount);
       case 'ResetStatistics':
         return state.resetCounters();
       case 'AdminCommand':
@@ -177,7 +180,7 @@ export class Cluster {
       case 'Loaded':
         return adoptLoadedSlots(state, event.populatedSlots, ctx);
       case 'Publish':
-        return this.publish(event.channel, event.message, event.sharded, ctx);
+        return this.publish(event.batch, ctx);
       default:
         return event satisfies never;
     }
@@ -253,44 +256,41 @@ export class Cluster {
     ctx.save('the configuration changed');
   }
 
-  /**
-   * Broadcasts a pub/sub message. A sharded message is sent only to the nodes of our shard, because only they serve the
-   * channel's slot.
-   */
-  private publish(channel: Uint8Array, message: Uint8Array, sharded: boolean, ctx: StepContext): void {
+  /** Uses the light header where the peer reads it and our first ping on the link has identified us. */
+  private publish(batch: MessageBatch, ctx: StepContext): void {
+    const { state } = this;
+    const full: LinkId[] = [];
+    const light: LinkId[] = [];
+    for (const { link, capabilities } of batch.type === 'PUBLISH' ? state.table.members() : this.shardMembers()) {
+      if (link === null) continue;
+      const readsLight = state.profile.valkeyBus && (capabilities & FLAG.supportsLightPublish) !== 0;
+      (readsLight && state.links.get(link)?.up ? light : full).push(link);
+    }
+    if (full.length > 0) this.sendMessages(full, batch, buildHeader(state), ctx);
+    if (light.length > 0) this.sendMessages(light, batch, null, ctx);
+  }
+
+  /** The recipients of a sharded message. Only the nodes of our shard serve the channel's slot. */
+  private shardMembers(): Node[] {
     const { state } = this;
     const { table } = state;
-    if (!sharded) return this.sendMessage(table.members(), { type: 'PUBLISH', channel, message }, ctx);
     const shard = [table.shardPrimary(), ...table.replicasOf(table.shardPrimary())];
     // Include primaries without slots, because one may have joined this shard (CLUSTER REPLICATE) since its last
     // heartbeat.
     const mayHaveJoined = (node: Node) => node.role === 'primary' && state.slotCount(node) === 0;
-    const others = table.members().filter((node) => shard.includes(node) || mayHaveJoined(node));
-    this.sendMessage(others, { type: 'PUBLISHSHARD', channel, message }, ctx);
+    return table.members().filter((node) => shard.includes(node) || mayHaveJoined(node));
   }
 
-  /** Uses the light header where the peer reads it and our first ping on the link has identified us. */
-  private sendMessage(nodes: readonly Node[], packet: LightPublish, ctx: StepContext): void {
-    const { state } = this;
-    const links: LinkId[] = [];
-    const others: Node[] = [];
-    for (const node of nodes) {
-      const readsLight = state.profile.valkeyBus && (node.capabilities & FLAG.supportsLightPublish) !== 0;
-      if (readsLight && node.link !== null && state.links.get(node.link)?.up) links.push(node.link);
-      else others.push(node);
-    }
-    const { type, channel, message } = packet;
-    if (others.length > 0) sendTo(state, others, packetFrom(state, type, { kind: 'publish', channel, message }), ctx);
-    if (links.length === 0) return;
-    state.countSent(type, links.length, lightSizeOf(packet));
-    ctx.emit({ kind: 'SendLight', links, packet });
+  private sendMessages(links: readonly LinkId[], batch: MessageBatch, sender: Sender | null, ctx: StepContext): void {
+    this.state.countSent(batch.type, links.length * batch.count, links.length * batchSize(batch, sender));
+    ctx.emit({ kind: 'SendMessages', links, batch, sender });
   }
 
   // ── packets ───────────────────────────────────────────────────────────────
   private onLightPacket(id: LinkId, packet: LightPacket, byteCount: number, ctx: StepContext): void {
     const sender = this.state.links.get(id)?.node;
     if (!sender || sender.inHandshake) return;
-    this.state.countReceived(packet.type, byteCount);
+    this.state.countReceived(packet.type, 1, byteCount);
     sender.heardAt = ctx.now;
     if (packet.type === 'MODULE') return;
     const { channel, message } = packet;
@@ -301,7 +301,7 @@ export class Cluster {
     const { state } = this;
     const link = state.links.get(id);
     if (!link) return; // we closed the link while the packet was in flight
-    state.countReceived(packet.type, byteCount);
+    state.countReceived(packet.type, 1, byteCount);
     const found = state.table.get(packet.sender.senderId);
     const sender = found && found !== state.me && !found.inHandshake ? found : null;
     if (sender) processHeader(state, sender, packet, link, ctx);

@@ -30,7 +30,7 @@ export function packetFrom<T extends MessageName>(state: ClusterState, type: T, 
  * Builds our packet header. A replica announces its primary's slots and config epoch, and its flags mark it as a
  * replica.
  */
-function buildHeader(state: ClusterState): Sender {
+export function buildHeader(state: ClusterState): Sender {
   const { me, options, table, profile } = state;
   const shardPrimary = table.shardPrimary();
   const paused = me.role === 'primary' && state.manualFailover?.paused === true;

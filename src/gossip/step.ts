@@ -14,14 +14,15 @@
  * Events and effects are plain data, so that a run can be recorded and replayed.
  */
 
-import type { LightPacket, LightPublish } from './bus/light-packet.js';
+import type { LightPacket, MessageType } from './bus/light-packet.js';
+import type { MessageBatch } from './bus/message-batch.js';
 import type { Handoff } from './slot-handoff.js';
 import type { ReplicationHalt } from './failover/election.js';
 import type { ClusterOptions } from './cluster-state.js';
 import type { ResyncOffer, ResyncVerdict } from './failover/rescue.js';
 import type { LinkId, Millis, NodeId, SavedCluster } from './node-table.js';
 import type { AdminCommand, AdminReply } from './operator/admin-command.js';
-import type { Malformed, Packet } from './bus/packet-codec.js';
+import type { Malformed, Packet, Sender } from './bus/packet-codec.js';
 import type { MessageName } from './bus/packet-layout.js';
 
 /**
@@ -42,6 +43,7 @@ export type Event =
   | { kind: 'LinkCongested'; link: LinkId; queuedBytes: number } // over cluster-link-sendbuf-limit
   | { kind: 'Received'; link: LinkId; packet: Packet; byteCount: number }
   | { kind: 'ReceivedLight'; link: LinkId; packet: LightPacket; byteCount: number }
+  | { kind: 'ReceivedRun'; type: MessageType; count: number; byteCount: number } // see bus/message-run.ts
   | { kind: 'ReceivedMalformed'; link: LinkId; malformed: Malformed }
   | { kind: 'Discarded'; type: MessageName; byteCount: number } // a malformed or filtered packet, to be counted
   | { kind: 'ResetStatistics' } // CONFIG RESETSTAT
@@ -52,7 +54,7 @@ export type Event =
   | { kind: 'VerifyPrimary' } // before a sync, see members/addresses.ts
   | { kind: 'Loaded'; populatedSlots: readonly number[] } // data was loaded from disk; these slots have keys
   | { kind: 'Handoff'; handoff: Handoff } // a step of an atomic slot migration
-  | { kind: 'Publish'; channel: Uint8Array; message: Uint8Array; sharded: boolean };
+  | { kind: 'Publish'; batch: MessageBatch };
 
 /**
  * The replication state. The host sends it before each Tick, once WritesPaused has taken effect, and in response to
@@ -90,7 +92,7 @@ export type Effect =
   | { kind: 'Connect'; link: LinkId; nodeId: NodeId; ip: string; busPort: number }
   | { kind: 'CloseLink'; link: LinkId } // no LinkDown follows: the core has already dropped the link
   | { kind: 'Send'; links: readonly LinkId[]; packet: Packet } // encoded once for all links
-  | { kind: 'SendLight'; links: readonly LinkId[]; packet: LightPublish }
+  | { kind: 'SendMessages'; links: readonly LinkId[]; batch: MessageBatch; sender: Sender | null } // null: light
   | { kind: 'RoleChanged'; role: 'primary' }
   | { kind: 'RoleChanged'; role: 'replica'; primary: { id: NodeId; ip: string; port: number } }
   | { kind: 'PrimaryVerified' } // at most once, for the latest VerifyPrimary

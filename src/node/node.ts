@@ -8,6 +8,7 @@
  *
  * A node uses no global state, so several nodes can run in one process.
  */
+import { latin1Of } from '../base/bytes.js';
 import type { Host } from '../base/host.js';
 import { sha256 } from '../base/sha256.js';
 import { GROUPS } from '../commands/groups.js';
@@ -373,8 +374,12 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     this.unpause('failover');
   }
 
+  hasSubscribers(sharded: boolean): boolean {
+    return sharded ? this.pubsub.topicCount('shard') > 0 : this.pubsub.hasSubscribers;
+  }
+
   published(channel: Uint8Array, message: Uint8Array, sharded: boolean): void {
-    const topic = Buffer.from(channel).toString('latin1');
+    const topic = latin1Of(channel, 0, channel.length);
     if (sharded) this.pubsub.broadcastToShard(topic, message);
     else this.pubsub.broadcast(topic, message);
   }
@@ -383,8 +388,8 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
    * In cluster mode, a message reaches other nodes over the cluster bus. Otherwise it reaches replicas through the
    * replication stream. Using both would deliver it twice on a cluster replica.
    */
-  override propagateMessage(channel: Buffer, message: Buffer, scope: MessageScope): void {
-    if (this.isCluster) this.membership?.publish(channel, message, scope === 'shard');
+  override propagateMessage(request: Request, scope: MessageScope): void {
+    if (this.isCluster) this.membership?.publish(request, scope === 'shard');
     else this.engine.changes?.force('replicas');
   }
 

@@ -1,6 +1,8 @@
 /** Tests how the core handles packets from unknown nodes, packets with its own node ID, and stale packets. */
 
 import { expect, test } from 'vitest';
+import { BatchBuilder } from '../../src/gossip/bus/message-batch.js';
+import { Request } from '../../src/resp/request.js';
 import type { Cluster } from '../../src/gossip/cluster.js';
 import type { GossipEntry, Packet, Sender } from '../../src/gossip/bus/packet-codec.js';
 import { FLAG, MESSAGE_FLAG } from '../../src/gossip/bus/packet-layout.js';
@@ -212,16 +214,15 @@ test('a link over the send buffer limit is closed, counted and reopened', () => 
 
 test('PUBLISH reaches all nodes, and SPUBLISH reaches only the nodes of the shard', () => {
   const sim = sixNodes(1);
-  const [channel, message] = [new Uint8Array([99]), new Uint8Array([109])];
   const heard: string[] = [];
   sim.onStep = (port, effects) => {
     for (const effect of effects) if (effect.kind === 'Published') heard.push(`${port} ${effect.sharded}`);
   };
-  sim.inject(7001, { kind: 'Publish', channel, message, sharded: false });
+  sim.inject(7001, { kind: 'Publish', batch: BatchBuilder.single('PUBLISH', Request.of('PUBLISH', 'c', 'm')) });
   sim.run(100);
   expect(heard.sort()).toEqual([7002, 7003, 7004, 7005, 7006].map((port) => `${port} false`));
   heard.length = 0;
-  sim.inject(7001, { kind: 'Publish', channel, message, sharded: true });
+  sim.inject(7001, { kind: 'Publish', batch: BatchBuilder.single('PUBLISHSHARD', Request.of('SPUBLISH', 'c', 'm')) });
   sim.run(100);
   expect(heard).toEqual(['7004 true']);
 });
@@ -236,7 +237,7 @@ test('SPUBLISH reaches a new replica even before its primary has learned that th
     if (effects.some(({ kind }) => kind === 'Published')) received.push(port);
   };
   expect(sim.admin(7007, { name: 'REPLICATE', nodeId: sim.view(7001).myId, holdsKeys: false }).ok).toBe(true);
-  sim.inject(7001, { kind: 'Publish', channel: new Uint8Array([99]), message: new Uint8Array([109]), sharded: true });
+  sim.inject(7001, { kind: 'Publish', batch: BatchBuilder.single('PUBLISHSHARD', Request.of('SPUBLISH', 'c', 'm')) });
   sim.run(100);
   expect(received.sort()).toEqual([7004, 7007]);
 });

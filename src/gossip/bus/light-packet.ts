@@ -7,38 +7,41 @@
 
 import { viewOf } from '../../base/bytes.js';
 import type { Malformed } from './malformed.js';
-import { MESSAGES, PROTOCOL_VERSION, PUBLISH_HEAD, PUBLISH_HEAD_SIZE, SIGNATURE } from './packet-layout.js';
-import { copyOf, readRecord, writeRecord, writeText } from './record.js';
+import {
+  MESSAGES,
+  PROTOCOL_VERSION,
+  PUBLISH_HEAD,
+  PUBLISH_HEAD_SIZE,
+  SIGNATURE_WORD,
+  LENGTH_AT,
+  TYPE_AT,
+  VERSION_AT,
+} from './packet-layout.js';
+import { copyOf, readRecord } from './record.js';
 
 export const LIGHT_HEADER_SIZE = 16;
 /** The bit of the type field that marks a light header. */
 export const LIGHT_BIT = 0x8000;
-const [LENGTH_AT, VERSION_AT, TYPE_AT] = [4, 8, 12];
 
-export interface LightPublish {
-  type: 'PUBLISH' | 'PUBLISHSHARD';
+export type MessageType = 'PUBLISH' | 'PUBLISHSHARD';
+
+const PUBLISH = MESSAGES.findIndex(([name]) => name === 'PUBLISH');
+const PUBLISHSHARD = MESSAGES.findIndex(([name]) => name === 'PUBLISHSHARD');
+
+interface LightPublish {
+  type: MessageType;
   channel: Uint8Array;
   message: Uint8Array;
 }
 
 export type LightPacket = LightPublish | { type: 'MODULE' };
 
-export function lightSizeOf({ channel, message }: LightPublish): number {
-  return LIGHT_HEADER_SIZE + PUBLISH_HEAD_SIZE + channel.length + message.length;
-}
-
-export function encodeLightPacket(packet: LightPublish): Uint8Array {
-  const { type, channel, message } = packet;
-  const bytes = new Uint8Array(lightSizeOf(packet));
-  const view = viewOf(bytes);
-  writeText(SIGNATURE, bytes, 0, SIGNATURE.length);
-  view.setUint32(LENGTH_AT, bytes.length);
-  view.setUint16(VERSION_AT, PROTOCOL_VERSION);
-  view.setUint16(TYPE_AT, LIGHT_BIT | MESSAGES.findIndex(([name]) => name === type));
-  writeRecord(PUBLISH_HEAD, bytes, LIGHT_HEADER_SIZE, { channelLength: channel.length, messageLength: message.length });
-  bytes.set(channel, LIGHT_HEADER_SIZE + PUBLISH_HEAD_SIZE);
-  bytes.set(message, bytes.length - message.length);
-  return bytes;
+/** Writes the header of a packet of `size` bytes. Each 16-bit field is written with the zeros that follow it. */
+export function writeLightHeader(view: DataView, at: number, type: MessageType, size: number): void {
+  view.setInt32(at, SIGNATURE_WORD);
+  view.setUint32(at + LENGTH_AT, size);
+  view.setInt32(at + VERSION_AT, PROTOCOL_VERSION << 16);
+  view.setInt32(at + TYPE_AT, (LIGHT_BIT | (type === 'PUBLISH' ? PUBLISH : PUBLISHSHARD)) << 16);
 }
 
 /** Decodes a complete packet of at least LIGHT_HEADER_SIZE bytes whose type has LIGHT_BIT set. */

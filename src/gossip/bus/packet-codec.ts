@@ -30,6 +30,7 @@ import {
   PUBLISH_HEAD,
   PUBLISH_HEAD_SIZE,
   SIGNATURE,
+  TYPE_AT,
   UPDATE_BODY,
   UPDATE_BODY_SIZE,
 } from './packet-layout.js';
@@ -92,11 +93,9 @@ export type Packet = { [T in MessageName]: PacketOf<T> }[MessageName];
 
 export type Decoded = { ok: true; packet: Packet } | { ok: false; malformed: Malformed };
 
-const TYPE_OFFSET = HEADER.find(([, , , name]) => name === 'type')?.[0] ?? 0;
-
 /** Reads the type number of a complete packet without decoding it. */
 export function typeNumberOf(packet: Uint8Array): number {
-  return ((packet[TYPE_OFFSET] ?? 0) << 8) | (packet[TYPE_OFFSET + 1] ?? 0);
+  return ((packet[TYPE_AT] ?? 0) << 8) | (packet[TYPE_AT + 1] ?? 0);
 }
 
 /** A decoded body, or the reason why it is invalid. */

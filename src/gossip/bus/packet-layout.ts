@@ -173,6 +173,12 @@ export const MESSAGE_FLAG = { paused: 1, forceAck: 2, extensions: 4 } as const;
 export const STATE = { ok: 0, fail: 1 } as const;
 
 export const SIGNATURE = 'RCmb';
+/** The signature as a big-endian number. */
+export const SIGNATURE_WORD = [...SIGNATURE].reduce((word, letter) => word * 256 + letter.charCodeAt(0), 0);
+/** The offsets of the fields that the full and the light header share. */
+export const LENGTH_AT = HEADER[1][0];
+export const VERSION_AT = HEADER[2][0];
+export const TYPE_AT = HEADER[4][0];
 export const PROTOCOL_VERSION = 1;
 export const HEADER_SIZE = sizeOf(HEADER); //                   2,256
 /**

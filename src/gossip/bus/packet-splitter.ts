@@ -11,11 +11,18 @@
  * sender's limit breaks the stream within its first fourteen bytes.
  */
 
-import { viewOf } from '../../base/bytes.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
-import { GOSSIP_ENTRY_SIZE, HEADER_SIZE, MESSAGES, PREFIX_SIZE, SIGNATURE } from './packet-layout.js';
+import {
+  GOSSIP_ENTRY_SIZE,
+  HEADER_SIZE,
+  MESSAGES,
+  PREFIX_SIZE,
+  SIGNATURE_WORD,
+  LENGTH_AT,
+  TYPE_AT,
+} from './packet-layout.js';
 import { LIGHT_BIT, LIGHT_HEADER_SIZE } from './light-packet.js';
-import { readText } from './record.js';
+import { readNumber } from './record.js';
 
 /** `member` once the peer has been identified as a known node. Known nodes may send larger packets. */
 export type PeerKind = 'unknown' | 'member';
@@ -43,8 +50,8 @@ export type BrokenStream =
 
 /** The number of header bytes up to and including the type field. The size limit depends on the packet type. */
 const PREFIX_WITH_TYPE = 14;
-/** Body kinds that carry client data and therefore have the larger size limit. */
-const MESSAGE_KINDS: readonly string[] = ['publish', 'module'];
+/** Indexed by type number: true for the packets that carry client data and therefore have the larger size limit. */
+const IS_MESSAGE = MESSAGES.map(([, kind]) => kind === 'publish' || kind === 'module');
 const FIRST_CAPACITY = 4096;
 const NO_BYTES = new Uint8Array(0);
 const NO_PACKETS: readonly Uint8Array[] = [];
@@ -126,13 +133,12 @@ export class PacketSplitter {
 
   /** Returns the length field of the packet at `at`, and sets `broken` if the available bytes are invalid. */
   private lengthAt(bytes: Uint8Array, at: number, available: number): number {
-    const view = viewOf(bytes);
-    const stated = view.getUint32(at + 4);
-    const type = available < PREFIX_WITH_TYPE ? null : view.getUint16(at + 12);
+    const stated = readNumber(bytes, at + LENGTH_AT, 4);
+    const type = available < PREFIX_WITH_TYPE ? null : readNumber(bytes, at + TYPE_AT, 2);
     const isLight = this.readsLight && (type === null || (type & LIGHT_BIT) !== 0);
-    const kind = type === null ? 'publish' : MESSAGES[isLight ? type & ~LIGHT_BIT : type]?.[1];
-    const limit = MESSAGE_KINDS.includes(kind ?? '') ? this.limits.message : this.limits.gossip;
-    if (readText(bytes, at, 4) !== SIGNATURE) this.broken = { why: 'wrong-signature' };
+    const isMessage = type === null || IS_MESSAGE[isLight ? type & ~LIGHT_BIT : type];
+    const limit = isMessage ? this.limits.message : this.limits.gossip;
+    if (readNumber(bytes, at, 4) !== SIGNATURE_WORD) this.broken = { why: 'wrong-signature' };
     else if (stated < (isLight ? LIGHT_HEADER_SIZE : HEADER_SIZE)) this.broken = { why: 'length-below-header', stated };
     else if (stated > limit) this.broken = { why: 'length-above-limit', stated, limit };
     return stated;

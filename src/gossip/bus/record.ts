@@ -6,6 +6,7 @@
  * 2^53 is rounded, but the result still fails `Number.isSafeInteger`, so the codec rejects the packet.
  */
 
+import { latin1Of } from '../../base/bytes.js';
 import type { FieldType, Layout, RecordOf } from './packet-layout.js';
 
 /** Returns the named rows of a layout, in layout order, so that unused fields are never decoded. */
@@ -82,7 +83,7 @@ export function writeRecord<L extends Layout>(
  * Reads a big-endian integer of up to four bytes. This avoids a DataView, which costs more to create than reading a
  * whole struct.
  */
-function readNumber(bytes: Uint8Array, at: number, size: number): number {
+export function readNumber(bytes: Uint8Array, at: number, size: number): number {
   let n = 0;
   for (let i = 0; i < size; i++) n = (n << 8) | bytes[at + i]!;
   return n >>> 0;
@@ -97,17 +98,11 @@ export function copyOf(bytes: Uint8Array, from: number, to: number): Uint8Array 
   return new Uint8Array(bytes.subarray(from, to));
 }
 
-/** For strings up to this length, concatenating characters is faster than creating a Buffer. */
-const SHORT_STRING = 12;
-
 /** Reads a Latin-1 string up to the first NUL. */
 export function readText(bytes: Uint8Array, at: number, size: number): string {
   let end = at;
   while (end < at + size && bytes[end] !== 0) end++;
-  if (end - at > SHORT_STRING) return Buffer.from(bytes.buffer, bytes.byteOffset + at, end - at).toString('latin1');
-  let text = '';
-  for (let i = at; i < end; i++) text += String.fromCharCode(bytes[i]!);
-  return text;
+  return latin1Of(bytes, at, end - at);
 }
 
 export function writeText(text: string, bytes: Uint8Array, at: number, size: number): void {

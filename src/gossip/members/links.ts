@@ -99,7 +99,7 @@ function dropLink(state: ClusterState, id: LinkId): void {
  */
 export function sendTo(state: ClusterState, nodes: readonly Node[], packet: Packet, ctx: StepContext): void {
   const links = nodes.flatMap((node) => (node.link === null ? [] : [node.link]));
-  state.countSent(packet.type, links.length, packetSize(packet.body));
+  state.countSent(packet.type, links.length, links.length * packetSize(packet.body));
   ctx.send(links, packet);
 }
 

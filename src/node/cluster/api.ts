@@ -116,6 +116,7 @@ export class NodeCluster implements ClusterApi {
   }
 
   describe(): ClusterView {
+    this.membership.flushMessages();
     return this.membership.cluster.describeCluster(this.membership.clocks);
   }
 
@@ -124,6 +125,7 @@ export class NodeCluster implements ClusterApi {
   }
 
   links(): LinkReport[] {
+    this.membership.flushMessages();
     const links = this.membership.cluster.describeLinks();
     return links.map((link) => ({ ...link, queuedBytes: this.membership.queuedBytes(link.link) }));
   }

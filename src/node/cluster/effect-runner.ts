@@ -11,7 +11,7 @@
  */
 import { type ByteLink, FileError, type Host } from '../../base/host.js';
 import type { LinkId } from '../../gossip/node-table.js';
-import { encodeLightPacket } from '../../gossip/bus/light-packet.js';
+import { encodeBatch } from '../../gossip/bus/message-batch.js';
 import { encodePacket } from '../../gossip/bus/packet-codec.js';
 import type { Effect } from '../../gossip/step.js';
 import type { Config } from '../config/config.js';
@@ -28,6 +28,8 @@ export interface ClusterHooks {
   writesResumed(): void;
   /** Called when the core needs the current replication state immediately. */
   offsetWanted(): void;
+  hasSubscribers(sharded: boolean): boolean;
+  /** The bytes are only valid during the call. */
   published(channel: Uint8Array, message: Uint8Array, sharded: boolean): void;
   /** Called after each step. Slot owners and node roles may have changed. */
   stepDone(): void;
@@ -93,11 +95,9 @@ export class EffectRunner {
       case 'Save':
         return this.save(effect);
       case 'Send':
-        if (effect.packet.body.kind === 'publish') this.cork(effect.links);
         return this.send(effect.links, encodePacket(effect.packet));
-      case 'SendLight':
-        this.cork(effect.links);
-        return this.send(effect.links, encodeLightPacket(effect.packet));
+      case 'SendMessages':
+        return this.send(effect.links, encodeBatch(effect.batch, effect.sender));
       case 'Connect':
         return links.connect(effect.link, effect.ip, effect.busPort);
       case 'CloseLink':

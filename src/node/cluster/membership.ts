@@ -2,12 +2,15 @@
  * Runs the cluster core on a host: connects it to the bus links, the clock and nodes.conf.
  *
  *   bus link ──▶ PacketSplitter ──▶ decodePacket ──▶ Cluster.step ──▶ EffectRunner ──▶ nodes.conf, links, keys, log
- *   every 100 ms, CONFIG SET, CLUSTER … ──────────────────┘
+ *   every 100 ms, CONFIG SET, CLUSTER … ──────────────────┤
+ *   PUBLISH ──▶ MessageOutbox ────────────────────────────┘
  *
  * The core makes all protocol decisions. This layer only executes its effects, in order.
  */
 import type { BusSwitch } from '../../commands/cluster/api.js';
-import { decodeLightPacket, LIGHT_BIT } from '../../gossip/bus/light-packet.js';
+import { decodeLightPacket, LIGHT_BIT, LIGHT_HEADER_SIZE } from '../../gossip/bus/light-packet.js';
+import type { MessageBatch, PublishArguments } from '../../gossip/bus/message-batch.js';
+import { MessageRun } from '../../gossip/bus/message-run.js';
 import type { NodeDetails } from '../../gossip/node-details.js';
 import { beginProbe, type Handoff, type Probe } from '../../gossip/slot-handoff.js';
 import { type ByteLink, FileError, type Host, type LinkEvents } from '../../base/host.js';
@@ -18,11 +21,12 @@ import type { LinkId } from '../../gossip/node-table.js';
 import { describeConfFault } from '../../gossip/nodes-conf.js';
 import type { AdminCommand, AdminReply } from '../../gossip/operator/admin-command.js';
 import { decodePacket, LastHeader, type Malformed, typeNumberOf } from '../../gossip/bus/packet-codec.js';
-import { MESSAGES } from '../../gossip/bus/packet-layout.js';
+import { HEADER_SIZE, MESSAGES } from '../../gossip/bus/packet-layout.js';
 import { describeBroken, PacketSplitter } from '../../gossip/bus/packet-splitter.js';
 import type { Clocks, Effect, Event, Replicated } from '../../gossip/step.js';
 import type { Config } from '../config/config.js';
 import { busPortOf, checkAnnounceIp, isAnnounceable, mainPortOf } from '../config/announced.js';
+import { MessageOutbox } from './message-outbox.js';
 import { NodesFile } from './nodes-file.js';
 import { type ClusterHooks, EffectRunner } from './effect-runner.js';
 
@@ -76,6 +80,7 @@ export class Membership {
   readonly busPort: number;
   private readonly effectRunner: EffectRunner;
   private readonly lastHeader = new LastHeader();
+  private readonly outbox: MessageOutbox;
   private accepted = 0;
   /** True if the reply to the last admin command must wait for an fsync, as it does in Redis. */
   private mustConfirm = false;
@@ -98,8 +103,9 @@ export class Membership {
     private readonly host: Host,
     private readonly config: Config,
     file: NodesFile,
-    hooks: ClusterHooks,
+    private readonly hooks: ClusterHooks,
   ) {
+    this.outbox = new MessageOutbox(host, (batch, isLast) => this.sendMessages(batch, isLast));
     this.busPort = busPortOf(config);
     this.effectRunner = new EffectRunner(host, config, file, hooks, {
       connect: (id, ip, busPort) => this.connect(id, ip, busPort),
@@ -186,8 +192,18 @@ export class Membership {
   }
 
   /** Publishes a message to all nodes, or only to the nodes in our shard if `sharded` is true. */
-  publish(channel: Uint8Array, message: Uint8Array, sharded: boolean): void {
-    this.step({ kind: 'Publish', channel, message, sharded });
+  publish(args: PublishArguments, sharded: boolean): void {
+    this.outbox.add(sharded ? 'PUBLISHSHARD' : 'PUBLISH', args);
+  }
+
+  /** Passes the published messages to the core now, so that its counters and the links' send queues include them. */
+  flushMessages(): void {
+    this.outbox.flush();
+  }
+
+  private sendMessages(batch: MessageBatch, isLast: boolean): void {
+    if (!isLast) for (const { id, link } of this.links.values()) if (id > 0) link.cork?.(); // the outbound links
+    this.step({ kind: 'Publish', batch });
   }
 
   /** Reports the replication state to the core. Called before each tick and as soon as writes are paused. */
@@ -245,13 +261,14 @@ export class Membership {
 
   /** The estimated memory usage of all links in bytes, including their send queues. */
   get linkBytes(): number {
-    let sum = 0;
+    let sum = this.outbox.queuedBytes;
     for (const { link } of this.links.values()) sum += LINK_BYTES + link.queuedBytes();
     return sum;
   }
 
   /** Passes an event to the core and runs the resulting effects. */
   private step(event: Event): readonly Effect[] {
+    this.outbox.flush();
     const effects = this.cluster.step(event, this.clocks);
     this.onStep?.(event, effects);
     this.effectRunner.run(effects);
@@ -292,8 +309,9 @@ export class Membership {
   };
 
   private onBytes(peer: PeerLink, bytes: Uint8Array): void {
-    const { id } = peer;
-    for (const packet of peer.splitter.push(bytes)) {
+    const packets = peer.splitter.push(bytes);
+    for (let next = 0; next < packets.length; ) {
+      const packet = packets[next++]!;
       const dropsAll = this.droppedType === DROP_ALL && this.config.profile.valkeyBus;
       if (dropsAll || (typeNumberOf(packet) & ~LIGHT_BIT) === this.droppedType) {
         this.host.log.log('warning', 'Dropping packet that matches debug drop filter');
@@ -301,29 +319,51 @@ export class Membership {
         if (this.switches.closesOnDrop) return peer.link.close();
         continue;
       }
-      if ((typeNumberOf(packet) & LIGHT_BIT) !== 0 && this.config.profile.valkeyBus) {
-        const light = decodeLightPacket(packet);
-        if ('why' in light) this.onMalformed(id, packet, light);
-        else this.step({ kind: 'ReceivedLight', link: id, packet: light, byteCount: packet.length });
-        continue;
-      }
-      const decoded = decodePacket(packet, this.lastHeader);
-      if (!decoded.ok) {
-        this.onMalformed(id, packet, decoded.malformed);
-        continue;
-      }
-      if (this.cluster.node(decoded.packet.sender.senderId) !== null) peer.splitter.trust();
-      this.step({ kind: 'Received', link: id, packet: decoded.packet, byteCount: packet.length });
-      if (!this.links.has(id)) return;
+      const isLight = (typeNumberOf(packet) & LIGHT_BIT) !== 0 && this.config.profile.valkeyBus;
+      const effects = isLight ? this.onLightPacket(peer, packet) : this.onPacket(peer, packet);
+      if (!this.links.has(peer.id)) return;
+      const published = effects.find((effect) => effect.kind === 'Published');
+      if (published === undefined || next === packets.length) continue;
+      const run = new MessageRun(packet, isLight ? LIGHT_HEADER_SIZE : HEADER_SIZE);
+      next += this.deliverRun(run, packets, next, published.sharded);
     }
     if (peer.splitter.broken === null) return;
     this.host.log.log('warning', describeBroken(peer.splitter.broken));
     peer.link.close();
   }
 
-  private onMalformed(link: LinkId, packet: Uint8Array, malformed: Malformed): void {
+  private onPacket({ id, splitter }: PeerLink, bytes: Uint8Array): readonly Effect[] {
+    const decoded = decodePacket(bytes, this.lastHeader);
+    if (!decoded.ok) return this.onMalformed(id, bytes, decoded.malformed);
+    if (this.cluster.node(decoded.packet.sender.senderId) !== null) splitter.trust();
+    return this.step({ kind: 'Received', link: id, packet: decoded.packet, byteCount: bytes.length });
+  }
+
+  private onLightPacket({ id }: PeerLink, bytes: Uint8Array): readonly Effect[] {
+    const packet = decodeLightPacket(bytes);
+    if ('why' in packet) return this.onMalformed(id, bytes, packet);
+    return this.step({ kind: 'ReceivedLight', link: id, packet, byteCount: bytes.length });
+  }
+
+  /** Delivers the packets from index `from` on that belong to the run, and returns their number. */
+  private deliverRun(run: MessageRun, packets: readonly Uint8Array[], from: number, sharded: boolean): number {
+    const { hooks } = this;
+    const isWanted = hooks.hasSubscribers(sharded);
+    let count = 0;
+    let byteCount = 0;
+    for (; from + count < packets.length; count++) {
+      const packet = packets[from + count]!;
+      if (!run.includes(packet)) break;
+      byteCount += packet.length;
+      if (isWanted) hooks.published(run.channelOf(packet), run.messageOf(packet), sharded);
+    }
+    if (count > 0) this.step({ kind: 'ReceivedRun', type: sharded ? 'PUBLISHSHARD' : 'PUBLISH', count, byteCount });
+    return count;
+  }
+
+  private onMalformed(link: LinkId, packet: Uint8Array, malformed: Malformed): readonly Effect[] {
     this.countDiscarded(packet);
-    this.step({ kind: 'ReceivedMalformed', link, malformed });
+    return this.step({ kind: 'ReceivedMalformed', link, malformed });
   }
 
   private countDiscarded(packet: Uint8Array): void {

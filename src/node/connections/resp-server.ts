@@ -254,7 +254,7 @@ export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>>
 
   afterCommands(_client: C): void {}
 
-  propagateMessage(_channel: Buffer, _message: Buffer, _scope: MessageScope): void {}
+  propagateMessage(_request: Request, _scope: MessageScope): void {}
 
   /** Called with the monotonic time before a client's commands run. */
   protected beforeCommands(_client: C, _nowMs: number): void {}

@@ -19,8 +19,8 @@ import { ShardSlots, type ShardView } from './shard-slots.js';
 export interface PubSubOwner {
   /** Queues a message after all output written for this client so far, including that of the running command. */
   deliver(client: BaseClient, message: Buffer, isConfirmation?: boolean): void;
-  /** Forwards a published message to other servers. */
-  propagateMessage(channel: Buffer, message: Buffer, scope: MessageScope): void;
+  /** Forwards the message of a PUBLISH or SPUBLISH to other servers. */
+  propagateMessage(request: Request, scope: MessageScope): void;
   /** Slot ownership information, or null if cluster mode is disabled. */
   readonly shard: ShardView | null;
 }
@@ -124,16 +124,14 @@ export class PubSub implements PubSubApi {
   // ── messages ──────────────────────────────────────────────────────────────
 
   publish(request: Request): number {
-    const message = request.bytes(2);
-    const receivers = this.broadcast(request.text(1), message);
-    this.owner.propagateMessage(request.bytes(1), message, 'all');
+    const receivers = this.hasSubscribers ? this.broadcast(request.text(1), request.bytes(2)) : 0;
+    this.owner.propagateMessage(request, 'all');
     return receivers;
   }
 
   publishToShard(request: Request): number {
-    const message = request.bytes(2);
-    const receivers = this.broadcastToShard(request.text(1), message);
-    this.owner.propagateMessage(request.bytes(1), message, 'shard');
+    const receivers = this.indexes.shard.topicCount > 0 ? this.broadcastToShard(request.text(1), request.bytes(2)) : 0;
+    this.owner.propagateMessage(request, 'shard');
     return receivers;
   }
 

@@ -10,6 +10,7 @@
  * gives the same trace: all randomness comes from one generator, and simultaneous events run in insertion order.
  */
 
+import { encodeBatch } from '../../../src/gossip/bus/message-batch.js';
 import { Cluster } from '../../../src/gossip/cluster.js';
 import type { ClusterOptions } from '../../../src/gossip/cluster-state.js';
 import type { LinkId, Millis, SavedCluster } from '../../../src/gossip/node-table.js';
@@ -291,6 +292,10 @@ export class GossipSim implements NetworkHost {
         return this.network.close(machine, effect.link);
       case 'Send':
         return this.send(machine, effect.links, effect.packet);
+      case 'SendMessages':
+        for (const pipe of effect.links.flatMap((link) => machine.pipes.get(link) ?? []))
+          this.network.transmit(machine, pipe, encodeBatch(effect.batch, effect.sender));
+        return;
       case 'KeysOutdated':
         return machine.data.clear();
       case 'Resync':

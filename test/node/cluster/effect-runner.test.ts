@@ -57,6 +57,7 @@ function setUp({ path = 'nodes.conf', fails = 'nothing', isBestEffort = false } 
     writesPaused: recorder('writes paused'),
     writesResumed: recorder('writes resumed'),
     offsetWanted: recorder('offset wanted'),
+    hasSubscribers: () => true,
     stepDone: () => {},
     published: recorder('published'),
     promotionPending: (isUnkept) => calls.push(isUnkept ? 'writers wait' : 'writers go on'),

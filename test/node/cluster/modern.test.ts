@@ -2,7 +2,9 @@
  * The cluster features of the valkey-9 and redis-8 profiles, on whole nodes. Replies and bytes are the real servers'.
  */
 import { describe, expect, test } from 'vitest';
-import { decodeLightPacket, encodeLightPacket } from '../../../src/gossip/bus/light-packet.js';
+import { decodeLightPacket } from '../../../src/gossip/bus/light-packet.js';
+import { BatchBuilder } from '../../../src/gossip/bus/message-batch.js';
+import { Request } from '../../../src/resp/request.js';
 import { PacketSplitter } from '../../../src/gossip/bus/packet-splitter.js';
 import { Cluster } from '../../../src/gossip/cluster.js';
 import { formatNodesConf, parseNodesConf } from '../../../src/gossip/nodes-conf.js';
@@ -128,7 +130,7 @@ describe('the bus', () => {
   test("a light PUBLISH has Valkey's bytes, and only a splitter that expects it accepts it", () => {
     const bytes = Buffer.from('52436d620000001c00010000800400000000000200000002' + '63686869', 'hex');
     const packet = { type: 'PUBLISH', channel: Uint8Array.of(99, 104), message: Uint8Array.of(104, 105) } as const;
-    expect(Buffer.from(encodeLightPacket(packet))).toEqual(bytes);
+    expect(BatchBuilder.single('PUBLISH', Request.of('PUBLISH', 'ch', 'hi')).packets).toEqual(bytes);
     const splitter = new PacketSplitter(true);
     expect([...bytes].flatMap((byte) => splitter.push(Uint8Array.of(byte))).map(decodeLightPacket)).toEqual([packet]);
     expect(new PacketSplitter().push(bytes)).toEqual([]);
