@@ -309,6 +309,11 @@ export class RequestParser {
     return Buffer.from(this.buf.subarray(this.pos, Math.min(this.end, this.pos + max)));
   }
 
+  /** The bytes that a private parser holds. The next `append` keeps only the last `pendingBytes` of them. */
+  get buffered(): Buffer {
+    return this.buf.subarray(0, this.end);
+  }
+
   /** The size of the buffer in bytes. */
   get capacity(): number {
     return this.buf.length;

@@ -59,8 +59,8 @@ export class PrimaryStream {
   private forwardedOffset: number;
   private appliedOffset: number;
   /**
-   * Holds received bytes until they are forwarded to the backlog. It is trimmed in whole blocks, so it may still start
-   * with bytes that were already forwarded.
+   * Holds the bytes of an open transaction that the parser has discarded, until they are forwarded to the backlog. It
+   * is trimmed in whole blocks, so it may still start with bytes that were already forwarded.
    */
   private readonly pending: Backlog;
 
@@ -102,10 +102,10 @@ export class PrimaryStream {
     const { parser, node } = this;
     if (!parser.append(bytes, bytes.length)) return this.listener.protocolError('command too large');
     this.readOffset += bytes.length;
-    if (node.migration.isExecSuspended) return this.pending.append(bytes, 0, bytes.length);
+    if (node.migration.isExecSuspended) return;
     node.selectClient(this.client);
     const isValid = this.runAll();
-    this.forward(bytes);
+    this.forward();
     if (this.guard.unapplied !== null) this.listener.halted(this.guard.unapplied);
     else if (!isValid) this.listener.protocolError('Master using the inline protocol. Desync?');
     else if (parser.status === PROTOCOL_ERROR) this.listener.protocolError(parser.error);
@@ -170,26 +170,29 @@ export class PrimaryStream {
     return this.guard.check(request);
   }
 
-  /**
-   * Forwards the bytes of the applied commands to the backlog. The chunk is copied into `pending` only if it cannot be
-   * forwarded directly and in full.
-   */
-  private forward(bytes: Buffer): void {
-    if (this.forwardedOffset + bytes.length === this.readOffset && this.appliedOffset === this.readOffset) {
-      this.listener.applied(bytes, 0, bytes.length);
-      this.forwardedOffset = this.readOffset;
-      return;
+  /** Forwards the bytes of the applied commands to the backlog, directly from the parser's buffer where possible. */
+  private forward(): void {
+    const { buffered, pendingBytes } = this.parser;
+    const start = this.readOffset - buffered.length;
+    if (this.forwardedOffset < start && this.forwardedOffset < this.appliedOffset) this.forwardPending(start);
+    if (this.forwardedOffset < this.appliedOffset) {
+      this.listener.applied(buffered, this.forwardedOffset - start, this.appliedOffset - start);
+      this.forwardedOffset = this.appliedOffset;
     }
+    const from = Math.max(0, this.forwardedOffset - start);
+    const to = buffered.length - pendingBytes;
+    if (from < to) this.pending.append(buffered, from, to);
+  }
+
+  /** Forwards all of `pending`, which ends at the stream offset `end`. */
+  private forwardPending(end: number): void {
     const { pending } = this;
-    pending.append(bytes, 0, bytes.length);
-    const skipped = this.readOffset - pending.end;
-    while (this.forwardedOffset < this.appliedOffset) {
-      const first = pending.read(this.forwardedOffset - skipped);
-      const count = Math.min(first.length, this.appliedOffset - this.forwardedOffset);
-      this.listener.applied(first, 0, count);
-      this.forwardedOffset += count;
+    while (this.forwardedOffset < end) {
+      const part = pending.read(pending.end - (end - this.forwardedOffset));
+      this.listener.applied(part, 0, part.length);
+      this.forwardedOffset += part.length;
     }
-    pending.trim(this.forwardedOffset - skipped);
+    pending.trim(pending.end);
   }
 
   end(): void {

@@ -1,6 +1,7 @@
 /** How a replica applies its primary's stream: expiry, errors, memory limits and local writes. */
 import { describe, expect, test } from 'vitest';
 import { viewOf } from '../../../src/base/bytes.js';
+import { encodeRequest } from '../../../src/resp/reply-reader.js';
 import { expectSame, field, follow, standaloneNodes, pair } from '../../support/replication.js';
 import type { PeerNode } from '../../support/test-network.js';
 import { TestNode } from '../../support/test-node.js';
@@ -190,6 +191,22 @@ describe('a corrupt replication stream', () => {
     expect(field(primary, 'sync_full')).toBe('1');
   });
 });
+
+test.each([1, 7, 1000, 30_000])(
+  'the backlog of a replica equals the stream, received in chunks of %i bytes',
+  (size) => {
+    const { replica } = pair('repl-backlog-size 10mb');
+    const { replication } = replica.node;
+    const set = (length: number) => encodeRequest(['SET', 'k', 'v'.repeat(length)]);
+    const transaction = [encodeRequest(['MULTI']), set(3), set(20_000), set(50), encodeRequest(['EXEC'])];
+    const stream = Buffer.concat([set(900), ...transaction, Buffer.from('\n'), set(1), ...transaction, ...transaction]);
+    const start = replication.history.offset;
+    for (let at = 0; at < stream.length; at += size)
+      replication.primaryLink.stream!.feed(stream.subarray(at, at + size));
+    expect(replication.history.offset).toBe(start + stream.length);
+    expect(stream.equals(replication.backlog!.read(start))).toBe(true);
+  },
+);
 
 describe('a replica with a disk error', () => {
   test.each([
