@@ -108,6 +108,8 @@ class QueuedCommands implements Transaction {
 export class Client extends BaseClient implements Session {
   declare readonly node: ClientOwner;
   asking = false;
+  /** The copy of a small request that blocked this client. The next blocked request reuses it. */
+  blockedRequest: Request | null = null;
   /** The memory used by the client's CLIENT TRACKING prefixes. */
   prefixBytes = 0;
   /**

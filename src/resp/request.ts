@@ -143,7 +143,13 @@ export class Request {
 
   /** Returns a copy whose arguments are stored consecutively in `buf`, starting at offset `p`. */
   copyTo(buf: Buffer, view: DataView, p: number): Request {
-    const copy = new Request(buf, view, this.argc);
+    return this.copyInto(new Request(buf, view, this.argc), p);
+  }
+
+  /** Overwrites `copy` with this request. The arguments must fit in its buffer from offset `p` on. */
+  copyInto(copy: Request, p: number): Request {
+    const { buf, view } = copy;
+    copy.restart();
     copy.start = p;
     for (let i = 0; i < this.argc; i++) {
       copyBytes(buf, view, p, this.buf, this.view, this.off[i], this.len[i]);

@@ -9,6 +9,8 @@
  * SORT … STORE onto a string unblocks no client. A stream also becomes ready on each XADD and, for XREADGROUP clients,
  * when the group or the stream is deleted. A key is in the ready queue at most once.
  */
+import Denque from 'denque';
+import { latin1Of, viewOf, writeLatin1 } from '../../base/bytes.js';
 import { isAwaitable } from '../../commands/blocking.js';
 import type { Engine } from '../../keyspace/engine.js';
 import { TYPE_STREAM } from '../../keyspace/entry.js';
@@ -29,13 +31,23 @@ export interface AwaitedKey {
   readonly key: string;
 }
 
+interface WaitQueue<W> extends AwaitedKey {
+  readonly waiters: Set<W>;
+  /** True while the key is in the ready queue. */
+  isReady: boolean;
+}
+
+/** Key names up to this length are looked up without allocating a buffer. */
+const SCRATCH_BYTES = 256;
+
 export class AwaitedKeys<W> {
-  private readonly byDatabase = new Map<number, Map<string, Set<W>>>();
-  private readonly byWaiter = new Map<W, AwaitedKey[]>();
+  private readonly byDatabase = new Map<number, Map<string, WaitQueue<W>>>();
+  private readonly byWaiter = new Map<W, WaitQueue<W>[]>();
   /** Clients blocked in XREADGROUP, which must be unblocked when their stream is deleted. */
   private readonly groupReaders = new Set<W>();
-  /** The ready keys in FIFO order, indexed by database number and key name. */
-  private readonly ready = new Map<string, AwaitedKey>();
+  private readonly ready = new Denque<WaitQueue<W>>();
+  private readonly scratch = Buffer.alloc(SCRATCH_BYTES);
+  private readonly scratchView = viewOf(this.scratch);
 
   constructor(
     private readonly engine: Engine,
@@ -56,15 +68,14 @@ export class AwaitedKeys<W> {
 
   /** Appends a client to the wait queue of each key. */
   add(waiter: W, database: number, keys: readonly string[]): void {
-    let awaited = this.byDatabase.get(database);
-    if (awaited === undefined) this.byDatabase.set(database, (awaited = new Map()));
-    const own: AwaitedKey[] = [];
-    for (const key of keys) {
-      let waiters = awaited.get(key);
-      if (waiters === undefined) awaited.set(key, (waiters = new Set()));
-      waiters.add(waiter);
-      own.push({ database, key });
-    }
+    const awaited = this.byDatabase.get(database) ?? new Map<string, WaitQueue<W>>();
+    this.byDatabase.set(database, awaited);
+    const own = keys.map((key) => {
+      let queue = awaited.get(key);
+      if (queue === undefined) awaited.set(key, (queue = { database, key, waiters: new Set(), isReady: false }));
+      queue.waiters.add(waiter);
+      return queue;
+    });
     this.byWaiter.set(waiter, own);
   }
 
@@ -75,8 +86,7 @@ export class AwaitedKeys<W> {
 
   /** The number of keys whose deletion unblocks a client. */
   get unblockingKeyCount(): number {
-    const keys = [...this.groupReaders].flatMap((reader) => this.byWaiter.get(reader) ?? []);
-    return new Set(keys.map(({ database, key }) => `${database} ${key}`)).size;
+    return new Set([...this.groupReaders].flatMap((reader) => this.byWaiter.get(reader) ?? [])).size;
   }
 
   get hasGroupReaders(): boolean {
@@ -85,11 +95,11 @@ export class AwaitedKeys<W> {
 
   forget(waiter: W): void {
     this.groupReaders.delete(waiter);
-    for (const { database, key } of this.byWaiter.get(waiter) ?? []) {
+    for (const { database, key, waiters } of this.byWaiter.get(waiter) ?? []) {
+      waiters.delete(waiter);
+      if (waiters.size > 0) continue;
       const keys = this.byDatabase.get(database);
-      const waiters = keys?.get(key);
-      waiters?.delete(waiter);
-      if (waiters?.size === 0) keys?.delete(key);
+      keys?.delete(key);
       if (keys?.size === 0) this.byDatabase.delete(database);
     }
     this.byWaiter.delete(waiter);
@@ -97,7 +107,7 @@ export class AwaitedKeys<W> {
 
   /** Returns the clients blocked on a key, in arrival order. Clients may be removed during the iteration. */
   waitersOf({ database, key }: AwaitedKey): Iterable<W> {
-    return this.byDatabase.get(database)?.get(key) ?? [];
+    return this.byDatabase.get(database)?.get(key)?.waiters ?? [];
   }
 
   // ── readiness ─────────────────────────────────────────────────────────────
@@ -108,16 +118,15 @@ export class AwaitedKeys<W> {
     if (keys === undefined) return;
     const isNew = event === EVENT.new && isAwaitable(this.engine.database(database).lastType);
     if (!isNew && !SIGNALS.has(event) && !this.hasGroupReaders) return;
-    const key = Buffer.from(bytes.buffer, bytes.byteOffset + offset, length).toString('latin1');
-    const waiters = keys.get(key);
-    if (waiters === undefined) return;
-    const isLost = this.readAsGroup(waiters) && this.typeOf({ database, key }) !== TYPE_STREAM;
-    if (isNew || SIGNALS.has(event) || isLost) this.makeReady(database, key);
+    const queue = keys.get(latin1Of(bytes, offset, length));
+    if (queue === undefined) return;
+    const isLost = this.readAsGroup(queue.waiters) && this.typeOf(queue) !== TYPE_STREAM;
+    if (isNew || SIGNALS.has(event) || isLost) this.makeReady(queue);
   }
 
   /** Marks all keys of a blocked client as ready. */
   recheck(waiter: W): void {
-    for (const { database, key } of this.byWaiter.get(waiter) ?? []) this.makeReady(database, key);
+    for (const queue of this.byWaiter.get(waiter) ?? []) this.makeReady(queue);
   }
 
   private readAsGroup(waiters: ReadonlySet<W>): boolean {
@@ -131,35 +140,37 @@ export class AwaitedKeys<W> {
    */
   replacing(database: number, other: number | null): void {
     this.engine.withExpiredKeys(() => {
-      for (const [key, waiters] of this.byDatabase.get(database) ?? []) {
+      for (const [key, queue] of this.byDatabase.get(database) ?? []) {
         const type = other === null ? NO_TYPE : this.typeOf({ database: other, key });
-        if (isAwaitable(type) || this.readAsGroup(waiters)) this.makeReady(database, key);
+        if (isAwaitable(type) || this.readAsGroup(queue.waiters)) this.makeReady(queue);
       }
     });
   }
 
   /** Removes and returns the oldest ready key, or null if there is none. */
   takeReady(): AwaitedKey | null {
-    const [first] = this.ready;
-    if (first === undefined) return null;
-    this.ready.delete(first[0]);
-    return first[1];
+    const queue = this.ready.shift();
+    if (queue === undefined) return null;
+    queue.isReady = false;
+    return queue;
   }
 
   /** Returns the type of the key's value, or NO_TYPE if the key does not exist. */
   typeOf({ database, key }: AwaitedKey): number {
-    const bytes = Buffer.from(key, 'latin1');
-    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+    const isShort = key.length <= SCRATCH_BYTES;
+    const bytes = isShort ? this.scratch : Buffer.allocUnsafe(key.length);
+    const view = isShort ? this.scratchView : viewOf(bytes);
+    writeLatin1(bytes, 0, key);
     const db = this.engine.database(database);
-    const peek = (): number => db.peekBytes(bytes, view, 0, bytes.length);
+    const peek = (): number => db.peekBytes(bytes, view, 0, key.length);
     const e = this.engine.profile.wakingExpires ? peek() : this.engine.withExpiredKeys(peek);
     return e === 0 || db.isExpired(e) ? NO_TYPE : db.lastType;
   }
 
-  private makeReady(database: number, key: string): void {
-    const name = `${database} ${key}`;
-    if (this.ready.has(name)) return;
-    if (this.ready.size === 0) this.wake();
-    this.ready.set(name, { database, key });
+  private makeReady(queue: WaitQueue<W>): void {
+    if (queue.isReady) return;
+    if (this.ready.isEmpty()) this.wake();
+    queue.isReady = true;
+    this.ready.push(queue);
   }
 }

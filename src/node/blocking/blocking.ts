@@ -14,14 +14,14 @@
  *
  * CLIENT PAUSE, RESET and QUIT need no handling here, because a blocked client's requests are not processed.
  */
-import { copyOf } from '../../base/bytes.js';
+import { copyOf, latin1Of } from '../../base/bytes.js';
 import { ERRORS } from '../../base/errors.js';
 import type { Timer } from '../../base/host.js';
 import { ALERT } from '../../commands/command-checks.js';
 import type { KeyWait, Wait } from '../../commands/blocking.js';
 import { FLAG } from '../../commands/row.js';
 import { NONE, TYPE_STREAM } from '../../keyspace/entry.js';
-import type { Request } from '../../resp/request.js';
+import { MAX_TEXT_BYTES, type Request } from '../../resp/request.js';
 import { BASE_SIZE, ReplyWriter } from '../../resp/writer.js';
 import type { Client } from '../client.js';
 import type { Node } from '../node.js';
@@ -36,6 +36,10 @@ const MAX_TIMER_MS = 2 ** 31 - 1;
  * key name is not included.
  */
 const KEY_HEAP_BYTES = 300;
+
+const MIN_REQUEST_BYTES = 8;
+/** A client keeps the copy of a blocked request up to this size. */
+const MAX_REUSED_BYTES = 256;
 
 interface Waiter {
   readonly client: Client;
@@ -78,7 +82,8 @@ export class Blocking {
 
   /** Returns the size in bytes of the client's blocked request. */
   bytesOf(client: Client): number {
-    return this.waiters.get(client)?.request.buf.length ?? 0;
+    const request = this.waiters.get(client)?.request;
+    return request === undefined ? 0 : Math.max(MIN_REQUEST_BYTES, request.totalBytes());
   }
 
   /** Estimates the heap bytes used to track the keys that the client is blocked on. */
@@ -89,7 +94,13 @@ export class Blocking {
 
   block(client: Client, request: Request, wait: Wait): void {
     const { node } = this;
-    const waiter: Waiter = { client, request: request.copy(), wait, isMute: client.replies !== 'on', timer: null };
+    const waiter: Waiter = {
+      client,
+      request: copyFor(client, request),
+      wait,
+      isMute: client.replies !== 'on',
+      timer: null,
+    };
     client.waiting = true;
     client.blockedMicros = 0;
     this.countCall(waiter, -1);
@@ -342,15 +353,28 @@ export class Blocking {
   }
 }
 
+/** Copies a request that blocks. A consumer blocks again and again, and a new buffer costs more than serving it. */
+function copyFor(client: Client, request: Request): Request {
+  const previous = client.blockedRequest;
+  if (previous !== null && request.totalBytes() <= previous.buf.length) return request.copyInto(previous, 0);
+  const copy = request.copy();
+  if (copy.buf.length <= MAX_REUSED_BYTES) client.blockedRequest = copy;
+  return copy;
+}
+
 function keysOf(request: Request, { first, last }: KeyWait): string[] {
   const keys: string[] = [];
-  for (let i = first; i <= last; i++) keys.push(request.text(i));
+  for (let i = first; i <= last; i++) keys.push(keyAt(request, i));
   return keys;
+}
+
+function keyAt(request: Request, i: number): string {
+  return latin1Of(request.buf, request.off[i]!, Math.min(request.len[i]!, MAX_TEXT_BYTES));
 }
 
 function argumentOf(request: Request, { first, last }: KeyWait, key: string): number {
   let i = first;
-  while (i < last && request.text(i) !== key) i++;
+  while (i < last && keyAt(request, i) !== key) i++;
   return i;
 }
 
