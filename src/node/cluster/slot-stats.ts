@@ -83,7 +83,7 @@ export class SlotStats implements SlotCounters {
     const command = this.blocked.get(client);
     if (command === undefined) return;
     this.blocked.delete(client);
-    const total = this.node.dispatcher.stats.micros[command.id]!; // already includes the time before the command blocked
+    const total = this.node.dispatcher.stats.micros[command.id]!; // includes the time before the command blocked
     this.cpuMicros[command.slot]! += Math.round(total) - Math.round(total - client.blockedMicros);
     this.bytesIn[command.slot]! += command.bytesIn;
     this.bytesOut[command.slot]! += replyBytes + this.replicatedSince(position);
