@@ -50,6 +50,8 @@ export class KeyspaceDispatcher<S extends Session> extends Dispatcher<S> {
   private isPropagating = false;
   /** Indexed by command ID: a KEYED value that tells the prefetcher which key to load. */
   private readonly keyed: Uint8Array;
+  /** Indexed by command ID: the distance between keys that run from argument 1 to the end, or 0. */
+  private readonly keySteps: Uint8Array;
 
   constructor(table: CommandTable, out: ReplyWriter, checks: CommandChecks<S>, engine: Engine) {
     super(table, out, checks);
@@ -58,6 +60,7 @@ export class KeyspaceDispatcher<S extends Session> extends Dispatcher<S> {
     this.handlers = table.handlers;
     this.runsOthers = table.maskOf(({ name }) => RUNS_OTHERS.has(name));
     this.keyed = new Uint8Array(table.commands.map(keyedOf));
+    this.keySteps = new Uint8Array(table.commands.map(keyStepOf));
   }
 
   /** True while a handler runs or its changes are propagated. Stays true if either throws. */
@@ -68,14 +71,18 @@ export class KeyspaceDispatcher<S extends Session> extends Dispatcher<S> {
   /** Looks up the commands of a batch and prefetches their keys. */
   override prepare(reqs: readonly Request[], n: number, session: S): void {
     super.prepare(reqs, n, session);
-    if (n <= 2) return;
+    if (n === 0 || (n <= 2 && !this.isMultiKey(reqs[0]))) return;
     const { engine } = this;
     const { memberArg } = this.table;
     let members = 0;
     for (let k = 0; k < n; k++) if (reqs[k].command >= 0) members |= memberArg[reqs[k].command];
     const db = engine.database(session.database);
-    engine.ahead.keys(reqs, n, this.keyed, db);
+    engine.ahead.keys(reqs, n, this.keyed, this.keySteps, db);
     if (members !== 0) engine.ahead.members(reqs, n, memberArg, db);
+  }
+
+  private isMultiKey({ command, argc }: Request): boolean {
+    return command >= 0 && this.keySteps[command] !== 0 && argc > 1 + this.keySteps[command];
   }
 
   protected dispatch(request: Request, id: number, session: S): void {
@@ -296,6 +303,10 @@ export class KeyspaceDispatcher<S extends Session> extends Dispatcher<S> {
     if (session.asking) session.commandDone(id);
     if ((this.checks.alert & ALERT.tracked) !== 0) this.checks.afterRequest(id, session);
   }
+}
+
+function keyStepOf({ range, flags }: Command): number {
+  return range.first === 1 && range.last === -1 && (flags & FLAG.MOVABLEKEYS) === 0 ? range.step : 0;
 }
 
 /** Returns the KEYED value that tells the prefetcher which key of a command to load. */

@@ -12,10 +12,11 @@ export function halfOf(n: number): number {
   return 0x40000000 >>> (Math.clz32(n) - 1);
 }
 
+/** Buckets from `n` on do not exist yet. A branch for them would often be mispredicted, so a mask is used. */
 export function bucketOf(hash: number, n: number): number {
   const half = halfOf(n);
   const i = hash & (half * 2 - 1);
-  return i >= n ? i & (half - 1) : i;
+  return i - (half & ((n - 1 - i) >> 31));
 }
 
 /** Returns the next scan cursor for a table of `half` buckets, or 0 when the scan is complete. */

@@ -165,14 +165,19 @@ export class Database {
 
   /** Looks up the key in argument `i` without updating statistics or the LRU clock. */
   peek(request: Request, i: number): number {
-    const { engine } = this;
-    const ahead = i === 1 && request.hashed;
-    const off = request.off[i];
-    const len = request.len[i];
-    this.hash = ahead ? request.hash : engine.hasher.hash(request.buf, request.view, off, len);
-    this.slot = ahead ? request.slot : engine.hasher.slot;
+    if (i === 1 && request.hashed) {
+      this.hash = request.hash;
+      this.slot = request.slot;
+    } else this.hashArgument(request, i);
     this.lastArg = i;
-    return this.seek(request.buf, request.view, off, len);
+    return this.seek(request.buf, request.view, request.off[i], request.len[i]);
+  }
+
+  private hashArgument(request: Request, i: number): void {
+    const { hasher } = this.engine;
+    const at = request.hashIndexOf(i);
+    this.hash = at < 0 ? hasher.hash(request.buf, request.view, request.off[i], request.len[i]) : request.keyHashes[at];
+    this.slot = at < 0 ? hasher.slot : request.keyHashes[at + 1];
   }
 
   /** Like `peek`, for a key given as `n` bytes at `off`. */

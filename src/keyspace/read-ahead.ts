@@ -1,20 +1,22 @@
 /**
  * Prefetches the memory that the lookups of a batch of requests will need, before the first request executes.
  *
- *   hash all keys ─▶ all tables ─▶ all bucket heads ─▶ all first entries ─▶ all second entries
- *                                                      and, for a new key, the bucket that inserting it will split
+ *   hash all keys ─▶ all tables ─▶ all bucket heads ─▶ all first entries ─▶ all second entries ─▶ …
+ *                                                      a key that is found: the end of its entry
+ *                                                      a new key: the bucket that inserting it will split
  *   then the same one level down, for the members of large sets, hashes and sorted sets
  *
  * The loads within a stage are independent, so the CPU overlaps their cache misses: 15 ns each, instead of 193 ns when
- * lookups run one after another. The overlap is greatest with few instructions between loads, so hashing is a separate
- * stage. Prefetching does not affect results. Only the hashes and the slot are kept, in the request.
+ * lookups run one after another. The overlap is greatest with few instructions between loads and no branch on a loaded
+ * value, so each stage first only loads. Prefetching does not affect results. Only the hashes and the slots are kept,
+ * in the request.
  *
- * HOT path (benchmarks: SET, GET and ZADD with pipelines of 16 and 64 commands).
+ * HOT path (benchmarks: SET, GET and ZADD with pipelines of 16 and 64 commands; --workloads mget,mset).
  */
 import { BATCH } from '../resp/reader.js';
-import type { Request } from '../resp/request.js';
+import { NO_SLOT, type Request } from '../resp/request.js';
 import type { Engine } from './engine.js';
-import { HASH, hasMembers, LENS, NEXT, NONE, SEG_MASK, SEG_SHIFT } from './entry.js';
+import { HASH, hasMembers, keyStart, LENS, META, NEXT, NONE, SEG_MASK, SEG_SHIFT } from './entry.js';
 import type { Database } from './database.js';
 
 /**
@@ -27,84 +29,97 @@ const CREATE = KEYED.create;
 const DECLARED = KEYED.declared;
 export const FIRST_DECLARED = 3;
 
+/** With more lookups at a time, the first entries would leave the CPU's caches before they are used. */
+const MAX_LOOKUPS = 1024;
+/** Chains are followed for this many stages. Longer chains are rare. */
+const MAX_DEPTH = 6;
+
 export class ReadAhead {
   /** Accumulates the prefetched words, so that V8 does not optimise the memory loads away. */
   sum = 0;
   /**
-   * Parallel arrays with one element per key being prefetched. `at` holds the next address to load, `hashes` holds the
-   * key's hash, and `growing` holds the hash table that may grow if the key is inserted.
+   * Parallel arrays with one element for each of the `count` pending lookups. `at` holds the next address to load,
+   * `hashes` holds the key's hash, and `growing` holds the hash table that may grow if the key is inserted.
    */
-  private readonly at = new Int32Array(BATCH);
-  private readonly hashes = new Int32Array(BATCH);
-  private readonly growing = new Int32Array(BATCH);
+  private readonly at = new Int32Array(MAX_LOOKUPS);
+  private readonly hashes = new Int32Array(MAX_LOOKUPS);
+  private readonly growing = new Int32Array(MAX_LOOKUPS);
+  private count = 0;
 
   constructor(private readonly engine: Engine) {}
 
-  /** Prefetches the keys of a batch of requests. `keyed` has a KEYED value for each command. */
-  keys(reqs: readonly Request[], n: number, keyed: Uint8Array, db: Database): void {
-    const { at, hashes, growing } = this;
+  /**
+   * Prefetches the keys of a batch of requests. `keyed` has a KEYED value for each command. `steps` has the distance
+   * between the keys of a command such as MGET or MSET, whose keys run from argument 1 to the end, and 0 for others.
+   */
+  keys(reqs: readonly Request[], n: number, keyed: Uint8Array, steps: Uint8Array, db: Database): void {
     const { hasher } = this.engine;
     let previous: Request | null = null;
     for (let k = 0; k < n; k++) {
       const request = reqs[k];
-      at[k] = growing[k] = NONE;
-      if (request.command < 0 || keyed[request.command] === 0 || request.argc < 2) continue;
-      if (keyed[request.command] === DECLARED) {
-        if (request.argc > FIRST_DECLARED) this.startAt(k, request, FIRST_DECLARED, db);
-        growing[k] = at[k];
-        continue;
-      }
-      request.hashed = true;
-      if (previous !== null && request.sameAs(previous, 1)) {
+      const { command, buf, view, off, len } = request;
+      if (command < 0 || keyed[command] === 0 || request.argc < 2) continue;
+      if (keyed[command] === DECLARED) {
+        if (request.argc <= FIRST_DECLARED) continue;
+        const hash = hasher.hash(buf, view, off[FIRST_DECLARED], len[FIRST_DECLARED]);
+        this.add(db.slotTable(hasher.slot), hash, true);
+      } else if (steps[command] !== 0) {
+        if (this.count + BATCH > MAX_LOOKUPS) continue; // the handler calls `keysOf`
+        request.commonSlot = this.addKeys(request, 1, steps[command], db, keyed[command] === CREATE);
+      } else if (previous !== null && request.sameAs(previous, 1)) {
+        request.hashed = true;
         request.hash = previous.hash; // the same key as in the previous request: already prefetched
         request.slot = previous.slot;
-        continue;
+      } else {
+        previous = request;
+        request.hashed = true;
+        request.hash = hasher.hash(buf, view, off[1], len[1]);
+        request.slot = hasher.slot;
+        this.add(db.slotTable(request.slot), request.hash, keyed[command] === CREATE);
       }
-      previous = request;
-      hashes[k] = request.hash = hasher.hash(request.buf, request.view, request.off[1], request.len[1]);
-      request.slot = hasher.slot;
-      at[k] = db.slotTable(request.slot);
-      if (keyed[request.command] === CREATE) growing[k] = at[k];
     }
-    this.touch(n);
+    this.run();
   }
 
   /**
-   * Prefetches up to BATCH keys of a multi-key command such as MSET, MGET or DEL. The keys are the arguments at `from`,
-   * `from + step` and so on.
+   * Prefetches up to BATCH keys of a multi-key command such as MSET, MGET or DEL, unless `keys` has done so. The keys
+   * are the arguments at `from`, `from + step` and so on.
    */
   keysOf(request: Request, from: number, step: number, db: Database, mayCreate = false): void {
-    const { at, growing } = this;
-    if (db.size === 0) return;
-    let n = 0;
-    for (let i = from; i < request.argc && n < BATCH; i += step) {
-      this.startAt(n, request, i, db);
-      growing[n] = mayCreate ? at[n] : NONE;
-      n++;
-    }
-    this.touch(n);
+    if (db.size === 0 || request.hashIndexOf(from) >= 0) return;
+    this.addKeys(request, from, step, db, mayCreate);
+    this.run();
   }
 
   /**
-   * Hashes the key in argument `i`. Stores the hash in `hashes[k]` and the address of the slot's hash table in `at[k]`.
+   * Adds the lookups of up to BATCH keys, and stores their hashes in the request. Returns the slot of the keys, or
+   * NO_SLOT if they are in several slots or if more keys follow.
    */
-  private startAt(k: number, request: Request, i: number, db: Database): void {
+  private addKeys(request: Request, from: number, step: number, db: Database, mayCreate: boolean): number {
     const { hasher } = this.engine;
-    this.hashes[k] = hasher.hash(request.buf, request.view, request.off[i], request.len[i]);
-    this.at[k] = db.slotTable(hasher.slot);
+    const { buf, view, off, len } = request;
+    const to = Math.min(request.argc, from + BATCH * step);
+    const stored = request.reserveHashes(from, to);
+    let differences = 0;
+    for (let i = from; i < to; i += step) {
+      const hash = hasher.hash(buf, view, off[i], len[i]);
+      const { slot } = hasher;
+      stored[(i - from) * 2] = hash;
+      stored[(i - from) * 2 + 1] = slot;
+      differences |= slot ^ stored[1];
+      this.add(db.slotTable(slot), hash, mayCreate);
+    }
+    return differences === 0 && to === request.argc ? stored[1] : NO_SLOT;
   }
 
   /** Prefetches the members that a batch will look up in large sets, hashes and sorted sets. */
   members(reqs: readonly Request[], n: number, memberArg: Uint8Array, db: Database): void {
-    const { at, hashes, growing } = this;
     const { hasher, tables } = this.engine;
-    let found = 0;
     let e = NONE;
     let hash = 0; // the hash of the key of `e`; a collision only wastes a prefetch
     for (let k = 0; k < n; k++) {
       const request = reqs[k];
       const arg = request.command < 0 ? 0 : memberArg[request.command];
-      at[k] = growing[k] = NONE;
       if (arg === 0 || request.argc <= arg || !request.hashed || db.size === 0) continue;
       if (e === NONE || request.hash !== hash) {
         hash = request.hash;
@@ -113,43 +128,76 @@ export class ReadAhead {
         if (e === NONE) continue;
       }
       if (!hasMembers(db.kind(e))) continue;
-      hashes[k] = request.memberHash = hasher.hash(request.buf, request.view, request.off[arg], request.len[arg]);
+      request.memberHash = hasher.hash(request.buf, request.view, request.off[arg], request.len[arg]);
       request.memberArg = arg;
-      at[k] = growing[k] = db.record(e);
-      found++;
+      this.add(db.record(e), request.memberHash, true);
     }
-    if (found > 0) this.touch(n);
+    this.run();
   }
 
-  /** Runs the prefetch stages shown in the file header, starting from the hash tables whose addresses are in `at`. */
-  private touch(n: number): void {
+  /** Adds a lookup of `hash` in hash table `t`. Call `run` before anything changes. */
+  add(t: number, hash: number, mayCreate: boolean): void {
+    const k = this.count;
+    if (t === NONE || k === MAX_LOOKUPS) return;
+    this.at[k] = t;
+    this.hashes[k] = hash;
+    this.growing[k] = mayCreate ? t : NONE;
+    this.count = k + 1;
+  }
+
+  /** Runs the stages shown in the file header for the lookups that were added. */
+  run(): void {
+    const { at, hashes } = this;
+    const { tables } = this.engine;
+    let n = this.count;
+    this.count = 0;
+    this.load(n);
+    for (let k = 0; k < n; k++) at[k] = tables.firstOf(at[k], hashes[k]);
+    for (let depth = 0; depth < MAX_DEPTH && n > 0; depth++) {
+      this.load(n);
+      n = this.advance(n);
+    }
+  }
+
+  /** Loads the first `n` addresses. NONE is readable too, because it is the unused start of the first segment. */
+  private load(n: number): void {
+    const { at } = this;
+    const { i32 } = this.engine.arena;
+    let { sum } = this;
+    for (let k = 0; k < n; k++) sum ^= i32[at[k] >>> SEG_SHIFT][(at[k] & SEG_MASK) << 1];
+    this.sum = sum;
+  }
+
+  /** Moves each of `n` lookups to its next entry, and removes those that have ended. Returns how many are left. */
+  private advance(n: number): number {
     const { at, hashes, growing } = this;
     const { tables, arena } = this.engine;
-    const { i32 } = arena;
-    let sum = 0;
-    for (let k = 0; k < n; k++) if (at[k] !== NONE) sum ^= tables.count(at[k]);
-    for (let k = 0; k < n; k++) if (at[k] !== NONE) at[k] = tables.firstOf(at[k], hashes[k]);
+    let left = 0;
+    let { sum } = this;
     for (let k = 0; k < n; k++) {
       const e = at[k];
-      if (e === NONE) continue;
-      const w = i32[e >>> SEG_SHIFT];
-      const i = (e & SEG_MASK) << 1;
-      sum ^= w[i + LENS];
-      at[k] = w[i + NEXT];
-      if (w[i + HASH] === hashes[k]) at[k] = growing[k] = NONE;
-    }
-    let splits = 0;
-    for (let k = 0; k < n; k++) {
-      const e = at[k];
-      if (e !== NONE) sum ^= i32[e >>> SEG_SHIFT][((e & SEG_MASK) << 1) + HASH];
-      else if (growing[k] !== NONE) at[splits++] = tables.nextSplit(growing[k]);
-    }
-    for (let depth = 0; depth < 2; depth++) {
-      for (let k = 0; k < splits; k++) {
-        const e = at[k];
-        if (e !== NONE) at[k] = i32[e >>> SEG_SHIFT][((e & SEG_MASK) << 1) + NEXT];
+      let t = growing[k];
+      let next = NONE;
+      if (e !== NONE) {
+        const w = arena.i32[e >>> SEG_SHIFT];
+        const i = (e & SEG_MASK) << 1;
+        if (w[i + HASH] === hashes[k]) {
+          const bytes = keyStart(w[i + META]) + (w[i + LENS] & 255) + ((w[i + LENS] >>> 8) & 255);
+          sum ^= w[i + ((bytes - 1) >> 2)];
+          continue;
+        }
+        next = w[i + NEXT];
       }
+      if (next === NONE) {
+        if (t === NONE) continue;
+        next = tables.nextSplit(t);
+        t = NONE;
+      }
+      at[left] = next;
+      hashes[left] = hashes[k];
+      growing[left++] = t;
     }
     this.sum = sum;
+    return left;
   }
 }

@@ -17,6 +17,9 @@ import { quotedLength, writeQuoted } from '../base/quoting.js';
  */
 export const MAX_TEXT_BYTES = 16 << 20;
 
+export const NO_SLOT = -1;
+const NO_HASHES = new Int32Array(0);
+
 export class Request {
   argc = 0;
   /**
@@ -39,6 +42,15 @@ export class Request {
    */
   memberArg = 0;
   memberHash = 0;
+  /** The slot of all keys of a multi-key command, if the prefetcher has found them to be in one slot. */
+  commonSlot = NO_SLOT;
+  /**
+   * For a multi-key command, a hash and a slot for each argument from `hashedFrom` up to `hashedTo`. The slot is
+   * NO_SLOT for an argument that was not hashed.
+   */
+  keyHashes = NO_HASHES;
+  private hashedFrom = 0;
+  private hashedTo = 0;
 
   constructor(
     public buf: Buffer,
@@ -53,7 +65,26 @@ export class Request {
   restart(): void {
     this.argc = 0;
     this.hashed = false;
-    this.memberArg = 0;
+    this.memberArg = this.hashedTo = 0;
+    this.commonSlot = NO_SLOT;
+  }
+
+  /** Empties `keyHashes` for the arguments from `from` up to `to`, and returns it. */
+  reserveHashes(from: number, to: number): Int32Array {
+    const length = (to - from) * 2;
+    if (this.keyHashes.length < length) this.keyHashes = new Int32Array(length);
+    const { keyHashes } = this;
+    for (let at = 1; at < length; at += 2) keyHashes[at] = NO_SLOT;
+    this.hashedFrom = from;
+    this.hashedTo = to;
+    return keyHashes;
+  }
+
+  /** Returns the index in `keyHashes` of the hash of argument `i`, or -1 if it is not there. */
+  hashIndexOf(i: number): number {
+    if (i >= this.hashedTo || i < this.hashedFrom) return -1;
+    const at = (i - this.hashedFrom) * 2;
+    return this.keyHashes[at + 1] === NO_SLOT ? -1 : at;
   }
 
   push(offset: number, length: number): void {

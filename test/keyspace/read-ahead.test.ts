@@ -2,14 +2,17 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Slice } from '../../src/base/slice.js';
-import { SET_INTSET, SET_TABLE } from '../../src/keyspace/entry.js';
+import { NO_EXPIRY, NONE, SET_INTSET, SET_TABLE } from '../../src/keyspace/entry.js';
 import { KEYED, ReadAhead } from '../../src/keyspace/read-ahead.js';
-import { Request } from '../../src/resp/request.js';
+import { NO_SLOT, Request } from '../../src/resp/request.js';
 import { keySlot } from '../../src/slots/key-slot.js';
 import { tries } from '../support/tries.js';
 import { newEngine } from './model.js';
 
-const KEYED_BY_ID = Uint8Array.of(KEYED.no, KEYED.read, KEYED.create, KEYED.declared);
+const KEYED_BY_ID = Uint8Array.of(KEYED.no, KEYED.read, KEYED.create, KEYED.declared, KEYED.read, KEYED.create);
+const STEPS_BY_ID = Uint8Array.of(0, 0, 0, 0, 1, 2);
+const MGET = 4;
+const MSET = 5;
 
 function requestOf(command: number, args: string[]): Request {
   const request = Request.of(...args);
@@ -26,7 +29,7 @@ test('ReadAhead.keys() stores the hash and slot of each key argument, including 
   fc.assert(
     fc.property(fc.array(anyRequest, { maxLength: 12 }), (drawn) => {
       const batch = drawn.map(([command, args]) => requestOf(command, args));
-      ahead.keys(batch, batch.length, KEYED_BY_ID, engine.database(0));
+      ahead.keys(batch, batch.length, KEYED_BY_ID, STEPS_BY_ID, engine.database(0));
       for (const { command, argc, hashed, hash, slot, buf, view, off, len } of batch) {
         expect(hashed).toBe((command === 1 || command === 2) && argc > 1);
         if (!hashed) continue;
@@ -36,6 +39,40 @@ test('ReadAhead.keys() stores the hash and slot of each key argument, including 
     }),
     { numRuns: tries(500) },
   );
+});
+
+test.each([
+  [MGET, ['{a}1', '{a}2', 'a'], true],
+  [MGET, ['{a}1', 'b', '{a}2'], false],
+  [MSET, ['{a}1', 'b', '{a}2', 'c'], true],
+  [MSET, ['{a}1', 'a', 'b'], false],
+  [MGET, Array(64).fill('a'), true],
+  [MGET, [...Array(64).fill('a'), 'b'], false],
+  [MSET, [...Array(128).fill('a'), 'b', 'a'], false],
+])('ReadAhead.keys() reports a common slot only if every key is in it (%#)', (command, args, isCommon) => {
+  const engine = newEngine(1);
+  const request = requestOf(command, ['NAME', ...args]);
+  engine.ahead.keys([request], 1, KEYED_BY_ID, STEPS_BY_ID, engine.database(0));
+  expect(request.commonSlot).toBe(isCommon ? keySlot(Buffer.from('a'), 0, 1) : NO_SLOT);
+  request.restart();
+  expect([request.commonSlot, request.hashIndexOf(1)]).toEqual([NO_SLOT, -1]);
+});
+
+test('every argument of a multi-key request finds its own key, however many keys were prefetched', () => {
+  const engine = newEngine(1);
+  const db = engine.database(0);
+  const keys = Array.from({ length: 150 }, (_, i) => `{${i % 3}}${'k'.repeat(i * 2)}`);
+  const entries = keys.map((key, i) =>
+    i % 5 === 0 ? NONE : db.setString(db.find(Request.of('SET', key), 1), Request.of('SET', key), 1, 1, NO_EXPIRY),
+  );
+  const batch = Array.from({ length: 20 }, (_, k) => requestOf(k % 2 === 0 ? MGET : MSET, ['NAME', ...keys]));
+  engine.ahead.keys(batch, batch.length, KEYED_BY_ID, STEPS_BY_ID, db);
+  for (const request of batch)
+    for (const from of [1, 129]) {
+      engine.ahead.keysOf(request, from, STEPS_BY_ID[request.command]!, db);
+      expect(request.hashIndexOf(from)).toBe(0);
+      expect(keys.map((_, i) => db.peek(request, i + 1))).toEqual(entries);
+    }
 });
 
 test('ReadAhead.members() precomputes the member hash only for collections that are hash tables', () => {
@@ -48,7 +85,7 @@ test('ReadAhead.members() precomputes the member hash only for collections that 
   for (const member of ['1', 'a']) values.sets.add(sets.get('big')!, Slice.of(member));
   values.sets.add(sets.get('small')!, Slice.of('1'));
   expect(db.kind(sets.get('big')!)).toBe(SET_TABLE);
-  ahead.keys(requests, 5, KEYED_BY_ID, db);
+  ahead.keys(requests, 5, KEYED_BY_ID, STEPS_BY_ID, db);
   ahead.members(requests, 5, Uint8Array.of(0, 0, 2), db);
   expect(requests.map(({ memberArg }) => memberArg)).toEqual([2, 2, 0, 0, 2]);
   for (const { memberArg, memberHash, buf, view, off, len } of requests)

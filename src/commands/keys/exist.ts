@@ -58,10 +58,7 @@ export function touch(request: Request, reply: ReplyWriter, db: Database): void 
   reply.integer(count);
 }
 
-/**
- * Prefetches the next batch of keys. Does nothing for a single-key request, because pipeline prefetching already covers
- * the first key.
- */
+/** Prefetches the next batch of keys. A single key has no other lookup to overlap with. */
 function readAhead(request: Request, i: number, db: Database): void {
   if (i % BATCH === 1 && request.argc > 2) db.engine.ahead.keysOf(request, i, 1, db);
 }

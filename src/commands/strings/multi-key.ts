@@ -1,8 +1,8 @@
 /**
  * MGET, MSET, MSETNX and MSETEX.
  *
- * These commands prefetch their keys in batches so that the CPU cache misses overlap. They must do so themselves
- * because pipeline prefetching covers only the first key of each command. As a result, MSET hashes its keys twice.
+ * These commands prefetch their keys in batches so that the CPU cache misses overlap. The dispatcher has usually
+ * prefetched the first batch already, but not in a transaction or script.
  *
  * HOT path (benchmark: MSET).
  */

@@ -1,7 +1,7 @@
 /**
  * Decides for every command in cluster mode whether this node serves its keys (Redis' `getNodeByQuery`).
  *
- *   one key, in a stable slot of ours, cluster up ──▶ execute          the fast path reads three bytes
+ *   all keys in one stable slot of ours, cluster up ──▶ execute        the prefetcher has usually computed the slot
  *   anything else ──▶ KeyTally ──▶ decideRedirect ──▶ execute, or reply with an error
  *
  * HOT path (benchmarks: GET and SET in cluster mode).
@@ -12,7 +12,7 @@ import type { CommandTable } from '../../commands/table.js';
 import type { Cluster } from '../../gossip/cluster.js';
 import type { NodeId } from '../../gossip/node-table.js';
 import type { Engine } from '../../keyspace/engine.js';
-import type { Request } from '../../resp/request.js';
+import { NO_SLOT, type Request } from '../../resp/request.js';
 import { SCRIPT_FLAG } from '../../scripting/shebang.js';
 import type { ClusterApi } from '../../commands/cluster/api.js';
 import { type Endpoint, preferredHost } from '../../slots/endpoint.js';
@@ -109,16 +109,21 @@ export class Redirector implements SlotView<NodeId> {
     const { cluster, tally } = this;
     if (this.singleKey[id] === 1) {
       if (!request.hashed) this.hash(request);
-      const { slot } = request;
-      if (cluster.health.state === 'ok' && cluster.slots.isMine(slot) && !cluster.moves.isMoving(slot)) return null;
-    }
+      if (this.servesAll(request.slot)) return null;
+    } else if (request.commonSlot !== NO_SLOT && this.servesAll(request.commonSlot)) return null;
     tally.reset();
     if (id !== this.execId) this.addKeys(request, id);
     else for (const queued of client.transaction?.queued ?? []) this.addKeys(queued, queued.command);
-    if (tally.slot < 0) return null;
+    if (tally.slot < 0 || (tally.otherSlot < 0 && this.servesAll(tally.slot))) return null;
     if (cluster.moves.isMoving(tally.slot) && this.usesOtherDatabase(request, id)) return CROSS_DATABASE;
     const verdict = decideRedirect(this.describe(request, id, client), this);
     return verdict.serve ? null : describeRedirect(verdict, (owner) => this.endpointOf(owner, client));
+  }
+
+  /** True if this node serves every request for the slot, whatever the command and the client. */
+  private servesAll(slot: number): boolean {
+    const { health, slots, moves } = this.cluster;
+    return health.state === 'ok' && slots.isMine(slot) && !moves.isMoving(slot);
   }
 
   /** MOVE and COPY … DB cannot run on an open slot, because the two keys may be on different nodes. */
