@@ -84,7 +84,7 @@ export class Arena {
 
   private head = new Int32Array(0); // page -> first page of its slab or run
   private runLen = new Int32Array(0); // first page of a slab/run/free run -> pages
-  private cls = new Uint8Array(0); // first page -> size class, CLASS_RUN, ...
+  private cls = new Uint8Array(0); // page in use, or first page of a free run -> size class, CLASS_RUN, ...
   private freeObj = new Int32Array(0); // slab -> first free object (address)
   private inUse = new Int32Array(0); // slab -> objects in use
   private fresh = new Int32Array(0); // slab -> objects allocated at least once
@@ -133,16 +133,22 @@ export class Arena {
 
   /** The usable size of the block at `addr`. */
   capacity(addr: number): number {
-    const s = this.head[addr >>> PAGE_SHIFT],
-      c = this.cls[s];
+    const page = addr >>> PAGE_SHIFT,
+      c = this.cls[page];
     if (c < CLASS_RUN) return CLASS_BYTES[c];
-    return c === CLASS_RUN ? this.runLen[s] * PAGE_BYTES : this.u8[addr >>> SEG_SHIFT].length;
+    return c === CLASS_RUN ? this.runLen[page] * PAGE_BYTES : this.u8[addr >>> SEG_SHIFT].length;
   }
 
   /** True if `bytes` bytes fit in the block at `addr` without wasting more than half of the block. */
   fits(addr: number, bytes: number): boolean {
     const cap = this.capacity(addr);
     return bytes <= cap && (bytes * 2 >= cap || cap <= 32);
+  }
+
+  /** True if `alloc(bytes)` would return a block of the same size as the one at `addr`. */
+  fitsExactly(addr: number, bytes: number): boolean {
+    const rounded = bytes > SMALL_MAX ? roundUpToPages(bytes) : CLASS_BYTES[CLASS_OF[(bytes + 7) >>> 3]];
+    return this.capacity(addr) === rounded;
   }
 
   /** Allocates a block of `bytes` bytes, copies the first `keep` bytes from `addr` into it, and frees `addr`. */
@@ -292,8 +298,10 @@ export class Arena {
       this.cls[p + n] = CLASS_FREE;
     }
     this.runLen[p] = n;
-    this.cls[p] = c;
-    for (let i = 0; i < n; i++) this.head[p + i] = p;
+    for (let i = 0; i < n; i++) {
+      this.head[p + i] = p;
+      this.cls[p + i] = c;
+    }
     this.segFree[seg] -= n;
     if (!this.hasReserve) this.updateShortage();
     return p;

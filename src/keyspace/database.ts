@@ -257,18 +257,29 @@ export class Database {
     if (e === NONE) to = this.createWithExpiry(request, k, STRING, n, at);
     else {
       if (this.engine.observer !== null) this.overwrote(request, k, this.type(e), TYPE_STRING);
-      // Overwrite in place if the old value is a string without a TTL and the new one fits its block.
-      const meta = this.meta(e);
-      const size = this.headerBytes(meta) + request.len[k] + n;
-      const isSimple = (meta & 0xff & ~LONG) === STRING && at === NO_EXPIRY && (n < LONG_VALUE || (meta & LONG) !== 0);
-      if (isSimple && this.arena.fits(e, size)) this.putLength(e, n);
-      else {
+      if (this.canOverwrite(e, request.len[k], n, at !== NO_EXPIRY)) {
+        this.putLength(e, n);
+        if (at !== NO_EXPIRY) this.arena.f64[e >>> SEG_SHIFT][(e & SEG_MASK) + 2] = at;
+      } else {
         to = this.move(e, STRING, at, n);
         this.discard(e, this.engine.lazily.serverDelete);
       }
     }
     this.putBytes(to, 0, request.buf, request.view, request.off[v], n);
     return to;
+  }
+
+  /**
+   * True if SET can store `n` bytes in the existing entry `e`. An entry without flags keeps any block that is not too
+   * large. Others keep only the block that a new entry would get, because lab links pin the resulting `used-mem`.
+   */
+  private canOverwrite(e: number, keyLength: number, n: number, isVolatile: boolean): boolean {
+    const flags = this.meta(e) & ~LAST_USE;
+    const size = this.headerBytes(flags) + keyLength + n;
+    if ((flags & ~LONG) === STRING && !isVolatile)
+      return (n < LONG_VALUE || flags === LONG) && this.arena.fits(e, size);
+    const layout = (isVolatile ? EXTRA : 0) | (keyLength >= LONG_KEY || n >= LONG_VALUE ? LONG : 0);
+    return (flags & ~EMITTED) === layout && this.arena.fitsExactly(e, size);
   }
 
   /**
@@ -597,7 +608,10 @@ export class Database {
 
   /** The offset of a string value within `bytes(e)`. */
   valueOffset(e: number): number {
-    return this.keyOffset(e) + this.keyLength(e);
+    const w = this.arena.i32[e >>> SEG_SHIFT];
+    const i = (e & SEG_MASK) << 1;
+    const meta = w[i + META];
+    return (i << 2) + keyStart(meta) + ((meta & LONG) === 0 ? w[i + LENS] & 255 : w[i + 4 + ((meta & EXTRA) >> 2)]);
   }
 
   /** The length of a string value in bytes. */

@@ -7,7 +7,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { SLOT_COUNT } from '../../src/slots/slot-set.js';
-import { NO_EXPIRY, LONG_KEY, LONG_VALUE, NONE, STRING, STRING_RAW } from '../../src/keyspace/entry.js';
+import { EMITTED, NO_EXPIRY, LONG_KEY, LONG_VALUE, NONE, STRING, STRING_RAW } from '../../src/keyspace/entry.js';
 import { setInteger } from '../../src/commands/strings/counters.js';
 import { keySlot } from '../../src/slots/key-slot.js';
 import { seeded } from '../golden/seeded.mjs';
@@ -64,6 +64,25 @@ function runModel(seed: number, steps: number): void {
 
 describe('random Database operations give the same results as a Map', () => {
   test.each(seeds(4))('seed %i', (seed) => runModel(seed, 3000));
+});
+
+test.each([5, 400, 20_000])('SET of %i bytes reuses the entry of a volatile or saved key of that size', (n) => {
+  const engine = newEngine(1);
+  const db = engine.database(0);
+  const set = (letter: string, length: number, at: number) => {
+    const args = request('SET', 'key', letter.repeat(length));
+    const e = db.setString(db.find(args, 1), args, 1, 2, at);
+    expect([textOf(db, e), db.expireAt(e)]).toEqual([letter.repeat(length), at]);
+    expect(db.volatileCount).toBe(at === NO_EXPIRY ? 0 : 1);
+    return e;
+  };
+  db.mark = EMITTED;
+  const volatile = set('a', n, START + 10);
+  expect(set('b', n, START + 20)).toBe(volatile);
+  const persistent = set('c', n, NO_EXPIRY);
+  expect(set('d', n, NO_EXPIRY)).toBe(persistent);
+  expect(db.isMarked(persistent)).toBe(true);
+  expect(set('e', n * 2 + 8, NO_EXPIRY)).not.toBe(persistent);
 });
 
 describe('key and value sizes', () => {
