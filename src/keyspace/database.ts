@@ -341,8 +341,8 @@ export class Database {
   }
 
   /** Deletes a key now and frees its value in the background (UNLINK). */
-  removeLazily(e: number): void {
-    this.unlink(e, this.tableOf(e));
+  removeLazily(e: number, t = this.tableOf(e)): void {
+    this.unlink(e, t);
     this.discard(e, true);
   }
 

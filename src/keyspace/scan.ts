@@ -115,10 +115,10 @@ export function randomKey(db: Database): number {
 
 /** Picks a slot of a non-empty database at random, weighted by its number of keys. */
 export function randomSlot(db: Database): number {
-  let left = Math.floor(db.engine.random() * db.size);
+  let left = (db.engine.random() * db.size) | 0;
+  const { groups } = db;
   let group = 0;
-  while (left >= db.groups[group]) left -= db.groups[group++];
-  let slot = group << GROUP_SHIFT;
-  for (let keys = db.keysInSlot(slot); left >= keys; keys = db.keysInSlot(++slot)) left -= keys;
-  return slot;
+  while (left >= groups[group]) left -= groups[group++];
+  const first = group << GROUP_SHIFT;
+  return first + db.engine.tables.indexOfRank(db.slotTable(first), left);
 }

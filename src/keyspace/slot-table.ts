@@ -62,6 +62,15 @@ export class TableOps {
     return this.arena.i32[t >>> SEG_SHIFT][((t & SEG_MASK) << 1) + T_COUNT];
   }
 
+  /** Counts `rank` entries through the adjacent table records from `first` on, and returns the index of the record. */
+  indexOfRank(first: number, rank: number): number {
+    const tw = this.arena.i32[first >>> SEG_SHIFT];
+    const start = ((first & SEG_MASK) << 1) + T_COUNT;
+    let at = start;
+    for (; rank >= tw[at]; at += TABLE_BYTES >> 2) rank -= tw[at];
+    return (at - start) / (TABLE_BYTES >> 2);
+  }
+
   /** The first entry in the bucket for `hash`, or 0. Used for prefetching. */
   firstOf(t: number, hash: number): number {
     const i32 = this.arena.i32;

@@ -152,6 +152,7 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
 
   /** The active pauses combined: the strictest kind and the latest end time. */
   get pause(): Pause | null {
+    if (this.pauses.size === 0) return null; // with maxmemory, every command asks
     const now = this.monotonicMs();
     let running: Pause | null = null;
     for (const pause of this.pauses.values()) if (pause.until > now) running = stricter(running, pause);

@@ -115,9 +115,7 @@ export class Memory {
   /** Applies the directives for memory, expiry and value encodings. */
   applyConfig(): void {
     const { config, engine, eviction } = this;
-    const policy = config.importMode ? 'noeviction' : config.maxmemoryPolicy;
-    if (eviction.policy !== policy) eviction.clearPool();
-    eviction.policy = policy;
+    eviction.policy = config.importMode ? 'noeviction' : config.maxmemoryPolicy;
     eviction.samples = config.maxmemorySamples;
     engine.usage = config.maxmemoryPolicy.endsWith('lfu') ? 'lfu' : 'lru';
     engine.readsTouch = !config.maxmemoryPolicy.endsWith('lrm');

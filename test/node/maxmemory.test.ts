@@ -228,6 +228,24 @@ describe.each(['allkeys-lru', 'volatile-lru', 'volatile-ttl'])('%s evicts the ol
   });
 });
 
+test('a large database evicts the older keys first, also after its keys have moved to other slots', () => {
+  const server = new TestNode('maxmemory-policy allkeys-lru');
+  const client = server.connect();
+  for (const tag of ['', '{a}']) {
+    const keysOf = (age: string) => Array.from({ length: 9000 }, (_, i) => `${tag}${age}:${i}`);
+    for (const age of ['old', 'new']) {
+      client.run('MSET', ...keysOf(age).flatMap((key) => [key, 'v']));
+      server.advance(3000);
+    }
+    client.cmd(`CONFIG SET maxmemory ${used(client) - 30_000} maxmemory-eviction-tenacity 100`);
+    client.cmd('CONFIG SET maxmemory 0'); // evicts before it runs
+    const lost = (age: string) => 9000 - Number(client.run('EXISTS', ...keysOf(age)).slice(1));
+    expect(lost('old')).toBeGreaterThan(500);
+    expect(lost('new')).toBeLessThan(lost('old') / 10);
+    client.cmd('FLUSHALL');
+  }
+});
+
 test.each(['allkeys-lru', 'allkeys-random'])(
   'with %s, an expired key with a blocked client counts as expired, not evicted',
   (policy) => {

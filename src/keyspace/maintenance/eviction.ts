@@ -16,7 +16,8 @@ import type { Engine } from '../engine.js';
 import { EXTRA, HASH, NEXT, NONE, SEG_MASK, SEG_SHIFT } from '../entry.js';
 import { EVENT } from '../events.js';
 import type { Database } from '../database.js';
-import { expireIfNeeded, nextSlot, randomSlot } from '../scan.js';
+import { expireIfNeeded, nextSlot } from '../scan.js';
+import { SampleStarts } from './sample-starts.js';
 
 const POOL_SIZE = 16;
 /**
@@ -46,7 +47,7 @@ class Candidate {
 }
 
 export class Eviction {
-  policy: Policy = 'noeviction';
+  private currentPolicy: Policy = 'noeviction';
   /** The number of keys to sample per database (`maxmemory-samples`). */
   samples = 5;
   /** The first `pooled` elements are in use, sorted with the best candidate last. */
@@ -55,27 +56,39 @@ export class Eviction {
   private nextDatabase = 0;
   private volatileOnly = false;
   private isRandom = false;
+  /** Indexed by database. An element is created when the database is first sampled. */
+  private readonly starts: SampleStarts[] = [];
 
   constructor(private readonly engine: Engine) {}
+
+  get policy(): Policy {
+    return this.currentPolicy;
+  }
+
+  /** A change empties the pool, because the candidates were ranked by the old policy. */
+  set policy(policy: Policy) {
+    if (policy !== this.currentPolicy) this.pooled = 0;
+    this.currentPolicy = policy;
+    this.volatileOnly = policy.startsWith('volatile');
+    this.isRandom = policy.endsWith('random');
+  }
 
   /** Evicts one key. Returns false if the policy allows none to be evicted. */
   evictOne(lazily: boolean): boolean {
     if (this.policy === 'noeviction') return false;
-    this.volatileOnly = this.policy.startsWith('volatile');
-    this.isRandom = this.policy === 'allkeys-random' || this.policy === 'volatile-random';
     while (this.isRandom ? this.sampleNext() : this.sampleAll())
       while (this.pooled > 0) {
         const candidate = this.pool[--this.pooled];
         const db = this.engine.database(candidate.database);
         if (this.engine.importing?.has(candidate.slot)) continue;
         if (!this.exists(db, candidate) || !this.isEvictable(db, candidate.entry)) continue;
-        this.evict(db, candidate.entry, lazily);
+        this.evict(db, candidate.entry, db.slotTable(candidate.slot), lazily);
         return true;
       }
     return false;
   }
 
-  private evict(db: Database, e: number, lazily: boolean): void {
+  private evict(db: Database, e: number, t: number, lazily: boolean): void {
     // If the key has already expired, expire it instead of evicting it. Otherwise an observer's lookup would delete the
     // key in the middle of the eviction.
     if (this.engine.mayExpire && expireIfNeeded(db, e)) return void this.engine.lazyFree.freeDeferred();
@@ -84,9 +97,9 @@ export class Eviction {
     observer?.keyChanged(db.index, db.bytes(e), db.keyOffset(e), db.keyLength(e), EVENT.evicted);
     db.propagateDeletion(e, lazily);
     stopwatch?.start();
-    if (lazily) db.removeLazily(e);
+    if (lazily) db.removeLazily(e, t);
     else {
-      db.remove(e);
+      db.remove(e, t);
       lazyFree.freeDeferred();
     }
     stopwatch?.stop('eviction-del');
@@ -117,7 +130,7 @@ export class Eviction {
   /** Refills the pool from the next database that has candidates, in round-robin order. */
   private sampleNext(): boolean {
     const { databaseCount } = this.engine;
-    this.clearPool();
+    this.pooled = 0;
     for (let i = 0; i < databaseCount; i++)
       if (this.sample(this.engine.database(this.nextDatabase++ % databaseCount))) return true;
     return false;
@@ -127,23 +140,25 @@ export class Eviction {
     const { importing } = this.engine;
     const count = this.volatileOnly ? db.volatileCount - (importing?.volatileKeysIn(db) ?? 0) : visibleSize(db);
     if (count === 0) return false;
+    const starts = (this.starts[db.index] ??= new SampleStarts(db));
     for (let left = Math.min(this.samples, count); left > 0; ) {
-      const slot = randomSlot(db);
+      starts.next(this.samples);
+      const { slot, bucket } = starts;
       // Keys that share a hash tag may have very similar access times or TTLs. Take only one sample at a time from a
       // crowded slot, unless every key has to be sampled.
       const isCrowded = left < count && db.keysInSlot(slot) > db.size * CROWDED_SHARE;
-      left -= this.sampleNeighbours(db, slot, isCrowded ? 1 : left);
+      left -= this.sampleNeighbours(db, slot, bucket, isCrowded ? 1 : left);
     }
     return true;
   }
 
   /**
-   * Samples at least `enough` keys from adjacent buckets, starting in slot `first`. This is much faster than picking
-   * each key at random. Returns the number of keys sampled.
+   * Samples at least `enough` keys from adjacent buckets, starting at `bucket` of `slot`. This is much faster than
+   * picking each key at random. Returns the number of keys sampled.
    */
-  private sampleNeighbours(db: Database, first: number, enough: number): number {
-    for (let slot = first, skipped = this.engine.random(), seen = 0; ; skipped = 0) {
-      if (!this.volatileOnly || db.volatileInSlot[slot] > 0) seen += this.sampleSlot(db, slot, skipped, enough - seen);
+  private sampleNeighbours(db: Database, slot: number, bucket: number, enough: number): number {
+    for (let seen = 0; ; bucket = 0) {
+      if (!this.volatileOnly || db.volatileInSlot[slot] > 0) seen += this.sampleSlot(db, slot, bucket, enough - seen);
       if (seen >= enough) return seen;
       slot = nextSlot(db, slot);
       if (slot === SLOT_COUNT) slot = nextSlot(db, -1);
@@ -151,16 +166,16 @@ export class Eviction {
   }
 
   /**
-   * Samples whole buckets of a slot until at least `enough` keys are seen or the buckets run out. `skipped` is the
-   * fraction of the buckets to skip first. Returns the number of keys sampled.
+   * Samples whole buckets of a slot, from bucket `first` on, until at least `enough` keys are seen or the buckets run
+   * out. Returns the number of keys sampled.
    */
-  private sampleSlot(db: Database, slot: number, skipped: number, enough: number): number {
+  private sampleSlot(db: Database, slot: number, first: number, enough: number): number {
     const { tables, importing } = this.engine;
     if (importing?.has(slot)) return 0;
     const t = db.slotTable(slot);
     const buckets = tables.bucketCount(t);
     let seen = 0;
-    for (let bucket = Math.floor(skipped * buckets); bucket < buckets && seen < enough; bucket++)
+    for (let bucket = first; bucket < buckets && seen < enough; bucket++)
       for (let e = tables.bucketHead(t, bucket); e !== NONE; e = this.wordOf(e, NEXT)) {
         if (!this.isEvictable(db, e)) continue;
         this.consider(db, slot, e);
@@ -196,10 +211,5 @@ export class Eviction {
     if (this.policy === 'volatile-ttl') return -db.expireAt(e);
     const { usageClock, usage, now } = this.engine;
     return usageClock.staleness(usage, db.meta(e) & ~0xff, now);
-  }
-
-  /** Empties the pool. Required after a policy change, because the candidates were ranked by the old policy. */
-  clearPool(): void {
-    this.pooled = 0;
   }
 }
