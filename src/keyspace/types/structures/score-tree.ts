@@ -45,6 +45,9 @@ const MAX_HEIGHT = 16;
  */
 const ONLY_LEAVES = -1;
 
+/** The nodes down to this depth are few, so they usually stay in the CPU's caches. */
+const CACHED_DEPTH = 1;
+
 /** A position in the tree. `leaf` is 0 past either end. */
 export class TreeCursor {
   leaf = 0;
@@ -102,14 +105,14 @@ export class ScoreTree {
       this.pathIndex[d] = c;
       w[i + SIZE + c] += by;
       node = w[i + CHILD + c];
+      if (d >= CACHED_DEPTH) nodes.prefetch(node);
     }
     return node;
   }
 
   rank(r: number, m: number): number {
-    const score = this.score(m);
-    const leaf = this.descend(r, m, score, 0);
-    let rank = this.nodes.lowerBound(leaf, LEAF_SCORES, 0, m, score);
+    const leaf = this.descend(r, m, this.score(m), 0);
+    let rank = this.nodes.indexOfMember(leaf, m);
     for (let d = this.height(r) - 2; d >= 0; d--) rank += this.nodes.sizeBefore(this.pathNode[d], this.pathIndex[d]);
     return rank;
   }
@@ -244,9 +247,8 @@ export class ScoreTree {
    */
   update(r: number, m: number, score: number): void {
     const { nodes } = this;
-    const old = this.score(m);
-    const leaf = this.descend(r, m, old, 0);
-    const at = nodes.lowerBound(leaf, LEAF_SCORES, 0, m, old);
+    const leaf = this.descend(r, m, this.score(m), 0);
+    const at = nodes.indexOfMember(leaf, m);
     const last = at === nodes.count(leaf) - 1;
     if (at > 0 && (!last || nodes.word(leaf, NEXT) === 0)) {
       const fitsLeft = this.sortsBefore(
@@ -262,7 +264,8 @@ export class ScoreTree {
         return this.setScore(m, score);
       }
     }
-    this.remove(r, m);
+    for (let d = this.height(r) - 2; d >= 0; d--) nodes.addToSize(this.pathNode[d], this.pathIndex[d], -1);
+    this.removeAt(r, leaf, at);
     this.insert(r, m, score);
   }
 
@@ -275,9 +278,8 @@ export class ScoreTree {
 
   /** Removes a member from the tree but not from the hash table. */
   remove(r: number, m: number): void {
-    const score = this.score(m);
-    const leaf = this.descend(r, m, score, -1);
-    this.removeAt(r, leaf, this.nodes.lowerBound(leaf, LEAF_SCORES, 0, m, score));
+    const leaf = this.descend(r, m, this.score(m), -1);
+    this.removeAt(r, leaf, this.nodes.indexOfMember(leaf, m));
   }
 
   /** Removes the member at `rank` from the tree and returns it. */

@@ -35,6 +35,7 @@ export const INNER_CAP = 50;
 export const LEAF_SCORES = 44;
 export const INNER_SCORES = 77;
 const NODE_BYTES = 1024;
+const CACHE_LINE_WORDS = 16;
 
 /**
  * The offset of a member's bytes within its entry, in 32-bit words. A LONG member stores two length words at this
@@ -48,6 +49,9 @@ export const UPPER_BOUND = 1;
 export type Bound = typeof LOWER_BOUND | typeof UPPER_BOUND;
 
 export class TreeNodes {
+  /** Accumulates the prefetched words, so that V8 does not optimise the memory loads away. */
+  touched = 0;
+
   constructor(readonly arena: Arena) {}
 
   count(node: number): number {
@@ -67,6 +71,15 @@ export class TreeNodes {
     const i = (node & SEG_MASK) << 1;
     this.arena.i32[node >>> SEG_SHIFT].fill(0, i, i + KEYS);
     return node;
+  }
+
+  /** Loads all cache lines of a node at once. A binary search would wait for one after another. */
+  prefetch(node: number): void {
+    const w = this.arena.i32[node >>> SEG_SHIFT];
+    const i = (node & SEG_MASK) << 1;
+    let sum = 0;
+    for (let x = 0; x < NODE_BYTES >> 2; x += CACHE_LINE_WORDS) sum ^= w[i + x];
+    this.touched = sum;
   }
 
   // ---- comparison ----------------------------------------------------------
@@ -129,6 +142,14 @@ export class TreeNodes {
       else high = mid;
     }
     return low;
+  }
+
+  /** Returns the index of `m` in the leaf that contains it. Comparing addresses needs no member bytes to break ties. */
+  indexOfMember(leaf: number, m: number): number {
+    const w = this.arena.i32[leaf >>> SEG_SHIFT];
+    const i = ((leaf & SEG_MASK) << 1) + KEYS;
+    for (let at = 0, n = w[i - KEYS]; at < n; at++) if (w[i + at] === m) return at;
+    throw new Error('a member of a sorted set is missing from its leaf');
   }
 
   /** Returns the first index >= `low` whose score is >= `score` (LOWER_BOUND) or > `score` (UPPER_BOUND). */
@@ -224,6 +245,10 @@ export class TreeNodes {
     w.copyWithin(i + CHILD + at, i + CHILD + at + 1, i + CHILD + n);
     w.copyWithin(i + SIZE + at, i + SIZE + at + 1, i + SIZE + n);
     this.closeGap(node, INNER_SCORES, at);
+  }
+
+  addToSize(node: number, c: number, by: number): void {
+    this.arena.i32[node >>> SEG_SHIFT][((node & SEG_MASK) << 1) + SIZE + c] += by;
   }
 
   /** The number of members under the first `c` children of an inner node. */
