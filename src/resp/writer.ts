@@ -34,6 +34,7 @@ const NIL_WORD = 0x0d312d24; // "$-1\r"
 const BULK_WORD = 0x0a0d3024;
 const INT_WORD = 0x0a0d303a;
 const ARRAY_WORD = 0x0a0d302a;
+const TWO_DIGIT_BULK_WORD = 0x0d303024; // "$00\r"
 /** Enough space for the header and the trailing CRLF of any bulk string. */
 export const MAX_HEADER_BYTES = 24;
 
@@ -353,11 +354,16 @@ export class ReplyWriter {
     if (n < 10) {
       this.view.setInt32(this.pos, BULK_WORD + (n << 8), true);
       this.pos += 4;
-      return;
+    } else if (n < 100) {
+      const tens = (n / 10) | 0;
+      this.view.setInt32(this.pos, TWO_DIGIT_BULK_WORD + (tens << 8) + ((n - tens * 10) << 16), true);
+      this.buf[this.pos + 4] = 10;
+      this.pos += 5;
+    } else {
+      this.buf[this.pos++] = 36;
+      this.pos = writeDigits(this.buf, this.pos, n);
+      this.crlf();
     }
-    this.buf[this.pos++] = 36;
-    this.pos = writeDigits(this.buf, this.pos, n);
-    this.crlf();
   }
 
   /** Writes `n` bytes of `src`, starting at `off`, as a bulk string. `sv` is a DataView of `src`. */
@@ -365,9 +371,10 @@ export class ReplyWriter {
     this.lastBulkLength = n;
     if (!this.reserve(n + MAX_HEADER_BYTES)) return;
     this.bulkHeader(n);
-    copyBytes(this.buf, this.view, this.pos, src, sv, off, n);
-    this.pos += n;
-    this.crlf();
+    const { view, pos } = this;
+    copyBytes(this.buf, view, pos, src, sv, off, n);
+    view.setInt16(pos + n, CRLF16, true);
+    this.pos = pos + n + 2;
   }
 
   bulkBytes(bytes: Uint8Array): void {

@@ -20,9 +20,9 @@ export class SlotMoves<Owner = string> {
   private readonly sources = new Map<number, Owner>();
   private readonly moving = new Uint8Array(SLOT_COUNT);
 
-  /** HOT path: called for every command. */
+  /** HOT path: called for every command. Usually no slot is moving, and the table can stay out of the CPU's caches. */
   isMoving(slot: number): boolean {
-    return this.moving[slot] === 1;
+    return !this.isEmpty && this.moving[slot] === 1;
   }
 
   get isEmpty(): boolean {
