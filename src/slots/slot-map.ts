@@ -1,8 +1,8 @@
 /**
  * Maps each hash slot to its owner.
  *
- * The map is stored in three forms: by slot for redirections, by owner for heartbeats and CLUSTER NODES, and as one
- * byte per slot for `isMine`, which runs for every command. Every update changes all three together.
+ * The map is stored in three forms: by slot for redirections, by owner for heartbeats and CLUSTER NODES, and as a
+ * bitmap of this node's slots for `isMine`, which runs for every command. Every update changes all three.
  *
  *    assign(7, b)     owners  │a│a│a│a│a│a│a│b│…    the owner of each slot, or null
  *                     byOwner   a → 01111111… 7     bitmap and count
@@ -14,6 +14,7 @@
 import {
   clearSlot,
   emptyBitmap,
+  hasSlot,
   rangesIn,
   SLOT_COUNT,
   type SlotRange,
@@ -36,7 +37,7 @@ const NO_SLOTS: Uint8Array = emptyBitmap();
 export class SlotMap<Owner = string> {
   private readonly owners = new Array<Owner | null>(SLOT_COUNT).fill(null);
   private readonly byOwner = new Map<Owner, OwnedSlots>();
-  private readonly mine = new Uint8Array(SLOT_COUNT);
+  private readonly mine = emptyBitmap();
   private assigned = 0;
   private changes = 0;
 
@@ -58,7 +59,7 @@ export class SlotMap<Owner = string> {
 
   /** HOT path: called for every command. */
   isMine(slot: number): boolean {
-    return this.mine[slot] === 1;
+    return hasSlot(this.mine, slot);
   }
 
   ownerOf(slot: number): Owner | null {
@@ -101,7 +102,8 @@ export class SlotMap<Owner = string> {
     if (before !== null) this.removeSlot(slot, before);
     if (owner !== null) this.addSlot(slot, owner);
     this.owners[slot] = owner;
-    this.mine[slot] = owner === this.me ? 1 : 0;
+    if (owner === this.me) setSlot(this.mine, slot);
+    else clearSlot(this.mine, slot);
     this.changes++;
   }
 
@@ -116,7 +118,7 @@ export class SlotMap<Owner = string> {
     owned.count += to - from + 1;
     this.assigned += to - from + 1;
     this.owners.fill(owner, from, to + 1);
-    this.mine.fill(owner === this.me ? 1 : 0, from, to + 1);
+    if (owner === this.me) setRange(this.mine, range);
     this.changes++;
   }
 
@@ -133,8 +135,7 @@ export class SlotMap<Owner = string> {
 
   private becomeOwner(me: Owner): void {
     this.me = me;
-    this.mine.fill(0);
-    for (const slot of slotsIn(this.bitmapOf(me))) this.mine[slot] = 1;
+    this.mine.set(this.bitmapOf(me));
   }
 
   private removeSlot(slot: number, owner: Owner): void {
