@@ -125,7 +125,7 @@ function increment<N>(request: Request, reply: ReplyWriter, db: Database, option
   if (math.isBelow(upper, lower)) return reply.error(ERRORS.INCREX_BOUNDS);
   const isTimed = options.expiry >= OPTIONS_END;
   if (options.keepsTtl && !isTimed) return reply.error(ERRORS.INCREX_ENX);
-  const at = isTimed ? readExpireTime(request, options.expiry, db.engine.now, 'increx', reply) : NO_EXPIRY;
+  const at = isTimed ? readExpireTime(request, options.expiry, db.engine, 'increx', reply) : NO_EXPIRY;
   if (Number.isNaN(at)) return;
   const e = db.findOf(request, 1, TYPE_STRING, reply);
   if (e === WRONG) return;

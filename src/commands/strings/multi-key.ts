@@ -51,7 +51,7 @@ export function msetnx(request: Request, reply: ReplyWriter, db: Database): void
 
 /** MSETEX numkeys key value … [NX | XX] [EX s | PX ms | EXAT s | PXAT ms | KEEPTTL] */
 export function msetex(request: Request, reply: ReplyWriter, db: Database): void {
-  const { now, profile } = db.engine;
+  const { profile } = db.engine;
   const count = integerAt(request, 1);
   if (!(count >= 1 && count < 2 ** 31)) return reply.error(profile.msetexCountError);
   const end = 2 + count * 2;
@@ -59,7 +59,7 @@ export function msetex(request: Request, reply: ReplyWriter, db: Database): void
   const options = end === request.argc ? 0 : readSetOptions(request, end);
   if (options === NO_OPTIONS || (options & OPTION.GET) !== 0) return reply.error(ERRORS.SYNTAX);
   const isTimed = options >= OPTIONS_END;
-  const at = isTimed ? readExpireTime(request, options, now, 'msetex', reply) : NO_EXPIRY;
+  const at = isTimed ? readExpireTime(request, options, db.engine, 'msetex', reply) : NO_EXPIRY;
   if (Number.isNaN(at)) return;
   for (let i = 2; i < end && (options & (OPTION.NX | OPTION.XX)) !== 0; i += 2)
     if ((options & (db.find(request, i) === NONE ? OPTION.XX : OPTION.NX)) !== 0) return reply.integer(0);

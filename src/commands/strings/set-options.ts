@@ -104,31 +104,22 @@ export function timeBase(options: number, now: number): number {
   return (options & (OPTION.EX | OPTION.PX)) !== 0 ? now : 0;
 }
 
-/** Returns the expire time given by the options as a Unix time in ms, or NaN after an error reply. */
+/**
+ * Returns the expire time given by the options as a Unix time in ms, or NaN after an error reply. The time argument
+ * must be a positive integer. The current time is passed in `clock`, because V8 would box a number.
+ */
 export function readExpireTime(
   request: Request,
   options: number,
-  now: number,
+  clock: { readonly now: number },
   command: string,
   reply: ReplyWriter,
 ): number {
-  return readTime(request, timeArgument(options), timeUnit(options), timeBase(options, now), command, reply);
-}
-
-/**
- * Parses argument i as a positive integer `n` and returns `baseMs + n * unitMs`. Replies with an error and returns NaN
- * if the argument is invalid.
- */
-export function readTime(
-  request: Request,
-  i: number,
-  unitMs: number,
-  baseMs: number,
-  command: string,
-  reply: ReplyWriter,
-): number {
+  const i = timeArgument(options);
   const n = readInteger(request, i, reply);
   if (Number.isNaN(n)) return n;
+  const unitMs = timeUnit(options);
+  const baseMs = timeBase(options, clock.now);
   const at = Number.isFinite(n) ? n * unitMs + baseMs : hugeExpireTime(request, i, unitMs, baseMs);
   if (n > 0 && !Number.isNaN(at)) return at;
   reply.error(invalidExpire(command));

@@ -22,7 +22,6 @@ import {
   readGetexOptions,
   readExpireTime,
   readSetOptions,
-  readTime,
   timeArgument,
   timeBase,
   timeUnit,
@@ -42,7 +41,7 @@ function setWithOptions(request: Request, reply: ReplyWriter, db: Database, sess
   if (options === NO_OPTIONS) return reply.error(ERRORS.SYNTAX);
   const isTimed = options >= OPTIONS_END;
   let at: number = NO_EXPIRY;
-  if (isTimed) at = readExpireTime(request, options, db.engine.now, 'set', reply);
+  if (isTimed) at = readExpireTime(request, options, db.engine, 'set', reply);
   if (Number.isNaN(at)) return;
   const returnsOld = (options & OPTION.GET) !== 0;
   const mark = reply.mark();
@@ -106,19 +105,21 @@ export function setnx(request: Request, reply: ReplyWriter, db: Database): void 
 }
 
 export function setex(request: Request, reply: ReplyWriter, db: Database): void {
-  setFor(request, reply, db, readTime(request, 2, 1000, db.engine.now, 'setex', reply), OPTION.EX);
+  setFor(request, reply, db, OPTION.EX, 'setex');
 }
 
 export function psetex(request: Request, reply: ReplyWriter, db: Database): void {
-  setFor(request, reply, db, readTime(request, 2, 1, db.engine.now, 'psetex', reply), OPTION.PX);
+  setFor(request, reply, db, OPTION.PX, 'psetex');
 }
 
-function setFor(request: Request, reply: ReplyWriter, db: Database, at: number, unit: number): void {
+function setFor(request: Request, reply: ReplyWriter, db: Database, unit: number, command: string): void {
+  const options = unit + 2 * OPTIONS_END; // the time is argument 2
+  const at = readExpireTime(request, options, db.engine, command, reply);
   if (Number.isNaN(at)) return;
   db.setString(db.find(request, 1), request, 1, 3, at);
   db.wrote(request, 1, EVENT.set, 1);
   db.wrote(request, 1, EVENT.expire, 0);
-  propagateSetPxat(request, db, 3, unit + 2 * OPTIONS_END, at);
+  propagateSetPxat(request, db, 3, options, at);
   reply.ok();
 }
 
@@ -126,12 +127,12 @@ export function getex(request: Request, reply: ReplyWriter, db: Database): void 
   const options = readGetexOptions(request);
   if (options === NO_OPTIONS) return reply.error(ERRORS.SYNTAX);
   const checksFirst = db.engine.profile.getexTimeFirst && options >= OPTIONS_END;
-  if (checksFirst && Number.isNaN(readExpireTime(request, options, db.engine.now, 'getex', reply))) return;
+  if (checksFirst && Number.isNaN(readExpireTime(request, options, db.engine, 'getex', reply))) return;
   const e = db.lookupOf(request, 1, TYPE_STRING, reply);
   if (e === WRONG) return;
   if (e === NONE) return reply.nil();
   const { now, changes, mayExpire } = db.engine;
-  const at = options < OPTIONS_END ? NO_EXPIRY : readExpireTime(request, options, now, 'getex', reply);
+  const at = options < OPTIONS_END ? NO_EXPIRY : readExpireTime(request, options, db.engine, 'getex', reply);
   if (Number.isNaN(at)) return;
   db.writeValue(e, reply);
   if (at <= now && mayExpire && (options & (OPTION.EXAT | OPTION.PXAT)) !== 0) expireNow(request, db, e);
