@@ -45,6 +45,9 @@ export class ReadAhead {
   private readonly hashes = new Int32Array(MAX_LOOKUPS);
   private readonly growing = new Int32Array(MAX_LOOKUPS);
   private count = 0;
+  /** Addresses that are only loaded: first those of the buckets, later those of the ends of the entries found. */
+  private readonly extra = new Int32Array(MAX_LOOKUPS);
+  private foundCount = 0;
 
   constructor(private readonly engine: Engine) {}
 
@@ -147,21 +150,23 @@ export class ReadAhead {
 
   /** Runs the stages shown in the file header for the lookups that were added. */
   run(): void {
-    const { at, hashes } = this;
+    const { at, hashes, extra } = this;
     const { tables } = this.engine;
     let n = this.count;
-    this.count = 0;
-    this.load(n);
+    this.count = this.foundCount = 0;
+    this.load(at, n);
+    for (let k = 0; k < n; k++) extra[k] = tables.bucketAddress(at[k], hashes[k]);
+    this.load(extra, n);
     for (let k = 0; k < n; k++) at[k] = tables.firstOf(at[k], hashes[k]);
     for (let depth = 0; depth < MAX_DEPTH && n > 0; depth++) {
-      this.load(n);
+      this.load(at, n);
       n = this.advance(n);
     }
+    this.load(extra, this.foundCount);
   }
 
   /** Loads the first `n` addresses. NONE is readable too, because it is the unused start of the first segment. */
-  private load(n: number): void {
-    const { at } = this;
+  private load(at: Int32Array, n: number): void {
     const { i32 } = this.engine.arena;
     let { sum } = this;
     for (let k = 0; k < n; k++) sum ^= i32[at[k] >>> SEG_SHIFT][(at[k] & SEG_MASK) << 1];
@@ -173,7 +178,6 @@ export class ReadAhead {
     const { at, hashes, growing } = this;
     const { tables, arena } = this.engine;
     let left = 0;
-    let { sum } = this;
     for (let k = 0; k < n; k++) {
       const e = at[k];
       let t = growing[k];
@@ -183,7 +187,7 @@ export class ReadAhead {
         const i = (e & SEG_MASK) << 1;
         if (w[i + HASH] === hashes[k]) {
           const bytes = keyStart(w[i + META]) + (w[i + LENS] & 255) + ((w[i + LENS] >>> 8) & 255);
-          sum ^= w[i + ((bytes - 1) >> 2)];
+          this.extra[this.foundCount++] = e + ((bytes - 1) >> 3);
           continue;
         }
         next = w[i + NEXT];
@@ -197,7 +201,6 @@ export class ReadAhead {
       hashes[left] = hashes[k];
       growing[left++] = t;
     }
-    this.sum = sum;
     return left;
   }
 }

@@ -71,6 +71,14 @@ export class TableOps {
     return (at - start) / (TABLE_BYTES >> 2);
   }
 
+  /** The address of the 8 bytes that contain the bucket for `hash`, or 0. Used for prefetching. */
+  bucketAddress(t: number, hash: number): number {
+    const tw = this.arena.i32[t >>> SEG_SHIFT];
+    const ti = (t & SEG_MASK) << 1;
+    const n = tw[ti + T_N];
+    return n === 0 ? 0 : (tw[ti + T_BUCKETS] + (bucketOf(hash, n) >> 1)) | 0;
+  }
+
   /** The first entry in the bucket for `hash`, or 0. Used for prefetching. */
   firstOf(t: number, hash: number): number {
     const i32 = this.arena.i32;
