@@ -56,14 +56,28 @@ export function mapBodies(code: Buffer, change: (body: Buffer, index: number) =>
   return Buffer.concat([before, sized(Buffer.concat([leb128(bodies.length), ...bodies])), code.subarray(program.at)]);
 }
 
+/** Splits a body into the declarations of its `count` locals, which form `groups` runs of one type, and the rest. */
+export function splitLocals(body: Buffer): {
+  groups: number;
+  count: number;
+  declarations: Buffer;
+  instructions: Buffer;
+} {
+  const reader = new Reader(body, 0);
+  const groups = reader.number();
+  const from = reader.at;
+  let count = 0;
+  for (let i = 0; i < groups; i++, reader.skip(1)) count += reader.number();
+  return { groups, count, declarations: body.subarray(from, reader.at), instructions: body.subarray(reader.at) };
+}
+
 /**
  * Returns a copy of `body` in which each instruction with opcode `op` is replaced by the result of `change`. The
  * `index` argument numbers the matching instructions from 0.
  */
 export function mapInstructions(body: Buffer, op: number, change: (old: Buffer, index: number) => Buffer): Buffer {
   const parts: Buffer[] = [];
-  const reader = new Reader(body, 0);
-  for (let groups = reader.number(); groups > 0; groups--) reader.skip(2); // local declarations
+  const reader = new Reader(body, body.length - splitLocals(body).instructions.length);
   let from = 0;
   for (let index = 0; reader.at < body.length; ) {
     const { at } = reader;
