@@ -1,10 +1,12 @@
 /**
- * Reads Lua values directly from Lua's memory, because a WebAssembly call per value would dominate the cost.
+ * Reads and writes Lua values directly in Lua's memory, because a WebAssembly call per value would dominate the cost.
  *
  *   lua_State   8 top · 12 base · 20 call info    the stack runs from base up to, but excluding, top
  *   value       0 number, boolean or address · 8 type                                                      16 bytes
  *   string      8 hash · 12 length · 16 bytes …
- *   table       7 log₂ of the node count · 8 metatable · 12 array · 16 nodes · 28 array size
+ *   call info   8 end of the stack space that the function may use
+ *   table       5 collector's color · 6 flags · 7 log₂ of the node count · 8 metatable · 12 array · 16 nodes
+ *               20 last free node · 28 array size
  *   node        0 value · 16 key · 28 next node in the collision chain                                     32 bytes
  *
  * These are the offsets in Lua 5.1.5 with 32-bit pointers. The binary is pinned, and lua-values.test.ts checks these
@@ -16,16 +18,24 @@ type Address = number;
 
 const STATE_TOP = 8;
 const STATE_BASE = 12;
-const VALUE_BYTES = 16;
+const STATE_CALL = 20;
+const CALL_TOP = 8;
+/** LUAI_MAXCSTACK: the number of values that a native function may have on the stack. */
+const MAX_STACK = 8000;
+export const VALUE_BYTES = 16;
 const VALUE_TYPE = 8;
 const HALF = 4;
 const STRING_HASH = 8;
 const STRING_LENGTH = 12;
 const STRING_BYTES = 16;
+const TABLE_COLOR = 5;
+const BLACK = 4;
+const TABLE_FLAGS = 6;
 const TABLE_NODES_LOG = 7;
 const TABLE_META = 8;
 const TABLE_ARRAY = 12;
 const TABLE_NODES = 16;
+const TABLE_LAST_FREE = 20;
 const TABLE_ARRAY_LENGTH = 28;
 const NODE_BYTES = 32;
 const NODE_KEY = 16;
@@ -67,14 +77,43 @@ export class LuaValues {
     view.setUint32(state + STATE_TOP, view.getUint32(state + STATE_BASE, true), true);
   }
 
+  /** Like lua_checkstack, but calls it only if the space is not yet reserved. */
+  reserve(state: Address, slots: number): boolean {
+    const { view, api } = this.lua;
+    const wanted = view.getUint32(state + STATE_TOP, true) + slots * VALUE_BYTES;
+    const reserved = view.getUint32(view.getUint32(state + STATE_CALL, true) + CALL_TOP, true);
+    const limit = view.getUint32(state + STATE_BASE, true) + MAX_STACK * VALUE_BYTES;
+    return (wanted < reserved && wanted <= limit) || api.lua_checkstack(state, slots) !== 0;
+  }
+
   /** Pushes a copy of the value at the given address. */
   push(state: Address, value: Address): void {
     const { view } = this.lua;
     const at = view.getUint32(state + STATE_TOP, true);
-    // Copy the payload as two integers. Copying it as a double could corrupt a pointer whose bits look like a NaN.
-    view.setInt32(at, view.getInt32(value, true), true);
-    view.setInt32(at + HALF, view.getInt32(value + HALF, true), true);
-    view.setInt32(at + VALUE_TYPE, view.getInt32(value + VALUE_TYPE, true), true);
+    this.copy(at, value);
+    view.setUint32(state + STATE_TOP, at + VALUE_BYTES, true);
+  }
+
+  /** Moves the top value down to `to` and pops everything above it. */
+  collapse(state: Address, to: Address): void {
+    this.copy(to, this.top(state));
+    this.lua.view.setUint32(state + STATE_TOP, to + VALUE_BYTES, true);
+  }
+
+  /** Pushes a string that `name` has interned. */
+  pushName(state: Address, name: Address): void {
+    this.pushWord(state, TYPE.STRING, name);
+  }
+
+  pushBoolean(state: Address, value: boolean): void {
+    this.pushWord(state, TYPE.BOOLEAN, value ? 1 : 0);
+  }
+
+  private pushWord(state: Address, type: number, word: number): void {
+    const { view } = this.lua;
+    const at = view.getUint32(state + STATE_TOP, true);
+    view.setUint32(at, word, true);
+    view.setInt32(at + VALUE_TYPE, type, true);
     view.setUint32(state + STATE_TOP, at + VALUE_BYTES, true);
   }
 
@@ -90,6 +129,15 @@ export class LuaValues {
   }
 
   // ── values ────────────────────────────────────────────────────────────────
+
+  /** Copies a value to a stack slot, or into a table that the collector has not marked yet. */
+  copy(to: Address, value: Address): void {
+    const { view } = this.lua;
+    // Copy the payload as two integers. Copying it as a double could corrupt a pointer whose bits look like a NaN.
+    view.setInt32(to, view.getInt32(value, true), true);
+    view.setInt32(to + HALF, view.getInt32(value + HALF, true), true);
+    view.setInt32(to + VALUE_TYPE, view.getInt32(value + VALUE_TYPE, true), true);
+  }
 
   type(value: Address): number {
     return this.lua.view.getInt32(value + VALUE_TYPE, true);
@@ -111,6 +159,23 @@ export class LuaValues {
   length(value: Address): number {
     const { view } = this.lua;
     return view.getUint32(view.getUint32(value, true) + STRING_LENGTH, true);
+  }
+
+  /** Returns the hash that places a string key in a table. */
+  hash(value: Address): number {
+    const { view } = this.lua;
+    return view.getInt32(view.getUint32(value, true) + STRING_HASH, true);
+  }
+
+  /** Whether a value is the string of the `length` bytes at `offset` in `other`. */
+  isString(value: Address, other: DataView, offset: number, length: number): boolean {
+    if (this.type(value) !== TYPE.STRING || this.length(value) !== length) return false;
+    const { view } = this.lua;
+    const at = this.bytes(value);
+    let i = length; // compare from the end, where keys usually differ
+    for (; i >= 4; i -= 4) if (view.getInt32(at + i - 4, true) !== other.getInt32(offset + i - 4, true)) return false;
+    for (; i > 0; i--) if (view.getUint8(at + i - 1) !== other.getUint8(offset + i - 1)) return false;
+    return true;
   }
 
   /** Decodes a string as latin1. */
@@ -166,11 +231,39 @@ export class LuaValues {
   /** Whether a table has an array part of exactly `length` slots, an empty hash part and no metatable. */
   isPlainList(table: Address, length: number): boolean {
     if (this.arrayLength(table) !== length || this.nodeCount(table) !== 1) return false;
+    return this.type(this.node(table, 0)) === TYPE.NIL && !this.hasMetatable(table);
+  }
+
+  hasMetatable(table: Address): boolean {
     const { view } = this.lua;
-    return (
-      this.type(this.node(table, 0)) === TYPE.NIL &&
-      view.getUint32(view.getUint32(table, true) + TABLE_META, true) === 0
-    );
+    return view.getUint32(view.getUint32(table, true) + TABLE_META, true) !== 0;
+  }
+
+  /** Pops a value into index `i` of the table below it, like lua_rawseti. */
+  popIntoItem(state: Address, i: number): void {
+    const { view, api } = this.lua;
+    const value = this.top(state);
+    const table = value - VALUE_BYTES;
+    // A table that the collector has already marked needs the API's write barrier.
+    const isMarked = (view.getUint8(view.getUint32(table, true) + TABLE_COLOR) & BLACK) !== 0;
+    if (isMarked || i > this.arrayLength(table)) return api.lua_rawseti(state, -2, i);
+    this.copy(this.inArray(table, i), value);
+    this.drop(state);
+  }
+
+  /** Fills a hash node of a new table. `next` is the next node in its collision chain, or NOTHING. */
+  setNode(node: Address, key: Address, value: Address, next: Address): void {
+    this.copy(node, value);
+    this.copy(node + NODE_KEY, key);
+    this.lua.view.setUint32(node + NODE_NEXT, next, true);
+  }
+
+  /** Completes a table whose nodes `setNode` has filled. Lua will search for a free node below node `lastFree`. */
+  finishNodes(table: Address, lastFree: number): void {
+    const { view } = this.lua;
+    const t = view.getUint32(table, true);
+    view.setUint32(t + TABLE_LAST_FREE, this.node(table, lastFree), true);
+    view.setUint8(t + TABLE_FLAGS, 0); // the flags of a new table say that it has no field such as __index
   }
 
   /** Returns the size of a table's array part, which may contain nils. */

@@ -2,28 +2,40 @@
  * cjson.decode: parses JSON into a Lua value. null becomes cjson.null, because a table cannot hold nil. For duplicate
  * keys, the last value wins.
  *
- * HOT path (benchmark: scripts). The parser is iterative: `levels` records the kind of each open table, and the tables
- * and their pending keys are on Lua's stack. Lua's memory may grow with each value, but the input's address does not
- * change.
+ * HOT path (benchmarks: scripts, jobs). The parser is iterative: `ends` and `counts` describe each open table, and the
+ * tables and their pending keys are on Lua's stack. The first elements of a table also wait on the stack, until
+ * table-builder.ts creates the table from them. Lua's memory may grow with each value, but the input's address does
+ * not change.
  */
 import type { Lua } from '../lua.js';
+import { LuaValues } from '../lua-values.js';
 import type { ArrayMetatable } from './json-arrays.js';
 import { SETTING } from './json-settings.js';
 import { JsonTokens, TOKEN } from './json-tokens.js';
 import type { Output } from './output.js';
+import { MAX_BUILT, TableBuilder } from './table-builder.js';
 
-const IS_OBJECT = 0;
 /** Lua stack slots needed per array (table, value) and per object (table, key, value). */
 const LIST_SLOTS = 2;
 const OBJECT_SLOTS = 3;
+/**
+ * Elements wait on the stack only in the outer levels, and only if decode_max_depth is too low for the input to fill
+ * the stack. Otherwise they would change the depth at which Lua's stack limit is reported.
+ */
+const WAITING_LEVELS = 16;
+const SAFE_MAX_DEPTH = 2000;
 
 export class JsonDecoder {
   private readonly tokens: JsonTokens;
+  private readonly values: LuaValues;
+  private readonly builder: TableBuilder;
   private depth = 0;
+  private waitingLevels = 0;
   private maxDepth = 0;
   private marksArrays = false;
-  /** For each nesting level: 0 for an object, or the index of the current element for an array. */
-  private readonly levels: number[] = [IS_OBJECT];
+  /** For each nesting level: the token that closes the table, and the number of elements read so far. */
+  private readonly ends: number[] = [TOKEN.END];
+  private readonly counts: number[] = [0];
 
   constructor(
     private readonly lua: Lua,
@@ -31,6 +43,8 @@ export class JsonDecoder {
     private readonly arrays: ArrayMetatable | null,
   ) {
     this.tokens = new JsonTokens(lua, output);
+    this.values = new LuaValues(lua);
+    this.builder = new TableBuilder(lua);
   }
 
   /** Parses the JSON string in the first Lua argument and pushes the decoded value. */
@@ -43,6 +57,7 @@ export class JsonDecoder {
     }
     this.depth = 0;
     this.maxDepth = lua.view.getInt32(settings + SETTING.DECODE_DEPTH, true);
+    this.waitingLevels = this.maxDepth <= SAFE_MAX_DEPTH ? WAITING_LEVELS : 0;
     this.marksArrays = lua.view.getInt32(settings + SETTING.ARRAY_METATABLE, true) !== 0;
     tokens.begin(at, length, lua.view.getInt32(settings + SETTING.DECODE_INVALID, true) !== 0);
     tokens.next(state);
@@ -52,7 +67,7 @@ export class JsonDecoder {
         this.depth--;
         continue;
       }
-      if (this.levels[this.depth] === IS_OBJECT) this.key(state);
+      if (this.ends[this.depth] === TOKEN.OBJECT_END) this.key(state);
       isComplete = this.value(state);
     }
     tokens.next(state);
@@ -68,53 +83,65 @@ export class JsonDecoder {
         api.lua_pushlstring(state, tokens.stringAt, tokens.stringLength);
         return true;
       case TOKEN.NUMBER:
-        api.lua_pushnumber(state, tokens.number);
+        this.values.pushNumber(state, tokens.number);
         return true;
       case TOKEN.BOOLEAN:
-        api.lua_pushboolean(state, tokens.number);
+        this.values.pushBoolean(state, tokens.number !== 0);
         return true;
       case TOKEN.NULL:
         api.lua_pushlightuserdata(state, 0);
         return true;
       case TOKEN.OBJECT:
-        return this.open(state, IS_OBJECT, OBJECT_SLOTS, TOKEN.OBJECT_END);
+        return this.open(state, OBJECT_SLOTS, TOKEN.OBJECT_END);
       case TOKEN.LIST:
-        return this.open(state, 1, LIST_SLOTS, TOKEN.LIST_END);
+        return this.open(state, LIST_SLOTS, TOKEN.LIST_END);
       default:
         return this.fail(state, 'value');
     }
   }
 
-  private open(state: number, level: number, slots: number, end: number): boolean {
+  private open(state: number, slots: number, end: number): boolean {
     const { tokens, lua } = this;
     const depth = ++this.depth;
-    if (depth > this.maxDepth || lua.api.lua_checkstack(state, slots) === 0) {
+    const waits = depth <= this.waitingLevels;
+    if (depth > this.maxDepth || !this.values.reserve(state, waits ? slots + 2 * MAX_BUILT : slots)) {
       lua.raise(state, `Found too many nested data structures (${depth}) at character ${tokens.offset}`);
     }
-    lua.api.lua_createtable(state, 0, 0);
-    if (this.marksArrays && level !== IS_OBJECT) this.arrays?.mark(state);
     tokens.next(state);
-    this.levels[depth] = level;
-    if (tokens.type !== end) return false;
-    this.depth--;
-    return true;
+    this.ends[depth] = end;
+    this.counts[depth] = 0;
+    const isEmpty = tokens.type === end;
+    if (isEmpty || !waits) this.createTable(state, end, 0);
+    if (isEmpty) this.depth--;
+    return isEmpty;
+  }
+
+  /** Creates a table from the `count` elements that wait on the stack. */
+  private createTable(state: number, end: number, count: number): void {
+    if (count === 0) this.lua.api.lua_createtable(state, 0, 0);
+    else if (end === TOKEN.LIST_END) this.builder.list(state, count);
+    else this.builder.object(state, count);
+    if (this.marksArrays && end === TOKEN.LIST_END) this.arrays?.mark(state);
   }
 
   /**
-   * Stores the value on top of the stack in the open table. If another value follows, reads its first token and returns
+   * Adds the value on top of the stack to the open table. If another value follows, reads its first token and returns
    * true.
    */
   private store(state: number): boolean {
-    const { tokens, lua, levels, depth } = this;
-    const i = levels[depth]!;
-    if (i === IS_OBJECT) lua.api.lua_rawset(state, -3);
-    else {
-      lua.api.lua_rawseti(state, -2, i);
-      levels[depth] = i + 1;
+    const { tokens, lua, depth } = this;
+    const end = this.ends[depth]!;
+    const count = ++this.counts[depth]!;
+    const waits = depth <= this.waitingLevels && count <= MAX_BUILT;
+    if (!waits) {
+      if (end === TOKEN.OBJECT_END) lua.api.lua_rawset(state, -3);
+      else this.values.popIntoItem(state, count);
     }
     tokens.next(state);
-    if (tokens.type === (i === IS_OBJECT ? TOKEN.OBJECT_END : TOKEN.LIST_END)) return false;
-    this.expect(state, TOKEN.COMMA, i === IS_OBJECT ? 'comma or object end' : 'comma or array end');
+    const isLast = tokens.type === end;
+    if (waits && (isLast || count === MAX_BUILT)) this.createTable(state, end, count);
+    if (isLast) return false;
+    this.expect(state, TOKEN.COMMA, end === TOKEN.OBJECT_END ? 'comma or object end' : 'comma or array end');
     tokens.next(state);
     return true;
   }

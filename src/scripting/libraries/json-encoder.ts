@@ -98,10 +98,10 @@ export class JsonEncoder {
     if (this.isInObject) this.values.push(state, table);
     this.values.push(state, table);
     const depth = ++this.depth;
-    if (depth > this.setting(SETTING.ENCODE_DEPTH) || api.lua_checkstack(state, STACK_SLOTS) === 0) {
+    if (depth > this.setting(SETTING.ENCODE_DEPTH) || !this.values.reserve(state, STACK_SLOTS)) {
       this.lua.raise(state, `Cannot serialise, excessive nesting (${depth})`);
     }
-    const isMarked = this.arrays?.isMarked(state) === true;
+    const isMarked = this.values.hasMetatable(this.values.top(state)) && this.arrays?.isMarked(state) === true;
     const length = isMarked ? api.lua_objlen(state, -1) : this.listLength(state, this.values.top(state));
     // Each element takes at least two bytes, so an array that cannot fit is rejected up front.
     if (length * 2 > this.lua.maxBytes) this.lua.raise(state, 'not enough memory');

@@ -41,6 +41,10 @@ SIGNS[58] = TOKEN.COLON;
 SIGNS[44] = TOKEN.COMMA;
 SIGNS[NUL] = TOKEN.END;
 
+/** 1 for the bytes that end a run of plain characters in a string. */
+const ENDS_RUN = new Uint8Array(256);
+ENDS_RUN[QUOTE] = ENDS_RUN[BACKSLASH] = ENDS_RUN[NUL] = 1;
+
 /** Maps the character after a backslash to the byte that it represents. */
 const ESCAPED = new Uint8Array(256);
 for (const [letter, byte] of Object.entries({ '"': 34, '\\': 92, '/': 47, b: 8, t: 9, n: 10, f: 12, r: 13 })) {
@@ -145,12 +149,10 @@ export class JsonTokens {
     const { u8 } = this.lua;
     const from = this.at + 1;
     let p = from;
-    while (u8[p] !== QUOTE) {
-      if (u8[p] === BACKSLASH) return this.readEscaped(state, from, p);
-      if (u8[p] === NUL) return this.fail(p, 'unexpected end of string');
-      p++;
-    }
-    this.endString(from, p - from, p);
+    while (ENDS_RUN[u8[p]!] === 0) p++;
+    if (u8[p] === QUOTE) this.endString(from, p - from, p);
+    else if (u8[p] === BACKSLASH) this.readEscaped(state, from, p);
+    else this.fail(p, 'unexpected end of string');
   }
 
   private endString(at: number, length: number, quote: number): void {
@@ -261,9 +263,11 @@ function startsWith(u8: Buffer, p: number, word: string): boolean {
 /** Returns the end of the number at `from`, or `from` if there is no number. */
 function endOfNumber(u8: Buffer, from: number): number {
   const p = u8[from] === MINUS || u8[from] === PLUS ? from + 1 : from;
-  if (startsWith(u8, p, 'infinity')) return p + 8;
-  if (startsWith(u8, p, 'inf')) return p + 3;
-  if (startsWith(u8, p, 'nan')) return endOfNan(u8, p + 3);
+  if (!isDigit(u8[p]!)) {
+    if (startsWith(u8, p, 'infinity')) return p + 8;
+    if (startsWith(u8, p, 'inf')) return p + 3;
+    if (startsWith(u8, p, 'nan')) return endOfNan(u8, p + 3);
+  }
   const isHex = u8[p] === ZERO && (u8[p + 1]! | LOWER) === LETTER_X;
   const end = isHex ? endOfDigits(u8, p + 2, true) : endOfDigits(u8, p, false);
   if (end === 0) return isHex ? p + 1 : from; // "0xyz" is read as the number 0

@@ -6,6 +6,7 @@
  * which is limited to 8000 values. The input's address does not change when Lua's memory grows.
  */
 import type { Lua } from '../lua.js';
+import { LuaValues } from '../lua-values.js';
 import { join } from './int64.js';
 
 const TOO_MANY = 'too many return values at once; use unpack_one or unpack_limit instead.';
@@ -13,6 +14,7 @@ const NO_ROOM_FOR_KEY = 'in function mp_decode_to_lua_array';
 const MAP = 0;
 
 export class MessageUnpacker {
+  private readonly values: LuaValues;
   private at = 0;
   private end = 0;
   private depth = 0;
@@ -21,7 +23,9 @@ export class MessageUnpacker {
   /** For each nesting level, the index of the next array element, or 0 for a map. */
   private readonly index: number[] = [MAP];
 
-  constructor(private readonly lua: Lua) {}
+  constructor(private readonly lua: Lua) {
+    this.values = new LuaValues(lua);
+  }
 
   /** Starts decoding the bytes between the addresses `at` and `end` in Lua's memory. */
   begin(at: number, end: number): void {
@@ -45,7 +49,7 @@ export class MessageUnpacker {
       const i = this.index[this.depth]!;
       if (i !== MAP) {
         this.index[this.depth] = i + 1;
-        this.lua.api.lua_pushnumber(state, i);
+        this.values.pushNumber(state, i);
       }
       isComplete = this.value(state);
     }
@@ -65,9 +69,8 @@ export class MessageUnpacker {
   /** Pushes the next scalar or a new table. Returns false for a table whose elements are still unread. */
   private value(state: number): boolean {
     const { lua } = this;
-    const { api } = lua;
     this.need(state, 1);
-    api.luaL_checkstack(state, 1, lua.name(TOO_MANY));
+    this.reserve(state, TOO_MANY);
     const mark = lua.u8[this.at]!;
     if (mark < 0x80 || mark >= 0xe0) return this.number(state, 1, mark < 0x80 ? mark : mark - 256);
     if (mark < 0x90) return this.map(state, 1, mark & 15);
@@ -137,6 +140,11 @@ export class MessageUnpacker {
     }
   }
 
+  /** Reserves one stack slot, or raises Lua's stack overflow error with the given reason. */
+  private reserve(state: number, reason: string): void {
+    if (!this.values.reserve(state, 1)) this.lua.api.luaL_checkstack(state, 1, this.lua.name(reason));
+  }
+
   private need(state: number, bytes: number): void {
     if (this.left < bytes) this.lua.raise(state, 'Missing bytes in input.');
   }
@@ -152,7 +160,7 @@ export class MessageUnpacker {
 
   private number(state: number, bytes: number, n: number): boolean {
     this.at += bytes;
-    this.lua.api.lua_pushnumber(state, n);
+    this.values.pushNumber(state, n);
     return true;
   }
 
@@ -164,9 +172,8 @@ export class MessageUnpacker {
   }
 
   private list(state: number, header: number, length: number): boolean {
-    const { lua } = this;
-    lua.api.lua_createtable(state, 0, 0);
-    lua.api.luaL_checkstack(state, 1, lua.name(NO_ROOM_FOR_KEY));
+    this.lua.api.lua_createtable(state, 0, 0);
+    this.reserve(state, NO_ROOM_FOR_KEY);
     return this.open(header, length, 1);
   }
 

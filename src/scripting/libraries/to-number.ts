@@ -3,7 +3,10 @@
  * whose `unsigned long` result has only 32 bits in WebAssembly.
  *
  * The C function still validates the arguments and decides whether the text is a number. Only the value is recomputed.
+ *
+ * A plain decimal integer is parsed here, because the C library's strtod emulates `long double` arithmetic.
  */
+import { parseInteger } from '../../base/numbers.js';
 import { GLOBALS, type Lua, TYPE } from '../lua.js';
 import { LuaValues } from '../lua-values.js';
 
@@ -23,6 +26,7 @@ export function replaceToNumber(lua: Lua, state: number): void {
   const original = lua.nativeAt(state, -1);
   api.lua_settop(state, -2);
   lua.pushNative(state, (thread) => {
+    if (values.count(thread) === 1 && pushInteger(lua, values, thread)) return 1;
     const base = values.count(thread) < 2 ? 10 : api.luaL_optinteger(thread, 2, 10);
     original(thread);
     if (base !== 10 && api.lua_type(thread, -1) === TYPE.NUMBER) {
@@ -32,6 +36,16 @@ export function replaceToNumber(lua: Lua, state: number): void {
     return 1;
   });
   api.lua_setfield(state, GLOBALS, lua.name('tonumber'));
+}
+
+/** If the first argument is a string with a safe integer, pushes that integer and returns true. */
+function pushInteger(lua: Lua, values: LuaValues, state: number): boolean {
+  const text = values.argument(state, 1);
+  if (values.type(text) !== TYPE.STRING) return false;
+  const n = parseInteger(lua.u8, values.bytes(text), values.length(text));
+  if (!Number.isFinite(n)) return false;
+  values.pushNumber(state, n);
+  return true;
 }
 
 /** Parses already validated text like C's strtoul. An overflow gives ULONG_MAX, and a negative number wraps around. */
