@@ -8,6 +8,7 @@
  *
  * The types in the last two rows, `_` and `#` occur only after `redis.setresp(3)`.
  */
+import { viewOf } from '../base/bytes.js';
 import { parseDouble, parseInteger } from '../base/numbers.js';
 import type { Lua } from './lua.js';
 import type { LuaValues } from './lua-values.js';
@@ -17,6 +18,7 @@ const DOLLAR = 36;
 const COLON = 58;
 const PLUS = 43;
 const MINUS = 45;
+const STAR = 42;
 /** The length of CRLF in bytes. */
 const END = 2;
 /** The length of a verbatim string's format prefix, such as `txt`. */
@@ -26,29 +28,38 @@ const STACK_SLOTS = 4;
 
 export class FromReply {
   private buf: Buffer = Buffer.alloc(0);
+  private view: DataView = viewOf(this.buf);
   private at = 0;
+  private readonly ok: number;
+  private readonly err: number;
 
   constructor(
     private readonly lua: Lua,
     private readonly values: LuaValues,
-  ) {}
+  ) {
+    this.ok = values.name('ok');
+    this.err = values.name('err');
+  }
 
   /** Converts the reply at offset `at` of `buf` and pushes the result onto the Lua stack. */
-  push(state: number, buf: Buffer, at: number): void {
+  push(state: number, buf: Buffer, view: DataView, at: number): void {
     this.buf = buf;
+    this.view = view;
     this.at = at;
     this.pushNext(state);
   }
 
   private pushNext(state: number): void {
-    const type = this.buf[this.at]!;
+    const { buf } = this;
+    const type = buf[this.at]!;
     const from = this.at + 1;
     let end = from;
-    while (this.buf[end] !== CR) end++;
+    while (buf[end] !== CR) end++;
     this.at = end + END;
-    if (type === DOLLAR) this.pushBulk(state, parseInteger(this.buf, from, end - from));
+    if (type === DOLLAR) this.pushBulk(state, parseInteger(buf, from, end - from));
     else if (type === COLON) this.values.pushNumber(state, this.integer(from, end));
-    else if (type === PLUS) this.pushLine(state, 'ok', from, end);
+    else if (type === STAR) this.pushArray(state, parseInteger(buf, from, end - from));
+    else if (type === PLUS) this.pushLine(state, this.ok, from, end);
     else if (type === MINUS) this.pushError(state, from, end);
     else this.pushOther(state, from, end);
   }
@@ -62,8 +73,6 @@ export class FromReply {
     const { api } = lua;
     const type = String.fromCharCode(this.buf[from - 1]);
     switch (type) {
-      case '*':
-        return this.pushArray(state, parseInteger(this.buf, from, end - from));
       case '_':
         return api.lua_pushnil(state);
       case '#':
@@ -98,34 +107,35 @@ export class FromReply {
   }
 
   private pushBulk(state: number, length: number): void {
-    if (length < 0) return this.lua.api.lua_pushboolean(state, 0);
-    this.lua.pushBytes(state, this.buf, this.at, length);
+    if (length < 0) return this.values.pushBoolean(state, false);
+    this.lua.pushRange(state, this.buf, this.view, this.at, length);
     this.at += length + END;
   }
 
   private pushArray(state: number, count: number): void {
-    const { api } = this.lua;
-    if (count < 0) return api.lua_pushboolean(state, 0);
-    api.lua_checkstack(state, STACK_SLOTS);
-    api.lua_createtable(state, count, 0);
+    const { values } = this;
+    if (count < 0) return values.pushBoolean(state, false);
+    values.reserve(state, STACK_SLOTS);
+    this.lua.api.lua_createtable(state, count, 0);
     for (let i = 1; i <= count; i++) {
       this.pushNext(state);
-      api.lua_rawseti(state, -2, i);
+      values.popIntoItem(state, i);
     }
   }
 
   /** Pushes a status or error reply as a table with one field. */
-  private pushLine(state: number, name: 'ok' | 'err', from: number, end: number): void {
-    const { lua } = this;
-    lua.api.lua_checkstack(state, STACK_SLOTS);
+  private pushLine(state: number, name: number, from: number, end: number): void {
+    const { lua, values } = this;
+    values.reserve(state, STACK_SLOTS);
     lua.api.lua_createtable(state, 0, 1);
-    lua.pushBytes(state, this.buf, from, end - from);
-    lua.api.lua_setfield(state, -2, lua.name(name));
+    values.pushName(state, name);
+    lua.pushRange(state, this.buf, this.view, from, end - from);
+    lua.api.lua_rawset(state, -3);
   }
 
   /** Pushes an error reply, flagged as already counted in the error statistics. */
   private pushError(state: number, from: number, end: number): void {
-    this.pushLine(state, 'err', from, end);
+    this.pushLine(state, this.err, from, end);
     this.lua.api.lua_pushboolean(state, 1);
     this.lua.api.lua_setfield(state, -2, this.lua.name('ignore_error_stats_update'));
   }

@@ -6,6 +6,7 @@
  *                                                              └─ read: call the C function with the real table
  */
 import { GLOBALS, type Lua, type Native, SHARED, TYPE } from './lua.js';
+import { LuaValues } from './lua-values.js';
 
 const READ_ONLY = 'Attempt to modify a readonly table';
 /** The maximum number of values that `unpack` may return. The size check in standard Lua 5.1 can overflow. */
@@ -18,9 +19,11 @@ const SETFENV_REFUSED = "'setfenv' cannot change environment of given object";
 export class Guards {
   /** The address of Lua's real globals table. This table is the environment of all built-in and sandbox functions. */
   private readonly outside: number;
+  private readonly values: LuaValues;
   private getEnvironment: Native = () => 0;
 
   constructor(private readonly lua: Lua) {
+    this.values = new LuaValues(lua);
     this.outside = lua.api.lua_topointer(lua.state, GLOBALS);
   }
 
@@ -49,8 +52,12 @@ export class Guards {
   /** If the first argument is a proxy for a table or function, pushes the real value and returns true. */
   private pushReal(state: number): boolean {
     const { api } = this.lua;
-    const type = api.lua_type(state, 1);
-    if (type !== TYPE.TABLE && type !== TYPE.FUNCTION) return false;
+    const { values } = this;
+    if (values.count(state) === 0) return false;
+    const value = values.argument(state, 1);
+    const type = values.type(value);
+    const mayBeProxy = type === TYPE.TABLE ? values.hasMetatable(value) : type === TYPE.FUNCTION;
+    if (!mayBeProxy) return false;
     api.lua_pushvalue(state, 1);
     api.lua_rawget(state, SHARED);
     if (api.lua_type(state, -1) !== TYPE.NIL) return true;

@@ -18,7 +18,6 @@
  */
 import { copyBytes, viewOf } from '../base/bytes.js';
 import type { WasmModule } from '../base/host.js';
-import type { Request } from '../resp/request.js';
 import type { Address, Emscripten, LuaApi } from './wasm/lua-api.js';
 import { COUNTER, TIMEOUT_IMPORT, WORK } from './wasm/lua-loops.js';
 import { wasmFunction } from './wasm/wasm-function.js';
@@ -387,11 +386,10 @@ export class Lua {
     this.api.lua_pushlstring(state, scratch, length);
   }
 
-  /** Pushes argument `i` of a request, copying several bytes at a time through the request's DataView. */
-  pushArgument(state: Address, { buf, view, off, len }: Request, i: number): void {
-    const length = len[i]!;
-    if (length > SCRATCH_BYTES) return this.pushLong(state, buf, off[i]!, length);
-    copyBytes(this.u8, this.view, this.scratch, buf, view, off[i]!, length);
+  /** Like `pushBytes`, but copies several bytes at a time through a DataView of `buf`. */
+  pushRange(state: Address, buf: Buffer, view: DataView, offset: number, length: number): void {
+    if (length > SCRATCH_BYTES) return this.pushLong(state, buf, offset, length);
+    copyBytes(this.u8, this.view, this.scratch, buf, view, offset, length);
     this.api.lua_pushlstring(state, this.scratch, length);
   }
 

@@ -6,6 +6,7 @@
  * Arguments are not copied: they stay on Lua's stack, and therefore at the same address, until the command completes.
  * `redis.call` raises an error reply as a Lua error, while `redis.pcall` returns it as a table.
  */
+import { writeDigits } from '../base/bytes.js';
 import { ERRORS } from '../base/errors.js';
 import type { Profile } from '../base/profiles.js';
 import { sha1 } from '../base/sha1.js';
@@ -19,6 +20,7 @@ import { cString } from './to-reply.js';
 /** The location of a command's RESP reply. */
 export interface CommandReply {
   readonly buf: Buffer;
+  readonly view: DataView;
   readonly at: number;
 }
 
@@ -54,12 +56,17 @@ export const REPL_FLAGS = { REPL_NONE: 0, REPL_AOF: 1, REPL_SLAVE: 2, REPL_REPLI
  * Redis prints 17.
  */
 const SHORT = 1e14;
+/** The longest such integer, with its sign. */
+const SHORT_CHARS = 15;
+/** The space for the digits of a command's integer arguments. Integers that do not fit become Lua strings. */
+const DIGITS_BYTES = 1024;
 
 export class RedisLibrary {
   private readonly request: Request;
   private readonly fromReply: FromReply;
   private readonly values: LuaValues;
   private readonly err: number;
+  private readonly digits: number;
 
   constructor(
     private readonly lua: Lua,
@@ -70,6 +77,7 @@ export class RedisLibrary {
     this.request = new Request(lua.u8, lua.view);
     this.values = new LuaValues(lua);
     this.err = this.values.name('err');
+    this.digits = lua.allocateStatic(DIGITS_BYTES);
     this.fromReply = new FromReply(lua, this.values);
   }
 
@@ -152,7 +160,7 @@ export class RedisLibrary {
     this.values.clear(state); // pop the arguments, to leave stack space for a deeply nested reply
     if (typeof reply === 'string') return this.pushError(state, reply);
     try {
-      this.fromReply.push(state, reply.buf, reply.at);
+      this.fromReply.push(state, reply.buf, reply.view, reply.at);
     } finally {
       node.done(); // runs even if Lua runs out of memory
     }
@@ -166,13 +174,24 @@ export class RedisLibrary {
     request.restart();
     if (count === 0) return ERRORS.SCRIPT_NO_ARGUMENT;
     let bytes = 0;
+    let digits = this.digits;
     for (let i = 1; i <= count; i++) {
-      const type = values.type(values.argument(state, i));
-      if (type === TYPE.NUMBER) this.writeOut(state, i);
-      else if (type !== TYPE.STRING) return ERRORS.SCRIPT_ARGUMENT;
-      const text = values.argument(state, i);
-      const length = values.length(text);
-      request.push(values.bytes(text), length);
+      let value = values.argument(state, i);
+      const type = values.type(value);
+      if (type === TYPE.NUMBER) {
+        const n = values.number(value);
+        if (isShortInteger(n) && !Object.is(n, -0) && digits + SHORT_CHARS <= this.digits + DIGITS_BYTES) {
+          const length = writeDigits(lua.u8, digits, n) - digits;
+          request.push(digits, length);
+          digits += length;
+          bytes += length;
+          continue;
+        }
+        this.writeOut(state, i, n);
+        value = values.argument(state, i); // the collector may have moved the stack
+      } else if (type !== TYPE.STRING) return ERRORS.SCRIPT_ARGUMENT;
+      const length = values.length(value);
+      request.push(values.bytes(value), length);
       bytes += length;
     }
     // The dispatcher computes the request's size from `start`, and times large requests individually. The arguments are
@@ -184,9 +203,8 @@ export class RedisLibrary {
   }
 
   /** Converts a number argument to a string with full precision. */
-  private writeOut(state: number, i: number): void {
-    const n = this.values.number(this.values.argument(state, i));
-    if (Number.isInteger(n) && Math.abs(n) < SHORT) {
+  private writeOut(state: number, i: number, n: number): void {
+    if (isShortInteger(n)) {
       this.lua.stringAt(state, i);
       return;
     }
@@ -294,6 +312,10 @@ export class RedisLibrary {
     this.pushField(state, 'err', this.node.reword(text));
     return this.lua.api.lua_error(state);
   }
+}
+
+function isShortInteger(n: number): boolean {
+  return Number.isInteger(n) && Math.abs(n) < SHORT;
 }
 
 /** Trims line breaks around an error message. A single-word message has no error code, so it gets the prefix `ERR`. */

@@ -243,3 +243,21 @@ test.each(['noeviction', 'allkeys-random'])(
     expect(client.run('EXEC')).toBe('*2\r\n:10000000\r\n:10000000\r\n');
   },
 );
+
+test('KEYS and ARGV are correct if they differ from those of the previous script in one byte', () => {
+  const client = new TestNode().connect();
+  const same = 'abcdefghijk';
+  for (let i = 0; i < same.length; i++)
+    for (const text of [same, `${same.slice(0, i)}_${same.slice(i + 1)}`])
+      expect(client.run('EVAL', 'return KEYS[1] .. ARGV[1]', '1', text, text)).toBe(`$22\r\n${text}${text}\r\n`);
+});
+
+test('a command receives any number of integer arguments, and a long reply keeps its elements', () => {
+  const source = `
+    local numbers = {-tonumber('0'), 0.5}
+    for i = 1, 2000 do numbers[#numbers + 1] = (-1) ^ i * (1e14 - i) end
+    redis.call('RPUSH', 'list', unpack(numbers))
+    return table.concat(redis.call('LRANGE', 'list', 0, -1), ' ')`;
+  const integers = Array.from({ length: 2000 }, (_, i) => (-1) ** (i + 1) * (1e14 - i - 1));
+  expect(new TestNode().connect().run('EVAL', source, '0').split('\r\n')[1]).toBe(`-0 0.5 ${integers.join(' ')}`);
+});

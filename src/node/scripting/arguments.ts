@@ -3,6 +3,7 @@
  *
  * A script cannot keep references after it returns, so the next script reuses the tables if they are still plain arrays
  * of the right length. Reuse matters because allocating and collecting two tables takes longer than many commands.
+ * An element that already has the right value stays, which saves copying and hashing a key that every call names.
  * Functions can keep references, so they always get new tables.
  *
  * HOT path (benchmark: scripts).
@@ -10,7 +11,7 @@
 import type { Request } from '../../resp/request.js';
 import type { Interpreter } from '../../scripting/interpreter.js';
 import { type Lua, TYPE } from '../../scripting/lua.js';
-import { LuaValues } from '../../scripting/lua-values.js';
+import { LuaValues, VALUE_BYTES } from '../../scripting/lua-values.js';
 
 /** Manages one of the Lua global tables KEYS and ARGV. */
 export class ScriptArguments {
@@ -32,9 +33,15 @@ export class ScriptArguments {
 
   /** Fills the table with the request's arguments from `from` up to, but excluding, `to`. */
   set(request: Request, from: number, to: number): void {
-    const { lua, index } = this;
+    const { lua, values, index } = this;
+    const { buf, view, off, len } = request;
     if (!this.isList(to - from)) this.make(to - from);
-    fill(lua, lua.state, index, request, from, to);
+    const items = values.inArray(values.argument(lua.state, index), 1); // the array part does not move
+    for (let i = from; i < to; i++) {
+      if (values.isString(items + (i - from) * VALUE_BYTES, view, off[i]!, len[i]!)) continue;
+      lua.pushRange(lua.state, buf, view, off[i]!, len[i]!);
+      lua.api.lua_rawseti(lua.state, index, i - from + 1);
+    }
   }
 
   private isList(length: number): boolean {
@@ -55,16 +62,8 @@ export class ScriptArguments {
 /** Pushes a new table with the request's arguments from `from` up to, but excluding, `to`. */
 export function pushArguments(lua: Lua, state: number, request: Request, from: number, to: number): void {
   lua.api.lua_createtable(state, to - from, 0);
-  fill(lua, state, -2, request, from, to);
-}
-
-/**
- * Fills the table at stack position `index`. A negative index must account for the value that is pushed on top of the
- * table.
- */
-function fill(lua: Lua, state: number, index: number, request: Request, from: number, to: number): void {
   for (let i = from; i < to; i++) {
-    lua.pushArgument(state, request, i);
-    lua.api.lua_rawseti(state, index, i - from + 1);
+    lua.pushRange(state, request.buf, request.view, request.off[i]!, request.len[i]!);
+    lua.api.lua_rawseti(state, -2, i - from + 1);
   }
 }

@@ -7,6 +7,7 @@
  * write.
  */
 import { diskError, hasGoodReplicas } from '../replication/refusals.js';
+import { viewOf } from '../../base/bytes.js';
 import { ERRORS } from '../../base/errors.js';
 import { FLAG } from '../../commands/row.js';
 import type { Request } from '../../resp/request.js';
@@ -42,11 +43,12 @@ export class Calls {
   private mark = 0;
   private taken: Buffer | null = null;
   /** The last reply. The object is reused for every call. */
-  private readonly answer: { buf: Buffer; at: number } = { buf: Buffer.alloc(0), at: 0 };
+  private readonly answer: { buf: Buffer; view: DataView; at: number };
   /** True while a command runs. Stays true if the command throws. */
   isRunning = false;
 
   constructor(private readonly node: Node) {
+    this.answer = { buf: Buffer.alloc(0), view: viewOf(Buffer.alloc(0)), at: 0 };
     this.client = new Client(-1, node, NO_CONNECTION, node.host.monotonicMs());
     this.client.isScript = this.client.inExec = true; // As inside EXEC, blocking commands return immediately.
     this.migrateId = node.table.byName(Buffer.from('migrate'))?.id ?? -1;
@@ -71,6 +73,7 @@ export class Calls {
     if (!this.call(request)) return NO_MEMORY_FOR_REPLY;
     if (out.spilledBytes > 0) this.taken = out.takeFrom(this.mark);
     this.answer.buf = this.taken ?? out.buf;
+    this.answer.view = this.taken === null ? out.view : viewOf(this.taken);
     this.answer.at = this.taken === null ? out.from + this.mark : 0;
     return this.answer;
   }
