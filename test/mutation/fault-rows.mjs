@@ -14,11 +14,11 @@ export const FAULTS = [
   ['lagging-replica-evicts-keys',    'node/memory.ts',                         'Math.min(this.usageOf.backlog(), this.config.replBacklogSize)', 'this.usageOf.backlog()',                    'node/replication/limits'],
   ['directories-stay-for-good',      'node/memory.ts',                         '% FREE_DIRECTORIES_TICKS === 0',                                      '% FREE_DIRECTORIES_TICKS < 0',                    'node/maxmemory'],
   ['shut-valve-opens',               'node/replication/read-throttle.ts',              'if (isYielding && !isPaused)',                                    'if (isYielding)',                           'node/replication/slices'],
-  ['pool-of-another-policy',         'node/memory.ts',                         'if (eviction.policy !== policy) eviction.clearPool();', '',                               'node/maxmemory'],
+  ['pool-of-another-policy',         'keyspace/maintenance/eviction.ts',       'if (policy !== this.currentPolicy) this.pooled = 0;', '',                               'node/maxmemory'],
   ['keys-die-in-a-pause',            'node/node.ts',                           '!isPaused && !isReplica && !this.config',                     '!isReplica && !this.config',              'commands/connection/client node/connections'],
   ['shorter-pause-wins',             'node/command-checks.ts',                           'until: Math.max(a.until, b.until)',                            'until: b.until',                           'commands/connection/client node/connections'],
   ['answers-who-is-mute',            'node/blocking/blocking.ts',              'if (!waiter.isMute) for',                                      'for',                                      'node/blocking'],
-  ['waiters-of-all-types',           'node/blocking/blocking.ts',              'waiter?.wait.keys?.type === type',                             'waiter?.wait.keys',                        'node/blocking'],
+  ['waiters-of-all-types',           'node/blocking/blocking.ts',              'waiter?.wait.keys?.type !== type',                             '!waiter?.wait.keys',                       'node/blocking'],
   ['changes-of-a-save-forgotten',    'node/persistence/saving.ts',             'this.node.engine.dirty -= unknown;',                           'this.node.engine.dirty = 0;',              'node/persistence/saving'],
   ['save-point-one-change-late',     'node/persistence/saving.ts',             'engine.dirty < changes',                                       'engine.dirty <= changes',                  'node/persistence/saving node/time'],
   ['clients-one-too-many',           'node/connections/clients.ts',                        'pendingHandshakes >= this',                                       'pendingHandshakes > this',                    'node/connections'],
@@ -33,7 +33,7 @@ export const FAULTS = [
   ['failover-to-whomever',            'node/replication/failover.ts',           'if (this.target !== null && !isSame(address, this.target)) continue;', '',                                         'node/replication/roles'],
   ['ping-hides-a-full-disk',          'node/replication/refusals.ts',           "(writes || node.table.commands[id]?.name === 'ping')",          'writes',                                   'node/persistence/saving'],
   ['minutes-not-reset',               'node/persistence/aof/rewrite-limit.ts',  'this.minutes = 0;\n      this',                                 'this',                                     'node/persistence/aof/rewriting'],
-  ['hard-limit-one-late',             'node/connections/clients.ts',                        'bytes >= Math.max(hard, minLimit)',                                'bytes > Math.max(hard, minLimit)',            'node/connections node/pubsub/order'],
+  ['hard-limit-one-late',             'node/connections/clients.ts',                        '>= Math.max(hard, minLimit)',                                      '> Math.max(hard, minLimit)',                  'node/connections node/pubsub/order'],
   ['postponed-is-lost',               'node/connections/request-handler.ts',                         'client.postponed ? k : k + 1',                                  'k + 1',                                    'commands/connection/client'],
 
   // ── commands ──────────────────────────────────────────────────────────────
