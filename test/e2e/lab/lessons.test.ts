@@ -7,7 +7,7 @@ import { LESSONS } from '../../../src/sim/lessons/table.js';
 import { LessonDriver } from '../../sim/lessons/lesson-driver.js';
 import { button, expectSameUnderNode, inBrowser, node, press } from './gestures.js';
 
-const MAX_DOWNLOAD_BYTES = 600_000;
+const MAX_DOWNLOAD_BYTES = 600 * 1024; // the build prints its sizes in the same unit
 const BUTTONS = { kill: 'Kill', pause: 'Pause' } as const;
 
 /**
