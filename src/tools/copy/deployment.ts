@@ -134,7 +134,7 @@ export class Deployment {
     return this.addresses.get(name) as ClientAddress;
   }
 
-  /** Returns a view for reading, in which each of `nodes` stands in for a primary. It closes with this deployment. */
+  /** Returns a view for reading, in which each of `nodes` replaces a primary. It closes with this deployment. */
   through(nodes: readonly ClientAddress[]): Deployment {
     const view = new Deployment(this.location, true);
     Object.assign(view, { seed: this.seed, format: this.format, isCluster: this.isCluster, failure: this.failure });

@@ -156,6 +156,7 @@ export async function* readRdbFile(
     const before = progress.read;
     const [head = Buffer.alloc(0)] = await createReadStream(path, { end: 15 }).toArray();
     const file = createReadStream(path, { highWaterMark: FILE_CHUNK_BYTES });
+    // Errors surface through the iterator, so the callback ignores them.
     const chunks = isGzip(head) ? pipeline(file, createGunzip({ chunkSize: FILE_CHUNK_BYTES }), () => {}) : file;
     for await (const chunk of chunks) {
       yield { entries: scanner.feed(chunk) };

@@ -97,7 +97,7 @@ export class Aof implements AofApi {
 
   /**
    * Continues the replication offset of the previous run, so that the offsets in the manifest never decrease. After a
-   * crash there is no end offset, and the size of the file stands in for the distance from the start offset.
+   * crash there is no end offset, and the size of the file is used as the distance from the start offset.
    */
   private restoreOffset({ name, startOffset, endOffset }: ManifestPart): void {
     if (startOffset === undefined) return;

@@ -13,7 +13,7 @@ import { Group } from './group.js';
 
 const ALSO_REPLAYABLE = /^(del|unlink|persist|pexpireat|xsetid|xgroup\|\w+)$/;
 /**
- * Stands in for every expiry time during the replay. The key must not expire half-way through its history, but only the
+ * Replaces every expiry time during the replay. The key must not expire half-way through its history, but only the
  * target knows whether it has a TTL at the end: a list loses its TTL when it becomes empty.
  */
 const FAR_FUTURE = 2 ** 46;
