@@ -271,6 +271,7 @@ describe('copy --follow', () => {
     await client.rpush('{b}list', ...Array.from({ length: 2000 }, (_, i) => Math.sin(i)));
     await client.set('{b}deleted', 1);
     const first = follow(cluster.address, single.address, '--follow');
+    await inStep(); // otherwise the snapshot could include the first writes
     for (const name of ['read again', 'read with its position', 'replayed']) await write(name).then(inStep);
     expect(await single.client.info('commandstats')).toContain('cmdstat_rpush');
     await write('in flight');
