@@ -7,9 +7,9 @@
  * process exits are killed by pid.
  */
 import { spawn } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve as resolvePath } from 'node:path';
 import { Client } from './client.mjs';
 import { freePort } from './ports.mjs';
 import { serverCommand } from './programs.mjs';
@@ -91,7 +91,7 @@ export class Server {
   }
 
   logTail() {
-    return this.#log.trim().split('\n').slice(-12).join('\n');
+    return lastLines(this.#log);
   }
 
   /** @param {import('./client.mjs').ClientOptions} [options] */
@@ -137,8 +137,9 @@ export async function startServer(options = {}) {
     const polling = { timeoutMs: START_TIMEOUT_MS, intervalMs: 5, describe: () => 'no reply to PING' };
     await until(() => isReady(server, options.waitForLoad ?? true), polling);
   } catch (error) {
+    const log = server.log() + logFileTail(dir, config.logfile);
     await server.stop('SIGKILL');
-    throw new Error(`Cannot start ${command.join(' ')}: ${/** @type {Error} */ (error).message}\n${server.log()}`);
+    throw new Error(`Cannot start ${command.join(' ')}: ${/** @type {Error} */ (error).message}\n${log}`);
   }
   server.startedMs = performance.now() - spawnedAt;
   return server;
@@ -170,6 +171,21 @@ export async function stopAll() {
  */
 export function addSharedConfig(configOf) {
   sharedConfigs.push(configOf);
+}
+
+/**
+ * A server with a `logfile` prints nothing, not even the reason why it exits.
+ * @param {string} dir
+ * @param {string | number | undefined} logfile
+ */
+function logFileTail(dir, logfile) {
+  const path = resolvePath(dir, String(logfile ?? '').replace(/^"(.*)"$/, '$1'));
+  return statSync(path, { throwIfNoEntry: false })?.isFile() ? lastLines(readFileSync(path, 'utf8')) : '';
+}
+
+/** @param {string} text */
+function lastLines(text) {
+  return text.trim().split('\n').slice(-12).join('\n');
 }
 
 /**
