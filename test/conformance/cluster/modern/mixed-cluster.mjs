@@ -90,20 +90,24 @@ export async function startCluster(family, dir, programs, config = {}) {
   return shards;
 }
 
-/** Waits until all nodes are in state ok, and agree on the members, their roles and their slots. */
+/**
+ * Waits until all nodes are in state ok, agree on the members, their roles and their slots, and have all links. A vote
+ * is sent on the voter's outbound link, so a node that has just restarted would lose an election without those links.
+ */
 export async function untilAgreed(nodes) {
   const viewOf = async (node) => {
     const lines = (await node.call('CLUSTER', 'NODES')).trim().split('\n');
     const rows = lines
       .map((line) => line.split(' '))
-      .map((row) => [row[0], row[2].replace('myself,', ''), row[3], ...row.slice(8)]);
+      .map((row) => [row[0], row[2].replace('myself,', ''), row[3], ...row.slice(7)]);
     return `${await node.field('cluster', 'cluster_state')} ${rows.length} ${rows.sort().join(' ')}`;
   };
   let views = [];
   const agree = async () => {
     views = await Promise.all(nodes.map(viewOf));
     return views.every(
-      (view) => view === views[0] && view.startsWith(`ok ${nodes.length} `) && !/fail|handshake/.test(view),
+      (view) =>
+        view === views[0] && view.startsWith(`ok ${nodes.length} `) && !/fail|handshake|disconnected/.test(view),
     );
   };
   await until(agree, { intervalMs: 100, describe: () => views.join('\n') });
