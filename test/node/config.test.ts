@@ -195,6 +195,8 @@ describe('startup', () => {
   test.each<[string, string[], string]>([
     ['--version', ['--version'], 'Redis server v=7.0.15 sha=00000000:0 malloc=libc bits=64 build='],
     ['-v', ['-v'], 'Redis server v=7.0.15'],
+    ['-v before a profile', ['-v', '--compat', 'redis-8'], 'Redis server v=8.8.0'],
+    ['-v after a profile', ['--compat', 'valkey-9', '-v'], 'Valkey server v=9.1.0'],
     ['--help', ['--help'], 'Usage: sextet-server [/path/to/redis.conf] [options] [-]'],
     ['-h', ['-h'], 'Usage: sextet-server'],
     ['--test-memory', ['--test-memory', '5'], 'has no --test-memory mode'],

@@ -7,6 +7,7 @@
  * An argument that starts with `--` is an option name, unless the previous option has no value yet. So `--port --bind`
  * sets the port to "--bind" and fails. Only `--save` (which disables snapshots) and `--sentinel` may have no value.
  */
+import { DEFAULT_PROFILE, isProfileName, PROFILE_NAMES, PROFILES } from '../../base/profiles.js';
 import { byteString } from '../../base/text.js';
 import { Config } from './config.js';
 import { ConfigLoader, type LoadFailure } from './load.js';
@@ -19,9 +20,6 @@ export type CommandLine =
   | { ok: true; run: true; config: Config; notes: readonly string[] }
   | { ok: true; run: false; print: string }
   | (LoadFailure & { notes: readonly string[] });
-
-/** The output of `--version`. External tools look for `v=`, `malloc=` and `bits=` in this line. */
-const VERSION = 'Redis server v=7.0.15 sha=00000000:0 malloc=libc bits=64 build=0\n';
 
 const USAGE = `Usage: sextet-server [/path/to/redis.conf] [options] [-]
        sextet-server - (read config from stdin)
@@ -52,7 +50,8 @@ export function parseCommandLine(typed: readonly string[], env: ConfigEnv): Comm
     config.set(config.find(name)!, [value], { inFile: true });
   const argv = typed.map((word) => withPlainDashes(word, config));
   const [first] = argv;
-  if (first === '-v' || first === '--version') return { ok: true, run: false, print: VERSION };
+  const options = first === '--compat' ? argv.slice(2) : argv;
+  if (options[0] === '-v' || options[0] === '--version') return versionOf(argv);
   if (first === '-h' || first === '--help') return { ok: false, stderr: USAGE, log: '', notes: [] };
   const missing = UNSUPPORTED_MODES.find((mode) => argv.includes(mode));
   if (missing !== undefined)
@@ -66,6 +65,16 @@ export function parseCommandLine(typed: readonly string[], env: ConfigEnv): Comm
   const failure = loader.load(file, lines.standardInput, lines.text);
   const { notes } = loader;
   return failure === null ? { ok: true, run: true, config, notes } : { ...failure, notes };
+}
+
+/** The output of `--version`, for the profile of `--compat`. External tools look for `v=`, `malloc=` and `bits=`. */
+function versionOf(argv: readonly string[]): CommandLine {
+  const name = argv.includes('--compat') ? (argv[argv.indexOf('--compat') + 1] ?? '') : DEFAULT_PROFILE.name;
+  if (!isProfileName(name))
+    return { ok: false, stderr: `--compat must be one of ${PROFILE_NAMES.join(', ')}.\n`, log: '', notes: [] };
+  const { server, version } = PROFILES[name];
+  const title = server === 'valkey' ? 'Valkey' : 'Redis';
+  return { ok: true, run: false, print: `${title} server v=${version} sha=00000000:0 malloc=libc bits=64 build=0\n` };
 }
 
 /** Turns `—port` back into `--port`. Web pages and word processors replace two hyphens with a dash. */

@@ -112,7 +112,7 @@ export async function makeWorkDir(profile, tests, number, isOurs) {
   // not take the words of a first directive without dashes as further values.
   const script = [
     '#!/bin/sh',
-    `case "$1" in -v|--version|-h|--help) exec ${program} "$@" ;; -*|'') exec ${program} --compat ${profile} "$@" ;; esac`,
+    `case "$1" in -h|--help) exec ${program} "$@" ;; -*|'') exec ${program} --compat ${profile} "$@" ;; esac`,
     'file="$1"; shift',
     `case "$1" in [!-]*) exec ${program} "$file" "$@" --compat ${profile} ;; esac`,
     `exec ${program} "$file" --compat ${profile} "$@"`,
