@@ -84,6 +84,7 @@ export interface Node {
   unanswered: number; // pings on the current outbound link that have no PONG yet
   pingCount: number; // pings sent on all links
   answeredPing: number; // the number of the latest ping that has a PONG
+  pingCountAtImport: number; // `pingCount` at the latest CLUSTER SETSLOT IMPORTING from this node
   inboundLink: LinkId | null;
   inboundCreatedAt: Millis;
   readonly failReports: Map<NodeId, Millis>;
@@ -247,6 +248,7 @@ export function newNode(id: NodeId, address: BusAddress, createdAt: Millis): Nod
     unanswered: 0,
     pingCount: 0,
     answeredPing: 0,
+    pingCountAtImport: 0,
     inboundLink: null,
     inboundCreatedAt: NEVER,
     failReports: new Map(),

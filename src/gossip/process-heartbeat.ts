@@ -31,6 +31,7 @@ import type { BusAddress, Node } from './node-table.js';
 import { NEVER } from './node-table.js';
 import type { GossipEntry, Packet, PacketOf, Sender } from './bus/packet-codec.js';
 import { FLAG } from './bus/packet-layout.js';
+import { takeReleasedImports } from './operator/slot-commands.js';
 import { applyClaim, correctOldClaim, followGrandPrimary, inferFailover } from './slot-claims.js';
 import { mayHoldFencedClaim, yieldToPromotedReplica } from './slot-handoff.js';
 import type { StepContext } from './step.js';
@@ -153,6 +154,7 @@ function processKnownSender(
   const shardPrimary = sender.role === 'primary' ? sender : state.table.primaryOf(sender);
   if (shardPrimary && !sameBitmap(slots, state.slots.bitmapOf(shardPrimary.id))) {
     if (sender.role === 'primary') applyClaim(state, sender, configEpoch, slots, ctx);
+    if (sender.role === 'primary' && state.profile.replicatedSetSlot) takeReleasedImports(state, sender, ctx);
     // Valkey corrects a replica's claim only when that replica asks for votes.
     if (sender.role === 'primary' || !valkeyMembership) correctOldClaim(state, sender, configEpoch, slots, ctx);
   }

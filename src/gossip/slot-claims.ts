@@ -168,10 +168,17 @@ function redistribute(state: ClusterState, claimant: Node, { epoch, bitmap }: Cl
     if (owner === shardPrimary && owner !== state.me && state.profile.slotMigration !== null)
       state.lostByShard.set(slot, now);
     state.assignSlot(slot, claimant);
-    // A replica that missed the last SETSLOT must not keep the slot open.
-    if (state.me.role === 'replica' && state.moves.migratingTo(slot) === claimant.id) state.moves.migrate(slot, null);
+    if (state.moves.isMoving(slot)) closeIfMoved(state, slot, claimant);
   }
   return outcome;
+}
+
+/** Closes an open slot that has reached its target although this node has missed the last SETSLOT. */
+function closeIfMoved(state: ClusterState, slot: number, owner: Node): void {
+  const { me, moves } = state;
+  if (me.role === 'primary' && !state.profile.replicatedSetSlot) return; // in Redis, only the operator closes it
+  if (moves.migratingTo(slot) === owner.id) moves.migrate(slot, null);
+  if (owner.id === me.primaryId) moves.import(slot, null);
 }
 
 /** Returns true if we imported `slot` from `source` within the last node timeout and are not migrating it back. */

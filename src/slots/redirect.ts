@@ -98,7 +98,9 @@ function decideOpenSlot<Owner>(
   owner: Owner,
   view: SlotView<Owner>,
 ): Redirect<Owner> | null {
-  const target = owner === view.me ? view.migratingTo(slot) : null;
+  // A replica has open slots only if SETSLOT is replicated. After READONLY it treats them as its primary does.
+  if (view.primary !== null && (!request.readsFromReplicas || request.kind === 'migrate')) return null;
+  const target = owner === (view.primary ?? view.me) ? view.migratingTo(slot) : null;
   const importing = target === null && view.importingFrom(slot) !== null;
   if (target === null && !importing) return null;
   if (request.kind === 'migrate') return SERVE;

@@ -37,6 +37,12 @@ describe('configuration', () => {
   });
 });
 
+test('an option that continues after a NUL byte is a syntax error', () => {
+  const client = new TestNode().connect();
+  client.send(Buffer.from('*4\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n$4\r\nNX\0x\r\n'));
+  expect(String(client.take())).toBe('-ERR syntax error\r\n');
+});
+
 describe('statistics and expiry', () => {
   test('INFO commandstats divides the total time of pipelined fast commands evenly among them', () => {
     const server = new TestNode();

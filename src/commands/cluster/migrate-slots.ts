@@ -75,7 +75,8 @@ function readJobs(call: ClusterCall): { ranges: SlotRange[]; targetId: string }[
   const named = new Set<number>();
   const jobs = [];
   for (let i = 2; i < request.argc; i += 2) {
-    if (!request.is(i, 'slotsrange')) return refuse(call, ERRORS.SYNTAX);
+    // valkey-cli 9.1 sends this keyword with the NUL that ends it in C, and Valkey's strcasecmp() ignores that.
+    if (!request.is(i, 'slotsrange') && !request.is(i, 'slotsrange\0')) return refuse(call, ERRORS.SYNTAX);
     const read = readRanges(call, i + 1);
     if (read === null) return null;
     if (read.ownerId !== cluster.myId) return refuse(call, 'Slots are not served by this node.');

@@ -84,7 +84,7 @@ export function setSlot(
   const before = slotState(state, slot);
   if (move.to === 'stable') state.moves.close(slot);
   else if (move.to === 'migrating') state.moves.migrate(slot, move.nodeId);
-  else if (move.to === 'importing') state.moves.import(slot, move.nodeId);
+  else if (move.to === 'importing') beginImport(state, slot, state.table.get(move.nodeId)!);
   else if (state.me.role === 'replica') assignOnReplica(state, slot, state.table.get(move.nodeId)!, ctx);
   else assignTo(state, slot, state.table.get(move.nodeId)!, move.keysInSlot, ctx);
   if (slotState(state, slot) === before) return ACCEPTED; // nothing to save if gossip already made the change
@@ -145,6 +145,29 @@ function followIfEmpty(state: ClusterState, shardPrimary: Node, owner: Node, ctx
   if (!state.options.allowReplicaMigration) return logIfEmptied(state, owner, ctx);
   ctx.log('warning', `Configuration change detected. Reconfiguring myself as a replica of ${owner.id}`);
   becomeReplicaOf(state, owner, 'none', ctx);
+}
+
+function beginImport(state: ClusterState, slot: number, source: Node): void {
+  state.moves.import(slot, source.id);
+  source.pingCountAtImport = source.pingCount;
+}
+
+/**
+ * Takes the importing slots that their source has stopped claiming, as Valkey does. The source has had SETSLOT NODE but
+ * this node has not, so nobody would serve them.
+ *
+ * A heartbeat from before the source got a slot lacks that slot too. The source must therefore have answered a ping
+ * that was sent after the import began.
+ */
+export function takeReleasedImports(state: ClusterState, source: Node, ctx: StepContext): void {
+  if (state.me.role !== 'primary' || source.answeredPing <= source.pingCountAtImport) return;
+  for (const slot of [...state.abandoned]) {
+    if (state.moves.importingFrom(slot) !== source.id || state.ownerOf(slot) !== source) continue;
+    if (state.successors.has(slot)) continue; // a third node has the slot and its keys
+    ctx.log('notice', `Slot ${slot} is no longer being imported from node ${source.id}, which has released it.`);
+    assignTo(state, slot, state.me, 0, ctx);
+    state.healthIsStale = true;
+  }
 }
 
 function finishImport(state: ClusterState, slot: number, sourceId: NodeId, ctx: StepContext): void {

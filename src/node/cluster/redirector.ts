@@ -23,12 +23,11 @@ import {
   decideRedirect,
   describeRedirect,
   type KeyedRequest,
+  type Redirect,
   type SlotView,
 } from '../../slots/redirect.js';
 import type { Client } from '../client.js';
 import type { Config } from '../config/config.js';
-
-const CROSS_DATABASE = 'TRYAGAIN Multiple keys request during rehashing of slot';
 
 export class Redirector implements SlotView<NodeId> {
   private readonly tally = new KeyTally();
@@ -106,7 +105,7 @@ export class Redirector implements SlotView<NodeId> {
    */
   redirect(request: Request, id: number, client: Client): string | null {
     if (this.keyless[id] === 1 && id !== this.execId) return null;
-    const { cluster, tally } = this;
+    const { tally } = this;
     if (this.singleKey[id] === 1) {
       if (!request.hashed) this.hash(request);
       if (this.servesAll(request.slot)) return null;
@@ -115,9 +114,21 @@ export class Redirector implements SlotView<NodeId> {
     if (id !== this.execId) this.addKeys(request, id);
     else for (const queued of client.transaction?.queued ?? []) this.addKeys(queued, queued.command);
     if (tally.slot < 0 || (tally.otherSlot < 0 && this.servesAll(tally.slot))) return null;
-    if (cluster.moves.isMoving(tally.slot) && this.usesOtherDatabase(request, id)) return CROSS_DATABASE;
-    const verdict = decideRedirect(this.describe(request, id, client), this);
+    const verdict = this.decide(request, id, client);
     return verdict.serve ? null : describeRedirect(verdict, (owner) => this.endpointOf(owner, client));
+  }
+
+  /** Decides for the keys in `tally`. */
+  private decide(request: Request, id: number, client: Client): Redirect<NodeId> {
+    const { slot, otherSlot } = this.tally;
+    if (otherSlot >= 0) {
+      if (this.config.profile.valkeyRedirects) return { serve: false, why: 'cross-slot', slot, otherSlot };
+    } else if (this.cluster.moves.isMoving(slot) && (this.primary === null || client.readOnly)) {
+      const requests = id === this.execId ? (client.transaction?.queued ?? []) : [request];
+      if (this.crossesDatabases(requests, client.database))
+        return { serve: false, why: 'try-again', slot, here: 0, missing: 0 };
+    }
+    return decideRedirect(this.describe(request, id, client), this);
   }
 
   /** True if this node serves every request for the slot, whatever the command and the client. */
@@ -127,12 +138,24 @@ export class Redirector implements SlotView<NodeId> {
   }
 
   /** MOVE and COPY … DB cannot run on an open slot, because the two keys may be on different nodes. */
-  private usesOtherDatabase(request: Request, id: number): boolean {
-    if (this.engine.databaseCount === 1) return false;
-    const { name } = this.table.commands[id]!;
-    if (name !== 'copy') return name === 'move';
-    for (let i = 3; i < request.argc; i++) if (request.is(i, 'db')) return true;
+  private crossesDatabases(requests: readonly Request[], first: number): boolean {
+    if (this.engine.databaseCount === 1 && !this.config.profile.clusterDatabases) return false;
+    let database = first;
+    for (const request of requests) {
+      database = this.databaseAfter(request, database);
+      const name = this.table.commands[request.command]?.name;
+      if (name === 'move') return true;
+      for (let i = 3; name === 'copy' && i + 1 < request.argc; i++)
+        if (request.is(i, 'db') && !request.is(++i, String(database))) return true;
+    }
     return false;
+  }
+
+  /** Returns the database that is selected after a queued command. An invalid SELECT changes nothing. */
+  private databaseAfter(request: Request, database: number): number {
+    if (this.table.commands[request.command]?.name !== 'select' || !/^\d+$/.test(request.text(1))) return database;
+    const selected = Number(request.text(1));
+    return selected < this.engine.databaseCount ? selected : database;
   }
 
   /** Returns the hash slot of a request's keys, or -1 if the request has no keys. */
@@ -191,11 +214,13 @@ export class Redirector implements SlotView<NodeId> {
     const isChannel = isExec ? this.hasOnlyChannels(client.transaction?.queued ?? []) : this.usesChannels(id);
     const declared = this.programs.declaredBy(request);
     const writes = declared === null ? (flags & FLAG.WRITE) !== 0 : (declared & SCRIPT_FLAG['no-writes']) === 0;
+    const isDeferred = !isExec && client.transaction !== null && this.config.profile.valkeyRedirects;
+    const lookedUp = isExec ? (client.transaction?.queued ?? []) : isDeferred ? [] : [request];
     return {
       slot: tally.slot,
       otherSlot: tally.otherSlot < 0 ? null : tally.otherSlot,
       severalKeys: tally.severalKeys,
-      countKeys: () => this.countKeys(isExec ? (client.transaction?.queued ?? []) : [request], client.database),
+      countKeys: () => this.countKeys(lookedUp, client.database),
       kind: isChannel ? 'shard-channel' : id === this.migrateId ? 'migrate' : 'ordinary',
       writes,
       writesAnything: writes || (queued & FLAG.WRITE) !== 0,
@@ -214,12 +239,13 @@ export class Redirector implements SlotView<NodeId> {
   }
 
   /** Counts how many of the requested keys exist on this node and how many are missing. */
-  private countKeys(requests: readonly Request[], database: number): { here: number; missing: number } {
-    let db = this.engine.database(database);
+  private countKeys(requests: readonly Request[], first: number): { here: number; missing: number } {
+    let database = first;
     let here = 0;
     let missing = 0;
     for (const request of requests) {
-      if (request.is(0, 'select')) db = this.engine.database(Number(request.text(1))) ?? db;
+      database = this.databaseAfter(request, database);
+      const db = this.engine.database(database);
       const count = request.command === this.clusterScanId ? 0 : this.findKeyPositions(request, request.command);
       for (let k = 0; k < count; k++) {
         if (db.peek(request, this.places.at[k] ?? 0) === 0) missing++;

@@ -212,6 +212,78 @@ describe('valkey-9', () => {
     expect(run(aReplica, 'GET b')).toMatch(/^-ASK/);
   });
 
+  /** Slot 3300 is open from `a` to `b`, and `{b}here` is still on `a`. */
+  function startWithOpenSlot() {
+    const cluster = start('valkey-9', 4, 'cluster-databases 4');
+    const { network, a, b } = cluster;
+    const setSlot = (node: PeerNode, action: string) => {
+      run(node, `CLUSTER SETSLOT 3300 ${action}`);
+      network.advance(10);
+      expect(node.take()).toBe(OK);
+    };
+    run(a, 'SET {b}here 1');
+    setSlot(b, `IMPORTING ${idOf(a)}`);
+    setSlot(a, `MIGRATING ${idOf(b)}`);
+    return { ...cluster, setSlot };
+  }
+
+  test('a replica treats an open slot like its primary, but only after READONLY', () => {
+    const { a, b, aReplica, bReplica } = startWithOpenSlot();
+    const moved = `-MOVED 3300 127.0.0.1:${a.port}`;
+    expect(run(aReplica, 'GET b')).toBe(moved);
+    expect(['ASKING', 'GET b'].map((line) => run(bReplica, line))).toEqual(['+OK', moved]);
+    expect(['READONLY', 'GET {b}here', 'GET b', 'MGET b {b}here'].map((line) => run(aReplica, line))).toEqual([
+      '+OK',
+      '1',
+      `-ASK 3300 127.0.0.1:${b.port}`,
+      expect.stringMatching(/^-TRYAGAIN/),
+    ]);
+  });
+
+  test.each([
+    ['MULTI, SELECT 1, SET b 1, EXEC', /^-ASK 3300/],
+    ['MULTI, GET {b}here, SELECT 1, GET {b}here, EXEC', /^-TRYAGAIN/],
+    ['MULTI, SELECT 100, GET {b}here, EXEC', /out of range 1$/],
+    ['MOVE {b}here 1', /^-TRYAGAIN/],
+    ['COPY {b}here {b}here DB 0 DB 1', /^-TRYAGAIN/],
+    ['COPY {b}here {b}here DB 0', /^-ERR source and destination/],
+    ['COPY {b}here {b}here DB', /^-ERR syntax error/],
+    ['MULTI, SELECT 1, COPY {b}here {b}here DB 0, EXEC', /^-TRYAGAIN/],
+  ])('on a migrating slot, %s ends with %s', (lines, expected) => {
+    const { a } = startWithOpenSlot();
+    const replies = lines.split(', ').map((line) => run(a, line));
+    expect(replies.pop()).toMatch(expected);
+    expect(replies.slice(1).filter((reply) => reply !== '+QUEUED')).toEqual([]);
+  });
+
+  test.each(['source', 'target'])('a migration ends on all nodes if only the %s gets SETSLOT NODE', (side) => {
+    const { network, a, b, until, setSlot } = startWithOpenSlot();
+    run(a, 'DEL {b}here');
+    setSlot(side === 'source' ? a : b, `NODE ${idOf(b)}`);
+    until(() => network.nodes.every((node) => !node.text('CLUSTER', 'NODES').includes('[3300')));
+    expect([run(a, 'SET b 1'), run(b, 'SET b 1')]).toEqual([`-MOVED 3300 127.0.0.1:${b.port}`, '+OK']);
+  });
+
+  test('a slot is not taken back on a heartbeat that its new owner sent before the migration', () => {
+    const { network, a, b } = start('valkey-9', 2);
+    // The first import makes `b` broadcast a heartbeat that does not have slot 3300 yet.
+    run(b, `CLUSTER SETSLOT 0 IMPORTING ${idOf(a)}`);
+    network.advance(10);
+    expect([b.take(), b.run('CLUSTER', 'SETSLOT', '0', 'NODE', idOf(b))]).toEqual([OK, OK]);
+    b.node.membership?.syncNow();
+    for (const node of [b, a]) expect(run(node, `CLUSTER SETSLOT 3300 NODE ${idOf(b)}`)).toBe('+OK');
+    run(a, `CLUSTER SETSLOT 3300 IMPORTING ${idOf(b)}`);
+    network.advance(20_000);
+    expect(a.take()).toBe(OK);
+    expect([run(a, 'SET b 1'), run(b, 'SET b 1')]).toEqual([`-MOVED 3300 127.0.0.1:${b.port}`, '+OK']);
+  });
+
+  test('MIGRATESLOTS accepts the arguments of valkey-cli, whose SLOTSRANGE ends in a NUL byte', () => {
+    const { a, b, untilMoved } = start('valkey-9', 2);
+    expect(run(a, `CLUSTER MIGRATESLOTS SLOTSRANGE\0 3300 3300 NODE ${idOf(b)}`)).toBe('+OK');
+    untilMoved();
+  });
+
   test('CLUSTERSCAN follows redirects and returns every key once', () => {
     const { network, a, b } = start('valkey-9', 2);
     const keys = Array.from({ length: 200 }, (_, i) => `key:${i}`);

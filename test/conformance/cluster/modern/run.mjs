@@ -243,7 +243,7 @@ async function bus(shards, dir) {
 }
 
 /** Moves slots with the family's own CLI, then leaves a slot open and lets the CLI fix it. */
-async function reshardAndFix(shards) {
+async function reshardAndFix(shards, _dir, reshardFlags = []) {
   const nodes = shards.flat();
   const [[first], [second]] = shards;
   const [server] = await serverCommand(first.family === 'valkey-9' ? 'valkey' : 'redis8');
@@ -272,6 +272,7 @@ async function reshardAndFix(shards) {
         to.id,
         '--cluster-slots',
         '40',
+        ...reshardFlags,
       );
       await untilAgreed(nodes);
     }
@@ -287,6 +288,8 @@ async function reshardAndFix(shards) {
   assert.deepEqual(load.problems, []);
   await expectNoReplicationErrors(nodes);
 }
+
+const atomicReshard = (shards, dir) => reshardAndFix(shards, dir, ['--cluster-use-atomic-slot-migration']);
 
 /** Replaces each node in place, with the same directory and ports, and then each one again with the real server. */
 async function replacement(shards) {
@@ -340,6 +343,7 @@ const CHECKS = [
   ['bus extensions',                          [[REAL, OURS], [OURS, REAL]],                   bus],
   ['reshard and fix',                         [[REAL, OURS], [OURS, REAL]],                   reshardAndFix],
   ['reshard and fix with redis-7.0',          [[OLD], [OLD]],                                 reshardAndFix],
+  ['reshard with atomic migration',           [[REAL, OURS], [OURS, REAL]],                   atomicReshard, {}, 'valkey-9'],
   ['replacement node by node',                [[REAL, REAL], [REAL, REAL], [REAL, REAL]],     replacement],
 ];
 
