@@ -85,6 +85,15 @@ export function eachStoredKey(db: Database, visit: (e: number) => void): void {
     if (!db.engine.importing?.has(slot)) db.engine.tables.each(db.slotTable(slot), visit);
 }
 
+/**
+ * Like `eachStoredKey`, but includes the hidden keys of an atomic slot import. A file must have them: a replica that
+ * restarts from it continues the import at the file's replication offset.
+ */
+export function eachKeyToSave(db: Database, visit: (e: number) => void): void {
+  for (let slot = nextSlot(db, -1); slot < SLOT_COUNT; slot = nextSlot(db, slot))
+    db.engine.tables.each(db.slotTable(slot), visit);
+}
+
 /** Returns up to `limit` keys of a slot. Expired keys are included, because a migration must remove them too. */
 export function keysOfSlot(db: Database, slot: number, limit: number): NumberList {
   const found = new NumberList();

@@ -7,7 +7,7 @@
  */
 import { discardFile, messageOf, writeDurably } from '../../base/host.js';
 import type { Database } from '../../keyspace/database.js';
-import { eachKey } from '../../keyspace/scan.js';
+import { eachKeyToSave } from '../../keyspace/scan.js';
 import type { KeyWriter } from '../../persistence/key-writer.js';
 import { RdbWriter } from '../../persistence/rdb-writer.js';
 import type { Node } from '../node.js';
@@ -159,7 +159,7 @@ export function writeAll(node: Node, writer: KeyWriter, aux: Aux, put: (bytes: U
       const db = engine.database(i);
       if (db.size === 0) continue;
       writer.selectDatabase(i, db.size, db.volatileCount);
-      eachKey(db, entryOf(db));
+      eachKeyToSave(db, entryOf(db));
     }
     writer.end();
   });

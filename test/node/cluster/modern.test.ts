@@ -393,6 +393,19 @@ describe.each(['valkey-9', 'redis-8'])('atomic slot migration under %s', (profil
     expect(bReplica.node.engine.size).toBe(0);
   });
 
+  test('SAVE on the target and its replica writes the hidden keys of a running import', () => {
+    const { a, b, bReplica, migrate, until, untilMoved } = start(profile, 4);
+    run(a, 'DEBUG SLOTMIGRATION PREVENT-PAUSE 1');
+    run(a, 'SET b v');
+    migrate();
+    until(() => bReplica.node.engine.size === 1);
+    for (const node of [b, bReplica]) expect(run(node, 'SAVE')).toBe('+OK');
+    for (const node of [b, bReplica])
+      expect(Buffer.from(node.node.host.files.read('dump.rdb')!).includes('\0\x01b\x01v')).toBe(true);
+    run(a, 'DEBUG SLOTMIGRATION PREVENT-PAUSE 0');
+    untilMoved();
+  });
+
   test('the target does not expire a key whose TTL the source removes later', () => {
     const { network, a, b, migrate, untilMoved } = start(profile, 2);
     run(a, 'DEBUG SLOTMIGRATION PREVENT-PAUSE 1');
