@@ -17,6 +17,8 @@ const DIFFERENCES = {
 
   // ── Identity ──
   name:                        PROFILE_NAMES,
+  /** The product's name in the log and in `--version`. */
+  title:                       ['Redis',       'Valkey',       'Redis'],
   /** The `server` and `version` fields of HELLO. */
   server:                      ['redis',       'valkey',       'redis'],
   version:                     ['7.0.15',      '9.1.0',        '8.8.0'],

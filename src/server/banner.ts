@@ -9,13 +9,11 @@ import type { Log } from './logger.js';
 
 export const TITLE = 'sextet-server';
 
-const nameOf = ({ server }: Profile): string => (server === 'valkey' ? 'Valkey' : 'Redis');
-
 export function logStartup({ profile }: Config, argumentCount: number, log: Log): void {
-  log.log('warning', `oO0OoO0OoO0Oo ${nameOf(profile)} is starting oO0OoO0OoO0Oo`);
+  log.log('warning', `oO0OoO0OoO0Oo ${profile.title} is starting oO0OoO0OoO0Oo`);
   log.log(
     'warning',
-    `${nameOf(profile)} version=${profile.version}, bits=64, commit=00000000, modified=0, pid=${process.pid}, just started`,
+    `${profile.title} version=${profile.version}, bits=64, commit=00000000, modified=0, pid=${process.pid}, just started`,
   );
   log.log('warning', argumentCount > 0 ? 'Configuration loaded' : noFile());
 }
@@ -35,7 +33,7 @@ export function showLogo(config: Config, log: Log, mode = config.clusterEnabled 
 function logo(profile: Profile, mode: string, port: number): string {
   return `
           o-----------o
-         / \\         / \\        sextet, as ${nameOf(profile)} ${profile.version} (00000000/0) 64 bit
+         / \\         / \\        sextet, as ${profile.title} ${profile.version} (00000000/0) 64 bit
         /   \\       /   \\
        /     \\     /     \\      Running in ${mode} mode
       o-------o---o-------o     Port: ${port}

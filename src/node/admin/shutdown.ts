@@ -126,7 +126,7 @@ export class Shutdown implements ShutdownApi {
     if (options.failover) this.handOver();
     node.membership?.finish();
     node.machine.cleanUp();
-    const name = node.config.profile.server === 'valkey' ? 'Valkey' : 'Redis';
+    const name = node.config.profile.title;
     node.log('warning', `${name} is now ready to exit, bye bye...`);
     exit();
     return true;

@@ -72,8 +72,7 @@ function versionOf(argv: readonly string[]): CommandLine {
   const name = argv.includes('--compat') ? (argv[argv.indexOf('--compat') + 1] ?? '') : DEFAULT_PROFILE.name;
   if (!isProfileName(name))
     return { ok: false, stderr: `--compat must be one of ${PROFILE_NAMES.join(', ')}.\n`, log: '', notes: [] };
-  const { server, version } = PROFILES[name];
-  const title = server === 'valkey' ? 'Valkey' : 'Redis';
+  const { title, version } = PROFILES[name];
   return { ok: true, run: false, print: `${title} server v=${version} sha=00000000:0 malloc=libc bits=64 build=0\n` };
 }
 
