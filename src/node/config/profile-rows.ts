@@ -38,6 +38,7 @@ export const PROFILE_CHANGES = [
   [VALKEY, 'lazyfree-lazy-user-flush',  { initial: 'yes' }],
   [VALKEY, 'replica-lazy-flush',        { initial: 'yes' }],
   [VALKEY, 'hide-user-data-from-log',   { initial: 'yes' }],
+  [VALKEY, 'lua-enable-deprecated-api', { traits: 'live hidden protected' }],
   [VALKEY, 'repl-backlog-size',         { initial: 10_485_760 }],
   [VALKEY, 'syslog-ident',              { initial: 'valkey' }],
   [VALKEY, 'log-format',                { initial: 'legacy', range: ['legacy', 'logfmt', 'json'], traits: 'live' }],
@@ -46,6 +47,7 @@ export const PROFILE_CHANGES = [
   [VALKEY, 'shutdown-on-sigterm',       { range: SHUTDOWN }],
 
   [REDIS,  'appendonly',                { traits: 'live' }],
+  [REDIS,  'loading-process-events-interval-bytes', { initial: 524_288 }],
   [REDIS,  'maxmemory-policy',          { range: POLICIES }],
   [REDIS,  'prefetch-batch-max-size',   { traits: 'live hidden redis-8' }],
   [REDIS,  'repl-diskless-load',        { range: ['disabled', 'on-empty-db', 'swapdb', 'flushdb'] }],

@@ -86,6 +86,12 @@ export class Scripting implements ScriptingApi {
     this.calls = new Calls(node);
     this.functions = new Functions(node, this.calls, () => this.context());
     node.memory.usageOf.scripts = () => this.cache.bytes;
+    let hasDeprecatedApi = node.config.luaEnableDeprecatedApi;
+    node.config.onChange(() => {
+      // The sandbox is built with the engine. As in Valkey, functions keep theirs until FUNCTION FLUSH.
+      if (hasDeprecatedApi !== node.config.luaEnableDeprecatedApi) this.flushScripts();
+      hasDeprecatedApi = node.config.luaEnableDeprecatedApi;
+    });
   }
 
   private readonly context = (): RunContext => {

@@ -169,3 +169,15 @@ test.each(['valkey-9', 'redis-8'])('SORT in %s does not read a hash field that h
   server.advance(10);
   expect(client.cmd('SORT l GET h*->a GET h*->b GET h*->c')).toBe('*3\r\n$-1\r\n$1\r\ny\r\n$-1\r\n');
 });
+
+test('valkey-9 flushes the scripts when CONFIG SET changes lua-enable-insecure-api', () => {
+  const client = clientOf('valkey-9', 'enable-protected-configs yes');
+  const script = 'EVAL return(type(getfenv)) 0';
+  expect(client.cmd(script)).toContain("nonexistent global variable 'getfenv'");
+  client.cmd('CONFIG SET lua-enable-insecure-api no');
+  expect(client.cmd('INFO memory')).toContain('number_of_cached_scripts:1');
+  expect(client.cmd('CONFIG SET lua-enable-insecure-api yes')).toBe('+OK\r\n');
+  expect(client.cmd('INFO memory')).toContain('number_of_cached_scripts:0');
+  expect(client.cmd(script)).toBe('$8\r\nfunction\r\n');
+  expect(clientOf('valkey-9').cmd('CONFIG SET lua-enable-insecure-api yes')).toContain("can't set protected config");
+});
