@@ -14,6 +14,46 @@ const pairs = (count: number): string[] => Array.from({ length: count }, (_, i) 
 const magicOf = (server: ServerWithFiles): string =>
   Buffer.from(server.pages.get('dump.rdb') ?? []).toString('latin1', 0, 9);
 
+test.each([
+  ['HSETNX h f 5', 'HSET h f 5'],
+  ['HINCRBY h f 5', 'HSET h f 5'],
+  ['HINCRBYFLOAT h f 5', 'HSET h f 5'],
+  ['HSETEX h FNX FIELDS 1 f 5', 'HSETEX h FIELDS 1 f 5'],
+])('valkey-9 keeps the TTL of a key when %s replaces its last, expired field', (command, propagated) => {
+  const server = serverWithAof(['compat valkey-9', 'enable-debug-command yes']);
+  for (const line of ['DEBUG SET-ACTIVE-EXPIRE 0', 'HSETEX h PX 1 FIELDS 1 f 1', `PEXPIREAT h ${FAR}`])
+    server.cmd(line);
+  server.pass(10);
+  server.cmd(command);
+  server.pass(10);
+  expect(['HGET h f', 'HTTL h FIELDS 1 f', 'PEXPIRETIME h'].map((line) => server.cmd(line))).toEqual([
+    '$1\r\n5\r\n',
+    '*1\r\n:-1\r\n',
+    `:${FAR}\r\n`,
+  ]);
+  expect([server.node.engine.expiredFields, server.node.engine.database(0).volatileHashCount]).toEqual([1, 0]);
+  expect(textOf(server.disk, INCR)).toContain(written(`PEXPIREAT h ${FAR}`) + written(propagated));
+});
+
+test.each([
+  [`HPEXPIREAT h ${FAR} NX FIELDS 2 a b`, [`HPEXPIREAT h ${FAR} NX FIELDS 2 a b`]],
+  [`HPEXPIREAT h ${FAR} NX FIELDS 2 a missing`, [`HPEXPIREAT h ${FAR} FIELDS 1 a`]],
+  ['HPEXPIREAT h 1 FIELDS 3 a b missing', ['MULTI', 'HDEL h a', 'HDEL h b', 'EXEC']],
+  ['HSETEX h PXAT 1 FIELDS 1 missing v', ['HDEL h missing']],
+])('redis-8 propagates %s as %j', (command, propagated) => {
+  const server = serverWithAof(['compat redis-8']);
+  server.cmd('HSET h a 1 b 2');
+  server.cmd(command);
+  server.pass(10);
+  expect(textOf(server.disk, INCR)).toContain(['HSET h a 1 b 2', ...propagated].map((line) => written(line)).join(''));
+});
+
+test('HGETEX needs write permission in valkey-9, since it can delete fields', () => {
+  const client = start('valkey-9').connect();
+  client.cmd('ACL SETUSER reader on nopass %R~* +@all');
+  expect(client.cmd('ACL DRYRUN reader HGETEX h EXAT 1 FIELDS 1 f')).toContain('no permissions');
+});
+
 describe.each(['valkey-9', 'redis-8'] as const)('%s', (profile) => {
   test('active expiry deletes the fields, and the key after the last one', () => {
     const server = serverWithAof([`compat ${profile}`, 'notify-keyspace-events EA']);

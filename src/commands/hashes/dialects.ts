@@ -7,6 +7,8 @@ export interface Dialect {
   readonly readsDelete: boolean;
   /** HSET and HDEL count a field that has expired but is still stored as an existing field. */
   readonly countsExpired: boolean;
+  /** A write replaces an expired field without HDEL, so the key and its TTL survive even if that was the last field. */
+  readonly overwritesExpired: boolean;
   /** The event when a command sets a time in the past. Valkey also counts the field as expired. */
   readonly pastEvent: number;
   /** HTTL and HEXPIRETIME add this many milliseconds before they round down to seconds. */
@@ -15,28 +17,34 @@ export interface Dialect {
   readonly hgetexCountsHits: boolean;
   /** HGETDEL is propagated as HDEL. */
   readonly hgetdelAsHdel: boolean;
-  /** The propagated HSETEX keeps its FNX or FXX. */
+  /** The propagated HSETEX keeps its FNX or FXX, and HPEXPIREAT its condition if every field has met it. */
   readonly propagatesConditions: boolean;
+  /** A time in the past is propagated as one HDEL per field. For HSETEX that includes fields that did not exist. */
+  readonly hdelPerField: boolean;
 }
 
 const DIALECTS = {
   redis: {
     readsDelete: true,
     countsExpired: true,
+    overwritesExpired: false,
     pastEvent: EVENT.hdel,
     roundingMs: 999,
     hgetexCountsHits: false,
     hgetdelAsHdel: true,
     propagatesConditions: true,
+    hdelPerField: true,
   },
   valkey: {
     readsDelete: false,
     countsExpired: false,
+    overwritesExpired: true,
     pastEvent: EVENT.hexpired,
     roundingMs: 500,
     hgetexCountsHits: true,
     hgetdelAsHdel: false,
     propagatesConditions: false,
+    hdelPerField: false,
   },
 } as const satisfies Record<string, Dialect>;
 

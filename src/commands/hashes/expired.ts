@@ -1,9 +1,9 @@
 /**
  * Lazy expiry of hash fields: what a command does about fields that have expired but are still stored.
  *
- * A command never returns such a field. A write first deletes the expired fields that it names and propagates HDEL,
- * because a replica applies the write without looking at the clock. Redis also deletes them on a read, while Valkey
- * leaves that to active expiry. HLEN counts them in both.
+ * A command never returns such a field. A replica applies a write without looking at the clock, so the primary either
+ * deletes the expired fields that the write names and propagates HDEL, or propagates a write that replaces them. Redis
+ * also deletes them on a read, while Valkey leaves that to active expiry. HLEN counts them in both.
  */
 import type { Slice } from '../../base/slice.js';
 import type { Database } from '../../keyspace/database.js';
@@ -67,6 +67,22 @@ export function deleteExpired(request: Request, db: Database, e: number, fields:
   if (engine.expiredFields === before) return false;
   db.wrote(request, 1, EVENT.hexpired, 0);
   return true;
+}
+
+/**
+ * Deletes the expired fields that a write is about to replace, if the dialect does so. The hash may be empty until the
+ * caller has set the fields. No HDEL is propagated, so the write must reach replicas with its values and expiry times.
+ */
+export function dropOverwritten(request: Request, db: Database, e: number, fields: FieldRange): void {
+  if (!hasExpiredFields(db, e) || !dialectOf(db).overwritesExpired) return;
+  const { engine } = db;
+  const { hashes } = engine.values;
+  const [field, value] = engine.slices;
+  const before = engine.expiredFields;
+  for (let i = fields.first; i < fields.end; i += fields.step)
+    if (Number.isNaN(readLive(db, e, field.argument(request, i), value)) && hashes.delete(e, field))
+      engine.expiredFields++;
+  if (engine.expiredFields > before) db.wrote(request, 1, EVENT.hexpired, 0);
 }
 
 /** Like `expireForWrite`, for a command that only reads the fields. */

@@ -15,6 +15,7 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { int64At, readInteger } from '../arguments.js';
 import {
+  dropOverwritten,
   expireForRead,
   expireForWrite,
   finishChange,
@@ -39,7 +40,15 @@ function lookupFields(request: Request, reply: ReplyWriter, db: Database): numbe
 /** Looks up a hash for a command that changes the field in argument 2. Returns the hash, NONE or WRONG. */
 function findField(request: Request, reply: ReplyWriter, db: Database): number {
   const e = db.findOf(request, 1, TYPE_HASH, reply);
-  return e === WRONG ? e : expireForWrite(request, db, e, ONE_FIELD);
+  if (e === WRONG || !hasExpiredFields(db, e)) return e;
+  if (!dialectOf(db).overwritesExpired) return expireForWrite(request, db, e, ONE_FIELD);
+  dropOverwritten(request, db, e, ONE_FIELD);
+  return e;
+}
+
+/** True if a replica may still have an expired value for the field, so that it needs the result of the write. */
+function needsResult(db: Database, e: number): boolean {
+  return e !== NONE && db.hasFieldTtls(e) && dialectOf(db).overwritesExpired;
 }
 
 /** Points `slices[1]` at the value of the field in argument `i`. Returns false if it is missing or has expired. */
@@ -66,7 +75,7 @@ function setPairs(request: Request, reply: ReplyWriter, db: Database): number {
   let e = db.findOf(request, 1, TYPE_HASH, reply);
   if (e === WRONG) return WRONG;
   if (e === NONE) e = db.create(request, 1, HASH_LISTPACK, 0);
-  else if (hasExpiredFields(db, e) && !dialectOf(db).countsExpired) dropOverwritten(request, db, e);
+  else if (hasExpiredFields(db, e)) dropOverwritten(request, db, e, { first: 2, end: request.argc, step: 2 });
   const { values, slices } = db.engine;
   const { hashes } = values;
   const [field, value] = slices;
@@ -80,15 +89,6 @@ function setPairs(request: Request, reply: ReplyWriter, db: Database): number {
   return added;
 }
 
-/** Deletes the expired fields that HSET is about to overwrite. No HDEL is needed, because HSET also clears the TTL. */
-function dropOverwritten(request: Request, db: Database, e: number): void {
-  const { engine } = db;
-  const before = engine.expiredFields;
-  for (let i = 2; i < request.argc; i += 2)
-    if (!readValue(request, i, db, e) && engine.values.hashes.delete(e, engine.slices[0])) engine.expiredFields++;
-  if (engine.expiredFields > before) db.wrote(request, 1, EVENT.hexpired, 0);
-}
-
 export function hsetnx(request: Request, reply: ReplyWriter, db: Database): void {
   let e = findField(request, reply, db);
   if (e === WRONG) return;
@@ -96,7 +96,11 @@ export function hsetnx(request: Request, reply: ReplyWriter, db: Database): void
   const field = slices[0].argument(request, 2);
   if (e === NONE) e = db.create(request, 1, HASH_LISTPACK, 0);
   else if (values.hashes.has(e, field)) return reply.integer(0);
+  const sendsResult = needsResult(db, e);
   values.hashes.set(e, field, slices[1].argument(request, 3));
+  db.trackFieldTtls(e);
+  if (sendsResult)
+    db.engine.changes?.instead(db.index, 4).text('HSET').argument(request, 1).argument(request, 2).argument(request, 3);
   noteField(request, 2, db);
   db.wrote(request, 1, EVENT.hset, 1);
   reply.integer(1);
@@ -169,7 +173,9 @@ export function hincrby(request: Request, reply: ReplyWriter, db: Database): voi
   if (Number.isNaN(n)) return reply.error(ERRORS.HASH_NOT_INTEGER);
   const sum = n + by;
   if (!Number.isSafeInteger(sum)) return incrementExactly(request, reply, db, e, exists ? old : null);
-  put(request, db, e, slices[2].integer(sum));
+  const sendsResult = needsResult(db, e);
+  const at = put(request, db, e, slices[2].integer(sum));
+  if (sendsResult) propagateResult(request, db, at, String(sum));
   noteField(request, 2, db);
   db.wrote(request, 1, EVENT.hincrby, 1);
   reply.integer(sum);
@@ -181,7 +187,9 @@ function incrementExactly(request: Request, reply: ReplyWriter, db: Database, e:
   if (n === null) return reply.error(ERRORS.HASH_NOT_INTEGER);
   const sum = addInt64(n, int64At(request, 3) ?? 0n);
   if (sum === null) return reply.error(ERRORS.INCR_OVERFLOW);
-  putText(request, db, e, String(sum));
+  const sendsResult = needsResult(db, e);
+  const at = putText(request, db, e, String(sum));
+  if (sendsResult) propagateResult(request, db, at, String(sum));
   noteField(request, 2, db);
   db.wrote(request, 1, EVENT.hincrby, 1);
   reply.bigInteger(sum);
@@ -207,7 +215,7 @@ export function hincrbyfloat(request: Request, reply: ReplyWriter, db: Database)
   reply.bulkText(text);
 }
 
-/** Propagates the result of HINCRBYFLOAT, because replicas might round differently. The field keeps its expiry time. */
+/** Propagates a counter's new value and its expiry time. HINCRBYFLOAT always does, since replicas might round. */
 function propagateResult(request: Request, db: Database, at: number, text: string): void {
   const { changes, profile } = db.engine;
   if (changes === null) return;
@@ -240,6 +248,7 @@ function put(request: Request, db: Database, e: number, value: Slice): number {
   const at = db.hasFieldTtls(hash) ? hashes.getWithTtl(hash, field, slices[1]) || NO_EXPIRY : NO_EXPIRY;
   if (at === NO_EXPIRY) hashes.set(hash, field, value);
   else hashes.ttls.put(hash, field, value, at);
+  db.trackFieldTtls(hash);
   return at;
 }
 

@@ -48,7 +48,7 @@ export const HASH_ROWS: readonly Row[] = [
   ['httl',         -5,   'readonly fast valkey-9 redis-8 @hash',      'RO access @1',         '7.4.0', httl,         'Returns the TTL of hash fields in seconds.'],
   ['hpersist',     -5,   'write fast valkey-9 redis-8 @hash',         'RW update @1',         '7.4.0', hpersist,     'Removes the TTL of hash fields.'],
   ['hgetdel',      -5,   'write fast valkey-9 redis-8 @hash',         'RW access delete @1',  '8.0.0', hgetdel,      'Returns hash fields and deletes them.'],
-  ['hgetex',       -5,   'write fast valkey-9 @hash',                 'RW access @1',         '9.0.0', hgetex,       'Returns hash fields and optionally changes their TTL.'],
+  ['hgetex',       -5,   'write fast valkey-9 @hash',                 'RW access update @1',  '9.0.0', hgetex,       'Returns hash fields and optionally changes their TTL.'],
   ['hgetex',       -5,   'write fast redis-8 @hash',                  'RW access update @1',  '8.0.0', hgetex,       'Returns hash fields and optionally changes their TTL.'],
   ['hsetex',       -6,   'write denyoom fast valkey-9 @hash',         'RW insert @1',         '9.0.0', hsetex,       'Sets hash fields and optionally their TTL.'],
   ['hsetex',       -6,   'write denyoom fast redis-8 @hash',          'RW update @1',         '8.0.0', hsetex,       'Sets hash fields and optionally their TTL.'],

@@ -5,7 +5,6 @@
  * and is propagated as HDEL. A replica stores such a time instead, and waits for the primary's HDEL.
  */
 import { ERRORS } from '../../base/errors.js';
-import type { ArgsBuilder } from '../../keyspace/changes.js';
 import type { Database } from '../../keyspace/database.js';
 import { HASH_LISTPACK, NO_EXPIRY, NONE, TYPE_HASH, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
@@ -15,6 +14,7 @@ import type { Handler } from '../handler.js';
 import { dialectOf } from './dialects.js';
 import {
   deleteExpired,
+  dropOverwritten,
   expireForRead,
   expireForWrite,
   finishChange,
@@ -76,7 +76,7 @@ function replyField(request: Request, i: number, reply: ReplyWriter, db: Databas
 class TtlChange {
   private readonly deletes: boolean;
   /** The argument indexes of the fields that were changed. */
-  private readonly changed: number[] = [];
+  readonly changed: number[] = [];
 
   constructor(
     private readonly request: Request,
@@ -101,28 +101,40 @@ class TtlChange {
     return RESULT.SET;
   }
 
-  finish(): void {
+  /** `conditions` are the options, such as `nx`, that every named field has met. */
+  finish(conditions: readonly string[] = []): void {
     const { at, changed, db, deletes, request } = this;
     if (changed.length === 0) return;
-    const { changes } = db.engine;
-    const begin = (name: string, extra: number): ArgsBuilder | undefined =>
-      changes
-        ?.instead(db.index, 2 + extra + changed.length)
-        .text(name)
-        .argument(request, 1);
-    let args: ArgsBuilder | undefined;
-    if (deletes) args = begin('HDEL', 0);
-    else {
-      args = at === NO_EXPIRY ? begin('HPERSIST', 2) : begin('HPEXPIREAT', 3)?.integer(at);
-      args?.text('FIELDS').integer(changed.length);
-    }
-    for (const i of changed) {
-      args?.argument(request, i);
-      noteField(request, i, db);
-    }
+    if (deletes) propagateDeletion(request, db, changed);
+    else this.propagateTime(dialectOf(db).propagatesConditions ? conditions : []);
+    for (const i of changed) noteField(request, i, db);
     if (deletes) reportPast(request, db, changed.length, changed.length);
     else db.wrote(request, 1, at === NO_EXPIRY ? EVENT.hpersist : EVENT.hexpire, changed.length);
     finishChange(request, db, this.e);
+  }
+
+  private propagateTime(conditions: readonly string[]): void {
+    const { at, changed, db, request } = this;
+    const persists = at === NO_EXPIRY;
+    const command = db.engine.changes?.instead(db.index, (persists ? 4 : 5) + conditions.length + changed.length);
+    if (command === undefined) return;
+    command.text(persists ? 'HPERSIST' : 'HPEXPIREAT').argument(request, 1);
+    if (!persists) command.integer(at);
+    for (const condition of conditions) command.text(condition.toUpperCase());
+    command.text('FIELDS').integer(changed.length);
+    for (const i of changed) command.argument(request, i);
+  }
+}
+
+/** Propagates HDEL for the fields in the given arguments. */
+function propagateDeletion(request: Request, db: Database, fields: readonly number[]): void {
+  const { changes } = db.engine;
+  if (changes === null) return;
+  if (fields.length === 0) return changes.prevent();
+  for (const group of dialectOf(db).hdelPerField ? fields.map((i) => [i]) : [fields]) {
+    const command = changes.instead(db.index, 2 + group.length);
+    command.text('HDEL').argument(request, 1);
+    for (const i of group) command.argument(request, i);
   }
 }
 
@@ -148,7 +160,7 @@ function expireIn(unit: TimeUnit): Handler {
       if (Number.isNaN(old)) reply.integer(RESULT.NO_FIELD);
       else reply.integer(meetsConditions(args, old) ? change.apply(i) : RESULT.NOT_SET);
     }
-    change.finish();
+    change.finish(change.changed.length === args.count ? args.options : []);
   };
 }
 
@@ -258,8 +270,10 @@ export const hsetex: Handler = (request, reply, db, session) => {
   // Redis keeps a hash whose last field has expired until the new fields are set. A replica deletes and recreates it,
   // which would lose the TTL of the key.
   const keepsEmpty = args.syntax === 'redis' && e !== NONE && db.expireAt(e) === NO_EXPIRY;
+  // With KEEPTTL a replica would keep the expiry time of an expired field, so it needs the HDEL.
+  const overwrites = dialectOf(db).overwritesExpired && !args.has('keepttl');
   if (keepsEmpty) deleteExpired(request, db, e, args);
-  else e = expireForWrite(request, db, e, args);
+  else if (!overwrites) e = expireForWrite(request, db, e, args);
   if (args.has('fnx') || args.has('fxx')) {
     for (let i = args.first; i < args.end; i += 2) {
       if (Number.isNaN(readField(request, i, db, e)) !== args.has('fxx')) continue;
@@ -269,6 +283,7 @@ export const hsetex: Handler = (request, reply, db, session) => {
   }
   if (e === NONE) e = db.create(request, 1, HASH_LISTPACK, 0);
   const deletes = isPast(db, args.at);
+  if (!deletes) dropOverwritten(request, db, e, args);
   if (!deletes || args.syntax === 'redis') convertBeforeSetting(request, args.first, args.end, db, e);
   finishChange(
     request,
@@ -319,17 +334,11 @@ function propagateSet(request: Request, db: Database, args: FieldArguments): voi
 
 /** Implements HSETEX with a time in the past, which deletes the fields. */
 function setInPast(request: Request, db: Database, e: number, args: FieldArguments): number {
-  const { changes, slices, values } = db.engine;
+  const { slices, values } = db.engine;
   const deleted: number[] = [];
   for (let i = args.first; i < args.end; i += 2)
-    if (values.hashes.delete(e, slices[0].argument(request, i))) deleted.push(i);
-  if (changes !== null && deleted.length > 0) {
-    const command = changes
-      .instead(db.index, 2 + deleted.length)
-      .text('HDEL')
-      .argument(request, 1);
-    for (const i of deleted) command.argument(request, i);
-  } else changes?.prevent();
+    if (values.hashes.delete(e, slices[0].argument(request, i)) || dialectOf(db).hdelPerField) deleted.push(i);
+  propagateDeletion(request, db, deleted);
   const isExpiry = dialectOf(db).pastEvent === EVENT.hexpired;
   notePairs(request, args.first, args.end, db);
   db.wrote(request, 1, EVENT.hset, isExpiry ? deleted.length : args.count);
