@@ -33,6 +33,12 @@ import { type ClusterHooks, EffectRunner } from './effect-runner.js';
 /** The estimated memory usage of an idle link, in bytes. Clients use the same estimate. */
 const LINK_BYTES = 2048;
 
+/**
+ * The two clocks do not begin a millisecond together, so their distance varies by less than this. Following
+ * that variation would make the ping and pong times in CLUSTER NODES differ from one reply to the next.
+ */
+const CLOCK_STEP_MS = 2;
+
 /** Valkey's value of the packet filter that matches every type. */
 const DROP_ALL = -2;
 
@@ -82,6 +88,8 @@ export class Membership {
   private readonly lastHeader = new LastHeader();
   private readonly outbox: MessageOutbox;
   private accepted = 0;
+  /** The wall clock minus the monotonic clock. */
+  private wallOffsetMs = Number.POSITIVE_INFINITY;
   /** True if the reply to the last admin command must wait for an fsync, as it does in Redis. */
   private mustConfirm = false;
   /** The packet type set by DEBUG DROP-CLUSTER-PACKET-FILTER, -1 for none, or DROP_ALL. */
@@ -142,7 +150,10 @@ export class Membership {
   }
 
   get clocks(): Clocks {
-    return { nowMs: this.host.monotonicMs(), wallMs: this.host.wallMs() };
+    const nowMs = this.host.monotonicMs();
+    const offsetMs = this.host.wallMs() - Math.floor(nowMs);
+    if (Math.abs(offsetMs - this.wallOffsetMs) >= CLOCK_STEP_MS) this.wallOffsetMs = offsetMs;
+    return { nowMs, wallMs: Math.floor(nowMs) + this.wallOffsetMs };
   }
 
   // ── ticks, admin commands, configuration ──────────────────────────────────

@@ -105,6 +105,12 @@ describe('nodes.conf', () => {
 });
 
 describe('the bus', () => {
+  test('the pong time in CLUSTER NODES does not depend on when within a millisecond it is read', () => {
+    const { a } = start('valkey-9', 2);
+    Object.assign(a.node.host, { clockReadMicros: 37, wallOffsetMs: 0.5 });
+    expect(new Set(Array.from({ length: 20 }, () => a.text('CLUSTER', 'NODES'))).size).toBe(1);
+  });
+
   test.each(['valkey-9', 'redis-8'])('%s sorts replicas by ID, so all nodes agree on CLUSTER SLOTS', (profile) => {
     const { network, a, aReplica, bReplica, until } = start(profile, 4, 'repl-ping-replica-period 1');
     run(bReplica, `CLUSTER REPLICATE ${idOf(a)}`);
