@@ -29,13 +29,13 @@ export async function runUnit({ desk, unit, port, basePort, limitMs, skip, flags
   return { ...parsed, seconds };
 }
 
-/** Parses the harness output into lists of test names. */
+/** Parses the harness output into lists of test names. A test may print dots before its result. */
 export function readOutput(text) {
   const parsed = { passed: [], failed: [], skipped: [], ignored: [], ending: '', last: 'none' };
   let failure = null;
   let isComplete = false;
   for (const line of text.split('\n')) {
-    const mark = /^\[(ok|err|skip|ignore|exception|TIMEOUT)\]: (.*)$/.exec(line);
+    const mark = /^\.*\[(ok|err|skip|ignore|exception|TIMEOUT)\]: (.*)$/.exec(line);
     if (line.includes('The End')) isComplete = true;
     if (line.startsWith('*** [err]')) break; // the summary repeats the failures
     if (!mark) {
