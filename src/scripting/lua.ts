@@ -424,9 +424,9 @@ export class Lua {
    * Runs a full garbage collection if the last script may have left a lot of garbage. Lua 5.1 does not collect when an
    * allocation fails, so the garbage could otherwise make later scripts run out of memory.
    */
-  collectGarbage(): void {
+  collectGarbage(allowedBytes = GARBAGE_BYTES): void {
     if (!this.hasRunOutOfMemory) {
-      const threshold = this.liveBytes * GROWTH + GARBAGE_BYTES;
+      const threshold = this.liveBytes * GROWTH + allowedBytes;
       if (this.heldBytes < threshold || this.usedBytes < threshold) return;
     }
     this.wasFull = this.hasRunOutOfMemory;

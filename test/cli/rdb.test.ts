@@ -53,9 +53,9 @@ describe('check-rdb', () => {
       '[info] 1 keys are in databases other than 0, which cluster mode does not support',
       '',
       '  database  type    encoding  rdb type   keys  expiring  length  bytes  memory  in redis',
-      '  0         stream  stream    stream-v2  2     1         2       256    744     3732',
-      '  0         string  int       string     1     0         1       10     24      48',
-      '  9         string  int       string     1     0         1       9      24      48',
+      '  0         stream  stream    stream-v2  2     1         2       256    752     3732',
+      '  0         string  int       string     1     0         1       10     28      48',
+      '  9         string  int       string     1     0         1       9      28      48',
     ]);
   });
 
@@ -146,7 +146,7 @@ describe('rdb', () => {
         form: 'stream-v2',
         length: 2,
         bytes: 239,
-        memory: 616,
+        memory: 620,
         expireAt: 4102444800000,
         offset: 160,
       },
@@ -181,7 +181,7 @@ describe('rdb', () => {
     const { lines } = await run('rdb', handMade([254, 3], [0, 3, 61, 34, 255, 1, 98]), '--csv');
     expect(lines).toEqual([
       'database,slot,type,encoding,form,length,bytes,memory,expireAt,idleSeconds,frequency,offset,key,redisMemory,estimated',
-      expect.stringMatching(/^3,\d+,string,embstr,string,1,7,24,,,,11,"\\x3d""\\xff",64,false$/),
+      expect.stringMatching(/^3,\d+,string,embstr,string,1,7,28,,,,11,"\\x3d""\\xff",64,false$/),
     ]);
   });
 
@@ -189,7 +189,7 @@ describe('rdb', () => {
     const { code, lines } = await run('rdb', seven, '--top', '2');
     expect([code, lines[0]]).toEqual([
       0,
-      '26 keys, 19035 bytes in the file, 64000 bytes in memory; 3 with a TTL, 0 already expired',
+      '26 keys, 19035 bytes in the file, 64104 bytes in memory; 3 with a TTL, 0 already expired',
     ]);
     expect(lines.filter((line) => !line.startsWith(' ') && line !== '').slice(1)).toEqual([
       'about 108270 bytes in redis-server 7.0, including its hash tables',
@@ -200,8 +200,8 @@ describe('rdb', () => {
     ]);
     const at = lines.indexOf('Largest keys');
     expect(lines.slice(at + 2, at + 5)).toEqual([
-      '  17448   11952     4573   900     list  quicklist  0         13388  longlist',
-      '  17008   32296     6500   600     set   hashtable  0         9875   bigset',
+      '  17452   11952     4573   900     list  quicklist  0         13388  longlist',
+      '  17012   32296     6500   600     set   hashtable  0         9875   bigset',
       '',
     ]);
   });

@@ -27,6 +27,8 @@ export interface MemoryApi {
 /** The default for SAMPLES, as in Redis. A small sample keeps the command cheap for tools that query every key. */
 const DEFAULT_SAMPLES = 5;
 const ALL = Number.POSITIVE_INFINITY;
+/** A key's share of its slot's table, which has about one 32-bit bucket per key. */
+const BUCKET_BYTES = 4;
 
 export const memoryUsage: Handler = (request, reply, db) => {
   const samples = readSamples(request, reply);
@@ -56,7 +58,7 @@ function readSamples(request: Request, reply: ReplyWriter): number {
 /** Returns the arena bytes used by a key. For a large collection with limited samples, this is an estimate. */
 export function bytesOf(db: Database, e: number, samples = ALL): number {
   const kind = db.kind(e);
-  const own = db.arena.capacity(e);
+  const own = db.arena.capacity(e) + BUCKET_BYTES;
   return kind <= STRING_EMBSTR ? own : own + db.engine.values.memory(kind, db.record(e), samples);
 }
 

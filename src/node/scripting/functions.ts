@@ -19,6 +19,8 @@ import type { Calls, RunContext } from './calls.js';
 import { causeOfBreak, type Engine, makeEngine } from './engine.js';
 import { NodeScriptApi } from './script-api.js';
 
+/** Compiling leaves about as much garbage as code. Loads are rare, so they collect earlier than calls do. */
+const LOAD_GARBAGE_BYTES = 1024 * 1024;
 const CHUNK_NAME = '@user_function';
 /**
  * Time limits for loading one library. A library from a file or the primary has no limit, because it has already been
@@ -115,7 +117,7 @@ export class Functions implements LibraryCompiler {
       else for (const { chunk } of functions) engine.interpreter.forget(chunk);
     }
     if (engine.lua.isBroken) this.discardEngine();
-    else engine.lua.collectGarbage();
+    else engine.lua.collectGarbage(LOAD_GARBAGE_BYTES);
     return error;
   }
 

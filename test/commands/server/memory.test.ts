@@ -73,7 +73,7 @@ describe('MEMORY USAGE', () => {
   test('reports the size of the memory block that holds a string', () => {
     const client = new TestNode().connect();
     client.cmd('SET k v');
-    expect(usage(client, 'k')).toBeLessThanOrEqual(24);
+    expect(usage(client, 'k')).toBe(20); // a block of 16 bytes, and a bucket
     client.run('SET', 'k', 'x'.repeat(10_000));
     expect(usage(client, 'k')).toBeGreaterThan(10_000);
     expect(usage(client, 'k')).toBeLessThan(13_000);
