@@ -9,7 +9,7 @@
  *
  * `--update` adds names to a baseline and never removes one. A commit that removes a name says why.
  */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 
 const SEPARATOR = ' :: ';
 const MAX_ATTEMPTS = 3;
@@ -64,7 +64,10 @@ export function readList(path) {
 
 export function writeList(path, counts, head) {
   const lines = [...counts].map(([name, times]) => (times === 1 ? name : `${name} ×${times}`));
-  writeFileSync(path, `${[...head.map((line) => `# ${line}`), ...lines.sort()].join('\n')}\n`);
+  // A concurrent run that read a half-written list would write it back without the other names.
+  const temp = `${path}.${process.pid}`;
+  writeFileSync(temp, `${[...head.map((line) => `# ${line}`), ...lines.sort()].join('\n')}\n`);
+  renameSync(temp, path);
 }
 
 /** The baseline with the new names added. */
