@@ -44,9 +44,9 @@ export const PARTS = [
     ci: [1, 90, 'test/e2e/cli/recovery test/e2e/cli/up test/e2e/embed/processes test/sim/known'],
   }),
 
-  // The official suite. `--desk` selects a working directory and a port range that the other lane does not use.
+  // The official suite. `--worker` selects a working directory and a port range that the other lane does not use.
   part('official-spawned', 'the official suite starts its own servers', js('run.mjs --spawned'), {
-    ci: [1, 450, '--beyond-external --jobs 3 --desk 2'],
+    ci: [1, 450, '--beyond-external --jobs 3 --worker 2'],
   }),
   part('official-cluster-mode', 'the official suite against a one-node cluster', js('run.mjs --cluster-mode'), {
     ci: [1, 150, ''],
@@ -56,7 +56,7 @@ export const PARTS = [
     long: ['', '--server alternate'],
   }),
   part('official-external', 'the official suite in external mode, then cluster/run.mjs', js('run.mjs'), {
-    ci: [2, 200, '--desk 30'],
+    ci: [2, 200, '--worker 30'],
   }),
   part('official-sentinel', 'the official Sentinel suite, alone and mixed with Redis', js('sentinel/suite.mjs'), {
     long: ['', '--sentinel alternate --server alternate', '--server real', '--tls'],

@@ -19,14 +19,14 @@ import { getSuite, makeWorkDir } from './suite.mjs';
 import { readInstances } from './unit.mjs';
 
 const HERE = import.meta.dirname;
-const DESK = 20;
+const WORKER = 20;
 const LIMIT_MS = 900_000;
 
 const { values: options } = parseArgs({
   options: {
     unit: { type: 'string', default: '' },
     server: { type: 'string', default: 'ours' },
-    desk: { type: 'string', default: String(DESK) },
+    worker: { type: 'string', default: String(WORKER) },
     update: { type: 'boolean', default: false },
     show: { type: 'boolean', default: false },
     keep: { type: 'boolean', default: false },
@@ -38,20 +38,20 @@ const isDrawn = (unit, name) => unit === 'cluster/03-failover-loop' && name.incl
 
 /** Prepares a work directory in which `tests/cluster` consists of symlinks and its own `tmp`. */
 function layInstances(tests, number, kind) {
-  const desk = makeWorkDir(tests, number);
-  const cluster = join(desk, 'tests/cluster');
+  const workDir = makeWorkDir(tests, number);
+  const cluster = join(workDir, 'tests/cluster');
   rmSync(cluster, { force: true });
   mkdirSync(join(cluster, 'tmp'), { recursive: true });
   for (const name of readdirSync(join(tests, 'cluster')))
     if (name !== 'tmp') symlinkSync(join(tests, 'cluster', name), join(cluster, name));
-  installWrapper(desk, kind);
-  return desk;
+  installWrapper(workDir, kind);
+  return workDir;
 }
 
-async function runUnit(desk, unit) {
+async function runUnit(workDir, unit) {
   const args = ['tests/cluster/run.tcl', '--single', `${unit}.tcl`, ...(options.keep ? ['--dont-clean'] : [])];
   const hear = options.show ? (chunk) => process.stderr.write(chunk) : undefined;
-  const { text, seconds } = await runGroup('tclsh', args, { cwd: desk, limitMs: LIMIT_MS, hear });
+  const { text, seconds } = await runGroup('tclsh', args, { cwd: workDir, limitMs: LIMIT_MS, hear });
   return { unit: `cluster/${unit}`, ...readInstances(text), seconds };
 }
 
@@ -77,7 +77,7 @@ async function main() {
   const retries = readReasons(join(HERE, 'retry.txt'));
   const results = [];
   for (const unit of units) {
-    const run = () => runUnit(layInstances(tests, Number(options.desk), options.server), unit);
+    const run = () => runUnit(layInstances(tests, Number(options.worker), options.server), unit);
     const result = await runWithRetries({ baseline: list, retries }, run);
     results.push(result);
     const { failed, passed, seconds } = result;

@@ -15,7 +15,7 @@
  *    --cluster           only `./runtest-cluster`, with sextet alone and mixed with redis-server (instances.mjs)
  *    --json              prints the results as JSON   --failures           prints the message of each failed test
  *    --causes            groups the failures by their message
- *    --desk n            the first working directory and port range (0); concurrent runs need different ones
+ *    --worker n          the first working directory and port range (0); concurrent runs need different ones
  *    --no-skip           also runs skipped tests      --command "node x.js {conf}"   another server
  *
  * SIGTERM stops the units that are running and starts no others. Their tests count as failed.
@@ -64,7 +64,7 @@ const SLOW_UNITS = new Map([
   ['integration/psync2', 1],
 ]);
 /** Work directories in spawned mode. Each takes 2,000 ports, and the harness also needs the ports 10,000 above them. */
-const SPAWNED_DESKS = 16;
+const SPAWNED_WORKERS = 16;
 const CLUSTERS_LIMIT_MS = 300_000;
 const INSTANCES_LIMIT_MS = 2_400_000;
 /** The suite does not define this test in TLS mode. */
@@ -79,7 +79,7 @@ const { values: options } = parseArgs({
     server: { type: 'string', default: 'ours' },
     command: { type: 'string' },
     jobs: { type: 'string', default: '2' },
-    desk: { type: 'string', default: '0' },
+    worker: { type: 'string', default: '0' },
     limit: { type: 'string', default: '600' },
     'cluster-mode': { type: 'boolean', default: false },
     spawned: { type: 'boolean', default: false },
@@ -101,7 +101,7 @@ const REAL = join(HERE, `real${mode}.txt`);
 let isOver = false;
 
 /** Runs one unit in a work directory, against a new server. */
-async function runFresh(unit, desk, number, skips) {
+async function runFresh(unit, workDir, number, skips) {
   if (isOver)
     return {
       unit,
@@ -112,8 +112,8 @@ async function runFresh(unit, desk, number, skips) {
       ending: 'not started because of SIGTERM',
       seconds: 0,
     };
-  if (options.spawned) return runSpawned(unit, desk, number, skips);
-  const folder = join(desk, 'server');
+  if (options.spawned) return runSpawned(unit, workDir, number, skips);
+  const folder = join(workDir, 'server');
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder);
   const config = options['cluster-mode'] ? { ...CONFIG, ...CLUSTER_CONFIG } : CONFIG;
@@ -126,7 +126,7 @@ async function runFresh(unit, desk, number, skips) {
   try {
     if (options['cluster-mode']) await takeAllSlots(server.port);
     const result = await runUnit({
-      desk,
+      workDir,
       unit,
       port: server.port,
       // The harness listens on one of the 32 ports below, and needs the port 10,000 above it. Both must lie outside the
@@ -144,9 +144,9 @@ async function runFresh(unit, desk, number, skips) {
 }
 
 /** Runs one unit in spawned mode, where the harness starts a server for each block of tests. */
-async function runSpawned(unit, desk, number, skips) {
+async function runSpawned(unit, workDir, number, skips) {
   const result = await runUnit({
-    desk,
+    workDir,
     unit,
     port: 0,
     basePort: 24_000 + number * 2_000,
@@ -161,17 +161,17 @@ async function runSpawned(unit, desk, number, skips) {
 async function runAll(units, skips, lists, tests) {
   const results = new Map();
   const waiting = [...new Set([...SLOW_UNITS.keys(), ...units])].filter((unit) => units.includes(unit));
-  const desks = Array.from(
+  const workers = Array.from(
     { length: Math.min(Number(options.jobs), units.length) },
-    (_, i) => Number(options.desk) + i,
+    (_, i) => Number(options.worker) + i,
   );
   await Promise.all(
-    desks.map(async (number) => {
-      const desk = makeWorkDir(tests, number);
-      if (options.spawned) installWrapper(desk, isOurs ? 'ours' : 'real');
-      if (options.tls) generateCertificates(desk, tests);
+    workers.map(async (number) => {
+      const workDir = makeWorkDir(tests, number);
+      if (options.spawned) installWrapper(workDir, isOurs ? 'ours' : 'real');
+      if (options.tls) generateCertificates(workDir, tests);
       for (let unit = waiting.shift(); unit !== undefined; unit = waiting.shift()) {
-        const result = await runWithRetries(lists, () => runFresh(unit, desk, number, skips));
+        const result = await runWithRetries(lists, () => runFresh(unit, workDir, number, skips));
         results.set(unit, result);
         if (!options.json) console.error(`${unit}: ${result.passed.length} passed`);
       }
@@ -200,8 +200,8 @@ async function runInstances() {
 
 async function main() {
   if (options.cluster) return runInstances();
-  if (options.spawned && Number(options.desk) + Number(options.jobs) > SPAWNED_DESKS)
-    throw new Missing(`spawned mode allows --desk 0 to ${SPAWNED_DESKS - 1}, because each takes 2,000 ports`);
+  if (options.spawned && Number(options.worker) + Number(options.jobs) > SPAWNED_WORKERS)
+    throw new Missing(`spawned mode allows --worker 0 to ${SPAWNED_WORKERS - 1}, because each takes 2,000 ports`);
   const tests = getSuite();
   const baseline = readList(isOurs ? PASSING : REAL);
   const reference = readList(REAL);

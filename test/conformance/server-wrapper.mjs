@@ -17,22 +17,22 @@ import { PROJECT } from '../support/programs.mjs';
 export const WRAPPERS = ['ours', 'real', 'alternate'];
 
 /** Installs the wrapper in place of the symlink to Debian's redis-server. */
-export function installWrapper(desk, kind) {
-  const product = join(desk, 'product');
+export function installWrapper(workDir, kind) {
+  const product = join(workDir, 'product');
   mkdirSync(product, { recursive: true });
   for (const name of ['bin', 'dist', 'package.json'])
     cpSync(join(PROJECT, name), join(product, name), { recursive: true });
-  const wrapper = join(desk, 'src/redis-server');
+  const wrapper = join(workDir, 'src/redis-server');
   rmSync(wrapper, { force: true });
   writeFileSync(wrapper, wrapperText(kind, join(product, 'bin/sextet-server.js'), pathOf('redis-server')));
   chmodSync(wrapper, 0o755);
 }
 
 /** Generates the certificates for `./runtest --tls`. Predefined DH parameters save the suite's script a minute. */
-export function generateCertificates(desk, tests) {
-  const folder = join(desk, 'tests/tls');
+export function generateCertificates(workDir, tests) {
+  const folder = join(workDir, 'tests/tls');
   mkdirSync(folder, { recursive: true });
-  const quietly = { cwd: desk, stdio: 'ignore' };
+  const quietly = { cwd: workDir, stdio: 'ignore' };
   const group = ['-algorithm', 'DH', '-pkeyopt', 'group:ffdhe2048', '-out', join(folder, 'redis.dh')];
   execFileSync('openssl', ['genpkey', '-genparam', ...group], quietly);
   execFileSync('bash', [join(tests, '../utils/gen-test-certs.sh')], quietly);

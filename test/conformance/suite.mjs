@@ -2,10 +2,10 @@
  * Fetches Redis' official test suite on demand. The suite is not part of this repository.
  *
  *    .suite/redis-7.0.15/tests        from Debian's source package, with HARNESS_CHANGES applied
- *    .suite/desk-0/tests/…            symlinks to the above, and a private `tmp`
- *    .suite/desk-0/src/redis-cli …    symlinks to Debian's binaries
+ *    .suite/worker-0/tests/…          symlinks to the above, and a private `tmp`
+ *    .suite/worker-0/src/redis-cli …  symlinks to Debian's binaries
  *
- * Each `desk-N` is the work directory of one running unit. Parallel units cannot share one, because the harness empties
+ * Each `worker-N` is the work directory of one running unit. Parallel units cannot share one, since the harness empties
  * its `tmp` at start and end.
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -99,18 +99,18 @@ export function unitsOf(tests) {
 
 /** Recreates work directory `number` and returns its path. */
 export function makeWorkDir(tests, number) {
-  const desk = join(SUITE, `desk-${number}`);
-  rmSync(desk, { recursive: true, force: true });
-  mkdirSync(join(desk, 'tests/tmp'), { recursive: true });
-  mkdirSync(join(desk, 'src'));
+  const workDir = join(SUITE, `worker-${number}`);
+  rmSync(workDir, { recursive: true, force: true });
+  mkdirSync(join(workDir, 'tests/tmp'), { recursive: true });
+  mkdirSync(join(workDir, 'src'));
   for (const name of readdirSync(tests)) {
-    if (name !== 'tmp') symlinkSync(join(tests, name), join(desk, 'tests', name));
+    if (name !== 'tmp') symlinkSync(join(tests, name), join(workDir, 'tests', name));
   }
   for (const name of BINARIES) {
     const path = pathOf(name);
-    if (path) symlinkSync(path, join(desk, 'src', name));
+    if (path) symlinkSync(path, join(workDir, 'src', name));
   }
-  return desk;
+  return workDir;
 }
 
 function applyChange(tests, { file, from, to }) {

@@ -17,13 +17,13 @@ import { runGroup } from './harness.mjs';
  * @returns {Promise<{ passed: string[], failed: { name: string, why: string }[], skipped: string[], ignored: string[],
  *   ending: string, seconds: number }>}
  */
-export async function runUnit({ desk, unit, port, basePort, limitMs, skip, flags }) {
+export async function runUnit({ workDir, unit, port, basePort, limitMs, skip, flags }) {
   const args = ['tests/test_helper.tcl', '--single', unit, '--durable'];
   if (port !== 0) args.push('--host', '127.0.0.1', '--port', String(port));
   args.push('--baseport', String(basePort), '--timeout', String(Math.ceil(limitMs / 1000)), ...flags);
   for (const name of skip) args.push('--skiptest', name);
   const env = { ...process.env, TERM: 'dumb', LC_ALL: 'C.UTF-8' };
-  const { text, timedOut, seconds } = await runGroup('tclsh', args, { cwd: desk, env, limitMs });
+  const { text, timedOut, seconds } = await runGroup('tclsh', args, { cwd: workDir, env, limitMs });
   const parsed = readOutput(text);
   if (timedOut) parsed.ending = `stopped after ${Math.round(limitMs / 1000)} s, last test: ${parsed.last}`;
   return { ...parsed, seconds };

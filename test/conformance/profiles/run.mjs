@@ -10,7 +10,7 @@
  *    --jobs n            units in parallel (2)        --limit s            seconds per unit (600)
  *    --update            adds new names to the list   --server real|ours
  *    --failures          prints each failure          --json file          also writes the results to a file
- *    --desk n            the first work directory and port range, 0 to 7; concurrent runs need different ones
+ *    --worker n          the first work directory and port range, 0 to 7; concurrent runs need different ones
  */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -39,10 +39,10 @@ const DIRECTORIES = {
 };
 const CONFIG = { 'enable-protected-configs': 'yes', 'enable-debug-command': 'yes', 'enable-module-command': 'yes' };
 const FIRST_PORT = 21_040;
-const PORTS_PER_DESK = 490;
+const PORTS_PER_WORKER = 490;
 /** The harness itself listens up to 32 ports below its base port. */
-const PORT_COUNT = PORTS_PER_DESK - 40;
-const DESKS = 8;
+const PORT_COUNT = PORTS_PER_WORKER - 40;
+const WORKERS = 8;
 
 const { values: options } = parseArgs({
   options: {
@@ -52,7 +52,7 @@ const { values: options } = parseArgs({
     except: { type: 'string' },
     server: { type: 'string', default: 'ours' },
     jobs: { type: 'string', default: '2' },
-    desk: { type: 'string', default: '0' },
+    worker: { type: 'string', default: '0' },
     limit: { type: 'string', default: '600' },
     update: { type: 'boolean', default: false },
     failures: { type: 'boolean', default: false },
@@ -65,10 +65,10 @@ const listPath = (name) => join(import.meta.dirname, options.profile, `${name}.t
 async function runOne(unit, { workDir, server: program }, number, skips) {
   const run = (port) =>
     runUnit({
-      desk: workDir,
+      workDir,
       unit,
       port,
-      basePort: FIRST_PORT + number * PORTS_PER_DESK,
+      basePort: FIRST_PORT + number * PORTS_PER_WORKER,
       limitMs: Number(options.limit) * 1000,
       skip: skips.filter((skip) => skip.unit === unit).map((skip) => skip.name),
       flags: ['--portcount', String(PORT_COUNT), '--clients', '1'],
@@ -95,7 +95,7 @@ async function runAll(tests, units, skips, onResult) {
     for (let unit = waiting.shift(); unit !== undefined; unit = waiting.shift())
       onResult(await runOne(unit, workDir, number, skips));
   };
-  await Promise.all(Array.from({ length: Number(options.jobs) }, (_, i) => work(Number(options.desk) + i)));
+  await Promise.all(Array.from({ length: Number(options.jobs) }, (_, i) => work(Number(options.worker) + i)));
 }
 
 function selectUnits(known) {
@@ -120,7 +120,7 @@ function appliesToServer(reason) {
 async function main() {
   if (!Object.hasOwn(SUITES, options.profile)) throw new Missing('--profile must be valkey-9 or redis-8');
   if (!Object.hasOwn(DIRECTORIES, options.mode)) throw new Missing('--mode must be external, spawned or cluster');
-  if (Number(options.desk) + Number(options.jobs) > DESKS) throw new Missing(`--desk must be below ${DESKS}`);
+  if (Number(options.worker) + Number(options.jobs) > WORKERS) throw new Missing(`--worker must be below ${WORKERS}`);
   const tests = getSuite(options.profile);
   const path = listPath(`${isOurs ? 'passing' : 'real'}-${options.mode}`);
   const reference = readList(listPath(`real-${options.mode}`));

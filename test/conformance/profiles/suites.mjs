@@ -91,7 +91,7 @@ export function unitsIn(tests, directories) {
  */
 export async function makeWorkDir(profile, tests, number, isOurs) {
   const suite = SUITES[profile];
-  const workDir = join(ROOT, `profile-desk-${number}`);
+  const workDir = join(ROOT, `profile-worker-${number}`);
   rmSync(workDir, { recursive: true, force: true });
   cpSync(tests, join(workDir, 'tests'), { recursive: true }); // Valkey's harness cannot find units behind symlinks
   mkdirSync(join(workDir, 'tests/tmp'), { recursive: true });

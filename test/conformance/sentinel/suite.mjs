@@ -24,7 +24,7 @@ import { getSuite, makeWorkDir } from '../suite.mjs';
 import { readInstances } from '../unit.mjs';
 
 const BASELINE = join(import.meta.dirname, 'passing.txt');
-const FIRST_DESK = 40;
+const FIRST_WORKER = 40;
 const PORTS_PER_LANE = 50;
 const LIMIT_MS = 600_000;
 
@@ -57,7 +57,7 @@ function replaceOnce(path, from, to) {
 
 /** Prepares a work directory with a private copy of the suite, in which every address belongs to this run. */
 function prepare(tests, deadPort) {
-  const workDir = makeWorkDir(tests, FIRST_DESK + lane);
+  const workDir = makeWorkDir(tests, FIRST_WORKER + lane);
   const at = (path) => join(workDir, 'tests', path);
   for (const name of ['sentinel', 'instances.tcl']) {
     rmSync(at(name));
