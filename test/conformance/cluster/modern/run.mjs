@@ -242,6 +242,11 @@ async function bus(shards, dir) {
   }
 }
 
+async function slotCountOf(node) {
+  const own = (await node.call('CLUSTER', 'SLOTS')).filter(([, , [, , id]]) => id === node.id);
+  return own.reduce((sum, [from, to]) => sum + to - from + 1, 0);
+}
+
 /** Moves slots with the family's own CLI, then leaves a slot open and lets the CLI fix it. */
 async function reshardAndFix(shards, _dir, reshardFlags = []) {
   const nodes = shards.flat();
@@ -263,6 +268,7 @@ async function reshardAndFix(shards, _dir, reshardFlags = []) {
       [first, second],
       [second, first],
     ]) {
+      const before = await slotCountOf(to);
       await cli(
         'reshard',
         `127.0.0.1:${to.port}`,
@@ -275,6 +281,8 @@ async function reshardAndFix(shards, _dir, reshardFlags = []) {
         ...reshardFlags,
       );
       await untilAgreed(nodes);
+      // valkey-cli exits with 0 even if an atomic migration fails.
+      assert.equal(await slotCountOf(to), before + 40);
     }
     await first.call('SET', '{b}open', 'v');
     await second.call('CLUSTER', 'SETSLOT', 3300, 'IMPORTING', first.id);
