@@ -36,6 +36,24 @@ test.each([
 });
 
 test.each([
+  ['valkey-9', 'HSETEX h KEEPTTL FIELDS 1 f 5'],
+  ['redis-8', 'HSETEX h KEEPTTL FIELDS 1 f 5'],
+  ['redis-8', 'HSETEX h FIELDS 1 f 5'],
+])("%s keeps the key's TTL after %s on its last, expired field, also in the AOF", (profile, command) => {
+  const server = serverWithAof([`compat ${profile}`, 'enable-debug-command yes']);
+  for (const line of ['DEBUG SET-ACTIVE-EXPIRE 0', 'HSETEX h PX 1 FIELDS 1 f 1', `PEXPIREAT h ${FAR}`])
+    server.cmd(line);
+  server.pass(10);
+  server.cmd(command);
+  server.pass(10);
+  const state = () => ['HGET h f', 'HTTL h FIELDS 1 f', 'PEXPIRETIME h'].map((line) => server.cmd(line));
+  const expected = ['$1\r\n5\r\n', '*1\r\n:-1\r\n', `:${FAR}\r\n`];
+  expect(state()).toEqual(expected);
+  expect(server.cmd('DEBUG LOADAOF')).toBe('+OK\r\n');
+  expect(state()).toEqual(expected);
+});
+
+test.each([
   [`HPEXPIREAT h ${FAR} NX FIELDS 2 a b`, [`HPEXPIREAT h ${FAR} NX FIELDS 2 a b`]],
   [`HPEXPIREAT h ${FAR} NX FIELDS 2 a missing`, [`HPEXPIREAT h ${FAR} FIELDS 1 a`]],
   ['HPEXPIREAT h 1 FIELDS 3 a b missing', ['MULTI', 'HDEL h a', 'HDEL h b', 'EXEC']],

@@ -267,17 +267,15 @@ export const hsetex: Handler = (request, reply, db, session) => {
   if (args.has(e === NONE ? 'xx' : 'nx')) return reply.integer(0);
   const error = args.resolveTime(request, db.engine.now);
   if (error !== null) return reply.error(error);
-  // Redis keeps a hash whose last field has expired until the new fields are set. A replica deletes and recreates it,
-  // which would lose the TTL of the key.
-  const keepsEmpty = args.syntax === 'redis' && e !== NONE && db.expireAt(e) === NO_EXPIRY;
   // With KEEPTTL a replica would keep the expiry time of an expired field, so it needs the HDEL.
   const overwrites = dialectOf(db).overwritesExpired && !args.has('keepttl');
-  if (keepsEmpty) deleteExpired(request, db, e, args);
-  else if (!overwrites) e = expireForWrite(request, db, e, args);
+  const hasDeleted = !overwrites && deleteExpired(request, db, e, args);
+  // The key and its TTL stay even if no field is left. A replica deletes and recreates it, so it needs the TTL again.
+  const keyExpireAt = hasDeleted && db.engine.values.hashes.count(e) === 0 ? db.expireAt(e) : NO_EXPIRY;
   if (args.has('fnx') || args.has('fxx')) {
     for (let i = args.first; i < args.end; i += 2) {
       if (Number.isNaN(readField(request, i, db, e)) !== args.has('fxx')) continue;
-      if (keepsEmpty) finishChange(request, db, e);
+      if (hasDeleted) finishChange(request, db, e);
       return reply.integer(0);
     }
   }
@@ -290,6 +288,8 @@ export const hsetex: Handler = (request, reply, db, session) => {
     db,
     deletes ? setInPast(request, db, convertEagerly(db, e), args) : setFields(request, db, e, args),
   );
+  if (!deletes && keyExpireAt !== NO_EXPIRY)
+    db.engine.changes?.instead(db.index, 3).text('PEXPIREAT').argument(request, 1).integer(keyExpireAt);
   reply.integer(1);
 };
 
