@@ -262,8 +262,10 @@ const DIFFERENCES = {
   internalSecret:              [false,         false,          true],
   /** CLUSTER SETSLOT reaches the replicas before it takes effect, and an open slot survives a failover. */
   replicatedSetSlot:           [false,         true,           false],
-  /** CROSSSLOT comes before an unassigned slot, and the keys of an open slot are looked up by EXEC, not when queued. */
-  valkeyRedirects:             [false,         true,           false],
+  /** Keys in several slots get CROSSSLOT even if the first slot is unassigned. */
+  crossSlotFirst:              [false,         true,           true],
+  /** The keys of an open slot are looked up by EXEC only, not when a command is queued. */
+  queuesWithoutLookup:         [false,         true,           false],
   /** CLUSTER REPLICATE NO ONE, and the counts of failing nodes and of bytes in CLUSTER INFO. */
   valkeyClusterCommands:       [false,         true,           false],
   /** SELECT, MOVE and COPY work in cluster mode even if `cluster-databases` is 1. */

@@ -49,6 +49,8 @@ export interface SlotView<Owner> {
   readonly state: 'ok' | 'fail';
   readonly allowReadsWhenDown: boolean;
   readonly allowShardChannelsWhenDown: boolean;
+  /** Checks for several slots before it checks that the first one has an owner. Default: false */
+  readonly crossSlotFirst?: boolean;
   ownerOf(slot: number): Owner | null;
   migratingTo(slot: number): Owner | null;
   importingFrom(slot: number): Owner | null;
@@ -68,8 +70,9 @@ export function decideRedirect<Owner>(request: KeyedRequest, view: SlotView<Owne
   const { slot, otherSlot } = request;
   if (slot === null) return SERVE;
   const owner = view.ownerOf(slot);
+  if (otherSlot !== null && (owner !== null || view.crossSlotFirst))
+    return { serve: false, why: 'cross-slot', slot, otherSlot };
   if (owner === null) return { serve: false, why: 'slot-unbound', slot };
-  if (otherSlot !== null) return { serve: false, why: 'cross-slot', slot, otherSlot };
   if (view.state !== 'ok') {
     const why = refusalWhenDown(request, view);
     if (why) return { serve: false, why, slot };

@@ -87,6 +87,9 @@ export class Redirector implements SlotView<NodeId> {
   get allowShardChannelsWhenDown(): boolean {
     return this.config.clusterAllowPubsubshardWhenDown;
   }
+  get crossSlotFirst(): boolean {
+    return this.config.profile.crossSlotFirst;
+  }
   ownerOf(slot: number): NodeId | null {
     return this.cluster.slots.ownerOf(slot);
   }
@@ -121,9 +124,7 @@ export class Redirector implements SlotView<NodeId> {
   /** Decides for the keys in `tally`. */
   private decide(request: Request, id: number, client: Client): Redirect<NodeId> {
     const { slot, otherSlot } = this.tally;
-    if (otherSlot >= 0) {
-      if (this.config.profile.valkeyRedirects) return { serve: false, why: 'cross-slot', slot, otherSlot };
-    } else if (this.cluster.moves.isMoving(slot) && (this.primary === null || client.readOnly)) {
+    if (otherSlot < 0 && this.cluster.moves.isMoving(slot) && (this.primary === null || client.readOnly)) {
       const requests = id === this.execId ? (client.transaction?.queued ?? []) : [request];
       if (this.crossesDatabases(requests, client.database))
         return { serve: false, why: 'try-again', slot, here: 0, missing: 0 };
@@ -214,7 +215,7 @@ export class Redirector implements SlotView<NodeId> {
     const isChannel = isExec ? this.hasOnlyChannels(client.transaction?.queued ?? []) : this.usesChannels(id);
     const declared = this.programs.declaredBy(request);
     const writes = declared === null ? (flags & FLAG.WRITE) !== 0 : (declared & SCRIPT_FLAG['no-writes']) === 0;
-    const isDeferred = !isExec && client.transaction !== null && this.config.profile.valkeyRedirects;
+    const isDeferred = !isExec && client.transaction !== null && this.config.profile.queuesWithoutLookup;
     const lookedUp = isExec ? (client.transaction?.queued ?? []) : isDeferred ? [] : [request];
     return {
       slot: tally.slot,

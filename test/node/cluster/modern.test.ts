@@ -218,6 +218,14 @@ describe('valkey-9', () => {
     expect(run(aReplica, 'GET b')).toMatch(/^-ASK/);
   });
 
+  test.each([
+    ['valkey-9', /^-CROSSSLOT/],
+    ['redis-8', /^-CROSSSLOT/],
+    ['redis-7.0', /^-CLUSTERDOWN Hash slot not served/],
+  ])('%s answers keys in two unassigned slots with %s', (profile, expected) => {
+    expect(run(new TestNetwork(1, 1, `compat ${profile}`).node(0), 'MGET a b')).toMatch(expected);
+  });
+
   /** Slot 3300 is open from `a` to `b`, and `{b}here` is still on `a`. */
   function startWithOpenSlot() {
     const cluster = start('valkey-9', 4, 'cluster-databases 4');
