@@ -41,7 +41,8 @@ test('a primary that is partitioned with a minority is replaced, and follows aft
   const deployment = await start();
   const { primary, sentinels } = deployment;
   deployment.partition([primary, sentinels[0]!]);
-  await deployment.waitFor(() => deployment.primary !== primary);
+  // The two sentinels of the majority split about one vote in ten, and the default timeout covers only four attempts.
+  await deployment.waitFor(() => deployment.primary !== primary, { withinMs: 400_000 });
   expect(await sentinels[0]!.command('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', 'mymaster')).toContain(`${primary.port}`);
   deployment.heal();
   await deployment.settle();
