@@ -17,7 +17,7 @@ const layer = (isPure: boolean, isDataPlane: boolean, mayImport: string): Layer 
   isDataPlane,
 });
 
-const ALL_BELOW_NODE = 'base resp slots keyspace gossip persistence replication sentinel scripting commands acl';
+const ALL_BELOW_NODE = 'base resp slots client keyspace gossip persistence replication sentinel scripting commands acl';
 
 // biome-ignore format: a table
 export const LAYERS: ReadonlyMap<string, Layer> = new Map([
@@ -25,22 +25,23 @@ export const LAYERS: ReadonlyMap<string, Layer> = new Map([
   ['base',        layer(true,  true,  '')],
   ['resp',        layer(true,  true,  'base')],
   ['slots',       layer(true,  true,  'base')],
+  ['client',      layer(true,  false, 'base slots')],
   ['keyspace',    layer(true,  true,  'base resp slots')], // keys are looked up in place, in the request
   ['gossip',      layer(true,  false, 'base slots')],
   ['persistence', layer(true,  true,  'base resp slots keyspace')],
   ['replication', layer(true,  true,  'base resp keyspace persistence')],
-  ['sentinel',    layer(true,  false, 'base resp')],
+  ['sentinel',    layer(true,  false, 'base resp client')],
   ['scripting',   layer(true,  true,  'base resp')],
   ['commands',    layer(true,  true,  'base resp slots keyspace gossip persistence replication scripting')],
   ['acl',         layer(true,  false, 'base resp commands')],
   ['node',        layer(true,  false, ALL_BELOW_NODE)],
-  ['proxy',       layer(true,  false, 'base resp slots')],
+  ['proxy',       layer(true,  false, 'base resp slots client')],
   ['sim',         layer(true,  false, `${ALL_BELOW_NODE} node proxy`)],
   ['lab',         layer(false, false, 'sim')], // only sim/playback and sim/lessons
   ['server',      layer(false, false, `${ALL_BELOW_NODE} node proxy`)],
   ['tools',       layer(false, false, `${ALL_BELOW_NODE} node sim server`)],
   ['embed',       layer(false, false, `${ALL_BELOW_NODE} node proxy server tools`)],
-  ['cli',         layer(false, false, 'base proxy tools sim server embed')],
+  ['cli',         layer(false, false, 'base client proxy tools sim server embed')],
 ]);
 
 /** Directories that may import only part of what their layer allows. */

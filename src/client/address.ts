@@ -1,0 +1,37 @@
+/** Server addresses, as they appear in replies and in messages. */
+
+export interface Address {
+  /** A host name, or an IP address without brackets. Empty if a server does not know its own address. */
+  readonly host: string;
+  readonly port: number;
+}
+
+const MAX_PORT = 65_535;
+const LOOPBACK = /^(127\.|::1$|localhost$)/;
+
+/**
+ * Parses `host:port`, `[ipv6]:port` or `:port`. Servers write IPv6 addresses without brackets, so the port follows the
+ * last colon. Returns null for any other text. Port 0 is valid: a node reports it for a peer whose address is unknown.
+ */
+export function parseAddress(text: string): Address | null {
+  const [, bracketed, host = bracketed, port] = /^(?:\[([^\s[\]/@]*)\]|([^\s[\]/@]*)):(\d{1,5})$/.exec(text) ?? [];
+  return host === undefined || Number(port) > MAX_PORT ? null : { host, port: Number(port) };
+}
+
+export function formatAddress({ host, port }: Address): string {
+  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
+}
+
+export function isLoopback(host: string): boolean {
+  return LOOPBACK.test(host);
+}
+
+/** Makes an address that `reporter` has named usable from here. A loopback host is the reporter's own machine. */
+export function resolveLoopback(named: Address, reporter: Address): Address {
+  return isLoopback(named.host) ? { ...named, host: reporter.host } : named;
+}
+
+/** Completes an address without a known endpoint, which stands for the host of the node that has replied. */
+export function resolveUnknownHost(named: Address, askedHost: string): Address {
+  return named.host === '' || named.host === '?' ? { host: askedHost, port: named.port } : named;
+}
