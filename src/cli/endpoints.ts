@@ -6,7 +6,7 @@
  *
  * Error messages never include an argument that may contain a password.
  */
-import type { ClientAddress } from '../tools/connection.js';
+import type { ClientAddress } from '../tools/net/connection.js';
 import type { Endpoint, Credentials } from '../tools/doctor/connect.js';
 import { LOCALHOST } from '../tools/ports.js';
 import { tlsOf } from '../tools/tls/secure.js';

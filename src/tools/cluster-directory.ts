@@ -22,7 +22,7 @@ import {
 } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { asFileError } from '../server/file-error.js';
-import type { Login } from './connection.js';
+import type { Login } from './net/connection.js';
 import {
   configText,
   isSecure,

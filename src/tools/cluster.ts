@@ -5,7 +5,7 @@
  *
  * Other processes find a running cluster through `running/discovery.ts`.
  */
-import type { Login } from './connection.js';
+import type { Login } from './net/connection.js';
 import type { ClusterDirectory, ClusterDescription, Member } from './cluster-directory.js';
 import {
   LOG_TAIL_LINES,

@@ -12,7 +12,7 @@ import { closeSync, existsSync, openSync, readFileSync, realpathSync, statSync }
 import { Socket } from 'node:net';
 import { dirname } from 'node:path';
 import { DETACHED, LENT, NODE_VARIABLE } from '../server/start/launcher-protocol.js';
-import { Connection, type Login } from './connection.js';
+import { Connection, type Login } from './net/connection.js';
 import { type ClusterDirectory, isCode, type Member } from './cluster-directory.js';
 import { fieldOf } from './manager.js';
 import { BUS_OFFSET, LOCALHOST } from './ports.js';

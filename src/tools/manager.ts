@@ -13,7 +13,7 @@
  *
  * The commands of each stage go to all nodes concurrently.
  */
-import type { Connection } from './connection.js';
+import type { Connection } from './net/connection.js';
 import { BUS_OFFSET, LOCALHOST } from './ports.js';
 import { primaryCountOf, type Shape, SLOT_COUNT } from './plan.js';
 import {

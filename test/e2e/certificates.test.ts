@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Connection } from '../../src/tools/connection.js';
+import { Connection } from '../../src/tools/net/connection.js';
 import { certify, makeAuthority } from '../../src/tools/tls/certificates.js';
 import type { NodeLine } from '../../src/tools/topology.js';
 import type { Reply } from '../../src/resp/reply-reader.js';

@@ -10,7 +10,7 @@
  */
 import { Cluster } from 'ioredis';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Connection } from '../../src/tools/connection.js';
+import { Connection } from '../../src/tools/net/connection.js';
 import { type NodeProcess, sendSignal, serverCommand, shutDown, startNode, whenReady } from '../../src/tools/launch.js';
 import { fieldOf, type ManagedNode, verdictOf } from '../../src/tools/manager.js';
 import { LOCALHOST } from '../../src/tools/ports.js';

@@ -1,6 +1,6 @@
 /** Tests `Connection` against a mock server: reply order, error replies and connection loss. */
 import { afterEach, expect, test } from 'vitest';
-import { Connection } from '../../src/tools/connection.js';
+import { Connection } from '../../src/tools/net/connection.js';
 import { ReplyError } from '../../src/resp/reply-reader.js';
 import { closeServers, serve } from './mock-server.js';
 

@@ -1,7 +1,7 @@
 /** A minimal in-process TCP server for tests. */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
-import type { ClientAddress } from '../../src/tools/connection.js';
+import type { ClientAddress } from '../../src/tools/net/connection.js';
 
 const servers = new Set<Server>();
 

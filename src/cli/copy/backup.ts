@@ -1,6 +1,6 @@
 /** `sextet backup` and `sextet restore`. */
 import { backUp, verifyBackup } from '../../tools/copy/backup.js';
-import { withDeployment } from '../../tools/copy/deployment.js';
+import { withDeployment } from '../../tools/net/deployment.js';
 import { Transfer } from '../../tools/copy/transfer.js';
 import { counted } from '../../tools/user-error.js';
 import { formatBytes } from '../byte-size.js';

@@ -1,6 +1,6 @@
 /** `sextet compare`: checks that two deployments have the same data. */
 import { Comparer } from '../../tools/copy/compare.js';
-import { withDeployment } from '../../tools/copy/deployment.js';
+import { withDeployment } from '../../tools/net/deployment.js';
 import { UserError } from '../../tools/user-error.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
 import { jsonKey, jsonText } from '../key-text.js';

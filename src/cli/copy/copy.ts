@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { resolve } from 'node:path';
 import { copyOnce } from '../../tools/copy/copy.js';
-import { describeLocation, type Location } from '../../tools/copy/deployment.js';
+import { describeLocation, type Location } from '../../tools/net/deployment.js';
 import { Follower } from '../../tools/copy/follow.js';
 import type { Job } from '../../tools/copy/job.js';
 import { formatBytes } from '../byte-size.js';

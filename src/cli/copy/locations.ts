@@ -4,7 +4,7 @@
  *   7000   host:7000   redis://user:password@host:7000   rediss://host?cacert=ca.pem&cert=me.pem&key=me.key
  *   redis+sentinel://user:password@host:26379,host2:26379/group?sentinel-password=secret
  */
-import type { Location } from '../../tools/copy/deployment.js';
+import type { Location } from '../../tools/net/deployment.js';
 import type { Endpoint } from '../../tools/doctor/connect.js';
 import { isAddress, requireEndpoint } from '../endpoints.js';
 import { UsageError } from '../subcommand.js';

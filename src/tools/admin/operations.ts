@@ -1,6 +1,6 @@
 /** Helpers for the operations that change a deployment: finding nodes, sending commands and waiting for the result. */
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
-import { type Connection, withoutArguments } from '../connection.js';
+import { type Connection, withoutArguments } from '../net/connection.js';
 import { isLoopback } from '../doctor/server-report.js';
 import { verdictOf } from '../manager.js';
 import { describeDispute } from '../topology.js';

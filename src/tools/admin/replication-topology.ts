@@ -1,5 +1,5 @@
 /** Describes standalone servers in the terms of CLUSTER NODES, so that the same code can show both kinds. */
-import type { ClientAddress } from '../connection.js';
+import type { ClientAddress } from '../net/connection.js';
 import { formatAddress, resolveLoopback } from '../doctor/server-report.js';
 import { fieldOf } from '../manager.js';
 import type { NodeLine, Topology } from '../topology.js';

@@ -4,7 +4,7 @@
  */
 import { ReplyError } from '../../resp/reply-reader.js';
 import type { ClusterDescription, ClusterDirectory, Member } from '../cluster-directory.js';
-import { type ClientAddress, Connection, withoutArguments } from '../connection.js';
+import { type ClientAddress, Connection, withoutArguments } from '../net/connection.js';
 import { describeAccess } from '../doctor/access.js';
 import { type Credentials, type Endpoint, REPLY_TIMEOUT_MS, whyLost } from '../doctor/connect.js';
 import { formatAddress, resolveLoopback } from '../doctor/server-report.js';

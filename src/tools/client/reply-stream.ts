@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { getSystemErrorMap } from 'node:util';
 import { encodeRequest } from '../../resp/reply-reader.js';
-import type { ClientAddress } from '../connection.js';
+import type { ClientAddress } from '../net/connection.js';
 import { formatAddress } from '../doctor/server-report.js';
 import { openSecurely, type Tls } from '../tls/secure.js';
 import { UserError } from '../user-error.js';

@@ -12,14 +12,14 @@ import { OPCODE } from '../../persistence/rdb-layout.js';
 import { asFileError } from '../../server/file-error.js';
 import { configText } from '../redis-conf.js';
 import { UserError, withFile } from '../user-error.js';
-import { type Deployment, describeLocation } from './deployment.js';
+import { type Deployment, describeLocation } from '../net/deployment.js';
 import { writeAtomically, writeDurably } from './files.js';
 import { readLibraries, unionOf } from './functions.js';
 import type { Report } from './job.js';
 import { readKeys, releaseEntries, scanKeys } from './key-reader.js';
 import { RdbScanner, UnknownEncoding } from './rdb-scanner.js';
 import type { ReplicaLink } from './replica-link.js';
-import { rdbMagic } from './server-format.js';
+import { rdbMagic } from '../net/server-format.js';
 import { isMigrating, openReplicaLinks } from './transfer.js';
 import { lengthBytes, READ_BYTES, rdbRecordOf } from './value.js';
 

@@ -5,11 +5,11 @@
 import { createHash } from 'node:crypto';
 import { isStream } from '../../persistence/streams/stream-builder.js';
 import { pause } from '../wait.js';
-import type { Deployment } from './deployment.js';
+import type { Deployment } from '../net/deployment.js';
 import { readLibraries, unionOf } from './functions.js';
 import { isSelected, type Selection } from './job.js';
 import { askEach, KEYS_PER_BATCH, readKeys, releaseEntries, scanKeys } from './key-reader.js';
-import { isRedis6 } from './server-format.js';
+import { isRedis6 } from '../net/server-format.js';
 import { bytesOf, type Entry, isDecodable, READ_BYTES, sizeOf, typeNameOf, type Value } from './value.js';
 import { type Command, ValueCommands } from './value-commands.js';
 

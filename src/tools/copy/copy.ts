@@ -3,7 +3,7 @@ import { statSync } from 'node:fs';
 import { AofCopy } from './aof/copy.js';
 import { findAof } from './aof/source.js';
 import { verifyBackup } from './backup.js';
-import { type Location, withDeployment } from './deployment.js';
+import { type Location, withDeployment } from '../net/deployment.js';
 import type { Job } from './job.js';
 import { Transfer } from './transfer.js';
 

@@ -1,12 +1,12 @@
 /** The two ways to learn which keys change at a primary: its replication stream, or keyspace notifications. */
 import { AofReader } from '../../persistence/aof/aof-reader.js';
 import { ReplyError, ReplyReader } from '../../resp/reply-reader.js';
-import type { ClientAddress } from '../connection.js';
+import type { ClientAddress } from '../net/connection.js';
 import { UserError } from '../user-error.js';
 import { pause } from '../wait.js';
-import { encodeCommand } from './batch.js';
+import { encodeCommand } from '../net/batch.js';
 import type { ChangeCollector } from './changes.js';
-import type { Deployment } from './deployment.js';
+import type { Deployment } from '../net/deployment.js';
 import type { StreamPosition } from './key-reader.js';
 import { arrayOf, Interrupted, Link } from './link.js';
 import type { Progress, ShardProgress } from './progress.js';

@@ -9,12 +9,12 @@
  * If either side has lost writes that a round has read or written (lineage.ts), the checkpoints are dropped.
  */
 import { ReplyError } from '../../resp/reply-parser.js';
-import type { ClientAddress } from '../connection.js';
+import type { ClientAddress } from '../net/connection.js';
 import { formatAddress } from '../doctor/server-report.js';
 import { counted, UserError } from '../user-error.js';
-import { Batch } from './batch.js';
+import { Batch } from '../net/batch.js';
 import { ChangeCollector, type Changes, idOf, parseId } from './changes.js';
-import type { Deployment } from './deployment.js';
+import type { Deployment } from '../net/deployment.js';
 import { type Feed, NotificationFeed, StreamFeed } from './feeds.js';
 import type { FollowState } from './follow-state.js';
 import { readLibraries, unionOf, writeLibraries } from './functions.js';

@@ -1,7 +1,7 @@
 /** The file from which `copy --follow` resumes. It holds addresses and offsets, and no password or data. */
 import { readFileSync } from 'node:fs';
 import { codeOf } from '../../server/file-error.js';
-import type { ClientAddress } from '../connection.js';
+import type { ClientAddress } from '../net/connection.js';
 import { UserError, withFile } from '../user-error.js';
 import { writeAtomically } from './files.js';
 import type { Checkpoint } from './feeds.js';

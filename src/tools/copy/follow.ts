@@ -4,7 +4,7 @@ import { acquireLock } from '../running/named-lock.js';
 import { UserError } from '../user-error.js';
 import { pause } from '../wait.js';
 import { Comparer, type Comparison } from './compare.js';
-import { Deployment, type Location } from './deployment.js';
+import { Deployment, type Location } from '../net/deployment.js';
 import { FollowSession } from './follow-session.js';
 import { type FollowState, loadState, newState, saveState } from './follow-state.js';
 import { readLibraries, unionOf } from './functions.js';

@@ -1,10 +1,10 @@
 /** Reads and writes function libraries, which every primary of a cluster must have. */
 import { readLibrary } from '../../persistence/functions/library.js';
 import { ReplyError } from '../../resp/reply-parser.js';
-import type { Deployment } from './deployment.js';
+import type { Deployment } from '../net/deployment.js';
 import type { Job } from './job.js';
 import { arrayOf, errorOf, isTransient, type Link } from './link.js';
-import { isRedis6 } from './server-format.js';
+import { isRedis6 } from '../net/server-format.js';
 
 /** The code of each library, by name. */
 export type Libraries = Map<string, Buffer>;

@@ -1,7 +1,7 @@
 /** What a copy selects, and what it reports. */
 import type { Glob } from '../../base/glob.js';
 import { KEY_TYPE_NAMES } from '../../keyspace/types/modules/module-type.js';
-import type { Deployment } from './deployment.js';
+import type { Deployment } from '../net/deployment.js';
 import { Progress } from './progress.js';
 import { type Entry, typeNameOf } from './value.js';
 

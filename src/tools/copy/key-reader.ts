@@ -1,13 +1,13 @@
 /** Reads keys from a running deployment with SCAN and DUMP. */
 import { ReplyError } from '../../resp/reply-parser.js';
 import { keySlot } from '../../slots/key-slot.js';
-import { type Argument, Batch } from './batch.js';
-import type { Deployment } from './deployment.js';
+import { type Argument, Batch } from '../net/batch.js';
+import type { Deployment } from '../net/deployment.js';
 import type { Selection } from './job.js';
 import { arrayOf, errorOf, parseInfo, type Reply, releaseAll } from './link.js';
 import type { Progress } from './progress.js';
-import { isRedis6 } from './server-format.js';
-import { release, Spool } from './spool.js';
+import { isRedis6 } from '../net/server-format.js';
+import { release, Spool } from '../net/spool.js';
 import { type Entry, valueOfPayload } from './value.js';
 
 /** The keys per batch. With SPOOL_ABOVE_BYTES, it bounds the memory for the values of one batch to 64 MB. */

@@ -2,7 +2,7 @@
  * Decides whether a deployment still has all the writes that it had earlier. A failover or a restart can lose the
  * latest writes, and a copy that has read or written them is then out of step.
  */
-import type { Deployment } from './deployment.js';
+import type { Deployment } from '../net/deployment.js';
 
 /** The replication history of a primary, from INFO. */
 export interface Lineage {

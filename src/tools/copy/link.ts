@@ -6,14 +6,14 @@
  */
 import { connect, type Socket } from 'node:net';
 import { ReplyError } from '../../resp/reply-parser.js';
-import { type ClientAddress, withoutArguments } from '../connection.js';
+import { type ClientAddress, withoutArguments } from '../net/connection.js';
 import type { Credentials } from '../doctor/connect.js';
 import { formatAddress } from '../doctor/server-report.js';
 import { openSecurely, TlsError } from '../tls/secure.js';
 import { UserError } from '../user-error.js';
 import { within } from '../wait.js';
-import { type Argument, encodeCommand } from './batch.js';
-import { SPOOL_ABOVE_BYTES, Spool } from './spool.js';
+import { type Argument, encodeCommand } from '../net/batch.js';
+import { SPOOL_ABOVE_BYTES, Spool } from '../net/spool.js';
 
 /** A simple string is a string, and a bulk string is a Buffer or a Spool. */
 export type Reply = string | number | null | Buffer | Spool | ReplyError | Reply[];

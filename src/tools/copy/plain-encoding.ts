@@ -6,7 +6,7 @@ import { parseDouble } from '../../base/numbers.js';
 import { Slice } from '../../base/slice.js';
 import { TYPE } from '../../persistence/rdb-layout.js';
 import { RdbOutput } from '../../persistence/rdb-output.js';
-import { canLoad, type ServerFormat } from './server-format.js';
+import { canLoad, type ServerFormat } from '../net/server-format.js';
 import type { Command } from './value-commands.js';
 
 const TYPE_OF_COMMAND: Readonly<Record<string, number>> = { RPUSH: TYPE.LIST, SADD: TYPE.SET, ZADD: TYPE.ZSET_2 };

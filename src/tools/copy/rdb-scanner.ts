@@ -16,7 +16,7 @@ import {
 } from '../../persistence/rdb-layout.js';
 import { isNewerOpcode, type RdbHeader, readHeader, typeIn } from '../../persistence/versions/rdb-versions.js';
 import { UserError } from '../user-error.js';
-import { release, SPOOL_ABOVE_BYTES, Spool } from './spool.js';
+import { release, SPOOL_ABOVE_BYTES, Spool } from '../net/spool.js';
 import { stringChunks } from './string-chunks.js';
 import type { Entry, Value } from './value.js';
 import {

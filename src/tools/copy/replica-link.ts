@@ -6,9 +6,9 @@
  */
 import type { Socket } from 'node:net';
 import { ReplyError } from '../../resp/reply-parser.js';
-import type { ClientAddress } from '../connection.js';
+import type { ClientAddress } from '../net/connection.js';
 import type { Credentials } from '../doctor/connect.js';
-import { encodeCommand } from './batch.js';
+import { encodeCommand } from '../net/batch.js';
 import type { StreamPosition } from './key-reader.js';
 import { errorOf, Interrupted, isTransient, Link } from './link.js';
 import type { ShardProgress } from './progress.js';

@@ -1,9 +1,9 @@
 /** Chooses replicas from which to read a source, so that its primaries need not save a snapshot or serve a scan. */
-import type { ClientAddress } from '../connection.js';
+import type { ClientAddress } from '../net/connection.js';
 import { formatAddress } from '../doctor/server-report.js';
 import { UserError } from '../user-error.js';
 import { until } from '../wait.js';
-import type { Deployment } from './deployment.js';
+import type { Deployment } from '../net/deployment.js';
 import type { Job } from './job.js';
 import { isResponsive } from './lineage.js';
 import { Link } from './link.js';

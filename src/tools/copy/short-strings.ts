@@ -6,7 +6,7 @@
  */
 import { lzfDecompress } from '../../base/lzf.js';
 import { LENGTH_32, STRING_ENCODING, TYPE } from '../../persistence/rdb-layout.js';
-import type { Batch } from './batch.js';
+import type { Batch } from '../net/batch.js';
 import type { Value } from './value.js';
 import { CorruptData } from './value-layout.js';
 

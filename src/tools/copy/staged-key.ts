@@ -2,8 +2,8 @@
 import { ReplyError } from '../../resp/reply-parser.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
 import { UserError } from '../user-error.js';
-import { type Argument, Batch } from './batch.js';
-import type { Deployment } from './deployment.js';
+import { type Argument, Batch } from '../net/batch.js';
+import type { Deployment } from '../net/deployment.js';
 import { slotOf } from './key-reader.js';
 import { arrayOf, errorOf, type Reply } from './link.js';
 

@@ -10,7 +10,7 @@ import { MODULE_NAMES, moduleFile } from '../../base/modules.js';
 import { LENT, NODE_VARIABLE } from '../../server/start/launcher-protocol.js';
 import { LOCALHOST } from '../ports.js';
 import { UserError, withFile } from '../user-error.js';
-import type { Location } from './deployment.js';
+import type { Location } from '../net/deployment.js';
 
 const DATABASES = 1024;
 

@@ -6,7 +6,7 @@ import { moduleName, RdbInput } from '../../persistence/rdb-input.js';
 import { LENGTH_32, OPCODE, RDB_TYPE_NAMES, TYPE, UNSUPPORTED_TYPES } from '../../persistence/rdb-layout.js';
 import { isStream } from '../../persistence/streams/stream-builder.js';
 import { headerOfPayload, typeIn, typeInFile } from '../../persistence/versions/rdb-versions.js';
-import type { Bytes } from './spool.js';
+import type { Bytes } from '../net/spool.js';
 import { CorruptData, isKnownType, isSingleString, type Layout, readLayout, Window } from './value-layout.js';
 
 export interface Value {

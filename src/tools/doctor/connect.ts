@@ -3,7 +3,7 @@
  * connection fails without a useful error. That case is detected by connecting again with the opposite TLS setting.
  */
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
-import { type ClientAddress, Connection, withoutArguments } from '../connection.js';
+import { type ClientAddress, Connection, withoutArguments } from '../net/connection.js';
 import { type Tls, TlsError, tlsOf } from '../tls/secure.js';
 import { within } from '../wait.js';
 import type { AccessFailure } from './server-report.js';

@@ -3,7 +3,7 @@
  * the problem affects clients or the next failover, and `hint` for a recommendation. `doctor --json` prints `Finding`
  * objects unchanged.
  */
-import type { ClientAddress } from '../connection.js';
+import type { ClientAddress } from '../net/connection.js';
 import type { NodeLine, Topology } from '../topology.js';
 import { count, field, resolveLoopback, type ServerReport, formatAddress, selfOf } from './server-report.js';
 

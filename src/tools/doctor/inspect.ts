@@ -4,7 +4,7 @@
  */
 import { connect } from 'node:net';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
-import { type ClientAddress, Connection } from '../connection.js';
+import { type ClientAddress, Connection } from '../net/connection.js';
 import { parseView, type View } from '../topology.js';
 import { tlsOf } from '../tls/secure.js';
 import { within } from '../wait.js';

@@ -12,7 +12,7 @@
  * A field can be missing, for example in another server version or on a managed service that disables CONFIG. It then
  * reads as '', which means "unknown".
  */
-import type { ClientAddress } from '../connection.js';
+import type { ClientAddress } from '../net/connection.js';
 import type { TlsErrorKind } from '../tls/secure.js';
 import type { NodeLine, View } from '../topology.js';
 

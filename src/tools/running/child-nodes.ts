@@ -2,7 +2,7 @@
  * The node processes that this launcher started. Unless detached, they exit with the launcher even if it is killed,
  * because the OS then closes their stdin pipe (`src/server/start/launcher.ts`).
  */
-import type { Login } from '../connection.js';
+import type { Login } from '../net/connection.js';
 import type { ClusterDirectory, Member } from '../cluster-directory.js';
 import { isAlive, type NodeProcess, type ServerCommand, sendSignal, startNode, stopNode } from '../launch.js';
 

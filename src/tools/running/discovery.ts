@@ -8,7 +8,7 @@
  */
 import { readlinkSync, realpathSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { Connection, type Login } from '../connection.js';
+import { Connection, type Login } from '../net/connection.js';
 import type { ClusterDirectory, ClusterDescription, Member } from '../cluster-directory.js';
 import { isAlive, shutDown, stopNode } from '../launch.js';
 import { fieldOf } from '../manager.js';

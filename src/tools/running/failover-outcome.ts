@@ -5,7 +5,7 @@
  *    primary with a replica ─────▶ wait for the election ─▶ the new owner
  *    primary without a replica ──▶ the slots are not served
  */
-import { Connection, type Login } from '../connection.js';
+import { Connection, type Login } from '../net/connection.js';
 import type { Member } from '../cluster-directory.js';
 import { LOCALHOST } from '../ports.js';
 import { formatRanges } from '../plan.js';

@@ -1,6 +1,6 @@
 /** Reads the state of running sentinels, sextet's or Redis', for `status` and `doctor`. */
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
-import { type ClientAddress, Connection } from '../connection.js';
+import { type ClientAddress, Connection } from '../net/connection.js';
 import { describeAccess } from '../doctor/access.js';
 import { type Endpoint, REPLY_TIMEOUT_MS } from '../doctor/connect.js';
 import { count, type Fields, field, fieldsOf, formatAddress, resolveLoopback } from '../doctor/server-report.js';

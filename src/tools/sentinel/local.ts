@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { GENERATED_HEADER } from '../../server/start/home.js';
 import type { ClusterDescription, Member } from '../cluster-directory.js';
-import type { Connection } from '../connection.js';
+import type { Connection } from '../net/connection.js';
 import type { Progress } from '../manager.js';
 import { choosePorts, LOCALHOST, type TakePorts } from '../ports.js';
 import { inQuotes, passwordIn, type Setting, withSettings } from '../redis-conf.js';

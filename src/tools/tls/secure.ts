@@ -14,7 +14,7 @@ import {
   type SecureContextOptions,
   TLSSocket,
 } from 'node:tls';
-import type { ClientAddress } from '../connection.js';
+import type { ClientAddress } from '../net/connection.js';
 import { UserError, withFile } from '../user-error.js';
 
 /** The TLS options, named as in redis-cli. */

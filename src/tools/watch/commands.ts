@@ -6,7 +6,7 @@
 import { splitArguments } from '../../base/quoting.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import { CliReader } from '../../sim/playback/actions/cli-reader.js';
-import { type ClientAddress, Connection, withoutArguments } from '../connection.js';
+import { type ClientAddress, Connection, withoutArguments } from '../net/connection.js';
 import { describeAccess } from '../doctor/access.js';
 import { REPLY_TIMEOUT_MS, type Endpoint } from '../doctor/connect.js';
 import { resolveLoopback, formatAddress } from '../doctor/server-report.js';

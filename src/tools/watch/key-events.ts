@@ -5,7 +5,7 @@
  * poll, so that the node does not have to publish every write.
  */
 import { type Reply, textOf } from '../../resp/reply-reader.js';
-import { Connection } from '../connection.js';
+import { Connection } from '../net/connection.js';
 
 const CHANNEL = '__keyevent@0__:';
 const MAX_EVENTS_PER_POLL = 10;

@@ -4,7 +4,7 @@
  */
 import type { SlotRange } from '../../sim/playback/types.js';
 import { type Migration, migrateSlots } from '../../slots/slot-migration.js';
-import type { ClientAddress, Connection } from '../connection.js';
+import type { ClientAddress, Connection } from '../net/connection.js';
 import type { Endpoint, Credentials } from '../doctor/connect.js';
 import { withConnection, call } from './commands.js';
 

@@ -3,7 +3,7 @@
  * and `host:port` otherwise.
  */
 import { formatAddress } from '../doctor/server-report.js';
-import type { ClientAddress } from '../connection.js';
+import type { ClientAddress } from '../net/connection.js';
 
 /** Maps a node id to its name. An unknown id is returned unchanged. */
 export type NameOf = (id: string) => string;

@@ -6,7 +6,7 @@
  *   INFO ──────────┘
  */
 import { type Reply, ReplyError, textOf } from '../../resp/reply-reader.js';
-import { Connection } from '../connection.js';
+import { Connection } from '../net/connection.js';
 import { type Endpoint, logIn, open, whyLost } from '../doctor/connect.js';
 import { type AccessFailure, type Fields, fieldsOf } from '../doctor/server-report.js';
 import { parseView, type View } from '../topology.js';

@@ -10,7 +10,7 @@
 import { describeAction } from '../../sim/playback/actions/action-runner.js';
 import type { Answer, Action, Mark, MarkKind, NodeSnapshot, Question, View } from '../../sim/playback/types.js';
 import { transitionsBetween } from '../../sim/playback/recording/transitions.js';
-import type { ClientAddress } from '../connection.js';
+import type { ClientAddress } from '../net/connection.js';
 import { describeAccess } from '../doctor/access.js';
 import type { Endpoint } from '../doctor/connect.js';
 import { resolveLoopback, formatAddress } from '../doctor/server-report.js';

@@ -6,8 +6,8 @@ import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'v
 import { parseLocation } from '../../../src/cli/copy/locations.js';
 import { Glob } from '../../../src/base/glob.js';
 import { AofCopy } from '../../../src/tools/copy/aof/copy.js';
-import { encodeCommand } from '../../../src/tools/copy/batch.js';
-import { withDeployment } from '../../../src/tools/copy/deployment.js';
+import { encodeCommand } from '../../../src/tools/net/batch.js';
+import { withDeployment } from '../../../src/tools/net/deployment.js';
 import { EVERYTHING, type Job, Report, selectionOf } from '../../../src/tools/copy/job.js';
 import { Transfer } from '../../../src/tools/copy/transfer.js';
 import { differences, FAR, readAll, seed } from '../../conformance/copy/data.mjs';

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { chromium } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { startCluster, type RunningCluster } from '../../../src/tools/cluster.js';
-import { Connection } from '../../../src/tools/connection.js';
+import { Connection } from '../../../src/tools/net/connection.js';
 import { ClusterDirectory } from '../../../src/tools/cluster-directory.js';
 import { serverCommand } from '../../../src/tools/launch.js';
 import { startAnywhere } from '../../../src/tools/ports.js';

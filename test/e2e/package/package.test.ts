@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { readApi } from '../../../scripts/api-docs.mjs';
-import { Connection } from '../../../src/tools/connection.js';
+import { Connection } from '../../../src/tools/net/connection.js';
 import { LONG } from '../../support/tries.js';
 import { freePort } from '../../support/launcher.mjs';
 import { projectWithSextet, run } from './installed.js';

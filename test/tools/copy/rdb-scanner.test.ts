@@ -5,7 +5,7 @@ import { type FoundKey, RdbInspector } from '../../../src/persistence/inspect/in
 import { releaseEntries } from '../../../src/tools/copy/key-reader.js';
 import { plainEncodingOf } from '../../../src/tools/copy/plain-encoding.js';
 import { RdbScanner } from '../../../src/tools/copy/rdb-scanner.js';
-import { Spool } from '../../../src/tools/copy/spool.js';
+import { Spool } from '../../../src/tools/net/spool.js';
 import { stringChunks } from '../../../src/tools/copy/string-chunks.js';
 import { bytesOf, type Entry, lengthBytes, payloadOf, valueOfPayload } from '../../../src/tools/copy/value.js';
 import { ValueCommands } from '../../../src/tools/copy/value-commands.js';

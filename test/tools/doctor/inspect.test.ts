@@ -1,6 +1,6 @@
 /** Tests the discovery of standalone primaries and replicas through INFO, using in-process mock servers. */
 import { afterEach, expect, test } from 'vitest';
-import type { ClientAddress } from '../../../src/tools/connection.js';
+import type { ClientAddress } from '../../../src/tools/net/connection.js';
 import { formatAddress } from '../../../src/tools/doctor/server-report.js';
 import { inspectAll } from '../../../src/tools/doctor/inspect.js';
 import { closeServers, serve } from '../mock-server.js';

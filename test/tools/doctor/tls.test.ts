@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createServer, type Server, type TlsOptions } from 'node:tls';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import type { ClientAddress } from '../../../src/tools/connection.js';
+import type { ClientAddress } from '../../../src/tools/net/connection.js';
 import { diagnose } from '../../../src/tools/doctor/diagnose.js';
 import type { Access } from '../../../src/tools/doctor/server-report.js';
 import { inspectAll } from '../../../src/tools/doctor/inspect.js';

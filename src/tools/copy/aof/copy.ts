@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import type { Request } from '../../../resp/request.js';
 import { pause } from '../../wait.js';
 import { SPLITTABLE } from '../changes.js';
-import { withDeployment } from '../deployment.js';
+import { withDeployment } from '../../net/deployment.js';
 import type { Job } from '../job.js';
 import { releaseEntries } from '../key-reader.js';
 import { RdbScanner } from '../rdb-scanner.js';

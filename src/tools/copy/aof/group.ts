@@ -3,9 +3,9 @@ import { appendFileSync, writeFileSync } from 'node:fs';
 import { AofReader } from '../../../persistence/aof/aof-reader.js';
 import { CHECKSUM_BYTES, OPCODE } from '../../../persistence/rdb-layout.js';
 import { withFile } from '../../user-error.js';
-import { encodeCommand } from '../batch.js';
+import { encodeCommand } from '../../net/batch.js';
 import { RdbScanner } from '../rdb-scanner.js';
-import { Spool } from '../spool.js';
+import { Spool } from '../../net/spool.js';
 import { type Entry, lengthBytes, READ_BYTES, rdbRecordOf } from '../value.js';
 
 export class Group {

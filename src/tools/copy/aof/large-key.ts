@@ -1,7 +1,7 @@
 /** Builds a large key of an AOF by running its history in the target, so that this machine never holds the value. */
 import { TYPE } from '../../../persistence/rdb-layout.js';
 import { UserError } from '../../user-error.js';
-import type { Argument } from '../batch.js';
+import type { Argument } from '../../net/batch.js';
 import { REPLAYABLE } from '../changes.js';
 import type { Job } from '../job.js';
 import { releaseEntries } from '../key-reader.js';

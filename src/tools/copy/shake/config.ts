@@ -4,7 +4,7 @@ import { parse, TomlError } from 'smol-toml';
 import { configText } from '../../redis-conf.js';
 import { tlsOf } from '../../tls/secure.js';
 import { UserError, withFile } from '../../user-error.js';
-import type { Location } from '../deployment.js';
+import type { Location } from '../../net/deployment.js';
 
 const texts: string[] = [];
 const numbers: number[] = [];

@@ -11,7 +11,7 @@ import { UserError } from '../../user-error.js';
 import { pause } from '../../wait.js';
 import { AofSource, findAof } from '../aof/source.js';
 import { ChangeCollector, parseId } from '../changes.js';
-import type { Deployment } from '../deployment.js';
+import type { Deployment } from '../../net/deployment.js';
 import { NotificationFeed } from '../feeds.js';
 import type { Job } from '../job.js';
 import { askEach, readKeys, releaseEntries, selectKeys } from '../key-reader.js';

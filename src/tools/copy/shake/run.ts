@@ -11,7 +11,7 @@ import { resolve } from 'node:path';
 import { UserError } from '../../user-error.js';
 import { pause } from '../../wait.js';
 import { copyOnce } from '../copy.js';
-import { type Deployment, describeLocation, type Location, withDeployment } from '../deployment.js';
+import { type Deployment, describeLocation, type Location, withDeployment } from '../../net/deployment.js';
 import { Follower } from '../follow.js';
 import type { Job, Report } from '../job.js';
 import { withTemporaryServer } from '../temporary-server.js';

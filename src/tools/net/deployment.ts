@@ -4,13 +4,13 @@
  */
 import { ReplyError } from '../../resp/reply-parser.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
-import type { ClientAddress } from '../connection.js';
+import type { ClientAddress } from './connection.js';
 import type { Credentials } from '../doctor/connect.js';
 import { formatAddress } from '../doctor/server-report.js';
 import { UserError } from '../user-error.js';
 import { pause } from '../wait.js';
 import { type Batch, encodeCommand } from './batch.js';
-import { arrayOf, errorOf, Interrupted, isTransient, Link, type Reply, releaseAll } from './link.js';
+import { arrayOf, errorOf, Interrupted, isTransient, Link, type Reply, releaseAll } from '../copy/link.js';
 import { type ServerFormat, serverFormatOf } from './server-format.js';
 
 export interface Location {

@@ -5,10 +5,10 @@
  * healthy node. Losing the connection rejects all pending requests.
  */
 import { connect, type Socket } from 'node:net';
-import { encodeRequest, type Reply, ReplyError, ReplyReader } from '../resp/reply-reader.js';
-import { certificateExpiryOf, openSecurely, type Tls, TlsError } from './tls/secure.js';
-import { UserError } from './user-error.js';
-import { pause } from './wait.js';
+import { encodeRequest, type Reply, ReplyError, ReplyReader } from '../../resp/reply-reader.js';
+import { certificateExpiryOf, openSecurely, type Tls, TlsError } from '../tls/secure.js';
+import { UserError } from '../user-error.js';
+import { pause } from '../wait.js';
 
 /** The retry interval after -LOADING. A replica usually loads its primary's snapshot within milliseconds. */
 const LOADING_RETRY_MS = 20;
