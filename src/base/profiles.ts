@@ -26,6 +26,8 @@ const DIFFERENCES = {
   redisVersion:                ['7.0.15',      '7.2.4',        '8.8.0'],
 
   // ── Connections, ACL, scripts and other server commands ──
+  /** SENTINEL CONFIG takes several parameters, and has `loglevel`. */
+  newerSentinelConfig:         [false,         true,           true],
   /** The keyspace events `overwritten` and `type_changed`. */
   overwriteEvents:             [false,         false,          true],
   /** `log-format json` has Valkey's fields instead of sextet's. */

@@ -1,6 +1,7 @@
 /** Opens and closes the connections to instances, and sends commands on them. */
 import type { Reply } from '../resp/reply-parser.js';
 import { type Address, type Connection, type Instance, type Link, NEVER, type Server } from './model.js';
+import { errorOf, noteReply } from './refusals.js';
 import type { State } from './state.js';
 
 /** Opens a connection, authenticates and names it. */
@@ -23,6 +24,7 @@ export function connect(state: State, instance: Instance, kind: Connection['kind
   state.effects.push({ kind: 'Connect', connection: id, ip: instance.address.ip, port: instance.address.port });
   const [user, password] = credentialsFor(state, instance);
   if (password !== '') sendOn(state, connection, instance, user === '' ? ['AUTH', password] : ['AUTH', user, password]);
+  else instance.link.refusals.delete('AUTH');
   const name = `sentinel-${state.myId.slice(0, 8)}-${kind === 'command' ? 'cmd' : 'pubsub'}`;
   sendOn(state, connection, instance, ['CLIENT', 'SETNAME', name]);
   return connection;
@@ -45,7 +47,8 @@ export function sendOn(
   onReply?: (reply: Reply) => void,
 ): void {
   const name = instance.primary.renamedCommands.get(command.toLowerCase())?.[1] ?? command;
-  connection.pending.push({ instance, command, onReply });
+  const title = command === 'CLIENT' || command === 'CONFIG' ? `${command} ${args[0]}` : command;
+  connection.pending.push({ instance, command: title, onReply });
   state.effects.push({ kind: 'Send', connection: connection.id, args: [name, ...args] });
 }
 
@@ -58,18 +61,51 @@ export function isAwaiting(instance: Instance, command: string): boolean {
   return instance.link.command?.pending.some((each) => each.instance === instance && each.command === command) ?? false;
 }
 
+export interface RoleChange {
+  /** A phrase such as `refused SLAVEOF (NOPERM …)`, or null if the role was changed. */
+  readonly refusal: string | null;
+  /** True if the change ended a FAILOVER that the server was running. */
+  readonly wasFailingOver: boolean;
+}
+
 /**
  * Makes a server a replica of `primary`, or a primary if that is null. The server also saves its new role and closes
  * its clients, so that they ask a sentinel again. Returns false if the server is not connected.
  */
-export function sendReplicaOf(state: State, server: Server, primary: Address | null): boolean {
+export function sendReplicaOf(
+  state: State,
+  server: Server,
+  primary: Address | null,
+  onResult?: (result: RoleChange) => void,
+): boolean {
   if (server.link.command?.isUp !== true) return false;
+  // A server refuses SLAVEOF during its FAILOVER, which may never end by itself.
+  const aborts = server.info?.isFailingOver === true;
+  const requests: Request[] = [
+    ...(aborts ? [['FAILOVER', 'ABORT'] as const] : []),
+    ['SLAVEOF', ...(primary === null ? ['NO', 'ONE'] : [state.hostOf(primary), `${primary.port}`])],
+    ['CONFIG', 'REWRITE'],
+    ['CLIENT', 'KILL', 'TYPE', 'normal'],
+    ['CLIENT', 'KILL', 'TYPE', 'pubsub'],
+  ];
+  const slaveOfAt = aborts ? 1 : 0;
+  const replies: Reply[] = [];
   send(state, server, ['MULTI']);
-  send(state, server, ['SLAVEOF', ...(primary === null ? ['NO', 'ONE'] : [state.hostOf(primary), `${primary.port}`])]);
-  send(state, server, ['CONFIG', 'REWRITE']);
-  send(state, server, ['CLIENT', 'KILL', 'TYPE', 'normal']);
-  send(state, server, ['CLIENT', 'KILL', 'TYPE', 'pubsub']);
-  send(state, server, ['EXEC']);
+  for (const request of requests) send(state, server, request, (reply) => void replies.push(reply));
+  send(state, server, ['EXEC'], (reply) => {
+    const refused = (command: string | undefined, error: Reply | undefined): string | null =>
+      errorOf(error) === null ? null : `refused ${command} (${errorOf(error)})`;
+    if (Array.isArray(reply)) {
+      const results = reply as readonly Reply[];
+      noteReply(state, server, 'SLAVEOF', results[slaveOfAt]);
+      const wasFailingOver = aborts && errorOf(results[0]) === null;
+      return onResult?.({ refusal: refused('SLAVEOF', results[slaveOfAt]), wasFailingOver });
+    }
+    // If MULTI was refused, the commands have run one by one.
+    const culprit = server.link.refusals.has('MULTI') ? slaveOfAt : replies.findIndex((each) => errorOf(each) !== null);
+    const refusal = culprit < 0 ? refused('EXEC', reply) : refused(requests[culprit]?.[0], replies[culprit]);
+    onResult?.({ refusal, wasFailingOver: false });
+  });
   return true;
 }
 
@@ -90,7 +126,8 @@ export function closeConnection(state: State, connection: Connection): void {
  */
 export function dropConnections(state: State, link: Link): void {
   for (const connection of [link.command, link.subscription]) {
-    if (connection?.pending.some(({ command }) => command === 'EXEC')) connection.retiredAt = state.now;
+    if (connection?.pending.some(({ command }) => command === 'EXEC' || command === 'FAILOVER'))
+      connection.retiredAt = state.now;
     else if (connection !== null) closeConnection(state, connection);
   }
   link.command = link.subscription = null;

@@ -22,6 +22,7 @@ export interface Address {
 
 export interface PendingRequest {
   readonly instance: Instance;
+  /** The command's original name, with the subcommand for CLIENT and CONFIG. */
   readonly command: string;
   readonly onReply: ((reply: Reply) => void) | undefined;
 }
@@ -51,6 +52,8 @@ export class Link {
   connectError = '';
   /** The error reply to the last PING or SUBSCRIBE, or ''. */
   replyError = '';
+  /** The error of each other command whose last reply was one. */
+  readonly refusals = new Map<string, string>();
   /** When the oldest PING without a valid reply was sent. A new link counts as pinged, so that it can time out. */
   unansweredPingAt: number | null;
   lastPingAt = NEVER;
@@ -201,15 +204,22 @@ export interface Failover {
   state: 'wait_start' | 'select_slave' | 'send_slaveof_noone' | 'wait_promotion' | 'reconf_slaves';
   stateChangedAt: number;
   promoted: Replica | null;
+  /** Set if that replica has refused its promotion. */
+  refusal: string | null;
   /** Null if the replica is promoted without the primary's help. */
   handover: Handover | null;
 }
 
 export interface Handover {
-  stage: 'ready' | 'requested' | 'demoted';
+  stage: 'ready' | 'requested' | 'switching' | 'detaching' | 'demoted';
+  stageAt: number;
   polledAt: number;
+  /** True once the primary is known to have started this sentinel's FAILOVER. */
+  isAccepted: boolean;
   /** The primary's last error reply to FAILOVER, or ''. */
   refusal: string;
+  /** Why the handover cannot go on, if a reply has shown that. */
+  failure: string | null;
 }
 
 export function instancesOf(primary: Primary): Instance[] {

@@ -27,8 +27,11 @@ export function monitor(state: State, instance: Instance): void {
   if (instance.kind !== 'sentinel') requestInfo(state, instance);
   const pingMs = Math.min(primary.options['down-after-milliseconds'], periods['ping-period']);
   if (now - link.lastReplyAt > pingMs && now - link.lastPingAt > pingMs / 2) ping(state, instance);
-  // During a handover the primary postpones PUBLISH like a write, and every later command would wait for it.
-  const isPaused = instance === primary && (primary.failover?.handover ?? null) !== null;
+  // During its FAILOVER a server postpones PUBLISH like a write, and every later command would wait for it.
+  const isPaused =
+    instance.kind === 'slave'
+      ? instance.info?.isFailingOver === true
+      : instance === primary && (primary.failover?.handover ?? null) !== null;
   if (command.isUp && !isPaused && now - instance.helloSentAt > periods['publish-period'])
     sendHello(state, instance, command.localHost);
 }

@@ -12,6 +12,8 @@ import type { NameEntry, State } from './state.js';
 const FRESH_MS = 5000;
 /** Names that have not been used for this long leave the cache. */
 const UNUSED_MS = 600_000;
+/** The default limit of glibc with three name servers. A result that arrives later is still used. */
+const LOOKUP_TIMEOUT_MS = 30_000;
 
 /** Returns the canonical form of an IP address, or null if the host is a name. An IPv6 zone (`%eth0`) is kept. */
 export function ipOf(host: string): string | null {
@@ -35,10 +37,19 @@ export function addressOf(state: State, host: string, port: number): Address | n
 /** Starts a lookup unless one is in progress. */
 export function lookUp(state: State, host: string): NameEntry {
   const name = host.toLowerCase();
-  const entry = state.names.get(name) ?? { ip: '', checkedAt: null, isFailing: false, isPending: false, waiting: [] };
+  const entry = state.names.get(name) ?? {
+    ip: '',
+    startedAt: state.now,
+    checkedAt: null,
+    isFailing: false,
+    isPending: false,
+    waiting: [],
+  };
   state.names.set(name, entry);
-  if (!entry.isPending) state.effects.push({ kind: 'Resolve', host: name });
+  if (entry.isPending) return entry;
+  state.effects.push({ kind: 'Resolve', host: name });
   entry.isPending = true;
+  entry.startedAt = state.now;
   return entry;
 }
 
@@ -80,7 +91,11 @@ function updateInstances(state: State, name: string, ip: string): void {
     }
 }
 
-export function forgetUnusedNames({ names, now }: State): void {
-  for (const [name, { isPending, checkedAt }] of names)
-    if (!isPending && checkedAt !== null && now - checkedAt > UNUSED_MS) names.delete(name);
+/** Fails the lookups that are overdue, and forgets the names that are no longer used. */
+export function expireNames(state: State): void {
+  const { names, now } = state;
+  for (const [name, { isPending, startedAt, checkedAt }] of names) {
+    if (isPending && now - startedAt > LOOKUP_TIMEOUT_MS) onResolved(state, name, []);
+    else if (!isPending && checkedAt !== null && now - checkedAt > UNUSED_MS) names.delete(name);
+  }
 }

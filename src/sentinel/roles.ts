@@ -75,7 +75,7 @@ function correctRole(state: State, replica: Replica, info: ServerInfo): void {
   if (info.role === 'master') {
     const isDue = hasLasted(replica.roleReportedAt, state.periods['publish-period'] * CONVERT_AFTER_HELLOS);
     if (isDue && sendReplicaOf(state, replica, primary.address)) state.emit('notice', '+convert-to-slave', replica);
-  } else if (info.role === 'slave' && replicatesFrom(state, info, primary.address) === false) {
+  } else if (info.role === 'slave' && (info.isFailingOver || replicatesFrom(state, info, primary.address) === false)) {
     // The leader of a failover may still be reconfiguring the replicas, `parallel-syncs` at a time.
     const isDue = hasLasted(replica.primaryChangedAt, primary.options['failover-timeout']);
     if (isDue && sendReplicaOf(state, replica, primary.address)) state.emit('notice', '+fix-slave-config', replica);

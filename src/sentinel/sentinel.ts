@@ -8,8 +8,9 @@ import { onHello } from './hello.js';
 import { closeConnection, closeRetiredConnections, forgetConnection } from './links.js';
 import { type Connection, instancesOf, type Primary } from './model.js';
 import { closeSilentConnections, monitor, textOf } from './monitor.js';
-import { forgetUnusedNames, onResolved } from './names.js';
+import { expireNames, onResolved } from './names.js';
 import { runCommand } from './operator/commands.js';
+import { noteReply } from './refusals.js';
 import { State } from './state.js';
 import type { Clocks, Effect, Environment, Event } from './step.js';
 
@@ -116,7 +117,7 @@ function tick(state: State): void {
     advance(state, primary);
   }
   closeRetiredConnections(state);
-  forgetUnusedNames(state);
+  expireNames(state);
   state.scripts.tick();
   if (state.saveFailure !== null && state.now - state.saveFailure.at > SAVE_RETRY_MS) state.save();
 }
@@ -162,7 +163,9 @@ function onReceived(state: State, connection: Connection, reply: Reply): void {
     if (type === 'message' && typeof message === 'string') onHello(state, message);
     return;
   }
-  if (request.onReply === undefined || request.instance.isRemoved || connection.retiredAt !== null) return;
+  if (request.instance.isRemoved || connection.retiredAt !== null) return;
+  noteReply(state, request.instance, request.command, reply);
+  if (request.onReply === undefined) return;
   request.onReply(reply);
   advance(state, request.instance.primary);
 }

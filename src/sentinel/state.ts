@@ -8,6 +8,7 @@ import type { Effect, Environment } from './step.js';
 export interface NameEntry {
   /** The result of the last successful lookup, or ''. */
   ip: string;
+  startedAt: number;
   /** When the last lookup ended, or null before the first one has ended. */
   checkedAt: number | null;
   isFailing: boolean;

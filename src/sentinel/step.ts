@@ -11,6 +11,7 @@
  * All text is in byte strings (`base/text.ts`).
  */
 import type { LogLevel } from '../base/host.js';
+import type { Profile } from '../base/profiles.js';
 import type { Reply } from '../resp/reply-parser.js';
 
 /** All timeouts use the monotonic clock. The wall clock only appears in a log line. */
@@ -48,6 +49,7 @@ export type Effect =
   | { readonly kind: 'Reply'; readonly client: number; readonly value: Value }
   | { readonly kind: 'Publish'; readonly channel: string; readonly message: string }
   | { readonly kind: 'Log'; readonly level: LogLevel; readonly text: string }
+  | { readonly kind: 'SetLogLevel'; readonly level: string }
   | { readonly kind: 'Exit'; readonly code: number };
 
 /** A reply to a client. A string is a bulk string, and a number is an integer. */
@@ -69,6 +71,9 @@ export function errorReply(text: string): Value {
 
 /** What the core reads from its server. None of these changes anything. */
 export interface Environment {
+  readonly profile: Profile;
+  /** The value of `loglevel`. */
+  logLevel(): string;
   /** A random number in [0, 1). */
   random(): number;
   isExecutable(path: string): boolean;

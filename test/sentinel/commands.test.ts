@@ -53,6 +53,25 @@ function masked(reply: string): string {
   return reply.replace(/(last-[a-z-]+|role-reported-time)\r\n\$\d+\r\n\d+/g, '$1').replace(/id\r\n:\d+/, 'id');
 }
 
+const PROFILES: Record<string, { banner: string; identity: string[]; replies: [string, string][] }> = JSON.parse(
+  readFileSync(new URL('../golden/sentinel/profiles.json', import.meta.url), 'utf8'),
+);
+
+describe.each(Object.entries(PROFILES))('compared with the sentinel of %s', (profile, recorded) => {
+  test('SENTINEL CONFIG gives the same replies, and saves the log level', () => {
+    const { client, file } = start([`compat ${profile}`]);
+    for (const [command, reply] of recorded.replies) expect.soft(client.cmd(command), command).toBe(reply);
+    expect(file()).toContain('loglevel verbose');
+  });
+
+  test('INFO and the report on a bad file name the same version', () => {
+    const { client } = start([`compat ${profile}`]);
+    expect(client.cmd('INFO server').match(/^(?!gcc|sextet)\w+_(version|mode):.*/gm)).toEqual(recorded.identity);
+    expect(load([`compat ${profile}`, 'sentinel nope']).node.loadFailure?.stderr).toContain(recorded.banner);
+    expect(() => load([`compat ${profile}`, 'nope 1'])).toThrow(recorded.banner);
+  });
+});
+
 describe('compared with redis-sentinel', () => {
   test('the replies are the same, and so are the lines of the rewritten file', () => {
     const { client, file } = start(RECORDED.file);

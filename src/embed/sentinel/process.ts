@@ -76,6 +76,9 @@ export class EmbeddedSentinel implements SentinelProcess {
     );
     if (!line.ok || !line.run) throw startFailed(line.ok ? line.print : line.stderr || line.log);
     const host = new EmbeddedHost(this.context, this.files, this.log);
+    const applyLogLevel = (): void => void (host.loglevel = line.config.loglevel);
+    applyLogLevel();
+    line.config.onChange(applyLogLevel);
     const server = new SentinelServer(host, line.config, {
       ...REAL_SYSTEM,
       resolve: (name, done) => REAL_SYSTEM.resolve(name, (ips) => host.whenActive(() => done(ips))),

@@ -9,6 +9,7 @@
  * Command-line options are appended to the file as lines, so their errors also have line numbers. Loading stops at the
  * first error. The error report matches Redis, followed by a hint if the cause can be guessed.
  */
+import type { Profile } from '../../base/profiles.js';
 import { byteString, decodeText } from '../../base/text.js';
 import { trim } from '../../base/quoting.js';
 import { Declarations } from './user-lines.js';
@@ -109,14 +110,14 @@ export class ConfigLoader {
     for (const [i, line] of text.split('\n').entries()) {
       this.line = { number: i + 1, text: trim(cText(line)) };
       const wrong = this.loadTyped(line);
-      if (typeof wrong === 'string') return fatal(this.location + wrong);
+      if (typeof wrong === 'string') return fatal(this.location + wrong, this.config.profile);
       if (wrong !== null) return wrong;
     }
     const wrong = this.checkConsistency();
     // As in Redis, the end of an included file also clears `inFile`, so the lines after an `include` follow the rules
     // of CONFIG SET.
     this.inFile = false;
-    return wrong === null ? null : fatal(wrong);
+    return wrong === null ? null : fatal(wrong, this.config.profile);
   }
 
   private get location(): string {
@@ -246,6 +247,7 @@ function keep(list: (readonly string[])[], args: readonly string[]): null {
   return null;
 }
 
-export function fatal(text: string): LoadFailure {
-  return { ok: false, stderr: `\n*** FATAL CONFIG FILE ERROR (Redis 7.0.15) ***\n${text}\n`, log: '' };
+export function fatal(text: string, { server, version }: Profile): LoadFailure {
+  const product = server === 'valkey' ? 'Version' : 'Redis';
+  return { ok: false, stderr: `\n*** FATAL CONFIG FILE ERROR (${product} ${version}) ***\n${text}\n`, log: '' };
 }

@@ -19,9 +19,9 @@ export function parseSentinelCommandLine(argv: readonly string[], env: ConfigEnv
   return parseCommandLine(argv, { ...env, knowsCommand, sentinel: { groups, defaults } });
 }
 
-export function loadSentinelLines(core: Sentinel, { sentinelLines }: Config): LoadFailure | null {
+export function loadSentinelLines(core: Sentinel, { sentinelLines, profile }: Config): LoadFailure | null {
   const invalid = core.load(sentinelLines.map(({ args }) => args));
-  return invalid === null ? null : fatal(`${sentinelLines[invalid.index]?.location}${invalid.error}`);
+  return invalid === null ? null : fatal(`${sentinelLines[invalid.index]?.location}${invalid.error}`, profile);
 }
 
 /** The errors that mean that the file cannot be replaced, such as a file that is mounted into a container by itself. */

@@ -19,6 +19,7 @@ export interface EffectTarget {
   reply(client: number, value: Value): void;
   publish(channel: string, message: string): void;
   log(level: LogLevel, text: string): void;
+  setLogLevel(level: string): void;
   exit(code: number): void;
 }
 
@@ -81,6 +82,8 @@ export class EffectRunner {
         return target.publish(effect.channel, effect.message);
       case 'Log':
         return target.log(effect.level, effect.text);
+      case 'SetLogLevel':
+        return target.setLogLevel(effect.level);
       case 'Exit':
         this.stop();
         return target.exit(effect.code);

@@ -1,5 +1,5 @@
 /** The INFO reply of a sentinel, which has the sections Server, Clients, Stats, CPU and Sentinel. */
-import { REDIS_VERSION, SEXTET_VERSION } from '../../base/version.js';
+import { SEXTET_VERSION } from '../../base/version.js';
 import { infoFields } from '../../sentinel/operator/reports.js';
 import type { SentinelServer } from './server.js';
 
@@ -22,21 +22,23 @@ export function sentinelInfo(server: SentinelServer, requested: readonly string[
     .join('\r\n');
 }
 
-function serverFields({ host, config, supervisor, startedAt }: SentinelServer): Field[] {
+function serverFields({ host, config, profile, identity, supervisor, startedAt }: SentinelServer): Field[] {
+  const isValkey = profile.server === 'valkey';
   const uptime = Math.floor((host.monotonicMs() - startedAt) / 1000);
   return Object.entries({
-    redis_version: REDIS_VERSION,
-    server_name: 'sextet',
+    redis_version: profile.redisVersion,
+    server_name: isValkey ? profile.server : 'sextet',
+    ...(isValkey ? { valkey_version: profile.version, valkey_release_stage: 'ga' } : {}),
     sextet_version: SEXTET_VERSION,
     redis_git_sha1: '00000000',
     redis_git_dirty: 0,
     redis_build_id: 0,
-    redis_mode: 'sentinel',
+    [identity.server === 'valkey' ? 'server_mode' : 'redis_mode']: 'sentinel',
     os: host.process.os,
     arch_bits: host.process.archBits,
     monotonic_clock: 'POSIX clock_gettime',
     multiplexing_api: 'libuv',
-    atomicvar_api: 'none',
+    ...(isValkey ? {} : { atomicvar_api: 'none' }),
     gcc_version: '0.0.0',
     process_id: host.process.pid,
     process_supervised: supervisor.kind,

@@ -56,6 +56,8 @@ export class SentinelServer extends RespServer<SentinelClient> implements Effect
     this.startedAt = host.monotonicMs();
     this.clientControl = new ClientPause(host, (client) => this.replyToBlocked(client, () => {}));
     const environment = {
+      profile: config.profile,
+      logLevel: () => config.loglevel,
       random: () => host.random(),
       isExecutable: (path: string) => system.isExecutable(path),
       port: () => (config.tlsReplication && config.tlsPort !== 0 ? config.tlsPort : config.port),
@@ -140,6 +142,10 @@ export class SentinelServer extends RespServer<SentinelClient> implements Effect
 
   publish(channel: string, message: string): void {
     this.pubsub.broadcast(channel, Buffer.from(message, 'latin1'));
+  }
+
+  setLogLevel(level: string): void {
+    this.config.change(['loglevel', level], { isLocal: true, isLoading: false });
   }
 
   exit(code: number): void {

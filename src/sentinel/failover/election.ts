@@ -65,12 +65,16 @@ export function tally(primary: Primary, myId: string, epoch: bigint): Tally {
   return { outcome: votes >= needed ? 'won' : isSplit ? 'split' : 'open', votes, rivalVotes, needed };
 }
 
+export function hasAnswered({ now, periods }: State, peer: Peer): boolean {
+  return now - peer.answeredAt <= periods['ask-period'] * ANSWER_VALIDITY;
+}
+
 /** Asks the other sentinels whether the primary is down, and for their votes if this sentinel is a candidate. */
 export function askPeers(state: State, primary: Primary): void {
   const askMs = state.periods['ask-period'];
   const isCandidate = primary.failover?.state === 'wait_start';
   for (const peer of primary.peers) {
-    if (state.now - peer.answeredAt > askMs * ANSWER_VALIDITY) {
+    if (!hasAnswered(state, peer)) {
       peer.seesPrimaryDown = false;
       peer.leader = null;
     }

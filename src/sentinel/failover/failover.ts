@@ -8,12 +8,20 @@
  * Redis takes one state per timer tick. Here a state ends as soon as the reply that it waits for arrives.
  */
 import { raiseEpoch, runReconfigScript, switchPrimary } from '../instances.js';
-import { isAwaiting, sendReplicaOf } from '../links.js';
+import { isAwaiting, type RoleChange, sendReplicaOf } from '../links.js';
 import { type Failover, type FailoverMode, type Handover, instancesOf, isConnected, NEVER } from '../model.js';
-import type { Primary, Replica } from '../model.js';
+import type { Instance, Primary, Replica } from '../model.js';
+import { describeRefusals } from '../refusals.js';
 import type { State } from '../state.js';
 import { ask, MAX_DESYNC_MS, tally, vote } from './election.js';
-import { cancelHandover, obstacleToHandover, pauseLimitOf, pollHandover } from './handover.js';
+import {
+  cancelHandover,
+  failureOfHandover,
+  newHandover,
+  obstacleToHandover,
+  pauseLimitOf,
+  pollHandover,
+} from './handover.js';
 import { reconfigureReplicas } from './reconfiguration.js';
 import { rankReplicas } from './selection.js';
 
@@ -51,7 +59,8 @@ export function startFailover(state: State, primary: Primary, mode: FailoverMode
     state: 'wait_start',
     stateChangedAt: now,
     promoted: null,
-    handover: isHandover ? { stage: 'ready', polledAt: NEVER, refusal: '' } : null,
+    refusal: null,
+    handover: isHandover ? newHandover(now) : null,
   };
   primary.failover = failover;
   raiseEpoch(state, primary, epoch);
@@ -97,7 +106,7 @@ function enter(state: State, failover: Failover, next: Failover['state']): void 
 function abort(state: State, primary: Primary, type: string, reason: string): void {
   const { failover } = primary;
   state.emit('warning', `-failover-abort-${type}`, primary);
-  if (failover?.handover) cancelHandover(state, primary, failover.handover);
+  cancelHandover(state, primary);
   // A failed command must not delay the reaction to a real failure.
   if (failover?.mode !== 'automatic' && primary.vote.leader === state.myId) primary.lastElectionAt = NEVER;
   primary.failover = null;
@@ -105,7 +114,11 @@ function abort(state: State, primary: Primary, type: string, reason: string): vo
 }
 
 function awaitElection(state: State, primary: Primary, failover: Failover): void {
-  if (!primary.vote.isSaved) return;
+  if (!primary.vote.isSaved) {
+    // A vote for another sentinel has replaced the saved one, and nothing would try to save it again.
+    if (state.afterSave === null) abort(state, primary, 'not-elected', 'the vote could not be saved');
+    return;
+  }
   const { outcome, votes, rivalVotes, needed } = tally(primary, state.myId, failover.epoch);
   if (outcome === 'won' || !needsElection(failover)) {
     state.emit('warning', '+elected-leader', primary);
@@ -123,12 +136,20 @@ function awaitElection(state: State, primary: Primary, failover: Failover): void
     const delayMs = state.environment.random() * MAX_DESYNC_MS;
     primary.lastElectionAt = state.now + delayMs - primary.options['failover-timeout'] * 2;
   } else if (state.now - failover.startedAt > timeoutMs) {
-    abort(state, primary, 'not-elected', result);
+    abort(state, primary, 'not-elected', withRefusals(state, result, primary.peers));
   } else if (state.currentEpoch > failover.epoch && rivalVotes === 0 && !primary.peers.some(isBeingAsked)) {
     // The election for another primary has raised the epoch, and nobody votes in an older one.
     failover.epoch = state.currentEpoch;
     standForElection(state, primary, failover);
   }
+}
+
+/** Adds what the instances have refused to the reason for a timeout. */
+function withRefusals(state: State, reason: string, instances: readonly Instance[]): string {
+  const refusals = instances.flatMap((instance) =>
+    describeRefusals(instance).map((text) => `${state.endpointOf(instance.address)} ${text}`),
+  );
+  return [reason, ...refusals].join('; ');
 }
 
 function isBeingAsked(peer: Primary['peers'][number]): boolean {
@@ -161,11 +182,15 @@ function promote(state: State, replica: Replica, failover: Failover): void {
   const timeoutMs = Math.max(primary.options['failover-timeout'], handover === null ? 0 : pauseLimitOf(primary) * 2);
   if (state.now - failover.stateChangedAt > timeoutMs) {
     const cause = handover?.refusal ? `: the primary replied ${handover.refusal}` : ' within failover-timeout';
-    return abort(state, primary, 'slave-timeout', `${state.nameOf(replica)} was not promoted${cause}`);
+    const reason = withRefusals(state, `${state.nameOf(replica)} was not promoted${cause}`, [replica]);
+    return abort(state, primary, 'slave-timeout', reason);
   }
+  if (failover.refusal !== null)
+    return abort(state, primary, 'slave-timeout', `${state.nameOf(replica)} ${failover.refusal}`);
   if (handover !== null) driveHandover(state, replica, failover, handover);
   if (primary.failover !== failover || failover.state !== 'send_slaveof_noone') return;
-  if (failover.handover === null && !sendReplicaOf(state, replica, null)) return;
+  const onResult = ({ refusal }: RoleChange): void => void (failover.refusal = refusal);
+  if (failover.handover === null && !sendReplicaOf(state, replica, null, onResult)) return;
   replica.needsInfo = true;
   state.emit('notice', '+failover-state-wait-promotion', replica);
   enter(state, failover, 'wait_promotion');
@@ -173,15 +198,14 @@ function promote(state: State, replica: Replica, failover: Failover): void {
 
 function driveHandover(state: State, replica: Replica, failover: Failover, handover: Handover): void {
   const { primary } = replica;
-  if (handover.stage === 'demoted' && primary.roleReportedAt >= failover.startedAt) return;
-  const obstacle = obstacleToHandover(state, primary, handover);
-  if (obstacle === null)
-    return pollHandover(state, replica, handover, () => {
-      const reason = `${state.nameOf(replica)} did not catch up within ${pauseLimitOf(primary)} ms`;
-      state.log('warning', `The failover of '${primary.name}' was cancelled to keep all writes: ${reason}`);
-      handover.stage = 'ready';
-      abort(state, primary, 'slave-timeout', reason);
-    });
+  const obstacle = handover.failure === null ? obstacleToHandover(state, primary, handover) : null;
+  if (obstacle === null) {
+    const failure = failureOfHandover(state, replica, handover);
+    if (failure === null) return pollHandover(state, replica, handover);
+    const reason = handover.failure ?? withRefusals(state, failure, [primary, replica]);
+    state.log('warning', `The failover of '${primary.name}' was cancelled to keep all writes: ${reason}`);
+    return abort(state, primary, 'slave-timeout', reason);
+  }
   if (failover.mode === 'coordinated') return abort(state, primary, 'slave-timeout', `the primary ${obstacle}`);
   state.log('warning', `The primary of '${primary.name}' ${obstacle}. Forcing the failover, which may lose writes.`);
   failover.handover = null;

@@ -65,11 +65,11 @@ export function describeVerdict(replica: Replica, verdict: ReplicaVerdict): stri
     case 'priority-zero':
       return 'not eligible: its replica-priority is 0';
     case 'no-info':
-      return 'not eligible: it has not answered INFO';
+      return `not eligible: ${replica.link.refusals.has('INFO') ? 'its state is unknown' : 'it has not answered INFO'}`;
     case 'silent':
-      return `not eligible: no valid reply to PING for ${excess}`;
+      return `not eligible: no valid reply to PING for ${excess}${cause === '' ? '' : ` (${cause})`}`;
     case 'old-info':
-      return `not eligible: no reply to INFO for ${excess}`;
+      return `not eligible: no valid reply to INFO for ${excess}`;
     case 'link-down':
       return `not eligible: its link to the primary has been down for ${excess}`;
     default:

@@ -3,6 +3,7 @@ import { ERRORS, wrongArity } from '../../base/errors.js';
 import { Glob } from '../../base/glob.js';
 import { majorityOf, vote } from '../failover/election.js';
 import { startFailover } from '../failover/failover.js';
+import { cancelHandover } from '../failover/handover.js';
 import { rankReplicas } from '../failover/selection.js';
 import { removePeer, removePrimary, resetPrimary } from '../instances.js';
 import { currentAddress, isSameAddress, type Primary } from '../model.js';
@@ -11,7 +12,8 @@ import { parseEpoch, parseWhole } from '../settings.js';
 import type { State } from '../state.js';
 import { errorReply, type Value } from '../step.js';
 import { type Call, type Subcommand, saveAndReply, withPrimary } from './call.js';
-import { configCommand, debugCommand, monitorCommand, setCommand, simulateFailureCommand } from './configure.js';
+import { configCommand } from './config.js';
+import { debugCommand, monitorCommand, setCommand, simulateFailureCommand } from './configure.js';
 import { countUsable, explain } from './explain.js';
 import { describeInstance, infoCache, pendingScripts } from './reports.js';
 
@@ -141,6 +143,7 @@ function failover(call: Call, primary: Primary): void {
 
 function remove(call: Call, primary: Primary): void {
   call.state.emit('warning', '-monitor', primary);
+  cancelHandover(call.state, primary);
   removePrimary(call.state, primary);
   saveAndReply(call);
 }
@@ -151,6 +154,7 @@ function reset({ state, args, reply }: Call): void {
   for (const primary of matching) {
     // After a promotion, the config epoch already belongs to the promoted replica.
     const address = currentAddress(primary);
+    cancelHandover(state, primary);
     resetPrimary(state, primary);
     primary.address = address;
     for (const peer of primary.peers) removePeer(state, peer);

@@ -1,10 +1,9 @@
-/** The subcommands that change settings: MONITOR, SET, CONFIG, DEBUG and SIMULATE-FAILURE. */
-import { Glob } from '../../base/glob.js';
+/** The subcommands that change settings: MONITOR, SET, DEBUG and SIMULATE-FAILURE. */
 import { addPrimary } from '../instances.js';
 import { dropConnections } from '../links.js';
 import type { Primary } from '../model.js';
 import { addressOf, lookUp, needsLookup } from '../names.js';
-import { formatSetting, isKeyOf, isPort, optionName, parseWhole, parseYesNo, SCRIPT_TITLES } from '../settings.js';
+import { isKeyOf, isPort, optionName, parseWhole, SCRIPT_TITLES } from '../settings.js';
 import type { State } from '../state.js';
 import { errorReply, OK } from '../step.js';
 import { type Call, saveAndReply } from './call.js';
@@ -88,29 +87,6 @@ function setOption(state: State, primary: Primary, typed: string, values: readon
     else options[name] = number;
   }
   return null;
-}
-
-export function configCommand(call: Call): void {
-  const { state, args, reply } = call;
-  const [action = '', typed = '', value = ''] = args;
-  const { 'deny-scripts-reconfig': _fileOnly, ...settable } = state.globals;
-  if (action.toLowerCase() === 'get' && args.length === 2) {
-    const glob = new Glob(Buffer.from(typed, 'latin1'), 'any-case');
-    const found = Object.entries(settable).filter(([name]) => glob.matches(Buffer.from(name)));
-    return reply(mapOf(found.map(([name, current]) => [name, formatSetting(current)])));
-  }
-  if (action.toLowerCase() !== 'set' || args.length !== 3)
-    return reply(errorReply('ERR Only SENTINEL CONFIG GET <option> / SET <option> <value> are supported.'));
-  const name = typed.toLowerCase();
-  if (!isKeyOf(settable, name)) return reply(errorReply(`ERR Invalid argument '${typed}' to SENTINEL CONFIG SET`));
-  const type = typeof settable[name];
-  const parsed = type === 'boolean' ? parseYesNo(value) : type === 'number' ? parseWhole(value) : value;
-  if (parsed === null || (typeof parsed === 'number' && !isPort(parsed)))
-    return reply(errorReply(`ERR Invalid value '${value}' to SENTINEL CONFIG SET '${typed}'`));
-  Object.assign(state.globals, { [name]: parsed });
-  if (name === 'sentinel-user' || name === 'sentinel-pass')
-    for (const { peers } of state.primaries.values()) for (const peer of peers) dropConnections(state, peer.link);
-  saveAndReply(call);
 }
 
 export function debugCommand({ state: { periods }, args, reply }: Call): void {

@@ -1,9 +1,10 @@
 /** SENTINEL EXPLAIN: why a failover does or does not happen, and the verdict on each replica and sentinel. */
 import { countDownReports, describeLink, healthOf } from '../down.js';
-import { majorityOf, tally } from '../failover/election.js';
+import { hasAnswered, majorityOf, tally } from '../failover/election.js';
 import { needsElection, nextElectionAt } from '../failover/failover.js';
 import { describeVerdict, judgeReplica, rankReplicas } from '../failover/selection.js';
 import type { Failover, Instance, Peer, Primary } from '../model.js';
+import { describeRefusals } from '../refusals.js';
 import type { State } from '../state.js';
 
 const ms = (duration: number): string => `${Math.floor(duration)} ms`;
@@ -12,19 +13,26 @@ export function explain(state: State, primary: Primary): string {
   const { lastAbort } = primary;
   const [best] = rankReplicas(state, primary);
   const lines = [
-    `primary ${primary.name} ${state.endpointOf(primary.address)}: ${describeHealth(state, primary)}`,
+    `primary ${primary.name} ${state.endpointOf(primary.address)}: ${describeHealth(state, primary)}${refusalsOf(primary)}`,
     `failover: ${describeFailover(state, primary)}`,
     ...obstaclesOf(state, primary).map((text) => `obstacle: ${text}`),
     ...(lastAbort === null ? [] : [`last attempt: aborted ${ms(state.now - lastAbort.at)} ago: ${lastAbort.reason}`]),
     ...primary.replicas.map((replica) => {
       const verdict = describeVerdict(replica, judgeReplica(state, replica));
-      return `replica ${state.nameOf(replica)}: ${verdict}${replica === best ? '; first choice' : ''}`;
+      return `replica ${state.nameOf(replica)}: ${verdict}${replica === best ? '; first choice' : ''}${refusalsOf(replica)}`;
     }),
     ...primary.peers.map(
-      (peer) => `sentinel ${state.endpointOf(peer.address)} ${peer.runId}: ${describePeer(state, peer)}`,
+      (peer) =>
+        `sentinel ${state.endpointOf(peer.address)} ${peer.runId}: ${describePeer(state, peer)}${refusalsOf(peer)}`,
     ),
   ];
   return lines.map((line) => `${line.replace(/[\r\n]/g, ' ')}\n`).join('');
+}
+
+function refusalsOf(instance: Instance): string {
+  return describeRefusals(instance)
+    .map((text) => `; ${text}`)
+    .join('');
 }
 
 function describeHealth(state: State, instance: Instance): string {
@@ -42,10 +50,16 @@ function describeHealth(state: State, instance: Instance): string {
 
 function describePeer(state: State, peer: Peer): string {
   const parts = [describeHealth(state, peer)];
-  if (peer.primary.downAt !== null && peer.downAt === null)
-    parts.push(peer.seesPrimaryDown ? 'sees the primary down' : 'does not see the primary down');
+  if (peer.primary.downAt !== null && peer.downAt === null && !refusesToVote(peer)) {
+    const answer = peer.seesPrimaryDown ? 'sees the primary down' : 'does not see the primary down';
+    parts.push(hasAnswered(state, peer) ? answer : 'has not said whether the primary is down');
+  }
   if (peer.leader !== null) parts.push(`voted for ${peer.leader} in epoch ${peer.leaderEpoch}`);
   return parts.join('; ');
+}
+
+function refusesToVote({ link }: Peer): boolean {
+  return link.refusals.has('SENTINEL');
 }
 
 function describeFailover(state: State, primary: Primary): string {
@@ -91,6 +105,11 @@ function obstaclesOf(state: State, primary: Primary): string[] {
     obstacles.push(
       `a leader needs ${majorityOf(primary)} votes of the ${known} known sentinels, but the number of usable ones is ` +
         `${usable}; if the others were removed, run SENTINEL RESET ${primary.name}`,
+    );
+  for (const peer of primary.peers.filter(refusesToVote))
+    obstacles.push(
+      `${state.endpointOf(peer.address)} refuses SENTINEL IS-MASTER-DOWN-BY-ADDR, so it gives neither its opinion nor ` +
+        'its vote; check sentinel-user and sentinel-pass',
     );
   if (rankReplicas(state, primary).length === 0)
     obstacles.push(primary.replicas.length === 0 ? 'no replica is known' : 'no replica is eligible');

@@ -36,6 +36,7 @@ export async function startSentinel(setSignalReceiver: ReturnType<typeof install
   if (!line.run) return print(process.stdout, line.print);
   const { config, notes } = line;
   const log = openLog(config, () => 'X');
+  config.onChange(() => log.setLevel(config.loglevel));
   const note = (text: string, level: LogLevel = 'warning'): void => log.log(level, text);
   const host = new RealHost(log, config.file ?? '');
   const server = new SentinelServer(host, config, REAL_SYSTEM);

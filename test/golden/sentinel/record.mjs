@@ -1,5 +1,6 @@
 /**
  * Records `recorded.json` from redis-sentinel 7.0.15: replies, the file that it writes, and its reports on bad files.
+ * `profiles.json` has what the sentinels of Valkey and Redis 8 do differently.
  *
  *    node test/golden/sentinel/record.mjs
  *
@@ -9,7 +10,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePort, startServer } from '../../support/launcher.mjs';
+import { freePort, serverCommand, startServer } from '../../support/launcher.mjs';
 
 const [ME, A, B] = ['0', 'a', 'b'].map((digit) => digit.repeat(40));
 const MONITOR = 'sentinel monitor m 127.0.0.1 0 2';
@@ -46,6 +47,11 @@ CLIENT CACHING yes|CLIENT TRACKING on bcast|CLIENT TRACKINGINFO|CLIENT TRACKING 
 ACL SETUSER u on +sentinel|ACL DRYRUN u sentinel masters|HELLO 3|SENTINEL MASTER m|SENTINEL GET-MASTER-ADDR-BY-NAME x
 SENTINEL INFO-CACHE m|SENTINEL CONFIG GET sentinel-*|INFO sentinel|SENTINEL FLUSHCONFIG`.split(/[|\n]/);
 
+const CONFIG_COMMANDS = `GET *|GET|SET|NOPE a|GET announce-port ANNOUNCE-IP announce-port|GET log* announce-*|GET nope
+SET announce-port|SET announce-port 1 RESOLVE-HOSTNAMES yes|SET announce-port 2 resolve-hostnames x|SET nope 1
+SET announce-port 2 announce-port 3|SET announce-port 2 announce-ip|SET announce-port 2 nope|SET announce-port 65536
+SET loglevel x|SET loglevel NOTHING|GET loglevel|SET loglevel verbose sentinel-user u|GET *`.split(/[|\n]/);
+
 const BAD_LINES = `monitor n 127.0.0.1 0 0|monitor n 127.0.0.1 70000 1|monitor n 127.0.0.1 0|monitor m 127.0.0.2 0 1
 monitor n localhost 0 1|down-after-milliseconds x 5|down-after-milliseconds m 0|failover-timeout m -1|nope m 1|myid 12
 master-reboot-down-after-period m -1|notification-script m /missing|client-reconfig-script m /missing|quorum m 1
@@ -74,6 +80,27 @@ await sentinel.stop();
 const rewritten = readFileSync(path, 'latin1')
   .split('\n')
   .filter((line) => !/^(port|bind|dir) /.test(line));
+
+const profiles = {};
+for (const [profile, kind] of Object.entries({ 'valkey-9': 'valkey', 'redis-8': 'redis8' })) {
+  const [program, ...args] = [...(await serverCommand(kind)), path, '--sentinel'];
+  write(['sentinel nope']);
+  const { stderr } = spawnSync(program, args, { encoding: 'latin1', timeout: 5000 });
+  write([]);
+  const server = await startServer({ port, command: [program, ...args] });
+  const connection = await server.connect();
+  const identity = (await connection.call('INFO', 'server')).match(/^\w+_(version|mode):.*/gm);
+  profiles[profile] = {
+    banner: stderr.split('\n')[1],
+    identity: identity.filter((line) => !/^gcc/.test(line)),
+    replies: [],
+  };
+  for (const command of CONFIG_COMMANDS.map((words) => `SENTINEL CONFIG ${words}`))
+    profiles[profile].replies.push([command, (await connection.callRaw(...command.split(' '))).toString('latin1')]);
+  connection.close();
+  await server.stop();
+}
+writeFileSync(join(import.meta.dirname, 'profiles.json'), `${JSON.stringify(profiles, null, 2)}\n`);
 rmSync(dir, { recursive: true });
 const recorded = { file: FILE, replies, rewritten, badFiles };
 writeFileSync(join(import.meta.dirname, 'recorded.json'), `${JSON.stringify(recorded, null, 2)}\n`);
