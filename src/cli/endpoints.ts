@@ -6,8 +6,9 @@
  *
  * Error messages never include an argument that may contain a password.
  */
-import type { ClientAddress } from '../tools/net/connection.js';
-import type { Endpoint, Credentials } from '../tools/doctor/connect.js';
+import type { Address } from '../client/address.js';
+import type { Endpoint } from '../tools/doctor/connect.js';
+import type { Credentials } from '../tools/net/connection.js';
 import { LOCALHOST } from '../tools/ports.js';
 import { tlsOf } from '../tools/tls/secure.js';
 import { flagOption, type ParsedOptions, stringOption, UsageError } from './subcommand.js';
@@ -80,7 +81,7 @@ function parseEndpoint(arg: string, options: EndpointOptions, key: Credentials):
   return { address: addressOf(name || LOCALHOST, ownPort), key: { ...key, ...parseUserInfo(login), tls } };
 }
 
-function addressOf(host: string, digits: string): ClientAddress {
+function addressOf(host: string, digits: string): Address {
   const port = Number(digits);
   if (port < 1 || port > 65_535)
     throw new UsageError(`invalid address ${host}:${digits}: the port must be between 1 and 65535`);

@@ -2,9 +2,9 @@
  * `sextet status`: shows the nodes of a data directory or of the deployment at an address, their roles and usage, and
  * whether they agree on the topology. The exit code is 0 if the deployment is healthy.
  */
+import { formatAddress } from '../client/address.js';
 import { type Target, withSurvey } from '../tools/admin/survey.js';
 import type { ClusterDirectory } from '../tools/cluster-directory.js';
-import { formatAddress } from '../tools/doctor/server-report.js';
 import { UserError } from '../tools/user-error.js';
 import { atMostOneAddress, localTarget, TARGET_OPTIONS, targetOf } from './admin/target.js';
 import { currentShell, formatCommand } from './cluster/shell-command.js';

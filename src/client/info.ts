@@ -50,6 +50,11 @@ export function field(fields: Fields, name: string): string {
   return fields.get(name) ?? '';
 }
 
+/** Returns one field of an INFO text, or '' if it is missing. */
+export function fieldOf(text: string, name: string): string {
+  return field(parseInfo(text), name);
+}
+
 /** Returns a numeric field, or 0 if it is missing. */
 export function count(fields: Fields, name: string): number {
   return Number(fields.get(name) ?? 0);

@@ -1,6 +1,7 @@
 /** Explains why an embedded cluster does not settle: one sentence with the cause, then one line for each node. */
+import type { NodeLine } from '../client/cluster-nodes.js';
 import { formatRanges, SLOT_COUNT } from '../slots/slot-set.js';
-import { type NodeLine, parseView } from '../tools/topology.js';
+import { parseView } from '../tools/topology.js';
 import type { TestClusterNode } from './cluster-node.js';
 import { bytesOf } from './connection.js';
 

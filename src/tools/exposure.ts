@@ -2,8 +2,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { endianness, networkInterfaces } from 'node:os';
+import { isLoopback } from '../client/address.js';
 import { parseAnnounceRules } from '../slots/announce-rules.js';
-import { isLoopback } from './doctor/server-report.js';
 import { LOCALHOST } from './ports.js';
 import { passwordIn, type Setting, valueIn } from './redis-conf.js';
 import { UserError } from './user-error.js';

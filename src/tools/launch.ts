@@ -11,10 +11,11 @@ import { spawn } from 'node:child_process';
 import { closeSync, existsSync, openSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { dirname } from 'node:path';
+import { fieldOf } from '../client/info.js';
 import { DETACHED, LENT, NODE_VARIABLE } from '../server/start/launcher-protocol.js';
 import { Connection, type Login } from './net/connection.js';
 import { type ClusterDirectory, isCode, type Member } from './cluster-directory.js';
-import { fieldOf } from './manager.js';
+import { socketErrorOf } from './net/errors.js';
 import { BUS_OFFSET, LOCALHOST } from './ports.js';
 import { UserError } from './user-error.js';
 import { until, within } from './wait.js';
@@ -162,7 +163,8 @@ async function openIfListening({ ended, member, home }: NodeProcess, login: Logi
     connection.close();
     return null;
   } catch (error) {
-    if (isCode(error, 'ECONNREFUSED') || isCode(error, 'ECONNRESET')) return null;
+    const cause = socketErrorOf(error);
+    if (isCode(cause, 'ECONNREFUSED') || isCode(cause, 'ECONNRESET')) return null;
     if ((await within(START_POLLING.atMostMs, ended)) !== null) return null;
     throw error;
   }

@@ -13,18 +13,12 @@
  *
  * The commands of each stage go to all nodes concurrently.
  */
+import type { NodeLine } from '../client/cluster-nodes.js';
+import { fieldOf } from '../client/info.js';
 import type { Connection } from './net/connection.js';
 import { BUS_OFFSET, LOCALHOST } from './ports.js';
 import { primaryCountOf, type Shape, SLOT_COUNT } from './plan.js';
-import {
-  type Dispute,
-  describeDispute,
-  mergeViews,
-  type NodeLine,
-  parseView,
-  type Topology,
-  type View,
-} from './topology.js';
+import { describeDispute, type Dispute, mergeViews, parseView, type Topology, type View } from './topology.js';
 import { describeRemaining, isDone, isFresh, type Remaining, remainingSteps } from './remaining.js';
 import { counted, firstFew, UserError } from './user-error.js';
 import { until } from './wait.js';
@@ -200,12 +194,6 @@ export async function verdictOf(nodes: readonly ManagedNode[]): Promise<Verdict>
 
 async function stateOf({ connection }: ManagedNode): Promise<string> {
   return fieldOf(await connection.text('CLUSTER', 'INFO'), 'cluster_state');
-}
-
-/** Returns a field of INFO-style output, or '' if it is missing. */
-export function fieldOf(text: string, name: string): string {
-  const line = text.split('\r\n').find((one) => one.startsWith(`${name}:`));
-  return line?.slice(name.length + 1) ?? '';
 }
 
 function unknownNodesMessage({ unqueried }: Topology): string {

@@ -10,6 +10,7 @@
  * The actual state of the nodes takes precedence over the plan. For example, after a failover node-4 may own the slots
  * that were planned for node-1. Nodes are identified by their index in the list.
  */
+import type { NodeLine } from '../client/cluster-nodes.js';
 import {
   countSlots,
   divideSlots,
@@ -19,7 +20,7 @@ import {
   SLOT_COUNT,
   type SlotRange,
 } from './plan.js';
-import { mergeViews, type NodeLine, uncoveredSlots, type View } from './topology.js';
+import { mergeViews, uncoveredSlots, type View } from './topology.js';
 import { counted } from './user-error.js';
 
 export interface Remaining {

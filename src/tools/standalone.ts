@@ -1,7 +1,8 @@
 /** The parts of `sextet up --standalone` that differ from a cluster: the `replicaof` directives and readiness. */
+import { fieldOf } from '../client/info.js';
 import { replicationTopologyOf } from './admin/replication-topology.js';
 import type { ClusterDescription, ClusterDirectory, Member } from './cluster-directory.js';
-import { fieldOf, type ManagedNode, type Progress } from './manager.js';
+import type { ManagedNode, Progress } from './manager.js';
 import { LOCALHOST } from './ports.js';
 import { type Setting, valueIn } from './redis-conf.js';
 import type { Topology } from './topology.js';

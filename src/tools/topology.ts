@@ -7,31 +7,8 @@
  *
  * Each node is authoritative for its own role and slots.
  */
+import { type NodeLine, parseClusterNodes } from '../client/cluster-nodes.js';
 import { countSlots, rangesOf, SLOT_COUNT, type SlotRange, slotsIn } from './plan.js';
-
-/** A line of CLUSTER NODES. */
-export interface NodeLine {
-  readonly id: string;
-  readonly host: string;
-  readonly port: number;
-  readonly busPort: number;
-  readonly flags: readonly string[];
-  readonly role: 'primary' | 'replica';
-  /** The id of this node's primary, or null if it has none. */
-  readonly primaryId: string | null;
-  readonly configEpoch: number;
-  readonly linked: boolean;
-  readonly slots: readonly SlotRange[];
-  /** The slots that this node is migrating or importing. CLUSTER NODES lists them only on the `myself` line. */
-  readonly moves: readonly SlotMove[];
-}
-
-/** An open slot: `[93->-id]` is migrating to that node, and `[93-<-id]` is importing from it. */
-export interface SlotMove {
-  readonly slot: number;
-  readonly way: 'to' | 'from';
-  readonly peerId: string;
-}
 
 /** The parsed CLUSTER NODES output of one node. `viewer` is the id of that node. */
 export interface View {
@@ -64,42 +41,10 @@ export interface Topology {
 }
 
 export function parseView(clusterNodes: string): View {
-  const lines = clusterNodes.split('\n').filter((line) => line !== '');
-  const nodes = lines.map(parseLine);
+  const nodes = parseClusterNodes(clusterNodes);
   const me = nodes.find((node) => node.flags.includes('myself'));
   if (!me) throw new Error('CLUSTER NODES has no "myself" line');
   return { viewer: me.id, lines: new Map(nodes.map((node) => [node.id, node])) };
-}
-
-function parseLine(line: string): NodeLine {
-  const [id = '', address = '', flagText = '', primary = '-', , , epoch = '0', link = '', ...slots] = line.split(' ');
-  const [endpoint = ''] = address.split(','); // a host name may follow
-  const at = endpoint.lastIndexOf('@');
-  const colon = endpoint.lastIndexOf(':', at);
-  const flags = flagText.split(',');
-  return {
-    id,
-    host: endpoint.slice(0, colon),
-    port: Number(endpoint.slice(colon + 1, at)),
-    busPort: Number(endpoint.slice(at + 1)),
-    flags,
-    role: flags.includes('slave') ? 'replica' : 'primary',
-    primaryId: primary === '-' ? null : primary,
-    configEpoch: Number(epoch),
-    linked: link === 'connected',
-    slots: slots.filter((token) => !token.startsWith('[')).map(parseRange),
-    moves: slots.filter((token) => token.startsWith('[')).map(parseMove),
-  };
-}
-
-function parseMove(token: string): SlotMove {
-  const [slot = '', arrow, peerId = ''] = token.slice(1, -1).split('-');
-  return { slot: Number(slot), way: arrow === '>' ? 'to' : 'from', peerId };
-}
-
-function parseRange(token: string): SlotRange {
-  const [from = '', to = from] = token.split('-');
-  return { from: Number(from), to: Number(to) };
 }
 
 /** Merges the CLUSTER NODES output of several nodes into one topology. Each view must come from a different node. */

@@ -2,6 +2,7 @@
 import { afterEach, expect, test } from 'vitest';
 import { Connection } from '../../src/tools/net/connection.js';
 import { ReplyError } from '../../src/resp/reply-reader.js';
+import { ReplyDecoder } from '../../src/tools/net/reply-decoder.js';
 import { closeServers, serve } from './mock-server.js';
 
 afterEach(closeServers);
@@ -55,4 +56,29 @@ test('Connection.open() rejects with ECONNREFUSED if nothing is listening', asyn
   // Poll, because a child process that is being spawned briefly holds copies of this process's sockets.
   const trouble = () => Connection.open(address, null).catch((error) => error.message);
   await expect.poll(trouble, { timeout: 10_000 }).toContain('ECONNREFUSED');
+});
+
+test('a user name is sent with the password', async () => {
+  const requests: string[] = [];
+  const address = await serve((request) => (requests.push(request) > 0 ? '+OK\r\n' : null));
+  (await Connection.open(address, { user: 'app', password: 'secret', tls: null })).close();
+  expect(requests).toEqual(['*3\r\n$4\r\nAUTH\r\n$3\r\napp\r\n$6\r\nsecret\r\n']);
+});
+
+test('a server that owes a reply may be silent only for the given time', async () => {
+  const connection = await Connection.open(await serve(() => ''), null, { silenceMs: 20 });
+  await expect(connection.ask('PING')).rejects.toThrow('no reply for 0.02 seconds');
+});
+
+test('replies are the same when they arrive one byte at a time', () => {
+  const input = Buffer.from(
+    '+OK\r\n+OKAY\r\n*3\r\n$2\r\n\r\n\r\n*0\r\n*1\r\n$-1\r\n:9007199254740993\r\n-ERR é\r\n:-1\r\n',
+  );
+  const [ok, okay, crlf] = ['OK', 'OKAY', '\r\n'].map((text) => Buffer.from(text));
+  for (const size of [1, input.length]) {
+    const replies: unknown[] = [];
+    const decoder = new ReplyDecoder({ onReply: (reply) => replies.push(reply), spools: () => false });
+    for (let at = 0; at < input.length; at += size) decoder.feed(input.subarray(at, at + size));
+    expect(replies).toEqual([ok, okay, [crlf, [], [null]], 9_007_199_254_740_993n, new ReplyError('ERR é'), -1]);
+  }
 });

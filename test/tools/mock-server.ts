@@ -1,12 +1,12 @@
 /** A minimal in-process TCP server for tests. */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
-import type { ClientAddress } from '../../src/tools/net/connection.js';
+import type { Address } from '../../src/client/address.js';
 
 const servers = new Set<Server>();
 
 /** Starts a server that replies to each chunk with the result of `answer`. A null result closes the connection. */
-export async function serve(answer: (request: string) => string | null): Promise<ClientAddress> {
+export async function serve(answer: (request: string) => string | null): Promise<Address> {
   const server = createServer((socket) => {
     socket.on('data', (bytes) => {
       const reply = answer(bytes.toString('latin1'));

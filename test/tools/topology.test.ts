@@ -26,6 +26,7 @@ test('parseView parses all fields of a CLUSTER NODES line', () => {
   expect(view.lines.get(B)).toEqual({
     id: B,
     host: '127.0.0.1',
+    hostname: 'host-b',
     port: 7001,
     busPort: 17001,
     flags: ['master'],

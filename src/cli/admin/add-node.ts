@@ -1,4 +1,5 @@
 /** `sextet add-node`: starts another node in the local cluster, or joins a running server to any cluster. */
+import { formatAddress } from '../../client/address.js';
 import { addMember, withMembersLocked } from '../../tools/admin/local-members.js';
 import { joinCluster, leastReplicatedPrimary, replicate } from '../../tools/admin/membership.js';
 import { findNode, primariesOf, requireReachable } from '../../tools/admin/operations.js';
@@ -10,7 +11,6 @@ import {
   type Target,
   withSurvey,
 } from '../../tools/admin/survey.js';
-import { formatAddress } from '../../tools/doctor/server-report.js';
 import { serverCommand } from '../../tools/launch.js';
 import type { Progress } from '../../tools/manager.js';
 import { firstFew, UserError } from '../../tools/user-error.js';

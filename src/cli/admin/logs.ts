@@ -1,12 +1,12 @@
 /** `sextet logs`: prints the logs of several nodes as one, ordered by time. */
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { formatAddress, isLoopback } from '../../client/address.js';
 import { LogFile, type LogLine } from '../../tools/admin/log-file.js';
 import { send } from '../../tools/admin/operations.js';
 import { type LocalTarget, openServer } from '../../tools/admin/survey.js';
 import type { Member } from '../../tools/cluster-directory.js';
 import type { Endpoint } from '../../tools/doctor/connect.js';
-import { formatAddress, isLoopback } from '../../tools/doctor/server-report.js';
 import { valueIn } from '../../tools/redis-conf.js';
 import { UserError } from '../../tools/user-error.js';
 import { pause } from '../../tools/wait.js';

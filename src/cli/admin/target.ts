@@ -1,7 +1,7 @@
 /** Decides which deployment a subcommand works on: the one at an address, or the one in the data directory. */
+import { formatAddress, isLoopback } from '../../client/address.js';
 import type { LocalTarget, Target } from '../../tools/admin/survey.js';
 import { ClusterDirectory } from '../../tools/cluster-directory.js';
-import { formatAddress, isLoopback } from '../../tools/doctor/server-report.js';
 import { discoverNodes, isRunning } from '../../tools/running/discovery.js';
 import { orphansOf } from '../../tools/running/orphans.js';
 import { counted, UserError } from '../../tools/user-error.js';

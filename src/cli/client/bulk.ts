@@ -1,10 +1,9 @@
 /** The `--scan` and `--pipe` modes of `sextet cli`. */
 import { randomUUID } from 'node:crypto';
-import { pipeline } from 'node:stream/promises';
 import type { ClientSession } from '../../tools/client/client-session.js';
 import { formatReply } from '../../tools/client/format-reply.js';
-import type { ServerAddress } from '../../tools/client/reply-stream.js';
 import type { TypedReply } from '../../tools/client/typed-reply.js';
+import type { ServerAddress } from '../../tools/net/client-host.js';
 import { parseView } from '../../tools/topology.js';
 import { UserError } from '../../tools/user-error.js';
 import { pause } from '../../tools/wait.js';
@@ -51,15 +50,21 @@ export async function runPipe(
   const stream = await session.connect();
   const marker = randomUUID();
   const isMarker = ({ bytes }: TypedReply) => bytes.length === marker.length && bytes.toString() === marker;
-  const sendMarker = () => {
-    stream.socket.write('\r\n'); // ends an inline command on the last line
+  const { connection } = stream;
+  let timer: NodeJS.Timeout | undefined;
+  const sendAll = async (): Promise<void> => {
+    for await (const chunk of input) {
+      if (connection.isLost) return;
+      await new Promise<void>((resolve) => connection.write(Buffer.from(chunk), resolve));
+    }
+    connection.write(Buffer.from('\r\n')); // ends an inline command on the last line
     stream.send(['ECHO', marker]);
     terminal.print('All data transferred. Waiting for the last reply...');
-    stream.socket.setTimeout(timeoutS * 1000, () =>
-      stream.socket.destroy(new Error(`no reply for ${timeoutS} seconds`)),
-    );
+    if (timeoutS === 0) return;
+    timer = setTimeout(() => connection.close(`no reply for ${timeoutS} seconds`), timeoutS * 1000).unref();
+    connection.onBytes = () => timer?.refresh();
   };
-  pipeline(input, stream.socket, { end: false }).then(sendMarker, (error) => stream.socket.destroy(error));
+  sendAll().catch((error: Error) => connection.close(error.message));
   let [replies, errors] = [0, 0];
   try {
     for (let reply = await stream.next(); !isMarker(reply); reply = await stream.next()) {
@@ -70,6 +75,7 @@ export async function runPipe(
     }
     terminal.print('Last reply received from server.');
   } finally {
+    clearTimeout(timer);
     terminal.print(`errors: ${errors}, replies: ${replies}`);
   }
   return errors === 0 ? 0 : 1;

@@ -1,7 +1,7 @@
 /** Reads the commands of `sextet cli` from a prompt or from a script on standard input. */
 import { splitArguments } from '../../base/quoting.js';
 import { commandNameOf } from '../../tools/client/client-session.js';
-import { labelOf } from '../../tools/client/reply-stream.js';
+import { labelOf } from '../../tools/net/client-host.js';
 import { UserError } from '../../tools/user-error.js';
 import type { CommandRunner } from './command-runner.js';
 import type { LineEditor } from './line-editor.js';

@@ -2,8 +2,8 @@
  * Formats the node table that `up` and `status` print. Primaries are sorted by slot, each followed by its replicas.
  * Unreachable nodes come last.
  */
+import { formatAddress } from '../../client/address.js';
 import type { SurveyedNode } from '../../tools/admin/survey.js';
-import { formatAddress } from '../../tools/doctor/server-report.js';
 import { formatRanges } from '../../tools/plan.js';
 import { LOCALHOST } from '../../tools/ports.js';
 import { formatBytes } from '../byte-size.js';

@@ -1,9 +1,10 @@
 /** The part of `sextet doctor` that tells sentinels from servers, and follows sentinels to their primaries. */
+import { formatAddress } from '../../client/address.js';
 import type { Endpoint } from '../../tools/doctor/connect.js';
 import { diagnose } from '../../tools/doctor/diagnose.js';
 import type { Finding } from '../../tools/doctor/finding.js';
 import { inspectAll } from '../../tools/doctor/inspect.js';
-import { formatAddress, type ServerReport } from '../../tools/doctor/server-report.js';
+import type { ServerReport } from '../../tools/doctor/server-report.js';
 import { diagnoseSentinels } from '../../tools/sentinel/diagnose.js';
 import { inspectSentinels, isSentinel } from '../../tools/sentinel/inspect.js';
 import { primariesOf } from './status.js';

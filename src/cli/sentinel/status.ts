@@ -1,7 +1,8 @@
 /** The part of `sextet status` that describes sentinels. */
+import { formatAddress } from '../../client/address.js';
+import { count, field, parseInfo } from '../../client/info.js';
 import { openServer, type Target } from '../../tools/admin/survey.js';
 import type { Endpoint } from '../../tools/doctor/connect.js';
-import { count, field, fieldsOf, formatAddress } from '../../tools/doctor/server-report.js';
 import { LOCALHOST } from '../../tools/ports.js';
 import { diagnoseSentinels } from '../../tools/sentinel/diagnose.js';
 import { hasFlag, inspectSentinels, isSentinel, listedAddressOf } from '../../tools/sentinel/inspect.js';
@@ -56,7 +57,7 @@ async function sentinelEndpointsOf(target: Target): Promise<Endpoint[]> {
   const opened = await openServer(target);
   if (typeof opened === 'string') return [];
   opened.connection.close();
-  return isSentinel(fieldsOf(opened.info)) ? [target] : [];
+  return isSentinel(parseInfo(opened.info)) ? [target] : [];
 }
 
 /** Returns the primaries that the first sentinel names. They are tried with the sentinel's credentials. */

@@ -3,11 +3,12 @@
  * `primaryOf` return the result of the latest poll.
  */
 import type { Timer } from '../../base/host.js';
+import type { NodeLine } from '../../client/cluster-nodes.js';
+import { fieldOf } from '../../client/info.js';
 import { realInterval, realMonotonicMs } from '../../server/real-timers.js';
-import { fieldOf } from '../../tools/manager.js';
 import type { ServerCommand } from '../../tools/launch.js';
 import { formatRanges } from '../../tools/plan.js';
-import { type NodeLine, parseView, type View } from '../../tools/topology.js';
+import { parseView, type View } from '../../tools/topology.js';
 import { pause } from '../../tools/wait.js';
 import type { SlotRange } from '../../slots/slot-set.js';
 import { TestCluster } from '../cluster.js';

@@ -2,6 +2,7 @@
  * Moves slots with Valkey's or Redis' atomic slot migration, for `sextet rebalance` and the embedded cluster. Both fall
  * back to moving key by key (slots/slot-migration.ts) where the nodes cannot do it.
  */
+import { parseClusterNodes } from '../../client/cluster-nodes.js';
 import { rangeArguments, rangesText } from '../../slots/atomic/dialect.js';
 import { bitmapOf, rangesIn } from '../../slots/slot-set.js';
 
@@ -46,7 +47,7 @@ async function protocolOf({ send }: AtomicMove, node: 'source' | 'target'): Prom
   const nodes = String(await send(node, ['CLUSTER', 'NODES']));
   const reply = await send(node, ['COMMAND', 'INFO', 'cluster|migrateslots', 'cluster|migration']).catch(() => []);
   const [valkey, redis] = Array.isArray(reply) ? reply : [];
-  if (nodes.includes('->-') || nodes.includes('-<-')) return null;
+  if (parseClusterNodes(nodes).some(({ moves }) => moves.length > 0)) return null;
   if (Array.isArray(valkey)) return 'valkey';
   return Array.isArray(redis) ? 'redis' : null;
 }

@@ -1,6 +1,6 @@
 /** Promotes a replica: with CLUSTER FAILOVER in a cluster, otherwise with FAILOVER or REPLICAOF. */
-import { formatAddress, resolveLoopback } from '../doctor/server-report.js';
-import { fieldOf } from '../manager.js';
+import { formatAddress, resolveLoopback } from '../../client/address.js';
+import { fieldOf } from '../../client/info.js';
 import { UserError } from '../user-error.js';
 import { until } from '../wait.js';
 import { replicasOf, send, waitForAgreement, waitUntil } from './operations.js';

@@ -1,8 +1,9 @@
 /** Adds nodes to a running cluster and removes them, like `redis-cli --cluster add-node` and `del-node`. */
+import { formatAddress } from '../../client/address.js';
+import { fieldOf } from '../../client/info.js';
 import { ReplyError } from '../../resp/reply-reader.js';
 import type { Endpoint } from '../doctor/connect.js';
-import { formatAddress } from '../doctor/server-report.js';
-import { fieldOf, type Progress } from '../manager.js';
+import type { Progress } from '../manager.js';
 import { parseView, type View } from '../topology.js';
 import { UserError } from '../user-error.js';
 import { ask, type CommandTarget, primariesOf, replicasOf, send, waitForAgreement, waitUntil } from './operations.js';

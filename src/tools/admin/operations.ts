@@ -1,8 +1,9 @@
 /** Helpers for the operations that change a deployment: finding nodes, sending commands and waiting for the result. */
+import { isLoopback } from '../../client/address.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
-import { type Connection, withoutArguments } from '../net/connection.js';
-import { isLoopback } from '../doctor/server-report.js';
+import type { Connection } from '../net/connection.js';
 import { verdictOf } from '../manager.js';
+import { withoutArguments } from '../net/errors.js';
 import { describeDispute } from '../topology.js';
 import { firstFew, UserError } from '../user-error.js';
 import { pause, until, within } from '../wait.js';

@@ -1,11 +1,11 @@
 /** Describes standalone servers in the terms of CLUSTER NODES, so that the same code can show both kinds. */
-import type { ClientAddress } from '../net/connection.js';
-import { formatAddress, resolveLoopback } from '../doctor/server-report.js';
-import { fieldOf } from '../manager.js';
-import type { NodeLine, Topology } from '../topology.js';
+import { type Address, formatAddress, resolveLoopback } from '../../client/address.js';
+import type { NodeLine } from '../../client/cluster-nodes.js';
+import { fieldOf } from '../../client/info.js';
+import type { Topology } from '../topology.js';
 
 /** A standalone server and its INFO output. */
-export interface ServerInfo extends ClientAddress {
+export interface ServerInfo extends Address {
   readonly info: string;
 }
 
@@ -19,6 +19,7 @@ export function replicationTopologyOf(servers: readonly ServerInfo[]): Topology 
       host: server.host,
       port: server.port,
       busPort: 0,
+      hostname: '',
       flags: [],
       role: address ? 'replica' : 'primary',
       primaryId: primary ? fieldOf(primary.info, 'run_id') : address && formatAddress(address),
@@ -33,7 +34,7 @@ export function replicationTopologyOf(servers: readonly ServerInfo[]): Topology 
 }
 
 /** Finds a replica's primary by address, or by port and replication ID if the two use different names for the host. */
-function primaryOf(replica: ServerInfo, { host, port }: ClientAddress, servers: readonly ServerInfo[]) {
+function primaryOf(replica: ServerInfo, { host, port }: Address, servers: readonly ServerInfo[]) {
   const others = servers.filter((other) => other !== replica && other.port === port);
   const history = fieldOf(replica.info, 'master_replid');
   return (
@@ -42,13 +43,13 @@ function primaryOf(replica: ServerInfo, { host, port }: ClientAddress, servers: 
   );
 }
 
-export function primaryAddressOf(server: ServerInfo): ClientAddress | null {
+export function primaryAddressOf(server: ServerInfo): Address | null {
   const host = fieldOf(server.info, 'master_host');
   return host === '' ? null : resolveLoopback({ host, port: Number(fieldOf(server.info, 'master_port')) }, server);
 }
 
 /** Returns the replicas of a server, with the addresses that the server knows them by. */
-export function replicaAddressesOf(info: string): ClientAddress[] {
+export function replicaAddressesOf(info: string): Address[] {
   return [...info.matchAll(/^slave\d+:ip=([^,]*),port=(\d+)/gm)].map(([, host = '', port]) => ({
     host,
     port: Number(port),

@@ -1,8 +1,8 @@
 /** Moves slots between the primaries of a running cluster. The slots stay available to clients throughout. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { fieldOf } from '../../client/info.js';
 import { migrateSlots } from '../../slots/slot-migration.js';
-import type { Credentials } from '../doctor/connect.js';
-import { fieldOf } from '../manager.js';
+import type { Credentials } from '../net/connection.js';
 import { SLOT_COUNT, slotsIn } from '../plan.js';
 import { firstFew, UserError } from '../user-error.js';
 import { moveAtomically } from './atomic-move.js';

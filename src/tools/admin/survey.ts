@@ -2,17 +2,20 @@
  * Connects to all nodes of a deployment and reads their state. A deployment is a cluster, or a standalone primary with
  * its replicas. It is found through a data directory of `sextet up` or through the address of any of its nodes.
  */
+import { type Address, formatAddress, resolveLoopback } from '../../client/address.js';
+import type { NodeLine } from '../../client/cluster-nodes.js';
+import { fieldOf } from '../../client/info.js';
 import { ReplyError } from '../../resp/reply-reader.js';
 import type { ClusterDescription, ClusterDirectory, Member } from '../cluster-directory.js';
-import { type ClientAddress, Connection, withoutArguments } from '../net/connection.js';
+import { Connection, type Credentials } from '../net/connection.js';
 import { describeAccess } from '../doctor/access.js';
-import { type Credentials, type Endpoint, REPLY_TIMEOUT_MS, whyLost } from '../doctor/connect.js';
-import { formatAddress, resolveLoopback } from '../doctor/server-report.js';
-import { fieldOf, verdictOf } from '../manager.js';
+import { type Endpoint, REPLY_TIMEOUT_MS, whyLost } from '../doctor/connect.js';
+import { verdictOf } from '../manager.js';
+import { withoutArguments } from '../net/errors.js';
 import { LOCALHOST } from '../ports.js';
 import { discoverNodes } from '../running/discovery.js';
 import { serversOf } from '../sentinel/local.js';
-import { type NodeLine, parseView } from '../topology.js';
+import { parseView } from '../topology.js';
 import { UserError } from '../user-error.js';
 import { within } from '../wait.js';
 import { connect } from '../watch/node-poller.js';
@@ -160,7 +163,7 @@ async function contactReplication(contacts: Contact[], key: Credentials): Promis
   for (const { host, member, info } of contacts) {
     const server = { host, port: member.port, info };
     const related = [primaryAddressOf(server), ...replicaAddressesOf(info).map((one) => resolveLoopback(one, server))];
-    for (const address of related.filter((one): one is ClientAddress => one !== null)) {
+    for (const address of related.filter((one): one is Address => one !== null)) {
       if (tried.has(formatAddress(address))) continue;
       tried.add(formatAddress(address));
       const contact = await contactAddress({ address, key }, null);

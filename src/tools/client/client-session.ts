@@ -2,9 +2,13 @@
  * The connection of `sextet cli`. It follows cluster redirections, and restores the user, the database and the protocol
  * on each new connection. A command whose reply was lost is never sent again.
  */
-import type { Credentials } from '../doctor/connect.js';
+import { resolveUnknownHost } from '../../client/address.js';
+import { parseRedirect } from '../../client/redirect.js';
+import { labelOf, type ServerAddress } from '../net/client-host.js';
+import { authArguments, type Credentials } from '../net/connection.js';
+import { withoutArguments } from '../net/errors.js';
 import { UserError } from '../user-error.js';
-import { ConnectionLostError, labelOf, ReplyStream, type ServerAddress } from './reply-stream.js';
+import { ConnectionLostError, ReplyStream } from './reply-stream.js';
 import type { TypedReply } from './typed-reply.js';
 
 export interface SessionOptions {
@@ -45,11 +49,10 @@ export class ClientSession {
     private readonly options: SessionOptions,
     private readonly listener: SessionListener,
   ) {
-    const { user, password } = options.credentials;
     this.address = options.address;
     this.database = options.database;
     this.resp3 = options.resp3;
-    this.login = user === null ? (password === null ? null : [password]) : [user, password ?? ''];
+    this.login = authArguments(options.credentials);
   }
 
   get isConnected(): boolean {
@@ -83,7 +86,7 @@ export class ClientSession {
   private async prepare(stream: ReplyStream, name: string, args: Args): Promise<void> {
     const { type, bytes } = await this.request(stream, [name, ...args]);
     if (type !== 'error') return;
-    const message = `${name} failed: ${bytes.toString().replace(/, with args beginning with: .*/s, '')}`;
+    const message = `${name} failed: ${withoutArguments({ text: bytes.toString() })}`;
     // Commands must not run in another database than the one that was asked for.
     if (name === 'SELECT' || (name === 'HELLO' && this.resp3 === 'required')) throw new UserError(message);
     this.listener.onWarning(message);
@@ -108,17 +111,16 @@ export class ClientSession {
       const stream = await this.connect();
       if (isAsking) await this.request(stream, ['ASKING']);
       const reply = await this.request(stream, args);
-      const [, kind, slot = '', host = '', port] =
-        (reply.type === 'error' && /^(MOVED|ASK) (\d+) (.*):(\d+)$/.exec(reply.bytes.toString())) || [];
+      const redirect = reply.type === 'error' ? parseRedirect(reply.bytes.toString()) : null;
       // Following a redirection inside MULTI would execute the command outside the transaction.
       const follows = this.options.followsRedirects && !this.isInTransaction && commandNameOf(args) !== 'exec';
-      if (kind === undefined || !follows || redirects === MAX_REDIRECTS) {
+      if (redirect === null || !follows || redirects === MAX_REDIRECTS) {
         this.track(args, reply);
         return reply;
       }
-      this.moveTo({ host: host || ('host' in this.address ? this.address.host : 'localhost'), port: Number(port) });
-      this.listener.onRedirect(slot, labelOf(this.address));
-      isAsking = kind === 'ASK';
+      this.moveTo(resolveUnknownHost(redirect.to, 'host' in this.address ? this.address.host : 'localhost'));
+      this.listener.onRedirect(String(redirect.slot), labelOf(this.address));
+      isAsking = redirect.kind === 'ASK';
     }
   }
 

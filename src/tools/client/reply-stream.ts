@@ -1,50 +1,39 @@
-/** A connection whose replies are pulled one at a time. The socket is not read faster than the caller consumes them. */
-import { once } from 'node:events';
-import { connect, type Socket } from 'node:net';
+/** Typed RESP3 replies that are pulled one at a time. The connection is not read faster than they are consumed. */
 import { getSystemErrorMap } from 'node:util';
-import { encodeRequest } from '../../resp/reply-reader.js';
-import type { ClientAddress } from '../net/connection.js';
-import { formatAddress } from '../doctor/server-report.js';
-import { openSecurely, type Tls } from '../tls/secure.js';
+import { labelOf, type ServerAddress } from '../net/client-host.js';
+import { CLOSED, Connection } from '../net/connection.js';
+import { socketErrorOf } from '../net/errors.js';
+import type { Tls } from '../tls/secure.js';
 import { UserError } from '../user-error.js';
 import { createTypedParser, type TypedReply } from './typed-reply.js';
 
-export type ServerAddress = ClientAddress | { readonly path: string };
-
 export class ConnectionLostError extends UserError {}
-
-const KEEPALIVE_MS = 15_000;
-
-export function labelOf(address: ServerAddress): string {
-  return 'path' in address ? address.path : formatAddress(address);
-}
 
 export class ReplyStream {
   private readonly replies: AsyncGenerator<TypedReply, never>;
 
-  private constructor(readonly socket: Socket) {
-    socket.on('error', () => {}); // `next` reports it
-    socket.setNoDelay(true).setKeepAlive(true, KEEPALIVE_MS);
+  private constructor(
+    readonly connection: Connection<ServerAddress>,
+    private readonly isSecure: boolean,
+  ) {
+    connection.detach();
     this.replies = this.parse();
   }
 
   static async open(address: ServerAddress, tls: Tls | null): Promise<ReplyStream> {
     try {
-      if (tls !== null && 'host' in address) return new ReplyStream(await openSecurely(address, tls));
-      const socket = connect(address);
-      await once(socket, 'connect');
-      return new ReplyStream(socket);
+      return new ReplyStream(await Connection.reach(address, tls), tls !== null);
     } catch (error) {
-      throw new UserError(`Could not connect to ${labelOf(address)}: ${reasonOf(error)}`);
+      throw new UserError(`Could not connect to ${labelOf(address)}: ${reasonOf(error, address)}`);
     }
   }
 
   get isOpen(): boolean {
-    return this.socket.writable;
+    return !this.connection.isLost;
   }
 
   send(args: readonly (string | Uint8Array)[]): void {
-    this.socket.write(encodeRequest(args));
+    this.connection.send(args);
   }
 
   /** Returns the next reply or push. Rejects with a ConnectionLostError if there is none. */
@@ -55,30 +44,35 @@ export class ReplyStream {
   }
 
   close(): void {
-    this.socket.destroy();
+    this.connection.close();
   }
 
   private async *parse(): AsyncGenerator<TypedReply, never> {
+    const { connection } = this;
     const parser = createTypedParser();
-    // A TLS port closes a plaintext connection without a reply.
-    const hint = () =>
-      this.socket.bytesRead === 0 && !('encrypted' in this.socket) ? '. If it uses TLS, pass --tls' : '';
     try {
-      for await (const chunk of this.socket) {
+      for (;;) {
+        const chunk = await connection.read();
         for (let result = parser.parse(chunk); result.kind !== 'incomplete'; result = parser.parse(chunk, result.end)) {
           if (result.kind === 'invalid') throw new Error(result.reason);
           yield result.value;
         }
       }
     } catch (error) {
-      throw new ConnectionLostError(`The connection was lost: ${reasonOf(error)}${hint()}`);
+      connection.close();
+      // A TLS port closes a plaintext connection without a reply.
+      const hint = connection.hasReplied || this.isSecure ? '' : '. If it uses TLS, pass --tls';
+      const reason = reasonOf(error, connection.address);
+      const what = reason === CLOSED ? 'The server closed the connection' : `The connection was lost: ${reason}`;
+      throw new ConnectionLostError(what + hint);
     }
-    throw new ConnectionLostError(`The server closed the connection${hint()}`);
   }
 }
 
-function reasonOf(error: unknown): string {
-  if (error instanceof AggregateError) return reasonOf(error.errors[0]);
+/** Returns the text of strerror, as redis-cli does, or else the message without the address. */
+function reasonOf(failure: unknown, address: ServerAddress): string {
+  const error = socketErrorOf(failure);
   if (!(error instanceof Error)) return String(error);
-  return getSystemErrorMap().get('errno' in error ? Number(error.errno) : 0)?.[1] ?? error.message;
+  const reason = error.message.split(`${labelOf(address)}: `).at(-1) as string;
+  return getSystemErrorMap().get('errno' in error ? Number(error.errno) : 0)?.[1] ?? reason;
 }

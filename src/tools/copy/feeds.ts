@@ -1,14 +1,14 @@
 /** The two ways to learn which keys change at a primary: its replication stream, or keyspace notifications. */
+import type { Address } from '../../client/address.js';
 import { AofReader } from '../../persistence/aof/aof-reader.js';
-import { ReplyError, ReplyReader } from '../../resp/reply-reader.js';
-import type { ClientAddress } from '../net/connection.js';
+import { ReplyError } from '../../resp/reply-reader.js';
+import type { Connection } from '../net/connection.js';
+import { arrayOf } from '../net/reply-decoder.js';
 import { UserError } from '../user-error.js';
 import { pause } from '../wait.js';
-import { encodeCommand } from '../net/batch.js';
 import type { ChangeCollector } from './changes.js';
 import type { Deployment } from '../net/deployment.js';
 import type { StreamPosition } from './key-reader.js';
-import { arrayOf, Interrupted, Link } from './link.js';
 import type { Progress, ShardProgress } from './progress.js';
 import type { ReplicaLink } from './replica-link.js';
 
@@ -81,36 +81,28 @@ export class NotificationFeed implements Feed {
   private readonly ended: Promise<never>;
 
   private constructor(
-    private readonly link: Link,
+    private readonly link: Connection,
     collector: ChangeCollector,
     progress: ShardProgress,
     onSubscribed: () => void,
   ) {
-    const socket = link.detach();
     this.ended = new Promise((_, reject) => {
-      const reader = new ReplyReader({
-        onReply: (reply) => {
-          if (reply instanceof ReplyError)
-            return reject(new UserError(`${link.name} refused PSUBSCRIBE: ${reply.text}`));
-          const [kind, , channel, key] = Array.isArray(reply) ? reply : [];
-          if (String(kind) === 'psubscribe') onSubscribed();
-          else if (collector.addKey(Number(/@(\d+)/.exec(String(channel))?.[1]), key as Buffer)) progress.pendingKeys++;
-        },
-        onProtocolError: (reason) => reject(new UserError(`${link.name}: ${reason}`)),
-      });
       const resume = (): void => {
-        if (socket.destroyed || collector.bytes <= MAX_CHANGE_BYTES) socket.resume();
-        else setTimeout(resume, BACKPRESSURE_POLL_MS);
+        const isFull = !link.isLost && collector.bytes > MAX_CHANGE_BYTES;
+        link.setPaused(isFull);
+        if (isFull) link.host.after(BACKPRESSURE_POLL_MS, resume);
       };
-      socket.on('data', (chunk) => {
-        reader.feed(chunk);
-        socket.pause();
-        resume();
-      });
-      socket.on('close', () => reject(new Interrupted(`${link.name}: the subscription was closed`)));
+      link.onBytes = resume;
+      link.onLost = reject;
+      link.onMessage = (reply) => {
+        if (reply instanceof ReplyError) return reject(new UserError(`${link.name} refused PSUBSCRIBE: ${reply.text}`));
+        const [kind, , channel, key] = arrayOf(reply);
+        if (String(kind) === 'psubscribe') onSubscribed();
+        else if (collector.addKey(Number(/@(\d+)/.exec(String(channel))?.[1]), key as Buffer)) progress.pendingKeys++;
+      };
     });
     this.ended.catch(() => {}); // `run` reports it
-    socket.resume().write(encodeCommand(['PSUBSCRIBE', '__keyevent@*__:*']));
+    link.send(['PSUBSCRIBE', '__keyevent@*__:*']);
   }
 
   /** Subscribes at the primary with this index. Resolves once the subscription is active. */
@@ -120,14 +112,14 @@ export class NotificationFeed implements Feed {
     collector: ChangeCollector,
     progress: Progress,
   ): Promise<NotificationFeed> {
-    const address = source.primaries[primary] as ClientAddress;
+    const address = source.primaries[primary] as Address;
     // Managed services often refuse CONFIG. The setting then cannot be checked.
     const [, flags = 'EA'] = arrayOf(await (await source.link(address)).ask('CONFIG', 'GET', 'notify-keyspace-events'));
     if (!String(flags).includes('E') || !String(flags).includes('A'))
       throw new UserError(
         'Following without PSYNC needs keyspace notifications. Set notify-keyspace-events to EA at the source.',
       );
-    const link = await Link.open(address, source.location.credentials);
+    const link = await source.connect(address);
     return new Promise((resolve, reject) => {
       const feed: NotificationFeed = new NotificationFeed(link, collector, progress.shard(primary), () =>
         resolve(feed),

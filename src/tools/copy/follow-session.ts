@@ -8,9 +8,10 @@
  *
  * If either side has lost writes that a round has read or written (lineage.ts), the checkpoints are dropped.
  */
+import { type Address, formatAddress } from '../../client/address.js';
 import { ReplyError } from '../../resp/reply-parser.js';
-import type { ClientAddress } from '../net/connection.js';
-import { formatAddress } from '../doctor/server-report.js';
+import { Interrupted } from '../net/errors.js';
+import { arrayOf } from '../net/reply-decoder.js';
 import { counted, UserError } from '../user-error.js';
 import { Batch } from '../net/batch.js';
 import { ChangeCollector, type Changes, idOf, parseId } from './changes.js';
@@ -31,7 +32,6 @@ import {
   slotOf,
 } from './key-reader.js';
 import { continues, hasKeptAll, hasLostHistory, readLineages } from './lineage.js';
-import { arrayOf, Interrupted } from './link.js';
 import { nodesToRead } from './replicas.js';
 import { openReplicaLinks, Transfer } from './transfer.js';
 import { hasFieldTtlEncoding, sizeOf } from './value.js';
@@ -162,7 +162,7 @@ export class FollowSession {
     const { selection } = this.job;
     for (const { database, args } of changes.unknown) {
       if (selection.databaseFor(database) === null) continue;
-      const link = await this.source.link(this.source.primaries[0] as ClientAddress);
+      const link = await this.source.link(this.source.primaries[0] as Address);
       const keys = arrayOf(await link.ask('COMMAND', 'GETKEYS', ...args)) as Buffer[];
       for (const key of keys.filter(selection.hasKey)) changes.addKey(idOf(database, key));
     }

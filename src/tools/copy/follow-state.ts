@@ -1,7 +1,7 @@
 /** The file from which `copy --follow` resumes. It holds addresses and offsets, and no password or data. */
 import { readFileSync } from 'node:fs';
+import type { Address } from '../../client/address.js';
 import { codeOf } from '../../server/file-error.js';
-import type { ClientAddress } from '../net/connection.js';
 import { UserError, withFile } from '../user-error.js';
 import { writeAtomically } from './files.js';
 import type { Checkpoint } from './feeds.js';
@@ -22,8 +22,8 @@ export interface FollowState {
   read: readonly Lineage[];
   written: readonly Lineage[];
   /** Other nodes of each side, in case the node on the command line is down. */
-  sourceNodes: readonly ClientAddress[];
-  targetNodes: readonly ClientAddress[];
+  sourceNodes: readonly Address[];
+  targetNodes: readonly Address[];
   /** The number of keys and libraries that could not be copied, in this and earlier runs. */
   problems: number;
 }

@@ -1,5 +1,6 @@
 /** `copy --follow` and `--cutover`: runs sessions (follow-session.ts) until a stop or the end of the cutover. */
 import { quote } from '../../base/quoting.js';
+import { Interrupted } from '../net/errors.js';
 import { acquireLock } from '../running/named-lock.js';
 import { UserError } from '../user-error.js';
 import { pause } from '../wait.js';
@@ -10,7 +11,6 @@ import { type FollowState, loadState, newState, saveState } from './follow-state
 import { readLibraries, unionOf } from './functions.js';
 import type { Job } from './job.js';
 import { scanKeys, selectKeys } from './key-reader.js';
-import { Interrupted } from './link.js';
 
 export interface FollowOptions {
   readonly statePath: string;

@@ -1,9 +1,11 @@
 /** Reads and writes function libraries, which every primary of a cluster must have. */
 import { readLibrary } from '../../persistence/functions/library.js';
 import { ReplyError } from '../../resp/reply-parser.js';
+import type { Connection } from '../net/connection.js';
 import type { Deployment } from '../net/deployment.js';
+import { errorOf, isTransient } from '../net/errors.js';
+import { arrayOf } from '../net/reply-decoder.js';
 import type { Job } from './job.js';
-import { arrayOf, errorOf, isTransient, type Link } from './link.js';
 import { isRedis6 } from '../net/server-format.js';
 
 /** The code of each library, by name. */
@@ -18,7 +20,7 @@ export function librariesOf(codes: readonly Buffer[]): Libraries {
   );
 }
 
-async function librariesOn(link: Link): Promise<Libraries> {
+async function librariesOn(link: Connection): Promise<Libraries> {
   const listed = arrayOf(await link.call('FUNCTION', 'LIST', 'WITHCODE')).map(arrayOf);
   return librariesOf(
     listed.map((fields) => fields[fields.findIndex((field) => String(field) === 'library_code') + 1] as Buffer),

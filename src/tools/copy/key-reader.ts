@@ -1,10 +1,12 @@
 /** Reads keys from a running deployment with SCAN and DUMP. */
-import { ReplyError } from '../../resp/reply-parser.js';
+import { parseInfo } from '../../client/info.js';
+import { type Reply, ReplyError } from '../../resp/reply-parser.js';
 import { keySlot } from '../../slots/key-slot.js';
 import { type Argument, Batch } from '../net/batch.js';
 import type { Deployment } from '../net/deployment.js';
+import { errorOf } from '../net/errors.js';
+import { arrayOf, releaseAll, type SpooledReply } from '../net/reply-decoder.js';
 import type { Selection } from './job.js';
-import { arrayOf, errorOf, parseInfo, type Reply, releaseAll } from './link.js';
 import type { Progress } from './progress.js';
 import { isRedis6 } from '../net/server-format.js';
 import { release, Spool } from '../net/spool.js';
@@ -65,22 +67,22 @@ export async function readKeys(
     ];
     batch.addTransaction(needsPosition(key) ? [...commands, ['INFO', 'replication']] : commands).endUnit(slotOf(key));
   }
-  const results = await deployment.run(batch, true);
+  const results = await deployment.runSpooling(batch);
   try {
-    return keys.map((key, i) => entryOf(database, key, results[i] as Reply, isRelative));
+    return keys.map((key, i) => entryOf(database, key, results[i] as SpooledReply, isRelative));
   } catch (error) {
     releaseAll(results);
     throw error;
   }
 }
 
-function entryOf(database: number, key: Buffer, result: Reply, isRelative: boolean): ReadEntry | null {
+function entryOf(database: number, key: Buffer, result: SpooledReply, isRelative: boolean): ReadEntry | null {
   const error = [result, ...arrayOf(result)].find((reply) => reply instanceof ReplyError);
   if (error !== undefined) throw errorOf('Cannot read a key', error);
   const [payload, ttl, ...more] = arrayOf(result);
   if (!(payload instanceof Buffer || payload instanceof Spool)) return null;
   const [seconds = 0, micros = 0] = isRelative ? arrayOf(more.shift()).map(String).map(Number) : [];
-  const info = more.length > 0 ? parseInfo(more[0]) : null;
+  const info = more.length > 0 ? parseInfo(String(more[0])) : null;
   return {
     database,
     key,
@@ -119,5 +121,5 @@ export async function selectKeys(
   const keys = all.filter(hasKey);
   if (hasType === null) return keys;
   const types = await askEach(deployment, database, 'TYPE', keys);
-  return keys.filter((_, i) => types[i] !== 'none' && hasType(String(types[i])));
+  return keys.filter((_, i) => String(types[i]) !== 'none' && hasType(String(types[i])));
 }

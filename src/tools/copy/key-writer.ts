@@ -12,13 +12,13 @@
  */
 import { TYPE } from '../../persistence/rdb-layout.js';
 import { isStream } from '../../persistence/streams/stream-builder.js';
-import { ReplyError } from '../../resp/reply-parser.js';
+import { type Reply, ReplyError } from '../../resp/reply-parser.js';
+import { errorOf } from '../net/errors.js';
 import { pause } from '../wait.js';
 import { type Argument, Batch } from '../net/batch.js';
 import type { Deployment } from '../net/deployment.js';
 import type { Job } from './job.js';
 import { askEach, slotOf } from './key-reader.js';
-import { errorOf, type Reply } from './link.js';
 import { plainEncodingOf } from './plain-encoding.js';
 import { canLoad, hasFieldTtls, isRedis6 } from '../net/server-format.js';
 import { isShortString, ShortStrings } from './short-strings.js';

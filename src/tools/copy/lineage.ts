@@ -2,6 +2,7 @@
  * Decides whether a deployment still has all the writes that it had earlier. A failover or a restart can lose the
  * latest writes, and a copy that has read or written them is then out of step.
  */
+import { type ConnectedReplica, replicasOf } from '../../client/info.js';
 import type { Deployment } from '../net/deployment.js';
 
 /** The replication history of a primary, from INFO. */
@@ -25,7 +26,7 @@ const MAX_LAG_SECONDS = 3;
 export function readLineages(deployment: Deployment): Promise<Lineage[]> {
   return deployment.onPrimaries(async (link) => {
     const [server, info] = await Promise.all([link.info('server'), link.info('replication')]);
-    const replicas = [...info].filter(([name, fields]) => /^slave\d+$/.test(name) && isResponsive(fields));
+    const replicas = replicasOf(info).filter(isResponsive);
     return {
       address: link.name,
       runId: server.get('run_id') ?? '',
@@ -39,11 +40,8 @@ export function readLineages(deployment: Deployment): Promise<Lineage[]> {
   });
 }
 
-/** A port of 0 marks a tool such as this one, which can never be promoted. */
-export function isResponsive(fields: string): boolean {
-  return (
-    /state=online/.test(fields) && !/port=0,/.test(fields) && Number(/lag=(\d+)/.exec(fields)?.[1]) <= MAX_LAG_SECONDS
-  );
+export function isResponsive({ state, lag }: ConnectedReplica): boolean {
+  return state === 'online' && lag <= MAX_LAG_SECONDS;
 }
 
 /** Returns true if `now` continues a history up to at least `offset`. */

@@ -4,13 +4,14 @@
  *   PSYNC ─▶ +CONTINUE ──────────────────────────────▶ the command stream
  *        └─▶ +FULLRESYNC ─▶ $length or $EOF:mark ─▶ RDB ─┘
  */
-import type { Socket } from 'node:net';
+import type { Timer } from '../../base/host.js';
+import type { Address } from '../../client/address.js';
 import { ReplyError } from '../../resp/reply-parser.js';
-import type { ClientAddress } from '../net/connection.js';
-import type { Credentials } from '../doctor/connect.js';
 import { encodeCommand } from '../net/batch.js';
+import type { Connection } from '../net/connection.js';
+import type { Deployment } from '../net/deployment.js';
+import { errorOf, Interrupted, isTransient } from '../net/errors.js';
 import type { StreamPosition } from './key-reader.js';
-import { errorOf, Interrupted, isTransient, Link } from './link.js';
 import type { ShardProgress } from './progress.js';
 import type { RdbScanner } from './rdb-scanner.js';
 import type { Entry } from './value.js';
@@ -31,31 +32,35 @@ export class ReplicaLink {
   database = 0;
   /** The offset to acknowledge, or null while the snapshot is being read. WAIT at the source counts it. */
   private acknowledged: number | null = null;
-  private readonly socket: Socket;
-  private readonly chunks: AsyncIterator<Buffer>;
   private unread: Buffer | null = null;
-  private readonly keepalive: NodeJS.Timeout;
+  private keepalive: Timer | null = null;
 
   /** A primary closes a snapshot-only link at the end. A write would then reset it, and discard the unread bytes. */
   private constructor(
-    private readonly link: Link,
+    private readonly link: Connection,
     private readonly isSilent: boolean,
     private readonly progress: ShardProgress,
   ) {
-    this.socket = link.detach();
-    this.chunks = this.socket[Symbol.asyncIterator]();
-    this.keepalive = setInterval(() => this.acknowledge(), KEEPALIVE_MS);
+    link.detach();
+    this.keepAlive();
+  }
+
+  private keepAlive(): void {
+    this.keepalive = this.link.host.after(KEEPALIVE_MS, () => {
+      this.acknowledge();
+      this.keepAlive();
+    });
   }
 
   /** Asks for the stream after `from`, or for a snapshot. With 'snapshot only', the primary buffers no stream. */
   static async open(
-    address: ClientAddress,
-    credentials: Credentials,
+    source: Deployment,
+    address: Address,
     from: StreamPosition | 'start' | 'snapshot only',
     progress: ShardProgress,
     command = 'PSYNC',
   ): Promise<ReplicaLink> {
-    const link = await Link.open(address, credentials);
+    const link = await source.connect(address);
     const settings = [
       ['capa', 'eof', 'capa', 'psync2'],
       ['version', VALKEY_VERSION],
@@ -73,7 +78,7 @@ export class ReplicaLink {
   }
 
   private async handshake(command: string, from: StreamPosition | null): Promise<void> {
-    this.socket.write(encodeCommand(from === null ? [command, '?', -1] : [command, from.replid, from.offset + 1]));
+    this.link.send(from === null ? [command, '?', -1] : [command, from.replid, from.offset + 1]);
     const line = await this.readLine();
     const [status, replid = from?.replid ?? '', offset] = line.split(' ');
     this.hasSnapshot = status === '+FULLRESYNC';
@@ -137,9 +142,9 @@ export class ReplicaLink {
     const { unread } = this;
     this.unread = null;
     if (unread !== null && unread.length > 0) return unread;
-    const next = await this.chunks.next().catch(() => null);
-    if (next === null || next.done) throw new Interrupted(`${this.link.name}: the replication link was closed`);
-    return next.value;
+    return this.link.read().catch(() => {
+      throw new Interrupted(`${this.link.name}: the replication link was closed`);
+    });
   }
 
   /** Skips the empty lines that a primary sends while it prepares a snapshot. */
@@ -155,12 +160,14 @@ export class ReplicaLink {
   }
 
   private acknowledge(): void {
-    if (this.isSilent || this.socket.destroyed) return;
-    this.socket.write(this.acknowledged === null ? '\n' : encodeCommand(['REPLCONF', 'ACK', this.acknowledged]));
+    if (this.isSilent) return;
+    this.link.write(
+      this.acknowledged === null ? Buffer.from('\n') : encodeCommand(['REPLCONF', 'ACK', this.acknowledged]),
+    );
   }
 
   close(): void {
-    clearInterval(this.keepalive);
+    this.keepalive?.cancel();
     this.link.close();
   }
 }

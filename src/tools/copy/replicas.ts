@@ -1,12 +1,11 @@
 /** Chooses replicas from which to read a source, so that its primaries need not save a snapshot or serve a scan. */
-import type { ClientAddress } from '../net/connection.js';
-import { formatAddress } from '../doctor/server-report.js';
+import { type Address, formatAddress } from '../../client/address.js';
+import { replicasOf } from '../../client/info.js';
 import { UserError } from '../user-error.js';
 import { until } from '../wait.js';
 import type { Deployment } from '../net/deployment.js';
 import type { Job } from './job.js';
 import { isResponsive } from './lineage.js';
-import { Link } from './link.js';
 
 const CATCH_UP = { everyMs: 20, atMostMs: 5000 };
 
@@ -22,18 +21,16 @@ export async function nodesToRead(source: Deployment, { prefersReplica, report }
   return source.through(await Promise.all(nodes));
 }
 
-async function currentReplicaOf(source: Deployment, primary: ClientAddress): Promise<ClientAddress | null> {
+async function currentReplicaOf(source: Deployment, primary: Address): Promise<Address | null> {
   const info = await (await source.link(primary)).info('replication');
   const hasCaughtUp = (replica: ReadonlyMap<string, string>): boolean =>
     replica.get('master_link_status') === 'up' &&
     replica.get('master_replid') === info.get('master_replid') &&
     Number(replica.get('master_repl_offset')) >= Number(info.get('master_repl_offset'));
-  for (const [name, fields] of info) {
-    const [, host, port] = /^ip=(.*?),port=(\d+)/.exec(fields) ?? [];
-    if (!/^slave\d+$/.test(name) || host === undefined || !isResponsive(fields)) continue;
-    const address = { host, port: Number(port) };
+  for (const { host, port } of replicasOf(info).filter(isResponsive)) {
+    const address = { host, port };
     try {
-      const link = await Link.open(address, source.location.credentials);
+      const link = await source.connect(address);
       const check = async (): Promise<true | null> => hasCaughtUp(await link.info('replication')) || null;
       if (await until(check, CATCH_UP).finally(() => link.close())) return address;
     } catch (error) {

@@ -1,11 +1,12 @@
 /** A temporary key in the target, in which a large value is built before it gets its real name. */
-import { ReplyError } from '../../resp/reply-parser.js';
+import { type Reply, ReplyError } from '../../resp/reply-parser.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
+import { errorOf } from '../net/errors.js';
+import { arrayOf } from '../net/reply-decoder.js';
 import { UserError } from '../user-error.js';
 import { type Argument, Batch } from '../net/batch.js';
 import type { Deployment } from '../net/deployment.js';
 import { slotOf } from './key-reader.js';
-import { arrayOf, errorOf, type Reply } from './link.js';
 
 /** An error that concerns one value. Any other error, such as OOM or NOPERM, ends the copy. */
 export const VALUE_ERROR = /^ERR (Bad data format|DUMP payload|string exceeds|invalid expire|The ID specified)/;
@@ -28,7 +29,7 @@ export class StagedKey {
   }
 
   /** Runs commands as one transaction, and returns their replies. */
-  async run(commands: readonly (readonly Argument[])[]): Promise<Reply[]> {
+  async run(commands: readonly (readonly Argument[])[]): Promise<readonly Reply[]> {
     if (commands.length === 0) return [];
     const batch = new Batch(this.database).addTransaction(commands).endUnit(slotOf(this.name));
     const [result] = await this.target.run(batch);

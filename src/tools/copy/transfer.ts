@@ -2,11 +2,11 @@
 import { createReadStream } from 'node:fs';
 import { pipeline } from 'node:stream';
 import { createGunzip } from 'node:zlib';
+import { type Address, formatAddress } from '../../client/address.js';
+import { parseClusterNodes } from '../../client/cluster-nodes.js';
 import { isGzip } from '../../node/persistence/file-kinds.js';
 import { asFileError } from '../../server/file-error.js';
 import { sizeOf } from '../aof-file.js';
-import type { ClientAddress } from '../net/connection.js';
-import { formatAddress } from '../doctor/server-report.js';
 import { isZlibError } from '../rdb/gunzip.js';
 import { UserError } from '../user-error.js';
 import type { Deployment } from '../net/deployment.js';
@@ -180,16 +180,10 @@ export async function openReplicaLinks(
   { report, psyncCommands }: Pick<Job, 'report' | 'psyncCommands'>,
   startOf: (primary: number) => Parameters<typeof ReplicaLink.open>[2],
 ): Promise<ReplicaLink[] | null> {
-  const { primaries, location } = source;
+  const { primaries } = source;
   const attempts = await Promise.allSettled(
     trackShards(source, report).map((shard, i) =>
-      ReplicaLink.open(
-        primaries[i] as ClientAddress,
-        location.credentials,
-        startOf(i),
-        shard,
-        psyncCommands?.get(shard.address),
-      ),
+      ReplicaLink.open(source, primaries[i] as Address, startOf(i), shard, psyncCommands?.get(shard.address)),
     ),
   );
   const links = attempts.flatMap((attempt) => (attempt.status === 'fulfilled' ? [attempt.value] : []));
@@ -205,5 +199,5 @@ export async function openReplicaLinks(
 export async function isMigrating(deployment: Deployment): Promise<boolean> {
   if (!deployment.isCluster) return false;
   const tables = await deployment.onPrimaries((link) => link.ask('CLUSTER', 'NODES'));
-  return tables.some((table) => /\[\d+-[<>]-/.test(String(table)));
+  return tables.some((table) => parseClusterNodes(String(table)).some(({ moves }) => moves.length > 0));
 }

@@ -2,8 +2,10 @@
  * Checks for inaccessible servers and inconsistent passwords. A wrong or missing `masterauth` is easy to overlook: all
  * slots are served and every node replies, until a primary fails and no replica can take over.
  */
+import { formatAddress, isLoopback } from '../../client/address.js';
+import { field, replicasOf } from '../../client/info.js';
 import type { TlsErrorKind } from '../tls/secure.js';
-import { type AccessFailure, field, isLoopback, type ServerReport, formatAddress, selfOf } from './server-report.js';
+import { type AccessFailure, selfOf, type ServerReport } from './server-report.js';
 import {
   type Finding,
   primaryAddressOf,
@@ -95,7 +97,7 @@ export const busPort: Rule = forEach((server) => {
 /** Reports `requirepass` without `masterauth`, a mistake that goes unnoticed until the first failover. */
 export const passwordWithoutMasterauth: Rule = forEach((server, report) => {
   const { settings, info } = server;
-  const isReplicated = Number(field(info, 'connected_slaves')) > 0 || field(info, 'role') === 'slave';
+  const isReplicated = replicasOf(info).length > 0 || field(info, 'role') === 'slave';
   if (field(settings, 'requirepass') === '' || field(settings, 'masterauth') !== '') return null;
   if (!isClustered(server) && !isReplicated && report.servers.length === 1) return null;
   return wrong(

@@ -2,8 +2,10 @@
  * Connects and authenticates for `sextet doctor`, and determines the cause of a failure. If only one side uses TLS, the
  * connection fails without a useful error. That case is detected by connecting again with the opposite TLS setting.
  */
+import type { Address } from '../../client/address.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
-import { type ClientAddress, Connection, withoutArguments } from '../net/connection.js';
+import { authArguments, Connection, type Credentials } from '../net/connection.js';
+import { socketErrorOf, withoutArguments } from '../net/errors.js';
 import { type Tls, TlsError, tlsOf } from '../tls/secure.js';
 import { within } from '../wait.js';
 import type { AccessFailure } from './server-report.js';
@@ -13,20 +15,13 @@ import type { AccessFailure } from './server-report.js';
  */
 export const REPLY_TIMEOUT_MS = 3_000;
 
-/** Credentials and TLS files for one server. */
-export interface Credentials {
-  readonly user: string | null;
-  readonly password: string | null;
-  readonly tls: Tls | null;
-}
-
 export interface Endpoint {
-  readonly address: ClientAddress;
+  readonly address: Address;
   readonly key: Credentials;
 }
 
 /** Returns a connection, or the reason why connecting failed. */
-export async function open(address: ClientAddress, tls: Tls | null): Promise<Connection | AccessFailure> {
+export async function open(address: Address, tls: Tls | null): Promise<Connection | AccessFailure> {
   const attempt = Connection.reach(address, tls).catch(classifyError);
   const opened = await within(REPLY_TIMEOUT_MS, attempt);
   if (opened === null) void attempt.then((late) => late instanceof Connection && late.close());
@@ -38,13 +33,14 @@ export async function open(address: ClientAddress, tls: Tls | null): Promise<Con
 const ASKS_FOR_TLS: AccessFailure = { kind: 'insecure', why: 'asks for TLS' };
 const SPEAKS_NO_TLS: AccessFailure = { kind: 'insecure', why: 'speaks no TLS' };
 
-function classifyError(error: unknown): AccessFailure {
+function classifyError(failure: unknown): AccessFailure {
+  const error = socketErrorOf(failure);
   if (error instanceof TlsError) return { kind: 'insecure', why: error.kind };
   return { kind: 'unreachable', reason: error instanceof Error ? error.message : String(error) };
 }
 
 /** Determines why an established connection was lost. */
-export async function whyLost(error: unknown, address: ClientAddress, tls: Tls | null): Promise<AccessFailure> {
+export async function whyLost(error: unknown, address: Address, tls: Tls | null): Promise<AccessFailure> {
   const access = classifyError(error);
   return access.kind === 'unreachable' && tls === null && (await usesTls(address)) ? ASKS_FOR_TLS : access;
 }
@@ -53,7 +49,7 @@ export async function whyLost(error: unknown, address: ClientAddress, tls: Tls |
  * Returns true if the server uses TLS. This takes a separate TLS connection attempt, because a TLS server closes
  * plaintext connections without saying why.
  */
-async function usesTls(address: ClientAddress): Promise<boolean> {
+async function usesTls(address: Address): Promise<boolean> {
   const insecureTls = tlsOf({ cacert: null, cert: null, key: null, insecure: true });
   const opened = await open(address, insecureTls);
   if (opened instanceof Connection) opened.close();
@@ -64,7 +60,7 @@ async function usesTls(address: ClientAddress): Promise<boolean> {
  * Returns true if the server replies to a plaintext PING. A failed TLS handshake is inconclusive, because Redis parses
  * the ClientHello as the start of a request and then waits for more data or closes the connection.
  */
-async function usesPlaintext(address: ClientAddress): Promise<boolean> {
+async function usesPlaintext(address: Address): Promise<boolean> {
   const opened = await open(address, null);
   if (!(opened instanceof Connection)) return false;
   const reply = await within(
@@ -78,11 +74,12 @@ async function usesPlaintext(address: ClientAddress): Promise<boolean> {
 /** Sends AUTH if there are credentials. Returns the error text if it fails, otherwise null. */
 export async function logIn(
   ask: (...args: string[]) => Promise<Reply>,
-  { user, password }: Credentials,
+  credentials: Credentials,
 ): Promise<string | null> {
-  if (user === null && password === null) return null;
-  const args = user === null ? [] : [user];
-  const reply = await ask('AUTH', ...args, password ?? '');
+  const { user, password } = credentials;
+  const args = authArguments(credentials);
+  if (args === null) return null;
+  const reply = await ask('AUTH', ...args);
   if (!(reply instanceof ReplyError)) return null;
   return password === null && reply.text.startsWith('WRONGPASS')
     ? `NOAUTH ${user} requires a password`

@@ -2,7 +2,9 @@
  * Compares the values that should match on all servers: versions, clocks and cluster-wide directives. A difference
  * usually means an unfinished upgrade, or a CONFIG SET that was not run on every node.
  */
-import { field, type ServerReport, formatAddress } from './server-report.js';
+import { formatAddress } from '../../client/address.js';
+import { field } from '../../client/info.js';
+import type { ServerReport } from './server-report.js';
 import { type Finding, hint, isClustered, type Rule, some, type ClusterReport, wrong } from './finding.js';
 
 /** The smallest clock skew to report. With skewed clocks, a key expires earlier on one node than on another. */

@@ -4,8 +4,10 @@
  *
  * Protected mode rejects remote clients while `default` has no password. It ignores other users.
  */
+import { isLoopback } from '../../client/address.js';
+import { field } from '../../client/info.js';
 import { forEach, type Rule, some, wrong } from './finding.js';
-import { field, isLoopback, type ServerReport } from './server-report.js';
+import type { ServerReport } from './server-report.js';
 
 const SET_PASSWORD =
   'set requirepass and masterauth to the same password on all servers, or bind only to 127.0.0.1; then run ' +

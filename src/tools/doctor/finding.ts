@@ -3,9 +3,11 @@
  * the problem affects clients or the next failover, and `hint` for a recommendation. `doctor --json` prints `Finding`
  * objects unchanged.
  */
-import type { ClientAddress } from '../net/connection.js';
-import type { NodeLine, Topology } from '../topology.js';
-import { count, field, resolveLoopback, type ServerReport, formatAddress, selfOf } from './server-report.js';
+import { type Address, formatAddress, resolveLoopback } from '../../client/address.js';
+import type { NodeLine } from '../../client/cluster-nodes.js';
+import { count, field } from '../../client/info.js';
+import type { Topology } from '../topology.js';
+import { selfOf, type ServerReport } from './server-report.js';
 
 export interface Finding {
   readonly rank: 'wrong' | 'hint';
@@ -80,7 +82,7 @@ export function primaryOf(server: ServerReport, report: ClusterReport): ServerRe
 }
 
 /** Returns the address of a replica's primary according to the replica's INFO. */
-export function primaryAddressOf({ info, address }: ServerReport): ClientAddress | null {
+export function primaryAddressOf({ info, address }: ServerReport): Address | null {
   if (field(info, 'role') !== 'slave') return null;
   return resolveLoopback({ host: field(info, 'master_host'), port: count(info, 'master_port') }, address);
 }

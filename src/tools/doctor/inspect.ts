@@ -3,25 +3,16 @@
  * and INFO replication. It only reads, and every request has a timeout.
  */
 import { connect } from 'node:net';
+import { type Address, formatAddress, resolveLoopback } from '../../client/address.js';
+import { field, type Fields, parseInfo, replicasOf } from '../../client/info.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
-import { type ClientAddress, Connection } from '../net/connection.js';
+import { Connection, type Credentials } from '../net/connection.js';
 import { parseView, type View } from '../topology.js';
 import { tlsOf } from '../tls/secure.js';
 import { within } from '../wait.js';
-import { REPLY_TIMEOUT_MS, type Endpoint, type Credentials, logIn, open, whyLost } from './connect.js';
+import { type Endpoint, logIn, open, REPLY_TIMEOUT_MS, whyLost } from './connect.js';
 import { primaryAddressOf } from './finding.js';
-import {
-  type Access,
-  count,
-  field,
-  type Fields,
-  fieldsOf,
-  resolveLoopback,
-  type ServerReport,
-  formatAddress,
-  replicasOf,
-  selfOf,
-} from './server-report.js';
+import { type Access, selfOf, type ServerReport } from './server-report.js';
 
 /**
  * Inspects all servers discoverable from these endpoints. A discovered server is contacted with the credentials of the
@@ -58,7 +49,7 @@ function discoveredBy(keys: ReadonlyMap<ServerReport, Credentials>, knownIds: Re
 }
 
 /** Returns the addresses from this server's CLUSTER NODES output, skipping nodes that have already been inspected. */
-function membersOf({ view, address }: ServerReport, knownIds: ReadonlySet<string>): ClientAddress[] {
+function membersOf({ view, address }: ServerReport, knownIds: ReadonlySet<string>): Address[] {
   return [...(view?.lines.values() ?? [])].flatMap(({ id, host, port, flags }) => {
     if (knownIds.has(id) || host === '' || flags.includes('noaddr') || flags.includes('handshake')) return [];
     return [resolveLoopback({ host, port }, address)];
@@ -66,12 +57,10 @@ function membersOf({ view, address }: ServerReport, knownIds: ReadonlySet<string
 }
 
 /** Returns the addresses of a standalone server's primary and replicas. */
-function replicationPeersOf(server: ServerReport): ClientAddress[] {
+function replicationPeersOf(server: ServerReport): Address[] {
   if (server.view !== null || server.access.kind !== 'open') return [];
   const primary = primaryAddressOf(server);
-  const replicas = replicasOf(server.info).map((one) =>
-    resolveLoopback({ host: field(one, 'ip'), port: count(one, 'port') }, server.address),
-  );
+  const replicas = replicasOf(server.info).map(({ host, port }) => resolveLoopback({ host, port }, server.address));
   return [...(primary ? [primary] : []), ...replicas].filter(({ host, port }) => host !== '' && port > 0);
 }
 
@@ -89,7 +78,7 @@ async function inspect({ address, key }: Endpoint): Promise<ServerReport> {
 
 const NO_FIELDS: Fields = new Map();
 
-function inaccessibleReport(address: ClientAddress, access: Access): ServerReport {
+function inaccessibleReport(address: Address, access: Access): ServerReport {
   const unseen = { view: null, clock: null, certificateLeftMs: null, isBusReachable: null, isUnlocked: false };
   return { address, access, info: NO_FIELDS, settings: NO_FIELDS, cluster: NO_FIELDS, users: [], ...unseen };
 }
@@ -108,7 +97,7 @@ async function examine(connection: Connection, key: Credentials): Promise<Server
   const info = await ask('INFO', 'everything');
   const repliedAt = Date.now();
   if (info instanceof ReplyError) return inaccessibleReport(address, { kind: 'refused', text: info.text });
-  const fields = fieldsOf(textOf(info));
+  const fields = parseInfo(textOf(info));
   const isClustered = field(fields, 'cluster_enabled') === '1';
   const view = isClustered ? viewOf(textOf(await ask('CLUSTER', 'NODES'))) : null;
   const server: ServerReport = {
@@ -117,7 +106,7 @@ async function examine(connection: Connection, key: Credentials): Promise<Server
     isUnlocked,
     info: fields,
     settings: settingsOf(await ask('CONFIG', 'GET', '*')),
-    cluster: isClustered ? fieldsOf(textOf(await ask('CLUSTER', 'INFO'))) : NO_FIELDS,
+    cluster: isClustered ? parseInfo(textOf(await ask('CLUSTER', 'INFO'))) : NO_FIELDS,
     users: textsOf(await ask('ACL', 'LIST')),
     view,
     clock: clockOf(fields, sentAt, repliedAt),
@@ -162,7 +151,7 @@ function leftUntil(expiresAt: number | null): number | null {
  */
 async function probeBus(
   { settings, certificateLeftMs }: ServerReport,
-  bus: ClientAddress,
+  bus: Address,
 ): Promise<Pick<ServerReport, 'isBusReachable' | 'certificateLeftMs'>> {
   const isBusReachable = await canConnect(bus);
   if (!isBusReachable || certificateLeftMs !== null || field(settings, 'tls-cluster') !== 'yes')
@@ -175,7 +164,7 @@ async function probeBus(
   return { isBusReachable, certificateLeftMs: leftUntil(opened?.certificateExpiresAt ?? null) };
 }
 
-function canConnect(address: ClientAddress): Promise<boolean> {
+function canConnect(address: Address): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ host: address.host, port: address.port, timeout: REPLY_TIMEOUT_MS });
     const done = (isReachable: boolean) => {

@@ -2,9 +2,10 @@
  * Checks cluster membership: failed nodes, nodes that do not know each other, and the quorum for failover. What each
  * node reports about itself in CLUSTER NODES is compared with what the other nodes report about it.
  */
+import { formatAddress, isLoopback } from '../../client/address.js';
+import { field } from '../../client/info.js';
 import { PRIMARIES_FOR_FAILOVER, SLOT_COUNT } from '../plan.js';
 import { describeDispute, type Difference, type Dispute } from '../topology.js';
-import { field, isLoopback, formatAddress } from './server-report.js';
 import {
   type Finding,
   forEach,

@@ -2,7 +2,9 @@
  * Checks replication: primaries without replicas, and replicas that cannot sync, lag, or share a host with their
  * primary. These problems go unnoticed until the first failure.
  */
-import { count, field, isLoopback, type ServerReport, formatAddress, replicasOf, selfOf } from './server-report.js';
+import { formatAddress, isLoopback } from '../../client/address.js';
+import { count, field, replicasOf } from '../../client/info.js';
+import { selfOf, type ServerReport } from './server-report.js';
 import { primaryAddressOf, forEach, hint, mib, primariesOf, primaryOf, type Rule, shownAt, wrong } from './finding.js';
 
 /** A replica is reported if its last ACK is older than this. A healthy replica sends REPLCONF ACK every second. */
@@ -73,9 +75,9 @@ export const farBehind: Rule = forEach((server, report) => {
 });
 
 export const lateAcks: Rule = forEach(({ info }) => {
-  const late = replicasOf(info).filter((one) => field(one, 'state') === 'online' && count(one, 'lag') > LATE_ACK_S);
+  const late = replicasOf(info).filter(({ state, lag }) => state === 'online' && lag > LATE_ACK_S);
   if (late.length === 0) return null;
-  const names = late.map((one) => `${field(one, 'ip')}:${field(one, 'port')} (${field(one, 'lag')} s)`);
+  const names = late.map((one) => `${formatAddress(one)} (${one.lag} s)`);
   return wrong(
     `has received no recent ACK from its replica ${names.join(', ')}`,
     'check the replica for a slow disk, swapping, or a long-running command or script',
@@ -142,7 +144,7 @@ export const noPersistence: Rule = forEach((server: ServerReport) => {
   const { settings, info } = server;
   const isPersistent =
     !settings.has('save') || field(settings, 'save') !== '' || field(settings, 'appendonly') === 'yes';
-  if (isPersistent || field(info, 'role') !== 'master' || count(info, 'connected_slaves') === 0) return null;
+  if (isPersistent || field(info, 'role') !== 'master' || replicasOf(info).length === 0) return null;
   return hint(
     'has no persistence (no save, no appendonly): after a quick restart it is empty and its replicas lose their data too',
     'run CONFIG SET appendonly yes or save "3600 1", then CONFIG REWRITE; or disable automatic restarts',

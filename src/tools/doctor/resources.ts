@@ -3,7 +3,7 @@
  * or disk space rejects writes (OOM, MISCONF) but otherwise looks healthy.
  */
 import { resolve } from 'node:path';
-import { count, field } from './server-report.js';
+import { count, field } from '../../client/info.js';
 import { counted } from '../user-error.js';
 import { forEach, hint, mib, type Rule, wrong } from './finding.js';
 

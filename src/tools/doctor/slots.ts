@@ -2,9 +2,11 @@
  * Checks that each slot has exactly one live owner and is not left migrating or importing. A primary's slots are read
  * from its own CLUSTER NODES output, or from the other nodes' output if the primary is unreachable.
  */
+import { formatAddress } from '../../client/address.js';
+import { field } from '../../client/info.js';
 import { formatRanges, rangesOf, slotsIn } from '../plan.js';
 import { uncoveredSlots } from '../topology.js';
-import { field, formatAddress, selfOf } from './server-report.js';
+import { selfOf } from './server-report.js';
 import {
   type Finding,
   forEach,

@@ -1,84 +1,126 @@
 /**
- * A minimal pipelining client for one node, with optional TLS.
+ * The connection of every tool to one server, with optional TLS and a login. It pipelines requests, never reconnects
+ * and never repeats a request whose reply was lost. Losing the connection rejects all pending requests.
  *
- * `ask` returns error replies as values. `text` and `call` throw them, and are meant for commands that succeed on a
- * healthy node. Losing the connection rejects all pending requests.
+ *   ask        one command; an error reply is a value
+ *   call       one command; an error reply is thrown
+ *   exchange   a batch of encoded commands, with one promise for all replies
+ *   detach     ends the decoding; the caller then pulls bytes with `read`, for a replication stream or RESP3
  */
-import { connect, type Socket } from 'node:net';
-import { encodeRequest, type Reply, ReplyError, ReplyReader } from '../../resp/reply-reader.js';
-import { certificateExpiryOf, openSecurely, type Tls, TlsError } from '../tls/secure.js';
+import type { Timer } from '../../base/host.js';
+import type { Address } from '../../client/address.js';
+import { type Fields, parseInfo } from '../../client/info.js';
+import { encodeRequest, type Reply, ReplyError } from '../../resp/reply-reader.js';
+import { type Tls, TlsError } from '../tls/secure.js';
 import { UserError } from '../user-error.js';
-import { pause } from '../wait.js';
+import { type ClientHost, labelOf, REAL_HOST, type ServerAddress, sleep, type Transport } from './client-host.js';
+import { errorOf, Interrupted } from './errors.js';
+import { ReplyDecoder, releaseAll, type SpooledReply } from './reply-decoder.js';
 
-/** The retry interval after -LOADING. A replica usually loads its primary's snapshot within milliseconds. */
-const LOADING_RETRY_MS = 20;
-
-export interface ClientAddress {
-  readonly host: string;
-  readonly port: number;
-}
-
-/** The password and TLS settings needed to connect to a node. */
+/** The password and TLS settings for a node. Without a user, the default user logs in. */
 export interface Login {
+  readonly user?: string | null;
   readonly password: string | null;
   readonly tls: Tls | null;
 }
 
-interface PendingRequest {
-  resolve(reply: Reply): void;
+export interface Credentials extends Login {
+  readonly user: string | null;
+}
+
+export interface ConnectionOptions {
+  readonly host?: ClientHost;
+  /** The time for which the server may be silent or loading while it owes a reply. Default: no limit. */
+  readonly silenceMs?: number;
+}
+
+/** A string is sent as UTF-8. */
+type Argument = string | number | Uint8Array;
+
+interface Exchange {
+  readonly bytes: number;
+  readonly count: number;
+  readonly spools: boolean;
+  readonly replies: SpooledReply[];
+  resolve(replies: SpooledReply[]): void;
   reject(error: Error): void;
 }
 
-type Argument = string | number | Uint8Array;
+/** The reason in the error of a connection that either side has closed. */
+export const CLOSED = 'the connection was closed';
+const CONNECT_TIMEOUT_MS = 10_000;
+/** The retry interval after -LOADING. A replica usually loads its primary's snapshot within milliseconds. */
+const LOADING_RETRY_MS = 20;
 
-export class Connection {
+export class Connection<Where extends ServerAddress = Address> {
+  /** The address, for messages. */
+  readonly name: string;
+  readonly host: ClientHost;
   /** The expiry time of the server's certificate, or null without TLS. */
-  readonly certificateExpiresAt: number | null;
-  private readonly pending: PendingRequest[] = [];
-  private lost: Error | null = null;
+  certificateExpiresAt: number | null = null;
+  /** True once the server has sent anything. */
+  hasReplied = false;
   /** Receives messages that are not replies to a command, such as MONITOR output. */
-  onMessage: (message: Reply) => void = () => {};
+  onMessage: ((message: Reply) => void) | null = null;
   /** Receives the raw bytes before they are parsed. */
   onBytes: (bytes: Buffer) => void = () => {};
+  /** Called once if the connection fails. `close` does not call it. */
+  onLost: (error: Error) => void = () => {};
+  private lost: Error | null = null;
+  private readonly transport: Transport;
+  private readonly decoder = new ReplyDecoder({
+    onReply: (reply) => this.deliver(reply),
+    spools: () => this.exchanges[0]?.spools === true,
+  });
+  private readonly exchanges: Exchange[] = [];
+  /** After `detach`: the chunks that have not been read, and the caller that waits for one. */
+  private unread: Buffer[] | null = null;
+  private wakeReader: (() => void) | null = null;
+  private readonly silenceMs: number;
+  private timer: Timer | null;
+  private heardAt = 0;
+  private isUp = false;
 
   private constructor(
-    readonly address: ClientAddress,
-    private readonly socket: Socket,
-    /** The error to report if the peer closes the connection before its first reply. */
-    private earlyCloseError: TlsError | null,
+    readonly address: Where,
+    private readonly tls: Tls | null,
+    { host = REAL_HOST, silenceMs = Number.POSITIVE_INFINITY }: ConnectionOptions,
+    onUp: () => void,
   ) {
-    this.certificateExpiresAt = certificateExpiryOf(socket);
-    const reader = new ReplyReader({
-      onReply: (reply) => this.handleReply(reply),
-      onProtocolError: (reason) => this.fail(`the reply is not valid RESP (${reason})`),
+    this.name = labelOf(address);
+    this.host = host;
+    this.silenceMs = silenceMs;
+    this.transport = host.dial(address, tls, {
+      onUp: (certificateExpiresAt) => {
+        this.timer?.cancel();
+        Object.assign(this, { isUp: true, timer: null, certificateExpiresAt });
+        onUp();
+      },
+      onBytes: (bytes) => this.receive(bytes),
+      onDown: (error) => this.onDown(error),
     });
-    socket.setNoDelay(true);
-    socket.on('data', (bytes) => {
-      this.onBytes(bytes);
-      reader.feed(bytes);
-    });
-    socket.on('error', (error) => this.fail(error.message, TlsError.of(error) ?? this.earlyCloseError));
-    socket.on('close', () => this.fail('the connection was closed', this.earlyCloseError));
+    this.timer = host.after(CONNECT_TIMEOUT_MS, () => this.onDown(new Error('the connection timed out')));
   }
 
-  /** Connects without authenticating. Rejects if the connection fails, with a `TlsError` if TLS is the cause. */
-  static async reach(address: ClientAddress, tls: Tls | null): Promise<Connection> {
-    if (tls === null) return new Connection(address, await connected(address), null);
-    // A Node.js server verifies the client certificate after the handshake and rejects it by closing the connection
-    // without an alert, so an early close is reported as a rejected certificate.
-    const earlyCloseError = new TlsError(
-      'refuses the certificate',
-      `${address.host}:${address.port} closed the connection without a reply`,
-    );
-    return new Connection(address, await openSecurely(address, tls), tls.hasCertificate ? earlyCloseError : null);
+  /** Connects without authenticating. Rejects with a `TlsError` if TLS is the cause, and else with `Interrupted`. */
+  static reach<Where extends ServerAddress>(
+    address: Where,
+    tls: Tls | null,
+    options: ConnectionOptions = {},
+  ): Promise<Connection<Where>> {
+    return new Promise((resolve, reject) => {
+      const connection: Connection<Where> = new Connection(address, tls, options, () => resolve(connection));
+      connection.onLost = reject;
+    });
   }
 
-  /** Connects and authenticates. Rejects if the connection fails or the password is wrong. */
-  static async open(address: ClientAddress, login: Login | null): Promise<Connection> {
-    const connection = await Connection.reach(address, login?.tls ?? null);
-    if (login === null || login.password === null) return connection;
+  /** Connects and authenticates. Also rejects if the password is wrong. */
+  static async open(address: Address, login: Login | null, options: ConnectionOptions = {}): Promise<Connection> {
+    const connection = await Connection.reach(address, login?.tls ?? null, options);
+    const auth = login && authArguments(login);
+    if (auth === null) return connection;
     try {
-      await connection.call('AUTH', login.password);
+      await connection.call('AUTH', ...auth);
       return connection;
     } catch (error) {
       connection.close();
@@ -90,76 +132,166 @@ export class Connection {
     return this.lost !== null;
   }
 
-  private handleReply(reply: Reply): void {
-    this.earlyCloseError = null;
-    const first = this.pending.shift();
-    if (first === undefined) this.onMessage(reply);
-    else first.resolve(reply);
+  /** The size and the number of the commands that await their replies. */
+  get unanswered(): { bytes: number; commands: number } {
+    return {
+      bytes: this.exchanges.reduce((sum, { bytes }) => sum + bytes, 0),
+      commands: this.exchanges.reduce((sum, { count, replies }) => sum + count - replies.length, 0),
+    };
   }
 
   /** Lets the process exit while the connection is open. */
   unref(): void {
-    this.socket.unref();
+    this.transport.unref();
   }
 
-  ask(...args: Argument[]): Promise<Reply> {
-    if (this.lost) return Promise.reject(this.lost);
+  /** Sends encoded commands and returns their `count` replies. The caller must close every Spool among them. */
+  exchange(bytes: Uint8Array, count: number, spools = false): Promise<SpooledReply[]> {
+    if (this.lost !== null) return Promise.reject(this.lost);
     return new Promise((resolve, reject) => {
-      this.pending.push({ resolve, reject });
-      this.socket.write(encodeRequest(args.map((arg) => (typeof arg === 'number' ? String(arg) : arg))));
+      if (this.exchanges.push({ bytes: bytes.length, count, spools, replies: [], resolve, reject }) === 1)
+        this.heardAt = this.host.monotonicMs();
+      if (this.timer === null && Number.isFinite(this.silenceMs)) this.watchSilence();
+      this.transport.write(bytes);
     });
+  }
+
+  async ask(...args: Argument[]): Promise<Reply> {
+    return (await this.exchange(encode(args), 1))[0] as Reply;
+  }
+
+  /**
+   * Sends a command and retries while the node replies -LOADING. Throws on any other error reply. The message has no
+   * binary argument, which may be a user's data, and no argument of AUTH.
+   */
+  async call(...args: Argument[]): Promise<Reply> {
+    const deadline = this.host.monotonicMs() + this.silenceMs;
+    let reply = await this.ask(...args);
+    while (reply instanceof ReplyError && reply.code === 'LOADING' && this.host.monotonicMs() < deadline) {
+      await sleep(this.host, LOADING_RETRY_MS);
+      reply = await this.ask(...args);
+    }
+    if (!(reply instanceof ReplyError)) return reply;
+    const shown = args.filter((arg, i) => i === 0 || (typeof arg !== 'object' && args[0] !== 'AUTH'));
+    throw errorOf(`${this.name} refused ${shown.join(' ')}`, reply);
   }
 
   /** Sends a command and returns its string reply. */
   async text(...args: Argument[]): Promise<string> {
     const reply = await this.call(...args);
-    if (!Buffer.isBuffer(reply)) throw new UserError(`${this.endpoint} sent a non-string reply to ${args.join(' ')}`);
+    if (!Buffer.isBuffer(reply)) throw new UserError(`${this.name} sent a non-string reply to ${args.join(' ')}`);
     return reply.toString();
   }
 
-  /** Sends a command and retries while the node replies -LOADING. Throws on any other error reply. */
-  async call(...args: Argument[]): Promise<Reply> {
-    let reply = await this.ask(...args);
-    while (reply instanceof ReplyError && reply.text.startsWith('LOADING ')) {
-      await pause(LOADING_RETRY_MS);
-      reply = await this.ask(...args);
+  async info(section: string): Promise<Fields> {
+    return parseInfo(await this.text('INFO', section));
+  }
+
+  /** Sends a command whose output goes to `onMessage` or to `read`. */
+  send(args: readonly Argument[]): void {
+    this.write(encode(args));
+  }
+
+  /** Sends bytes that have no pending request. `onWritten` is also called if the connection is lost. */
+  write(bytes: Uint8Array, onWritten?: () => void): void {
+    if (this.lost === null) this.transport.write(bytes, onWritten);
+    else onWritten?.();
+  }
+
+  /** Stops the delivery of messages, so that the server holds them. */
+  setPaused(isPaused: boolean): void {
+    if (isPaused) this.transport.pauseReading();
+    else this.transport.resumeReading();
+  }
+
+  /** From now on, the input is not decoded, and arrives no faster than `read` is called. No request may be pending. */
+  detach(): void {
+    this.unread = [];
+  }
+
+  /** Returns the next bytes after `detach`. Rejects once the connection is lost and all its bytes have been read. */
+  async read(): Promise<Buffer> {
+    for (;;) {
+      const chunk = this.unread?.shift();
+      if (chunk !== undefined) return chunk;
+      if (this.lost !== null) throw this.lost;
+      this.transport.resumeReading();
+      await new Promise<void>((resolve) => (this.wakeReader = resolve));
     }
-    if (!(reply instanceof ReplyError)) return reply;
-    const what = args[0] === 'AUTH' ? 'AUTH' : args.join(' '); // never print the password
-    throw new UserError(`${this.endpoint} refused ${what}: ${withoutArguments(reply)}`);
   }
 
-  close(): void {
-    this.fail('the connection was closed');
-    this.socket.destroy();
+  close(reason = CLOSED): void {
+    this.onLost = () => {};
+    this.unread &&= [];
+    this.fail(new Interrupted(`${this.name}: ${reason}`));
   }
 
-  private get endpoint(): string {
-    return `${this.address.host}:${this.address.port}`;
+  private receive(bytes: Buffer): void {
+    if (this.lost !== null) return;
+    this.hasReplied = true;
+    this.heardAt = this.host.monotonicMs();
+    this.onBytes(bytes);
+    if (this.unread !== null) {
+      if (this.unread.push(bytes) > 1) this.transport.pauseReading();
+      return this.wakeReader?.();
+    }
+    try {
+      if (!this.decoder.feed(bytes)) this.fail(new Interrupted(`${this.name}: the reply is not valid RESP`));
+    } catch (error) {
+      if (!(error instanceof UserError)) throw error;
+      this.fail(error); // the temporary file cannot be written
+    }
   }
 
-  private fail(reason: string, tlsError: TlsError | null = null): void {
-    this.lost ??= tlsError ?? new UserError(`${this.endpoint}: ${reason}`);
-    for (const one of this.pending.splice(0)) one.reject(this.lost);
-    this.socket.destroy();
+  private deliver(reply: SpooledReply): void {
+    const exchange = this.exchanges[0];
+    if (exchange !== undefined) {
+      if (exchange.replies.push(reply) === exchange.count) this.exchanges.shift()?.resolve(exchange.replies);
+    } else if (this.onMessage !== null) this.onMessage(reply as Reply);
+    // A server that refuses a client, for example in protected mode, says why before it is asked anything.
+    else if (reply instanceof ReplyError) this.fail(new Interrupted(`${this.name}: ${reply.text}`));
+  }
+
+  private watchSilence(): void {
+    const leftMs = this.heardAt + this.silenceMs - this.host.monotonicMs();
+    this.timer = null;
+    if (this.exchanges.length === 0) return;
+    if (leftMs > 0) this.timer = this.host.after(leftMs, () => this.watchSilence());
+    else this.fail(new Interrupted(`${this.name}: no reply for ${this.silenceMs / 1000} seconds`));
+  }
+
+  private onDown(error: Error | null): void {
+    const prefix = this.isUp ? this.name : `Cannot connect to ${this.name}`;
+    if (error instanceof TlsError) return this.fail(new TlsError(error.kind, `${prefix}: ${error.message}`));
+    // A Node.js server verifies the client certificate after the handshake, and rejects it by closing the connection
+    // without an alert.
+    if (this.isUp && !this.hasReplied && this.tls?.hasCertificate)
+      return this.fail(new TlsError('refuses the certificate', `${this.name} closed the connection without a reply`));
+    const reason = error?.message ?? CLOSED;
+    this.fail(new Interrupted(`${prefix}: ${reason}`, error === null ? {} : { cause: error }));
+  }
+
+  private fail(error: Error): void {
+    if (this.lost !== null) return;
+    this.lost = error;
+    this.timer?.cancel();
+    this.transport.close();
+    this.decoder.stop();
+    for (const exchange of this.exchanges.splice(0)) {
+      releaseAll(exchange.replies);
+      exchange.reject(error);
+    }
+    this.wakeReader?.();
+    this.onLost(error);
   }
 }
 
-/**
- * Strips the echoed arguments from an error reply. Otherwise, if AUTH was renamed, the "unknown command" error would
- * reveal the password.
- */
-export function withoutArguments({ text }: ReplyError): string {
-  return text.replace(/, with args beginning with: .*/s, '');
+/** Returns the arguments of AUTH, or null if there is no need to log in. */
+export function authArguments({ user = null, password }: Login): string[] | null {
+  if (user === null) return password === null ? null : [password];
+  return [user, password ?? ''];
 }
 
-function connected(address: ClientAddress): Promise<Socket> {
-  return new Promise((resolve, reject) => {
-    const socket = connect({ host: address.host, port: address.port });
-    socket.once('connect', () => {
-      socket.off('error', reject);
-      resolve(socket);
-    });
-    socket.once('error', reject);
-  });
+function encode(args: readonly Argument[]): Buffer {
+  return encodeRequest(args.map((arg) => (typeof arg === 'number' ? String(arg) : arg)));
 }

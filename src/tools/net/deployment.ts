@@ -1,28 +1,33 @@
 /**
- * One side of a copy: a server, a cluster or a Sentinel group. It finds the primaries and routes batches to them,
+ * A server, a cluster or a Sentinel group, as a client sees it. It finds the primaries and routes batches to them,
  * following MOVED and ASK. It never reconnects: a lost link fails the call, and the caller opens a new Deployment.
  */
-import { ReplyError } from '../../resp/reply-parser.js';
+import { type Address, formatAddress, resolveUnknownHost } from '../../client/address.js';
+import { keyCountsOf } from '../../client/info.js';
+import { parseRedirect } from '../../client/redirect.js';
+import { type Reply, ReplyError } from '../../resp/reply-parser.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
-import type { ClientAddress } from './connection.js';
-import type { Credentials } from '../doctor/connect.js';
-import { formatAddress } from '../doctor/server-report.js';
 import { UserError } from '../user-error.js';
-import { pause } from '../wait.js';
 import { type Batch, encodeCommand } from './batch.js';
-import { arrayOf, errorOf, Interrupted, isTransient, Link, type Reply, releaseAll } from '../copy/link.js';
+import { type ClientHost, REAL_HOST, sleep } from './client-host.js';
+import { Connection, type Credentials } from './connection.js';
+import { errorOf, Interrupted, isTransient } from './errors.js';
+import { arrayOf, releaseAll, type SpooledReply } from './reply-decoder.js';
 import { type ServerFormat, serverFormatOf } from './server-format.js';
 
 export interface Location {
   /** Addresses to try in order. For a Sentinel group, they are those of sentinels. */
-  readonly addresses: readonly ClientAddress[];
+  readonly addresses: readonly Address[];
   readonly credentials: Credentials;
   /** The name of a Sentinel group, and the credentials for its sentinels. */
   readonly sentinel: { readonly group: string; readonly credentials: Credentials } | null;
+  /** Default: this process. */
+  readonly host?: ClientHost;
 }
 
 const ASKING = encodeCommand(['ASKING']);
-const REDIRECT = /^(MOVED|ASK) (\d+) (.*):(\d+)$/;
+/** The time for which a server may be silent while it owes a reply. It equals the default of repl-timeout. */
+const SILENCE_MS = 60_000;
 /** A unit is retried for about half a minute while the cluster is down or its slot is being migrated. */
 const MAX_ATTEMPTS = 600;
 const RETRY_DELAY_MS = 50;
@@ -40,29 +45,38 @@ export async function withDeployment<T>(location: Location, use: (deployment: De
 
 export class Deployment {
   /** The addresses of the primaries, in the order of their names. */
-  primaries: readonly ClientAddress[] = [];
+  primaries: readonly Address[] = [];
   /** The addresses of all known nodes, from which a later Deployment can start. */
-  nodes: readonly ClientAddress[] = [];
+  nodes: readonly Address[] = [];
   format!: ServerFormat;
   isCluster = false;
   /** The error with which a link was lost, or null. Unconfirmed writes on that link may be lost as well. */
   failure: Error | null = null;
   /** True if a redirect has named a node that is not among `primaries`. */
   hasNewOwner = false;
-  private readonly owners = new Array<ClientAddress | undefined>(SLOT_COUNT);
-  private readonly addresses = new Map<string, ClientAddress>();
-  private readonly links = new Map<string, Promise<Link>>();
-  private readonly opened: Link[] = [];
+  private readonly owners = new Array<Address | undefined>(SLOT_COUNT);
+  private readonly addresses = new Map<string, Address>();
+  private readonly links = new Map<string, Promise<Connection>>();
+  private readonly opened: Connection[] = [];
   private readonly views: Deployment[] = [];
-  private seed!: ClientAddress;
+  private seed!: Address;
 
   private constructor(
     readonly location: Location,
     private readonly isReadOnly = false,
   ) {}
 
+  get host(): ClientHost {
+    return this.location.host ?? REAL_HOST;
+  }
+
+  /** Opens a connection of the caller's own, with the credentials of this deployment unless others are given. */
+  connect(address: Address, credentials = this.location.credentials): Promise<Connection> {
+    return Connection.open(address, credentials, { host: this.host, silenceMs: SILENCE_MS });
+  }
+
   /** `knownNodes` are further addresses to try, from an earlier connection to the same cluster. */
-  static async open(location: Location, knownNodes: readonly ClientAddress[] = []): Promise<Deployment> {
+  static async open(location: Location, knownNodes: readonly Address[] = []): Promise<Deployment> {
     let firstError: unknown = null;
     for (const address of [...location.addresses, ...knownNodes]) {
       const deployment = new Deployment(location);
@@ -78,7 +92,7 @@ export class Deployment {
     throw firstError;
   }
 
-  private async discover(address: ClientAddress): Promise<void> {
+  private async discover(address: Address): Promise<void> {
     this.seed = address;
     const seed = this.location.sentinel === null ? address : await this.askSentinel();
     const info = await (await this.link(seed)).info('default');
@@ -90,11 +104,11 @@ export class Deployment {
     this.format = infos.map(serverFormatOf).reduce((a, b) => (a.rdbVersion <= b.rdbVersion ? a : b));
   }
 
-  private async askSentinel(): Promise<ClientAddress> {
+  private async askSentinel(): Promise<Address> {
     const { group, credentials } = this.location.sentinel as NonNullable<Location['sentinel']>;
-    const link = await Link.open(this.seed, credentials);
+    const link = await this.connect(this.seed, credentials);
     try {
-      const [host, port] = arrayOf(await link.call('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', Buffer.from(group)));
+      const [host, port] = arrayOf(await link.call('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', group));
       if (host === undefined) throw new UserError(`The sentinel ${link.name} does not monitor a group "${group}".`);
       return this.addressOf(String(host), Number(String(port)));
     } finally {
@@ -111,7 +125,7 @@ export class Deployment {
       return;
     }
     const ranges = arrayOf(await (await this.link(this.seed)).call('CLUSTER', 'SLOTS')).map(arrayOf);
-    const nodes = new Set<ClientAddress>();
+    const nodes = new Set<Address>();
     this.owners.fill(undefined);
     for (const [first, last, ...members] of ranges) {
       const shard = members.map(arrayOf).map(([host, port]) => this.addressOf(String(host ?? ''), Number(port)));
@@ -121,36 +135,36 @@ export class Deployment {
     if (this.owners.includes(undefined))
       throw new Interrupted(`The cluster of ${formatAddress(this.seed)} has hash slots that no node serves.`);
     this.nodes = [...nodes];
-    this.primaries = [...new Set(this.owners as ClientAddress[])].sort((a, b) =>
+    this.primaries = [...new Set(this.owners as Address[])].sort((a, b) =>
       formatAddress(a).localeCompare(formatAddress(b)),
     );
   }
 
   /** Returns one object per address, so that addresses can be compared by identity. An unknown host is the seed's. */
-  private addressOf(host: string, port: number): ClientAddress {
-    const address = { host: host === '' || host === '?' ? this.seed.host : host, port };
+  private addressOf(host: string, port: number): Address {
+    const address = resolveUnknownHost({ host, port }, this.seed.host);
     const name = formatAddress(address);
     if (!this.addresses.has(name)) this.addresses.set(name, address);
-    return this.addresses.get(name) as ClientAddress;
+    return this.addresses.get(name) as Address;
   }
 
   /** Returns a view for reading, in which each of `nodes` replaces a primary. It closes with this deployment. */
-  through(nodes: readonly ClientAddress[]): Deployment {
+  through(nodes: readonly Address[]): Deployment {
     const view = new Deployment(this.location, true);
     Object.assign(view, { seed: this.seed, format: this.format, isCluster: this.isCluster, failure: this.failure });
     view.primaries = nodes.map(({ host, port }) => view.addressOf(host, port));
     for (const [slot, owner] of this.owners.entries())
-      view.owners[slot] = view.primaries[this.primaries.indexOf(owner as ClientAddress)] ?? owner;
+      view.owners[slot] = view.primaries[this.primaries.indexOf(owner as Address)] ?? owner;
     this.views.push(view);
     return view;
   }
 
-  ownerOf(slot: number): ClientAddress {
-    return this.owners[slot] as ClientAddress;
+  ownerOf(slot: number): Address {
+    return this.owners[slot] as Address;
   }
 
   /** The commands that await their replies from a node, which is given as host:port. */
-  unanswered(name: string): Link['unanswered'] {
+  unanswered(name: string): Connection['unanswered'] {
     const links = this.opened.filter((link) => link.name === name).map((link) => link.unanswered);
     return {
       bytes: links.reduce((sum, { bytes }) => sum + bytes, 0),
@@ -166,19 +180,19 @@ export class Deployment {
   }
 
   /** Returns the shared link to a node, with a database selected. */
-  link(address: ClientAddress, database = 0): Promise<Link> {
+  link(address: Address, database = 0): Promise<Connection> {
     const name = `${formatAddress(address)}/${database}`;
     if (!this.links.has(name)) this.links.set(name, this.openLink(address, database));
-    return this.links.get(name) as Promise<Link>;
+    return this.links.get(name) as Promise<Connection>;
   }
 
-  private async openLink(address: ClientAddress, database: number): Promise<Link> {
+  private async openLink(address: Address, database: number): Promise<Connection> {
     if (this.failure !== null) throw this.failure;
-    const link = await Link.open(address, this.location.credentials);
+    const link = await this.connect(address);
     link.onLost = (error) => (this.failure ??= error);
     this.opened.push(link);
     if (this.isReadOnly && this.isCluster) await link.ask('READONLY'); // if it fails, reads are redirected
-    const selected = database === 0 ? 'OK' : await link.ask('SELECT', database);
+    const selected = database === 0 ? null : await link.ask('SELECT', database);
     if (!(selected instanceof ReplyError)) return link;
     link.close();
     throw errorOf(`${link.name} refused SELECT ${database}`, selected);
@@ -194,28 +208,22 @@ export class Deployment {
     }
   }
 
-  onPrimaries<T>(action: (link: Link) => Promise<T>): Promise<T[]> {
+  onPrimaries<T>(action: (link: Connection) => Promise<T>): Promise<T[]> {
     return Promise.all(this.primaries.map(async (primary) => action(await this.link(primary))));
   }
 
   /** Returns the open links to the primaries, for all databases. */
-  async primaryLinks(): Promise<Link[]> {
+  async primaryLinks(): Promise<Connection[]> {
     const names = new Set(this.primaries.map(formatAddress));
     const links = await Promise.all([...this.links.values()].map((link) => link.catch(() => null)));
-    return links.filter((link): link is Link => link !== null && names.has(link.name));
+    return links.filter((link): link is Connection => link !== null && names.has(link.name));
   }
 
   /** Returns the number of keys in each database that has any. */
   async keyCounts(): Promise<Map<number, number>> {
     const counts = new Map<number, number>();
     for (const info of await this.onPrimaries((link) => link.info('keyspace')))
-      for (const [name, value] of info) {
-        const [database, keys] = [/^db(\d+)$/.exec(name)?.[1], /keys=(\d+)/.exec(value)?.[1]].map(Number) as [
-          number,
-          number,
-        ];
-        if (keys > 0) counts.set(database, (counts.get(database) ?? 0) + keys);
-      }
+      for (const [database, keys] of keyCountsOf(info)) counts.set(database, (counts.get(database) ?? 0) + keys);
     return new Map([...counts].sort(([a], [b]) => a - b));
   }
 
@@ -227,13 +235,22 @@ export class Deployment {
    * Runs a batch and returns one result per unit: its first error, or else its last reply.
    * Units may run in any order. Only a unit that the server has refused is sent again.
    */
-  async run(batch: Batch, spools = false): Promise<Reply[]> {
-    const results = new Array<Reply>(batch.slots.length);
-    const asked = new Map<number, ClientAddress>();
+  run(batch: Batch): Promise<Reply[]> {
+    return this.execute(batch, false) as Promise<Reply[]>;
+  }
+
+  /** Like `run`, but large strings go to temporary files, which the caller must close. */
+  runSpooling(batch: Batch): Promise<SpooledReply[]> {
+    return this.execute(batch, true);
+  }
+
+  private async execute(batch: Batch, spools: boolean): Promise<SpooledReply[]> {
+    const results = new Array<SpooledReply>(batch.slots.length);
+    const asked = new Map<number, Address>();
     let units = batch.slots.map((_, unit) => unit);
     try {
       for (let attempt = 1; units.length > 0; attempt++) {
-        if (attempt > 3) await pause(RETRY_DELAY_MS);
+        if (attempt > 3) await sleep(this.host, RETRY_DELAY_MS);
         const sent = await Promise.allSettled(
           this.route(batch, units, asked).map((route) => this.send(batch, route, spools, results)),
         );
@@ -248,10 +265,10 @@ export class Deployment {
     }
   }
 
-  private route(batch: Batch, units: number[], asked: ReadonlyMap<number, ClientAddress>): Route[] {
-    if (!this.isCluster) return [{ address: this.primaries[0] as ClientAddress, units, isAsking: false }];
+  private route(batch: Batch, units: number[], asked: ReadonlyMap<number, Address>): Route[] {
+    if (!this.isCluster) return [{ address: this.primaries[0] as Address, units, isAsking: false }];
     const routes: Route[] = [];
-    const byOwner = new Map<ClientAddress, Route>();
+    const byOwner = new Map<Address, Route>();
     for (const unit of units) {
       const importer = asked.get(unit);
       const address = importer ?? this.ownerOf(batch.slots[unit] as number);
@@ -268,7 +285,7 @@ export class Deployment {
     batch: Batch,
     { address, units, isAsking }: Route,
     spools: boolean,
-    results: Reply[],
+    results: SpooledReply[],
   ): Promise<void> {
     const link = await this.link(address, batch.database);
     const bytes = isAsking ? Buffer.concat([ASKING, batch.bytesOf(units)]) : batch.bytesOf(units);
@@ -283,26 +300,30 @@ export class Deployment {
       const own = count === 1 ? null : replies.slice(at, at + count);
       results[unit] =
         own === null
-          ? (replies[at] as Reply)
-          : (own.find((reply) => reply instanceof ReplyError) ?? (own.at(-1) as Reply));
+          ? (replies[at] as SpooledReply)
+          : (own.find((reply) => reply instanceof ReplyError) ?? (own.at(-1) as SpooledReply));
       at += count;
     }
   }
 
   private mustRetry(
-    result: Reply | undefined,
+    result: SpooledReply | undefined,
     unit: number,
-    asked: Map<number, ClientAddress>,
+    asked: Map<number, Address>,
     attempt: number,
   ): boolean {
     if (!(result instanceof ReplyError)) return false;
-    const [, kind, slot, host = '', port] = REDIRECT.exec(result.text) ?? [];
-    if (kind === undefined && !isTransient(result)) return false;
-    if (attempt === MAX_ATTEMPTS || /^(READONLY|REDIRECT) /.test(result.text))
+    const redirect = parseRedirect(result.text);
+    if (redirect === null && !isTransient(result)) return false;
+    if (attempt === MAX_ATTEMPTS || result.code === 'READONLY' || result.code === 'REDIRECT')
       throw new Interrupted(`${describeLocation(this.location)} replied: ${result.text}`);
-    if (kind === 'MOVED') this.hasNewOwner ||= !this.primaries.includes(this.addressOf(host, Number(port)));
-    if (kind === 'ASK') asked.set(unit, this.addressOf(host, Number(port)));
-    if (kind === 'MOVED') this.owners[Number(slot)] = this.addressOf(host, Number(port));
+    if (redirect === null) return true;
+    const node = this.addressOf(redirect.to.host, redirect.to.port);
+    if (redirect.kind === 'ASK') asked.set(unit, node);
+    else {
+      this.hasNewOwner ||= !this.primaries.includes(node);
+      this.owners[redirect.slot] = node;
+    }
     return true;
   }
 
@@ -314,7 +335,7 @@ export class Deployment {
 }
 
 interface Route {
-  readonly address: ClientAddress;
+  readonly address: Address;
   readonly units: number[];
   readonly isAsking: boolean;
 }

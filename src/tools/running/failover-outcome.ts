@@ -5,11 +5,12 @@
  *    primary with a replica ─────▶ wait for the election ─▶ the new owner
  *    primary without a replica ──▶ the slots are not served
  */
+import type { NodeLine } from '../../client/cluster-nodes.js';
 import { Connection, type Login } from '../net/connection.js';
 import type { Member } from '../cluster-directory.js';
 import { LOCALHOST } from '../ports.js';
 import { formatRanges } from '../plan.js';
-import { type NodeLine, parseView, type View } from '../topology.js';
+import { parseView, type View } from '../topology.js';
 import { until, within } from '../wait.js';
 
 export type FailoverOutcome =

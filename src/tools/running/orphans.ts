@@ -9,10 +9,10 @@
  */
 import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
+import { fieldOf } from '../../client/info.js';
 import { NODE_VARIABLE } from '../../server/start/launcher-protocol.js';
 import { Connection } from '../net/connection.js';
 import { isAlive, sendSignal } from '../launch.js';
-import { fieldOf } from '../manager.js';
 import { DEFAULT_PORT, LOCALHOST, portsFrom } from '../ports.js';
 import { until, within } from '../wait.js';
 

@@ -1,6 +1,7 @@
 /** The doctor's checks for sentinels: whether a failover could succeed, and which entries are stale. */
+import { formatAddress } from '../../client/address.js';
+import { count, field, type Fields } from '../../client/info.js';
 import { type Finding, hint, wrong } from '../doctor/finding.js';
-import { count, type Fields, field, formatAddress } from '../doctor/server-report.js';
 import { counted } from '../user-error.js';
 import {
   hasFlag,

@@ -1,9 +1,10 @@
 /** Reads the state of running sentinels, sextet's or Redis', for `status` and `doctor`. */
+import { type Address, formatAddress, resolveLoopback } from '../../client/address.js';
+import { count, field, type Fields, parseInfo } from '../../client/info.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
-import { type ClientAddress, Connection } from '../net/connection.js';
+import { Connection } from '../net/connection.js';
 import { describeAccess } from '../doctor/access.js';
 import { type Endpoint, REPLY_TIMEOUT_MS } from '../doctor/connect.js';
-import { count, type Fields, field, fieldsOf, formatAddress, resolveLoopback } from '../doctor/server-report.js';
 import { within } from '../wait.js';
 import { connect } from '../watch/node-poller.js';
 
@@ -15,7 +16,7 @@ export interface PrimaryView {
 }
 
 export interface SentinelReport {
-  readonly address: ClientAddress;
+  readonly address: Address;
   /** Why the sentinel could not be queried, or null. */
   readonly failure: string | null;
   readonly info: Fields;
@@ -37,12 +38,12 @@ export function isStrayPrimary(instance: Fields): boolean {
 }
 
 /** Returns the address under which a sentinel lists an instance. */
-export function listedAddressOf(instance: Fields): ClientAddress {
+export function listedAddressOf(instance: Fields): Address {
   return { host: field(instance, 'ip'), port: count(instance, 'port') };
 }
 
 /** Returns the address at which this machine reaches an instance that a sentinel lists. */
-export function reachableAddressOf(instance: Fields, { address }: SentinelReport): ClientAddress {
+export function reachableAddressOf(instance: Fields, { address }: SentinelReport): Address {
   return resolveLoopback(listedAddressOf(instance), address);
 }
 
@@ -75,7 +76,7 @@ async function inspect(endpoint: Endpoint): Promise<SentinelReport> {
   if (connection === null) return failed('is not responding');
   if (!(connection instanceof Connection)) return failed(describeAccess(connection)[0]);
   try {
-    const info = fieldsOf(String(await ask(connection, 'INFO')));
+    const info = parseInfo(String(await ask(connection, 'INFO')));
     if (!isSentinel(info)) return failed('is not a sentinel');
     return { address, failure: null, info, views: await readViews(connection) };
   } catch (error) {

@@ -14,7 +14,7 @@ import {
   type SecureContextOptions,
   TLSSocket,
 } from 'node:tls';
-import type { ClientAddress } from '../net/connection.js';
+import type { Address } from '../../client/address.js';
 import { UserError, withFile } from '../user-error.js';
 
 /** The TLS options, named as in redis-cli. */
@@ -97,16 +97,9 @@ export function certificateExpiryOf(socket: Socket): number | null {
   return socket instanceof TLSSocket ? Date.parse(socket.getPeerCertificate().valid_to) : null;
 }
 
-export function openSecurely({ host, port }: ClientAddress, { context, trusts }: Tls): Promise<Socket> {
+export function connectSecurely({ host, port }: Address, { context, trusts }: Tls): Socket {
   const options: ConnectionOptions = { host, port, secureContext: context, rejectUnauthorized: trusts !== 'anybody' };
   if (isIP(host) === 0) options.servername = host;
   if (trusts === 'named authority') options.checkServerIdentity = () => undefined;
-  return new Promise((resolve, reject) => {
-    const fail = (error: Error) => reject(TlsError.of(error) ?? error);
-    const socket = connect(options, () => {
-      socket.off('error', fail);
-      resolve(socket);
-    });
-    socket.once('error', fail);
-  });
+  return connect(options);
 }

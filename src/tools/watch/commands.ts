@@ -4,12 +4,14 @@
  * echoed.
  */
 import { splitArguments } from '../../base/quoting.js';
+import { type Address, formatAddress, resolveLoopback, resolveUnknownHost } from '../../client/address.js';
+import { parseRedirect } from '../../client/redirect.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import { CliReader } from '../../sim/playback/actions/cli-reader.js';
-import { type ClientAddress, Connection, withoutArguments } from '../net/connection.js';
+import { Connection } from '../net/connection.js';
 import { describeAccess } from '../doctor/access.js';
 import { REPLY_TIMEOUT_MS, type Endpoint } from '../doctor/connect.js';
-import { resolveLoopback, formatAddress } from '../doctor/server-report.js';
+import { withoutArguments } from '../net/errors.js';
 import { UserError } from '../user-error.js';
 import { within } from '../wait.js';
 import { connect } from './node-poller.js';
@@ -72,11 +74,11 @@ export async function runWithRedirects(endpoint: Endpoint, line: string): Promis
 
 const MAX_REDIRECTS = 16;
 
-function redirection({ text }: ReplyError, sender: ClientAddress) {
-  const [, code, slot, host = '', port] = /^(MOVED|ASK) (\d+) (.*):(\d+)$/.exec(text) ?? [];
-  if (code === undefined) return null;
-  const address = resolveLoopback({ host: host || sender.host, port: Number(port) }, sender);
-  return { address, slot, isAsking: code === 'ASK' };
+function redirection({ text }: ReplyError, sender: Address) {
+  const redirect = parseRedirect(text);
+  if (redirect === null) return null;
+  const address = resolveLoopback(resolveUnknownHost(redirect.to, sender.host), sender);
+  return { address, slot: redirect.slot, isAsking: redirect.kind === 'ASK' };
 }
 
 async function send(connection: Connection, args: readonly Buffer[], isAsking: boolean) {

@@ -2,17 +2,18 @@
  * Migrates slots and their keys between live nodes, like `redis-cli --cluster reshard`. Slots stay available
  * throughout. A failed migration leaves its slot open, which `redis-cli --cluster fix` repairs.
  */
+import type { Address } from '../../client/address.js';
 import type { SlotRange } from '../../sim/playback/types.js';
 import { type Migration, migrateSlots } from '../../slots/slot-migration.js';
-import type { ClientAddress, Connection } from '../net/connection.js';
-import type { Endpoint, Credentials } from '../doctor/connect.js';
+import type { Connection, Credentials } from '../net/connection.js';
+import type { Endpoint } from '../doctor/connect.js';
 import { withConnection, call } from './commands.js';
 
 export interface MigrationNode {
   readonly id: string;
   readonly endpoint: Endpoint;
   /** The address that other nodes use for this node. */
-  readonly announced: ClientAddress;
+  readonly announced: Address;
 }
 
 const KEYS_AT_ONCE = 100;

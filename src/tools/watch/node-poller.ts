@@ -5,10 +5,11 @@
  *   CLUSTER INFO ──┼──▶ told       timeout ──▶ silent       unreachable ──▶ gone       access denied ──▶ locked
  *   INFO ──────────┘
  */
+import { type Fields, parseInfo } from '../../client/info.js';
 import { type Reply, ReplyError, textOf } from '../../resp/reply-reader.js';
 import { Connection } from '../net/connection.js';
 import { type Endpoint, logIn, open, whyLost } from '../doctor/connect.js';
-import { type AccessFailure, type Fields, fieldsOf } from '../doctor/server-report.js';
+import type { AccessFailure } from '../doctor/server-report.js';
 import { parseView, type View } from '../topology.js';
 import { within } from '../wait.js';
 import { KeyEvents } from './key-events.js';
@@ -92,7 +93,7 @@ export class NodePoller {
     const refusal = [nodes, state, facts].find((reply) => reply instanceof ReplyError);
     if (refusal !== undefined) return { kind: 'locked', access: { kind: 'refused', text: refusal.text } };
     const view = parseView(textOf(nodes) ?? '');
-    const [cluster, info] = [fieldsOf(textOf(state) ?? ''), fieldsOf(textOf(facts) ?? '')];
+    const [cluster, info] = [parseInfo(textOf(state) ?? ''), parseInfo(textOf(facts) ?? '')];
     const aheadMs = Number(info.get('server_time_usec') ?? middle * 1000) / 1000 - middle;
     const explained = seesProblem(view, cluster) ? await this.explain(connection) : null;
     return { kind: 'told', view, cluster, info, aheadMs, explained };

@@ -4,8 +4,8 @@
  * Each node is shown as it reports itself. A node that times out keeps its previous state, and a node that denies
  * access is shown as the other nodes see it.
  */
-import { count, field } from '../doctor/server-report.js';
-import type { NodeLine } from '../topology.js';
+import type { NodeLine } from '../../client/cluster-nodes.js';
+import { count, field } from '../../client/info.js';
 import type { NodeSnapshot } from '../../sim/playback/types.js';
 import { electionIn, reasonIn } from './explained.js';
 import type { NodePoller, NodeState } from './node-poller.js';

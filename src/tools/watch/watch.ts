@@ -7,14 +7,13 @@
  * problem. While the cluster is changing, nodes are polled four times a second. Polling never changes a node's
  * configuration.
  */
+import { type Address, formatAddress, resolveLoopback } from '../../client/address.js';
+import type { NodeLine } from '../../client/cluster-nodes.js';
 import { describeAction } from '../../sim/playback/actions/action-runner.js';
 import type { Answer, Action, Mark, MarkKind, NodeSnapshot, Question, View } from '../../sim/playback/types.js';
 import { transitionsBetween } from '../../sim/playback/recording/transitions.js';
-import type { ClientAddress } from '../net/connection.js';
 import { describeAccess } from '../doctor/access.js';
 import type { Endpoint } from '../doctor/connect.js';
-import { resolveLoopback, formatAddress } from '../doctor/server-report.js';
-import type { NodeLine } from '../topology.js';
 import { UserError } from '../user-error.js';
 import { pause } from '../wait.js';
 import { answerOf } from './answer.js';
@@ -156,7 +155,7 @@ export class Watch {
     return found;
   }
 
-  private addresses(): Map<string, ClientAddress> {
+  private addresses(): Map<string, Address> {
     return new Map(this.pollers.flatMap(({ id, endpoint }) => (id === null ? [] : [[id, endpoint.address]])));
   }
 

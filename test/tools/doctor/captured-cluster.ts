@@ -5,8 +5,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { parseInfo } from '../../../src/client/info.js';
 import { diagnose } from '../../../src/tools/doctor/diagnose.js';
-import { fieldsOf, type ServerReport } from '../../../src/tools/doctor/server-report.js';
+import type { ServerReport } from '../../../src/tools/doctor/server-report.js';
 import { parseView } from '../../../src/tools/topology.js';
 
 const GOLDEN = join(import.meta.dirname, '..', '..', 'golden', 'doctor');
@@ -48,7 +49,7 @@ export class CapturedServer {
   }
 
   get report(): ServerReport {
-    const fields = (section: Section) => fieldsOf(this.text(section).replaceAll('\n', '\r\n'));
+    const fields = (section: Section) => parseInfo(this.text(section).replaceAll('\n', '\r\n'));
     const nodes = this.text('nodes');
     return {
       address: { host: '127.0.0.1', port: this.port },

@@ -1,14 +1,13 @@
 /** Tests the discovery of standalone primaries and replicas through INFO, using in-process mock servers. */
 import { afterEach, expect, test } from 'vitest';
-import type { ClientAddress } from '../../../src/tools/net/connection.js';
-import { formatAddress } from '../../../src/tools/doctor/server-report.js';
+import { type Address, formatAddress } from '../../../src/client/address.js';
 import { inspectAll } from '../../../src/tools/doctor/inspect.js';
 import { closeServers, serve } from '../mock-server.js';
 
 afterEach(closeServers);
 
 /** Starts a server that returns these lines for INFO and an empty array for other commands. */
-function showing(info: () => readonly string[]): Promise<ClientAddress> {
+function showing(info: () => readonly string[]): Promise<Address> {
   return serve((request) => {
     if (!request.includes('INFO')) return '*0\r\n';
     const text = info()
@@ -20,7 +19,7 @@ function showing(info: () => readonly string[]): Promise<ClientAddress> {
 
 const NO_KEY = { user: null, password: null, tls: null };
 
-async function foundFrom(address: ClientAddress): Promise<string[]> {
+async function foundFrom(address: Address): Promise<string[]> {
   const reports = await inspectAll([{ address, key: NO_KEY }]);
   return reports.map(({ address, access }) => `${formatAddress(address)} ${access.kind}`);
 }

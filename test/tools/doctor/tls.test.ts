@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createServer, type Server, type TlsOptions } from 'node:tls';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import type { ClientAddress } from '../../../src/tools/net/connection.js';
+import type { Address } from '../../../src/client/address.js';
 import { diagnose } from '../../../src/tools/doctor/diagnose.js';
 import type { Access } from '../../../src/tools/doctor/server-report.js';
 import { inspectAll } from '../../../src/tools/doctor/inspect.js';
@@ -42,7 +42,7 @@ afterAll(() => {
 });
 
 /** Starts a TLS server that replies like a standalone primary. */
-async function serveSecurely(options: TlsOptions): Promise<ClientAddress> {
+async function serveSecurely(options: TlsOptions): Promise<Address> {
   const ours = { cert: readFileSync(file('ours.crt')), key: readFileSync(file('ours.key')) };
   const server = createServer({ ...ours, ...options }, (socket) => {
     socket.on('data', (bytes) => socket.write(bytes.includes('INFO') ? '$13\r\nrole:master\r\n\r\n' : '*0\r\n'));
@@ -53,10 +53,7 @@ async function serveSecurely(options: TlsOptions): Promise<ClientAddress> {
   return { host: '127.0.0.1', port: (server.address() as AddressInfo).port };
 }
 
-async function accessTo(
-  address: ClientAddress,
-  options: Partial<TlsClientOptions> | null,
-): Promise<Access | undefined> {
+async function accessTo(address: Address, options: Partial<TlsClientOptions> | null): Promise<Access | undefined> {
   const tls = options && tlsOf({ cacert: null, cert: null, key: null, insecure: false, ...options });
   const [report] = await inspectAll([{ address, key: { user: null, password: null, tls } }]);
   return report?.access;

@@ -1,12 +1,12 @@
 /** Builds a large key of an AOF by running its history in the target, so that this machine never holds the value. */
 import { TYPE } from '../../../persistence/rdb-layout.js';
+import { Interrupted } from '../../net/errors.js';
 import { UserError } from '../../user-error.js';
 import type { Argument } from '../../net/batch.js';
 import { REPLAYABLE } from '../changes.js';
 import type { Job } from '../job.js';
 import { releaseEntries } from '../key-reader.js';
 import type { KeyWriter } from '../key-writer.js';
-import { Interrupted } from '../link.js';
 import type { StagedKey } from '../staged-key.js';
 import { type Entry, hasFieldTtlEncoding } from '../value.js';
 import { Group } from './group.js';
@@ -61,7 +61,7 @@ export class LargeKey extends Group {
         ['TYPE', staged.name],
         ['PTTL', staged.name],
       ]);
-      if (type === 'none' || job.selection.hasType?.(String(type)) === false) await staged.remove();
+      if (String(type) === 'none' || job.selection.hasType?.(String(type)) === false) await staged.remove();
       else {
         const isWritten = await staged.publish(ttl === -1 ? null : expireAt, job.existing === 'replace');
         writer.countKey({ database: this.sourceDatabase, key: this.key }, isWritten);

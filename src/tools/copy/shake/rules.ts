@@ -6,12 +6,12 @@ import { CommandTable } from '../../../commands/table.js';
 import { ReplyError } from '../../../resp/reply-parser.js';
 import { Request } from '../../../resp/request.js';
 import { regexCompiler } from '../../../server/regex-engine.js';
+import { arrayOf } from '../../net/reply-decoder.js';
 import { UserError } from '../../user-error.js';
 import { Batch } from '../../net/batch.js';
 import type { Deployment } from '../../net/deployment.js';
 import { includesType, type Report, type Selection } from '../job.js';
 import { slotOf } from '../key-reader.js';
-import { arrayOf } from '../link.js';
 import type { ShakeConfig } from './config.js';
 
 export interface ShakeCommand {

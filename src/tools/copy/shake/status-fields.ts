@@ -1,6 +1,6 @@
 /** The `reader` and `writer` members of redis-shake's status document, and the reader's part of its log line. */
 import { resolve } from 'node:path';
-import { formatAddress } from '../../doctor/server-report.js';
+import { formatAddress } from '../../../client/address.js';
 import type { Report } from '../job.js';
 import { ShardProgress } from '../progress.js';
 import type { ShakeConfig } from './config.js';

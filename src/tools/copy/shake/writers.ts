@@ -2,13 +2,14 @@
 import { closeSync, fsyncSync, openSync, writeFileSync } from 'node:fs';
 import { needsQuotes, quote } from '../../../base/quoting.js';
 import { ReplyError } from '../../../resp/reply-parser.js';
+import { errorOf } from '../../net/errors.js';
+import { arrayOf } from '../../net/reply-decoder.js';
 import { UserError, withFile } from '../../user-error.js';
 import { Batch, encodeCommand } from '../../net/batch.js';
 import { idOf, SPLITTABLE } from '../changes.js';
 import type { Deployment } from '../../net/deployment.js';
 import type { Job } from '../job.js';
 import { askEach, slotOf } from '../key-reader.js';
-import { arrayOf, errorOf } from '../link.js';
 import type { CommandInfo, ShakeCommand } from './rules.js';
 
 export type Described = readonly [command: ShakeCommand, info: CommandInfo];

@@ -1,0 +1,31 @@
+/** The failures of a tool's connection, and which of them may pass by themselves. */
+import type { ReplyError } from '../../resp/reply-parser.js';
+import { UserError } from '../user-error.js';
+
+/** A failure that may pass, such as a lost connection or a failover. `cause` is the socket's error, if there is one. */
+export class Interrupted extends UserError {}
+
+const TRANSIENT_ERRORS = /^(LOADING|BUSY|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|READONLY|NOMASTERLINK|REDIRECT) /;
+
+export function isTransient(error: ReplyError): boolean {
+  return TRANSIENT_ERRORS.test(error.text);
+}
+
+/** Converts an error reply to an exception. `what` names the server and the request. */
+export function errorOf(what: string, reply: ReplyError): UserError {
+  const message = `${what}: ${withoutArguments(reply)}`;
+  return isTransient(reply) ? new Interrupted(message) : new UserError(message);
+}
+
+/**
+ * Strips the echoed arguments from an error reply. Otherwise, if AUTH was renamed, the "unknown command" error would
+ * reveal the password.
+ */
+export function withoutArguments({ text }: Pick<ReplyError, 'text'>): string {
+  return text.replace(/, with args beginning with: .*/s, '');
+}
+
+/** Returns the error of the socket behind a failure, such as one with the code ECONNREFUSED, or else the failure. */
+export function socketErrorOf(error: unknown): unknown {
+  return error instanceof Interrupted && error.cause !== undefined ? error.cause : error;
+}
