@@ -66,6 +66,8 @@ export interface Regex {
   test(utf8: Uint8Array): boolean;
   /** The number of instructions, a measure of the expression's memory and of its time per byte. */
   programSize(): number;
+  /** Frees the states that searches have added to the expression's automaton. */
+  dropStates(): void;
 }
 
 export interface Timer {

@@ -7,18 +7,33 @@ import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import type * as Re2js from 're2js';
-import type { CompileRegex } from '../base/host.js';
+import type { CompileRegex, Regex } from '../base/host.js';
 
 export function regexCompiler(): CompileRegex {
   let engine: typeof Re2js | null = null;
   return (pattern) => {
     engine ??= loadEngine();
     try {
-      return engine.RE2JS.compile(pattern);
+      return regexOf(engine.RE2JS.compile(pattern));
     } catch (error) {
       if (error instanceof engine.RE2JSException) return null;
       throw error;
     }
+  };
+}
+
+/** re2js has no public way to empty the state cache of its automaton, but builds a new automaton on demand. */
+interface Internals {
+  readonly re2Input: { lazyDFA: object | null };
+}
+
+function regexOf(compiled: Re2js.RE2JS): Regex {
+  return {
+    test: (utf8) => compiled.test(utf8),
+    programSize: () => compiled.programSize(),
+    dropStates() {
+      (compiled as unknown as Internals).re2Input.lazyDFA = null;
+    },
   };
 }
 

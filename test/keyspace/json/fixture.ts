@@ -10,7 +10,11 @@ import { regexCompiler } from '../../../src/server/regex-engine.js';
 /** JSON documents in an arena of their own, so that `arena.used` shows every leak. */
 export class JsonFixture {
   readonly arena = new Arena();
-  readonly json = new JsonDocuments(this.arena, new KeyHasher(1, 2), regexCompiler());
+  readonly json: JsonDocuments;
+
+  constructor(compileRegex = regexCompiler()) {
+    this.json = new JsonDocuments(this.arena, new KeyHasher(1, 2), compileRegex);
+  }
 
   /** Returns a temporary slot with the value, or the error. The text is surrounded by bytes that must not be read. */
   tryParse(text: string | Uint8Array, mode: ParseMode = 'dump'): number | string {

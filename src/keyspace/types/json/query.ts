@@ -59,7 +59,11 @@ export class JsonQuery {
     this.steps = BASE_STEPS;
     this.hasFullBudget = this.isInTerm = false;
     this.wanted = limit;
-    this.visit(selectors, 0, document, 0, 0, 0);
+    try {
+      this.visit(selectors, 0, document, 0, 0, 0);
+    } finally {
+      this.regexes?.endQuery();
+    }
     return this.error === null;
   }
 
@@ -265,14 +269,13 @@ export class JsonQuery {
   private search(text: Slice, pattern: Slice): boolean {
     if (this.regexes === null) return this.abandon('ERR regular expressions are not available in a simulation');
     if (pattern.len > MAX_PATTERN_BYTES) return this.abandon(REGEX_TOO_LARGE);
-    const regex = this.regexes.get(pattern, text.len);
+    const regex = this.regexes.get(pattern);
     const size = regex === null ? 0 : regex.programSize();
     if (size > MAX_PROGRAM_SIZE) return this.abandon(REGEX_TOO_LARGE);
-    // A pattern from the document can differ every time. It is charged whether or not the cache had it, because the
-    // caches of a primary and its replica differ.
-    if (pattern === this.right.text && !this.spend(pattern.len + size * STEPS_PER_INSTRUCTION)) return false;
-    if (regex === null || !this.spend(Math.ceil((text.len * size) / 64))) return false;
-    return regex.test(text.u8.subarray(text.off, text.off + text.len));
+    // A pattern is charged even if an earlier query compiled it, because the caches of a primary and its replica differ.
+    if (!this.regexes.wasHeld && !this.spend(pattern.len + size * STEPS_PER_INSTRUCTION)) return false;
+    if (!this.spend((pattern.len >>> 3) + Math.ceil((text.len * size) / 64))) return false;
+    return regex !== null && this.regexes.search(regex, text);
   }
 }
 
