@@ -16,6 +16,8 @@ export interface Clock {
   wallMs(): number;
   /** Unix time in microseconds. */
   wallMicros(): number;
+  /** Unix time in microseconds as TIME reports it in a script or transaction that began at `startedAt`. */
+  frozenMicros(startedAt: number): number;
 }
 
 export interface ServerApi {

@@ -20,7 +20,8 @@ const MICROS = 1_000_000;
 
 export const time: Handler = (_request, reply, _db, session) => {
   const { profile, engine, server } = session.node;
-  const micros = profile.freezesTime && session.inExec ? engine.now * 1000 : server.clock.wallMicros();
+  const micros =
+    profile.freezesTime && session.inExec ? server.clock.frozenMicros(engine.now) : server.clock.wallMicros();
   reply.arrayHeader(2);
   reply.bulkInteger(Math.floor(micros / MICROS));
   reply.bulkInteger(micros % MICROS);

@@ -295,6 +295,8 @@ export class Scripting implements ScriptingApi {
       const until = engine.interpreter.deadline - SLICE_MS + GRACE_MS;
       typeof pass !== 'string' && pass.kind === 'suspended';
     ) {
+      // Redis updates its cached time while it serves the clients of a busy script. TIME shows that; TTLs do not.
+      if (this.isOverThreshold(engine)) this.node.clock.advanceFrozen(this.node.engine.now);
       if (!this.mustEnd(client)) return this.suspend(running);
       if (!running.context.hasWritten && !client.fromPrimary && this.node.host.monotonicMs() > until)
         return this.abort(running, TOO_LATE, reply);
@@ -360,14 +362,17 @@ export class Scripting implements ScriptingApi {
 
   // ── long-running scripts ──────────────────────────────────────────────────
 
+  private isOverThreshold({ interpreter }: Engine): boolean {
+    const limit = this.node.config.busyReplyThreshold;
+    return limit > 0 && interpreter.ranMs >= limit;
+  }
+
   private suspend(running: Running): void {
     const { node } = this;
     const { client, engine } = running;
-    const { ranMs } = engine.interpreter;
     if (!running.wasSuspended) running.call = { ...running.call, request: running.call.request.copy() };
     running.wasSuspended = true;
-    const limit = node.config.busyReplyThreshold;
-    if (!running.isBusy && limit > 0 && ranMs >= limit) this.becomeBusy(running, ranMs);
+    if (!running.isBusy && this.isOverThreshold(engine)) this.becomeBusy(running, engine.interpreter.ranMs);
     client.waiting = true;
     // Keeps push messages in order with those from earlier commands in the EXEC.
     if (client.inExec && !node.profile.pushesAfterReply) node.writeQueuedPushes(client);

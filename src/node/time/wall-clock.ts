@@ -16,6 +16,7 @@ const MAX_LAG_MS = 0.999;
 export class WallClock {
   private offsetMs = Number.NEGATIVE_INFINITY;
   private nextSyncAt = Number.NEGATIVE_INFINITY;
+  private advanced = { startedAt: Number.NaN, micros: 0 };
 
   constructor(private readonly host: Pick<Host, 'monotonicMs' | 'wallMs'>) {}
 
@@ -32,6 +33,15 @@ export class WallClock {
   /** Returns the Unix time in microseconds. */
   wallMicros(): number {
     return Math.floor(this.at(this.host.monotonicMs()) * 1000);
+  }
+
+  frozenMicros(startedAt: number): number {
+    return this.advanced.startedAt === startedAt ? this.advanced.micros : startedAt * 1000;
+  }
+
+  /** Brings `frozenMicros` up to date for the script or transaction that began at `startedAt`. */
+  advanceFrozen(startedAt: number): void {
+    this.advanced = { startedAt, micros: this.wallMicros() };
   }
 
   private sync(nowMs: number): void {
