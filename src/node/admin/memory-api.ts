@@ -109,7 +109,7 @@ function ratio(name: string, part: number, total: number): MemoryStat {
 }
 
 function statsOf(report: MemoryReport, hasSlotToKeys: boolean): MemoryStats {
-  const { active, allocated, rss, startup, used } = report;
+  const { active, allocated, resident, rss, startup, used } = report;
   return [
     integer('peak.allocated', report.peak),
     integer('total.allocated', used),
@@ -130,13 +130,13 @@ function statsOf(report: MemoryReport, hasSlotToKeys: boolean): MemoryStats {
     ['peak.percentage', report.peakPercent, 'ratio'],
     integer('allocator.allocated', allocated),
     integer('allocator.active', active),
-    integer('allocator.resident', rss),
+    integer('allocator.resident', resident),
     ratio('allocator-fragmentation.ratio', active, allocated),
     integer('allocator-fragmentation.bytes', active - allocated),
-    ratio('allocator-rss.ratio', rss, active),
-    integer('allocator-rss.bytes', rss - active),
-    ratio('rss-overhead.ratio', rss, rss),
-    integer('rss-overhead.bytes', 0),
+    ratio('allocator-rss.ratio', resident, active),
+    integer('allocator-rss.bytes', resident - active),
+    ratio('rss-overhead.ratio', rss, resident),
+    integer('rss-overhead.bytes', rss - resident),
     ratio('fragmentation', rss, used),
     integer('fragmentation.bytes', rss - used),
   ];

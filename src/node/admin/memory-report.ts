@@ -46,6 +46,8 @@ export interface MemoryReport {
   /** Bytes in use. The `active` field is this amount plus the free space in the arena's segments. */
   readonly allocated: number;
   readonly active: number;
+  /** The RSS, but at least `active`, as with any allocator. The RSS lacks the pages that were never written. */
+  readonly resident: number;
 }
 
 export function reportMemory(node: Node): MemoryReport {
@@ -59,6 +61,8 @@ export function reportMemory(node: Node): MemoryReport {
   const nonData = startup + clients + backlog + replicas + busLinks + appendLog + scripts + libraries;
   const overhead = databases.reduce((sum, { main, expires }) => sum + main + expires, nonData);
   const dataset = Math.max(0, used - overhead);
+  const rss = node.host.process.rssBytes();
+  const active = used + Math.max(0, engine.arena.reserved - engine.arena.used);
   const net = Math.max(1, used - startup);
   return {
     used,
@@ -72,9 +76,10 @@ export function reportMemory(node: Node): MemoryReport {
     peakPercent: (used * 100) / memory.peakBytes,
     keyCount: engine.size,
     databases,
-    rss: node.host.process.rssBytes(),
+    rss,
     allocated: used,
-    active: nonData + Math.max(engine.arena.reserved, engine.arena.used),
+    active,
+    resident: Math.max(rss, active),
   };
 }
 
