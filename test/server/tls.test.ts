@@ -47,6 +47,7 @@ beforeAll(() => {
   write('new', certify(ours, 'new', HOSTS, Date.now(), DAYS));
   writeFileSync(file('ca.crt'), ours.certificate);
   writeFileSync(file('half.crt'), ours.certificate + others.certificate.slice(0, 300)); // the second is truncated
+  writeFileSync(file('joined.crt'), ours.certificate.trimEnd() + others.certificate);
   writeFileSync(file('short.pem'), SHORT_PARAMETERS);
   writeFileSync(
     file('ed25519.key'),
@@ -189,6 +190,7 @@ test.each([
   ['tls-ca-cert-file', 'node.key', 'Failed to configure CA certificate(s) file/directory: no certificate or crl found'],
   ['tls-ca-cert-file', 'half.crt', 'Failed to configure CA certificate(s) file/directory: bad end line'],
   ['tls-key-file', 'ed25519.key', 'ed25519.key: key values mismatch'],
+  ['tls-ca-cert-file', 'joined.crt', 'Failed to configure CA certificate(s) file/directory: bad end line'],
   ['tls-ca-cert-file', 'gone.crt', 'gone.crt)'],
   ['tls-ciphers', 'TLS_AES_128_GCM_SHA256', 'Failed to configure ciphers: TLS_AES_128_GCM_SHA256'],
   ['tls-ciphers', 'DEFAULT:@SECLEVEL=5', 'node.crt: ee key too small'],

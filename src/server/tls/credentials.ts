@@ -14,6 +14,7 @@ import type { CertificateInfo, CertificateRole } from '../../base/host.js';
 import { decodeText } from '../../base/text.js';
 import type { Config } from '../../node/config/config.js';
 import { asFileError } from '../file-error.js';
+import { parseAuthorities } from './authorities.js';
 
 export interface Credentials {
   /** The TLS options for inbound connections. */
@@ -54,7 +55,6 @@ const ALLOWED_BY_DEFAULT = 'TLSv1.2 TLSv1.3';
  * `_WITH_`.
  */
 const TLS_1_3_SUITE = /^TLS_(?!.*_WITH_)/;
-const CERTIFICATE = /-----BEGIN (?:X509 |TRUSTED )?CERTIFICATE-----[^-]*(?:-----END [A-Z0-9 ]+-----)?/g;
 const DH_PARAMETERS = /-----BEGIN DH PARAMETERS-----([^-]+)-----END DH PARAMETERS-----/;
 /** The file names that OpenSSL looks up in a CA directory: the subject hash and a sequence number. */
 const AUTHORITY_FILE = /^[0-9a-f]{8}\.\d+$/;
@@ -88,22 +88,18 @@ export function readCredentials(config: Config, makeContext: MakeContext, warn: 
   if (server.maxVersion !== 'TLSv1.3') checkCipherFits(config, { ...server, ...own }, makeContext);
   if (!config.tlsSessionCaching) server.secureOptions = (server.secureOptions ?? 0) | constants.SSL_OP_NO_TICKET;
   const certificates = {
-    server: firstToExpire([own.cert]),
-    client: hasOther ? firstToExpire([other.cert]) : null,
-    ca: firstToExpire(ca.flatMap((file) => file.toString('latin1').match(CERTIFICATE) ?? [])),
+    server: firstToExpire([new X509Certificate(own.cert)]),
+    client: hasOther ? firstToExpire([new X509Certificate(other.cert)]) : null,
+    ca: firstToExpire(ca.flatMap((file) => parseAuthorities(file).certificates)),
   };
   return { server, client: { ...common, ...other }, certificates };
 }
 
-function firstToExpire(certificates: readonly (string | Buffer)[]): CertificateInfo | null {
-  const all = certificates.flatMap((pem) => {
-    try {
-      const { serialNumber, validTo } = new X509Certificate(pem);
-      return [{ serial: serialNumber, expiresAt: Date.parse(validTo) }];
-    } catch {
-      return []; // a CA file may also hold entries that are not certificates
-    }
-  });
+function firstToExpire(certificates: readonly X509Certificate[]): CertificateInfo | null {
+  const all = certificates.map(({ serialNumber, validTo }) => ({
+    serial: serialNumber,
+    expiresAt: Date.parse(validTo),
+  }));
   return all.sort((a, b) => a.expiresAt - b.expiresAt)[0] ?? null;
 }
 
@@ -176,7 +172,7 @@ function authoritiesOf(config: Config, warn: Warn): Buffer[] {
   const { tlsCaCertFile: file, tlsCaCertDir: directory } = config;
   const failure = (path: string) => (reason: string) =>
     `Failed to configure CA certificate(s) file/directory: ${reason} (${path})`;
-  const found = file === '' ? [] : [orRefuse(failure(file), () => readAuthorities(file))];
+  const found = file === '' ? [] : [orRefuse(failure(file), () => readAuthorities(file, warn))];
   if (directory === '') return found;
   // A directory prepared by `openssl rehash` often contains dangling links to removed certificates, so unreadable
   // entries are skipped.
@@ -190,7 +186,7 @@ function authoritiesOf(config: Config, warn: Warn): Buffer[] {
   };
   for (const name of skipping(directory, () => readdirSync(decodeText(directory)))) {
     const path = join(directory, name);
-    if (AUTHORITY_FILE.test(name)) found.push(...skipping(path, () => [readAuthorities(path)]));
+    if (AUTHORITY_FILE.test(name)) found.push(...skipping(path, () => [readAuthorities(path, warn)]));
   }
   if (found.length === 0 && (config.tlsAuthClients === 'yes' || config.tlsCluster))
     throw new TlsConfigError(
@@ -199,12 +195,10 @@ function authoritiesOf(config: Config, warn: Warn): Buffer[] {
   return found;
 }
 
-/** Reads a CA file. Each certificate is parsed here, because Node would silently skip invalid ones. */
-function readAuthorities(file: string): Buffer {
+function readAuthorities(file: string, warn: Warn): Buffer {
   const found = read(file);
-  const certificates = found.toString('latin1').match(CERTIFICATE) ?? [];
-  if (certificates.length === 0) throw new Error('no certificate or crl found');
-  for (const certificate of certificates) new X509Certificate(certificate);
+  for (const line of parseAuthorities(found).ignoredLines)
+    warn(`Ignoring the PEM block at line ${line} of ${file}: its BEGIN marker is not on a line of its own`);
   return found;
 }
 

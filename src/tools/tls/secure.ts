@@ -15,6 +15,7 @@ import {
   TLSSocket,
 } from 'node:tls';
 import type { Address } from '../../client/address.js';
+import { parseAuthorities } from '../../server/tls/authorities.js';
 import { UserError, withFile } from '../user-error.js';
 
 /** The TLS options, named as in redis-cli. */
@@ -33,8 +34,10 @@ export interface Tls {
 }
 
 export function tlsOf({ cacert, cert, key, insecure }: TlsClientOptions): Tls {
-  const files: SecureContextOptions = { ca: read(cacert), cert: read(cert), key: read(key) };
+  const ca = read(cacert);
+  const files: SecureContextOptions = { ca, cert: read(cert), key: read(key) };
   try {
+    if (ca !== undefined) parseAuthorities(ca);
     return {
       context: createSecureContext(files),
       trusts: insecure ? 'anybody' : cacert === null ? 'known names' : 'named authority',
