@@ -15,6 +15,9 @@
  * acknowledged. A process that is killed between two of these steps has therefore never acknowledged a change that was
  * not sent to its replicas.
  *
+ * A reply also tells the writer that other clients can see its change. The invalidations of client-side caching are
+ * therefore sent before the replies to other clients; otherwise a cache could still return the old value.
+ *
  * After a partial write, the link keeps the buffer and a new one is allocated. While that output is pending, the client
  * gets exact-size copies, so a slow client retains at most one large buffer.
  *
@@ -67,6 +70,9 @@ export class ReplyQueue {
   private readonly recipients: (Recipient | undefined)[] = [];
   private readonly ends: number[] = [];
   private readonly pushTargets: Recipient[] = [];
+  /** The clients whose replies and push messages are sent before those of all others, in this order. */
+  private readonly urgent = new Set<Recipient>();
+  private addPushes: (() => void) | null = null;
   private queued = 0;
   private armed = false; // True while an `endOfIteration` callback is scheduled.
   private isBufferRetained = false; // a link still references the buffer
@@ -100,7 +106,7 @@ export class ReplyQueue {
   /** Sends all replies immediately, including the replies to the requests that are currently being processed. */
   sendNow(to: Recipient): void {
     if (this.out.spilledBytes > 0) this.sendSpilled(to);
-    else if (this.queued > 0) {
+    else if (this.queued > 0 || this.urgent.size > 0) {
       this.queue(to);
       this.sendAll();
     } else if (this.out.pos > 0) {
@@ -140,6 +146,23 @@ export class ReplyQueue {
     this.arm();
   }
 
+  /**
+   * Gives priority to an invalidation that is queued for `to`. If it was redirected, `reader` is served before `to`, so
+   * that an invalidation never overtakes the value that it invalidates.
+   */
+  prioritize(reader: Recipient, to: Recipient): void {
+    const { urgent } = this;
+    if (to.pushed === null) return;
+    if (!urgent.has(reader)) urgent.add(reader).delete(to);
+    urgent.add(to);
+  }
+
+  /** Holds replies back until the end of the event-loop iteration, and calls `addPushes` before they are sent. */
+  beforeSending(addPushes: () => void): void {
+    this.addPushes = addPushes;
+    this.arm();
+  }
+
   /** Moves a client's queued push messages into the output buffer, so that they precede its next replies. */
   inlinePushes(to: Recipient): void {
     for (const message of to.pushed ?? []) this.out.rawBytes(message);
@@ -153,14 +176,16 @@ export class ReplyQueue {
     this.host.endOfIteration(this.endOfIteration);
   }
 
-  /** Sends all queued replies, then the push messages. */
+  /** Sends the output of the urgent clients, then the other replies, then the other push messages. */
   sendAll(): void {
     const { recipients, ends, queued } = this;
     if (queued > 1) this.singleClientCount = 0;
     this.queued = 0;
+    if (this.urgent.size > 0) this.sendUrgent(queued);
     for (let i = 0, start = 0; i < queued; i++) {
       const end = ends[i] as number;
-      this.send(recipients[i] as Recipient, start, end);
+      const to = recipients[i];
+      if (to !== undefined) this.send(to, start, end);
       recipients[i] = undefined;
       start = end;
     }
@@ -168,18 +193,37 @@ export class ReplyQueue {
     if (this.pushTargets.length > 0) this.sendPushed();
   }
 
-  private sendPushed(): void {
-    for (const to of this.pushTargets) {
-      const messages = to.pushed ?? [];
-      to.pushed = null;
-      to.pushedBytes = 0;
-      if (messages.length > 0)
-        this.write(to, messages.length === 1 ? (messages[0] as Buffer) : Buffer.concat(messages));
+  private sendUrgent(queued: number): void {
+    const { recipients, ends, urgent } = this;
+    const parts = new Map<Recipient, number[]>();
+    for (const to of urgent) parts.set(to, []);
+    urgent.clear();
+    for (let i = 0; i < queued; i++) parts.get(recipients[i] as Recipient)?.push(i);
+    for (const [to, indexes] of parts) {
+      for (const i of indexes) {
+        recipients[i] = undefined;
+        this.send(to, i === 0 ? 0 : (ends[i - 1] as number), ends[i] as number);
+      }
+      this.sendPushedTo(to);
     }
+  }
+
+  private sendPushed(): void {
+    for (const to of this.pushTargets) this.sendPushedTo(to);
     this.pushTargets.length = 0;
   }
 
+  private sendPushedTo(to: Recipient): void {
+    const messages = to.pushed ?? [];
+    to.pushed = null;
+    to.pushedBytes = 0;
+    if (messages.length > 0) this.write(to, messages.length === 1 ? (messages[0] as Buffer) : Buffer.concat(messages));
+  }
+
   private readonly endOfIteration = (): void => {
+    const { addPushes } = this;
+    this.addPushes = null;
+    addPushes?.();
     this.armed = false;
     this.singleClientCount++;
     this.sendAll();

@@ -21,6 +21,7 @@ export interface BroadcastHooks {
   /** Sends every tracking client an invalidation for all keys. */
   invalidateAll(): void;
   haveHeap(bytes: number): boolean;
+  /** Calls `run` at the end of the event-loop iteration, before its replies are sent. */
   endOfIteration(run: () => void): void;
 }
 

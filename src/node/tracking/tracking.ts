@@ -2,7 +2,7 @@
  * Client-side caching (CLIENT TRACKING): records which clients cache which keys, and sends invalidation messages.
  *
  *   GET a ─▶ TrackingTable a: 7, 12              the IDs of the tracking clients that read the key
- *   SET a ─▶ 7, 12         invalidate a          sent immediately, after any queued replies
+ *   SET a ─▶ 7, 12         invalidate a          sent after their own replies, and before the writer's
  *         ─▶ Broadcasts    invalidate a b c      sent to BCAST clients at the end of the event-loop iteration
  *
  * Invalidations caused by a client's own command are sent after the reply to that command, EXEC or script. While no
@@ -56,13 +56,13 @@ export class Tracking implements TrackingApi {
   private evictionRounds = 0;
 
   constructor(private readonly node: Node) {
-    const { engine, host, memory } = node;
+    const { engine, memory } = node;
     this.readKeys = new TrackingTable(engine.random);
     this.broadcasts = new Broadcasts(engine.random, {
       send: (client, keys) => this.send(client, arrayOf(keys)),
       invalidateAll: () => this.flushed(),
       haveHeap: (bytes) => node.checks.hasHeap(bytes),
-      endOfIteration: (run) => host.endOfIteration(run),
+      endOfIteration: (run) => node.replyQueue.beforeSending(run),
     });
     memory.usageOf.tracking = () => this.readKeys.usedBytes + this.broadcasts.usedBytes;
   }
@@ -241,14 +241,19 @@ export class Tracking implements TrackingApi {
   private send(client: Client, what: Buffer): void {
     const { tracking } = client;
     if (tracking === null || tracking.redirect === 0) {
-      if (client.resp === 3) this.node.deliver(client, invalidation(what, 3));
+      if (client.resp === 3) this.deliver(client, client, what);
       return;
     }
     const other = this.node.clients.all.get(tracking.redirect);
     if (other === undefined) {
       client.tracking = { ...tracking, isRedirectBroken: true };
       if (client.resp === 3) this.node.deliver(client, brokenRedirect(tracking.redirect));
-    } else if (other.resp === 3 || other.isSubscribed) this.node.deliver(other, invalidation(what, other.resp));
+    } else if (other.resp === 3 || other.isSubscribed) this.deliver(client, other, what);
+  }
+
+  private deliver(reader: Client, to: Client, what: Buffer): void {
+    this.node.deliver(to, invalidation(what, to.resp));
+    this.node.replyQueue.prioritize(reader, to);
   }
 
   // ── the limit ─────────────────────────────────────────────────────────────
