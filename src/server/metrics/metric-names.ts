@@ -29,6 +29,7 @@ export const GAUGES = `
   used_memory_lua=memory_used_lua_bytes used_memory_overhead=memory_used_overhead_bytes
   used_memory_startup=memory_used_startup_bytes used_memory_dataset=memory_used_dataset_bytes
   used_memory_scripts=memory_used_scripts_bytes number_of_cached_scripts
+  total_system_memory=total_system_memory_bytes
   maxmemory=memory_max_bytes maxmemory=config_maxmemory io_threads=config_io_threads
   mem_fragmentation_ratio mem_fragmentation_bytes mem_clients_slaves mem_clients_normal
   mem_not_counted_for_evict=mem_not_counted_for_eviction_bytes lazyfree_pending_objects

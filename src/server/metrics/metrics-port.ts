@@ -5,9 +5,10 @@
  *    /livez     200 while the event loop runs
  *    /readyz    200 if the server can serve clients, otherwise 503 with the reason
  */
-import type { IncomingMessage, Server, ServerResponse } from 'node:http';
+import type { Server } from 'node:net';
 import { listenOn } from '../net/listeners.js';
 import type { ListenerDeps } from '../net/open-ports.js';
+import { createHttpServer, type Page, type PageSource } from './http.js';
 import { type InfoFields, metricsOf, parseInfo } from './prometheus.js';
 
 export interface MetricsConfig {
@@ -20,9 +21,9 @@ export interface MetricsConfig {
 /** Returns the server's state in the format of INFO. */
 export type InfoSource = () => string | Promise<string>;
 
-/** The port has no authentication, so its clients get few of the process's file descriptors, and not for long. */
-const MAX_CONNECTIONS = 16;
-const IDLE_TIMEOUT_MS = 10_000;
+/** A page takes about a millisecond of the server's thread, so each is built at most this often, after a burst. */
+const BUILD_INTERVAL_MS = 50;
+const BUILD_BURST = 20;
 const BACKLOG = 128;
 
 // biome-ignore format: a table
@@ -45,12 +46,10 @@ export async function openMetricsPort(
   deps: Pick<ListenerDeps, 'note' | 'opened'>,
 ): Promise<boolean> {
   if (metricsPort === 0) return true;
-  const { createServer } = process.getBuiltinModule('node:http'); // importing it would slow down every start
+  const pageAt = pagesOf(source);
   const make = (): Server => {
-    const limits = { requestTimeout: IDLE_TIMEOUT_MS, headersTimeout: IDLE_TIMEOUT_MS };
-    const server = createServer(limits, (request, response) => void respond(request, response, source));
-    server.maxConnections = MAX_CONNECTIONS;
-    deps.opened(server.setTimeout(IDLE_TIMEOUT_MS));
+    const server = createHttpServer(pageAt);
+    deps.opened(server);
     return server;
   };
   const listening = await listenOn(metricsBind.trim().split(/\s+/), metricsPort, BACKLOG, make, deps.note);
@@ -58,28 +57,30 @@ export async function openMetricsPort(
   return listening.ok;
 }
 
-async function respond(
-  { method, url = '' }: IncomingMessage,
-  response: ServerResponse,
-  source: InfoSource,
-): Promise<void> {
-  const [status, text] =
-    method === 'GET' || method === 'HEAD' ? await pageAt(url.split('?')[0], source) : [405, 'Use GET\n'];
-  // One request per connection keeps a client from queueing responses that it never reads.
-  const headers = {
-    'Content-Type': 'text/plain; version=0.0.4; charset=utf-8',
-    Connection: 'close',
-    Allow: 'GET, HEAD',
-  };
-  response.writeHead(status, headers).end(text);
+export function pagesOf(source: InfoSource, nowMs = (): number => performance.now()): PageSource {
+  // INFO is a byte string, and error codes and names in it come from clients. Invalid UTF-8 is replaced.
+  const info = async (): Promise<string> => Buffer.from(await source(), 'latin1').toString();
+  const pages = new Map<string, () => Promise<Page>>([
+    ['/livez', async () => [200, 'ok\n']],
+    ['/readyz', rateLimited(async () => readinessOf(await info()), nowMs)],
+    ['/metrics', rateLimited(async () => [200, metricsOf(await info())], nowMs)],
+  ]);
+  return async (path) => pages.get(path)?.() ?? [404, 'The paths are /metrics, /livez and /readyz\n'];
 }
 
-async function pageAt(path: string | undefined, source: InfoSource): Promise<[status: number, text: string]> {
-  if (path === '/livez') return [200, 'ok\n'];
-  if (path !== '/metrics' && path !== '/readyz') return [404, 'The paths are /metrics, /livez and /readyz\n'];
-  // INFO is a byte string, and error codes and names in it come from clients. Invalid UTF-8 is replaced.
-  const info = Buffer.from(await source(), 'latin1').toString();
-  if (path === '/metrics') return [200, metricsOf(info)];
+function readinessOf(info: string): Page {
   const reason = whyNotReady(parseInfo(info));
   return reason === null ? [200, 'ok\n'] : [503, `not ready: ${reason}\n`];
+}
+
+/** Requests above the rate get the latest page again. They do not wait, because a probe may be among them. */
+function rateLimited(build: () => Promise<Page>, nowMs: () => number): () => Promise<Page> {
+  let latest: Promise<Page> | null = null;
+  let paidUntil = Number.NEGATIVE_INFINITY;
+  return () => {
+    const now = nowMs();
+    if (latest !== null && paidUntil - now >= BUILD_BURST * BUILD_INTERVAL_MS) return latest;
+    paidUntil = Math.max(paidUntil, now) + BUILD_INTERVAL_MS;
+    return (latest = build());
+  };
 }

@@ -19,9 +19,19 @@ function partsOf(value: string): Labels {
 
 const STATUS_VALUES = new Map(Object.entries({ ok: 1, up: 1, err: 0, fail: 0, down: 0 }));
 
+function seriesOf(name: string, labels: Labels): string {
+  const pairs = Object.entries(labels).map(([label, text = '']) => `${label}="${text.replaceAll(/["\\]/g, '\\$&')}"`);
+  return `redis_${name}${pairs.length === 0 ? '' : `{${pairs.join(',')}}`}`;
+}
+
 /** Collects samples by metric, because the format requires all samples of a metric to be adjacent. */
 class Exposition {
   private readonly families = new Map<string, string[]>();
+  private readonly series = new Set<string>();
+
+  has(name: string, labels: Labels): boolean {
+    return this.series.has(seriesOf(name, labels));
+  }
 
   add(
     type: MetricType,
@@ -32,10 +42,11 @@ class Exposition {
     suffix = '',
   ): void {
     const number = STATUS_VALUES.get(String(value)) ?? Number(value);
-    if (!Number.isFinite(number)) return;
+    const series = seriesOf(name + suffix, labels);
+    if (!Number.isFinite(number) || this.series.has(series)) return;
+    this.series.add(series);
     const lines = this.families.get(name) ?? [`# HELP redis_${name} ${help}`, `# TYPE redis_${name} ${type}`];
-    const pairs = Object.entries(labels).map(([label, text = '']) => `${label}="${text.replaceAll(/["\\]/g, '\\$&')}"`);
-    lines.push(`redis_${name}${suffix}${pairs.length === 0 ? '' : `{${pairs.join(',')}}`} ${number}`);
+    lines.push(`${series} ${number}`);
     this.families.set(name, lines);
   }
 
@@ -129,8 +140,10 @@ function addLatency(out: Exposition, cmd: string, parts: Labels, fields: InfoFie
   add(calls, {}, '_count');
 }
 
-function addReplica(out: Exposition, _index: string, parts: Labels): void {
-  const labels = { slave_ip: parts.ip, slave_port: parts.port, slave_state: parts.state };
+/** Replicas can share an address: `sextet copy --follow` has no port. Prometheus rejects a series that occurs twice. */
+function addReplica(out: Exposition, index: string, parts: Labels): void {
+  const address = { slave_ip: parts.ip, slave_port: parts.port, slave_state: parts.state };
+  const labels = out.has('connected_slave_offset_bytes', address) ? { ...address, slave_index: index } : address;
   out.add('gauge', 'connected_slave_offset_bytes', 'The acknowledged offset of the replica', parts.offset, labels);
   out.add('gauge', 'connected_slave_lag_seconds', 'The time since its last acknowledgment', parts.lag, labels);
 }

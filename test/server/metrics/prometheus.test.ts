@@ -6,6 +6,7 @@ import { metricsOf, parseInfo } from '../../../src/server/metrics/prometheus.js'
 test.each([
   ['used_memory:1024',                                'redis_memory_used_bytes 1024'],
   ['rdb_last_bgsave_status:err',                      'redis_rdb_last_bgsave_status 0'],
+  ['total_system_memory:4096',                        'redis_total_system_memory_bytes 4096'],
   ['cluster_state:ok',                                'redis_cluster_state 1'],
   ['db3:keys=5,expires=2,avg_ttl=1500',               'redis_db_avg_ttl_seconds{db="db3"} 1.5'],
   ['cmdstat_config|get:calls=2,usec=30',              'redis_commands_duration_seconds_total{cmd="config|get"} 0.00003'],
@@ -27,4 +28,14 @@ test('a server is not ready while it loads, its cluster is down, its link is dow
   const isReady = (info: string) => whyNotReady(parseInfo(info)) === null;
   expect(['loading:1', 'cluster_state:fail', 'master_link_status:down', 'sentinel_tilt:1'].filter(isReady)).toEqual([]);
   expect(isReady('loading:0\r\ncluster_state:ok\r\nmaster_link_status:up\r\nsentinel_tilt:0')).toBe(true);
+});
+
+test('replicas with the same address get distinct series', () => {
+  const info = [0, 1].map((i) => `slave${i}:ip=::1,port=0,state=online,offset=${i + 5},lag=0\r\n`).join('');
+  expect(metricsOf(info).match(/^redis_connected_slave_.*/gm)).toEqual([
+    'redis_connected_slave_offset_bytes{slave_ip="::1",slave_port="0",slave_state="online"} 5',
+    'redis_connected_slave_offset_bytes{slave_ip="::1",slave_port="0",slave_state="online",slave_index="1"} 6',
+    'redis_connected_slave_lag_seconds{slave_ip="::1",slave_port="0",slave_state="online"} 0',
+    'redis_connected_slave_lag_seconds{slave_ip="::1",slave_port="0",slave_state="online",slave_index="1"} 0',
+  ]);
 });
