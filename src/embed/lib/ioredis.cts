@@ -6,6 +6,7 @@
  * The address only selects a server; nothing connects to it. Commands wait in the offline queue of ioredis until the
  * server has started and holds the `data`. The servers follow `Date.now()`, as ioredis-mock does.
  */
+import type { EventEmitter } from 'node:events';
 import type { Duplex } from 'node:stream';
 import type * as ioredis from 'ioredis';
 import type { InMemoryTarget } from '../in-memory.js';
@@ -20,6 +21,8 @@ type ClusterOptions = ioredis.ClusterOptions & Pick<Options, 'data'> & { redisOp
 /** The name `ioredis` may be mocked or aliased to this module, so the package is loaded by its main file. */
 const MAIN_FILE = 'ioredis/built/index.js';
 const actual = (typeof jest === 'undefined' ? require(MAIN_FILE) : jest.requireActual(MAIN_FILE)) as typeof ioredis;
+/** The named export `Redis` exists only since ioredis 5.3. */
+const ActualRedis = actual.default;
 
 /** The servers have no password and no TLS, whatever the application is configured to use. */
 const WITHOUT_LOGIN = { username: undefined, password: undefined, tls: undefined };
@@ -68,6 +71,12 @@ function connectorTo(target: () => InMemoryTarget): NonNullable<ioredis.RedisOpt
   return Connector as never;
 }
 
+/** ioredis 4 starts an interval with each connection, which would keep the process alive. */
+function unrefInterval(client: EventEmitter): void {
+  const holder = client as { _addedScriptHashesCleanInterval?: { unref?(): void } | null };
+  client.on('connect', () => holder._addedScriptHashesCleanInterval?.unref?.());
+}
+
 /** Converts the formats in which ioredis-mock takes sorted sets and streams. */
 function convertValue(value: unknown): Value {
   const isMap = Object.prototype.toString.call(value) === '[object Map]';
@@ -85,7 +94,7 @@ function convertData(data: Record<string, unknown>, keyPrefix = ''): Data {
   return Object.fromEntries(entries.map(([key, value]) => [keyPrefix + key, convertValue(value)]));
 }
 
-class Redis extends actual.Redis {
+class Redis extends ActualRedis {
   constructor(...args: unknown[]) {
     const objects = args.filter((arg): arg is Options => typeof arg === 'object' && arg !== null);
     const { data, lazyConnect = false, ...options }: Options = Object.assign({}, ...objects.toReversed());
@@ -95,9 +104,12 @@ class Redis extends actual.Redis {
     // The connection waits until ioredis has parsed the arguments, which may hold a URL.
     super(first as number, second as string, { ...options, Connector, lazyConnect: true });
     address = addressOf(this.options);
-    Object.assign(this.options, { ...WITHOUT_LOGIN, lazyConnect });
+    // A server is ready when its connection opens. The check would also fail if SUBSCRIBE overtakes its INFO, which
+    // ioredis 5 allows, and which the timing of a connection in memory makes the rule.
+    Object.assign(this.options, { ...WITHOUT_LOGIN, enableReadyCheck: false, lazyConnect });
     if (data) targetFor('server', address).replaceKeys(convertData(data, this.options.keyPrefix), this.options.db ?? 0);
     clients.add(this);
+    unrefInterval(this);
     if (!lazyConnect) this.connect().catch(() => {}); // ioredis also emits the error
   }
 
@@ -121,7 +133,7 @@ class Cluster extends actual.Cluster {
 
   constructor(seeds: ioredis.ClusterNode[] = [], { data, natMap: _, ...options }: ClusterOptions = {}) {
     const [seed = {}] = seeds;
-    const parsed = new actual.Redis(seed as number, { lazyConnect: true }).options;
+    const parsed = new ActualRedis(seed as number, { lazyConnect: true }).options;
     const target = (): InMemoryTarget => targetFor('cluster', addressOf(parsed));
     const { data: nodeData, ...nodeOptions } = options.redisOptions ?? {};
     const redisOptions = { ...nodeOptions, ...WITHOUT_LOGIN, Connector: connectorTo(target) } as never;
@@ -134,6 +146,10 @@ class Cluster extends actual.Cluster {
     const keys = data ?? nodeData;
     if (keys) target().replaceKeys(convertData(keys, this.options.keyPrefix), 0);
     clients.add(this);
+    unrefInterval(this);
+    this.on('+node', unrefInterval);
+    // The slots never move, and the periodic refresh, a default in ioredis 4, would keep the process alive.
+    Object.assign(this, { resetNodesRefreshInterval: () => {} });
     if (!options.lazyConnect) this.connect().catch(() => {});
   }
 

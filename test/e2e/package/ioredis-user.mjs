@@ -1,6 +1,7 @@
-/** A program that uses `sextet/ioredis`. fixtures.test.ts runs it in a project that has installed the package. */
+/** A program that uses `sextet/ioredis`. fixtures.test.ts and test/platforms/ioredis.mjs run it in a project. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { setImmediate } from 'node:timers/promises';
 import actual from 'ioredis';
 import Redis, { Cluster, closeAll, ReplyError } from 'sextet/ioredis';
 
@@ -12,7 +13,7 @@ const data = {
   'stream:events:1-0': { polled: false },
 };
 const redis = new Redis({ data, keyPrefix: 'app:', db: 2, password: 'secret', tls: {} });
-assert.ok(redis instanceof actual.Redis && redis.duplicate() instanceof Redis);
+assert.ok(redis instanceof actual && redis.duplicate() instanceof Redis);
 assert.equal(await redis.zscore('board', 'ann'), '3');
 assert.deepEqual(await redis.xrange('events', '-', '+'), data.events);
 await assert.rejects(redis.incr('tags'), ReplyError);
@@ -22,6 +23,24 @@ assert.deepEqual(await redis.hgetall('user'), { age: '30' });
 assert.equal(await sameServer.dbsize(), 4);
 assert.equal(await new Redis(6380, { db: 2 }).dbsize(), 0);
 assert.throws(() => new Redis({ data: { k: undefined } }), { code: 'INVALID_ARGUMENT' });
+
+// SUBSCRIBE is sent while the subscriber is still in its handshake.
+const [publisher, subscriber] = [new Redis(6381), new Redis(6381)];
+subscriber.on('error', assert.fail);
+await publisher.ping();
+await subscriber.subscribe('c');
+assert.deepEqual(await Promise.all([once(subscriber, 'message'), publisher.publish('c', 'm')]), [['c', 'm'], 1]);
+for (let iterations = 0; iterations < 10; iterations++) {
+  const client = new Redis(6381).on('error', assert.fail);
+  for (let i = 0; i < iterations; i++) await setImmediate();
+  await client.subscribe(`c${iterations}`);
+  if (client.status !== 'ready') await once(client, 'ready');
+  await Promise.all([once(client, 'message'), publisher.publish(`c${iterations}`, 'm')]);
+}
+assert.deepEqual(await publisher.multi().set('k', 1).incr('k').exec(), [
+  [null, 'OK'],
+  [null, 2],
+]);
 
 const lazy = new Redis({ lazyConnect: true });
 assert.equal(lazy.status, 'wait');

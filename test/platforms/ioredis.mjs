@@ -1,0 +1,40 @@
+/**
+ * Runs a program that uses `sextet/ioredis` with several versions of ioredis.
+ *
+ *   node test/platforms/ioredis.mjs [RANGE ...]     Default: the oldest supported and the newest of each major version
+ */
+import { spawnSync } from 'node:child_process';
+import { copyFileSync, cpSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { PROJECT } from '../support/programs.mjs';
+import { buildIfMissing, installLibrary, resolveVersion } from './npm-cache.mjs';
+
+/** 5.2.4 is the last version without the export `Redis`. */
+const RANGES = ['4.28.5', '4', '5.0.0', '5.2.4', '5', '6.0.0', '6'];
+const TIMEOUT_MS = 60_000;
+
+buildIfMissing();
+const project = mkdtempSync(join(tmpdir(), 'sextet-ioredis-'));
+const modules = join(project, 'node_modules');
+// A copy, because a linked package would find the checkout's own ioredis.
+for (const name of ['package.json', 'bin', 'dist', 'lib'])
+  cpSync(join(PROJECT, name), join(modules, 'sextet', name), { recursive: true });
+copyFileSync(join(PROJECT, 'test/e2e/package/ioredis-user.mjs'), join(project, 'user.mjs'));
+
+const ranges = process.argv.length > 2 ? process.argv.slice(2) : RANGES;
+let failed = 0;
+for (const version of ranges.map((range) => resolveVersion('ioredis', range))) {
+  rmSync(join(modules, 'ioredis'), { force: true });
+  symlinkSync(installLibrary('ioredis', version), join(modules, 'ioredis'), 'junction');
+  const options = { cwd: project, encoding: 'utf8', timeout: TIMEOUT_MS };
+  const { status, stdout, stderr } = spawnSync(process.execPath, ['user.mjs'], options);
+  const isOk = status === 0 && stdout === 'done\n' && stderr === '';
+  if (!isOk) failed++;
+  console.log(
+    isOk ? `ok      ioredis ${version}` : `FAILED  ioredis ${version}, exit code ${status}\n${stdout}${stderr}`,
+  );
+}
+rmSync(project, { recursive: true });
+console.log(`${ranges.length - failed} passed, ${failed} failed`);
+process.exitCode = failed === 0 ? 0 : 1;
