@@ -58,6 +58,8 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   /** The event poller and its timer. Null until the first listener is added. */
   private polling: { poller: EventPoller; timer: Timer } | null = null;
   private runningProxy: EmbeddedProxy | null = null;
+  /** Set by `close`, so that work which is still in progress starts no node. */
+  private isClosed = false;
 
   constructor(
     private readonly random: () => number,
@@ -131,7 +133,9 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   }
 
   private async startLayout(layout: readonly Placement<N>[]): Promise<void> {
+    this.checkNotClosed();
     this.nodes.splice(0, this.nodes.length, ...layout.map(({ node }) => node));
+    for (const node of this.nodes) node.reopen();
     for (const node of this.nodes) node.writeNodesConf(nodesConfOf(node, layout));
     for (const start of await Promise.allSettled(this.nodes.map((node) => node.start())))
       if (start.status === 'rejected') throw start.reason;
@@ -156,7 +160,12 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
     }
   }
 
+  private checkNotClosed(): void {
+    if (this.isClosed) throw new SextetError('NOT_RUNNING', 'The cluster was closed');
+  }
+
   async close(): Promise<void> {
+    this.isClosed = true;
     this.runningProxy?.stop();
     this.stopPolling();
     await Promise.all(this.nodes.map((node) => node.close()));
@@ -235,11 +244,14 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
       await this.settle();
       const node = this.newNode();
       await this.assignPorts([node], options.port ?? 0);
-      node.writeNodesConf(nodesConfOf(node, [{ node, primaryId: null, slots: [] }]));
-      await node.start().catch(async (error) => {
+      try {
+        node.writeNodesConf(nodesConfOf(node, [{ node, primaryId: null, slots: [] }]));
+        await node.start();
+        this.checkNotClosed();
+      } catch (error) {
         await node.close();
         throw error;
-      });
+      }
       const members = this.activeNodes;
       this.nodes.push(node);
       for (const member of members) await member.write([['CLUSTER', 'MEET', node.host, node.port, node.busPort]]);
@@ -488,10 +500,12 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   restore(snapshot?: api.Snapshot): Promise<void> {
     return apiCall(async () => {
       const saved = this.snapshots.stateOf(snapshot);
+      this.isClosed = false;
       this.stopPolling();
       this.heal();
       // An error means that the test has made a node unusable, which a new start repairs too.
       if (await this.restoreInPlace(saved).catch(() => false)) return;
+      this.checkNotClosed();
       const members = saved.layout.map(({ node }) => node);
       await Promise.all(this.nodes.map((node) => node.wipe()));
       await Promise.all(this.nodes.filter((node) => !members.includes(node)).map((node) => node.close()));

@@ -4,8 +4,10 @@
  *
  * The subclasses are in `in-process/` and `subprocess/`.
  */
+import type { Timer } from '../base/host.js';
 import { KEY_TYPE_NAMES } from '../keyspace/types/modules/module-type.js';
 import type { Reply as RawReply } from '../resp/reply-reader.js';
+import { realTimeout } from '../server/real-timers.js';
 import { pause } from '../tools/wait.js';
 import { apiCall, keepAlive } from './calls.js';
 import { acquireCertificates, type Certificates } from './certificates.js';
@@ -67,6 +69,8 @@ const KEY_TYPES: readonly KeyType[] = KEY_TYPE_NAMES;
 const SCAN_COUNT = 10_000;
 const MAX_ATTEMPTS = 5;
 const RETRY_DELAY_MS = 50;
+/** The maximum delay that `setTimeout` accepts. */
+const MAX_TIMER_MS = 2 ** 31 - 1;
 /** Matches the timestamp, database and client address at the start of a MONITOR line. */
 const MONITOR_PREFIX = /^\S+ \[.*?\] /;
 
@@ -80,6 +84,10 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
   certificates: Certificates | null = null;
   protected readonly isClusterNode: boolean = false;
   private hasInputFiles = false;
+  /** Set by `close`, so that work which is still in progress does not start the server again. */
+  private isClosed = false;
+  /** Ends the outage of SEXTET KILL or PAUSE with FOR. Any other change of the server's state cancels it. */
+  private outageTimer: Timer | null = null;
   private readonly snapshots = new Snapshots<NodeSnapshot & AdvancedTime>();
   /** The `resolve` functions of the commands that wait for a reply on the built-in connection, oldest first. */
   private readonly pending = new Set<(reply: RawReply) => void>();
@@ -134,6 +142,8 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
    * child process that is being spawned holds copies of this process's sockets.
    */
   async start(): Promise<void> {
+    this.checkNotClosed();
+    this.cancelOutageTimer();
     if (!this.hasInputFiles) this.copyInputFiles();
     this.hasInputFiles = true;
     if (this.options.tls) {
@@ -158,9 +168,15 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
   }
 
   private async startAndLoad(): Promise<void> {
+    this.checkNotClosed();
     const listeners = listenerLines(this.port, this.certificates?.files ?? null);
     const lines = [...listeners, `bind ${HOST}`, 'save ""', ...this.extraConfig, ...configLines(this.options)];
     const instance = await this.startInstance(lines.join('\n'));
+    if (this.isClosed) {
+      instance.loaded.catch(() => {}); // the error below says why the load ends
+      instance.stop();
+    }
+    this.checkNotClosed();
     this.instance = instance;
     instance.onStop = () => {
       if (this.instance === instance) this.instance = null; // a newer instance may already be running
@@ -171,12 +187,37 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
     });
   }
 
+  private checkNotClosed(): void {
+    if (this.isClosed) throw new SextetError('NOT_RUNNING', `The server at ${this.address} was closed`);
+  }
+
+  /** Allows a closed server to start again. */
+  reopen(): void {
+    this.isClosed = false;
+  }
+
+  /** Restarts or resumes the server after `ms` of real time. */
+  endOutageAfter(ms: number, onError: (error: Error) => void): void {
+    this.cancelOutageTimer();
+    this.outageTimer = realTimeout(Math.min(ms, MAX_TIMER_MS), () => {
+      if (this.isRunning) this.resume();
+      else keepAlive(this.start()).catch(onError);
+    });
+  }
+
+  private cancelOutageTimer(): void {
+    this.outageTimer?.cancel();
+    this.outageTimer = null;
+  }
+
   kill(): void {
+    this.cancelOutageTimer();
     this.instance?.stop();
   }
 
   restart(): Promise<void> {
     return apiCall(async () => {
+      this.reopen();
       this.resume();
       if (this.instance !== null) await this.withFreeConnection((runner) => runner.execute(['SAVE']));
       this.kill();
@@ -193,6 +234,7 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
   }
 
   async close(): Promise<void> {
+    this.isClosed = true;
     this.kill();
     this.certificates?.release();
     this.certificates = null;
@@ -332,10 +374,12 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
   }
 
   pause(): void {
+    if (this.isRunning) this.cancelOutageTimer();
     this.instance?.pause();
   }
 
   resume(): void {
+    if (this.isRunning) this.cancelOutageTimer();
     this.instance?.resume();
   }
 
@@ -354,10 +398,12 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
       this.checkStandalone('restore');
       const saved = this.snapshots.stateOf(snapshot);
       this.clock.advancedMs = saved.advancedMs;
+      this.reopen();
       try {
         await this.revive();
         await this.apply(saved);
       } catch {
+        this.checkNotClosed();
         // The test may have made the server unusable, for example with another password or a corrupt AOF.
         await this.wipe();
         await this.start();

@@ -88,6 +88,54 @@ describe("clock: 'manual'", () => {
   });
 });
 
+describe('a long advance() of a cluster', () => {
+  const DAY_MS = 86_400_000;
+  const pingsOf = async (node: Server): Promise<number> =>
+    Number(/cluster_stats_messages_sent:(\d+)/.exec(String(await node.command('CLUSTER', 'INFO')))?.[1]);
+
+  test('replays no idle time, disturbs nothing, and still fails over and expires keys', async () => {
+    const cluster = await startTestCluster({ replicas: 1, clock: 'manual', config: { 'repl-backlog-ttl': 0 } });
+    await cluster.command('SET', 'short', 'v', 'PX', 200 * DAY_MS);
+    await cluster.command('SET', 'long', 'v', 'PX', 365 * DAY_MS + 7);
+    const dead = cluster.primaries.find((node) => node !== cluster.primaryOf('short'))!;
+    const [successor] = cluster.replicasOf(dead);
+    const primary = cluster.primaryOf('short');
+    dead.kill();
+    await cluster.advance(365 * DAY_MS);
+    expect(successor!.role).toBe('primary');
+    expect(await pingsOf(primary)).toBeLessThan(5000);
+    expect(await primary.command('INFO', 'stats')).toMatch(/sync_partial_ok:0.*expired_keys:1/s);
+    expect(await cluster.command('PTTL', 'long')).toBe(7);
+    expect(await primary.command('CLIENT', 'INFO')).toMatch(/ age=3153\d{4} /);
+  });
+
+  test('does not skip a timeout, a pause or a save point', async () => {
+    const config = { 'cluster-node-timeout': 20_000 };
+    for (const [command, done] of [
+      ['BLPOP none 1200', 'blocked_clients:0'],
+      ['CLIENT PAUSE 1200000 WRITE', 'paused_actions:none'],
+      ['CONFIG SET timeout 1200', 'connected_clients:1\r'],
+      ['CONFIG,SET,save,1200 1', 'rdb_changes_since_last_save:0'],
+    ] as const) {
+      const cluster = await startTestCluster({
+        primaries: 1,
+        clock: 'manual',
+        config: { ...config, compat: 'valkey-9' },
+      });
+      const [node] = cluster.nodes;
+      await node!.command('SET', 'k', 'v');
+      const [name = '', ...args] = command.split(/,/.test(command) ? ',' : ' ');
+      const client = ioredis(node!, { retryStrategy: () => null });
+      const reply = client.call(name, ...args);
+      await (name === 'BLPOP' ? untilInfo(node!, 'blocked_clients:1') : reply);
+      expect(await node!.command('INFO'), command).not.toContain(done);
+      await cluster.advance(DAY_MS);
+      expect(await node!.command('INFO'), command).toContain(done);
+      await cluster.close();
+    }
+  });
+});
+
 describe('a clock function', () => {
   const clock = (): number => Date.now();
 

@@ -5,9 +5,9 @@
  * A node is named by `host:port`, its port or its ID. Where it is optional, the default is the node that received the
  * command.
  */
-import { realTimeout } from '../../server/real-timers.js';
 import { SextetError } from '../error.js';
 import type { Cluster, ClusterNode, Disturbance, Server } from '../public.js';
+import type { EmbeddedServer } from '../in-process/server.js';
 
 export interface ControlTarget {
   /** The server that received the command. */
@@ -128,8 +128,7 @@ export async function runControlCommand(
 function kill(args: Arguments): void {
   const { server, forMs } = args.outage();
   server.kill();
-  // If the restart fails, the server stays stopped, and its log has the reason.
-  if (forMs !== null) afterOutage(forMs, () => void (server.isRunning || server.restart().catch(() => {})));
+  if (forMs !== null) endOutageAfter(server, forMs);
 }
 
 function pause(args: Arguments): void {
@@ -137,11 +136,13 @@ function pause(args: Arguments): void {
   if (forMs === null && server === args.all)
     throw new SextetError('INVALID_ARGUMENT', 'A paused server cannot receive RESUME. Add FOR and a duration.');
   server.pause();
-  if (forMs !== null) afterOutage(forMs, () => server.resume());
+  if (forMs !== null) endOutageAfter(server, forMs);
 }
 
-function afterOutage(ms: number, run: () => void): void {
-  realTimeout(Math.min(ms, 2 ** 31 - 1), run);
+/** No client waits for the restart, so its failure goes to the server's log. */
+function endOutageAfter(target: Server, ms: number): void {
+  const server = target as EmbeddedServer; // only in-process servers have the SEXTET command
+  server.endOutageAfter(ms, ({ message }) => void server.log.push(`warning: Cannot restart after KILL: ${message}`));
 }
 
 function disturb(args: Arguments): void {

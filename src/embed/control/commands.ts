@@ -38,8 +38,11 @@ export function controlGroup(host: ControlHost, run: RunControl): CommandGroup {
       const timedOut = (reply: ReplyWriter): void => reply.error('UNBLOCKED the action continues without this client');
       session.block(request, { timeoutMs: 0, keys: null, timedOut });
       host.controllers.add(client);
+      // The server may be closed before the action begins, and RESTART must not bring it back.
+      const act = (): Promise<ControlResult> =>
+        host.isStopped ? Promise.reject(new Error('The server has stopped')) : run(name, args);
       realImmediate(() =>
-        run(name, args).then(
+        act().then(
           (result) => respond(host, client, (reply) => writeResult(reply, result)),
           ({ message }: Error) => respond(host, client, (reply) => reply.error(errorReply(message))),
         ),

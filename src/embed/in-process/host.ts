@@ -122,7 +122,8 @@ export class EmbeddedHost implements Host {
   }
 
   private tracked(timer: Timer, fire: () => void): Timer {
-    this.timers.add(timer);
+    if (this.isStopped) timer.cancel();
+    else this.timers.add(timer);
     return {
       cancel: () => {
         this.timers.delete(timer);
@@ -184,6 +185,7 @@ export class EmbeddedHost implements Host {
     this.isStopped = true;
     for (const timer of this.timers) timer.cancel();
     for (const link of this.links.keys()) link.close();
+    this.tls?.stopReloads();
     this.timers.clear();
     this.deferred.clear();
   }

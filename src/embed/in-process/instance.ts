@@ -25,6 +25,7 @@ import { DisturbedNode } from './disturbed-node.js';
 import type { EmbeddedHost } from './host.js';
 import { DirectClient } from './direct-client.js';
 import { MemorySocket } from './memory-socket.js';
+import { timeUserOf } from './time-user.js';
 import type { VirtualClock } from './virtual-clock.js';
 
 const CONFIG_PATH = '/redis.conf';
@@ -50,6 +51,7 @@ export class InProcessInstance implements Instance {
   private readonly memorySockets = new Set<MemorySocket>();
   private readonly adminClients = new Set<DirectClient>();
   private client: DirectClient | null = null;
+  private readonly leaveClock: () => void;
 
   private constructor(
     private readonly host: EmbeddedHost,
@@ -61,6 +63,9 @@ export class InProcessInstance implements Instance {
     applyLogLevel();
     config.onChange(applyLogLevel);
     this.node = new DisturbedNode(host, config, control === null ? [] : [controlGroup(this, control)]);
+    const timeUser = timeUserOf(this.node);
+    clock.users.add(timeUser);
+    this.leaveClock = () => void clock.users.delete(timeUser);
     if (!clock.isReal) this.node.engine.expiryLeadMs = 1;
     this.node.fatal = (reason) => this.crash(reason);
     this.node.machine = {
@@ -92,10 +97,14 @@ export class InProcessInstance implements Instance {
       node.access.startupErrors ?? startRefusal(node.config) ?? (node.config.clusterEnabled ? node.join() : null);
     if (refusal !== null) throw new SextetError('START_FAILED', refusal.join('\n'));
     if (!isOffline) await this.listen();
-    this.loaded = new Promise((ready, rejectLoad) => {
-      this.rejectLoad = rejectLoad;
-      node.start(ready);
+    let ready = (): void => {};
+    this.loaded = new Promise((resolve, reject) => {
+      ready = resolve;
+      this.rejectLoad = reject;
     });
+    this.loaded.catch(() => {}); // if `start` throws, nobody awaits the load, and the caller gets that exception
+    // Not inside the promise's executor, which would discard an exception that follows the call of `ready`.
+    node.start(ready);
   }
 
   private async listen(): Promise<void> {
@@ -210,6 +219,7 @@ export class InProcessInstance implements Instance {
     if (this.isStopped) return;
     this.isStopped = true;
     this.host.stop();
+    this.leaveClock();
     for (const listener of this.listeners) listener.close();
     const spared = [...this.controllers].map(({ link }) => link.remote);
     for (const client of this.controllers) client.closing = true;

@@ -6,6 +6,9 @@
  *
  * The wall time can go back, for example when a snapshot is restored. The monotonic time never does.
  *
+ * The nodes of a cluster need small steps for their heartbeats. Once nothing is left to happen, `advance` passes the
+ * rest of its time on the wall clock only, so its cost does not depend on the length of the idle time.
+ *
  * Its timers do not keep the process alive.
  */
 import type { Timer } from '../../base/host.js';
@@ -24,19 +27,36 @@ const DEFAULT_STEPS = 100;
 const ROUNDING_MARGIN_MS = 2;
 /** The number of event loop iterations that a round trip between two nodes takes. */
 const ITERATIONS_PER_ROUND_TRIP = 4;
+/** While immediates are pending, Deno polls its sockets only in every 61st iteration, which is Tokio's default. */
+const IMMEDIATES_PER_POLL = process.versions.deno === undefined ? 1 : 61;
 /** The real interval at which the user's function is read while no client sends a command. */
 const FOLLOW_INTERVAL_MS = 10;
 /** Timers up to this length only yield between slices of background work, so they fire on a frozen clock too. */
 const YIELD_MS = 5;
 /** A cluster replays at most this many steps of a jump of the user's clock. The rest moves only the wall time. */
 const MAX_REPLAYED_STEPS = 800;
+/** Twenty node timeouts, which is twice the time for which a disconnected replica may be promoted by default. */
+const SETTLE_STEPS = 400;
+/** Longer than the timeouts that do not scale with the steps, such as `repl-timeout` and the ban of CLUSTER FORGET. */
+const MIN_SETTLE_MS = 120_000;
+/** A longer timer is a deadline that a test may wait for. Shorter ones also pace periodic work, which never ends. */
+const SHORT_TIMER_MS = 1000;
 /** The maximum delay that `setTimeout` accepts. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
 interface VirtualTimer {
   at: number;
   readonly everyMs: number | null;
+  readonly isDeadline: boolean;
   readonly run: () => void;
+}
+
+/** A node, as far as it measures time on the monotonic clock without a timer. */
+export interface TimeUser {
+  /** Returns how much more monotonic time may have an effect. */
+  pendingMs(): number;
+  /** Called when the wall time has moved by `ms` without the monotonic time. */
+  passedIdly(ms: number): void;
 }
 
 export class VirtualClock {
@@ -52,16 +72,18 @@ export class VirtualClock {
   private backlogMs = 0;
   private isReplaying = false;
   private readonly timers = new Set<VirtualTimer>();
+  readonly users = new Set<TimeUser>();
   /** The one real timer, and the virtual time for which it is set. */
   private alarm: { readonly at: number; readonly timer: Timer } | null = null;
 
   /**
    * `maxStepMs` is the maximum size of one step in `advance`. Larger steps would delay heartbeats until the nodes flag
-   * each other as PFAIL.
+   * each other as PFAIL. After `settleMs`, every timeout and election of the nodes' protocol has had its effect.
    */
   constructor(
     private readonly maxStepMs = Number.POSITIVE_INFINITY,
     private readonly source: Clock = 'real',
+    private readonly settleMs = Math.max(MIN_SETTLE_MS, maxStepMs * SETTLE_STEPS),
   ) {
     this.isReal = source === 'real';
     if (this.isReal) return;
@@ -114,17 +136,22 @@ export class VirtualClock {
 
   after(ms: number, run: () => void): Timer {
     const delayMs = !this.isReal && ms <= YIELD_MS ? 0 : ms;
-    return this.add({ at: this.monotonicMs() + delayMs, everyMs: null, run });
+    return this.add({ at: this.monotonicMs() + delayMs, everyMs: null, isDeadline: ms > SHORT_TIMER_MS, run });
   }
 
   every(ms: number, run: () => void): Timer {
-    return this.add({ at: this.monotonicMs() + ms, everyMs: ms, run });
+    return this.add({ at: this.monotonicMs() + ms, everyMs: ms, isDeadline: false, run });
   }
 
   private add(timer: VirtualTimer): Timer {
     this.timers.add(timer);
     if (this.alarm === null || timer.at < this.alarm.at) this.setAlarm();
-    return { cancel: () => void this.timers.delete(timer) };
+    return {
+      cancel: () => {
+        this.timers.delete(timer);
+        if (this.timers.size === 0) this.setAlarm();
+      },
+    };
   }
 
   private get firstDeadline(): number {
@@ -150,17 +177,23 @@ export class VirtualClock {
   }
 
   private ring(): void {
-    this.fireUntil(this.monotonicMs());
-    if (this.backlogMs > 0 && !this.isReplaying) void this.replayBacklog();
-    this.setAlarm();
+    try {
+      this.fireUntil(this.monotonicMs());
+      if (this.backlogMs > 0 && !this.isReplaying) void this.replayBacklog();
+    } finally {
+      this.setAlarm(); // a test runner survives an exception, and the other nodes must keep ticking
+    }
   }
 
   private async replayBacklog(): Promise<void> {
     const ms = this.backlogMs;
     this.backlogMs = 0;
     this.isReplaying = true;
-    await this.inSteps(ms, DEFAULT_STEPS, (stepMs) => (this.aheadMs += stepMs));
-    this.isReplaying = false;
+    try {
+      await this.inSteps(ms, DEFAULT_STEPS, (stepMs) => (this.aheadMs += stepMs));
+    } finally {
+      this.isReplaying = false;
+    }
   }
 
   private fireUntil(now: number): void {
@@ -179,25 +212,54 @@ export class VirtualClock {
    */
   async advance(ms: number, steps = DEFAULT_STEPS): Promise<void> {
     if (!this.isReal) await roundTrip(); // commands that are already on their way run at the old time
-    await this.inSteps(this.isReal ? ms + ROUNDING_MARGIN_MS : ms, steps, (stepMs) => this.skip(stepMs));
+    const totalMs = this.isReal ? ms + ROUNDING_MARGIN_MS : ms;
+    await this.inSteps(totalMs, steps, (stepMs) => this.skip(stepMs), this.idleSkipper(Math.ceil(ms / steps)));
   }
 
-  private async inSteps(ms: number, steps: number, move: (stepMs: number) => void): Promise<void> {
-    const end = this.monotonicMs() + ms;
+  /** Returns a function that passes up to `sliceMs` on the wall clock only if nothing is left to happen. */
+  private idleSkipper(sliceMs: number): (leftMs: number) => number {
+    let idleAt = this.monotonicMs() + this.settleMs;
+    let hasAskedUsers = false;
+    return (leftMs) => {
+      const now = this.monotonicMs();
+      if (now < idleAt || leftMs <= 0) return 0;
+      let busyMs = hasAskedUsers ? 0 : Math.max(0, ...[...this.users].map((user) => user.pendingMs()));
+      hasAskedUsers = true;
+      if ([...this.timers].some(({ isDeadline }) => isDeadline)) busyMs = Math.max(busyMs, this.maxStepMs);
+      if (busyMs > 0) {
+        idleAt = now + busyMs;
+        return 0;
+      }
+      const idleMs = Math.floor(Math.min(leftMs, sliceMs));
+      this.wallAheadMs += idleMs;
+      for (const user of this.users) user.passedIdly(idleMs);
+      return idleMs;
+    };
+  }
+
+  private async inSteps(
+    ms: number,
+    steps: number,
+    move: (stepMs: number) => void,
+    skipIdle: (leftMs: number) => number = () => 0,
+  ): Promise<void> {
+    let end = this.monotonicMs() + ms;
     const minStepMs = Math.ceil(Math.min(ms / steps, this.maxStepMs));
     for (let leftMs = ms; leftMs > 0; ) {
       const stepMs = Math.min(leftMs, Math.max(Math.ceil(this.firstDeadline - this.monotonicMs()), minStepMs));
+      const idleMs = skipIdle(leftMs - stepMs);
+      end -= idleMs;
       move(stepMs);
       this.fireUntil(this.monotonicMs());
       await roundTrip();
-      leftMs = this.isReal ? end - this.monotonicMs() : leftMs - stepMs;
+      leftMs = this.isReal ? end - this.monotonicMs() : leftMs - stepMs - idleMs;
     }
     this.setAlarm();
   }
 }
 
 async function roundTrip(): Promise<void> {
-  for (let i = 0; i < ITERATIONS_PER_ROUND_TRIP; i++) await nextIteration();
+  for (let i = 0; i < ITERATIONS_PER_ROUND_TRIP * IMMEDIATES_PER_POLL; i++) await nextIteration();
 }
 
 export function nextIteration(): Promise<void> {

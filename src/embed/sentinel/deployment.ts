@@ -70,8 +70,10 @@ export class EmbeddedDeployment implements api.SentinelDeployment {
     private readonly options: api.SentinelOptions,
   ) {
     this.name = options.name ?? DEFAULTS.name;
-    this.clock = new VirtualClock(STEP_MS, options.clock);
-    this.timeoutMs = SETTLE_TIMEOUT_MS + (options.downAfterMs ?? DEFAULTS.downAfterMs);
+    const { downAfterMs = DEFAULTS.downAfterMs } = options;
+    this.timeoutMs = SETTLE_TIMEOUT_MS + downAfterMs;
+    // The longest period of Sentinel: a replica is not promoted after ten times `downAfterMs` without its primary.
+    this.clock = new VirtualClock(STEP_MS, options.clock, this.timeoutMs + downAfterMs * 10);
   }
 
   /** Retries with other ports if another process takes one of them first. */

@@ -32,12 +32,16 @@ interface Run {
   readonly sockets: Set<Socket>;
   client: DirectClient | null;
   isPaused: boolean;
+  /** A listener that is closed before it has reported its start would never report it. */
+  isOpening: boolean;
 }
 
 export class EmbeddedSentinel implements SentinelProcess {
   readonly host = HOST;
   readonly log: string[] = [];
   private run: Run | null = null;
+  /** Counts the calls of `kill`, which also end the retries of a start. */
+  private kills = 0;
   private readonly files = new MemoryFiles(new Map(), (ms, run) => void this.run?.host.after(ms, run));
 
   constructor(
@@ -62,9 +66,11 @@ export class EmbeddedSentinel implements SentinelProcess {
       try {
         await this.open();
       } catch (error) {
-        this.kill();
+        if (!(error instanceof SextetError && error.code === 'NOT_RUNNING')) this.kill(); // else it is a later run
         if (attempt === MAX_ATTEMPTS || !isPortInUse(error)) throw error;
+        const { kills } = this;
         await pause(RETRY_DELAY_MS);
+        if (this.kills !== kills) throw error;
       }
     }
   }
@@ -85,7 +91,15 @@ export class EmbeddedSentinel implements SentinelProcess {
       spawn: (argv, exited) => REAL_SYSTEM.spawn(argv, (...result) => host.whenActive(() => exited(...result))),
     });
     if (server.loadFailure !== null) throw startFailed(server.loadFailure.stderr);
-    const run: Run = { host, server, listeners: [], sockets: new Set(), client: null, isPaused: false };
+    const run: Run = {
+      host,
+      server,
+      listeners: [],
+      sockets: new Set(),
+      client: null,
+      isPaused: false,
+      isOpening: true,
+    };
     this.run = run;
     server.machine = { ...server.machine, exit: () => this.kill() };
     const warnings: string[] = [];
@@ -93,7 +107,13 @@ export class EmbeddedSentinel implements SentinelProcess {
     const tls = new Tls(line.config, note);
     host.tls = tls;
     const hooks = { tls, note, needsSockets: true, opened: (listener: Listener) => track(run, listener) };
-    if (!tls.begin() || !(await openClientPorts(server, hooks))) throw startFailed(warnings.join('\n'));
+    const isOpen = tls.begin() && (await openClientPorts(server, hooks));
+    run.isOpening = false;
+    if (this.run !== run) {
+      for (const listener of run.listeners) listener.close();
+      throw new SextetError('NOT_RUNNING', `The sentinel on port ${this.port} was stopped while it was starting`);
+    }
+    if (!isOpen) throw startFailed(warnings.join('\n'));
     server.start();
   }
 
@@ -124,12 +144,13 @@ export class EmbeddedSentinel implements SentinelProcess {
   }
 
   kill(): void {
+    this.kills++;
     const { run } = this;
     if (run === null) return;
     this.run = null;
     run.host.stop();
     run.server.runner.stop();
-    for (const listener of run.listeners) listener.close();
+    if (!run.isOpening) for (const listener of run.listeners) listener.close();
     for (const socket of run.sockets) socket.destroy();
     run.client?.rejectPending('The sentinel has stopped');
   }

@@ -46,6 +46,8 @@ export class KeepAlive {
   round = 0;
   private readonly connections = new Set<TrackedConnection>();
   private timer: Timer | null = null;
+  /** The timers that end a burst of probes. */
+  private readonly bursts = new Map<TrackedConnection, Timer>();
 
   constructor(
     private readonly seconds: () => number,
@@ -65,6 +67,8 @@ export class KeepAlive {
 
   remove(connection: TrackedConnection): void {
     this.connections.delete(connection);
+    this.bursts.get(connection)?.cancel();
+    this.bursts.delete(connection);
     if (this.connections.size > 0 || this.timer === null) return;
     this.timer.cancel();
     this.timer = null;
@@ -81,6 +85,9 @@ export class KeepAlive {
 
   private probeBurst(connection: TrackedConnection): void {
     keepAlive(connection, connection.idleSeconds);
-    this.timers.after(BURST_MS, () => connection.setKeepAlive(false));
+    this.bursts.set(
+      connection,
+      this.timers.after(BURST_MS, () => connection.setKeepAlive(false)),
+    );
   }
 }
