@@ -31,12 +31,10 @@ import { systemPath } from './system-path.js';
 /** Flags for creating a file. O_NOFOLLOW prevents an attacker from redirecting the write with a symbolic link. */
 const CREATE = constants.O_WRONLY | constants.O_CREAT | constants.O_TRUNC | (constants.O_NOFOLLOW ?? 0);
 
-/** Flags for a new AOF. O_APPEND keeps writes at the end of the file even after a truncation. */
-const NEW_LOG = CREATE | constants.O_APPEND;
-
 /** Flags for holding a file of any type open while it is unlinked. See `release`. */
 const KEEP = constants.O_RDONLY | (constants.O_NONBLOCK ?? 0) | (constants.O_NOFOLLOW ?? 0);
 
+/** O_APPEND keeps writes at the end of the file even after a truncation. */
 const APPEND = constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND | (constants.O_NOFOLLOW ?? 0);
 
 export class RealFiles implements Files {
@@ -150,9 +148,10 @@ export class RealFiles implements Files {
 
   openForAppend(path: string, how: 'new' | 'append'): AppendFile {
     try {
-      const flags = how === 'new' ? NEW_LOG : APPEND;
-      if (this.isWindows) return new WindowsLogFile(openSync(systemPath(path), flags & ~constants.O_APPEND, 0o644));
-      return new RealLogFile(openSync(systemPath(path), flags, 0o644));
+      // Deno refuses O_TRUNC together with O_APPEND.
+      if (how === 'new') closeSync(openSync(systemPath(path), CREATE, 0o644));
+      if (this.isWindows) return new WindowsLogFile(openSync(systemPath(path), APPEND & ~constants.O_APPEND, 0o644));
+      return new RealLogFile(openSync(systemPath(path), APPEND, 0o644));
     } catch (error) {
       throw asFileError(error);
     }

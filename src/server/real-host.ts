@@ -133,9 +133,10 @@ function processInfo(configFile: string): ProcessInfo {
     heap: heapWatch(),
     totalMemoryBytes: totalmem,
     freeMemoryBytes: freemem,
+    // Node counts the iterations since 20.18 and 22.8. Bun and Deno measure neither value.
     eventLoop: () => ({
-      cycles: performance.nodeTiming.uvMetricsInfo.loopCount,
-      activeMs: performance.eventLoopUtilization().active,
+      cycles: performance.nodeTiming?.uvMetricsInfo?.loopCount ?? 0,
+      activeMs: performance.eventLoopUtilization?.().active ?? 0,
     }),
     cpu() {
       const { user, system } = process.cpuUsage();

@@ -2,8 +2,9 @@
  * Timers and clocks that a test runner cannot fake, for code that may run inside a test process.
  *
  * Runners replace the globals and the exports of `node:timers`, possibly before this module loads. A function is
- * therefore used only if it is still Node's own. The fallback is the prototype of `scheduler`, which no runner replaces
- * and which calls Node's internal timers.
+ * therefore used only if it is still the runtime's own. The fallback is `scheduler`, which no runner replaces and which
+ * calls the internal timers. Node keeps the methods of `scheduler` and `performance` on their prototypes, and Bun on
+ * the objects themselves.
  */
 import { performance } from 'node:perf_hooks';
 import { scheduler } from 'node:timers/promises';
@@ -18,18 +19,29 @@ interface Scheduler {
 const hasSource = (fn: unknown, text: string): boolean =>
   typeof fn === 'function' && Function.prototype.toString.call(fn).includes(text);
 
-const globals = { setTimeout, clearTimeout, setImmediate };
-const hasRealTimeout = hasSource(setTimeout, 'new Timeout(') && hasSource(clearTimeout, '_onTimeout');
-const realScheduler: Scheduler = Object.getPrototypeOf(scheduler);
+/** Bun's timers are native functions. */
+const isOwn = (fn: unknown, name: string, nodeSource: string): boolean =>
+  hasSource(fn, nodeSource) || hasSource(fn, `function ${name}() { [native code] }`);
 
-export const realMonotonicMs: () => number = Object.getPrototypeOf(performance).now.bind(performance);
+/** Returns the prototype if it has the method, because a fake is installed on the object itself. */
+function ownerOf<T extends object>(object: T, method: keyof T): T {
+  const prototype = Object.getPrototypeOf(object);
+  return typeof prototype?.[method] === 'function' ? prototype : object;
+}
+
+const globals = { setTimeout, clearTimeout, setImmediate };
+const hasRealTimeout =
+  isOwn(setTimeout, 'setTimeout', 'new Timeout(') && isOwn(clearTimeout, 'clearTimeout', '_onTimeout');
+const realScheduler = ownerOf(scheduler as unknown as Scheduler, 'yield');
+
+export const realMonotonicMs: () => number = ownerOf(performance, 'now').now.bind(performance);
 
 export const realWallMs: () => number = hasSource(Date.now, 'function now() { [native code] }')
   ? Date.now
   : runInNewContext('Date.now');
 
 /** Like `setImmediate`. */
-export const realImmediate: (run: () => void) => unknown = hasSource(setImmediate, 'new Immediate(')
+export const realImmediate: (run: () => void) => unknown = isOwn(setImmediate, 'setImmediate', 'new Immediate(')
   ? globals.setImmediate
   : (run) => realScheduler.yield.call(scheduler).then(run);
 
@@ -43,7 +55,9 @@ export function realTimeout(ms: number, run: () => void, { ref = false } = {}): 
   const abort = new AbortController();
   realScheduler.wait.call(scheduler, ms, { signal: abort.signal, ref }).then(
     () => abort.signal.aborted || run(),
-    () => {}, // cancelled
+    (error) => {
+      if (!abort.signal.aborted) throw error;
+    },
   );
   return { cancel: () => abort.abort() };
 }

@@ -1,9 +1,10 @@
 /**
- * A short tour of everything that depends on the operating system or on the Node version, with the programs in `dist/`.
+ * A short tour of everything that depends on the operating system or on the runtime, with the programs in `dist/`.
  *
- *   node test/platforms/checks.mjs [OTHER_NODE]
+ *   node test/platforms/checks.mjs [--quick] [OTHER_NODE]
  *
  * It needs only Node, so `smoke.mjs` can run it under Wine. OTHER_NODE is another version of Node, on Linux.
+ * `--quick` runs only the checks in `QUICK`.
  */
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
@@ -15,11 +16,15 @@ import { join } from 'node:path';
 import sextet from '../../lib/sextet.cjs';
 import { warmUpServer } from '../../scripts/warm-up.mjs';
 import { callOnce } from '../support/client.mjs';
-import { isPortFree, PROJECT, SEXTET_SERVER, startServer, stopAll } from '../support/launcher.mjs';
+import { freePort, isPortFree, PROJECT, SEXTET_SERVER, startServer, stopAll } from '../support/launcher.mjs';
 import { until } from '../support/until.mjs';
 
 const CLI = join(PROJECT, 'bin', 'sextet.js');
-const [otherNode] = process.argv.slice(2);
+const isQuick = process.argv.includes('--quick');
+const [otherNode] = process.argv.slice(2).filter((arg) => arg !== '--quick');
+const QUICK = /^(an embedded|a server with|saves|nodes end)/;
+/** Bun and Node before 22.7 cannot use the abstract sockets on which other launchers hold their locks. */
+const sharesLocks = !process.versions.bun && !/^22\.[0-6]\./.test(process.versions.node);
 
 function cli(args, node = process.execPath) {
   const { status, stdout, stderr } = spawnSync(node, [CLI, ...args], { encoding: 'utf8', timeout: 120_000 });
@@ -44,7 +49,8 @@ async function withLauncher(node, dir, run) {
   let ports;
   for (const stream of [launcher.stdout, launcher.stderr]) stream.on('data', (bytes) => (output += bytes));
   try {
-    await until(() => output.includes('stops all nodes'), { describe: () => output });
+    await until(() => output.includes('stops all nodes') || launcher.exitCode !== null, { describe: () => output });
+    assert.equal(launcher.exitCode, null, output);
     ports = JSON.parse(cliOk('status', '--json', '--dir', dir)).nodes.map(({ port }) => port);
     await run(launcher, ports[0]);
   } finally {
@@ -72,6 +78,42 @@ const CHECKS = {
     } finally {
       await cluster.close();
     }
+  },
+
+  async 'an embedded server ticks, and has the INFO of each profile'() {
+    for (const compat of ['redis-7.0', 'valkey-9', 'redis-8']) {
+      const server = await sextet.startServer({ config: { compat } });
+      try {
+        await server.command('SET', 'k', 'v', 'PX', 1);
+        await until(async () => (await server.command('INFO', 'stats')).includes('expired_keys:1'));
+        assert.doesNotMatch(await server.command('INFO', 'everything'), /undefined|NaN/);
+        assert.equal(await server.command('BLPOP', 'none', 0.01), null);
+      } finally {
+        await server.close();
+      }
+    }
+  },
+
+  async 'sentinels fail over, and the proxy serves a cluster'() {
+    const deployment = await sextet.startSentinel({ replicas: 1, data: { k: 'v' } });
+    const cluster = await sextet.startCluster({ proxy: true, data: { a: 1, b: 2 } });
+    try {
+      deployment.primary.kill();
+      await deployment.settle();
+      assert.equal(await deployment.primary.command('GET', 'k'), 'v');
+      assert.deepEqual(await callOnce(cluster.proxy.port, 'MGET', 'a', 'b'), ['1', '2']);
+    } finally {
+      await Promise.all([deployment.close(), cluster.close()]);
+    }
+  },
+
+  async 'CONFIG SET moves the port, or says that the runtime cannot'() {
+    const server = await startServer();
+    const port = await freePort();
+    const move = callOnce(server.port, 'CONFIG', 'SET', 'bind', 'localhost', 'port', port);
+    if (!process.versions.bun) return assert.deepEqual([await move, await callOnce(port, 'PING')], ['OK', 'PONG']);
+    await assert.rejects(move, /cannot open a listener/);
+    assert.equal(await callOnce(server.port, 'PING'), 'PONG');
   },
 
   async 'a server with isolation "process" restarts'() {
@@ -131,7 +173,7 @@ const CHECKS = {
   },
 };
 
-if (otherNode !== undefined) {
+if (otherNode !== undefined && sharesLocks) {
   CHECKS['sextet up sees the locks of another Node version'] = async (dir) => {
     const nodes = [process.execPath, otherNode];
     for (const [i, [first, second]] of [nodes, nodes.toReversed()].entries()) {
@@ -152,9 +194,11 @@ if (otherNode !== undefined) {
   };
 }
 
-console.log(`Node ${process.version} on ${process.platform}`);
+const { bun, deno, node } = process.versions;
+console.log(`${bun ? `Bun ${bun}` : deno ? `Deno ${deno}` : `Node ${node}`} on ${process.platform}`);
+const selected = Object.entries(CHECKS).filter(([name]) => !isQuick || QUICK.test(name));
 let failed = 0;
-for (const [name, check] of Object.entries(CHECKS)) {
+for (const [name, check] of selected) {
   const dir = mkdtempSync(join(tmpdir(), 'sextet smoke é-'));
   try {
     await check(dir);
@@ -167,5 +211,5 @@ for (const [name, check] of Object.entries(CHECKS)) {
   // Windows cannot remove the working directory of a node that is still exiting.
   await rm(dir, { recursive: true, force: true, maxRetries: 20 });
 }
-console.log(`${Object.keys(CHECKS).length - failed} passed, ${failed} failed`);
+console.log(`${selected.length - failed} passed, ${failed} failed`);
 process.exit(failed === 0 ? 0 : 1);

@@ -7,7 +7,9 @@
  */
 import type { Server } from 'node:net';
 import type { Config } from '../../node/config/config.js';
-import { listenSync, listenOn } from './listeners.js';
+import { CAN_LISTEN_SYNC, listenSync, listenOn } from './listeners.js';
+
+const UNSUPPORTED = 'This JavaScript runtime cannot open a listener while the server runs.';
 
 /** One of the two client ports: plaintext or TLS. */
 export interface ClientPort {
@@ -71,6 +73,7 @@ export class ClientPorts {
   private moveAddresses(): string | null {
     const wanted = this.config.bind.join(' ');
     if (wanted === this.openAddresses) return null;
+    if (!CAN_LISTEN_SYNC) return UNSUPPORTED; // before the old listeners are closed
     this.openAddresses = wanted;
     for (const port of this.ports) close(port);
     if (this.ports.every((port) => this.move(port) === null)) return null;
@@ -82,6 +85,7 @@ export class ClientPorts {
   private move(port: OpenPort): string | null {
     const { bind, tcpBacklog } = this.config;
     const wanted = port.wanted();
+    if (wanted !== 0 && !CAN_LISTEN_SYNC) return UNSUPPORTED;
     const error = wanted === 0 ? null : (port.prepare?.() ?? null);
     if (error !== null) return error;
     const servers = wanted === 0 ? [] : listenSync(bind, wanted, tcpBacklog, port.make, this.note);

@@ -79,6 +79,8 @@ interface Handle {
 type MakeHandle = (address: string, port: number, family: 4 | 6, fd: null, flags: number) => Handle | number;
 const makeHandle = (net as { _createServerHandle?: MakeHandle })._createServerHandle;
 const IPV6_ONLY = 1;
+/** False on Bun. */
+export const CAN_LISTEN_SYNC = makeHandle !== undefined;
 
 /**
  * A synchronous version of `listenOn` for CONFIG SET. The port must be open before the reply is sent, because the
@@ -111,7 +113,7 @@ export function listenSync(
 }
 
 function openHandle(host: string, port: number, backlog: number): Handle | ListenError {
-  if (makeHandle === undefined) return { message: 'this Node.js version cannot open a listener synchronously' };
+  if (makeHandle === undefined) return { message: 'this runtime cannot open a listener synchronously' };
   const address = isIP(host) > 0 ? host : lookupSync(host);
   const family = isIP(address);
   if (family === 0) return { syscall: 'getaddrinfo', message: '' };
@@ -123,14 +125,13 @@ function openHandle(host: string, port: number, backlog: number): Handle | Liste
   return { code: getSystemErrorName(failed), message: '' };
 }
 
-const LOOKUP = "require('dns').lookup(process.argv[1], 4, (_, address = '') => process.stdout.write(address));";
+const LOOKUP = "require('dns').lookup(process.env.LOOKUP, 4, (_, address = '') => process.stdout.write(address));";
 
 /** Resolves a host name, or returns ''. It uses a child process because Node has no synchronous lookup. */
 function lookupSync(name: string): string {
-  return (
-    spawnSync(process.execPath, ['-e', LOOKUP, '--', name], { timeout: 5000, encoding: 'utf8', windowsHide: true })
-      .stdout ?? ''
-  );
+  const env = { ...process.env, LOOKUP: name }; // runtimes differ in the arguments that they give to `-e`
+  const options = { env, timeout: 5000, encoding: 'utf8', windowsHide: true } as const;
+  return name.includes('\0') ? '' : (spawnSync(process.execPath, ['-e', LOOKUP], options).stdout ?? '');
 }
 
 async function listenAt(

@@ -6,7 +6,6 @@
  * node deletes its directory and exits.
  */
 import { fstatSync, rmSync } from 'node:fs';
-import { Socket } from 'node:net';
 import { dirname } from 'node:path';
 import { DETACHED, LENT, NODE_VARIABLE } from './launcher-protocol.js';
 
@@ -21,7 +20,7 @@ export function followLauncher(log: (line: string) => void, shutDown: () => void
   if (home === undefined) return;
   delete process.env[NODE_VARIABLE]; // child processes must not inherit the variable
   if (fstatSync(0).isCharacterDevice()) return; // `daemonize` replaced stdin with /dev/null
-  const line = new Socket({ fd: 0 });
+  const line = process.stdin; // Bun cannot make a net.Socket from a descriptor
   let received = '';
   line.on('data', (chunk) => {
     received += chunk;

@@ -217,11 +217,13 @@ function protocolsOf(text: string): SecureContextOptions {
 /** Builds the TLS options for the server side. Sessions are resumed with tickets, so no session cache is needed. */
 function forServer(config: Config, makeContext: MakeContext): SecureContextOptions {
   const { tlsDhParamsFile, tlsSessionCacheTimeout, tlsPreferServerCiphers } = config;
-  const dhparam = tlsDhParamsFile === '' ? 'auto' : readDhParameters(tlsDhParamsFile);
+  // Bun refuses 'auto', because BoringSSL has no DHE ciphers.
+  const automatic = process.versions.bun === undefined ? 'auto' : undefined;
+  const dhparam = tlsDhParamsFile === '' ? automatic : readDhParameters(tlsDhParamsFile);
   const parameters = tried(
     (reason) => `Failed to load DH params file: ${tlsDhParamsFile}: ${reason}`,
     makeContext,
-    () => ({ dhparam }),
+    () => (dhparam === undefined ? {} : { dhparam }),
   );
   return {
     ...parameters,

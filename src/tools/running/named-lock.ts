@@ -5,11 +5,14 @@
  *    Windows    a named pipe
  *    macOS      a socket file per user; it survives a kill, so a lock file next to it decides ownership
  *
+ * Bun and early releases of Node 22 refuse the address of the abstract socket. They use a socket file, which is stale
+ * if nobody listens on it. Other runtimes see such a lock, but these two cannot see an abstract one.
+ *
  * The holder accepts connections, which lets other processes ask for its pid.
  */
 import { createHash } from 'node:crypto';
-import { closeSync, constants, openSync, rmSync } from 'node:fs';
-import { connect, createServer, type Socket } from 'node:net';
+import { closeSync, constants, existsSync, openSync, rmSync } from 'node:fs';
+import { connect, createServer, type Server, type Socket } from 'node:net';
 import { isCode } from '../cluster-directory.js';
 
 export interface NamedLock {
@@ -28,10 +31,7 @@ export async function acquireLock(name: string, onConnection: (caller: Socket) =
     caller.on('close', () => callers.delete(caller));
     onConnection(caller);
   });
-  const isOurs = await new Promise<boolean>((resolve, reject) => {
-    server.once('error', (error) => (isCode(error, 'EADDRINUSE') ? resolve(false) : reject(error)));
-    server.listen(addressOf(name), () => resolve(true));
-  });
+  const isOurs = await (process.platform === 'linux' ? listenOnLinux(server, name) : listen(server, addressOf(name)));
   if (!isOurs) return null;
   server.unref();
   return {
@@ -43,10 +43,39 @@ export async function acquireLock(name: string, onConnection: (caller: Socket) =
   };
 }
 
+function listen(server: Server, address: string): Promise<boolean> {
+  return new Promise((resolve, reject) => {
+    server.once('error', (error) => (isCode(error, 'EADDRINUSE') ? resolve(false) : reject(error)));
+    server.listen(address, () => resolve(true));
+  });
+}
+
+async function listenOnLinux(server: Server, name: string): Promise<boolean> {
+  const path = socketFileOf(name);
+  const holder = await connectToSocketFile(name);
+  holder?.destroy();
+  if (holder !== null) return false;
+  try {
+    return await listen(server, addressOf(name));
+  } catch (error) {
+    if (!isCode(error, 'EINVAL')) throw error;
+    rmSync(path, { force: true });
+    return listen(server, path);
+  }
+}
+
 /** Connects to the holder of a lock. Returns null if the lock is free. */
-export function connectToHolder(name: string): Promise<Socket | null> {
+export async function connectToHolder(name: string): Promise<Socket | null> {
+  return (process.platform === 'linux' ? await connectToSocketFile(name) : null) ?? connectTo(addressOf(name));
+}
+
+async function connectToSocketFile(name: string): Promise<Socket | null> {
+  return existsSync(socketFileOf(name)) ? connectTo(socketFileOf(name)) : null;
+}
+
+function connectTo(address: string): Promise<Socket | null> {
   return new Promise((resolve) => {
-    const socket = connect(addressOf(name));
+    const socket = connect(address);
     socket.once('connect', () => resolve(socket));
     socket.once('error', () => resolve(null));
   });
@@ -58,11 +87,18 @@ export function connectToHolder(name: string): Promise<Socket | null> {
  */
 const SUN_PATH_BYTES = 108;
 
-/** Returns the socket address for a name. The name is hashed, because addresses are limited to about 100 bytes. */
+/** The name is hashed, because addresses are limited to about 100 bytes. */
+function shortNameOf(name: string): string {
+  return `sextet-${createHash('sha256').update(name).digest('hex').slice(0, 32)}`;
+}
+
+function socketFileOf(name: string): string {
+  return `/tmp/${shortNameOf(name)}-${process.getuid?.()}`;
+}
+
 function addressOf(name: string): string {
-  const short = `sextet-${createHash('sha256').update(name).digest('hex').slice(0, 32)}`;
-  if (process.platform === 'linux') return `\0${short}`.padEnd(SUN_PATH_BYTES, '\0');
-  return process.platform === 'win32' ? `\\\\.\\pipe\\${short}` : `/tmp/${short}-${process.getuid?.()}`;
+  if (process.platform === 'linux') return `\0${shortNameOf(name)}`.padEnd(SUN_PATH_BYTES, '\0');
+  return process.platform === 'win32' ? `\\\\.\\pipe\\${shortNameOf(name)}` : socketFileOf(name);
 }
 
 function needsLock(): boolean {
