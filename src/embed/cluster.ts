@@ -1,6 +1,7 @@
 /** The base class of embedded clusters, for both in-process and subprocess nodes. */
 import { EventEmitter } from 'node:events';
 import type { Timer } from '../base/host.js';
+import { parseRedirect } from '../client/redirect.js';
 import type { Reply as RawReply } from '../resp/reply-reader.js';
 import { keySlot } from '../slots/key-slot.js';
 import { divideSlots } from '../slots/slot-set.js';
@@ -301,8 +302,8 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
     let reply = first.execute(args);
     for (let i = 0; i < MAX_REDIRECTS; i++) {
       reply = reply.catch(async (error: Error) => {
-        const [, kind, port] = /^(MOVED|ASK) \d+ .*:(\d+)$/.exec(error.message) ?? [];
-        const next = this.nodes.find((node) => node.port === Number(port));
+        const { kind, to } = parseRedirect(error.message) ?? {};
+        const next = this.nodes.find((node) => node.port === to?.port);
         if (next === undefined) throw error;
         return (await executeAll(next, kind === 'ASK' ? [['ASKING'], args] : [args])).at(-1) ?? null;
       });

@@ -4,6 +4,7 @@
  * Both use ordinary commands. Clients therefore stay connected, and replicas, the AOF, WATCH and client-side caching
  * see a restore as they see any other write. Only the parts that differ are restored, except for the keys.
  */
+import { keyCountsOf, parseInfo } from '../client/info.js';
 import { DIRECTIVES } from '../node/config/table.js';
 import type { Reply as RawReply } from '../resp/reply-reader.js';
 import { applicationClients, bytesOf, type CommandArgs, type CommandRunner, executeAll, listOf } from './connection.js';
@@ -58,10 +59,10 @@ async function readSettings(runner: CommandRunner): Promise<Settings> {
 export async function captureState(runner: CommandRunner): Promise<ServerState> {
   const [settings, info] = await Promise.all([
     readSettings(runner),
-    runner.execute(['INFO', 'replication', 'keyspace']).then(bytesOf),
+    runner.execute(['INFO', 'replication', 'keyspace']).then((reply) => parseInfo(bytesOf(reply))),
   ]);
-  const isReplica = /^role:slave/m.test(info);
-  const databases = isReplica ? [] : [...info.matchAll(/^db(\d+):/gm)].map(([, index]) => Number(index));
+  const isReplica = info.get('role') === 'slave';
+  const databases = isReplica ? [] : [...keyCountsOf(info).keys()];
   const keys: DumpedKey[] = [];
   for (const database of databases) for await (const key of dumpDatabase(runner, database)) keys.push(key);
   return { ...settings, isReplica, keys, keyCommands: keys.flatMap(withSelect) };

@@ -3,14 +3,14 @@ import { addReplica, findReplica } from './instances.js';
 import { sendReplicaOf } from './links.js';
 import { type Address, isSameAddress, type Primary, type Replica, type Server } from './model.js';
 import { addressOf, afterLookup, isLookedUp } from './names.js';
-import { parseInfo, type ServerInfo } from './server-info.js';
+import { parseServerInfo, type ServerInfo } from './server-info.js';
 import type { State } from './state.js';
 
 /** A second primary is left alone for this many hello periods, in case a newer config explains it. */
 const CONVERT_AFTER_HELLOS = 4;
 
 export function onInfo(state: State, server: Server, text: string): ServerInfo {
-  const info = parseInfo(text);
+  const info = parseServerInfo(text);
   server.info = info;
   server.infoText = text;
   server.infoAt = state.now;

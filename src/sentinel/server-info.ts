@@ -1,4 +1,5 @@
-/** Parses the fields of a server's INFO reply that a sentinel uses. */
+/** Picks the fields of a server's INFO reply that a sentinel uses. */
+import { parseInfo, replicasOf } from '../client/info.js';
 import { isPort } from './settings.js';
 
 export const DEFAULT_PRIORITY = 100;
@@ -19,16 +20,8 @@ export interface ServerInfo {
   readonly isFailingOver: boolean;
 }
 
-export function parseInfo(text: string): ServerInfo {
-  const fields = new Map<string, string>();
-  const replicas: { host: string; port: number }[] = [];
-  for (const line of text.split('\r\n')) {
-    const colon = line.indexOf(':');
-    if (colon < 0) continue;
-    const [name, value] = [line.slice(0, colon), line.slice(colon + 1)];
-    if (/^slave\d+$/.test(name)) replicas.push(parseReplica(value));
-    else fields.set(name, value);
-  }
+export function parseServerInfo(text: string): ServerInfo {
+  const fields = parseInfo(text);
   const number = (name: string, absent: number): number => {
     const value = Number.parseInt(fields.get(name) ?? '', 10);
     return Number.isFinite(value) ? value : absent;
@@ -37,7 +30,7 @@ export function parseInfo(text: string): ServerInfo {
   return {
     runId: (fields.get('run_id') ?? '').slice(0, 40),
     role: role === 'master' || role === 'slave' ? role : null,
-    replicas: replicas.filter(({ host, port }) => host !== '' && isPort(port)),
+    replicas: replicasOf(fields).filter(({ host, port }) => host !== '' && isPort(port)),
     primaryHost: fields.get('master_host') ?? '',
     primaryPort: number('master_port', 0),
     isLinkUp: fields.get('master_link_status') === 'up',
@@ -47,11 +40,4 @@ export function parseInfo(text: string): ServerInfo {
     isAnnounced: number('replica_announced', 1) !== 0,
     isFailingOver: (fields.get('master_failover_state') ?? 'no-failover') !== 'no-failover',
   };
-}
-
-/** Parses `ip=…,port=…,state=…`, or `ip,port,state` from servers before Redis 2.8. */
-function parseReplica(value: string): { host: string; port: number } {
-  const parts = value.split(',');
-  const named = (name: string): string | undefined => parts.find((part) => part.startsWith(name))?.slice(name.length);
-  return { host: named('ip=') ?? parts[0] ?? '', port: Number.parseInt(named('port=') ?? parts[1] ?? '', 10) };
 }

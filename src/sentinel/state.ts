@@ -1,5 +1,6 @@
 /** The state of one sentinel, and the effects of the step that is running. */
 import type { LogLevel } from '../base/host.js';
+import { formatAddress } from '../client/address.js';
 import type { Address, Connection, Instance, Primary } from './model.js';
 import { ScriptQueue } from './scripts.js';
 import { DEFAULT_GLOBALS, DEFAULT_PERIODS } from './settings.js';
@@ -73,8 +74,7 @@ export class State {
 
   /** Formats an address as `host:port`. */
   endpointOf(address: Address): string {
-    const host = this.hostOf(address);
-    return host.includes(':') ? `[${host}]:${address.port}` : `${host}:${address.port}`;
+    return formatAddress({ host: this.hostOf(address), port: address.port });
   }
 
   nameOf(instance: Instance): string {

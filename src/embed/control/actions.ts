@@ -5,6 +5,7 @@
  * A node is named by `host:port`, its port or its ID. Where it is optional, the default is the node that received the
  * command.
  */
+import { formatAddress } from '../../client/address.js';
 import { SextetError } from '../error.js';
 import type { Cluster, ClusterNode, Disturbance, Server } from '../public.js';
 import type { EmbeddedServer } from '../in-process/server.js';
@@ -65,7 +66,7 @@ class Arguments {
   }
 
   node(name = this.text()): ClusterNode {
-    const node = this.cluster.nodes.find((each) => [addressOf(each), String(each.port), each.id].includes(name));
+    const node = this.cluster.nodes.find((each) => [formatAddress(each), String(each.port), each.id].includes(name));
     if (node === undefined) throw new SextetError('INVALID_ARGUMENT', `Unknown node '${name}'`);
     return node;
   }
@@ -104,8 +105,8 @@ export const ACTIONS: readonly (readonly [name: string, arity: number, syntax: s
   ['drop',         -2, 'NODE=node?',           'Closes the connections of all other clients.', (a) => a.last(a.chosen(a.all)).dropConnections()],
   ['disturb',      -3, 'command NODE=node? ERROR=message? DELAY=milliseconds:integer? TIMES=count:integer? KEY=pattern:pattern?', 'Makes the next calls of a command fail or reply late.', disturb],
   ['settle',       2,  '',                     'Advances the clock until the cluster has settled.', (a) => a.cluster.settle()],
-  ['primary',      3,  'keyname',              "Returns the address of a key's primary.", (a) => addressOf(a.cluster.primaryOf(a.bytes()))],
-  ['replicas',     3,  'node',                 "Returns the addresses of a primary's replicas.", (a) => a.cluster.replicasOf(a.node()).map(addressOf)],
+  ['primary',      3,  'keyname',              "Returns the address of a key's primary.", (a) => formatAddress(a.cluster.primaryOf(a.bytes()))],
+  ['replicas',     3,  'node',                 "Returns the addresses of a primary's replicas.", (a) => a.cluster.replicasOf(a.node()).map(formatAddress)],
   ['failover',     3,  'node',                 'Promotes a replica and waits for the cluster to settle.', (a) => a.cluster.failover(a.node())],
   ['partition',    -3, 'group*',               'Partitions the network. A group is a comma-separated list of nodes.', partition],
   ['cut',          4,  'from to',              'Blocks the connections that one node opens to another.', (a) => a.cluster.cut(a.node(), a.node())],
@@ -168,11 +169,7 @@ function partition(args: Arguments): void {
 
 async function addNode(args: Arguments): Promise<string> {
   const options = args.last(args.accepts('REPLICAOF') ? { replicaOf: args.node() } : {});
-  return addressOf(await args.cluster.addNode(options));
-}
-
-function addressOf({ host, port }: Server): string {
-  return `${host}:${port}`;
+  return formatAddress(await args.cluster.addNode(options));
 }
 
 function syntaxError(): SextetError {
