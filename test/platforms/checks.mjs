@@ -9,7 +9,7 @@
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -126,6 +126,19 @@ const CHECKS = {
     } finally {
       await server.close();
     }
+  },
+
+  'a program with open servers exits'(dir) {
+    const program = join(dir, 'open.cjs');
+    const library = JSON.stringify(join(PROJECT, 'lib', 'sextet.cjs'));
+    const starts = "[startCluster(), startServer({ isolation: 'process' })]";
+    writeFileSync(
+      program,
+      `const { startCluster, startServer } = require(${library});
+       Promise.all(${starts}).then(() => console.log('started'));`,
+    );
+    const { status, stdout, stderr } = spawnSync(process.execPath, [program], { encoding: 'utf8', timeout: 60_000 });
+    assert.deepEqual([status, stdout], [0, 'started\n'], stderr);
   },
 
   async 'saves can be cancelled and repeated, and the AOF survives a kill'(dir) {

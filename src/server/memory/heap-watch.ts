@@ -6,6 +6,7 @@
  *
  * V8's reported usage includes garbage, so the heap is reported as full only after a garbage collection.
  */
+import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
 import type { Heap } from '../../base/host.js';
 import { collect } from './reclaim.js';
@@ -29,6 +30,9 @@ const BACKOFF = 4;
 const MAX_MAP_SIZE = 2 ** 23;
 
 export function heapWatch(): Heap {
+  // JavaScriptCore has no fixed limit. Bun makes one up from the current size, and walks the heap to report its usage.
+  if (process.versions.bun !== undefined)
+    return { limitBytes: totalmem(), maxMapSize: MAX_MAP_SIZE, isShort: () => false, canAllocate: () => true };
   const limitBytes = oldGenerationLimit();
   const fullBytes = FULL * limitBytes;
   let liveBytes = 0;

@@ -6,6 +6,7 @@
  * node deletes its directory and exits.
  */
 import { fstatSync, rmSync } from 'node:fs';
+import { Socket } from 'node:net';
 import { dirname } from 'node:path';
 import { DETACHED, LENT, NODE_VARIABLE } from './launcher-protocol.js';
 
@@ -20,7 +21,8 @@ export function followLauncher(log: (line: string) => void, shutDown: () => void
   if (home === undefined) return;
   delete process.env[NODE_VARIABLE]; // child processes must not inherit the variable
   if (fstatSync(0).isCharacterDevice()) return; // `daemonize` replaced stdin with /dev/null
-  const line = process.stdin; // Bun cannot make a net.Socket from a descriptor
+  // On Bun a net.Socket does not read from a descriptor, and on Deno `process.stdin` has no `unref`.
+  const line: Socket = process.versions.bun === undefined ? new Socket({ fd: 0 }) : process.stdin;
   let received = '';
   line.on('data', (chunk) => {
     received += chunk;
