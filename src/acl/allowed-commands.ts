@@ -7,7 +7,6 @@
  * `-@all`. In Redis 7.0 the rest is derived from the flags, so equal permissions have the same description regardless
  * of the rules that created them.
  */
-import { CATEGORIES } from '../commands/row.js';
 import type { Command } from '../commands/table.js';
 import type { Request } from '../resp/request.js';
 import type { CommandCatalog } from './command-catalog.js';
@@ -67,13 +66,16 @@ export class AllowedCommands {
 
   /**
    * Applies one command rule, such as `+get`, `-config|get`, `+@string` or `+select|0`. A file may also name the
-   * commands of other profiles. Those rules have no effect, but are kept so that ACL SAVE does not lose them.
+   * commands and categories of other profiles. Those rules apply to the commands that exist here, and are kept so that
+   * ACL SAVE does not lose them.
    */
   apply(rule: string, isFromFile: boolean): RuleError | null {
     const allowed = rule.startsWith('+');
     const name = lowerCase(rule.slice(1));
-    const error = isFromFile && this.catalog.isHidden(name) ? null : this.applyKnown(rule, name, allowed);
+    const isForeign = isFromFile ? this.catalog.isHidden(name) : this.catalog.isAbsent(name);
+    const error = isForeign ? null : this.applyKnown(rule, name, allowed);
     if (error !== null) return error;
+    if (isForeign) for (const command of this.catalog.coveredBy(name)) this.set(command, allowed);
     this.given.delete(name);
     if (!name.includes('|'))
       for (const other of this.given.keys()) if (other.startsWith(`${name}|`)) this.given.delete(other);
@@ -148,7 +150,8 @@ export class AllowedCommands {
     const { catalog } = this;
     const asGiven = catalog.profile.aclRulesAsGiven;
     const first = asGiven ? `${this.allowsFutureCommands ? '+' : '-'}@all` : this.derive();
-    const rest = [...this.given].filter(([name]) => asGiven || (!name.startsWith('@') && catalog.isHidden(name)));
+    const isUnderived = (name: string): boolean => catalog.isHidden(name) && catalog.coveredBy(name).length === 0;
+    const rest = [...this.given].filter(([name]) => asGiven || isUnderived(name));
     return [first, ...rest.map(([name, allowed]) => `${allowed ? '+' : '-'}${name}`)].join(' ');
   }
 
@@ -163,7 +166,7 @@ export class AllowedCommands {
     const described = new AllowedCommands(this.catalog);
     described.setAll(!adds);
     const rest = this.copy();
-    const left = new Set(CATEGORIES.keys());
+    const left = new Set(this.catalog.categories.keys());
     for (let best = rest.bestOf(left, adds); best !== null; best = rest.bestOf(left, adds)) {
       args.push(`${adds ? '+' : '-'}@${best}`);
       described.setCategory(best, adds);

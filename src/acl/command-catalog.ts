@@ -4,8 +4,9 @@
  * These names are not affected by rename-command, so a rule means the same on every server.
  */
 import { DEFAULT_PROFILE, type Profile } from '../base/profiles.js';
-import { CATEGORIES } from '../commands/row.js';
+import { CATEGORIES, categoriesOf, MODULE_CATEGORIES } from '../commands/row.js';
 import type { Command } from '../commands/table.js';
+import { isAbsentBuiltIn, isOfAbsentModule } from './absent-commands.js';
 
 /**
  * Describes a command's channel arguments: only the first argument is a channel, all arguments are channel names, or
@@ -26,7 +27,7 @@ export const channelsOf = (command: Command): ChannelArguments | null => CHANNEL
 export class CommandCatalog {
   private list: readonly Command[] | null = null;
   private names: ReadonlyMap<string, Command> | null = null;
-  private categories: ReadonlyMap<string, readonly Command[]> | null = null;
+  private members: ReadonlyMap<string, readonly Command[]> | null = null;
 
   /**
    * `read` returns the commands. It is called lazily, because most configurations use only `+@all` and never look up a
@@ -49,19 +50,37 @@ export class CommandCatalog {
     return this.names.get(name) ?? null;
   }
 
-  /** Returns true if `name` is a command that only other profiles have. */
+  /** Returns true if `name` is a command that the profile's server has and sextet lacks. */
+  isAbsent(name: string): boolean {
+    return this.profile.aclKnowsArrays && isAbsentBuiltIn(name);
+  }
+
+  /** Returns true if `name` is a command or `@category` that only other profiles, modules or servers have. */
   isHidden(name: string): boolean {
+    if (isAbsentBuiltIn(name) || isOfAbsentModule(name)) return true;
+    if (name.startsWith('@')) return CATEGORIES.has(name.slice(1)) && !this.categories.has(name.slice(1));
     return this.find(name) === null && this.commands.some((command) => command.name === name);
+  }
+
+  /** The commands of each category that the server has. */
+  get categories(): ReadonlyMap<string, readonly Command[]> {
+    if (this.members !== null) return this.members;
+    const visible = this.commands.filter(({ isHidden }) => !isHidden);
+    const membersOf = (bit: number): Command[] => visible.filter(({ categories }) => (categories & bit) !== 0);
+    const known = [...categoriesOf(this.profile, visible)];
+    return (this.members = new Map(known.map(([name, bit]) => [name, membersOf(bit)])));
   }
 
   /** Returns the commands in a category, or null if the category is unknown. */
   membersOf(category: string): readonly Command[] | null {
-    this.categories ??= new Map(
-      [...CATEGORIES].map(([name, bit]) => [
-        name,
-        this.commands.filter(({ categories, isHidden }) => (categories & bit) !== 0 && !isHidden),
-      ]),
-    );
     return this.categories.get(category) ?? null;
+  }
+
+  /** The commands that a hidden name stands for here: Redis 7.0 has no `@json`, but can have the JSON commands. */
+  coveredBy(hidden: string): readonly Command[] {
+    const prefix = hidden.startsWith('@') ? MODULE_CATEGORIES.get(hidden.slice(1)) : undefined;
+    return prefix === undefined
+      ? []
+      : this.commands.filter(({ name, isHidden }) => !isHidden && name.startsWith(prefix));
   }
 }

@@ -38,6 +38,10 @@ const DIFFERENCES = {
   aclRulesAsGiven:             [false,         true,           true],
   /** ACL LOAD keeps the connections of users that the file still has. */
   aclLoadKeepsClients:         [false,         true,           true],
+  /** ACL has the category `array`, and rules may name the commands of arrays, vector sets and HOTKEYS. */
+  aclKnowsArrays:              [false,         false,          true],
+  /** JSON.SET FPHA, Bloom filters with EXPANSION 0, and filter defaults that CONFIG SET can change. */
+  newerModules:                [false,         false,          true],
   aclDatabases:                [false,         true,           false],
   /** HELLO validates all its options before it applies any. */
   atomicHello:                 [false,         true,           true],

@@ -36,6 +36,16 @@ const LIST_FILTERS = [...SHARED_FILTERS.slice(2), 'SKIPME=yes/no?', 'MAXAGE=maxa
 const REFERENCES = 'condition(KEEPREF | DELREF | ACKED)?@8.2.0';
 const IDMP = 'idmp(IDMPAUTO=pid | IDMP=idmp{pid iid})?@8.6.0';
 
+const family = (prefix: string, names: string): string => `${prefix}.${names.replaceAll(' ', ` ${prefix}.`)}`;
+const JSON_READS = family('json', 'arrindex arrlen get mget objkeys objlen resp strlen type');
+const JSON_REPLACES = family('json', 'merge mset set');
+const JSON_UPDATES = family(
+  'json',
+  'arrappend arrinsert arrpop arrtrim clear del forget numincrby nummultby numpowby strappend toggle',
+);
+const BLOOM_READS = family('bf', 'card debug exists info mexists scandump');
+const READ_KEY = 'RO access @1';
+
 // biome-ignore format: a table
 const CHANGES: readonly (readonly [profiles: readonly ProfileName[], names: string, change: Change])[] = [
   [BOTH,   'blmove blpop brpop brpoplpush bzpopmax bzpopmin',      { flags: '-noscript' }],
@@ -95,6 +105,31 @@ const CHANGES: readonly (readonly [profiles: readonly ProfileName[], names: stri
   [REDIS,  'xadd',                                                 { syntax: ['trim{', `${REFERENCES} ${IDMP} trim{`] }],
   [REDIS,  'xreadgroup',                                           { syntax: ['NOACK', 'CLAIM=min-idle-time:integer?@8.4.0 NOACK'] }],
   [REDIS,  'xtrim',                                                { syntax: ['', REFERENCES] }],
+
+  // The modules of Redis 8, valkey-json and valkey-bloom have ACL categories. Types that Valkey lacks follow Redis.
+  [BOTH,   JSON_READS,                                             { flags: '+@read +@json', keys: READ_KEY }],
+  [BOTH,   'json.debug',                                           { flags: '+@read +@json', keys: 'RO access @2' }],
+  [BOTH,   `${JSON_REPLACES} ${JSON_UPDATES}`,                     { flags: '+@write +@json' }],
+  [VALKEY, `${JSON_READS} ${JSON_UPDATES}`,                        { flags: '+@fast' }],
+  [VALKEY, `${JSON_REPLACES} json.debug`,                          { flags: '+@slow' }],
+  [REDIS,  'json.set',                                             { syntax: ['', 'FPHA=fpha-type(BF16 | FP16 | FP32 | FP64)?'] }],
+  [BOTH,   BLOOM_READS,                                            { flags: '+@read +@bloom' }],
+  [REDIS,  BLOOM_READS,                                            { keys: READ_KEY }],
+  [BOTH,   family('bf', 'add insert loadchunk madd reserve'),      { flags: '+@write +@bloom' }],
+  [BOTH,   family('bf', 'card info reserve'),                      { flags: '+@fast' }],
+  [VALKEY, family('bf', 'add exists insert madd mexists'),         { flags: '+@fast' }],
+  [BOTH,   family('cf', 'count debug exists info mexists scandump'), { flags: '+@read +@cuckoo', keys: READ_KEY }],
+  [BOTH,   family('cf', 'add addnx compact del insert insertnx loadchunk reserve'), { flags: '+@write +@cuckoo' }],
+  [BOTH,   family('cms', 'info query'),                            { flags: '+@read +@cms', keys: READ_KEY }],
+  [BOTH,   family('cms', 'incrby initbydim initbyprob merge'),     { flags: '+@write +@cms' }],
+  [BOTH,   family('topk', 'count info list query'),                { flags: '+@read +@topk', keys: READ_KEY }],
+  [BOTH,   family('topk', 'add incrby reserve'),                   { flags: '+@write +@topk' }],
+  [BOTH,   family('tdigest', 'byrank byrevrank cdf info max min quantile rank revrank'),
+           { flags: '+@read +@fast +@tdigest', keys: READ_KEY }],
+  [BOTH,   'tdigest.trimmed_mean',                                 { flags: '+@read +@tdigest', keys: READ_KEY }],
+  [BOTH,   family('tdigest', 'add create merge reset'),            { flags: '+@write +@tdigest' }],
+  [BOTH,   'cf.info cf.reserve cms.info cms.initbydim cms.initbyprob topk.info topk.reserve tdigest.create tdigest.reset',
+           { flags: '+@fast' }],
 ];
 
 /** The changes of one profile. */

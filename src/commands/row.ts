@@ -24,7 +24,7 @@
  *
  * `movablekeys` and the implied categories are not written in the row. They are derived as in Redis.
  */
-import { isProfileName, type ProfileName, profilesIn } from '../base/profiles.js';
+import { isProfileName, type Profile, type ProfileName, profilesIn } from '../base/profiles.js';
 import type { Handler } from './handler.js';
 
 export type Row<H = Handler> = readonly [
@@ -82,6 +82,7 @@ export const CATEGORY = {
   LIST: 1 << 5,
   HASH: 1 << 6,
   STRING: 1 << 7,
+  ARRAY: 1 << 21,
   BITMAP: 1 << 8,
   HYPERLOGLOG: 1 << 9,
   GEO: 1 << 10,
@@ -95,7 +96,18 @@ export const CATEGORY = {
   CONNECTION: 1 << 18,
   TRANSACTION: 1 << 19,
   SCRIPTING: 1 << 20,
+  BLOOM: 1 << 22,
+  CUCKOO: 1 << 23,
+  CMS: 1 << 24,
+  TOPK: 1 << 25,
+  TDIGEST: 1 << 26,
+  JSON: 1 << 27,
 } as const;
+
+/** The categories that a module adds, each with the prefix of its commands. */
+export const MODULE_CATEGORIES: ReadonlyMap<string, string> = new Map(
+  Object.entries({ bloom: 'bf.', cuckoo: 'cf.', cms: 'cms.', topk: 'topk.', tdigest: 'tdigest.', json: 'json.' }),
+);
 
 /** Key spec flags, in the order of COMMAND INFO. */
 export const KEY_FLAG = {
@@ -158,7 +170,7 @@ export function profilesOf(row: Row<unknown>): readonly ProfileName[] {
 }
 
 function withImpliedCategories(flags: number, categories: number): Flags {
-  if (flags & FLAG.MODULE) return { flags, categories };
+  if (flags & FLAG.MODULE) return { flags, categories }; // a module names all categories itself (profile-rows.ts)
   if (flags & FLAG.WRITE) categories |= CATEGORY.WRITE;
   if (flags & FLAG.READONLY && !(categories & CATEGORY.SCRIPTING)) categories |= CATEGORY.READ;
   if (flags & FLAG.ADMIN) categories |= CATEGORY.ADMIN | CATEGORY.DANGEROUS;
@@ -220,10 +232,18 @@ export function flagNames(flags: number): string[] {
   return namesOf(FLAG, flags & ~HIDDEN_FLAGS).map((word) => word.toLowerCase());
 }
 
-/** The categories by name, in the order of ACL CAT. */
+/** The categories of all profiles and modules by name, in the order of ACL CAT. */
 export const CATEGORIES: ReadonlyMap<string, number> = new Map(
   Object.entries(CATEGORY).map(([name, bit]) => [name.toLowerCase(), bit]),
 );
+
+/** Returns the categories that a server with these visible commands has. */
+export function categoriesOf(profile: Profile, visible: readonly Flags[]): ReadonlyMap<string, number> {
+  const used = visible.reduce((bits, { categories }) => bits | categories, 0);
+  const exists = ([name, bit]: [string, number]): boolean =>
+    bit === CATEGORY.ARRAY ? profile.aclKnowsArrays : !MODULE_CATEGORIES.has(name) || (used & bit) !== 0;
+  return new Map([...CATEGORIES].filter(exists));
+}
 
 export function categoryNames(categories: number): string[] {
   return namesOf(CATEGORY, categories).map((word) => `@${word.toLowerCase()}`);

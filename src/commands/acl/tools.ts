@@ -7,18 +7,20 @@
 import { ERRORS, quoted, wrongSubcommand } from '../../base/errors.js';
 import { readInteger } from '../arguments.js';
 import type { ConnectionHandler } from '../handler.js';
-import { CATEGORIES } from '../row.js';
+import { categoriesOf } from '../row.js';
 
 export const aclCat: ConnectionHandler = (request, reply, _db, session) => {
   if (request.argc > 3) return reply.error(wrongSubcommand('ACL', request.text(1)));
+  const { profile, visible } = session.node.table;
+  const known = categoriesOf(profile, visible);
   if (request.argc === 2) {
-    reply.arrayHeader(CATEGORIES.size);
-    for (const name of CATEGORIES.keys()) reply.bulkText(name);
+    reply.arrayHeader(known.size);
+    for (const name of known.keys()) reply.bulkText(name);
     return;
   }
-  const category = [...CATEGORIES].find(([name]) => request.is(2, name));
+  const category = [...known].find(([name]) => request.is(2, name));
   if (category === undefined) return reply.error(`ERR Unknown category '${quoted(request.text(2)).slice(0, 128)}'`);
-  const found = session.node.table.visible.filter(({ categories }) => (categories & category[1]) !== 0);
+  const found = visible.filter(({ categories }) => (categories & category[1]) !== 0);
   reply.arrayHeader(found.length);
   for (const { name } of found) reply.bulkText(name);
 };

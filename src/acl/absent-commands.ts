@@ -1,0 +1,16 @@
+/**
+ * The commands and categories that the real servers have and sextet lacks. A rule for one has no effect, but it must
+ * not invalidate an ACL file that was written for such a server.
+ */
+
+const IN_REDIS_8 = new Set(
+  `arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset arnext arop arring
+  arscan arseek arset hotkeys hotkeys|get hotkeys|help hotkeys|reset hotkeys|start hotkeys|stop vadd vcard vdim vemb
+  vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim`.split(/\s+/),
+);
+
+/** Search and TimeSeries, which most distributions of Redis 8 load, and valkey-bloom's BF.LOAD. */
+const IN_MODULES = /^(@search|@timeseries|bf\.load|(_?ft|search|ts|timeseries)\.[\w|-]+)$/;
+
+export const isAbsentBuiltIn = (name: string): boolean => IN_REDIS_8.has(name);
+export const isOfAbsentModule = (name: string): boolean => IN_MODULES.test(name);
