@@ -61,26 +61,39 @@ export function describeModuleOff(subject: string, module: ModuleName): string {
   );
 }
 
-/** The defaults of the bloom module, which its `loadmodule` arguments can change. */
+/** The defaults and limits of the bloom module: the values of the `bf-…` and `cf-…` directives. */
 export interface BloomSettings {
-  readonly initialSize: number;
-  readonly errorRate: number;
-  readonly maxCuckooFilters: number;
+  readonly bfErrorRate: number;
+  readonly bfInitialSize: number;
+  /** 0 for filters that do not scale. */
+  readonly bfExpansionFactor: number;
+  readonly cfBucketSize: number;
+  readonly cfInitialSize: number;
+  readonly cfMaxIterations: number;
+  readonly cfExpansionFactor: number;
+  readonly cfMaxExpansions: number;
 }
 
-export const BLOOM_DEFAULTS: BloomSettings = { initialSize: 100, errorRate: 0.01, maxCuckooFilters: 32 };
+const BLOOM_ARGUMENTS = new Map([
+  ['initial_size', 'bf-initial-size'],
+  ['error_rate', 'bf-error-rate'],
+  ['cf_max_expansions', 'cf-max-expansions'],
+]);
 
-/** Parses `[INITIAL_SIZE n] [ERROR_RATE p] [CF_MAX_EXPANSIONS n]`. Returns the settings, or the reason for refusal. */
-export function parseBloomSettings(args: readonly string[]): BloomSettings | string {
-  const settings = { ...BLOOM_DEFAULTS };
+/**
+ * Parses `[INITIAL_SIZE n] [ERROR_RATE p] [CF_MAX_EXPANSIONS n]`, which Redis 8 also accepts under the names of their
+ * directives. Returns the values by directive, or the reason for refusal.
+ */
+export function parseBloomArguments(args: readonly string[]): Map<string, number> | string {
+  const values = new Map<string, number>();
   for (let i = 0; i < args.length; i += 2) {
-    const name = args[i].toUpperCase();
+    const word = args[i].toLowerCase();
+    const name = BLOOM_ARGUMENTS.get(word) ?? [...BLOOM_ARGUMENTS.values()].find((known) => known === word);
     const value = Number(args[i + 1]);
-    const isCount = Number.isSafeInteger(value) && value > 0;
-    if (name === 'INITIAL_SIZE' && isCount) settings.initialSize = value;
-    else if (name === 'CF_MAX_EXPANSIONS' && isCount) settings.maxCuckooFilters = value;
-    else if (name === 'ERROR_RATE' && value > 0 && value < 1) settings.errorRate = value;
-    else return `'${args.slice(i, i + 2).join(' ')}' is not INITIAL_SIZE n, ERROR_RATE p or CF_MAX_EXPANSIONS n`;
+    const isValid = value > 0 && (name === 'bf-error-rate' ? value < 1 : Number.isSafeInteger(value));
+    if (name === undefined || !isValid)
+      return `'${args.slice(i, i + 2).join(' ')}' is not INITIAL_SIZE n, ERROR_RATE p or CF_MAX_EXPANSIONS n`;
+    values.set(name, value);
   }
-  return settings;
+  return values;
 }

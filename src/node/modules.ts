@@ -1,15 +1,13 @@
 /** Connects the built-in modules (base/modules.ts) to a node's configuration, log and INFO. */
 import type { LogLevel } from '../base/host.js';
 import {
-  BLOOM_DEFAULTS,
-  type BloomSettings,
   describeModuleOff,
   type LoadedModule,
   MODULE_NAMES,
   MODULES,
   moduleFile,
   moduleOfPath,
-  parseBloomSettings,
+  parseBloomArguments,
 } from '../base/modules.js';
 import { MODULE_TYPES } from '../keyspace/types/modules/module-type.js';
 import type { ModuleValues } from '../keyspace/types/modules/module-values.js';
@@ -18,7 +16,7 @@ import type { ModuleValues } from '../keyspace/types/modules/module-values.js';
 export function moduleRefusal(directives: readonly (readonly string[])[]): string[] | null {
   for (const [i, [path = '', ...args]] of directives.entries()) {
     const module = moduleOfPath(path);
-    const settings = module === 'bloom' ? parseBloomSettings(args) : null;
+    const settings = module === 'bloom' ? parseBloomArguments(args) : null;
     let reason = typeof settings === 'string' ? settings : null;
     if (module === null) reason = `only ${MODULE_NAMES.map(moduleFile).join(' and ')} are built in`;
     else if (directives.slice(0, i).some(([earlier = '']) => moduleOfPath(earlier) === module))
@@ -27,11 +25,6 @@ export function moduleRefusal(directives: readonly (readonly string[])[]): strin
       return [`Module ${path} failed to load: ${reason}`, `Can't load module from ${path}: server aborting`];
   }
   return null;
-}
-
-export function bloomSettingsOf(modules: readonly LoadedModule[]): BloomSettings {
-  const settings = parseBloomSettings(modules.find(({ module }) => module === 'bloom')?.args ?? []);
-  return typeof settings === 'string' ? BLOOM_DEFAULTS : settings; // `moduleRefusal` reports invalid arguments
 }
 
 /** Logs the modules that are on, and later each type of value that arrives while its module is off. */

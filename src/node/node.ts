@@ -30,7 +30,7 @@ import { Diagnosis } from './diagnosis/diagnosis.js';
 import { KeyEvents } from './key-events/key-events.js';
 import { Membership } from './cluster/membership.js';
 import { NO_MACHINE, NO_SUPERVISOR } from './machine.js';
-import { bloomSettingsOf, logModules } from './modules.js';
+import { logModules } from './modules.js';
 import { Memory } from './memory.js';
 import { Migration } from './migration/migration.js';
 import type { ClusterHooks } from './cluster/effect-runner.js';
@@ -65,7 +65,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     unblock: (id, withError, by) => this.blocking.unblock(id, withError, by),
   };
   readonly askingId: number;
-  readonly bloomSettings = bloomSettingsOf(this.modules);
+  readonly bloomSettings = this.config;
   readonly clock: WallClock;
   readonly memory: Memory;
   readonly storage: Storage;

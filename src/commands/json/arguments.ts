@@ -5,6 +5,7 @@
  * HOT path (benchmark: modules).
  */
 import type { JsonDocuments } from '../../keyspace/types/json/documents.js';
+import type { FloatType } from '../../keyspace/types/json/float-types.js';
 import { NOT_UTF8, type ParseMode } from '../../keyspace/types/json/parser.js';
 import type { Path } from '../../keyspace/types/json/path.js';
 import { MAX_DEPTH } from '../../keyspace/types/json/slots.js';
@@ -57,9 +58,10 @@ export function readValue(
   s: number,
   mode: ParseMode,
   reply: ReplyWriter,
+  floatType: FloatType | null = null,
 ): boolean {
   const { parser } = json;
-  if (!parser.parse(json.text.argument(request, i), s, mode))
+  if (!parser.parse(json.text.argument(request, i), s, mode, floatType))
     return refuse(reply, mode === 'operand' && parser.error !== NOT_UTF8 ? `ERR ${parser.error}` : parser.error);
   // A value can be much larger than its text. If it has used up the arena's reserve, storing it could fail half-way.
   if (mode === 'value') json.slots.arena.claim(0);

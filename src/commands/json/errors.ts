@@ -14,6 +14,7 @@ export const JSON_ERRORS = {
   notFinite: 'ERR result is not a number',
   tooDeep: `ERR ${TOO_DEEP}`,
   inputFormat: 'ERR wrong format',
+  floatType: 'ERR invalid FPHA type',
   bson: 'ERR FORMAT BSON is not supported, send JSON text instead',
   replyFormat: 'ERR wrong reply format',
   formatInResp2: 'ERR FORMAT argument is not supported on RESP2',

@@ -10,6 +10,7 @@ import { NONE, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import { allocate } from '../../keyspace/scratch.js';
 import type { JsonDocuments } from '../../keyspace/types/json/documents.js';
+import { FLOAT_TYPES, type FloatType } from '../../keyspace/types/json/float-types.js';
 import { isRoot, isStatic, type Path } from '../../keyspace/types/json/path.js';
 import { ARRAY, MAX_DEPTH, NULL, OBJECT } from '../../keyspace/types/json/slots.js';
 import type { Request } from '../../resp/request.js';
@@ -25,13 +26,13 @@ type Mode = 'set' | 'nx' | 'xx' | 'merge';
 /** What a write will do. `replace` applies to the matches of the last query, and `add` to its only match. */
 type Plan = 'create' | 'replace' | 'add' | 'skip' | { readonly error: string };
 
-export function jsonSet(request: Request, reply: ReplyWriter, db: Database): void {
-  const mode = readOptions(request, 'set', reply);
+export function jsonSet(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
+  const mode = readOptions(request, 'set', session.node.profile.newerModules || session.fromPrimary, reply);
   if (mode !== false) write(request, reply, db, mode);
 }
 
 export function jsonMerge(request: Request, reply: ReplyWriter, db: Database): void {
-  if (readOptions(request, 'merge', reply) !== false) write(request, reply, db, 'merge');
+  if (readOptions(request, 'merge', false, reply) !== false) write(request, reply, db, 'merge');
 }
 
 /** Checks every write against the current documents first, and then applies the writes in order. */
@@ -73,12 +74,15 @@ export function jsonMset(request: Request, reply: ReplyWriter, db: Database, ses
   }
 }
 
-function readOptions(request: Request, mode: Mode, reply: ReplyWriter): Mode | false {
+function readOptions(request: Request, mode: Mode, allowsFpha: boolean, reply: ReplyWriter): Mode | false {
   if (!hasArguments(request, 4, reply)) return false;
   for (let i = 4; i < request.argc; i++) {
     if (mode === 'set' && request.is(i, 'nx')) mode = 'nx';
     else if (mode === 'set' && request.is(i, 'xx')) mode = 'xx';
-    else if (!request.is(i, 'format')) return refuse(reply, ERRORS.SYNTAX);
+    else if (allowsFpha && request.is(i, 'fpha')) {
+      if (++i === request.argc) return refuseArity(request, reply);
+      if (!FLOAT_TYPES.has(request.text(i).toLowerCase())) return refuse(reply, JSON_ERRORS.floatType);
+    } else if (!request.is(i, 'format')) return refuse(reply, ERRORS.SYNTAX);
     else if (++i === request.argc) return refuseArity(request, reply);
     else if (request.text(i) === 'BSON') return refuse(reply, JSON_ERRORS.bson);
     else if (request.text(i) !== 'JSON' && request.text(i) !== 'STRING') return refuse(reply, JSON_ERRORS.inputFormat);
@@ -86,12 +90,19 @@ function readOptions(request: Request, mode: Mode, reply: ReplyWriter): Mode | f
   return mode;
 }
 
+/** The type of the last FPHA option. `readOptions` has checked the options. */
+function floatTypeOf(request: Request): FloatType | null {
+  for (let i = request.argc - 2; i >= 4; i--)
+    if (request.is(i, 'fpha')) return FLOAT_TYPES.get(request.text(i + 1).toLowerCase()) ?? null;
+  return null;
+}
+
 function write(request: Request, reply: ReplyWriter, db: Database, mode: Mode): void {
   const json = documentsOf(db);
   const value = json.trees.temporary(NULL);
   try {
     const root = findDocument(request, 1, reply, db);
-    if (root === WRONG || !readValue(json, request, 3, value, 'value', reply)) return;
+    if (root === WRONG || !readValue(json, request, 3, value, 'value', reply, floatTypeOf(request))) return;
     const path = pathAt(json, request, 2);
     const plan = planWrite(json, root, path, mode);
     if (typeof plan === 'object') return reply.error(plan.error);

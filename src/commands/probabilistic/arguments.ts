@@ -38,6 +38,26 @@ export function wrote(request: Request, db: Database): void {
   db.wrote(request, 1, EVENT.none, 1);
 }
 
+/**
+ * Propagates the creation of a filter as a RESERVE with every parameter, because a replica or a later AOF load may have
+ * other defaults, and its filter could fill up earlier. Any other command than RESERVE follows unchanged.
+ */
+export function propagateReserve(
+  request: Request,
+  db: Database,
+  command: string,
+  args: readonly (string | number)[],
+): void {
+  const { changes, profile } = db.engine;
+  if (changes === null || !profile.newerModules) return;
+  const reserve = changes.instead(db.index, 2 + args.length);
+  reserve.text(command).argument(request, 1);
+  for (const arg of args) reserve.text(String(arg));
+  if (request.is(0, command.toLowerCase())) return;
+  const original = changes.instead(db.index, request.argc);
+  for (let i = 0; i < request.argc; i++) original.argument(request, i);
+}
+
 /** Writes the map of an INFO command. */
 export function writeIntegerFields(reply: ReplyWriter, fields: Readonly<Record<string, number>>): void {
   reply.mapHeader(Object.keys(fields).length);

@@ -23,9 +23,20 @@ import type { ReplyWriter } from '../../resp/writer.js';
 import { integerAt } from '../arguments.js';
 import type { Handler, Session } from '../handler.js';
 import { createModuleValue, isFound, moduleRecord, replyItemError, replyWrongArity } from '../modules/module-keys.js';
-import { doubleAt, ITEM_EXISTS, indexOfKeyword, itemAt, letterAt, NO_MEMORY, NOT_FOUND, wrote } from './arguments.js';
+import {
+  doubleAt,
+  ITEM_EXISTS,
+  indexOfKeyword,
+  itemAt,
+  letterAt,
+  NO_MEMORY,
+  NOT_FOUND,
+  propagateReserve,
+  wrote,
+} from './arguments.js';
 
-const DEFAULT_EXPANSION = 2;
+/** The expansion that is stored in a filter that does not scale. */
+const UNUSED_EXPANSION = 2;
 /** The sizes of RedisBloom's structures, which BF.INFO adds to the size of the bits. */
 const FILTER_BYTES = 32;
 const LAYER_BYTES = 64;
@@ -55,8 +66,33 @@ export function createBloom(request: Request, reply: ReplyWriter, db: Database, 
   return NONE;
 }
 
+/** Creates an empty filter like `createBloom`. An expansion of 0 means that it does not scale. */
+function reserve(
+  request: Request,
+  reply: ReplyWriter,
+  db: Database,
+  { capacity, errorRate, expansion }: Record<keyof typeof VALUE_ERRORS, number>,
+  scales = true,
+): number {
+  const grows = scales && expansion > 0;
+  const stored = expansion === 0 || (!grows && db.engine.profile.newerModules) ? UNUSED_EXPANSION : expansion;
+  const r = createBloom(request, reply, db, newShape(capacity, errorRate, stored, grows));
+  const growth = grows ? ['EXPANSION', expansion] : ['NONSCALING'];
+  if (r !== NONE) propagateReserve(request, db, 'BF.RESERVE', [errorRate, capacity, ...growth]);
+  return r;
+}
+
+function defaultsOf({ node: { bloomSettings } }: Session): Record<keyof typeof VALUE_ERRORS, number> {
+  const { bfInitialSize, bfErrorRate, bfExpansionFactor } = bloomSettings;
+  return { capacity: bfInitialSize, errorRate: bfErrorRate, expansion: bfExpansionFactor };
+}
+
+function isValidExpansion(expansion: number, session: Session): boolean {
+  return expansion >= (session.node.profile.newerModules || session.fromPrimary ? 0 : 1);
+}
+
 /** BF.RESERVE key error_rate capacity [EXPANSION expansion] [NONSCALING] */
-export const bfReserve: Handler = (request, reply, db) => {
+export const bfReserve: Handler = (request, reply, db, session) => {
   if (request.argc < 4 || request.argc > 7) return replyWrongArity(request, reply);
   const errorRate = doubleAt(request, 2);
   if (Number.isNaN(errorRate)) return reply.error('ERR bad error rate');
@@ -67,23 +103,24 @@ export const bfReserve: Handler = (request, reply, db) => {
   const scales = indexOfKeyword(request, 4, 'nonscaling') < 0;
   const at = indexOfKeyword(request, 4, 'expansion');
   if (at === request.argc - 1) return reply.error('ERR no expansion');
-  if (at >= 0 && !scales) return reply.error('Nonscaling filters cannot expand');
-  const expansion = at < 0 ? DEFAULT_EXPANSION : integerAt(request, at + 1);
+  const expansion = at < 0 ? session.node.bloomSettings.bfExpansionFactor : integerAt(request, at + 1);
+  const isZero = expansion === 0 && isValidExpansion(0, session);
+  if (at >= 0 && !scales && !isZero) return reply.error('Nonscaling filters cannot expand');
   if (Number.isNaN(expansion)) return reply.error('ERR bad expansion');
-  if (expansion < 1) return reply.error('ERR expansion should be greater or equal to 1');
+  if (at >= 0 && !isValidExpansion(expansion, session))
+    return reply.error('ERR expansion should be greater or equal to 1');
   const r = findBloom(request, db);
   if (r !== NONE) return reply.error(r === WRONG ? ERRORS.WRONGTYPE : ITEM_EXISTS);
-  if (createBloom(request, reply, db, newShape(capacity, errorRate, expansion, scales)) === NONE) return;
+  if (reserve(request, reply, db, { capacity, errorRate, expansion }, scales) === NONE) return;
   wrote(request, db);
   reply.ok();
 };
 
 /** Finds the filter, or creates it with the module's defaults. Returns NONE after an error reply. */
-function findOrCreate(request: Request, reply: ReplyWriter, db: Database, { node }: Session): number {
+function findOrCreate(request: Request, reply: ReplyWriter, db: Database, session: Session): number {
   const r = findBloom(request, db);
   if (r !== NONE) return isFound(r, reply, NOT_FOUND) ? r : NONE;
-  const { initialSize, errorRate } = node.bloomSettings;
-  return createBloom(request, reply, db, newShape(initialSize, errorRate, DEFAULT_EXPANSION, true));
+  return reserve(request, reply, db, defaultsOf(session));
 }
 
 /** Adds argument i and writes its reply. Returns false if the filter takes no more items. */
@@ -123,8 +160,7 @@ const VALUE_ERRORS = { capacity: 'Bad capacity', errorRate: 'Bad error rate', ex
 /** BF.INSERT key [CAPACITY capacity] [ERROR error] [EXPANSION expansion] [NOCREATE] [NONSCALING] ITEMS item … */
 export const bfInsert: Handler = (request, reply, db, session) => {
   if (request.argc < 4) return replyWrongArity(request, reply);
-  const { initialSize, errorRate } = session.node.bloomSettings;
-  const values = { capacity: initialSize, errorRate, expansion: DEFAULT_EXPANSION };
+  const values = defaultsOf(session);
   let creates = true;
   let scales = true;
   let i = 2;
@@ -140,11 +176,12 @@ export const bfInsert: Handler = (request, reply, db, session) => {
     } else return reply.error('Unknown argument received');
   }
   if (i + 1 >= request.argc) return replyWrongArity(request, reply);
-  if (values.errorRate <= 0 || values.errorRate >= 1 || values.capacity < 1 || values.expansion < 1)
+  const hasExpansion = values.expansion !== session.node.bloomSettings.bfExpansionFactor;
+  const isExpansionBad = hasExpansion && !isValidExpansion(values.expansion, session);
+  if (values.errorRate <= 0 || values.errorRate >= 1 || values.capacity < 1 || isExpansionBad)
     return reply.error('Bad argument received');
   let r = findBloom(request, db);
-  if (r === NONE && creates)
-    r = createBloom(request, reply, db, newShape(values.capacity, values.errorRate, values.expansion, scales));
+  if (r === NONE && creates) r = reserve(request, reply, db, values, scales);
   else if (!isFound(r, reply, NOT_FOUND)) return;
   if (r !== NONE) addItems(request, reply, db, session, r, i + 1);
 };

@@ -26,12 +26,11 @@ import {
   letterAt,
   NO_MEMORY,
   NOT_FOUND,
+  propagateReserve,
   writeIntegerFields,
   wrote,
 } from './arguments.js';
 
-const DEFAULT_CAPACITY = 1024;
-const DEFAULTS = { maxIterations: 20, bucketSize: 2, expansion: 1 };
 const TOO_SMALL = 'Capacity must be at least (BucketSize * 2)';
 /** The result of `insertItem` for an item that an NX command found. */
 const EXISTED = 0;
@@ -58,7 +57,22 @@ export function lookupCuckoo(request: Request, db: Database): number {
   return moduleRecord(db, db.lookup(request, 1), CUCKOO_TYPE);
 }
 
-function newShape(capacity: number, { maxIterations, bucketSize, expansion } = DEFAULTS): CuckooShape {
+type Options = Record<(typeof OPTIONS)[number]['name'], number>;
+
+function defaultsOf({ node: { bloomSettings } }: Session): Options {
+  const { cfMaxIterations, cfBucketSize, cfExpansionFactor } = bloomSettings;
+  return { maxIterations: cfMaxIterations, bucketSize: cfBucketSize, expansion: cfExpansionFactor };
+}
+
+/** Creates an empty filter like `createCuckoo`. */
+function reserve(request: Request, reply: ReplyWriter, db: Database, capacity: number, options: Options): number {
+  const r = createCuckoo(request, reply, db, newShape(capacity, options));
+  const named = OPTIONS.flatMap(({ name }) => [name.toUpperCase(), options[name]]);
+  if (r !== NONE) propagateReserve(request, db, 'CF.RESERVE', [capacity, ...named]);
+  return r;
+}
+
+function newShape(capacity: number, { maxIterations, bucketSize, expansion }: Options): CuckooShape {
   const buckets = roundUpToPowerOfTwo(Math.floor(capacity / bucketSize));
   const rounded = roundUpToPowerOfTwo(expansion);
   return { filters: 1, buckets, items: 0, deletes: 0, bucketSize, maxIterations, expansion: rounded };
@@ -76,11 +90,11 @@ export function createCuckoo(request: Request, reply: ReplyWriter, db: Database,
 }
 
 /** CF.RESERVE key capacity [BUCKETSIZE size] [MAXITERATIONS iterations] [EXPANSION expansion] */
-export const cfReserve: Handler = (request, reply, db) => {
+export const cfReserve: Handler = (request, reply, db, session) => {
   if (request.argc < 3 || request.argc % 2 === 0) return replyWrongArity(request, reply);
   const capacity = integerAt(request, 2);
   if (Number.isNaN(capacity)) return reply.error('Bad capacity');
-  const values = { ...DEFAULTS };
+  const values = defaultsOf(session);
   for (const { name, min, max } of OPTIONS) {
     const at = indexOfKeyword(request, 3, name.toLowerCase());
     if (at < 0) continue;
@@ -92,7 +106,7 @@ export const cfReserve: Handler = (request, reply, db) => {
   if (capacity < values.bucketSize * 2) return reply.error(TOO_SMALL);
   const r = findCuckoo(request, db);
   if (r !== NONE) return reply.error(r === WRONG ? ERRORS.WRONGTYPE : ITEM_EXISTS);
-  if (createCuckoo(request, reply, db, newShape(capacity, values)) === NONE) return;
+  if (reserve(request, reply, db, capacity, values) === NONE) return;
   wrote(request, db);
   reply.ok();
 };
@@ -107,11 +121,12 @@ function openFilter(
 ): number {
   const r = findCuckoo(request, db);
   if (r === NONE && capacity !== null) {
-    if (capacity >= DEFAULTS.bucketSize * 2) return createCuckoo(request, reply, db, newShape(capacity));
+    const options = defaultsOf(session);
+    if (capacity >= options.bucketSize * 2) return reserve(request, reply, db, capacity, options);
     reply.error(TOO_SMALL);
   } else if (isFound(r, reply, NOT_FOUND)) {
     // The primary has applied its own limit, which may be higher.
-    if (session.fromPrimary || cuckooFilters(db).blockCount(r) < session.node.bloomSettings.maxCuckooFilters) return r;
+    if (session.fromPrimary || cuckooFilters(db).blockCount(r) < session.node.bloomSettings.cfMaxExpansions) return r;
     reply.error('Maximum expansions reached');
   }
   return NONE;
@@ -126,7 +141,7 @@ function insertItem(request: Request, db: Database, r: number, i: number, isUniq
 function adder(isUnique: boolean): Handler {
   return (request, reply, db, session) => {
     if (request.argc !== 3) return replyWrongArity(request, reply);
-    const r = openFilter(request, reply, db, session, DEFAULT_CAPACITY);
+    const r = openFilter(request, reply, db, session, session.node.bloomSettings.cfInitialSize);
     if (r === NONE) return;
     const result = insertItem(request, db, r, 2, isUnique);
     if (result === NO_SPACE) return reply.error('Filter is full');
@@ -143,7 +158,8 @@ export const cfAddnx = adder(true);
 function inserter(isUnique: boolean): Handler {
   return (request, reply, db, session) => {
     if (request.argc < 4) return replyWrongArity(request, reply);
-    let capacity = DEFAULT_CAPACITY;
+    const { cfInitialSize, cfBucketSize } = session.node.bloomSettings;
+    let capacity = cfInitialSize;
     let creates = true;
     let i = 2;
     for (; i < request.argc && letterAt(request, i, 0) !== 'i'; i++) {
@@ -152,7 +168,7 @@ function inserter(isUnique: boolean): Handler {
       else if (letter !== 'c') return reply.error('Unknown argument received');
       else if (++i === request.argc) return replyWrongArity(request, reply);
       else if (Number.isNaN((capacity = integerAt(request, i)))) return reply.error('Bad capacity');
-      else if (capacity < DEFAULTS.bucketSize * 2) return reply.error(TOO_SMALL);
+      else if (capacity < (session.fromPrimary ? 1 : cfBucketSize) * 2) return reply.error(TOO_SMALL);
     }
     if (++i >= request.argc) return replyWrongArity(request, reply);
     const r = openFilter(request, reply, db, session, creates ? capacity : null);

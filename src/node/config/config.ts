@@ -8,11 +8,13 @@
  * The fields (`ConfigFields`) are derived from the table, updated on every change and read-only to other modules.
  * `change` is atomic: it sets the new values, runs the node's hooks, and restores the old values if any step fails.
  */
+import { describeModuleOff, loadedModules, type LoadedModule, parseBloomArguments } from '../../base/modules.js';
 import { describeOtherProfile, type Profile, PROFILES } from '../../base/profiles.js';
 import { byteString, decodeText } from '../../base/text.js';
 import { ERRORS } from '../../base/errors.js';
 import { Glob } from '../../base/glob.js';
 import { checkAnnounced } from './announced.js';
+import { BloomSetting } from './bloom-settings.js';
 import { makeDirectives, makeProfileDirectives } from './directives.js';
 import { refusalOf } from './refused.js';
 import { cText, type Directive, refused, type SetContext, type SetResult } from './setting.js';
@@ -89,11 +91,26 @@ export class Config extends Fields {
 
   /** Returns true if the profile has the directive, so that CONFIG GET and CONFIG SET know it. */
   has(directive: Directive): boolean {
-    return directive.profiles.includes(this.compat);
+    return directive.profiles.includes(this.compat) && (directive.row[1] !== 'bloom' || this.bloomModule !== undefined);
   }
 
-  /** Returns the log message for a directive that only other profiles have. */
+  private get bloomModule(): LoadedModule | undefined {
+    return loadedModules(this.modules).find(({ module }) => module === 'bloom');
+  }
+
+  /** Makes the arguments of `loadmodule` the defaults of their directives. `moduleRefusal` reports invalid ones. */
+  applyModuleArguments(): void {
+    const values = parseBloomArguments(this.bloomModule?.args ?? []);
+    for (const [name, value] of typeof values === 'string' ? [] : values) {
+      const { setting, field } = this.find(name)!;
+      if (setting instanceof BloomSetting) setting.setDefault(value, this.given.has(name));
+      Reflect.set(this, field, setting.field());
+    }
+  }
+
+  /** Returns the log message for a directive that only other profiles have, or whose module is off. */
   describeForeign({ name, profiles }: Directive): string {
+    if (profiles.includes(this.compat)) return describeModuleOff(`The directive '${name}'`, 'bloom');
     return describeOtherProfile(`The directive '${name}'`, profiles, this.profile);
   }
 

@@ -9,6 +9,7 @@ import { parseAnnounceRules } from '../../slots/announce-rules.js';
 import { type ProfileName, profilesIn } from '../../base/profiles.js';
 import { allChoicesOf, PROFILE_ALIASES, PROFILE_CHANGES, rowIn } from './profile-rows.js';
 import { ALIASES, DIRECTIVES, type DirectiveRow } from './table.js';
+import { BloomSetting } from './bloom-settings.js';
 import { NumberSetting, OneOf, SomeOf, Text, YesNo } from './kinds.js';
 import { expandTitle } from './proc-title.js';
 import type { Directive, SetContext, Setting } from './setting.js';
@@ -194,8 +195,11 @@ const READ = DIRECTIVES.map((row) => ({
 /** Returns the directives by name, in table order. Each alias directly follows its directive. */
 export function makeDirectives(workingDir: WorkingDirectory): Map<string, Directive> {
   const found = new Map<string, Directive>();
+  const currentOf = (name: string): number => Number(found.get(name)?.setting.field());
   for (const { info, oldNames } of READ) {
-    const directive = { ...info, setting: settingOf(info.row, info.row, workingDir) };
+    const { row } = info;
+    const setting = row[1] === 'bloom' ? new BloomSetting(row, currentOf) : settingOf(row, row, workingDir);
+    const directive = { ...info, setting };
     found.set(info.name, directive);
     for (const old of oldNames) found.set(old, { ...directive, name: old });
   }

@@ -69,6 +69,7 @@ export class ConfigLoader {
   /** Loads the file, stdin and `options`, which holds the command-line options as configuration lines. */
   load(file: string | null, withStandardInput: boolean, options: string): LoadFailure | null {
     const failure = this.loadPart(file, withStandardInput, options);
+    this.config.applyModuleArguments();
     // `compat` may be on any line, so the profile is known only now.
     for (const directive of this.loaded)
       if (!this.config.has(directive)) this.notes.push(this.config.describeForeign(directive));

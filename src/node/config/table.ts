@@ -71,7 +71,8 @@ const TITLE = '{title} {listen-addr} {server-mode}';
 
 /**
  * The syntax of a value. `text` is truncated at a zero byte and `bytes` is not. With `or none`, an empty value means
- * unset, and CONFIG REWRITE removes the line. A `list` takes several arguments.
+ * unset, and CONFIG REWRITE removes the line. A `list` takes several arguments. `bloom` is a number of the bloom
+ * module, which clients see only while that module is on.
  */
 export type Kind =
   | 'yes/no'
@@ -86,6 +87,7 @@ export type Kind =
   | 'text'
   | 'text or none'
   | 'bytes or none'
+  | 'bloom'
   | 'special'
   | 'special list';
 
@@ -404,6 +406,16 @@ export const DIRECTIVES = [
   ['array-sparse-kmax',                     'unsigned',          10,            [0, 256],     'live redis-8', '', 'Elements from which a slice of an array becomes dense.'],
   ['array-sparse-kmin',                     'unsigned',          5,             [0, 256],     'live redis-8', '', 'Elements below which a slice of an array becomes sparse.'],
   ['vset-force-single-threaded-execution',  'yes/no',            'no',          null,         'live redis-8', '', 'Run vector set commands on the main thread.'],
+
+  // The bloom module
+  ['bf-error-rate',                         'bloom',             0.01,          [0, 1],       'live redis-8', '', 'False positive rate of a new Bloom filter, at most 0.25.'],
+  ['bf-initial-size',                       'bloom',             100,           [1, 2 ** 30], 'live redis-8', '', 'Capacity of a new Bloom filter.'],
+  ['bf-expansion-factor',                   'bloom',             2,             [0, 32_768],  'live redis-8', '', 'Growth of a new Bloom filter when it is full. 0 means that it does not grow.'],
+  ['cf-bucket-size',                        'bloom',             2,             [1, 255],     'live redis-8', '', 'Items per bucket of a new cuckoo filter.'],
+  ['cf-initial-size',                       'bloom',             1024,          [2, 2 ** 30], 'live redis-8', '', 'Capacity of a new cuckoo filter.'],
+  ['cf-max-iterations',                     'bloom',             20,            [1, 65_535],  'live redis-8', '', 'Swaps that a new cuckoo filter tries before it grows.'],
+  ['cf-expansion-factor',                   'bloom',             1,             [0, 32_768],  'live redis-8', '', 'Growth of a new cuckoo filter when it is full. 0 means that it does not grow.'],
+  ['cf-max-expansions',                     'bloom',             32,            [1, 65_536],  'live redis-8', '', 'Maximum number of sub-filters of a cuckoo filter.'],
 ] as const satisfies readonly DirectiveRow[];
 
 /**

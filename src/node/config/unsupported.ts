@@ -24,10 +24,11 @@ export function unsupportedWarnings(config: Config): string[] {
   );
 }
 
-/** Returns the fatal startup error if the configuration uses modules that are not built in. Otherwise null. */
+/** Returns the fatal startup error if the configuration uses modules that are not built in, or misconfigures one. */
 export function startRefusal(config: Config): readonly string[] | null {
   const refusal = moduleRefusal(config.modules);
   if (refusal !== null) return refusal;
+  if (config.cfInitialSize < 2 * config.cfBucketSize) return ['cf-initial-size must be at least twice cf-bucket-size'];
   if (config.moduleSettings.length === 0) return null;
   return ['Module Configuration detected without loadmodule directive or no ApplyConfig call: aborting'];
 }

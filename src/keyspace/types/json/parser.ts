@@ -8,10 +8,11 @@
  */
 import { Slice } from '../../../base/slice.js';
 import type { JsonArrays } from './arrays.js';
+import { type FloatType, narrow, roundTo } from './float-types.js';
 import { type JsonObjects, MAX_UNINDEXED } from './objects.js';
 import { END, EOF_IN_VALUE, isDigit, JsonScanner, MINUS, QUOTE } from './scanner.js';
 import { SlotStack } from './slot-stack.js';
-import { ARRAY, BOOLEAN, type JsonSlots, MAX_DEPTH, NULL, OBJECT, taggedWord } from './slots.js';
+import { ARRAY, BOOLEAN, isNumber, type JsonSlots, MAX_DEPTH, NULL, OBJECT, taggedWord } from './slots.js';
 import type { JsonTrees } from './trees.js';
 import { isUtf8 } from './utf8.js';
 
@@ -42,13 +43,14 @@ export class JsonParser {
   error = '';
   /** The nesting of the last value: 0 for a scalar, 1 for a container of scalars. */
   depth = 0;
+  private floatType: FloatType | null = null;
   private readonly scanner: JsonScanner;
   private readonly name = new Slice();
   private readonly stack: SlotStack;
   private readonly free = (s: number): void => this.trees.free(s);
 
   constructor(
-    slots: JsonSlots,
+    private readonly slots: JsonSlots,
     private readonly arrays: JsonArrays,
     private readonly objects: JsonObjects,
     private readonly trees: JsonTrees,
@@ -57,9 +59,13 @@ export class JsonParser {
     this.scanner = new JsonScanner(slots, this.stack);
   }
 
-  /** Parses `text` into slot `s`, which owns nothing. The caller frees `s`, whatever the result. */
-  parse(text: Slice, s: number, mode: ParseMode): boolean {
+  /**
+   * Parses `text` into slot `s`, which owns nothing. The caller frees `s`, whatever the result. With a `floatType`,
+   * every array of numbers is rounded to that type.
+   */
+  parse(text: Slice, s: number, mode: ParseMode, floatType: FloatType | null = null): boolean {
     const { scanner } = this;
+    this.floatType = floatType;
     scanner.start(text, mode === 'dump');
     this.depth = 0;
     try {
@@ -119,14 +125,37 @@ export class JsonParser {
     this.arrays.create(s, type, stack.words, base, length);
     stack.length = base;
     if (isUnfinished) this.objects.finish(s, this.name, this.free);
+    if (type === ARRAY && this.floatType !== null) this.narrowArray(s, this.floatType);
     stack.pushFrom(s);
     return true;
+  }
+
+  private narrowArray(s: number, floatType: FloatType): void {
+    const { arrays, slots, trees } = this;
+    const length = arrays.length(s);
+    for (let i = 0; i < length; i++) if (!isNumber(slots.type(arrays.at(s, i)))) return;
+    for (let i = 0; i < length; i++) {
+      const element = arrays.at(s, i);
+      const value = narrow(floatType, slots.number(element));
+      trees.free(element); // a 64-bit integer owns a block
+      slots.setDouble(element, value);
+    }
+  }
+
+  /** The number on top of the stack, or NaN if another value is there. */
+  private lastNumber(s: number): number {
+    const { slots, stack } = this;
+    stack.popTo(s);
+    const value = isNumber(slots.type(s)) ? slots.number(s) : Number.NaN;
+    stack.pushFrom(s);
+    return value;
   }
 
   /** Parses elements or members onto the stack, and stops at the closing bracket or brace. */
   private items(s: number, depth: number, type: number): boolean {
     const { scanner } = this;
     const close = type === ARRAY ? CLOSE_ARRAY : CLOSE_OBJECT;
+    let floatType = type === ARRAY ? this.floatType : null;
     for (let isFirst = true; ; isFirst = false) {
       const token = scanner.peekToken();
       if (token === close) return true;
@@ -137,6 +166,13 @@ export class JsonParser {
         if (scanner.peekToken() === close) return scanner.failAhead('trailing comma');
       }
       if ((type === OBJECT && !this.memberName(s)) || !this.value(s, depth)) return false;
+      if (floatType === null) continue;
+      const value = this.lastNumber(s);
+      if (Number.isNaN(value)) floatType = null;
+      else if (!Number.isFinite(roundTo(floatType, value))) {
+        scanner.peekToken();
+        return scanner.failAhead(`value out of range for ${floatType.label}`);
+      }
     }
   }
 

@@ -272,7 +272,7 @@ export class JsonQuery {
     const regex = this.regexes.get(pattern);
     const size = regex === null ? 0 : regex.programSize();
     if (size > MAX_PROGRAM_SIZE) return this.abandon(REGEX_TOO_LARGE);
-    // A pattern is charged even if an earlier query compiled it, because the caches of a primary and its replica differ.
+    // A pattern is charged even if an earlier query compiled it, because a replica has another cache.
     if (!this.regexes.wasHeld && !this.spend(pattern.len + size * STEPS_PER_INSTRUCTION)) return false;
     if (!this.spend((pattern.len >>> 3) + Math.ceil((text.len * size) / 64))) return false;
     return regex !== null && this.regexes.search(regex, text);
