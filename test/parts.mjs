@@ -59,6 +59,7 @@ export const PARTS = [
     ci: [2, 200, '--worker 30'],
   }),
   part('official-sentinel', 'the official Sentinel suite, alone and mixed with Redis', js('sentinel/suite.mjs'), {
+    ci: [1, 30, '--unit 05'],
     long: ['', '--sentinel alternate --server alternate', '--server real', '--tls'],
   }),
   part('official-tls', 'the official suite over TLS (needs tcl-tls)', js('run.mjs --spawned --tls')),
@@ -164,9 +165,13 @@ export const PARTS = [
   }),
 
   part('sentinel-live', 'sentinels with client libraries, Redis and Valkey (downloads it)', js('sentinel/live.mjs'), {
+    ci: [2, 20, '--only handover,login'],
     long: ['', '--only valkey'],
   }),
-  part('sentinel-sim', 'Sentinel deployments in the simulator', 'bin/sextet.js sim --sentinel --seeds 1000'),
+  part('sentinel-sim', 'Sentinel deployments in the simulator', 'bin/sextet.js sim --sentinel', {
+    ci: [2, 15, '--from 41 --seeds 20'],
+    long: ['--seeds 1000'],
+  }),
 
   part('copy-matrix', '`sextet copy` between all kinds of servers (downloads them)', js('copy/matrix.mjs'), {
     ci: [2, 10, '--servers real'],
@@ -203,5 +208,12 @@ export const PARTS = [
   part('mutations-sim', 'the simulator catches each seeded fault', 'test/mutation/mutations.mjs'),
   part('allocations', 'commands allocate nothing on the JavaScript heap', 'bench/allocations.mjs'),
   part('platform-wine', 'smoke test with Node for Windows under Wine', 'test/platforms/smoke.mjs wine'),
+  part('platform-runtimes', 'smoke test on Node 20 to 26, Bun and Deno (downloads them)', 'test/platforms/smoke.mjs', {
+    ci: [2, 30, 'runtimes --quick node@22.6.0 bun@1.5.0 deno@2.9.6'],
+    long: ['runtimes'],
+  }),
+  part('platform-ioredis', 'sextet/ioredis with ioredis 4, 5 and 6 (downloads them)', 'test/platforms/ioredis.mjs', {
+    ci: [2, 15, '4.31.0 5.2.4 6.2.0'],
+  }),
   part('platform-newest-node', 'smoke test with the newest Node', 'test/platforms/smoke.mjs newest-node'),
 ];

@@ -106,4 +106,18 @@ export const FAULTS = [
   ['listeners-stay',                 'node/acl/user-list.ts',               'if (before !== null) this.closeForbiddenSubscribers(before, draft, session);',    '',                                         'acl/'],
   ['old-rights-last',                'node/acl/user-list.ts',               'users.commit(draft);\n    this.node.clients.updateAccess();',    'users.commit(draft);',                       'acl/'],
   ['waiters-keep-their-rights',      'node/blocking/blocking.ts',              'client.isUnrestricted ? null : access.check(request, client)',   'null',                                     'acl/'],
+
+  // ── sentinel ──────────────────────────────────────────────────────────────
+  ['handover-waits-for-login',       'sentinel/failover/handover.ts',          'target.infoAt >= handover.stageAt + SWITCH_MS',                'false',                                    'sentinel/refusals'],
+  ['handover-has-no-deadline',       'sentinel/failover/handover.ts',          'state.now - stageAt <= limitMs',                               'true',                                     'sentinel/refusals'],
+  ['cancel-leaves-a-replica',        'sentinel/failover/handover.ts',          "if (stage !== 'requested') sendReplicaOf",                     'if (false) sendReplicaOf',                 'sentinel/refusals'],
+  ['refused-psync-is-a-timeout',     'sentinel/failover/handover.ts',          "stage === 'requested' && state.now - stageAt >= limitMs",      'true',                                     'sentinel/refusals'],
+  ['failover-blocks-slaveof',        'sentinel/links.ts',                      'server.info?.isFailingOver === true',                          'false',                                    'sentinel/refusals'],
+  ['refused-promotion-waits',        'sentinel/failover/failover.ts',          'failover.refusal !== null',                                    'false',                                    'sentinel/refusals'],
+  ['unsaved-vote-waits',             'sentinel/failover/failover.ts',          'state.afterSave === null',                                     'false',                                    'sentinel/refusals'],
+  ['refusals-are-dropped',           'sentinel/refusals.ts',                   'refusals.set(command, error);',                                '',                                         'sentinel/refusals'],
+  ['refusal-is-an-opinion',          'sentinel/operator/explain.ts',           "link.refusals.has('SENTINEL')",                                'false',                                    'sentinel/refusals'],
+  ['lookup-has-no-deadline',         'sentinel/names.ts',                      'now - startedAt > LOOKUP_TIMEOUT_MS',                          'false',                                    'sentinel/refusals'],
+  ['sentinel-config-of-7.0',         'sentinel/operator/config.ts',            'environment.profile.newerSentinelConfig',                      'false',                                    'sentinel/commands'],
+  ['sentinel-info-of-7.0',           'node/sentinel/info.ts',                  'profile.redisVersion',                                         "'7.0.15'",                                 'sentinel/commands'],
 ];

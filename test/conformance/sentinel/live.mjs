@@ -1,7 +1,7 @@
 /**
  * Checks sentinels as processes: client libraries, mixed quorums, files in both directions and the handover.
  *
- *    node test/conformance/sentinel/live.mjs [--only clients,quorum,files,handover,valkey]
+ *    node test/conformance/sentinel/live.mjs [--only clients,quorum,files,handover,login,valkey]
  *
  * `valkey` downloads Valkey, so it runs only if it is named.
  */
@@ -22,7 +22,7 @@ import { failOverUnderWrites, NAME, primaryPortOf, startDeployment, untilSwitche
 
 const OURS = ['ours', 'ours', 'ours'];
 const { values: options } = parseArgs({
-  options: { only: { type: 'string', default: 'clients,quorum,files,handover' } },
+  options: { only: { type: 'string', default: 'clients,quorum,files,handover,login' } },
 });
 
 const portIn = (info) => Number(/tcp_port:(\d+)/.exec(info)[1]);
@@ -121,6 +121,16 @@ async function handover(server, others) {
   return `${kept} of ${acknowledged} writes kept`;
 }
 
+/** The primary cannot log in to the replica, so its FAILOVER would never end. */
+async function outdatedLogin(server) {
+  const deployment = await startDeployment({ server, sentinels: ['ours'] });
+  const { primary } = deployment;
+  await callOnce(primary.port, 'CONFIG', 'SET', 'masteruser', 'nobody', 'masterauth', 'outdated');
+  const { acknowledged, kept } = await failOverUnderWrites(deployment);
+  assert.ok(kept >= acknowledged, `${kept} of ${acknowledged} writes were kept`);
+  assert.match(String(await callOnce(primary.port, 'INFO')), /role:slave.*master_failover_state:no-failover/s);
+}
+
 const CHECKS = [
   ['clients', 'ioredis, node-redis and redis-py follow a crash and a manual failover', clients],
   ['quorum', "sextet's and Redis' sentinels form a quorum over sextet", () => quorum('ours', 'real')],
@@ -128,6 +138,9 @@ const CHECKS = [
   ['files', "sextet's and Redis' sentinels start from each other's files", files],
   ['handover', 'SENTINEL FAILOVER over sextet loses no write', () => handover('ours', 'ours')],
   ['handover', "SENTINEL FAILOVER over Redis, with Redis' sentinels, loses no write", () => handover('real', 'real')],
+  ['login', 'SENTINEL FAILOVER replaces sextet with an outdated masterauth', () => outdatedLogin('ours')],
+  ['login', 'SENTINEL FAILOVER replaces Redis with an outdated masterauth', () => outdatedLogin('real')],
+  ['valkey', 'SENTINEL FAILOVER replaces Valkey with an outdated masterauth', () => outdatedLogin('valkey')],
   ['valkey', "sextet's and Valkey's sentinels form a quorum over Valkey", () => quorum('valkey', 'valkey')],
   ['valkey', 'SENTINEL FAILOVER over Valkey loses no write', () => handover('valkey', 'valkey')],
 ];
