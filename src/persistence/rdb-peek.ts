@@ -1,12 +1,13 @@
 /**
  * Reads the start of an RDB file to get its aux fields and to find out whether it contains any keys.
  *
- *   REDIS0010 ▸ AUX name value ▸ AUX … ▸ FUNCTION2 code ▸ …     aux fields are collected, libraries skipped
+ *   REDIS0010 ▸ AUX name value ▸ AUX … ▸ FUNCTION2 code ▸ …     only aux fields are collected
  *                                         EOF                   no keys
  *                                         anything else         keys, or corruption that the loader will report
  */
 import { isLibrary, readCode } from './functions/library-encoding.js';
-import { MORE, OK, RdbInput, RdbString } from './rdb-input.js';
+import { ModuleValueSkipper } from './inspect/module-value.js';
+import { MORE, moduleName, OK, RdbInput, RdbString } from './rdb-input.js';
 import { MAGIC_BYTES, OPCODE } from './rdb-layout.js';
 
 export type RdbContent = 'keys' | 'none' | 'not-known-yet';
@@ -32,8 +33,11 @@ function contentOf(head: Uint8Array, aux: Map<string, string>): RdbContent {
     const opcode = input.byte();
     if (opcode === MORE) return 'not-known-yet';
     if (opcode === OPCODE.EOF) return 'none';
-    if (opcode !== OPCODE.AUX && !isLibrary(opcode)) return 'keys';
-    const r = isLibrary(opcode) ? skipLibrary(input, opcode) : readAux(input, text, aux);
+    let r: number;
+    if (opcode === OPCODE.AUX) r = readAux(input, text, aux);
+    else if (opcode === OPCODE.MODULE_AUX) r = skipModuleAux(input);
+    else if (isLibrary(opcode)) r = skipLibrary(input, opcode);
+    else return 'keys';
     if (r !== OK) return r === MORE ? 'not-known-yet' : 'keys';
   }
 }
@@ -45,6 +49,10 @@ function readAux(input: RdbInput, text: RdbString, aux: Map<string, string>): nu
   const ofValue = input.text(text);
   if (ofValue === OK) aux.set(name, text.toString());
   return ofValue;
+}
+
+function skipModuleAux(input: RdbInput): number {
+  return moduleName(input) === MORE ? MORE : new ModuleValueSkipper().step(input);
 }
 
 function skipLibrary(input: RdbInput, opcode: number): number {

@@ -2,7 +2,8 @@
  * An incremental RDB loader. `feed` takes chunks of any size and loads each key as soon as it is complete.
  *
  *   stage   MAGIC ─▶ OPCODE ⇄ KEY ⇄ ELEMENTS          a step reads one whole item, or rewinds to its start
- *                      └─▶ CHECKSUM ─▶ DONE            and waits for more bytes
+ *                      ├─▶ CHECKSUM ─▶ DONE            and waits for more bytes
+ *                      └─⇄ MODULE_AUX
  *
  * The time spent in `feed` is proportional to the chunk size, so the caller controls how long the event loop is
  * blocked. A key is inserted only once it is complete. A primary drops expired keys, while a replica keeps them until
@@ -19,10 +20,11 @@ import type { Engine } from '../keyspace/engine.js';
 import { BulkInserter } from '../keyspace/bulk-inserter.js';
 import { Libraries } from './functions/libraries.js';
 import { readCode } from './functions/library-encoding.js';
+import { ModuleValueSkipper } from './inspect/module-value.js';
 import { describeDatabase, type FeedResult, type LoadOptions, type LoadTarget } from './load-types.js';
 import { ELEMENTS, EMPTY, UNKNOWN_TYPE, ValueBuilder } from './rdb-builder.js';
 import { BAD, MORE, moduleName, OK, RdbInput, RdbString } from './rdb-input.js';
-import { CHECKSUM_BYTES, CHECKSUM_SINCE, MAGIC_BYTES, OPCODE, UNSUPPORTED_TYPES } from './rdb-layout.js';
+import { CHECKSUM_BYTES, CHECKSUM_SINCE, LENGTH_64, MAGIC_BYTES, OPCODE, UNSUPPORTED_TYPES } from './rdb-layout.js';
 import {
   describeNewerType,
   isNewerOpcode,
@@ -37,15 +39,27 @@ import {
 
 const NEED_MORE: FeedResult = { kind: 'more' };
 
-export const STAGE = { MAGIC: 0, OPCODE: 1, KEY: 2, ELEMENTS: 3, CHECKSUM: 4, DONE: 5, BROKEN: 6 } as const;
+export const STAGE = {
+  MAGIC: 0,
+  OPCODE: 1,
+  KEY: 2,
+  ELEMENTS: 3,
+  CHECKSUM: 4,
+  DONE: 5,
+  BROKEN: 6,
+  MODULE_AUX: 7,
+} as const;
 
 export const UNSET = -1;
 const MAX_KEY_DISPLAY_BYTES = 128; // longer keys are truncated in error messages
+const MAX_SKIPPED_MODULES = 32; // bounds the warning that names them
 
 export class RdbLoader {
   readonly aux = new Map<string, string>();
   /** The function libraries found in the file. The loader only collects them, so the caller must install them. */
   readonly libraries = new Libraries();
+  /** The module types whose aux records were skipped. Such a record holds no keys. */
+  readonly skippedModules = new Set<string>();
   keysLoaded = 0;
   keysExpired = 0;
   emptyKeysSkipped = 0;
@@ -60,6 +74,9 @@ export class RdbLoader {
   protected readonly builder: ValueBuilder;
   protected readonly key = new RdbString();
   protected readonly value = new RdbString();
+  protected readonly skipper = new ModuleValueSkipper();
+  /** The module type of the latest aux record. */
+  protected auxModule = '';
   protected db: Database;
   protected stage: number = STAGE.MAGIC;
   // The type and metadata of the next key.
@@ -115,6 +132,10 @@ export class RdbLoader {
     return NEED_MORE;
   }
 
+  get version(): number {
+    return this.header.version;
+  }
+
   /** False for RDB versions before 5, whose files end without a checksum. */
   get hasChecksum(): boolean {
     return this.header.version >= CHECKSUM_SINCE;
@@ -157,8 +178,8 @@ export class RdbLoader {
       const r = this.step();
       if (this.stage === STAGE.DONE) return OK;
       if (r === OK) continue;
-      if (r === MORE && this.stage !== STAGE.ELEMENTS) return input.rewind(start);
-      return r;
+      const keepsProgress = this.stage === STAGE.ELEMENTS || this.stage === STAGE.MODULE_AUX;
+      return r === MORE && !keepsProgress ? input.rewind(start) : r;
     }
   }
 
@@ -169,6 +190,7 @@ export class RdbLoader {
     if (stage === STAGE.ELEMENTS) return this.finishKey(this.stepValue());
     if (stage === STAGE.MAGIC) return this.readMagic();
     if (stage === STAGE.CHECKSUM) return this.readChecksum();
+    if (stage === STAGE.MODULE_AUX) return this.skipModuleAux();
     return stage === STAGE.DONE ? OK : this.bad('The load has already failed.');
   }
 
@@ -300,10 +322,24 @@ export class RdbLoader {
     return OK;
   }
 
-  protected readModuleAux(): number {
+  /** Reads the module ID. The rest of the record is tagged like a module value, and may span many chunks. */
+  private readModuleAux(): number {
+    const start = this.input.p;
     const name = moduleName(this.input);
     if (name === MORE) return MORE;
-    return this.bad(`The RDB file contains AUX module data I can't load: no matching module '${name}'`);
+    if (this.input.u8[start] !== LENGTH_64) return this.bad('Invalid module type ID.');
+    this.auxModule = name;
+    this.skipper.begin();
+    this.stage = STAGE.MODULE_AUX;
+    return OK;
+  }
+
+  protected skipModuleAux(): number {
+    const r = this.skipper.step(this.input);
+    if (r !== OK) return this.checkLength(r);
+    if (this.skippedModules.size < MAX_SKIPPED_MODULES) this.skippedModules.add(this.auxModule);
+    this.stage = STAGE.OPCODE;
+    return OK;
   }
 
   private readLibrary(opcode: number): number {
@@ -419,6 +455,12 @@ export class RdbLoader {
     const { builder, db, key } = this;
     return builder.entry === NONE ? key.copy() : db.keyBytes(builder.entry);
   }
+}
+
+/** Returns the warning for the module aux records that a load skips. */
+export function describeSkippedModules(names: ReadonlySet<string>): string {
+  const types = [...names].map((name) => `'${name}'`).join(', ');
+  return `Module data that belongs to no key, such as search indexes, is skipped and will not be saved again: ${types}`;
 }
 
 /** Formats a key for an error message. Long keys are truncated, and unprintable bytes are escaped. */

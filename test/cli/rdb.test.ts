@@ -30,6 +30,12 @@ async function run(command: 'check-rdb' | 'rdb', bytes: Uint8Array, ...args: str
 
 const seven = goldenFile('seven.rdb').bytes;
 
+test.each(['check-rdb', 'rdb'] as const)('%s names the module data that a server would skip', async (command) => {
+  const { code, lines } = await run(command, goldenFile('search-aux.rdb').bytes);
+  expect(code).toBe(0);
+  expect(lines).toContainEqual(expect.stringMatching(/belongs to no key.*: 'scdtype00', 'ft_index0'$/));
+});
+
 describe('check-rdb', () => {
   test('prints the output of redis-check-rdb and a table of keys for a valid file', async () => {
     const { code, lines } = await run('check-rdb', goldenFile('strange.rdb').bytes);

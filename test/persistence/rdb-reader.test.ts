@@ -158,9 +158,9 @@ describe('the loader rejects', () => {
       'FATAL: Data file was created with a Redis server configured to handle more than 16 databases. Exiting',
     ],
     [
-      'a module',
-      handMade([247, 0x81, ...Buffer.from('00100000000ffc01', 'hex'), 2, 2, 0]),
-      "The RDB file contains AUX module data I can't load: no matching module 'ABAAAAAP_'",
+      'module aux data with an unknown tag',
+      handMade([247, 0x81, ...Buffer.from('00100000000ffc01', 'hex'), 2, 2, 9]),
+      'Invalid length.',
     ],
     ['a set with a duplicate member', handMade([2, 1, 97, 2, 1, 120, 1, 120]), 'Duplicate set members detected'],
     ['a listpack set with a duplicate member', smallSet('a', 'a'), 'Set listpack integrity check failed.'],

@@ -56,6 +56,7 @@ export async function checkRdbFile(path: string, terminal: Terminal): Promise<Rd
   terminal.print(`[info] ${stats.volatileKeys} expires`);
   terminal.print(`[info] ${stats.expired} already expired`);
   if (file.libraries > 0) terminal.print(`[info] ${file.libraries} function libraries`);
+  if (file.moduleWarning !== null) terminal.print(`[warning] ${file.moduleWarning}`);
   if (file.emptyKeys > 0) terminal.print(`[info] ${file.emptyKeys} empty keys, which are skipped on load`);
   for (const line of describeUnloadable(stats)) terminal.print(`[info] ${line}`);
   if (stats.keys > 0) terminal.print(`\n${statsTable(stats, terminal)}`);

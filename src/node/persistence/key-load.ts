@@ -5,7 +5,7 @@
 import { REDACTED } from '../../base/text.js';
 import { OutOfMemoryError } from '../../keyspace/memory/segment-pool.js';
 import type { FeedResult, LoadOptions, LoadTarget } from '../../persistence/load-types.js';
-import { RdbLoader } from '../../persistence/rdb-reader.js';
+import { describeSkippedModules, RdbLoader } from '../../persistence/rdb-reader.js';
 import type { Node } from '../node.js';
 
 const MEGABYTE = 1024 * 1024;
@@ -98,6 +98,7 @@ export class KeyLoad {
     if (checksumMissing && this.isChecked) {
       node.log('warning', 'RDB file was saved with checksum disabled: no check performed.');
     }
+    if (loader.skippedModules.size > 0) node.log('warning', describeSkippedModules(loader.skippedModules));
     node.storage.saving.loaded({ keysLoaded, keysExpired });
     if (node.config.sanitizeDumpPayload === 'yes') node.dumps.sanitized += loader.validatedCount;
     const skipped = emptyKeysSkipped > 0 ? `, empty keys skipped: ${emptyKeysSkipped}` : '';

@@ -15,7 +15,7 @@ import { ELEMENTS, EMPTY } from '../rdb-builder.js';
 import { BAD, MORE, moduleName, moduleVersion, OK } from '../rdb-input.js';
 import { RDB_TYPE_NAMES, OPCODE, TYPE } from '../rdb-layout.js';
 import { UNSET, RdbLoader, STAGE } from '../rdb-reader.js';
-import { type ContentSize, ModuleValueSkipper } from './module-value.js';
+import type { ContentSize } from './module-value.js';
 
 /** A key found in the RDB file. The `key` bytes are valid only until the visitor callback returns. */
 export interface FoundKey {
@@ -73,9 +73,6 @@ const MAX_IDLE_ARENA_BYTES = 1 << 26;
 
 export class RdbInspector extends RdbLoader {
   private readonly scratch: Engine;
-  private readonly skipper = new ModuleValueSkipper();
-  /** The name of the module whose aux data is being skipped, or null. */
-  private auxModule: string | null = null;
   /** The type name of the module value being skipped. */
   private moduleType = '';
   private index = 0;
@@ -101,7 +98,8 @@ export class RdbInspector extends RdbLoader {
     const { stepAt } = this;
     if (stepAt === STAGE.OPCODE) return DOING.get(this.opcode) ?? 'read-type';
     if (stepAt === STAGE.KEY) return this.name === null ? 'read-key' : 'read-object-value';
-    if (stepAt === STAGE.ELEMENTS) return this.auxModule === null ? 'read-object-value' : 'read-module-aux';
+    if (stepAt === STAGE.ELEMENTS) return 'read-object-value';
+    if (stepAt === STAGE.MODULE_AUX) return 'read-module-aux';
     return stepAt === STAGE.CHECKSUM ? 'check-sum' : 'start';
   }
 
@@ -165,26 +163,10 @@ export class RdbInspector extends RdbLoader {
     return r;
   }
 
-  protected override readModuleAux(): number {
-    const { skipper, input } = this;
-    const name = moduleName(input);
-    if (name === MORE) return MORE;
-    for (let i = 0; i < 2; i++) {
-      const when = this.checkLength(input.length());
-      if (when !== OK) return when;
-    }
-    skipper.begin();
-    this.auxModule = name;
-    this.stage = STAGE.ELEMENTS; // the data may span many chunks
-    return OK;
-  }
-
-  private endModuleAux(r: number, name: string): number {
-    if (r !== OK) return this.checkLength(r);
-    this.visitor.extra('module', name, this.offset);
-    this.auxModule = null;
-    this.stage = STAGE.OPCODE;
-    return OK;
+  protected override skipModuleAux(): number {
+    const r = super.skipModuleAux();
+    if (r === OK) this.visitor.extra('module', this.auxModule, this.offset);
+    return r;
   }
 
   // ── keys ──────────────────────────────────────────────────────────────────
@@ -207,14 +189,13 @@ export class RdbInspector extends RdbLoader {
   }
 
   protected override stepValue(): number {
-    if (this.moduleType === '' && this.auxModule === null) return super.stepValue();
+    if (this.moduleType === '') return super.stepValue();
     const r = this.skipper.step(this.input);
     if (r === BAD) this.builder.reason = 'Invalid length or string.';
     return r;
   }
 
   protected override finishKey(r: number): number {
-    if (this.auxModule !== null) return this.endModuleAux(r, this.auxModule);
     if (r === EMPTY && this.name !== null) this.visitor.emptyKey(this.found(this.name, this.offset));
     return super.finishKey(r);
   }

@@ -11,6 +11,7 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { diagnoseFile, HEAD_BYTES, isGzip } from '../../node/persistence/file-kinds.js';
 import { type FoundKey, RdbInspector, type Visitor } from '../../persistence/inspect/inspector.js';
+import { describeSkippedModules } from '../../persistence/rdb-reader.js';
 import { HEADER_ERRORS, typeInFile } from '../../persistence/versions/rdb-versions.js';
 import { withFile } from '../user-error.js';
 import { formName, KeyDescriber, type RdbKey } from './rdb-key.js';
@@ -74,6 +75,12 @@ export class RdbFile {
   ) {
     this.file = withFile(path, () => openSync(path, 'r'));
     this.inspector = new RdbInspector(this.visitor(), true, Date.now());
+  }
+
+  /** The warning that a server logs for the module data that it skips in this file, or null. */
+  get moduleWarning(): string | null {
+    const { skippedModules } = this.inspector;
+    return skippedModules.size === 0 ? null : describeSkippedModules(skippedModules);
   }
 
   /** The number of RDB bytes parsed so far. */
