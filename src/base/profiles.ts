@@ -262,6 +262,8 @@ const DIFFERENCES = {
   valkeyElections:             [false,         true,           false],
   /** Only primaries with slots report failures, and role changes are broadcast and take their slots along. */
   valkeyMembership:            [false,         true,           false],
+  /** A failover is recognized by the shard ID instead of the slots, so a shard without slots can fail over too. */
+  shardFailovers:              [false,         true,           false],
   /** The cluster core logs in Valkey's wording, and logs the events that only Valkey reports. */
   valkeyClusterLog:            [false,         true,           false],
   /** The secret that nodes share over the bus for `AUTH "internal connection"`. */

@@ -32,7 +32,14 @@ import { NEVER } from './node-table.js';
 import type { GossipEntry, Packet, PacketOf, Sender } from './bus/packet-codec.js';
 import { FLAG } from './bus/packet-layout.js';
 import { takeReleasedImports } from './operator/slot-commands.js';
-import { applyClaim, correctOldClaim, followGrandPrimary, inferFailover } from './slot-claims.js';
+import {
+  applyClaim,
+  correctOldClaim,
+  followGrandPrimary,
+  followIfSuperseded,
+  inferFailover,
+  isRivalInShard,
+} from './slot-claims.js';
 import { mayHoldFencedClaim, yieldToPromotedReplica } from './slot-handoff.js';
 import type { StepContext } from './step.js';
 
@@ -143,6 +150,7 @@ function processKnownSender(
   ctx: StepContext,
 ): void {
   const { flags, primaryId, configEpoch, slots } = packet.sender;
+  const wasRival = isRivalInShard(state, sender);
   sender.noFailover = (flags & FLAG.noFailover) !== 0;
   if (packet.type === 'PING' && link.inbound) updateAddress(state, sender, statedAddress(packet, link), ctx);
   if (primaryId === '' && configEpoch === state.me.configEpoch) yieldToPromotedReplica(state, sender, slots, ctx);
@@ -166,6 +174,8 @@ function processKnownSender(
     else addFromGossip(state, entry, ctx);
   }
   processExtensions(state, packet.body.extensions, sender, ctx);
+  // After the extensions, because a replica that has left the shard announces its new shard ID in them.
+  if (!wasRival && isRivalInShard(state, sender)) followIfSuperseded(state, sender, ctx);
 }
 
 /**

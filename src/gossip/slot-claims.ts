@@ -68,7 +68,6 @@ export function applyClaim(
     ctx.log('warning', 'Discarding UPDATE message about myself.');
     return;
   }
-  const shardPrimary = state.table.shardPrimary();
   if (state.profile.replicatedSetSlot) followFailover(state, claimant, epoch, ctx);
   const outcome = redistribute(state, claimant, { epoch, bitmap }, ctx.now);
   if (outcome.won > 0) {
@@ -78,9 +77,8 @@ export function applyClaim(
     if (outcome.lostByMe.length > 0 || outcome.wonFromShard > 0) ctx.saveWritten('slots changed their owner');
     else ctx.save('slots changed their owner');
   }
-  if (isReplaced(state, shardPrimary, outcome, bitmap)) {
-    ctx.log('warning', `Configuration change detected. Reconfiguring myself as a replica of ${claimant.id}`);
-    becomeReplicaOf(state, claimant, claimant.formerPrimaryId === shardPrimary.id ? 'of-shard' : 'none', ctx);
+  if (isReplaced(state, claimant, outcome, bitmap)) {
+    follow(state, claimant, ctx);
   } else if (!leaveSubReplica(state, ctx) && outcome.lostByMe.length > 0) {
     logIfEmptied(state, claimant, ctx);
     ctx.emit({ kind: 'SlotsLost', slots: outcome.lostByMe });
@@ -202,16 +200,35 @@ function dropSuccessor(state: ClusterState, slot: number, claimant: Node): void 
 
 /**
  * Returns true if the claimant has replaced our shard's primary by winning its last slots. If replica migration is
- * disabled, the claimant must also own no slots other than those it won from our shard.
+ * disabled, the claimant must also be in our shard. Redis, and Valkey beside a node without a shard ID, assume that if
+ * the claimant owns no slots other than those it won from our shard.
  */
-function isReplaced(
-  state: ClusterState,
-  shardPrimary: Node,
-  { wonFromShard }: ClaimOutcome,
-  claims: Uint8Array,
-): boolean {
+function isReplaced(state: ClusterState, claimant: Node, { wonFromShard }: ClaimOutcome, claims: Uint8Array): boolean {
+  const shardPrimary = state.table.shardPrimary();
   if (wonFromShard === 0 || state.slotCount(shardPrimary) > 0) return false;
-  return state.options.allowReplicaMigration || countSlots(claims) === wonFromShard;
+  if (state.options.allowReplicaMigration || isRivalInShard(state, claimant)) return true;
+  const hasShardIds = state.profile.shardFailovers && claimant.shardId !== '' && shardPrimary.shardId !== '';
+  return !hasShardIds && countSlots(claims) === wonFromShard;
+}
+
+/** Returns true if the profile identifies failovers by shard ID, and the node is a second primary in our shard. */
+export function isRivalInShard(state: ClusterState, node: Node): boolean {
+  if (!state.profile.shardFailovers || node.role !== 'primary' || node === state.table.shardPrimary()) return false;
+  return state.shardIdOf(node) === state.shardIdOf(state.me);
+}
+
+/**
+ * Called when a node turns out to be a second primary in our shard. No claim reveals such a failover if the shard has
+ * no slots, or if the winner's claim has arrived before its shard ID.
+ */
+export function followIfSuperseded(state: ClusterState, rival: Node, ctx: StepContext): void {
+  const shardPrimary = state.table.shardPrimary();
+  if (state.slotCount(shardPrimary) === 0 && rival.configEpoch > shardPrimary.configEpoch) follow(state, rival, ctx);
+}
+
+function follow(state: ClusterState, winner: Node, ctx: StepContext): void {
+  ctx.log('warning', `Configuration change detected. Reconfiguring myself as a replica of ${winner.id}`);
+  becomeReplicaOf(state, winner, winner.formerPrimaryId === state.table.shardPrimary().id ? 'of-shard' : 'none', ctx);
 }
 
 /**

@@ -79,6 +79,7 @@ export function candidacy(state: Readonly<ClusterState>, now: Millis): Candidacy
       slotCount: state.slotCount(primary),
       configEpoch: primary.configEpoch,
     },
+    electsWithoutSlots: state.profile.shardFailovers,
     rescue: state.rescue !== null,
     data: state.data,
     halt: state.halt,

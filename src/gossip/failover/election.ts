@@ -61,6 +61,8 @@ export interface Candidacy {
   role: Role;
   noFailover: boolean;
   primary: { health: Health; slotCount: number; configEpoch: number } | null;
+  /** True if a shard without slots also fails over, as in Valkey. */
+  electsWithoutSlots: boolean;
   /** True if our primary is up but has lost all of its data. See rescue.ts. */
   rescue: boolean;
   data: DataKind;
@@ -189,7 +191,7 @@ export function ineligibility(c: Candidacy): NotPromoted | null {
   if (c.halt !== null && !agreed) return { why: 'replication-halted', halt: c.halt };
   if (c.primary.health !== 'failed' && !agreed && !c.rescue) return { why: 'primary-is-up' };
   if (c.noFailover && !agreed) return { why: 'failover-switched-off' };
-  if (c.primary.slotCount === 0) return { why: 'primary-has-no-slots' };
+  if (c.primary.slotCount === 0 && !c.electsWithoutSlots) return { why: 'primary-has-no-slots' };
   if (agreed) return null;
   const { dataAgeMs: ageMs, dataAgeLimitMs: limitMs } = c;
   if (c.data === 'none' && limitMs !== Number.POSITIVE_INFINITY) return { why: 'never-synced' };

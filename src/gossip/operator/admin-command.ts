@@ -33,6 +33,7 @@ export type AdminReply = { ok: true; text: string } | { ok: false; refusal: Admi
 
 export type AdminRefusal =
   | { why: 'bad-address'; ip: string; port: string }
+  | { why: 'bad-port'; isBus: boolean }
   | { why: 'node-unknown'; nodeId: string }
   | { why: 'node-not-heard-of'; nodeId: string } // `node-unknown` as worded by SETSLOT MIGRATING and IMPORTING
   | { why: 'target-not-primary' }
@@ -70,6 +71,8 @@ export function describeAdminRefusal(refusal: AdminRefusal): string {
   switch (refusal.why) {
     case 'bad-address':
       return `Invalid node address specified: ${refusal.ip}:${refusal.port}`;
+    case 'bad-port':
+      return `${refusal.isBus ? 'Cluster bus port' : 'Port'} number is out of range`;
     case 'node-unknown':
       return `Unknown node ${refusal.nodeId}`;
     case 'node-not-heard-of':
@@ -97,7 +100,7 @@ export function describeAdminRefusal(refusal: AdminRefusal): string {
 
 type FixedRefusal = Exclude<
   AdminRefusal,
-  { slot: number } | { nodeId: string } | { ip: string } | { epoch: number } | { reason: string }
+  { slot: number } | { nodeId: string } | { ip: string } | { epoch: number } | { reason: string } | { isBus: boolean }
 >;
 
 const FIXED_MESSAGES: Record<FixedRefusal['why'], string> = {

@@ -28,6 +28,8 @@ export function meet(
   ctx: StepContext,
 ): AdminReply {
   const normal = normalizeIp(ip);
+  if (state.profile.valkeyClusterCommands && !(isPort(port) && isPort(busPort)))
+    return refuse({ why: 'bad-port', isBus: isPort(port) });
   if (normal === null || !isPort(port) || !isPort(busPort)) return refuse({ why: 'bad-address', ...given });
   startHandshake(state, { ip: normal, port, busPort, plainPort: 0 }, ctx);
   return ACCEPTED;
@@ -96,6 +98,7 @@ export function bumpEpoch(state: ClusterState, ctx: StepContext): AdminReply {
 export function reset(state: ClusterState, hard: boolean, holdsKeys: boolean, ctx: StepContext): AdminReply {
   const { me } = state;
   if (me.role === 'primary' && holdsKeys) return refuse({ why: 'reset-with-keys' });
+  if (me.role === 'primary' && !hard && state.profile.shardFailovers) state.startNewShard();
   becomeEmptyPrimary(state, ctx);
   state.unassignSlots(me);
   for (const node of state.table.others()) forgetNode(state, node, ctx);

@@ -15,6 +15,7 @@ const FRESH: Candidacy = {
   role: 'replica',
   noFailover: false,
   primary: { health: 'failed', slotCount: 5461, configEpoch: 3 },
+  electsWithoutSlots: false,
   rescue: false,
   data: 'synced',
   halt: null,
