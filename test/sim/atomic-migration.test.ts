@@ -221,6 +221,54 @@ describe.each(['valkey-9', 'redis-8'])('%s', (profile) => {
     expect(replica.node!.isReplica).toBe(true);
   });
 
+  const replicaOf = ({ machines }: Run, primary: Machine) =>
+    machines.find(
+      ({ node }) => node!.isReplica && node!.clusterApi!.shardPrimaryId === primary.node!.clusterApi!.myId,
+    )!;
+
+  test.each([
+    ['the snapshot', 0],
+    ['the last writes', / (waiting-for-paused|wait-stream-eof)$/],
+  ])('the target does not claim the slots if its replica lacks %s', (_, step) => {
+    const run = new Run(profile, 1, 1);
+    const { sim, source, target } = run;
+    const replica = replicaOf(run, target);
+    run.migrate(step, () => {
+      run.cut([[target, replica]]);
+      source.command('LSET', '{b}1', '0', '1');
+    });
+    const record = target.node!.clusterApi!.migrations.records();
+    expect(sim.passUntil(() => /failed|success|completed/.test(record[0]?.state ?? ''), 3000)).toBe(true);
+    expect(record[0]!.message).toContain(
+      'A replica of the target did not acknowledge the imported keys within 2000 ms',
+    );
+    run.stop(target, 'kill', FAULT_MS);
+    sim.pass(3000);
+    expect(run.finish()).toBe(source);
+  });
+
+  test('the source serves the slots while the target waits for a slow replica', () => {
+    const run = new Run(profile, 1, 1);
+    const { sim, source, target } = run;
+    replicaOf(run, target).pause(1200);
+    run.migrate(-1, () => {});
+    sim.pass(1000);
+    expect(String(source.command('LSET', '{b}1', '0', '1'))).toBe('+OK\r\n');
+    expect(run.finish()).toBe(target);
+  });
+
+  test('the target does not wait for a replica that is marked FAIL', () => {
+    const run = new Run(profile, 1, 1);
+    const { sim, target } = run;
+    const replica = replicaOf(run, target);
+    const { myId } = replica.node!.clusterApi!;
+    run.stop(replica, 'kill', FAULT_MS);
+    expect(sim.passUntil(() => target.node!.membership!.cluster.node(myId)!.health === 'failed', 6000)).toBe(true);
+    run.migrate(-1, () => {});
+    expect(sim.passUntil(() => target.node!.clusterApi!.slots.isMine(3300), 1000)).toBe(true);
+    expect(run.finish()).toBe(target);
+  });
+
   /** Returns the steps of an undisturbed migration. */
   function undisturbed(seed: number, replicas: number): string[] {
     const run = new Run(profile, seed, replicas);

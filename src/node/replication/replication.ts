@@ -375,6 +375,7 @@ export class Replication implements ChangeSink {
   acked(): void {
     this.aofWaits.check();
     this.node.clusterApi?.setSlot.onAck();
+    this.node.clusterApi?.migrations.onAck();
     if (this.waits.size === 0) return;
     for (const { client, replicas } of this.waits.satisfied((offset) => this.replicas.countAcks(offset)))
       this.node.blocking.unblockWith(client, (reply) => reply.integer(replicas));

@@ -22,10 +22,12 @@ export type Outcome = 'completed' | 'failed' | 'cancelled';
 export type Phase =
   | 'handshake'
   | 'snapshot'
+  | 'replicating'
   | 'draining'
   | 'streaming'
   | 'pausing'
   | 'paused'
+  | 'confirming'
   | 'granted'
   | 'probing'
   | 'claiming'
@@ -46,6 +48,7 @@ export type Message =
 export type Failure =
   | { why: 'cannot-connect' | 'auth-refused' | 'handshake-refused' | 'bad-command'; detail: string }
   | { why: 'link-lost'; channel: Channel }
+  | { why: 'replicas-behind'; waitedMs: number }
   | { why: 'timeout' | 'unexpected-message' | 'unknown-message' | 'flushed' | 'out-of-memory' }
   | { why: 'output-limit' | 'owner-changed' | 'assigned-to-me' | 'demoted' | 'promoted' | 'restarted' | 'resynced' }
   | { why: 'pause-timeout' | 'drain-timeout' | 'grant-timeout' | 'not-claimed' | 'claim-lost' | 'peer-forgotten' }
@@ -135,6 +138,11 @@ export function describeFailure(failure: Failure, side: Side): string {
       return `Failed to process command during slot migration: ${failure.detail}`;
     case 'link-lost':
       return `Connection lost to ${peer}`;
+    case 'replicas-behind':
+      return (
+        `A replica of the target did not acknowledge the imported keys within ${failure.waitedMs} ms. ` +
+        'Check INFO replication on the target'
+      );
     case 'owner-changed':
       return `Slots are no longer owned by ${side === 'source' ? 'myself' : 'source node'}`;
     default:

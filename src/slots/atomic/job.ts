@@ -2,9 +2,14 @@
  * One side of an atomic slot migration, as a state machine that does no I/O. A `Dialect` supplies the wire format.
  *
  *   source   handshake ─▶ snapshot ─▶ streaming ─▶ pausing ─▶ paused ─▶ granted ─▶ (probing) ─▶ completed
- *   target   handshake ─▶ snapshot ─▶ (draining) ─▶ streaming ─▶ (paused) ─▶ claiming ───────▶ completed
+ *   target   handshake ─▶ snapshot ─▶ (replicating) ─▶ (draining) ─▶ streaming
+ *                                                 ─▶ (confirming) ─▶ (paused) ─▶ claiming ───▶ completed
  *
  * A target whose snapshot has a connection of its own drains the writes that arrived in the meantime.
+ *
+ * The source deletes its keys when it sees the claim, so the target's replicas must have them by then. The target waits
+ * for them twice: in `replicating` for the snapshot, while the source still serves the slots, and in `confirming` for
+ * the last writes, while the source holds its clients.
  *
  * Until the grant, either side rolls back on any failure: the source keeps its slots, and the target deletes its copy.
  * After the grant the source cannot tell a lost grant from a lost claim. Three rules prevent two owners:
@@ -26,6 +31,8 @@ export const GRANT_WINDOW_MS = 4000;
 const PROBE_AFTER_MS = GRANT_WINDOW_MS + 1000;
 /** The interval of acknowledgements and of repeated probes. */
 const REPEAT_MS = 1000;
+/** The target's replicas have this long to acknowledge the last writes. The source holds its clients meanwhile. */
+const CONFIRM_MS = 2000;
 
 /** What the node knows at the time of a step. */
 export interface Facts {
@@ -41,7 +48,10 @@ export interface Facts {
   readonly hasQuorumAnswered: boolean;
   /** True if this node's config epoch is higher than the peer's. */
   readonly outranksPeer: boolean;
-  /** False while a transaction or script is partly executed, or while a DEBUG switch holds the handoff back. */
+  /**
+   * False while a transaction or script is partly executed. Also false on the source while a DEBUG switch holds the
+   * handoff back, and on the target during a pause, in which one of its replicas may be taking over.
+   */
   readonly mayHandOff: boolean;
   /** False while a new config epoch would also take back slots that another job may have handed off. */
   readonly mayFence: boolean;
@@ -50,6 +60,10 @@ export interface Facts {
   readonly unsentBytes: number;
   /** On the target: the bytes of writes that have arrived and wait to be applied. */
   readonly unappliedBytes: number;
+  /** This node's replication offset. */
+  readonly replOffset: number;
+  /** The offset that all replicas have acknowledged, except those marked FAIL. Infinite if there are none. */
+  readonly replicatedOffset: number;
   readonly limits: Readonly<Record<'maxLagBytes' | 'pauseTimeoutMs' | 'drainTimeoutMs' | 'timeoutMs', number>>;
 }
 
@@ -69,6 +83,7 @@ export type JobEffect =
   | { kind: 'Send'; channel: Channel; args: readonly string[]; expectsReply: boolean }
   | { kind: 'SendSnapshot' } // yields SnapshotSent; the writes to each slot follow its keys
   | { kind: 'Hold'; commands: 'writes' | 'all' } // for the job's slots, until Finished
+  | { kind: 'RequestAcks' } // from this node's replicas
   | { kind: 'Claim' | 'Probe' | 'Fence' } // see gossip/slot-handoff.ts
   | { kind: 'Finished'; outcome: Outcome };
 
@@ -86,6 +101,10 @@ export class Job {
   private reportedBytes = -1;
   /** On the target: its position in the stream once it has drained the writes that arrived during the snapshot. */
   private drainedBytes = 0;
+  /** On the target: the replication offset that its replicas must acknowledge, and the time that they have for it. */
+  private awaited = { offset: 0, limitMs: 0 };
+  /** On the target: the time of the contact before the latest one. The window of a grant begins then. */
+  private previouslyHeardAt: number;
   private isLinkDown = false;
   /** True if the operator cancelled after the grant. That takes effect if the target turns out not to claim. */
   private isCancelWanted = false;
@@ -96,7 +115,7 @@ export class Job {
     readonly dialect: Dialect,
     now: number,
   ) {
-    this.heardAt = this.enteredAt = this.repeatedAt = now;
+    this.heardAt = this.previouslyHeardAt = this.enteredAt = this.repeatedAt = now;
   }
 
   get isFinished(): boolean {
@@ -106,6 +125,15 @@ export class Job {
   /** True once the slots may have changed their owner. The job can then no longer be aborted. */
   get isCommitted(): boolean {
     return this.phase === 'granted' || this.phase === 'probing' || this.phase === 'claiming';
+  }
+
+  get awaitsReplicas(): boolean {
+    return this.phase === 'replicating' || this.phase === 'confirming';
+  }
+
+  /** True while the target has a grant and has not claimed the slots yet. */
+  private get holdsGrant(): boolean {
+    return this.phase === 'confirming' && !this.dialect.confirmsPause;
   }
 
   /** The request of the handshake that awaits its reply. */
@@ -126,11 +154,13 @@ export class Job {
   }
 
   private checkPreconditions({ now, isPrimary, isPeerKnown, owner, limits }: Facts): void {
+    const waitedMs = this.awaited.limitMs;
     const isTarget = this.spec.side === 'target';
     const awaitsGrant = isTarget && this.phase === (this.dialect.confirmsPause ? 'paused' : 'streaming');
     if (owner !== 'source') this.fail({ why: isTarget && owner === 'target' ? 'assigned-to-me' : 'owner-changed' });
     else if (!isPrimary) this.fail({ why: 'demoted' });
     else if (!isPeerKnown) this.fail({ why: 'peer-forgotten' });
+    else if (this.awaitsReplicas && now - this.enteredAt > waitedMs) this.fail({ why: 'replicas-behind', waitedMs });
     else if (awaitsGrant && now - this.heardAt > GRANT_WINDOW_MS) this.fail({ why: 'grant-timeout' });
     else if (now - this.heardAt > limits.timeoutMs) this.fail({ why: 'timeout' });
   }
@@ -149,6 +179,7 @@ export class Job {
         this.heardAt = facts.now;
         return this.onMessage(event.message, facts);
       case 'Progress':
+        this.previouslyHeardAt = this.heardAt;
         this.heardAt = facts.now;
         return;
       case 'SnapshotSent':
@@ -157,7 +188,7 @@ export class Job {
       case 'LinkDown':
         if (event.channel === 'snapshot' && this.phase !== 'handshake' && this.phase !== 'snapshot') return;
         this.isLinkDown = true;
-        if (this.isCommitted) return;
+        if (this.isCommitted || this.holdsGrant) return; // a Redis source closes the connection after its grant
         if (event.wasUp) return this.fail({ why: 'link-lost', channel: event.channel });
         return this.fail({ why: 'cannot-connect', detail: event.reason });
       case 'Abort':
@@ -221,20 +252,45 @@ export class Job {
       case 'source paused request-grant':
         return this.grant(facts);
       case 'target snapshot snapshot-end':
-        if (dialect.snapshotChannel === 'main') return this.enter('streaming', facts);
-        this.drainedBytes = facts.streamBytes + facts.unappliedBytes;
-        this.enter('draining', facts);
-        return this.send({ kind: 'ack' }, facts);
+        // Under Redis' protocol the source hears nothing during this wait, which must end before its timeout.
+        return this.awaitReplicas('replicating', facts.limits.timeoutMs / 2, facts);
       case 'target streaming paused':
-        this.send({ kind: 'request-grant' }, facts);
-        return this.enter('paused', facts);
+        if (!dialect.confirmsPause) return this.fail({ why: 'unexpected-message' });
+        return this.awaitReplicas('confirming', CONFIRM_MS, facts);
       case 'target paused grant':
         return this.claim(facts);
-      case 'target streaming grant':
-        return dialect.confirmsPause ? this.fail({ why: 'unexpected-message' }) : this.claim(facts);
+      case 'target streaming grant': {
+        if (dialect.confirmsPause) return this.fail({ why: 'unexpected-message' });
+        // The claim must still fall into the grant's window (rule 1).
+        const leftMs = Math.floor(this.previouslyHeardAt + GRANT_WINDOW_MS - facts.now);
+        return this.awaitReplicas('confirming', Math.max(0, Math.min(CONFIRM_MS, leftMs)), facts);
+      }
       default:
         return this.fail({ why: message.kind === 'unknown' ? 'unknown-message' : 'unexpected-message' });
     }
+  }
+
+  private awaitReplicas(phase: 'replicating' | 'confirming', limitMs: number, facts: Facts): void {
+    // A replica that has acknowledged nothing counts as being at offset 0.
+    this.awaited = { offset: Math.max(1, facts.replOffset), limitMs };
+    this.enter(phase, facts);
+    if (facts.replicatedOffset >= this.awaited.offset) this.onReplicated(facts);
+    else this.effects.push({ kind: 'RequestAcks' });
+  }
+
+  private onReplicated(facts: Facts): void {
+    if (this.holdsGrant) return this.claim(facts);
+    if (this.phase === 'confirming') {
+      this.send({ kind: 'request-grant' }, facts);
+      return this.enter('paused', facts);
+    }
+    if (this.dialect.snapshotChannel === 'main') return this.enter('streaming', facts);
+    // A Redis source is silent while it has no writes to send. It grants only after the acknowledgement below, so the
+    // window of its grant can begin now.
+    this.heardAt = facts.now;
+    this.drainedBytes = facts.streamBytes + facts.unappliedBytes;
+    this.enter('draining', facts);
+    this.send({ kind: 'ack' }, facts);
   }
 
   private grant(facts: Facts): void {
@@ -289,6 +345,9 @@ export class Job {
     if (this.phase === 'handshake') return;
     const isDue = this.isRepeatDue(facts.now);
     if (isDue) this.send({ kind: 'ack' }, facts);
+    const mayGoOn = this.awaitsReplicas && (facts.mayHandOff || !this.holdsGrant);
+    if (mayGoOn && facts.replicatedOffset >= this.awaited.offset) return this.onReplicated(facts);
+    if (this.awaitsReplicas && isDue) this.effects.push({ kind: 'RequestAcks' });
     if (this.phase === 'draining' && (facts.unappliedBytes === 0 || facts.streamBytes >= this.drainedBytes))
       this.enter('streaming', facts);
     if (this.phase !== 'streaming') return;

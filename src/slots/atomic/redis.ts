@@ -30,18 +30,20 @@ const READY = 'wait-stream-eof';
 
 // biome-ignore format: a table
 const STATES: Record<Phase, readonly [source: string, target: string]> = {
-  handshake: ['wait-rdbchannel',      'connecting'],
-  snapshot:  ['send-bulk-and-stream', 'accumulate-buffer'],
-  draining:  ['send-stream',          DRAINING],
-  streaming: ['send-stream',          READY],
-  pausing:   ['send-stream',          READY],
-  paused:    ['handoff',              READY],
-  granted:   ['stream-eof',           'takeover'],
-  probing:   ['stream-eof',           'takeover'],
-  claiming:  ['stream-eof',           'takeover'],
-  completed: ['completed',            'completed'],
-  failed:    ['failed',               'failed'],
-  cancelled: ['canceled',             'canceled'],
+  handshake:   ['wait-rdbchannel',      'connecting'],
+  snapshot:    ['send-bulk-and-stream', 'accumulate-buffer'],
+  replicating: ['send-stream',          'accumulate-buffer'],
+  draining:    ['send-stream',          DRAINING],
+  streaming:   ['send-stream',          READY],
+  pausing:     ['send-stream',          READY],
+  paused:      ['handoff',              READY],
+  confirming:  ['stream-eof',           READY],
+  granted:     ['stream-eof',           'takeover'],
+  probing:     ['stream-eof',           'takeover'],
+  claiming:    ['stream-eof',           'takeover'],
+  completed:   ['completed',            'completed'],
+  failed:      ['failed',               'failed'],
+  cancelled:   ['canceled',             'canceled'],
 };
 
 /** The states of DEBUG ASM-FAILPOINT. At `none` a source is not ready, and at `handoff-prep` it never pauses. */

@@ -19,18 +19,20 @@ const WORDS = [
 
 // biome-ignore format: a table
 const STATES: Record<Phase, readonly [source: string, target: string]> = {
-  handshake: ['connecting',       'waiting-for-ack'],
-  snapshot:  ['snapshotting',     'receiving-snapshot'],
-  draining:  ['replicating',      'waiting-for-paused'],
-  streaming: ['replicating',      'waiting-for-paused'],
-  pausing:   ['waiting-to-pause', 'waiting-for-paused'],
-  paused:    ['failover-paused',  'failover-requested'],
-  granted:   ['failover-granted', 'failover-granted'],
-  probing:   ['failover-granted', 'failover-granted'],
-  claiming:  ['failover-granted', 'failover-granted'],
-  completed: ['success',          'success'],
-  failed:    ['failed',           'failed'],
-  cancelled: ['cancelled',        'cancelled'],
+  handshake:   ['connecting',       'waiting-for-ack'],
+  snapshot:    ['snapshotting',     'receiving-snapshot'],
+  replicating: ['replicating',      'receiving-snapshot'],
+  draining:    ['replicating',      'waiting-for-paused'],
+  streaming:   ['replicating',      'waiting-for-paused'],
+  pausing:     ['waiting-to-pause', 'waiting-for-paused'],
+  paused:      ['failover-paused',  'failover-requested'],
+  confirming:  ['failover-paused',  'waiting-for-paused'],
+  granted:     ['failover-granted', 'failover-granted'],
+  probing:     ['failover-granted', 'failover-granted'],
+  claiming:    ['failover-granted', 'failover-granted'],
+  completed:   ['success',          'success'],
+  failed:      ['failed',           'failed'],
+  cancelled:   ['cancelled',        'cancelled'],
 };
 
 function establish({ sourceId, name, ranges }: JobSpec): string[] {

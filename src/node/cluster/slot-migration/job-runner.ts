@@ -121,7 +121,10 @@ export class JobRunner {
   }
 
   private run(event: JobEvent): void {
-    this.perform(this.job.step(event, this.facts()));
+    const { job } = this;
+    const wasWaiting = job.awaitsReplicas;
+    this.perform(job.step(event, this.facts()));
+    if (wasWaiting && !job.awaitsReplicas) this.schedulePump(); // to apply the input that has waited
   }
 
   /** Updates `states`, and injects the faults that DEBUG has set up for them. */
@@ -170,7 +173,7 @@ export class JobRunner {
     const limit = config.replicaFullSyncBufferLimit || config.clientOutputBufferLimit.replica.hard;
     const isFull = limit > 0 && main.inputBytes > limit;
     if (isFull && main.outbound === null) this.abort({ why: 'out-of-memory' });
-    else if (main.setPaused(isFull) && isFull && !this.hasSnapshot)
+    else if (main.setPaused(isFull) && isFull && !this.takesWrites)
       this.node.log(
         'notice',
         `Slots sync buffer limit has been reached (${limit} bytes). The source buffers the rest.`,
@@ -198,7 +201,8 @@ export class JobRunner {
   private facts(): Facts {
     const { node, probe, peerId, job, isValkey } = this;
     const { preventsPause, failpoint } = this.owner.debug;
-    const isHeldBack = preventsPause || (failpoint?.side === 'source' && failpoint.state === 'handoff-prep');
+    const isSwitchedOff = preventsPause || (failpoint?.side === 'source' && failpoint.state === 'handoff-prep');
+    const isHeldBack = job.spec.side === 'source' ? isSwitchedOff : node.checks.pause !== null;
     const { config } = node;
     const { view, role } = this.membership.cluster;
     const maxLagBytes = isValkey
@@ -218,6 +222,8 @@ export class JobRunner {
       streamBytes: this.streamBytes + (job.spec.side === 'source' ? this.buffers.main.length : 0),
       unsentBytes: this.channels.get('main')?.queuedBytes ?? 0,
       unappliedBytes: this.channels.get('main')?.inputBytes ?? 0,
+      replOffset: node.replication.history.offset,
+      replicatedOffset: job.spec.side === 'target' ? this.replicatedOffset() : 0,
       limits: {
         maxLagBytes: maxLagBytes < 0 ? Number.POSITIVE_INFINITY : maxLagBytes,
         pauseTimeoutMs: isValkey
@@ -227,6 +233,20 @@ export class JobRunner {
         timeoutMs: config.replTimeout * 1000,
       },
     };
+  }
+
+  /**
+   * The replicas that the cluster knows count, not those that are connected: a replica without a link to this node can
+   * still be elected. Only Valkey's replicas state their node ID, so the others are matched by their number.
+   */
+  private replicatedOffset(): number {
+    const { table, me } = this.membership.cluster.view;
+    const ids = table.replicasOf(me).flatMap(({ id, health }) => (health === 'failed' ? [] : [id]));
+    if (ids.length === 0) return Number.POSITIVE_INFINITY;
+    const offsets = this.node.replication.replicas.states
+      .filter(({ stage, nodeId }) => stage === 'online' && (nodeId === '' || ids.includes(nodeId)))
+      .map(({ ackedOffset }) => ackedOffset);
+    return offsets.sort((a, b) => b - a)[ids.length - 1] ?? 0;
   }
 
   private slotOwner(): Facts['owner'] {
@@ -253,6 +273,9 @@ export class JobRunner {
           this.hold = effect.commands;
           if (this.hold === 'all') this.owner.removeExporter(this.exporter); // nothing may follow the grant
           this.owner.holdChanged();
+          break;
+        case 'RequestAcks':
+          this.node.replication.requestAcks();
           break;
         case 'Claim':
           this.node.replyQueue.prepare(); // the AOF and the replicas get the keys before other nodes see the claim
@@ -355,6 +378,7 @@ export class JobRunner {
     const deadline = node.host.monotonicMs() + SLICE.ms;
     for (const [name, channel] of this.channels) this.read(name, channel, deadline);
     this.limitInput();
+    if (job.spec.side === 'target') this.step({ kind: 'Check' });
     if (job.isFinished || this.exporter === null) return;
     if (job.phase === 'snapshot') this.scan(this.exporter, deadline);
     this.flush('main');
@@ -412,7 +436,7 @@ export class JobRunner {
         channel.expectsReply = false;
         this.step({ kind: 'Reply', line });
       } else if (job.spec.side === 'source') this.readChunk(name, channel);
-      else if (name === 'main' && job.dialect.snapshotChannel !== 'main' && !this.hasSnapshot) break;
+      else if (name === 'main' && job.dialect.snapshotChannel !== 'main' && !this.takesWrites) break;
       // During a pause, such as for a manual failover, the replication offset must not advance.
       else if (node.checks.pause !== null || (job.phase === 'paused' && this.owner.debug.preventsFailover))
         return this.retryIn(10 * RETRY_MS);
@@ -427,8 +451,10 @@ export class JobRunner {
     this.step(down);
   }
 
-  private get hasSnapshot(): boolean {
-    return this.job.phase !== 'handshake' && this.job.phase !== 'snapshot';
+  /** False while the writes on a connection of their own must wait for the snapshot. */
+  private get takesWrites(): boolean {
+    const { phase } = this.job;
+    return phase !== 'handshake' && phase !== 'snapshot' && phase !== 'replicating';
   }
 
   private readChunk(name: Channel, channel: PeerChannel): void {
@@ -449,7 +475,7 @@ export class JobRunner {
     if (error !== null) return this.abort({ why: 'bad-command', detail: error });
     if (!isTarget || job.isFinished) return;
     if (name === 'main') this.streamBytes += before - channel.inputBytes - parser.pendingBytes;
-    else if (this.hasSnapshot) this.schedulePump(); // the writes that arrived during the snapshot come next
+    else if (this.takesWrites) this.schedulePump(); // the writes that arrived during the snapshot come next
     this.step({ kind: 'Check' });
   }
 

@@ -93,9 +93,15 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
     return moves.imports().length > 0 ? 'importing' : 'migrating';
   }
 
-  /** False while the source's side of Redis' protocol must tell a target to try again later. */
+  /**
+   * False while the source's side of Redis' protocol must tell a target to try again later. A node that is loading has
+   * only some of its keys, and one that has just restarted may have been replaced.
+   */
   get isReadyToExport(): boolean {
     const { failpoint } = this.debug;
+    const { health } = this.membership.cluster;
+    if (this.node.replication.loading !== null) return false;
+    if (health.state === 'fail' && (health.why === 'just-started' || health.why === 'not-judged-yet')) return false;
     return !this.isClientPaused && !(failpoint?.side === 'source' && failpoint.state === 'none');
   }
 
@@ -222,6 +228,11 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
   /** Called after each step of the cluster core, which may have changed slot owners, roles and probes. */
   clusterChanged(): void {
     for (const runner of this.runners) runner.step({ kind: 'Check' });
+  }
+
+  /** Called when a replica has acknowledged an offset. */
+  onAck(): void {
+    for (const runner of this.runners) if (runner.job.awaitsReplicas) runner.schedulePump();
   }
 
   tick(): void {
