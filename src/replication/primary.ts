@@ -53,6 +53,11 @@ export class ReplicaState {
     return this.stage !== 'none';
   }
 
+  /** True for a client that stores the RDB for a server to load later, and has not said which formats it reads. */
+  get isBackup(): boolean {
+    return this.isPrePsync || (this.rdbOnly && this.version === 0);
+  }
+
   acked(offset: number, nowMs: number): void {
     if (offset > this.ackedOffset) this.ackedOffset = offset;
     this.ackedAt = nowMs;

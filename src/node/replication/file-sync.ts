@@ -1,7 +1,7 @@
 /**
  * Implements a disk-based full sync. The primary saves the RDB to a temp file as BGSAVE does, then sends the file to
- * each replica at that replica's own pace. Afterwards, the file is renamed to dbfilename if persistence is enabled and
- * no newer save exists. Otherwise it is deleted.
+ * each replica at that replica's own pace. Afterwards, the file is renamed to dbfilename if persistence is enabled, no
+ * newer save exists, and the profile's real server can open its format. Otherwise it is deleted.
  */
 import { FileError, messageOf } from '../../base/host.js';
 import type { Client } from '../client.js';
@@ -30,7 +30,14 @@ export class FileSync extends FullSync {
   /** Bytes of the file sent to each replica. */
   private readonly sent = new Map<Client, number>();
 
-  constructor(node: Node, clients: Set<Client>, writer: RdbWriter, aux: Aux, done: () => void) {
+  constructor(
+    node: Node,
+    clients: Set<Client>,
+    writer: RdbWriter,
+    aux: Aux,
+    private readonly isNative: boolean,
+    done: () => void,
+  ) {
     super(node, clients, done);
     const { host, storage } = node;
     storage.saving.fileSaveStarted();
@@ -162,7 +169,7 @@ export class FileSync extends FullSync {
   private releaseFile({ path, changes }: Written): void {
     const { node } = this;
     const { saving } = node.storage;
-    if (keepsFiles(node.config) && saving.isLatest(changes)) saving.adopt(path, changes);
+    if (this.isNative && keepsFiles(node.config) && saving.isLatest(changes)) saving.adopt(path, changes);
     else discard(node, path);
     this.finish();
   }

@@ -13,7 +13,13 @@ import { syncAux, writerFor } from '../persistence/rdb-file.js';
 import { FileSync } from './file-sync.js';
 import type { FullSync } from './full-sync.js';
 import { SocketSync } from './socket-sync.js';
-import { type RdbVersion, versionForReplica } from '../../persistence/versions/formats.js';
+import {
+  formatOfDataset,
+  isReadByServer,
+  type RdbVersion,
+  versionForBackup,
+  versionForReplica,
+} from '../../persistence/versions/formats.js';
 
 const CANNOT_ATTACH = "Can't attach the replica to the current BGSAVE.";
 
@@ -31,6 +37,8 @@ export class SyncScheduler {
   private syncOffset = 0;
   /** The RDB version that the replicas of the current snapshot asked for. */
   private syncVersion: RdbVersion = 10;
+  /** True if the profile's real server can open the current snapshot. */
+  private isSyncNative = true;
 
   constructor(private readonly node: Node) {}
 
@@ -100,7 +108,8 @@ export class SyncScheduler {
   private joinOrWait(client: Client, feed: ReplicaState, sync: FullSync): void {
     const { withoutKeys, withoutFunctions } = feed.filter;
     const wantsAll = !withoutKeys && !withoutFunctions;
-    if (wantsAll && this.versionFor(client) === this.syncVersion && sync.join(client)) {
+    const isReadable = this.versionFor(client, 'disk') === this.syncVersion && (this.isSyncNative || !feed.isBackup);
+    if (wantsAll && isReadable && sync.join(client)) {
       this.attach(client, feed);
       return this.log('notice', 'Waiting for end of BGSAVE for SYNC');
     }
@@ -134,15 +143,36 @@ export class SyncScheduler {
     return 'begun';
   }
 
-  private versionFor(client: Client): RdbVersion {
-    return versionForReplica(this.node.profile, this.stateOf(client).version);
+  private versionFor(client: Client, target: 'sockets' | 'disk'): RdbVersion {
+    const { engine, profile } = this.node;
+    const { isBackup, version } = this.stateOf(client);
+    return isBackup ? versionForBackup(engine, version, target === 'sockets') : versionForReplica(profile, version);
+  }
+
+  /** Refuses a backup that the profile's real server could not open. Returns true if the client was refused. */
+  private refuseBackup(client: Client): boolean {
+    const { engine, profile, replication } = this.node;
+    const { isBackup, filter } = this.stateOf(client);
+    const { because } = formatOfDataset(engine, profile.rdbVersion);
+    if (!isBackup || filter.withoutKeys || because === null) return false;
+    const reason =
+      `${profile.title} ${profile.version} could not open this backup, because RDB version ${profile.rdbVersion} ` +
+      `cannot hold ${because}. Use BGSAVE for a file that sextet can open.`;
+    this.log('warning', `SYNC failed. ${reason}`);
+    client.link.write(Buffer.from(`-ERR ${reason}\r\n`));
+    replication.replicas.remove(client);
+    client.link.end();
+    return true;
   }
 
   /** Starts a snapshot for the first replica and all that read the same RDB version. The others wait for the next. */
-  private start(waiting: readonly Client[], target: 'sockets' | 'disk'): void {
+  private start(candidates: readonly Client[], target: 'sockets' | 'disk'): void {
     const { node } = this;
-    const version = (this.syncVersion = this.versionFor(waiting[0] as Client));
-    const clients = waiting.filter((client) => this.versionFor(client) === version);
+    const waiting = candidates.filter((client) => !this.refuseBackup(client));
+    if (waiting.length === 0) return;
+    const version = (this.syncVersion = this.versionFor(waiting[0] as Client, target));
+    const clients = waiting.filter((client) => this.versionFor(client, target) === version);
+    this.isSyncNative = isReadByServer(node.profile, formatOfDataset(node.engine, version).format.version);
     const { history } = node.replication;
     this.log('notice', `Starting BGSAVE for SYNC with target: ${target === 'disk' ? 'disk' : 'replicas sockets'}`);
     const filter = this.stateOf(clients[0] as Client).filter;
@@ -155,7 +185,7 @@ export class SyncScheduler {
     const done = (): void => this.ended(sync);
     const sync: FullSync =
       target === 'disk'
-        ? new FileSync(node, recipients, writer, aux, done)
+        ? new FileSync(node, recipients, writer, aux, this.isSyncNative, done)
         : new SocketSync(node, recipients, filter, writer, aux, done);
     this.sync = sync;
   }

@@ -68,6 +68,20 @@ export function versionForReplica(profile: Profile, announced: number): RdbVersi
   return announced >= VALKEY_9 ? profile.rdbVersion : profile.replicaRdbVersion;
 }
 
+/**
+ * Returns the preferred RDB version for a backup, such as that of `valkey-cli --rdb`. Valkey streams its older format
+ * to such a client, and fails if the data does not fit. The profile's own format is used then.
+ */
+export function versionForBackup(engine: Engine, announced: number, isDiskless: boolean): RdbVersion {
+  const version = versionForReplica(engine.profile, announced);
+  return isDiskless && formatOfDataset(engine, version).because === null ? version : engine.profile.rdbVersion;
+}
+
+/** Returns true if the real server of the profile opens files of this RDB version. */
+export function isReadByServer(profile: Profile, version: number): boolean {
+  return version === profile.rdbVersion || version <= profile.replicaRdbVersion;
+}
+
 /** Chooses the format for the DUMP payload of one key. */
 export function formatOfValue(db: Database, e: number): RdbFormat {
   const { profile, values } = db.engine;
