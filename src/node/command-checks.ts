@@ -11,13 +11,13 @@ import { SCRIPT_FLAG } from '../scripting/shebang.js';
 import type { Client } from './client.js';
 import { ClientChecks } from './connections/client-checks.js';
 import type { Node } from './node.js';
-import { awaitsFailover, redirectedFlags, refusal } from './replication/refusals.js';
+import { awaitsFailover, type FlagSummary, needsDataset, redirectedFlags, refusal } from './replication/refusals.js';
 
 /**
  * Why clients are paused: CLIENT PAUSE, a manual failover, a shutdown that waits for replicas, a running MIGRATE, a
- * promotion that is not yet persisted, or the handoff of an atomic slot migration.
+ * promotion that is not yet persisted, the handoff of an atomic slot migration, or a small load.
  */
-export type PauseCause = 'command' | 'failover' | 'shutdown' | 'migrate' | 'claim' | 'slot-migration';
+export type PauseCause = 'command' | 'failover' | 'shutdown' | 'migrate' | 'claim' | 'slot-migration' | 'load';
 
 interface Pause {
   readonly kind: 'all' | 'writes';
@@ -120,6 +120,10 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
 
   /** Returns an error if the node's role forbids the command. For EXEC, all queued commands are checked. */
   checkRole(request: Request, id: number, client: Client): string | null {
+    return refusal(this.node, id, this.summaryOf(request, id, client), client);
+  }
+
+  private summaryOf(request: Request, id: number, client: Client): FlagSummary {
     const queued = this.node.table.commands[id]?.name === 'exec' ? (client.transaction?.queued ?? []) : [];
     let all = this.flagsOf(request);
     let lacks = ~all;
@@ -128,7 +132,7 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
       all |= flags;
       lacks |= ~flags;
     }
-    return refusal(this.node, id, { flags: all, lacks }, client);
+    return { flags: all, lacks };
   }
 
   wouldRun(flags: number, request: Request, client: Client): boolean {
@@ -176,7 +180,7 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
    */
   endPause(cause: PauseCause): Client[] {
     this.pauses.delete(cause);
-    this.set('paused', this.pauses.size > 0 || this.isHeld !== null);
+    this.set('paused', this.pauses.size > 0 || this.isHeld !== null || this.node.loading.wait.isActive);
     return this.waiting.splice(0);
   }
 
@@ -193,10 +197,16 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
     const pausedFlags =
       FLAG.WRITE | FLAG.MAY_REPLICATE | (awaitsFailover(this.node, client) ? redirectedFlags(client) : 0);
     const isPaused = pause !== null && (pause.kind === 'all' || this.wouldRun(pausedFlags, request, client));
-    if (!isPaused && this.isHeld?.(request, client) !== true) return false;
+    if (!isPaused && this.isHeld?.(request, client) !== true && !this.awaitsLoad(request, client)) return false;
     client.waiting = client.postponed = true;
     this.waiting.push(client);
     return true;
+  }
+
+  private awaitsLoad(request: Request, client: Client): boolean {
+    if (!this.node.loading.wait.holds(client)) return false;
+    const { flags, lacks } = this.summaryOf(request, request.command, client);
+    return needsDataset(this.node, flags, lacks);
   }
 
   /** Returns the cause of the strictest active pause, or null. */

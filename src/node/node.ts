@@ -274,15 +274,16 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   }
 
   /**
-   * Enables or disables expiry and eviction. Keys must not change during a pause, and a replica leaves deletions to its
-   * primary.
+   * Enables or disables expiry and eviction. Keys must not change during a pause, no key is evicted during a load, and
+   * a replica leaves deletions to its primary.
    */
   updateExpiry(): void {
     const { isReplica } = this;
     const isPaused = this.checks.pause !== null;
     this.engine.mayExpire = !isPaused && !isReplica && !this.config.importMode && !this.storage.aof.isLoading;
     this.keyEvents.onRoleChange(isReplica && !this.config.replicaReadOnly);
-    this.memory.isUnlimited = isPaused || (isReplica && this.config.replicaIgnoreMaxmemory);
+    const isLoading = this.replication.loading !== null;
+    this.memory.isUnlimited = isPaused || isLoading || (isReplica && this.config.replicaIgnoreMaxmemory);
   }
 
   get watchedKeys(): ClientOwner['watchedKeys'] {
@@ -343,6 +344,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
 
   /** Deletes the keys of slots that another node now owns. */
   slotsLost(slots: readonly number[]): void {
+    if (this.loading.defersDeletion(slots)) return;
     if (this.config.profile.valkeyClusterLog)
       for (const slot of slots) if (this.hasKeysIn(slot)) this.log('notice', `Deleting keys in dirty slot ${slot}`);
     this.migration.finishExec();

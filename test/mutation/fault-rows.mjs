@@ -61,6 +61,23 @@ export const FAULTS = [
   ['lset-reads-before-its-key',       'commands/lists/elements.ts',               'if (e === NONE) return reply.error(ERRORS.NO_KEY);\n  const index = readInteger(request, 2, reply);\n  if (Number.isNaN(index)) return;', 'const index = readInteger(request, 2, reply);\n  if (Number.isNaN(index)) return;\n  if (e === NONE) return reply.error(ERRORS.NO_KEY);','commands/collections'],
   ['getex-persist-is-no-change',      'commands/strings/set.ts',                'db.wrote(request, 1, EVENT.persist, 1);',                       '',                                         'commands/strings'],
 
+  // ── loading, full syncs and slot migration ────────────────────────────────
+  ['half-loaded-slot-is-exported',   'node/cluster/slot-migration/internal-connection.ts', 'if (!migrations.isReadyToExport)',                              'if (false)',                               'sim/loading'],
+  ['restarted-source-exports',       'node/cluster/slot-migration/slot-migrations.ts', "health.why === 'just-started' || health.why === 'not-judged-yet'", 'false',                                    'sim/loading'],
+  ['slot-deleted-during-load',       'node/node.ts',                           'if (this.loading.defersDeletion(slots)) return;',               '',                                         'sim/loading'],
+  ['slot-lost-in-load-is-kept',      'node/persistence/loading.ts',            'node.slotsLost([...this.lostSlots]);',                          ';',                                        'sim/loading'],
+  ['resumes-without-dropped-keys',   'node/persistence/rdb-load.ts',           'this.hasDropped = true;',                                       '',                                         'sim/loading'],
+  ['evicts-during-load',             'node/node.ts',                           'isPaused || isLoading ||',                                      'isPaused ||',                              'node/persistence/loading'],
+  ['reload-saves-half-a-dataset',    'node/persistence/saving.ts',             'return ERRORS.LOADING;',                                        ';',                                        'node/persistence/loading'],
+  ['loadaof-during-load',            'node/persistence/aof/aof.ts',            "return 'busy';",                                                ';',                                        'node/persistence/loading'],
+  ['small-load-refuses-clients',     'node/persistence/load-wait.ts',          'this.isActive || this.isLarge(bytes)',                          'true',                                     'node/persistence/loading'],
+  ['module-aux-counts-as-keys',      'persistence/rdb-peek.ts',                'opcode === OPCODE.MODULE_AUX',                                  'false',                                    'node/persistence/loading'],
+  ['claims-before-its-replicas',     'node/cluster/slot-migration/job-runner.ts', 'if (ids.length === 0)',                                         'if (true)',                                'sim/atomic-migration'],
+  ['claims-before-the-last-writes',  'slots/atomic/job.ts',                    'offset: Math.max(1, facts.replOffset)',                         'offset: this.awaited.offset || facts.replOffset', 'sim/atomic-migration'],
+  ['successor-by-slots-only',        'gossip/slot-claims.ts',                  'if (!state.profile.shardFailovers || node',                     'if (true || node',                         'sim/shard-failovers'],
+  ['backup-in-a-replica-format',     'replication/primary.ts',                 'this.isPrePsync || (this.rdbOnly && this.version === 0)',       'false',                                    'node/replication/formats'],
+  ['foreign-file-becomes-dump',      'persistence/versions/formats.ts',        'version === profile.rdbVersion || version <= profile.replicaRdbVersion', 'true',                                     'node/replication/formats'],
+
   // ── gossip ────────────────────────────────────────────────────────────────
   ['half-known-for-good',            'gossip/members/cron.ts',               'isUp && silenceOf(node, ctx.now)',                            'isUp && ctx.now - node.heardAt',          'gossip/known-bugs/membership'],
 

@@ -36,8 +36,8 @@ export interface ReloadOptions {
 export interface AofApi {
   /** Implements BGREWRITEAOF. */
   rewrite(inExec: boolean): RewriteResult;
-  /** Implements DEBUG LOADAOF. The process exits if the AOF cannot be loaded. */
-  reload(): boolean;
+  /** Implements DEBUG LOADAOF. The process exits if the AOF cannot be loaded. `busy`: another load is running. */
+  reload(): 'loaded' | 'failed' | 'busy';
   /** Implements DEBUG AOF-FLUSH-SLEEP. */
   sleepBeforeWrites(micros: number): void;
 }

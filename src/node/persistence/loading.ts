@@ -1,6 +1,7 @@
 /**
  * Loads the dataset at startup: the AOF if appendonly is set, otherwise the RDB file (Redis: loadDataFromDisk). Loading
- * runs in short time slices, and clients get a LOADING error until it has finished.
+ * runs in short time slices, and clients get a LOADING error until it has finished. The cluster bus is served
+ * meanwhile, but the keys of a lost slot are deleted only after the load.
  *
  *   no file ──▶ empty dataset            chunk ▸ chunk ▸ chunk ──▶ keys ──▶ replication ID and offset
  *   any error ──▶ it is logged and the process exits; the file is left unchanged
@@ -14,6 +15,7 @@ import { AofLoad, findAof } from './aof/aof-load.js';
 import { describeOutOfMemory } from './key-load.js';
 import { type Load, LOAD_SLICE_MS, CHUNK_BYTES } from './load.js';
 import { KeyThrottle } from './key-throttle.js';
+import { LoadWait } from './load-wait.js';
 import { RdbLoad } from './rdb-load.js';
 
 export class StartupLoader {
@@ -21,8 +23,32 @@ export class StartupLoader {
   progress: Loading | null = null;
   private begunAt = 0;
   private ready: () => void = () => {};
+  /** Also used by the load of a full sync. */
+  readonly wait: LoadWait;
+  /** The slots that another node has taken during the load. */
+  private readonly lostSlots = new Set<number>();
 
-  constructor(private readonly node: Node) {}
+  constructor(private readonly node: Node) {
+    this.wait = new LoadWait(node);
+  }
+
+  /** Call when a load begins or ends, at startup or in a full sync. */
+  changed(): void {
+    const { node } = this;
+    node.writeGuard.update();
+    node.updateExpiry();
+    if (node.replication.loading === null) this.wait.end();
+  }
+
+  /**
+   * Returns true if the keys of these slots must not be deleted yet. The rest of the file may have more of their keys,
+   * or commands that need them, and a deletion would reach neither the AOF nor the replicas.
+   */
+  defersDeletion(slots: readonly number[]): boolean {
+    if (this.progress === null) return false;
+    for (const slot of slots) this.lostSlots.add(slot);
+    return true;
+  }
 
   /** Loads the dataset and then calls `ready`. If there is no file, `ready` is called synchronously. */
   begin(ready: () => void): void {
@@ -59,7 +85,8 @@ export class StartupLoader {
     const { node } = this;
     const { totalBytes } = load;
     this.progress = { startedAt: Math.floor(node.host.wallMs() / 1000), totalBytes, loadedBytes: 0, isAsync: false };
-    node.writeGuard.update();
+    this.changed();
+    if (load instanceof RdbLoad) this.wait.begin(totalBytes);
     this.slice(load, new KeyThrottle(node.host, () => node.config.keyLoadDelay));
   }
 
@@ -90,10 +117,12 @@ export class StartupLoader {
   private complete(load: Load): void {
     const { node } = this;
     this.progress = null;
-    node.writeGuard.update();
+    this.changed();
     if (load instanceof AofLoad) return this.logAofLoaded();
     node.log('notice', `DB loaded from disk: ${this.seconds} seconds`);
     if (load instanceof RdbLoad) node.replication.restore(load.loader.aux);
+    // A node that was demoted during the load has dropped expired data whose TTL its successor may have extended.
+    if (load instanceof RdbLoad && load.hasDropped && node.isReplica) node.replication.primaryLink.discardResumeState();
     if (load instanceof RdbLoad) node.clusterApi?.migrations.followImportsIn(load.loader.aux);
     this.loaded();
   }
@@ -114,6 +143,9 @@ export class StartupLoader {
     node.storage.aof.directory.removeHistory();
     if (node.storage.aof.applyConfig() !== null) return this.exit(); // CONFIG SET appendonly during the load
     node.clusterApi?.migrations.abandonFollowedImports('restarted');
+    // A node that has become a replica keeps the keys, because its data must match its replication offset.
+    if (this.lostSlots.size > 0 && !node.isReplica) node.slotsLost([...this.lostSlots]);
+    this.lostSlots.clear();
     node.membership?.loaded(populatedSlots(node));
     node.replication.begin();
     this.ready();

@@ -2,6 +2,7 @@
  * Loads an RDB file from disk, and describes the error for the log if the file is corrupt. The file is never modified.
  */
 import { messageOf } from '../../base/host.js';
+import type { Slice } from '../../base/slice.js';
 import type { ReloadOptions } from '../../commands/server/saving.js';
 import { diagnoseFile, HEAD_BYTES } from './file-kinds.js';
 import { MAGIC_BYTES } from '../../persistence/rdb-layout.js';
@@ -23,6 +24,8 @@ export class RdbLoad implements Load {
   loadedBytes = 0;
   /** The reason why the load failed, or an empty string if it has not failed. */
   error = '';
+  /** True if an expired key or hash field was left out. */
+  hasDropped = false;
   private head = new Uint8Array(0);
   private readonly keys: KeyLoad;
 
@@ -32,13 +35,18 @@ export class RdbLoad implements Load {
     readonly totalBytes: number,
     private readonly merge: boolean,
   ) {
-    const { engine, isReplica, replication } = node;
+    const { engine, isReplica } = node;
     this.keys = new KeyLoad(node, engine, {
       isPrimary: !isReplica,
       replaces: merge,
-      expired: (index, key) => replication.expiredWhileLoading(index, key, this.loader.aux),
-      expiredField: (index, key, field) => replication.expiredWhileLoading(index, key, this.loader.aux, field),
+      expired: (index, key) => this.dropped(index, key),
+      expiredField: (index, key, field) => this.dropped(index, key, field),
     });
+  }
+
+  private dropped(database: number, key: Uint8Array, field?: Slice): void {
+    this.hasDropped = true;
+    this.node.replication.expiredWhileLoading(database, key, this.loader.aux, field);
   }
 
   get loader(): RdbLoader {

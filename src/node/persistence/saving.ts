@@ -7,6 +7,7 @@
  *
  * Only one save runs at a time, and never together with the snapshot of a full sync or an AOF rewrite.
  */
+import { ERRORS } from '../../base/errors.js';
 import type { ReloadOptions, SavingApi } from '../../commands/server/saving.js';
 import type { Node } from '../node.js';
 import { reloadNow } from './rdb-load.js';
@@ -272,6 +273,7 @@ export class Saving implements SavingApi {
 
   /** Implements DEBUG RELOAD. A background save is aborted first, because it may be writing to the same temp file. */
   reload(how: ReloadOptions): string | null {
+    if (this.node.replication.loading !== null) return ERRORS.LOADING; // the save would replace a complete file
     if (how.save) this.abandon();
     if (how.save && !this.saveBlocking()) return 'ERR';
     return reloadNow(this.node, how) ? null : 'ERR Error trying to load the RDB dump';

@@ -39,10 +39,14 @@ export function refusal(node: Node, id: number, { flags, lacks }: FlagSummary, c
   if (writes && replication.isReplica && config.replicaReadOnly && !client.fromPrimary) return ERRORS.READ_ONLY_REPLICA;
   if (replication.isReplica && !replication.isConnected && !config.replicaServeStaleData && (lacks & FLAG.STALE) !== 0)
     return ERRORS.MASTER_DOWN;
-  const { loading } = replication;
-  if (loading === null) return null;
-  const isRefused = loading.isAsync ? (flags & FLAG.NO_ASYNC_LOADING) !== 0 : (lacks & FLAG.LOADING) !== 0;
-  return isRefused ? ERRORS.LOADING : null;
+  if (!needsDataset(node, flags, lacks)) return null;
+  return node.loading.wait.holds(client) ? null : ERRORS.LOADING; // `postpone` holds the command
+}
+
+/** True if a load is running, and a command with these flags cannot run until it ends. */
+export function needsDataset({ replication: { loading } }: Node, flags: number, lacks: number): boolean {
+  if (loading === null) return false;
+  return loading.isAsync ? (flags & FLAG.NO_ASYNC_LOADING) !== 0 : (lacks & FLAG.LOADING) !== 0;
 }
 
 /** Returns the error that sends a client with CLIENT CAPA redirect to this replica's primary, or null. */

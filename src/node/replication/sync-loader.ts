@@ -16,6 +16,7 @@ import { OutOfMemoryError } from '../../keyspace/memory/segment-pool.js';
 import { RdbDryRun } from '../../persistence/inspect/dry-run.js';
 import type { FeedResult } from '../../persistence/load-types.js';
 import { type Peek, peek } from '../../persistence/rdb-peek.js';
+import { isReadByServer } from '../../persistence/versions/formats.js';
 import { BulkReader } from '../../replication/bulk-reader.js';
 import type { Node } from '../node.js';
 import { KeyLoad } from '../persistence/key-load.js';
@@ -26,10 +27,7 @@ import { type UnappliedWrite, unappliedWrite } from './apply-guard.js';
 import { keepsFiles, TempRdbFile } from './temp-rdb-file.js';
 import type { ReadThrottle } from './read-throttle.js';
 
-/**
- * The number of bytes read from the file at a time. A file of up to this size is loaded without yielding to the event
- * loop. As in Redis, clients then never see LOADING for a tiny dataset.
- */
+/** The number of bytes read from the file at a time. */
 const CHUNK_BYTES = 32 * 1024;
 /** The number of bytes read at a time while key-load-delay is set, enough for about one or two keys. */
 const THROTTLED_CHUNK_BYTES = 64;
@@ -158,12 +156,14 @@ export class SyncLoader {
     this.startedAt = Math.floor(node.host.wallMs() / 1000);
     this.keyThrottle = this.createKeyThrottle();
     this.keys = new KeyLoad(node, this.mode === 'swap' ? engine.openTempDatabases() : engine, { isPrimary: false });
-    node.writeGuard.update();
+    node.loading.changed();
+    node.loading.wait.begin(this.totalBytes || this.readBytes);
   }
 
   private onBody(bytes: Buffer): void {
     this.readBytes += bytes.length;
     if (this.isFinished) return;
+    this.node.loading.wait.endIfLarge(this.readBytes);
     if (this.keys !== null) return this.loadThrottled(bytes);
     this.tryFile('Write error or short write writing to', (tempFile) => tempFile.add(bytes));
   }
@@ -335,8 +335,10 @@ export class SyncLoader {
     }
     const error = node.storage.libraries.adopt(keys.loader.libraries);
     if (error !== null) return this.failLibraries(error);
-    const isOnDisk = this.mode === 'disk' && this.installFile();
-    if (this.mode !== 'disk') node.engine.dirty++; // the new dataset is not on disk
+    // The file of a newer primary must not become a backup that the profile's real server cannot open.
+    const hasFile = this.mode === 'disk' && isReadByServer(node.profile, keys.loader.version);
+    const isOnDisk = hasFile && this.installFile();
+    if (!hasFile) node.engine.dirty++; // the new dataset is not on disk
     const stated = Number(keys.loader.aux.get('repl-stream-db') ?? 0);
     const database = Number.isInteger(stated) && stated >= 0 && stated < node.engine.databaseCount ? stated : 0;
     this.cleanUp();
@@ -433,7 +435,7 @@ export class SyncLoader {
     this.isFinished = true;
     this.tempFile?.close();
     if (this.tempFile !== null) discard(this.node, this.tempFile.path);
-    this.node.writeGuard.update();
+    this.node.loading.changed();
   }
 
   private log(level: 'notice' | 'warning', text: string): void {

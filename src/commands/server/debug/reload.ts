@@ -4,6 +4,7 @@
  *
  * Like SAVE, these commands block the server.
  */
+import { ERRORS } from '../../../base/errors.js';
 import type { Handler } from '../../handler.js';
 import { leadingNumber } from './switches.js';
 
@@ -23,7 +24,9 @@ export const debugReload: Handler = (request, reply, _db, session) => {
 };
 
 export const debugLoadAof: Handler = (_request, reply, _db, session) => {
-  if (session.node.server.aof.reload()) reply.ok();
+  const result = session.node.server.aof.reload();
+  if (result === 'loaded') reply.ok();
+  else if (result === 'busy') reply.error(ERRORS.LOADING);
 };
 
 /** DEBUG AOF-FLUSH-SLEEP microseconds. */

@@ -281,11 +281,12 @@ export class Aof implements AofApi {
   }
 
   /** Implements DEBUG LOADAOF. The process exits if the AOF cannot be loaded. */
-  reload(): boolean {
+  reload(): 'loaded' | 'failed' | 'busy' {
+    if (this.node.replication.loading !== null) return 'busy';
     const isLoaded = this.loadNow();
     if (isLoaded) this.node.log('warning', 'Append Only File loaded by DEBUG LOADAOF');
     else this.node.machine.exit(1);
-    return isLoaded;
+    return isLoaded ? 'loaded' : 'failed';
   }
 
   /** Synchronously replaces the dataset with the contents of the AOF. */

@@ -1,0 +1,100 @@
+/** A cluster node serves the bus while it loads its files, but must not act on the keys that it has loaded so far. */
+import { describe, expect, test } from 'vitest';
+import type { Machine } from '../../src/sim/simulation/machine.js';
+import { run, smallCluster } from './small-cluster.js';
+
+/** One millisecond per key or command, and small steps. */
+const SLOW_LOAD = ['key-load-delay 1000', 'loading-process-events-interval-bytes 1024'];
+const AOF = ['appendonly yes', 'appendfsync always'];
+
+const repeat = (machine: Machine, count: number, line: (i: number) => string) =>
+  machine.commands(...Array.from({ length: count }, (_, i) => line(i).split(' ')));
+const isLoading = ({ node }: Machine) => node?.loading.progress != null;
+
+describe('the source of an import', () => {
+  test('exports a slot only after it has loaded all keys', () => {
+    const { machines, until } = smallCluster(0, 'compat redis-8', ...SLOW_LOAD);
+    const [source, target] = machines;
+    repeat(source, 4000, (i) => `SET {b}${i} v`);
+    expect(run(source, 'SAVE')).toBe('+OK');
+    source.kill('a fault');
+    run(target, 'CLUSTER MIGRATION IMPORT 3300 3300');
+    source.boot();
+    until(() => run(target, 'CLUSTER MIGRATION STATUS ALL').includes('state completed') && !isLoading(source));
+    expect([source.node!.engine.size, target.node!.engine.size]).toEqual([0, 4000]);
+  });
+
+  test('does not export a slot right after a restart without its data, which its replica still has', () => {
+    const { sim, machines, until } = smallCluster(1, 'compat redis-8');
+    const [source, target] = machines;
+    repeat(source, 100, (i) => `SET {b}${i} v`);
+    sim.pass(100);
+    source.kill('a fault');
+    source.boot();
+    until(() => source.node!.membership!.cluster.view.secret === target.node!.membership!.cluster.view.secret);
+    run(target, 'CLUSTER MIGRATION IMPORT 3300 3300');
+    until(() => run(target, 'CLUSTER MIGRATION STATUS ALL').includes('state completed'));
+    expect(target.node!.engine.size).toBe(100);
+  });
+});
+
+describe.each(['redis-7.0', 'valkey-9', 'redis-8'])('%s: a slot that is lost during the load', (profile) => {
+  /** Restarts the first primary after the second has taken slot 3300. */
+  function loseSlot({ machines: [first, second], until }: ReturnType<typeof smallCluster>): void {
+    first.kill('a fault');
+    second.commands(['CLUSTER', 'DELSLOTS', '3300'], ['CLUSTER', 'ADDSLOTS', '3300']);
+    first.boot();
+    until(() => !first.isRunning || !first.node!.clusterApi!.slots.isMine(3300));
+    expect(first.isRunning && isLoading(first)).toBe(true);
+    until(() => !isLoading(first));
+    expect(first.isRunning).toBe(true);
+  }
+
+  test('is deleted after the replay of the AOF, and from the AOF', () => {
+    const cluster = smallCluster(0, `compat ${profile}`, ...SLOW_LOAD, ...AOF, 'loadmodule rejson.so');
+    const [first] = cluster.machines;
+    run(first, 'SET {f}kept v');
+    expect(run(first, 'JSON.SET {b}k $ []')).toBe('+OK');
+    repeat(first, 3000, (i) => `JSON.ARRAPPEND {b}k $ ${i}`);
+    loseSlot(cluster);
+    expect(run(first, 'KEYS *')).toBe('*1 {f}kept');
+    cluster.sim.pass(100);
+    first.kill('a fault');
+    first.boot();
+    cluster.until(() => first.node!.loading.progress === null);
+    expect(run(first, 'KEYS *')).toBe('*1 {f}kept');
+    expect(first.node!.membership!.cluster.moves.isEmpty).toBe(true);
+  });
+
+  test('is deleted after the load of the RDB file, and from the replica', () => {
+    const cluster = smallCluster(1, `compat ${profile}`, ...SLOW_LOAD);
+    const [first, , , replica] = cluster.machines;
+    run(first, 'SET {f}kept v');
+    repeat(first, 3000, (i) => `SET {b}${i} v`);
+    run(first, 'SAVE');
+    cluster.until(() => replica.node!.engine.size === 3001);
+    loseSlot(cluster);
+    cluster.until(() => replica.node!.replication.isConnected);
+    cluster.sim.pass(100);
+    expect([first, replica].map((machine) => run(machine, 'DBSIZE'))).toEqual([':1', ':1']);
+  });
+});
+
+test('a primary that is demoted during its load gets the keys back that it has dropped as expired', () => {
+  const { sim, machines, until } = smallCluster(1, ...SLOW_LOAD);
+  const [first, , , replica] = machines;
+  // Keys are saved in the order of their slots, so the volatile key is loaded after the demotion.
+  repeat(first, 3000, (i) => `SET {f}${i} v`);
+  run(first, 'SET {b}session v EX 20');
+  run(first, 'SAVE');
+  sim.pass(100);
+  first.kill('a fault');
+  until(() => run(replica, 'PERSIST {b}session') === ':1');
+  sim.pass(20_000);
+  first.boot();
+  until(() => first.node!.isReplica);
+  expect(isLoading(first)).toBe(true);
+  until(() => first.node!.replication.isConnected);
+  sim.pass(100);
+  expect(run(first, 'DBSIZE')).toBe(':3001');
+});
