@@ -5,6 +5,7 @@
  * HOT path (benchmark: proxy): `FrameScanner`. The functions below it allocate.
  */
 import { decimalLength, viewOf, writeLatin1 } from '../base/bytes.js';
+import { ERRORS, wrongArity } from '../base/errors.js';
 import { type Reply, ReplyError, ReplyParser } from '../resp/reply-parser.js';
 import { Request } from '../resp/request.js';
 
@@ -125,11 +126,11 @@ export const bulks = (texts: readonly string[]): string => array(texts.map(bulk)
 export const error = (text: string): string => `-${text.replace(/[\r\n]/g, ' ')}\r\n`;
 export const nil = (resp: number): string => (resp === 3 ? '_\r\n' : '$-1\r\n');
 export const nilArray = (resp: number): string => (resp === 3 ? '_\r\n' : '*-1\r\n');
-export const SYNTAX_ERROR = error('ERR syntax error');
-export const NOT_AN_INTEGER = error('ERR value is not an integer or out of range');
+export const SYNTAX_ERROR = error(ERRORS.SYNTAX);
+export const NOT_AN_INTEGER = error(ERRORS.NOT_INTEGER);
 
 export function arityError(name: string): string {
-  return error(`ERR wrong number of arguments for '${name}' command`);
+  return error(wrongArity(name));
 }
 
 export function verbatim(resp: number, text: string): string {
@@ -173,6 +174,17 @@ export function elementsOf(frame: Buffer): Buffer[] {
 
 export function joinElements(elements: readonly Buffer[]): Buffer {
   return Buffer.concat([bytesOf(`*${elements.length}\r\n`), ...elements]);
+}
+
+/** Returns the number of elements of an array or a set. */
+export function countOf(frame: Buffer): number {
+  return Number(frame.toString('latin1', 1, frame.indexOf(CR)));
+}
+
+/** Concatenates arrays or sets without creating an object for each element. */
+export function joinLists(lists: readonly Buffer[]): Buffer {
+  const count = lists.reduce((sum, list) => sum + countOf(list), 0);
+  return Buffer.concat([bytesOf(`*${count}\r\n`), ...lists.map((list) => list.subarray(list.indexOf(LF) + 1))]);
 }
 
 export function decode(frame: Buffer): Reply {

@@ -9,28 +9,31 @@
  * node in one write.
  */
 import type { Host, Timer } from '../base/host.js';
+import { DEFAULT_PROFILE, type Profile } from '../base/profiles.js';
+import type { Address } from '../client/address.js';
 import { RequestParser } from '../resp/reader.js';
 import { ClusterMap } from './backend/cluster-map.js';
 import { Discovery } from './backend/discovery.js';
 import type { Login } from './backend/link.js';
 import { Links } from './backend/links.js';
+import { PasswordCheck } from './backend/password-check.js';
 import type { Call } from './clients/call.js';
 import { type ClientSocket, ProxyClient } from './clients/client.js';
 import { Forwarder } from './clients/forwarder.js';
-import { describeClient, selectClients } from './commands/client-list.js';
+import { ClientLimits } from './clients/limits.js';
+import { listClients, selectClients } from './commands/client-list.js';
 import { statisticsOf } from './commands/info.js';
 import { ScriptCache } from './commands/scripts.js';
 import { findHandler, OWN_COMMANDS } from './commands/table.js';
 import { deliverInvalidation } from './commands/tracking.js';
 import { bytesOf, decode, error } from './frames.js';
 import { Catalog } from './routing/catalog.js';
-import type { Address } from './routing/topology.js';
+import { profileOf } from './routing/profile.js';
 import { applySetting, type Settings } from './settings.js';
 import { SINGLE_WORKER, type WorkerMessage, type Workers } from './workers.js';
 
 const TICK_MS = 100;
 const READ_BUFFER_BYTES = 64 * 1024;
-const REQUEST_LIMITS = { protoMaxBulkLen: 512 * 1024 * 1024 };
 
 export interface ProxyOptions {
   readonly settings: Settings;
@@ -47,11 +50,15 @@ export class ClusterProxy {
   readonly workers: Workers;
   /** The buffer into which sockets read. See `received`. */
   readonly shared = Buffer.allocUnsafeSlow(READ_BUFFER_BYTES);
-  readonly parser = new RequestParser(this.shared, REQUEST_LIMITS);
+  /** The profile whose syntax and error texts are closest to those of the nodes. */
+  profile: Profile = DEFAULT_PROFILE;
+  parser = this.createParser();
   readonly catalog = new Catalog((name) => findHandler(name) !== null);
   readonly map = new ClusterMap();
   readonly discovery: Discovery;
   readonly links: Links;
+  readonly passwordCheck: PasswordCheck;
+  readonly limits = new ClientLimits(this);
   readonly forwarder = new Forwarder(this);
   readonly scripts = new ScriptCache(this);
   readonly clients = new Map<number, ProxyClient>();
@@ -67,6 +74,7 @@ export class ClusterProxy {
   commandCount = 0;
   connectionCount = 0;
   rejectedCount = 0;
+  private nextSerial = 0;
   private awake: ProxyClient[] = [];
   private isFlushScheduled = false;
   private timer: Timer | null = null;
@@ -86,14 +94,28 @@ export class ClusterProxy {
     const onUpdate = (): void => this.links.closeFailed();
     const isSecure = settings['tls-cluster'];
     this.discovery = new Discovery(host, this.map, this.catalog, { entryPoints, login, isSecure, onUpdate });
+    this.passwordCheck = new PasswordCheck(host, this.map, this.discovery);
     this.catalog.learn(decode(bytesOf(OWN_COMMANDS)));
   }
 
   /** Reads the cluster's slots and commands. `done` receives null, or the reason why each entry point failed. */
   start(done: (problems: string[] | null) => void): void {
     this.discovery.start((problems) => {
-      if (problems === null) this.timer = this.host.every(TICK_MS, () => this.tick());
-      done(problems);
+      if (problems !== null) return done(problems);
+      this.profile = profileOf(this.discovery.hello, this.catalog);
+      this.parser = this.createParser();
+      this.timer = this.host.every(TICK_MS, () => this.tick());
+      done(null);
+    });
+  }
+
+  private createParser(): RequestParser {
+    const maxBulkLength = (): number => this.settings['proto-max-bulk-len'];
+    return new RequestParser(this.shared, {
+      profile: this.profile,
+      get protoMaxBulkLen() {
+        return maxBulkLength();
+      },
     });
   }
 
@@ -105,7 +127,26 @@ export class ClusterProxy {
   }
 
   get requiresAuth(): boolean {
-    return this.settings['require-client-auth'] || this.discovery.requiresPassword;
+    return this.settings['require-client-auth'] || this.passwordCheck.isRequired;
+  }
+
+  /** True if clients without AUTH are the default user, so that the nodes decide whether they need a password. */
+  private get followsDefaultUser(): boolean {
+    return !this.settings['require-client-auth'] && this.defaultLogin.password === null;
+  }
+
+  /** Decides whether a new connection is authenticated without AUTH. */
+  admit(done: (isAuthenticated: boolean) => void): void {
+    if (!this.followsDefaultUser || this.requiresAuth) done(!this.requiresAuth);
+    else this.passwordCheck.confirm(() => done(!this.requiresAuth));
+  }
+
+  /** Called after a command that may have changed a user or a password. */
+  onRightsChange(done: () => void): void {
+    const { passwordCheck } = this;
+    const tell = (): void => this.askAll({ kind: 'rights-changed', protectedIds: passwordCheck.protectedIds }, done);
+    if (this.followsDefaultUser) passwordCheck.checkAll(tell);
+    else tell();
   }
 
   /** The share of `maxclients` that this worker accepts. */
@@ -120,8 +161,15 @@ export class ClusterProxy {
       socket.end();
       return null;
     }
-    const client = new ProxyClient(this, socket, this.connectionCount++ * this.workers.count + this.workers.index + 1);
+    const client = new ProxyClient(this, socket, this.nextSerial++ * this.workers.count + this.workers.index + 1);
+    this.connectionCount++;
     this.clients.set(client.id, client);
+    client.isBusy = true;
+    this.admit((isAuthenticated) => {
+      client.isAuthenticated = isAuthenticated;
+      client.isBusy = false;
+      if (client.input.isStalled) client.wake();
+    });
     return client;
   }
 
@@ -136,6 +184,7 @@ export class ClusterProxy {
       this.onException(client, thrown);
     }
     if (client.input.bytes > 0) client.wake();
+    this.limits.onInput(length);
   }
 
   ended(client: ProxyClient): void {
@@ -143,7 +192,7 @@ export class ClusterProxy {
   }
 
   gone(client: ProxyClient): void {
-    client.release();
+    client.onSocketGone();
   }
 
   remove(client: ProxyClient): void {
@@ -175,10 +224,18 @@ export class ClusterProxy {
         applySetting(this.settings, message.name, message.value);
         this.options.onSettingsChange?.();
         return '';
+      case 'rights-changed':
+        this.passwordCheck.protectedIds = message.protectedIds;
+        for (const client of this.clients.values()) client.mayUseMulti = false;
+        return '';
       case 'statistics':
         return JSON.stringify(statisticsOf(this));
+      case 'reset-statistics':
+        this.commandCount = this.connectionCount = this.rejectedCount = this.limits.evicted = 0;
+        this.forwarder.redirects = this.forwarder.retries = this.forwarder.unknownOutcomes = 0;
+        return '';
       case 'list-clients':
-        return selectClients(this, message.filter).map(describeClient).join('');
+        return listClients(this, message.filter);
       case 'kill-clients':
         return String(selectClients(this, message.filter).map((client) => client.disconnect()).length);
       case 'unblock': {
@@ -229,7 +286,10 @@ export class ClusterProxy {
       client.subscriptions?.renew();
       client.tracking?.renew();
     }
+    this.limits.checkMemory();
     if (Math.floor(this.nowMs / 1000) === previousSecond) return;
+    this.limits.checkTimeouts();
+    if (this.followsDefaultUser) this.passwordCheck.checkAll();
     // Requests avoid an unreachable node if they can, so only this handshake shows that the node is back.
     for (const node of this.map.nodes) if (node.isUsable && !node.isReachable) this.links.forAuth.to(node);
   }

@@ -38,15 +38,15 @@ const octal: Kind<string> = {
   expected: 'an octal mode such as 700',
   parse: (value) => (/^0?[0-7]{1,3}$/.test(value) ? value : undefined),
 };
-const size: Kind<number> = {
+const size = (expected: string, isValid: (bytes: number) => boolean): Kind<number> => ({
   argument: 'bytes',
-  expected: 'a size from 1mb to 1gb',
+  expected,
   parse(value) {
     const [, digits, unit = ''] = /^(\d+)([kmg]b)?$/.exec(value.toLowerCase()) ?? [];
     const bytes = Number(digits) * (UNITS.get(unit) ?? 0);
-    return bytes >= 2 ** 20 && bytes <= 2 ** 30 ? bytes : undefined;
+    return isValid(bytes) ? bytes : undefined;
   },
-};
+});
 
 function fixed<Value>(kind: Kind<Value>, initial: NoInfer<Value>, description: string): Setting<Value> {
   return { ...kind, initial, description, isMutable: false };
@@ -58,6 +58,9 @@ function mutable<Value>(kind: Kind<Value>, initial: NoInfer<Value>, description:
 
 const PORT = int('port', 0, 65_535);
 const MS = int('ms', 1, 86_400_000);
+const BUFFER = size('a size from 1mb to 1gb', (bytes) => bytes >= 2 ** 20 && bytes <= 2 ** 30);
+const MEMORY = size('0 or a size of at least 1mb', (bytes) => bytes === 0 || bytes >= 2 ** 20);
+const SECONDS = int('seconds', 0, 2 ** 31 - 1);
 const FILE = text('file');
 const CLIENT_AUTH = oneOf('yes', 'no', 'optional');
 const LOG_LEVEL = oneOf('debug', 'info', 'success', 'warning', 'error');
@@ -94,8 +97,11 @@ export const SETTINGS = {
   'connections-pool-spawn-rate':  mutable(int('n', 1, 50), 2, 'links opened per refill'),
   'retry-timeout':                mutable(MS, 30_000, 'how long a request waits for its slot to be served'),
   'reply-timeout':                mutable(MS, 60_000, 'close a link whose node stays silent for this long'),
-  'client-query-buffer-limit':    mutable(size, 2 ** 30, 'disconnect a client with more unprocessed input'),
-  'client-output-buffer-limit':   mutable(size, 2 ** 28, 'disconnect a client with more unread output'),
+  'client-query-buffer-limit':    mutable(BUFFER, 2 ** 30, 'disconnect a client with more unprocessed input'),
+  'client-output-buffer-limit':   mutable(BUFFER, 2 ** 28, 'disconnect a client with more unread output'),
+  'proto-max-bulk-len':           mutable(BUFFER, 2 ** 29, 'maximum size of one argument'),
+  'maxmemory-clients':            mutable(MEMORY, 0, 'disconnect the largest clients beyond this total'),
+  'timeout':                      mutable(SECONDS, 0, 'disconnect a client that is idle for this long'),
   'tls-port':                     fixed(PORT, 0, 'TLS port for clients'),
   'tls-cluster':                  fixed(flag, false, 'connect to the nodes with TLS'),
   'tls-cert-file':                fixed(FILE, '', 'certificate of the proxy'),

@@ -4,20 +4,23 @@
  */
 import type { SettingName } from './settings.js';
 
-export interface ClientFilter {
-  readonly ids?: readonly number[];
-  readonly exceptId?: number;
-  readonly addr?: string;
-  readonly laddr?: string;
-  readonly user?: string;
-  readonly type?: string;
+/** A condition of CLIENT LIST or CLIENT KILL, such as `user` or `maxage`. A client must match one of the values. */
+export interface ClientTest {
+  readonly name: string;
+  readonly values: readonly string[];
+  readonly isNegated?: boolean;
 }
+
+/** A client must pass all tests. */
+export type ClientFilter = readonly ClientTest[];
 
 export type WorkerMessage =
   | { readonly kind: 'add-script'; readonly sha: string; readonly body: string; readonly isFromEval: boolean }
   | { readonly kind: 'flush-scripts' }
   | { readonly kind: 'set'; readonly name: SettingName; readonly value: string }
-  | { readonly kind: 'statistics' }
+  /** A user or a password has changed. `protectedIds` are the primaries that now require a password. */
+  | { readonly kind: 'rights-changed'; readonly protectedIds: readonly string[] }
+  | { readonly kind: 'statistics' | 'reset-statistics' }
   | { readonly kind: 'list-clients' | 'kill-clients'; readonly filter: ClientFilter }
   | { readonly kind: 'unblock'; readonly id: number; readonly withError: boolean }
   /** `keys` is an encoded array or null. */

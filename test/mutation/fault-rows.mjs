@@ -115,6 +115,15 @@ export const FAULTS = [
   ['seconds-are-milliseconds',        'persistence/rdb-reader.ts',              'getInt32(input.p, true) * 1000',                                'getInt32(input.p, true)',                  'persistence/rdb-reader'],
   ['compressed-without-leave',        'persistence/dump.ts',                    'return this.settings.rdbcompression;',                          'return true;',                             'persistence/dump commands/dump'],
 
+  // ── proxy ─────────────────────────────────────────────────────────────────
+  ['abandoned-write-waits',          'proxy/routing/retry.ts',                 'if (hasClientLeft) return',                                     'if (false) return',                         'proxy/decisions'],
+  ['parked-write-outlives-client',   'proxy/clients/forwarder.ts',             'client.hasLeft && (call.delayMs > 0 || this.isLate(call))',     'false',                                     'proxy/leaving'],
+  ['stale-pipeline-continues',       'proxy/clients/forwarder.ts',             '(this.isLate(call) || call.onDone !== null)',                   'call.onDone !== null',                      'proxy/leaving'],
+  ['reset-drops-requests',           'proxy/proxy.ts',                         'client.onSocketGone();',                                        'client.disconnect();',                      'proxy/leaving'],
+  ['subscriber-keeps-old-user',      'proxy/clients/client.ts',                'if (!isSameLogin) this.subscriptions?.logInAgain();',           '',                                          'proxy/rights'],
+  ['new-client-not-checked',         'proxy/proxy.ts',                         '!this.followsDefaultUser || this.requiresAuth',                 'true',                                      'proxy/rights'],
+  ['refused-login-is-a-reply',       'proxy/backend/links.ts',                 'if (isLoginRefusal(reply)) link.refuseLogin(reply);',           'if (isLoginRefusal(reply)) link.reject(reply);', 'proxy/rights'],
+
   // ── users ────────────────────────────────────────────────────────────
   ['writers-need-not-write',         'acl/selector.ts',                        '(keyFlags & WRITING) !== 0 ? WRITES',                          '(keyFlags & WRITING) !== 0 ? READS',       'acl/'],
   ['selectors-add-up-to-nothing',    'acl/user.ts',                            'denied !== null && i < this.others.length',                      'denied === null && i < this.others.length',  'acl/'],

@@ -34,7 +34,8 @@ const SAME_AS_STANDALONE = `
   SUBSCRIBE one; PING; PSUBSCRIBE p*; UNSUBSCRIBE; SSUBSCRIBE a; PUNSUBSCRIBE p*; SUNSUBSCRIBE; PUBLISH one x; SCAN x
   SUBSCRIBE one; RESET; CLIENT GETNAME; ROLE; SELECT 99999999999999999999; HELLO 02; WAIT 00 1; CLIENT LIST ID 007
   CLIENT LIST ID -1; CLIENT KILL ID 99999999999999999999; CLIENT UNBLOCK 01; CLIENT UNBLOCK -1
-  SINTERCARD 2 a b LIMIT 01; CLIENT TRACKING on REDIRECT 01; CLIENT TRACKING on REDIRECT -1`;
+  SINTERCARD 2 a b LIMIT 01; CLIENT TRACKING on REDIRECT 01; CLIENT TRACKING on REDIRECT -1
+  EVAL return(1) 01 a; MULTI; EXEC x; EXEC; CLIENT KILL USER nobody; WAIT 0 x; SELECT -1; ZUNION 2 x h X`;
 
 test.each([2, 3])('replies are the bytes that a standalone server sends, in RESP%i', (resp) => {
   const standalone = new TestNode().connect();
@@ -303,6 +304,32 @@ test('the PROXY commands report and change the state of the proxy', () => {
   ]);
 });
 
+test('the logs and reports of the nodes are merged', () => {
+  const guest = stage.connect();
+  client.pipeline('ACL LOG RESET', 'ACL SETUSER guest on nopass ~* +@read', 'CONFIG RESETSTAT', 'MSET a 1 b 1 c 1');
+  guest.pipeline('AUTH guest x', 'DEL a', 'DEL b', 'INCR c');
+  const denials = client.call('ACL LOG') as unknown[][];
+  expect(denials.map((entry) => [entry[7], entry[1]]).sort()).toEqual([
+    ['del', 2],
+    ['incr', 1],
+  ]);
+  expect(client.call('ACL LOG 1')).toHaveLength(1);
+  expect(client.pipeline('ACL LOG RESET', 'ACL LOG')).toEqual(['OK', []]);
+  expect(String(client.call('LATENCY HISTOGRAM mset'))).toMatch(/^mset,calls,3,histogram_usec,.*,3$/);
+  expect(String(client.call('MEMORY STATS'))).toContain('keys.count,3,');
+  client.pipeline('CONFIG SET slowlog-log-slower-than 0', 'MGET a b c', 'CONFIG SET slowlog-log-slower-than -1');
+  expect(client.call('SLOWLOG GET 1')).toHaveLength(1);
+  expect(client.pipeline('CONFIG RESETSTAT', 'INFO stats')[1]).toContain('total_connections_received:0');
+});
+
+test('the commands that the proxy computes follow the profile of the nodes', () => {
+  const newer = new ProxyStage({ conf: ['compat redis-8'], settings: { 'enable-cross-slot': true } }).connect();
+  newer.pipeline('ZADD a 0.1 m', 'ZADD b 5 m 0.1 n');
+  expect(newer.call('ZUNION 2 a b AGGREGATE COUNT WITHSCORES')).toEqual(['n', '1', 'm', '2']);
+  expect(newer.call('ZDIFF 2 b a WITHSCORES')).toEqual(['n', '0.1']);
+  expect(client.call('ZUNION 2 a b AGGREGATE COUNT')).toBe('-ERR syntax error');
+});
+
 test('a command that the proxy does not know is looked up in the cluster', () => {
   const proxy = stage.startProxy();
   const { find, learn } = proxy.catalog;
@@ -327,9 +354,11 @@ describe('limits', () => {
   });
 
   test('a client that sends faster than the cluster answers is not read, and does not delay others', () => {
+    const other = stage.connect();
+    for (const each of [client, other]) each.call('PING');
     client.sendBytes(bulks(['SET', 'a', 'x'.repeat(200)]).repeat(6000));
     expect(client.isReadByProxy).toBe(false);
-    expect(stage.connect().call('STRLEN a')).toBe(200);
+    expect(other.call('STRLEN a')).toBe(200);
     expect(client.frames.length).toBeLessThan(100);
     client.takeRaw(6000);
     expect(client.isReadByProxy).toBe(true);

@@ -3,12 +3,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { decodeCursor, encodeCursor } from '../../src/proxy/commands/scan.js';
 import { bytesOf, decode, endOfRequest, FrameScanner, INCOMPLETE, requestOf } from '../../src/proxy/frames.js';
 import { Catalog, type CommandSpec } from '../../src/proxy/routing/catalog.js';
 import { keysOf, slotOf } from '../../src/proxy/routing/keys.js';
 import { decideRetry, type Failure, findOvertaken } from '../../src/proxy/routing/retry.js';
 import { route } from '../../src/proxy/routing/route.js';
-import { parseClusterNodes } from '../../src/proxy/routing/topology.js';
+import { describeNodes } from '../../src/proxy/routing/topology.js';
 import { defaultSettings } from '../../src/proxy/settings.js';
 import { RequestParser } from '../../src/resp/reader.js';
 import { loadConfigFile } from '../../src/server/proxy/config-file.js';
@@ -29,8 +30,8 @@ test.each([
   ['GEORADIUS a 0 0 1 m STORE b',        'nowhere',       'a b'],
   ['ZUNIONSTORE a 2 {a}1 {a}2',          'slot',          'a {a}1 {a}2'],
   ['EVAL x 0 a',                         'any-primary',   ''],
-  ['EVAL x 99999999999999999999 a',      'any-primary',   ''],
-  ['EVAL x -1 a',                        'any-primary',   ''],
+  ['EVAL x 99999999999999999999 a',      'slot',          ''],
+  ['EVAL x -1 a',                        'slot',          ''],
   ['MIGRATE h 1 a 0 0',                  'slot',          'a'],
   ['MSET a 1 b 2',                       'split',         'a b'],
   ['MSETNX a 1 b 2',                     'nowhere',       'a b'],
@@ -60,7 +61,14 @@ test.each([
   ['lost',    false,      0,        0,         { retry: false, why: 'outcome-unknown' }],
 ])('%s, repeatable: %s, after %i failures with %i ms left', (kind, isRepeatable, failures, timeLeftMs, verdict) => {
   const failure = { kind, ...(kind === 'moved' || kind === 'ask' ? { slot: 1, address: ':1' } : { reason: '' }) };
-  expect(decideRetry(failure as Failure, { isRepeatable, failures, timeLeftMs })).toEqual(verdict);
+  const attempt = { isRepeatable, failures, timeLeftMs, hasClientLeft: false };
+  expect(decideRetry(failure as Failure, attempt)).toEqual(verdict);
+});
+
+test('a request of a client that has left follows a redirect, but does not wait', () => {
+  const attempt = { isRepeatable: false, failures: 0, timeLeftMs: 1000, hasClientLeft: true };
+  expect(decideRetry({ kind: 'moved', slot: 1, address: ':1' }, attempt)).toEqual({ retry: true, delayMs: 0 });
+  expect(decideRetry({ kind: 'unsent', reason: '' }, attempt)).toEqual({ retry: false, why: 'abandoned' });
 });
 
 // biome-ignore format: a table
@@ -118,15 +126,15 @@ test('CLUSTER NODES is parsed with host names, IPv6, an unknown own address and 
     'B ::1:7001@17001,b.example,shard-id=x slave,fail A 0 0 1 disconnected',
     'C 10.0.0.3:7002@17002 handshake - 0 0 0 connected',
   ];
-  expect(parseClusterNodes(`${lines.join('\n')}\n`, 'asked')).toMatchObject([
+  expect(describeNodes(`${lines.join('\n')}\n`, 'asked')).toMatchObject([
     {
       host: 'asked',
       port: 7000,
-      primaryId: '',
+      role: 'primary',
       hasFailed: false,
       slots: [
-        [0, 9],
-        [11, 11],
+        { from: 0, to: 9 },
+        { from: 11, to: 11 },
       ],
     },
     { host: '::1', port: 7001, hostname: 'b.example', primaryId: 'A', hasFailed: true, slots: [] },
@@ -148,3 +156,13 @@ test.each([
   writeFileSync(path, `# comment\n${line.replace('SELF', path)}\n`);
   expect(loadConfigFile({ settings: defaultSettings(), entryPoints: [], file: '' }, path)).toContain(message);
 });
+
+test.each([0n, 2n ** 29n - 1n, 2n ** 29n, 2n ** 34n, 2n ** 39n - 1n])(
+  'a SCAN cursor for %i fits in a double',
+  (inner) => {
+    const cursor = encodeCursor({ shard: 999, inner }, 0xffff);
+    expect(Number.isSafeInteger(Number(cursor))).toBe(true);
+    expect(decodeCursor(cursor, 0xffff, 1000)).toEqual({ shard: 999, inner });
+    expect(decodeCursor(encodeCursor({ shard: 1, inner }, 7), 8, 3)).toEqual({ shard: 0, inner: 0n });
+  },
+);

@@ -1,5 +1,5 @@
 /** A proxy on the simulator's clock and network, in front of a simulated cluster, and clients that connect to it. */
-import type { Host, Timer } from '../../src/base/host.js';
+import type { Heap, Host, Timer } from '../../src/base/host.js';
 import type { ClientSocket, ProxyClient } from '../../src/proxy/clients/client.js';
 import { bulks, bytesOf, decode, FrameScanner } from '../../src/proxy/frames.js';
 import { ClusterProxy } from '../../src/proxy/proxy.js';
@@ -91,9 +91,14 @@ export class ProxyStage {
     this.proxy = this.startProxy(settings);
   }
 
-  startProxy(settings: Partial<Settings> = {}): ClusterProxy {
+  startProxy(settings: Partial<Settings> = {}, heap?: Heap): ClusterProxy {
+    const { host } = this.process;
+    const process = Object.create(host.process, { heap: { value: heap } });
     const entryPoints = this.machines.map(({ address, port }) => ({ host: address, port }));
-    const proxy = new ClusterProxy(this.process.host, { settings: { ...defaultSettings(), ...settings }, entryPoints });
+    const proxy = new ClusterProxy(
+      { ...host, process },
+      { settings: { ...defaultSettings(), ...settings }, entryPoints },
+    );
     let problems: string[] | null | undefined;
     this.process.deliver(() => proxy.start((result) => (problems = result)));
     this.until(() => problems !== undefined);
@@ -101,8 +106,8 @@ export class ProxyStage {
     return proxy;
   }
 
-  connect(proxy = this.proxy): StageClient {
-    return new StageClient(this, proxy);
+  connect(proxy = this.proxy, host = '10.0.6.1'): StageClient {
+    return new StageClient(this, proxy, host);
   }
 
   until(condition: () => boolean): void {
@@ -175,15 +180,20 @@ export class StageClient implements ClientSocket {
   onFrame: (frame: Buffer) => void = (frame) => this.frames.push(frame);
   isClosed = false;
   isReadByProxy = true;
+  /** The number of writes that the proxy has made. */
+  writes = 0;
   private unread: Buffer[] | null = null;
   private partial: Buffer = Buffer.alloc(0);
 
   constructor(
     private readonly stage: ProxyStage,
     private readonly proxy: ClusterProxy,
+    host: string,
   ) {
-    this.remote = `10.0.6.1:${40_000 + proxy.connectionCount}`;
-    this.client = proxy.accept(this);
+    this.remote = `${host}:${40_000 + proxy.connectionCount}`;
+    let client: ProxyClient | null = null;
+    stage.process.deliver(() => (client = proxy.accept(this)));
+    this.client = client;
   }
 
   /** Sends commands in one write. Arguments are separated by spaces, unless a command is an array. */
@@ -231,9 +241,16 @@ export class StageClient implements ClientSocket {
     this.stage.process.deliver(() => this.proxy.ended(this.client as ProxyClient));
   }
 
+  /** Closes the socket with unread replies, so that the proxy gets a reset. */
+  reset(): void {
+    this.isClosed = true;
+    this.stage.process.deliver(() => this.proxy.gone(this.client as ProxyClient));
+  }
+
   // ── ClientSocket ──────────────────────────────────────────────────────────
 
   write(bytes: Buffer): void {
+    this.writes++;
     if (this.unread !== null) return void this.unread.push(bytes);
     let rest = Buffer.concat([this.partial, bytes]);
     for (let end = new FrameScanner().scan(rest, 0); end > 0; end = new FrameScanner().scan(rest, 0)) {

@@ -1,7 +1,8 @@
 /** The proxy's view of the cluster: its nodes, and the owner of each slot. */
 import { crc16 } from '../../base/crc16.js';
+import { formatAddress, parseAddress, resolveUnknownHost } from '../../client/address.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
-import { formatAddress, type NodeDescription, parseAddress } from '../routing/topology.js';
+import type { NodeDescription } from '../routing/topology.js';
 
 export class BackendNode {
   /** The replicas that have not failed. */
@@ -19,7 +20,7 @@ export class BackendNode {
   }
 
   get isPrimary(): boolean {
-    return this.description.primaryId === '';
+    return this.description.role === 'primary';
   }
 
   get isUsable(): boolean {
@@ -28,7 +29,7 @@ export class BackendNode {
 
   /** The lowest slot of the node, or -1 if it has none. */
   get firstSlot(): number {
-    return this.description.slots[0]?.[0] ?? -1;
+    return this.description.slots[0]?.from ?? -1;
   }
 }
 
@@ -60,11 +61,11 @@ export class ClusterMap {
     for (const node of this.nodes) {
       const { id, slots } = node.description;
       node.replicas = this.nodes.filter((other) => other.description.primaryId === id && other.isUsable);
-      for (const [first, last] of slots) owners.fill(node, first, last + 1);
+      for (const { from, to } of slots) owners.fill(node, from, to + 1);
     }
     if (owners.some((owner, slot) => owner !== this.owners[slot])) this.version++;
     this.owners = owners;
-    const layout = Buffer.from(this.primaries.map(({ description }) => description.id + description.slots).join());
+    const layout = Buffer.from(JSON.stringify(this.primaries.map(({ description: { id, slots } }) => [id, slots])));
     this.checksum = crc16(layout, 0, layout.length);
     return this.primaries.filter((node) => !known.has(node));
   }
@@ -80,10 +81,11 @@ export class ClusterMap {
    * redirect, and the proxy would send credentials there.
    */
   find(address: string, sender: BackendNode): BackendNode | null {
-    const { host, port } = parseAddress(address) ?? { host: '', port: -1 };
-    const wanted = host === '' || host === '?' ? sender.description.host : host;
+    const named = parseAddress(address);
+    if (named === null) return null;
+    const { host, port } = resolveUnknownHost(named, sender.description.host);
     const matches = ({ description: node }: BackendNode): boolean =>
-      node.port === port && (node.host === wanted || node.hostname === wanted);
+      node.port === port && (node.host === host || node.hostname === host);
     return this.nodes.find((node) => node.isUsable && matches(node)) ?? null;
   }
 

@@ -5,11 +5,12 @@
  * view. A refresh runs every second, and more often while requests are failing.
  */
 import type { Host, Timer } from '../../base/host.js';
+import type { Address } from '../../client/address.js';
 import { ConnectionError, RespConnection } from '../../resp/connection.js';
 import { type Reply, ReplyError } from '../../resp/reply-parser.js';
 import { fieldsOf, listOf, textOf } from '../frames.js';
 import type { Catalog } from '../routing/catalog.js';
-import { type Address, formatAddress, type NodeDescription, parseClusterNodes } from '../routing/topology.js';
+import { describeNodes, formatEntryPoint, type NodeDescription } from '../routing/topology.js';
 import type { BackendNode, ClusterMap } from './cluster-map.js';
 import { authCommand, type Login } from './link.js';
 
@@ -34,8 +35,6 @@ export class Discovery {
   entryPoint = '';
   /** The `server` and `version` fields of the cluster's HELLO reply, and its modules. */
   hello = new Map<string, Reply>();
-  /** True if a new connection to the cluster must authenticate. Links that are already open would not show this. */
-  requiresPassword = false;
   status: 'updated' | 'updating' | 'broken' = 'updating';
   /** The addresses whose latest refresh failed. An idle proxy has no other sign that a node is down. */
   readonly silent = new Set<string>();
@@ -60,7 +59,7 @@ export class Discovery {
   start(done: (problems: string[] | null) => void, problems: string[] = []): void {
     const address = this.options.entryPoints[problems.length];
     if (address === undefined || this.isStopped) return done(problems);
-    const fail = (reason: string): void => this.start(done, [...problems, `${formatAddress(address)}: ${reason}`]);
+    const fail = (reason: string): void => this.start(done, [...problems, `${formatEntryPoint(address)}: ${reason}`]);
     this.ask(address, ['CLUSTER', 'NODES'], (nodes) => {
       if (!Buffer.isBuffer(nodes)) return fail(describeAnswer(nodes));
       this.ask(address, ['HELLO', '2'], (hello) => (this.hello = fieldsOf(hello)));
@@ -68,7 +67,7 @@ export class Discovery {
         if (!Array.isArray(commands)) return fail(describeAnswer(commands));
         this.catalog.learn(commands);
         if (!this.accept(nodes, address)) return fail('the cluster has no slots assigned');
-        this.entryPoint = formatAddress(address);
+        this.entryPoint = formatEntryPoint(address);
         this.schedule(REFRESH_MS);
         done(null);
       });
@@ -93,8 +92,8 @@ export class Discovery {
     this.ask(address, ['CLUSTER', 'NODES'], (reply) => {
       const isUpdated = Buffer.isBuffer(reply) && this.accept(reply, address);
       if (!isUpdated) this.status = 'broken';
-      if (isUpdated) this.silent.delete(formatAddress(address));
-      else this.silent.add(formatAddress(address));
+      if (isUpdated) this.silent.delete(formatEntryPoint(address));
+      else this.silent.add(formatEntryPoint(address));
       const refusal = reply instanceof ReplyError ? describeAnswer(reply) : this.refusal;
       if (refusal !== this.refusal) this.host.log.log('warning', `Cannot refresh the slot map: ${refusal}`);
       this.refusal = refusal;
@@ -102,17 +101,17 @@ export class Discovery {
     });
   }
 
-  /** Finds out whether the default user needs a password. RESET returns a connection to its initial state. */
-  checkPassword(done: () => void = () => {}): void {
-    const node = this.map.anyPrimary();
-    if (node === null || this.isStopped || this.options.login.password !== null) return done();
-    const connection = this.connect(node.description, 'anonymous');
+  /**
+   * Asks a node whether a new connection must authenticate. `done` receives null if the node does not answer. RESET
+   * returns a connection to its initial state.
+   */
+  askForPassword(address: Address, done: (isRequired: boolean | null) => void): void {
+    if (this.isStopped) return done(null);
+    const connection = this.connect(address, 'anonymous');
     connection.send(['RESET'], () => {});
-    connection.send(['PING'], (reply) => {
-      if (!(reply instanceof ConnectionError))
-        this.requiresPassword = reply instanceof ReplyError && reply.code === 'NOAUTH';
-      done();
-    });
+    connection.send(['PING'], (reply) =>
+      done(reply instanceof ConnectionError ? null : reply instanceof ReplyError && reply.code === 'NOAUTH'),
+    );
     connection.flush();
   }
 
@@ -149,7 +148,6 @@ export class Discovery {
     this.timer?.cancel();
     if (this.isStopped) return;
     this.timer = this.host.after(ms, () => {
-      if (!this.isUrgent) this.checkPassword();
       this.isUrgent = false;
       this.schedule(REFRESH_MS);
       // The entry points are the way back to a cluster whose nodes have all changed their addresses.
@@ -160,7 +158,7 @@ export class Discovery {
   }
 
   private accept(reply: Buffer, from: Address): boolean {
-    const nodes = parseClusterNodes(textOf(reply), from.port === 0 ? '127.0.0.1' : from.host);
+    const nodes = describeNodes(textOf(reply), from.port === 0 ? '127.0.0.1' : from.host);
     if (!nodes.some(({ slots }) => slots.length > 0)) return false;
     if (this.isStale(nodes)) return true;
     const source = this.map.primaries.find((node) => node.isUsable && node.isReachable && node.firstSlot >= 0);

@@ -12,6 +12,7 @@ import Denque from 'denque';
 import { copyOf, viewOf } from '../../base/bytes.js';
 import type { ByteLink, Host } from '../../base/host.js';
 import { bulks, FrameScanner, INCOMPLETE, INVALID, isError, lineOf, PUSH_TYPE } from '../frames.js';
+import { canAllocate } from '../memory.js';
 import { Output } from '../output.js';
 import type { Failure } from '../routing/retry.js';
 import type { BackendNode } from './cluster-map.js';
@@ -33,6 +34,8 @@ export interface Receiver {
   /** The reply is `bytes[start, end)`, which is valid only during the call. */
   onReply(bytes: Uint8Array, view: DataView, start: number, end: number): void;
   onFailure(failure: Failure): void;
+  /** Called instead of `onReply` if the node refused the link's login. */
+  onLoginRefused?(reply: Buffer): void;
   /** Called instead of `onReply` if the reply exceeded the size limit. */
   onOversizedReply?(): void;
 }
@@ -46,6 +49,8 @@ export const IGNORE_REPLY: Receiver = { onReply() {}, onFailure() {} };
 export interface LinkOwner {
   /** Receives a RESP3 push. Returns true if the push is the reply to the oldest request, as for SUBSCRIBE. */
   onPush?(link: Link, frame: Buffer): boolean;
+  /** Called after the link has closed because the node refused its login. */
+  onLoginRefused?(reply: Buffer): void;
   onClose?(link: Link): void;
 }
 
@@ -109,6 +114,12 @@ export class Link {
     if (this.state !== 'closed') this.socket.write(Buffer.from(bulks(args), 'latin1'));
   }
 
+  /** Repeats a handshake command on an idle link. Later requests are held back until it has been answered. */
+  prepareAgain(args: readonly string[], onReply: (reply: Buffer) => void): void {
+    this.state = 'handshake';
+    this.prepare(args, onReply);
+  }
+
   /** Extends the handshake until the returned function is called. */
   hold(): () => void {
     this.holds++;
@@ -156,6 +167,17 @@ export class Link {
     for (const waiting of this.end()) waiting.onReply(reply, viewOf(reply), 0, reply.length);
   }
 
+  /** Closes the link after the node has refused its credentials, or has asked for some. */
+  refuseLogin(reply: Buffer): void {
+    const { owner } = this;
+    const receivers = this.end();
+    owner.onLoginRefused?.(reply);
+    for (const waiting of receivers) {
+      if (waiting.onLoginRefused === undefined) waiting.onReply(reply, viewOf(reply), 0, reply.length);
+      else waiting.onLoginRefused(reply);
+    }
+  }
+
   private end(): Receiver[] {
     if (this.state === 'closed') return [];
     const waiting = this.receivers.toArray();
@@ -199,7 +221,8 @@ export class Link {
     const { chunks, chunkBytes } = this;
     this.chunks = [];
     this.chunkBytes = 0;
-    if (chunkBytes <= this.context.maxReplyBytes) {
+    // The reply is copied twice more: into one buffer, and into the client's output.
+    if (chunkBytes <= this.context.maxReplyBytes && canAllocate(this.context.host, 2 * chunkBytes)) {
       const reply = Buffer.concat(chunks);
       this.deliver(reply, viewOf(reply), 0, reply.length);
     } else if (chunks[0][0] === PUSH_TYPE) this.close('a message exceeds client-output-buffer-limit');

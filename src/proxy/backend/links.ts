@@ -4,6 +4,7 @@
  * Clients with the same credentials and protocol version share one link per node. A client gets private links for
  * commands that block or that change the state of a connection.
  */
+import { ERRORS } from '../../base/errors.js';
 import type { Host, Timer } from '../../base/host.js';
 import { isError, lineOf } from '../frames.js';
 import type { Settings } from '../settings.js';
@@ -13,6 +14,8 @@ import { authCommand, Link, type LinkContext, type LinkOwner, type Login } from 
 const CONNECT_TIMEOUT_MS = 5000;
 /** Shared links outlive their last client by this long, for applications that connect once per request. */
 const LINGER_MS = 5000;
+/** A user without a password accepts any, so one client can log in under any number of logins. */
+const MAX_LINGERING_SETS = 32;
 
 /** At most one link to each node, opened on first use. */
 export class LinkSet {
@@ -49,7 +52,7 @@ export class Links implements LinkContext {
   readonly open = new Set<Link>();
   readonly isSecure: boolean;
   /** Links that carry only AUTH commands, to check the credentials of clients. */
-  readonly forAuth = new LinkSet((node) => this.connect(node, { user: '', password: null }, 2, {}));
+  readonly forAuth = new LinkSet((node) => this.connectWithoutLogin(node));
   private readonly shared = new Map<string, LinkSet>();
   /** Connected RESP2 links of the default login, for the nodes to which a client has needed a private link. */
   private readonly spares = new Map<BackendNode, Link[]>();
@@ -72,6 +75,7 @@ export class Links implements LinkContext {
   /** Returns the shared links of a login. The caller must decrement `users` when it no longer uses them. */
   share(login: Login, resp: number): LinkSet {
     const key = JSON.stringify([login.user, login.password, resp]);
+    if (!this.shared.has(key)) this.closeOldestUnused();
     const set = this.shared.get(key) ?? new LinkSet((node) => this.connect(node, login, resp, {}));
     this.shared.set(key, set);
     set.users++;
@@ -79,16 +83,31 @@ export class Links implements LinkContext {
     return set;
   }
 
+  private closeOldestUnused(): void {
+    const unused = [...this.shared].filter(([, { users }]) => users === 0);
+    for (const [key, set] of unused.slice(0, -MAX_LINGERING_SETS)) {
+      set.close();
+      this.shared.delete(key);
+    }
+  }
+
   connect(node: BackendNode, login: Login, resp: number, owner: LinkOwner): Link {
     const link = new Link(this, node, owner);
     const required = [...authCommand(login), ...(resp === 3 ? [['HELLO', '3']] : [])];
-    for (const args of required) link.prepare(args);
-    if (this.settings['read-from-replicas']) link.prepare(['READONLY'], () => {});
-    // A reply shows that the node has accepted the connection. The user need not be allowed to run PING.
-    if (required.length === 0)
-      link.prepare(['PING'], (reply) => {
-        if (isError(reply) && /^(DENIED|ERR max number)/.test(lineOf(reply))) link.close(lineOf(reply));
+    for (const args of required)
+      link.prepare(args, (reply) => {
+        if (isLoginRefusal(reply)) link.refuseLogin(reply);
+        // If the password has been removed, the link belongs to the default user without AUTH.
+        else if (isError(reply) && lineOf(reply) !== ERRORS.AUTH_WITHOUT_PASSWORD) link.reject(reply);
       });
+    if (this.settings['read-from-replicas']) link.prepare(['READONLY'], () => {});
+    if (required.length === 0) greet(link, (reply) => isLoginRefusal(reply) && link.refuseLogin(reply));
+    return link;
+  }
+
+  private connectWithoutLogin(node: BackendNode): Link {
+    const link = new Link(this, node, {});
+    greet(link, () => {});
     return link;
   }
 
@@ -166,4 +185,16 @@ export class Links implements LinkContext {
     this.refillTimer?.cancel();
     for (const link of [...this.open]) link.close('the proxy is stopping');
   }
+}
+
+/** A reply shows that the node has accepted the connection. The user need not be allowed to run PING. */
+function greet(link: Link, onReply: (reply: Buffer) => void): void {
+  link.prepare(['PING'], (reply) => {
+    if (isError(reply) && /^(DENIED|ERR max number)/.test(lineOf(reply))) link.close(lineOf(reply));
+    else onReply(reply);
+  });
+}
+
+function isLoginRefusal(reply: Buffer): boolean {
+  return isError(reply) && /^(WRONGPASS|NOAUTH) /.test(lineOf(reply));
 }

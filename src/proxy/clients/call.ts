@@ -69,6 +69,8 @@ export class Call implements Receiver {
   wasAsking = false;
   failure: Failure | null = null;
   failures = 0;
+  /** The time of the first attempt, to the latest tick. */
+  startedAt = 0;
   giveUpAt = 0;
   delayMs = 0;
   /** The first error among the leading replies, and its position. */
@@ -102,7 +104,11 @@ export class Call implements Receiver {
     this.client.proxy.forwarder.onFailure(this, failure);
   }
 
+  onLoginRefused(reply: Buffer): void {
+    this.client.proxy.forwarder.onLoginRefused(this, reply);
+  }
+
   onOversizedReply(): void {
-    this.client.disconnect('a reply exceeds client-output-buffer-limit');
+    this.client.disconnect('a reply exceeds client-output-buffer-limit or the available memory');
   }
 }

@@ -4,6 +4,9 @@
  * Requests stop running while the client has unread output. Reading stops while requests wait for the cluster, but not
  * while they wait for the client, because some clients write a whole pipeline before they read. The two buffer limits
  * bound what remains.
+ *
+ * A client that closes its side or its socket has left. The requests that it has sent in full still run, as on a
+ * server, but none of them waits for the cluster any more (routing/retry.ts).
  */
 import type { Timer } from '../../base/host.js';
 import type { BackendNode } from '../backend/cluster-map.js';
@@ -12,7 +15,7 @@ import { LinkSet } from '../backend/links.js';
 import type { Subscriptions } from '../commands/subscriptions.js';
 import type { Tracking } from '../commands/tracking.js';
 import type { Transaction, Watch } from '../commands/transactions.js';
-import type { Frame } from '../frames.js';
+import { type Frame, lineOf } from '../frames.js';
 import { Output } from '../output.js';
 import type { ClusterProxy } from '../proxy.js';
 import { Input } from './input.js';
@@ -21,6 +24,8 @@ import { Pipeline } from './pipeline.js';
 export interface ClientSocket {
   readonly remote: string;
   readonly local: string;
+  /** Default: 'tcp' */
+  readonly kind?: 'tcp' | 'unix';
   readonly descriptor?: number;
   /** The socket may keep the bytes. */
   write(bytes: Buffer): void;
@@ -32,23 +37,41 @@ export interface ClientSocket {
 }
 
 const HIGH_WATER_BYTES = 1024 * 1024;
+/**
+ * While the cluster keeps a request waiting for longer than STALL_MS, up to this much input is read. The proxy can only
+ * notice that a client has left after it has read everything that the client sent.
+ */
+const STALLED_INPUT_BYTES = 64 * 1024 * 1024;
+const STALL_MS = 200;
+/** As on a server, a client that has not authenticated may leave only this much output unread (CVE-2025-21605). */
+const UNAUTHENTICATED_OUTPUT_BYTES = 16 * 1024;
+/** Each write that waits in a socket takes heap. Beyond this many, output is collected into writes of CHUNK_BYTES. */
+const MAX_QUEUED_WRITES = 64;
+const CHUNK_BYTES = 16 * 1024;
+const CALL_HEAP_BYTES = 640;
 /** Redis' default hard limit for the output of a Pub/Sub client. */
 const MAX_PUSH_BACKLOG_BYTES = 32 * 1024 * 1024;
 /** A socket does not report when its queue has drained, so it is polled, less often while nothing changes. */
-const MAX_DRAIN_POLL_MS = 100;
+const MAX_POLL_MS = 100;
 const UNBLOCK_TIMEOUT_MS = 1000;
 
 export class ProxyClient {
   name = '';
   libraryName = '';
   libraryVersion = '';
+  /** The letters for the capabilities that CLIENT CAPA has announced. */
+  capabilities = '';
   resp = 2;
   login: Login;
-  isAuthenticated: boolean;
+  /** True after AUTH, or if no password was required when the client connected. */
+  isAuthenticated = false;
   replyMode: 'on' | 'off' | 'skip' = 'on';
   lastCommand = 'NULL';
   readonly connectedAt: number;
   activeAt: number;
+  /** For the idle timeout: when the client was last seen waiting or reading, and its output at the latest check. */
+  busyAt = 0;
+  earlierOutputBytes = 0;
 
   readonly input = new Input(this);
   readonly output = new Output();
@@ -77,16 +100,23 @@ export class ProxyClient {
   /** The name of an unknown command that the cluster was just asked about. */
   lookedUp: string | null = null;
 
+  /** True once the client has closed its side or its socket. */
+  hasLeft = false;
   /** True once no more requests will run. */
   isClosing = false;
   isClosed = false;
   isAwake = false;
   private lastWrite: Link | null = null;
-  private hasPeerEnded = false;
+  private isSocketGone = false;
+  /** The callbacks of `delay` that are waiting. */
+  private delayed: Map<() => void, Timer> | null = null;
+  private queuedWrites = 0;
   private isReading = true;
   private isOutputFull = false;
-  private drainTimer: Timer | null = null;
-  private drainPollMs = 1;
+  private pollTimer: Timer | null = null;
+  private pollMs = 1;
+  /** The `unblock` that was called because the client is leaving. */
+  private usedUnblock: unknown = null;
 
   constructor(
     readonly proxy: ClusterProxy,
@@ -96,13 +126,22 @@ export class ProxyClient {
     this.connectedAt = this.activeAt = proxy.nowMs;
     this.pipeline = new Pipeline(this, proxy.freeCalls);
     this.login = proxy.defaultLogin;
-    this.isAuthenticated = !proxy.requiresAuth;
     this.sharedLinks = proxy.links.share(this.login, this.resp);
     this.links = proxy.settings['disable-multiplexing'] === 'always' ? this.privateLinks : this.sharedLinks;
   }
 
   get acceptsRequests(): boolean {
     return !this.isBusy && !this.isOutputFull && this.output.length < HIGH_WATER_BYTES && this.pipeline.acceptsRequests;
+  }
+
+  /** As on a server, removing the password also admits the clients that are already connected. */
+  get needsAuth(): boolean {
+    return !this.isAuthenticated && this.proxy.requiresAuth;
+  }
+
+  /** As in Redis, only 127.0.0.1, ::1 and Unix sockets are local. */
+  get isLocal(): boolean {
+    return this.socket.kind === 'unix' || /^(127\.0\.0\.1|\[::1\]):/.test(this.socket.remote);
   }
 
   get isMultiplexed(): boolean {
@@ -113,9 +152,21 @@ export class ProxyClient {
     return this.output.length + this.pipeline.heldBytes + this.socket.queuedBytes();
   }
 
+  /** An estimate of what the client keeps on the JavaScript heap. */
+  get heapBytes(): number {
+    const names = this.name.length + this.libraryName.length + this.libraryVersion.length;
+    const calls = this.pipeline.length * CALL_HEAP_BYTES + (this.transaction?.bytes ?? 0);
+    return names + calls + (this.subscriptions?.heapBytes ?? 0) + (this.tracking?.heapBytes ?? 0);
+  }
+
+  get memoryBytes(): number {
+    return this.input.bytes + this.pipeline.requestBytes + this.outputBytes + this.heapBytes;
+  }
+
   /** Changes the user or protocol. Nothing may be in flight. */
   setSession(login: Login, resp: number): void {
-    if (resp === this.resp && login.user === this.login.user && login.password === this.login.password) return;
+    const isSameLogin = login.user === this.login.user && login.password === this.login.password;
+    if (resp === this.resp && isSameLogin) return;
     const { isMultiplexed } = this;
     this.login = login;
     this.resp = resp;
@@ -125,6 +176,7 @@ export class ProxyClient {
     if (isMultiplexed) this.links = this.sharedLinks;
     this.privateLinks.close();
     this.tracking?.restart();
+    if (!isSameLogin) this.subscriptions?.logInAgain();
   }
 
   private openPrivateLink(node: BackendNode): Link {
@@ -165,6 +217,25 @@ export class ProxyClient {
     if (this.outputBytes - frame.length > MAX_PUSH_BACKLOG_BYTES) this.disconnect('it does not read its messages');
   }
 
+  /** Calls `run` after `ms`, or as soon as the client has left. */
+  delay(ms: number, run: () => void): void {
+    const { host } = this.proxy;
+    if (ms === 0 || this.hasLeft) return host.endOfIteration(run);
+    const delayed = (this.delayed ??= new Map());
+    const onTime = (): void => {
+      delayed.delete(run);
+      run();
+    };
+    delayed.set(run, host.after(ms, onTime));
+  }
+
+  private cancelDelays(): (() => void)[] {
+    const delayed = [...(this.delayed ?? [])];
+    this.delayed = null;
+    for (const [, timer] of delayed) timer.cancel();
+    return delayed.map(([run]) => run);
+  }
+
   /** Schedules `service` for the end of this event-loop iteration. */
   wake(): void {
     if (!this.isAwake) this.proxy.serviceLater(this);
@@ -173,48 +244,94 @@ export class ProxyClient {
   /** Writes the output, runs waiting requests and applies the limits. */
   service(): void {
     if (this.isClosed) return;
-    const { socket, input, output } = this;
+    const { input } = this;
     const { settings } = this.proxy;
-    if (output.length > 0) socket.write(output.take());
-    const queued = socket.queuedBytes();
+    const queued = this.writeOutput();
     if (queued + this.pipeline.heldBytes > settings['client-output-buffer-limit'])
       return this.disconnect('its output exceeds client-output-buffer-limit');
+    if (queued > UNAUTHENTICATED_OUTPUT_BYTES && this.needsAuth)
+      return this.disconnect('it has not authenticated and does not read its replies');
     this.isOutputFull = queued > HIGH_WATER_BYTES;
-    if (this.isOutputFull) this.pollDrain();
-    else this.drainPollMs = 1;
+    const isBackedUp = this.isOutputFull || this.output.length > 0;
     if (input.isStalled && this.acceptsRequests) input.resume();
     if (input.bytes > settings['client-query-buffer-limit'])
       return this.disconnect('its input exceeds client-query-buffer-limit');
-    // A blocked client is always read, so that the proxy notices when it disconnects.
-    const isReading = input.backlogBytes < HIGH_WATER_BYTES || this.isOutputFull || this.unblock !== null;
-    if (isReading !== this.isReading) socket.setReading?.((this.isReading = isReading));
-    if (this.isClosing || this.hasPeerEnded) this.closeIfDone();
+    const isReading = input.backlogBytes < HIGH_WATER_BYTES || this.mustKeepReading();
+    if (isReading !== this.isReading && !this.hasLeft) this.socket.setReading?.((this.isReading = isReading));
+    if (isBackedUp || !this.isReading) this.poll();
+    else this.pollMs = 1;
+    if (this.isClosing || this.hasLeft) this.closeIfDone();
   }
 
-  private pollDrain(): void {
-    this.drainTimer ??= this.proxy.host.after(this.drainPollMs, () => {
-      this.drainTimer = null;
-      this.drainPollMs = Math.min(this.drainPollMs + 1, MAX_DRAIN_POLL_MS);
+  /** Returns the number of bytes that the socket has not sent yet. */
+  private writeOutput(): number {
+    const { socket, output } = this;
+    if (this.isSocketGone) {
+      output.take();
+      return 0;
+    }
+    if (this.queuedWrites > 0 && socket.queuedBytes() === 0) this.queuedWrites = 0;
+    const isWorthWriting = output.length >= (this.queuedWrites < MAX_QUEUED_WRITES ? 1 : CHUNK_BYTES);
+    if (isWorthWriting) socket.write(output.take());
+    const queued = socket.queuedBytes();
+    if (isWorthWriting && queued > 0) this.queuedWrites++;
+    return queued;
+  }
+
+  private mustKeepReading(): boolean {
+    if (this.needsAuth) return false;
+    // A blocked client is always read, so that the proxy notices when it disconnects.
+    if (this.isOutputFull || this.unblock !== null) return true;
+    const limit = Math.min(STALLED_INPUT_BYTES, this.proxy.settings['client-query-buffer-limit'] / 2);
+    return this.pipeline.waitedMs > STALL_MS && this.input.backlogBytes < limit;
+  }
+
+  private poll(): void {
+    this.pollTimer ??= this.proxy.host.after(this.pollMs, () => {
+      this.pollTimer = null;
+      this.pollMs = Math.min(this.pollMs + 1, MAX_POLL_MS);
       this.wake();
     });
   }
 
   private closeIfDone(): void {
-    if (this.unblock !== null && !this.isClosing) {
+    const { unblock } = this;
+    if (this.hasLeft && unblock !== null && unblock !== this.usedUnblock) {
       // Redis drops a blocked client that closes its side. The command may not be blocked, so its reply is awaited.
-      this.unblock(false);
-      this.closeAfterReplies();
-      this.proxy.host.after(UNBLOCK_TIMEOUT_MS, () => this.disconnect());
+      this.usedUnblock = unblock;
+      unblock(true);
+      this.proxy.host.after(UNBLOCK_TIMEOUT_MS, () => this.unblock === unblock && this.disconnect());
     }
     if (!this.pipeline.isEmpty || this.output.length > 0 || this.input.isStalled) return;
     this.release();
     this.socket.end();
   }
 
-  /** Called when the client has closed its side. The requests that it has sent still run. */
+  /** Called when the client has closed its side. It may still read. */
   onPeerEnded(): void {
-    this.hasPeerEnded = true;
+    this.hasLeft = true;
+    for (const run of this.cancelDelays()) this.proxy.host.endOfIteration(run);
     this.wake();
+  }
+
+  /** Called when the socket has closed. Replies are discarded from now on. */
+  onSocketGone(): void {
+    if (this.isClosed) return;
+    this.isSocketGone = true;
+    this.onPeerEnded();
+  }
+
+  /** Closes the connection because a node has refused a new link. The replies that are complete are sent first. */
+  onLoginRefused(reply: Buffer): void {
+    if (this.isClosed) return;
+    this.logClosing(`a node refuses its login: ${lineOf(reply)}`);
+    if (this.output.length > 0 && !this.isSocketGone) this.socket.write(this.output.take());
+    this.release();
+    this.socket.end();
+  }
+
+  logClosing(reason: string): void {
+    if (!this.isClosing) this.proxy.host.log.log('warning', `Closing client ${this.socket.remote}: ${reason}`);
   }
 
   closeAfterReplies(): void {
@@ -226,17 +343,19 @@ export class ProxyClient {
   /** Closes the connection at once. A reason is logged. */
   disconnect(reason = ''): void {
     if (this.isClosed) return;
-    if (reason !== '') this.proxy.host.log.log('warning', `Closing client ${this.socket.remote}: ${reason}`);
+    if (reason !== '') this.logClosing(reason);
     this.release();
     this.socket.close();
   }
 
-  release(): void {
+  private release(): void {
     if (this.isClosed) return;
     this.isClosed = this.isClosing = true;
     this.input.discard();
     this.output.take();
-    this.drainTimer?.cancel();
+    this.pollTimer?.cancel();
+    this.cancelDelays();
+    this.transaction = null;
     this.sharedLinks.users--;
     this.privateLinks.close();
     this.subscriptions?.close();

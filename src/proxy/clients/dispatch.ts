@@ -3,6 +3,7 @@
  *
  * HOT path (benchmark: proxy): `dispatch` and `forward`.
  */
+import { ERRORS, notInSubscribedMode, unknownCommand, unknownSubcommand } from '../../base/errors.js';
 import { quote } from '../../base/quoting.js';
 import type { Request } from '../../resp/request.js';
 import type { BackendNode } from '../backend/cluster-map.js';
@@ -11,8 +12,9 @@ import { split } from '../commands/cross-slot.js';
 import { fanOut } from '../commands/fan-out.js';
 import { setOperation } from '../commands/set-operations.js';
 import { findHandler } from '../commands/table.js';
-import { queueCommand, rejectCommand } from '../commands/transactions.js';
+import { queueCommand, rejectCommand, rejectExec } from '../commands/transactions.js';
 import { argumentsOf, arityError, bulks, bytesOf, encodeRequest, endOfRequest, error, type Frame } from '../frames.js';
+import { HEAP_FULL, hasHeapForArguments } from '../memory.js';
 import type { CommandSpec } from '../routing/catalog.js';
 import { NO_SLOT, slotOf } from '../routing/keys.js';
 import { describeRoute, type Route, route } from '../routing/route.js';
@@ -23,6 +25,8 @@ const BEFORE_AUTH = new Set(['auth', 'hello', 'quit', 'reset']);
 const IN_TRANSACTION = new Set(['multi', 'exec', 'discard', 'watch', 'quit', 'reset']);
 const WHILE_SUBSCRIBED = /^([ps]?(un)?subscribe|ping|quit|reset)$/;
 const MAX_NAME_BYTES = 128;
+const MAX_DUMPED = 1024;
+const NO_AUTH = error(ERRORS.NO_AUTH);
 
 /** Returns false if the request must wait. It is then dispatched again after the next reply. */
 export function dispatch(client: ProxyClient, request: Request, isInline: boolean): boolean {
@@ -38,11 +42,18 @@ export function dispatch(client: ProxyClient, request: Request, isInline: boolea
 function dispatchKnown(client: ProxyClient, spec: CommandSpec, request: Request, isInline: boolean): boolean {
   const refusal = check(client, spec, request);
   if (refusal !== null) {
-    client.reply(rejectCommand(client, refusal));
+    client.tracking?.onRefusal(spec.name);
+    client.reply(spec.name === 'exec' ? rejectExec(client, refusal) : rejectCommand(client, refusal));
     return true;
   }
   client.lastCommand = spec.name;
   const slot = slotOf(spec, request);
+  // Only a request that is forwarded as it is needs no heap.
+  const isParsed = slot < 0 || spec.isLocal || spec.isScript || client.transaction !== null;
+  if (isParsed && !hasHeapForArguments(client.proxy.host, request)) {
+    client.reply(rejectCommand(client, HEAP_FULL));
+    return true;
+  }
   const decision = route(spec, request, slot, client.proxy.settings['enable-cross-slot']);
   if (client.transaction !== null && !IN_TRANSACTION.has(spec.name)) {
     client.reply(queueCommand(client, client.transaction, spec, request, decision));
@@ -56,18 +67,18 @@ function dispatchKnown(client: ProxyClient, spec: CommandSpec, request: Request,
   return true;
 }
 
-function check(client: ProxyClient, { name, arity, subcommands }: CommandSpec, request: Request): string | null {
-  if (subcommands.size > 0 && request.argc > 1) {
-    const subcommand = request.text(1).slice(0, MAX_NAME_BYTES);
-    return error(`ERR unknown subcommand '${subcommand}'. Try ${name.toUpperCase()} HELP.`);
-  }
+function check(client: ProxyClient, spec: CommandSpec, request: Request): string | null {
+  const { name, arity, subcommands } = spec;
+  const lacksAuth = client.needsAuth && !BEFORE_AUTH.has(name);
+  if (lacksAuth && client.proxy.profile.authenticatesFirst) return NO_AUTH;
+  if (subcommands.size > 0 && request.argc > 1) return error(unknownSubcommand(name.toUpperCase(), request.text(1)));
   if (arity > 0 ? request.argc !== arity : request.argc < -arity) return arityError(name);
-  if (!client.isAuthenticated && !BEFORE_AUTH.has(name)) return error('NOAUTH Authentication required.');
-  if (client.subscriptions?.isActive === true && client.resp === 2 && !WHILE_SUBSCRIBED.test(name)) {
-    const allowed = '(P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET';
-    return error(`ERR Can't execute '${name}': only ${allowed} are allowed in this context`);
-  }
-  return null;
+  if (lacksAuth) return NO_AUTH;
+  if (client.subscriptions?.isActive === true && client.resp === 2 && !WHILE_SUBSCRIBED.test(name))
+    return error(notInSubscribedMode(name));
+  if (client.transaction === null || spec.isAllowedInMulti) return null;
+  const { multiErrorNamesCommand } = client.proxy.profile;
+  return error(multiErrorNamesCommand ? `ERR Command '${name}' not allowed inside a transaction` : ERRORS.NOT_IN_MULTI);
 }
 
 function forward(client: ProxyClient, spec: CommandSpec, request: Request, slot: number, isInline: boolean): boolean {
@@ -114,13 +125,13 @@ function perform(client: ProxyClient, spec: CommandSpec, request: Request, slot:
 
 /** Asks the cluster about an unknown command before refusing it, because a module may have been loaded. */
 function onUnknown(client: ProxyClient, request: Request): boolean {
-  const { discovery, catalog, map } = client.proxy;
-  const name = request.text(0).slice(0, MAX_NAME_BYTES);
+  const { discovery, catalog, map, profile, limits } = client.proxy;
+  const [name] = prefixesOf(request, MAX_NAME_BYTES);
   if (request.is(0, 'post') || request.is(0, 'host:')) {
-    client.disconnect('it sent an HTTP request, which may be a cross-protocol attack from a web page');
+    limits.rejectHttp(client);
     return true;
   }
-  const node = client.isAuthenticated && client.lookedUp !== name ? map.anyPrimary() : null;
+  const node = !client.needsAuth && client.lookedUp !== name ? map.anyPrimary() : null;
   client.lookedUp = node === null ? null : name;
   if (node !== null) {
     if (!client.pipeline.isEmpty) client.lookedUp = null;
@@ -134,16 +145,23 @@ function onUnknown(client: ProxyClient, request: Request): boolean {
     }
     return false;
   }
-  let shown = '';
-  for (let i = 1; i < request.argc && shown.length < MAX_NAME_BYTES; i++)
-    shown += `'${request.text(i).slice(0, MAX_NAME_BYTES - shown.length)}' `;
-  client.reply(rejectCommand(client, error(`ERR unknown command '${name}', with args beginning with: ${shown}`)));
+  const [, ...args] = prefixesOf(request, MAX_NAME_BYTES);
+  client.tracking?.onRefusal('');
+  const text = unknownCommand(name, args);
+  const refusal = error(args.length > 0 || profile.echoesNoArguments ? text : text.slice(0, text.lastIndexOf(',')));
+  client.reply(rejectCommand(client, client.needsAuth && profile.authenticatesFirst ? NO_AUTH : refusal));
   return true;
+}
+
+/** Yields at most `limit` bytes of at most `limit` arguments. */
+function* prefixesOf({ buf, off, len, argc }: Request, limit: number): Generator<string> {
+  for (let i = 0; i < Math.min(argc, limit); i++)
+    yield buf.toString('latin1', off[i], off[i] + Math.min(len[i], limit));
 }
 
 function dump({ proxy, id }: ProxyClient, request: Request): void {
   const hasSecrets = ['auth', 'hello', 'acl', 'config', 'migrate'].some((name) => request.is(0, name));
-  const args = hasSecrets ? [request.text(0), '(redacted)'] : argumentsOf(request).map((arg) => arg.slice(0, 1024));
+  const args = hasSecrets ? [request.text(0), '(redacted)'] : [...prefixesOf(request, MAX_DUMPED)];
   const { log } = proxy.host;
   if (proxy.settings['dump-queries']) log.log('debug', `Client ${id}: ${args.map(bytesOf).map(quote).join(' ')}`);
   if (proxy.settings['dump-buffer']) log.log('debug', `Client ${id} buffer: ${quote(bytesOf(bulks(args)))}`);

@@ -21,6 +21,12 @@ import { decideRetry, describeFailure, type Failure, failureOf, findOvertaken } 
 import type { Call, CallOptions } from './call.js';
 import type { ProxyClient } from './client.js';
 
+/**
+ * A request of a client that has left follows a redirect only if it is younger than this. A node that was paused or cut
+ * off redirects much later, when the client has long given up.
+ */
+const PROMPT_MS = 500;
+
 export class Forwarder {
   redirects = 0;
   retries = 0;
@@ -50,7 +56,6 @@ export class Forwarder {
     if (call.wasAsking) link.send(['ASKING'], IGNORE_REPLY);
     else if (call.isUntracked) link.send(['CLIENT', 'CACHING', 'NO'], IGNORE_REPLY);
     if (options !== null) this.prepareTaskCall(call, link, options);
-    if (options === null ? call.spec?.isWrite === true : options.isWrite === true) client.noteWrite(link);
     link.write(call.bytes, call.view, call.length);
     link.expect(call);
   }
@@ -73,9 +78,15 @@ export class Forwarder {
       if (failure !== null) return this.onFailure(call, failure);
     }
     call.failure = null;
+    this.noteIfWrite(call);
     if (call.onDone !== null) return this.finish(call, copyOf(bytes, start, end - start));
     call.client.pipeline.onReply(call, bytes, view, start, end);
     this.settle(call.client);
+  }
+
+  /** WAIT covers the writes that have run or may have run, but not an attempt that was redirected. */
+  private noteIfWrite({ client, options, spec, link }: Call): void {
+    if (link !== null && (options ?? spec)?.isWrite === true) client.noteWrite(link);
   }
 
   private failureIn({ leadingError, spec, options, slot, link }: Call, reply: Buffer): Failure | null {
@@ -96,6 +107,7 @@ export class Forwarder {
     if (client.isClosed) return;
     const { host, settings, discovery } = this.proxy;
     const failure = this.follow(call, cause);
+    if (failure.kind === 'lost') this.noteIfWrite(call);
     if (failure.kind !== 'ask') discovery.refreshSoon();
     const now = host.monotonicMs();
     // A blocking command may have waited on a healthy node for any length of time before this redirect.
@@ -105,11 +117,12 @@ export class Forwarder {
       isRepeatable: options === null ? call.spec?.isReadOnly === true : options.isRepeatable === true,
       failures: call.failures++,
       timeLeftMs: options?.node === undefined ? call.giveUpAt - now : 0,
+      hasClientLeft: client.hasLeft,
     });
     call.failure = failure;
     if (!verdict.retry) {
       if (verdict.why === 'outcome-unknown') this.unknownOutcomes++;
-      this.finish(call, error(describeFailure(verdict.why, failure)));
+      this.fail(call, error(describeFailure(verdict.why, failure)));
     } else {
       call.state = 'parked';
       call.delayMs = verdict.delayMs;
@@ -119,12 +132,36 @@ export class Forwarder {
     if (call.onDone === null) this.settle(client);
   }
 
+  /** The client's login is no longer valid, and a new link needs it. The client must connect and log in again. */
+  onLoginRefused(call: Call, reply: Buffer): void {
+    const { client } = call;
+    if (call.onDone !== null) return client.onLoginRefused(reply);
+    client.logClosing(`${call.link?.node.address} refuses its login: ${lineOf(reply)}`);
+    client.closeAfterReplies();
+    client.pipeline.muteFrom(call);
+    client.pipeline.complete(call, '');
+    this.settle(client);
+  }
+
+  /**
+   * Ends a call without a result. If the client has left, its remaining requests are dropped in two cases. They have
+   * waited as long as this one, so they are abandoned too. Or they depend on a task, such as AUTH, WATCH or MULTI.
+   */
+  private fail(call: Call, reply: Frame): void {
+    if (call.client.hasLeft && (this.isLate(call) || call.onDone !== null)) call.client.closeAfterReplies();
+    this.finish(call, reply);
+  }
+
+  private isLate({ startedAt }: Call): boolean {
+    return this.proxy.nowMs - startedAt > PROMPT_MS;
+  }
+
   /** Applies a redirect to the map or to the call. A redirect to an unknown node must wait for the next refresh. */
   private follow(call: Call, failure: Failure): Failure {
     if (!('slot' in failure) || call.link === null) return failure;
     const { map, discovery } = this.proxy;
     const sender = call.link.node;
-    const target = failure.slot < map.owners.length ? map.find(failure.address, sender) : null;
+    const target = map.find(failure.address, sender);
     this.redirects++;
     if (target === null) {
       if (call.failures === 0) discovery.refresh(sender.description);
@@ -144,16 +181,21 @@ export class Forwarder {
   }
 
   private repeat(call: Call): void {
-    const { host } = this.proxy;
     const { client } = call;
     const run = (): void => {
       if (client.isClosed) return;
-      this.retries++;
       if (call.onDone === null) client.pipeline.parked--;
+      if (client.hasLeft && (call.delayMs > 0 || this.isLate(call))) return this.abandon(call);
+      this.retries++;
       this.send(call);
     };
-    if (call.delayMs === 0) host.endOfIteration(run);
-    else host.after(call.delayMs, run);
+    client.delay(call.delayMs, run);
+  }
+
+  private abandon(call: Call): void {
+    const { client, onDone } = call;
+    this.fail(call, error(describeFailure('abandoned', call.failure as Failure)));
+    if (onDone === null) this.settle(client);
   }
 
   /** Called when an attempt of a pipeline's call has ended. */

@@ -8,6 +8,7 @@ import Denque from 'denque';
 import { copyOf } from '../../base/bytes.js';
 import { COMMAND, PROTOCOL_ERROR, type RequestParser } from '../../resp/reader.js';
 import { error } from '../frames.js';
+import { canAllocate } from '../memory.js';
 import type { ProxyClient } from './client.js';
 import { dispatch } from './dispatch.js';
 
@@ -64,7 +65,9 @@ export class Input {
   }
 
   private append(parser: RequestParser, bytes: Buffer, length: number): void {
-    if (parser.append(bytes, length)) this.run(parser);
+    if (!canAllocate(this.client.proxy.host, parser.capacityFor(length)))
+      this.client.disconnect('there is no memory for its request');
+    else if (parser.append(bytes, length)) this.run(parser);
     else this.client.disconnect('a request is too large');
   }
 
@@ -78,7 +81,7 @@ export class Input {
     const { client } = this;
     this.isStalled = false;
     do {
-      parser.unauthenticated = !client.isAuthenticated;
+      parser.unauthenticated = client.needsAuth;
       // A request that follows AUTH must not be parsed under the limits for unauthenticated clients.
       if (client.isBusy && !parser.idle && !client.isAuthenticated) {
         this.isStalled = true;

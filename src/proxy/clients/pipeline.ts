@@ -39,6 +39,16 @@ export class Pipeline {
     return this.queue.isEmpty();
   }
 
+  get length(): number {
+    return this.queue.length;
+  }
+
+  /** For how long the oldest request has been waiting. */
+  get waitedMs(): number {
+    const { nowMs } = this.client.proxy;
+    return nowMs - (this.queue.peekFront()?.startedAt ?? nowMs);
+  }
+
   get acceptsRequests(): boolean {
     const isFull = this.queue.length >= this.window || this.requestBytes > WINDOW_BYTES;
     return !isFull && this.parked === 0 && !this.isRecovering;
@@ -53,6 +63,12 @@ export class Pipeline {
     return this.parked > 0 ? (this.queue.peekFront() ?? null) : null;
   }
 
+  /** Suppresses the replies from `first` on. */
+  muteFrom(first: Call): void {
+    const calls = this.calls();
+    for (const call of calls.slice(calls.indexOf(first))) call.isMuted = true;
+  }
+
   /** Reserves the position of the next reply. */
   add(isMuted: boolean): Call {
     const call = this.free.pop() ?? new Call(this.client);
@@ -60,6 +76,7 @@ export class Pipeline {
     call.state = 'sent';
     call.isMuted = isMuted;
     call.length = call.failures = 0;
+    call.startedAt = this.client.proxy.nowMs;
     this.queue.push(call);
     return call;
   }

@@ -30,7 +30,7 @@ export function* waitFor<Result>(operation: Operation<Result>): Task<Result> {
 }
 
 export function* sleep(client: ProxyClient, ms: number): Task<void> {
-  yield (done) => void client.proxy.host.after(ms, () => done(null));
+  yield (done) => client.delay(ms, () => done(null));
 }
 
 export function askWorkers(client: ProxyClient, message: WorkerMessage): Task<string[]> {
@@ -42,6 +42,7 @@ function startCall(client: ProxyClient, request: NodeRequest, onDone: (call: Cal
   const call = new Call(client);
   call.adoptRequest(Buffer.isBuffer(command) ? command : bytesOf(bulks(command)));
   call.slot = slot;
+  call.startedAt = client.proxy.nowMs;
   call.options = request;
   call.onDone = onDone;
   call.isUntracked = client.tracking?.skipsCurrentRequest === true && (request.links ?? client.links) === client.links;

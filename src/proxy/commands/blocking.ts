@@ -1,13 +1,15 @@
 /** Commands that run on a client's private link, because they would hold up a shared one. */
+import { ERRORS } from '../../base/errors.js';
 import type { Request } from '../../resp/request.js';
 import { type Link, receiver } from '../backend/link.js';
 import type { Call } from '../clients/call.js';
 import type { ProxyClient } from '../clients/client.js';
 import { callAll, type NodeRequest, replyOf, send, type Task } from '../clients/task.js';
-import { encodeRequest, isError, lineOf } from '../frames.js';
+import { encodeRequest, error, type Frame, isError, lineOf } from '../frames.js';
 import type { CommandSpec } from '../routing/catalog.js';
 
 const UNBLOCK_RETRY_MS = 50;
+export const UNBLOCKED = error(ERRORS.UNBLOCKED_BY_CLIENT);
 
 export function runOnPrivateLink(
   client: ProxyClient,
@@ -31,7 +33,14 @@ export function runOnPrivateLink(
 }
 
 function* block(client: ProxyClient, request: NodeRequest): Task {
-  return replyOf((yield* blockOnAll(client, [request]))[0]);
+  return afterBlocking(client, replyOf((yield* blockOnAll(client, [request]))[0]));
+}
+
+/** A server drops a client that leaves while it is blocked. It gets no reply, and no later request runs. */
+export function afterBlocking(client: ProxyClient, reply: Frame): Frame {
+  if (!client.hasLeft || reply.length !== UNBLOCKED.length || reply.toString() !== UNBLOCKED) return reply;
+  client.closeAfterReplies();
+  return '';
 }
 
 /** Runs blocking commands, which `client.unblock` can end. */

@@ -1,21 +1,27 @@
-/** CLIENT. It concerns the proxy's clients, and is never forwarded, because it would change a shared link. */
+/**
+ * CLIENT. It concerns the proxy's clients, and is never forwarded as it is, because it would change a shared link. For
+ * LIST, KILL and UNBLOCK, a node runs a harmless form, which checks the user's permission and the arguments.
+ */
+import { ERRORS, invalidClientAttribute, unknownClientAttribute } from '../../base/errors.js';
 import type { ProxyClient } from '../clients/client.js';
 import { askWorkers, type Handler, type Task } from '../clients/task.js';
-import { arityError, bulk, error, integer, NOT_AN_INTEGER, nil, OK, SYNTAX_ERROR, verbatim } from '../frames.js';
-import type { ClientFilter } from '../workers.js';
+import { arityError, bulk, error, integer, nil, OK, SYNTAX_ERROR, verbatim } from '../frames.js';
+import { HEAP_FULL } from '../memory.js';
+import type { ClientFilter, ClientTest } from '../workers.js';
 import { integerOf } from './arguments.js';
-import { describeClient, selectClients } from './client-list.js';
+import { CLIENT_TESTS, describeClient, selectClients } from './client-list.js';
 import { checkPermission, INVALID_NAME, isValidName } from './connection.js';
 import { onAnyPrimary } from './fan-out.js';
 import { clientCaching, clientTracking, clientTrackingInfo } from './tracking.js';
 
 /** The ID of a client that does not exist on any node. */
 const NO_CLIENT = '9223372036854775807';
-const TYPES = ['normal', 'pubsub', 'master', 'replica', 'slave'];
+const NO_ADDRESS = 'none';
 
 const SUBCOMMANDS = new Map<string, Handler>(
   Object.entries({
     caching: clientCaching,
+    capa,
     getname: (client) => (client.name === '' ? nil(client.resp) : bulk(client.name)),
     getredir: (client) => integer(client.tracking?.options.redirect ?? -1),
     help: onAnyPrimary,
@@ -37,6 +43,12 @@ export const clientCommand: Handler = (client, args) => {
   return handler?.(client, args) ?? error(`ERR CLIENT ${args[1].toUpperCase()} is not available through the proxy`);
 };
 
+/** A standalone primary never redirects, so the capability has no effect. */
+function capa(client: ProxyClient, args: readonly string[]): string {
+  if (args.some((arg) => arg.toLowerCase() === 'redirect')) client.capabilities = 'r';
+  return OK;
+}
+
 function setName(client: ProxyClient, args: readonly string[]): string {
   if (args.length !== 3) return arityError('client|setname');
   if (!isValidName(args[2])) return INVALID_NAME;
@@ -46,8 +58,8 @@ function setName(client: ProxyClient, args: readonly string[]): string {
 
 function setInfo(client: ProxyClient, [, , attribute = '', value = '']: readonly string[]): string {
   const name = attribute.toLowerCase();
-  if (name !== 'lib-name' && name !== 'lib-ver') return error(`ERR Unrecognized option '${attribute}'`);
-  if (!isValidName(value)) return error(`ERR ${name} cannot contain spaces, newlines or special characters.`);
+  if (name !== 'lib-name' && name !== 'lib-ver') return error(unknownClientAttribute(attribute));
+  if (!isValidName(value)) return error(invalidClientAttribute(attribute));
   client[name === 'lib-name' ? 'libraryName' : 'libraryVersion'] = value;
   return OK;
 }
@@ -66,57 +78,67 @@ function* muteAfterwards(client: ProxyClient, mode: 'off' | 'skip'): Task {
   return '';
 }
 
-function* list(client: ProxyClient, [, , option, ...values]: readonly string[]): Task {
-  let filter: ClientFilter = {};
-  if (option?.toLowerCase() === 'id' && values.length > 0) {
-    if (values.map(integerOf).some(Number.isNaN)) return error('ERR Invalid client ID');
-    filter = { ids: values.map(Number) };
-  } else if (option?.toLowerCase() === 'type' && values.length === 1) {
-    filter = { type: values[0].toLowerCase() };
-    if (!TYPES.includes(values[0].toLowerCase())) return error(`ERR Unknown client type '${values[0]}'`);
-  } else if (option !== undefined) return SYNTAX_ERROR;
-  const refusal = yield* checkPermission(client, ['CLIENT', 'LIST', 'ID', NO_CLIENT]);
-  return refusal ?? verbatim(client.resp, (yield* askWorkers(client, { kind: 'list-clients', filter })).join(''));
+function* list(client: ProxyClient, [, , ...args]: readonly string[]): Task {
+  const refusal = yield* checkPermission(client, ['CLIENT', 'LIST', ...(args.length > 0 ? args : ['ID', NO_CLIENT])]);
+  if (refusal !== null) return refusal;
+  const parsed = parseFilter(args, true, false);
+  if (parsed.tests === null) return SYNTAX_ERROR;
+  const filter = parsed.skipsCaller ? [...parsed.tests, exceptFor(client)] : parsed.tests;
+  const texts = yield* askWorkers(client, { kind: 'list-clients', filter });
+  return texts.includes(HEAP_FULL) ? HEAP_FULL : verbatim(client.resp, texts.join(''));
 }
 
 function* kill(client: ProxyClient, [, , ...args]: readonly string[]): Task {
   const isOldForm = args.length === 1;
-  const parsed = parseKillFilter(isOldForm ? ['addr', args[0], 'skipme', 'no'] : args);
-  if (typeof parsed === 'string') return parsed;
-  const refusal = yield* checkPermission(client, ['CLIENT', 'KILL', 'ID', NO_CLIENT]);
+  const hasIdLists = client.proxy.profile.clientFilters === 'all';
+  const { tests, skipsCaller, harmless } = parseFilter(isOldForm ? ['addr', args[0]] : args, hasIdLists, !isOldForm);
+  const refusal = yield* checkPermission(client, ['CLIENT', 'KILL', 'ADDR', NO_ADDRESS, ...harmless]);
   if (refusal !== null) return refusal;
-  const killsItself = !parsed.skipsCaller && selectClients(client.proxy, parsed.filter).includes(client);
-  const filter = { ...parsed.filter, exceptId: client.id };
-  const counts = yield* askWorkers(client, { kind: 'kill-clients', filter });
+  if (tests === null || args.length === 0) return SYNTAX_ERROR;
+  const killsItself = !skipsCaller && selectClients(client.proxy, tests).includes(client);
+  const counts = yield* askWorkers(client, { kind: 'kill-clients', filter: [...tests, exceptFor(client)] });
   const count = counts.reduce((sum, text) => sum + Number(text), Number(killsItself));
   if (killsItself) client.closeAfterReplies();
   if (!isOldForm) return integer(count);
-  return count === 0 ? error('ERR No such client') : OK;
+  return count === 0 ? error(ERRORS.NO_SUCH_CLIENT) : OK;
 }
 
-function parseKillFilter(args: readonly string[]): { filter: ClientFilter; skipsCaller: boolean } | string {
-  let filter: ClientFilter = {};
-  let skipsCaller = true;
-  if (args.length === 0 || args.length % 2 !== 0) return SYNTAX_ERROR;
-  for (let i = 0; i < args.length; i += 2) {
-    const [name, value, word] = [args[i].toLowerCase(), args[i + 1], args[i + 1].toLowerCase()];
-    if (name === 'id' && !(integerOf(value) > 0)) return error('ERR client-id should be greater than 0');
-    if (name === 'type' && !TYPES.includes(word)) return error(`ERR Unknown client type '${value}'`);
-    if (name === 'id') filter = { ...filter, ids: [Number(value)] };
-    else if (name === 'type') filter = { ...filter, type: word };
-    else if (name === 'addr' || name === 'laddr' || name === 'user') filter = { ...filter, [name]: value };
-    else if (name === 'skipme' && (word === 'yes' || word === 'no')) skipsCaller = word === 'yes';
-    else return SYNTAX_ERROR;
+export function exceptFor({ id }: ProxyClient): ClientTest {
+  return { name: 'id', values: [String(id)], isNegated: true };
+}
+
+interface ParsedFilter {
+  /** Null if a filter is unknown. */
+  readonly tests: ClientFilter | null;
+  readonly skipsCaller: boolean;
+  /** The arguments with NO_ADDRESS as the value of each ADDR. */
+  readonly harmless: readonly string[];
+}
+
+/** If a filter is repeated, the last one counts. Lists of IDs add up. */
+function parseFilter(args: readonly string[], hasIdLists: boolean, skipsByDefault: boolean): ParsedFilter {
+  const tests = new Map<string, ClientTest & { values: string[] }>();
+  const harmless = [...args];
+  let skipsCaller = skipsByDefault;
+  for (let i = 0; i < args.length; ) {
+    const word = args[i++].toLowerCase();
+    const name = word.replace(/^not-/, '');
+    const isList = name === 'id' && hasIdLists;
+    const values = isList ? (tests.get(word)?.values ?? []) : args.slice(i, ++i);
+    while (isList && i < args.length && !Number.isNaN(integerOf(args[i]))) values.push(args[i++]);
+    if (word === 'addr' && i <= args.length) harmless[i - 1] = NO_ADDRESS;
+    if (word === 'skipme') skipsCaller = values[0]?.toLowerCase() === 'yes';
+    else tests.set(word, { name, values, isNegated: name !== word });
   }
-  return { filter, skipsCaller };
+  const isKnown = [...tests.values()].every(({ name }) => CLIENT_TESTS.has(name));
+  return { tests: isKnown ? [...tests.values()] : null, skipsCaller, harmless };
 }
 
-function* unblock(client: ProxyClient, [, , id = '', mode = 'timeout', extra]: readonly string[]): Task {
-  if (Number.isNaN(integerOf(id))) return NOT_AN_INTEGER;
-  if (extra !== undefined || !/^(timeout|error)$/i.test(mode))
-    return error('ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR');
-  const refusal = yield* checkPermission(client, ['CLIENT', 'UNBLOCK', NO_CLIENT]);
+function* unblock(client: ProxyClient, [, , id = '', ...options]: readonly string[]): Task {
+  const harmlessId = Number.isNaN(integerOf(id)) ? id : NO_CLIENT;
+  const refusal = yield* checkPermission(client, ['CLIENT', 'UNBLOCK', harmlessId, ...options]);
   if (refusal !== null) return refusal;
-  const answers = yield* askWorkers(client, { kind: 'unblock', id: Number(id), withError: /^e/i.test(mode) });
+  const withError = options.length === 1 && options[0].toLowerCase() === 'error';
+  const answers = yield* askWorkers(client, { kind: 'unblock', id: Number(id), withError });
   return integer(Number(answers.includes('1')));
 }

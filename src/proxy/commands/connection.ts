@@ -1,18 +1,18 @@
 /** The commands that concern a client's own connection. The cluster checks all credentials and permissions. */
+import { ERRORS, helloOption } from '../../base/errors.js';
+import { errorTextsOf } from '../../base/profile-errors.js';
 import { REDIS_VERSION } from '../../base/version.js';
+import type { Reply } from '../../resp/reply-parser.js';
 import { authCommand, type Login } from '../backend/link.js';
 import type { ProxyClient } from '../clients/client.js';
-import { type Handler, send, type Task } from '../clients/task.js';
+import { type Handler, send, type Task, waitFor } from '../clients/task.js';
 import { arityError, array, bulk, bulks, error, fieldsOf, type Frame, integer, isError, lineOf } from '../frames.js';
 import { listOf, map, NOT_AN_INTEGER, OK, SYNTAX_ERROR, textOf } from '../frames.js';
 import { integerOf } from './arguments.js';
 
 /** A node closes an unauthenticated connection that sends a longer argument. */
 const MAX_CREDENTIAL_BYTES = 16_384;
-export const INVALID_NAME = error('ERR Client names cannot contain spaces, newlines or special characters.');
-const HELLO_NEEDS_AUTH =
-  'NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> <pass> option ' +
-  'can be used to authenticate the client and select the RESP protocol version at the same time';
+export const INVALID_NAME = error(ERRORS.CLIENT_NAME);
 
 export function isValidName(name: string): boolean {
   return /^[!-~]*$/.test(name);
@@ -28,7 +28,9 @@ export const echo: Handler = (_client, [, message]) => bulk(message);
 
 export const select: Handler = (_client, [, index]) => {
   if (Number.isNaN(integerOf(index))) return NOT_AN_INTEGER;
-  return index === '0' ? OK : error('ERR DB index is out of range: a cluster has only database 0');
+  if (integerOf(index) !== (integerOf(index) | 0)) return error(ERRORS.INT_BETWEEN);
+  if (index === '0') return OK;
+  return error(index[0] === '-' ? ERRORS.DB_OUT_OF_RANGE : `${ERRORS.DB_OUT_OF_RANGE}: a cluster has only database 0`);
 };
 
 export const quit: Handler = (client) => {
@@ -36,7 +38,7 @@ export const quit: Handler = (client) => {
   return OK;
 };
 
-export const reset: Handler = (client) => {
+export function* reset(client: ProxyClient): Task {
   const { proxy } = client;
   client.subscriptions?.close();
   client.tracking?.close();
@@ -45,54 +47,66 @@ export const reset: Handler = (client) => {
   client.replyMode = 'on';
   client.privateLinks.close();
   client.setSession(proxy.defaultLogin, 2);
-  client.isAuthenticated = !proxy.requiresAuth;
+  client.isAuthenticated = false;
+  client.isAuthenticated = yield* waitFor<boolean>((done) => proxy.admit(done));
   return '+RESET\r\n';
-};
+}
 
 export function* auth(client: ProxyClient, args: readonly string[]): Task {
   if (args.length > 3) return SYNTAX_ERROR;
   const login = args.length === 3 ? { user: args[1], password: args[2] } : { user: '', password: args[1] };
-  const refusal = yield* checkLogin(client, login);
-  if (refusal !== null) return refusal;
-  client.setSession(login, client.resp);
-  client.isAuthenticated = true;
-  return OK;
+  return (yield* logIn(client, login)) ?? OK;
 }
 
-/** Always asks a node. A shared link of the same login proves nothing, because it outlives a change of password. */
-function* checkLogin(client: ProxyClient, login: Login): Task<Frame | null> {
+/**
+ * Returns null, or the refusal. It always asks a node. A shared link of the same login proves nothing, because it
+ * outlives a change of password.
+ */
+function* logIn(client: ProxyClient, login: Login): Task<Frame | null> {
   const [command] = authCommand(login);
-  if (command.some(({ length }) => length > MAX_CREDENTIAL_BYTES))
-    return error('WRONGPASS invalid username-password pair or user is disabled.');
+  if (command.some(({ length }) => length > MAX_CREDENTIAL_BYTES)) return error(ERRORS.WRONG_PASSWORD);
   const reply = yield* send(client, { command, links: client.proxy.links.forAuth, isRepeatable: true });
-  return isError(reply) ? reply : null;
+  if (isError(reply)) return reply;
+  client.setSession(login, client.resp);
+  client.isAuthenticated = true;
+  return null;
 }
 
 export function* hello(client: ProxyClient, args: readonly string[]): Task {
+  const { proxy } = client;
+  const { atomicHello } = proxy.profile;
   const [, version = String(client.resp)] = args;
-  if (Number.isNaN(integerOf(version))) return error('ERR Protocol version is not an integer or out of range');
-  if (version !== '2' && version !== '3') return error('NOPROTO unsupported protocol version');
+  if (Number.isNaN(integerOf(version))) return error(ERRORS.PROTOCOL_NOT_INTEGER);
+  if (version !== '2' && version !== '3') return error(ERRORS.NO_PROTOCOL);
   let login: Login | null = null;
   let { name } = client;
   for (let i = 2; i < args.length; i++) {
     const option = args[i].toLowerCase();
     if (option === 'auth' && i + 2 < args.length) login = { user: args[++i], password: args[++i] };
     else if (option === 'setname' && i + 1 < args.length) name = args[++i];
-    else return error(`ERR Syntax error in HELLO option '${args[i]}'`);
+    else return error(helloOption(args[i]));
+    if (!isValidName(name)) return INVALID_NAME;
+    if (atomicHello) continue;
+    client.name = name;
+    const refusal = option === 'auth' ? yield* logIn(client, login as Login) : null;
+    if (refusal !== null) return refusal;
   }
-  if (!isValidName(name)) return INVALID_NAME;
-  if (login === null && !client.isAuthenticated) return error(HELLO_NEEDS_AUTH);
-  const refusal = login === null ? null : yield* checkLogin(client, login);
+  const refusal = login !== null && atomicHello ? yield* logIn(client, login) : null;
   if (refusal !== null) return refusal;
-  client.setSession(login ?? client.login, Number(version));
-  client.isAuthenticated = true;
+  if (client.needsAuth) return error(errorTextsOf(proxy.profile)?.get(ERRORS.HELLO_NOAUTH) ?? ERRORS.HELLO_NOAUTH);
+  client.setSession(client.login, Number(version));
   client.name = name;
   return helloReply(client);
 }
 
 function helloReply({ proxy, resp, id }: ProxyClient): string {
   const cluster = proxy.discovery.hello;
-  const modules = listOf(cluster.get('modules')).map(fieldsOf);
+  const encode = (value: Reply): string => {
+    if (typeof value === 'number') return integer(value);
+    return Array.isArray(value) ? array(value.map(encode)) : bulk(textOf(value));
+  };
+  const describeModule = (module: Reply): string =>
+    map(resp, Object.fromEntries([...fieldsOf(module)].map(([name, value]) => [name, encode(value)])));
   return map(resp, {
     server: bulk(textOf(cluster.get('server')) || 'redis'),
     version: bulk(textOf(cluster.get('version')) || REDIS_VERSION),
@@ -100,9 +114,7 @@ function helloReply({ proxy, resp, id }: ProxyClient): string {
     id: integer(id),
     mode: bulk('standalone'),
     role: bulk('master'),
-    modules: array(
-      modules.map((it) => map(resp, { name: bulk(textOf(it.get('name'))), ver: integer(Number(it.get('ver'))) })),
-    ),
+    modules: array(listOf(cluster.get('modules')).map(describeModule)),
   });
 }
 

@@ -1,9 +1,10 @@
 /** Commands that run on several nodes, and how their replies are combined (Redis' `response_policy` tips). */
 import type { BackendNode } from '../backend/cluster-map.js';
 import type { ProxyClient } from '../clients/client.js';
-import { callAll, type NodeRequest, replyOf, send, sendAll, type Task, waitFor } from '../clients/task.js';
-import { array, bulk, bulks, bytesOf, decode, elementsOf, error, type Frame, integer, isError } from '../frames.js';
-import { joinElements, lineOf, listOf, nil, textOf } from '../frames.js';
+import { callAll, type NodeRequest, replyOf, send, sendAll, type Task } from '../clients/task.js';
+import { array, bulk, bulks, decode, error, type Frame, integer, isError } from '../frames.js';
+import { joinLists, lineOf, listOf, nil, textOf } from '../frames.js';
+import { HEAP_FULL, hasHeapToDecode } from '../memory.js';
 import type { CommandSpec } from '../routing/catalog.js';
 import { isKeyspaceChannel } from './subscriptions.js';
 
@@ -48,13 +49,6 @@ export function* fanOut(client: ProxyClient, spec: CommandSpec, command: readonl
   return replies.find((reply) => reply.includes('duration_ms')) ?? combine('special', replies);
 }
 
-/** Runs CONFIG SET or an ACL change on all nodes. The default user may need a password afterwards. */
-export function* setPassword(client: ProxyClient, command: readonly string[]): Task {
-  const replies = yield* sendToNodes(client, workingNodes(client), { command }, true);
-  yield* waitFor<void>((done) => client.proxy.discovery.checkPassword(done));
-  return combine('all_succeeded', replies);
-}
-
 const AGGREGATES = new Map<string, (a: number, b: number) => number>([
   ['agg_sum', (a, b) => a + b],
   ['agg_min', Math.min],
@@ -74,7 +68,7 @@ export function combine(policy: string, replies: readonly Buffer[]): Frame {
   if (failed !== undefined) return failed;
   const aggregate = AGGREGATES.get(policy);
   const isList = replies.every((reply) => reply[0] === 0x2a || reply[0] === 0x7e); // * or ~
-  if (aggregate === undefined) return policy === '' && isList ? joinElements(replies.flatMap(elementsOf)) : replies[0];
+  if (aggregate === undefined) return policy === '' && isList ? joinLists(replies) : replies[0];
   const rows = replies.map(decode).map((value) => (isList ? listOf(value) : [value]).map(Number));
   const totals = rows.reduce((sum, row) => sum.map((value, i) => aggregate(value, row[i]))).map(integer);
   return isList ? array(totals) : totals[0];
@@ -98,42 +92,6 @@ export function* randomKey(client: ProxyClient, command: readonly string[]): Tas
   return keys.find((_key, i) => (point -= weights[i]) < 0) ?? nil(client.resp);
 }
 
-const SHARD_BITS = 10n;
-const CHECKSUM_BITS = 12n;
-
-/**
- * SCAN visits the primaries in turn.
- *
- *   cursor   │ the node's cursor │ checksum of the slot map (12 bits) │ primary (10 bits) │
- *
- * A node's cursor means nothing to another node, and keys may have moved to a primary that was already visited. If the
- * checksum shows a failover or a resharding, the scan therefore starts again. SCAN is allowed to repeat keys.
- */
-export function* scan(client: ProxyClient, [name, text, ...options]: readonly string[]): Task {
-  if (!/^\d{1,20}$/.test(text)) return error('ERR invalid cursor');
-  const { map } = client.proxy;
-  const cursor = BigInt(text);
-  for (;;) {
-    const { primaries, checksum } = map;
-    const stamp = BigInt.asUintN(Number(CHECKSUM_BITS), BigInt(checksum));
-    const isCurrent = BigInt.asUintN(Number(CHECKSUM_BITS), cursor >> SHARD_BITS) === stamp;
-    const shard = isCurrent ? Number(BigInt.asUintN(Number(SHARD_BITS), cursor)) : 0;
-    if (shard >= primaries.length) return array([bulk('0'), array([])]);
-    const command = [name, String(isCurrent ? cursor >> (SHARD_BITS + CHECKSUM_BITS) : 0), ...options];
-    const replies = yield* sendToNodes(client, [primaries[shard]], { command, isRepeatable: true });
-    const [reply = bytesOf(array([bulk('0'), array([])]))] = replies;
-    if (isError(reply)) return reply;
-    const [position, keys] = elementsOf(reply);
-    const inner = BigInt(textOf(decode(position)));
-    // SCAN causes no redirect, so only the node's own view shows that it has given away a slot.
-    if (inner === 0n) yield* waitFor((done) => client.proxy.discovery.refresh(primaries[shard].description, done));
-    if (map.checksum !== checksum) continue;
-    const next = inner === 0n ? shard + 1 : shard;
-    const encoded = next === primaries.length ? 0n : (((inner << CHECKSUM_BITS) | stamp) << SHARD_BITS) | BigInt(next);
-    return Buffer.concat([bytesOf(`*2\r\n${bulk(String(encoded))}`), keys]);
-  }
-}
-
 export function* pubsubCommand(client: ProxyClient, command: readonly string[]): Task {
   const subcommand = command[1].toLowerCase();
   if (!/^(shard)?(channels|numsub)$|^numpat$/.test(subcommand)) return yield* onAnyPrimary(client, command);
@@ -141,6 +99,7 @@ export function* pubsubCommand(client: ProxyClient, command: readonly string[]):
   const requests = nodes.map((node) => ({ command, node }));
   const replies = (yield* callAll(client, requests)).filter(({ failure }) => failure === null).map(replyOf);
   if (subcommand === 'numpat' || replies.length === 0 || replies.some(isError)) return combine('agg_max', replies);
+  if (!hasHeapToDecode(client.proxy.host, replies)) return HEAP_FULL;
   const lists = replies.map((reply) => listOf(decode(reply)));
   if (subcommand.endsWith('channels')) return bulks([...new Set(lists.flatMap((list) => list.map(textOf)))]);
   const rows = command.slice(2).flatMap((channel, i) => {

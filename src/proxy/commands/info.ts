@@ -3,10 +3,12 @@
  * all primaries for sizes and counters, and the proxy's own values for its process and its clients.
  */
 import { SEXTET_VERSION } from '../../base/version.js';
+import { count, parseInfoSections, parsePairs } from '../../client/info.js';
 import type { ProxyClient } from '../clients/client.js';
 import { askWorkers, callAll, type Handler, replyOf, send, type Task } from '../clients/task.js';
 import { array, bulk, decode, integer, isError, textOf, verbatim } from '../frames.js';
 import type { ClusterProxy } from '../proxy.js';
+import { combine, sendToNodes, workingNodes } from './fan-out.js';
 
 type Fields = Record<string, string | number>;
 type Statistics = ReturnType<typeof statisticsOf>;
@@ -30,6 +32,7 @@ export function statisticsOf(proxy: ClusterProxy) {
     total_connections_received: proxy.connectionCount,
     total_commands_processed: proxy.commandCount,
     rejected_connections: proxy.rejectedCount,
+    evicted_clients: proxy.limits.evicted,
     proxy_links: proxy.links.open.size,
     proxy_redirects: proxy.forwarder.redirects,
     proxy_retries: proxy.forwarder.retries,
@@ -115,16 +118,15 @@ export function* info(client: ProxyClient, command: readonly string[]): Task {
 function mergeSections(texts: readonly string[]): Map<string, Fields> {
   const sections = new Map<string, Fields>();
   for (const [index, text] of texts.entries()) {
-    let fields: Fields = {};
-    for (const line of text.split('\r\n')) {
-      if (line.startsWith('# ')) sections.set(line.slice(2), (fields = sections.get(line.slice(2)) ?? {}));
-      const [, name, value] = /^([^#:]+):(.*)$/.exec(line) ?? [];
-      if (name === undefined) continue;
-      const earlier = Object.hasOwn(fields, name) ? String(fields[name]) : null;
-      if (COMPOUND.test(name)) fields[name] = earlier === null ? value : addCompound(earlier, value);
-      // INFO modules repeats the name `module`, so later lines become part of the first one's value.
-      else if (index === 0) fields[name] = earlier === null ? value : `${earlier}\r\n${line}`;
-      else if (SUMMED.has(name)) fields[name] = Number((Number(earlier) + Number(value)).toFixed(6));
+    for (const { title, fields: own } of parseInfoSections(text)) {
+      const fields = sections.get(title) ?? {};
+      sections.set(title, fields);
+      for (const [name, value] of own) {
+        const earlier = Object.hasOwn(fields, name) ? String(fields[name]) : null;
+        if (COMPOUND.test(name)) fields[name] = earlier === null ? value : addCompound(earlier, value);
+        else if (index === 0) fields[name] = name === 'module' ? allModulesIn(text) : value;
+        else if (SUMMED.has(name)) fields[name] = Number((Number(earlier) + Number(value)).toFixed(6));
+      }
     }
   }
   const memory = sections.get('Memory') ?? {};
@@ -133,15 +135,18 @@ function mergeSections(texts: readonly string[]): Map<string, Fields> {
   return sections;
 }
 
+/** INFO repeats the name `module`, so the later lines become part of the first one's value. */
+function allModulesIn(text: string): string {
+  return (text.match(/(?<=^module:).*/gm) ?? []).join('\r\nmodule:');
+}
+
 function addCompound(first: string, second: string): string {
-  const parse = (text: string): Map<string, number> =>
-    new Map(text.split(',').map((pair) => [pair.split('=')[0], Number(pair.split('=')[1])]));
-  const [a, b] = [parse(first), parse(second)];
-  const total = (name: string): number => (a.get(name) ?? 0) + (b.get(name) ?? 0);
+  const [a, b] = [parsePairs(first), parsePairs(second)];
+  const total = (name: string): number => count(a, name) + count(b, name);
   const valueFor = (name: string): string | number => {
     if (name === 'usec_per_call') return (total('usec') / (total('calls') || 1)).toFixed(2);
     if (name !== 'avg_ttl') return total(name);
-    const weighted = [a, b].map((db) => (db.get('avg_ttl') ?? 0) * (db.get('expires') ?? 0));
+    const weighted = [a, b].map((db) => count(db, 'avg_ttl') * count(db, 'expires'));
     return Math.round((weighted[0] + weighted[1]) / (total('expires') || 1));
   };
   return [...a.keys()].map((name) => `${name}=${valueFor(name)}`).join(',');
@@ -150,6 +155,13 @@ function addCompound(first: string, second: string): string {
 export function humanBytes(bytes: number): string {
   const power = Math.min(4, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
   return power === 0 ? `${bytes}B` : `${(bytes / 1024 ** power).toFixed(2)}${'BKMGT'[power]}`;
+}
+
+/** CONFIG RESETSTAT. INFO reports the counters of the proxy as well as those of the nodes. */
+export function* resetStatistics(client: ProxyClient, command: readonly string[]): Task {
+  const replies = yield* sendToNodes(client, workingNodes(client), { command, isRepeatable: true }, true);
+  if (!replies.some(isError)) yield* askWorkers(client, { kind: 'reset-statistics' });
+  return combine('all_succeeded', replies);
 }
 
 export const role: Handler = () => array([bulk('master'), integer(0), array([])]);

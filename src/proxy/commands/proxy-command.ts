@@ -1,4 +1,5 @@
 /** PROXY: the administration commands of redis-cluster-proxy, and PROXY EXPLAIN. */
+import { wrongSubcommand } from '../../base/errors.js';
 import type { LogLevel } from '../../base/host.js';
 import { SEXTET_VERSION } from '../../base/version.js';
 import type { BackendNode } from '../backend/cluster-map.js';
@@ -8,7 +9,7 @@ import { array, bulk, bulks, error, type Frame, integer, map, nil, OK, requestOf
 import type { CommandSpec } from '../routing/catalog.js';
 import { slotOf } from '../routing/keys.js';
 import { crossSlotRoute, describeRoute, route } from '../routing/route.js';
-import { formatAddress } from '../routing/topology.js';
+import { formatEntryPoint } from '../routing/topology.js';
 import { applySetting, findSetting, SETTINGS, type Settings } from '../settings.js';
 import { checkPermission } from './connection.js';
 import { collectStatistics, formatSections, humanBytes, processFields } from './info.js';
@@ -80,9 +81,7 @@ export function* proxyCommand(
       (proxy.options.shutDown ?? (() => proxy.stop()))();
       return '';
     default:
-      return error(
-        `ERR unknown subcommand or wrong number of arguments for '${args[1].slice(0, 128)}'. Try PROXY HELP.`,
-      );
+      return error(wrongSubcommand('PROXY', args[1]));
   }
 }
 
@@ -105,7 +104,7 @@ function* proxyInfo(client: ProxyClient, section: string): Task {
     },
     Clients: { connected_clients: statistics.connected_clients, max_clients: settings.maxclients },
     Cluster: {
-      address: proxy.options.entryPoints.map(formatAddress).join(','),
+      address: proxy.options.entryPoints.map(formatEntryPoint).join(','),
       entry_node: proxy.discovery.entryPoint,
     },
   });
@@ -140,7 +139,7 @@ function* cluster(client: ProxyClient, what: string): Task {
       name: bulk(node.description.id),
       ip: bulk(node.description.host),
       port: integer(node.description.port),
-      slots: integer(node.description.slots.reduce((sum, [first, last]) => sum + last - first + 1, 0)),
+      slots: integer(node.description.slots.reduce((sum, { from, to }) => sum + to - from + 1, 0)),
       replicas: integer(node.replicas.length),
       connected: integer(Number(node.isUsable && node.isReachable)),
     });

@@ -7,7 +7,7 @@ import { sha1 } from '../../base/sha1.js';
 import type { Request } from '../../resp/request.js';
 import { IGNORE_REPLY, type Link } from '../backend/link.js';
 import type { ProxyClient } from '../clients/client.js';
-import { askWorkers, type Task } from '../clients/task.js';
+import { askWorkers, send, type Task } from '../clients/task.js';
 import { bytesOf, decode, error, isError, textOf } from '../frames.js';
 import type { ClusterProxy } from '../proxy.js';
 import type { CommandSpec } from '../routing/catalog.js';
@@ -16,8 +16,9 @@ import { combine, onAnyPrimary, sendToNodes } from './fan-out.js';
 
 /** Like Redis 7.4, the proxy keeps only the latest scripts of EVAL, because some programs generate them. */
 const MAX_EVAL_SCRIPTS = 500;
-/** Beyond this size the oldest scripts are forgotten. The nodes that have them still run them. */
+/** Beyond this size or HEAP_SHARE, the oldest scripts are forgotten. The nodes that have them still run them. */
 const MAX_BYTES = 64 * 1024 * 1024;
+const HEAP_SHARE = 0.1;
 const ENTRY_BYTES = 200;
 const SHA_LENGTH = 40;
 
@@ -53,7 +54,11 @@ export class ScriptCache {
     this.digests.set(body, sha);
     this.bytes += body.length + ENTRY_BYTES;
     if (isFromEval) this.fromEval.add(sha);
-    while (this.fromEval.size > MAX_EVAL_SCRIPTS || this.bytes > MAX_BYTES) {
+    const maxBytes = Math.min(
+      MAX_BYTES,
+      (this.proxy.host.process.heap?.limitBytes ?? Number.POSITIVE_INFINITY) * HEAP_SHARE,
+    );
+    while (this.fromEval.size > MAX_EVAL_SCRIPTS || this.bytes > maxBytes) {
       const [oldest] = this.fromEval.size > 0 ? this.fromEval : this.bodies.keys();
       this.forget(oldest);
     }
@@ -105,6 +110,10 @@ export function* scriptCommand(client: ProxyClient, command: readonly string[]):
       // The shared link may be waiting for the very script that is to be killed.
       const request = { command, links: client.privateLinks };
       return combine('one_succeeded', yield* sendToNodes(client, map.primaries, request));
+    }
+    case 'show': {
+      const beforeSend = (link: Link): void => scripts.ensureLoaded(link, command[2]?.toLowerCase() ?? '');
+      return yield* send(client, { command, beforeSend, isRepeatable: true });
     }
     case 'debug':
       return error('ERR SCRIPT DEBUG is not available through the proxy. Connect to a node.');

@@ -2,108 +2,143 @@
  * Computes the read-only operations on sets and sorted sets whose keys are in several slots. Each key is read on its
  * own, so the result is not a point-in-time snapshot.
  */
-import { formatScore, parseDouble } from '../../base/numbers.js';
+import { viewOf } from '../../base/bytes.js';
+import { ERRORS } from '../../base/errors.js';
+import { needsStrtod, parseDouble } from '../../base/numbers.js';
+import type { Profile } from '../../base/profiles.js';
+import { formatDouble } from '../../base/shortest-double.js';
 import type { ProxyClient } from '../clients/client.js';
 import { sendAll, type Task } from '../clients/task.js';
-import { array, bulk, bytesOf, decode, error, type Frame, integer, isError, listOf, textOf } from '../frames.js';
-import { SYNTAX_ERROR } from '../frames.js';
+import { bulk, bytesOf, countOf, error, type Frame, integer, isError, SYNTAX_ERROR } from '../frames.js';
+import { canAllocate, HEAP_FULL, hasHeap } from '../memory.js';
+import { Output } from '../output.js';
 import { slotOfKey } from '../routing/keys.js';
 import { integerOf } from './arguments.js';
-
-type Members = Map<string, number>;
+import { forEachMember, MEMBER_BYTES, MemberTable } from './members.js';
 
 interface Operation {
   readonly kind: string;
   readonly isSorted: boolean;
   readonly keys: readonly string[];
   weights: readonly number[];
-  aggregate: (a: number, b: number) => number;
+  aggregate: (total: number, score: number) => number;
+  /** AGGREGATE COUNT: every member has the score 1. */
+  isCount: boolean;
   withScores: boolean;
   limit: number;
 }
 
+/** V8 sorts a typed array in two temporary arrays on the heap. */
+const SORT_HEAP_BYTES = 16;
+
 /** Redis turns the NaN of `inf - inf` and `inf * 0` into 0. */
 const orZero = (score: number): number => (Number.isNaN(score) ? 0 : score);
-const sum = (a: number, b: number): number => orZero(a + b);
-const AGGREGATES = new Map(Object.entries({ sum, min: Math.min, max: Math.max }));
+const sum = (total: number, score: number): number => orZero(total + score);
+// Unlike Math.min and Math.max, these ignore a NaN score and keep the first of 0 and −0.
+const min = (total: number, score: number): number => (score < total ? score : total);
+const max = (total: number, score: number): number => (score > total ? score : total);
+const AGGREGATES = new Map(Object.entries({ sum, min, max }));
 
 export function* setOperation(client: ProxyClient, args: readonly string[]): Task {
-  const operation = parse(args);
-  if (typeof operation === 'string') return operation;
-  const { keys, isSorted, kind, limit } = operation;
-  const requests = keys.map((key) => ({
-    // With one key, ZUNION reads a set as well as a sorted set.
-    command: isSorted ? ['ZUNION', '1', key, 'WITHSCORES'] : ['SMEMBERS', key],
-    slot: slotOfKey(key),
-    isRepeatable: true,
-  }));
-  const replies = yield* sendAll(client, requests);
-  const failed = replies.find(isError);
-  if (failed !== undefined) return failed;
-  const inputs = replies.map((reply) => membersOf(reply, isSorted));
-  const result = compute(operation, inputs);
-  if (kind === 'intercard') return integer(limit === 0 ? result.size : Math.min(limit, result.size));
-  if (isSorted) return sortedReply(result, operation.withScores, client.resp);
-  return `${client.resp === 3 ? '~' : '*'}${result.size}\r\n${[...result.keys()].map(bulk).join('')}`;
-}
-
-function parse(args: readonly string[]): Operation | string {
+  const { host, profile } = client.proxy;
   const name = args[0].toLowerCase();
   const [isSorted, kind] = [name[0] === 'z', name.slice(1)];
   const hasCount = isSorted || kind === 'intercard';
   const keys = hasCount ? args.slice(2, 2 + Number(args[1])) : args.slice(1);
-  const operation: Operation = { kind, isSorted, keys, weights: [], aggregate: sum, withScores: false, limit: 0 };
+  const defaults = { weights: [], aggregate: sum, isCount: false, withScores: false, limit: 0 };
+  const operation: Operation = { kind, isSorted, keys, ...defaults };
+  const invalid = parseOptions(operation, hasCount ? args.slice(2 + keys.length) : [], profile);
+  if (invalid !== null && !isSorted) return invalid;
+  // With one key, an operation returns the key's members, and needs the same permission as the client's command.
+  const reader = kind === 'intercard' ? `${name[0]}inter` : name;
+  const requests = keys.map((key) => ({
+    command: isSorted ? [reader, '1', key, 'WITHSCORES'] : [reader, key],
+    slot: slotOfKey(key),
+    isRepeatable: true,
+  }));
+  const replies = yield* sendAll(client, requests);
+  // The sorted-set operations check the types of their keys before their options.
+  const failed = replies.find(isError) ?? invalid;
+  if (failed !== null) return failed;
+  const sizes = replies.map((reply) => countOf(reply) / (isSorted && client.resp === 2 ? 2 : 1));
+  const [members, length] = [sizes.reduce((a, b) => a + b), replies.reduce((total, it) => total + it.length, 0)];
+  if (!canAllocate(host, members * MEMBER_BYTES + 3 * length)) return error(ERRORS.INTERNAL_ERROR);
+  const bytes = Buffer.concat(replies);
+  const table = new MemberTable(bytes, members, Math.floor(host.random() * 2 ** 31));
+  let end = 0;
+  const inputs = replies.map((reply, i) => ({
+    range: [end, (end += reply.length)] as const,
+    size: sizes[i],
+    weight: operation.weights[i] ?? 1,
+  }));
+  // Redis adds the scores from the smallest input to the largest, and the order affects rounding.
+  if (kind !== 'diff') inputs.sort((a, b) => a.size - b.size);
+  for (const [i, { range, weight }] of inputs.entries())
+    forEachMember(bytes, range, isSorted, (offset, length, score) => {
+      const member = table.find(offset, length, i === 0 || kind === 'union');
+      if (member >= 0) addScore(operation, table, member, weight * (operation.isCount ? 1 : score));
+    });
+  const result = table.select(kind === 'union' ? null : kind === 'diff' ? 1 : keys.length);
+  if (kind === 'intercard') return integer(Math.min(operation.limit || result.length, result.length));
+  if (isSorted && !hasHeap(host, result.length * SORT_HEAP_BYTES)) return HEAP_FULL;
+  return encode(client, operation, bytes, table, isSorted ? result.sort(table.compare) : result);
+}
+
+/** Returns null, or an error reply. */
+function parseOptions(operation: Operation, args: readonly string[], profile: Profile): string | null {
+  const { kind, keys } = operation;
   const isWeighted = kind === 'union' || kind === 'inter';
-  for (let i = hasCount ? 2 + keys.length : args.length; i < args.length; i++) {
+  for (let i = 0; i < args.length; i++) {
     const [option, left] = [args[i].toLowerCase(), args.length - i - 1];
     if (option === 'withscores' && kind !== 'intercard') operation.withScores = true;
     else if (option === 'weights' && isWeighted && left >= keys.length) {
-      operation.weights = keys.map(() => parseScore(args[++i]));
-      if (operation.weights.some(Number.isNaN)) return error('ERR weight value is not a float');
+      operation.weights = keys.map(() => parseWeight(bytesOf(args[++i]), profile));
+      if (operation.weights.some(Number.isNaN)) return error(ERRORS.WEIGHT_NOT_FLOAT);
     } else if (option === 'aggregate' && isWeighted && left > 0) {
-      const aggregate = AGGREGATES.get(args[++i].toLowerCase());
+      const name = args[++i].toLowerCase();
+      operation.isCount = name === 'count' && profile.aggregateCount;
+      const aggregate = operation.isCount ? sum : AGGREGATES.get(name);
       if (aggregate === undefined) return SYNTAX_ERROR;
       operation.aggregate = aggregate;
     } else if (option === 'limit' && kind === 'intercard' && left > 0) {
-      if (!(integerOf(args[++i]) >= 0)) return error("ERR LIMIT can't be negative");
+      if (!(integerOf(args[++i]) >= 0)) return error(ERRORS.LIMIT_NEGATIVE);
       operation.limit = Number(args[i]);
     } else return SYNTAX_ERROR;
   }
-  return operation;
+  return null;
 }
 
-function parseScore(text: string): number {
-  return parseDouble(bytesOf(text), 0, text.length);
+function parseWeight(text: Buffer, { strtodSyntax }: Profile): number {
+  return !strtodSyntax && needsStrtod(text, 0, text.length) ? Number.NaN : parseDouble(text, 0, text.length);
 }
 
-function membersOf(reply: Buffer, isSorted: boolean): Members {
-  const items = listOf(decode(reply)).flatMap((item) => (Array.isArray(item) ? item.map(textOf) : textOf(item)));
-  const members: Members = new Map();
-  for (let i = 0; i < items.length; i++) members.set(items[i], isSorted ? parseScore(items[++i]) : 1);
-  return members;
+function addScore(
+  { kind, aggregate }: Operation,
+  { scores, counts }: MemberTable,
+  member: number,
+  score: number,
+): void {
+  if (counts[member]++ === 0) scores[member] = orZero(score);
+  // An intersection passes a NaN on to the aggregate.
+  else scores[member] = aggregate(scores[member], kind === 'union' ? orZero(score) : score);
 }
 
-function compute({ kind, weights, aggregate }: Operation, inputs: readonly Members[]): Members {
-  const weighted = inputs.map((members, i) => ({ members, weight: weights[i] ?? 1 }));
-  // Redis adds the scores from the smallest input to the largest, and the order affects rounding.
-  if (kind !== 'diff') weighted.sort((a, b) => a.members.size - b.members.size);
-  const result: Members = new Map();
-  for (const [i, { members, weight }] of weighted.entries()) {
-    if (i > 0 && kind.startsWith('inter'))
-      for (const name of result.keys()) if (!members.has(name)) result.delete(name);
-    for (const [name, score] of members) {
-      const earlier = result.get(name);
-      if (i > 0 && kind === 'diff') result.delete(name);
-      else if (earlier !== undefined) result.set(name, aggregate(earlier, orZero(score * weight)));
-      else if (i === 0 || kind === 'union') result.set(name, orZero(score * weight));
-    }
+function encode(
+  { resp, proxy }: ProxyClient,
+  { isSorted, withScores }: Operation,
+  bytes: Buffer,
+  { offsets, lengths, scores }: MemberTable,
+  members: Uint32Array,
+): Frame {
+  const [output, view] = [new Output(), viewOf(bytes)];
+  const count = withScores && resp === 2 ? 2 * members.length : members.length;
+  output.appendFrame(`${resp === 3 && !isSorted ? '~' : '*'}${count}\r\n`);
+  for (const member of members) {
+    output.appendFrame(`${withScores && resp === 3 ? '*2\r\n' : ''}$${lengths[member]}\r\n`);
+    output.append(bytes, view, offsets[member], lengths[member] + 2);
+    if (!withScores) continue;
+    const score = formatDouble(scores[member], proxy.profile);
+    output.appendFrame(resp === 3 ? `,${score}\r\n` : bulk(score));
   }
-  return result;
-}
-
-function sortedReply(members: Members, withScores: boolean, resp: number): Frame {
-  const sorted = [...members].sort(([a, x], [b, y]) => (x === y ? (a < b ? -1 : 1) : x - y));
-  if (!withScores) return array(sorted.map(([name]) => bulk(name)));
-  if (resp === 3) return array(sorted.map(([name, score]) => array([bulk(name), `,${formatScore(score)}\r\n`])));
-  return array(sorted.flatMap(([name, score]) => [bulk(name), bulk(formatScore(score))]));
+  return output.take();
 }

@@ -10,12 +10,14 @@
  */
 import Denque from 'denque';
 import { copyOf } from '../../base/bytes.js';
+import { ERRORS } from '../../base/errors.js';
 import type { BackendNode } from '../backend/cluster-map.js';
-import type { Link, LinkOwner } from '../backend/link.js';
+import { authCommand, type Link, type LinkOwner } from '../backend/link.js';
 import { LinkSet } from '../backend/links.js';
 import type { ProxyClient } from '../clients/client.js';
 import { sleep, type Task, waitFor } from '../clients/task.js';
 import { bulk, decode, elementsOf, error, integer, isError, lineOf, nil, push, textOf } from '../frames.js';
+import { ARGUMENT_HEAP_BYTES } from '../memory.js';
 import { PUBSUB_SLOT, slotOfKey } from '../routing/keys.js';
 import { describeFailure, type Failure, failureOf } from '../routing/retry.js';
 
@@ -47,6 +49,8 @@ export class Subscriptions implements LinkOwner {
   readonly wanted = noNames();
   /** True while a SUBSCRIBE command is placing its channels. */
   isChanging = false;
+  /** An estimate of the heap that the subscriptions use. */
+  heapBytes = 0;
   /** For each link, its subscriptions and the confirmations that are due. */
   private readonly placed = new Map<Link, { readonly names: Names; readonly due: Denque<string> }>();
   private readonly links: LinkSet;
@@ -70,8 +74,32 @@ export class Subscriptions implements LinkOwner {
     return kind === 'ssubscribe' ? ssubscribe.size : subscribe.size + psubscribe.size;
   }
 
-  /** Subscribes wherever a subscription is missing. `done` receives the worst outcome. */
-  place(kind: Kind, names: Iterable<string>, done: (outcome: Outcome) => void): void {
+  /** Returns false if the client already has the subscription. */
+  add(kind: Kind, name: string): boolean {
+    if (this.wanted[kind].has(name)) return false;
+    this.wanted[kind].add(name);
+    this.heapBytes += name.length + ARGUMENT_HEAP_BYTES;
+    return true;
+  }
+
+  /**
+   * Changes the user of the open links after AUTH. As on a server, the subscriptions stay, and new ones need the
+   * rights of the new user. A link whose node refuses is replaced.
+   */
+  logInAgain(): void {
+    const [command] = authCommand(this.client.login);
+    for (const link of this.links.all) {
+      const replace = (): void => link.close('the login has changed');
+      if (command === undefined || link.state !== 'ready' || link.pendingCount > 0 || !this.isActive) replace();
+      else link.prepareAgain(command, (reply) => isError(reply) && replace());
+    }
+  }
+
+  /**
+   * Subscribes wherever a subscription is missing, or everywhere if the nodes must check the user's rights. `done`
+   * receives the worst outcome.
+   */
+  place(kind: Kind, names: Iterable<string>, checksRights: boolean, done: (outcome: Outcome) => void): void {
     let worst: Outcome = null;
     let missing = 1;
     const settle = (outcome: Outcome): void => {
@@ -82,14 +110,14 @@ export class Subscriptions implements LinkOwner {
       for (const node of this.nodesFor(kind, name)) {
         missing++;
         if (node === null || !node.isUsable) settle({ kind: 'unsent', reason: 'no node serves the channel' });
-        else this.subscribeOn(this.links.to(node), kind, name, settle);
+        else this.subscribeOn(this.links.to(node), kind, name, checksRights, settle);
       }
     settle(null);
   }
 
   /** Removes a subscription. `done` is called when the nodes have confirmed it, so that PUBLISH counts correctly. */
   remove(kind: Kind, name: string, done: () => void = () => {}): void {
-    this.wanted[kind].delete(name);
+    if (this.wanted[kind].delete(name)) this.heapBytes -= name.length + ARGUMENT_HEAP_BYTES;
     const links = [...this.placed].filter(([, { names }]) => names[kind].delete(name));
     let missing = links.length;
     if (missing === 0) done();
@@ -103,7 +131,7 @@ export class Subscriptions implements LinkOwner {
     this.needsRenewal = false;
     this.checksum = map.checksum;
     for (const kind of KINDS)
-      this.place(kind, this.wanted[kind], (outcome) => {
+      this.place(kind, this.wanted[kind], false, (outcome) => {
         if (Buffer.isBuffer(outcome)) return this.client.disconnect(`cannot subscribe again: ${lineOf(outcome)}`);
         if (outcome === null) return;
         this.needsRenewal = true;
@@ -113,8 +141,13 @@ export class Subscriptions implements LinkOwner {
 
   close(): void {
     this.placed.clear();
+    this.heapBytes = 0;
     for (const kind of KINDS) this.wanted[kind].clear();
     this.links.close();
+  }
+
+  onLoginRefused(reply: Buffer): void {
+    this.client.onLoginRefused(reply);
   }
 
   onClose(link: Link): void {
@@ -156,10 +189,10 @@ export class Subscriptions implements LinkOwner {
     ];
   }
 
-  private subscribeOn(link: Link, kind: Kind, name: string, done: (outcome: Outcome) => void): void {
+  private subscribeOn(link: Link, kind: Kind, name: string, isForced: boolean, done: (outcome: Outcome) => void): void {
     const state = this.placed.get(link) ?? { names: noNames(), due: new Denque<string>() };
     this.placed.set(link, state);
-    if (state.names[kind].has(name)) return done(null);
+    if (state.names[kind].has(name)) return isForced ? this.request(link, kind, name, done) : done(null);
     state.names[kind].add(name);
     // An old primary keeps a shard channel when it becomes a replica, and both nodes would deliver its messages.
     if (kind === 'ssubscribe')
@@ -188,19 +221,19 @@ export class Subscriptions implements LinkOwner {
 export function* subscribe(client: ProxyClient, [command, ...names]: readonly string[]): Task {
   const kind = command.toLowerCase() as Kind;
   const subscriptions = (client.subscriptions ??= new Subscriptions(client));
-  const wanted = subscriptions.wanted[kind];
+  const { host, settings, discovery } = client.proxy;
+  if (subscriptions.wanted[kind].size + names.length > (host.process.heap?.maxMapSize ?? Number.POSITIVE_INFINITY))
+    return error(ERRORS.MAP_FULL);
   const added: string[] = [];
   const confirmations = names.map((name) => {
-    if (!wanted.has(name)) added.push(name);
-    wanted.add(name);
+    if (subscriptions.add(kind, name)) added.push(name);
     return push(client.resp, [bulk(kind), bulk(name), integer(subscriptions.countOf(kind))]);
   });
-  const { host, settings, discovery } = client.proxy;
   const giveUpAt = host.monotonicMs() + settings['retry-timeout'];
   subscriptions.isChanging = true;
   for (;;) {
-    const outcome = yield* waitFor<Outcome>((done) => subscriptions.place(kind, added, done));
-    if (outcome === null || Buffer.isBuffer(outcome) || host.monotonicMs() >= giveUpAt) {
+    const outcome = yield* waitFor<Outcome>((done) => subscriptions.place(kind, names, true, done));
+    if (outcome === null || Buffer.isBuffer(outcome) || client.hasLeft || host.monotonicMs() >= giveUpAt) {
       subscriptions.isChanging = false;
       if (outcome === null) return confirmations.join('');
       for (const name of added) subscriptions.remove(kind, name);

@@ -5,12 +5,14 @@
  * A node forgets the tracked keys when a link closes. The client is then told to drop its whole cache, and also when
  * the slots change.
  */
+import { ERRORS } from '../../base/errors.js';
 import type { BackendNode } from '../backend/cluster-map.js';
-import type { Link } from '../backend/link.js';
+import type { Link, LinkOwner } from '../backend/link.js';
 import type { ProxyClient } from '../clients/client.js';
 import { askWorkers, callAll, type Handler, replyOf, type Task } from '../clients/task.js';
 import { bulk, bulks, decode, elementsOf, error, integer, isError, lineOf, map, nil, OK, push } from '../frames.js';
 import { NOT_AN_INTEGER, SYNTAX_ERROR, textOf } from '../frames.js';
+import { ARGUMENT_HEAP_BYTES } from '../memory.js';
 import type { CommandSpec } from '../routing/catalog.js';
 import { integerOf } from './arguments.js';
 
@@ -39,6 +41,10 @@ export class Tracking {
     client.proxy.listeners.add(client);
   }
 
+  get heapBytes(): number {
+    return this.options.prefixes.reduce((sum, { length }) => sum + length + ARGUMENT_HEAP_BYTES, 0);
+  }
+
   /** Returns true if the keys of the request must not be tracked. */
   beginRequest({ name }: CommandSpec): boolean {
     const { optin, optout } = this.options;
@@ -46,6 +52,11 @@ export class Tracking {
     this.skipsCurrentRequest = this.hasCachingFlag ? optout : optin;
     this.hasCachingFlag = false;
     return this.skipsCurrentRequest;
+  }
+
+  /** A refused command also uses up CLIENT CACHING (`resetClient`). */
+  onRefusal(name: string): void {
+    if (!name.startsWith('client|') && this.client.transaction === null) this.hasCachingFlag = false;
   }
 
   connect(node: BackendNode): Link {
@@ -59,7 +70,11 @@ export class Tracking {
       isTracking = false;
       for (const other of pair) other.close('the link for invalidations was closed');
     };
-    const owner = { onClose, onPush: (_link: Link, frame: Buffer) => this.onPush(frame) };
+    const owner: LinkOwner = {
+      onClose,
+      onPush: (_link, frame) => this.onPush(frame),
+      onLoginRefused: (reply) => this.client.onLoginRefused(reply),
+    };
     const link = proxy.links.connect(node, login, resp, owner);
     const onEnabled = (reply: Buffer): void => {
       if (isError(reply)) return link.reject(reply);
@@ -152,7 +167,7 @@ export function deliverInvalidation(client: ProxyClient | undefined, keys: strin
 }
 
 export function* clientTracking(client: ProxyClient, [, , state = '', ...args]: readonly string[]): Task {
-  const options = parseOptions(args);
+  const options = yield* parseOptions(client, args);
   if (typeof options === 'string') return options;
   if (!/^(on|off)$/i.test(state)) return SYNTAX_ERROR;
   const earlier = client.tracking;
@@ -161,11 +176,7 @@ export function* clientTracking(client: ProxyClient, [, , state = '', ...args]: 
     return OK;
   }
   const conflict = findConflict(options, earlier?.options ?? options);
-  if (conflict !== null) return error(`ERR ${conflict}`);
-  if (options.redirect !== 0) {
-    const found = yield* askWorkers(client, { kind: 'list-clients', filter: { ids: [options.redirect] } });
-    if (found.join('') === '') return error('ERR The client ID you want redirect to does not exist');
-  }
+  if (conflict !== null) return error(conflict);
   if (earlier !== null) return yield* earlier.update(options);
   const tracking = new Tracking(client, options);
   replaceTracking(client, tracking);
@@ -187,7 +198,7 @@ function replaceTracking(client: ProxyClient, tracking: Tracking | null): void {
   client.links = client.privateLinks;
 }
 
-function parseOptions(args: readonly string[]): TrackingOptions | string {
+function* parseOptions(client: ProxyClient, args: readonly string[]): Task<TrackingOptions | string> {
   const options: TrackingOptions = {
     bcast: false,
     optin: false,
@@ -202,32 +213,30 @@ function parseOptions(args: readonly string[]): TrackingOptions | string {
     if (mode !== undefined) options[mode] = true;
     else if (word === 'prefix' && i + 1 < args.length) options.prefixes.push(args[++i]);
     else if (word === 'redirect' && i + 1 < args.length) {
+      if (options.redirect !== 0) return error(ERRORS.ONE_REDIRECT);
       if (Number.isNaN(integerOf(args[++i]))) return NOT_AN_INTEGER;
       options.redirect = Number(args[i]);
+      const found = yield* askWorkers(client, { kind: 'list-clients', filter: [{ name: 'id', values: [args[i]] }] });
+      if (found.join('') === '') return error(ERRORS.NO_REDIRECT);
     } else return SYNTAX_ERROR;
   }
   return options;
 }
 
 function findConflict({ bcast, optin, optout, prefixes }: TrackingOptions, earlier: TrackingOptions): string | null {
-  const again = 'before disabling tracking for this client, and then re-enabling it with a different mode.';
-  if (!bcast && prefixes.length > 0) return 'PREFIX option requires BCAST mode to be enabled';
-  if (bcast !== earlier.bcast) return `You can't switch BCAST mode on/off ${again}`;
-  if (bcast && (optin || optout)) return 'OPTIN and OPTOUT are not compatible with BCAST';
-  if (optin && optout) return "You can't use both OPTIN and OPTOUT";
-  return (optin && earlier.optout) || (optout && earlier.optin) ? `You can't switch OPTIN/OPTOUT mode ${again}` : null;
+  if (!bcast && prefixes.length > 0) return ERRORS.PREFIX_WITHOUT_BCAST;
+  if (bcast !== earlier.bcast) return ERRORS.SWITCHED_BCAST;
+  if (bcast && (optin || optout)) return ERRORS.OPT_WITH_BCAST;
+  if (optin && optout) return ERRORS.OPTIN_WITH_OPTOUT;
+  return (optin && earlier.optout) || (optout && earlier.optin) ? ERRORS.SWITCHED_OPT : null;
 }
 
 export const clientCaching: Handler = ({ tracking }, [, , written = '']) => {
   const value = written.toUpperCase();
-  const mode = value === 'YES' ? 'optin' : 'optout';
-  if (tracking === null)
-    return error(
-      'ERR CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or OPTOUT mode enabled',
-    );
+  if (tracking === null) return error(ERRORS.CACHING_UNTRACKED);
   if (value !== 'YES' && value !== 'NO') return SYNTAX_ERROR;
-  if (!tracking.options[mode])
-    return error(`ERR CLIENT CACHING ${value} is only valid when tracking is enabled in ${mode.toUpperCase()} mode.`);
+  if (value === 'YES' && !tracking.options.optin) return error(ERRORS.CACHING_YES);
+  if (value === 'NO' && !tracking.options.optout) return error(ERRORS.CACHING_NO);
   tracking.hasCachingFlag = true;
   return OK;
 };
@@ -238,6 +247,6 @@ export const clientTrackingInfo: Handler = ({ tracking, resp }) => {
   return map(resp, {
     flags: (resp === 3 ? '~' : '*') + bulks(flags).slice(1),
     redirect: integer(tracking?.options.redirect ?? -1),
-    prefixes: bulks(tracking?.options.prefixes ?? []),
+    prefixes: bulks([...(tracking?.options.prefixes ?? [])].sort()),
   });
 };

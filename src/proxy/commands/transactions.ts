@@ -2,6 +2,7 @@
  * MULTI and WATCH. The proxy queues a transaction itself, and sends it to one node in one piece at EXEC. It can
  * therefore use a shared link, and can be repeated as a whole after a redirect. WATCH needs a private link.
  */
+import { ERRORS } from '../../base/errors.js';
 import type { Request } from '../../resp/request.js';
 import { IGNORE_REPLY, type Link } from '../backend/link.js';
 import type { Call } from '../clients/call.js';
@@ -32,19 +33,19 @@ export interface Watch {
 }
 
 const [MULTI, EXEC] = [bulks(['MULTI']), bulks(['EXEC'])];
-const ABORTED = 'EXECABORT Transaction discarded because of previous errors.';
+const ABORTED_BECAUSE = 'EXECABORT Transaction discarded because of:';
 /** Commands that the proxy normally handles, but that a node can run inside a transaction with the same result. */
 const FORWARDED = new Set(['ping', 'echo', 'unwatch']);
 const COMMAND_OVERHEAD_BYTES = 200;
 
 export const multi: Handler = (client) => {
-  if (client.transaction !== null) return error('ERR MULTI calls can not be nested');
+  if (client.transaction !== null) return error(ERRORS.MULTI_NESTED);
   return client.mayUseMulti ? begin(client) : beginIfAllowed(client);
 };
 
-function begin(client: ProxyClient): Frame {
+function begin(client: ProxyClient, refusal: string | null = null): Frame {
   const key = client.watch?.key ?? null;
-  client.transaction = { commands: [], scripts: [], bytes: 0, key, isWrite: false, refusal: null };
+  client.transaction = { commands: [], scripts: [], bytes: 0, key, isWrite: false, refusal };
   return OK;
 }
 
@@ -53,6 +54,8 @@ function* beginIfAllowed(client: ProxyClient): Task {
   const request = { command: bytesOf(MULTI + EXEC), leadingReplies: 1, isRepeatable: true };
   // EXEC ends a WATCH, so this must not use the client's private links.
   const [call] = yield* callAll(client, [{ ...request, links: client.sharedLinks }]);
+  // If no node could be asked, EXEC fails. An error now would let the rest of a pipeline run outside the transaction.
+  if (call.failure !== null) return begin(client, replyOf(call).toString('latin1'));
   if (isError(replyOf(call))) return call.leadingError?.reply ?? replyOf(call);
   client.mayUseMulti = true;
   return begin(client);
@@ -62,6 +65,13 @@ function* beginIfAllowed(client: ProxyClient): Task {
 export function rejectCommand({ transaction }: ProxyClient, refusal: string): string {
   if (transaction !== null) transaction.refusal ??= refusal;
   return refusal;
+}
+
+/** A refused EXEC ends the transaction (`execCommandAbort`). */
+export function rejectExec(client: ProxyClient, refusal: string): string {
+  client.transaction = null;
+  unwatch(client, []);
+  return error(`${ABORTED_BECAUSE} ${refusal.slice(1, -2).replace(/^ERR /, '')}`);
 }
 
 export function queueCommand(
@@ -106,7 +116,7 @@ function isOneSlot(keys: readonly string[]): boolean {
 }
 
 export const discard: Handler = (client, args) => {
-  if (client.transaction === null) return error('ERR DISCARD without MULTI');
+  if (client.transaction === null) return error(ERRORS.DISCARD_WITHOUT_MULTI);
   client.transaction = null;
   return unwatch(client, args);
 };
@@ -118,7 +128,7 @@ export const unwatch: Handler = (client) => {
 };
 
 export function* watch(client: ProxyClient, args: readonly string[]): Task {
-  if (client.transaction !== null) return error('ERR WATCH inside MULTI is not allowed');
+  if (client.transaction !== null) return error(ERRORS.WATCH_IN_MULTI);
   const earlier = client.watch;
   const keys = earlier === null ? args.slice(1) : [earlier.key, ...args.slice(1)];
   if (!isOneSlot(keys)) return error(describeCrossSlot('the transaction', keys));
@@ -135,14 +145,14 @@ export function* watch(client: ProxyClient, args: readonly string[]): Task {
 
 export function* exec(client: ProxyClient, args: readonly string[]): Task {
   const { transaction, watch: watched } = client;
-  if (transaction === null) return error('ERR EXEC without MULTI');
+  if (transaction === null) return error(ERRORS.EXEC_WITHOUT_MULTI);
   client.transaction = null;
   const { commands, scripts, key, isWrite, refusal } = transaction;
   if (refusal !== null || watched?.isBroken === true || watched?.link.state === 'closed') {
     unwatch(client, args);
     // Libraries often show only this error, so it repeats a cause that the proxy adds to Redis' own.
-    const cause = refusal?.startsWith('-CROSSSLOT') === true ? ` ${refusal.slice(1, -2)}` : '';
-    return refusal === null ? nilArray(client.resp) : error(ABORTED + cause);
+    const cause = refusal !== null && /^-(CROSSSLOT|CLUSTERDOWN)/.test(refusal) ? ` ${refusal.slice(1, -2)}` : '';
+    return refusal === null ? nilArray(client.resp) : error(ERRORS.EXEC_ABORTED + cause);
   }
   client.watch = null;
   const request: NodeRequest = {
@@ -166,7 +176,7 @@ function resultOf(client: ProxyClient, call: Call): Frame {
   const { leadingError } = call;
   if (leadingError === null || call.failure !== null) return replyOf(call);
   const cause = lineOf(leadingError.reply);
-  if (leadingError.index > 0) return error(`EXECABORT Transaction discarded because of: ${cause}`);
+  if (leadingError.index > 0) return error(`${ABORTED_BECAUSE} ${cause}`);
   client.mayUseMulti = false;
   return error(`UNKNOWNOUTCOME The node refused MULTI, so the commands may have run separately: ${cause}`);
 }

@@ -7,19 +7,22 @@
 import { ReplyError } from '../../resp/reply-parser.js';
 import type { BackendNode } from '../backend/cluster-map.js';
 import type { ProxyClient } from '../clients/client.js';
-import { replyOf, send, sleep, type Task, waitFor } from '../clients/task.js';
-import { array, bytesOf, error, integer, isError, listOf, NOT_AN_INTEGER, textOf } from '../frames.js';
+import { callAll, replyOf, sleep, type Task, waitFor } from '../clients/task.js';
+import { array, bytesOf, decode, error, integer, isError, lineOf, listOf, textOf } from '../frames.js';
 import { integerOf } from './arguments.js';
-import { blockOnAll } from './blocking.js';
+import { afterBlocking, blockOnAll, UNBLOCKED } from './blocking.js';
 import { combine } from './fan-out.js';
 
 const POLL_MS = 10;
 
 export function* wait(client: ProxyClient, command: readonly string[]): Task {
-  if (command.slice(1).map(integerOf).some(Number.isNaN)) return NOT_AN_INTEGER;
-  const timeoutMs = Number(command.at(-1));
-  if (timeoutMs < 0) return error('ERR timeout is negative');
+  const numbers = command.slice(1).map(integerOf);
+  const timeoutMs = numbers.at(-1) as number;
   const isAof = command[0].toLowerCase() === 'waitaof';
+  const isValid = !numbers.some(Number.isNaN) && timeoutMs >= 0 && Number.isSafeInteger(timeoutMs);
+  // A node words the error. It may instead accept a huge number, and block.
+  if (!isValid || (isAof && (numbers[0] < 0 || numbers[0] > 1 || numbers[1] < 0)))
+    return afterBlocking(client, replyOf((yield* blockOnAll(client, [{ command, links: client.privateLinks }]))[0]));
   const { host, map } = client.proxy;
   const deadline = timeoutMs === 0 ? Number.POSITIVE_INFINITY : host.monotonicMs() + timeoutMs;
   const written = [...client.writes.values()];
@@ -33,41 +36,61 @@ export function* wait(client: ProxyClient, command: readonly string[]): Task {
   const nothing = bytesOf(isAof ? array([integer(0), integer(0)]) : integer(0));
   const replies = lost.map(() => nothing);
   for (const { node } of lost) client.forgetWrites(node);
-  const poll: Poll = { wanted: Number(command[1]), deadline, endsWithError: false };
-  client.unblock = (withError) => Object.assign(poll, { deadline: 0, endsWithError: withError });
-  for (const { node } of shared) replies.push(yield* pollOffsets(client, node, poll));
-  client.unblock = null;
-  if (poll.endsWithError) return error('UNBLOCKED client unblocked via CLIENT UNBLOCK');
+  if (shared.length > 0) {
+    const nodes = [...shared, ...own].map(({ node }) => node);
+    const counts = yield* pollOffsets(client, nodes, numbers[0], deadline);
+    return afterBlocking(client, combine('agg_min', [...replies, ...counts]));
+  }
   const nodes = written.length === 0 ? [map.anyPrimary()] : own.map(({ node }) => node);
-  const timeLeft = Math.max(1, Math.ceil(poll.deadline - host.monotonicMs()));
-  const args = [...command.slice(0, -1), String(Number.isFinite(timeLeft) ? timeLeft : 0)];
-  const requests = nodes.flatMap((node) => (node === null ? [] : [{ command: args, node }]));
+  const requests = nodes.flatMap((node) => (node === null ? [] : [{ command, node }]));
   for (const call of yield* blockOnAll(client, requests)) replies.push(call.failure === null ? replyOf(call) : nothing);
-  return combine('agg_min', replies);
+  return afterBlocking(client, combine('agg_min', replies));
 }
 
-interface Poll {
-  readonly wanted: number;
-  deadline: number;
-  endsWithError: boolean;
-}
-
-/** Returns the number of replicas that have everything that the node had written when the wait began. */
-function* pollOffsets(client: ProxyClient, node: BackendNode, poll: Poll): Task<Buffer> {
-  const { host, discovery } = client.proxy;
-  let target = -1;
+/** Returns, for each node, the number of replicas that have everything that it had written when the wait began. */
+function* pollOffsets(client: ProxyClient, nodes: BackendNode[], wanted: number, deadline: number): Task<Buffer[]> {
+  const targets = new Map<BackendNode, number>();
+  let end: 'timeout' | 'error' | null = null;
+  client.unblock = (withError) => (end = withError ? 'error' : 'timeout');
+  client.wake(); // the client may have closed its side already
   for (;;) {
-    const answer = yield* waitFor((done) => discovery.ask(node.description, ['ROLE'], done));
-    if (answer instanceof ReplyError) return bytesOf(error(`ERR The proxy cannot run ROLE for WAIT: ${answer.text}`));
-    const role = listOf(answer);
-    if (textOf(role[0]) !== 'master') return bytesOf(integer(0));
-    if (target < 0) target = Number(role[1]);
-    const count = listOf(role[2]).filter((replica) => Number(textOf(listOf(replica)[2])) >= target).length;
-    const isOver = count >= poll.wanted || host.monotonicMs() >= poll.deadline;
+    const counts: Buffer[] = [];
+    for (const node of nodes) counts.push(yield* countReplicas(client, node, targets));
+    const isEnough = counts.every((count) => Number(decode(count)) >= wanted);
+    const isFinal = counts.some(isError) || nodes.some((node) => !targets.has(node));
+    const isOver = isEnough || isFinal || end !== null || client.proxy.host.monotonicMs() >= deadline;
     // A WAIT that has to block makes the primary ask its replicas for their offsets. It also checks the permission.
-    const reply = yield* send(client, { command: ['WAIT', isOver ? '0' : '65535', '1'], node });
-    if (isError(reply)) return reply;
-    if (isOver) return bytesOf(integer(count));
+    const requests = nodes.map((node) => ({ command: ['WAIT', isOver ? '0' : '65535', '1'], node }));
+    const calls = yield* callAll(client, requests);
+    const refusals = calls
+      .filter(({ failure }) => failure === null)
+      .map(replyOf)
+      .filter(isError);
+    if (isOver || (refusals.length > 0 && !isDemotion(refusals))) {
+      client.unblock = null;
+      if (end === 'error' && !isEnough) return [bytesOf(UNBLOCKED)];
+      return isDemotion(refusals) ? counts : [...refusals, ...counts];
+    }
     yield* sleep(client, POLL_MS);
   }
+}
+
+/** A node that has become a replica refuses WAIT. `countReplicas` counts nothing for it. */
+function isDemotion(refusals: readonly Buffer[]): boolean {
+  return refusals.every((reply) => /^(ERR WAIT cannot be used with replica|UNBLOCKED)/.test(lineOf(reply)));
+}
+
+/** `targets` has the offset of each node at the start of the wait. A node that is no longer a primary is removed. */
+function* countReplicas(client: ProxyClient, node: BackendNode, targets: Map<BackendNode, number>): Task<Buffer> {
+  const answer = yield* waitFor((done) => client.proxy.discovery.ask(node.description, ['ROLE'], done));
+  if (answer instanceof ReplyError) return bytesOf(error(`ERR The proxy cannot run ROLE for WAIT: ${answer.text}`));
+  const role = listOf(answer);
+  if (textOf(role[0]) !== 'master') {
+    targets.delete(node);
+    client.forgetWrites(node);
+    return bytesOf(integer(0));
+  }
+  const target = targets.get(node) ?? Number(role[1]);
+  targets.set(node, target);
+  return bytesOf(integer(listOf(role[2]).filter((replica) => Number(textOf(listOf(replica)[2])) >= target).length));
 }

@@ -29,6 +29,7 @@ export interface CommandSpec {
   /** True if the command may change data. A command such as PUBLISH is neither a write nor read-only. */
   readonly isWrite: boolean;
   readonly isBlocking: boolean;
+  readonly isAllowedInMulti: boolean;
   /** True for EVAL, FCALL and their variants, which can access keys that they do not declare. */
   readonly isScript: boolean;
   readonly keySpecs: readonly KeySpec[];
@@ -54,7 +55,8 @@ const POLICIES = [
   ['all_shards',  'agg_sum',       'dbsize'],
   ['all_shards',  'all_succeeded', 'flushall flushdb save bgsave bgrewriteaof'],
   ['all_shards',  'agg_min',       'lastsave'],
-  ['all_nodes',   'all_succeeded', 'acl|setuser acl|deluser acl|load acl|save config|resetstat config|rewrite'],
+  ['all_nodes',   'all_succeeded', 'acl|save config|rewrite'],
+  ['all_nodes',   'agg_max',       'latency|reset'], // the nodes record the same kinds of events
   ['all_nodes',   'all_succeeded', 'acl config'], // Redis 6 does not list subcommands
 ];
 const BLOCKING_IN_REDIS_6 = 'blpop brpop brpoplpush blmove bzpopmin bzpopmax xread xreadgroup'.split(' ');
@@ -110,6 +112,7 @@ export class Catalog {
       isReadOnly: flags.includes('readonly'),
       isWrite: flags.includes('write') || (isScript && !name.endsWith('_ro')),
       isBlocking: flags.includes('blocking') || BLOCKING_IN_REDIS_6.includes(name),
+      isAllowedInMulti: !flags.includes('no_multi'),
       isScript,
       keySpecs: declared.length > 0 ? declared.filter((spec) => spec !== null) : legacyKeySpecs(keyRange, isScript),
       hasHiddenKeys: declared.length > 0 ? declared.includes(null) : flags.includes('movablekeys') && !isScript,

@@ -15,7 +15,7 @@ export const CROSS_SLOT = -2;
 export const PUBSUB_SLOT = 0;
 
 /** Returns the slot of all keys, NO_SLOT or CROSS_SLOT. */
-export function slotOf({ keySpecs, name }: CommandSpec, request: Request): number {
+export function slotOf({ keySpecs, name, isScript }: CommandSpec, request: Request): number {
   if (keySpecs.length === 0) return name === 'publish' ? PUBSUB_SLOT : NO_SLOT;
   let slot = NO_SLOT;
   for (let k = 0; k < keySpecs.length; k++) {
@@ -28,6 +28,9 @@ export function slotOf({ keySpecs, name }: CommandSpec, request: Request): numbe
       slot = next;
     }
   }
+  // A node reads a malformed key count leniently and may redirect, which the proxy would take for the script's result.
+  if (slot === NO_SLOT && isScript && request.argc > 3 && !request.is(2, '0'))
+    return keySlot(request.buf, request.off[3], request.len[3]);
   return slot;
 }
 

@@ -1,9 +1,14 @@
 /**
- * Decides whether a request may be sent again. Two rules apply:
+ * Decides whether a request may be sent again. Three rules apply:
  *
  * 1. A request is repeated only if it is known not to have run, or if it changes nothing.
  * 2. A request is never repeated after a later request of the same client has used one of its keys.
+ * 3. A request does not wait for the cluster after its client has left. The client may have given up and written a
+ *    newer value over another connection, which the old request would overwrite.
  */
+import { ERRORS } from '../../base/errors.js';
+import { formatAddress } from '../../client/address.js';
+import { parseRedirect } from '../../client/redirect.js';
 
 /** Why a request has no result. */
 export type Failure =
@@ -17,13 +22,15 @@ export type Failure =
 
 export type RetryVerdict =
   | { readonly retry: true; readonly delayMs: number }
-  | { readonly retry: false; readonly why: 'outcome-unknown' | 'timeout' | 'overtaken' };
+  | { readonly retry: false; readonly why: 'outcome-unknown' | 'timeout' | 'overtaken' | 'abandoned' };
 
 export interface Attempt {
   readonly isRepeatable: boolean;
   /** The number of earlier failures. */
   readonly failures: number;
   readonly timeLeftMs: number;
+  /** True if the client has closed its side of the connection. */
+  readonly hasClientLeft: boolean;
 }
 
 const MAX_DELAY_MS = 100;
@@ -38,20 +45,26 @@ const TEMPORARY_ERRORS = [
   /^MASTERDOWN Link with MASTER is down and [\w-]+ is set to 'no'\.$/,
   /^UNBLOCKED force unblock from blocking operation, instance state changed/,
 ];
-const READ_ONLY_REPLICA = "READONLY You can't write against a read only replica.";
 
 /** Returns the failure that an error reply stands for, or null if the error is the request's result. */
 export function failureOf(text: string, isScript: boolean): Failure | null {
-  const [, code, slot, address] = /^(MOVED|ASK) (\d{1,5}) (\S*:\d+)$/.exec(text) ?? [];
-  if (code !== undefined) return { kind: code === 'ASK' ? 'ask' : 'moved', slot: Number(slot), address };
+  const redirect = parseRedirect(text);
+  if (redirect !== null)
+    return {
+      kind: redirect.kind === 'ASK' ? 'ask' : 'moved',
+      slot: redirect.slot,
+      address: formatAddress(redirect.to),
+    };
   const isTemporary = TEMPORARY_ERRORS.some((pattern) => pattern.test(text));
-  return isTemporary || (text === READ_ONLY_REPLICA && !isScript) ? { kind: 'refused', reason: text } : null;
+  return isTemporary || (text === ERRORS.READ_ONLY_REPLICA && !isScript) ? { kind: 'refused', reason: text } : null;
 }
 
-export function decideRetry(failure: Failure, { isRepeatable, failures, timeLeftMs }: Attempt): RetryVerdict {
+export function decideRetry(failure: Failure, attempt: Attempt): RetryVerdict {
+  const { isRepeatable, failures, timeLeftMs, hasClientLeft } = attempt;
   if (failure.kind === 'lost' && !isRepeatable) return { retry: false, why: 'outcome-unknown' };
   if (timeLeftMs <= 0) return { retry: false, why: 'timeout' };
   if ('slot' in failure && failures < IMMEDIATE_REDIRECTS) return { retry: true, delayMs: 0 };
+  if (hasClientLeft) return { retry: false, why: 'abandoned' };
   return { retry: true, delayMs: Math.min(2 ** failures, MAX_DELAY_MS, timeLeftMs) };
 }
 
@@ -63,6 +76,8 @@ export function describeFailure(why: (RetryVerdict & { retry: false })['why'], f
       return `UNKNOWNOUTCOME The command may or may not have been executed, and was not repeated: ${cause}`;
     case 'timeout':
       return `CLUSTERDOWN The command was not executed, because no node could serve it in time: ${cause}`;
+    case 'abandoned':
+      return `CLUSTERDOWN The command was not executed, because the client closed its side of the connection: ${cause}`;
     case 'overtaken':
       return `TRYAGAIN The command was not executed, because a later command has already used its key: ${cause}`;
   }

@@ -2,9 +2,9 @@
 import { readFileSync, realpathSync } from 'node:fs';
 import { splitArguments } from '../../base/quoting.js';
 import { decodeText } from '../../base/text.js';
+import { type Address, parseAddress } from '../../client/address.js';
 import { linesOf } from '../../node/config/file/text.js';
-import { type Address, parseAddress } from '../../proxy/routing/topology.js';
-import { applySetting, findSetting, type Settings } from '../../proxy/settings.js';
+import { applySetting, findSetting, SETTINGS, type Settings } from '../../proxy/settings.js';
 import { asFileError } from '../file-error.js';
 
 export interface ProxyConfig {
@@ -40,8 +40,8 @@ function load(config: ProxyConfig, path: string, binds: string[], including: rea
     return `Cannot read ${path}: ${asFileError(error).message}`;
   }
   for (const [index, line] of lines.entries()) {
-    if (line === '' || line.startsWith('#')) continue;
-    const words = splitArguments(Buffer.from(line, 'latin1'))?.map((word) => word.toString('latin1'));
+    const words = splitArguments(Buffer.from(withoutComment(line), 'latin1'))?.map((word) => word.toString('latin1'));
+    if (words?.length === 0) continue;
     const [name = '', ...values] = words ?? [];
     const [value = ''] = values;
     const directive = name.toLowerCase();
@@ -54,6 +54,26 @@ function load(config: ProxyConfig, path: string, binds: string[], including: rea
     if (problem !== null) return `${path}, line ${index + 1}: ${problem}`;
   }
   return null;
+}
+
+/**
+ * Removes a comment, which starts at a `#` outside quotes. A `#` in the value of a password or a path belongs to that
+ * value, so there a comment must follow a space.
+ */
+function withoutComment(line: string): string {
+  for (const { 0: token, index } of line.matchAll(/"(?:\\.|[^"\\])*"|'(?:\\'|[^'])*'|#/g)) {
+    if (token !== '#') continue;
+    const before = line.slice(0, index);
+    const [name = '', ...values] = before.split(/\s+/);
+    if (index === 0 || (values.length > 0 && !isInsideText(name, values))) return before;
+  }
+  return line;
+}
+
+function isInsideText(name: string, values: readonly string[]): boolean {
+  const setting = findSetting(name);
+  const isText = setting === null ? /^include$/i.test(name) : SETTINGS[setting].parse('#') !== undefined;
+  return isText && values.length === 1 && !/["']$/.test(values.join(''));
 }
 
 function applyDirective({ settings, entryPoints }: ProxyConfig, directive: string, value: string): string | null {

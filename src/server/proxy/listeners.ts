@@ -50,3 +50,15 @@ export function openProxyPorts(proxy: ClusterProxy, config: Config, deps: Listen
     deps,
   );
 }
+
+/** Returns the warning for a proxy that needs no password, or null if only local clients can reach it. */
+export function describeExposure({ bind, port, auth, 'tls-port': tlsPort, ...tls }: Settings): string | null {
+  const addresses = bind.split(' ').filter((address) => !/^-?(127\.0\.0\.1|::1|localhost)$/.test(address));
+  const isOpen = port !== 0 || (tlsPort !== 0 && tls['tls-auth-clients'] !== 'yes');
+  if (addresses.length === 0 || !isOpen) return null;
+  const advice = auth === '' ? 'Set a password on the nodes, and pass --auth and' : 'Pass';
+  return (
+    `The proxy listens on ${addresses.join(' ')} and requires no password, so anyone who can reach it can read and ` +
+    `change all data. The nodes' protected mode does not apply to its clients. ${advice} --require-client-auth.`
+  );
+}

@@ -21,7 +21,7 @@ import { fitOpenFiles } from '../net/open-files.js';
 import { Tls } from '../tls/tls.js';
 import type { ProxyConfig } from './config-file.js';
 import { ProxyHost } from './host.js';
-import { openProxyPorts, serverConfigOf } from './listeners.js';
+import { describeExposure, openProxyPorts, serverConfigOf } from './listeners.js';
 import { joinWorkers, type Supervised, sendToParent, superviseWorkers } from './workers.js';
 
 const CHILD_VARIABLE = 'SEXTET_PROXY_CHILD';
@@ -135,6 +135,8 @@ async function start(proxy: ClusterProxy, host: ProxyHost, listeners: Server[]):
   if (!(await openMetricsPort(metrics, () => new Promise((done) => describeProxy(proxy, done)), { note, opened })))
     return `Cannot open the metrics port. ${notes.join(' ')}`;
   notes = null;
+  const exposure = proxy.workers.index === 0 && !proxy.requiresAuth ? describeExposure(settings) : null;
+  if (exposure !== null) host.log.log('warning', exposure);
   return null;
 }
 
