@@ -149,7 +149,15 @@ export const PARTS = [
   }),
 
   part('proxy-counters', 'counters through the proxy during failovers and a reshard', js('proxy/counters.mjs'), {
+    ci: [2, 30, '--failovers 1 --slots 20'],
     long: ['', '--server real --failovers 10 --threads 2'],
+  }),
+  part('proxy-diff', 'the commands that the proxy parses or combines, and one server', js('proxy/differential.mjs'), {
+    ci: [2, 15, '--profile redis-7.0 --rounds 1'],
+    long: ['', '--server real --seed 2'],
+  }),
+  part('proxy-redis-py', "redis-py's standalone tests through the proxy (downloads them)", js('proxy/redis-py.mjs'), {
+    ci: [2, 30, '--profile redis-8 --protocol 3 --only acl,slowlog,client_,scan,zunion,zinter,config_,script'],
   }),
   part('containers', 'clients behind NAT, in network namespaces (Linux)', js('containers/nat.mjs')),
   part('metrics', 'the metrics port against promtool and redis_exporter', js('containers/metrics.mjs')),

@@ -6,6 +6,7 @@
  * proxy said that it was not. Less means that the cluster lost writes in a crash, which is counted but allowed.
  *
  *    --failovers 50    alternately by SIGKILL and by CLUSTER FAILOVER
+ *    --slots 1000      the number of slots that the reshard moves
  *    --server real     ours, real, valkey or redis8
  *    --threads 2       of the proxy
  */
@@ -19,12 +20,13 @@ import { cli, startNodes, untilOk, withTempDir } from '../cluster/nodes.mjs';
 
 const { values } = parseArgs({
   options: {
+    slots: { type: 'string', default: '1000' },
     failovers: { type: 'string', default: '50' },
     server: { type: 'string', default: 'ours' },
     threads: { type: 'string', default: '1' },
   },
 });
-const [CLIENTS, COUNTERS_EACH, DEPTH, MOVED_SLOTS] = [4, 25, 3, 1000];
+const [CLIENTS, COUNTERS_EACH, DEPTH] = [4, 25, 3];
 const NODE_TIMEOUT_MS = 2000;
 const WAIT = { timeoutMs: 120_000, intervalMs: 100 };
 /** A manual failover times out after five seconds. */
@@ -87,7 +89,7 @@ async function failOver(nodes, round) {
 async function reshard(nodes) {
   const roles = await Promise.all(nodes.map(({ port }) => cli(port, 'role')));
   const [from, to] = nodes.filter((_, i) => roles[i].startsWith('master'));
-  const move = ['--cluster-from', from.id, '--cluster-to', to.id, '--cluster-slots', String(MOVED_SLOTS)];
+  const move = ['--cluster-from', from.id, '--cluster-to', to.id, '--cluster-slots', values.slots];
   await manageOk(['reshard', addressOf(from), ...move, '--cluster-yes']);
   await untilSynced(nodes);
 }
