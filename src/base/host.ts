@@ -139,11 +139,15 @@ export interface Files {
   sync(path: string): void;
   /** The modification time of a file as a Unix timestamp in ms, or null if it does not exist. */
   modifiedAt(path: string): number | null;
-  rename(from: string, to: string): void;
+  /** The file gets the mode and owner of the file that it `replaces`, if that exists. Default: the one at `to`. */
+  rename(from: string, to: string, replaces?: string): void;
   /** Truncates a file to `length` bytes. The change is not durable until `sync` is called. */
   truncate(path: string, length: number): void;
-  /** Opens a file for appending. 'new' discards any existing contents; 'append' keeps them. */
-  openForAppend(path: string, mode: 'new' | 'append'): AppendFile;
+  /**
+   * Opens a file for appending. 'new' discards any existing contents; 'append' keeps them. From the start, a new file
+   * has the mode and owner of the file that it `replaces` later, if that exists.
+   */
+  openForAppend(path: string, mode: 'new' | 'append', replaces?: string): AppendFile;
   hasDirectory(path: string): boolean;
   makeDirectory(path: string): void;
   /** Makes creations, renames and removals in a directory durable, if the file system supports it. */
@@ -197,6 +201,8 @@ export interface FileWriter {
 export interface WriterOptions {
   /** Returns the name of the file to write, given the writer's pid. */
   nameOf(pid: number): string;
+  /** The file whose mode and owner the new file gets. */
+  readonly replaces?: string | undefined;
   /** True to sync periodically while writing, which keeps the final sync short. */
   readonly syncsIncrementally: boolean;
 }
@@ -221,8 +227,13 @@ export function appendAll(file: AppendFile, bytes: Uint8Array): void {
 }
 
 /** Writes and syncs a new file. `fill` supplies the contents, in any number of chunks. */
-export function writeDurably(files: Files, path: string, fill: (put: (bytes: Uint8Array) => void) => void): void {
-  const file = files.openForAppend(path, 'new');
+export function writeDurably(
+  files: Files,
+  path: string,
+  fill: (put: (bytes: Uint8Array) => void) => void,
+  replaces?: string,
+): void {
+  const file = files.openForAppend(path, 'new', replaces);
   try {
     fill((bytes) => appendAll(file, bytes));
     file.sync();
@@ -237,7 +248,7 @@ export function writeDurably(files: Files, path: string, fill: (put: (bytes: Uin
  */
 export function replaceFile(files: Files, path: string, temporary: string, bytes: Uint8Array): string | null {
   try {
-    writeDurably(files, temporary, (put) => put(bytes));
+    writeDurably(files, temporary, (put) => put(bytes), path);
     files.rename(temporary, path);
     files.syncDirectory(directoryOf(path));
     return null;

@@ -9,11 +9,13 @@
  * writeback error to only one sync call, so any failed sync fails the file.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { close, closeSync, constants, createWriteStream, fdatasync, fsync, openSync, renameSync } from 'node:fs';
+import { close, closeSync, constants, createWriteStream, fdatasync, fsync, renameSync } from 'node:fs';
 import { constants as system } from 'node:os';
 import type { Writable } from 'node:stream';
 import type { FileWriter, WriterResult, WriterOptions } from '../base/host.js';
+import { openReplacement } from './file-access.js';
 import { asFileError } from './file-error.js';
+import { systemPath } from './system-path.js';
 
 const PROGRAM = 'cat';
 const SYNC_EVERY_BYTES = 4 * 1024 * 1024;
@@ -33,14 +35,14 @@ const MAX_RSS_FOR_FORK = 100 * 1024 * 1024;
  * may provide a `cat` there, but there is no SIGUSR1 to stop it.
  */
 export function startWriter(
-  { nameOf, syncsIncrementally }: WriterOptions,
+  { nameOf, replaces, syncsIncrementally }: WriterOptions,
   ended: (end: WriterResult) => void,
   forks = process.platform !== 'win32' && process.memoryUsage.rss() < MAX_RSS_FOR_FORK,
 ): FileWriter | null {
   const initialPath = nameOf(process.pid);
   let file: number;
   try {
-    file = openSync(initialPath, NEW_FILE, 0o644);
+    file = openReplacement(initialPath, NEW_FILE, replaces && systemPath(replaces));
   } catch (error) {
     throw asFileError(error);
   }

@@ -22,6 +22,7 @@ import {
 } from 'node:fs';
 import { resolve } from 'node:path';
 import type { FileError, Files, AppendFile } from '../base/host.js';
+import { inheritAccess, openReplacement } from './file-access.js';
 import { asFileError, attempt, codeOf, isDirFsyncUnsupported } from './file-error.js';
 import { overwriteInPlace } from './in-place.js';
 import { takeLock } from './lock/file-lock.js';
@@ -103,7 +104,8 @@ export class RealFiles implements Files {
     this.withFile(path, constants.O_RDWR, fsyncSync);
   }
 
-  rename(from: string, to: string): void {
+  rename(from: string, to: string, replaces = to): void {
+    attempt(() => inheritAccess(systemPath(from), systemPath(replaces)));
     this.unlinking(systemPath(to), (target) => renameSync(systemPath(from), target));
   }
 
@@ -146,10 +148,10 @@ export class RealFiles implements Files {
     this.withFile(path, constants.O_WRONLY | (constants.O_NOFOLLOW ?? 0), (file) => ftruncateSync(file, length));
   }
 
-  openForAppend(path: string, how: 'new' | 'append'): AppendFile {
+  openForAppend(path: string, how: 'new' | 'append', replaces?: string): AppendFile {
     try {
       // Deno refuses O_TRUNC together with O_APPEND.
-      if (how === 'new') closeSync(openSync(systemPath(path), CREATE, 0o644));
+      if (how === 'new') closeSync(openReplacement(systemPath(path), CREATE, replaces && systemPath(replaces)));
       if (this.isWindows) return new WindowsLogFile(openSync(systemPath(path), APPEND & ~constants.O_APPEND, 0o644));
       return new RealLogFile(openSync(systemPath(path), APPEND, 0o644));
     } catch (error) {

@@ -21,6 +21,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
+import { inheritAccess } from '../server/file-access.js';
 import { asFileError } from '../server/file-error.js';
 import type { Login } from './net/connection.js';
 import {
@@ -276,7 +277,9 @@ function changeFile(path: string, text: string): () => void {
   return () => (before === null ? rmSync(path, { force: true }) : replaceFile(path, before));
 }
 
+/** Keeps the mode and owner, except that a file with a password is never left open to every user. */
 function replaceFile(path: string, text: string): void {
   writeFileSync(`${path}.new`, text, { mode: 0o600 }); // may contain a password
+  inheritAccess(`${path}.new`, path, passwordIn(text) === '' ? 0 : 0o007);
   renameSync(`${path}.new`, path);
 }

@@ -94,11 +94,12 @@ export function saveNow(node: Node): boolean {
   const temp = tempName(node.host.process.pid);
   let step: Step = 'open';
   try {
-    writeDurably(files, temp, (put) => {
+    const fill = (put: (bytes: Uint8Array) => void): void => {
       step = 'rdbSaveRio';
       writeAll(node, writerFor(node), auxOf(node), put);
       step = 'fsync';
-    });
+    };
+    writeDurably(files, temp, fill, replacedBySave(node));
   } catch (error) {
     return reportSaveError(node, temp, step, messageOf(error));
   }
@@ -165,4 +166,15 @@ export function writeAll(node: Node, writer: KeyWriter, aux: Aux, put: (bytes: U
   });
   put(writer.lend());
   if (config.rdbKeySaveDelay > 0) node.machine.block((keys * config.rdbKeySaveDelay) / 1000);
+}
+
+/** The file whose mode and owner a new RDB file gets. After a full sync, the old one may have become the AOF's base. */
+export function replacedBySave({ config, host, storage }: Node): string {
+  const { basePath } = storage.aof.directory;
+  try {
+    return basePath !== undefined && host.files.size(config.dbfilename) === null ? basePath : config.dbfilename;
+  } catch (error) {
+    messageOf(error); // the save reports the error when it opens its file
+    return config.dbfilename;
+  }
 }

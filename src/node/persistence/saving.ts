@@ -11,7 +11,7 @@ import { ERRORS } from '../../base/errors.js';
 import type { ReloadOptions, SavingApi } from '../../commands/server/saving.js';
 import type { Node } from '../node.js';
 import { reloadNow } from './rdb-load.js';
-import { auxOf, reportSaveError, moveIntoPlace, saveNow, tempName, writerFor } from './rdb-file.js';
+import { auxOf, reportSaveError, moveIntoPlace, saveNow, tempName, writerFor, replacedBySave } from './rdb-file.js';
 import { type SnapshotFileResult, ABORT_SIGNAL, SnapshotFile } from './snapshot-file.js';
 
 /** After a failed save, automatic saves are not retried for this many seconds. */
@@ -164,7 +164,13 @@ export class Saving implements SavingApi {
     this.isScheduled = false;
     const { node } = this;
     const syncsIncrementally = node.config.rdbSaveIncrementalFsync;
-    const options = { writer: writerFor(node), aux: () => auxOf(node), nameOf: tempName, syncsIncrementally };
+    const options = {
+      writer: writerFor(node),
+      aux: () => auxOf(node),
+      nameOf: tempName,
+      replaces: replacedBySave(node),
+      syncsIncrementally,
+    };
     this.job = new SnapshotFile(node, options, (end) => this.ended(end));
     node.log('notice', `Background saving started by pid ${this.job.pid}`);
   }

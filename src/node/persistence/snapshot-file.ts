@@ -89,7 +89,7 @@ export class SnapshotFile {
     const ended = (end: WriterResult): void => this.writerEnded(end);
     try {
       const writer = host.startWriter?.(options, ended) ?? null;
-      if (writer === null) return new InProcessWriter(host, options.nameOf(host.process.pid), ended);
+      if (writer === null) return new InProcessWriter(host, options, ended);
       if (writer.pid !== host.process.pid) this.node.server.oomScore.writerStarted(writer.pid);
       return writer;
     } catch (error) {
@@ -185,15 +185,17 @@ export class SnapshotFile {
 /** A fallback that writes the file in the server process. It is used when no helper process can be started. */
 class InProcessWriter implements FileWriter {
   readonly pid: number;
+  readonly path: string;
   private readonly file: AppendFile;
 
   constructor(
     host: Host,
-    readonly path: string,
+    { nameOf, replaces }: WriterOptions,
     private readonly ended: (end: WriterResult) => void,
   ) {
     this.pid = host.process.pid;
-    this.file = host.files.openForAppend(path, 'new');
+    this.path = nameOf(this.pid);
+    this.file = host.files.openForAppend(this.path, 'new', replaces);
   }
 
   write(bytes: Uint8Array): void {

@@ -22,7 +22,7 @@ import type { Node } from '../node.js';
 import { KeyLoad } from '../persistence/key-load.js';
 import { LOAD_SLICE_MS } from '../persistence/load.js';
 import { KeyThrottle } from '../persistence/key-throttle.js';
-import { discard, EMPTIED_AUX } from '../persistence/rdb-file.js';
+import { discard, EMPTIED_AUX, replacedBySave } from '../persistence/rdb-file.js';
 import { type UnappliedWrite, unappliedWrite } from './apply-guard.js';
 import { keepsFiles, TempRdbFile } from './temp-rdb-file.js';
 import type { ReadThrottle } from './read-throttle.js';
@@ -128,7 +128,7 @@ export class SyncLoader {
 
   private openTempFile(): void {
     try {
-      this.tempFile = new TempRdbFile(this.node.host);
+      this.tempFile = new TempRdbFile(this.node.host, replacedBySave(this.node));
     } catch (error) {
       this.fail(`Opening the temp file needed for MASTER <-> REPLICA synchronization: ${messageOf(error)}`);
     }

@@ -34,9 +34,9 @@ export class TempRdbFile {
   private bufferedBytes = 0;
   private isOpen = true;
 
-  constructor(host: Host) {
+  constructor(host: Host, replaces: string) {
     this.path = syncFileName(host, host.process.pid);
-    this.file = host.files.openForAppend(this.path, 'new');
+    this.file = host.files.openForAppend(this.path, 'new', replaces);
   }
 
   /** Appends a copy of `bytes`. */

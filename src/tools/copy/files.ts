@@ -1,6 +1,7 @@
 /** Durable file writes for state files and backups. */
 import { open, rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { inheritAccess } from '../../server/file-access.js';
 import { asFileError, codeOf, isDirFsyncUnsupported } from '../../server/file-error.js';
 import { UserError } from '../user-error.js';
 
@@ -20,6 +21,7 @@ export async function writeDurably(path: string, content: string | AsyncIterable
 export async function writeAtomically(path: string, text: string): Promise<void> {
   await writeDurably(`${path}.tmp`, text);
   await reporting(path, async () => {
+    inheritAccess(`${path}.tmp`, path);
     await rename(`${path}.tmp`, path);
     await syncDirectory(dirname(path));
   });

@@ -38,6 +38,17 @@ export class AofDirectory {
     return `${this.node.config.appenddirname}/${name}`;
   }
 
+  /** A rewrite gives its files new names, so they take their mode and owner from the current files. */
+  get basePath(): string | undefined {
+    const { base } = this.manifest;
+    return base === null ? undefined : this.pathOf(base.name);
+  }
+
+  private get incrPath(): string | undefined {
+    const incr = this.manifest.incrs.at(-1);
+    return incr === undefined ? this.basePath : this.pathOf(incr.name);
+  }
+
   // ── reading ───────────────────────────────────────────────────────────────
 
   /** Reads the manifest. A missing manifest counts as empty. Logs the error and returns false on failure. */
@@ -142,7 +153,7 @@ export class AofDirectory {
   /** Opens an incremental file. Returns null on failure. */
   open(name: string, how: 'new' | 'append'): AppendFile | null {
     try {
-      return this.node.host.files.openForAppend(this.pathOf(name), how);
+      return this.node.host.files.openForAppend(this.pathOf(name), how, this.incrPath);
     } catch (error) {
       this.node.log('warning', `Can't open the append-only file ${name}: ${messageOf(error)}`);
       return null;
@@ -150,11 +161,11 @@ export class AofDirectory {
   }
 
   /** Renames a file. Returns the error, or null on success. */
-  rename(from: string, to: string): string | null {
+  rename(from: string, to: string, replaces?: string): string | null {
     const { node } = this;
     const since = node.host.monotonicMs();
     try {
-      node.host.files.rename(from, to);
+      node.host.files.rename(from, to, replaces);
     } catch (error) {
       return messageOf(error);
     }

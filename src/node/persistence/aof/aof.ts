@@ -202,7 +202,7 @@ export class Aof implements AofApi {
     const onNewBase = withHistory(withNewBase(directory.manifest, directory.filename, 'rdb'), 'none');
     const manifest = withNewIncr(onNewBase, directory.filename, this.manifestOffset);
     const base = manifest.base?.name ?? '';
-    const error = directory.rename(path, directory.pathOf(base));
+    const error = directory.rename(path, directory.pathOf(base), directory.basePath);
     if (error !== null) return node.log('warning', `Error trying to rename ${path} into ${base}: ${error}`);
     const file = directory.open(lastIncr(manifest)?.name ?? '', 'new');
     if (file === null || !directory.adopt(manifest)) {

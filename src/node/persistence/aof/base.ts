@@ -22,6 +22,7 @@ export function baseFileOptions(node: Node): SnapshotFileOptions {
     writer,
     aux: () => baseAux(node),
     nameOf: tempBaseName,
+    replaces: node.storage.aof.directory.basePath,
     syncsIncrementally: config.aofRewriteIncrementalFsync,
   };
 }
