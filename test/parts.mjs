@@ -99,6 +99,7 @@ export const PARTS = [
     'modules-probabilistic',
     'random BF, CF, CMS, TOPK and TDIGEST commands (downloads RedisBloom)',
     js('modules/probabilistic.mjs'),
+    { ci: [1, 30, '--cases 30'] },
   ),
 
   part('rdb-round-trip', 'RDB files to redis-server and back', ts('rdb/round-trip.ts'), { ci: [2, 10, '1'] }),
@@ -160,7 +161,9 @@ export const PARTS = [
     ci: [2, 30, '--profile redis-8 --protocol 3 --only acl,slowlog,client_,scan,zunion,zinter,config_,script'],
   }),
   part('containers', 'clients behind NAT, in network namespaces (Linux)', js('containers/nat.mjs')),
-  part('metrics', 'the metrics port against promtool and redis_exporter', js('containers/metrics.mjs')),
+  part('metrics', 'the metrics port against promtool and redis_exporter', js('containers/metrics.mjs'), {
+    ci: [1, 30, ''],
+  }),
 
   part('limits-memory', 'huge requests to a server with little memory', js('limits/run.mjs'), {
     ci: [2, 30, '--rounds 1 --requests 400 --seed 2'],
@@ -206,9 +209,15 @@ export const PARTS = [
   }),
 
   // These download the real modules or redis-py's source package.
-  part('modules-json', 'random JSON commands and dumps, beside RedisJSON', js('modules/json-differential.mjs')),
-  part('modules-redis-py', "redis-py's tests of JSON and the probabilistic types", js('modules/redis-py.mjs')),
-  part('modules-node-redis', "node-redis' JSON and Bloom clients during a failover", js('modules/node-redis.mjs')),
+  part('modules-json', 'random JSON commands and dumps, beside RedisJSON', js('modules/json-differential.mjs'), {
+    ci: [1, 15, '--commands 3000'],
+  }),
+  part('modules-redis-py', "redis-py's tests of JSON and the probabilistic types", js('modules/redis-py.mjs'), {
+    ci: [1, 40, '--protocol 3'],
+  }),
+  part('modules-node-redis', "node-redis' JSON and Bloom clients during a failover", js('modules/node-redis.mjs'), {
+    ci: [1, 20, ''],
+  }),
 
   part('formats', 'files, payloads and replication with Valkey and Redis 8', js('formats/exchange.mjs')),
   part('reference-servers', 'the launcher starts Valkey and Redis 8 (downloads them)', js('servers.mjs')),

@@ -1,10 +1,11 @@
 /**
  * Checks the metrics port of a primary, a replica, a cluster node, a sentinel and a proxy with promtool, and compares
- * it with what redis_exporter reports for the same process. It needs Debian's prometheus and prometheus-redis-exporter.
+ * it with what redis_exporter reports for the same process. It downloads Debian's packages of both.
  */
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
+import { unpackProgram } from '../../../scripts/apt.mjs';
 import { callOnce } from '../../support/client.mjs';
 import { freePort, PROJECT, startServer } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
@@ -19,6 +20,10 @@ const VOLATILE =
 /** promtool's advice about names. The names are the exporter's, and it gets the same advice. */
 const NAMING_ADVICE = /should (not )?(have|contain)/;
 
+const TOOLS = join(PROJECT, 'build', 'metrics');
+const PROMTOOL = unpackProgram('promtool', 'prometheus', TOOLS);
+const EXPORTER = unpackProgram('prometheus-redis-exporter', 'prometheus-redis-exporter', TOOLS);
+
 const children = [];
 const servers = [];
 
@@ -31,7 +36,7 @@ function samplesOf(text) {
 }
 
 function validate(text) {
-  const { status, stderr } = spawnSync('promtool', ['check', 'metrics'], { input: text, encoding: 'utf8' });
+  const { status, stderr } = spawnSync(PROMTOOL, ['check', 'metrics'], { input: text, encoding: 'utf8' });
   assert.ok(status === 0 || status === 3, stderr); // 3 means that the text is valid and promtool has advice
   assert.deepEqual(
     stderr.split('\n').filter((line) => line !== '' && !NAMING_ADVICE.test(line)),
@@ -90,9 +95,13 @@ try {
 
   const exporterPort = await freePort();
   children.push(
-    spawn('prometheus-redis-exporter', ['-web.listen-address', `127.0.0.1:${exporterPort}`, '-redis.addr', ''], {
-      stdio: 'ignore',
-    }),
+    spawn(
+      EXPORTER,
+      ['-include-system-metrics', '-web.listen-address', `127.0.0.1:${exporterPort}`, '-redis.addr', ''],
+      {
+        stdio: 'ignore',
+      },
+    ),
   );
   await whenStatus(exporterPort, '/health', 200);
   for (const [name, { port, metricsPort }] of Object.entries({ primary, replica, node, sentinel })) {

@@ -1,7 +1,7 @@
 /**
  * Runs test_json.py and test_bloom.py from redis-py's source package in RESP2 and RESP3. It downloads the package.
  *
- *   node test/conformance/modules/redis-py.mjs [--server real]
+ *   node test/conformance/modules/redis-py.mjs [--server real] [--protocol 2,3]
  */
 import { parseArgs } from 'node:util';
 import { stopAll } from '../../support/launcher.mjs';
@@ -9,7 +9,9 @@ import { finish, runGroup } from '../harness.mjs';
 import { startWithModules } from './real-modules.mjs';
 import { fetchRedisPy } from './redis-py-source.mjs';
 
-const { values: options } = parseArgs({ options: { server: { type: 'string', default: 'ours' } } });
+const { values: options } = parseArgs({
+  options: { server: { type: 'string', default: 'ours' }, protocol: { type: 'string', default: '2,3' } },
+});
 
 const LIMIT_MS = 600_000;
 /** The number of tests that pass with the real modules. Fewer means that tests were skipped, which is a failure. */
@@ -21,7 +23,7 @@ async function main() {
   const url = `redis://127.0.0.1:${port}/0`;
   const totals = { passed: 0, failed: 0 };
   for (const [file, expected] of Object.entries(EXPECTED)) {
-    for (const protocol of ['2', '3']) {
+    for (const protocol of options.protocol.split(',')) {
       const args = ['-m', 'pytest', '-q', `tests/${file}`, '--protocol', protocol];
       const servers = ['--redis-url', url, '--redis-mod-url', url];
       const { text } = await runGroup('python3', [...args, ...servers], { cwd, env, limitMs: LIMIT_MS });
