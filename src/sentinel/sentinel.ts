@@ -106,6 +106,7 @@ function enterTilt(state: State, stalledMs: number): void {
 function tick(state: State): void {
   if (state.tilt !== null && state.now - state.tilt.since >= state.periods['tilt-period']) {
     state.tilt = null;
+    state.tiltEndedAt = state.now;
     state.emitText('warning', '-tilt', '#tilt mode exited');
   }
   for (const primary of state.primaries.values()) {

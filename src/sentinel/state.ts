@@ -29,6 +29,7 @@ export class State {
   readonly names = new Map<string, NameEntry>();
   readonly scripts = new ScriptQueue(this);
   tilt: { readonly since: number; readonly stalledMs: number } | null = null;
+  tiltEndedAt = Number.NEGATIVE_INFINITY;
   readonly simulatedFailures = new Set<'crash-after-election' | 'crash-after-promotion'>();
   /** The last failed save, or null if the file is up to date. */
   saveFailure: { readonly at: number; readonly error: string } | null = null;

@@ -120,7 +120,7 @@ describe('a refusal is reported as one', () => {
     const text = scene.explain();
     expect(text).not.toContain('does not see the primary down');
     expect(text).toMatch(/^sentinel \S+ \w+: up; refused SENTINEL \(NOPERM/m);
-    expect(text).toMatch(/obstacle: \S+ refuses SENTINEL IS-MASTER-DOWN-BY-ADDR/);
+    expect(text).toMatch(/obstacle: \S+ refused the last SENTINEL IS-MASTER-DOWN-BY-ADDR/);
     expect(text).toMatch(/last attempt: .*1 of 2 votes in epoch 1; \S+ refused SENTINEL \(NOPERM/);
     expect(scene.logOf(first!).filter((line) => line.includes('refused SENTINEL: NOPERM'))).toHaveLength(2);
   });
@@ -165,6 +165,19 @@ describe('a refusal is reported as one', () => {
     expect(scene.explain()).toContain("refused AUTH (ERR unknown command 'AUTH')");
     expect(scene.logOf(scene.sentinels[0]!).join()).not.toContain('secret');
   });
+});
+
+test('a handover that TILT mode has interrupted is completed afterwards', () => {
+  const scene = Scene.started({ sentinels: 1, replicas: 1 });
+  const sentinel = scene.sentinels[0]!;
+  run(sentinel, 'SENTINEL SET mymaster failover-timeout 180000');
+  run(scene.servers[0]!, 'SET k v');
+  run(sentinel, FAILOVER);
+  scene.until(() => scene.viewOf(sentinel)?.failover?.handover?.stage === 'requested');
+  sentinel.pause(5000);
+  scene.untilEvent('+switch-master');
+  expect(scene.events()).toContain('+tilt');
+  expect(scene.events()).not.toContain(ABORTED);
 });
 
 describe('a wait ends', () => {

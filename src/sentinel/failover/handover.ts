@@ -68,7 +68,8 @@ export function failureOfHandover(state: State, target: Replica, handover: Hando
   if (failure !== null || stage === 'ready' || (stage === 'demoted' && !isAccepted)) return failure;
   // While `requested`, the primary's own timeout comes first.
   const limitMs = pauseLimitOf(target.primary) + (stage === 'requested' ? SWITCH_MS : 0);
-  if (state.now - stageAt <= limitMs) return null;
+  // The primary is not polled in TILT mode, and may have completed the handover meanwhile.
+  if (state.now - stageAt <= limitMs || state.now - state.tiltEndedAt <= limitMs) return null;
   const name = state.nameOf(target);
   const what = {
     requested: 'the primary did not report the result of FAILOVER',

@@ -108,8 +108,8 @@ function obstaclesOf(state: State, primary: Primary): string[] {
     );
   for (const peer of primary.peers.filter(refusesToVote))
     obstacles.push(
-      `${state.endpointOf(peer.address)} refuses SENTINEL IS-MASTER-DOWN-BY-ADDR, so it gives neither its opinion nor ` +
-        'its vote; check sentinel-user and sentinel-pass',
+      `${state.endpointOf(peer.address)} refused the last SENTINEL IS-MASTER-DOWN-BY-ADDR, which asks for its ` +
+        'opinion and its vote; check sentinel-user and sentinel-pass',
     );
   if (rankReplicas(state, primary).length === 0)
     obstacles.push(primary.replicas.length === 0 ? 'no replica is known' : 'no replica is eligible');
