@@ -9,7 +9,7 @@ import type * as ioredis from 'ioredis';
  * const redis = new Redis({ data: { 'user:1': { name: 'Ann' } } });
  * assert.equal(await redis.hget('user:1', 'name'), 'Ann');
  */
-export class Redis extends ioredis.default {
+export class Redis extends ioredis.Redis {
   constructor(options?: MockOptions);
   constructor(portOrUrl: number | string, options?: MockOptions);
   constructor(port: number, host: string, options?: MockOptions);

@@ -170,7 +170,7 @@ describe('a refusal is reported as one', () => {
 test('a handover that TILT mode has interrupted is completed afterwards', () => {
   const scene = Scene.started({ sentinels: 1, replicas: 1 });
   const sentinel = scene.sentinels[0]!;
-  run(sentinel, 'SENTINEL SET mymaster failover-timeout 180000');
+  run(sentinel, 'SENTINEL SET mymaster failover-timeout 180000 down-after-milliseconds 30000');
   run(scene.servers[0]!, 'SET k v');
   run(sentinel, FAILOVER);
   scene.until(() => scene.viewOf(sentinel)?.failover?.handover?.stage === 'requested');
