@@ -7,6 +7,7 @@ import { decodeText } from '../../base/text.js';
 import { asFileError } from '../file-error.js';
 import { SocketLink } from '../net/bus-links.js';
 import { RealHost } from '../real-host.js';
+import { loadBuiltin } from '../builtin.js';
 
 export class ProxyHost extends RealHost {
   private anonymousContext: SecureContext | null = null;
@@ -16,7 +17,7 @@ export class ProxyHost extends RealHost {
     if (caFile === '') return '--tls-cluster needs --tls-ca-cert-file to verify the nodes';
     try {
       const ca = readFileSync(decodeText(caFile));
-      this.anonymousContext = process.getBuiltinModule('node:tls').createSecureContext({ ca });
+      this.anonymousContext = loadBuiltin('node:tls').createSecureContext({ ca });
       return null;
     } catch (error) {
       return `Cannot read ${decodeText(caFile)}: ${asFileError(error).message}`;
@@ -29,6 +30,6 @@ export class ProxyHost extends RealHost {
     if (address.isSecure !== true || secureContext === null) return super.connect(address, events);
     // As between nodes, the certificate is verified but the host name is not, because nodes are addressed by IP.
     const options = { host, port: address.port, secureContext, checkServerIdentity: () => undefined };
-    return new SocketLink(process.getBuiltinModule('node:tls').connect(options).setNoDelay(true), events);
+    return new SocketLink(loadBuiltin('node:tls').connect(options).setNoDelay(true), events);
   }
 }

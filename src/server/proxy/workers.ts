@@ -7,6 +7,7 @@
  */
 import type { Worker } from 'node:cluster';
 import type { WorkerMessage, Workers } from '../../proxy/workers.js';
+import { loadBuiltin } from '../builtin.js';
 
 type Envelope =
   | { readonly type: 'ask' | 'question'; readonly id: number; readonly message: WorkerMessage }
@@ -61,7 +62,7 @@ export interface Supervised {
 
 /** Starts one worker for each environment. They all stop when one of them does. */
 export function superviseWorkers(environments: readonly NodeJS.ProcessEnv[]): Supervised {
-  const cluster = process.getBuiltinModule('node:cluster') as unknown as typeof import('node:cluster').default;
+  const cluster = loadBuiltin('node:cluster') as unknown as typeof import('node:cluster').default;
   const workers = environments.map((env) => cluster.fork(env));
   const questions = new Questions();
   const listening = new Set<Worker>();

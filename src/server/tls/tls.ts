@@ -15,6 +15,7 @@ import type { Config } from '../../node/config/config.js';
 import { UNVERIFIED, describeSocketError } from '../net/socket-errors.js';
 import type { LinkTarget } from '../net/bus-links.js';
 import { type Credentials, readCredentials, TlsConfigError } from './credentials.js';
+import { loadBuiltin } from '../builtin.js';
 
 /** Whether the peer must present a certificate, as in `tls-auth-clients`. */
 export type ClientAuth = 'no' | 'yes' | 'optional';
@@ -196,5 +197,5 @@ function hasCertificate(socket: tls.TLSSocket): boolean {
 }
 
 function nodeTls(): typeof tls {
-  return process.getBuiltinModule('node:tls');
+  return loadBuiltin('node:tls');
 }
