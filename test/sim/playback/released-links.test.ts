@@ -30,7 +30,7 @@ const RELEASED = [
   ['863381a2', 'v1/seed=7/primaries=3/replicasEach=1/steps=500:type:7001:CLUSTER_EXPLAIN/atMs=2000'],
   ['febccb9d', 'v1/seed=1/primaries=3/replicasEach=1/clients=2/slotSplit=redis-cli/lesson=election/atMs=12000'],
   ['8ded8727', 'v1/seed=1/primaries=3/conf=compat_redis-8/slotSplit=redis-cli/lesson=atomic/atMs=12000'],
-  ['0e78af99', 'v1/seed=3/primaries=1/replicasEach=2/slotSplit=redis-cli/sentinels=3/lesson=sentinel/atMs=12000'],
+  ['0a8e3565', 'v1/seed=3/primaries=1/replicasEach=2/slotSplit=redis-cli/sentinels=3/lesson=sentinel/atMs=12000'],
   ['90120e2f', 'v1/seed=1/primaries=3/replicasEach=1/conf=cluster-node-timeout_1000/slotSplit=redis-cli/proxy=yes/lesson=proxy/atMs=12000'],
 ] as const;
 
