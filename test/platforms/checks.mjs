@@ -11,6 +11,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
+import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import sextet from '../../lib/sextet.cjs';
@@ -23,8 +24,12 @@ const CLI = join(PROJECT, 'bin', 'sextet.js');
 const isQuick = process.argv.includes('--quick');
 const [otherNode] = process.argv.slice(2).filter((arg) => arg !== '--quick');
 const QUICK = /^(an embedded|a server with|saves|nodes end)/;
-/** Bun and Node before 22.7 cannot use the abstract sockets on which other launchers hold their locks. */
-const sharesLocks = !process.versions.bun && !/^22\.[0-6]\./.test(process.versions.node);
+/** Bun and early releases of Node 22 and 24 refuse the abstract sockets on which other launchers hold their locks. */
+const sharesLocks = await new Promise((resolve, reject) => {
+  if (otherNode === undefined) return resolve(false);
+  const probe = createServer().on('error', (error) => (error.code === 'EINVAL' ? resolve(false) : reject(error)));
+  probe.listen(`\0sextet-smoke-${process.pid}`.padEnd(108, '\0'), () => probe.close(() => resolve(true)));
+});
 
 function cli(args, node = process.execPath) {
   const { status, stdout, stderr } = spawnSync(node, [CLI, ...args], { encoding: 'utf8', timeout: 120_000 });
@@ -186,7 +191,7 @@ const CHECKS = {
   },
 };
 
-if (otherNode !== undefined && sharesLocks) {
+if (sharesLocks) {
   CHECKS['sextet up sees the locks of another Node version'] = async (dir) => {
     const nodes = [process.execPath, otherNode];
     for (const [i, [first, second]] of [nodes, nodes.toReversed()].entries()) {

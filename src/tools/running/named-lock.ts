@@ -5,8 +5,8 @@
  *    Windows    a named pipe
  *    macOS      a socket file per user; it survives a kill, so a lock file next to it decides ownership
  *
- * Bun and early releases of Node 22 refuse the address of the abstract socket. They use a socket file, which is stale
- * if nobody listens on it. Other runtimes see such a lock, but these two cannot see an abstract one.
+ * Bun and early releases of Node 22 and 24 refuse the address of the abstract socket. They use a socket file, which is
+ * stale if nobody listens on it. Other runtimes see such a lock, but these cannot see an abstract one.
  *
  * The holder accepts connections, which lets other processes ask for its pid.
  */
