@@ -6,6 +6,7 @@
  *                                └──── ABORT, TIMEOUT ──────────────┴──── rejected ──▶ primary again
  */
 import { ERRORS } from '../../base/errors.js';
+import { formatAddress } from '../../client/address.js';
 import type { FailoverOptions } from '../../commands/replication/api.js';
 import type { Client } from '../client.js';
 import type { Node } from '../node.js';
@@ -30,7 +31,7 @@ export class Failover {
     const { replication } = node;
     if (this.isInProgress) return ERRORS.FAILOVER_IN_PROGRESS;
     if (replication.isReplica) return ERRORS.FAILOVER_BY_REPLICA;
-    if (replication.replicas.size === 0) return ERRORS.FAILOVER_NO_REPLICAS;
+    if (![...replication.replicas.clients].some(isServer)) return ERRORS.FAILOVER_NO_REPLICAS;
     if (options.force && (options.timeoutMs === 0 || options.target === null)) return ERRORS.FAILOVER_FORCE_ARGS;
     if (options.target !== null) {
       const client = this.find(options.target);
@@ -66,8 +67,9 @@ export class Failover {
   private findSynced(): FailoverOptions['target'] {
     const { replicas, history } = this.node.replication;
     for (const client of replicas.clients) {
-      const address = { host: replicas.hostOf(client), port: client.replicaState?.listeningPort ?? 0 };
+      const address = { host: replicas.hostOf(client), port: portOf(client) };
       if (this.target !== null && !isSame(address, this.target)) continue;
+      if (!isServer(client)) continue;
       if (client.replicaState?.ackedOffset === history.offset) return address;
     }
     return null;
@@ -107,16 +109,20 @@ export class Failover {
   private find(address: { readonly host: string; readonly port: number }): Client | null {
     const { replicas } = this.node.replication;
     for (const client of replicas.clients)
-      if (isSame({ host: replicas.hostOf(client), port: client.replicaState?.listeningPort ?? 0 }, address))
-        return client;
+      if (isServer(client) && isSame({ host: replicas.hostOf(client), port: portOf(client) }, address)) return client;
     return null;
   }
 }
 
-function isSame(a: { host: string; port: number }, b: { readonly host: string; readonly port: number }): boolean {
-  return a.host.toLowerCase() === b.host.toLowerCase() && a.port === b.port;
+function portOf(replica: Client): number {
+  return replica.replicaState?.listeningPort ?? 0;
 }
 
-function formatAddress({ host, port }: { readonly host: string; readonly port: number }): string {
-  return `${host}:${port}`;
+/** A tool that reads the stream announces no port. Redis hands over to it all the same, and then has no primary. */
+function isServer(replica: Client): boolean {
+  return portOf(replica) !== 0;
+}
+
+function isSame(a: { host: string; port: number }, b: { readonly host: string; readonly port: number }): boolean {
+  return a.host.toLowerCase() === b.host.toLowerCase() && a.port === b.port;
 }

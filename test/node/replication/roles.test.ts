@@ -1,7 +1,7 @@
 /** Roles and role changes: promotion, FAILOVER, SHUTDOWN, and what each role accepts and reports. */
 import { describe, expect, test } from 'vitest';
 import { ERRORS } from '../../../src/base/errors.js';
-import { expectSame, primaryWithReplicas, field, follow, standaloneNodes } from '../../support/replication.js';
+import { expectSame, field, follow, primaryWithReplicas, standaloneNodes } from '../../support/replication.js';
 import type { PeerNode, TestNetwork } from '../../support/test-network.js';
 
 describe('after REPLICAOF NO ONE on a replica', () => {
@@ -266,6 +266,21 @@ describe('FAILOVER', () => {
     ['an unknown option', ['NOW'], 'syntax error'],
   ])('replies with an error to invalid arguments: %s', (_, args, text) => {
     expect(primaryWithReplicas(2).nodes[0]?.run('FAILOVER', ...args)).toBe(`-ERR ${text}\r\n`);
+  });
+
+  test('never hands over to a tool that reads the stream without announcing a port', () => {
+    const all = standaloneNodes(2);
+    const [old, replica] = all.nodes as [PeerNode, PeerNode];
+    const tool = old.connect();
+    tool.run('PSYNC', '?', '-1');
+    all.advance(200);
+    expect(old.run('FAILOVER')).toBe('-ERR FAILOVER requires connected replicas.\r\n');
+    follow(replica, old);
+    all.advance(1100);
+    tool.run('REPLCONF', 'ACK', field(old, 'master_repl_offset'));
+    expect(old.run('FAILOVER')).toBe('+OK\r\n');
+    all.advance(1500);
+    expect([field(old, 'master_port'), field(replica, 'role')]).toEqual([String(replica.port), 'master']);
   });
 
   test('waits for the target even if another replica is caught up', () => {
