@@ -32,7 +32,9 @@ export function parseInfoSections(text: string): InfoSection[] {
 
 /** Returns the fields of all sections. Of two fields with one name, the later one counts. */
 export function parseInfo(text: string): Fields {
-  return new Map(parseInfoSections(text).flatMap(({ fields }) => [...fields]));
+  const [all = new Map(), ...others] = parseInfoSections(text).map(({ fields }) => fields);
+  for (const fields of others) for (const [name, value] of fields) all.set(name, value);
+  return all;
 }
 
 /** Parses a value such as `keys=1,expires=0`. A part without `=` has an empty value. */

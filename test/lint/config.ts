@@ -26,6 +26,7 @@ export const LAYERS: ReadonlyMap<string, Layer> = new Map([
   ['resp',        layer(true,  true,  'base')],
   ['slots',       layer(true,  true,  'base')],
   ['client',      layer(true,  false, 'base slots')],
+  ['copy',        layer(true,  false, 'base client')],
   ['keyspace',    layer(true,  true,  'base resp slots')], // keys are looked up in place, in the request
   ['gossip',      layer(true,  false, 'base slots')],
   ['persistence', layer(true,  true,  'base resp slots keyspace')],
@@ -39,9 +40,9 @@ export const LAYERS: ReadonlyMap<string, Layer> = new Map([
   ['sim',         layer(true,  false, `${ALL_BELOW_NODE} node proxy`)],
   ['lab',         layer(false, false, 'sim')], // only sim/playback and sim/lessons
   ['server',      layer(false, false, `${ALL_BELOW_NODE} node proxy`)],
-  ['tools',       layer(false, false, `${ALL_BELOW_NODE} node sim server`)],
+  ['tools',       layer(false, false, `${ALL_BELOW_NODE} copy node sim server`)],
   ['embed',       layer(false, false, `${ALL_BELOW_NODE} node proxy server tools`)],
-  ['cli',         layer(false, false, 'base client proxy tools sim server embed')],
+  ['cli',         layer(false, false, 'base client copy proxy tools sim server embed')],
 ]);
 
 /** Directories that may import only part of what their layer allows. */
@@ -109,5 +110,6 @@ export const EXEMPT: readonly Exemption[] = [
   { rule: 'namedExports', path: /\/project\/vitest\.config\.mjs$/, reason: 'Vitest reads the default export' },
   { rule: 'shortLines', path: /^src\/embed\/control\/actions\.ts$/, reason: ROWS },
   { rule: 'shortLines', path: /^src\/node\/config\/table\.ts$/, reason: ROWS },
-  { rule: 'shortLines', path: /^test\/mutation\/(mutations|fault-rows)\.mjs$/, reason: ROWS },
+  { rule: 'shortLines', path: /^test\/mutation\/(mutations|fault-rows|copy)\.mjs$/, reason: ROWS },
+  { rule: 'shortLines', path: /^test\/copy\/plan\.test\.ts$/, reason: ROWS },
 ];

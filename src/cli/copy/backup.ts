@@ -1,14 +1,14 @@
 /** `sextet backup` and `sextet restore`. */
-import { backUp, verifyBackup } from '../../tools/copy/backup.js';
+import { backUp } from '../../tools/copy/backup.js';
+import { restore } from '../../tools/copy/copy.js';
 import { withDeployment } from '../../tools/net/deployment.js';
-import { Transfer } from '../../tools/copy/transfer.js';
 import { counted } from '../../tools/user-error.js';
 import { formatBytes } from '../byte-size.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
 import type { Subcommand } from '../subcommand.js';
 import { exactlyTwo, parseLocation } from './locations.js';
 import { FILTER_OPTIONS, jobFrom, SCAN_OPTION, WRITE_OPTIONS } from './options.js';
-import { Meter, printSummary } from './output.js';
+import { Meter, printPlan, printSummary } from './output.js';
 
 const BACKUP_OPTIONS = { scan: SCAN_OPTION, noColor: NO_COLOR_OPTION };
 const RESTORE_OPTIONS = { ...FILTER_OPTIONS, ...WRITE_OPTIONS, noColor: NO_COLOR_OPTION };
@@ -49,10 +49,9 @@ export const restoreCommand: Subcommand<typeof RESTORE_OPTIONS> = {
     const meter = new Meter(terminal, 'Restoring');
     try {
       const job = jobFrom(options, meter.report);
-      const { paths, keys } = await verifyBackup(directory);
-      job.report.expected = keys;
-      await withDeployment(location, (target) => new Transfer(target, job).fromFiles(paths));
+      const plan = await restore(directory, location, job);
       meter.done();
+      if (job.isDryRun) printPlan(terminal, plan);
       return printSummary(terminal, job, meter.seconds);
     } finally {
       meter.done();

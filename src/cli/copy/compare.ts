@@ -53,6 +53,7 @@ async function runCompare(options: ParsedOptions<typeof OPTIONS>, terminal: Term
     pauseMs: RECHECK_PAUSE_MS,
     ttlToleranceMs: options.ttlTolerance,
     onProgress,
+    onNote: (text: string): void => meter.report.note(text),
   };
   try {
     const comparison = await withDeployment(a, async (first) => {

@@ -1,9 +1,11 @@
 /** `sextet copy`: copies a deployment or a file to a deployment, once or continuously. */
 import { createHash } from 'node:crypto';
 import { resolve } from 'node:path';
+import type { Status } from '../../copy/protocol.js';
 import { copyOnce } from '../../tools/copy/copy.js';
+import { exclusively, storeAt } from '../../tools/copy/follow-store.js';
 import { describeLocation, type Location } from '../../tools/net/deployment.js';
-import { Follower } from '../../tools/copy/follow.js';
+import { FollowRunner } from '../../tools/copy/follow.js';
 import type { Job } from '../../tools/copy/job.js';
 import { formatBytes } from '../byte-size.js';
 import { catchStopSignals } from '../cluster/stop-request.js';
@@ -13,15 +15,15 @@ import {
   integerOption,
   type OptionSpec,
   type ParsedOptions,
-  type Subcommand,
   stringOption,
+  type Subcommand,
   UsageError,
   withDefault,
 } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
 import { exactlyTwo, isLocation, parseLocation } from './locations.js';
 import { FILTER_OPTIONS, jobFrom, SCAN_OPTION, WRITE_OPTIONS } from './options.js';
-import { Meter, printComparison, printSummary } from './output.js';
+import { Meter, printComparison, printPlan, printSummary } from './output.js';
 import { runShake } from './shake.js';
 
 const OPTIONS = {
@@ -69,25 +71,26 @@ async function runCopy(options: CopyOptions, terminal: Terminal, root: string): 
   const [from = '', to = ''] = options.args;
   if (isShakeFile(options.args)) {
     const isGiven = ([name, spec]: [string, OptionSpec<unknown>]): boolean =>
-      !['noColor', 'acceptLoss'].includes(name) &&
+      !['noColor', 'acceptLoss', 'dryRun'].includes(name) &&
       String(options[name as keyof CopyOptions]) !== String(spec.parse([]));
     if (Object.entries(OPTIONS).some(isGiven))
-      throw new UsageError('a redis-shake file cannot be combined with options');
-    return runShake(from, options.acceptLoss, terminal, root);
+      throw new UsageError('a redis-shake file cannot be combined with options other than --dry-run and --accept-loss');
+    return runShake(from, options, terminal, root);
   }
   const target = parseLocation(to, 'target');
   const source = isLocation(from) ? parseLocation(from, 'source') : from;
   const follows = options.follow || options.cutover;
-  if (follows && (typeof source === 'string' || options.skip || options.dryRun))
-    throw new UsageError('--follow and --cutover need a server as the source, and exclude --skip and --dry-run');
+  if (follows && (typeof source === 'string' || options.skip))
+    throw new UsageError('--follow and --cutover need a server as the source, and exclude --skip');
   if (!follows && options.state !== null) throw new UsageError('--state needs --follow or --cutover');
   if (!follows && options.acceptLoss) throw new UsageError('--accept-loss needs --follow or --cutover');
   const meter = new Meter(terminal, 'Copying');
   try {
     const job = jobFrom(options, meter.report);
     if (follows) return await follow(source as Location, target, job, options, meter, terminal);
-    await copyOnce(source, target, job, root);
+    const plan = await copyOnce(source, target, job, root);
     meter.done();
+    if (job.isDryRun) printPlan(terminal, plan);
     return printSummary(terminal, job, meter.seconds);
   } finally {
     meter.done();
@@ -106,25 +109,28 @@ async function follow(
   const description = `${describeLocation(source)} to ${describeLocation(target)} ${JSON.stringify({ match, exclude, types, databases })}`;
   const id = createHash('sha256').update(description).digest('hex').slice(0, 12);
   const statePath = resolve(options.state ?? `sextet-copy-${id}.json`);
-  const follower = new Follower(source, target, job, {
-    statePath,
-    description,
-    cutoverHoldMs: options.cutover ? options.hold * 1000 : null,
-    acceptsLoss: options.acceptLoss,
-    signal: catchStopSignals().signal,
-    onPhase: (phase, lagBytes) => {
-      const lag = lagBytes === null ? '' : `, lag ${formatBytes(lagBytes)}`;
-      const following = `Following: ${job.report.copied} keys written${lag}`;
-      const cutover = 'Writes at the source are paused; verifying';
-      meter.status = { connecting: 'Reconnecting', copying: null, following, cutover }[phase];
-    },
-  });
-  const comparison = await follower.run();
+  const runner = (): FollowRunner =>
+    new FollowRunner(source, target, job, {
+      store: storeAt(statePath),
+      description,
+      holdMs: options.cutover ? options.hold * 1000 : null,
+      acceptsLoss: options.acceptLoss,
+      signal: job.isDryRun ? new AbortController().signal : catchStopSignals().signal,
+      onStatus: (status) => (meter.status = describeStatus(status, job.report.copied)),
+    });
+  if (job.isDryRun) {
+    const plan = await runner().plan();
+    meter.done();
+    printPlan(terminal, plan);
+    return 0;
+  }
+  const { outcome, comparison, problems } = await exclusively(description, () => runner().run());
   meter.done();
-  const code = printSummary(terminal, job, meter.seconds, comparison === null ? follower.problems : 0);
+  const code = printSummary(terminal, job, meter.seconds, comparison === null ? problems : 0);
   if (comparison === null) {
-    terminal.print(`Stopped. The same command resumes from ${statePath}.`);
-    return options.cutover ? 1 : code;
+    const when = outcome === 'stopped' ? '' : ' before the target had caught up';
+    terminal.print(`Stopped${when}. The same command resumes from ${statePath}.`);
+    return options.cutover || outcome !== 'stopped' ? 1 : code;
   }
   const differs = printComparison(terminal, comparison, SHOWN_DIFFERENCES);
   terminal.print(
@@ -133,4 +139,14 @@ async function follow(
       : `The cutover is verified. Writes at the source stay paused for ${options.hold} s: switch the clients now.`,
   );
   return differs;
+}
+
+/** Returns null while the progress bar says more. */
+function describeStatus(status: Status, copied: number): string | null {
+  if (status.phase === 'unconfirmed') return `Waiting for a first keyspace event from ${status.nodes.join(', ')}`;
+  if (status.phase !== 'following')
+    return { connecting: 'Reconnecting', copying: null, cutover: 'Writes at the source are paused; verifying' }[
+      status.phase
+    ];
+  return `Following: ${copied} keys written${status.lagBytes === null ? '' : `, lag ${formatBytes(status.lagBytes)}`}`;
 }

@@ -20,7 +20,7 @@ export const WRITE_OPTIONS = {
   replace: flagOption('--replace', 'overwrite keys that exist in the target'),
   skip: flagOption('--skip', 'leave keys that exist in the target as they are'),
   rate: integerOption('--rate <keys>', 'write at most this many keys per second', { min: 1, max: 1e9 }),
-  dryRun: flagOption('--dry-run', 'report what would be copied, and write nothing'),
+  dryRun: flagOption('--dry-run', 'print the plan and what would be copied, and write nothing'),
 };
 
 export const SCAN_OPTION = flagOption('--scan', 'read with SCAN and DUMP instead of PSYNC');

@@ -1,4 +1,5 @@
 /** The progress bar and the results of `copy`, `compare`, `backup` and `restore`. */
+import type { Plan } from '../../copy/plan.js';
 import type { Comparison, Difference } from '../../tools/copy/compare.js';
 import { type Job, type Problem, Report } from '../../tools/copy/job.js';
 import { counted } from '../../tools/user-error.js';
@@ -63,6 +64,10 @@ export function describeProblem({ database, key, reason }: Problem): string {
 
 function describeKey(database: number, key: Uint8Array): string {
   return formatKey(key, KEY_COLUMNS) + (database === 0 ? '' : ` (database ${database})`);
+}
+
+export function printPlan(terminal: Terminal, { steps }: Pick<Plan, 'steps'>): void {
+  terminal.print(['Plan:', ...steps.map((step, i) => `  ${i + 1}. ${step}`)].join('\n'));
 }
 
 /** Prints what a copy did, and returns its exit code. */

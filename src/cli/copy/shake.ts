@@ -8,10 +8,21 @@ import { Shake } from '../../tools/copy/shake/run.js';
 import { withFile } from '../../tools/user-error.js';
 import { catchStopSignals } from '../cluster/stop-request.js';
 import type { Terminal } from '../terminal.js';
-import { describeProblem } from './output.js';
+import { describeProblem, printPlan } from './output.js';
 
-export async function runShake(path: string, acceptsLoss: boolean, terminal: Terminal, root: string): Promise<number> {
+export async function runShake(
+  path: string,
+  { acceptLoss, dryRun }: { readonly acceptLoss: boolean; readonly dryRun: boolean },
+  terminal: Terminal,
+  root: string,
+): Promise<number> {
   const config = readShakeConfig(path, process.env);
+  if (dryRun) {
+    const print = (text: string): void => terminal.printError(text);
+    const report = new Report({ note: print, problem: (one) => print(describeProblem(one)) });
+    printPlan(terminal, await new Shake(config, report, root, () => new AbortController().signal).plan());
+    return 0;
+  }
   const { dir, log_file, log_level, log_interval, status_port } = config.advanced;
   const logPath = resolve(dir, log_file);
   withFile(dir, () => mkdirSync(dir, { recursive: true }));
@@ -32,9 +43,9 @@ export async function runShake(path: string, acceptsLoss: boolean, terminal: Ter
   const timer = setInterval(() => report.note(shake.status.line), Math.min(Math.max(1, log_interval), 86_400) * 1000);
   try {
     if (status_port > 0) await shake.status.listen(status_port);
-    await shake.run(acceptsLoss);
+    const earlierProblems = await shake.run(acceptLoss);
     report.note(shake.status.line);
-    return report.problems > 0 ? 1 : 0;
+    return earlierProblems + report.problems > 0 ? 1 : 0;
   } finally {
     clearInterval(timer);
     shake.status.close();

@@ -13,15 +13,16 @@ import { asFileError } from '../../server/file-error.js';
 import { configText } from '../redis-conf.js';
 import { UserError, withFile } from '../user-error.js';
 import { type Deployment, describeLocation } from '../net/deployment.js';
+import { distinctKeys } from './distinct-keys.js';
 import { writeAtomically, writeDurably } from './files.js';
-import { readLibraries, unionOf } from './functions.js';
+import { NO_LIBRARIES, readLibraries, unionOf } from './functions.js';
 import type { Report } from './job.js';
 import { readKeys, releaseEntries, scanKeys } from './key-reader.js';
 import { RdbScanner, UnknownEncoding } from './rdb-scanner.js';
 import type { ReplicaLink } from './replica-link.js';
 import { rdbMagic } from '../net/server-format.js';
-import { isMigrating, openReplicaLinks } from './transfer.js';
-import { lengthBytes, READ_BYTES, rdbRecordOf } from './value.js';
+import { openReplicaLinks } from './transfer.js';
+import { lengthBytes, rdbRecordOf, READ_BYTES } from './value.js';
 
 const MANIFEST = 'manifest.json';
 const VERSION = 1;
@@ -56,19 +57,19 @@ export async function backUp(
   const moved = new UserError(
     'Slots of the source are moving, so a backup could miss keys. Try again after the resharding.',
   );
-  if (await isMigrating(source)) throw moved;
+  if (source.isMigrating) throw moved;
   const { slotMap } = source;
   report.expected = await source.keyCount();
   const createdAt = new Date().toISOString();
   const links = usesScan ? null : await openReplicaLinks(source, { report }, () => 'snapshot only');
-  const contents = links?.map(snapshotContent) ?? [scannedContent(source)];
+  const contents = links?.map(snapshotContent) ?? [scannedContent(source, report)];
   const files = await Promise.all(
     contents.map((content, i) => writeFile(directory, `shard-${i + 1}.rdb`, content, report)),
   ).finally(() => {
     for (const link of links ?? []) link.close();
   });
   await source.refresh();
-  if (source.slotMap !== slotMap || (await isMigrating(source))) throw moved;
+  if (source.slotMap !== slotMap || source.isMigrating) throw moved;
   const manifest = {
     version: VERSION,
     createdAt,
@@ -117,14 +118,16 @@ function snapshotContent(link: ReplicaLink): RdbContent {
 }
 
 /** Builds one RDB file from DUMP payloads. */
-function scannedContent(source: Deployment): RdbContent {
+function scannedContent(source: Deployment, report: Report): RdbContent {
   async function* records(count: (keys: number) => void): AsyncGenerator<Buffer> {
     yield Buffer.from(rdbMagic(source.format));
-    for (const code of unionOf(await readLibraries(source)).values())
+    const libraries = await readLibraries(source);
+    if (libraries === null) report.note(NO_LIBRARIES);
+    for (const code of unionOf(libraries ?? []).values())
       yield Buffer.concat([Buffer.from([OPCODE.FUNCTION2]), lengthBytes(code.length), code]);
-    for (const database of (await source.keyCounts()).keys()) {
+    for (const [database, expected] of await source.keyCounts()) {
       yield Buffer.concat([Buffer.from([OPCODE.SELECTDB]), lengthBytes(database)]);
-      for await (const keys of scanKeys(source, database)) {
+      for await (const keys of distinctKeys(scanKeys(source, database), expected)) {
         const entries = (await readKeys(source, database, keys)).filter((entry) => entry !== null);
         count(entries.length);
         const parts: Buffer[] = [];

@@ -10,9 +10,9 @@
 import { GROUPS } from '../../commands/groups.js';
 import { findKeys, KeyPositions } from '../../commands/keys.js';
 import { CommandTable } from '../../commands/table.js';
+import type { StreamPosition } from '../../copy/follow-state.js';
 import type { Request } from '../../resp/request.js';
 import type { Selection } from './job.js';
-import type { StreamPosition } from './key-reader.js';
 
 /** Commands with one key that set no TTL and have the same effect in every supported release. */
 export const REPLAYABLE: ReadonlySet<string> = new Set(
@@ -27,6 +27,8 @@ const IGNORED: ReadonlySet<string> = new Set('ping replconf multi exec publish s
 const OVERHEAD_BYTES = 80;
 
 export interface StreamCommand extends StreamPosition {
+  /** In lower case, without a subcommand. */
+  readonly name: string;
   readonly args: readonly Buffer[];
 }
 
@@ -43,6 +45,8 @@ export function parseId(id: string): { database: number; key: Buffer } {
 /** The changes since the last round. */
 export class Changes {
   readonly keys = new Set<string>();
+  /** Those of the keys that the source may never have had. `DEL a b` is replicated whole if only `a` existed. */
+  readonly unproven = new Set<string>();
   /** The replayable commands on large keys, in order. */
   readonly commands = new Map<string, StreamCommand[]>();
   /** Commands that sextet does not know. The source must name their keys. */
@@ -60,8 +64,11 @@ export class Changes {
     return this.bytes === 0;
   }
 
-  addKey(id: string): void {
-    if (!this.keys.has(id)) this.bytes += id.length + OVERHEAD_BYTES;
+  addKey(id: string, hasExisted: boolean): void {
+    if (hasExisted) this.unproven.delete(id);
+    if (this.keys.has(id)) return;
+    if (!hasExisted) this.unproven.add(id);
+    this.bytes += id.length + OVERHEAD_BYTES;
     this.keys.add(id);
   }
 }
@@ -87,9 +94,9 @@ export class ChangeCollector {
   }
 
   /** Returns true if the key is selected and was not among the changes yet. */
-  addKey(database: number, key: Buffer): boolean {
+  addKey(database: number, key: Buffer, hasExisted: boolean): boolean {
     const { size } = this.changes.keys;
-    if (this.selects(database, key)) this.changes.addKey(idOf(database, key));
+    if (this.selects(database, key)) this.changes.addKey(idOf(database, key), hasExisted);
     return this.changes.keys.size > size;
   }
 
@@ -113,16 +120,19 @@ export class ChangeCollector {
     else {
       const count = findKeys(command, request, positions);
       const keyAt = (i: number): Buffer => request.bytes(positions.at[i] as number);
-      const id = count === 1 && REPLAYABLE.has(command.name) ? idOf(database, keyAt(0)) : null;
+      const isReplayable =
+        REPLAYABLE.has(command.name) || name === 'persist' || (name === 'pexpireat' && request.argc === 3);
+      const id = count === 1 && isReplayable ? idOf(database, keyAt(0)) : null;
       if (id !== null && this.isLarge(id)) {
         if (!changes.commands.has(id)) changes.commands.set(id, []);
-        changes.commands.get(id)?.push({ args: this.copyOf(request), replid, offset });
+        changes.commands.get(id)?.push({ name, args: this.copyOf(request), replid, offset });
         return;
       }
-      for (let i = 0; i < count; i++) this.addKey(database, keyAt(i));
-      if (name === 'move') this.addKey(Number(request.text(2)), keyAt(0));
+      // A command is replicated only if it has changed something, which must then be its only key.
+      for (let i = 0; i < count; i++) this.addKey(database, keyAt(i), count === 1 && !name.startsWith('eval'));
+      if (name === 'move') this.addKey(Number(request.text(2)), keyAt(0), true);
       for (let i = 3; name === 'copy' && i + 1 < request.argc; i++)
-        if (request.is(i, 'db')) this.addKey(Number(request.text(i + 1)), keyAt(1));
+        if (request.is(i, 'db')) this.addKey(Number(request.text(i + 1)), keyAt(1), true);
       return;
     }
     changes.bytes += OVERHEAD_BYTES;

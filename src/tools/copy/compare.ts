@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { isStream } from '../../persistence/streams/stream-builder.js';
-import { pause } from '../wait.js';
+import { sleep } from '../net/client-host.js';
 import type { Deployment } from '../net/deployment.js';
 import { readLibraries, unionOf } from './functions.js';
 import { isSelected, type Selection } from './job.js';
@@ -19,15 +19,21 @@ export interface Difference {
   readonly key: Buffer;
   readonly kind: 'only-in-a' | 'only-in-b' | 'type' | 'value' | 'ttl' | 'function';
   readonly detail: string;
+  /** The type on side A, if the key is there. */
+  readonly type?: string;
+  /** True if two streams differ only in what XREADGROUP changes without replicating it. */
+  readonly isFromReading?: boolean;
 }
 
 export interface CompareOptions {
   readonly selection: Selection;
   /** The number of times that differences are checked again, and the pause before each time. */
-  readonly rechecks: number;
-  readonly pauseMs: number;
+  readonly rechecks?: number;
+  readonly pauseMs?: number;
   readonly ttlToleranceMs: number;
-  onProgress(keys: number): void;
+  onProgress?(keys: number): void;
+  /** Reports something that could not be compared. */
+  onNote?(text: string): void;
 }
 
 export interface Comparison {
@@ -53,7 +59,7 @@ export class Comparer {
   ) {}
 
   async compare(): Promise<Comparison> {
-    const { selection, rechecks, pauseMs, onProgress } = this.options;
+    const { selection, rechecks = 0, pauseMs = 0, onProgress } = this.options;
     let differences: Difference[] = [];
     let keys = 0;
     let unlisted = 0;
@@ -62,10 +68,11 @@ export class Comparer {
       const kept = different.slice(0, MAX_DIFFERENCES - differences.length);
       differences.push(...kept.map((one) => ({ ...one, key: Buffer.from(one.key) })));
       unlisted += different.length - kept.length;
-      onProgress((keys += found.length));
+      keys += found.length;
+      onProgress?.(keys);
     }
     for (let round = 0; round < rechecks && differences.length > 0; round++) {
-      await pause(pauseMs);
+      await sleep(this.a.host, pauseMs);
       differences = await this.recheck(differences);
     }
     if (selection.hasFunctions) differences.push(...(await this.compareFunctions()));
@@ -91,7 +98,8 @@ export class Comparer {
     }
   }
 
-  private async recheck(differences: readonly Difference[]): Promise<Difference[]> {
+  /** Returns those of the differences that remain. */
+  async recheck(differences: readonly Difference[]): Promise<Difference[]> {
     const remaining: Difference[] = [];
     for (const database of new Set(differences.map((one) => one.database))) {
       const keys = differences.filter((one) => one.database === database).map(({ key }) => key);
@@ -107,7 +115,7 @@ export class Comparer {
     return this.databases.get(name) as Promise<boolean>;
   }
 
-  private async compareKeys(database: number, keys: readonly Buffer[]): Promise<Difference[]> {
+  async compareKeys(database: number, keys: readonly Buffer[]): Promise<Difference[]> {
     const { selection } = this.options;
     const read = async (side: Deployment, index: number): Promise<(Entry | null)[]> =>
       (await this.has(side, index)) ? readKeys(side, index, keys) : [];
@@ -118,9 +126,13 @@ export class Comparer {
     const selected = (entry: Entry | null | undefined): Entry | null =>
       entry && isSelected(selection, { ...entry, database }) ? entry : null;
     try {
-      return keys.flatMap((key, i) => {
-        const difference = this.differenceOf(selected(inA[i]), selected(inB[i]));
-        return difference === null ? [] : [{ database, key, kind: difference[0], detail: difference[1] }];
+      return keys.flatMap((key, i): Difference[] => {
+        const [a, b] = [selected(inA[i]), selected(inB[i])];
+        const [kind, detail = ''] = this.differenceOf(a, b) ?? [];
+        if (kind === undefined) return [];
+        if (a === null) return [{ database, key, kind, detail }];
+        const isFromReading = kind === 'value' && b !== null && this.differOnlyByReading(a.value, b.value);
+        return [{ database, key, kind, detail, type: typeNameOf(a.value), isFromReading }];
       });
     } finally {
       releaseEntries([...inA, ...inB]);
@@ -128,8 +140,11 @@ export class Comparer {
   }
 
   private differenceOf(a: Entry | null, b: Entry | null): [Difference['kind'], string] | null {
-    if (a === null) return b === null ? null : ['only-in-b', typeNameOf(b.value)];
-    if (b === null) return ['only-in-a', typeNameOf(a.value)];
+    // The clocks of the two sides differ, so a key that is about to expire may be gone on one side only.
+    const isExpiring = ({ expireAt }: Entry): boolean =>
+      expireAt !== null && Math.abs(expireAt - this.a.host.wallMs()) <= this.options.ttlToleranceMs;
+    if (a === null) return b === null || isExpiring(b) ? null : ['only-in-b', typeNameOf(b.value)];
+    if (b === null) return isExpiring(a) ? null : ['only-in-a', typeNameOf(a.value)];
     const [typeA, typeB] = [typeNameOf(a.value), typeNameOf(b.value)];
     if (typeA !== typeB) return ['type', `${typeA} and ${typeB}`];
     if (!this.areEqual(a.value, b.value)) return ['value', typeA];
@@ -148,14 +163,19 @@ export class Comparer {
     return isSame || (isDecodable(a) && isDecodable(b) && this.digestOf(a) === this.digestOf(b));
   }
 
+  private differOnlyByReading(a: Value, b: Value): boolean {
+    return isStream(a.type) && isStream(b.type) && this.digestOf(a, false) === this.digestOf(b, false);
+  }
+
   /** Hashes ordered content in sequence, and adds up the hashes of elements that have no order. */
-  private digestOf(value: Value): string {
+  private digestOf(value: Value, hasReadState = true): string {
     const ordered = createHash('sha256');
     let sum = 0n;
     const add = (command: Command): void => {
       const [name, , ...args] = command;
       const width = UNORDERED[name];
-      if (name === 'SET' || name === 'APPEND') ordered.update(args[0] as Buffer);
+      if (name === 'SET') ordered.update(withoutCachedCount(args[0] as Buffer));
+      else if (name === 'APPEND') ordered.update(args[0] as Buffer);
       else if (width === undefined)
         ordered.update(joined(name === 'RPUSH' ? args : [Buffer.from(`${name} ${args.length}`), ...args]));
       else
@@ -169,7 +189,8 @@ export class Comparer {
     };
     for (const commands of this.converter.pieces(NO_KEY, value)) commands.forEach(add);
     if (isStream(value.type))
-      for (const command of this.converter.streamState(NO_KEY, value)) this.comparablePart(command).forEach(add);
+      for (const command of this.converter.streamState(NO_KEY, value))
+        this.comparablePart(hasReadState ? command : withoutReadState(command)).forEach(add);
     return `${ordered.digest('hex')} ${sum}`;
   }
 
@@ -182,7 +203,12 @@ export class Comparer {
   }
 
   private async compareFunctions(): Promise<Difference[]> {
-    const all = (await Promise.all([readLibraries(this.a), readLibraries(this.b)])).flat();
+    const [inA, inB] = await Promise.all([readLibraries(this.a), readLibraries(this.b)]);
+    if (inA === null || inB === null) {
+      this.options.onNote?.('Function libraries are not compared, because FUNCTION LIST is refused.');
+      return [];
+    }
+    const all = [...inA, ...inB];
     return [...unionOf(all)]
       .filter(([name, code]) => !all.every((libraries) => libraries.get(name)?.equals(code)))
       .map(([name]) => ({
@@ -192,6 +218,18 @@ export class Comparer {
         detail: 'missing or different on some primary',
       }));
   }
+}
+
+/** PFCOUNT stores its result in bytes 8 to 15 of a HyperLogLog. */
+function withoutCachedCount(start: Buffer): Buffer {
+  const isHyperLogLog = start.length > 16 && /^HYLL[\0\x01]\0\0\0/.test(start.toString('latin1', 0, 8));
+  return isHyperLogLog ? Buffer.from(start).fill(0, 8, 16) : start;
+}
+
+/** Leaves out the `entries-read` of a group, and the delivery time and count of a pending entry. */
+function withoutReadState([name, ...args]: Command): Command {
+  const isCreate = name === 'XGROUP' && String(args[0]) === 'CREATE';
+  return [name, ...args.slice(0, isCreate ? 4 : name === 'XCLAIM' ? 5 : args.length)];
 }
 
 /** Joins byte strings with their lengths, so that different lists give different bytes. */

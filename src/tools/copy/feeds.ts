@@ -1,48 +1,41 @@
 /** The two ways to learn which keys change at a primary: its replication stream, or keyspace notifications. */
 import type { Address } from '../../client/address.js';
+import { parseInfo } from '../../client/info.js';
+import { type Activity, activityOf } from '../../copy/audit.js';
+import type { Checkpoint } from '../../copy/follow-state.js';
+import { NEEDS_EVENTS } from '../../copy/plan.js';
 import { AofReader } from '../../persistence/aof/aof-reader.js';
-import { ReplyError } from '../../resp/reply-reader.js';
+import { type Reply, ReplyError } from '../../resp/reply-parser.js';
+import { sleep } from '../net/client-host.js';
 import type { Connection } from '../net/connection.js';
+import type { Deployment } from '../net/deployment.js';
+import { errorOf, Interrupted } from '../net/errors.js';
 import { arrayOf } from '../net/reply-decoder.js';
 import { UserError } from '../user-error.js';
-import { pause } from '../wait.js';
 import type { ChangeCollector } from './changes.js';
-import type { Deployment } from '../net/deployment.js';
-import type { StreamPosition } from './key-reader.js';
 import type { Progress, ShardProgress } from './progress.js';
 import type { ReplicaLink } from './replica-link.js';
 
+export const EVENT_PATTERN = '__keyevent@*__:*';
 /** A feed stops reading while this many bytes of changes wait for the target. */
 const MAX_CHANGE_BYTES = 64 << 20;
 const BACKPRESSURE_POLL_MS = 10;
+const SUBSCRIBER_TIMEOUT_MS = 30_000;
 
-/** A place to resume a stream. `database` is the one that the stream has selected there. */
-export interface Checkpoint extends StreamPosition {
-  readonly database: number;
-}
-
-export interface Feed {
-  /** The position up to which changes have been collected, or null if the feed cannot be resumed. */
-  readonly checkpoint: Checkpoint | null;
-  /** Collects changes until the link fails or is closed. Always rejects. */
-  run(): Promise<never>;
-  /** Tells the source that the target has everything up to a checkpoint. */
-  confirm(checkpoint: Checkpoint | null): void;
-  close(): void;
-}
-
-export class StreamFeed implements Feed {
+export class StreamFeed {
+  /** The position up to which changes have been collected. */
   checkpoint: Checkpoint;
   private isClosed = false;
 
   constructor(
-    private readonly link: ReplicaLink,
+    readonly link: ReplicaLink,
     database: number,
     private readonly collector: ChangeCollector,
   ) {
     this.checkpoint = { ...link.position, database };
   }
 
+  /** Collects changes until the link fails or is closed. Always rejects. */
   async run(): Promise<never> {
     const { link, collector } = this;
     if (link.hasSnapshot) this.checkpoint = { ...link.position, database: link.database };
@@ -51,7 +44,7 @@ export class StreamFeed implements Feed {
     let selected = database;
     const reader = new AofReader(offset);
     for (;;) {
-      while (collector.bytes > MAX_CHANGE_BYTES && !this.isClosed) await pause(BACKPRESSURE_POLL_MS);
+      while (collector.bytes > MAX_CHANGE_BYTES && !this.isClosed) await sleep(link.host, BACKPRESSURE_POLL_MS);
       reader.feed(await link.readStream());
       for (let request = reader.next(); request !== null; request = reader.next()) {
         if (request.is(0, 'select')) selected = Number(request.text(1));
@@ -66,43 +59,39 @@ export class StreamFeed implements Feed {
     }
   }
 
-  confirm(checkpoint: Checkpoint | null): void {
-    if (checkpoint !== null) this.link.confirm(checkpoint.offset);
-  }
-
   close(): void {
     this.isClosed = true;
     this.link.close();
   }
 }
 
-export class NotificationFeed implements Feed {
-  readonly checkpoint = null;
-  private readonly ended: Promise<never>;
+/** Returns whether a node publishes events of all classes, or null if it refuses CONFIG, as managed services do. */
+export async function hasEventSetting(link: Connection): Promise<boolean | null> {
+  const [, flags] = arrayOf(await link.ask('CONFIG', 'GET', 'notify-keyspace-events'));
+  return flags === undefined ? null : String(flags).includes('E') && String(flags).includes('A');
+}
 
+export class NotificationFeed {
+  private readonly ended: Promise<never>;
+  private fail: (error: Error) => void = () => {};
+  private onConfirmed: () => void = () => {};
+  private events = 0;
+  /** False once the node has refused CONFIG, so that it is not asked every second. */
+  private hasConfig = true;
+  private isWaiting = false;
+
+  /** `subscriber` belongs to the feed, and `link` is the shared connection to the same node. */
   private constructor(
+    private readonly subscriber: Connection,
     private readonly link: Connection,
-    collector: ChangeCollector,
-    progress: ShardProgress,
-    onSubscribed: () => void,
+    private readonly collector: ChangeCollector,
+    private readonly progress: ShardProgress,
   ) {
-    this.ended = new Promise((_, reject) => {
-      const resume = (): void => {
-        const isFull = !link.isLost && collector.bytes > MAX_CHANGE_BYTES;
-        link.setPaused(isFull);
-        if (isFull) link.host.after(BACKPRESSURE_POLL_MS, resume);
-      };
-      link.onBytes = resume;
-      link.onLost = reject;
-      link.onMessage = (reply) => {
-        if (reply instanceof ReplyError) return reject(new UserError(`${link.name} refused PSUBSCRIBE: ${reply.text}`));
-        const [kind, , channel, key] = arrayOf(reply);
-        if (String(kind) === 'psubscribe') onSubscribed();
-        else if (collector.addKey(Number(/@(\d+)/.exec(String(channel))?.[1]), key as Buffer)) progress.pendingKeys++;
-      };
-    });
+    this.ended = new Promise((_, reject) => (this.fail = reject));
     this.ended.catch(() => {}); // `run` reports it
-    link.send(['PSUBSCRIBE', '__keyevent@*__:*']);
+    subscriber.onLost = this.fail;
+    subscriber.onBytes = () => this.throttle();
+    subscriber.onMessage = (message) => this.onMessage(message);
   }
 
   /** Subscribes at the primary with this index. Resolves once the subscription is active. */
@@ -113,31 +102,65 @@ export class NotificationFeed implements Feed {
     progress: Progress,
   ): Promise<NotificationFeed> {
     const address = source.primaries[primary] as Address;
-    // Managed services often refuse CONFIG. The setting then cannot be checked.
-    const [, flags = 'EA'] = arrayOf(await (await source.link(address)).ask('CONFIG', 'GET', 'notify-keyspace-events'));
-    if (!String(flags).includes('E') || !String(flags).includes('A'))
-      throw new UserError(
-        'Following without PSYNC needs keyspace notifications. Set notify-keyspace-events to EA at the source.',
-      );
-    const link = await source.connect(address);
-    return new Promise((resolve, reject) => {
-      const feed: NotificationFeed = new NotificationFeed(link, collector, progress.shard(primary), () =>
-        resolve(feed),
-      );
-      feed.ended.catch((error) => {
-        link.close();
-        reject(error);
-      });
+    const link = await source.link(address);
+    const feed = new NotificationFeed(await source.connect(address), link, collector, progress.shard(primary));
+    await feed.subscribe().catch((error) => {
+      feed.close();
+      throw error;
     });
+    return feed;
   }
 
+  /** Rejects when the subscription fails or is closed. */
   run(): Promise<never> {
     return this.ended;
   }
 
-  confirm(): void {}
+  /** The counters are read first, so every event of a change that they include has arrived by the end. */
+  async readActivity(): Promise<Activity> {
+    const { link } = this;
+    const setting = this.hasConfig ? await hasEventSetting(link) : null;
+    if (setting === false) throw new UserError(NEEDS_EVENTS);
+    this.hasConfig = setting !== null;
+    const texts = await Promise.all(['default', 'commandstats'].map((section) => link.ask('INFO', section)));
+    // Repeating the subscription changes nothing, and needs no permission that the feed does not have already.
+    await this.subscribe();
+    const info = parseInfo(texts.filter(Buffer.isBuffer).join('\n'));
+    return activityOf(link.name, info, setting === true, this.events);
+  }
+
+  private async subscribe(): Promise<void> {
+    const { subscriber } = this;
+    const confirmed = new Promise<void>((resolve) => (this.onConfirmed = resolve));
+    const silence = new Interrupted(`${subscriber.name}: the subscription does not answer`);
+    const timer = subscriber.host.after(SUBSCRIBER_TIMEOUT_MS, () => this.fail(silence));
+    this.isWaiting = true;
+    this.throttle();
+    subscriber.send(['PSUBSCRIBE', EVENT_PATTERN]);
+    await Promise.race([confirmed, this.ended]).finally(() => timer.cancel());
+    this.isWaiting = false;
+  }
+
+  private onMessage(message: Reply): void {
+    if (message instanceof ReplyError) return this.fail(errorOf(`${this.subscriber.name} refused PSUBSCRIBE`, message));
+    const [kind, , channel, key] = arrayOf(message);
+    if (String(kind) === 'psubscribe') return this.onConfirmed();
+    const [, database, event] = /^__keyevent@(\d+)__:(.*)$/s.exec(String(channel)) ?? [];
+    if (event === undefined || event === 'keymiss') return;
+    this.events++;
+    if (this.collector.addKey(Number(database), key as Buffer, true)) this.progress.pendingKeys++;
+  }
+
+  /** A confirmation waits behind the events, so they must be read even if that exceeds the limit. */
+  private throttle(): void {
+    const { subscriber } = this;
+    const isFull = !subscriber.isLost && !this.isWaiting && this.collector.bytes > MAX_CHANGE_BYTES;
+    subscriber.setPaused(isFull);
+    if (isFull) subscriber.host.after(BACKPRESSURE_POLL_MS, () => this.throttle());
+  }
 
   close(): void {
-    this.link.close();
+    this.subscriber.close();
+    this.fail(new Interrupted(`${this.subscriber.name}: the subscription was closed`));
   }
 }

@@ -1,40 +1,55 @@
-/** `copy --follow` and `--cutover`: runs sessions (follow-session.ts) until a stop or the end of the cutover. */
+/** `copy --follow` and `--cutover`: gives events to the state machine (copy/follower.ts) and performs its effects. */
+import type { Timer } from '../../base/host.js';
 import { quote } from '../../base/quoting.js';
-import { Interrupted } from '../net/errors.js';
-import { acquireLock } from '../running/named-lock.js';
-import { UserError } from '../user-error.js';
-import { pause } from '../wait.js';
-import { Comparer, type Comparison } from './compare.js';
+import { type FollowState, formatState, newState, parseState } from '../../copy/follow-state.js';
+import { Follower, type FollowerSettings } from '../../copy/follower.js';
+import type { Plan } from '../../copy/plan.js';
+import type { Effect, Event, Outcome, Status } from '../../copy/protocol.js';
+import { REAL_HOST } from '../net/client-host.js';
 import { Deployment, type Location } from '../net/deployment.js';
+import { Interrupted } from '../net/errors.js';
+import { UserError } from '../user-error.js';
+import type { Comparison } from './compare.js';
 import { FollowSession } from './follow-session.js';
-import { type FollowState, loadState, newState, saveState } from './follow-state.js';
+import type { FollowStore } from './follow-store.js';
 import { readLibraries, unionOf } from './functions.js';
-import type { Job } from './job.js';
+import { type Job, withPlan } from './job.js';
 import { scanKeys, selectKeys } from './key-reader.js';
+import { OwnedKeys } from './owned-keys.js';
+import { makePlan } from './preflight.js';
+import { waitForReplicas } from './target-guard.js';
+import { flush } from './transfer.js';
 
-export interface FollowOptions {
-  readonly statePath: string;
+export interface FollowOptions extends FollowerSettings {
+  readonly store: FollowStore;
   /** Describes the source, the target and the filters, without passwords. */
   readonly description: string;
-  /** For a cutover: the time for which the source stays paused after the verification. Otherwise null. */
-  readonly cutoverHoldMs: number | null;
-  /** Mirrors a source that has restarted without its data, instead of stopping. */
-  readonly acceptsLoss: boolean;
   readonly signal: AbortSignal;
-  onPhase(phase: 'connecting' | 'copying' | 'following' | 'cutover', lagBytes: number | null): void;
+  onStatus(status: Status): void;
 }
 
-const IDLE_MS = 20;
-const RETRY_DELAY_MS = { first: 100, most: 2000 };
-/** A cutover starts once a round takes less than this, so that the pause before the verification is short. */
-const CAUGHT_UP_MS = 1000;
-/** The pause is renewed during the cutover. If this process dies, the source accepts writes again after this time. */
-const PAUSE_LEASE_MS = 10_000;
-const TTL_TOLERANCE_MS = 1000;
+export interface FollowResult {
+  readonly outcome: Exclude<Outcome, 'failed'>;
+  /** The verification of a cutover, if it has come that far. */
+  readonly comparison: Comparison | null;
+  /** The number of things that could not be copied, including those of earlier runs. */
+  readonly problems: number;
+}
 
-export class Follower {
-  private state: FollowState | null;
+export class FollowRunner {
+  private readonly state: FollowState;
+  private readonly machine: Follower;
   private readonly earlierProblems: number;
+  private readonly host;
+  private owned: OwnedKeys | null = null;
+  private session: FollowSession | null = null;
+  /** The deployments of the session, from the moment that they are open. */
+  private opened: Deployment[] = [];
+  private reminder: Timer | null = null;
+  private wake: () => void = () => {};
+  private isAbandoned = false;
+  private comparison: Comparison | null = null;
+  private outcome: Outcome | null = null;
 
   constructor(
     private readonly source: Location,
@@ -42,156 +57,230 @@ export class Follower {
     private readonly job: Job,
     private readonly options: FollowOptions,
   ) {
-    this.state = loadState(options.statePath, options.description);
-    this.earlierProblems = this.state?.problems ?? 0;
+    this.host = source.host ?? REAL_HOST;
+    this.state = loadState(options) ?? newState(options.description, job.flushesTarget === true);
+    this.earlierProblems = this.state.problems;
+    this.machine = new Follower(this.state, options);
   }
 
-  /** The number of things that could not be copied, including those of earlier runs. */
-  get problems(): number {
+  /** Returns the plan without changing anything, for a dry run. */
+  async plan(): Promise<Plan> {
+    return (await this.openAndPlan().finally(() => this.disconnect())).plan;
+  }
+
+  async run(): Promise<FollowResult> {
+    const { signal } = this.options;
+    const stop = (): void => void this.dispatch({ kind: 'stop' });
+    signal.addEventListener('abort', stop);
+    if (signal.aborted) stop();
+    let failure: unknown = null;
+    for (let event: Event | null = { kind: 'start' }; this.outcome === null; ) {
+      try {
+        if (event === null) throw new Error('the follower waits for an effect without a result');
+        event = await this.dispatch(event);
+      } catch (error) {
+        failure = error;
+        const reason = error instanceof Error ? error.message : String(error);
+        event = { kind: 'failed', reason, isTransient: error instanceof Interrupted };
+      }
+    }
+    signal.removeEventListener('abort', stop);
+    if (this.outcome === 'failed') throw failure;
+    const hasVerdict = this.outcome === 'verified' || this.outcome === 'different';
+    return { outcome: this.outcome, comparison: hasVerdict ? this.comparison : null, problems: this.problems };
+  }
+
+  private get problems(): number {
     return this.earlierProblems + this.job.report.problems;
   }
 
-  /** Returns the verification of a cutover, or null if the signal has stopped it. */
-  async run(): Promise<Comparison | null> {
-    // Two followers would replay the same commands.
-    const lock = await acquireLock(`copy ${this.options.description}`, (caller) => caller.end());
-    if (lock === null) throw new UserError('Another process is already running this copy. Stop it first.');
-    return this.runSessions().finally(() => lock.drop());
+  /** Returns the result of the last effect. */
+  private async dispatch(event: Event): Promise<Event | null> {
+    let result: Event | null = null;
+    for (const effect of this.machine.step(event, this.host.monotonicMs()))
+      result = (await this.perform(effect)) ?? null;
+    return result;
   }
 
-  private async runSessions(): Promise<Comparison | null> {
-    const { signal } = this.options;
-    const retry = { delayMs: RETRY_DELAY_MS.first, reason: '' };
-    while (!signal.aborted) {
-      try {
-        return await this.connectAndFollow(() => Object.assign(retry, { delayMs: RETRY_DELAY_MS.first, reason: '' }));
-      } catch (error) {
-        if (signal.aborted && error instanceof UserError) break;
-        // Before the first contact, an unreachable server is more likely a wrong address than an outage.
-        if (!(error instanceof Interrupted) || this.state === null) throw error;
-        if (error.message !== retry.reason) this.job.report.note(`${error.message.replace(/\.$/, '')}. Reconnecting.`);
-        retry.reason = error.message;
-        this.options.onPhase('connecting', null);
-        await pause(retry.delayMs);
-        retry.delayMs = Math.min(2 * retry.delayMs, RETRY_DELAY_MS.most);
-      }
-    }
-    return null;
-  }
-
-  private async connectAndFollow(onFollowing: () => void): Promise<Comparison | null> {
-    const { options, job } = this;
-    const opened: { close(): void }[] = [];
-    const closeAll = (): void => {
-      for (const one of opened) one.close();
-    };
-    try {
-      const source = await Deployment.open(this.source, this.state?.sourceNodes);
-      opened.push(source);
-      const target = await Deployment.open(this.target, this.state?.targetNodes);
-      opened.push(target);
-      const state = (this.state ??= newState(options.description, await isUnused(target, job)));
-      const save = (): Promise<void> => saveState(options.statePath, Object.assign(state, { problems: this.problems }));
-      const session = new FollowSession(
-        source,
-        target,
-        { ...job, existing: 'replace' },
-        state,
-        save,
-        options.acceptsLoss,
-      );
-      opened.push(session);
-      options.onPhase('copying', null);
-      options.signal.addEventListener('abort', closeAll);
-      options.signal.throwIfAborted();
-      await session.start();
-      options.signal.removeEventListener('abort', closeAll); // from here on, a stop lets the round finish
-      return await this.follow(session, onFollowing);
-    } catch (error) {
-      if (options.signal.aborted && error === options.signal.reason) return null;
-      throw error;
-    } finally {
-      options.signal.removeEventListener('abort', closeAll);
-      closeAll();
+  private async perform(effect: Effect): Promise<Event | undefined> {
+    const { report } = this.job;
+    switch (effect.kind) {
+      case 'connect':
+        return { kind: 'connected', survey: await (await this.connect()).survey(false) };
+      case 'save':
+        this.owned?.sync();
+        this.state.problems = this.problems;
+        return void (await this.options.store.save(formatState(this.state)));
+      case 'forget-deleted':
+        return void this.owned?.settleDeletions(true);
+      case 'sleep':
+        await this.sleep(effect.ms);
+        return { kind: 'woke' };
+      case 'wake':
+        return void this.wake();
+      case 'remind':
+        // A renewal that fails needs no report of its own: the lease lapses, and the next pause meets the same error.
+        this.reminder = this.host.after(effect.ms, () => void this.renewLease().catch(ignoreUserError));
+        return undefined;
+      case 'abandon':
+        this.isAbandoned = true;
+        return void this.closeDeployments();
+      case 'disconnect':
+        return void this.disconnect();
+      case 'note':
+        return void report.note(effect.text);
+      case 'problem':
+        return void report.problem({ database: 0, key: null, reason: effect.text });
+      case 'status':
+        return void this.options.onStatus(effect.status);
+      case 'fail':
+        throw new (effect.isTransient ? Interrupted : UserError)(effect.reason);
+      case 'finish':
+        return void (this.outcome = effect.outcome);
+      default:
+        return this.performInSession(effect, this.session as FollowSession);
     }
   }
 
-  private async follow(session: FollowSession, onFollowing: () => void): Promise<Comparison | null> {
-    const { signal, cutoverHoldMs, onPhase } = this.options;
-    while (!signal.aborted) {
-      const startedAt = performance.now();
-      const hadWork = await session.round();
-      onFollowing();
-      onPhase('following', session.lagBytes);
-      if (cutoverHoldMs !== null && performance.now() - startedAt < CAUGHT_UP_MS)
-        return this.cutOver(session, cutoverHoldMs);
-      if (!hadWork) await pause(IDLE_MS);
+  private async performInSession(effect: SessionEffect, session: FollowSession): Promise<Event | undefined> {
+    const { report } = this.job;
+    switch (effect.kind) {
+      case 'count-losses':
+        return { kind: 'losses-counted', losses: await session.mirror.countLosses() };
+      case 'open-feeds':
+        return session.openFeeds(effect.from);
+      case 'flush-target':
+        await flush(session.target);
+        return { kind: 'flushed' };
+      case 'adopt-keys':
+        return void (await session.mirror.adoptKeys());
+      case 'copy':
+        await session.copy();
+        return { kind: 'copied' };
+      case 'take-changes':
+        return { kind: 'changes-taken', ...session.takeChanges() };
+      case 'apply':
+        return { kind: 'applied', ...(await session.apply(effect.audits)) };
+      case 'survey':
+        return { kind: 'surveyed', survey: await session.survey(effect.isThorough) };
+      case 'wait-for-replicas':
+        return {
+          kind: 'replicas-waited',
+          isConfirmed: await waitForReplicas(session.target, this.state.written, report),
+        };
+      case 'acknowledge':
+        return void session.acknowledge(effect.offsets, this.state.checkpoints);
+      case 'inspect-fence':
+        return { kind: 'fence-inspected', nodes: await session.fence.inspect() };
+      case 'pause':
+        await session.fence.pause(effect.ms, effect.hasReplicas);
+        return { kind: 'paused', effect };
+      case 'unpause':
+        for (const node of await session.fence.unpause()) report.note(`${node} has not confirmed CLIENT UNPAUSE.`);
+        return undefined;
+      case 'compare':
+        this.comparison = await session.compare();
+        return { kind: 'compared', isEqual: this.comparison.differences.length + this.comparison.unlisted === 0 };
+      default:
+        return effect satisfies never;
     }
-    await session.round();
-    return null;
   }
 
-  /** Pauses writes at the source, waits for zero lag and compares. The source stays paused only if all is equal. */
-  private async cutOver(session: FollowSession, holdMs: number): Promise<Comparison | null> {
-    const { source, target } = session;
-    const { signal, onPhase } = this.options;
-    const pauseFor = (ms: number): Promise<unknown> =>
-      source.onPrimaries((link) => link.call('CLIENT', 'PAUSE', ms, 'WRITE'));
-    let renewedAt = performance.now();
-    let hasLapsed = false;
-    const renew = async (): Promise<void> => {
-      await pauseFor(PAUSE_LEASE_MS);
-      hasLapsed ||= performance.now() - renewedAt >= PAUSE_LEASE_MS;
-      renewedAt = performance.now();
-    };
-    const renewal = setInterval(() => renew().catch(() => (hasLapsed = true)), PAUSE_LEASE_MS / 10);
-    let isDone = false;
-    try {
-      onPhase('cutover', null);
-      await renew();
-      // Notifications have no offset, so a feed without one counts as drained after two quiet rounds.
-      for (let quiet = 0; quiet < 2 && !signal.aborted; ) {
-        await pause(IDLE_MS);
-        quiet = (await session.round()) || !(await session.isInStep()) ? 0 : quiet + 1;
-      }
-      const compareOptions = {
-        selection: this.job.selection,
-        rechecks: 1,
-        pauseMs: IDLE_MS,
-        ttlToleranceMs: TTL_TOLERANCE_MS,
+  private async renewLease(): Promise<void> {
+    const { session } = this;
+    const paused = await this.dispatch({ kind: 'lease-due' });
+    if (paused !== null && session === this.session) await this.dispatch(paused);
+  }
+
+  private sleep(ms: number): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = this.host.after(ms, resolve);
+      this.wake = () => {
+        timer.cancel();
+        resolve();
       };
-      const onProgress = (): void => signal.throwIfAborted();
-      onProgress();
-      const comparison = await new Comparer(source, target, { ...compareOptions, onProgress }).compare();
-      await renew();
-      if (hasLapsed || (await session.round()))
-        throw new Interrupted('The source has accepted writes during the cutover.');
-      isDone = comparison.differences.length === 0;
-      if (isDone) await pauseFor(holdMs);
-      return comparison;
-    } finally {
-      clearInterval(renewal);
-      if (!isDone) await source.onPrimaries((link) => link.ask('CLIENT', 'UNPAUSE')).catch(() => {});
+    });
+  }
+
+  private async openAndPlan(): Promise<{ source: Deployment; target: Deployment; plan: Plan }> {
+    const { state, job } = this;
+    const open = async (location: Location, nodes: FollowState['sourceNodes']): Promise<Deployment> => {
+      const deployment = await Deployment.open(location, nodes);
+      this.opened.push(deployment);
+      if (this.isAbandoned) throw new Interrupted('The copy was stopped.');
+      return deployment;
+    };
+    const source = await open(this.source, state.sourceNodes);
+    const target = await open(this.target, state.targetNodes);
+    const request = { ...job, flushesTarget: state.needsFlush };
+    const mode = this.options.holdMs === null ? 'follow' : 'cutover';
+    const plan = await makePlan(source, target, { ...request, existing: 'replace' }, mode);
+    if (state.read.length === 0 && job.existing !== 'replace' && !state.needsFlush) await refuseUsedTarget(target, job);
+    return { source, target, plan };
+  }
+
+  private async connect(): Promise<FollowSession> {
+    const { state, options } = this;
+    const { source, target, plan } = await this.openAndPlan();
+    if (this.owned === null) {
+      this.owned = new OwnedKeys(options.store.files, options.store.ledgerDirectory);
+      if (state.read.length === 0) this.owned.clear();
+      else if (!this.owned.wasFound) state.ledger = 'missing';
     }
+    this.owned.settleDeletions(false);
+    const job = withPlan({ ...this.job, existing: 'replace', flushesTarget: false }, plan);
+    this.session = new FollowSession(source, target, job, state, this.owned, (event) => this.dispatch(event));
+    return this.session;
+  }
+
+  private closeDeployments(): void {
+    this.session?.closeFeeds();
+    for (const deployment of this.opened) deployment.close();
+  }
+
+  private disconnect(): void {
+    this.closeDeployments();
+    this.reminder?.cancel();
+    this.session?.fence.close();
+    this.session = null;
+    this.opened = [];
   }
 }
 
-/** Returns true if the target has no selected key and no library. Throws if it has a key that may not be replaced. */
-async function isUnused(target: Deployment, job: Job): Promise<boolean> {
+type RunnerEffect = 'connect' | 'save' | 'forget-deleted' | 'sleep' | 'wake' | 'remind' | 'abandon' | 'disconnect';
+type SessionEffect = Exclude<Effect, { kind: RunnerEffect | 'note' | 'problem' | 'status' | 'fail' | 'finish' }>;
+
+function ignoreUserError(error: unknown): void {
+  if (!(error instanceof UserError)) throw error;
+}
+
+/** Returns null if there is no file. */
+function loadState({ store, description }: FollowOptions): FollowState | null {
+  const text = store.load();
+  if (text === null) return null;
+  const state = parseState(text);
+  if (state === null)
+    throw new UserError(`${store.path} is not a state file of this version. Remove it to start again.`);
+  if (state.job !== description)
+    throw new UserError(`${store.path} belongs to another copy (${state.job}). Use --state to choose another file.`);
+  return state;
+}
+
+/** Throws if the target has a selected key or a library, which a follower would overwrite. */
+async function refuseUsedTarget(target: Deployment, { selection }: Job): Promise<void> {
   for (const database of (await target.keyCounts()).keys()) {
-    if (job.selection.sourceOf(database) === null) continue;
+    if (selection.sourceOf(database) === null) continue;
     for await (const all of scanKeys(target, database)) {
-      const [key] = await selectKeys(target, database, all, job.selection);
+      const [key] = await selectKeys(target, database, all, selection);
       if (key === undefined) continue;
-      if (job.existing === 'replace') return false;
       throw new UserError(
         `The target already has keys, such as ${quote(key.subarray(0, 100))}. Use --replace to let the copy overwrite keys.`,
       );
     }
   }
-  const [library] = job.selection.hasFunctions ? unionOf(await readLibraries(target)).keys() : [];
-  if (library === undefined || job.existing === 'replace') return library === undefined;
-  throw new UserError(
-    `The target already has the function library ${library}. Use --replace to let the copy overwrite it.`,
-  );
+  const [library] = selection.hasFunctions ? unionOf((await readLibraries(target)) ?? []).keys() : [];
+  if (library !== undefined)
+    throw new UserError(
+      `The target already has the function library ${library}. Use --replace to let the copy overwrite it.`,
+    );
 }

@@ -3,7 +3,7 @@ import { readLibrary } from '../../persistence/functions/library.js';
 import { ReplyError } from '../../resp/reply-parser.js';
 import type { Connection } from '../net/connection.js';
 import type { Deployment } from '../net/deployment.js';
-import { errorOf, isTransient } from '../net/errors.js';
+import { errorOf, isTransient, withoutArguments } from '../net/errors.js';
 import { arrayOf } from '../net/reply-decoder.js';
 import type { Job } from './job.js';
 import { isRedis6 } from '../net/server-format.js';
@@ -20,38 +20,48 @@ export function librariesOf(codes: readonly Buffer[]): Libraries {
   );
 }
 
-async function librariesOn(link: Connection): Promise<Libraries> {
-  const listed = arrayOf(await link.call('FUNCTION', 'LIST', 'WITHCODE')).map(arrayOf);
+export const NO_LIBRARIES = 'The source refuses FUNCTION LIST, so function libraries are not copied.';
+
+/** Returns the error if the node refuses FUNCTION, as managed services may. */
+async function librariesOn(link: Connection): Promise<Libraries | ReplyError> {
+  const reply = await link.ask('FUNCTION', 'LIST', 'WITHCODE');
+  if (reply instanceof ReplyError && isTransient(reply)) throw errorOf(`${link.name} refused FUNCTION LIST`, reply);
+  if (reply instanceof ReplyError) return reply;
+  const listed = arrayOf(reply).map((library) => arrayOf(library));
   return librariesOf(
     listed.map((fields) => fields[fields.findIndex((field) => String(field) === 'library_code') + 1] as Buffer),
   );
 }
 
-/** Returns the libraries of each primary. */
-export async function readLibraries(deployment: Deployment): Promise<Libraries[]> {
-  return isRedis6(deployment.format) ? [new Map()] : deployment.onPrimaries(librariesOn);
+/** Returns the libraries of each primary, or null if one of them refuses to list them. */
+export async function readLibraries(deployment: Deployment): Promise<Libraries[] | null> {
+  const all = isRedis6(deployment.format) ? [new Map()] : await deployment.onPrimaries(librariesOn);
+  return all.every((libraries) => libraries instanceof Map) ? all : null;
 }
 
 export function unionOf(all: readonly Libraries[]): Libraries {
   return new Map(all.flatMap((libraries) => [...libraries]));
 }
 
-/** Loads libraries on every primary. With `deletesOthers`, the target keeps no other library. */
+/** Loads libraries on every primary. The libraries named in `obsolete` are deleted. */
 export async function writeLibraries(
   target: Deployment,
   libraries: Libraries,
   job: Job,
-  deletesOthers = false,
+  obsolete: readonly string[] = [],
 ): Promise<void> {
   const { report, existing } = job;
   const refused = new Map<string, string>();
   if (isRedis6(target.format))
     for (const name of libraries.keys()) refused.set(name, `${target.format.name} has no functions`);
-  else if (libraries.size > 0 || deletesOthers)
+  else if (libraries.size + obsolete.length > 0)
     await target.onPrimaries(async (link) => {
       const present = await librariesOn(link);
-      for (const name of deletesOthers ? present.keys() : [])
-        if (!libraries.has(name)) await link.call('FUNCTION', 'DELETE', name);
+      if (present instanceof ReplyError) {
+        for (const name of libraries.keys()) refused.set(name, withoutArguments(present));
+        return;
+      }
+      for (const name of obsolete) if (present.has(name)) await link.call('FUNCTION', 'DELETE', name);
       for (const [name, code] of libraries) {
         if (present.get(name)?.equals(code) || (present.has(name) && existing === 'skip')) continue;
         if (present.has(name) && existing === 'error') refused.set(name, 'the target has another one with this name');

@@ -1,5 +1,6 @@
 /** What a copy selects, and what it reports. */
 import type { Glob } from '../../base/glob.js';
+import type { Plan } from '../../copy/plan.js';
 import { KEY_TYPE_NAMES } from '../../keyspace/types/modules/module-type.js';
 import type { Deployment } from '../net/deployment.js';
 import { Progress } from './progress.js';
@@ -15,6 +16,8 @@ export interface Selection {
   readonly hasType: ((name: string) => boolean) | null;
   /** Function libraries belong to no key, so a filter on keys or types leaves them out. */
   readonly hasFunctions: boolean;
+  /** True if no key is read and written under one name in one database, so that both sides may be one server. */
+  readonly isDisjoint: boolean;
 }
 
 export interface Filters {
@@ -43,10 +46,9 @@ export function selectionOf({ match, exclude, types, databases }: Filters): Sele
       (match.length === 0 || match.some((glob) => glob.matches(key))) && !exclude.some((glob) => glob.matches(key)),
     hasType: types.length === 0 ? null : (name) => includesType(types, name),
     hasFunctions: match.length === 0 && types.length === 0,
+    isDisjoint: databases.size > 0 && [...databases.values()].every((to) => !databases.has(to)),
   };
 }
-
-export const EVERYTHING = selectionOf({ match: [], exclude: [], types: [], databases: new Map() });
 
 export function isSelected(selection: Selection, { database, key, value }: Entry): boolean {
   return (
@@ -120,5 +122,20 @@ export interface Job {
   readonly psyncCommands?: ReadonlyMap<string, string>;
   /** Set if the source is known to be an AOF: the Unix time in seconds up to which it is read, or 0 for all of it. */
   readonly aofUntil?: number;
+  /** Empties the target with FLUSHALL, after everything has been checked. */
+  readonly flushesTarget?: boolean;
+  /** True if commands are passed on as in redis-shake, instead of values. */
+  readonly passesCommands?: boolean;
+  /** True if the target refuses RESTORE. */
+  readonly lacksRestore?: boolean;
+  /** Called before keys are written to a database of the target. */
+  onWrite?(database: number, entries: readonly Entry[]): void;
   readonly report: Report;
+}
+
+/** Adapts a job to what the two sides allow. */
+export function withPlan(job: Job, { reads, canRestore }: Plan): Job {
+  // A dry run does not flush, so it would report the keys that the flush removes.
+  const existing = job.isDryRun && job.flushesTarget ? 'replace' : job.existing;
+  return { ...job, existing, usesScan: job.usesScan || reads === 'scan', lacksRestore: !canRestore };
 }

@@ -1,5 +1,6 @@
 /** Reads keys from a running deployment with SCAN and DUMP. */
 import { parseInfo } from '../../client/info.js';
+import type { StreamPosition } from '../../copy/follow-state.js';
 import { type Reply, ReplyError } from '../../resp/reply-parser.js';
 import { keySlot } from '../../slots/key-slot.js';
 import { type Argument, Batch } from '../net/batch.js';
@@ -14,12 +15,6 @@ import { type Entry, valueOfPayload } from './value.js';
 
 /** The keys per batch. With SPOOL_ABOVE_BYTES, it bounds the memory for the values of one batch to 64 MB. */
 export const KEYS_PER_BATCH = 256;
-
-/** A position in the replication stream of a primary. */
-export interface StreamPosition {
-  readonly replid: string;
-  readonly offset: number;
-}
 
 export interface ReadEntry extends Entry {
   /** Where the primary's stream was when the value was read, if the caller asked for it. */

@@ -13,8 +13,9 @@
 import { TYPE } from '../../persistence/rdb-layout.js';
 import { isStream } from '../../persistence/streams/stream-builder.js';
 import { type Reply, ReplyError } from '../../resp/reply-parser.js';
-import { errorOf } from '../net/errors.js';
-import { pause } from '../wait.js';
+import { sleep } from '../net/client-host.js';
+import { errorOf, Interrupted } from '../net/errors.js';
+import { UserError } from '../user-error.js';
 import { type Argument, Batch } from '../net/batch.js';
 import type { Deployment } from '../net/deployment.js';
 import type { Job } from './job.js';
@@ -83,9 +84,10 @@ export class KeyWriter {
   }
 
   private async throttle(ms: number): Promise<void> {
-    const now = performance.now();
+    const { host } = this.target;
+    const now = host.monotonicMs();
     this.nextKeyAt = Math.max(this.nextKeyAt, now) + ms;
-    await pause(this.nextKeyAt - now);
+    await sleep(host, this.nextKeyAt - now);
   }
 
   async hasDatabase(database: number): Promise<boolean> {
@@ -100,6 +102,7 @@ export class KeyWriter {
       return;
     }
     if (this.job.isDryRun) return this.check(database, entries);
+    this.job.onWrite?.(database, entries);
     const rest = await this.writeRuns(database, entries);
     if (rest.length > 0) await this.writeEach(database, rest);
   }
@@ -182,6 +185,8 @@ export class KeyWriter {
   refusalOf(value: Value): string | null {
     const { format } = this.target;
     const { type, layout } = value;
+    if (this.job.lacksRestore && (isStream(type) || type === TYPE.MODULE_2 || !isDecodable(value)))
+      return `a value of type ${typeNameOf(value)} needs RESTORE, which the target refuses`;
     if (canLoad(format, type)) return null;
     if (!isDecodable(value)) return `${format.name} has no values of type ${typeNameOf(value)}`;
     if (isStream(type)) {
@@ -191,9 +196,16 @@ export class KeyWriter {
         ? `${format.name} cannot hold the idempotent producers of a stream`
         : null;
     }
-    return hasFieldTtlEncoding(type) && !hasFieldTtls(format)
+    return hasFieldTtlEncoding(type) && !hasFieldTtls(format) && this.hasExpiringField(value)
       ? `${format.name} cannot hold hash fields with a TTL`
       : null;
+  }
+
+  /** A hash keeps the encoding for field TTLs after the last one has been removed. */
+  private hasExpiringField(value: Value): boolean {
+    for (const commands of (this.converter ??= new ValueCommands()).pieces(Buffer.alloc(0), value))
+      if (commands.some(([name]) => name === 'HPEXPIREAT')) return true;
+    return false;
   }
 
   /** Adds a SET or RESTORE command if the value allows one. */
@@ -212,6 +224,7 @@ export class KeyWriter {
         batch.text(timeText(expireAt));
       }
     } else {
+      if (this.job.lacksRestore) return false;
       const size = type === TYPE.STRING ? readStringHeader(value).length : sizeOf(value);
       const isDivisible = type !== TYPE.MODULE_2 && isDecodable(value);
       const payload = size > MAX_PAYLOAD_BYTES && isDivisible ? null : this.payloadFor(key, value);
@@ -287,15 +300,16 @@ export class KeyWriter {
       await this.fill(staged, value);
       this.countKey(entry, await staged.publish(expireAt, replaces));
     } catch (error) {
+      if (!(error instanceof UserError) || error instanceof Interrupted) throw error;
+      await staged.remove();
       if (!(error instanceof Unwritable || error instanceof CorruptData)) throw error;
       this.refuse(entry, `this value of type ${typeNameOf(value)} cannot be written: ${error.message}`);
-      await staged.remove();
     }
   }
 
   /** Only one staged key may be in use at a time. */
   stage(database: number, key: Buffer): StagedKey {
-    const tag = this.target.isCluster ? ((this.tags ??= tagsOfSlots())[slotOf(key)] as number) : 0;
+    const tag = (this.tags ??= tagsOfSlots())[slotOf(key)] as number;
     return new StagedKey(this.target, database, key, tag);
   }
 

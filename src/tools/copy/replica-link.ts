@@ -6,18 +6,23 @@
  */
 import type { Timer } from '../../base/host.js';
 import type { Address } from '../../client/address.js';
+import type { StreamPosition } from '../../copy/follow-state.js';
+import { acknowledgedOffset } from '../../copy/lineage.js';
 import { ReplyError } from '../../resp/reply-parser.js';
 import { encodeCommand } from '../net/batch.js';
+import type { ClientHost } from '../net/client-host.js';
 import type { Connection } from '../net/connection.js';
 import type { Deployment } from '../net/deployment.js';
 import { errorOf, Interrupted, isTransient } from '../net/errors.js';
-import type { StreamPosition } from './key-reader.js';
 import type { ShardProgress } from './progress.js';
 import type { RdbScanner } from './rdb-scanner.js';
 import type { Entry } from './value.js';
 
 const EOF_MARK_BYTES = 40;
 const KEEPALIVE_MS = 1000;
+const SILENCE_MS = 60_000;
+const DURING_SNAPSHOT =
+  ' during the snapshot. If that repeats, raise client-output-buffer-limit replica and repl-timeout at the source';
 /** Valkey sends field TTLs only to a replica that names a version which has them. */
 const VALKEY_VERSION = '9.1.0';
 
@@ -30,6 +35,7 @@ export class ReplicaLink {
   hasSnapshot = false;
   /** The database that the stream has selected after the snapshot. A replica's stream does not start with SELECT. */
   database = 0;
+  streamBytes = 0;
   /** The offset to acknowledge, or null while the snapshot is being read. WAIT at the source counts it. */
   private acknowledged: number | null = null;
   private unread: Buffer | null = null;
@@ -43,6 +49,10 @@ export class ReplicaLink {
   ) {
     link.detach();
     this.keepAlive();
+  }
+
+  get host(): ClientHost {
+    return this.link.host;
   }
 
   private keepAlive(): void {
@@ -88,7 +98,7 @@ export class ReplicaLink {
       throw isTransient(error) ? failure : new PsyncRefused(failure.message);
     }
     this.position = { replid, offset: this.hasSnapshot ? Number(offset) : (from as StreamPosition).offset };
-    if (!this.hasSnapshot) this.acknowledged = this.position.offset;
+    if (!this.hasSnapshot) this.acknowledged = acknowledgedOffset(this.position.offset, false);
     this.progress.phase = this.hasSnapshot ? 'waiting' : 'stream';
     this.progress.stream.received = this.progress.stream.sent = this.position.offset;
   }
@@ -126,15 +136,17 @@ export class ReplicaLink {
   /** Returns the next bytes of the command stream. */
   async readStream(): Promise<Buffer> {
     const chunk = await this.read();
+    this.streamBytes += chunk.length;
     this.progress.stream.bytes += chunk.length;
     this.progress.stream.received += chunk.length;
     return chunk;
   }
 
-  /** Tells the source that the target has the stream up to an offset. */
-  confirm(offset: number): void {
-    if (offset === this.acknowledged) return;
-    this.acknowledged = this.progress.stream.sent = offset;
+  /** Notes that the target has the stream up to an offset, and acknowledges it to the source. */
+  confirm(offset: number, acknowledged = acknowledgedOffset(offset, false)): void {
+    this.progress.stream.sent = offset;
+    if (acknowledged === this.acknowledged) return;
+    this.acknowledged = acknowledged;
     this.acknowledge();
   }
 
@@ -142,9 +154,16 @@ export class ReplicaLink {
     const { unread } = this;
     this.unread = null;
     if (unread !== null && unread.length > 0) return unread;
-    return this.link.read().catch(() => {
-      throw new Interrupted(`${this.link.name}: the replication link was closed`);
-    });
+    // A primary sends an empty line every second while it prepares a snapshot. Only the stream itself may be idle.
+    const isOwed = this.acknowledged === null;
+    const timer = isOwed ? this.host.after(SILENCE_MS, () => this.link.close()) : null;
+    try {
+      return await this.link.read();
+    } catch {
+      throw new Interrupted(`${this.link.name}: the replication link was closed${isOwed ? DURING_SNAPSHOT : ''}`);
+    } finally {
+      timer?.cancel();
+    }
   }
 
   /** Skips the empty lines that a primary sends while it prepares a snapshot. */

@@ -1,11 +1,12 @@
 /** Chooses replicas from which to read a source, so that its primaries need not save a snapshot or serve a scan. */
 import { type Address, formatAddress } from '../../client/address.js';
-import { replicasOf } from '../../client/info.js';
+import { type Fields, replicasOf } from '../../client/info.js';
+import { sleep } from '../net/client-host.js';
+import type { Connection } from '../net/connection.js';
 import { UserError } from '../user-error.js';
-import { until } from '../wait.js';
 import type { Deployment } from '../net/deployment.js';
 import type { Job } from './job.js';
-import { isResponsive } from './lineage.js';
+import { isResponsive } from '../../copy/lineage.js';
 
 const CATCH_UP = { everyMs: 20, atMostMs: 5000 };
 
@@ -31,11 +32,19 @@ async function currentReplicaOf(source: Deployment, primary: Address): Promise<A
     const address = { host, port };
     try {
       const link = await source.connect(address);
-      const check = async (): Promise<true | null> => hasCaughtUp(await link.info('replication')) || null;
-      if (await until(check, CATCH_UP).finally(() => link.close())) return address;
+      if (await waitFor(link, hasCaughtUp).finally(() => link.close())) return address;
     } catch (error) {
       if (!(error instanceof UserError)) throw error; // otherwise, try the next replica
     }
   }
   return null;
+}
+
+async function waitFor(link: Connection, isReady: (replication: Fields) => boolean): Promise<boolean> {
+  const deadline = link.host.monotonicMs() + CATCH_UP.atMostMs;
+  while (!isReady(await link.info('replication'))) {
+    if (link.host.monotonicMs() >= deadline) return false;
+    await sleep(link.host, CATCH_UP.everyMs);
+  }
+  return true;
 }

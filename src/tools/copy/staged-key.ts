@@ -6,10 +6,16 @@ import { arrayOf } from '../net/reply-decoder.js';
 import { UserError } from '../user-error.js';
 import { type Argument, Batch } from '../net/batch.js';
 import type { Deployment } from '../net/deployment.js';
-import { slotOf } from './key-reader.js';
+import { askEach, slotOf } from './key-reader.js';
 
 /** An error that concerns one value. Any other error, such as OOM or NOPERM, ends the copy. */
 export const VALUE_ERROR = /^ERR (Bad data format|DUMP payload|string exceeds|invalid expire|The ID specified)/;
+
+const PREFIX = 'sextet-copy-in-progress:';
+
+export function isStagedName(key: Buffer): boolean {
+  return key.toString('latin1', 0, PREFIX.length) === PREFIX;
+}
 
 /** The target cannot hold a value. */
 export class Unwritable extends UserError {}
@@ -18,14 +24,14 @@ export class StagedKey {
   /** The name is fixed, so a copy that starts again removes what an interrupted one has left. */
   readonly name: Buffer;
 
-  /** In a cluster, `tag` must hash to the slot of `key`. */
+  /** `tag` must hash to the slot of `key`. A target that looks like one server may be a proxy for a cluster. */
   constructor(
     private readonly target: Deployment,
     private readonly database: number,
     private readonly key: Buffer,
     tag: number,
   ) {
-    this.name = Buffer.from(`sextet-copy-in-progress:{${tag}}`);
+    this.name = Buffer.from(`${PREFIX}{${tag}}`);
   }
 
   /** Runs commands as one transaction, and returns their replies. */
@@ -41,8 +47,9 @@ export class StagedKey {
     throw VALUE_ERROR.test(error.text) ? new Unwritable(error.text) : errorOf('The target refused a key', error);
   }
 
+  /** It uses no transaction, because a server that is out of memory refuses to queue any command. */
   async remove(): Promise<void> {
-    await this.run([['UNLINK', this.name]]);
+    await askEach(this.target, this.database, 'UNLINK', [this.name]);
   }
 
   /** Gives the value its TTL and its real name. Returns false if a key with that name exists and was kept. */

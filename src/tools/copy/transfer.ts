@@ -3,14 +3,14 @@ import { createReadStream } from 'node:fs';
 import { pipeline } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { type Address, formatAddress } from '../../client/address.js';
-import { parseClusterNodes } from '../../client/cluster-nodes.js';
 import { isGzip } from '../../node/persistence/file-kinds.js';
 import { asFileError } from '../../server/file-error.js';
 import { sizeOf } from '../aof-file.js';
 import { isZlibError } from '../rdb/gunzip.js';
 import { UserError } from '../user-error.js';
 import type { Deployment } from '../net/deployment.js';
-import { librariesOf, readLibraries, unionOf, writeLibraries } from './functions.js';
+import { distinctKeys } from './distinct-keys.js';
+import { type Libraries, librariesOf, NO_LIBRARIES, readLibraries, unionOf, writeLibraries } from './functions.js';
 import { isSelected, type Job, type Report } from './job.js';
 import { readKeys, releaseEntries, scanKeys, selectKeys } from './key-reader.js';
 import { KeyWriter } from './key-writer.js';
@@ -18,29 +18,50 @@ import type { ShardProgress } from './progress.js';
 import { RdbScanner, UnknownEncoding } from './rdb-scanner.js';
 import { PsyncRefused, ReplicaLink } from './replica-link.js';
 import { nodesToRead } from './replicas.js';
+import { TargetGuard } from './target-guard.js';
 import type { Entry } from './value.js';
 import { CorruptData } from './value-layout.js';
 
 /** The batches that may await their replies while the next one is read. */
 const BATCHES_IN_FLIGHT = 4;
 const FILE_CHUNK_BYTES = 1 << 17;
+const USE_FOLLOW = 'Use --follow --replace.';
 
 export class Transfer {
   readonly writer: KeyWriter;
+  /** The libraries in the snapshots and files that have been read. */
+  readonly snapshotLibraries: Libraries = new Map();
+  private guard: Promise<TargetGuard | null> | null = null;
 
   constructor(
     private readonly target: Deployment,
-    private readonly job: Job,
+    readonly job: Job,
   ) {
     this.writer = new KeyWriter(target, job);
     job.report.target = target;
   }
 
+  /** Prepares the target for the first write. The source must be known to be readable, because this may flush. */
+  begin(): Promise<TargetGuard | null> {
+    const { target, job } = this;
+    const prepare = async (): Promise<TargetGuard> => {
+      if (job.flushesTarget) await flush(target);
+      return TargetGuard.start(target);
+    };
+    return (this.guard ??= job.isDryRun ? Promise.resolve(null) : prepare());
+  }
+
+  /** Throws unless the target has kept everything that was written. */
+  async finish(): Promise<void> {
+    await (await this.begin())?.finish(this.job.report);
+  }
+
   /** Copies a running deployment once. */
   async fromDeployment(source: Deployment): Promise<void> {
     const { job } = this;
-    const slotMap = source.slotMap;
-    const wasMigrating = await isMigrating(source);
+    const { slotMap } = source;
+    if (source.isMigrating)
+      throw new UserError(`Slots of the source are moving, so keys could be missed. ${USE_FOLLOW}`);
     const links = job.usesScan
       ? null
       : await openReplicaLinks(await nodesToRead(source, job), job, () => 'snapshot only');
@@ -50,10 +71,14 @@ export class Transfer {
     } finally {
       for (const link of links ?? []) link.close();
     }
-    if (job.selection.hasFunctions) await writeLibraries(this.target, unionOf(await readLibraries(source)), job);
+    if (job.selection.hasFunctions) {
+      const libraries = links === null ? await readLibraries(source) : [this.snapshotLibraries];
+      if (libraries === null) job.report.noteOnce(NO_LIBRARIES);
+      else await writeLibraries(this.target, unionOf(libraries), job);
+    }
     await source.refresh();
-    if (wasMigrating || source.slotMap !== slotMap || (await isMigrating(source)))
-      throw new UserError('Slots of the source moved during the copy, so keys may be missing. Use --follow --replace.');
+    if (source.slotMap !== slotMap || source.isMigrating)
+      throw new UserError(`Slots of the source moved during the copy, so keys may be missing. ${USE_FOLLOW}`);
   }
 
   async fromSnapshot(link: ReplicaLink): Promise<void> {
@@ -67,7 +92,7 @@ export class Transfer {
     } finally {
       scanner.close();
     }
-    this.noteModuleData(scanner);
+    this.noteOtherData(scanner);
   }
 
   async byScan(source: Deployment): Promise<void> {
@@ -82,19 +107,18 @@ export class Transfer {
 
   /** Copies RDB files, which may be compressed with gzip. */
   async fromFiles(paths: readonly string[]): Promise<void> {
-    const libraries: Buffer[] = [];
     const { files } = this.job.report.progress;
     files.bytes = paths.reduce((sum, path) => sum + sizeOf(path), 0);
     for (const path of paths) {
       const scanner = new RdbScanner();
       await this.writeAll(readRdbFile(path, scanner, files));
-      this.noteModuleData(scanner);
-      libraries.push(...scanner.libraries);
+      this.noteOtherData(scanner);
     }
-    if (this.job.selection.hasFunctions) await writeLibraries(this.target, librariesOf(libraries), this.job);
+    if (this.job.selection.hasFunctions) await writeLibraries(this.target, this.snapshotLibraries, this.job);
   }
 
-  noteModuleData({ aux }: RdbScanner): void {
+  noteOtherData({ aux, libraries }: RdbScanner): void {
+    for (const [name, code] of librariesOf(libraries)) this.snapshotLibraries.set(name, code);
     if (aux.has('module-aux'))
       this.job.report.noteOnce('Module data that belongs to no key, such as search indexes, is not copied.');
   }
@@ -106,6 +130,7 @@ export class Transfer {
     try {
       for await (const { entries } of batches) {
         if (entries.length === 0) continue;
+        await (await this.begin())?.checkIfDue();
         const written = this.writer.write(entries.filter((entry) => isSelected(selection, entry))).finally(() => {
           report.read += entries.length;
           releaseEntries(entries);
@@ -113,6 +138,7 @@ export class Transfer {
         written.catch(() => {}); // thrown when its turn comes
         if (inFlight.push(written) > BATCHES_IN_FLIGHT) await inFlight.shift();
       }
+      await this.begin();
       await Promise.all(inFlight);
     } finally {
       await Promise.allSettled(inFlight);
@@ -126,14 +152,10 @@ export async function* scanSelection(
   { selection, report }: Job,
 ): AsyncGenerator<{ database: number; keys: Buffer[] }> {
   const shards = trackShards(source, report);
-  for (const database of (await source.keyCounts()).keys()) {
+  for (const [database, expected] of await source.keyCounts()) {
     if (selection.databaseFor(database) === null) continue;
-    // SCAN repeats keys only while a table shrinks, and then in neighbouring calls.
-    let previous = new Set<string>();
-    for await (const found of scanKeys(source, database, report.progress)) {
-      const fresh = found.filter((key) => !previous.has(key.toString('latin1')));
-      const keys = await selectKeys(source, database, fresh, selection);
-      previous = new Set(found.map((key) => key.toString('latin1')));
+    for await (const found of distinctKeys(scanKeys(source, database, report.progress), expected)) {
+      const keys = await selectKeys(source, database, found, selection);
       report.read += found.length - keys.length;
       yield { database, keys };
     }
@@ -195,9 +217,16 @@ export async function openReplicaLinks(
   return null;
 }
 
-/** Returns true if a slot is in the state MIGRATING or IMPORTING. */
-export async function isMigrating(deployment: Deployment): Promise<boolean> {
-  if (!deployment.isCluster) return false;
-  const tables = await deployment.onPrimaries((link) => link.ask('CLUSTER', 'NODES'));
-  return tables.some((table) => parseClusterNodes(String(table)).some(({ moves }) => moves.length > 0));
+export async function flush(target: Deployment): Promise<void> {
+  await target.onPrimaries((link) => link.call('FLUSHALL'));
+}
+
+/** Reads an RDB file to its end, so that damage is found before anything is written. Returns its number of keys. */
+export async function checkRdbFile(path: string): Promise<number> {
+  let keys = 0;
+  for await (const { entries } of readRdbFile(path, new RdbScanner())) {
+    keys += entries.length;
+    releaseEntries(entries);
+  }
+  return keys;
 }

@@ -3,6 +3,7 @@
  * following MOVED and ASK. It never reconnects: a lost link fails the call, and the caller opens a new Deployment.
  */
 import { type Address, formatAddress, resolveUnknownHost } from '../../client/address.js';
+import { parseClusterNodes } from '../../client/cluster-nodes.js';
 import { keyCountsOf } from '../../client/info.js';
 import { parseRedirect } from '../../client/redirect.js';
 import { type Reply, ReplyError } from '../../resp/reply-parser.js';
@@ -44,7 +45,7 @@ export async function withDeployment<T>(location: Location, use: (deployment: De
 }
 
 export class Deployment {
-  /** The addresses of the primaries, in the order of their names. */
+  /** The addresses of the primaries that own or import slots, in the order of their names. */
   primaries: readonly Address[] = [];
   /** The addresses of all known nodes, from which a later Deployment can start. */
   nodes: readonly Address[] = [];
@@ -54,6 +55,9 @@ export class Deployment {
   failure: Error | null = null;
   /** True if a redirect has named a node that is not among `primaries`. */
   hasNewOwner = false;
+  /** True if a slot is in the state MIGRATING or IMPORTING. */
+  isMigrating = false;
+  private epochs = '';
   private readonly owners = new Array<Address | undefined>(SLOT_COUNT);
   private readonly addresses = new Map<string, Address>();
   private readonly links = new Map<string, Promise<Connection>>();
@@ -135,9 +139,25 @@ export class Deployment {
     if (this.owners.includes(undefined))
       throw new Interrupted(`The cluster of ${formatAddress(this.seed)} has hash slots that no node serves.`);
     this.nodes = [...nodes];
-    this.primaries = [...new Set(this.owners as Address[])].sort((a, b) =>
+    const owners = [...new Set(this.owners as Address[])];
+    this.primaries = [...new Set([...owners, ...(await this.findImporters(owners))])].sort((a, b) =>
       formatAddress(a).localeCompare(formatAddress(b)),
     );
+  }
+
+  /** Returns the nodes that have keys but no slot, because their first slot is still being migrated. */
+  private async findImporters(owners: readonly Address[]): Promise<Address[]> {
+    const replies = await Promise.all(owners.map(async (owner) => (await this.link(owner)).ask('CLUSTER', 'NODES')));
+    const views = replies.map((reply) => parseClusterNodes(String(reply)));
+    const selves = views.flatMap((lines) => lines.filter(({ flags }) => flags.includes('myself')));
+    const importers = new Set(selves.flatMap(({ moves }) => moves.map(({ peerId }) => peerId)));
+    this.isMigrating = importers.size > 0;
+    this.epochs = selves.map(({ configEpoch }) => configEpoch).join();
+    for (const { id } of selves) importers.delete(id);
+    return views
+      .flat()
+      .filter(({ id, role, flags }) => importers.has(id) && role === 'primary' && !flags.includes('fail'))
+      .map(({ host, port }) => this.addressOf(host, port));
   }
 
   /** Returns one object per address, so that addresses can be compared by identity. An unknown host is the seed's. */
@@ -172,10 +192,11 @@ export class Deployment {
     };
   }
 
-  /** A text that changes whenever a slot changes its owner. */
+  /** A text that changes whenever a slot changes its owner. The epochs reveal a slot that has moved away and back. */
   get slotMap(): string {
     return this.owners
       .flatMap((owner, slot) => (owner === this.owners[slot - 1] ? [] : [slot, owner?.port, owner?.host]))
+      .concat(this.epochs)
       .join();
   }
 
@@ -319,11 +340,9 @@ export class Deployment {
       throw new Interrupted(`${describeLocation(this.location)} replied: ${result.text}`);
     if (redirect === null) return true;
     const node = this.addressOf(redirect.to.host, redirect.to.port);
+    this.hasNewOwner ||= !this.primaries.includes(node);
     if (redirect.kind === 'ASK') asked.set(unit, node);
-    else {
-      this.hasNewOwner ||= !this.primaries.includes(node);
-      this.owners[redirect.slot] = node;
-    }
+    else this.owners[redirect.slot] = node;
     return true;
   }
 

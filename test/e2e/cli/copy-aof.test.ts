@@ -8,13 +8,14 @@ import { Glob } from '../../../src/base/glob.js';
 import { AofCopy } from '../../../src/tools/copy/aof/copy.js';
 import { encodeCommand } from '../../../src/tools/net/batch.js';
 import { withDeployment } from '../../../src/tools/net/deployment.js';
-import { EVERYTHING, type Job, Report, selectionOf } from '../../../src/tools/copy/job.js';
+import { type Job, Report, selectionOf } from '../../../src/tools/copy/job.js';
 import { Transfer } from '../../../src/tools/copy/transfer.js';
 import { differences, FAR, readAll, seed } from '../../conformance/copy/data.mjs';
 import { ask, startDeployment } from '../../conformance/copy/deployments.mjs';
 import { PROJECT } from '../../support/launcher.mjs';
 
 const dir = mkdtempSync(join(tmpdir(), 'sextet-copy-test-'));
+const EVERYTHING = selectionOf({ match: [], exclude: [], types: [], databases: new Map() });
 const GROUP_BYTES = 8000;
 /** Makes its key large. */
 const LONG = 'x'.repeat(GROUP_BYTES / 4);

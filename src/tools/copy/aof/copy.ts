@@ -65,7 +65,7 @@ export class AofCopy {
   private async divide(source: AofSource): Promise<void> {
     const scanner = new RdbScanner();
     await this.transfer.writeAll(this.finalEntries(source, scanner));
-    this.transfer.noteModuleData(scanner);
+    this.transfer.noteOtherData(scanner);
     for (const code of scanner.libraries)
       this.group(FIRST_GROUP).addCommand([Buffer.from('FUNCTION'), Buffer.from('LOAD'), code], 0);
     await source.commands(

@@ -2,6 +2,13 @@
  * redis-shake's readers as sources of commands, for configurations that filter or rewrite commands. A snapshot becomes
  * commands such as RPUSH, a scan becomes RESTORE, and a replication stream or an AOF is passed on as it is.
  */
+import {
+  type Activity,
+  type AuditScope,
+  describeSilentSource,
+  sendsEvents,
+  silentScopesOf,
+} from '../../../copy/audit.js';
 import { AofReader } from '../../../persistence/aof/aof-reader.js';
 import { TYPE } from '../../../persistence/rdb-layout.js';
 import { isStream } from '../../../persistence/streams/stream-builder.js';
@@ -13,12 +20,12 @@ import { AofSource, findAof } from '../aof/source.js';
 import { ChangeCollector, parseId } from '../changes.js';
 import type { Deployment } from '../../net/deployment.js';
 import { NotificationFeed } from '../feeds.js';
-import type { Job } from '../job.js';
+import type { Job, Report } from '../job.js';
 import { askEach, readKeys, releaseEntries, selectKeys } from '../key-reader.js';
 import { RdbScanner } from '../rdb-scanner.js';
 import type { ReplicaLink } from '../replica-link.js';
 import { nodesToRead } from '../replicas.js';
-import { openReplicaLinks, readRdbFile, scanSelection, trackShards } from '../transfer.js';
+import { checkRdbFile, openReplicaLinks, readRdbFile, scanSelection, trackShards } from '../transfer.js';
 import { bytesOf, type Entry, isDecodable, payloadOf, READ_BYTES, sizeOf } from '../value.js';
 import { type Command, ValueCommands } from '../value-commands.js';
 import type { ShakeConfig } from './config.js';
@@ -33,10 +40,25 @@ const COMMANDS_PER_BATCH = 500;
 /** A scan sends a larger value element by element, as redis-shake does above its own limit. */
 const MAX_RESTORE_BYTES = 4 << 20;
 const IDLE_MS = 20;
+const EVENT_CHECK_MS = 1000;
+const SILENT_CHANGES: Record<AuditScope, string> = {
+  values: 'databases were swapped or reloaded',
+  deleted: 'keys were flushed',
+  functions: 'function libraries have changed',
+  streams: 'consumer groups have changed',
+  modules: 'module values have changed',
+};
 const MODULE_PAYLOAD_VERSION = 9;
 
 const argsOf = (command: readonly (string | number | Buffer)[]): Buffer[] =>
   command.map((arg) => (Buffer.isBuffer(arg) ? arg : Buffer.from(String(arg))));
+
+export const NEEDS_PSYNC = 'The source refuses PSYNC. Use [scan_reader].';
+
+/** Reads the files once, to find any damage. */
+export function openAof({ aof_reader: { filepath, timestamp } }: ShakeConfig, report: Report): Promise<AofSource> {
+  return AofSource.open(findAof(filepath) ?? filepath, timestamp, report);
+}
 
 export class CommandReader {
   private readonly converter = new ValueCommands();
@@ -55,14 +77,15 @@ export class CommandReader {
   }
 
   async readRdb(path: string): Promise<void> {
+    await checkRdbFile(path);
     const scanner = new RdbScanner();
     const { files } = this.job.report.progress;
     files.bytes = sizeOfFile(path);
     await this.emitSnapshot(readRdbFile(path, scanner, files), scanner);
   }
 
-  async readAof(path: string): Promise<void> {
-    const source = await AofSource.open(findAof(path) ?? path, this.config.aof_reader.timestamp, this.job.report);
+  async readAof(): Promise<void> {
+    const source = await openAof(this.config, this.job.report);
     const scanner = new RdbScanner();
     await this.emitSnapshot(source.base(scanner), scanner);
     if (this.signal.aborted) return;
@@ -77,7 +100,7 @@ export class CommandReader {
     const links = await openReplicaLinks(await nodesToRead(source, this.job), this.job, () =>
       this.config.sync_reader.sync_aof ? 'start' : 'snapshot only',
     );
-    if (links === null) throw new UserError('The source refuses PSYNC. Use [scan_reader].');
+    if (links === null) throw new UserError(NEEDS_PSYNC);
     const closeAll = (): void => links.forEach((link) => void link.close());
     this.signal.addEventListener('abort', closeAll);
     try {
@@ -94,6 +117,7 @@ export class CommandReader {
     const scanner = new RdbScanner();
     if (sync_rdb) await this.emitSnapshot(link.snapshot(scanner), scanner);
     else for await (const { entries } of link.snapshot(scanner)) releaseEntries(entries);
+    await this.emit([]);
     const reader = new AofReader(link.position.offset);
     const stream = new CommandStream(link.database);
     while (sync_aof) {
@@ -117,13 +141,16 @@ export class CommandReader {
     const failure = Promise.race(feeds.map((feed) => feed.run()));
     failure.catch(() => {}); // thrown in the loop below
     try {
+      const checkEvents = await watchEvents(feeds, report);
       const nodes = scan ? await nodesToRead(source, this.job) : source;
       for await (const { database, keys } of scan ? scanSelection(nodes, this.job) : []) {
         if (this.signal.aborted) return;
         await this.emitRestores(nodes, database, keys, false);
       }
       for (const shard of shards) shard.scan.isFinished = true;
+      await this.emit([]);
       while (ksn && !this.signal.aborted) {
+        await checkEvents();
         const clearPending = report.progress.markPending();
         for (const { database, key } of [...collector.take().keys].map(parseId))
           await this.emitChange(source, database, key);
@@ -214,6 +241,35 @@ export class CommandReader {
     }
     if (expireAt !== null) yield [['PEXPIREAT', key, bytes(expireAt)]];
   }
+}
+
+/**
+ * Returns a function that reports changes without keyspace events. The commands are filtered or rewritten here, so a
+ * comparison with the target could not find the keys.
+ */
+async function watchEvents(feeds: readonly NotificationFeed[], report: Report): Promise<() => Promise<void>> {
+  const read = (): Promise<Activity[]> => Promise.all(feeds.map((feed) => feed.readActivity()));
+  const reported = new Set<AuditScope>();
+  let [latest, readAt] = [await read(), performance.now()];
+  return async () => {
+    if (performance.now() - readAt < EVENT_CHECK_MS) return;
+    const before = latest;
+    [latest, readAt] = [await read(), performance.now()];
+    for (const [i, now] of latest.entries()) {
+      const scopes = silentScopesOf(before[i] ?? now, now);
+      const hasWritten = (now.changes ?? 0) > (before[i]?.changes ?? 0);
+      if (hasWritten && scopes.length === 0 && !sendsEvents(now))
+        throw new UserError(describeSilentSource(now.address));
+      for (const scope of scopes.filter((one) => !reported.has(one))) {
+        reported.add(scope);
+        report.problem({
+          database: 0,
+          key: null,
+          reason: `${SILENT_CHANGES[scope]} at ${now.address}, without an event`,
+        });
+      }
+    }
+  };
 }
 
 const ELEMENT_WIDTHS: Readonly<Record<string, number>> = { RPUSH: 1, SADD: 1, HMSET: 2, ZADD: 2 };

@@ -81,7 +81,7 @@ export function selectionOfShake({ filter, reader, scan_reader }: ShakeConfig): 
   };
   const skipped = reader === 'scan_reader' ? scan_reader.skip_unknown_type : [];
   const hasType = skipped.length === 0 ? null : (name: string) => !includesType(skipped, name);
-  return { databaseFor, sourceOf: databaseFor, hasKey, hasType, hasFunctions: true };
+  return { databaseFor, sourceOf: databaseFor, hasKey, hasType, hasFunctions: true, isDisjoint: false };
 }
 
 /** True if the configuration must see each command, and not only keys and their values. */

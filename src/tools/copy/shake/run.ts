@@ -6,34 +6,40 @@
  *
  *   reader ─▶ filters ─▶ Lua function ─▶ writer
  */
-import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
+import type { Plan } from '../../../copy/plan.js';
+import type { Status } from '../../../copy/protocol.js';
 import { UserError } from '../../user-error.js';
 import { pause } from '../../wait.js';
 import { copyOnce } from '../copy.js';
 import { type Deployment, describeLocation, type Location, withDeployment } from '../../net/deployment.js';
-import { Follower } from '../follow.js';
+import { exclusively, storeAt } from '../follow-store.js';
+import { FollowRunner } from '../follow.js';
 import type { Job, Report } from '../job.js';
+import { makePlan } from '../preflight.js';
 import { withTemporaryServer } from '../temporary-server.js';
+import { checkRdbFile } from '../transfer.js';
 import { locationOf, psyncCommandsOf, type ShakeConfig } from './config.js';
-import { CommandReader } from './readers.js';
+import { CommandReader, NEEDS_PSYNC, openAof } from './readers.js';
 import {
   CommandDescriber,
   needsCommands,
   passesFilters,
+  selectionOfShake,
   type ShakeCommand,
   ShakeFunction,
-  selectionOfShake,
 } from './rules.js';
 import { ShakeStatus, type Snapshot } from './status.js';
 import { type CommandWriter, DeploymentWriter, type Described, FileWriter } from './writers.js';
 
 const EXISTING = { panic: 'error', rewrite: 'replace', skip: 'skip' } as const;
+const STOPPED_EARLY = 'Stopped before all data was copied.';
 
 export class Shake {
   readonly status: ShakeStatus;
   private readonly job: Job;
   private readonly source: Location | string;
+  private latest: Status | null = null;
   private snapshot: () => Snapshot = () => ({ isConsistent: false, counts: new Map() });
 
   /** `root` is the root directory of this package. `catchStop` is called if the run can end cleanly on a signal. */
@@ -51,6 +57,7 @@ export class Shake {
       existing: EXISTING[advanced.rdb_restore_command_behavior as keyof typeof EXISTING],
       keysPerSecond: advanced.target_redis_max_qps || null,
       isDryRun: false,
+      flushesTarget: advanced.empty_db_before_sync,
       usesScan: reader === 'scan_reader',
       prefersReplica: 'prefer_replica' in table && table.prefer_replica,
       psyncCommands: psyncCommandsOf(config),
@@ -60,54 +67,115 @@ export class Shake {
     this.status = new ShakeStatus(config, report, () => this.snapshot());
   }
 
-  async run(acceptsLoss: boolean): Promise<void> {
-    const { config, job } = this;
-    if (config.writer === 'file_writer') {
-      const writer = new FileWriter(config.file_writer.filepath, config.file_writer.type);
-      return this.pipe(writer).finally(() => writer.close());
-    }
-    const target = locationOf(config.redis_writer, 'redis_writer');
-    const statePath = resolve(config.advanced.dir, 'sextet-copy.json');
-    const follows =
-      (config.reader === 'sync_reader' && config.sync_reader.sync_aof) || (job.usesScan && config.scan_reader.ksn);
-    // A follower cannot leave existing keys alone, so `skip` needs the commands.
-    const usesCommands = needsCommands(config) || (follows && job.existing === 'skip');
-    if (config.advanced.empty_db_before_sync && (usesCommands || !follows || !existsSync(statePath)))
-      await withDeployment(target, (deployment) => deployment.onPrimaries((link) => link.call('FLUSHALL')));
-    if (usesCommands) return withDeployment(target, (deployment) => this.pipe(new DeploymentWriter(deployment, job)));
-    return this.copy(target, follows ? statePath : null, acceptsLoss);
+  private get follows(): boolean {
+    const { reader, sync_reader, scan_reader } = this.config;
+    return (reader === 'sync_reader' && sync_reader.sync_aof) || (reader === 'scan_reader' && scan_reader.ksn);
   }
 
-  /** Follows if there is a `statePath`. */
-  private async copy(target: Location, statePath: string | null, acceptsLoss: boolean): Promise<void> {
-    const { config, job, source } = this;
+  /** A follower cannot leave existing keys alone, so `skip` needs the commands. */
+  private get usesCommands(): boolean {
+    return needsCommands(this.config) || (this.follows && this.job.existing === 'skip');
+  }
+
+  private get target(): Location {
+    return locationOf(this.config.redis_writer, 'redis_writer');
+  }
+
+  /** Checks everything that a run checks before its first write. */
+  async plan(): Promise<Pick<Plan, 'steps'>> {
+    const { config, source, job } = this;
+    if (!this.usesCommands && this.follows) return this.follower(false).plan();
+    if (!this.usesCommands) return copyOnce(source, this.target, { ...job, isDryRun: true }, this.root);
+    await this.withFunction(async () => {});
+    if (config.reader === 'rdb_reader') await checkRdbFile(config.rdb_reader.filepath);
+    if (config.reader === 'aof_reader') await openAof(config, job.report);
+    return this.withSource(async (from) => {
+      if (config.writer === 'redis_writer') return withDeployment(this.target, (to) => this.planCommands(from, to));
+      const name = typeof from === 'string' ? from : describeLocation(from.location);
+      return { steps: [`Read ${name}.`, `Write commands to ${config.file_writer.filepath}.`] };
+    });
+  }
+
+  /** Returns the number of things that earlier runs of the same follower could not copy. */
+  async run(acceptsLoss: boolean): Promise<number> {
+    const { config, job } = this;
+    if (!this.usesCommands) return this.copy(acceptsLoss);
+    await this.withFunction((rewrite) =>
+      this.withSource(async (from) => {
+        if (config.writer === 'file_writer') {
+          const writer = new FileWriter(config.file_writer.filepath, config.file_writer.type);
+          return this.pipe(from, rewrite, writer).finally(() => writer.close());
+        }
+        return withDeployment(this.target, async (to) => {
+          await this.planCommands(from, to);
+          const writer = new DeploymentWriter(to, job);
+          await this.pipe(from, rewrite, writer);
+          await writer.finish();
+        });
+      }),
+    );
+    return 0;
+  }
+
+  private async planCommands(source: Deployment | string, target: Deployment): Promise<Plan> {
+    const { config, job, follows } = this;
+    // A function may give the keys other names. In a single pass, it then does not read what it writes.
+    const selection = { ...job.selection, isDisjoint: config.filter.function.trim() !== '' && !follows };
+    const plan = await makePlan(
+      source,
+      target,
+      { ...job, selection, passesCommands: true },
+      follows ? 'follow' : 'once',
+    );
+    if (plan.reads === 'scan' && !job.usesScan) throw new UserError(NEEDS_PSYNC);
+    return plan;
+  }
+
+  private async copy(acceptsLoss: boolean): Promise<number> {
+    const { job, source } = this;
     const { report } = job;
-    let lagBytes: number | null | undefined;
     this.snapshot = () => ({
-      isConsistent: lagBytes === 0 || lagBytes === null,
+      isConsistent: this.latest?.phase === 'following' && !this.latest.lagBytes,
       counts: new Map([['RESTORE', { read: Math.max(report.read, report.copied), written: report.copied }]]),
     });
-    if (statePath === null || typeof source === 'string') return copyOnce(source, target, job, this.root);
-    await new Follower(source, target, job, {
-      statePath,
-      description: `${describeLocation(source)} to ${describeLocation(target)} ${JSON.stringify([config.filter, config.scan_reader.dbs])}`,
-      cutoverHoldMs: null,
-      acceptsLoss,
-      signal: this.catchStop(),
-      onPhase: (phase, lag) => (lagBytes = phase === 'following' ? lag : undefined),
-    }).run();
+    if (!this.follows) return copyOnce(source, this.target, job, this.root).then(() => 0);
+    const { outcome, problems } = await exclusively(this.description, () => this.follower(acceptsLoss).run());
+    if (outcome !== 'stopped') throw new UserError(STOPPED_EARLY);
+    return problems - report.problems;
   }
 
-  private pipe(writer: CommandWriter): Promise<void> {
+  private get description(): string {
+    const { filter, scan_reader } = this.config;
+    const sides = [this.source as Location, this.target].map(describeLocation).join(' to ');
+    return `${sides} ${JSON.stringify([filter, scan_reader.dbs])}`;
+  }
+
+  private follower(acceptsLoss: boolean): FollowRunner {
+    return new FollowRunner(this.source as Location, this.target, this.job, {
+      store: storeAt(resolve(this.config.advanced.dir, 'sextet-copy.json')),
+      description: this.description,
+      holdMs: null,
+      acceptsLoss,
+      signal: this.catchStop(),
+      onStatus: (status) => (this.latest = status),
+    });
+  }
+
+  private withSource<T>(use: (source: Deployment | string) => Promise<T>): Promise<T> {
+    return typeof this.source === 'string' ? use(this.source) : withDeployment(this.source, use);
+  }
+
+  private withFunction(use: (rewrite: ShakeFunction | null) => Promise<void>): Promise<void> {
     const code = this.config.filter.function;
-    if (code.trim() === '') return this.pipeThrough(null, writer);
+    if (code.trim() === '') return use(null);
     return withTemporaryServer(this.root, null, (location) =>
-      withDeployment(location, async (server) => this.pipeThrough(await ShakeFunction.load(server, code), writer)),
+      withDeployment(location, async (server) => use(await ShakeFunction.load(server, code))),
     );
   }
 
-  private async pipeThrough(rewrite: ShakeFunction | null, writer: CommandWriter): Promise<void> {
-    const { config, job, source } = this;
+  /** A reader emits nothing before it has opened its source, and the writer changes nothing before its first call. */
+  private async pipe(source: Deployment | string, rewrite: ShakeFunction | null, writer: CommandWriter): Promise<void> {
+    const { config, job } = this;
     const describer = new CommandDescriber();
     const counts = new Map<string, { read: number; written: number }>();
     const counted = (commands: readonly Described[], field: 'read' | 'written'): void => {
@@ -142,11 +210,9 @@ export class Shake {
       isConsistent: waiting === 0 && reader.isFollowing,
       counts,
     });
-    const readServer = (deployment: Deployment): Promise<void> =>
-      job.usesScan ? reader.scan(deployment) : reader.sync(deployment);
-    if (typeof source !== 'string') await withDeployment(source, readServer);
-    else await (config.reader === 'aof_reader' ? reader.readAof(source) : reader.readRdb(source));
-    await queue;
-    if (signal.aborted && !reader.isFollowing) throw new UserError('Stopped before all data was copied.');
+    if (typeof source !== 'string') await (job.usesScan ? reader.scan(source) : reader.sync(source));
+    else await (config.reader === 'aof_reader' ? reader.readAof() : reader.readRdb(source));
+    await emit([]);
+    if (signal.aborted && !reader.isFollowing) throw new UserError(STOPPED_EARLY);
   }
 }

@@ -10,6 +10,7 @@ import { idOf, SPLITTABLE } from '../changes.js';
 import type { Deployment } from '../../net/deployment.js';
 import type { Job } from '../job.js';
 import { askEach, slotOf } from '../key-reader.js';
+import { Transfer } from '../transfer.js';
 import type { CommandInfo, ShakeCommand } from './rules.js';
 
 export type Described = readonly [command: ShakeCommand, info: CommandInfo];
@@ -25,14 +26,22 @@ export class DeploymentWriter implements CommandWriter {
   /** The commands that wait, by database and slot. The commands of a slot run as one transaction, so in order. */
   private readonly pending = new Map<number, Map<number, (readonly Buffer[])[]>>();
 
+  private readonly transfer: Transfer;
+
   constructor(
     private readonly target: Deployment,
     private readonly job: Job,
   ) {
-    job.report.target = target;
+    this.transfer = new Transfer(target, job);
+  }
+
+  /** Throws unless the target has kept everything that was written. */
+  finish(): Promise<void> {
+    return this.transfer.finish();
   }
 
   async write(commands: readonly Described[]): Promise<void> {
+    await (await this.transfer.begin())?.checkIfDue();
     await this.claimKeys(commands);
     for (const [{ database, args, value }, { name, keyIndexes }] of commands) {
       const keys = keyIndexes.map((i) => args[i] as Buffer);
@@ -107,15 +116,14 @@ export class DeploymentWriter implements CommandWriter {
 }
 
 export class FileWriter implements CommandWriter {
-  private readonly file: number;
+  /** Null until the first write, so that a run that fails to open its source leaves an existing file alone. */
+  private file: number | null = null;
   private database = 0;
 
   constructor(
     private readonly path: string,
     private readonly type: string,
-  ) {
-    this.file = withFile(path, () => openSync(path, 'w', 0o600));
-  }
+  ) {}
 
   async write(commands: readonly Described[]): Promise<void> {
     const parts = commands.flatMap(([{ database, args }, info]) => {
@@ -126,7 +134,7 @@ export class FileWriter implements CommandWriter {
       this.database = database;
       return [...select, this.type === 'json' ? jsonLine(database, args, info) : this.encode(args)];
     });
-    withFile(this.path, () => writeFileSync(this.file, Buffer.concat(parts)));
+    withFile(this.path, () => writeFileSync((this.file ??= openSync(this.path, 'w', 0o600)), Buffer.concat(parts)));
   }
 
   /** A line of type `cmd` is quoted as redis-cli reads it. */
@@ -141,9 +149,11 @@ export class FileWriter implements CommandWriter {
   }
 
   close(): void {
+    const { file } = this;
+    if (file === null) return;
     withFile(this.path, () => {
-      fsyncSync(this.file);
-      closeSync(this.file);
+      fsyncSync(file);
+      closeSync(file);
     });
   }
 }

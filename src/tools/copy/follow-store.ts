@@ -1,0 +1,49 @@
+/** Where a follower keeps its state file and its key ledger. */
+import { readFileSync } from 'node:fs';
+import type { Files } from '../../base/host.js';
+import { byteString } from '../../base/text.js';
+import { codeOf } from '../../server/file-error.js';
+import { RealFiles } from '../../server/files.js';
+import { acquireLock } from '../running/named-lock.js';
+import { UserError, withFile } from '../user-error.js';
+import { writeAtomically } from './files.js';
+
+export interface FollowStore {
+  /** The path of the state file, for messages. */
+  readonly path: string;
+  readonly files: Files;
+  readonly ledgerDirectory: string;
+  /** Returns null if there is no state file. */
+  load(): string | null;
+  /** A crash leaves either the old text or the new. */
+  save(text: string): Promise<void>;
+}
+
+export function storeAt(path: string): FollowStore {
+  const read = (): string | null => {
+    try {
+      return readFileSync(path, 'utf8');
+    } catch (error) {
+      if (codeOf(error) === 'ENOENT') return null;
+      throw error;
+    }
+  };
+  return {
+    path,
+    files: new RealFiles(),
+    ledgerDirectory: byteString(`${path}.keys`),
+    load: () => withFile(path, read),
+    save: (text) => writeAtomically(path, text),
+  };
+}
+
+/** Two followers of one copy would replay the same commands. The state must be loaded inside `run`. */
+export async function exclusively<T>(description: string, run: () => Promise<T>): Promise<T> {
+  const lock = await acquireLock(`copy ${description}`, (caller) => caller.end());
+  if (lock === null) throw new UserError('Another process is already running this copy. Stop it first.');
+  try {
+    return await run();
+  } finally {
+    await lock.drop();
+  }
+}

@@ -1,0 +1,286 @@
+/**
+ * Makes keys of the target equal to the source's present values, for a follower. All of it is safe to repeat.
+ *
+ * A key is deleted in the target only if the source lacks it and its name belongs to the copy: the copy has written
+ * it, or the source is known to have had it.
+ */
+import { type Address, formatAddress } from '../../client/address.js';
+import type { AuditScope } from '../../copy/audit.js';
+import type { FollowState } from '../../copy/follow-state.js';
+import type { Applied, Losses } from '../../copy/protocol.js';
+import { KEY_TYPE_NAMES } from '../../keyspace/types/modules/module-type.js';
+import { ReplyError } from '../../resp/reply-parser.js';
+import { Batch } from '../net/batch.js';
+import type { Deployment } from '../net/deployment.js';
+import { errorOf, isTransient, withoutArguments } from '../net/errors.js';
+import { arrayOf } from '../net/reply-decoder.js';
+import { isRedis6 } from '../net/server-format.js';
+import { Spool } from '../net/spool.js';
+import { type Changes, idOf, parseId } from './changes.js';
+import { Comparer } from './compare.js';
+import { type Libraries, NO_LIBRARIES, readLibraries, unionOf, writeLibraries } from './functions.js';
+import { isSelected, type Job } from './job.js';
+import { askEach, KEYS_PER_BATCH, readKeys, releaseEntries, scanKeys, selectKeys, slotOf } from './key-reader.js';
+import type { KeyWriter } from './key-writer.js';
+import { LargeKeys, type Replay } from './large-keys.js';
+import type { OwnedKeys } from './owned-keys.js';
+import { waitForReplicas } from './target-guard.js';
+
+export const TTL_TOLERANCE_MS = 1000;
+const MAX_PENDING_DELETIONS = 100_000;
+
+const isCoreType = (type: string): boolean => (KEY_TYPE_NAMES as readonly string[]).includes(type);
+const hasEvents = (type: string): boolean => (isCoreType(type) && type !== 'stream') || type === 'ReJSON-RL';
+const AUDITED_TYPES = {
+  values: () => true,
+  streams: (type: string) => type === 'stream',
+  modules: (type: string) => type !== 'stream' && !hasEvents(type),
+};
+
+export interface MirrorOptions {
+  readonly source: Deployment;
+  readonly target: Deployment;
+  readonly job: Job;
+  readonly writer: KeyWriter;
+  readonly owned: OwnedKeys;
+  readonly state: FollowState;
+  /** Must be awaited between reading from the source and writing what was read. */
+  beforeWrite(): Promise<void>;
+}
+
+export class Mirror {
+  readonly large = new LargeKeys();
+  /** True if changes come from replication streams, whose positions allow a replay. */
+  hasStreams = false;
+  private dumpMs = 0;
+
+  constructor(private readonly options: MirrorOptions) {}
+
+  async apply(changes: Changes, audits: readonly AuditScope[]): Promise<Applied> {
+    const { source, job } = this.options;
+    this.dumpMs = 0;
+    if (changes.hasFlush || changes.hasSlotMove) this.large.clear();
+    await this.findKeysOfUnknown(changes);
+    await this.replay(changes);
+    await this.copyKeys([...changes.keys], (id) => !changes.unproven.has(id));
+    const { dumpMs } = this;
+    const [startedAt, before] = [source.host.monotonicMs(), job.report.copied + job.report.deleted];
+    const differing = await this.auditValues(audits);
+    const keptKeys = audits.includes('deleted') ? await this.prune() : null;
+    if (changes.hasFunctions || audits.includes('functions')) await this.copyLibraries(null, changes.hasFunctions);
+    const auditMs = audits.length > 0 ? source.host.monotonicMs() - startedAt : 0;
+    return { dumpMs, auditMs, repaired: job.report.copied + job.report.deleted - before, differing, keptKeys };
+  }
+
+  private async findKeysOfUnknown(changes: Changes): Promise<void> {
+    const { source, job } = this.options;
+    for (const { database, args } of changes.unknown) {
+      if (job.selection.databaseFor(database) === null) continue;
+      const link = await source.link(source.primaries[0] as Address);
+      const reply = await link.ask('COMMAND', 'GETKEYS', ...args);
+      for (const key of (arrayOf(reply) as Buffer[]).filter(job.selection.hasKey))
+        changes.addKey(idOf(database, key), false);
+      if (!(reply instanceof ReplyError)) continue;
+      if (isTransient(reply)) throw errorOf(`${link.name} refused COMMAND GETKEYS`, reply);
+      const name = String(args[0]).slice(0, 64).toUpperCase();
+      if (reply.text.includes('no key arguments')) job.report.noteOnce(`${name} changes no key, and is not copied.`);
+      else job.report.problem({ database, key: null, reason: `the keys of ${name}: ${withoutArguments(reply)}` });
+    }
+  }
+
+  /** Replays the commands on large keys. A key for which that is not certain to be right is added to `changes.keys`. */
+  private async replay({ commands, keys }: Changes): Promise<void> {
+    const { target, job, beforeWrite } = this.options;
+    const replays: (Replay & { id: string; database: number; key: Buffer })[] = [];
+    for (const [id, all] of commands) {
+      const name = parseId(id);
+      const replay = keys.has(id) ? 'read-again' : this.large.replayOf(id, name.key, all, target.host.wallMs());
+      if (replay === 'read-again') keys.add(id);
+      else if (replay !== 'current') replays.push({ ...replay, ...name, id });
+    }
+    if (replays.length > 0) await beforeWrite();
+    for (const database of new Set(replays.map((one) => one.database))) {
+      const own = replays.filter((one) => one.database === database);
+      const batch = new Batch(job.selection.databaseFor(database) as number);
+      for (const { commands, key } of own) batch.addTransaction(commands).endUnit(slotOf(key));
+      const results = await target.run(batch);
+      for (const [i, { id, checks }] of own.entries()) {
+        const replies = arrayOf(results[i]);
+        if (checks.some((at) => replies[at] !== 1) || replies.some((reply) => reply instanceof ReplyError))
+          keys.add(id);
+      }
+      const streams = own.filter(({ id, hasGroupChange }) => hasGroupChange && !keys.has(id)).map(({ key }) => key);
+      await this.copyReadCounters(database, streams);
+    }
+  }
+
+  /**
+   * Copies the position and `entries-read` of each consumer group. They may be ahead of the replay, and the target may
+   * lack the group and refuse them. In both cases a later command of the stream leads here again.
+   */
+  private async copyReadCounters(database: number, keys: readonly Buffer[]): Promise<void> {
+    const { source, target, job, beforeWrite } = this.options;
+    if (keys.length === 0 || isRedis6(source.format) || isRedis6(target.format)) return;
+    const [reads, writes] = [new Batch(database), new Batch(job.selection.databaseFor(database) as number)];
+    for (const key of keys) reads.add(['XINFO', 'GROUPS', key]).endUnit(slotOf(key));
+    for (const [i, groups] of (await source.run(reads)).entries())
+      for (const fields of arrayOf(groups).map((group) => arrayOf(group))) {
+        const key = keys[i] as Buffer;
+        const at = (name: string): number => fields.findIndex((one, n) => n % 2 === 0 && String(one) === name) + 1;
+        const [group, id] = [fields[at('name')] as Buffer, fields[at('last-delivered-id')] as Buffer];
+        const read = String(fields[at('entries-read')] ?? -1);
+        writes.add(['XGROUP', 'SETID', key, group, id, 'ENTRIESREAD', read]).endUnit(slotOf(key));
+      }
+    await beforeWrite();
+    await target.run(writes);
+  }
+
+  /** `hasExisted` tells whether the source is known to have had a key. */
+  async copyKeys(ids: readonly string[], hasExisted: (id: string) => boolean): Promise<void> {
+    const parsed = ids.map(parseId);
+    for (const database of new Set(parsed.map((one) => one.database))) {
+      const keys = parsed.filter((one) => one.database === database).map(({ key }) => key);
+      // With a filter on types, the source's key may have been one that the copy leaves out.
+      const isKnown = (key: Buffer): boolean =>
+        this.options.job.selection.hasType === null && hasExisted(idOf(database, key));
+      for (let at = 0; at < keys.length; at += KEYS_PER_BATCH)
+        await this.copyBatch(database, keys.slice(at, at + KEYS_PER_BATCH), isKnown);
+    }
+  }
+
+  /** A key that the source lacks is deleted if `isOurs` or the ledger says so. */
+  private async copyBatch(database: number, all: readonly Buffer[], isOurs: (key: Buffer) => boolean): Promise<void> {
+    const { source, job, writer, owned, beforeWrite } = this.options;
+    const { selection, report } = job;
+    const keys = await selectKeys(source, database, all, selection);
+    const startedAt = source.host.monotonicMs();
+    const read = await readKeys(source, database, keys, (key) => this.large.has(idOf(database, key)));
+    if (read.some((entry) => entry?.value.bytes instanceof Spool)) this.dumpMs += source.host.monotonicMs() - startedAt;
+    try {
+      await beforeWrite();
+      const entries = read.map((entry) => (entry !== null && isSelected(selection, entry) ? entry : null));
+      const problems = report.problems;
+      await writer.write(entries.filter((entry) => entry !== null));
+      const isExact = this.hasStreams && report.problems === problems;
+      for (const [i, key] of keys.entries()) this.large.note(idOf(database, key), (isExact && entries[i]) || null);
+      const written = new Set(keys.filter((_, i) => entries[i] !== null));
+      const absent = all.filter((key) => !written.has(key));
+      for (const key of absent) this.large.note(idOf(database, key), null);
+      const inTarget = selection.databaseFor(database) as number;
+      await this.remove(
+        inTarget,
+        absent.filter((key) => isOurs(key) || owned.has(inTarget, key)),
+      );
+    } finally {
+      releaseEntries(read);
+    }
+  }
+
+  /** Deletes keys in a database of the target, except those of a type that the filters leave out. */
+  private async remove(database: number, keys: readonly Buffer[]): Promise<void> {
+    const { target, job, writer, owned, state } = this.options;
+    if (keys.length === 0 || !(await writer.hasDatabase(database))) return;
+    const selected = await selectKeys(target, database, keys, job.selection);
+    for (const removed of await askEach(target, database, 'UNLINK', selected)) job.report.deleted += Number(removed);
+    owned.noteDeleted(database, keys);
+    if (owned.pendingDeletions >= MAX_PENDING_DELETIONS)
+      owned.settleDeletions(await waitForReplicas(target, state.written, job.report));
+  }
+
+  /** Copies the keys of the audited types whose values differ. Returns the nodes on which an event was due. */
+  private async auditValues(audits: readonly AuditScope[]): Promise<string[]> {
+    const { source, target, job } = this.options;
+    const tests = audits.flatMap((scope) => (scope in AUDITED_TYPES ? [AUDITED_TYPES[scope as 'values']] : []));
+    if (tests.length === 0) return [];
+    const hasType = (type: string): boolean =>
+      tests.some((test: (type: string) => boolean) => test(type)) && job.selection.hasType?.(type) !== false;
+    const selection = audits.includes('values') ? job.selection : { ...job.selection, hasType };
+    const comparer = new Comparer(source, target, { selection, ttlToleranceMs: TTL_TOLERANCE_MS });
+    const differing = new Set<string>();
+    for (const database of (await source.keyCounts()).keys())
+      for await (const all of selection.databaseFor(database) === null ? [] : scanKeys(source, database)) {
+        const differences = await comparer.compareKeys(database, await selectKeys(source, database, all, selection));
+        if (differences.length === 0) continue;
+        const { problems } = job.report;
+        const keys = differences.map(({ key }) => key);
+        await this.copyBatch(database, keys, () => false);
+        // A key that the target refuses differs without having changed.
+        for (const { key, type } of job.report.problems === problems ? differences : [])
+          if (hasEvents(type ?? '')) differing.add(formatAddress(source.ownerOf(slotOf(key))));
+      }
+    return [...differing];
+  }
+
+  /** Yields the selected keys of the target, divided by whether the source has them. */
+  private async *targetKeys(): AsyncGenerator<{
+    database: number;
+    inTarget: number;
+    shared: Buffer[];
+    missing: Buffer[];
+  }> {
+    const { source, target, job } = this.options;
+    for (const inTarget of (await target.keyCounts()).keys()) {
+      const database = job.selection.sourceOf(inTarget);
+      if (database === null || !(await source.hasDatabase(database))) continue;
+      for await (const all of scanKeys(target, inTarget)) {
+        const keys = await selectKeys(target, inTarget, all, job.selection);
+        const exists = await askEach(source, database, 'EXISTS', keys);
+        const [shared, missing] = [keys.filter((_, i) => exists[i] !== 0), keys.filter((_, i) => exists[i] === 0)];
+        yield { database, inTarget, shared, missing };
+      }
+    }
+  }
+
+  /** Deletes the copy's keys that the source lacks. Returns the number of other such keys, which are kept. */
+  private async prune(): Promise<number> {
+    let kept = 0;
+    for await (const { database, inTarget, missing } of this.targetKeys()) {
+      const own = missing.filter((key) => this.options.owned.has(inTarget, key));
+      kept += missing.length - own.length;
+      if (own.length > 0) await this.copyBatch(database, own, () => true);
+    }
+    return kept;
+  }
+
+  async adoptKeys(): Promise<void> {
+    const { owned } = this.options;
+    owned.clear();
+    for await (const { inTarget, shared } of this.targetKeys())
+      owned.add(
+        inTarget,
+        shared.map((key) => ({ key })),
+      );
+  }
+
+  /** Without a ledger, every key of the target counts as copied. */
+  async countLosses(): Promise<Losses[]> {
+    const { source, owned, state } = this.options;
+    const losses = new Map<string, { address: string; copied: number; lost: number }>();
+    for await (const { inTarget, shared, missing } of this.targetKeys())
+      for (const [i, key] of [...missing, ...shared].entries()) {
+        if (state.ledger !== 'missing' && !owned.has(inTarget, key)) continue;
+        const address = formatAddress(source.ownerOf(slotOf(key)));
+        const counts = losses.get(address) ?? { address, copied: 0, lost: 0 };
+        losses.set(address, { address, copied: counts.copied + 1, lost: counts.lost + Number(i < missing.length) });
+      }
+    return [...losses.values()];
+  }
+
+  /** `inSnapshots` are used if the source refuses FUNCTION. `hasChanged` means that its stream had such a command. */
+  async copyLibraries(inSnapshots: Libraries | null, hasChanged = false): Promise<void> {
+    const { source, target, job, state, beforeWrite } = this.options;
+    if (!job.selection.hasFunctions) return;
+    const listed = await readLibraries(source);
+    const libraries = listed === null ? inSnapshots : unionOf(listed);
+    if (libraries === null) {
+      const reason = 'function libraries have changed, and the source refuses FUNCTION LIST';
+      return hasChanged ? job.report.problem({ database: 0, key: null, reason }) : job.report.noteOnce(NO_LIBRARIES);
+    }
+    const obsolete = state.libraries.filter((name) => !libraries.has(name));
+    if (libraries.size + obsolete.length === 0) return;
+    state.libraries = [...obsolete, ...libraries.keys()];
+    await beforeWrite();
+    await writeLibraries(target, libraries, job, obsolete);
+    if (await waitForReplicas(target, state.written, job.report)) state.libraries = [...libraries.keys()];
+  }
+}

@@ -1,0 +1,36 @@
+/** Reads the status of each primary of a deployment, in the order of `deployment.primaries`. */
+import type { Fields } from '../../client/info.js';
+import { type NodeStatus, statusOf } from '../../copy/lineage.js';
+import type { Deployment } from '../net/deployment.js';
+
+/** The fields of a status that may be a second old. */
+const STEADY_FIELDS = /^(run_id|maxmemory|maxmemory_policy|shutdown_in_milliseconds)$/;
+
+export function readStatuses(deployment: Deployment): Promise<NodeStatus[]> {
+  return new StatusReader(deployment, []).read(true);
+}
+
+/** A follower asks in every round, and a whole INFO would cost a server more than the round itself. */
+export class StatusReader {
+  private readonly latest = new Map<string, Fields>();
+
+  /** `volatile` are the sections of INFO that must be current in every status. */
+  constructor(
+    private readonly deployment: Deployment,
+    private readonly volatile: readonly string[],
+  ) {}
+
+  /** Unless `isFull`, the other sections come from an earlier call. */
+  read(isFull: boolean): Promise<NodeStatus[]> {
+    return this.deployment.onPrimaries(async (link) => {
+      const earlier = isFull ? undefined : this.latest.get(link.name);
+      if (earlier === undefined) {
+        const info = await link.info('default');
+        this.latest.set(link.name, new Map([...info].filter(([name]) => STEADY_FIELDS.test(name))));
+        return statusOf(link.name, info);
+      }
+      const sections = await Promise.all(this.volatile.map((section) => link.info(section)));
+      return statusOf(link.name, new Map([earlier, ...sections].flatMap((fields) => [...fields])));
+    });
+  }
+}
