@@ -188,6 +188,10 @@ export const PARTS = [
     ci: [2, 10, '--servers real'],
     long: ['--huge', '--huge --scan'],
   }),
+  part('copy-sim', '`sextet copy` in the simulator, against its six guarantees', 'bin/sextet.js sim --copy', {
+    ci: [2, 25, '--from 11 --seeds 15'],
+    long: ['--seeds 1000'],
+  }),
   part('copy-memory', 'the memory of copy, compare, backup and restore with huge keys', js('copy/memory.mjs')),
   part('copy-follow', '`sextet copy --follow` under writers, kills, failovers and reshards', js('copy/follow.mjs'), {
     long: ['', '--rounds 30 --source ours --target ours'],
@@ -223,6 +227,9 @@ export const PARTS = [
   part('reference-servers', 'the launcher starts Valkey and Redis 8 (downloads them)', js('servers.mjs')),
   part('mutations-unit', 'the unit tests catch each seeded fault', 'test/mutation/faults.mjs'),
   part('mutations-sim', 'the simulator catches each seeded fault', 'test/mutation/mutations.mjs'),
+  part('mutations-copy', 'the simulator catches each removed safeguard of `sextet copy`', 'test/mutation/copy.mjs', {
+    ci: [2, 30, 'same-data prunes evictions not-paused assumed acknowledges'],
+  }),
   part('allocations', 'commands allocate nothing on the JavaScript heap', 'bench/allocations.mjs'),
   part('platform-wine', 'smoke test with Node for Windows under Wine', 'test/platforms/smoke.mjs wine'),
   part('platform-runtimes', 'smoke test on Node 20 to 26, Bun and Deno (downloads them)', 'test/platforms/smoke.mjs', {

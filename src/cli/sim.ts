@@ -7,6 +7,7 @@ import { KNOWN_BUGS, type Scenario, SCENARIOS, traceScenario } from '../sim/scen
 import { NODE_TIMEOUT_MS, USUAL, usualFor } from '../sim/setting.js';
 import { shrink } from '../sim/shrink.js';
 import { MAX_NODES } from './common-options.js';
+import { runCopySeeds } from './copy/sim.js';
 import { runSentinelSeeds } from './sentinel/sim.js';
 import {
   flagOption,
@@ -43,6 +44,7 @@ const OPTIONS = {
     env: 'SEXTET_REPLICAS',
   }),
   sentinel: flagOption('--sentinel', 'simulate a primary with replicas and sentinels instead of a cluster'),
+  copy: flagOption('--copy', 'simulate "sextet copy" between two deployments instead of a cluster'),
   seeds: withDefault(
     integerOption('--seeds <n>', 'number of seeds to run', { min: 1, max: MAX_SEED, env: 'SEXTET_SEEDS' }),
     200,
@@ -74,11 +76,13 @@ export const simCommand: Subcommand<typeof OPTIONS> = {
 export async function runSim(options: SimOptions, terminal: Terminal): Promise<number> {
   const { args, seed, from, minutes, seeds } = options;
   const [arg, name, ...more] = args;
-  if (options.sentinel) {
+  if (options.sentinel && options.copy) throw new UsageError('--sentinel and --copy cannot be used together');
+  if (options.sentinel || options.copy) {
+    const [flag, runRange] = options.copy ? ['--copy', runCopySeeds] : ['--sentinel', runSentinelSeeds];
     if (arg !== undefined || options.nodes !== null || options.replicas !== null || (seed !== null && from !== null))
-      throw new UsageError('--sentinel takes only --minutes, and either --seed or --seeds with --from');
+      throw new UsageError(`${flag} takes only --minutes, and either --seed or --seeds with --from`);
     const chaosMs = minutes === null ? null : minutes * MINUTE;
-    return runSentinelSeeds({ seed, from: from ?? FIRST_SEED, count: seeds, chaosMs }, terminal);
+    return runRange({ seed, from: from ?? FIRST_SEED, count: seeds, chaosMs }, terminal);
   }
   if (arg !== undefined && isLink(arg)) return replayLink(linkArgument(options), terminal);
   if (arg !== undefined && arg !== 'story') throw new UsageError(describeUnknownArgument(arg));

@@ -15,8 +15,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { build } from 'esbuild';
-import { chosenRows, exchanged, proveRows, ROOT } from './exchange.mjs';
+import { bundleWith } from './bundle.mjs';
+import { chosenRows, proveRows } from './exchange.mjs';
 
 const SEEDS = 50;
 /** A mutated node can loop forever. */
@@ -83,31 +83,11 @@ async function proveAll(args) {
   const folder = mkdtempSync(join(tmpdir(), 'sextet-mutations-'));
   await proveRows(chosenRows(MUTATIONS, args), async (row) => {
     const bundle = join(folder, `${row[0]}.mjs`);
-    await bundleWith(row, bundle);
+    await bundleWith(row, ENTRY, bundle);
     const { seed, rule } = caughtIn(bundle, from, row[4]);
     return seed === null ? { missedAs: rule } : { by: `${String(seed).padStart(10)}  ${rule}` };
   });
   rmSync(folder, { recursive: true });
-}
-
-/** Bundles the simulator with one mutation. Only the bundle is written. */
-async function bundleWith(row, outfile) {
-  const { path, contents } = exchanged(row);
-  const take = (asked) => (asked.path === path ? { contents, loader: 'ts' } : null);
-  await build({
-    stdin: { contents: ENTRY, resolveDir: ROOT, loader: 'ts' },
-    plugins: [{ name: row[0], setup: ({ onLoad }) => onLoad({ filter: /\.ts$/ }, take) }],
-    outfile,
-    bundle: true,
-    platform: 'node',
-    target: 'node20.19',
-    format: 'esm',
-    define: { SEXTET_VERSION: '"mutant"' },
-    banner: {
-      js: `import { createRequire } from 'node:module'; const require = createRequire('${pathToFileURL(ROOT)}/');`,
-    },
-    logLevel: 'warning',
-  });
 }
 
 function caughtIn(bundle, from, scenario) {

@@ -25,7 +25,7 @@ import type { Party } from './network.js';
 /** Thrown through the node's code to terminate the simulated process. */
 export class Halt extends Error {}
 
-const START_WALL_MS = 1_700_000_000_000;
+export const START_WALL_MS = 1_700_000_000_000;
 const GIGABYTE = 1024 ** 3;
 /**
  * The number of clock reads per event that take no virtual time once Lua is loaded. Each further read advances virtual

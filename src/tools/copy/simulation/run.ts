@@ -1,0 +1,341 @@
+/**
+ * Seeded runs of `sextet copy` between simulated deployments, which check the guarantees of docs/COPY.md. A seed draws
+ * the shapes, profiles and permissions of both sides, and one of four scripts:
+ *
+ *   refusal   a copy that must not start, or a dry run ─▶ nothing has changed
+ *   once      faults during a single copy ─▶ exit code 0 only with all keys
+ *   follow    faults under writers ─▶ all faults end ─▶ the target catches up, or a stop exits with 0 and it has
+ *   cutover   faults during the pause ─▶ verified ─▶ failovers and writes at the source
+ */
+import { PROFILE_NAMES } from '../../../base/profiles.js';
+import { Random } from '../../../sim/random.js';
+import type { Violation } from '../../../sim/simulation/simulation.js';
+import { DATA_FAULTS, FAULT_MS, type Fault, failOver, SERVER_FAULTS } from './faults.js';
+import { addressOf, ask, type Shape } from './side.js';
+import { type Command, GUARANTEES, HOLD_MS, type Setting, World } from './world.js';
+
+export const SCRIPTS = ['refusal', 'once', 'follow', 'cutover'] as const;
+type Script = (typeof SCRIPTS)[number];
+
+export const DEFAULT_CHAOS_MS = 12_000;
+/** Long enough for a silent connection to time out and for the audits to run. */
+const SETTLE_MS = 100_000;
+/** The workload's keys with a short TTL are gone after this time. */
+const EXPIRY_MS = 1500;
+const MANAGED = '-@dangerous +info +keys';
+
+export interface CopyRunOptions {
+  readonly seed: number;
+  /** The virtual time during which faults begin. */
+  readonly chaosMs: number;
+  readonly isTraced: boolean;
+}
+
+export interface CopyRunResult {
+  readonly script: Script;
+  readonly violation: Violation | null;
+  readonly virtualMs: number;
+  readonly faults: number;
+  readonly checksum: string;
+  readonly trace: readonly string[];
+}
+
+export function scriptFor(seed: number): Script {
+  return (['follow', 'refusal', 'cutover', 'once', 'follow'] as const)[seed % 5] as Script;
+}
+
+export async function runCopy({ seed, chaosMs, isTraced }: CopyRunOptions): Promise<CopyRunResult> {
+  const script = scriptFor(seed);
+  const world = new World(seed, settingFor(seed, script), isTraced);
+  const play = { refusal: refuse, once: copyOnce, follow, cutover: cutOver }[script];
+  await play(world, chaosMs);
+  const { violation, clock, trace } = world.sim;
+  return {
+    script,
+    violation,
+    virtualMs: clock.now,
+    faults: world.faults,
+    checksum: trace.checksum,
+    trace: trace.lines,
+  };
+}
+
+function settingFor(seed: number, script: Script): Setting {
+  const random = new Random(seed, 20);
+  const shape = (): Shape => random.pick<Shape>(['single', 'single', 'replicated', 'sentinel', 'cluster', 'cluster']);
+  const common = (): string[] => [
+    `compat ${random.pick(PROFILE_NAMES)}`,
+    ...random.pick([[], ['appendonly yes', 'appendfsync always'], ['save 1 1']]),
+  ];
+  const rules = [...['', '', '', '-psync', '-psync -config'], ...(script === 'cutover' ? [] : [MANAGED])];
+  const sourceRules = random.pick(rules);
+  const hasEvents = sourceRules !== '' && (script !== 'follow' || random.chance(0.8));
+  const hasLibraries = random.chance(0.15);
+  return {
+    source: shape(),
+    target: shape(),
+    sourceLines: [...common(), ...(hasEvents ? ['notify-keyspace-events EA'] : [])],
+    targetLines: common(),
+    sourceRules: hasLibraries ? sourceRules : `${sourceRules} ${random.pick(['', '-function'])}`.trim(),
+    targetRules: random.pick(['', '-config -psync']),
+    hasBloom: random.chance(0.3),
+    hasLibraries,
+  };
+}
+
+function inject(world: World, faults: Readonly<Record<string, Fault>>): void {
+  const { random, source, target, sim } = world;
+  for (let tries = 0; tries < 10; tries++) {
+    const [name, fault] = random.pick(Object.entries(faults));
+    const side = random.pick([source, target]);
+    if (!fault(world, side)) continue;
+    world.faults++;
+    return sim.trace.note(`fault: ${name} (${side === source ? 'source' : 'target'})`);
+  }
+}
+
+/** Waits until every fault has ended and both sides are whole. */
+async function heal(world: World, during: () => void = () => {}): Promise<void> {
+  const endsAt = Math.max(world.failingOverUntil, world.faults > 0 ? world.sim.clock.now + FAULT_MS : 0);
+  const isWhole = (): boolean => {
+    during();
+    return world.sim.clock.now >= endsAt && !world.isResharding && world.isStable;
+  };
+  if (!(await world.driver.passUntil(isWhole, SETTLE_MS)))
+    world.sim.violate('the simulated servers recover', 'a side is not stable after its faults');
+}
+
+async function awaitExit(world: World): Promise<void> {
+  if (!(await world.driver.passUntil(() => world.run.end !== null, SETTLE_MS, 50)))
+    world.sim.violate(GUARANTEES.survives, `it does not exit, and is ${world.run.status}`);
+}
+
+// ── refusal ─────────────────────────────────────────────────────────────────
+
+async function refuse(world: World): Promise<void> {
+  const { source, target, random, sim } = world;
+  world.workload.writeTheirs(target);
+  await world.driver.pass(EXPIRY_MS);
+  const [replica] = source.replicas;
+  const deny = (side: typeof source, ...rules: string[]): object => {
+    side.onAll('ACL', 'SETUSER', 'copier', ...rules);
+    return {};
+  };
+  const mistakes: (() => Partial<Command>)[] = [
+    () => ({ password: 'wrong' }),
+    () => ({ from: { host: addressOf(random.pick(source.servers)).host, port: 1 } }),
+    () => ({ to: addressOf(random.pick(source.primaries)) }),
+    () => (replica ? { from: addressOf(replica), to: addressOf(random.pick(source.primaries)) } : { password: '' }),
+    () => deny(source, '-psync', random.pick(['-dump', '-scan', '-multi'])),
+    () => deny(target, random.pick(['-set', '-restore'])),
+    () => ({ job: { isDryRun: true } }),
+  ];
+  const mistake = random.pick(mistakes)();
+  const job = { flushesTarget: random.chance(0.7), existing: 'replace', ...mistake.job } as const;
+  const mayWork =
+    job.isDryRun || (!job.flushesTarget && mistake.password === undefined && !mistake.from && !mistake.to);
+  const before = JSON.stringify([source.changes, target.changes, [...target.contents()]]);
+  const run = world.start({ mode: random.pick(['once', 'follow']), ...mistake, job });
+  await world.driver.passUntil(() => run.end !== null || run.status !== null, SETTLE_MS, 20);
+  const hasStarted = run.end === null || (run.end.outcome === 'copied' && !job.isDryRun);
+  // Without RESTORE, a copy that flushes nothing may go ahead.
+  if (hasStarted && mayWork && run.messages.some((text) => text.includes('refuses RESTORE'))) return;
+  if (hasStarted) return sim.violate(GUARANTEES.checked, 'the copy has started');
+  if (JSON.stringify([source.changes, target.changes, [...target.contents()]]) !== before)
+    sim.violate(GUARANTEES.checked, `data has changed before it ended with: ${run.end?.error?.message}`);
+}
+
+// ── once ────────────────────────────────────────────────────────────────────
+
+async function copyOnce(world: World): Promise<void> {
+  const { random, sim } = world;
+  await world.driver.pass(EXPIRY_MS);
+  const expected = world.source.contents();
+  world.onExit = ({ end, messages }) => {
+    if (!end?.isSuccess)
+      return world.faults === 0 ? sim.violate(GUARANTEES.survives, 'it fails without a fault') : undefined;
+    if (messages.some((text) => text.includes('has not confirmed'))) return;
+    const found = world.target.contents();
+    const [missing] = [...expected].find(([key, value]) => found.get(key) !== value) ?? [];
+    if (missing !== undefined) sim.violate(GUARANTEES.there, `${missing} is "${found.get(missing)?.slice(-100)}"`);
+  };
+  world.start({ mode: 'once', job: { keysPerSecond: 60, usesScan: random.chance(0.3) } });
+  await world.driver.pass(random.between(100, 900));
+  const atTarget = Object.entries(SERVER_FAULTS).map(([name, fault]): [string, Fault] => [
+    name,
+    // A source that loses keys has no expected contents.
+    (_, side) => (side === world.target || !name.includes('crash')) && fault(world, side),
+  ]);
+  if (world.run.end === null && random.chance(0.8)) inject(world, Object.fromEntries(atTarget));
+  await awaitExit(world);
+}
+
+// ── follow ──────────────────────────────────────────────────────────────────
+
+/** Starts the follower again, as its user would, if it has ended for a reason that a fault explains. */
+function supervise(world: World, command: Command): void {
+  const { end } = world.run;
+  if (end === null || end.isSuccess) return;
+  const message = end.error?.message ?? end.outcome;
+  const hasLostSource = message.includes('restarted without its data');
+  const isExplained =
+    hasLostSource || world.wasInterrupted || /^different$|evicted|OOM|Every primary and replica/.test(message);
+  if (isExplained && world.faults > 0) world.start({ ...command, acceptsLoss: hasLostSource });
+  else world.sim.violate(GUARANTEES.survives, `it has ended with: ${message}`);
+}
+
+function restarting(command: Command, downMs: () => number, losesPower = false): Fault {
+  return (world) => {
+    const { run } = world;
+    if (run.status === null || world.isToolDown) return false;
+    run.process.kill();
+    if (losesPower) world.disk.losePower();
+    world.hasLostPower ||= losesPower;
+    world.isToolDown = true;
+    world.sim.clock.after(downMs(), () => {
+      world.isToolDown = false;
+      world.start(command);
+      world.driver.hasToolRun = true;
+    });
+    return true;
+  };
+}
+
+async function follow(world: World, chaosMs: number): Promise<void> {
+  const { random, sim, driver, setting } = world;
+  const command = { mode: 'follow', job: { flushesTarget: random.chance(0.2) } } as const;
+  const hasPsync = !/psync|dangerous/.test(setting.sourceRules);
+  world.isWriting = true;
+  world.start(command);
+  if (!hasPsync && !setting.sourceLines.includes('notify-keyspace-events EA')) return followWithoutEvents(world);
+  const faults = {
+    ...SERVER_FAULTS,
+    ...DATA_FAULTS,
+    'kill -9 of the copy': restarting(command, () => 0),
+    'power failure of the copy': restarting(command, () => 500, true),
+    'stop until the backlog is lost': restarting(command, () => random.between(4000, FAULT_MS)),
+  };
+  await driver.passUntil(() => world.run.status !== null, 1000, 10);
+  for (const endAt = sim.clock.now + chaosMs; sim.clock.now < endAt && sim.violation === null; ) {
+    await driver.pass(random.between(10, 2500));
+    supervise(world, command);
+    inject(world, faults);
+  }
+  await heal(world, () => supervise(world, command));
+  await expectCaughtUp(world, command, hasPsync);
+}
+
+async function expectCaughtUp(world: World, command: Command, hasPsync: boolean): Promise<void> {
+  const { sim, driver, random } = world;
+  // A key may stay if the follower has said that it cannot know who wrote it.
+  const difference = (): string | null => world.describeDifference(world.hasLostPower || world.hasReportedKeptKeys);
+  const isFollowing = (): boolean => {
+    supervise(world, command);
+    return world.run.end === null && ['following', 'unconfirmed'].includes(world.run.status ?? '');
+  };
+  world.isWriting = false;
+  if (!(await driver.passUntil(() => isFollowing() && difference() === null, SETTLE_MS, 500)))
+    return sim.violate(GUARANTEES.arrives, `it is ${world.run.status}, and ${difference()}`);
+  await driver.pass(1500);
+  const { dumps, run } = world;
+  const messages = run.messages.length;
+  for (let i = 0; i < 20; i++) {
+    world.workload.touchLargeHash();
+    await driver.pass(60);
+  }
+  const isLarge = Number(world.source.run(['HLEN', 'large:hash'])) > 100;
+  if (hasPsync && isLarge && run.messages.length === messages && world.dumps > dumps + 2)
+    return sim.violate(
+      GUARANTEES.unharmed,
+      `20 small changes have caused ${world.dumps - dumps} dumps of a large hash`,
+    );
+  for (let writes = random.below(30); writes > 0; writes--) world.workload.write();
+  world.onExit = ({ end }) => {
+    if (end?.isSuccess && difference() !== null) sim.violate(GUARANTEES.there, String(difference()));
+  };
+  run.stop.abort();
+  await awaitExit(world);
+}
+
+async function followWithoutEvents(world: World): Promise<void> {
+  world.onStatus = ({ phase }) => {
+    if (phase === 'following') world.sim.violate(GUARANTEES.arrives, 'it is following a source without events');
+  };
+  const hasEnded = await world.driver.passUntil(() => world.run.end !== null, 30_000);
+  if (!hasEnded || !world.run.end?.error?.message.includes('notify-keyspace-events'))
+    world.sim.violate(GUARANTEES.arrives, 'it does not report that the source changes without events');
+}
+
+// ── cutover ─────────────────────────────────────────────────────────────────
+
+async function cutOver(world: World): Promise<void> {
+  const { source, random, sim, driver } = world;
+  const [replica] = source.replicas;
+  const isFromReplica = source.shape === 'replicated' && random.chance(0.4);
+  const isWatched = source.shape === 'sentinel' && random.chance(0.4);
+  if (source.shape === 'sentinel' && !isWatched) source.onAll('CONFIG', 'SET', 'replica-priority', '0');
+  const command: Command = { mode: 'cutover', ...(isFromReplica && replica ? { from: addressOf(replica) } : {}) };
+  const inPause: Record<string, Fault> = {
+    ...SERVER_FAULTS,
+    'kill -9 of the copy': restarting(command, () => random.between(0, 3000)),
+    'the copy is suspended': ({ run }) => {
+      run.process.suspend(random.between(9000, 14_000));
+      return true;
+    },
+  };
+  // A restart forgets the priority, which an operator would have written to the file.
+  if (source.shape === 'sentinel') for (const name of ['crash', 'crash that loses writes']) delete inPause[name];
+  let faultsLeft = random.below(3);
+  world.onStatus = ({ phase }) => {
+    if (phase === 'following') world.workload.rereadPending();
+    if (phase === 'cutover' && faultsLeft-- > 0)
+      sim.clock.after(random.between(0, 250), () => world.run.end === null && inject(world, inPause));
+  };
+  world.onExit = ({ end }) => {
+    if (!end?.isSuccess) return;
+    const difference = world.isStable ? world.describeDifference() : null;
+    if (difference !== null) sim.violate(GUARANTEES.there, `verified, but ${difference}`);
+  };
+  world.isWriting = true;
+  world.start(command);
+  if (isFromReplica || isWatched) return expectRefusedCutover(world);
+  const hasEnded = (): boolean => {
+    // Keys that the follower has reported as kept are differences.
+    if (world.run.end?.outcome === 'different' && world.hasReportedKeptKeys) return true;
+    supervise(world, command);
+    return world.run.end?.isSuccess === true;
+  };
+  if (!(await driver.passUntil(hasEnded, 2 * SETTLE_MS, 50))) sim.violate(GUARANTEES.survives, 'it is never verified');
+  if (world.run.end?.isSuccess) await expectFenced(world);
+}
+
+async function expectRefusedCutover(world: World): Promise<void> {
+  const { source, sim } = world;
+  const [primary] = source.primaries;
+  await awaitExit(world);
+  if (world.run.end?.isSuccess) {
+    await expectFenced(world);
+    await world.driver.pass(HOLD_MS);
+  }
+  if (source.primaries[0] !== primary || String(source.run(['SET', 'probe', '1'])) !== 'OK')
+    sim.violate(GUARANTEES.unharmed, 'the source has failed over, or is left paused');
+  else if (world.run.end?.isSuccess) sim.violate(GUARANTEES.unharmed, 'sentinels have been free to promote a replica');
+}
+
+/** A node that restarts forgets its pause, so only those that have run since the verification are tried. */
+async function expectFenced(world: World): Promise<void> {
+  const { source, sim, random, driver } = world;
+  const paused = source.servers.map(({ instance }) => instance);
+  world.isWriting = false;
+  const [replica] = source.replicas;
+  if (source.shape === 'cluster' && source.isStable && random.chance(0.5)) random.pick(source.primaries).kill('killed');
+  else if (!failOver(world, source) && replica !== undefined && random.chance(0.5))
+    ask(replica, ['REPLICAOF', 'NO', 'ONE']);
+  for (let ms = 0; ms < HOLD_MS * 0.7 && sim.violation === null; ms += 1000) {
+    for (const machine of source.running.filter(({ instance }) => paused.includes(instance)))
+      for (const tag of ['a', 'b', 'c'])
+        if (String(ask(machine, ['SET', `{${tag}}late`, '1'])) === 'OK')
+          sim.violate(GUARANTEES.fenced, `${machine.name} accepts a write ${ms} ms after the verification`);
+    await driver.pass(1000);
+  }
+}

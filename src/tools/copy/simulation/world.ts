@@ -1,0 +1,225 @@
+/** The deployments, applications and tool of one simulated copy, and the checks that hold at all times. */
+import { MODULE_NAMES, moduleFile } from '../../../base/modules.js';
+import type { Address } from '../../../client/address.js';
+import { count, parseInfo, parsePairs } from '../../../client/info.js';
+import type { Outcome, Status } from '../../../copy/protocol.js';
+import { compileLua } from '../../../server/lua-module.js';
+import { Random } from '../../../sim/random.js';
+import { Disk } from '../../../sim/simulation/disk.js';
+import { Simulation } from '../../../sim/simulation/simulation.js';
+import type { Location } from '../../net/deployment.js';
+import { Interrupted } from '../../net/errors.js';
+import { UserError } from '../../user-error.js';
+import { copyOnce } from '../copy.js';
+import { FollowRunner } from '../follow.js';
+import { type Job, Report, selectionOf } from '../job.js';
+import { addressOf, ask, GROUP, type Shape, Side } from './side.js';
+import { Driver, ToolProcess } from './tool-process.js';
+import { type Features, LARGE_HASH, THEIRS, Workload } from './workload.js';
+
+export const GUARANTEES = {
+  checked: 'G1: nothing changes before everything has been checked',
+  owned: 'G2: a follower deletes only what it wrote',
+  there: 'G3: exit code 0 means that the data is there',
+  fenced: 'G4: after a verified cutover, the source accepts no write',
+  arrives: 'G5: following means that changes arrive',
+  unharmed: 'G6: the source is not harmed',
+  survives: 'G0: the copy fails only for a reason that it names',
+} as const;
+
+export const HOLD_MS = 20_000;
+const USER = 'copier';
+const WRITE_EVERY_MS = 25;
+
+export interface Setting extends Features {
+  readonly source: Shape;
+  readonly target: Shape;
+  readonly sourceLines: readonly string[];
+  readonly targetLines: readonly string[];
+  /** The ACL rules of the tool's user on each side. */
+  readonly sourceRules: string;
+  readonly targetRules: string;
+}
+
+export interface Command {
+  readonly mode: 'once' | 'follow' | 'cutover';
+  readonly job?: Partial<Job>;
+  readonly acceptsLoss?: boolean;
+  /** Replace the usual addresses and the source's password. */
+  readonly from?: Address;
+  readonly to?: Address;
+  readonly password?: string;
+}
+
+/** One run of the tool. `end` is null while it runs. */
+export interface Run {
+  readonly process: ToolProcess;
+  readonly messages: string[];
+  readonly report: Report;
+  readonly stop: AbortController;
+  status: Status['phase'] | null;
+  end: { readonly outcome: Outcome | 'copied'; readonly isSuccess: boolean; readonly error?: UserError } | null;
+}
+
+export class World {
+  readonly sim: Simulation;
+  readonly driver: Driver;
+  readonly random: Random;
+  readonly source: Side;
+  readonly target: Side;
+  readonly workload: Workload;
+  readonly disk: Disk;
+  run!: Run;
+  isWriting = false;
+  /** What the faults have done so far. */
+  faults = 0;
+  isResharding = false;
+  failingOverUntil = 0;
+  isToolDown = false;
+  hasLostPower = false;
+  hasReportedKeptKeys = false;
+  /** The number of times that the tool has dumped the large hash at the source. */
+  dumps = 0;
+  /** Called when the tool reports a new phase, and at the instant at which it exits. */
+  onStatus: (status: Status) => void = () => {};
+  onExit: (run: Run) => void = () => {};
+
+  constructor(
+    seed: number,
+    readonly setting: Setting,
+    isTraced: boolean,
+  ) {
+    const sim = new Simulation(seed);
+    sim.lua = () => (sim.lua = compileLua());
+    sim.trace.isEnabled = isTraced;
+    sim.trace.note(JSON.stringify(setting));
+    this.sim = sim;
+    this.driver = new Driver(sim);
+    this.random = new Random(seed, 21);
+    this.disk = new Disk(new Random(seed, 22));
+    const modules = setting.hasBloom ? MODULE_NAMES.map((name) => `loadmodule ${moduleFile(name)}`) : [];
+    const linesOf = (lines: readonly string[], rules: string): string[] => [
+      ...[...modules, ...lines],
+      `user ${USER} on >secret ~* &* +@all ${rules}`,
+    ];
+    this.source = new Side(sim, setting.source, 7000, linesOf(setting.sourceLines, setting.sourceRules));
+    this.target = new Side(sim, setting.target, 8000, linesOf(setting.targetLines, setting.targetRules));
+    sim.passUntil(() => this.isStable, 30_000);
+    this.workload = new Workload(this.source, new Random(seed, 23), setting);
+    this.workload.seed();
+    this.tick();
+  }
+
+  get isStable(): boolean {
+    return this.source.isStable && this.target.isStable;
+  }
+
+  private tick(): void {
+    if (this.isWriting) this.workload.write();
+    if (this.random.chance(0.1)) this.checkAcknowledgements();
+    this.sim.clock.after(WRITE_EVERY_MS, () => this.tick());
+  }
+
+  /** A real server's FAILOVER would hand over to a follower that has acknowledged everything. */
+  private checkAcknowledgements(): void {
+    for (const machine of this.source.primaries) {
+      const info = parseInfo(String(ask(machine, ['INFO', 'replication'])));
+      const offset = count(info, 'master_repl_offset');
+      const replicas = [...info].filter(([name]) => /^slave\d/.test(name)).map(([, value]) => parsePairs(value));
+      if (offset > 0 && replicas.some((one) => count(one, 'port') === 0 && count(one, 'offset') === offset))
+        this.sim.violate(GUARANTEES.unharmed, `FAILOVER on ${machine.name} could pick the follower`);
+    }
+  }
+
+  private checkRequests(to: Address, bytes: Uint8Array): void {
+    const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');
+    if (this.source.servers.some(({ port }) => port === to.port)) {
+      if (text.includes(`DUMP\r\n$${LARGE_HASH.length}\r\n${LARGE_HASH}`)) this.dumps++;
+    } else if (/(UNLINK|DEL|DELETE)\r\n\$\d+\r\ntheirs/.test(text))
+      this.sim.violate(GUARANTEES.owned, `it deletes ${/theirs[^\r]*/.exec(text)?.[0]} in the target`);
+  }
+
+  start(command: Command): Run {
+    const { sim } = this;
+    const process = new ToolProcess(this.driver, this.disk, this.random);
+    process.onWrite = (to, bytes) => this.checkRequests(to, bytes);
+    const messages: string[] = [];
+    const say = (text: string): void => {
+      messages.push(text);
+      this.hasReportedKeptKeys ||= text.includes('They are kept');
+      sim.trace.note(`copy: ${text}`);
+    };
+    const report = new Report({ note: say, problem: ({ key, reason }) => say(`not copied: ${key ?? ''} ${reason}`) });
+    const run: Run = { process, messages, report, stop: new AbortController(), status: null, end: null };
+    const exit = (end: NonNullable<Run['end']>): void => {
+      run.end = end;
+      say(`exits: ${end.outcome} ${end.error?.message ?? ''}`);
+      if (process.ends.size > 0 && end.error === undefined)
+        sim.violate(GUARANTEES.survives, 'it has left connections open');
+      process.kill();
+      this.onExit(run);
+    };
+    say(`starts: ${JSON.stringify(command)}`);
+    this.execute(command, run).then(exit, (error) => {
+      if (error instanceof UserError) exit({ outcome: 'failed', isSuccess: false, error });
+      else sim.violate(GUARANTEES.survives, error instanceof Error ? String(error.stack) : String(error));
+    });
+    return (this.run = run);
+  }
+
+  private async execute(command: Command, run: Run): Promise<NonNullable<Run['end']>> {
+    const { mode, acceptsLoss = false } = command;
+    const { process, report } = run;
+    const source = locationOf(this.source, process, command.from, command.password);
+    const target = locationOf(this.target, process, command.to);
+    const selection = selectionOf({ match: [], exclude: [], types: [], databases: new Map() });
+    const defaults = { selection, existing: 'error', keysPerSecond: null, isDryRun: false, usesScan: false } as const;
+    const job = { ...defaults, ...command.job, report };
+    if (mode === 'once') {
+      await copyOnce(source, target, job, '');
+      return { outcome: 'copied', isSuccess: report.problems === 0 };
+    }
+    const onStatus = (status: Status): void => {
+      if (status.phase === run.status) return;
+      run.status = status.phase;
+      this.sim.trace.note(`copy: ${status.phase}`);
+      this.onStatus(status);
+    };
+    const options = { store: process, description: 'simulation', signal: run.stop.signal, acceptsLoss, onStatus };
+    const runner = new FollowRunner(source, target, job, { ...options, holdMs: mode === 'cutover' ? HOLD_MS : null });
+    if (job.isDryRun) return runner.plan().then(() => ({ outcome: 'copied', isSuccess: true }));
+    const { outcome, problems, comparison } = await runner.run();
+    for (const { key, kind } of comparison?.differences ?? []) this.sim.trace.note(`copy: ${key} differs: ${kind}`);
+    return {
+      outcome,
+      isSuccess: outcome === 'verified' || (mode === 'follow' && outcome === 'stopped' && problems === 0),
+    };
+  }
+
+  /** Names a key in which the target differs from the source, or returns null. Other writers' keys do not count. */
+  describeDifference(allowsExtraKeys = false): string | null {
+    const [source, target] = [this.source.contents(), this.target.contents()];
+    for (const key of new Set([...source.keys(), ...target.keys()])) {
+      const [expected, found] = [source.get(key), target.get(key)];
+      const isExtra = expected === undefined && (allowsExtraKeys || key.startsWith(THEIRS) || key === 'library theirs');
+      // The clocks of the machines differ, so a key with a short TTL may be gone on one side only.
+      const isExpiring = key.endsWith('brief') && (expected === undefined || found === undefined);
+      if (expected !== found && !isExtra && !isExpiring)
+        return `${key} is "${expected?.slice(-200)}" at the source and "${found?.slice(-200)}" in the target`;
+    }
+    return null;
+  }
+
+  /** True if the run has ended with a failure that a new attempt may not meet. */
+  get wasInterrupted(): boolean {
+    return this.run.end?.error instanceof Interrupted;
+  }
+}
+
+function locationOf(side: Side, host: ToolProcess, address?: Address, password = 'secret'): Location {
+  const credentials = { user: USER, password, tls: null };
+  const [sentinel] = address === undefined ? side.sentinels : [];
+  const group = { group: GROUP, credentials: { user: null, password: null, tls: null } };
+  const first = address ?? addressOf(sentinel ?? (side.servers[0] as Side['servers'][number]));
+  return { addresses: [first], credentials, sentinel: sentinel === undefined ? null : group, host };
+}

@@ -1,0 +1,66 @@
+/**
+ * Mutation test of the guarantees of `sextet copy`. Each row takes out one safeguard. Seeds of the simulation must then
+ * violate the row's guarantee, and the same seed must pass without the mutation.
+ *
+ *   node test/mutation/copy.mjs              all rows
+ *   node test/mutation/copy.mjs G4 ledger    rows whose name or file contains one of these words
+ */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { bundleWith } from './bundle.mjs';
+import { chosenRows, proveRows } from './exchange.mjs';
+
+const ENTRY = "export * from './src/tools/copy/simulation/run.ts';";
+/** The number of seeds of a row's script that are tried. */
+const SEEDS = 80;
+
+// biome-ignore format: a table
+const MUTATIONS = [
+  // guarantee and name, file, original, replacement, script, and the first seed to try
+  ['G1-flush-before-the-plan',   'tools/copy/copy.ts',          '    return withDeployment(target, (to) =>\n      withDeployment(source,', "    return withDeployment(target, async (to) =>\n      (job.flushesTarget && (await to.onPrimaries((link) => link.call('FLUSHALL'))), withDeployment)(source,", 'refusal', 1],
+  ['G1-same-data',               'copy/plan.ts',                'if (isSameData(source, facts) &&',                    'if (false &&',                        'refusal', 1],
+  ['G1-commands-not-probed',     'copy/plan.ts',                'if (command === undefined) return null;',             'if (true) return null;',              'refusal', 1],
+  ['G2-prunes-every-key',        'tools/copy/mirror.ts',        'this.options.owned.has(inTarget, key));',             'true);',                              'follow',  1],
+  ['G2-trusts-every-name',       'tools/copy/changes.ts',       "count === 1 && !name.startsWith('eval')",             'true',                                'follow',  1],
+  ['G3-evictions-unnoticed',     'copy/lineage.ts',             'if (keys > 0) return',                                'if (false) return',                   'once',    1],
+  ['G3-stop-does-not-catch-up',  'copy/follower.ts',            'goal !== null && round.reachesGoal &&',               'goal !== null &&',                    'follow',  1],
+  ['G4-cutover-from-a-replica',  'copy/fence.ts',               'if (isRead && replicaOf !== null)',                   'if (false)',                          'cutover', 1],
+  ['G4-replicas-not-paused',     'tools/copy/source-fence.ts',  'isRead || hasReplicas',                               'isRead',                              'cutover', 1],
+  ['G4-unpaused-at-the-end',     'copy/follower.ts',            ' && session.survey.wallMs >= this.state.heldUntil',   '',                                    'cutover', 1],
+  ['G5-events-assumed',          'copy/audit.ts',               'return hasSetting || events > 0;',                    'return true;',                        'follow',  1],
+  ['G5-no-audits',               'copy/follower.ts',            'session.audits?.take(now, offsets !== null)',         '[]',                                  'follow',  1],
+  ['G5-lost-writes-unnoticed',   'copy/lineage.ts',             'return before.every((old) => isKept(old, now));',     'return true;',                        'follow',  1],
+  ['G5-ledger-not-written',      'tools/copy/key-writer.ts',    'this.job.onWrite?.(database, entries);',              '',                                    'follow',  1],
+  ['G5-read-counters-lag',       'tools/copy/mirror.ts',        'await this.copyReadCounters(database, streams);',     '',                                    'follow',  1],
+  ['G6-acknowledges-everything', 'copy/lineage.ts',             'Math.max(0, offset - 1)',                             'offset',                              'follow',  1],
+  ['G6-ttl-prevents-replay',     'tools/copy/large-keys.ts',    'known.expireAt < wallMs + EXPIRY_MARGIN_MS',          'true',                                'follow',  1],
+  ['G6-sentinels-ignored',       'copy/fence.ts',               'if (promotable === undefined ||',                     'if (true ||',                         'cutover', 1],
+];
+
+const directory = mkdtempSync(join(tmpdir(), 'sextet-mutations-'));
+
+async function load(row) {
+  const bundle = join(directory, `${row?.[0] ?? 'original'}.mjs`);
+  await bundleWith(row, ENTRY, bundle);
+  const { runCopy, scriptFor, DEFAULT_CHAOS_MS } = await import(pathToFileURL(bundle).href);
+  const violationOf = async (seed) => (await runCopy({ seed, chaosMs: DEFAULT_CHAOS_MS, isTraced: false })).violation;
+  return { scriptFor, violationOf };
+}
+
+const original = await load(null);
+await proveRows(chosenRows(MUTATIONS, process.argv.slice(2)), async (row) => {
+  const [name, , , , script, from] = row;
+  const mutant = await load(row);
+  for (let [seed, left] = [from, SEEDS]; left > 0; seed++) {
+    if (mutant.scriptFor(seed) !== script) continue;
+    left--;
+    const violation = await mutant.violationOf(seed);
+    if (!violation?.invariant.startsWith(name.slice(0, 2))) continue;
+    if ((await original.violationOf(seed)) !== null) return { missedAs: `: seed ${seed} fails without the mutation` };
+    return { by: `seed ${seed}: ${violation.message.slice(0, 80)}` };
+  }
+  return { missedAs: '' };
+});
+rmSync(directory, { recursive: true });
