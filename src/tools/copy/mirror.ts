@@ -8,7 +8,6 @@ import { type Address, formatAddress } from '../../client/address.js';
 import type { AuditScope } from '../../copy/audit.js';
 import type { FollowState } from '../../copy/follow-state.js';
 import type { Applied, Losses } from '../../copy/protocol.js';
-import { KEY_TYPE_NAMES } from '../../keyspace/types/modules/module-type.js';
 import { ReplyError } from '../../resp/reply-parser.js';
 import { Batch } from '../net/batch.js';
 import type { Deployment } from '../net/deployment.js';
@@ -29,8 +28,8 @@ import { waitForReplicas } from './target-guard.js';
 export const TTL_TOLERANCE_MS = 1000;
 const MAX_PENDING_DELETIONS = 100_000;
 
-const isCoreType = (type: string): boolean => (KEY_TYPE_NAMES as readonly string[]).includes(type);
-const hasEvents = (type: string): boolean => (isCoreType(type) && type !== 'stream') || type === 'ReJSON-RL';
+/** The types of which every change has a keyspace event. */
+const hasEvents = (type: string): boolean => /^(string|list|set|zset|hash|ReJSON-RL)$/.test(type);
 const AUDITED_TYPES = {
   values: () => true,
   streams: (type: string) => type === 'stream',
