@@ -6,7 +6,8 @@ import { ProxyStage } from './simulated-proxy.js';
 const times = (count: number, command: string): string[] => Array(count).fill(command);
 
 function stageWithReplicas(): ProxyStage {
-  const stage = new ProxyStage({ replicasEach: 1, settings: { 'enable-cross-slot': true } });
+  const conf = ['cluster-require-full-coverage no'];
+  const stage = new ProxyStage({ replicasEach: 1, conf, settings: { 'enable-cross-slot': true } });
   stage.untilStable();
   return stage;
 }
