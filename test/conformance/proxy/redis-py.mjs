@@ -42,8 +42,8 @@ const KNOWN = [
   [/test_transaction_with_empty_error_command/, 'a transaction over several slots'],
   [/::test_(hotkeys_|ar[a-z]+_)/,              'sextet has no HOTKEYS and no arrays'],
   [/test_bgsave$/,                             'expects a save to end within 0.3 seconds'],
-  [/^(redis-7.0|valkey-9) .*test_acl_getuser_setuser$/, 'also fails on the real server'],
-  [/^valkey-9 .*test_(lolwut|xgroup_create_entriesread)$/, 'also fails on the real server'],
+  [/^(redis-7.0|valkey-9) .*test_(acl_getuser_setuser|xgroup_create_entriesread)$/, 'also fails on the real server'],
+  [/^valkey-9 .*test_lolwut$/,                 'also fails on the real server'],
   [/test_local_digest_|test_set_ifdeq_/,       'needs the Python package xxhash'],
 ];
 
