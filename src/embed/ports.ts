@@ -9,8 +9,9 @@ import { checkNextTick } from './calls.js';
 import { SextetError } from './error.js';
 
 export const HOST = '127.0.0.1';
-const FIRST_PORT = 10_000;
-const PORT_COUNT = 10_000;
+/** Above the ports that `test/support/ports.mjs` reserves, which are still free until their servers have started. */
+const FIRST_PORT = 14_000;
+const PORT_COUNT = 6000;
 
 /** Returns `count` free ports. The search starts at a random port, so that parallel test workers rarely collide. */
 export async function freePorts(

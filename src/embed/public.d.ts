@@ -113,7 +113,7 @@ export interface CommonOptions {
 /** The options of `startServer`, in addition to `CommonOptions`. */
 export interface ServerOptions extends CommonOptions {
   /**
-   * The TCP port. 0 picks a free port between 10000 and 19999.
+   * The TCP port. 0 picks a free port between 14000 and 19999.
    *
    * @default 0
    */
