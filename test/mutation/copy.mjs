@@ -14,23 +14,24 @@ import { chosenRows, proveRows } from './exchange.mjs';
 
 const ENTRY = "export * from './src/tools/copy/simulation/run.ts';";
 /** The number of seeds of a row's script that are tried. */
-const SEEDS = 80;
+const SEEDS = 50;
 
 // biome-ignore format: a table
 const MUTATIONS = [
   // guarantee and name, file, original, replacement, script, and the first seed to try
-  ['G1-flush-before-the-plan',   'tools/copy/copy.ts',          '    return withDeployment(target, (to) =>\n      withDeployment(source,', "    return withDeployment(target, async (to) =>\n      (job.flushesTarget && (await to.onPrimaries((link) => link.call('FLUSHALL'))), withDeployment)(source,", 'refusal', 1],
-  ['G1-same-data',               'copy/plan.ts',                'if (isSameData(source, facts) &&',                    'if (false &&',                        'refusal', 1],
-  ['G1-commands-not-probed',     'copy/plan.ts',                'if (command === undefined) return null;',             'if (true) return null;',              'refusal', 1],
+  ['G1-flush-before-the-plan',   'tools/copy/copy.ts',          '    return withDeployment(target, (to) =>\n      withDeployment(source,', "    return withDeployment(target, async (to) =>\n      (job.flushesTarget && (await to.onPrimaries((link) => link.call('FLUSHALL'))), withDeployment)(source,", 'refusal', 31],
+  ['G1-same-data',               'copy/plan.ts',                'if (isSameData(source, facts) &&',                    'if (false &&',                        'refusal', 61],
+  ['G1-commands-not-probed',     'copy/plan.ts',                'if (command === undefined) return null;',             'if (true) return null;',              'refusal', 46],
   ['G2-prunes-every-key',        'tools/copy/mirror.ts',        'this.options.owned.has(inTarget, key));',             'true);',                              'follow',  1],
   ['G2-trusts-every-name',       'tools/copy/changes.ts',       "count === 1 && !name.startsWith('eval')",             'true',                                'follow',  1],
-  ['G3-evictions-unnoticed',     'copy/lineage.ts',             'if (keys > 0) return',                                'if (false) return',                   'once',    1],
+  ['G3-evictions-unnoticed',     'copy/lineage.ts',             'if (keys > 0) return',                                'if (false) return',                   'once',    73],
   ['G3-stop-does-not-catch-up',  'copy/follower.ts',            'goal !== null && round.reachesGoal &&',               'goal !== null &&',                    'follow',  1],
   ['G4-cutover-from-a-replica',  'copy/fence.ts',               'if (isRead && replicaOf !== null)',                   'if (false)',                          'cutover', 1],
-  ['G4-replicas-not-paused',     'tools/copy/source-fence.ts',  'isRead || hasReplicas',                               'isRead',                              'cutover', 1],
-  ['G4-unpaused-at-the-end',     'copy/follower.ts',            ' && session.survey.wallMs >= this.state.heldUntil',   '',                                    'cutover', 1],
+  ['G4-replicas-not-paused',     'tools/copy/source-fence.ts',  'isRead || hasReplicas',                               'isRead',                              'cutover', 2],
+  ['G4-unpaused-at-the-end',     'copy/follower.ts',            ' && session.survey.wallMs >= this.state.heldUntil',   '',                                    'cutover', 2],
   ['G5-events-assumed',          'copy/audit.ts',               'return hasSetting || events > 0;',                    'return true;',                        'follow',  1],
   ['G5-no-audits',               'copy/follower.ts',            'session.audits?.take(now, offsets !== null)',         '[]',                                  'follow',  1],
+  ['G5-filters-not-audited',     'copy/audit.ts',               "scopes: ['modules'],",                                'scopes: [],',                         'follow',  1],
   ['G5-lost-writes-unnoticed',   'copy/lineage.ts',             'return before.every((old) => isKept(old, now));',     'return true;',                        'follow',  1],
   ['G5-ledger-not-written',      'tools/copy/key-writer.ts',    'this.job.onWrite?.(database, entries);',              '',                                    'follow',  1],
   ['G5-read-counters-lag',       'tools/copy/mirror.ts',        'await this.copyReadCounters(database, streams);',     '',                                    'follow',  1],

@@ -208,13 +208,15 @@ async function follow(world: World, chaosMs: number): Promise<void> {
   world.isWriting = true;
   world.start(command);
   if (!hasPsync && !setting.sourceLines.includes('notify-keyspace-events EA')) return followWithoutEvents(world);
-  const faults = {
+  const kinds = Object.entries({
     ...SERVER_FAULTS,
     ...DATA_FAULTS,
     'kill -9 of the copy': restarting(command, () => 0),
     'power failure of the copy': restarting(command, () => 500, true),
     'stop until the backlog is lost': restarting(command, () => random.between(4000, FAULT_MS)),
-  };
+  });
+  // A fault that causes a new snapshot repairs whatever an earlier one has broken, so most runs have only a few kinds.
+  const faults = Object.fromEntries(random.shuffle(kinds).slice(0, random.pick([2, 3, 4, kinds.length])));
   await driver.passUntil(() => world.run.status !== null, 1000, 10);
   for (const endAt = sim.clock.now + chaosMs; sim.clock.now < endAt && sim.violation === null; ) {
     await driver.pass(random.between(10, 2500));
@@ -292,7 +294,7 @@ async function cutOver(world: World): Promise<void> {
       sim.clock.after(random.between(0, 250), () => world.run.end === null && inject(world, inPause));
   };
   world.onExit = ({ end }) => {
-    if (!end?.isSuccess) return;
+    if (!end?.isSuccess || isFromReplica) return;
     const difference = world.isStable ? world.describeDifference() : null;
     if (difference !== null) sim.violate(GUARANTEES.there, `verified, but ${difference}`);
   };

@@ -63,6 +63,8 @@ export class Workload {
     const choices: (readonly (readonly string[])[])[] = [
       [['SET', `${tag}key`, value]],
       [['INCR', `${tag}counter`]],
+      // No later write to this key can hide its loss.
+      [['SET', `${tag}once:${value}`, value]],
       [['DEL', `${tag}key`]],
       [['RENAME', `${tag}key`, `${tag}renamed`]],
       [['DEL', `${tag}renamed`, `${tag}counter`]],

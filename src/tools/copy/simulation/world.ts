@@ -136,7 +136,7 @@ export class World {
     if (this.source.servers.some(({ port }) => port === to.port)) {
       if (text.includes(`DUMP\r\n$${LARGE_HASH.length}\r\n${LARGE_HASH}`)) this.dumps++;
     } else if (/(UNLINK|DEL|DELETE)\r\n\$\d+\r\ntheirs/.test(text))
-      this.sim.violate(GUARANTEES.owned, `it deletes ${/theirs[^\r]*/.exec(text)?.[0]} in the target`);
+      this.sim.violate(GUARANTEES.owned, `it deletes ${/\r\n(theirs[^\r]*)/.exec(text)?.[1]} in the target`);
   }
 
   start(command: Command): Run {
