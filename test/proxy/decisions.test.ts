@@ -61,14 +61,16 @@ test.each([
   ['lost',    false,      0,        0,         { retry: false, why: 'outcome-unknown' }],
 ])('%s, repeatable: %s, after %i failures with %i ms left', (kind, isRepeatable, failures, timeLeftMs, verdict) => {
   const failure = { kind, ...(kind === 'moved' || kind === 'ask' ? { slot: 1, address: ':1' } : { reason: '' }) };
-  const attempt = { isRepeatable, failures, timeLeftMs, hasClientLeft: false };
+  const attempt = { isRepeatable, failures, timeLeftMs, hasClientLeft: false, hasOtherNode: false };
   expect(decideRetry(failure as Failure, attempt)).toEqual(verdict);
 });
 
-test('a request of a client that has left follows a redirect, but does not wait', () => {
-  const attempt = { isRepeatable: false, failures: 0, timeLeftMs: 1000, hasClientLeft: true };
+test('a request of a client that has left follows a redirect or goes to another node, but does not wait', () => {
+  const attempt = { isRepeatable: false, failures: 0, timeLeftMs: 1000, hasClientLeft: true, hasOtherNode: false };
   expect(decideRetry({ kind: 'moved', slot: 1, address: ':1' }, attempt)).toEqual({ retry: true, delayMs: 0 });
   expect(decideRetry({ kind: 'unsent', reason: '' }, attempt)).toEqual({ retry: false, why: 'abandoned' });
+  const elsewhere = { ...attempt, hasOtherNode: true };
+  expect(decideRetry({ kind: 'unsent', reason: '' }, elsewhere)).toEqual({ retry: true, delayMs: 0 });
 });
 
 // biome-ignore format: a table

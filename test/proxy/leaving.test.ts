@@ -51,6 +51,27 @@ test('the requests of a client that has left run on the shards that are up', () 
   expect(client.take(101).at(-1)).toBe(100);
 });
 
+test('the AUTH of a client that has left moves on to a primary that is up', () => {
+  const stage = new ProxyStage({ conf: ['cluster-require-full-coverage no'] });
+  stage.ownerOf('b').kill('test');
+  const client = stage.connect();
+  client.send('AUTH default any', 'INCR a');
+  client.hangUp();
+  stage.until(() => client.isClosed);
+  expect(client.frames.map(String)).toEqual(['+OK\r\n', ':1\r\n']);
+});
+
+test('a read of a client that has left moves on from a replica that is down to its primary', () => {
+  const stage = new ProxyStage({ replicasEach: 1 });
+  stage.untilStable();
+  const proxy = stage.startProxy({ 'read-from-replicas': true });
+  stage.replicaOf(stage.ownerOf('a')).kill('test');
+  const client = stage.connect(proxy);
+  client.send('GET a');
+  client.hangUp();
+  expect(client.take()).toEqual([null]);
+});
+
 test('requests that have waited behind a silent node are dropped with the one that it swallowed', () => {
   const stage = stageWithReplicas();
   const client = stage.connect();

@@ -37,9 +37,7 @@ export class Forwarder {
   /** Sends a call to `replica` if one is given, and otherwise to the primary that its slot or options select. */
   send(call: Call, replica: BackendNode | null = null): void {
     const { client, options, askNode } = call;
-    const { map } = this.proxy;
-    const node =
-      replica ?? askNode ?? options?.node ?? (call.slot === NO_SLOT ? map.anyPrimary() : map.owners[call.slot]);
+    const node = replica ?? askNode ?? this.primaryFor(call);
     call.state = 'sent';
     call.askNode = null;
     if (node === null || !node.isUsable || node.isPreparing) {
@@ -58,6 +56,17 @@ export class Forwarder {
     if (options !== null) this.prepareTaskCall(call, link, options);
     link.write(call.bytes, call.view, call.length);
     link.expect(call);
+  }
+
+  private primaryFor({ options, slot }: Call): BackendNode | null {
+    const { map } = this.proxy;
+    return options?.node ?? (slot === NO_SLOT ? map.anyPrimary() : map.owners[slot]);
+  }
+
+  /** A command without keys can move on to the next primary, and a read from its replica to the primary. */
+  private hasOtherNode(call: Call): boolean {
+    const next = this.primaryFor(call);
+    return next !== null && next !== call.link?.node && next.isUsable && next.isReachable && !next.isPreparing;
   }
 
   private prepareTaskCall(call: Call, link: Link, { isBlocking = false, leadingReplies = 0 }: CallOptions): void {
@@ -118,6 +127,7 @@ export class Forwarder {
       failures: call.failures++,
       timeLeftMs: options?.node === undefined ? call.giveUpAt - now : 0,
       hasClientLeft: client.hasLeft,
+      hasOtherNode: this.hasOtherNode(call),
     });
     call.failure = failure;
     if (!verdict.retry) {
@@ -136,7 +146,7 @@ export class Forwarder {
   onLoginRefused(call: Call, reply: Buffer): void {
     const { client } = call;
     if (call.onDone !== null) return client.onLoginRefused(reply);
-    client.logClosing(`${call.link?.node.address} refuses its login: ${lineOf(reply)}`);
+    if (!client.isClosing) client.logClosing(`${call.link?.node.address} refuses its login: ${lineOf(reply)}`);
     client.closeAfterReplies();
     client.pipeline.muteFrom(call);
     client.pipeline.complete(call, '');

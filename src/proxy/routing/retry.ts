@@ -31,6 +31,8 @@ export interface Attempt {
   readonly timeLeftMs: number;
   /** True if the client has closed its side of the connection. */
   readonly hasClientLeft: boolean;
+  /** True if the next attempt goes to another node, which is reachable. There is then nothing to wait for. */
+  readonly hasOtherNode: boolean;
 }
 
 const MAX_DELAY_MS = 100;
@@ -60,10 +62,10 @@ export function failureOf(text: string, isScript: boolean): Failure | null {
 }
 
 export function decideRetry(failure: Failure, attempt: Attempt): RetryVerdict {
-  const { isRepeatable, failures, timeLeftMs, hasClientLeft } = attempt;
+  const { isRepeatable, failures, timeLeftMs, hasClientLeft, hasOtherNode } = attempt;
   if (failure.kind === 'lost' && !isRepeatable) return { retry: false, why: 'outcome-unknown' };
   if (timeLeftMs <= 0) return { retry: false, why: 'timeout' };
-  if ('slot' in failure && failures < IMMEDIATE_REDIRECTS) return { retry: true, delayMs: 0 };
+  if (('slot' in failure || hasOtherNode) && failures < IMMEDIATE_REDIRECTS) return { retry: true, delayMs: 0 };
   if (hasClientLeft) return { retry: false, why: 'abandoned' };
   return { retry: true, delayMs: Math.min(2 ** failures, MAX_DELAY_MS, timeLeftMs) };
 }
