@@ -195,11 +195,6 @@ export class ClusterProxy {
     client.onSocketGone();
   }
 
-  remove(client: ProxyClient): void {
-    this.clients.delete(client.id);
-    this.listeners.delete(client);
-  }
-
   /** A request can exceed the limits of JavaScript's strings and collections. That must only affect its client. */
   onException(client: ProxyClient, thrown: unknown): void {
     if (!(thrown instanceof RangeError) && (thrown as { code?: string }).code !== 'ERR_STRING_TOO_LONG') throw thrown;

@@ -87,6 +87,39 @@ test('timeout closes an idle client, but not one that is blocked or subscribed',
   expect([idle, blocked, subscriber].map(({ isClosed }) => isClosed)).toEqual([true, false, false]);
 });
 
+test('timeout spares a client that is slowly reading one large reply', () => {
+  const client = stage.connect(proxyWith({ timeout: 1 }));
+  client.stopReading();
+  client.send('PING');
+  for (client.unsentBytes = 7; client.unsentBytes > 0; client.unsentBytes--) stage.sim.pass(500);
+  expect(client.isClosed).toBe(false);
+  stage.until(() => client.isClosed);
+});
+
+test.each([{ timeout: 1 }, { 'maxmemory-clients': 1000 }])(
+  '%o applies to a closing client that does not read',
+  (limit) => {
+    const proxy = proxyWith(limit);
+    const client = stage.connect(proxy);
+    client.stopReading();
+    client.send(['ECHO', 'x'.repeat(2000)], 'QUIT');
+    stage.sim.pass(3000);
+    expect([client.isAborted, proxy.clients.size]).toEqual([true, 0]);
+  },
+);
+
+test('a closing client counts towards maxclients until its replies are sent', () => {
+  const proxy = proxyWith({ maxclients: 1 });
+  const client = stage.connect(proxy);
+  client.stopReading();
+  client.send('PING');
+  client.hangUp();
+  stage.until(() => client.isClosed);
+  expect(stage.connect(proxy).client).toBe(null);
+  client.reset();
+  expect(stage.connect(proxy).call('PING')).toBe('PONG');
+});
+
 test('messages for a subscriber that does not read are collected into few writes, until the soft limit closes it', () => {
   const single = new ProxyStage({ primaries: 1 });
   const [subscriber, publisher] = [single.connect(), single.connect()];

@@ -182,6 +182,9 @@ export class StageClient implements ClientSocket {
   isReadByProxy = true;
   /** The number of writes that the proxy has made. */
   writes = 0;
+  unsentBytes = 0;
+  /** True if the proxy has closed the socket without waiting for its queued bytes. */
+  isAborted = false;
   private unread: Buffer[] | null = null;
   private partial: Buffer = Buffer.alloc(0);
 
@@ -273,6 +276,6 @@ export class StageClient implements ClientSocket {
   }
 
   close(): void {
-    this.isClosed = true;
+    this.isClosed = this.isAborted = true;
   }
 }

@@ -27,6 +27,8 @@ export interface ClientSocket {
   /** Default: 'tcp' */
   readonly kind?: 'tcp' | 'unix';
   readonly descriptor?: number;
+  /** What is left of the write in progress. `queuedBytes` may count that write in full until it ends. */
+  readonly unsentBytes?: number;
   /** The socket may keep the bytes. */
   write(bytes: Buffer): void;
   queuedBytes(): number;
@@ -72,6 +74,7 @@ export class ProxyClient {
   /** For the idle timeout: when the client was last seen waiting or reading, and its output at the latest check. */
   busyAt = 0;
   earlierOutputBytes = 0;
+  earlierUnsentBytes = 0;
 
   readonly input = new Input(this);
   readonly output = new Output();
@@ -104,6 +107,7 @@ export class ProxyClient {
   hasLeft = false;
   /** True once no more requests will run. */
   isClosing = false;
+  /** True once the links are released. The socket may still be sending its queue. */
   isClosed = false;
   isAwake = false;
   private lastWrite: Link | null = null;
@@ -303,8 +307,14 @@ export class ProxyClient {
       this.proxy.host.after(UNBLOCK_TIMEOUT_MS, () => this.unblock === unblock && this.disconnect());
     }
     if (!this.pipeline.isEmpty || this.output.length > 0 || this.input.isStalled) return;
+    this.end();
+  }
+
+  /** Until the socket has sent its queue, the client stays in `proxy.clients`, where the limits apply to it. */
+  private end(): void {
     this.release();
     this.socket.end();
+    if (this.isSocketGone || this.socket.queuedBytes() === 0) this.proxy.clients.delete(this.id);
   }
 
   /** Called when the client has closed its side. It may still read. */
@@ -316,9 +326,9 @@ export class ProxyClient {
 
   /** Called when the socket has closed. Replies are discarded from now on. */
   onSocketGone(): void {
-    if (this.isClosed) return;
     this.isSocketGone = true;
-    this.onPeerEnded();
+    if (this.isClosed) this.proxy.clients.delete(this.id);
+    else this.onPeerEnded();
   }
 
   /** Closes the connection because a node has refused a new link. The replies that are complete are sent first. */
@@ -326,12 +336,11 @@ export class ProxyClient {
     if (this.isClosed) return;
     this.logClosing(`a node refuses its login: ${lineOf(reply)}`);
     if (this.output.length > 0 && !this.isSocketGone) this.socket.write(this.output.take());
-    this.release();
-    this.socket.end();
+    this.end();
   }
 
   logClosing(reason: string): void {
-    if (!this.isClosing) this.proxy.host.log.log('warning', `Closing client ${this.socket.remote}: ${reason}`);
+    this.proxy.host.log.log('warning', `Closing client ${this.socket.remote}: ${reason}`);
   }
 
   closeAfterReplies(): void {
@@ -342,7 +351,7 @@ export class ProxyClient {
 
   /** Closes the connection at once. A reason is logged. */
   disconnect(reason = ''): void {
-    if (this.isClosed) return;
+    if (!this.proxy.clients.delete(this.id)) return;
     if (reason !== '') this.logClosing(reason);
     this.release();
     this.socket.close();
@@ -360,6 +369,6 @@ export class ProxyClient {
     this.privateLinks.close();
     this.subscriptions?.close();
     this.tracking?.close();
-    this.proxy.remove(this);
+    this.proxy.listeners.delete(this);
   }
 }

@@ -63,8 +63,12 @@ export class ClientLimits {
       if (outputBytes > HUGE_OUTPUT_BYTES && this.isMemoryLow())
         client.disconnect('there is no memory for its replies');
       // A client is not idle while it waits for a reply or for messages, or reads its replies.
-      if (isSubscriber || !client.pipeline.isEmpty || outputBytes !== client.earlierOutputBytes) client.busyAt = nowMs;
+      const { unsentBytes = 0 } = client.socket;
+      const isWaiting = isSubscriber || (!client.pipeline.isEmpty && !client.isClosed);
+      const isReading = outputBytes !== client.earlierOutputBytes || unsentBytes !== client.earlierUnsentBytes;
+      if (isWaiting || isReading) client.busyAt = nowMs;
       client.earlierOutputBytes = outputBytes;
+      client.earlierUnsentBytes = unsentBytes;
       const idleMs = nowMs - Math.max(client.activeAt, client.busyAt);
       if (settings.timeout > 0 && idleMs > settings.timeout * 1000) client.disconnect();
     }
