@@ -443,7 +443,7 @@ export class RdbLoader {
     return this.db.index;
   }
 
-  private nameOf(key: Uint8Array): string {
+  protected nameOf(key: Uint8Array): string {
     return this.options.hidesKeys ? REDACTED : formatKey(key);
   }
 

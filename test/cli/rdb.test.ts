@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, describe, expect, test } from 'vitest';
+import { checkAofCommand } from '../../src/cli/aof/check-aof.js';
 import { parseOptions } from '../../src/cli/command-line.js';
 import { type Subcommand, UsageError } from '../../src/cli/subcommand.js';
 import { checkRdbCommand } from '../../src/cli/rdb/check-rdb.js';
@@ -34,6 +35,37 @@ test.each(['check-rdb', 'rdb'] as const)('%s names the module data that a server
   const { code, lines } = await run(command, goldenFile('search-aux.rdb').bytes);
   expect(code).toBe(0);
   expect(lines).toContainEqual(expect.stringMatching(/belongs to no key.*: 'scdtype00', 'ft_index0'$/));
+});
+
+describe('a repeated key', () => {
+  const string = (key: string) => `\0${String.fromCharCode(key.length)}${key}\x01v`;
+  const select = (database: number) => [254, database];
+
+  // redis-server 7.0.15 logs "RDB has duplicated key 'k1' in DB 0" for each of these files, and exits.
+  test.each([
+    ['after many others', handMade(...Array.from({ length: 5000 }, (_, i) => string(`k${i}`)), string('k1'))],
+    ['in a database that is selected again', handMade(string('k1'), select(1), string('x'), select(0), string('k1'))],
+    ['with another type', handMade(string('k1'), [2], '\x02k1\x01\x01m')],
+  ])('is an error %s', async (_, bytes) => {
+    const reason = "RDB has duplicated key 'k1' in DB 0";
+    const checked = await run('check-rdb', bytes);
+    expect(checked).toMatchObject({ code: 1, lines: expect.arrayContaining([expect.stringContaining(reason)]) });
+    expect(await run('rdb', bytes)).toMatchObject({ code: 1, notes: expect.stringContaining(reason) });
+  });
+
+  test('is an error in the preamble of an AOF', async () => {
+    const path = join(dir, 'appendonly.aof');
+    writeFileSync(path, Buffer.concat([handMade(string('k'), string('k')), Buffer.from('*1\r\n$4\r\nPING\r\n')]));
+    const out = new FakeStream(false);
+    const code = await checkAofCommand.run(parseOptions(checkAofCommand, [path], {}), new Terminal(out, out, {}), '');
+    expect([code, out.text]).toEqual([1, expect.stringContaining("RDB has duplicated key 'k' in DB 0")]);
+  });
+
+  test('is valid in another database, and so is a key that was skipped as empty', async () => {
+    const keys = ['', 'a', 'b', 'a\0'].map(string);
+    const bytes = handMade([2], '\x01a\0', ...[0, 1, 2, 3].flatMap((database) => [select(database), ...keys]));
+    expect((await run('check-rdb', bytes)).code).toBe(0);
+  });
 });
 
 describe('check-rdb', () => {

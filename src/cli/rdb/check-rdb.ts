@@ -2,7 +2,8 @@
  * `sextet check-rdb`: validates an RDB file and reports the first corruption. It never modifies the file.
  *
  * The output and exit codes match redis-check-rdb: 0 if the file is valid, 1 if it is corrupt or unreadable. A table of
- * the keys read before any corruption follows the output.
+ * the keys read before any corruption follows the output. Unlike redis-check-rdb, it also reports a key that occurs
+ * twice in a database, because no server loads such a file.
  */
 import { describeType, type RdbDamage, RdbFile } from '../../tools/rdb/rdb-file.js';
 import { NO_COLOR_OPTION } from '../common-options.js';

@@ -4,8 +4,8 @@
  *   bytes ▸ RdbInspector.feed ▸ visitor.aux … database … key key key …
  *
  * The inspector therefore finds the same errors as the loader and reports real in-memory sizes, while holding only one
- * value at a time. The data of unknown modules is skipped and reported by name. Duplicate keys are not
- * detected, because that would require remembering every key.
+ * value at a time. The data of unknown modules is skipped and reported by name. A key that occurs twice in a
+ * database is an error even if it has expired, because a replica and the AOF loader do not skip expired keys.
  */
 import type { Database } from '../../keyspace/database.js';
 import { Engine } from '../../keyspace/engine.js';
@@ -16,6 +16,7 @@ import { BAD, MORE, moduleName, moduleVersion, OK } from '../rdb-input.js';
 import { RDB_TYPE_NAMES, OPCODE, TYPE } from '../rdb-layout.js';
 import { UNSET, RdbLoader, STAGE } from '../rdb-reader.js';
 import type { ContentSize } from './module-value.js';
+import { SeenKeys } from './seen-keys.js';
 
 /** A key found in the RDB file. The `key` bytes are valid only until the visitor callback returns. */
 export interface FoundKey {
@@ -73,6 +74,7 @@ const MAX_IDLE_ARENA_BYTES = 1 << 26;
 
 export class RdbInspector extends RdbLoader {
   private readonly scratch: Engine;
+  private readonly seen = new SeenKeys();
   /** The type name of the module value being skipped. */
   private moduleType = '';
   private index = 0;
@@ -203,6 +205,11 @@ export class RdbInspector extends RdbLoader {
   protected override insertKey(): boolean {
     const { builder, db, skipper, moduleType, name, offset, scratch, visitor } = this;
     if (name === null) throw new Error('a value was completed without a key');
+    if (!this.seen.add(this.index, name)) {
+      this.bad(`RDB has duplicated key '${this.nameOf(name)}' in DB ${this.index}`);
+      builder.abandon();
+      return false;
+    }
     const found = this.found(name, offset);
     this.keysLoaded++;
     if (moduleType !== '') visitor.unsupportedKey(found, { type: moduleType, entries: null, content: skipper.content });

@@ -5,8 +5,8 @@
  *   while (await file.step());           reads 1 MiB per step and decompresses gzip
  *   file.damage                          the first error and its offset, or null
  *
- * Only one value is in memory at a time, so the file can have any size. Records other than keys are reported as notes,
- * worded as in redis-check-rdb.
+ * Memory holds one value at a time and a fingerprint of each key. Records other than keys are reported as notes, worded
+ * as in redis-check-rdb.
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { diagnoseFile, HEAD_BYTES, isGzip } from '../../node/persistence/file-kinds.js';

@@ -170,11 +170,11 @@ describe('the inspector reports the step and key at which a truncated or corrupt
 });
 
 test('memory usage stays bounded while many large values are inspected', () => {
-  const big = [0, 1, 98, 0x80, 0x00, 0x20, 0, 0]; // 2 MiB
+  const big = (key: number) => [0, 1, key, 0x80, 0x00, 0x20, 0, 0]; // 2 MiB
   const value = Buffer.alloc(1 << 21, 'x');
   const file = Buffer.concat([
     Buffer.from('REDIS0010'),
-    ...Array.from({ length: 60 }, () => [Buffer.from(big), value]).flat(),
+    ...Array.from({ length: 60 }, (_, key) => [Buffer.from(big(key)), value]).flat(),
   ]);
   const reserved: number[] = [];
   class Arena extends Notes {
