@@ -2,7 +2,7 @@
  * `sextet doctor`: inspects running sextet or Redis servers, and reports problems with a suggested fix for each. It
  * never changes anything on a server. The exit code is 0 if there are no problems, even if there are hints.
  */
-import type { Endpoint } from '../tools/doctor/connect.js';
+import type { Endpoint } from '../tools/net/access.js';
 import { type Finding, wrong } from '../tools/doctor/finding.js';
 import { inspectAll } from '../tools/doctor/inspect.js';
 import { ClusterDirectory, type ClusterDescription } from '../tools/cluster-directory.js';

@@ -1,5 +1,5 @@
 /** Parses INFO and CLUSTER INFO. Any field may be missing, for example behind a proxy or on a managed service. */
-import type { Address } from './address.js';
+import { type Address, resolveLoopback } from './address.js';
 
 export type Fields = ReadonlyMap<string, string>;
 
@@ -78,6 +78,18 @@ export function replicasOf(info: Fields): ConnectedReplica[] {
       lag: count(pairs, 'lag'),
     }))
     .filter(({ port }) => port > 0);
+}
+
+/** Returns the address from here of the primary of the server at `address`, or null if that is not a replica. */
+export function primaryAddressOf({
+  info,
+  address,
+}: {
+  readonly info: Fields;
+  readonly address: Address;
+}): Address | null {
+  if (field(info, 'role') !== 'slave') return null;
+  return resolveLoopback({ host: field(info, 'master_host'), port: count(info, 'master_port') }, address);
 }
 
 /** Returns the number of keys in each database that has any. */

@@ -6,7 +6,7 @@ import { LogFile, type LogLine } from '../../tools/admin/log-file.js';
 import { send } from '../../tools/admin/operations.js';
 import { type LocalTarget, openServer } from '../../tools/admin/survey.js';
 import type { Member } from '../../tools/cluster-directory.js';
-import type { Endpoint } from '../../tools/doctor/connect.js';
+import type { Endpoint } from '../../tools/net/access.js';
 import { valueIn } from '../../tools/redis-conf.js';
 import { UserError } from '../../tools/user-error.js';
 import { pause } from '../../tools/wait.js';

@@ -1,6 +1,6 @@
 /** The part of `sextet doctor` that tells sentinels from servers, and follows sentinels to their primaries. */
 import { formatAddress } from '../../client/address.js';
-import type { Endpoint } from '../../tools/doctor/connect.js';
+import type { Endpoint } from '../../tools/net/access.js';
 import { diagnose } from '../../tools/doctor/diagnose.js';
 import type { Finding } from '../../tools/doctor/finding.js';
 import { inspectAll } from '../../tools/doctor/inspect.js';

@@ -5,11 +5,12 @@
  *    /livez     200 while the event loop runs
  *    /readyz    200 if the server can serve clients, otherwise 503 with the reason
  */
+import { type Fields, parseInfo } from '../../client/info.js';
 import type { Server } from 'node:net';
 import { listenOn } from '../net/listeners.js';
 import type { ListenerDeps } from '../net/open-ports.js';
 import { createHttpServer, type Page, type PageSource } from './http.js';
-import { type InfoFields, metricsOf, parseInfo } from './prometheus.js';
+import { metricsOf } from './prometheus.js';
 
 export interface MetricsConfig {
   /** 0 disables the port. */
@@ -35,7 +36,7 @@ const NOT_READY: readonly (readonly [field: string, value: string, reason: strin
   ['proxy_reachable_primaries', '0',    'the proxy cannot reach any primary'],
 ];
 
-export function whyNotReady(fields: InfoFields): string | null {
+export function whyNotReady(fields: Fields): string | null {
   return NOT_READY.find(([field, value]) => fields.get(field) === value)?.[2] ?? null;
 }
 

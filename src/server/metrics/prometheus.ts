@@ -2,19 +2,14 @@
  * Converts INFO output to Prometheus' text format, with the metric names and labels of redis_exporter, so that existing
  * dashboards and alerts work. A field that a server does not report gives no metric.
  */
+import { type Fields, parseInfo, parsePairs } from '../../client/info.js';
 import { COUNTERS, GAUGES } from './metric-names.js';
 
-export type InfoFields = ReadonlyMap<string, string>;
 type Labels = Readonly<Record<string, string | undefined>>;
 type MetricType = 'gauge' | 'counter' | 'summary';
 
-export function parseInfo(info: string): InfoFields {
-  return new Map([...info.matchAll(/^([^#:\r\n]+):([^\r\n]*)/gm)].map(([, name = '', value = '']) => [name, value]));
-}
-
-/** Parses a value such as `keys=1,expires=0`. */
 function partsOf(value: string): Labels {
-  return Object.fromEntries(value.split(',').map((part) => part.split(/=(.*)/s, 2)));
+  return Object.fromEntries(parsePairs(value));
 }
 
 const STATUS_VALUES = new Map(Object.entries({ ok: 1, up: 1, err: 0, fail: 0, down: 0 }));
@@ -80,7 +75,7 @@ export function metricsOf(info: string): string {
 
 const INSTANCE_LABELS = 'maxmemory_policy os process_id redis_build_id redis_mode redis_version role run_id tcp_port';
 
-function addInstance(out: Exposition, fields: InfoFields): void {
+function addInstance(out: Exposition, fields: Fields): void {
   const labels = Object.fromEntries(INSTANCE_LABELS.split(' ').map((name) => [name, fields.get(name)]));
   labels.redis_mode ??= fields.get('server_mode'); // Valkey's name
   const startedAt = Math.floor(Number(fields.get('server_time_usec')) / 1e6) - Number(fields.get('uptime_in_seconds'));
@@ -95,7 +90,7 @@ function addInstance(out: Exposition, fields: InfoFields): void {
   );
 }
 
-function addPrimaryLink(out: Exposition, fields: InfoFields): void {
+function addPrimaryLink(out: Exposition, fields: Fields): void {
   const labels = { master_host: fields.get('master_host'), master_port: fields.get('master_port') };
   out.add('gauge', 'slave_info', 'Facts about the replica', 1, { ...labels, read_only: fields.get('slave_read_only') });
   out.add('gauge', 'master_link_up', 'The link to the primary is up', fields.get('master_link_status'), labels);
@@ -105,7 +100,7 @@ function addPrimaryLink(out: Exposition, fields: InfoFields): void {
 
 type ListField = readonly [
   pattern: RegExp,
-  add: (out: Exposition, subject: string, parts: Labels, fields: InfoFields) => void,
+  add: (out: Exposition, subject: string, parts: Labels, fields: Fields) => void,
 ];
 
 /** The fields that occur once per database, command, error, replica or monitored primary. */
@@ -131,7 +126,7 @@ function addCommand(out: Exposition, cmd: string, parts: Labels): void {
   out.add('counter', 'commands_failed_calls_total', 'Calls that ended in an error', parts.failed_calls, { cmd });
 }
 
-function addLatency(out: Exposition, cmd: string, parts: Labels, fields: InfoFields): void {
+function addLatency(out: Exposition, cmd: string, parts: Labels, fields: Fields): void {
   const add = (value: string | undefined, labels: Labels, suffix?: string) =>
     out.add('summary', 'latency_percentiles_usec', 'The latency of the command', value, { cmd, ...labels }, suffix);
   for (const [percentile, value] of Object.entries(parts)) add(value, { quantile: percentile.slice(1) });

@@ -7,6 +7,8 @@
  *                                          └───┘ CLUSTERDOWN, TRYAGAIN, LOADING …: retry after a delay
  *   timeout or disconnect ──▶ the result of a write is unknown, so its key is not written again
  */
+import { type Address, formatAddress, parseAddress } from '../../client/address.js';
+import { parseRedirect } from '../../client/redirect.js';
 import { Random } from '../random.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import type { Endpoint } from '../simulation/endpoint.js';
@@ -163,13 +165,9 @@ export class SimClient implements Party {
   private connectionTo(address: string): SimConnection {
     const known = this.connections.get(address);
     if (known !== undefined && !known.isClosed) return known;
-    const colon = address.lastIndexOf(':');
-    const connection: SimConnection = new SimConnection(
-      this.sim.network,
-      this,
-      address.slice(0, colon),
-      Number(address.slice(colon + 1)),
-      () => this.onClose(connection, address),
+    const { host, port } = parseAddress(address) as Address;
+    const connection: SimConnection = new SimConnection(this.sim.network, this, host, port, () =>
+      this.onClose(connection, address),
     );
     this.connections.set(address, connection);
     return connection;
@@ -209,13 +207,13 @@ export class SimClient implements Party {
 
   /** Handles an error reply. The command was not executed, so a retry cannot apply it twice. */
   private onErrorReply(request: ClientRequest, error: ReplyError): void {
-    const [, , address = ''] = error.text.split(' ');
+    const redirect = parseRedirect(error.text);
     request.sentOn = null;
-    if (error.code === 'MOVED') {
-      this.owners.set(request.key.slot, address);
-      return this.send(request, address, false);
+    if (redirect !== null) {
+      const address = formatAddress(redirect.to);
+      if (redirect.kind === 'MOVED') this.owners.set(request.key.slot, address);
+      return this.send(request, address, redirect.kind === 'ASK');
     }
-    if (error.code === 'ASK') return this.send(request, address, true);
     this.sim.clock.after(this.random.between(...RETRY_MS), () => {
       this.owners.delete(request.key.slot);
       this.send(request, this.randomAddress(), false);

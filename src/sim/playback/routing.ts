@@ -2,6 +2,7 @@
  * Where a request goes: the hash slot of a key, and the MOVED or ASK in a reply as redis-cli prints it. The lab's page
  * imports this file, so it must not load the simulator.
  */
+import { parseRedirect, type Redirect } from '../../client/redirect.js';
 import { keySlot } from '../../slots/key-slot.js';
 import type { Redirection } from './types.js';
 
@@ -10,13 +11,12 @@ export function slotOf(key: string): number {
   return keySlot(bytes, 0, bytes.length);
 }
 
-export function parseRedirection(answer: string | null): { kind: Redirection['kind']; endpoint: string } | null {
-  const [, kind, endpoint] = /^\(error\) (MOVED|ASK) \S+ (\S+)/.exec(answer ?? '') ?? [];
-  return endpoint === undefined ? null : { kind: kind as Redirection['kind'], endpoint };
+export function parseRedirection(answer: string | null): Redirect | null {
+  return parseRedirect(/^\(error\) (.*)/.exec(answer ?? '')?.[1] ?? '');
 }
 
 /** Returns the redirection in a reply from node `from`, if any. The target is named after its port. */
 export function redirectionIn(answer: string | null, from: string): Redirection | null {
   const parsed = parseRedirection(answer);
-  return parsed && { kind: parsed.kind, from, to: parsed.endpoint.slice(parsed.endpoint.lastIndexOf(':') + 1) };
+  return parsed && { kind: parsed.kind, from, to: String(parsed.to.port) };
 }

@@ -8,6 +8,7 @@
  *
  * The invariants in `invariants/` are checked throughout, and a violation stops the simulation.
  */
+import { parseRedirect } from '../../client/redirect.js';
 import { Ledger } from '../clients/ledger.js';
 import { SlotMigrator } from '../clients/slot-migrator.js';
 import { FaultInjector } from '../faults/injector.js';
@@ -165,10 +166,10 @@ export class Stage {
     for (let i = 0; i < MAX_REDIRECTIONS; i++) {
       const reply = this.send(port, requests);
       this.sim.trace.note(`a client says ${args.join(' ')} to ${port}: ${reply}`);
-      const isAsk = reply.startsWith('-ASK ');
-      if (!isAsk && !reply.startsWith('-MOVED ')) return reply;
-      requests = isAsk ? [['ASKING'], args] : [args];
-      port = reply.slice(reply.lastIndexOf(':') + 1);
+      const redirect = reply.startsWith('-') ? parseRedirect(reply.slice(1)) : null;
+      if (redirect === null) return reply;
+      requests = redirect.kind === 'ASK' ? [['ASKING'], args] : [args];
+      port = String(redirect.to.port);
     }
     return 'too many redirects';
   }

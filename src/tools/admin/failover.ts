@@ -1,10 +1,9 @@
 /** Promotes a replica: with CLUSTER FAILOVER in a cluster, otherwise with FAILOVER or REPLICAOF. */
 import { formatAddress, resolveLoopback } from '../../client/address.js';
-import { fieldOf } from '../../client/info.js';
+import { fieldOf, parseInfo, replicasOf as connectedReplicasOf } from '../../client/info.js';
 import { UserError } from '../user-error.js';
 import { until } from '../wait.js';
 import { replicasOf, send, waitForAgreement, waitUntil } from './operations.js';
-import { replicaAddressesOf } from './replication-topology.js';
 import { isReachable, type ReachableNode, type Survey, type SurveyedNode } from './survey.js';
 
 /** `force` does not wait for the primary, and `takeover` does not wait for the votes of the other primaries either. */
@@ -60,7 +59,7 @@ async function replicationField(node: ReachableNode, name: string): Promise<stri
 /** Returns the address by which the primary knows a replica. FAILOVER TO accepts no other. */
 function addressAt(primary: ReachableNode | undefined, replica: ReachableNode) {
   const own = { host: replica.host, port: replica.member.port };
-  const candidates = replicaAddressesOf(primary?.info ?? '').filter(({ port }) => port === own.port);
+  const candidates = connectedReplicasOf(parseInfo(primary?.info ?? '')).filter(({ port }) => port === own.port);
   const exact = candidates.find(
     (one) => primary && formatAddress(resolveLoopback(one, primary.line)) === formatAddress(own),
   );
@@ -70,8 +69,10 @@ function addressAt(primary: ReachableNode | undefined, replica: ReachableNode) {
 async function handOver(primary: ReachableNode, replica: ReachableNode): Promise<void> {
   const { host, port } = addressAt(primary, replica);
   await waitUntil('the replica to finish its synchronization', async () => {
-    const info = String(await send(primary, 'INFO', 'replication'));
-    return info.includes(`port=${port},state=online`) ? [] : [`${replica.member.name} is not online`];
+    const replicas = connectedReplicasOf(parseInfo(String(await send(primary, 'INFO', 'replication'))));
+    return replicas.some((one) => one.port === port && one.state === 'online')
+      ? []
+      : [`${replica.member.name} is not online`];
   });
   await send(primary, 'FAILOVER', 'TO', host, port, 'TIMEOUT', CATCH_UP_TIMEOUT_MS);
   await waitUntil('the failover', async () => {

@@ -1,8 +1,8 @@
 /** Adds nodes to a running cluster and removes them, like `redis-cli --cluster add-node` and `del-node`. */
 import { formatAddress } from '../../client/address.js';
-import { fieldOf } from '../../client/info.js';
+import { fieldOf, keyCountsOf, parseInfo } from '../../client/info.js';
 import { ReplyError } from '../../resp/reply-reader.js';
-import type { Endpoint } from '../doctor/connect.js';
+import type { Endpoint } from '../net/access.js';
 import type { Progress } from '../manager.js';
 import { parseView, type View } from '../topology.js';
 import { UserError } from '../user-error.js';
@@ -29,7 +29,7 @@ export async function joinCluster(
       throw new UserError(`${name} is not in cluster mode. Start it with "cluster-enabled yes"`);
     const { viewer, lines } = await viewOf(node);
     if (lines.size > 1) throw new UserError(`${name} already belongs to a cluster. Use CLUSTER RESET to remove it`);
-    if (/^db\d+:/m.test(node.info) || lines.get(viewer)?.slots.length !== 0)
+    if (keyCountsOf(parseInfo(node.info)).size > 0 || lines.get(viewer)?.slots.length !== 0)
       throw new UserError(`${name} has keys or slots. Only an empty node can be added`);
     progress.step(`introducing ${name} to the other nodes`);
     const others = survey.nodes.filter(isReachable);

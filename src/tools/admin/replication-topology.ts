@@ -1,7 +1,7 @@
 /** Describes standalone servers in the terms of CLUSTER NODES, so that the same code can show both kinds. */
-import { type Address, formatAddress, resolveLoopback } from '../../client/address.js';
+import { type Address, formatAddress } from '../../client/address.js';
 import type { NodeLine } from '../../client/cluster-nodes.js';
-import { fieldOf } from '../../client/info.js';
+import { fieldOf, parseInfo, primaryAddressOf } from '../../client/info.js';
 import type { Topology } from '../topology.js';
 
 /** A standalone server and its INFO output. */
@@ -12,7 +12,7 @@ export interface ServerInfo extends Address {
 /** A server's ID is its run ID. If a replica's primary is not in the list, `primaryId` is the primary's address. */
 export function replicationTopologyOf(servers: readonly ServerInfo[]): Topology {
   const lines = servers.map((server): NodeLine => {
-    const address = primaryAddressOf(server);
+    const address = primaryAddressOf({ info: parseInfo(server.info), address: server });
     const primary = address && primaryOf(server, address, servers);
     return {
       id: fieldOf(server.info, 'run_id'),
@@ -41,17 +41,4 @@ function primaryOf(replica: ServerInfo, { host, port }: Address, servers: readon
     others.find((other) => other.host === host) ??
     others.find(({ info }) => fieldOf(info, 'master_replid') === history && fieldOf(info, 'role') === 'master')
   );
-}
-
-export function primaryAddressOf(server: ServerInfo): Address | null {
-  const host = fieldOf(server.info, 'master_host');
-  return host === '' ? null : resolveLoopback({ host, port: Number(fieldOf(server.info, 'master_port')) }, server);
-}
-
-/** Returns the replicas of a server, with the addresses that the server knows them by. */
-export function replicaAddressesOf(info: string): Address[] {
-  return [...info.matchAll(/^slave\d+:ip=([^,]*),port=(\d+)/gm)].map(([, host = '', port]) => ({
-    host,
-    port: Number(port),
-  }));
 }

@@ -2,14 +2,15 @@
  * Connects to all nodes of a deployment and reads their state. A deployment is a cluster, or a standalone primary with
  * its replicas. It is found through a data directory of `sextet up` or through the address of any of its nodes.
  */
-import { type Address, formatAddress, resolveLoopback } from '../../client/address.js';
+import { formatAddress, resolveLoopback } from '../../client/address.js';
 import type { NodeLine } from '../../client/cluster-nodes.js';
-import { fieldOf } from '../../client/info.js';
+import { fieldOf, keyCountsOf, parseInfo } from '../../client/info.js';
 import { ReplyError } from '../../resp/reply-reader.js';
 import type { ClusterDescription, ClusterDirectory, Member } from '../cluster-directory.js';
 import { Connection, type Credentials } from '../net/connection.js';
 import { describeAccess } from '../doctor/access.js';
-import { type Endpoint, REPLY_TIMEOUT_MS, whyLost } from '../doctor/connect.js';
+import { connect, type Endpoint, REPLY_TIMEOUT_MS, whyLost } from '../net/access.js';
+import { discover, replicationPeersOf } from '../net/discovery.js';
 import { verdictOf } from '../manager.js';
 import { withoutArguments } from '../net/errors.js';
 import { LOCALHOST } from '../ports.js';
@@ -18,8 +19,7 @@ import { serversOf } from '../sentinel/local.js';
 import { parseView } from '../topology.js';
 import { UserError } from '../user-error.js';
 import { within } from '../wait.js';
-import { connect } from '../watch/node-poller.js';
-import { primaryAddressOf, replicaAddressesOf, replicationTopologyOf } from './replication-topology.js';
+import { replicationTopologyOf } from './replication-topology.js';
 
 export interface LocalTarget {
   readonly dir: ClusterDirectory;
@@ -83,12 +83,11 @@ export async function withSurvey<T>(target: Target, work: (survey: Survey) => Pr
       const credentials = { user: null, ...target.dir.loginOf(target.description) };
       return await work({ ...(await examine(contacts, target.description.standalone === true)), credentials });
     }
-    const entry = await contactAddress(target, null);
+    contacts.push(...(await contactReplication(target)));
+    const entry = contacts[0] as Contact;
     if (entry.connection === null) throw new UserError(entry.failure ?? '');
-    contacts.push(entry);
-    const isStandalone = fieldOf(entry.info, 'cluster_enabled') !== '1';
-    if (isStandalone) await contactReplication(contacts, target.key);
-    else contacts.push(...(await contactPeers(entry.connection, target)));
+    const isStandalone = !isClustered(entry);
+    if (!isStandalone) contacts.push(...(await contactPeers(entry.connection, target)));
     return await work({ ...(await examine(contacts, isStandalone)), credentials: target.key });
   } finally {
     for (const { connection } of contacts) connection?.close();
@@ -143,6 +142,7 @@ async function contactAddress(endpoint: Endpoint, id: string | null): Promise<Co
   return { member: { name: formatAddress(endpoint.address), port }, host, pid: null, id, ...state };
 }
 
+/** Unlike in a discovery, each node that the entry lists gets a contact, also one without a usable address. */
 async function contactPeers(entry: Connection, { address, key }: Endpoint): Promise<Contact[]> {
   const { viewer, lines } = parseView(await entry.text('CLUSTER', 'NODES'));
   const peers = [...lines.values()].filter(({ id, flags }) => id !== viewer && !flags.includes('handshake'));
@@ -157,22 +157,19 @@ async function contactPeers(entry: Connection, { address, key }: Endpoint): Prom
   );
 }
 
-/** Extends `contacts` with the primary and the replicas of each server in it. */
-async function contactReplication(contacts: Contact[], key: Credentials): Promise<void> {
-  const tried = new Set(contacts.map(({ member }) => member.name));
-  for (const { host, member, info } of contacts) {
-    const server = { host, port: member.port, info };
-    const related = [primaryAddressOf(server), ...replicaAddressesOf(info).map((one) => resolveLoopback(one, server))];
-    for (const address of related.filter((one): one is Address => one !== null)) {
-      if (tried.has(formatAddress(address))) continue;
-      tried.add(formatAddress(address));
-      const contact = await contactAddress({ address, key }, null);
-      const runId = fieldOf(contact.info, 'run_id');
-      if (runId !== '' && contacts.some((other) => fieldOf(other.info, 'run_id') === runId))
-        contact.connection?.close();
-      else contacts.push(contact);
-    }
-  }
+function isClustered({ info }: Contact): boolean {
+  return fieldOf(info, 'cluster_enabled') === '1';
+}
+
+/** Contacts a server and, unless it is a cluster node, all servers that replication connects it with. */
+function contactReplication(entry: Endpoint): Promise<Contact[]> {
+  return discover([entry], {
+    visit: (endpoint) => contactAddress(endpoint, null),
+    idOf: ({ info }) => fieldOf(info, 'run_id'),
+    peersOf: (one) =>
+      isClustered(one) ? [] : replicationPeersOf(parseInfo(one.info), { host: one.host, port: one.member.port }),
+    discard: ({ connection }) => connection?.close(),
+  });
 }
 
 async function examine(contacts: readonly Contact[], isStandalone: boolean): Promise<Omit<Survey, 'credentials'>> {
@@ -205,7 +202,7 @@ async function examine(contacts: readonly Contact[], isStandalone: boolean): Pro
 }
 
 function usageOf(info: string, primaryInfo: string | undefined): Usage {
-  const keys = [...info.matchAll(/^db\d+:keys=(\d+)/gm)].reduce((sum, [, count]) => sum + Number(count), 0);
+  const keys = [...keyCountsOf(parseInfo(info)).values()].reduce((sum, count) => sum + count, 0);
   const offsetOf = (text: string) => Number(fieldOf(text, 'master_repl_offset'));
   const isLinked = primaryInfo !== undefined && fieldOf(info, 'master_link_status') === 'up';
   // The replica may have been queried after its primary, so its offset can be the larger one.

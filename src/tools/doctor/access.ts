@@ -3,12 +3,12 @@
  * slots are served and every node replies, until a primary fails and no replica can take over.
  */
 import { formatAddress, isLoopback } from '../../client/address.js';
-import { field, replicasOf } from '../../client/info.js';
+import { field, replicasOf, primaryAddressOf } from '../../client/info.js';
 import type { TlsErrorKind } from '../tls/secure.js';
-import { type AccessFailure, selfOf, type ServerReport } from './server-report.js';
+import type { AccessFailure } from '../net/access.js';
+import { selfOf, type ServerReport } from './server-report.js';
 import {
   type Finding,
-  primaryAddressOf,
   forEach,
   hint,
   isClustered,

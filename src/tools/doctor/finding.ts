@@ -3,9 +3,9 @@
  * the problem affects clients or the next failover, and `hint` for a recommendation. `doctor --json` prints `Finding`
  * objects unchanged.
  */
-import { type Address, formatAddress, resolveLoopback } from '../../client/address.js';
+import { formatAddress } from '../../client/address.js';
 import type { NodeLine } from '../../client/cluster-nodes.js';
-import { count, field } from '../../client/info.js';
+import { field, primaryAddressOf } from '../../client/info.js';
 import type { Topology } from '../topology.js';
 import { selfOf, type ServerReport } from './server-report.js';
 
@@ -79,12 +79,6 @@ export function primaryOf(server: ServerReport, report: ClusterReport): ServerRe
   return location === null
     ? undefined
     : report.servers.find(({ address }) => formatAddress(address) === formatAddress(location));
-}
-
-/** Returns the address of a replica's primary according to the replica's INFO. */
-export function primaryAddressOf({ info, address }: ServerReport): Address | null {
-  if (field(info, 'role') !== 'slave') return null;
-  return resolveLoopback({ host: field(info, 'master_host'), port: count(info, 'master_port') }, address);
 }
 
 const MIB = 1024 * 1024;

@@ -3,65 +3,29 @@
  * and INFO replication. It only reads, and every request has a timeout.
  */
 import { connect } from 'node:net';
-import { type Address, formatAddress, resolveLoopback } from '../../client/address.js';
-import { field, type Fields, parseInfo, replicasOf } from '../../client/info.js';
+import type { Address } from '../../client/address.js';
+import { field, type Fields, parseInfo } from '../../client/info.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
+import { type Access, type Endpoint, logIn, open, REPLY_TIMEOUT_MS, whyLost } from '../net/access.js';
+import { clusterPeersOf, discover, replicationPeersOf } from '../net/discovery.js';
 import { Connection, type Credentials } from '../net/connection.js';
 import { parseView, type View } from '../topology.js';
 import { tlsOf } from '../tls/secure.js';
 import { within } from '../wait.js';
-import { type Endpoint, logIn, open, REPLY_TIMEOUT_MS, whyLost } from './connect.js';
-import { primaryAddressOf } from './finding.js';
-import { type Access, selfOf, type ServerReport } from './server-report.js';
+import { selfOf, type ServerReport } from './server-report.js';
 
-/**
- * Inspects all servers discoverable from these endpoints. A discovered server is contacted with the credentials of the
- * server that listed it.
- */
-export async function inspectAll(from: readonly Endpoint[]): Promise<ServerReport[]> {
-  const servers = new Map<string, ServerReport>();
-  const keys = new Map<ServerReport, Credentials>();
-  const knownIds = new Set<string>();
-  let next = from;
-  while (next.length > 0) {
-    const visited = await Promise.all(
-      next.map(async (endpoint) => ({ server: await inspect(endpoint), key: endpoint.key })),
-    );
-    for (const { server, key } of visited) {
-      const id = server.view?.viewer;
-      if (id !== undefined && knownIds.has(id)) continue; // same node, different address
-      if (id !== undefined) knownIds.add(id);
-      servers.set(formatAddress(server.address), server);
-      keys.set(server, key);
-    }
-    next = discoveredBy(keys, knownIds).filter(({ address }) => !servers.has(formatAddress(address)));
-  }
-  return [...servers.values()];
-}
-
-function discoveredBy(keys: ReadonlyMap<ServerReport, Credentials>, knownIds: ReadonlySet<string>): Endpoint[] {
-  const named = new Map<string, Endpoint>();
-  for (const [server, key] of keys) {
-    for (const address of [...membersOf(server, knownIds), ...replicationPeersOf(server)])
-      named.set(formatAddress(address), { address, key });
-  }
-  return [...named.values()];
-}
-
-/** Returns the addresses from this server's CLUSTER NODES output, skipping nodes that have already been inspected. */
-function membersOf({ view, address }: ServerReport, knownIds: ReadonlySet<string>): Address[] {
-  return [...(view?.lines.values() ?? [])].flatMap(({ id, host, port, flags }) => {
-    if (knownIds.has(id) || host === '' || flags.includes('noaddr') || flags.includes('handshake')) return [];
-    return [resolveLoopback({ host, port }, address)];
+/** Inspects all servers discoverable from these endpoints. */
+export function inspectAll(from: readonly Endpoint[]): Promise<ServerReport[]> {
+  return discover(from, {
+    visit: inspect,
+    idOf: ({ view }) => view?.viewer ?? '',
+    peersOf: ({ view, info, address }, knownIds) =>
+      view === null
+        ? replicationPeersOf(info, address)
+        : clusterPeersOf(view.lines.values(), address).flatMap((peer) =>
+            knownIds.has(peer.line.id) ? [] : peer.address,
+          ),
   });
-}
-
-/** Returns the addresses of a standalone server's primary and replicas. */
-function replicationPeersOf(server: ServerReport): Address[] {
-  if (server.view !== null || server.access.kind !== 'open') return [];
-  const primary = primaryAddressOf(server);
-  const replicas = replicasOf(server.info).map(({ host, port }) => resolveLoopback({ host, port }, server.address));
-  return [...(primary ? [primary] : []), ...replicas].filter(({ host, port }) => host !== '' && port > 0);
 }
 
 async function inspect({ address, key }: Endpoint): Promise<ServerReport> {

@@ -3,9 +3,9 @@
  * primary. These problems go unnoticed until the first failure.
  */
 import { formatAddress, isLoopback } from '../../client/address.js';
-import { count, field, replicasOf } from '../../client/info.js';
+import { count, field, replicasOf, primaryAddressOf } from '../../client/info.js';
 import { selfOf, type ServerReport } from './server-report.js';
-import { primaryAddressOf, forEach, hint, mib, primariesOf, primaryOf, type Rule, shownAt, wrong } from './finding.js';
+import { forEach, hint, mib, primariesOf, primaryOf, type Rule, shownAt, wrong } from './finding.js';
 
 /** A replica is reported if its last ACK is older than this. A healthy replica sends REPLCONF ACK every second. */
 const LATE_ACK_S = 10;

@@ -15,21 +15,8 @@
 import type { Address } from '../../client/address.js';
 import type { NodeLine } from '../../client/cluster-nodes.js';
 import type { Fields } from '../../client/info.js';
-import type { TlsErrorKind } from '../tls/secure.js';
+import type { Access } from '../net/access.js';
 import type { View } from '../topology.js';
-
-/** The result of connecting and authenticating. */
-export type Access =
-  | { readonly kind: 'open' }
-  /** The connection failed or the server did not reply. */
-  | { readonly kind: 'unreachable'; readonly reason: string }
-  /** The server is reachable, but TLS failed or only one side uses it. */
-  | { readonly kind: 'insecure'; readonly why: TlsErrorKind }
-  /** The server denied access with this error reply. */
-  | { readonly kind: 'refused'; readonly text: string };
-
-/** The reason why a server is inaccessible. */
-export type AccessFailure = Exclude<Access, { readonly kind: 'open' }>;
 
 export interface ServerReport {
   readonly address: Address;

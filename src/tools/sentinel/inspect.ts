@@ -1,12 +1,12 @@
 /** Reads the state of running sentinels, sextet's or Redis', for `status` and `doctor`. */
-import { type Address, formatAddress, resolveLoopback } from '../../client/address.js';
+import { type Address, resolveLoopback } from '../../client/address.js';
 import { count, field, type Fields, parseInfo } from '../../client/info.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import { Connection } from '../net/connection.js';
 import { describeAccess } from '../doctor/access.js';
-import { type Endpoint, REPLY_TIMEOUT_MS } from '../doctor/connect.js';
+import { connect, type Endpoint, REPLY_TIMEOUT_MS } from '../net/access.js';
+import { discover } from '../net/discovery.js';
 import { within } from '../wait.js';
-import { connect } from '../watch/node-poller.js';
 
 /** What one sentinel reports about one primary. */
 export interface PrimaryView {
@@ -48,22 +48,16 @@ export function reachableAddressOf(instance: Fields, { address }: SentinelReport
 }
 
 /** Queries the given sentinels, and the other sentinels that they know and do not flag as down. */
-export async function inspectSentinels(from: readonly Endpoint[]): Promise<SentinelReport[]> {
-  const reports: SentinelReport[] = [];
-  const tried = new Set<string>();
-  const isNew = ({ address }: Endpoint): boolean => tried.size < tried.add(formatAddress(address)).size;
-  for (let next = from.filter(isNew); next.length > 0; ) {
-    const visited = await Promise.all(next.map(async (endpoint) => ({ ...endpoint, report: await inspect(endpoint) })));
-    next = [];
-    for (const { key, report } of visited) {
-      const runId = field(report.info, 'run_id');
-      if (runId !== '' && reports.some(({ info }) => field(info, 'run_id') === runId)) continue; // another address
-      reports.push(report);
-      const peers = report.views.flatMap(({ sentinels }) => sentinels).filter((peer) => !hasFlag(peer, 's_down'));
-      next.push(...peers.map((peer) => ({ address: reachableAddressOf(peer, report), key })).filter(isNew));
-    }
-  }
-  return reports;
+export function inspectSentinels(from: readonly Endpoint[]): Promise<SentinelReport[]> {
+  return discover(from, {
+    visit: inspect,
+    idOf: ({ info }) => field(info, 'run_id'),
+    peersOf: (report) =>
+      report.views
+        .flatMap(({ sentinels }) => sentinels)
+        .filter((peer) => !hasFlag(peer, 's_down'))
+        .map((peer) => reachableAddressOf(peer, report)),
+  });
 }
 
 async function inspect(endpoint: Endpoint): Promise<SentinelReport> {

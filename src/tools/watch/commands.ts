@@ -10,11 +10,10 @@ import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import { CliReader } from '../../sim/playback/actions/cli-reader.js';
 import { Connection } from '../net/connection.js';
 import { describeAccess } from '../doctor/access.js';
-import { REPLY_TIMEOUT_MS, type Endpoint } from '../doctor/connect.js';
+import { connect, type Endpoint, REPLY_TIMEOUT_MS } from '../net/access.js';
 import { withoutArguments } from '../net/errors.js';
 import { UserError } from '../user-error.js';
 import { within } from '../wait.js';
-import { connect } from './node-poller.js';
 
 export async function withConnection<T>(endpoint: Endpoint, work: (connection: Connection) => Promise<T>): Promise<T> {
   const connection = await connect(endpoint);

@@ -6,7 +6,7 @@ import type { Address } from '../../client/address.js';
 import type { SlotRange } from '../../sim/playback/types.js';
 import { type Migration, migrateSlots } from '../../slots/slot-migration.js';
 import type { Connection, Credentials } from '../net/connection.js';
-import type { Endpoint } from '../doctor/connect.js';
+import type { Endpoint } from '../net/access.js';
 import { withConnection, call } from './commands.js';
 
 export interface MigrationNode {

@@ -8,8 +8,7 @@
 import { type Fields, parseInfo } from '../../client/info.js';
 import { type Reply, ReplyError, textOf } from '../../resp/reply-reader.js';
 import { Connection } from '../net/connection.js';
-import { type Endpoint, logIn, open, whyLost } from '../doctor/connect.js';
-import type { AccessFailure } from '../doctor/server-report.js';
+import { type AccessFailure, connect, type Endpoint, whyLost } from '../net/access.js';
 import { parseView, type View } from '../topology.js';
 import { within } from '../wait.js';
 import { KeyEvents } from './key-events.js';
@@ -114,14 +113,4 @@ function seesProblem(view: View, cluster: Fields): boolean {
 
 function failureResult(access: AccessFailure): PollResult {
   return access.kind === 'unreachable' ? { kind: 'gone', access } : { kind: 'locked', access };
-}
-
-/** Returns an authenticated connection, or the reason for the failure. */
-export async function connect({ address, key }: Endpoint): Promise<Connection | AccessFailure> {
-  const opened = await open(address, key.tls);
-  if (!(opened instanceof Connection)) return opened;
-  const refusal = await logIn((...words) => opened.ask(...words), key);
-  if (refusal === null || refusal.includes('without any password')) return opened;
-  opened.close();
-  return { kind: 'refused', text: refusal };
 }

@@ -7,13 +7,14 @@
  * problem. While the cluster is changing, nodes are polled four times a second. Polling never changes a node's
  * configuration.
  */
-import { type Address, formatAddress, resolveLoopback } from '../../client/address.js';
+import { type Address, formatAddress } from '../../client/address.js';
 import type { NodeLine } from '../../client/cluster-nodes.js';
 import { describeAction } from '../../sim/playback/actions/action-runner.js';
 import type { Answer, Action, Mark, MarkKind, NodeSnapshot, Question, View } from '../../sim/playback/types.js';
 import { transitionsBetween } from '../../sim/playback/recording/transitions.js';
 import { describeAccess } from '../doctor/access.js';
-import type { Endpoint } from '../doctor/connect.js';
+import type { Endpoint } from '../net/access.js';
+import { clusterPeersOf } from '../net/discovery.js';
 import { UserError } from '../user-error.js';
 import { pause } from '../wait.js';
 import { answerOf } from './answer.js';
@@ -146,11 +147,9 @@ export class Watch {
   private lines(): Map<string, { line: NodeLine; endpoint: Endpoint }> {
     const found = new Map<string, { line: NodeLine; endpoint: Endpoint }>();
     for (const { result, endpoint } of this.pollers) {
-      for (const line of result.kind === 'told' ? result.view.lines.values() : []) {
-        const isReachable = line.host !== '' && !line.flags.includes('noaddr') && !line.flags.includes('handshake');
-        const address = resolveLoopback(line, endpoint.address);
-        if (isReachable && !found.has(line.id)) found.set(line.id, { line, endpoint: { address, key: endpoint.key } });
-      }
+      if (result.kind !== 'told') continue;
+      for (const { line, address } of clusterPeersOf(result.view.lines.values(), endpoint.address))
+        if (!found.has(line.id)) found.set(line.id, { line, endpoint: { address, key: endpoint.key } });
     }
     return found;
   }

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { whyNotReady } from '../../../src/server/metrics/metrics-port.js';
-import { metricsOf, parseInfo } from '../../../src/server/metrics/prometheus.js';
+import { parseInfo } from '../../../src/client/info.js';
+import { metricsOf } from '../../../src/server/metrics/prometheus.js';
 
 // biome-ignore format: a table
 test.each([

@@ -1,6 +1,8 @@
 /** Tests the discovery of standalone primaries and replicas through INFO, using in-process mock servers. */
 import { afterEach, expect, test } from 'vitest';
 import { type Address, formatAddress } from '../../../src/client/address.js';
+import { withSurvey } from '../../../src/tools/admin/survey.js';
+import { diagnose } from '../../../src/tools/doctor/diagnose.js';
 import { inspectAll } from '../../../src/tools/doctor/inspect.js';
 import { closeServers, serve } from '../mock-server.js';
 
@@ -38,4 +40,27 @@ test('inspectAll() distinguishes a server that requires a password from an unrea
   expect(await foundFrom(server)).toEqual([`${formatAddress(server)} refused`]);
   closeServers();
   expect(await foundFrom(server)).toEqual([`${formatAddress(server)} unreachable`]);
+});
+
+test('doctor and status say nothing about a follower, which is a replica with port 0', async () => {
+  let replicas = ['connected_slaves:0'];
+  const address = await showing(() => ['role:master', 'run_id:a', 'master_repl_offset:9000000', ...replicas]);
+  const findings = async () => diagnose(await inspectAll([{ address, key: NO_KEY }]));
+  const without = await findings();
+  replicas = ['connected_slaves:1', 'slave0:ip=127.0.0.1,port=0,state=online,offset=0,lag=600'];
+  expect(await findings()).toEqual(without);
+  expect(await withSurvey({ address, key: NO_KEY }, ({ nodes, problems }) => [nodes.length, problems])).toEqual([
+    1,
+    [],
+  ]);
+});
+
+test('inspectAll() ends if a node lists another ID at an address that leads back to itself', async () => {
+  const answer = (request: string): string => {
+    const nodes = `a :1@0 myself,master - 0 0 1 connected\nb ${formatAddress(alias)}@0 master - 0 0 2 connected\n`;
+    const text = request.includes('NODES') ? nodes : 'cluster_enabled:1\r\n';
+    return `$${text.length}\r\n${text}\r\n`;
+  };
+  const [node, alias] = [await serve(answer), await serve(answer)];
+  expect(await foundFrom(node)).toEqual([`${formatAddress(node)} open`]);
 });

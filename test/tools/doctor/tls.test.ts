@@ -9,7 +9,7 @@ import { createServer, type Server, type TlsOptions } from 'node:tls';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import type { Address } from '../../../src/client/address.js';
 import { diagnose } from '../../../src/tools/doctor/diagnose.js';
-import type { Access } from '../../../src/tools/doctor/server-report.js';
+import type { Access } from '../../../src/tools/net/access.js';
 import { inspectAll } from '../../../src/tools/doctor/inspect.js';
 import { certify, makeAuthority } from '../../../src/tools/tls/certificates.js';
 import { type TlsClientOptions, tlsOf } from '../../../src/tools/tls/secure.js';

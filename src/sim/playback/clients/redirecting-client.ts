@@ -4,6 +4,7 @@
  *
  *   SET a 1 ──▶ 7001 ── MOVED 15495 …:7003 ──▶ 7003 ── ASK … ──▶ 7002, ASKING first ──▶ OK
  */
+import { type Address, formatAddress, parseAddress } from '../../../client/address.js';
 import { encodeRequest } from '../../../resp/reply-reader.js';
 import type { Endpoint } from '../../simulation/endpoint.js';
 import type { Party } from '../../simulation/network.js';
@@ -50,8 +51,9 @@ export class RedirectingClient implements Party {
       onStep(answer, from);
       const redirection = parseRedirection(answer);
       if (redirection === null || ++redirections > MAX_REDIRECTIONS) return onReply(answer, from);
-      if (redirection.kind === 'ASK') this.send(['ASKING'], redirection.endpoint, () => {});
-      this.send(args, redirection.endpoint, handleReply);
+      const to = formatAddress(redirection.to);
+      if (redirection.kind === 'ASK') this.send(['ASKING'], to, () => {});
+      this.send(args, to, handleReply);
     };
     this.send(args, endpoint, handleReply);
   }
@@ -73,8 +75,7 @@ export class RedirectingClient implements Party {
   }
 
   private open(endpoint: string): Connection {
-    const colon = endpoint.lastIndexOf(':');
-    const address = { host: endpoint.slice(0, colon), port: Number(endpoint.slice(colon + 1)) };
+    const address = parseAddress(endpoint) as Address;
     const end = this.sim.network.connect(this, address, {
       onUp: () => {},
       onBytes: (bytes) => {

@@ -1,14 +1,13 @@
 /**
- * Connects and authenticates for `sextet doctor`, and determines the cause of a failure. If only one side uses TLS, the
+ * Connects to a server that may be down, and determines the cause of a failure. If only one side uses TLS, the
  * connection fails without a useful error. That case is detected by connecting again with the opposite TLS setting.
  */
 import type { Address } from '../../client/address.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
-import { authArguments, Connection, type Credentials } from '../net/connection.js';
-import { socketErrorOf, withoutArguments } from '../net/errors.js';
-import { type Tls, TlsError, tlsOf } from '../tls/secure.js';
+import { authArguments, Connection, type Credentials } from './connection.js';
+import { socketErrorOf, withoutArguments } from './errors.js';
+import { type Tls, TlsError, type TlsErrorKind, tlsOf } from '../tls/secure.js';
 import { within } from '../wait.js';
-import type { AccessFailure } from './server-report.js';
 
 /**
  * The timeout for connecting and for each reply. It is long enough for a healthy server on an intercontinental link.
@@ -18,6 +17,29 @@ export const REPLY_TIMEOUT_MS = 3_000;
 export interface Endpoint {
   readonly address: Address;
   readonly key: Credentials;
+}
+
+/** The result of connecting and authenticating. */
+export type Access =
+  | { readonly kind: 'open' }
+  /** The connection failed or the server did not reply. */
+  | { readonly kind: 'unreachable'; readonly reason: string }
+  /** The server is reachable, but TLS failed or only one side uses it. */
+  | { readonly kind: 'insecure'; readonly why: TlsErrorKind }
+  /** The server denied access with this error reply. */
+  | { readonly kind: 'refused'; readonly text: string };
+
+/** The reason why a server is inaccessible. */
+export type AccessFailure = Exclude<Access, { readonly kind: 'open' }>;
+
+/** Returns an authenticated connection, or the reason for the failure. */
+export async function connect({ address, key }: Endpoint): Promise<Connection | AccessFailure> {
+  const opened = await open(address, key.tls);
+  if (!(opened instanceof Connection)) return opened;
+  const refusal = await logIn((...words) => opened.ask(...words), key);
+  if (refusal === null || refusal.includes('without any password')) return opened;
+  opened.close();
+  return { kind: 'refused', text: refusal };
 }
 
 /** Returns a connection, or the reason why connecting failed. */
