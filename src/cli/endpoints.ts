@@ -6,16 +6,19 @@
  *
  * Error messages never include an argument that may contain a password.
  */
+import { existsSync } from 'node:fs';
 import type { Address } from '../client/address.js';
-import type { Endpoint } from '../tools/doctor/connect.js';
+import type { Endpoint } from '../tools/net/access.js';
 import type { Credentials } from '../tools/net/connection.js';
 import { LOCALHOST } from '../tools/ports.js';
 import { tlsOf } from '../tools/tls/secure.js';
+import { mayHoldPassword } from './redact.js';
+import { invalidAddress, parseServerUrl, requireAddress, type ServerUrl } from './server-url.js';
 import { flagOption, type ParsedOptions, stringOption, UsageError } from './subcommand.js';
 
 const ADDRESS = /^(?:([^@/]+):)?(\d{1,5})$/;
-const URL = /^(rediss?):\/\/(?:(.*)@)?(\[[^\]]*\]|[^:/?]*)(?::(\d+))?(?:[/?].*)?$/is;
-const DEFAULT_PORT = '6379';
+const URL = /^rediss?:\/\//i;
+const EXPECTED = 'expected host:port or redis://user:password@host:port';
 
 export const CONNECTION_OPTIONS = {
   user: stringOption('--user <user>', 'ACL user name', { defaultText: 'the default user', env: 'SEXTET_USER' }),
@@ -37,9 +40,34 @@ export function isAddress(arg: string): boolean {
 
 /** Parses an argument that must be an address. */
 export function requireEndpoint(arg: string, options: EndpointOptions): Endpoint {
-  const endpoint = parseEndpoint(arg, options, credentialsOf(options));
-  if (endpoint === null) throw new UsageError(`expected a port, host:port or a redis:// URL, got "${arg}"`);
+  const { database, ...endpoint } = requireDatabaseEndpoint(arg, options);
+  if (database !== 0) throw invalidAddress('this command works on whole servers, so the URL cannot name a database');
   return endpoint;
+}
+
+/** Parses an address that may name a database. */
+export function requireDatabaseEndpoint(arg: string, options: EndpointOptions): Endpoint & { database: number } {
+  const [, host = LOCALHOST, port] = ADDRESS.exec(arg) ?? [];
+  if (port !== undefined)
+    return { address: requireAddress(`${host}:${port}`), key: credentialsOf(options), database: 0 };
+  const url = parseServerUrl(arg);
+  if (url === null && !/[:@]/.test(arg))
+    throw new UsageError(`expected a port, host:port or a redis:// URL, got "${arg}"`);
+  if (url === null || url.isSentinel || url.addresses.length > 1) throw invalidAddress(EXPECTED);
+  return { address: url.addresses[0] as Address, key: credentialsOfUrl(url, options), database: databaseOf(url) };
+}
+
+export function databaseOf({ path }: ServerUrl): number {
+  if (!/^\d{0,9}$/.test(path)) throw invalidAddress('the path of a URL must be the number of a database');
+  return Number(path);
+}
+
+/** Refuses an address with a login in the place of a path, which later messages would print. */
+export function requirePath(arg: string): string {
+  if (!mayHoldPassword(arg) || existsSync(arg)) return arg;
+  if (parseServerUrl(arg) !== null)
+    throw new UsageError('expected a path, got a URL; check the order of the arguments');
+  throw invalidAddress(EXPECTED);
 }
 
 /** Splits the positional arguments into server endpoints and other arguments. */
@@ -52,9 +80,9 @@ export function parseEndpoints(options: EndpointOptions): {
   const endpoints: Endpoint[] = [];
   const others: string[] = [];
   for (const arg of options.args) {
-    const endpoint = parseEndpoint(arg, options, key);
-    if (endpoint) endpoints.push(endpoint);
-    else others.push(arg);
+    if (isAddress(arg)) endpoints.push(requireEndpoint(arg, options));
+    else if (/:\/\//.test(arg)) throw invalidAddress(EXPECTED);
+    else others.push(requirePath(arg));
   }
   // Port 0 is ignored. It may come from SEXTET_PORT=0, which tells `sextet up` to pick free ports.
   if (options.port) endpoints.push({ address: { host: LOCALHOST, port: options.port }, key });
@@ -68,40 +96,10 @@ export function credentialsOf(options: EndpointOptions): Credentials {
   return { user, password, tls: usesTls ? tlsOf(options) : null };
 }
 
-function parseEndpoint(arg: string, options: EndpointOptions, key: Credentials): Endpoint | null {
-  const [, host = LOCALHOST, port] = ADDRESS.exec(arg) ?? [];
-  if (port !== undefined) return { address: addressOf(host, port), key };
-  const [, scheme, login, name, ownPort = DEFAULT_PORT] = URL.exec(arg) ?? [];
-  if (scheme === undefined) {
-    if (/:.*@|:\/\//s.test(arg))
-      throw new UsageError('invalid address: expected host:port or redis://user:password@host:port');
-    return null;
-  }
-  const tls = scheme.toLowerCase() === 'rediss' ? (key.tls ?? tlsOf(options)) : key.tls;
-  return { address: addressOf(name || LOCALHOST, ownPort), key: { ...key, ...parseUserInfo(login), tls } };
-}
-
-function addressOf(host: string, digits: string): Address {
-  const port = Number(digits);
-  if (port < 1 || port > 65_535)
-    throw new UsageError(`invalid address ${host}:${digits}: the port must be between 1 and 65535`);
-  return { host: host.replace(/^\[(.*)\]$/, '$1'), port };
-}
-
-/** Parses the credentials of a URL: `user:password`, `:password` or `password`. */
-function parseUserInfo(login: string | undefined): Partial<Credentials> {
-  if (login === undefined) return {};
-  const colon = login.indexOf(':');
-  return {
-    user: percentDecode(login.slice(0, Math.max(colon, 0))) || null,
-    password: percentDecode(login.slice(colon + 1)),
-  };
-}
-
-function percentDecode(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    throw new UsageError('invalid address: write % as %25 in a user name or password');
-  }
+/** What a URL says takes precedence over the options. */
+export function credentialsOfUrl({ usesTls, login, tlsOptions }: ServerUrl, options: EndpointOptions): Credentials {
+  const merged = { ...options, ...login, ...tlsOptions, tls: usesTls || options.tls };
+  if ((tlsOptions.cert ?? tlsOptions.key) !== undefined && (merged.cert === null || merged.key === null))
+    throw invalidAddress('the parameters cert and key need each other');
+  return credentialsOf(merged);
 }

@@ -6,6 +6,7 @@
 import { UserError } from '../tools/user-error.js';
 import { currentShell, program } from './cluster/shell-command.js';
 import { findSubcommand, parseCommandLine } from './command-line.js';
+import { redactCredentials } from './redact.js';
 import { UsageError } from './subcommand.js';
 import { Terminal } from './terminal.js';
 
@@ -31,15 +32,10 @@ async function runCommand(args: readonly string[], root: string): Promise<number
     return 0;
   } catch (error) {
     if (!(error instanceof UsageError || error instanceof UserError)) throw error;
-    terminal.printError(`sextet: ${redactCredentials(error.message)}`);
+    terminal.printError(`sextet: ${redactCredentials(error.message, args)}`);
     if (!(error instanceof UsageError)) return 1;
     const helpArgs = findSubcommand(args[0]) ? `${args[0]} --help` : '--help';
     terminal.printError(`Run "${terminal.program} ${helpArgs}" for usage.`);
     return 2;
   }
-}
-
-/** Removes the credentials from any URL in an error message, which may quote the user's arguments. */
-function redactCredentials(text: string): string {
-  return text.replace(/:\/+(?!\/|user:password@)\S*@/g, '://…@');
 }

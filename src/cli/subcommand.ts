@@ -60,9 +60,20 @@ interface OptionDetails {
   readonly envDisabledBy?: readonly string[];
 }
 
-/** Declares a boolean flag. Setting its environment variable to `yes`, `true`, `1` or `on` also enables the flag. */
+/** Returns null for a text that is neither true nor false. */
+export function booleanOf(text: string): boolean | null {
+  if (/^(yes|true|1|on)$/i.test(text)) return true;
+  return /^(no|false|0|off)$/i.test(text) ? false : null;
+}
+
+/** Declares a boolean flag. A misspelled value of its environment variable is an error, because it may ask for TLS. */
 export function flagOption(flags: string, description: string, details: OptionDetails = {}): OptionSpec<boolean> {
-  return { flags, description, ...details, parse: (values) => /^(yes|true|1|on)$/i.test(values.at(-1) ?? '') };
+  const parse = (values: readonly string[]): boolean => {
+    const value = booleanOf(values.at(-1) ?? 'no');
+    if (value === null) throw new UsageError(`${details.env} must be one of yes, true, 1, on, no, false, 0, off`);
+    return value;
+  };
+  return { flags, description, ...details, parse };
 }
 
 /** Declares an option that takes a string. If the option is repeated, the last value wins. */

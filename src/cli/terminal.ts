@@ -143,7 +143,7 @@ export interface ProgressIndicator extends Progress {
 /** Follows https://no-color.org: any non-empty NO_COLOR disables colors. */
 export function shouldUseColor(out: OutputStream, environment: NodeJS.ProcessEnv): boolean {
   if (environment.NO_COLOR) return false;
-  if (environment.FORCE_COLOR) return environment.FORCE_COLOR !== '0';
+  if (environment.FORCE_COLOR) return !/^(0|false|no|off)$/i.test(environment.FORCE_COLOR);
   return out.isTTY === true;
 }
 

@@ -7,6 +7,8 @@ export interface Address {
 }
 
 const MAX_PORT = 65_535;
+/** A host name, an IPv4 address, or an IPv6 address with an optional zone. */
+const HOST = /^(?:[\p{L}\p{M}\p{N}_.-]+|(?:[\da-f]{0,4}:){2,8}(?:[\da-f]{0,4}|[\d.]+)(?:%[\w.-]+)?)$/iu;
 const LOOPBACK = /^(127\.|::1$|localhost$)/;
 
 /**
@@ -16,6 +18,12 @@ const LOOPBACK = /^(127\.|::1$|localhost$)/;
 export function parseAddress(text: string): Address | null {
   const [, bracketed, host = bracketed, port] = /^(?:\[([^\s[\]/@]*)\]|([^\s[\]/@]*)):(\d{1,5})$/.exec(text) ?? [];
   return host === undefined || Number(port) > MAX_PORT ? null : { host, port: Number(port) };
+}
+
+/** Parses an address that a user gives to connect to. Unlike one in a reply, it needs a valid host and a port. */
+export function parseServerAddress(text: string): Address | null {
+  const address = parseAddress(text);
+  return address !== null && address.port > 0 && HOST.test(address.host) ? address : null;
 }
 
 export function formatAddress({ host, port }: Address): string {

@@ -28,7 +28,7 @@ test.each([
   ['no target and no cluster directory', {}, [], 'No cluster found in'],
   ['SEXTET_PORT=0 and no cluster directory', { SEXTET_PORT: '0' }, [], 'No cluster found in'],
   ['two directories', {}, ['a', 'b'], 'expected one directory, got a and b'],
-  ['port 0 in an address', {}, ['127.0.0.1:0'], '127.0.0.1:0: the port must be between 1 and 65535'],
+  ['port 0 in an address', {}, ['127.0.0.1:0'], 'and a port from 1 to 65535'],
 ])('doctor fails with an error message when given %s', async (_, environment, args, text) => {
   await expect(doctor({ SEXTET_DIR, ...environment }, ...args)).rejects.toThrow(text);
 });

@@ -5,7 +5,7 @@ import type { OutputFormat } from '../../tools/client/format-reply.js';
 import { DEFAULT_STANDALONE_PORT, LOCALHOST } from '../../tools/ports.js';
 import { withFile } from '../../tools/user-error.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
-import { CONNECTION_OPTIONS, credentialsOf, requireEndpoint } from '../endpoints.js';
+import { CONNECTION_OPTIONS, credentialsOf, requireDatabaseEndpoint } from '../endpoints.js';
 import {
   flagOption,
   integerOption,
@@ -120,12 +120,11 @@ function checkCombination(options: CliOptions): void {
 }
 
 async function runnerOptionsOf(options: CliOptions, terminal: Terminal): Promise<RunnerOptions> {
-  const endpoint = options.url === null ? null : requireEndpoint(options.url, options);
+  const endpoint = options.url === null ? null : requireDatabaseEndpoint(options.url, options);
   const credentials = endpoint?.key ?? credentialsOf(options);
   if (options.socket !== null && credentials.tls !== null) throw new UsageError('a Unix socket cannot use TLS');
   if (!options.noAuthWarning && credentials.password !== (process.env.REDISCLI_AUTH || null))
     terminal.printError('Warning: other users can see a password on the command line. Use REDISCLI_AUTH or --askpass.');
-  const [, urlDatabase = '0'] = /^[^/]*\/\/(?:.*@)?[^/]*\/([^?]+)/s.exec(options.url ?? '') ?? [];
   const { host, port } = endpoint?.address ?? { host: LOCALHOST, port: DEFAULT_STANDALONE_PORT };
   return {
     ...options,
@@ -134,7 +133,7 @@ async function runnerOptionsOf(options: CliOptions, terminal: Terminal): Promise
     credentials: options.askpass
       ? { ...credentials, password: await readPassword(process.stdin, process.stderr) }
       : credentials,
-    database: options.database ?? numberOf('the database in --url', urlDatabase, /^\d{1,9}$/),
+    database: options.database ?? endpoint?.database ?? 0,
     resp3: options.resp3 ? 'required' : options.json && !options.resp2 ? 'preferred' : 'no',
     format: formatOf(options, terminal),
     intervalMs: options.intervalS * 1000,

@@ -6,6 +6,7 @@ import { counted } from '../../tools/user-error.js';
 import { formatBytes } from '../byte-size.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
 import type { Subcommand } from '../subcommand.js';
+import { requirePath } from '../endpoints.js';
 import { exactlyTwo, parseLocation } from './locations.js';
 import { FILTER_OPTIONS, jobFrom, SCAN_OPTION, WRITE_OPTIONS } from './options.js';
 import { Meter, printPlan, printSummary } from './output.js';
@@ -23,6 +24,7 @@ export const backupCommand: Subcommand<typeof BACKUP_OPTIONS> = {
   examples: ['backup 7000 backups/monday'],
   async run({ args: [from = '', directory = ''], scan }, terminal) {
     const location = parseLocation(from, 'source');
+    requirePath(directory);
     const meter = new Meter(terminal, 'Saving');
     const saved = withDeployment(location, (source) => backUp(source, directory, meter.report, scan));
     const { files } = await saved.finally(() => meter.done());
@@ -45,6 +47,7 @@ export const restoreCommand: Subcommand<typeof RESTORE_OPTIONS> = {
   examples: ['restore backups/monday 7000', 'restore backups/monday 7000 --match "user:42:*" --replace'],
   async run(options, terminal) {
     const [directory = '', to = ''] = options.args;
+    requirePath(directory);
     const location = parseLocation(to, 'target');
     const meter = new Meter(terminal, 'Restoring');
     try {

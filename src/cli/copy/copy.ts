@@ -21,6 +21,7 @@ import {
   withDefault,
 } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
+import { requirePath } from '../endpoints.js';
 import { exactlyTwo, isLocation, parseLocation } from './locations.js';
 import { FILTER_OPTIONS, jobFrom, SCAN_OPTION, WRITE_OPTIONS } from './options.js';
 import { Meter, printComparison, printPlan, printSummary } from './output.js';
@@ -78,7 +79,7 @@ async function runCopy(options: CopyOptions, terminal: Terminal, root: string): 
     return runShake(from, options, terminal, root);
   }
   const target = parseLocation(to, 'target');
-  const source = isLocation(from) ? parseLocation(from, 'source') : from;
+  const source = isLocation(from) ? parseLocation(from, 'source') : requirePath(from);
   const follows = options.follow || options.cutover;
   if (follows && (typeof source === 'string' || options.skip))
     throw new UsageError('--follow and --cutover need a server as the source, and exclude --skip');

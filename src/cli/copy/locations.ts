@@ -5,13 +5,11 @@
  *   redis+sentinel://user:password@host:26379,host2:26379/group?sentinel-password=secret
  */
 import type { Location } from '../../tools/net/deployment.js';
-import type { Endpoint } from '../../tools/doctor/connect.js';
-import { isAddress, requireEndpoint } from '../endpoints.js';
+import { credentialsOfUrl, databaseOf, isAddress, requireEndpoint } from '../endpoints.js';
+import { parseServerUrl } from '../server-url.js';
 import { UsageError } from '../subcommand.js';
 
-const URL = /^(rediss?)(\+sentinel)?:\/\/(.*@)?([^/?@]*)(?:\/([^?@]*))?(?:\?([^@]*))?$/is;
-const PARAMETERS = ['cacert', 'cert', 'key', 'insecure', 'sentinel-user', 'sentinel-password'];
-const SENTINEL_PORT = 26_379;
+const NO_OPTIONS = { args: [], user: null, tls: false, cacert: null, cert: null, key: null, insecure: false };
 
 /** The environment variables that hold the password of a side whose URL has none. */
 export const PASSWORD_VARIABLES = { source: 'SEXTET_SOURCE_PASSWORD', target: 'SEXTET_TARGET_PASSWORD' } as const;
@@ -21,41 +19,22 @@ export function isLocation(arg: string): boolean {
 }
 
 export function parseLocation(arg: string, side: keyof typeof PASSWORD_VARIABLES): Location {
-  const [, scheme, sentinel, login = '', hosts = '', path = '', query = ''] = URL.exec(arg) ?? [];
-  const parameters = new URLSearchParams(query);
-  if ([...parameters.keys()].some((name) => !PARAMETERS.includes(name)))
-    throw new UsageError(`the ${side} URL may only have the parameters ${PARAMETERS.join(', ')}`);
-  const files = {
-    cacert: parameters.get('cacert'),
-    cert: parameters.get('cert'),
-    key: parameters.get('key'),
-    insecure: parameters.has('insecure'),
-  };
-  const options = {
-    ...files,
-    args: [],
-    tls: false,
-    user: null,
-    password: process.env[PASSWORD_VARIABLES[side]] || null,
-  };
-  if (scheme === undefined && !isAddress(arg))
-    throw new UsageError(`the ${side} must be a port, host:port, or a redis://, rediss:// or redis+sentinel:// URL`);
-  const withPort = (host: string): string => (sentinel && !/:\d+$/.test(host) ? `${host}:${SENTINEL_PORT}` : host);
-  const urls = scheme === undefined ? [arg] : hosts.split(',').map((host) => `${scheme}://${login}${withPort(host)}`);
-  const endpoints = urls.map((url) => requireEndpoint(url, options));
-  const credentials = (endpoints[0] as Endpoint).key;
-  const addresses = endpoints.map(({ address }) => address);
-  if (sentinel === undefined) {
-    if (path !== '' && path !== '0') throw new UsageError(`the ${side} URL names a database; use --db to select one`);
+  const options = { ...NO_OPTIONS, password: process.env[PASSWORD_VARIABLES[side]] || null };
+  const url = parseServerUrl(arg);
+  if (url === null) {
+    if (!isAddress(arg))
+      throw new UsageError(`the ${side} must be a port, host:port, or a redis://, rediss:// or redis+sentinel:// URL`);
+    const { address, key } = requireEndpoint(arg, options);
+    return { addresses: [address], credentials: key, sentinel: null };
+  }
+  const { addresses, path, sentinelLogin } = url;
+  const credentials = credentialsOfUrl(url, options);
+  if (!url.isSentinel) {
+    if (databaseOf(url) !== 0) throw new UsageError(`the ${side} URL names a database; use --db to select one`);
     return { addresses, credentials, sentinel: null };
   }
   if (path === '') throw new UsageError(`the ${side} URL must name a group: redis+sentinel://host:port/GROUP`);
-  const forSentinels = {
-    ...credentials,
-    user: parameters.get('sentinel-user'),
-    password: parameters.get('sentinel-password'),
-  };
-  return { addresses, credentials, sentinel: { group: path, credentials: forSentinels } };
+  return { addresses, credentials, sentinel: { group: path, credentials: { ...credentials, ...sentinelLogin } } };
 }
 
 /** A `checkArgs` for subcommands with two arguments. It never repeats an argument, which may hold a password. */
