@@ -243,7 +243,7 @@ describe('a redis-shake configuration', () => {
   test('with a file writer gives an AOF that has the same data', async () => {
     const rest = '[file_writer]\nfilepath = "out.aof"\ntype = "aof"\n[filter]\nblock_keys = ["stream"]';
     expect((await shake('[sync_reader]\nsync_aof = false', rest).ended).code).toBe(0);
-    expect((await runCli('copy', join(dir, 'out.aof'), target.address)).code).toBe(0);
+    expect((await runCli('copy', join(dir, 'data', 'out.aof'), target.address)).code).toBe(0);
     expect(await differing()).toEqual(['stream']);
   });
 });

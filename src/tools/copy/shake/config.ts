@@ -1,10 +1,13 @@
 /** Reads and validates a configuration file of redis-shake 4. */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
+import { isAbsolute, join } from 'node:path';
 import { parse, TomlError } from 'smol-toml';
+import { formatAddress, parseServerAddress } from '../../../client/address.js';
 import { configText } from '../../redis-conf.js';
 import { tlsOf } from '../../tls/secure.js';
 import { UserError, withFile } from '../../user-error.js';
 import type { Location } from '../../net/deployment.js';
+import { expandVariables } from './variables.js';
 
 const texts: string[] = [];
 const numbers: number[] = [];
@@ -60,12 +63,35 @@ export type ShakeConfig = typeof DEFAULTS & {
 export function readShakeConfig(path: string, environment: NodeJS.ProcessEnv): ShakeConfig {
   const text = configText(withFile(path, () => readFileSync(path)));
   try {
-    return shakeConfigOf(text.replace(/\$\{(\w+)\}/g, (_, name) => environment[name] ?? ''));
+    return withResolvedPaths(shakeConfigOf(expandVariables(text, environment)));
   } catch (error) {
     // The library's message quotes the lines around the error, which may hold a password.
     if (error instanceof TomlError) throw new UserError(`${path}, line ${error.line}: ${error.message.split('\n')[0]}`);
     throw error instanceof UserError ? new UserError(`${path}: ${error.message}`) : error;
   }
+}
+
+/**
+ * redis-shake changes to `advanced.dir` before it opens any file, so relative paths start there. An input that exists
+ * only under the working directory, where redis-shake would fail, is read from there.
+ */
+function withResolvedPaths(config: ShakeConfig): ShakeConfig {
+  const inDir = (path: string): string => (path === '' || isAbsolute(path) ? path : join(config.advanced.dir, path));
+  const input = (path: string): string => (!existsSync(inDir(path)) && existsSync(path) ? path : inDir(path));
+  const login = <Login extends typeof LOGIN>(one: Login): Login => {
+    const { ca_cert, cert, key } = one.tls_config;
+    return { ...one, tls_config: { ca_cert: input(ca_cert), cert: input(cert), key: input(key) } };
+  };
+  const server = <One extends Server>(one: One): One => ({ ...login(one), sentinel: login(one.sentinel) });
+  return {
+    ...config,
+    sync_reader: server(config.sync_reader),
+    scan_reader: server(config.scan_reader),
+    redis_writer: server(config.redis_writer),
+    rdb_reader: { filepath: input(config.rdb_reader.filepath) },
+    aof_reader: { ...config.aof_reader, filepath: input(config.aof_reader.filepath) },
+    file_writer: { ...config.file_writer, filepath: inDir(config.file_writer.filepath) },
+  };
 }
 
 export function shakeConfigOf(toml: string): ShakeConfig {
@@ -137,11 +163,11 @@ export function locationOf(server: Server, table: string): Location {
   });
   const { sentinel } = server;
   const usesSentinel = sentinel.master_name !== '';
-  const [, host, port] = /^\[?([^@]*?)\]?:(\d{1,5})$/.exec(usesSentinel ? sentinel.address : server.address) ?? [];
-  if (host === undefined || Number(port) < 1 || Number(port) > 65_535)
-    throw new UserError(`The address in [${table}] must have the form host:port.`);
+  if (!usesSentinel && sentinel.address !== '') throw new UserError(`[${table}.sentinel] needs a master_name.`);
+  const address = parseServerAddress(usesSentinel ? sentinel.address : server.address);
+  if (address === null) throw new UserError(`The address in [${table}] must have the form host:port.`);
   return {
-    addresses: [{ host, port: Number(port) }],
+    addresses: [address],
     credentials: credentialsOf(server),
     sentinel: usesSentinel ? { group: sentinel.master_name, credentials: credentialsOf(sentinel) } : null,
   };
@@ -152,9 +178,10 @@ export function psyncCommandsOf({ advanced }: ShakeConfig): Map<string, string> 
   const items = advanced.aws_psync === '' ? [] : advanced.aws_psync.split(',');
   return new Map(
     items.map((item) => {
-      const [, address, command = ''] = /^\s*([^@\s]+:\d+)@(\S+)\s*$/.exec(item) ?? [];
-      if (address === undefined) throw new UserError('advanced.aws_psync must have the form host:port@command,….');
-      return [address, command];
+      const [, text = '', command = ''] = /^\s*([^@]+)@(\S+)\s*$/.exec(item) ?? [];
+      const address = parseServerAddress(text);
+      if (address === null) throw new UserError('advanced.aws_psync must have the form host:port@command,….');
+      return [formatAddress(address), command];
     }),
   );
 }

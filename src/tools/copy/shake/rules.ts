@@ -13,6 +13,7 @@ import type { Deployment } from '../../net/deployment.js';
 import { includesType, type Report, type Selection } from '../job.js';
 import { slotOf } from '../key-reader.js';
 import type { ShakeConfig } from './config.js';
+import { scriptOf } from './lua-script.js';
 
 export interface ShakeCommand {
   readonly database: number;
@@ -116,33 +117,6 @@ export function passesFilters(
   return allowed.length === info.keyIndexes.length;
 }
 
-/**
- * Runs the user's function with redis-shake's globals. Its arguments are the database, the group, the name, the number
- * of keys, each key's index and slot, and then the command. It returns the calls and the log lines.
- */
-const WRAPPER = `
-local calls, logs = {}, {}
-local count = tonumber(ARGV[4])
-local env = { DB = tonumber(ARGV[1]), GROUP = ARGV[2], CMD = ARGV[3] }
-env.KEYS, env.KEY_INDEXES, env.SLOTS, env.ARGV = {}, {}, {}, {}
-for i = 5 + 2 * count, #ARGV do env.ARGV[#env.ARGV + 1] = ARGV[i] end
-for i = 1, count do
-  env.KEY_INDEXES[i], env.SLOTS[i] = tonumber(ARGV[3 + 2 * i]), tonumber(ARGV[4 + 2 * i])
-  env.KEYS[i] = env.ARGV[env.KEY_INDEXES[i]]
-end
-env.shake = {
-  call = function(db, argv)
-    local call = { tostring(db) }
-    for i = 1, #argv do call[i + 1] = tostring(argv[i]) end
-    calls[#calls + 1] = call
-  end,
-  log = function(text) logs[#logs + 1] = tostring(text) end,
-}
-env.print = env.shake.log
-setmetatable(env, { __index = function(_, name) if name ~= 'redis' then return rawget(_G, name) end end })
-setfenv(user, env)()
-return { calls, logs }`;
-
 /** Runs the Lua function in a temporary server, which has the interpreter. */
 export class ShakeFunction {
   private constructor(
@@ -151,9 +125,8 @@ export class ShakeFunction {
   ) {}
 
   static async load(server: Deployment, code: string): Promise<ShakeFunction> {
-    const [sha] = await server.onPrimaries((link) =>
-      link.ask('SCRIPT', 'LOAD', Buffer.from(`local function user() ${code}\nend${WRAPPER}`)),
-    );
+    const script = scriptOf(code, process.env);
+    const [sha] = await server.onPrimaries((link) => link.ask('SCRIPT', 'LOAD', script));
     if (sha instanceof ReplyError) throw new UserError(`filter.function does not compile: ${sha.text}`);
     return new ShakeFunction(server, sha as Buffer);
   }
