@@ -247,6 +247,27 @@ describe.each(['valkey-9', 'redis-8'])('%s', (profile) => {
     expect(run.finish()).toBe(source);
   });
 
+  test('a tool that follows the target does not stand in for its replica', () => {
+    const run = new Run(profile, 1, 1);
+    const { sim, source, target } = run;
+    const party: Party = { name: 'tool', address: '10.9.0.2', aheadMs: 0, ends: new Set(), deliver: (act) => act() };
+    const address = { host: target.address, port: target.port };
+    const tool = sim.network.connect(party, address, { onUp() {}, onBytes() {}, onDown() {} });
+    run.later(10, () => tool.write(Buffer.from('PSYNC ? -1\r\n')));
+    const acknowledge = (): void => {
+      tool.write(Buffer.from(`REPLCONF ACK ${target.node!.replication.history.offset}\r\n`));
+      run.later(50, acknowledge);
+    };
+    run.later(50, acknowledge);
+    expect(sim.passUntil(() => /port=0,state=online/.test(String(target.command('INFO'))), 8000)).toBe(true);
+    run.cut([[target, replicaOf(run, target)]]);
+    run.migrate(-1, () => {});
+    const record = target.node!.clusterApi!.migrations.records();
+    expect(sim.passUntil(() => /failed|success|completed/.test(record[0]?.state ?? ''), 3000)).toBe(true);
+    expect(record[0]!.message).toContain('A replica of the target did not acknowledge');
+    expect(source.node!.clusterApi!.slots.isMine(3300)).toBe(true);
+  });
+
   test('the source serves the slots while the target waits for a slow replica', () => {
     const run = new Run(profile, 1, 1);
     const { sim, source, target } = run;

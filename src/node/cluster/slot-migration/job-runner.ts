@@ -237,14 +237,16 @@ export class JobRunner {
 
   /**
    * The replicas that the cluster knows count, not those that are connected: a replica without a link to this node can
-   * still be elected. Only Valkey's replicas state their node ID, so the others are matched by their number.
+   * still be elected. Only Valkey's replicas state their node ID, so the others are matched by their number. A tool that
+   * reads the stream announces no port, and does not count.
    */
   private replicatedOffset(): number {
     const { table, me } = this.membership.cluster.view;
     const ids = table.replicasOf(me).flatMap(({ id, health }) => (health === 'failed' ? [] : [id]));
     if (ids.length === 0) return Number.POSITIVE_INFINITY;
     const offsets = this.node.replication.replicas.states
-      .filter(({ stage, nodeId }) => stage === 'online' && (nodeId === '' || ids.includes(nodeId)))
+      .filter(({ stage, listeningPort }) => stage === 'online' && listeningPort !== 0)
+      .filter(({ nodeId }) => nodeId === '' || ids.includes(nodeId))
       .map(({ ackedOffset }) => ackedOffset);
     return offsets.sort((a, b) => b - a)[ids.length - 1] ?? 0;
   }
