@@ -60,6 +60,16 @@ describe.skipIf(process.platform === 'win32')('mode and owner', () => {
     expect(temporary.map((name) => accessOf(join(dir, name)))).toEqual([RESTRICTED]);
   });
 
+  test('of nodes.conf are given to its log', async () => {
+    const dir = temporaryDirectory();
+    writeFileSync(join(dir, 'nodes.conf'), '');
+    restrict(join(dir, 'nodes.conf'));
+    const server = await startServer({ dir, config: { 'cluster-enabled': 'yes' } });
+    onTestFinished(() => server.stop());
+    await (await server.connect()).call('CLUSTER', 'ADDSLOTS', 0);
+    expect(['nodes.conf', 'nodes.conf.log'].map((name) => accessOf(join(dir, name)))).toEqual([RESTRICTED, RESTRICTED]);
+  });
+
   test("survive the rewrite of a sentinel's file", async () => {
     const server = await startServer({ args: ['--sentinel'] });
     onTestFinished(() => server.stop());

@@ -62,11 +62,11 @@ export class StateLog {
 
   constructor(
     private readonly host: Pick<Host, 'after' | 'endOfIteration' | 'files'>,
-    path: string,
+    private readonly confPath: string,
     private readonly dir: string,
     private readonly events: Events,
   ) {
-    this.paths = LOG_SUFFIXES.map((ending) => path + ending);
+    this.paths = LOG_SUFFIXES.map((ending) => confPath + ending);
   }
 
   /**
@@ -102,7 +102,7 @@ export class StateLog {
   /** Opens the first log file, or switches to the other one. Changes nothing if the file cannot be opened. */
   private begin(): void {
     const fileIndex = this.file === null ? this.fileIndex : 1 - this.fileIndex;
-    const file = this.host.files.openForAppend(this.paths[fileIndex] as string, 'new');
+    const file = this.host.files.openForAppend(this.paths[fileIndex] as string, 'new', this.confPath);
     if (this.file !== null) {
       this.file.close();
       this.isOtherFree = false;
