@@ -41,6 +41,14 @@ test('a server replies to the command that pauses, restarts or kills it', async 
   expect([await sextetOn(client)('KILL'), server.isRunning]).toEqual(['OK', false]);
 });
 
+test('command() gets the reply of a SEXTET command that stops its own server', async () => {
+  const server = await startTestServer({ control: true });
+  expect([await server.command('SEXTET', 'RESTART'), server.isRunning]).toEqual(['OK', true]);
+  const blocked = server.command('BLPOP', 'none', 0).catch(({ message }) => message);
+  expect([await server.command('SEXTET', 'KILL'), server.isRunning]).toEqual(['OK', false]);
+  expect(await blocked).toBe('The server has stopped');
+});
+
 test.each([
   ['ADVANCE soon', 'not an integer'],
   ['ADVANCE', 'wrong number of arguments'],

@@ -226,7 +226,9 @@ export class InProcessInstance implements Instance {
     for (const socket of this.sockets)
       if (!spared.includes(`${socket.remoteAddress}:${socket.remotePort}`)) socket.destroy();
     for (const socket of this.memorySockets) socket.destroy();
-    for (const client of [this.client, ...this.adminClients]) client?.rejectPending('The server has stopped');
+    const sparedLinks = new Set<unknown>([...this.controllers].map(({ link }) => link));
+    for (const client of [this.client, ...this.adminClients])
+      if (!sparedLinks.has(client)) client?.rejectPending('The server has stopped');
     this.rejectLoad(
       new SextetError(
         'START_FAILED',
