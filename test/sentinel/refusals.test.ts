@@ -61,6 +61,22 @@ describe('a primary that cannot log in to the replica', () => {
     expect(run(primary, 'SET k v')).toBe('+OK\r\n');
   });
 
+  test('takes writes again at once if its FAILOVER fails just before the sentinel ends it', () => {
+    const { scene, primary, sentinel } = withOutdatedLogin({ replicas: 1, sentinels: 1 });
+    const { clock, watchers } = scene.sim;
+    const replies: string[] = [];
+    const giveUp = () => replies.push(run(primary, 'FAILOVER ABORT'), run(primary, 'SET k v'));
+    watchers.push({
+      logged: (_machine, _level, text) => text.includes('Promoting the replica') && clock.at(clock.now, giveUp),
+    });
+    run(sentinel, FAILOVER);
+    scene.until(() => replies.length > 0);
+    expect(replies[0]).toBe('+OK\r\n');
+    scene.until(() => scene.events().includes(ABORTED) && takesWrites(primary), 500);
+    expect(scene.explain()).toContain('FAILOVER ABORT');
+    expect(run(primary, 'APPEND k w')).toBe(':2\r\n');
+  });
+
   test.each(['RESET', 'REMOVE'])('takes writes again after SENTINEL %s', (subcommand) => {
     const { scene, primary, sentinel } = withOutdatedLogin({ sentinels: 1 });
     run(sentinel, FAILOVER);

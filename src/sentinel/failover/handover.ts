@@ -153,8 +153,8 @@ function detachPrimary(state: State, target: Replica, handover: Handover): void 
     if (!isCurrent()) return;
     if (refusal !== null) handover.failure = `the primary ${refusal}`;
     else enter(state, handover, 'demoted');
-    // If FAILOVER ended just before, either the target is a primary, or the primary took writes that the target lacks.
-    if (refusal !== null || !wasFailingOver) return;
+    if (refusal !== null) return;
+    if (!wasFailingOver) return checkOutcome(state, target, handover);
     sendReplicaOf(state, target, null, (result) => {
       if (result.refusal !== null) handover.failure = `${name} ${result.refusal}`;
     });
@@ -163,6 +163,18 @@ function detachPrimary(state: State, target: Replica, handover: Handover): void 
   enter(state, handover, 'detaching');
   const problem = `The primary of '${primary.name}' could not connect or log in to ${name} within ${SWITCH_MS} ms`;
   state.log('warning', `${problem}; check its masterauth and masteruser. Promoting the replica, which has all writes.`);
+}
+
+/**
+ * Call if the primary's FAILOVER had ended before the sentinel could end it. Either the target is a primary by now, or
+ * the primary has taken writes that the target lacks, and no server takes any until the handover is cancelled.
+ */
+function checkOutcome(state: State, target: Replica, handover: Handover): void {
+  send(state, target, ['INFO'], (reply) => {
+    const text = textOf(reply);
+    if (text !== null && onInfo(state, target, text).role === 'slave')
+      handover.failure = describeGivingUp(state, target, handover);
+  });
 }
 
 /** Makes the primary resume its writes. It has all of them, because no client has been told about the replica. */
