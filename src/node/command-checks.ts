@@ -205,6 +205,9 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
 
   private awaitsLoad(request: Request, client: Client): boolean {
     if (!this.node.loading.wait.holds(client)) return false;
+    // These two may run during a load, but answer LOADING for some of their arguments.
+    const name = this.node.table.commands[request.command]?.name;
+    if (name === 'config|set' || name === 'debug') return true;
     const { flags, lacks } = this.summaryOf(request, request.command, client);
     return needsDataset(this.node, flags, lacks);
   }

@@ -3,7 +3,7 @@
  *
  * Redis serves no client until it has loaded `loading-process-events-interval-bytes`, so its clients never see LOADING
  * for a smaller file, and tools such as `redis-cli --cluster` rely on that. A load here yields every few milliseconds.
- * The commands that LOADING would refuse are therefore postponed, and the others run as usual.
+ * The commands that can answer LOADING are therefore postponed, and the others run as usual.
  */
 import type { Timer } from '../../base/host.js';
 import type { Client } from '../client.js';

@@ -71,6 +71,22 @@ describe('a small RDB', () => {
     expect(client.take()).toBe(':15000\r\n');
   });
 
+  test.each([['CONFIG SET repl-diskless-load swapdb'], ['DEBUG RELOAD']])(
+    'holds %s, which would answer LOADING by itself',
+    (line) => {
+      const { host, node, connect } = syncing(file, 'enable-debug-command yes');
+      host.clockReadMicros = 10_000;
+      host.hasManualIterations = true;
+      host.events?.onBytes(file);
+      host.advance(20);
+      expect(node.replication.loading).not.toBeNull();
+      const client = connect();
+      client.sendCommand(line.split(' '));
+      for (let i = 0; i < 20; i++) host.endIteration();
+      expect(client.take()).toBe('+OK\r\n');
+    },
+  );
+
   test('makes clients wait at startup', () => {
     const server = new ServerWithFiles(new Map());
     server.host.pages.set('dump.rdb', file);
