@@ -48,13 +48,16 @@ export class ReplicaLink {
     private readonly progress: ShardProgress,
   ) {
     link.detach();
-    this.keepAlive();
   }
 
   get host(): ClientHost {
     return this.link.host;
   }
 
+  /**
+   * Must not start before the reply to PSYNC. A primary measures `repl-diskless-sync-delay` from the last byte that the
+   * replica has sent, so it would never begin the snapshot.
+   */
   private keepAlive(): void {
     this.keepalive = this.link.host.after(KEEPALIVE_MS, () => {
       this.acknowledge();
@@ -80,6 +83,7 @@ export class ReplicaLink {
     const replica = new ReplicaLink(link, from === 'snapshot only', progress);
     try {
       await replica.handshake(command, typeof from === 'string' ? null : from);
+      replica.keepAlive();
       return replica;
     } catch (error) {
       replica.close();
