@@ -2,6 +2,7 @@
  * A server, a cluster or a Sentinel group, as a client sees it. It finds the primaries and routes batches to them,
  * following MOVED and ASK. It never reconnects: a lost link fails the call, and the caller opens a new Deployment.
  */
+import type { Timer } from '../../base/host.js';
 import { type Address, formatAddress, resolveUnknownHost } from '../../client/address.js';
 import { parseClusterNodes } from '../../client/cluster-nodes.js';
 import { keyCountsOf } from '../../client/info.js';
@@ -29,6 +30,8 @@ export interface Location {
 const ASKING = encodeCommand(['ASKING']);
 /** The time for which a server may be silent while it owes a reply. It equals the default of repl-timeout. */
 const SILENCE_MS = 60_000;
+/** A server with a `timeout` closes idle connections, and one side is idle for as long as the other takes. */
+const PING_EVERY_MS = 2000;
 /** A unit is retried for about half a minute while the cluster is down or its slot is being migrated. */
 const MAX_ATTEMPTS = 600;
 const RETRY_DELAY_MS = 50;
@@ -64,6 +67,7 @@ export class Deployment {
   private readonly opened: Connection[] = [];
   private readonly views: Deployment[] = [];
   private seed!: Address;
+  private pingTimer: Timer | null = null;
 
   private constructor(
     readonly location: Location,
@@ -212,11 +216,21 @@ export class Deployment {
     const link = await this.connect(address);
     link.onLost = (error) => (this.failure ??= error);
     this.opened.push(link);
+    if (this.pingTimer === null) this.pingLater();
     if (this.isReadOnly && this.isCluster) await link.ask('READONLY'); // if it fails, reads are redirected
     const selected = database === 0 ? null : await link.ask('SELECT', database);
     if (!(selected instanceof ReplyError)) return link;
     link.close();
     throw errorOf(`${link.name} refused SELECT ${database}`, selected);
+  }
+
+  private pingLater(): void {
+    if (this.failure !== null) return;
+    this.pingTimer = this.host.after(PING_EVERY_MS, () => {
+      // A lost link is reported through `failure`.
+      for (const link of this.opened) if (link.unanswered.commands === 0) link.ask('PING').catch(() => {});
+      this.pingLater();
+    });
   }
 
   async hasDatabase(database: number): Promise<boolean> {
@@ -348,6 +362,7 @@ export class Deployment {
 
   close(): void {
     this.failure ??= new Interrupted('The connections were closed.');
+    this.pingTimer?.cancel();
     for (const view of this.views) view.close();
     for (const link of this.links.values()) link.then((open) => open.close()).catch(() => {});
   }
