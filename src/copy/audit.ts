@@ -18,7 +18,7 @@ const ALL_SCOPES: readonly AuditScope[] = ['values', 'deleted', 'functions'];
  */
 // biome-ignore format: a table
 const SILENT_COMMANDS: readonly { names: RegExp; scopes: readonly AuditScope[]; mayRead: boolean }[] = [
-  { names: /^(swapdb|debug)$/,                                          scopes: ALL_SCOPES,    mayRead: false },
+  { names: /^(swapdb|debug|pfdebug)$/,                                  scopes: ALL_SCOPES,    mayRead: false },
   { names: /^(flushall|flushdb|sflush|cluster\|flushslot)$/,            scopes: ['deleted'],   mayRead: false },
   { names: /^function\|(load|delete|flush|restore)$/,                   scopes: ['functions'], mayRead: false },
   { names: /^x(readgroup|ack|ackdel|nack|claim|autoclaim|cfgset|idmprecord)$/, scopes: ['streams'], mayRead: true },
