@@ -23,6 +23,8 @@ export const REPLAYABLE: ReadonlySet<string> = new Set(
 /** The commands that treat each key on its own, with their number of arguments per key. */
 export const SPLITTABLE: ReadonlyMap<string, number> = new Map(Object.entries({ del: 1, unlink: 1, mset: 2 }));
 const IGNORED: ReadonlySet<string> = new Set('ping replconf multi exec publish spublish script'.split(' '));
+/** If one of these commands is replicated, the source has had both of its keys. */
+const MOVING: ReadonlySet<string> = new Set('rename renamenx lmove rpoplpush smove'.split(' '));
 /** The estimated memory for a key or an argument, beyond its bytes. */
 const OVERHEAD_BYTES = 80;
 
@@ -129,7 +131,8 @@ export class ChangeCollector {
         return;
       }
       // A command is replicated only if it has changed something, which must then be its only key.
-      for (let i = 0; i < count; i++) this.addKey(database, keyAt(i), count === 1 && !name.startsWith('eval'));
+      const isProven = (count === 1 && !name.startsWith('eval')) || MOVING.has(name);
+      for (let i = 0; i < count; i++) this.addKey(database, keyAt(i), isProven);
       if (name === 'move') this.addKey(Number(request.text(2)), keyAt(0), true);
       for (let i = 3; name === 'copy' && i + 1 < request.argc; i++)
         if (request.is(i, 'db')) this.addKey(Number(request.text(i + 1)), keyAt(1), true);
