@@ -27,6 +27,7 @@ import {
   hasLostHistory,
   type NodeStatus,
   targetLossOf,
+  wasEmptied,
 } from './lineage.js';
 import { describeStale } from './plan.js';
 import {
@@ -211,6 +212,7 @@ export class Follower {
     const losses = [
       ...(hasKeptAll(state.read, source) ? [] : [SOURCE_LOSS]),
       ...(targetLoss === null ? [] : [describeTargetLoss(targetLoss)]),
+      ...(targetLoss === null && wasEmptied(state.written, target) ? ['The target has been emptied.'] : []),
     ];
     if (losses.length > 0) {
       state.checkpoints = [];

@@ -2,7 +2,7 @@
  * Decides whether a deployment still has all the writes that it had earlier. A failover, a restart or an eviction can
  * lose writes, and a copy that has read or written them is then out of step.
  */
-import { type ConnectedReplica, count, type Fields, field, replicasOf } from '../client/info.js';
+import { type ConnectedReplica, count, type Fields, field, keyCountsOf, replicasOf } from '../client/info.js';
 
 /** The replication history of a primary. State files contain these objects. */
 export interface Lineage {
@@ -22,6 +22,7 @@ export interface Lineage {
   readonly evictedKeys?: number;
   /** True if the node has a memory limit, and a policy that evicts keys at that limit. */
   readonly canEvict?: boolean;
+  readonly hasKeys?: boolean;
 }
 
 /** What INFO says about a node that a copy reads or writes. It is a replica only if the user has named one. */
@@ -50,6 +51,7 @@ export function statusOf(address: string, info: Fields): NodeStatus {
     replicas: replicasOf(info).filter(isResponsive).length,
     ...(info.has('evicted_keys') ? { evictedKeys: count(info, 'evicted_keys') } : {}),
     canEvict: count(info, 'maxmemory') > 0 && field(info, 'maxmemory_policy') !== 'noeviction',
+    hasKeys: keyCountsOf(info).size > 0,
     replicaOf: isReplica ? `${field(info, 'master_host')}:${field(info, 'master_port')}` : null,
     isStale: isReplica && field(info, 'master_link_status') !== 'up',
     isShuttingDown: info.has('shutdown_in_milliseconds'),
@@ -101,6 +103,11 @@ export function targetLossOf(before: readonly Lineage[], now: readonly Lineage[]
   const isNew = ({ runId }: Lineage): boolean => before.length > 0 && before.every((old) => old.runId !== runId);
   const hasUnknownEvictions = now.some((node) => isNew(node) && node.canEvict && node.evictedKeys !== 0);
   return hasKeptAll(before, now) && !hasUnknownEvictions ? null : { why: 'replaced' };
+}
+
+/** Returns true if a deployment has had keys and has none now, as after FLUSHALL, which leaves no trace in its history. */
+export function wasEmptied(before: readonly Lineage[], now: readonly Lineage[]): boolean {
+  return before.some(({ hasKeys }) => hasKeys) && now.every(({ hasKeys }) => !hasKeys);
 }
 
 export function describeTargetLoss(loss: TargetLoss): string {

@@ -4,7 +4,7 @@ import { type NodeStatus, statusOf } from '../../copy/lineage.js';
 import type { Deployment } from '../net/deployment.js';
 
 /** The fields of a status that may be a second old. */
-const STEADY_FIELDS = /^(run_id|maxmemory|maxmemory_policy|shutdown_in_milliseconds)$/;
+const STEADY_FIELDS = /^(run_id|maxmemory|maxmemory_policy|shutdown_in_milliseconds|db\d+)$/;
 
 export function readStatuses(deployment: Deployment): Promise<NodeStatus[]> {
   return new StatusReader(deployment, []).read(true);
