@@ -10,7 +10,16 @@ import { readLibraries, unionOf } from './functions.js';
 import { isSelected, type Selection } from './job.js';
 import { askEach, KEYS_PER_BATCH, readKeys, releaseEntries, scanKeys } from './key-reader.js';
 import { isRedis6 } from '../net/server-format.js';
-import { bytesOf, type Entry, isDecodable, READ_BYTES, sizeOf, typeNameOf, type Value } from './value.js';
+import {
+  bytesOf,
+  type Entry,
+  hasFieldTtlEncoding,
+  isDecodable,
+  READ_BYTES,
+  sizeOf,
+  typeNameOf,
+  type Value,
+} from './value.js';
 import { type Command, ValueCommands } from './value-commands.js';
 
 export interface Difference {
@@ -141,34 +150,44 @@ export class Comparer {
 
   private differenceOf(a: Entry | null, b: Entry | null): [Difference['kind'], string] | null {
     // The clocks of the two sides differ, so a key that is about to expire may be gone on one side only.
-    const isExpiring = ({ expireAt }: Entry): boolean =>
-      expireAt !== null && Math.abs(expireAt - this.a.host.wallMs()) <= this.options.ttlToleranceMs;
+    const [now, { ttlToleranceMs }] = [this.a.host.wallMs(), this.options];
+    const horizon = now + ttlToleranceMs;
+    const isExpiring = ({ expireAt, value }: Entry): boolean =>
+      (expireAt !== null && Math.abs(expireAt - now) <= ttlToleranceMs) || this.hasOnlyExpiringFields(value, horizon);
     if (a === null) return b === null || isExpiring(b) ? null : ['only-in-b', typeNameOf(b.value)];
     if (b === null) return isExpiring(a) ? null : ['only-in-a', typeNameOf(a.value)];
     const [typeA, typeB] = [typeNameOf(a.value), typeNameOf(b.value)];
     if (typeA !== typeB) return ['type', `${typeA} and ${typeB}`];
-    if (!this.areEqual(a.value, b.value)) return ['value', typeA];
+    if (!this.areEqual(a.value, b.value, horizon)) return ['value', typeA];
     if (a.expireAt === b.expireAt) return null;
-    if (Math.abs((a.expireAt ?? Number.NaN) - (b.expireAt ?? Number.NaN)) <= this.options.ttlToleranceMs) return null;
+    if (Math.abs((a.expireAt ?? Number.NaN) - (b.expireAt ?? Number.NaN)) <= ttlToleranceMs) return null;
     return [
       'ttl',
       [a, b].map(({ expireAt }) => (expireAt === null ? 'no TTL' : `expires at ${expireAt}`)).join(' and '),
     ];
   }
 
-  private areEqual(a: Value, b: Value): boolean {
+  private hasOnlyExpiringFields(value: Value, horizon: number): boolean {
+    if (!hasFieldTtlEncoding(value.type)) return false;
+    for (const commands of this.converter.pieces(NO_KEY, value))
+      if (withoutExpiringFields(commands, horizon).length > 0) return false;
+    return true;
+  }
+
+  /** Hash fields that expire by the time `horizon` do not count. */
+  private areEqual(a: Value, b: Value, horizon: number): boolean {
     let isSame = a.type === b.type && sizeOf(a) === sizeOf(b);
     for (let at = 0; isSame && at < sizeOf(a); at += READ_BYTES)
       isSame = bytesOf(a, at, at + READ_BYTES).equals(bytesOf(b, at, at + READ_BYTES));
-    return isSame || (isDecodable(a) && isDecodable(b) && this.digestOf(a) === this.digestOf(b));
+    return isSame || (isDecodable(a) && isDecodable(b) && this.digestOf(a, horizon) === this.digestOf(b, horizon));
   }
 
   private differOnlyByReading(a: Value, b: Value): boolean {
-    return isStream(a.type) && isStream(b.type) && this.digestOf(a, false) === this.digestOf(b, false);
+    return isStream(a.type) && isStream(b.type) && this.digestOf(a, 0, false) === this.digestOf(b, 0, false);
   }
 
   /** Hashes ordered content in sequence, and adds up the hashes of elements that have no order. */
-  private digestOf(value: Value, hasReadState = true): string {
+  private digestOf(value: Value, horizon: number, hasReadState = true): string {
     const ordered = createHash('sha256');
     let sum = 0n;
     const add = (command: Command): void => {
@@ -187,7 +206,7 @@ export class Comparer {
               .digest('hex')}`,
           );
     };
-    for (const commands of this.converter.pieces(NO_KEY, value)) commands.forEach(add);
+    for (const commands of this.converter.pieces(NO_KEY, value)) withoutExpiringFields(commands, horizon).forEach(add);
     if (isStream(value.type))
       for (const command of this.converter.streamState(NO_KEY, value))
         this.comparablePart(hasReadState ? command : withoutReadState(command)).forEach(add);
@@ -218,6 +237,16 @@ export class Comparer {
         detail: 'missing or different on some primary',
       }));
   }
+}
+
+/**
+ * DUMP includes expired fields until the server has removed them, which a paused server does not do. A field with a TTL
+ * is an HMSET of its own, followed by HPEXPIREAT.
+ */
+function withoutExpiringFields(commands: readonly Command[], horizon: number): Command[] {
+  const isExpiry = (command?: Command): boolean =>
+    command?.[0] === 'HPEXPIREAT' && Number(String(command[2])) <= horizon;
+  return commands.filter((command, i) => !isExpiry(command) && !isExpiry(commands[i + 1]));
 }
 
 /** PFCOUNT stores its result in bytes 8 to 15 of a HyperLogLog. */
