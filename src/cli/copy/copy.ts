@@ -85,6 +85,7 @@ async function runCopy(options: CopyOptions, terminal: Terminal, root: string): 
     throw new UsageError('--follow and --cutover need a server as the source, and exclude --skip');
   if (!follows && options.state !== null) throw new UsageError('--state needs --follow or --cutover');
   if (!follows && options.acceptLoss) throw new UsageError('--accept-loss needs --follow or --cutover');
+  if (!options.cutover && options.hold !== OPTIONS.hold.parse([])) throw new UsageError('--hold needs --cutover');
   const meter = new Meter(terminal, 'Copying');
   try {
     const job = jobFrom(options, meter.report);
