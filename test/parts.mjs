@@ -192,8 +192,13 @@ export const PARTS = [
     ci: [2, 25, '--from 11 --seeds 15'],
     long: ['--seeds 1000'],
   }),
+  part('copy-guarantees', 'the six guarantees of `sextet copy`, with real servers', ts('copy/guarantees.mjs'), {
+    ci: [2, 30, '--only 1-flush,1-same-behind,2-,3-,4-replica,5-no-events-acl,5-silent,6-failover,6-shutdown,delayed'],
+    long: ['real', 'valkey', 'redis8', 'ours'].map((kind) => `--server ${kind}`),
+  }),
   part('copy-memory', 'the memory of copy, compare, backup and restore with huge keys', js('copy/memory.mjs')),
   part('copy-follow', '`sextet copy --follow` under writers, kills, failovers and reshards', js('copy/follow.mjs'), {
+    ci: [2, 20, '--rounds 3'],
     long: ['', '--rounds 30 --source ours --target ours'],
   }),
 
