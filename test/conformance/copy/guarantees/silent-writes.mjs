@@ -61,8 +61,8 @@ const SAMPLES = commandsOf(`
   VADD v VALUES 2 3 3 c; VREM v a; VSETATTR v a {"a":1}
   ARSET ar 0 z; ARMSET ar 1 z; ARDEL ar 0; ARDELRANGE ar 0 1; ARINSERT ar z; ARRING ar 2 z; ARSEEK ar 7`);
 
-/** These need a cluster or a chunk of another filter, or only have the flag `write`. */
-const WITHOUT_SAMPLE = ['cluster|flushslot', 'trimslots', 'sflush', 'bf.loadchunk', 'cf.loadchunk', 'topk.count'];
+/** These need a cluster, a chunk of another filter or a filter that has grown, or only have the flag `write`. */
+const WITHOUT_SAMPLE = 'cluster|flushslot trimslots sflush bf.loadchunk cf.loadchunk cf.compact topk.count'.split(' ');
 /**
  * Changes that the server itself does not count: the padding of a BITFIELD whose every write overflows, and the removal
  * of the references to an entry that was deleted earlier.

@@ -65,7 +65,8 @@ export const WRITING = {
 
   /** After the first page, the table shrinks to one bucket for each remaining key, so SCAN returns those again. */
   async '3-repeated-scan'(t) {
-    const source = await t.server();
+    // This way to make SCAN repeat keys depends on the hash tables of the real servers.
+    const source = await t.server({}, { kind: t.kind === 'ours' ? 'real' : t.kind });
     await fill(source, 'key', 5000);
     let [kept, repeated] = [null, []];
     const port = await startRelay(t, source, async (request) => {
