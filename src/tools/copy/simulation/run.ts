@@ -298,7 +298,8 @@ async function cutOver(world: World): Promise<void> {
     const difference = world.isStable ? world.describeDifference() : null;
     if (difference !== null) sim.violate(GUARANTEES.there, `verified, but ${difference}`);
   };
-  world.isWriting = true;
+  // Writes that a replica receives during the comparison would fail the cutover for another reason.
+  world.isWriting = !isFromReplica;
   world.start(command);
   if (isFromReplica || isWatched) return expectRefusedCutover(world);
   const hasEnded = (): boolean => {
