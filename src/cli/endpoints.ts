@@ -38,11 +38,10 @@ export function isAddress(arg: string): boolean {
   return ADDRESS.test(arg) || URL.test(arg);
 }
 
-/** Parses an argument that must be an address. */
+/** Parses the address of a whole server. An application's URL may name a database, which belongs to that server. */
 export function requireEndpoint(arg: string, options: EndpointOptions): Endpoint {
-  const { database, ...endpoint } = requireDatabaseEndpoint(arg, options);
-  if (database !== 0) throw invalidAddress('this command works on whole servers, so the URL cannot name a database');
-  return endpoint;
+  const { address, key } = requireDatabaseEndpoint(arg, options);
+  return { address, key };
 }
 
 /** Parses an address that may name a database. */

@@ -88,13 +88,14 @@ describe('a file', () => {
     ['${SET:+us} ${EMPTY:+us} ${UNSET:+us}', 'us us '],
     ['${UNSET:-$SET} ${UNSET:-a-b:1#} ${UNSET:-}', 'eu a-b:1# '],
     ['pa$$word $${SET} $$$SET', 'pa$word ${SET} $eu'],
+    ['pa$word', 'pa$word'],
     ['^a$ $. $_ $%d $', '^a$ $. $_ $%d $'],
     ['#$DOLLAR', '#a$SET$$'],
   ])('expands %s', (text, expected) => {
     expect(expanded(text)).toBe(expected);
   });
 
-  test.each(['pa$word', '${SET:?word}', '${SET/word/b}', '${#SET}', '${}', '${SET', '${A:-${SET}}', '${A:-word$SET}'])(
+  test.each(['$word', '${SET:?word}', '${SET/word/b}', '${#SET}', '${}', '${SET', '${A:-${SET}}', '${A:-word$SET}'])(
     'refuses %s without quoting it',
     (text) => {
       expect(() => expanded(text)).toThrow(/shake\.toml: line 5: (?!.*(word|SET)).*Write \$\$ for a dollar sign\.$/);

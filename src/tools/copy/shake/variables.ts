@@ -20,6 +20,9 @@ const BRACED = new RegExp(String.raw`^\$\{(${NAME})(?:(:?[-=+])(?:\$(${NAME})|([
 /** Matches a comment, or captures a string or a variable, in which `#` starts no comment. */
 const COMMENT = /("""(?:\\.|[^\\])*?"{3,5}|'''.*?'{3,5}|"(?:\\.|[^"\\\n])*"|'[^'\n]*'|\$\{[^}\n]*\})|#[^\r\n]*/gs;
 
+/** Matches a line up to a position inside a password, after its first character. */
+const IN_PASSWORD = /password\s*=\s*["'][^"']+$/;
+
 export function expandVariables(toml: string, environment: NodeJS.ProcessEnv): string {
   const lookUp = (name: string): string | undefined =>
     Object.hasOwn(environment, name) ? environment[name] : undefined;
@@ -30,6 +33,8 @@ export function expandVariables(toml: string, environment: NodeJS.ProcessEnv): s
     };
     if (reference === '$$') return '$';
     // redis-shake would insert nothing, which cuts a password short or makes a prefix match every key.
+    if (bare !== undefined && IN_PASSWORD.test(text.slice(text.lastIndexOf('\n', at) + 1, at)))
+      return lookUp(bare) ?? reference;
     if (bare !== undefined)
       return lookUp(bare) ?? refuse(`a variable of the form $NAME is not set; use \${NAME} if it may be missing`);
     const [, name, operator, other, literal] = BRACED.exec(reference) ?? [];
