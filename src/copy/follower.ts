@@ -26,6 +26,7 @@ import {
   hasKeptAll,
   hasLostHistory,
   type NodeStatus,
+  type TargetLoss,
   targetLossOf,
   wasEmptied,
 } from './lineage.js';
@@ -142,9 +143,11 @@ export class Follower {
       case 'changes-taken':
         return this.onChangesTaken(event, now);
       case 'keys-read':
-        if (!hasKeptAll(this.state.read, event.source)) return [interrupt(SOURCE_LOSS)];
+        if (!hasKeptAll(this.state.read, event.source)) return this.startOver(interrupt(SOURCE_LOSS));
         this.state.read = event.source;
         return [{ kind: 'save' }];
+      case 'target-lost':
+        return this.onTargetLoss(event.loss);
       case 'applied':
         return this.onApplied(event, now);
       case 'surveyed':
@@ -259,11 +262,7 @@ export class Follower {
     const offsets = session.goal?.offsets ?? null;
     const reachesGoal = offsets !== null && taken.checkpoints.every(({ offset }, i) => offset >= (offsets[i] ?? 0));
     session.round = { startedAt: now, taken, reachesGoal, applied: null };
-    if (taken.hasSwap) {
-      state.checkpoints = [];
-      this.unfinishedSyncs = 0;
-      return [{ kind: 'save' }, interrupt('The source has swapped databases.')];
-    }
+    if (taken.hasSwap) return this.startOver(interrupt('The source has swapped databases.'));
     const audits = new Set<AuditScope>(session.audits?.take(now, offsets !== null));
     if (taken.hasFlush || state.needsPruning) audits.add('deleted');
     if (taken.hasChanges || audits.size > 0) return [{ kind: 'apply', audits: [...audits] }];
@@ -300,14 +299,24 @@ export class Follower {
     return { kind: 'survey', isThorough };
   }
 
-  /** A loss ends the session and leaves the state as it is. The next session finds the same loss and acts on it. */
+  /** The checkpoints are dropped at once, because the evidence may be gone with its node by the next session. */
+  private startOver(failure: Effect): readonly Effect[] {
+    this.state.checkpoints = [];
+    this.unfinishedSyncs = 0;
+    return [{ kind: 'save' }, failure];
+  }
+
+  private onTargetLoss(loss: TargetLoss): readonly Effect[] {
+    return this.startOver((loss.why === 'evicted' ? giveUp : interrupt)(describeTargetLoss(loss)));
+  }
+
   private onSurveyed(survey: Survey, now: number): readonly Effect[] {
     const { session, state, round } = this;
     const { source, target, sourceNodes, targetNodes, activity } = survey;
-    if (survey.hasNewPrimaries) return [interrupt('The primaries have changed.')];
-    if (!hasKeptAll(state.read, source)) return [interrupt(SOURCE_LOSS)];
+    if (!hasKeptAll(state.read, source)) return this.startOver(interrupt(SOURCE_LOSS));
     const loss = targetLossOf(state.written, target);
-    if (loss !== null) return [(loss.why === 'evicted' ? giveUp : interrupt)(describeTargetLoss(loss))];
+    if (loss !== null) return this.onTargetLoss(loss);
+    if (survey.hasNewPrimaries) return [interrupt('The primaries have changed.')];
     const stale = source.find(({ isStale }) => isStale);
     if (stale !== undefined) return [interrupt(describeStale(stale))];
     const cutOff = source.find((node, i) => this.isCutOff(node, i, now));

@@ -6,7 +6,7 @@ import type { Address } from '../client/address.js';
 import type { Activity, AuditScope } from './audit.js';
 import type { FenceNode } from './fence.js';
 import type { Checkpoint } from './follow-state.js';
-import type { NodeStatus } from './lineage.js';
+import type { NodeStatus, TargetLoss } from './lineage.js';
 
 /** Both sides at one time. Lists are in the order of the primaries, which is fixed during a session. */
 export interface Survey {
@@ -65,6 +65,8 @@ export type Event =
   // The following events arrive while an effect is being performed.
   /** `apply` has read from the source, and writes only after the effects of this event. */
   | { readonly kind: 'keys-read'; readonly source: readonly NodeStatus[] }
+  /** `copy` has found the loss between two batches. */
+  | { readonly kind: 'target-lost'; readonly loss: TargetLoss }
   | { readonly kind: 'lease-due' | 'stop' };
 
 export type Status =

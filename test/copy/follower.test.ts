@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { LEASE_MS } from '../../src/copy/cutover.js';
 import { type FollowState, formatState, newState, parseState } from '../../src/copy/follow-state.js';
 import { Follower } from '../../src/copy/follower.js';
+import type { NodeStatus } from '../../src/copy/lineage.js';
 import type { Effect, Event } from '../../src/copy/protocol.js';
 import { fenceNode, statusOf } from './facts.js';
 
@@ -14,9 +15,16 @@ function play(
   on: (effect: Effect, world: World) => unknown,
 ) {
   const follower = new Follower(state, { holdMs, acceptsLoss: false });
-  const world = { now: 0, source: statusOf('a'), hasChanges: false, effects: [] as Effect[], follower };
+  const world = {
+    now: 0,
+    source: statusOf('a'),
+    target: statusOf('b'),
+    hasChanges: false,
+    effects: [] as Effect[],
+    follower,
+  };
   const survey = () => ({
-    ...{ source: [world.source], target: [statusOf('b')], sourceNodes: [], targetNodes: [] },
+    ...{ source: [world.source], target: [world.target], sourceNodes: [], targetNodes: [] },
     ...{ hasNewPrimaries: false, activity: null, wallMs: world.now },
   });
   const taken = () => ({ checkpoints: [CHECKPOINT], receivedBytes: [0], hasChanges: world.hasChanges });
@@ -47,7 +55,7 @@ function play(
 }
 
 const APPLIED = { dumpMs: 0, auditMs: 0, repaired: 0, differing: [], keptKeys: null };
-type World = { now: number; source: ReturnType<typeof statusOf>; hasChanges: boolean; follower: Follower };
+type World = { now: number; source: NodeStatus; target: NodeStatus; hasChanges: boolean; follower: Follower };
 const ofKind = (effects: Effect[], ...kinds: Effect['kind'][]) => effects.filter(({ kind }) => kinds.includes(kind));
 const kindsOf = (effects: Effect[], ...kinds: Effect['kind'][]) => ofKind(effects, ...kinds).map(({ kind }) => kind);
 
@@ -157,4 +165,14 @@ test('a state file without a ledger adopts the shared keys, and keys that only t
   const effects = play({ state }, ({ kind }) => kind === 'apply' && { kind: 'applied', ...APPLIED, keptKeys: 2 });
   expect(kindsOf(effects, 'adopt-keys', 'copy', 'problem')).toEqual(['adopt-keys', 'copy', 'problem']);
   expect(parseState(formatState(state))).toEqual({ ...state, ledger: 'partial' });
+});
+
+test('an eviction drops the checkpoints before the follower ends, because a failover would hide it', () => {
+  const state = newState('job', false);
+  const saved: number[] = [];
+  const effects = play({ state }, ({ kind }, world) => {
+    if (kind === 'save') saved.push(state.checkpoints.length);
+    if (kind === 'acknowledge') world.target = statusOf('b', { evictedKeys: 3 });
+  });
+  expect([saved.slice(-2), effects.at(-1)]).toEqual([[1, 0], { kind: 'finish', outcome: 'failed' }]);
 });

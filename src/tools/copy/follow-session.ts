@@ -38,7 +38,11 @@ export class FollowSession {
     owned: OwnedKeys,
     dispatch: (event: Event) => Promise<unknown>,
   ) {
-    this.transfer = new Transfer(target, { ...job, onWrite: (database, entries) => owned.add(database, entries) });
+    this.transfer = new Transfer(target, {
+      ...job,
+      onWrite: (database, entries) => owned.add(database, entries),
+      onTargetLoss: (loss) => dispatch({ kind: 'target-lost', loss }),
+    });
     const beforeWrite = async (): Promise<void> =>
       void (await dispatch({ kind: 'keys-read', source: await this.statuses[0].read(false) }));
     this.mirror = new Mirror({ source, target, job, writer: this.transfer.writer, owned, state, beforeWrite });

@@ -1,5 +1,6 @@
 /** What a copy selects, and what it reports. */
 import type { Glob } from '../../base/glob.js';
+import type { TargetLoss } from '../../copy/lineage.js';
 import type { Plan } from '../../copy/plan.js';
 import { KEY_TYPE_NAMES } from '../../keyspace/types/modules/module-type.js';
 import type { Deployment } from '../net/deployment.js';
@@ -130,6 +131,8 @@ export interface Job {
   readonly lacksRestore?: boolean;
   /** Called before keys are written to a database of the target. */
   onWrite?(database: number, entries: readonly Entry[]): void;
+  /** Called before the copy fails because the target has lost keys. */
+  onTargetLoss?(loss: TargetLoss): Promise<unknown>;
   readonly report: Report;
 }
 

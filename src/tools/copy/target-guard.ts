@@ -4,7 +4,7 @@ import { ReplyError } from '../../resp/reply-parser.js';
 import type { Deployment } from '../net/deployment.js';
 import { Interrupted } from '../net/errors.js';
 import { UserError } from '../user-error.js';
-import type { Report } from './job.js';
+import type { Job, Report } from './job.js';
 import { readStatuses } from './statuses.js';
 
 const CHECK_EVERY_MS = 1000;
@@ -16,6 +16,7 @@ export class TargetGuard {
 
   private constructor(
     private readonly target: Deployment,
+    private readonly job: Job,
     private readonly first: readonly Lineage[],
   ) {
     this.latest = first;
@@ -23,8 +24,8 @@ export class TargetGuard {
   }
 
   /** Must be called before the first write. */
-  static async start(target: Deployment): Promise<TargetGuard> {
-    return new TargetGuard(target, await readStatuses(target));
+  static async start(target: Deployment, job: Job): Promise<TargetGuard> {
+    return new TargetGuard(target, job, await readStatuses(target));
   }
 
   /** Stops a long copy early, because each eviction may also take one of the target's own keys. */
@@ -33,7 +34,8 @@ export class TargetGuard {
   }
 
   /** Must be called after the last write. The nodes that took the writes are asked first, and then their successors. */
-  async finish(report: Report): Promise<void> {
+  async finish(): Promise<void> {
+    const { report } = this.job;
     await this.check();
     if (!(await waitForReplicas(this.target, [...this.first, ...this.latest], report)))
       report.note('Some replica of the target has not confirmed the keys. A failover now could lose the last of them.');
@@ -45,8 +47,10 @@ export class TargetGuard {
     this.checkedAt = this.target.host.monotonicMs();
     const now = await readStatuses(this.target);
     const loss = targetLossOf(this.latest, now);
-    if (loss !== null) throw new (loss.why === 'evicted' ? UserError : Interrupted)(describeTargetLoss(loss));
     this.latest = now;
+    if (loss === null) return;
+    await this.job.onTargetLoss?.(loss);
+    throw new (loss.why === 'evicted' ? UserError : Interrupted)(describeTargetLoss(loss));
   }
 }
 

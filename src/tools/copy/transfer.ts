@@ -46,14 +46,14 @@ export class Transfer {
     const { target, job } = this;
     const prepare = async (): Promise<TargetGuard> => {
       if (job.flushesTarget) await flush(target);
-      return TargetGuard.start(target);
+      return TargetGuard.start(target, job);
     };
     return (this.guard ??= job.isDryRun ? Promise.resolve(null) : prepare());
   }
 
   /** Throws unless the target has kept everything that was written. */
   async finish(): Promise<void> {
-    await (await this.begin())?.finish(this.job.report);
+    await (await this.begin())?.finish();
   }
 
   /** Copies a running deployment once. */

@@ -14,6 +14,8 @@ import type { World } from './world.js';
 /** `side` is drawn at random. Returns false if the fault does not apply to it. */
 export type Fault = (world: World, side: Side) => boolean;
 
+/** The configuration of a target that may evict. */
+export const EVICTING = ['maxmemory 1gb', 'maxmemory-policy allkeys-random'] as const;
 /** The longest time for which a fault lasts. */
 export const FAULT_MS = 6000;
 
@@ -107,10 +109,11 @@ export const SERVER_FAULTS: Readonly<Record<string, Fault>> = {
     cut(world, TOOL, [world.random.pick(side.servers).name], world.random.between(100, FAULT_MS));
     return true;
   },
-  eviction: ({ sim, target }) => {
-    target.onAll('CONFIG', 'SET', 'maxmemory-policy', 'allkeys-random', 'maxmemory', '1');
+  eviction: ({ sim, target, setting }) => {
+    if (!setting.targetLines.includes(EVICTING[0])) return false;
+    target.onAll('CONFIG', 'SET', 'maxmemory', '1');
     target.onAll('PING');
-    sim.clock.after(5, () => target.onAll('CONFIG', 'SET', 'maxmemory-policy', 'noeviction', 'maxmemory', '0'));
+    sim.clock.after(5, () => target.onAll('CONFIG', 'SET', 'maxmemory', '1gb'));
     return true;
   },
 };

@@ -10,7 +10,7 @@
 import { PROFILE_NAMES } from '../../../base/profiles.js';
 import { Random } from '../../../sim/random.js';
 import type { Violation } from '../../../sim/simulation/simulation.js';
-import { DATA_FAULTS, FAULT_MS, type Fault, failOver, SERVER_FAULTS } from './faults.js';
+import { DATA_FAULTS, EVICTING, failOver, type Fault, FAULT_MS, SERVER_FAULTS } from './faults.js';
 import { addressOf, ask, type Shape } from './side.js';
 import { type Command, GUARANTEES, HOLD_MS, type Setting, World } from './world.js';
 
@@ -75,7 +75,7 @@ function settingFor(seed: number, script: Script): Setting {
     source: shape(),
     target: shape(),
     sourceLines: [...common(), ...(hasEvents ? ['notify-keyspace-events EA'] : [])],
-    targetLines: common(),
+    targetLines: [...common(), ...(random.chance(script === 'once' ? 0.6 : 0.25) ? EVICTING : [])],
     sourceRules: hasLibraries ? sourceRules : `${sourceRules} ${random.pick(['', '-function'])}`.trim(),
     targetRules: random.pick(['', '-config -psync']),
     hasBloom: random.chance(0.3),
