@@ -42,10 +42,12 @@ export interface FollowState {
   libraries: readonly string[];
   /** The Unix time in ms until which a verified cutover holds the source paused. */
   heldUntil: number;
+  /** The `writeMark` of each primary of the target when a cutover was verified. Empty once another run has begun. */
+  verifiedMarks: readonly string[];
 }
 
 /** The values of the fields that a file may lack. */
-const OPTIONAL = { needsFlush: false, ledger: 'missing', libraries: [], heldUntil: 0 } as const;
+const OPTIONAL = { needsFlush: false, ledger: 'missing', libraries: [], heldUntil: 0, verifiedMarks: [] } as const;
 
 export function newState(job: string, needsFlush: boolean): FollowState {
   const positions = { checkpoints: [], needsPruning: false, read: [], written: [], sourceNodes: [], targetNodes: [] };

@@ -15,6 +15,7 @@
  *   F4  A source that has restarted without most of its keys is not mirrored, unless the user accepts the loss.
  *   F5  A key leaves the ledger only after the target's replicas have its deletion.
  *   F6  The source never sees an acknowledgement of its exact offset, except while it shuts down.
+ *   F7  After a verified cutover, a target that may have new writes is left alone, unless the user accepts their loss.
  */
 import { AuditSchedule, type AuditScope, describeSilentSource } from './audit.js';
 import { Cutover, type Next } from './cutover.js';
@@ -47,7 +48,7 @@ import {
 export interface FollowerSettings {
   /** For a cutover: the time for which the source stays paused after the verification. Otherwise null. */
   readonly holdMs: number | null;
-  /** Mirrors a source that has restarted without its data, instead of stopping. */
+  /** Goes on where F4 or F7 would stop. */
   readonly acceptsLoss: boolean;
 }
 
@@ -64,6 +65,9 @@ const CAUGHT_UP = { roundMs: 1000, roundsWithoutGain: 3 };
 const STOP_TIMEOUT_MS = 10_000;
 
 const SOURCE_LOSS = 'The source may have lost writes in a failover or a restart.';
+const WRITTEN_SINCE_CUTOVER =
+  'A cutover of this copy has been verified, and the target may have been written to since. Copying again would ' +
+  'overwrite those writes, so the target is unchanged. Add --accept-loss if the clients still use the source.';
 const REPEATED_SYNC =
   'The stream was lost again before the copy had caught up. A source drops a replica that falls behind by more than ' +
   'client-output-buffer-limit replica, and can resume one only within repl-backlog-size. Raise them, or the --rate.';
@@ -190,6 +194,10 @@ export class Follower {
 
   private onConnected(survey: Survey): readonly Effect[] {
     this.current = new Session(survey);
+    const isUnwritten = (mark: string): boolean => survey.target.some(({ writeMark }) => writeMark === mark);
+    if (!this.settings.acceptsLoss && !this.state.verifiedMarks.every(isUnwritten))
+      return [giveUp(WRITTEN_SINCE_CUTOVER)];
+    this.state.verifiedMarks = [];
     const isSuspect = !this.settings.acceptsLoss && hasLostHistory(this.state.read, survey.source);
     return [status({ phase: 'copying' }), ...(isSuspect ? [{ kind: 'count-losses' } as const] : this.openFeeds())];
   }
@@ -398,6 +406,7 @@ export class Follower {
   private proceed(next: Next): readonly Effect[] {
     if (next === 'verified') {
       this.state.heldUntil = this.session.survey.wallMs + (this.settings.holdMs ?? 0);
+      this.state.verifiedMarks = this.session.survey.target.map(({ writeMark }) => writeMark ?? '');
       return [{ kind: 'save' }, ...this.finish('verified')];
     }
     if (next !== 'catch-up') return next;

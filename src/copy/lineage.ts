@@ -33,6 +33,8 @@ export interface NodeStatus extends Lineage {
   readonly isStale: boolean;
   /** True while SHUTDOWN waits for the replicas. */
   readonly isShuttingDown: boolean;
+  /** Differs after any write, and after a save or a restart. Absent if INFO does not report it. */
+  readonly writeMark?: string;
 }
 
 const MAX_LAG_SECONDS = 3;
@@ -40,6 +42,7 @@ const MAX_LAG_SECONDS = 3;
 /** `info` has the default sections. */
 export function statusOf(address: string, info: Fields): NodeStatus {
   const isReplica = field(info, 'role') === 'slave';
+  const marks = ['run_id', 'rdb_last_save_time', 'rdb_changes_since_last_save'].map((name) => field(info, name));
   return {
     address,
     runId: field(info, 'run_id'),
@@ -55,6 +58,7 @@ export function statusOf(address: string, info: Fields): NodeStatus {
     replicaOf: isReplica ? `${field(info, 'master_host')}:${field(info, 'master_port')}` : null,
     isStale: isReplica && field(info, 'master_link_status') !== 'up',
     isShuttingDown: info.has('shutdown_in_milliseconds'),
+    ...(marks.includes('') ? {} : { writeMark: marks.join(' ') }),
   };
 }
 
@@ -105,7 +109,7 @@ export function targetLossOf(before: readonly Lineage[], now: readonly Lineage[]
   return hasKeptAll(before, now) && !hasUnknownEvictions ? null : { why: 'replaced' };
 }
 
-/** Returns true if a deployment has had keys and has none now, as after FLUSHALL, which leaves no trace in its history. */
+/** Returns true if a deployment has had keys and has none now. FLUSHALL leaves no trace in its history. */
 export function wasEmptied(before: readonly Lineage[], now: readonly Lineage[]): boolean {
   return before.some(({ hasKeys }) => hasKeys) && now.every(({ hasKeys }) => !hasKeys);
 }

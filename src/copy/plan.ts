@@ -5,6 +5,11 @@
 import { decideFence, describeFenceRefusal, type FenceNode } from './fence.js';
 import type { NodeStatus } from './lineage.js';
 
+/** The start of the temporary name under which a large value is built in the target. */
+export const STAGED_PREFIX = 'sextet-copy-in-progress:';
+/** The entry of `refused` for an ACL whose key patterns exclude those names. */
+export const STAGING = `the keys ${STAGED_PREFIX}*`;
+
 export interface CopyRequest {
   readonly mode: 'once' | 'follow' | 'cutover';
   readonly existing: 'error' | 'replace' | 'skip';
@@ -137,6 +142,7 @@ function refuseTarget(request: CopyRequest, target: TargetFacts): Refusal | null
     // Without RESTORE some values cannot be written, which must not come out after the flush.
     [flushesTarget, 'FLUSHALL', 'RESTORE'],
     [mirrors || target.refused.has('RESTORE'), 'UNLINK', 'EXISTS', 'MULTI'],
+    [flushesTarget || target.refused.has('RESTORE'), STAGING],
     [passesCommands, 'MULTI'],
     [mirrors, 'SCAN'],
     [mirrors && filtersTypes, 'TYPE'],
@@ -199,6 +205,10 @@ function warningsOf(request: CopyRequest, reads: Plan['reads'], facts: Facts): s
     [
       target.refused.has('RESTORE'),
       'The target refuses RESTORE. Values are built with commands, which is slow and excludes streams and module values.',
+    ],
+    [
+      target.refused.has(STAGING),
+      `The target's user may not write ${STAGING}. The copy fails at a value that is above 4 MB or must be converted.`,
     ],
   ]);
   return typeof source === 'string' ? forTarget : [...warningsOfSource(request, reads, source, facts), ...forTarget];

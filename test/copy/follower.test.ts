@@ -160,7 +160,8 @@ test('a source that shuts down gets the acknowledgement that it waits for', () =
 });
 
 test('a state file without a ledger adopts the shared keys, and keys that only the target has are a problem', () => {
-  const { ledger, libraries, needsFlush, heldUntil, ...fields } = { ...newState('job', false), read: [statusOf('a')] };
+  const { ledger, libraries, needsFlush, heldUntil, verifiedMarks, ...rest } = newState('job', false);
+  const fields = { ...rest, read: [statusOf('a')] };
   const state = parseState(JSON.stringify({ version: 1, ownsTarget: true, ...fields })) as FollowState;
   const effects = play({ state }, ({ kind }) => kind === 'apply' && { kind: 'applied', ...APPLIED, keptKeys: 2 });
   expect(kindsOf(effects, 'adopt-keys', 'copy', 'problem')).toEqual(['adopt-keys', 'copy', 'problem']);

@@ -38,7 +38,7 @@ const OPTIONS = {
     300,
   ),
   state: stringOption('--state <file>', 'the file from which --follow resumes', { defaultText: 'sextet-copy-ID.json' }),
-  acceptLoss: flagOption('--accept-loss', 'if the source restarts without its data, delete the keys in the target too'),
+  acceptLoss: flagOption('--accept-loss', 'follow a source that has lost its data, or into a target after its cutover'),
   noColor: NO_COLOR_OPTION,
 };
 
@@ -108,7 +108,8 @@ async function follow(
   terminal: Terminal,
 ): Promise<number> {
   const { match, exclude, types, databases } = options;
-  const description = `${describeLocation(source)} to ${describeLocation(target)} ${JSON.stringify({ match, exclude, types, databases })}`;
+  const filters = JSON.stringify({ match, exclude, types, databases });
+  const description = `${describeLocation(source)} to ${describeLocation(target)} ${filters}`;
   const id = createHash('sha256').update(description).digest('hex').slice(0, 12);
   const statePath = resolve(options.state ?? `sextet-copy-${id}.json`);
   const runner = (): FollowRunner =>
@@ -126,7 +127,7 @@ async function follow(
     printPlan(terminal, plan);
     return 0;
   }
-  const { outcome, comparison, problems } = await exclusively(description, () => runner().run());
+  const { outcome, comparison, problems } = await exclusively(description, filters, (claim) => runner().run(claim));
   meter.done();
   const code = printSummary(terminal, job, meter.seconds, comparison === null ? problems : 0);
   if (comparison === null) {

@@ -2,9 +2,10 @@
 import { readFileSync } from 'node:fs';
 import type { Files } from '../../base/host.js';
 import { byteString } from '../../base/text.js';
+import type { Survey } from '../../copy/protocol.js';
 import { codeOf } from '../../server/file-error.js';
 import { RealFiles } from '../../server/files.js';
-import { acquireLock } from '../running/named-lock.js';
+import { acquireLock, type NamedLock } from '../running/named-lock.js';
 import { UserError, withFile } from '../user-error.js';
 import { writeAtomically } from './files.js';
 
@@ -37,13 +38,31 @@ export function storeAt(path: string): FollowStore {
   };
 }
 
+/** Throws if another process follows with the same filters between these servers, by whatever addresses. */
+export type Claim = (survey: Survey) => Promise<void>;
+
 /** Two followers of one copy would replay the same commands. The state must be loaded inside `run`. */
-export async function exclusively<T>(description: string, run: () => Promise<T>): Promise<T> {
-  const lock = await acquireLock(`copy ${description}`, (caller) => caller.end());
-  if (lock === null) throw new UserError('Another process is already running this copy. Stop it first.');
+export async function exclusively<T>(
+  description: string,
+  filters: string,
+  run: (claim: Claim) => Promise<T>,
+): Promise<T> {
+  const locks = new Map<string, NamedLock>();
+  const hold = async (name: string): Promise<void> => {
+    const lock = locks.get(name) ?? (await acquireLock(`copy ${name}`, (caller) => caller.end()));
+    if (lock === null) throw new UserError('Another process is already running this copy. Stop it first.');
+    locks.set(name, lock);
+  };
+  // A replica has the replication ID of its primary. A proxy hides the IDs, and only its address is left.
+  const claim: Claim = ({ source, target }) => {
+    const [from] = source.map(({ replid, address }) => replid || address).sort();
+    const [to] = target.map(({ runId, address }) => runId || address).sort();
+    return hold(`${from} into ${to} ${filters}`);
+  };
   try {
-    return await run();
+    await hold(description);
+    return await run(claim);
   } finally {
-    await lock.drop();
+    for (const lock of locks.values()) lock.drop();
   }
 }

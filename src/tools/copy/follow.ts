@@ -11,7 +11,7 @@ import { Interrupted } from '../net/errors.js';
 import { UserError } from '../user-error.js';
 import type { Comparison } from './compare.js';
 import { FollowSession } from './follow-session.js';
-import type { FollowStore } from './follow-store.js';
+import type { Claim, FollowStore } from './follow-store.js';
 import { readLibraries, unionOf } from './functions.js';
 import { type Job, withPlan } from './job.js';
 import { scanKeys, selectKeys } from './key-reader.js';
@@ -68,7 +68,7 @@ export class FollowRunner {
     return (await this.openAndPlan().finally(() => this.disconnect())).plan;
   }
 
-  async run(): Promise<FollowResult> {
+  async run(claim?: Claim): Promise<FollowResult> {
     const { signal } = this.options;
     const stop = (): void => void this.dispatch({ kind: 'stop' });
     signal.addEventListener('abort', stop);
@@ -77,6 +77,7 @@ export class FollowRunner {
     for (let event: Event | null = { kind: 'start' }; this.outcome === null; ) {
       try {
         if (event === null) throw new Error('the follower waits for an effect without a result');
+        if ('survey' in event) await claim?.(event.survey);
         event = await this.dispatch(event);
       } catch (error) {
         failure = error;

@@ -11,6 +11,8 @@ import {
   type Plan,
   type SideFacts,
   type SourceFacts,
+  STAGED_PREFIX,
+  STAGING,
   type TargetFacts,
 } from '../../copy/plan.js';
 import { ReplyError } from '../../resp/reply-parser.js';
@@ -88,6 +90,7 @@ function inspectTarget(target: Deployment, flushes: boolean): Promise<TargetFact
     SET: ['SET', key, '', INVALID],
     RESTORE: ['RESTORE', key, INVALID, ''],
     UNLINK: ['UNLINK', key],
+    [STAGING]: ['UNLINK', `${STAGED_PREFIX}{1}`],
     ...(flushes ? { FLUSHALL: ['FLUSHALL', INVALID] } : {}),
   }));
 }
@@ -99,6 +102,8 @@ async function inspectSide(
   const probed = side.primaries.map((primary) => probe(side, primary, probesFor(unusedKeyOf(side, primary))));
   const errors = (await Promise.all(probed)).flat();
   const refused = new Map(errors.filter(([, text]) => UNKNOWN_OR_DENIED.test(text)));
+  const staging = errors.find(([name, text]) => name === STAGING && text.startsWith('NOPERM'));
+  if (staging !== undefined) refused.set(...staging);
   if (isRedis6(side.format)) refused.delete('PEXPIRETIME'); // PTTL takes its place
   return {
     name: describeLocation(side.location),

@@ -1,4 +1,5 @@
 /** A temporary key in the target, in which a large value is built before it gets its real name. */
+import { STAGED_PREFIX } from '../../copy/plan.js';
 import { type Reply, ReplyError } from '../../resp/reply-parser.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
 import { errorOf } from '../net/errors.js';
@@ -11,10 +12,8 @@ import { askEach, slotOf } from './key-reader.js';
 /** An error that concerns one value. Any other error, such as OOM or NOPERM, ends the copy. */
 export const VALUE_ERROR = /^ERR (Bad data format|DUMP payload|string exceeds|invalid expire|The ID specified)/;
 
-const PREFIX = 'sextet-copy-in-progress:';
-
 export function isStagedName(key: Buffer): boolean {
-  return key.toString('latin1', 0, PREFIX.length) === PREFIX;
+  return key.toString('latin1', 0, STAGED_PREFIX.length) === STAGED_PREFIX;
 }
 
 /** The target cannot hold a value. */
@@ -31,7 +30,7 @@ export class StagedKey {
     private readonly key: Buffer,
     tag: number,
   ) {
-    this.name = Buffer.from(`${PREFIX}{${tag}}`);
+    this.name = Buffer.from(`${STAGED_PREFIX}{${tag}}`);
   }
 
   /** Runs commands as one transaction, and returns their replies. */

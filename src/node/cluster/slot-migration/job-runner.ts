@@ -237,8 +237,8 @@ export class JobRunner {
 
   /**
    * The replicas that the cluster knows count, not those that are connected: a replica without a link to this node can
-   * still be elected. Only Valkey's replicas state their node ID, so the others are matched by their number. A tool that
-   * reads the stream announces no port, and does not count.
+   * still be elected. Only Valkey's replicas state their node ID, so the others are matched by their number. A tool
+   * that reads the stream announces no port, and does not count.
    */
   private replicatedOffset(): number {
     const { table, me } = this.membership.cluster.view;

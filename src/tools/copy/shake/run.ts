@@ -13,8 +13,8 @@ import { UserError } from '../../user-error.js';
 import { pause } from '../../wait.js';
 import { copyOnce } from '../copy.js';
 import { type Deployment, describeLocation, type Location, withDeployment } from '../../net/deployment.js';
-import { exclusively, storeAt } from '../follow-store.js';
-import { FollowRunner } from '../follow.js';
+import { type Claim, exclusively, storeAt } from '../follow-store.js';
+import { type FollowResult, FollowRunner } from '../follow.js';
 import type { Job, Report } from '../job.js';
 import { makePlan } from '../preflight.js';
 import { withTemporaryServer } from '../temporary-server.js';
@@ -139,15 +139,18 @@ export class Shake {
       counts: new Map([['RESTORE', { read: Math.max(report.read, report.copied), written: report.copied }]]),
     });
     if (!this.follows) return copyOnce(source, this.target, job, this.root).then(() => 0);
-    const { outcome, problems } = await exclusively(this.description, () => this.follower(acceptsLoss).run());
+    const follower = (claim: Claim): Promise<FollowResult> => this.follower(acceptsLoss).run(claim);
+    const { outcome, problems } = await exclusively(this.description, this.filters, follower);
     if (outcome !== 'stopped') throw new UserError(STOPPED_EARLY);
     return problems - report.problems;
   }
 
+  private get filters(): string {
+    return JSON.stringify([this.config.filter, this.config.scan_reader.dbs]);
+  }
+
   private get description(): string {
-    const { filter, scan_reader } = this.config;
-    const sides = [this.source as Location, this.target].map(describeLocation).join(' to ');
-    return `${sides} ${JSON.stringify([filter, scan_reader.dbs])}`;
+    return `${[this.source as Location, this.target].map(describeLocation).join(' to ')} ${this.filters}`;
   }
 
   private follower(acceptsLoss: boolean): FollowRunner {

@@ -79,6 +79,18 @@ export const CUTOVER = {
     assert.equal(await target.call('GET', 'counter'), String(counter.acknowledged));
   },
 
+  async '4-run-again'(t) {
+    const [source, target] = await t.pair({ 'notify-keyspace-events': 'EA' });
+    await source.call('SET', 'key', 'old');
+    for (let run = 0; run < 2; run++) await t.copy(source, target, '--cutover', '--scan').exits(0, VERIFIED);
+    await target.call('SET', 'key', 'written after the switch');
+    for (const mode of ['--cutover', '--follow'])
+      await t.copy(source, target, mode, '--scan', '--replace').exits(1, /may have been written to since/);
+    assert.equal(await target.call('GET', 'key'), 'written after the switch');
+    await t.copy(source, target, '--cutover', '--scan', '--accept-loss').exits(0, VERIFIED);
+    assert.equal(await target.call('GET', 'key'), 'old');
+  },
+
   async '4-difference'(t) {
     const [source, target] = await t.pair();
     await target.call('SET', 'extra', 1);

@@ -115,6 +115,17 @@ export const FOLLOWING = {
     assert.equal(await target.call('CF.EXISTS', 'cuckoo', 'last'), 1);
   },
 
+  /** Both would replay each command for a large key. */
+  async 'second-follower'(t) {
+    const [source, target] = await t.pair();
+    const replica = await t.replicaOf(source);
+    await source.call('SET', 'key', 1);
+    await t.follow(source, target);
+    for (const address of [`localhost:${source.port}`, replica.address])
+      await t.copy({ address }, target, '--follow', '--replace').exits(1, /already running this copy/);
+    await t.follow(source, target, '--match', 'other:*');
+  },
+
   /** By default, a primary delays a snapshot until the replica has been silent for five seconds. */
   async 'delayed-snapshot'(t) {
     const [source, target] = await t.pair({ 'repl-diskless-sync': 'yes', 'repl-diskless-sync-delay': 3 });

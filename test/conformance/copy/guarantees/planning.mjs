@@ -93,6 +93,19 @@ export const PLANNING = {
     assert.equal(await source.call('SET', 'not-paused', 1), 'OK');
   },
 
+  async '1-key-patterns'(t) {
+    const [source, target] = await t.pair({}, { user: 'app on >secret ~app:* +@all' });
+    await Promise.all([source.call('SET', 'app:new', 1), target.call('SET', 'app:precious', 1)]);
+    const limited = { address: `redis://app:secret@127.0.0.1:${target.port}` };
+    await t.copy(source, limited, '--dry-run').exits(0, /may not write the keys sextet-copy-in-progress:/);
+    const text = shakeFile(syncReader(source), target).replace(
+      '[advanced]',
+      'username = "app"\npassword = "secret"\n$&',
+    );
+    await t.start('copy', t.file('shake.toml', text)).exits(1, /needs the keys sextet-copy-in-progress:/);
+    assert.deepEqual(await keysOf(target), ['app:precious']);
+  },
+
   /** A managed target denies FLUSHALL and RESTORE. */
   async '1-refused-command'(t) {
     const [source, target] = await Promise.all([t.server(), t.managed('acl')]);

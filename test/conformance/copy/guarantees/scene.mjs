@@ -44,7 +44,7 @@ export class Scene {
     return replica;
   }
 
-  /** A server without CONFIG, PSYNC and FUNCTION. `how` is 'acl' or 'renamed'. Only `address` is restricted by the ACL. */
+  /** A server without CONFIG, PSYNC and FUNCTION. `how` is 'acl', which restricts only `address`, or 'renamed'. */
   async managed(how, config = {}, options = {}) {
     if (how === 'renamed') {
       const args = ['CONFIG', 'PSYNC', 'SYNC', 'FUNCTION'].flatMap((name) => ['--rename-command', name, `my-${name}`]);
