@@ -37,7 +37,7 @@ const CLEAN_UP = `CONFIG SET requirepass '' slowlog-log-slower-than -1; ACL DELU
 /** The refusals that docs/PROXY.md lists. The standalone server must not run such a command either. */
 const DOCUMENTED =
   /^-(CROSSSLOT|ERR DB index is out of range: a cluster|ERR .* through the proxy|ERR WAITAOF cannot cover)/;
-/** A malformed form of these could block for ever, lock the test out, get several replies or span slots in MULTI. */
+/** A malformed form of these could block forever, lock the test out, get several replies or span slots in MULTI. */
 const NEVER_MALFORMED =
   /^(config|acl setuser|blpop|xread|client reply|[ps]?(un)?subscribe|reset|multi|exec|discard|incr|lpush|watch s)/i;
 

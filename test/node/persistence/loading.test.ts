@@ -96,7 +96,7 @@ describe('a small RDB', () => {
     expect(server.cmd('DBSIZE')).toBe(':15000\r\n');
   });
 
-  test('does not hold clients for ever if its transfer stops', () => {
+  test('does not hold clients forever if its transfer stops', () => {
     const { host, connect } = syncing(file, 'repl-diskless-load on-empty-db');
     host.events?.onBytes(file.subarray(0, 100));
     const client = connect();
