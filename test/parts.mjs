@@ -193,7 +193,7 @@ export const PARTS = [
     long: ['--seeds 1000'],
   }),
   part('copy-guarantees', 'the six guarantees of `sextet copy`, with real servers', ts('copy/guarantees.mjs'), {
-    ci: [2, 35, '--only 1-f,1-same-b,1-key,2-,3-,4-r,5-no-events-acl,5-silent,6-failover,6-shutdown,second,delayed'],
+    ci: [2, 35, '--only 1-f,1-same-b,1-key,2-,3-,4-r,5-no-events-acl,5-silent,6-fail,6-shut,second,delayed,read-'],
     long: ['real', 'valkey', 'redis8', 'ours'].map((kind) => `--server ${kind}`),
   }),
   part('copy-memory', 'the memory of copy, compare, backup and restore with huge keys', js('copy/memory.mjs')),

@@ -127,10 +127,11 @@ export const CUTOVER = {
       await follower.until(async () => (await target.call('XLEN', 'stream')) === length);
     }
     await follower.stop();
+    const state = (server) => server.call('XINFO', 'GROUPS', 'stream');
+    assert.deepEqual(await state(target), await state(source));
     await read('0');
     await target.call('PFCOUNT', 'visitors');
     await t.copy(source, target, '--cutover').exits(0, VERIFIED);
-    const state = (server) => server.call('XINFO', 'GROUPS', 'stream');
     assert.deepEqual(await state(target), await state(source));
   },
 };
