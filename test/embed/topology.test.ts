@@ -67,6 +67,9 @@ test('dropConnections() closes the connections of clients, but not monitors or t
   const seen = await server.monitor();
   expect(await server.dropConnections()).toBe(2);
   expect(await client.client('ID')).not.toBe(id);
+  // ioredis subscribes again by itself, and nothing handles the rejection if the test ends before the reply.
+  await subscriber.ping();
+  expect(await client.publish('news', 'again')).toBe(1);
   await client.set('after', 1);
   await expect.poll(() => seen).toContain('"set" "after" "1"');
 });
