@@ -45,13 +45,16 @@ export class Recording implements Watcher {
   }
 
   snapshot(atMs: number): Snapshot {
+    const nodes = this.nodes.at(atMs);
+    // A request that was sent to a node just as it died is back with the proxy.
+    const isDead = (name: string): boolean => nodes.some((node) => node.name === name && node.life === 'dead');
     return {
       atMs,
-      nodes: this.nodes.at(atMs),
+      nodes,
       clients: this.clients.at(atMs),
       flights: this.flights.at(atMs),
       ways: this.linkFaults.at(atMs),
-      forwards: this.forwards.at(atMs),
+      forwards: this.forwards.at(atMs).filter(({ node }) => !isDead(node)),
     };
   }
 
