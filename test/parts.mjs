@@ -158,7 +158,7 @@ export const PARTS = [
     long: ['', '--server real --seed 2'],
   }),
   part('proxy-redis-py', "redis-py's standalone tests through the proxy (downloads them)", js('proxy/redis-py.mjs'), {
-    ci: [2, 30, '--profile redis-8 --protocol 3 --only acl,slowlog,client_,scan,zunion,zinter,config_,script'],
+    ci: [1, 30, '--profile redis-8 --protocol 3 --only acl,slowlog,client_,scan,zunion,zinter,config_,script'],
   }),
   part('containers', 'clients behind NAT, in network namespaces (Linux)', js('containers/nat.mjs')),
   part('metrics', 'the metrics port against promtool and redis_exporter', js('containers/metrics.mjs'), {
@@ -189,7 +189,7 @@ export const PARTS = [
     long: ['--huge', '--huge --scan'],
   }),
   part('copy-sim', '`sextet copy` in the simulator, against its six guarantees', 'bin/sextet.js sim --copy', {
-    ci: [2, 25, '--from 11 --seeds 15'],
+    ci: [1, 25, '--from 11 --seeds 15'],
     long: ['--seeds 1000'],
   }),
   part('copy-guarantees', 'the six guarantees of `sextet copy`, with real servers', ts('copy/guarantees.mjs'), {
@@ -233,12 +233,12 @@ export const PARTS = [
   part('mutations-unit', 'the unit tests catch each seeded fault', 'test/mutation/faults.mjs'),
   part('mutations-sim', 'the simulator catches each seeded fault', 'test/mutation/mutations.mjs'),
   part('mutations-copy', 'the simulator catches each removed safeguard of `sextet copy`', 'test/mutation/copy.mjs', {
-    ci: [2, 30, 'same-data prunes evictions not-paused assumed acknowledges'],
+    ci: [1, 30, 'same-data prunes evictions not-paused assumed acknowledges'],
   }),
   part('allocations', 'commands allocate nothing on the JavaScript heap', 'bench/allocations.mjs'),
   part('platform-wine', 'smoke test with Node for Windows under Wine', 'test/platforms/smoke.mjs wine'),
   part('platform-runtimes', 'smoke test on Node 20 to 26, Bun and Deno (downloads them)', 'test/platforms/smoke.mjs', {
-    ci: [2, 30, 'runtimes --quick node@22.6.0 bun@1.5.0 deno@2.9.6'],
+    ci: [1, 30, 'runtimes --quick node@22.6.0 bun@1.5.0 deno@2.9.6'],
     long: ['runtimes'],
   }),
   part('platform-ioredis', 'sextet/ioredis with ioredis 4, 5 and 6 (downloads them)', 'test/platforms/ioredis.mjs', {
