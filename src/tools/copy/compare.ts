@@ -209,7 +209,7 @@ export class Comparer {
     for (const commands of this.converter.pieces(NO_KEY, value)) withoutExpiringFields(commands, horizon).forEach(add);
     if (isStream(value.type))
       for (const command of this.converter.streamState(NO_KEY, value))
-        this.comparablePart(hasReadState ? command : withoutReadState(command)).forEach(add);
+        for (const one of hasReadState ? [command] : withoutReadState(command)) this.comparablePart(one).forEach(add);
     return `${ordered.digest('hex')} ${sum}`;
   }
 
@@ -255,10 +255,14 @@ function withoutCachedCount(start: Buffer): Buffer {
   return isHyperLogLog ? Buffer.from(start).fill(0, 8, 16) : start;
 }
 
-/** Leaves out the `entries-read` of a group, and the delivery time and count of a pending entry. */
-function withoutReadState([name, ...args]: Command): Command {
-  const isCreate = name === 'XGROUP' && String(args[0]) === 'CREATE';
-  return [name, ...args.slice(0, isCreate ? 4 : name === 'XCLAIM' ? 5 : args.length)];
+/**
+ * Leaves out the `entries-read` of a group, and the delivery time and count of a pending entry. It also leaves out the
+ * list of consumers, because Redis 7.0 does not replicate one that is created by a read without a result.
+ */
+function withoutReadState([name, ...args]: Command): Command[] {
+  const subcommand = name === 'XGROUP' ? String(args[0]) : '';
+  if (subcommand === 'CREATECONSUMER') return [];
+  return [[name, ...args.slice(0, subcommand === 'CREATE' ? 4 : name === 'XCLAIM' ? 5 : args.length)]];
 }
 
 /** Joins byte strings with their lengths, so that different lists give different bytes. */

@@ -130,6 +130,7 @@ export const CUTOVER = {
     const state = (server) => server.call('XINFO', 'GROUPS', 'stream');
     assert.deepEqual(await state(target), await state(source));
     await read('0');
+    await source.call('XREADGROUP', 'GROUP', 'group', 'idle reader', 'STREAMS', 'stream', 0);
     await target.call('PFCOUNT', 'visitors');
     await t.copy(source, target, '--cutover').exits(0, VERIFIED);
     assert.deepEqual(await state(target), await state(source));
