@@ -44,7 +44,7 @@ export class LoadWait {
     this.node.unpause('load'); // the postponed clients are checked again
   }
 
-  /** `key-load-delay` stands in for a large dataset. */
+  /** `key-load-delay` simulates a large dataset. */
   private isLarge(bytes: number): boolean {
     const { loadingProcessEventsIntervalBytes, keyLoadDelay } = this.node.config;
     return bytes > loadingProcessEventsIntervalBytes || keyLoadDelay > 0;

@@ -73,7 +73,7 @@ export class Scene {
     run.child.once('close', () => clearTimeout(timer));
     this.#runs.push({ args, run });
     const helpers = {
-      /** Waits for a condition, and fails as soon as the command has ended without it. */
+      /** Waits for a condition, and fails if the command ends first. */
       until: (condition) =>
         until(async () => {
           const hasEnded = run.child.stdout.closed && run.child.exitCode !== null;
