@@ -4,9 +4,9 @@
  *   node test/conformance/servers.mjs
  */
 import assert from 'node:assert/strict';
+import { Checks } from '../support/checks.mjs';
 import { withServer } from '../support/launcher.mjs';
 import { REFERENCE_SERVERS } from '../support/programs.mjs';
-import { Checks } from './cluster/checks.mjs';
 import { printTotals } from './slice.mjs';
 
 const ALL_BYTES = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));

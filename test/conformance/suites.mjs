@@ -11,8 +11,8 @@
  */
 import { parseArgs } from 'node:util';
 import { Missing, needPrograms } from '../../scripts/apt.mjs';
+import { Checks } from '../support/checks.mjs';
 import { stopAll } from '../support/launcher.mjs';
-import { Checks } from './cluster/checks.mjs';
 import { printTotals, SLICE_OPTIONS, sliceOf } from './slice.mjs';
 import { encryptAll } from './tls.mjs';
 

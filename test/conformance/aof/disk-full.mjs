@@ -11,10 +11,10 @@ import { spawnSync } from 'node:child_process';
 import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { expect } from '../../support/checks.mjs';
 import { callOnce, Client } from '../../support/client.mjs';
 import { startServer } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
-import { expect } from '../cluster/checks.mjs';
 import { runSuites } from '../suites.mjs';
 
 const NO_SPACE = 'No space left on device';

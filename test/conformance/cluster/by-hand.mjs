@@ -9,9 +9,9 @@
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { expect, expectMatch, expectSame } from '../../support/checks.mjs';
 import { freePort, serverCommand } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
-import { expect, expectMatch, expectSame } from './checks.mjs';
 import { cli, clusterInfo, clusterNodes, withTempDir, run, typeInto } from './nodes.mjs';
 
 const NODE_TIMEOUT_MS = 3_000;

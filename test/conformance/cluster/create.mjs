@@ -4,9 +4,9 @@
  * Then runs `--cluster check`, `info` and `call` on each node, and writes 1,000 keys each through redis-cli -c and
  * python3-redis.
  */
+import { expect, expectMatch, expectSame } from '../../support/checks.mjs';
 import { until } from '../../support/until.mjs';
 import { cli, clusterNodes, clusterSlots, withTempDir, run, startNodes, untilOk } from './nodes.mjs';
-import { expect, expectMatch, expectSame } from './checks.mjs';
 import { keysOf, needPython, readByCli, throughPython, writeByCli } from './keys.mjs';
 
 const NODE_TIMEOUT_MS = 5_000;

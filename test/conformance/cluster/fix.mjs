@@ -5,8 +5,8 @@
  *   only one side has the slot open                     fix closes the slot or finishes the migration
  *   an unassigned slot, with or without keys            fix assigns it to the node that has the keys
  */
+import { expect, expectMatch, expectSame } from '../../support/checks.mjs';
 import { startServer } from '../../support/launcher.mjs';
-import { expect, expectMatch, expectSame } from './checks.mjs';
 import { manageInteractively, countKeys, expectClean, manage, manageOk, addressOf, DataSet } from './managed.mjs';
 import { cli, withTempDir, run, startNodes, untilOk } from './nodes.mjs';
 

@@ -6,7 +6,7 @@
  */
 import { join } from 'node:path';
 import { needFile } from '../../../scripts/apt.mjs';
-import { expect, expectSame } from './checks.mjs';
+import { expect, expectSame } from '../../support/checks.mjs';
 import { run, typeInto } from './nodes.mjs';
 
 const PYTHON = '/usr/bin/python3'; // only Debian's interpreter sees Debian's packages

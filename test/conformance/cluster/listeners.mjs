@@ -2,9 +2,9 @@
  * Pub/sub checks for a mixed cluster of sextet and Redis nodes. Messages must cross the bus in both directions, and
  * shard subscribers must be unsubscribed when their slot moves to another node.
  */
+import { expectSame } from '../../support/checks.mjs';
 import { Client } from '../../support/client.mjs';
 import { decode } from '../../support/resp.mjs';
-import { expectSame } from './checks.mjs';
 import { cli } from './nodes.mjs';
 
 class Subscriber {

@@ -1,7 +1,7 @@
 /** Runs `redis-cli --cluster` commands, and verifies slots, keys and agreement afterwards. */
 import { spawn } from 'node:child_process';
+import { expect, expectMatch, expectSame } from '../../support/checks.mjs';
 import { until } from '../../support/until.mjs';
-import { expect, expectMatch, expectSame } from './checks.mjs';
 import { clientOptions } from '../tls.mjs';
 import { cli, clusterNodes, clusterSlots, run, typeInto } from './nodes.mjs';
 

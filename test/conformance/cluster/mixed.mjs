@@ -6,8 +6,8 @@
  *
  * Then one node of each kind is killed and restarted. The others must detect the failure and the recovery.
  */
+import { expect, expectSame } from '../../support/checks.mjs';
 import { until } from '../../support/until.mjs';
-import { expect, expectSame } from './checks.mjs';
 import { manageOk, addressOf, DataSet, untilAgreed } from './managed.mjs';
 import { keysOf, readByCli, writeByCli } from './keys.mjs';
 import { checkPubSub, checkShardUnsubscribe } from './listeners.mjs';

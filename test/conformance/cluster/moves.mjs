@@ -7,8 +7,8 @@
  */
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { expect, expectMatch, expectSame } from '../../support/checks.mjs';
 import { until } from '../../support/until.mjs';
-import { expect, expectMatch, expectSame } from './checks.mjs';
 import {
   manageInteractively,
   countKeys,

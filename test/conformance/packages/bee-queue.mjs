@@ -1,6 +1,6 @@
 /** Checks Bee-Queue, which delivers job results through pub/sub. */
+import { expectSame } from '../../support/checks.mjs';
 import { until } from '../../support/until.mjs';
-import { expectSame } from '../cluster/checks.mjs';
 import { loseWorker, lostQueue, ports, runChecks, workForEver } from './job.mjs';
 import { requirePackage } from './install.mjs';
 

@@ -1,6 +1,6 @@
 /** Checks Bull, the predecessor of BullMQ. It uses different scripts, and its workers block in BRPOPLPUSH. */
+import { expectSame } from '../../support/checks.mjs';
 import { until } from '../../support/until.mjs';
-import { expectSame } from '../cluster/checks.mjs';
 import { loseWorker, lostQueue, ports, runChecks, workForEver } from './job.mjs';
 import { requirePackage } from './install.mjs';
 

@@ -1,6 +1,6 @@
 /** Checks BullMQ, which relies on multi-key scripts. Its workers block in BZPOPMIN. */
+import { expect, expectSame } from '../../support/checks.mjs';
 import { until } from '../../support/until.mjs';
-import { expect, expectSame } from '../cluster/checks.mjs';
 import { connect, failOver, isCluster, loseWorker, lostQueue, runChecks, workForEver } from './job.mjs';
 import { requirePackage } from './install.mjs';
 

@@ -10,8 +10,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { parseArgs } from 'node:util';
+import { Checks, expectSame } from '../../support/checks.mjs';
 import { until } from '../../support/until.mjs';
-import { Checks, expectSame } from '../cluster/checks.mjs';
 import { requirePackage } from './install.mjs';
 
 const { Redis } = requirePackage('ioredis');

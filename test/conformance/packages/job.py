@@ -3,7 +3,7 @@
    python3 rq_jobs.py alone 12000           one server
    python3 rq_jobs.py alone 12000 --lost    the worker that is to be killed
 
-The lines are those of ../cluster/checks.mjs. What is left open is ended with the process group, by the runner.
+The lines are those of test/support/checks.mjs. What is left open is ended with the process group, by the runner.
 """
 import os
 import subprocess

@@ -1,6 +1,6 @@
 /** Checks rate-limiter-flexible, which counts in a script so that concurrent clients cannot exceed the limit. */
+import { expect, expectSame } from '../../support/checks.mjs';
 import { until } from '../../support/until.mjs';
-import { expect, expectSame } from '../cluster/checks.mjs';
 import { connect, failOver, isCluster, runChecks } from './job.mjs';
 import { requirePackage } from './install.mjs';
 

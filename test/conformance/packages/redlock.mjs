@@ -1,5 +1,5 @@
 /** Checks Redlock, where a lock needs a majority of three servers. The checks stop the servers one by one. */
-import { expectSame } from '../cluster/checks.mjs';
+import { expectSame } from '../../support/checks.mjs';
 import { connect, ports, runChecks } from './job.mjs';
 import { requirePackage } from './install.mjs';
 

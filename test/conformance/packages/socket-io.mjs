@@ -4,8 +4,8 @@
  */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
+import { expectSame } from '../../support/checks.mjs';
 import { until } from '../../support/until.mjs';
-import { expectSame } from '../cluster/checks.mjs';
 import { connect, isCluster, ports, runChecks } from './job.mjs';
 import { requirePackage } from './install.mjs';
 

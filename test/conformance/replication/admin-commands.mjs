@@ -1,8 +1,8 @@
 /** Checks replication-related commands across server kinds: WAIT, redis-cli --rdb, FAILOVER and masterauth. */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
+import { expectMatch, expectSame } from '../../support/checks.mjs';
 import { until } from '../../support/until.mjs';
-import { expectMatch, expectSame } from '../cluster/checks.mjs';
 import { sliceOf } from '../slice.mjs';
 import { Peer, expectInSync } from './servers.mjs';
 import { commands, randomInts, seedOf } from './traffic.mjs';

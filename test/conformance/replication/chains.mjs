@@ -1,7 +1,7 @@
 /**
  * Checks chained replication: a sub-replica must receive the top primary's stream unchanged, for each mix of servers.
  */
-import { expectSame } from '../cluster/checks.mjs';
+import { expectSame } from '../../support/checks.mjs';
 import { sliceOf } from '../slice.mjs';
 import { Peer, expectInSync } from './servers.mjs';
 import { commands, randomInts, seedOf, writeOn } from './traffic.mjs';

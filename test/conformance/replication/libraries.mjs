@@ -6,9 +6,9 @@
  */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
+import { expectMatch, expectSame } from '../../support/checks.mjs';
 import { encode } from '../../support/resp.mjs';
 import { until } from '../../support/until.mjs';
-import { expectMatch, expectSame } from '../cluster/checks.mjs';
 import { sliceOf } from '../slice.mjs';
 import { Peer, expectInSync } from './servers.mjs';
 

@@ -10,9 +10,9 @@ import { readFileSync } from 'node:fs';
 import net from 'node:net';
 import { join } from 'node:path';
 import { Listener, SETTINGS } from '../../golden/propagation/listener.mjs';
+import { expectSame } from '../../support/checks.mjs';
 import { encode } from '../../support/resp.mjs';
 import { until } from '../../support/until.mjs';
-import { expectSame } from '../cluster/checks.mjs';
 import { sliceOf } from '../slice.mjs';
 import { Peer } from './servers.mjs';
 

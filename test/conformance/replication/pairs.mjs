@@ -1,6 +1,6 @@
 /** Checks syncs, broken links and promotions for each pairing of sextet and Redis as primary and replica. */
+import { expect, expectSame } from '../../support/checks.mjs';
 import { until } from '../../support/until.mjs';
-import { expect, expectSame } from '../cluster/checks.mjs';
 import { sliceOf } from '../slice.mjs';
 import { Peer, expectInSync } from './servers.mjs';
 import { commands, randomInts, seedOf, writeOn } from './traffic.mjs';

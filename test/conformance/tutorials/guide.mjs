@@ -5,8 +5,8 @@
  * Two steps also fail on Redis, and must fail with the same message plus a hint: the configuration on a single line,
  * and six servers that share one nodes.conf.
  */
+import { expect, expectMatch, expectSame } from '../../support/checks.mjs';
 import { until } from '../../support/until.mjs';
-import { expect, expectMatch, expectSame } from '../cluster/checks.mjs';
 import { needPython, throughPython } from '../cluster/keys.mjs';
 import { manageInteractively } from '../cluster/managed.mjs';
 import { withWorkspace, createCluster, isReplicaOf, typed } from './workspace.mjs';

@@ -5,8 +5,8 @@
  * The steps have the tutorial's numbers. Its command in step 8 lacks the ID after `--cluster-master-id`, which is added
  * here.
  */
+import { expect, expectMatch, expectSame } from '../../support/checks.mjs';
 import { until } from '../../support/until.mjs';
-import { expect, expectMatch, expectSame } from '../cluster/checks.mjs';
 import { withWorkspace, createCluster, isReplicaOf, typed } from './workspace.mjs';
 
 const SIX = [7000, 7001, 7002, 7003, 7004, 7005];

@@ -7,9 +7,9 @@
  * and report it in the log, in INFO and in `sextet doctor`, whose fix is then applied.
  */
 import { join } from 'node:path';
+import { expect, expectMatch, expectSame } from '../../support/checks.mjs';
 import { PROJECT } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
-import { expect, expectMatch, expectSame } from '../cluster/checks.mjs';
 import { manageInteractively } from '../cluster/managed.mjs';
 import { run } from '../cluster/nodes.mjs';
 import { withWorkspace, createCluster, typed } from './workspace.mjs';

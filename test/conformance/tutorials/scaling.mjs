@@ -5,8 +5,8 @@
  * Its MEET list has 6381 twice and the unused 6382, and omits 6479 and 6481. The list is first run as written and then
  * completed.
  */
+import { expect, expectMatch, expectSame } from '../../support/checks.mjs';
 import { until } from '../../support/until.mjs';
-import { expect, expectMatch, expectSame } from '../cluster/checks.mjs';
 import { manageInteractively } from '../cluster/managed.mjs';
 import { withWorkspace, isReplicaOf, typed } from './workspace.mjs';
 

@@ -3,8 +3,8 @@
  *
  * The tutorial's `--cluster create` command lacks the node addresses. It is first run as written and then with them.
  */
+import { expectMatch, expectSame } from '../../support/checks.mjs';
 import { until } from '../../support/until.mjs';
-import { expectMatch, expectSame } from '../cluster/checks.mjs';
 import { withWorkspace, createCluster, isReplicaOf, typed } from './workspace.mjs';
 
 const SIX = [6001, 6002, 6003, 6004, 6005, 6006];

@@ -9,9 +9,9 @@ import { spawn } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, isAbsolute, join } from 'node:path';
 import { pathOf } from '../../../scripts/apt.mjs';
+import { expectMatch, expectSame } from '../../support/checks.mjs';
 import { isPortFree, serverCommand } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
-import { expectMatch, expectSame } from '../cluster/checks.mjs';
 import { manageInteractively } from '../cluster/managed.mjs';
 import { cli, clusterNodes, withTempDir, run } from '../cluster/nodes.mjs';
 

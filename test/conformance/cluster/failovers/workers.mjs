@@ -15,12 +15,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { needPrograms } from '../../../../scripts/apt.mjs';
+import { Checks, expect } from '../../../support/checks.mjs';
 import { stopAll } from '../../../support/launcher.mjs';
 import { until } from '../../../support/until.mjs';
 import { finish } from '../../harness.mjs';
 import { endOn } from '../../suites.mjs';
 import { wholeNumber } from '../../slice.mjs';
-import { Checks, expect } from '../checks.mjs';
 import { withTempDir } from '../nodes.mjs';
 import { RETRY_MS, Shards, SlotConnection } from './shards.mjs';
 

@@ -4,7 +4,7 @@
  * A failed check does not stop the run, so one run reports all failures. If a required step fails (for example, a
  * server does not start), it throws and counts as one failed check.
  */
-import { TimeoutError } from '../../support/until.mjs';
+import { TimeoutError } from './until.mjs';
 
 /** Longer lines are truncated. A rebalance prints one `#` per slot. */
 const LINE_MAX = 300;
