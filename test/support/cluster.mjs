@@ -1,0 +1,166 @@
+/**
+ * Forms clusters of server processes for runners and benchmarks.
+ *
+ *    const { nodes } = await startCluster({ primaries: 3, replicas: 1, kind: 'real', dir });
+ *    const { shards } = await startCluster({ layout: [[{ kind: 'valkey' }, { profile: 'valkey-9' }]] });
+ */
+import { join } from 'node:path';
+import { Client } from './client.mjs';
+import { freePort, startServer } from './launcher.mjs';
+import { BUS_PORT_OFFSET } from './ports.mjs';
+import { until } from './until.mjs';
+
+export const SLOTS = 16_384;
+
+/** A cluster node that can be restarted on the same port. It keeps its files only if it has a `dir`. */
+export class ClusterNode {
+  /** The current or last process. */
+  server = null;
+  id = '';
+  #client = null;
+
+  /**
+   * Takes the options of `startServer`, and two more: `profile` applies to sextet only, and `login` has the arguments
+   * of AUTH. `kind`, `profile` and `config` may be changed between starts.
+   */
+  constructor({ kind = 'ours', profile, port, dir, config = {}, login = [], ...serverOptions }) {
+    Object.assign(this, { kind, profile, port, dir, config, login, serverOptions });
+  }
+
+  get name() {
+    return `${this.kind} ${this.port}`;
+  }
+
+  /** The connection that `call` uses. It is opened again after it has closed. */
+  get client() {
+    if (this.#client === null || this.#client.isClosed) this.#client = this.connect();
+    return this.#client;
+  }
+
+  async start() {
+    this.disconnect();
+    this.port ??= await freePort();
+    const { kind, profile, port, dir } = this;
+    const config = {
+      ...(kind === 'ours' && profile !== undefined ? { compat: profile } : {}),
+      'cluster-enabled': 'yes',
+      'repl-diskless-sync-delay': 0,
+      loglevel: 'notice',
+      ...this.config,
+    };
+    this.server = await startServer({ ...this.serverOptions, kind, port, dir, config });
+    this.id = await this.call('CLUSTER', 'MYID');
+    return this;
+  }
+
+  /** Simulates a crash. */
+  kill() {
+    return this.server.stop('SIGKILL');
+  }
+
+  /** Opens another connection and logs in. */
+  connect() {
+    const client = new Client({ port: this.port, ...this.serverOptions.client });
+    if (this.login.length > 0) client.call('AUTH', ...this.login).catch(() => {}); // the next command fails too
+    return client;
+  }
+
+  disconnect() {
+    this.#client?.close();
+  }
+
+  call(...args) {
+    return this.client.call(...args);
+  }
+
+  /** The fields of an INFO section, or of CLUSTER INFO for `cluster`. */
+  async info(section) {
+    const text = await this.call(...(section === 'cluster' ? ['CLUSTER', 'INFO'] : ['INFO', section]));
+    return Object.fromEntries([...text.matchAll(/^(\w+):(.*)$/gm)].map(([, name, value]) => [name, value]));
+  }
+
+  async field(section, name) {
+    return (await this.info(section))[name];
+  }
+
+  meet({ port, server, config }) {
+    return this.call('CLUSTER', 'MEET', '127.0.0.1', server.peerPort, config['cluster-port'] ?? port + BUS_PORT_OFFSET);
+  }
+
+  /** Waits until this replica has applied everything that its primary had written. */
+  async untilSynced(primary) {
+    const offset = Number(await primary.field('replication', 'master_repl_offset'));
+    const port = primary.config['cluster-announce-port'] ?? primary.server.peerPort;
+    const isSynced = async () => {
+      const info = await this.info('replication');
+      const isLinked = info.master_link_status === 'up' && Number(info.master_port) === port;
+      return isLinked && Number(info.slave_repl_offset) >= offset;
+    };
+    await until(isSynced, { describe: () => `${this.name} does not sync:\n${this.server.logTail()}` });
+  }
+}
+
+/**
+ * Starts nodes that do not know each other, one for each set of `ClusterNode` options in `members`. The shared options
+ * apply to all of them, and each node gets a subdirectory of `dir`.
+ */
+export function startNodes(members, { dir, ...shared } = {}) {
+  const start = async (member) => {
+    const port = member.port ?? (await freePort());
+    const config = { ...shared.config, ...member.config };
+    return new ClusterNode({ ...shared, dir: dir && join(dir, String(port)), ...member, port, config }).start();
+  };
+  return Promise.all(members.map(start));
+}
+
+/**
+ * Starts a cluster, and waits until all nodes agree and all replicas are in sync. The slots are divided as
+ * `redis-cli --cluster create` divides them.
+ *
+ * `replicas` counts per primary. For nodes that differ, `layout` lists the options of each shard's nodes, primary
+ * first. The other options are those of `startNodes`. In the result, `nodes` has the primaries first.
+ */
+export async function startCluster({ primaries = 3, replicas = 0, layout, ...shared } = {}) {
+  layout ??= Array(primaries).fill(Array(1 + replicas).fill({}));
+  const shards = await Promise.all(layout.map((members) => startNodes(members, shared)));
+  const nodes = [...shards.map(([primary]) => primary), ...shards.flatMap((shard) => shard.slice(1))];
+  const bound = (i) => Math.round((SLOTS * i) / shards.length);
+  for (const [i, node] of nodes.entries()) await node.call('CLUSTER', 'SET-CONFIG-EPOCH', i + 1);
+  for (const [i, [primary]] of shards.entries())
+    await primary.call('CLUSTER', 'ADDSLOTSRANGE', bound(i), bound(i + 1) - 1);
+  for (const [i, node] of nodes.entries()) for (const other of nodes.slice(i + 1)) await node.meet(other);
+  await untilAgreed(nodes);
+  const replicate = async (replica, primary) => {
+    await replica.call('CLUSTER', 'REPLICATE', primary.id);
+    await replica.untilSynced(primary);
+  };
+  await Promise.all(shards.flatMap(([primary, ...others]) => others.map((replica) => replicate(replica, primary))));
+  await untilAgreed(nodes);
+  for (const node of nodes) node.disconnect();
+  return { nodes, shards };
+}
+
+/**
+ * Waits until all nodes are in state ok, agree on the members, their roles and their slots, and have all links. A vote
+ * is sent on the voter's outbound link, so a node that has just restarted would lose an election without those links.
+ */
+export async function untilAgreed(nodes) {
+  const viewOf = async (node) => {
+    const text = await node.client.tryCall('CLUSTER', 'NODES');
+    if (typeof text !== 'string') return text.message; // -LOADING during a full sync
+    const rows = text
+      .trim()
+      .split('\n')
+      .map((line) => line.split(' '))
+      .map((row) => [row[0], row[2].replace('myself,', ''), row[3], ...row.slice(7)]);
+    const state = /cluster_state:(\w+)/.exec(await node.client.tryCall('CLUSTER', 'INFO'))?.[1];
+    return `${state} ${rows.length} ${rows.sort().join(' ')}`;
+  };
+  let views = [];
+  const agree = async () => {
+    views = await Promise.all(nodes.map(viewOf));
+    const isHealthy = views[0].startsWith(`ok ${nodes.length} `) && !/\bfail|handshake|disconnected/.test(views[0]);
+    return isHealthy && views.every((view) => view === views[0]);
+  };
+  await until(agree, { intervalMs: 100, describe: () => views.join('\n') });
+}
