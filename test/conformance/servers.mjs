@@ -7,7 +7,6 @@ import assert from 'node:assert/strict';
 import { Checks } from '../support/checks.mjs';
 import { withServer } from '../support/launcher.mjs';
 import { REFERENCE_SERVERS } from '../support/programs.mjs';
-import { printTotals } from './slice.mjs';
 
 const ALL_BYTES = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));
 
@@ -27,4 +26,4 @@ async function checkServer({ kind }, client) {
 const checks = new Checks();
 for (const kind of ['ours', ...Object.keys(REFERENCE_SERVERS)])
   await checks.check(`${kind} starts and replies`, () => withServer({ kind }, checkServer));
-printTotals(checks);
+checks.printSummary();

@@ -8,9 +8,9 @@
  */
 import { parseArgs } from 'node:util';
 import { seeded } from '../golden/seeded.mjs';
+import { printSummary } from '../support/checks.mjs';
 import { startServer, stopAll } from '../support/launcher.mjs';
 import { until } from '../support/until.mjs';
-import { printTotals } from './slice.mjs';
 
 const SHOWN = 10;
 
@@ -72,7 +72,7 @@ try {
   const [real, ours] = await Promise.all(['real', 'ours'].map(start));
   const streams = Array.from({ length: Number(options.count) }, makeStream);
   for (const stream of streams) await compare(real, ours, stream);
-  printTotals({ passed: streams.length - failed, failed });
+  printSummary(streams.length - failed, failed);
 } finally {
   await stopAll();
 }

@@ -11,9 +11,9 @@
  */
 import { parseArgs } from 'node:util';
 import { Missing, needPrograms } from '../../scripts/apt.mjs';
-import { Checks } from '../support/checks.mjs';
+import { Checks, printSummary } from '../support/checks.mjs';
 import { stopAll } from '../support/launcher.mjs';
-import { printTotals, SLICE_OPTIONS, sliceOf } from './slice.mjs';
+import { SLICE_OPTIONS, sliceOf } from './slice.mjs';
 import { encryptAll } from './tls.mjs';
 
 /** @param {Record<string, (checks: Checks, kind: string, slice: object) => Promise<void>>} suites by name, in order */
@@ -25,7 +25,7 @@ export async function runSuites(title, programs, suites) {
     return [checks];
   });
   console.log();
-  printTotals(sum);
+  printSummary(sum.passed, sum.failed);
 }
 
 /**
@@ -48,7 +48,7 @@ export async function runSideBySide(title, programs, suites, leave) {
     return Promise.all(runs);
   });
   console.log();
-  printTotals(sum);
+  printSummary(sum.passed, sum.failed);
 }
 
 async function runAll(title, programs, suites, run) {

@@ -1,5 +1,5 @@
 /**
- * Named checks that print `ok` or `failed`.
+ * How every runner reports: named checks that print `ok` or `failed`, and the last line, `N passed, N failed`.
  *
  * A failed check does not stop the run, so one run reports all failures. If a required step fails (for example, a
  * server does not start), it throws and counts as one failed check.
@@ -12,6 +12,17 @@ const LINE_MAX = 300;
 /** An assertion failure in a check. */
 export class Unexpected extends Error {}
 
+/** Prints the last line and sets the exit code. A run without any case counts as a failure. */
+export function printSummary(passed, failed) {
+  const isEmpty = !(passed + failed > 0);
+  if (isEmpty) console.log('No case ran. Check the size and --only.');
+  console.log(isEmpty ? '0 passed, 1 failed' : `${passed} passed, ${failed} failed`);
+  process.exitCode = isEmpty || failed > 0 ? 1 : 0;
+}
+
+// A runner that crashes still ends with the line that CI counts.
+process.once('uncaughtExceptionMonitor', () => console.log('0 passed, 1 failed'));
+
 export class Checks {
   passed = 0;
   failed = 0;
@@ -23,6 +34,16 @@ export class Checks {
 
   heading(text) {
     this.say(`\n${text}`);
+  }
+
+  /** Counts a case that the runner has judged and reported itself. */
+  count(isPassed) {
+    if (isPassed) this.passed++;
+    else this.failed++;
+  }
+
+  printSummary() {
+    printSummary(this.passed, this.failed);
   }
 
   /** Runs one check. `run` throws on failure, and may return a note to print after the name. */

@@ -14,10 +14,10 @@ import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { seeded } from '../../golden/seeded.mjs';
+import { printSummary } from '../../support/checks.mjs';
 import { startServer, stopAll } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
 import { randomCommands } from '../rdb/real.js';
-import { printTotals } from '../slice.mjs';
 
 const rounds = Number(process.argv[2] ?? 4);
 const firstSeed = Number(process.argv[3] ?? 1);
@@ -107,4 +107,4 @@ try {
 } finally {
   await stopAll();
 }
-printTotals({ passed, failed });
+printSummary(passed, failed);

@@ -15,10 +15,11 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { seeded } from '../../golden/seeded.mjs';
+import { Checks } from '../../support/checks.mjs';
 import { Client } from '../../support/client.mjs';
 import { startServer, stopAll } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
-import { printTotals, wholeNumber } from '../slice.mjs';
+import { wholeNumber } from '../slice.mjs';
 
 const WRITERS = 8;
 const IN_FLIGHT = 4;
@@ -105,13 +106,13 @@ async function check(writers, killedAt) {
   return outcome;
 }
 
-const counts = { passed: 0, failed: 0 };
+const checks = new Checks();
 const total = { acknowledged: 0, missing: 0, lossMs: 0, gaps: 0 };
 try {
   for (let number = 1; number <= Number(options.rounds); number++) {
     const { acknowledged, missing, lossMs, gaps } = await round(number);
     const isKept = gaps === 0 && (options.fsync === 'always' ? missing === 0 : lossMs <= ALLOWED_LOSS_MS);
-    counts[isKept ? 'passed' : 'failed']++;
+    checks.count(isKept);
     total.acknowledged += acknowledged;
     total.missing += missing;
     total.gaps += gaps;
@@ -127,4 +128,4 @@ console.log(
   `${options.server}, ${options.fsync}: ${options.rounds} kills, ${acknowledged} writes acknowledged, ${missing} missing, ` +
     `the oldest ${(lossMs / 1000).toFixed(3)} s before the kill, ${gaps} lists with gaps`,
 );
-printTotals(counts);
+checks.printSummary();

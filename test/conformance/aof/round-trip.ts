@@ -28,11 +28,11 @@ import { encodeRequest } from '../../../src/resp/reply-reader.js';
 import { readAof } from '../../persistence/aof/files.js';
 import { writtenBy } from '../../persistence/files.js';
 import { seeded } from '../../golden/seeded.mjs';
+import { printSummary } from '../../support/checks.mjs';
 import { CommandRunner } from '../../support/command-runner.js';
 import { until } from '../../support/until.mjs';
 import { randomCommands, type RealServer, withRealServer } from '../rdb/real.js';
 import { FakeStream } from '../../cli/fake-stream.js';
-import { printTotals } from '../slice.mjs';
 
 type RandomSource = () => number;
 type Command = (string | Buffer)[];
@@ -254,4 +254,4 @@ for (let seed = firstSeed; seed < firstSeed + rounds; seed++) {
   console.log(`seed ${seed}: digest ${digestOf(loaded)}`);
 }
 for (let seed = 0; seed < CORRUPT_FILES * rounds; seed++) await checkCorruptFiles(firstSeed * 1000 + seed);
-printTotals({ passed, failed });
+printSummary(passed, failed);

@@ -11,10 +11,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { median } from '../../../bench/numbers.mjs';
+import { Checks } from '../../support/checks.mjs';
 import { callOnce, Client } from '../../support/client.mjs';
 import { stopAll } from '../../support/launcher.mjs';
 import { cpuTicks } from '../../support/process-stats.mjs';
-import { printTotals, wholeNumber } from '../slice.mjs';
+import { wholeNumber } from '../slice.mjs';
 import { manageOk, addressOf } from './managed.mjs';
 import { withTempDir, startNodes, untilOk } from './nodes.mjs';
 
@@ -133,7 +134,7 @@ function middle(results) {
   return { seconds: of('seconds'), cpu: of('cpu'), p99: of('p99'), longest: of('longest') };
 }
 
-const counts = { passed: 0, failed: 0 };
+const checks = new Checks();
 try {
   await withTempDir(async (folder) => {
     const clusters = [];
@@ -144,7 +145,7 @@ try {
         const [from, to] = round % 2 === 0 ? nodes : [nodes[1], nodes[0]];
         results.push(await move(nodes, from, to));
         printRow(kind, results.at(-1));
-        counts[(await hasMovedAll(from, to)) ? 'passed' : 'failed']++;
+        checks.count(await hasMovedAll(from, to));
       }
     const [real, ours] = clusters.map(({ results }) => middle(results));
     if (ours === undefined) return;
@@ -157,4 +158,4 @@ try {
 } finally {
   await stopAll();
 }
-printTotals(counts);
+checks.printSummary();

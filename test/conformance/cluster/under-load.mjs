@@ -12,9 +12,10 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import { printSummary } from '../../support/checks.mjs';
 import { stopAll } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
-import { printTotals, wholeNumber } from '../slice.mjs';
+import { wholeNumber } from '../slice.mjs';
 import { manageInteractively, expectClean, manage, manageOk, addressOf, slotCounts } from './managed.mjs';
 import { cli, withTempDir, startNodes, untilOk } from './nodes.mjs';
 import { Counter, WaitingWriter } from './writers.mjs';
@@ -190,7 +191,8 @@ try {
   await withTempDir(async (folder) => {
     const nodes = await startNodes(Array(options.kills ? 6 : 3).fill(options.server), folder, Number(options.timeout));
     try {
-      printTotals(await runUnderLoad(nodes));
+      const { passed, failed } = await runUnderLoad(nodes);
+      printSummary(passed, failed);
     } finally {
       await Promise.all(nodes.map((node) => node.server.stop()));
     }

@@ -6,10 +6,10 @@ import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { unpackProgram } from '../../../scripts/apt.mjs';
+import { printSummary } from '../../support/checks.mjs';
 import { callOnce } from '../../support/client.mjs';
 import { freePort, PROJECT, startServer } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
-import { printTotals } from '../slice.mjs';
 import { check, counts } from './check.mjs';
 
 /** The exporter's metrics that the port does not serve. docs/CONTAINERS.md lists them. */
@@ -137,4 +137,4 @@ try {
   for (const child of children) child.kill();
   await Promise.all(servers.map((server) => server.stop()));
 }
-printTotals(counts);
+printSummary(counts.passed, counts.failed);

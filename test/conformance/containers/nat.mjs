@@ -14,8 +14,8 @@ import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { printSummary } from '../../support/checks.mjs';
 import { PROJECT } from '../../support/programs.mjs';
-import { printTotals } from '../slice.mjs';
 import { check, counts } from './check.mjs';
 
 if (process.argv[2] !== '--inside') {
@@ -148,5 +148,5 @@ try {
 } finally {
   rmSync(dir, { recursive: true, force: true });
 }
-printTotals(counts);
+printSummary(counts.passed, counts.failed);
 process.exit();

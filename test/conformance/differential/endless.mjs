@@ -11,9 +11,10 @@
  * Each row uses new servers, and fails if an outcome differs from the table.
  */
 import { parseArgs } from 'node:util';
+import { Checks } from '../../support/checks.mjs';
 import { startServer, stopAll } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
-import { printTotals, SLICE_OPTIONS, sliceOf } from '../slice.mjs';
+import { SLICE_OPTIONS, sliceOf } from '../slice.mjs';
 
 const CONFIG = { 'busy-reply-threshold': '100' };
 /** A server that is expected to hang must stay silent this long. All other waits end with a reply. */
@@ -78,15 +79,15 @@ async function interrupt(error, server, other, finished) {
 }
 
 const kinds = KINDS.filter(([name]) => name.includes(options.only));
-const counts = { passed: 0, failed: 0 };
+const checks = new Checks();
 try {
   for (const [name, ...row] of sliceOf(kinds, options)) {
     const [theirs, ours] = await Promise.all(['real', 'ours'].map((kind, i) => outcome(kind, row[2], row[i])));
     const isRight = theirs === row[0] && ours === row[1];
-    counts[isRight ? 'passed' : 'failed']++;
+    checks.count(isRight);
     console.log(`${isRight ? 'ok    ' : 'FAILED'} ${name.padEnd(30)} redis ${theirs.padEnd(10)} ours ${ours}`);
   }
 } finally {
   await stopAll();
 }
-printTotals(counts);
+checks.printSummary();

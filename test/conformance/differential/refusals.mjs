@@ -10,10 +10,11 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { Checks } from '../../support/checks.mjs';
 import { freePort, startServer, stopAll } from '../../support/launcher.mjs';
 import { decodeTagged } from '../../support/resp.mjs';
 import { until } from '../../support/until.mjs';
-import { printTotals, SLICE_OPTIONS, sliceOf } from '../slice.mjs';
+import { SLICE_OPTIONS, sliceOf } from '../slice.mjs';
 
 const ORPHAN = `REPLICAOF 127.0.0.1 ${await freePort()}`;
 const FULL = 'CONFIG SET maxmemory 1';
@@ -81,12 +82,12 @@ async function repliesOf(kind, state) {
 }
 
 const states = Object.keys(STATES).filter((name) => name.includes(options.only));
-const counts = { passed: 0, failed: 0 };
+const checks = new Checks();
 try {
   for (const state of sliceOf(states, options)) {
     const [theirs, ours] = await Promise.all(['real', 'ours'].map((kind) => repliesOf(kind, state)));
     const wrong = [...CALLS.keys()].filter((i) => theirs[i] !== ours[i]);
-    counts[wrong.length === 0 ? 'passed' : 'failed']++;
+    checks.count(wrong.length === 0);
     console.log(
       `${wrong.length === 0 ? 'ok    ' : 'failed'} ${state}: ${wrong.length} of ${CALLS.length} calls differ`,
     );
@@ -97,4 +98,4 @@ try {
 } finally {
   await stopAll();
 }
-printTotals(counts);
+checks.printSummary();

@@ -2,9 +2,9 @@
  * Starts Redis and sextet with the same configuration for the comparison runners, and always stops them. Prints `N
  * passed, N failed` and sets the exit code.
  */
+import { printSummary } from '../../support/checks.mjs';
 import { startServer, stopAll } from '../../support/launcher.mjs';
 import { REFERENCE_OF } from '../../support/programs.mjs';
-import { printTotals } from '../slice.mjs';
 
 /** The directives that limit compact encodings, with the values to try. */
 // biome-ignore format: a table
@@ -33,7 +33,8 @@ export async function compareWithRedis(config, compare, profile = 'redis-7.0', p
       startServer({ kind: 'ours', config: { ...config, compat: profile } }),
     ];
     servers = await Promise.all(Array.from({ length: pairs }, startPair).flat());
-    printTotals(await compare(servers));
+    const { passed, failed } = await compare(servers);
+    printSummary(passed, failed);
   } catch (error) {
     for (const server of servers) console.log(`Log of ${server.kind}:\n${server.logTail()}`);
     throw error;

@@ -8,8 +8,9 @@
  * connection. In every case the server must answer PING afterwards. `--heap 32 --size 400000` is a quicker run.
  */
 import { parseArgs } from 'node:util';
+import { Checks } from '../../support/checks.mjs';
 import { SEXTET_SERVER, startServer } from '../../support/launcher.mjs';
-import { printTotals, SLICE_OPTIONS, sliceOf } from '../slice.mjs';
+import { SLICE_OPTIONS, sliceOf } from '../slice.mjs';
 
 const { values: options } = parseArgs({
   options: {
@@ -175,7 +176,7 @@ const CASES = [
   ...CROWDS.map((line) => [`crowd: ${line}`, (server) => gatherCrowd(server, line)]),
 ];
 
-const counts = { passed: 0, failed: 0 };
+const checks = new Checks();
 const chosen = CASES.filter(([title]) => new RegExp(options.only).test(title));
 for (const [title, run] of sliceOf(chosen, options)) {
   const server = await startServer({
@@ -186,12 +187,12 @@ for (const [title, run] of sliceOf(chosen, options)) {
     const outcome = await run(server);
     await ping(server, 'the case');
     console.log(`ok     ${title.slice(0, 70)}: ${outcome}`);
-    counts.passed++;
+    checks.count(true);
   } catch (error) {
     console.log(`failed ${title.slice(0, 70)}: ${error.message} (server: ${server.exitReason ?? 'running'})`);
-    counts.failed++;
+    checks.count(false);
   } finally {
     await server.stop('SIGKILL');
   }
 }
-printTotals(counts);
+checks.printSummary();

@@ -8,10 +8,11 @@
  * passes if no reply is an error. Rows with CLUSTER run on a one-node cluster.
  */
 import { parseArgs } from 'node:util';
+import { Checks } from '../../support/checks.mjs';
 import { callOnce, Client } from '../../support/client.mjs';
 import { startServer, stopAll } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
-import { printTotals, SLICE_OPTIONS, sliceOf } from '../slice.mjs';
+import { SLICE_OPTIONS, sliceOf } from '../slice.mjs';
 
 const TIMEOUT_MS = 40_000;
 const STREAM = "EVAL for/i=1,table.getn(ARGV)/do/redis.call('XADD','x',i,'f',i)/end 0 [a]; XGROUP CREATE x g 0";
@@ -85,7 +86,7 @@ async function start(isCluster) {
 }
 
 const rows = ROWS.filter((row) => row.includes(options.only));
-const counts = { passed: 0, failed: 0 };
+const checks = new Checks();
 try {
   for (const row of sliceOf(rows, options)) {
     const server = await start(row.includes('CLUSTER'));
@@ -93,10 +94,10 @@ try {
     const trouble = await errorOf(row, server.port);
     const seconds = ((performance.now() - begunAt) / 1000).toFixed(1);
     console.log(trouble === null ? `ok     ${seconds.padStart(4)} s  ${row.slice(-100)}` : `failed ${row}: ${trouble}`);
-    counts[trouble === null ? 'passed' : 'failed']++;
+    checks.count(trouble === null);
     await server.stop();
   }
 } finally {
   await stopAll();
 }
-printTotals(counts);
+checks.printSummary();

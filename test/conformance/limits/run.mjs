@@ -8,12 +8,12 @@
  * reads. Error replies and closed connections are acceptable, but the process must still reply to PING afterwards.
  */
 import { parseArgs } from 'node:util';
+import { printSummary } from '../../support/checks.mjs';
 import { Client } from '../../support/client.mjs';
 import { SEXTET_SERVER, startServer, stopAll } from '../../support/launcher.mjs';
 import { residentKiB } from '../../support/process-stats.mjs';
 import { commandParts } from '../../support/resp.mjs';
 import { makeRequest, parseLine, Random } from '../differential/grammar.mjs';
-import { printTotals } from '../slice.mjs';
 import { HUGE_LINES, POOLS } from './pools.mjs';
 
 const { values } = parseArgs({
@@ -115,4 +115,4 @@ try {
 } finally {
   await stopAll();
 }
-printTotals({ passed: Number(values.rounds) - failed, failed });
+printSummary(Number(values.rounds) - failed, failed);

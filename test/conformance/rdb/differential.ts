@@ -13,7 +13,7 @@ import { encodeRequest } from '../../../src/resp/reply-reader.js';
 import { seeded } from '../../golden/seeded.mjs';
 import { pick, tamper } from '../../persistence/fuzz/mutations.js';
 import { payloads, sealed, smallServer } from '../../persistence/fuzz/payloads.js';
-import { printTotals } from '../slice.mjs';
+import { printSummary } from '../../support/checks.mjs';
 import { removeDir, type RealServer, makeTempDir, withRealServer } from './real.js';
 
 const [count = '20000', first = '1'] = process.argv.slice(2);
@@ -161,4 +161,4 @@ console.table(Object.fromEntries(table));
 for (const [reason, times] of stricter)
   console.log(`${times} only redis: ${reason} (${STRICTER.get(reason) ?? 'not known'})`);
 for (const line of differing.slice(0, SHOWN)) console.log(line);
-printTotals({ passed: Number(count) - differing.length, failed: differing.length });
+printSummary(Number(count) - differing.length, differing.length);

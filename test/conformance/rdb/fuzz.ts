@@ -7,7 +7,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { ConfFuzz, FileFuzz } from '../../persistence/fuzz/file-fuzz.js';
 import { RestoreFuzz } from '../../persistence/fuzz/restore-fuzz.js';
-import { printTotals } from '../slice.mjs';
+import { printSummary } from '../../support/checks.mjs';
 
 const [what = 'restore', rounds = '10000', first = '1'] = process.argv.slice(2);
 const CONF = new URL('../../golden/nodes-conf/', import.meta.url);
@@ -35,4 +35,4 @@ for (let seed = from; seed < to; seed++) {
 }
 if (fuzz.tried instanceof Map) console.table(Object.fromEntries(fuzz.tried));
 else console.table([fuzz.tried]);
-printTotals({ passed: to - from, failed: 0 }); // a round that fails throws
+printSummary(to - from, 0); // a round that fails throws

@@ -11,7 +11,8 @@ import { readLibrary } from '../../../src/persistence/functions/library.js';
 import { ServerWithFiles } from '../../node/persistence/server-with-files.js';
 import { FIRST_LINES } from '../../persistence/functions/samples.js';
 import { feedAll, handMade, startLoading } from '../../persistence/files.js';
-import { printTotals, sliceOf } from '../slice.mjs';
+import { Checks } from '../../support/checks.mjs';
+import { sliceOf } from '../slice.mjs';
 import { checkRdb, removeDir, type RealServer, makeTempDir, withRealServer } from './real.js';
 
 const golden = (name: string): Buffer => readFileSync(new URL(`../../golden/rdb/${name}`, import.meta.url));
@@ -22,11 +23,11 @@ const COMMANDS = golden('libraries.txt')
   .map((line) => splitArguments(Buffer.from(line, 'latin1')) ?? []);
 
 const [cases, seed = '1'] = process.argv.slice(2);
-const counts = { passed: 0, failed: 0 };
+const checks = new Checks();
 
 function compare(what: string, ours: string, theirs: string): void {
   const isSame = ours === theirs;
-  counts[isSame ? 'passed' : 'failed']++;
+  checks.count(isSame);
   console.log(isSame ? `same: ${what}` : `DIFFERS: ${what}\n  ours   ${ours}\n  theirs ${theirs}`);
 }
 
@@ -115,4 +116,4 @@ await withRealServer(dir, firstLines);
 await oldForm(dir);
 await files(dir);
 removeDir(dir);
-printTotals(counts);
+checks.printSummary();

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { totalRedisMemory, RdbStats } from '../../../src/cli/rdb/rdb-stats.js';
 import { RdbFile, type RdbKey } from '../../../src/tools/rdb/rdb-file.js';
 import { seeded } from '../../golden/seeded.mjs';
-import { printTotals } from '../slice.mjs';
+import { printSummary } from '../../support/checks.mjs';
 import { removeDir, randomCommands, makeTempDir, withRealServer } from './real.js';
 
 const [count = '1500', seed = '1'] = process.argv.slice(2);
@@ -84,7 +84,7 @@ process.stdout.write(
   `all but streams: ${allMemory}, reckoned ${estimated}, off by ${share(Math.abs(estimated / allMemory - 1))}\n`,
 );
 const failed = [...rows.values()].filter((row) => Math.abs(row.estimated / row.redis - 1) > MAX_ERROR).length;
-printTotals({ passed: rows.size - failed, failed });
+printSummary(rows.size - failed, failed);
 
 /** Returns commands that build a stream, in half of the cases with a group that has pending entries. */
 function stream(key: string, entries: number, random: () => number): string[][] {

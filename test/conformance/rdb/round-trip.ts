@@ -10,8 +10,8 @@ import { RdbLoader } from '../../../src/persistence/rdb-reader.js';
 import { RdbWriter } from '../../../src/persistence/rdb-writer.js';
 import { eachKey } from '../../../src/keyspace/scan.js';
 import { seeded } from '../../golden/seeded.mjs';
+import { Checks } from '../../support/checks.mjs';
 import { CommandRunner } from '../../support/command-runner.js';
-import { printTotals } from '../slice.mjs';
 import { checkRdb, removeDir, randomCommands, makeTempDir, withRealServer } from './real.js';
 
 const rounds = Number(process.argv[2] ?? 5);
@@ -62,10 +62,10 @@ function writeFile(server: CommandRunner, compress: boolean, inPieces: boolean):
 
 const text = (reply: Buffer): string => reply.toString('latin1').trim();
 
-const counts = { passed: 0, failed: 0 };
+const checks = new Checks();
 
 function compare(what: string, seed: number, ours: string, theirs: string): void {
-  counts[ours === theirs ? 'passed' : 'failed']++;
+  checks.count(ours === theirs);
   if (ours !== theirs) console.log(`seed ${seed}: ${what}: ${ours} here, ${theirs} there`);
 }
 
@@ -105,4 +105,4 @@ for (let seed = firstSeed; seed < firstSeed + rounds; seed++) {
   }
   removeDir(dir);
 }
-printTotals(counts);
+checks.printSummary();

@@ -9,13 +9,13 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import { printSummary } from '../../support/checks.mjs';
 import { stopAll } from '../../support/launcher.mjs';
 import { decode, encode, splitFrames } from '../../support/resp.mjs';
 import { until } from '../../support/until.mjs';
 import { LINES, POOLS } from '../differential/commands.mjs';
 import { makeRequest, parseLine, Random } from '../differential/grammar.mjs';
 import { Listener } from '../../golden/propagation/listener.mjs';
-import { printTotals } from '../slice.mjs';
 import { Peer } from './servers.mjs';
 
 const CONFIG = { 'repl-diskless-sync': 'no', 'repl-timeout': '3600' };
@@ -133,7 +133,7 @@ try {
   for (const peer of peers)
     await until(async () => (await peer.field('slave0', 'replication')).includes('online'), { timeoutMs: TIMEOUT_MS });
   for (let i = 0; i < Number(options.cases); i++) await runCase(sides, Number(options.seed) + i);
-  printTotals({ passed, failed });
+  printSummary(passed, failed);
 } finally {
   await stopAll();
 }

@@ -16,9 +16,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { seeded } from '../../../golden/seeded.mjs';
+import { printSummary } from '../../../support/checks.mjs';
 import { stopAll } from '../../../support/launcher.mjs';
 import { until } from '../../../support/until.mjs';
-import { printTotals, wholeNumber } from '../../slice.mjs';
+import { wholeNumber } from '../../slice.mjs';
 import { encryptAll } from '../../tls.mjs';
 import { connectClient, limitAll } from '../../users.mjs';
 import { withTempDir } from '../nodes.mjs';
@@ -155,10 +156,11 @@ async function main(folder) {
 }
 
 try {
-  printTotals(await withTempDir(main));
+  const { passed, failed } = await withTempDir(main);
+  printSummary(passed, failed);
 } catch (failure) {
   console.error(failure);
-  printTotals({ passed: 0, failed: 1 });
+  printSummary(0, 1);
 } finally {
   await stopAll();
 }

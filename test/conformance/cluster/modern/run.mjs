@@ -9,9 +9,9 @@ import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { Checks } from '../../../support/checks.mjs';
 import { serverCommand, stopAll } from '../../../support/launcher.mjs';
 import { until } from '../../../support/until.mjs';
-import { printTotals } from '../../slice.mjs';
 import { run, withTempDir } from '../nodes.mjs';
 import { Load, MixedNode, migrate, pairsOf, startCluster, untilAgreed } from './mixed-cluster.mjs';
 
@@ -355,7 +355,7 @@ const CHECKS = [
   ['replacement node by node',                [[REAL, REAL], [REAL, REAL], [REAL, REAL]],     replacement],
 ];
 
-const counts = { passed: 0, failed: 0 };
+const checks = new Checks();
 for (const family of options.family.split(','))
   for (const [name, layout, check, config = {}, onlyIn = family] of CHECKS) {
     if (onlyIn !== family || !options.only.split(',').some((word) => name.includes(word))) continue;
@@ -365,14 +365,14 @@ for (const family of options.family.split(','))
         const programs = layout.map((shard) => shard.map((program) => (program === OURS ? family : program)));
         shards = await startCluster(family, dir, programs, config);
         console.log(`ok      ${family}: ${name} ${(await check(shards, dir)) ?? ''}`);
-        counts.passed++;
+        checks.count(true);
       } catch (error) {
         console.log(`FAILED  ${family}: ${name}\n${error.stack}`);
         for (const node of options.logs ? shards.flat() : [])
           console.log(`── ${node.program}\n${node.server.logTail()}`);
-        counts.failed++;
+        checks.count(false);
       }
       await stopAll();
     });
   }
-printTotals(counts);
+checks.printSummary();
