@@ -107,8 +107,9 @@ export function run(options: RunOptions): RunResult {
   };
 }
 
-function createCluster(sim: Simulation, { seed, primaries, replicasEach }: RunOptions): Machine[] {
-  const shape: ClusterShape = { primaries, replicasEach, firstPort: FIRST_PORT, conf: confFor(seed) };
+function createCluster(sim: Simulation, { seed, primaries, replicasEach, compat }: RunOptions): Machine[] {
+  const conf = [`compat ${compat ?? 'redis-7.0'}`, ...confFor(seed)];
+  const shape: ClusterShape = { primaries, replicasEach, firstPort: FIRST_PORT, conf };
   const machines = addMachines(sim, shape);
   if (!formCluster(sim, machines, shape)) sim.violate('37: a cluster forms', 'the nodes do not agree');
   sim.trace.note('the cluster is formed');

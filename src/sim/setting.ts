@@ -4,6 +4,7 @@
  * Both are derived from the seed with separate random generators, so changing the configuration does not change the
  * faults.
  */
+import type { ProfileName } from '../base/profiles.js';
 import { Random } from './random.js';
 
 export const NODE_TIMEOUT_MS = 1000;
@@ -23,6 +24,8 @@ export interface RunShape {
   readonly primaries: number;
   readonly replicasEach: number;
   readonly chaosMs: number;
+  /** The profile of all nodes. */
+  readonly compat?: ProfileName | undefined;
 }
 
 export const USUAL = { primaries: 3, replicasEach: 1, chaosMs: 25_000 } as const;
