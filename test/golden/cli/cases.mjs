@@ -1,4 +1,3 @@
-// @ts-check
 /** Command lines whose output must be the same for redis-cli and `sextet cli`. They run in order on one server. */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';

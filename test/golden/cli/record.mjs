@@ -1,4 +1,3 @@
-// @ts-check
 /** Records the files here from redis-cli and redis-server 7.0: `node test/golden/cli/record.mjs`. */
 import { writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
