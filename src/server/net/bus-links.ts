@@ -12,6 +12,7 @@ import { realImmediate } from '../real-timers.js';
 
 export class SocketLink implements ByteLink {
   private reason = '';
+  private isDown = false;
   /** Data written before the connection is established. It is sent again if the link has to reconnect. */
   private early: Uint8Array[] = [];
 
@@ -32,7 +33,15 @@ export class SocketLink implements ByteLink {
       this.reason = describeSocketError(error, socket);
       if (error.syscall === 'bind') this.retryWithoutSource();
     });
-    socket.once('close', () => socket === this.socket && events.onDown(this.reason));
+    // 'close' follows 'end' by an event-loop iteration or two, in which a client would still see the link as up.
+    for (const event of ['end', 'close']) socket.once(event, () => socket === this.socket && this.down());
+  }
+
+  private down(): void {
+    if (this.isDown) return;
+    this.isDown = true;
+    this.socket.destroy();
+    this.events.onDown(this.reason);
   }
 
   private up(): void {
