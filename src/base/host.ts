@@ -205,6 +205,8 @@ export interface WriterOptions {
   readonly replaces?: string | undefined;
   /** True to sync periodically while writing, which keeps the final sync short. */
   readonly syncsIncrementally: boolean;
+  /** True to write through a child process even if starting one blocks a large server for a while. */
+  readonly needsChild?: boolean;
 }
 
 export type WriterResult =

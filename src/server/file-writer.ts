@@ -35,9 +35,9 @@ const MAX_RSS_FOR_FORK = 100 * 1024 * 1024;
  * may provide a `cat` there, but there is no SIGUSR1 to stop it.
  */
 export function startWriter(
-  { nameOf, replaces, syncsIncrementally }: WriterOptions,
+  { nameOf, replaces, syncsIncrementally, needsChild }: WriterOptions,
   ended: (end: WriterResult) => void,
-  forks = process.platform !== 'win32' && process.memoryUsage.rss() < MAX_RSS_FOR_FORK,
+  forks = process.platform !== 'win32' && (needsChild === true || process.memoryUsage.rss() < MAX_RSS_FOR_FORK),
 ): FileWriter | null {
   const initialPath = nameOf(process.pid);
   let file: number;

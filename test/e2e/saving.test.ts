@@ -96,6 +96,21 @@ test.runIf(isLinux)('the BGSAVE child exits when the server is killed', async ()
   for (const name of readdirSync(dir)) if (name.startsWith('temp-')) rmSync(join(dir, name));
 });
 
+test.runIf(isLinux)(
+  'a delayed save has a child process even in a server that is too large to start one otherwise',
+  async () => {
+    const one = await startServer({ config: { 'rdb-key-save-delay': 60_000_000 } });
+    try {
+      await send(one.port, 'SETRANGE large 40000000 x');
+      await send(one.port, 'BITOP NOT resident large');
+      await send(one.port, 'BGSAVE');
+      expect(readFileSync(CHILDREN(one.pid), 'utf8')).toMatch(/^\d+/);
+    } finally {
+      await one.stop('SIGKILL');
+    }
+  },
+);
+
 const hasPendingSignal = (pid: number): boolean => !/^ShdPnd:\s+0+$/m.test(readFileSync(`/proc/${pid}/status`, 'utf8'));
 
 /** The save blocks the server for 300 ms per key. */

@@ -87,8 +87,10 @@ export class SnapshotFile {
     const { host } = this.node;
     const { options } = this;
     const ended = (end: WriterResult): void => this.writerEnded(end);
+    // Tests slow a save down in order to kill its child process, which must then exist at any size of the server.
+    const needsChild = this.node.config.rdbKeySaveDelay > 0;
     try {
-      const writer = host.startWriter?.(options, ended) ?? null;
+      const writer = host.startWriter?.({ ...options, needsChild }, ended) ?? null;
       if (writer === null) return new InProcessWriter(host, options, ended);
       if (writer.pid !== host.process.pid) this.node.server.oomScore.writerStarted(writer.pid);
       return writer;
