@@ -41,12 +41,25 @@ test('a primary that is partitioned with a minority is replaced, and follows aft
   const deployment = await start();
   const { primary, sentinels } = deployment;
   deployment.partition([primary, sentinels[0]!]);
-  // The two sentinels of the majority split about one vote in ten, and the default timeout covers only four attempts.
-  await deployment.waitFor(() => deployment.primary !== primary, { withinMs: 400_000 });
+  await deployment.waitFor(() => deployment.primary !== primary);
   expect(await sentinels[0]!.command('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', 'mymaster')).toContain(`${primary.port}`);
   deployment.heal();
   await deployment.settle();
   expect(await primary.command('ROLE')).toContain('slave');
+});
+
+test('the steps of the virtual clock do not make two sentinels split their first vote', async () => {
+  // Ticks in the same millisecond split a few votes in a hundred, as they do in real time. Large steps split all.
+  const epochs = [];
+  while (epochs.length < 8 && !epochs.includes('1')) {
+    const deployment = await start({ replicas: 1, downAfterMs: 1000 });
+    const { primary, sentinels } = deployment;
+    deployment.partition([primary, sentinels[0]]);
+    await deployment.waitFor(() => sentinels[1].log.join().includes('+switch-master'));
+    const fields = await sentinels[1].command('SENTINEL', 'MASTER', 'mymaster');
+    epochs.push(fields[fields.indexOf('config-epoch') + 1]);
+  }
+  expect(epochs).toContain('1');
 });
 
 test('without a majority there is no failover, and the timeout error explains why', async () => {

@@ -73,6 +73,8 @@ export class VirtualClock {
   private isReplaying = false;
   private readonly timers = new Set<VirtualTimer>();
   readonly users = new Set<TimeUser>();
+  /** While this returns true, a step ends at the next timer, so that a node's packets arrive before another node acts. */
+  needsExactSteps = (): boolean => false;
   /** The one real timer, and the virtual time for which it is set. */
   private alarm: { readonly at: number; readonly timer: Timer } | null = null;
 
@@ -244,8 +246,9 @@ export class VirtualClock {
     skipIdle: (leftMs: number) => number = () => 0,
   ): Promise<void> {
     let end = this.monotonicMs() + ms;
-    const minStepMs = Math.ceil(Math.min(ms / steps, this.maxStepMs));
+    const usualStepMs = Math.ceil(Math.min(ms / steps, this.maxStepMs));
     for (let leftMs = ms; leftMs > 0; ) {
+      const minStepMs = this.needsExactSteps() ? 1 : usualStepMs;
       const stepMs = Math.min(leftMs, Math.max(Math.ceil(this.firstDeadline - this.monotonicMs()), minStepMs));
       const idleMs = skipIdle(leftMs - stepMs);
       end -= idleMs;

@@ -1,7 +1,10 @@
 /** A primary, its replicas and their sentinels inside the test process, on one virtual clock. */
 import { randomBytes } from 'node:crypto';
+import { nextElectionAt } from '../../sentinel/failover/failover.js';
+import { healthOf } from '../../sentinel/down.js';
 import { currentAddress, isConnected, type Primary } from '../../sentinel/model.js';
 import { explain } from '../../sentinel/operator/explain.js';
+import type { State } from '../../sentinel/state.js';
 import type { RealHost } from '../../server/real-host.js';
 import { within } from '../../tools/wait.js';
 import { apiCall } from '../calls.js';
@@ -74,6 +77,8 @@ export class EmbeddedDeployment implements api.SentinelDeployment {
     this.timeoutMs = SETTLE_TIMEOUT_MS + downAfterMs;
     // The longest period of Sentinel: a replica is not promoted after ten times `downAfterMs` without its primary.
     this.clock = new VirtualClock(STEP_MS, options.clock, this.timeoutMs + downAfterMs * 10);
+    // Sentinels avoid split votes by ticking at random times. In one large step they would all tick at once.
+    this.clock.needsExactSteps = () => this.sentinels.some(({ state }) => state !== null && isElectionNear(state));
   }
 
   /** Retries with other ports if another process takes one of them first. */
@@ -277,4 +282,15 @@ export class EmbeddedDeployment implements api.SentinelDeployment {
     if (member !== undefined) return member;
     throw new SextetError('INVALID_ARGUMENT', 'Expected one of the servers or sentinels of this deployment');
   }
+}
+
+/** True if the sentinel is a candidate, or may become one in the next step. Its own time can be one step old. */
+function isElectionNear(state: State): boolean {
+  const soonMs = 2 * STEP_MS;
+  return [...state.primaries.values()].some((primary) => {
+    if (primary.failover !== null) return primary.failover.state === 'wait_start';
+    const health = healthOf(state, primary);
+    const isDownSoon = health.isDown || health.silentMs + soonMs >= primary.options['down-after-milliseconds'];
+    return isDownSoon && nextElectionAt(primary) <= state.now + soonMs;
+  });
 }
