@@ -38,15 +38,7 @@ import type { LinkId, Node, NodeId, SavedCluster } from './node-table.js';
 import { NEVER } from './node-table.js';
 import { executeAdminCommand } from './operator/execute.js';
 import { type ExplainSubject, explain, explainSubject, type ExplainValue } from './operator/explain.js';
-import {
-  type ClusterView,
-  type LinkView,
-  type NodeView,
-  snapshot,
-  viewCluster,
-  viewLinks,
-  viewNode,
-} from './operator/views.js';
+import { type ClusterView, type LinkView, snapshot, viewCluster, viewLinks } from './operator/views.js';
 import { describeMalformed, type Packet, type Sender } from './bus/packet-codec.js';
 import { restore } from './members/restore.js';
 import { processUpdate, checkSubReplica } from './slot-claims.js';
@@ -113,10 +105,6 @@ export class Cluster {
   }
   describeCluster(clocks: Clocks): ClusterView {
     return viewCluster(this.state, contextAt(clocks));
-  }
-  describeNode(id: NodeId, clocks: Clocks): NodeView | null {
-    const node = this.state.table.get(id);
-    return node && viewNode(this.state, node, contextAt(clocks));
   }
   describeLinks(): LinkView[] {
     return viewLinks(this.state);

@@ -97,7 +97,7 @@ class StandIn {
   }
 
   node(id: NodeId) {
-    return this.cluster.describeNode(id, this.clocks);
+    return this.cluster.describeCluster(this.clocks).nodes.find((node) => node.id === id) ?? null;
   }
 
   reportsAbout(id: NodeId): number | null {

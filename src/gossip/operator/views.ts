@@ -76,7 +76,7 @@ export function viewCluster(state: ClusterState, ctx: StepContext): ClusterView 
   };
 }
 
-export function viewNode(state: ClusterState, node: Node, ctx: StepContext): NodeView {
+function viewNode(state: ClusterState, node: Node, ctx: StepContext): NodeView {
   const { inHandshake, replOffset, details } = node;
   const shardId = state.shardIdOf(node);
   // Object.assign is faster than a spread.

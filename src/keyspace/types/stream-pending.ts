@@ -110,10 +110,6 @@ export class PendingEntries {
     return this.indexes.next(cursor);
   }
 
-  previousPending(cursor: PendingCursor): number {
-    return this.indexes.previous(cursor);
-  }
-
   /**
    * Assigns an entry to a consumer, creating the pending entry if necessary. The caller sets its delivery time and
    * count. While a stream is loading, `c` is 0 for a consumer that is not known yet.
