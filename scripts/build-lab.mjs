@@ -8,6 +8,7 @@ import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { labSizes } from './lab-sizes.mjs';
 import { licencesOf } from './licences.mjs';
+import { sbomOf } from './sbom.mjs';
 
 const ROOT = join(import.meta.dirname, '..');
 const OUT = join(ROOT, 'dist', 'lab');
@@ -101,6 +102,7 @@ async function buildLab() {
     },
   });
   writeFileSync(join(OUT, 'LICENSES.txt'), licencesOf([...inputs], ROOT));
+  writeFileSync(join(OUT, 'sbom.cdx.json'), sbomOf([...inputs], ROOT));
 }
 
 if (existsSync(join(PACKAGES, 'vite'))) {

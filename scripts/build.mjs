@@ -7,7 +7,7 @@
  *   src/embed/lib/        ─▶ lib/                             ─▶ the package's entry points (build-lib.mjs)
  *   wasmoon-lua5.1        ─▶ dist/lua51.wasm                  ─▶ loaded when the first script runs
  *   re2js                 ─▶ dist/re2js.cjs                   ─▶ loaded for the first user-supplied pattern
- *   third-party licences  ─▶ dist/LICENSES.txt
+ *   the bundled packages  ─▶ dist/LICENSES.txt, dist/sbom.cdx.json
  *
  * Bundling avoids loading hundreds of modules, which costs at least 50 ms per start. The bundles are CommonJS because
  * `vm.Script`, which takes the code cache, cannot run ES modules.
@@ -36,6 +36,7 @@ import { Script } from 'node:vm';
 import { cacheName, howToBuild } from '../bin/run-bundle.js';
 import { compileLib } from './build-lib.mjs';
 import { licencesOf } from './licences.mjs';
+import { sbomOf } from './sbom.mjs';
 import { warmUpServer } from './warm-up.mjs';
 
 const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..');
@@ -102,6 +103,12 @@ function isCacheRejected(path, code, cache) {
   return new Script(code.toString('latin1'), { filename: path, cachedData: cache }).cachedDataRejected;
 }
 
+/** The warm-up takes most of a build's time. A cache that exists belongs to the bundle beside it; see the header. */
+function isUpToDate(path, code, cachePath) {
+  if (!existsSync(path) || !existsSync(cachePath)) return false;
+  return readFileSync(path).equals(code) && !isCacheRejected(path, code, readFileSync(cachePath));
+}
+
 /** Also removes the caches of other V8 versions, because V8 accepts a cache for any source of the same length. */
 function removeCaches(name) {
   const caches = readdirSync(DIST).filter((file) => file.startsWith(`${name}.`) && file.endsWith('.cache'));
@@ -115,6 +122,10 @@ async function buildProgram(esbuild, name, entry, program, warmUp) {
   const startedAt = performance.now();
   try {
     const { code, inputs } = await bundle(esbuild, name, entry);
+    if (isUpToDate(path, code, cachePath)) {
+      console.log(`build: dist/${name}.cjs is up to date`);
+      return inputs;
+    }
     writeFileSync(tempPath, code);
     removeCaches(name);
     renameSync(tempPath, path);
@@ -160,6 +171,7 @@ async function buildAll(esbuild) {
   for (const row of PROGRAMS) inputs.push(...(await buildProgram(esbuild, ...row)));
   writeAtomically(join(DIST, 'index.d.cts'), (tempPath) => copyFileSync(join(ROOT, 'src/embed/public.d.ts'), tempPath));
   writeAtomically(join(DIST, 'LICENSES.txt'), (tempPath) => writeFileSync(tempPath, licencesOf(inputs, ROOT)));
+  writeAtomically(join(DIST, 'sbom.cdx.json'), (tempPath) => writeFileSync(tempPath, sbomOf(inputs, ROOT)));
 }
 
 /** Prints a one-line problem that the user can fix. */

@@ -6,11 +6,16 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /** The components of `lua51.wasm`. All are MIT-licensed, but the package does not include their licence texts. */
-const IN_LUA = [
-  ['Lua 5.1', 'Copyright (C) 1994-2012 Lua.org, PUC-Rio.'],
-  ['musl, the C library of Lua', 'Copyright (C) 2005-2020 Rich Felker, et al.'],
-  ['Emscripten, the compiler of Lua', 'Copyright (C) 2010-2014 Emscripten authors, see AUTHORS file.'],
+export const IN_LUA = [
+  { name: 'Lua', version: '5.1', title: 'Lua 5.1', copyright: '1994-2012 Lua.org, PUC-Rio.' },
+  { name: 'musl', title: 'musl, the C library of Lua', copyright: '2005-2020 Rich Felker, et al.' },
+  {
+    name: 'Emscripten',
+    title: 'Emscripten, the compiler of Lua',
+    copyright: '2010-2014 Emscripten authors, see AUTHORS file.',
+  },
 ];
+export const LUA_PACKAGE = 'wasmoon-lua5.1';
 
 const HEADER = `sextet includes third-party software under the following licences:
 `;
@@ -18,17 +23,24 @@ const HEADER = `sextet includes third-party software under the following licence
 const PACKAGE = /^.*node_modules\/(?:@[^/]+\/)?[^/]+(?=\/)/;
 
 /**
+ * Returns the manifest and directory of each bundled package.
  * @param inputs the paths of the bundled files
  * @param root the project directory
  */
-export function licencesOf(inputs, root) {
+export function bundledPackages(inputs, root) {
   const dirs = inputs.map((input) => PACKAGE.exec(input)?.[0]).filter((dir) => dir !== undefined);
-  const packages = [...new Set([...dirs, 'node_modules/wasmoon-lua5.1'])].sort().map((dir) => {
-    const { name, version } = JSON.parse(readFileSync(join(root, dir, 'package.json'), 'utf8'));
-    return [`${name} ${version}`, licenceTextIn(join(root, dir))];
-  });
+  return [...new Set([...dirs, `node_modules/${LUA_PACKAGE}`])]
+    .sort()
+    .map((dir) => ({ ...JSON.parse(readFileSync(join(root, dir, 'package.json'), 'utf8')), dir: join(root, dir) }));
+}
+
+export function licencesOf(inputs, root) {
+  const packages = bundledPackages(inputs, root).map(({ name, version, dir }) => [
+    `${name} ${version}`,
+    licenceTextIn(dir),
+  ]);
   const terms = mitTerms(root);
-  const inLua = IN_LUA.map(([name, copyright]) => [name, `${copyright}\n\n${terms}`]);
+  const inLua = IN_LUA.map(({ title, copyright }) => [title, `Copyright (C) ${copyright}\n\n${terms}`]);
   return [
     HEADER,
     ...[...packages, ...inLua].map(([name, text]) => `${'='.repeat(80)}\n${name}\n\n${text.trim()}\n`),

@@ -31,7 +31,7 @@ test('the package has no dependencies and contains no paths from the build machi
   }
 });
 
-test('LICENSES.txt covers every bundled package', () => {
+test('LICENSES.txt and the SBOM cover every bundled package', () => {
   const licences = readFileSync(join(installed, 'dist', 'LICENSES.txt'), 'utf8');
   const bundled = new Set<string>();
   for (const name of ['server.cjs', 'cli.cjs']) {
@@ -40,6 +40,12 @@ test('LICENSES.txt covers every bundled package', () => {
   }
   expect([...bundled]).toEqual(expect.arrayContaining(['denque', 'pino', 'redis-parser']));
   for (const name of [...bundled, 'wasmoon-lua5.1']) expect(licences).toContain(`\n${name} `);
+  const { components } = JSON.parse(readFileSync(join(installed, 'dist', 'sbom.cdx.json'), 'utf8'));
+  const { packages } = JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8'));
+  for (const name of [...bundled, 'wasmoon-lua5.1', 're2js']) {
+    const { version, license } = packages[`node_modules/${name}`];
+    expect(components).toContainEqual(expect.objectContaining({ name, version, licenses: [{ expression: license }] }));
+  }
   expect(licences).toContain('Copyright (C) 1994-2012 Lua.org, PUC-Rio.\n\nPermission is hereby granted');
 });
 
@@ -62,12 +68,16 @@ test('sextet/lib/index.cjs resolves to the main entry point', () => {
   expect(run(join(installed, '..', '..'), process.execPath, '-e', same).out).toBe('true\n');
 });
 
-test('lib/ has every file that earlier releases exposed through `exports`', () => {
-  const modules = ['aftermath', 'hooks', 'jest', 'node-test', 'sextet', 'shared', 'vitest'].map(
-    (name) => `${name}.cjs`,
+test('every path that an earlier release exported still resolves, and other files are private', () => {
+  const released = readFileSync(join(import.meta.dirname, 'released-paths.txt'), 'utf8').match(/^sextet.*/gm);
+  const caches = readdirSync(join(installed, 'dist')).filter((name) => name.endsWith('.cache'));
+  const paths = [...released, ...caches.map((name) => `sextet/dist/${name}`), 'sextet/lib/private.cjs'];
+  const script = `for (const path of ${JSON.stringify(paths)})
+    try { require.resolve(path); } catch ({ code }) { console.log(path, code); }`;
+  writeFileSync(join(installed, '..', '..', 'paths.cjs'), script);
+  expect(run(join(installed, '..', '..'), process.execPath, 'paths.cjs').out).toBe(
+    'sextet/lib/private.cjs ERR_PACKAGE_PATH_NOT_EXPORTED\n',
   );
-  const others = ['vitest.mjs', 'jest.d.cts', 'node-test.d.cts', 'vitest.d.cts', 'vitest.d.mts'];
-  expect(readdirSync(join(installed, 'lib'))).toEqual(expect.arrayContaining([...modules, ...others]));
 });
 
 test.each(['sextet', 'sextet/node-test'])(
