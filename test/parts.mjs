@@ -46,7 +46,7 @@ export const PARTS = [
 
   // The official suite. `--worker` selects a working directory and a port range that the other lane does not use.
   part('official-spawned', 'the official suite starts its own servers', js('run.mjs --spawned'), {
-    ci: [1, 450, '--beyond-external --jobs 3 --worker 2'],
+    ci: [1, 450, '--beyond-external --jobs 3'],
   }),
   part('official-cluster-mode', 'the official suite against a one-node cluster', js('run.mjs --cluster-mode'), {
     ci: [1, 150, ''],
@@ -56,7 +56,7 @@ export const PARTS = [
     long: ['', '--server alternate'],
   }),
   part('official-external', 'the official suite in external mode, then cluster/run.mjs', js('run.mjs'), {
-    ci: [2, 200, '--worker 30'],
+    ci: [2, 200, ''],
   }),
   part('official-sentinel', 'the official Sentinel suite, alone and mixed with Redis', js('sentinel/suite.mjs'), {
     ci: [1, 30, '--unit 05'],

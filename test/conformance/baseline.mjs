@@ -5,7 +5,7 @@
  *    real*.txt      the same for redis-server
  *    missing.txt    tests that do not pass, or not reliably
  *    skip*.txt      tests that are not run because they would break later tests
- *    retry.txt      tests that depend on wall time; only their failure allows another run of the unit
+ *    retry.txt      tests that are flaky with the real server too; only their failure allows another run of the unit
  *
  * `--update` adds names to a baseline and never removes one. A commit that removes a name says why.
  */
@@ -113,11 +113,14 @@ export function reasonFor(entries, key) {
  *    aborted     the unit ended early; the name is the harness' message
  *    lost        the test is on the baseline and did not run
  *    not run     the test passes with redis-server, did not run here, and has no reason
+ *
+ * With `onlyReference`, the failure of a test that the real server does not pass either is no problem.
  */
-export function findProblems({ unit, passed, failed, ending = '' }, { baseline, reference = new Map(), reasons = [] }) {
+export function findProblems({ unit, passed, failed, ending = '' }, lists) {
+  const { baseline, reference = new Map(), reasons = [], onlyReference = false } = lists;
   const problems = new Map();
   const add = (kind, key) => problems.has(key) || problems.set(key, { kind, key });
-  const isExplained = (key) => reasonFor(reasons, key) !== undefined;
+  const isExplained = (key) => reasonFor(reasons, key) !== undefined || (onlyReference && !reference.has(key));
   for (const { name } of failed) if (!isExplained(keyOf(unit, name))) add('failed', keyOf(unit, name));
   if (ending !== '') add('aborted', keyOf(unit, ending.split('\n')[0]));
   const counts = countNames(unit, passed);

@@ -2,11 +2,10 @@
  * `npm run conformance`: runs the official test suite of Redis 7.0.15 against sextet and checks the baselines.
  *
  * By default the suite runs in its external mode, with a new server for each unit. The run fails if a test fails or is
- * missing without a listed reason; baseline.mjs describes the lists. A full run in external mode also runs
- * cluster/run.mjs. The last line is `N passed, N failed`.
+ * missing without a listed reason; baseline.mjs describes the lists. unit-queue.mjs has more options.
  *
  *    --unit a,b          only these units             --except a,b         all units but these
- *    --jobs n            units in parallel (2)        --limit s            seconds per unit (600)
+ *    --limit s            seconds per unit (600)
  *    --update            adds new names to the list   --server real|ours   `real` is Debian's redis-server
  *    --cluster-mode      external mode with one cluster node that serves all slots
  *    --spawned           the suite starts its own servers: replication, restarts, config files, signals
@@ -15,7 +14,6 @@
  *    --cluster           only `./runtest-cluster`, with sextet alone and mixed with redis-server (instances.mjs)
  *    --json              prints the results as JSON   --failures           prints the message of each failed test
  *    --causes            groups the failures by their message
- *    --worker n          the first working directory and port range (0); concurrent runs need different ones
  *    --no-skip           also runs skipped tests      --command "node x.js {conf}"   another server
  *
  * SIGTERM stops the units that are running and starts no others. Their tests count as failed.
@@ -25,6 +23,7 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Missing } from '../../scripts/apt.mjs';
+import { printSummary } from '../support/checks.mjs';
 import { callOnce } from '../support/client.mjs';
 import { startServer, stopAll } from '../support/launcher.mjs';
 import { until } from '../support/until.mjs';
@@ -37,12 +36,12 @@ import {
   readList,
   readReasons,
   reasonFor,
-  runWithRetries,
   unitOf,
   writeList,
 } from './baseline.mjs';
 import { getSuite, makeWorkDir, unitsOf } from './suite.mjs';
 import { printCauses, printFailures, printTable } from './table.mjs';
+import { queueOptions, runUnits, summarize } from './unit-queue.mjs';
 import { runUnit } from './unit.mjs';
 
 const HERE = import.meta.dirname;
@@ -55,17 +54,11 @@ const CONFIG = {
 };
 const CLUSTER_CONFIG = { 'cluster-enabled': 'yes', 'cluster-config-file': 'nodes.conf' };
 
-/** The slowest units, with a multiple of `--limit`. They start first, so that parallel jobs finish together. */
+/** The slowest units, with a multiple of `--limit`. */
 const SLOW_UNITS = new Map([
   ['integration/replication', 3],
   ['integration/replication-psync', 2],
-  ['unit/aofrw', 1],
-  ['unit/hyperloglog', 1],
-  ['integration/psync2', 1],
 ]);
-/** Work directories in spawned mode. Each takes 2,000 ports, and the harness also needs the ports 10,000 above them. */
-const SPAWNED_WORKERS = 16;
-const CLUSTERS_LIMIT_MS = 300_000;
 const INSTANCES_LIMIT_MS = 2_400_000;
 /** The suite does not define this test in TLS mode. */
 const TEST_WITHOUT_TLS = 'integration/redis-cli :: Non-interactive non-TTY CLI: ASK redirect test';
@@ -78,8 +71,7 @@ const { values: options } = parseArgs({
     'beyond-external': { type: 'boolean', default: false },
     server: { type: 'string', default: 'ours' },
     command: { type: 'string' },
-    jobs: { type: 'string', default: '2' },
-    worker: { type: 'string', default: '0' },
+    ...queueOptions(2),
     limit: { type: 'string', default: '600' },
     'cluster-mode': { type: 'boolean', default: false },
     spawned: { type: 'boolean', default: false },
@@ -101,7 +93,7 @@ const REAL = join(HERE, `real${mode}.txt`);
 let isOver = false;
 
 /** Runs one unit in a work directory, against a new server. */
-async function runFresh(unit, workDir, number, skips) {
+async function runFresh(unit, workDir, worker, skips) {
   if (isOver)
     return {
       unit,
@@ -112,15 +104,15 @@ async function runFresh(unit, workDir, number, skips) {
       ending: 'not started because of SIGTERM',
       seconds: 0,
     };
-  if (options.spawned) return runSpawned(unit, workDir, number, skips);
-  const folder = join(workDir, 'server');
-  rmSync(folder, { recursive: true, force: true });
-  mkdirSync(folder);
+  if (options.spawned) return runSpawned(unit, workDir, worker, skips);
+  const dir = join(workDir, 'server');
+  rmSync(dir, { recursive: true, force: true });
+  mkdirSync(dir);
   const config = options['cluster-mode'] ? { ...CONFIG, ...CLUSTER_CONFIG } : CONFIG;
   const server = await startServer({
     kind: isOurs ? 'ours' : 'real',
-    dir: folder,
-    config: { ...config, logfile: join(folder, 'log.txt'), loglevel: 'notice' },
+    dir,
+    config: { ...config, logfile: join(dir, 'log.txt'), loglevel: 'notice' },
     command: options.command?.split(' '),
   });
   try {
@@ -129,9 +121,7 @@ async function runFresh(unit, workDir, number, skips) {
       workDir,
       unit,
       port: server.port,
-      // The harness listens on one of the 32 ports below, and needs the port 10,000 above it. Both must lie outside the
-      // ephemeral range, which a test with many short connections can fill.
-      basePort: 4100 + number * 40,
+      worker,
       limitMs: Number(options.limit) * 1000,
       skip: skips.filter((skip) => skip.unit === unit).map((skip) => skip.name),
       flags: options['cluster-mode'] ? ['--cluster-mode'] : [],
@@ -144,40 +134,27 @@ async function runFresh(unit, workDir, number, skips) {
 }
 
 /** Runs one unit in spawned mode, where the harness starts a server for each block of tests. */
-async function runSpawned(unit, workDir, number, skips) {
+async function runSpawned(unit, workDir, worker, skips) {
   const result = await runUnit({
     workDir,
     unit,
     port: 0,
-    basePort: 24_000 + number * 2_000,
+    worker,
     limitMs: Number(options.limit) * (SLOW_UNITS.get(unit) ?? 1) * 1000,
     skip: skips.filter((skip) => skip.unit === unit).map((skip) => skip.name),
-    flags: ['--portcount', '2000', '--clients', '1', ...(options.tls ? ['--tls'] : [])],
+    flags: options.tls ? ['--tls'] : [],
   });
   return { unit, ...result };
 }
 
-/** Runs the units in `--jobs` parallel work directories, and returns the results in suite order. */
-async function runAll(units, skips, lists, tests) {
-  const results = new Map();
-  const waiting = [...new Set([...SLOW_UNITS.keys(), ...units])].filter((unit) => units.includes(unit));
-  const workers = Array.from(
-    { length: Math.min(Number(options.jobs), units.length) },
-    (_, i) => Number(options.worker) + i,
-  );
-  await Promise.all(
-    workers.map(async (number) => {
-      const workDir = makeWorkDir(tests, number);
-      if (options.spawned) installWrapper(workDir, isOurs ? 'ours' : 'real');
-      if (options.tls) generateCertificates(workDir, tests);
-      for (let unit = waiting.shift(); unit !== undefined; unit = waiting.shift()) {
-        const result = await runWithRetries(lists, () => runFresh(unit, workDir, number, skips));
-        results.set(unit, result);
-        if (!options.json) console.error(`${unit}: ${result.passed.length} passed`);
-      }
-    }),
-  );
-  return units.map((unit) => results.get(unit));
+function runAll(units, skips, lists, tests) {
+  const prepare = (worker) => {
+    const workDir = makeWorkDir(tests, worker.number);
+    if (options.spawned) installWrapper(workDir, isOurs ? 'ours' : 'real');
+    if (options.tls) generateCertificates(workDir, tests);
+    return (unit) => runFresh(unit, workDir, worker, skips);
+  };
+  return runUnits({ suite: `redis-7.0 ${options.spawned ? 'spawned' : 'external'}`, units, options, lists, prepare });
 }
 
 async function takeAllSlots(port) {
@@ -189,19 +166,20 @@ async function takeAllSlots(port) {
 async function runInstances() {
   let [passed, failed] = [0, 0];
   for (const server of ['ours', 'alternate']) {
-    const words = [join(HERE, 'instances.mjs'), '--server', server, ...(options.update ? ['--update'] : [])];
-    const result = await runChild([...words, ...(options.unit ? ['--unit', options.unit] : [])], INSTANCES_LIMIT_MS);
+    const args = [join(HERE, 'instances.mjs'), '--server', server];
+    for (const name of ['update', 'time']) if (options[name]) args.push(`--${name}`);
+    for (const name of ['unit', 'jobs', 'shard', 'times', 'stall'])
+      if (options[name]) args.push(`--${name}`, options[name]);
+    const result = await runChild(args, INSTANCES_LIMIT_MS);
     passed += result.passed;
     failed += result.failed;
   }
-  console.log(`${passed} passed, ${failed} failed`);
-  return failed === 0 ? 0 : 1;
+  printSummary(passed, failed);
+  return process.exitCode;
 }
 
 async function main() {
   if (options.cluster) return runInstances();
-  if (options.spawned && Number(options.worker) + Number(options.jobs) > SPAWNED_WORKERS)
-    throw new Missing(`spawned mode allows --worker 0 to ${SPAWNED_WORKERS - 1}, because each takes 2,000 ports`);
   const tests = getSuite();
   const baseline = readList(isOurs ? PASSING : REAL);
   const reference = readList(REAL);
@@ -225,12 +203,7 @@ async function main() {
   if (lines.length > MAX_REPORTED) console.log(`and ${lines.length - MAX_REPORTED} more`);
   if (!options.tls) reportNewNames(results, baseline, isOurs ? reasons : []);
 
-  const isFullRun = isOurs && !options.unit && !options.except && !options.json && mode === '';
-  const clusters = isFullRun ? await checkClusters() : { passed: 0, failed: 0 };
-  const passed = results.reduce((sum, result) => sum + result.passed.length, clusters.passed);
-  const failed = results.reduce((sum, result) => sum + result.problems.length, clusters.failed);
-  console.log(`${passed} passed, ${failed} failed`);
-  return failed === 0 ? 0 : 1;
+  return summarize(results);
 }
 
 function selectUnits(known, baseline) {
@@ -257,11 +230,7 @@ function reportNewNames(results, baseline, reasons) {
   if (options.update) writeList(isOurs ? PASSING : REAL, grown(baseline, added), [title]);
 }
 
-/** Runs cluster/run.mjs in a child process. A missing summary line counts as one failure. */
-function checkClusters() {
-  return runChild([join(HERE, 'cluster/run.mjs')], CLUSTERS_LIMIT_MS);
-}
-
+/** A missing summary line counts as one failure. */
 async function runChild(words, limitMs) {
   if (isOver) return { passed: 0, failed: 1 };
   const child = spawn(process.execPath, words, { stdio: ['ignore', 'pipe', 'inherit'] });

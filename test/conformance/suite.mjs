@@ -8,7 +8,7 @@
  * Each `worker-N` is the work directory of one running unit. Parallel units cannot share one, since the harness empties
  * its `tmp` at start and end.
  */
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fetchSource, Missing, needPrograms, pathOf } from '../../scripts/apt.mjs';
 import { PROJECT } from '../support/programs.mjs';
@@ -85,7 +85,7 @@ export function getSuite() {
   rmSync(join(SUITE, UPSTREAM), { recursive: true, force: true });
   const unpacked = fetchSource('redis', SUITE);
   if (unpacked !== UPSTREAM) throw new Missing(`the source package is ${unpacked}, but the runner needs ${UPSTREAM}`);
-  for (const change of HARNESS_CHANGES) applyChange(tests, change);
+  for (const { file, from, to } of HARNESS_CHANGES) replaceOnce(join(tests, file), from, to);
   writeFileSync(done, changes);
   return tests;
 }
@@ -113,9 +113,22 @@ export function makeWorkDir(tests, number) {
   return workDir;
 }
 
-function applyChange(tests, { file, from, to }) {
-  const path = join(tests, file);
+/** Recreates the work directory for `./runtest-cluster` or `./runtest-sentinel`, whose ports are set in the harness. */
+export function makeInstancesDir(tests, { number, basePort, portCount }, suite) {
+  const workDir = makeWorkDir(tests, number);
+  for (const name of [suite, 'instances.tcl']) {
+    rmSync(join(workDir, 'tests', name));
+    cpSync(join(tests, name), join(workDir, 'tests', name), { recursive: true });
+  }
+  const harness = join(workDir, 'tests/instances.tcl');
+  replaceOnce(harness, 'redis_base_port 30000', `redis_base_port ${basePort}`);
+  replaceOnce(harness, 'sentinel_base_port 20000', `sentinel_base_port ${basePort + portCount / 2}`);
+  replaceOnce(harness, 'redis_port_count 1024', `redis_port_count ${portCount / 2}`);
+  return workDir;
+}
+
+export function replaceOnce(path, from, to) {
   const parts = readFileSync(path, 'utf8').split(from);
-  if (parts.length !== 2) throw new Error(`${file}: the text to patch occurs ${parts.length - 1} times`);
+  if (parts.length !== 2) throw new Error(`${path}: "${from}" occurs ${parts.length - 1} times`);
   writeFileSync(path, parts.join(to));
 }

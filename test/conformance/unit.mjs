@@ -12,15 +12,16 @@
 import { runGroup } from './harness.mjs';
 
 /**
- * With `port` 0, the harness starts its own servers from `basePort` on. `skip` lists test names to skip, and `flags`
- * are extra arguments for the harness.
+ * With `port` 0, the harness starts its own servers on the worker's ports. `skip` lists test names to skip, and
+ * `flags` are extra arguments for the harness.
  * @returns {Promise<{ passed: string[], failed: { name: string, why: string }[], skipped: string[], ignored: string[],
  *   ending: string, seconds: number }>}
  */
-export async function runUnit({ workDir, unit, port, basePort, limitMs, skip, flags }) {
+export async function runUnit({ workDir, unit, port, worker, limitMs, skip, flags = [] }) {
   const args = ['tests/test_helper.tcl', '--single', unit, '--durable'];
   if (port !== 0) args.push('--host', '127.0.0.1', '--port', String(port));
-  args.push('--baseport', String(basePort), '--timeout', String(Math.ceil(limitMs / 1000)), ...flags);
+  args.push('--baseport', String(worker.basePort), '--portcount', String(worker.portCount), '--clients', '1');
+  args.push('--timeout', String(Math.ceil(limitMs / 1000)), ...flags);
   for (const name of skip) args.push('--skiptest', name);
   const env = { ...process.env, TERM: 'dumb', LC_ALL: 'C.UTF-8' };
   const { text, timedOut, seconds } = await runGroup('tclsh', args, { cwd: workDir, env, limitMs });

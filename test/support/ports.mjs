@@ -12,11 +12,14 @@ import { createServer } from 'node:net';
 export const BUS_PORT_OFFSET = 10_000;
 
 /**
- * The bus ports are 22700 to 23999: above the range of `src/tools/ports.ts`, and below the ports of the official suite
- * (24000 and up) and the ephemeral range.
+ * A server that a test has killed must get its port back. So these ranges and their bus ports overlap neither each
+ * other, nor the ranges of `src/embed/ports.ts` and `src/tools/ports.ts`, nor the ephemeral range.
  */
-const FIRST_PORT = 12_700;
-const PORT_COUNT = 1_300;
+export const PORT_RANGES = {
+  officialSuites: { first: 1_100, count: 1_600 },
+  launcher: { first: 12_700, count: 1_300 },
+};
+const { first: FIRST_PORT, count: PORT_COUNT } = PORT_RANGES.launcher;
 /** Each reservation costs a file descriptor. An older port is either in use by its server or no longer needed. */
 const MAX_RESERVATIONS = 100;
 
@@ -55,7 +58,7 @@ export function isPortFree(port) {
  * @param {number} port
  * @returns {Promise<import('node:dgram').Socket | null>}
  */
-function reserve(port) {
+export function reserve(port) {
   return new Promise((resolve) => {
     const socket = createSocket('udp4');
     socket.once('error', () => socket.close(() => resolve(null)));

@@ -1,34 +1,25 @@
 /**
  * Runs the official test suite of Valkey 9.1 or Redis 8.6 against sextet with the matching profile, and checks the
- * baselines in the profile's directory. ../baseline.mjs describes the lists. The last line is `N passed, N failed`.
+ * baselines in the profile's directory. ../baseline.mjs describes the lists. ../unit-queue.mjs has more options.
  *
  *    --profile valkey-9|redis-8
  *    --mode external     one running server per unit (default)
  *    --mode spawned      the suite starts its own servers; without unit/cluster
  *    --mode cluster      the units in unit/cluster
  *    --unit a,b          only these units             --except a,b         all units but these
- *    --jobs n            units in parallel (2)        --limit s            seconds per unit (600)
+ *    --limit s            seconds per unit (600)
  *    --update            adds new names to the list   --server real|ours
  *    --failures          prints each failure          --json file          also writes the results to a file
- *    --worker n          the first work directory and port range, 0 to 7; concurrent runs need different ones
  */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Missing } from '../../../scripts/apt.mjs';
 import { startServer, stopAll } from '../../support/launcher.mjs';
-import {
-  countNames,
-  describeProblems,
-  findProblems,
-  grown,
-  readList,
-  readReasons,
-  reasonFor,
-  writeList,
-} from '../baseline.mjs';
+import { countNames, describeProblems, grown, readList, readReasons, reasonFor, writeList } from '../baseline.mjs';
 import { endRuns, finish } from '../harness.mjs';
 import { printFailures, printTable } from '../table.mjs';
+import { queueOptions, runUnits, summarize } from '../unit-queue.mjs';
 import { runUnit } from '../unit.mjs';
 import { getSuite, makeWorkDir, SUITES, unitsIn } from './suites.mjs';
 
@@ -38,11 +29,6 @@ const DIRECTORIES = {
   cluster: ['unit/cluster'],
 };
 const CONFIG = { 'enable-protected-configs': 'yes', 'enable-debug-command': 'yes', 'enable-module-command': 'yes' };
-const FIRST_PORT = 21_040;
-const PORTS_PER_WORKER = 490;
-/** The harness itself listens up to 32 ports below its base port. */
-const PORT_COUNT = PORTS_PER_WORKER - 40;
-const WORKERS = 8;
 
 const { values: options } = parseArgs({
   options: {
@@ -51,8 +37,7 @@ const { values: options } = parseArgs({
     unit: { type: 'string' },
     except: { type: 'string' },
     server: { type: 'string', default: 'ours' },
-    jobs: { type: 'string', default: '2' },
-    worker: { type: 'string', default: '0' },
+    ...queueOptions(2),
     limit: { type: 'string', default: '600' },
     update: { type: 'boolean', default: false },
     failures: { type: 'boolean', default: false },
@@ -62,16 +47,15 @@ const { values: options } = parseArgs({
 const isOurs = options.server === 'ours';
 const listPath = (name) => join(import.meta.dirname, options.profile, `${name}.txt`);
 
-async function runOne(unit, { workDir, server: program }, number, skips) {
+async function runOne(unit, { workDir, server: program }, worker, skips) {
   const run = (port) =>
     runUnit({
       workDir,
       unit,
       port,
-      basePort: FIRST_PORT + number * PORTS_PER_WORKER,
+      worker,
       limitMs: Number(options.limit) * 1000,
       skip: skips.filter((skip) => skip.unit === unit).map((skip) => skip.name),
-      flags: ['--portcount', String(PORT_COUNT), '--clients', '1'],
     });
   if (options.mode !== 'external') return { unit, ...(await run(0)) };
   const dir = join(workDir, 'server');
@@ -86,16 +70,6 @@ async function runOne(unit, { workDir, server: program }, number, skips) {
   } finally {
     await server.stop();
   }
-}
-
-async function runAll(tests, units, skips, onResult) {
-  const waiting = [...units];
-  const work = async (number) => {
-    const workDir = await makeWorkDir(options.profile, tests, number, isOurs);
-    for (let unit = waiting.shift(); unit !== undefined; unit = waiting.shift())
-      onResult(await runOne(unit, workDir, number, skips));
-  };
-  await Promise.all(Array.from({ length: Number(options.jobs) }, (_, i) => work(Number(options.worker) + i)));
 }
 
 function selectUnits(known) {
@@ -120,28 +94,37 @@ function appliesToServer(reason) {
 async function main() {
   if (!Object.hasOwn(SUITES, options.profile)) throw new Missing('--profile must be valkey-9 or redis-8');
   if (!Object.hasOwn(DIRECTORIES, options.mode)) throw new Missing('--mode must be external, spawned or cluster');
-  if (Number(options.worker) + Number(options.jobs) > WORKERS) throw new Missing(`--worker must be below ${WORKERS}`);
   const tests = getSuite(options.profile);
   const path = listPath(`${isOurs ? 'passing' : 'real'}-${options.mode}`);
   const reference = readList(listPath(`real-${options.mode}`));
   const skips = readReasons(listPath('skip')).filter(({ reason }) => appliesToServer(reason));
-  const lists = { baseline: readList(path), reference, reasons: [...readReasons(listPath('missing')), ...skips] };
-  const results = [];
-  await runAll(tests, selectUnits(unitsIn(tests, DIRECTORIES[options.mode])), skips, (result) => {
-    // A test that the real server does not pass either says nothing about sextet.
-    const failed = result.failed.filter(({ name }) => reference.has([...countNames(result.unit, [name]).keys()][0]));
-    results.push({ ...result, problems: findProblems({ ...result, failed }, lists), retried: [] });
-    console.error(`${result.unit}: ${result.passed.length} passed in ${Math.round(result.seconds)} s`);
-    if (options.update) updateBaseline(path, result, lists.reasons);
-    if (options.json) writeFileSync(options.json, JSON.stringify(results));
+  const reasons = [...readReasons(listPath('missing')), ...skips];
+  const finished = [];
+  const results = await runUnits({
+    suite: `${options.profile} ${options.mode}`,
+    units: selectUnits(unitsIn(tests, DIRECTORIES[options.mode])),
+    options,
+    lists: {
+      baseline: readList(path),
+      reference,
+      reasons,
+      retries: readReasons(listPath('retry')),
+      onlyReference: true,
+    },
+    async prepare(worker) {
+      const workDir = await makeWorkDir(options.profile, tests, worker.number, isOurs);
+      return (unit) => runOne(unit, workDir, worker, skips);
+    },
+    onResult(result) {
+      finished.push(result);
+      if (options.update) updateBaseline(path, result, reasons);
+      if (options.json) writeFileSync(options.json, JSON.stringify(finished));
+    },
   });
   printTable(results, reference);
   if (options.failures) printFailures(results);
   for (const line of results.flatMap(describeProblems)) console.log(line);
-  const total = (count) => results.reduce((sum, result) => sum + count(result), 0);
-  const failed = total(({ problems }) => problems.length);
-  console.log(`${total(({ passed }) => passed.length)} passed, ${failed} failed`);
-  return failed === 0 ? 0 : 1;
+  return summarize(results);
 }
 
 for (const signal of ['SIGINT', 'SIGTERM'])

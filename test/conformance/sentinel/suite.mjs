@@ -2,10 +2,10 @@
  * Runs Redis' Sentinel test suite (`./runtest-sentinel`), which starts five sentinels and five servers.
  *
  *    node test/conformance/sentinel/suite.mjs [--sentinel ours|real|alternate] [--server ours|real|alternate]
- *      [--unit 02,05] [--times 30] [--lane 0..19] [--tls] [--update] [--show]
+ *      [--unit 02,05] [--tls] [--update] [--show]
  *
  * Each unit gets new processes, because a failed check would otherwise fail the later units. With `alternate`, the
- * instances with an odd number are Debian's. Runs in different lanes use different ports, so they can run in parallel.
+ * instances with an odd number are Debian's. ../unit-queue.mjs has more options.
  * The logs of a failed unit are kept in `build/sentinel/`. The baseline is `passing.txt` for every combination.
  *
  * Unit 02 reads the primary's port once. If a stall of more than two seconds causes another failover, it reports "Redis
@@ -17,15 +17,14 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Missing, pathOf } from '../../../scripts/apt.mjs';
 import { PROJECT } from '../../support/programs.mjs';
-import { countNames, describeProblems, grown, readList, runWithRetries, writeList } from '../baseline.mjs';
+import { countNames, describeProblems, grown, readList, readReasons, writeList } from '../baseline.mjs';
 import { endRuns, finish, runGroup } from '../harness.mjs';
 import { generateCertificates, installWrapper, WRAPPERS } from '../server-wrapper.mjs';
-import { getSuite, makeWorkDir } from '../suite.mjs';
+import { getSuite, makeInstancesDir, replaceOnce } from '../suite.mjs';
+import { queueOptions, runUnits, summarize } from '../unit-queue.mjs';
 import { readInstances } from '../unit.mjs';
 
 const BASELINE = join(import.meta.dirname, 'passing.txt');
-const FIRST_WORKER = 40;
-const PORTS_PER_LANE = 50;
 const LIMIT_MS = 600_000;
 
 const { values: options } = parseArgs({
@@ -33,14 +32,12 @@ const { values: options } = parseArgs({
     sentinel: { type: 'string', default: 'ours' },
     server: { type: 'string', default: 'ours' },
     unit: { type: 'string', default: '' },
-    times: { type: 'string', default: '1' },
-    lane: { type: 'string', default: '0' },
+    ...queueOptions(1),
     tls: { type: 'boolean', default: false },
     update: { type: 'boolean', default: false },
     show: { type: 'boolean', default: false },
   },
 });
-const lane = Number(options.lane);
 
 /** Reserves a loopback port that closes every connection. It stands in for the suite's unreachable addresses. */
 async function openDeadPort() {
@@ -49,26 +46,12 @@ async function openDeadPort() {
   return listener.address().port;
 }
 
-function replaceOnce(path, from, to) {
-  const parts = readFileSync(path, 'utf8').split(from);
-  if (parts.length !== 2) throw new Error(`${path}: "${from}" occurs ${parts.length - 1} times`);
-  writeFileSync(path, parts.join(to));
-}
-
 /** Prepares a work directory with a private copy of the suite, in which every address belongs to this run. */
-function prepare(tests, deadPort) {
-  const workDir = makeWorkDir(tests, FIRST_WORKER + lane);
+function prepareWorkDir(tests, worker, deadPort) {
+  const workDir = makeInstancesDir(tests, worker, 'sentinel');
   const at = (path) => join(workDir, 'tests', path);
-  for (const name of ['sentinel', 'instances.tcl']) {
-    rmSync(at(name));
-    cpSync(join(tests, name), at(name), { recursive: true });
-  }
   replaceOnce(at('sentinel/tests/includes/sentinel.conf'), '10.0.0.1 30000', `127.0.0.1 ${deadPort}`);
   replaceOnce(at('sentinel/tests/07-down-conditions.tcl'), '127.0.0.1 34567', `127.0.0.1 ${deadPort}`);
-  const offset = lane * PORTS_PER_LANE;
-  replaceOnce(at('instances.tcl'), 'sentinel_base_port 20000', `sentinel_base_port ${20_000 + offset}`);
-  replaceOnce(at('instances.tcl'), 'redis_base_port 30000', `redis_base_port ${30_000 + offset}`);
-  replaceOnce(at('instances.tcl'), 'redis_port_count 1024', `redis_port_count ${PORTS_PER_LANE}`);
   replaceOnce(at('instances.tcl'), 'set ::global_config {}', 'set ::global_config {bind {127.0.0.1 -::1}}');
   // The harness allows five seconds for a start, which a busy machine can exceed.
   for (const path of [at('instances.tcl'), at('sentinel/tests/12-master-reboot.tcl')])
@@ -88,7 +71,7 @@ function installSentinelWrapper(workDir) {
   chmodSync(wrapper, 0o755);
 }
 
-async function runUnit(workDir, unit, round) {
+async function runUnit(workDir, unit) {
   const tmp = join(workDir, 'tests/sentinel/tmp');
   rmSync(tmp, { recursive: true, force: true });
   mkdirSync(tmp);
@@ -100,7 +83,7 @@ async function runUnit(workDir, unit, round) {
   if (failed.length === 0 && !text.includes('GOOD! No errors.'))
     failed.push({ name: 'outside of a check', why: text.slice(-600) });
   if (failed.length > 0) {
-    const kept = join(PROJECT, 'build/sentinel', `lane-${lane}-${unit}-${round}`);
+    const kept = join(PROJECT, 'build/sentinel', `${unit}-${Date.now()}`);
     cpSync(tmp, kept, { recursive: true });
     writeFileSync(join(kept, 'output.txt'), text);
   }
@@ -117,27 +100,19 @@ async function main() {
     .filter((name) => name.endsWith('.tcl') && options.unit.split(',').some((prefix) => name.startsWith(prefix)))
     .map((name) => name.slice(0, -'.tcl'.length))
     .sort();
-  const workDir = prepare(tests, await openDeadPort());
   const baseline = readList(BASELINE);
-  const results = [];
-  for (let round = 1; round <= Number(options.times); round++)
-    for (const unit of units) {
-      const result = await runWithRetries({ baseline, retries: [] }, () => runUnit(workDir, unit, round));
-      results.push(result);
-      const { failed, passed, seconds } = result;
-      console.log(
-        `${result.unit.padEnd(36)} ${passed.length} passed, ${failed.length} failed, ${seconds.toFixed(0)} s`,
-      );
-    }
+  const lists = { baseline, retries: readReasons(join(import.meta.dirname, '..', 'retry.txt')) };
+  const prepare = async (worker) => {
+    const workDir = prepareWorkDir(tests, worker, await openDeadPort());
+    return (unit) => runUnit(workDir, unit);
+  };
+  const results = await runUnits({ suite: 'redis-7.0 sentinel', units, options, lists, prepare });
   for (const line of results.flatMap(describeProblems)) console.log(line);
   if (options.update) {
     const passing = new Map(results.flatMap(({ unit, passed }) => [...countNames(unit, passed)]));
     writeList(BASELINE, grown(baseline, passing), ['Checks of the official Sentinel suite that pass.']);
   }
-  const count = results.reduce((sum, { passed }) => sum + passed.length, 0);
-  const failures = results.reduce((sum, { problems }) => sum + problems.length, 0);
-  console.log(`${count} passed, ${failures} failed`);
-  return failures === 0 ? 0 : 1;
+  return summarize(results);
 }
 
 for (const signal of ['SIGINT', 'SIGTERM'])

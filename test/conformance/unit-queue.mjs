@@ -1,0 +1,101 @@
+/**
+ * Selects and schedules the units of an official suite. Every runner of such a suite takes these options:
+ *
+ *    --jobs n       units in parallel
+ *    --shard i/n    only the i-th of n groups of units, which take about equally long according to durations.json
+ *    --times n      runs each unit n times
+ *    --stall ms     suspends the servers at random for up to this long, as a busy machine does; disables retries
+ *    --time         records the duration of each unit in durations.json
+ *
+ * Each job is a worker with its own number and ports, so any runners can run at the same time.
+ */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Missing } from '../../scripts/apt.mjs';
+import { printSummary } from '../support/checks.mjs';
+import { PORT_RANGES, reserve } from '../support/ports.mjs';
+import { runWithRetries } from './baseline.mjs';
+import { stallServers } from './stalls.mjs';
+
+const DURATIONS = join(import.meta.dirname, 'durations.json');
+const DEFAULT_SECONDS = 30;
+const PORTS_PER_WORKER = 128;
+/** The harness itself listens on one of the ports below its base port. */
+const HARNESS_PORTS = 32;
+
+export const queueOptions = (jobs) => ({
+  jobs: { type: 'string', default: String(jobs) },
+  shard: { type: 'string', default: '1/1' },
+  times: { type: 'string', default: '1' },
+  stall: { type: 'string' },
+  time: { type: 'boolean', default: false },
+});
+
+const readDurations = () => JSON.parse(readFileSync(DURATIONS, 'utf8'));
+
+/** Returns the units of one shard, the longest first, so that parallel jobs finish together. */
+export function shardOf(units, shard, durations = {}) {
+  const [, index, count] = /^(\d+)\/(\d+)$/.exec(shard)?.map(Number) ?? [];
+  if (!(index >= 1 && index <= count)) throw new Missing(`--shard must be i/n with i from 1 to n, not "${shard}"`);
+  const secondsOf = (unit) => durations[unit] ?? DEFAULT_SECONDS;
+  const shards = Array.from({ length: count }, () => ({ seconds: 0, units: [] }));
+  for (const unit of units.toSorted().sort((a, b) => secondsOf(b) - secondsOf(a))) {
+    const shortest = shards.reduce((a, b) => (b.seconds < a.seconds ? b : a));
+    shortest.seconds += secondsOf(unit);
+    shortest.units.push(unit);
+  }
+  return shards[index - 1].units;
+}
+
+function recordDuration(suite, unit, seconds) {
+  const all = readDurations();
+  all[suite] = Object.fromEntries(Object.entries({ ...all[suite], [unit]: Math.ceil(seconds) }).sort());
+  writeFileSync(DURATIONS, `${JSON.stringify(all, null, 2)}\n`);
+}
+
+/** The reservation lasts until the process exits. */
+async function reserveWorker() {
+  const { first, count } = PORT_RANGES.officialSuites;
+  const workers = Math.floor(count / PORTS_PER_WORKER);
+  for (let number = 0; number < workers; number++) {
+    const basePort = first + number * PORTS_PER_WORKER + HARNESS_PORTS;
+    if (await reserve(basePort)) return { number, basePort, portCount: PORTS_PER_WORKER - HARNESS_PORTS };
+  }
+  throw new Missing(`a machine has ports for ${workers} jobs of the official suites. Use fewer --jobs`);
+}
+
+/**
+ * Returns the results of `runWithRetries` in the order of `units`.
+ *
+ * `suite` is the key in durations.json. `prepare(worker)` creates a work directory, and returns the function that runs
+ * one unit in it.
+ */
+export async function runUnits({ suite, units, options, lists, prepare, onResult = () => {} }) {
+  const selected = shardOf(units, options.shard, readDurations()[suite]);
+  if (options.shard !== '1/1') console.error(`shard ${options.shard}: --unit ${selected.join(',')}`);
+  if (options.stall) stallServers(Number(options.stall));
+  const retries = options.stall ? [] : lists.retries;
+  const waiting = Array.from({ length: Number(options.times) }, () => selected).flat();
+  const results = new Map(units.map((unit) => [unit, []]));
+  const work = async () => {
+    const run = await prepare(await reserveWorker());
+    for (let unit = waiting.shift(); unit !== undefined; unit = waiting.shift()) {
+      const result = await runWithRetries({ ...lists, retries }, () => run(unit));
+      const { passed, problems, seconds, retried } = result;
+      results.get(unit).push(result);
+      console.error(`${result.unit}: ${passed.length} passed, ${problems.length} failed in ${Math.round(seconds)} s`);
+      if (problems.length > 0) console.error(`    first: ${problems[0].key}`);
+      if (options.time) recordDuration(suite, unit, seconds / (retried.length + 1));
+      onResult(result);
+    }
+  };
+  await Promise.all(Array.from({ length: Math.min(Number(options.jobs), waiting.length) }, work));
+  return [...results.values()].flat();
+}
+
+/** Prints the last line and returns the exit code. */
+export function summarize(results) {
+  const sum = (field) => results.reduce((total, result) => total + result[field].length, 0);
+  printSummary(sum('passed'), sum('problems'));
+  return process.exitCode;
+}
