@@ -207,7 +207,7 @@ export class Follower {
     const info = this.info();
     if (line.startsWith('-NOAUTH') && info.password === '') {
       this.recordError("NOAUTH: the primary asks for a password, and 'masterauth' is not set");
-      this.log('warning', "The master asks for a password, but 'masterauth' is not set here: it will send no data.");
+      this.log('warning', "Cannot sync: the primary requires a password, but 'masterauth' is not set.");
     }
     this.sendHandshake(info);
   }

@@ -17,7 +17,7 @@ export function reportCrashes(log: Log, beforeExit: () => void): (error: unknown
     log.log('warning', '=== REDIS BUG REPORT START: Cut & paste starting from here ===');
     for (const line of stack.split('\n')) log.log('warning', byteString(line.trimEnd()));
     log.log('warning', `node ${process.version}, ${process.platform}, up for ${Math.floor(process.uptime())} s`);
-    log.log('warning', '=== REDIS BUG REPORT END. Please keep it with what led to it. ===');
+    log.log('warning', '=== REDIS BUG REPORT END. Include the steps that led to the crash. ===');
     try {
       beforeExit();
     } catch (further) {

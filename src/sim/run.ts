@@ -87,7 +87,7 @@ export function run(options: RunOptions): RunResult {
   injector.schedule(faults);
   sim.pass(options.chaosMs);
   injector.heal();
-  sim.trace.note('nothing goes wrong from now on');
+  sim.trace.note('fault injection ends');
   const hasConverged = sim.passUntil(() => agree(machines), convergenceMs(options.primaries));
   if (!hasConverged) sim.violate('37: the cluster converges', describeViews(machines));
   drain(sim, migrator, clients);
@@ -134,7 +134,7 @@ function orphan(sim: Simulation, injector: FaultInjector): void {
   const [primary, ...others] = sim.running.filter((machine) => replicasOf(machine).length > 1);
   if (sim.violation !== null || primary === undefined || others.length === 0) return;
   const dying = replicasOf(primary).flatMap((id) => sim.machineOf(id) ?? []);
-  sim.trace.note(`${dying.map(({ name }) => name).join(' ')} die: ${primary.name} has no replica left`);
+  sim.trace.note(`${dying.map(({ name }) => name).join(' ')} are killed: ${primary.name} has no replica left`);
   injector.killPermanently(dying);
   const hasAnother = (): boolean => replicasOf(primary).some((id) => sim.machineOf(id)?.isRunning);
   if (!sim.passUntil(hasAnother, ADOPTION_MS))
@@ -163,7 +163,7 @@ function killMinorityOfPrimaries(sim: Simulation, injector: FaultInjector, ledge
     .filter((machine) => replicasOf(machine).length > 0)
     .slice(0, Math.floor((owners.length - 1) / 2));
   if (dying.length === 0) return;
-  sim.trace.note(`a last stand: ${dying.map(({ name }) => name).join(' ')} die, and do not come back`);
+  sim.trace.note(`final failover check: ${dying.map(({ name }) => name).join(' ')} are killed and stay down`);
   const { excused } = ledger.counts;
   injector.killPermanently(dying);
   const hasConverged = sim.passUntil(() => agree(sim.running), convergenceMs(dying.length));

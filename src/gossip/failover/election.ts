@@ -251,7 +251,7 @@ export function cantFailoverMessage(reason: NotPromoted): string | null {
     case 'fellow-has-data':
       return 'Waiting the delay before I can start a new failover.';
     case 'replication-halted':
-      return 'A write of the master could not be applied. See slave_halted_command in INFO replication.';
+      return 'A write from the primary could not be applied. See slave_halted_command in INFO replication.';
     case 'election-expired':
       return 'Failover attempt expired.';
     case 'waiting-for-votes':

@@ -95,7 +95,7 @@ export function agreeIfCaughtUp(state: ClusterState, ctx: StepContext): void {
  */
 export function abortOnNewStream(state: ClusterState, ctx: StepContext): void {
   if (!state.manualFailover?.agreed || state.manualFailover.primaryOffset === null) return;
-  ctx.log('warning', 'Manual failover given up: the master has lost the replication stream that it had paused.');
+  ctx.log('warning', 'Manual failover aborted: the primary lost its replication history after pausing writes.');
   endManualFailover(state, ctx);
   state.election = null; // discard votes granted for the aborted failover
 }

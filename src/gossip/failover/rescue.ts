@@ -131,6 +131,6 @@ export function onResyncOffered(state: ClusterState, offer: ResyncOffer, ctx: St
   // restarted, that data is the shard's only copy.
   const dataAt = Math.max(state.replicatedAt, state.demotedAt, state.me.createdAt);
   state.rescue = { since: ctx.now, keysHeld: verdict.keysHeld, dataAt };
-  const message = `My master ${verdict.primaryId} was restarted without data: I keep my ${verdict.keysHeld} keys`;
-  ctx.log('warning', `${message} and ask to replace it.`);
+  const message = `Primary ${verdict.primaryId} restarted without data. Keeping ${verdict.keysHeld} keys`;
+  ctx.log('warning', `${message} and starting a failover.`);
 }

@@ -49,7 +49,7 @@ export function detectStall(state: ClusterState, ctx: StepContext): void {
   const stalePongs = new Map<NodeId, number>(voters.map(({ id, unanswered }) => [id, unanswered]));
   state.stall = { at: ctx.now, gapMs, epoch: state.currentEpoch, stalePongs, heard: new Set([state.me.id]) };
   state.healthIsStale = true;
-  ctx.log('verbose', `No tick for ${gapMs} milliseconds: asking the other masters before serving again.`);
+  ctx.log('verbose', `This node stalled for ${gapMs} ms. Checking with the other primaries before serving again.`);
   for (const node of voters) if (node !== state.me) ping(state, node, ctx);
 }
 

@@ -229,7 +229,7 @@ export class SlotMigrator implements Party {
   /** Schedules a retry of a failed migration. After MAX_REFUSALS failures the slot stays half migrated. */
   private refused(move: Move): void {
     if (this.current !== move) return;
-    this.sim.trace.note(`the move of slot ${move.slot} from ${move.from.name} to ${move.to.name} does not get on`);
+    this.sim.trace.note(`the migration of slot ${move.slot} from ${move.from.name} to ${move.to.name} has stalled`);
     this.current = null;
     if (++move.refusals < MAX_REFUSALS) this.queue.push(move);
     this.sim.clock.after(RETRY_MS, () => {

@@ -53,38 +53,38 @@ export type FaultKind = Fault['kind'];
 export function describeFault(fault: Fault): string {
   switch (fault.kind) {
     case 'cut':
-      return `nothing of ${fault.from.join(' ')} reaches ${fault.to.join(' ')}, for ${seconds(fault.forMs)}`;
+      return `traffic from ${fault.from.join(' ')} to ${fault.to.join(' ')} is blocked for ${seconds(fault.forMs)}`;
     case 'split':
-      return `the network is cut for ${seconds(fault.forMs)}: ${fault.here.join(' ')} | ${fault.there.join(' ')}`;
+      return `the network is partitioned for ${seconds(fault.forMs)}: ${fault.here.join(' ')} | ${fault.there.join(' ')}`;
     case 'delay':
       return `${fault.from} → ${fault.to} takes up to ${fault.maxMs} ms, for ${seconds(fault.forMs)}`;
     case 'skew':
-      return `links between ${fault.a} and ${fault.b} overtake each other, for ${seconds(fault.forMs)}`;
+      return `traffic between ${fault.a} and ${fault.b} is reordered across connections for ${seconds(fault.forMs)}`;
     case 'reset':
       return `the connections between ${fault.a} and ${fault.b} break`;
     case 'kill':
-      return `${fault.machine} is killed, for ${seconds(fault.downMs)}`;
+      return `${fault.machine} is killed and stays down for ${seconds(fault.downMs)}`;
     case 'power':
-      return `${fault.machine} loses its power, for ${seconds(fault.downMs)}`;
+      return `${fault.machine} loses power for ${seconds(fault.downMs)}`;
     case 'move':
-      return `${fault.machine} is killed, for ${seconds(fault.downMs)}, and gets the address ${fault.address}`;
+      return `${fault.machine} is killed and restarts after ${seconds(fault.downMs)} with the address ${fault.address}`;
     case 'swap':
       return (
         `${fault.machine} and ${fault.other} swap addresses, ` +
         `and are down for ${seconds(fault.downMs)} and ${seconds(fault.otherDownMs)}`
       );
     case 'crash':
-      return `${fault.machine} crashes at I/O step ${fault.steps} from now${fault.power ? ', without power' : ''}`;
+      return `${fault.machine} crashes at I/O step ${fault.steps} from now${fault.power ? ' and loses power' : ''}`;
     case 'pause':
-      return `${fault.machine} stands still for ${seconds(fault.forMs)}`;
+      return `${fault.machine} is paused for ${seconds(fault.forMs)}`;
     case 'clock':
       return `the clock of ${fault.machine} jumps by ${fault.byMs} ms`;
     case 'full':
       return `the disk of ${fault.machine} has room for ${fault.room} bytes, for ${seconds(fault.forMs)}`;
     case 'slow-sync':
-      return `a sync of ${fault.machine} takes ${fault.syncMs} ms, for ${seconds(fault.forMs)}`;
+      return `an fsync on ${fault.machine} takes ${fault.syncMs} ms, for ${seconds(fault.forMs)}`;
     case 'mass':
-      return `${fault.machines.join(' ')} are killed together, for ${seconds(fault.downMs)}`;
+      return `${fault.machines.join(' ')} are killed together and stay down for ${seconds(fault.downMs)}`;
     case 'reshard':
       return `${fault.slots.length} slots move from ${fault.from} to ${fault.to}`;
     case 'unknown-write':

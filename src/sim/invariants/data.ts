@@ -204,7 +204,7 @@ export class DataWatcher implements Watcher {
     this.promotions.set(machine, cause);
     if (cause === 'elected') this.checkWinner(machine);
     const lost = this.missingAt(machine);
-    if (lost.length > 0) this.sim.trace.note(`${machine.name} serves (${cause}) without ${lost.length} writes`);
+    if (lost.length > 0) this.sim.trace.note(`${machine.name} has lost ${lost.length} writes (${cause})`);
     this.checkLosses(machine, cause, lost);
     this.withdrawExcuses(machine);
     for (const write of lost) write.excuse = `lost when ${machine.name} became primary (${cause})`;

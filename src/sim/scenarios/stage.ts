@@ -165,7 +165,7 @@ export class Stage {
     let requests = [args];
     for (let i = 0; i < MAX_REDIRECTIONS; i++) {
       const reply = this.send(port, requests);
-      this.sim.trace.note(`a client says ${args.join(' ')} to ${port}: ${reply}`);
+      this.sim.trace.note(`a client sends ${args.join(' ')} to ${port}: ${reply}`);
       const redirect = reply.startsWith('-') ? parseRedirect(reply.slice(1)) : null;
       if (redirect === null) return reply;
       requests = redirect.kind === 'ASK' ? [['ASKING'], args] : [args];

@@ -130,7 +130,7 @@ function injectFaults(deployment: Deployment, random: Random, chaosMs: number): 
     const victim = primary !== undefined && random.chance(0.6) ? primary : random.pick(sim.machines);
     const [name, begin] = random.pick(Object.entries(FAULTS));
     const durationMs = Math.floor(random.between(200, 15_000));
-    sim.trace.note(`${name} near ${victim.name}, for ${durationMs} ms`);
+    sim.trace.note(`fault: ${name} at ${victim.name}, for ${durationMs} ms`);
     sim.clock.after(durationMs, begin(deployment, victim, random));
     quietAt = Math.max(quietAt, sim.clock.now + durationMs);
     sim.pass(random.between(0, 5000));

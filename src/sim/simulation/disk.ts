@@ -262,7 +262,7 @@ export class DiskFiles implements Files {
   }
 
   makeDirectory(path: string): void {
-    this.step('make the folder', path);
+    this.step('create the directory', path);
     this.disk.makeDirectory(path);
   }
 
@@ -272,14 +272,14 @@ export class DiskFiles implements Files {
   }
 
   syncDirectory(path: string): void {
-    this.step('sync the folder of', path);
+    this.step('sync the directory of', path);
     this.stall(this.disk.syncMs);
     this.disk.syncNames();
   }
 
   syncDirectoryInBackground(path: string, done: (error: FileError | null) => void): void {
     this.after(this.disk.syncMs, () => {
-      this.step('sync the folder of', path);
+      this.step('sync the directory of', path);
       this.disk.syncNames();
       done(null);
     });

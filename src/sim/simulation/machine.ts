@@ -111,7 +111,7 @@ export class Machine implements Site {
     };
     const refusal = node.join();
     if (refusal?.at(-1)?.endsWith('No space left on device')) return instance.halt('nodes.conf cannot be written');
-    if (refusal !== null) throw new Error(`the node does not start: ${refusal.join(' ')}`);
+    if (refusal !== null) throw new Error(`startup failed: ${refusal.join(' ')}`);
     this.sim.onBoot(this, node);
     node.start();
   }
@@ -130,7 +130,7 @@ export class Machine implements Site {
     this.isPowered = false;
     this.disk.losePower();
     if (instance === null) return;
-    this.end(instance, 'the power failed');
+    this.end(instance, 'power failure');
     instance.dropEnds(false);
   }
 

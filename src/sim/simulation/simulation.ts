@@ -123,7 +123,7 @@ export class Simulation {
   }
 
   onDeath(machine: Machine, instance: Instance, reason: string): void {
-    this.trace.note(`${machine.name} is gone: ${reason}`);
+    this.trace.note(`${machine.name} is down: ${reason}`);
     for (const watcher of this.watchers) watcher.died?.(machine, instance, reason);
   }
 

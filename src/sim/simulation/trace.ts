@@ -3,7 +3,7 @@
  *
  *      12.345  7004  Starting a failover election for epoch 7.            a log line
  *      12.345  7004  FAILOVER_AUTH_REQUEST epoch 7 → 7001 7002            a bus packet (heartbeats are omitted)
- *      12.000   ·    7001 is killed, for 6.0 s                            a note from the simulator
+ *      12.000   ·    7001 is killed and stays down for 6.0 s                            a note from the simulator
  *
  * Formatting trace lines takes longer than the run itself, so tracing is off by default. Rerun a seed to get its trace.
  *
