@@ -179,7 +179,8 @@ function runCommand(machine: Machine, ...args: readonly string[]): Refusal {
     ?.toString()
     .trim();
   if (reply === undefined) return `${machine.name} is paused`;
-  return reply === '+OK' ? null : reply.replace(/^-(ERR )?/, '');
+  // A command that changes nodes.conf, such as a takeover, has succeeded but replies only after the fsync.
+  return reply === '+OK' || reply === '' ? null : reply.replace(/^-(ERR )?/, '');
 }
 
 export function describeAction(action: Action): string {
