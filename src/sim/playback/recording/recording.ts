@@ -17,6 +17,8 @@ import { Timeline } from './timeline.js';
 import { transitionsBetween } from './transitions.js';
 
 const ID = /[0-9a-f]{40}/g;
+/** The formation of the cluster is never shown, so only its end is recorded. Every machine runs within this time. */
+const LEAD_IN_MS = 1000;
 
 export class Recording implements Watcher {
   readonly marks: Mark[] = [];
@@ -99,7 +101,7 @@ export class Recording implements Watcher {
   }
 
   ran(machine: Machine): void {
-    this.capture(machine);
+    if (this.now() >= -LEAD_IN_MS || this.nodes.last[machine.index] === undefined) this.capture(machine);
   }
 
   /** Records the machine's state if it has changed. */
