@@ -21,11 +21,6 @@ export interface Host {
   random(): number;
   /** Calls `run` once, after all pending input of this event-loop iteration has been read. */
   endOfIteration(run: () => void): void;
-  /**
-   * True if a node may combine the pub/sub packets of one iteration into one write. Absent in the simulator, where each
-   * write draws a latency that lab links depend on.
-   */
-  readonly batchesWrites?: boolean;
   after(ms: number, run: () => void): Timer;
   every(ms: number, run: () => void): Timer;
   /** Opens a connection to a peer. The link accepts writes immediately and sends them once it is connected. */

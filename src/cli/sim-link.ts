@@ -5,7 +5,7 @@
 import { UserError } from '../tools/user-error.js';
 import { compileLua } from '../server/lua-module.js';
 import { LESSONS } from '../sim/lessons/table.js';
-import { readLink } from '../sim/playback/link.js';
+import { readLink, SEXTET_VERSION } from '../sim/playback/link.js';
 import { Playback } from '../sim/playback/playback.js';
 import { SERVICES } from '../sim/playback/services/all.js';
 import type { Mark, Scenario } from '../sim/playback/types.js';
@@ -24,7 +24,8 @@ export function replayLink(link: string, terminal: Terminal): number {
   const playback = play(scenario);
   const marks = playback.view(atMs).marks.filter((mark) => mark.atMs <= atMs && mark.kind !== 'outcome');
   for (const mark of marks) terminal.print(lineOf(mark, scenario));
-  terminal.print(`\nseed ${scenario.seed}, ${atMs / 1000} s after the start: checksum ${playback.checksum(atMs)}`);
+  const checksum = `checksum ${playback.checksum(atMs)} (sextet ${SEXTET_VERSION})`;
+  terminal.print(`\nseed ${scenario.seed}, ${atMs / 1000} s after the start: ${checksum}`);
   return 0;
 }
 

@@ -107,12 +107,7 @@ export type Effect =
   | { kind: 'Reply'; reply: AdminReply } // exactly one per AdminCommand
   | { kind: 'Log'; level: LogLevel; text: string; isVerbatim?: true };
 
-/**
- * The context of one `step` call: its clocks and the effects collected so far.
- *
- * The checksum in a shared lab URL covers the text of every log line, at any level. Rewording a log line therefore
- * changes that checksum.
- */
+/** The context of one `step` call: its clocks and the effects collected so far. */
 export class StepContext {
   private readonly collected: Effect[] = [];
   private readonly saveReasons: string[] = [];

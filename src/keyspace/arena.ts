@@ -145,12 +145,6 @@ export class Arena {
     return bytes <= cap && (bytes * 2 >= cap || cap <= 32);
   }
 
-  /** True if `alloc(bytes)` would return a block of the same size as the one at `addr`. */
-  fitsExactly(addr: number, bytes: number): boolean {
-    const rounded = bytes > SMALL_MAX ? roundUpToPages(bytes) : CLASS_BYTES[CLASS_OF[(bytes + 7) >>> 3]];
-    return this.capacity(addr) === rounded;
-  }
-
   /** Allocates a block of `bytes` bytes, copies the first `keep` bytes from `addr` into it, and frees `addr`. */
   realloc(addr: number, bytes: number, keep: number): number {
     const fresh = this.alloc(bytes);

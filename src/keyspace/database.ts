@@ -32,7 +32,6 @@ import {
   HASH_LISTPACK,
   HASH_LISTPACK_TTL,
   HASH_TABLE_TTL,
-  HEADER_BYTES,
   keyStart,
   type Kind,
   KIND_MASK,
@@ -269,17 +268,11 @@ export class Database {
     return to;
   }
 
-  /**
-   * True if SET can store `n` bytes in the existing entry `e`. An entry without flags keeps any block that is not too
-   * large. Others keep only the block that a new entry would get, because lab links pin the resulting `used-mem`.
-   */
+  /** True if SET can store `n` bytes in the existing entry `e`, without changing its layout or wasting its block. */
   private canOverwrite(e: number, keyLength: number, n: number, isVolatile: boolean): boolean {
-    const flags = this.meta(e) & ~LAST_USE;
-    const size = this.headerBytes(flags) + keyLength + n;
-    if ((flags & ~LONG) === STRING && !isVolatile)
-      return (n < LONG_VALUE || flags === LONG) && this.arena.fits(e, size);
-    const layout = (isVolatile ? EXTRA : 0) | (keyLength >= LONG_KEY || n >= LONG_VALUE ? LONG : 0);
-    return (flags & ~EMITTED) === layout && this.arena.fitsExactly(e, size);
+    const flags = this.meta(e) & ~(LAST_USE | EMITTED);
+    if ((flags & ~LONG) !== (isVolatile ? STRING | EXTRA : STRING)) return false;
+    return (n < LONG_VALUE || (flags & LONG) !== 0) && this.arena.fits(e, keyStart(flags) + keyLength + n);
   }
 
   /**
@@ -305,7 +298,7 @@ export class Database {
   resize(e: number, n: number): number {
     const { arena } = this;
     const before = this.valueLength(e);
-    const size = this.headerBytes(this.meta(e)) + this.keyLength(e) + n;
+    const size = keyStart(this.meta(e)) + this.keyLength(e) + n;
     const fits = n > before ? size <= arena.capacity(e) : arena.fits(e, size);
     if (fits && (n < LONG_VALUE || (this.meta(e) & LONG) !== 0)) {
       this.putLength(e, n);
@@ -892,7 +885,7 @@ export class Database {
     const extra = at === NO_EXPIRY ? 0 : EXTRA;
     const long = keyLength >= LONG_KEY || n >= LONG_VALUE ? LONG : 0;
     const keyAt = keyStart(extra | long) + (long === 0 ? 0 : recordBytes);
-    const keyEnd = this.headerBytes(extra | long) + keyLength;
+    const keyEnd = keyStart(extra | long) + keyLength;
     const e = arena.alloc(recordBytes === 0 ? keyEnd + n : ((keyEnd + 7) & ~7) + recordBytes);
     const seg = e >>> SEG_SHIFT;
     const w = arena.i32[seg];
@@ -907,11 +900,6 @@ export class Database {
     copyBytes(arena.u8[seg], arena.view[seg], (i << 2) + keyAt, src, view, off, keyLength);
     if (recordBytes !== 0) initRecord(arena, e, kind);
     return e;
-  }
-
-  /** The bytes to allocate for the header and the optional fields of an entry. */
-  private headerBytes(meta: number): number {
-    return this.engine.usesShortHeaders ? keyStart(meta) : Math.max(keyStart(meta), HEADER_BYTES);
   }
 
   /** Replaces `e` with a new entry for the same key, to change its size or add or remove its expire time. */

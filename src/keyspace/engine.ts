@@ -91,9 +91,6 @@ export class Engine {
   /** Whether SCAN and RANDOMKEY delete expired keys inside a transaction or script. */
   nestedScansExpire = true;
 
-  /** False with `short-entry-header no`: each entry gets a block that would also fit the full header. */
-  usesShortHeaders = true;
-
   /** proto-max-bulk-len: the longest string that a command may create. */
   maxStringBytes = 512 * 1024 * 1024;
 

@@ -123,7 +123,6 @@ export class Memory {
     engine.usageClock.logFactor = config.lfuLogFactor;
     engine.usageClock.decayMinutes = config.lfuDecayTime;
     this.expiry.effort = config.activeExpireEffort;
-    engine.usesShortHeaders = config.shortEntryHeader;
     engine.maxStringBytes = config.protoMaxBulkLen;
     engine.lazily.userDelete = config.lazyfreeLazyUserDel;
     engine.lazily.serverDelete = config.lazyfreeLazyServerDel;

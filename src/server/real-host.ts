@@ -20,7 +20,6 @@ import type { Tls } from './tls/tls.js';
 
 export class RealHost implements Host {
   readonly files: Files;
-  readonly batchesWrites = true;
   readonly startWriter = startWriter;
   readonly process: ProcessInfo;
   readonly oomScores?: OomScores;

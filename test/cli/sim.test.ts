@@ -80,7 +80,7 @@ describe('sim', () => {
     expect(text).toMatch(
       /\n {3}0\.500 {2}7002 {2}> CLUSTER INFO\n {3}0\.500 {2}7002 {2}cluster_state:ok\n {16}cluster_/,
     );
-    expect(checksum).toEqual({ id: 2, result: /checksum ([0-9a-f]{8})\n$/.exec(text)?.[1] });
+    expect(checksum).toEqual({ id: 2, result: /checksum ([0-9a-f]{8}) \(sextet \d+\.\d+\.\d+\)\n$/.exec(text)?.[1] });
   });
 
   test('a link with an invalid directive fails with an explanation', async () => {

@@ -158,14 +158,16 @@ describe('the figures of a comparison', () => {
   });
 
   test('Sentinel and Cluster detect a failure equally fast, but Sentinel demotes the old primary much later', () => {
-    const seconds = figuresOf('sentinel').map((row) =>
-      row.map((ms) => (ms === null ? null : Math.round(ms / 100) / 10)),
-    );
-    expect(seconds).toEqual([
-      [2.5, 2.6],
-      [2.7, 2.6],
-      [2.9, 3.8],
-      [8.5, 0.2],
-    ]);
+    const figures = figuresOf('sentinel') as number[][];
+    expect(figures.flat()).not.toContain(null);
+    const [suspected, failed, promoted, demoted] = figures;
+    for (const [sentinel, cluster] of [suspected, failed]) expect(Math.abs(sentinel - cluster)).toBeLessThan(500);
+    for (const side of [0, 1]) {
+      expect(suspected[side]).toBeGreaterThan(2400);
+      expect(failed[side]).toBeGreaterThanOrEqual(suspected[side]);
+      expect(promoted[side]).toBeGreaterThan(failed[side]);
+    }
+    expect(demoted[0]).toBeGreaterThan(8000);
+    expect(demoted[1]).toBeLessThan(1000);
   });
 });

@@ -20,7 +20,6 @@ const LOOPBACK = '127.0.0.1';
 
 /** A host that can connect to the other nodes of its network. */
 class PeerHost extends TestHost {
-  readonly batchesWrites = true;
   override readonly random: () => number;
 
   constructor(

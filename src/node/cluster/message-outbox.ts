@@ -20,7 +20,7 @@ export class MessageOutbox {
   private isScheduled = false;
 
   constructor(
-    private readonly host: Pick<Host, 'endOfIteration' | 'batchesWrites'>,
+    private readonly host: Pick<Host, 'endOfIteration'>,
     /** `isLast` is false if more messages may follow in this iteration. */
     private readonly send: (batch: MessageBatch, isLast: boolean) => void,
   ) {}
@@ -30,7 +30,6 @@ export class MessageOutbox {
   }
 
   add(type: MessageType, args: PublishArguments): void {
-    if (this.host.batchesWrites !== true) return this.send(BatchBuilder.single(type, args), true);
     if (!this.isScheduled) {
       this.isScheduled = true;
       this.host.endOfIteration(this.onIterationEnd);

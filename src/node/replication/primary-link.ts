@@ -63,7 +63,7 @@ export class PrimaryLink {
       timeoutMs: config.replTimeout * 1000,
       version: config.profile.replconfVersion ? config.profile.version : undefined,
       nodeId: node.membership?.cluster.myId,
-      primaryId: config.clusterVerifyPrimaryId ? node.membership?.cluster.view.following?.id : undefined,
+      primaryId: node.membership?.cluster.view.following?.id,
       resume: this.canResume ? node.replication.history : null,
     }));
   }

@@ -96,7 +96,7 @@ export class Replicas {
   /** Schedules new stream bytes to be sent before the next client reply, or at the end of the event-loop iteration. */
   wake(): void {
     if (this.clients.size === 0) return;
-    if (this.node.config.replStreamBeforeReplies) this.node.replyQueue.replicate = this.writeAhead;
+    this.node.replyQueue.replicate = this.writeAhead;
     if (this.isScheduled) return;
     this.isScheduled = true;
     this.node.host.endOfIteration(this.pump);

@@ -1,8 +1,4 @@
-/**
- * A lesson in which two replicas request votes in the same epoch and each gets half of the votes. About one seed in
- * five produces such a tie. If a simulator change removes the tie from this seed, use the next seed that produces a
- * tie.
- */
+/** A lesson in which two replicas request votes in the same epoch and each gets half of the votes. */
 import type { Snapshot } from '../playback/types.js';
 import type { Lesson } from './lesson.js';
 import { correct, incorrect, killed } from './checks.js';
@@ -19,6 +15,11 @@ import {
 } from './helpers.js';
 
 const CANDIDATES = ['7004', '7007'] as const;
+/**
+ * Few runs split the vote, and the time of the kill selects one that does. The seed cannot, because existing links
+ * contain it. If a change to the traffic removes the tie, the lesson's test prints a new value.
+ */
+const KILL_AT_MS = 800;
 
 function isTie(snapshot: Snapshot): boolean {
   const [one, other] = CANDIDATES.map((name) => nodeOf(snapshot, name).election);
@@ -42,6 +43,8 @@ export const TIE: Lesson = {
       facts: ['offset'],
       actions: [],
       ...FIXED_DURATION,
+      until: after(KILL_AT_MS),
+      withinMs: KILL_AT_MS,
     },
     {
       leadIn: '7001 is killed, and the others wait for its PONG.',

@@ -9,6 +9,9 @@
  */
 import type { Action, ActionKind, Scenario, SlotRange, Step } from './types.js';
 
+/** Two runs of a link are identical only if this version is the same. */
+export { SEXTET_VERSION } from '../../base/version.js';
+
 interface LinkFields extends Scenario {
   readonly atMs: number;
 }

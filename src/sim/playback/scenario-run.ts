@@ -39,14 +39,6 @@ const CONF: readonly string[] = [
   'repl-timeout 10',
   'repl-diskless-sync-delay 0',
   'appendonly no',
-  // The lab never reuses an address, so this check is not needed. Enabling it would add a request and change the
-  // checksum of every v1 lab link.
-  'cluster-verify-primary-id no',
-  // The order in which a node writes to its sockets determines the simulated latencies, so this setting affects the
-  // checksum too.
-  'repl-stream-before-replies no',
-  // A full sync sends the memory usage of the primary in the `used-mem` field of its RDB file.
-  'short-entry-header no',
 ];
 
 /** An ACL rule that rejects scripts. It is used when no Lua module is available. */

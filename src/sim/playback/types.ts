@@ -5,7 +5,9 @@
  *      ▲                         │
  *      └──────── Action ◀────────┘   an action creates a new scenario that diverges from that time
  *
- * A scenario produces the same run, byte for byte, on every machine. All types can be copied with `structuredClone`
+ * Within one release, a scenario produces the same run, byte for byte, on every machine.
+ *
+ * All types can be copied with `structuredClone`
  * and, except for packet bytes, serialized as JSON. Live mode sends them over HTTP, so their field names must not
  * change. Nodes are named after their ports. Times are milliseconds since the start of the run, when the cluster has
  * already been formed.
@@ -26,7 +28,7 @@ export interface Scenario {
   readonly conf: readonly string[];
   /**
    * With `redis-cli`, the primaries get the slot ranges that `redis-cli --cluster create` and `sextet up` assign. New
-   * runs set this field. Links without it round the boundaries down, which keeps their checksums.
+   * runs set this field. Links without it round the boundaries down, and their actions can depend on who owns a slot.
    */
   readonly slotSplit?: 'redis-cli';
   /** The number of sentinels. If set, the nodes are one primary and its replicas, outside cluster mode. */

@@ -3,12 +3,11 @@
  *
  *      12.345  7004  Starting a failover election for epoch 7.            a log line
  *      12.345  7004  FAILOVER_AUTH_REQUEST epoch 7 → 7001 7002            a bus packet (heartbeats are omitted)
- *      12.000   ·    7001 is killed and stays down for 6.0 s                            a note from the simulator
+ *      12.000   ·    7001 is killed and stays down for 6.0 s              a note from the simulator
  *
  * Formatting trace lines takes longer than the run itself, so tracing is off by default. Rerun a seed to get its trace.
  *
- * Log lines and notes are included in the checksum. Rewording a line that a lab run can produce therefore changes the
- * checksum of existing lab links.
+ * The checksum covers the network traffic and its timing, but no log lines or notes.
  */
 import type { LogLevel } from '../../base/host.js';
 import { decodePacket, type Packet } from '../../gossip/bus/packet-codec.js';
@@ -47,10 +46,6 @@ export class Trace {
       for (let i = 0; i < bytes.length; i++) this.sum = Math.imul(this.sum ^ (bytes[i] ?? 0), PRIME);
   }
 
-  private mixText(text: string): void {
-    for (let i = 0; i < text.length; i++) this.sum = Math.imul(this.sum ^ text.charCodeAt(i), PRIME);
-  }
-
   // ── trace lines ───────────────────────────────────────────────────────────
 
   /** Prints `name` in place of this node ID from now on. */
@@ -59,12 +54,10 @@ export class Trace {
   }
 
   log(machine: Machine, level: LogLevel, text: string): void {
-    this.mixText(text);
     if (this.isEnabled && level !== 'debug' && level !== 'verbose') this.addLine(machine.name, text);
   }
 
   note(text: string): void {
-    this.mixText(text);
     if (this.isEnabled) this.addLine(' ·  ', text);
   }
 

@@ -3,9 +3,8 @@ import type { Lesson } from '../../../src/sim/lessons/lesson.js';
 import { LESSONS } from '../../../src/sim/lessons/table.js';
 import { Playback } from '../../../src/sim/playback/playback.js';
 import { SERVICES } from '../../../src/sim/playback/services/all.js';
-import type { Action, Mark, MarkKind, NodeSnapshot, Scenario, Snapshot } from '../../../src/sim/playback/types.js';
+import type { Action, Mark, MarkKind, NodeSnapshot, Snapshot } from '../../../src/sim/playback/types.js';
 
-const OPTIONS = { lessons: LESSONS, lua: null, services: SERVICES };
 const TICK_MS = 100;
 const VERDICT_WITHIN_MS = 12_000;
 
@@ -13,15 +12,19 @@ export class LessonDriver {
   readonly lesson: Lesson;
   readonly marks: Mark[] = [];
   atMs = 0;
-  private readonly scenario: Scenario;
   private playback: Playback;
 
-  constructor(name: string, seed = LESSONS.find((lesson) => lesson.name === name)?.setup.seed ?? 1) {
-    this.lesson = LESSONS.find((lesson) => lesson.name === name) as Lesson;
-    this.scenario = { ...this.lesson.setup, seed, lesson: name, steps: [] };
-    this.playback = new Playback(this.scenario, OPTIONS);
+  constructor(name: string, changes: Partial<Lesson> = {}) {
+    this.lesson = { ...(LESSONS.find((lesson) => lesson.name === name) as Lesson), ...changes };
+    this.playback = this.open();
     const longestMs = this.lesson.scenes.reduce((sum, { withinMs }) => sum + withinMs + TICK_MS, 0);
     while (!this.isOver && this.atMs < longestMs) this.pass(TICK_MS);
+  }
+
+  private open(): Playback {
+    const { lesson } = this;
+    const scenario = { ...lesson.setup, lesson: lesson.name, steps: [] };
+    return new Playback(scenario, { lessons: [lesson], lua: null, services: SERVICES });
   }
 
   /** Whether all scenes have finished. */
@@ -76,7 +79,7 @@ export class LessonDriver {
   rewind(): void {
     this.atMs = this.starts.at(-1) ?? 0;
     this.marks.length = 0;
-    this.playback = new Playback(this.scenario, OPTIONS);
+    this.playback = this.open();
     this.pass(0);
   }
 

@@ -5,7 +5,8 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { LESSONS } from '../../../src/sim/lessons/table.js';
-import { join, kill, split, start, type } from '../../../src/sim/lessons/helpers.js';
+import { TIE } from '../../../src/sim/lessons/tie.js';
+import { after, join, kill, split, start, type } from '../../../src/sim/lessons/helpers.js';
 import type { Action, Snapshot } from '../../../src/sim/playback/types.js';
 import { LessonDriver } from './lesson-driver.js';
 
@@ -13,9 +14,12 @@ const TEACHING = readFileSync(new URL('../../../docs/TEACHING.md', import.meta.u
 
 const nodeIn = ({ nodes }: Snapshot, name: string) => nodes.find((node) => node.name === name)!;
 
-/** Finds a new seed for `src/sim/lessons/tie.ts` when the current one no longer splits the vote. */
-function seedWithTie(): number {
-  for (let seed = 1; ; seed++) if (new LessonDriver('tie', seed).isOver) return seed;
+/** Finds a new `KILL_AT_MS` for `src/sim/lessons/tie.ts` when the current one no longer splits the vote. */
+function timeWithTie(): number | null {
+  const [first, ...rest] = TIE.scenes;
+  for (let ms = 600; ms <= 5000; ms += 100)
+    if (new LessonDriver('tie', { scenes: [{ ...first!, until: after(ms), withinMs: ms }, ...rest] }).isOver) return ms;
+  return null;
 }
 
 /** The assertions for each lesson, and for further experiments after it. */
@@ -234,7 +238,8 @@ describe('lessons', () => {
     'lesson %s finishes, and the cluster behaves as its text and its question describe',
     (name) => {
       const driver = new LessonDriver(name);
-      if (name === 'tie' && !driver.isOver) expect.fail(`The vote is no longer split. Use seed ${seedWithTie()}.`);
+      if (name === 'tie' && !driver.isOver)
+        expect.fail(`The vote is no longer split. Set KILL_AT_MS to ${timeWithTie()}.`);
       expect(driver.marks.filter(({ kind }) => kind === 'refusal')).toEqual([]);
       expect(driver.isOver).toBe(true);
       const { title, summary, scenes, question } = driver.lesson;

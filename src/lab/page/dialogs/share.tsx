@@ -4,7 +4,7 @@
  */
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { linkOf } from '../../../sim/playback/link.js';
+import { linkOf, SEXTET_VERSION } from '../../../sim/playback/link.js';
 import { Dialog } from '../dialog.js';
 import type { Lab } from '../lab.js';
 
@@ -40,7 +40,8 @@ export function Share({ lab, onClose }: { lab: Lab; onClose: () => void }): JSX.
         )}
       </form>
       <p class="muted">
-        Checksum so far: <output aria-label="Checksum">{checksum}</output>
+        Checksum so far: <output aria-label="Checksum">{checksum}</output> (sextet {SEXTET_VERSION}). Another version
+        applies the same actions, but its timing and checksum can differ.
       </p>
     </Dialog>
   );
