@@ -63,6 +63,11 @@ export function judgeHealth(c: HealthInput): ClusterHealth {
   return { state: 'ok' };
 }
 
+/** True while a primary cannot know whether a replica has replaced it, or is about to. */
+export function mayBeReplaced(health: ClusterHealth): boolean {
+  return health.state === 'fail' && health.why !== 'slots-unassigned' && health.why !== 'slot-owner-failed';
+}
+
 /** Describes why the cluster is down, for CLUSTER EXPLAIN. */
 export function describeNotServing(reason: NotServing): string {
   switch (reason.why) {

@@ -50,7 +50,8 @@ export interface Facts {
   readonly outranksPeer: boolean;
   /**
    * False while a transaction or script is partly executed. Also false on the source while a DEBUG switch holds the
-   * handoff back, and on the target during a pause, in which one of its replicas may be taking over.
+   * handoff back or a replica with newer data may be replacing it, and on the target during a pause, in which one of
+   * its replicas may be taking over.
    */
   readonly mayHandOff: boolean;
   /** False while a new config epoch would also take back slots that another job may have handed off. */

@@ -8,6 +8,7 @@
  */
 import type { Timer } from '../../../base/host.js';
 import type { MigrationSwitches } from '../../../commands/cluster/api.js';
+import { mayBeReplaced } from '../../../gossip/members/coverage.js';
 import { hasAnswered, hasQuorum, type Probe } from '../../../gossip/slot-handoff.js';
 import type { Request } from '../../../resp/request.js';
 import { type Channel, type Failure, type States, slotsOf } from '../../../slots/atomic/dialect.js';
@@ -202,9 +203,9 @@ export class JobRunner {
     const { node, probe, peerId, job, isValkey } = this;
     const { preventsPause, failpoint } = this.owner.debug;
     const isSwitchedOff = preventsPause || (failpoint?.side === 'source' && failpoint.state === 'handoff-prep');
-    const isHeldBack = job.spec.side === 'source' ? isSwitchedOff : node.checks.pause !== null;
+    const { view, role, health } = this.membership.cluster;
+    const isHeldBack = job.spec.side === 'source' ? isSwitchedOff || mayBeReplaced(health) : node.checks.pause !== null;
     const { config } = node;
-    const { view, role } = this.membership.cluster;
     const maxLagBytes = isValkey
       ? config.slotMigrationMaxFailoverReplBytes
       : config.clusterSlotMigrationHandoffMaxLagBytes;
