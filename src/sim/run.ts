@@ -7,15 +7,19 @@
  */
 import { Random } from './random.js';
 import { describeFault, type Fault } from './faults/fault.js';
-import { SimClient } from './clients/client.js';
+import type { ProfileName } from '../base/profiles.js';
+import { AtomicMigrator } from './clients/atomic-migrator.js';
+import { SimClient, type ClientOptions } from './clients/client.js';
 import { Ledger } from './clients/ledger.js';
 import { SlotMigrator } from './clients/slot-migrator.js';
 import { FaultInjector } from './faults/injector.js';
+import { drawMigrationFaults } from './faults/migration-plan.js';
 import { drawFaults, drawUnknownWrites } from './faults/plan.js';
 import { watchInvariants } from './invariants/all.js';
 import type { DataWatcher } from './invariants/data.js';
+import { checkNoLeftovers } from './invariants/handoffs.js';
 import { checkSteadyState } from './invariants/steady-state.js';
-import { confFor, NODE_TIMEOUT_MS, type RunShape } from './setting.js';
+import { NODE_TIMEOUT_MS, type RunShape, settingFor } from './setting.js';
 import { addMachines, agree, formCluster, clusterViewOf, type ClusterShape } from './simulation/formation.js';
 import type { Machine } from './simulation/machine.js';
 import { type Violation, Simulation } from './simulation/simulation.js';
@@ -29,6 +33,7 @@ export interface RunOptions extends RunShape {
 
 export interface RunResult {
   readonly seed: number;
+  readonly compat: ProfileName;
   readonly violation: Violation | null;
   readonly faults: readonly Fault[];
   readonly checksum: string;
@@ -65,24 +70,30 @@ export function run(options: RunOptions): RunResult {
   const ledger = new Ledger();
   const migrator = new SlotMigrator(sim, ledger);
   const data = watchInvariants(sim, ledger, migrator, { nodeTimeoutMs: NODE_TIMEOUT_MS });
-  const machines = createCluster(sim, options);
-  const clients = Array.from({ length: CLIENTS }, (_, i) => makeClient(sim, i, ledger, data, options.replicasEach));
+  const { compat, conf, kinds, isAtomic } = settingFor(options);
+  const operator = isAtomic ? new AtomicMigrator(sim) : migrator;
+  sim.trace.note(`configuration: ${conf.join(', ')}`);
+  const machines = createCluster(sim, options, conf);
+  const clients = Array.from({ length: CLIENTS }, (_, i) =>
+    makeClient(sim, i, ledger, data, { kinds, waitFor: options.replicasEach }),
+  );
   for (const client of clients) client.start();
   const injector = new FaultInjector(sim);
-  injector.onReshard = (slots, from, to) => migrator.move(slots, sim.machine(from), sim.machine(to));
+  injector.onReshard = (slots, from, to) => operator.move(slots, sim.machine(from), sim.machine(to));
   const context = {
     machines: machines.map(({ name }) => name),
     others: [...clients.map(({ name }) => name), migrator.name],
     primaries: machines.slice(0, options.primaries).map(({ name }) => name),
     chaosMs: options.chaosMs,
     nodeTimeoutMs: NODE_TIMEOUT_MS,
-    hasAof: confFor(options.seed).includes('appendonly yes'),
+    hasAof: conf.includes('appendonly yes'),
   };
   const faults =
     options.faults ??
     [
       ...drawFaults(new Random(options.seed, 2), context),
       ...drawUnknownWrites(new Random(options.seed, 41), context),
+      ...drawMigrationFaults(new Random(options.seed, 42), context, isAtomic),
     ].sort((a, b) => a.atMs - b.atMs);
   injector.schedule(faults);
   sim.pass(options.chaosMs);
@@ -90,13 +101,15 @@ export function run(options: RunOptions): RunResult {
   sim.trace.note('fault injection ends');
   const hasConverged = sim.passUntil(() => agree(machines), convergenceMs(options.primaries));
   if (!hasConverged) sim.violate('37: the cluster converges', describeViews(machines));
-  drain(sim, migrator, clients);
+  drain(sim, operator, clients);
   data.checkAll();
   checkSteadyState(sim, ledger);
-  if (options.replicasEach > 1) orphan(sim, injector);
+  if (isAtomic) checkNoLeftovers(sim);
+  if (options.replicasEach > 1 && !conf.includes('cluster-allow-replica-migration no')) orphan(sim, injector);
   else if (new Random(options.seed, 5).chance(MASS_FAILURE_SHARE)) killMinorityOfPrimaries(sim, injector, ledger, data);
   return {
     seed: options.seed,
+    compat,
     violation: sim.violation,
     faults,
     checksum: sim.trace.checksum,
@@ -107,8 +120,7 @@ export function run(options: RunOptions): RunResult {
   };
 }
 
-function createCluster(sim: Simulation, { seed, primaries, replicasEach, compat }: RunOptions): Machine[] {
-  const conf = [`compat ${compat ?? 'redis-7.0'}`, ...confFor(seed)];
+function createCluster(sim: Simulation, { primaries, replicasEach }: RunOptions, conf: readonly string[]): Machine[] {
   const shape: ClusterShape = { primaries, replicasEach, firstPort: FIRST_PORT, conf };
   const machines = addMachines(sim, shape);
   if (!formCluster(sim, machines, shape)) sim.violate('37: a cluster forms', 'the nodes do not agree');
@@ -116,7 +128,7 @@ function createCluster(sim: Simulation, { seed, primaries, replicasEach, compat 
   return machines;
 }
 
-function drain(sim: Simulation, migrator: SlotMigrator, clients: readonly SimClient[]): void {
+function drain(sim: Simulation, migrator: SlotMigrator | AtomicMigrator, clients: readonly SimClient[]): void {
   migrator.finish();
   if (!sim.passUntil(() => migrator.isIdle, MOVES_MS))
     sim.violate('37: slot migrations finish', 'a migration did not finish');
@@ -173,13 +185,19 @@ function killMinorityOfPrimaries(sim: Simulation, injector: FaultInjector, ledge
   if (lost > 0) sim.violate('28: replicated writes survive', `${lost} writes were lost`);
 }
 
-function makeClient(sim: Simulation, index: number, ledger: Ledger, data: DataWatcher, waitFor: number): SimClient {
+function makeClient(
+  sim: Simulation,
+  index: number,
+  ledger: Ledger,
+  data: DataWatcher,
+  load: Pick<ClientOptions, 'kinds' | 'waitFor'>,
+): SimClient {
   const replicasOf = (name: string): number => {
     const view = sim.machine(name).node?.membership?.cluster.view;
     return view === undefined ? 0 : view.table.replicasOf(view.me).length;
   };
   return new SimClient(sim, `client-${index + 1}`, index, ledger, {
-    waitFor,
+    ...load,
     replicasOf,
     onWaited: (write, count, askedAtMs) => data.waited(write, count, askedAtMs),
     onRead: (key, found) => data.read(key, found),

@@ -4,7 +4,8 @@
  * Both are derived from the seed with separate random generators, so changing the configuration does not change the
  * faults.
  */
-import type { ProfileName } from '../base/profiles.js';
+import { PROFILE_NAMES, PROFILES, type ProfileName } from '../base/profiles.js';
+import type { KeyKind } from './clients/ledger.js';
 import { Random } from './random.js';
 
 export const NODE_TIMEOUT_MS = 1000;
@@ -24,7 +25,7 @@ export interface RunShape {
   readonly primaries: number;
   readonly replicasEach: number;
   readonly chaosMs: number;
-  /** The profile of all nodes. */
+  /** The profile of all nodes. Default: drawn from the seed. */
   readonly compat?: ProfileName | undefined;
 }
 
@@ -66,11 +67,50 @@ const OPTIONAL_DIRECTIVES: readonly (readonly [share: number, lines: readonly st
   [0.15, ['repl-diskless-load swapdb']],          // the old data is kept while loading
 ];
 
-/** Returns the redis.conf lines for a seed. All nodes of a run use the same configuration. */
+/** Returns a seed's redis.conf lines for persistence and replication. They are valid in every profile. */
 export function confFor(seed: number): string[] {
   const random = new Random(seed, 4);
   const files = drawRow(FILES, random);
-  return [...CONF, ...files, ...OPTIONAL_DIRECTIVES.flatMap(([share, lines]) => (random.chance(share) ? lines : []))];
+  return [...CONF, ...files, ...drawLines(OPTIONAL_DIRECTIVES, random)];
+}
+
+// biome-ignore format: a table
+const CLUSTER_DIRECTIVES: typeof OPTIONAL_DIRECTIVES = [
+  [0.25, ['cluster-allow-replica-migration no']],
+  [0.30, ['rdb-key-save-delay 10000']],           // clients write during snapshots, full syncs and slot exports
+  [0.30, ['hash-max-listpack-entries 4']],        // hashes change their encoding
+];
+
+const MODULES_SHARE = 0.5;
+const ATOMIC_SHARE = 0.7;
+
+/** What a cluster run uses. All its nodes have the same configuration. */
+export interface Setting {
+  readonly compat: ProfileName;
+  readonly conf: readonly string[];
+  /** The kinds of keys that clients create. A repeated kind is more frequent. */
+  readonly kinds: readonly KeyKind[];
+  /** True if slots migrate atomically. A run uses one method, because a node refuses to mix them. */
+  readonly isAtomic: boolean;
+}
+
+/** Naming the profile that the seed would draw does not change the run. */
+export function settingFor({ seed, compat: named }: Pick<RunShape, 'seed' | 'compat'>): Setting {
+  const random = new Random(seed, 6);
+  const drawn = random.pick(PROFILE_NAMES);
+  const compat = named ?? drawn;
+  const conf = [`compat ${compat}`, ...confFor(seed), ...drawLines(CLUSTER_DIRECTIVES, random)];
+  const kinds: KeyKind[] = ['register', 'register', 'list', 'list', 'deleted', 'volatile'];
+  if (compat !== 'redis-7.0') kinds.push('hash', 'hash');
+  if (random.chance(MODULES_SHARE)) {
+    conf.push('loadmodule rejson.so', 'loadmodule redisbloom.so');
+    kinds.push('json', 'json', 'bloom');
+  }
+  return { compat, conf, kinds, isAtomic: random.chance(ATOMIC_SHARE) && PROFILES[compat].slotMigration !== null };
+}
+
+function drawLines(table: typeof OPTIONAL_DIRECTIVES, random: Random): string[] {
+  return table.flatMap(([share, lines]) => (random.chance(share) ? lines : []));
 }
 
 function drawRow<T>(table: readonly (readonly [share: number, row: T])[], random: Random): T {

@@ -2,13 +2,14 @@
  * Mutation test of the simulator's invariants. Each row injects a protocol bug into a temporary bundle, then runs seeds
  * until the simulator reports a violation.
  *
- *   src/ ──esbuild, one string replaced──▶ temporary bundle ──▶ seed 1, 2, 3 … ──▶ invariant violated
+ *   src/ ──esbuild, one string replaced──▶ temporary bundle ──▶ the row's seed … ──▶ invariant violated
  *
- *   node test/mutation/mutations.mjs                 all rows, up to 50 seeds each
+ *   node test/mutation/mutations.mjs                 all rows
  *   node test/mutation/mutations.mjs vote psync      rows whose name or file contains one of these words
- *   node test/mutation/mutations.mjs --from 51       other seeds
+ *   node test/mutation/mutations.mjs --from 51       start at this seed instead of each row's own
  *
- * Not part of `npm test`, because it runs hundreds of simulations. See docs/SIMULATOR.md.
+ * A change to the simulator can make a row's seed miss its bug. The search then goes on with the following seeds, and
+ * prints the one to put into the row. See docs/SIMULATOR.md.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -18,7 +19,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { bundleWith } from './bundle.mjs';
 import { chosenRows, proveRows } from './exchange.mjs';
 
-const SEEDS = 50;
+const SEEDS = 1000;
 /** A mutated node can loop forever. */
 const LIMIT_MS = 40 * 60_000;
 
@@ -33,32 +34,42 @@ const CHILD = '--child';
 
 // biome-ignore format: a table
 const MUTATIONS = [
-  // name, file, original, replacement, and a scenario if random seeds rarely trigger the bug
-  ['second-vote',                'gossip/failover/vote.ts',                        'voter.lastVoteEpoch >= voter.currentEpoch',      'false'],
-  ['collision-stays',            'gossip/epochs.ts',                      '!mustBumpEpoch(state.me, sender)',                  'true'],
-  ['psync-past-the-fork',        'replication/psync.ts',                  'offset > history.secondOffset',                        'false'],
-  ['vote-sent-before-saved',     'gossip/failover/voter.ts',              'ctx.saveDurably(`a vote',                       'ctx.save(`a vote'],
-  ['candidacy-before-saved',     'gossip/failover/candidate.ts',          'ctx.saveDurably(`a candidacy',                  'ctx.save(`a candidacy'],
-  ['fail-without-majority',      'gossip/members/failure.ts',             'agreeing < state.quorum()',                      'agreeing < 1'],
-  ['fail-undone-at-once',        'gossip/members/failure.ts',             'state.slotCount(node) === 0',                    'true'],
+  // name, file, original, replacement, and a seed that catches the bug, or a scenario if seeds rarely do
+  ['second-vote',                'gossip/failover/vote.ts',                        'voter.lastVoteEpoch >= voter.currentEpoch',      'false', 1],
+  ['collision-stays',            'gossip/epochs.ts',                      '!mustBumpEpoch(state.me, sender)',                  'true', 1],
+  ['psync-past-the-fork',        'replication/psync.ts',                  'offset > history.secondOffset',                        'false', 1],
+  ['vote-sent-before-saved',     'gossip/failover/voter.ts',              'ctx.saveDurably(`a vote',                       'ctx.save(`a vote', 1],
+  ['candidacy-before-saved',     'gossip/failover/candidate.ts',          'ctx.saveDurably(`a candidacy',                  'ctx.save(`a candidacy', 1],
+  ['fail-without-majority',      'gossip/members/failure.ts',             'agreeing < state.quorum()',                      'agreeing < 1', 1],
+  ['fail-undone-at-once',        'gossip/members/failure.ts',             'state.slotCount(node) === 0',                    'true', 1],
   ['update-ignored',             'gossip/slot-claims.ts',                 '!node || node.inHandshake',                      'true || !node || node.inHandshake', 'redis-9548'],
-  ['tie-of-claims-wins',         'gossip/slot-claims.ts',                 'claimEpoch > slot.owner.configEpoch',            'claimEpoch >= slot.owner.configEpoch'],
-  ['overtaken-heartbeat',        'gossip/process-heartbeat.ts',                     'header.currentEpoch < member.heardEpoch',          'false'],
-  ['one-vote-less',              'gossip/failover/election.ts',                    "votes >= quorum) return { next: 'promote'",      "votes >= quorum - 1) return { next: 'promote'"],
-  ['no-data-age-limit',          'gossip/failover/election.ts',                    'ageMs > limitMs ?',                              'ageMs < 0 ?'],
-  ['rank-ignored',               'gossip/failover/candidate.ts',          'node.replOffset > offset).length',               'node.replOffset > offset).length * 0'],
-  ['minority-serves',            'gossip/members/coverage.ts',            'c.reachableVoters < quorum',                     'false'],
-  ['sleeper-serves',             'gossip/members/coverage.ts',            "c.role === 'primary' && c.stall",                'false && c.stall'],
-  ['importing-without-asking',   'slots/redirect.ts',                     '!request.asking',                                'false'],
-  ['wait-counts-stale-acks',     'replication/primary.ts',                'replica.ackedOffset >= offset',                     'true'],
-  ['same-history-after-rise',    'replication/history.ts',                'this.id = this.generateId();\n  }\n\n  /** Adopts', '}\n\n  /** Adopts'],
-  ['empty-primary-empties',      'gossip/failover/rescue.ts',             "if (keysHeld === 0)",                            "if (keysHeld >= 0)"],
+  ['tie-of-claims-wins',         'gossip/slot-claims.ts',                 'claimEpoch > slot.owner.configEpoch',            'claimEpoch >= slot.owner.configEpoch', 1],
+  ['overtaken-heartbeat',        'gossip/process-heartbeat.ts',                     'header.currentEpoch < member.heardEpoch',          'false', 1],
+  ['one-vote-less',              'gossip/failover/election.ts',                    "votes >= quorum) return { next: 'promote'",      "votes >= quorum - 1) return { next: 'promote'", 1],
+  ['no-data-age-limit',          'gossip/failover/election.ts',                    'ageMs > limitMs ?',                              'ageMs < 0 ?', 1],
+  ['rank-ignored',               'gossip/failover/candidate.ts',          'isBetter(node)).length',                         'isBetter(node)).length * 0', 1],
+  ['minority-serves',            'gossip/members/coverage.ts',            'c.reachableVoters < quorum',                     'false', 1],
+  ['sleeper-serves',             'gossip/members/coverage.ts',            "c.role === 'primary' && c.stall",                'false && c.stall', 1],
+  ['importing-without-asking',   'slots/redirect.ts',                     '!request.asking',                                'false', 1],
+  ['wait-counts-stale-acks',     'replication/primary.ts',                'replica.ackedOffset >= offset',                     'true', 1],
+  ['same-history-after-rise',    'replication/history.ts',                'this.id = this.generateId();\n  }\n\n  /** Adopts', '}\n\n  /** Adopts', 1],
+  ['empty-primary-empties',      'gossip/failover/rescue.ts',             "if (keysHeld === 0)",                            "if (keysHeld >= 0)", 1],
   ['empty-heir-empties',         'gossip/failover/rescue.ts',             '!isSuccessorThatLostData(input)',                        'true', 'empty-heir'],
   ['deleted-keys-return',        'gossip/failover/rescue.ts',             'input.emptiedEpoch > input.dataEpoch',           'false', 'rightly-empty'],
-  ['always-is-not-synced',       'node/persistence/aof/append-log.ts',    'monotonicMs();\n    try {',                       'monotonicMs();\n    if (since < 0) try {'],
-  ['everysec-is-never',          'node/persistence/aof/append-log.ts',    'this.seconds > this.syncedAt',                   'false'],
-  ['manifest-is-not-synced',     'base/host.ts',                          'file.sync();\n  } finally',                      '\n  } finally'],
-  ['orphan-stays-alone',         'gossip/failover/replica-migration.ts',  '!verdict.go',                                    'true'],
+  ['always-is-not-synced',       'node/persistence/aof/append-log.ts',    'monotonicMs();\n    try {',                       'monotonicMs();\n    if (since < 0) try {', 1],
+  ['everysec-is-never',          'node/persistence/aof/append-log.ts',    'this.seconds > this.syncedAt',                   'false', 1],
+  ['manifest-is-not-synced',     'base/host.ts',                          'file.sync();\n  } finally',                      '\n  } finally', 1],
+  ['orphan-stays-alone',         'gossip/failover/replica-migration.ts',  '!verdict.go',                                    'true', 1],
+  ['export-while-loading',       'node/cluster/slot-migration/slot-migrations.ts', 'this.node.replication.loading !== null', 'false', 1],
+  ['slot-deleted-while-loading', 'node/node.ts',                          'this.loading.defersDeletion(slots)',             'false', 1],
+  ['claim-before-replicas',      'node/cluster/slot-migration/job-runner.ts', 'ids.length === 0',                           'true', 1],
+  ['shard-id-ignored',           'base/profiles.ts',                      'shardFailovers:              [false,         true,', 'shardFailovers: [false, false,', 1],
+  ['small-load-refuses',         'node/persistence/load-wait.ts',         'this.isActive || this.isLarge(bytes)',           'true', 1],
+  ['restarted-source-grants',    'node/cluster/slot-migration/job-runner.ts', ' || mayBeReplaced(health)',                  '', 1],
+  ['failed-import-stays',        'node/cluster/slot-migration/slot-migrations.ts', 'failure !== null && isPrimary',         'false', 1],
+  ['field-ttl-saved-late',       'persistence/rdb-values.ts',             'values.members.expireAt(m))',                    'values.members.expireAt(m) + 1)', 1],
+  ['filter-count-not-saved',     'keyspace/types/bloom/bloom-filters.ts', 'of [items, layers.length',                       'of [0, layers.length', 1],
+  ['document-saved-empty',       'keyspace/types/json/json-type.ts',      'copyOf(text.u8, 0, text.length)',                "Buffer.from('[]')", 1],
 ];
 
 if (process.argv[2] === CHILD) await hunt(process.argv[3], Number(process.argv[4]), process.argv[5]);
@@ -79,12 +90,12 @@ async function hunt(path, from, scenario) {
 
 async function proveAll(args) {
   const option = args.indexOf('--from');
-  const from = option < 0 ? 1 : Number(args.splice(option, 2)[1]);
+  const from = option < 0 ? null : Number(args.splice(option, 2)[1]);
   const folder = mkdtempSync(join(tmpdir(), 'sextet-mutations-'));
   await proveRows(chosenRows(MUTATIONS, args), async (row) => {
     const bundle = join(folder, `${row[0]}.mjs`);
     await bundleWith(row, ENTRY, bundle);
-    const { seed, rule } = caughtIn(bundle, from, row[4]);
+    const { seed, rule } = typeof row[4] === 'string' ? caughtIn(bundle, 0, row[4]) : caughtIn(bundle, from ?? row[4]);
     return seed === null ? { missedAs: rule } : { by: `${String(seed).padStart(10)}  ${rule}` };
   });
   rmSync(folder, { recursive: true });

@@ -14,8 +14,9 @@ import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import type { Endpoint } from '../simulation/endpoint.js';
 import type { Party } from '../simulation/network.js';
 import type { Simulation } from '../simulation/simulation.js';
-import { type Key, type KeyKind, type Ledger, TTL_MS, type WriteOrigin, TAGS, type Write } from './ledger.js';
+import { type Key, type KeyKind, type Ledger, type WriteOrigin, TAGS, type Write } from './ledger.js';
 import { SimConnection } from './connection.js';
+import { FORMATS } from './values.js';
 
 const THINK_MS = [10, 120] as const;
 const RETRY_MS = [20, 150] as const;
@@ -23,9 +24,9 @@ const TIMEOUT_MS = [400, 1500] as const;
 const WAIT_MS = 300;
 const KEYS = 12;
 const MAX_TRIES = 40;
-const KINDS: readonly KeyKind[] = ['register', 'register', 'list', 'list', 'deleted', 'volatile'];
 
 export interface ClientOptions {
+  readonly kinds: readonly KeyKind[];
   /** The number of replicas to pass to WAIT. With 0, the client never sends WAIT. */
   readonly waitFor: number;
   /** Returns how many replicas a machine has, including failed replicas. */
@@ -100,7 +101,7 @@ export class SimClient implements Party {
     if (this.isStopped || this.request !== null) return;
     const key = this.random.chance(0.2) ? this.anyKey() : null;
     if (key === null) return this.write(this.ownKey());
-    this.begin(['GET', key.name], key, null, this.random.chance(0.3) ? this.randomAddress() : null);
+    this.begin(FORMATS[key.kind].read(key), key, null, this.random.chance(0.3) ? this.randomAddress() : null);
   }
 
   private anyKey(): Key | null {
@@ -112,7 +113,7 @@ export class SimClient implements Party {
     const key = this.keys[at];
     if (key !== undefined && !key.isRetired) return key;
     const name = `${this.name}:${this.random.pick(TAGS)}:${++this.keyCount}`;
-    const fresh = this.ledger.newKey(name, this.random.pick(KINDS));
+    const fresh = this.ledger.newKey(name, this.random.pick(this.options.kinds));
     this.keys[at] = fresh;
     return fresh;
   }
@@ -122,10 +123,7 @@ export class SimClient implements Party {
     const write = this.ledger.begin(key, isRemoval, this.sim.clock.now);
     if (isRemoval) key.isRetired = true;
     const { token } = write;
-    if (token === null) this.begin(['DEL', key.name], key, write);
-    else if (key.kind === 'list') this.begin(['APPEND', key.name, `;${token}`], key, write);
-    else if (key.kind === 'volatile') this.begin(['SET', key.name, token, 'PX', String(TTL_MS)], key, write);
-    else this.begin(['SET', key.name, token], key, write);
+    this.begin(token === null ? ['DEL', key.name] : FORMATS[key.kind].write(key, token), key, write);
   }
 
   // ── sending a request ─────────────────────────────────────────────────────
@@ -177,7 +175,7 @@ export class SimClient implements Party {
     if (reply instanceof ReplyError) return this.onErrorReply(request, reply);
     const { write, key } = request;
     if (write === null) {
-      this.options.onRead(key, reply === null ? null : String(reply));
+      this.options.onRead(key, reply === null ? null : FORMATS[key.kind].parse(reply));
       return this.scheduleNext(); // the reply may come from a replica, so do not update the slot cache
     }
     this.owners.set(key.slot, `${connection.host}:${connection.port}`);
@@ -214,6 +212,12 @@ export class SimClient implements Party {
       if (redirect.kind === 'MOVED') this.owners.set(request.key.slot, address);
       return this.send(request, address, redirect.kind === 'ASK');
     }
+    if (request.key.kind === 'json' && error.text.includes("key that doesn't exist")) {
+      request.key.isRetired = true; // the invariants decide whether the document was allowed to be lost
+      return this.giveUp(request);
+    }
+    if (/^(ERR|WRONGTYPE) /.test(error.text))
+      return this.sim.violate('37: clients get replies', `${request.args.join(' ')} failed: ${error.text}`);
     this.sim.clock.after(this.random.between(...RETRY_MS), () => {
       this.owners.delete(request.key.slot);
       this.send(request, this.randomAddress(), false);

@@ -5,18 +5,24 @@
  *                                   │
  *                                   └── lost in a failover? allowed only with a reason: `excuse`
  *
- * Each key is written by one client, in one of four patterns. Its value then shows which writes were applied:
+ * Each key is written by one client, in one of these patterns. Its value then shows which writes were applied:
  *
  *   register  SET k v1, SET k v2 …        v2: all writes up to v2 were applied
  *   list      APPEND k ";v1", ";v2" …     ";v1;v3": v2 was lost
  *   deleted   SET k v1, DEL k             the key must not reappear
  *   volatile  SET k v1 PX …               the key must be gone after its TTL, even after a failover
+ *   hash      HSETEX k … v1, t2 …         like a list; v1 must keep its expiry time, and t2 must expire
+ *   json      JSON.ARRAPPEND k $ "v2" …   like a list
+ *   bloom     BF.INSERT k ITEMS v1 …      like a list
  *
  * A key whose last write got no reply is not written again, because that write may still be in flight.
  */
 import { keySlot } from '../../slots/key-slot.js';
 
-export type KeyKind = 'register' | 'list' | 'deleted' | 'volatile';
+export type KeyKind = 'register' | 'list' | 'deleted' | 'volatile' | 'hash' | 'json' | 'bloom';
+
+/** The kinds whose value keeps the token of every write. */
+const CUMULATIVE: ReadonlySet<KeyKind> = new Set(['list', 'hash', 'json', 'bloom']);
 
 /**
  * The node instance that executed a write, and the time of execution. The write is lost when that instance exits,
@@ -66,6 +72,13 @@ export const TAG_SLOTS: readonly number[] = TAGS.map((tag) => keySlot(Buffer.fro
 /** The TTL of a volatile key. It is short enough for all such keys to expire before the run ends. */
 export const TTL_MS = 800;
 
+/** The first letter of a hash field that expires after TTL_MS. */
+const SHORT_LIVED = 't';
+
+export function isShortLived(token: string): boolean {
+  return token.startsWith(SHORT_LIVED);
+}
+
 export class Ledger {
   readonly keys: Key[] = [];
   private tokenCount = 0;
@@ -77,7 +90,8 @@ export class Ledger {
   }
 
   begin(key: Key, isRemoval: boolean, atMs: number): Write {
-    const token = isRemoval ? null : `v${++this.tokenCount}`;
+    const prefix = key.kind === 'hash' && this.tokenCount % 3 === 0 ? SHORT_LIVED : 'v';
+    const token = isRemoval ? null : `${prefix}${++this.tokenCount}`;
     const outcome = { state: 'open', served: null, isReplicated: false, excuse: null } as const;
     const write: Write = { key, token, sentAtMs: atMs, isAsking: false, ...outcome };
     key.writes.push(write);
@@ -101,7 +115,7 @@ export class Ledger {
 export function isIn(found: string | null, write: Write): boolean {
   const { key, token } = write;
   if (key.kind === 'volatile') return true; // a missing volatile key may simply have expired
-  if (key.kind === 'list') return token !== null && tokensOf(found).includes(token);
+  if (CUMULATIVE.has(key.kind)) return token !== null && (isShortLived(token) || tokensOf(found).includes(token));
   const last = key.writes.findIndex((other) => other.token === found);
   const index = key.writes.indexOf(write);
   if (found !== null) return last >= index;
@@ -122,7 +136,7 @@ export function whyImpossible(found: string | null, key: Key): string | null {
   if (found === null) return null;
   const possible = key.writes.filter((write) => write.state !== 'refused').map((write) => write.token);
   let at = -1;
-  for (const token of key.kind === 'list' ? tokensOf(found) : [found]) {
+  for (const token of CUMULATIVE.has(key.kind) ? tokensOf(found) : [found]) {
     const next = possible.indexOf(token);
     if (next < 0) return `no client wrote "${token}"`;
     if (next <= at) return `"${token}" is duplicated or out of order`;
@@ -131,6 +145,6 @@ export function whyImpossible(found: string | null, key: Key): string | null {
   return null;
 }
 
-function tokensOf(found: string | null): string[] {
+export function tokensOf(found: string | null): string[] {
   return found === null ? [] : found.split(';').filter((token) => token !== '');
 }

@@ -12,7 +12,9 @@ import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import { type Migration, type MigrationPlan, migrateCommand, migrateSlots } from '../../slots/slot-migration.js';
 import type { Endpoint } from '../simulation/endpoint.js';
 import type { Machine } from '../simulation/machine.js';
+import type { Node } from '../../node/node.js';
 import { readDirectly } from '../invariants/read-directly.js';
+import { storedValue } from './values.js';
 import type { Party } from '../simulation/network.js';
 import type { Simulation } from '../simulation/simulation.js';
 import { isIn, type Key, type Ledger, newestIn } from './ledger.js';
@@ -182,9 +184,11 @@ export class SlotMigrator implements Party {
     name: string,
   ): { key: Key | undefined; onSource: string; onTarget: string } | null {
     if (from.node === null || to.node === null) return null;
-    const [onSource, onTarget] = [readDirectly(from.node, name), readDirectly(to.node, name)];
+    const key = this.ledger.keys.find((known) => known.name === name);
+    const read = (node: Node) => (key === undefined ? readDirectly(node, name) : storedValue(node, key));
+    const [onSource, onTarget] = [read(from.node), read(to.node)];
     if (onSource === null || onTarget === null) return null;
-    return { key: this.ledger.keys.find((known) => known.name === name), onSource, onTarget };
+    return { key, onSource, onTarget };
   }
 
   private completed(move: Move): void {
@@ -200,7 +204,7 @@ export class SlotMigrator implements Party {
    */
   private excuseLostInRestart(key: Key, { from, to }: Move): void {
     if (to.node === null) return;
-    const found = readDirectly(to.node, key.name);
+    const found = storedValue(to.node, key);
     for (const write of key.writes) {
       const isOlder = write.served !== null && write.served.atMs < (from.instance?.startedAt ?? 0);
       if (isOlder && !isIn(found, write)) write.excuse ??= `its slot was migrated from ${from.name}, which had lost it`;

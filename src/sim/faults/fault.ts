@@ -4,6 +4,7 @@
  *
  * Every fault is temporary, so anything that is still broken after the last fault has ended is a bug.
  */
+import type { Phase } from '../../slots/atomic/dialect.js';
 
 export type Fault = { readonly atMs: number } & (
   | { readonly kind: 'cut'; readonly forMs: number; readonly from: readonly string[]; readonly to: readonly string[] }
@@ -41,6 +42,14 @@ export type Fault = { readonly atMs: number } & (
   | { readonly kind: 'clock'; readonly machine: string; readonly byMs: number }
   | { readonly kind: 'full'; readonly forMs: number; readonly machine: string; readonly room: number }
   | { readonly kind: 'slow-sync'; readonly forMs: number; readonly machine: string; readonly syncMs: number }
+  | { readonly kind: 'slow-load'; readonly forMs: number; readonly machine: string; readonly keyMs: number }
+  | {
+      /** Waits until an atomic migration on the machine is in `phase`. The time of `fault` counts from then. */
+      readonly kind: 'in-phase';
+      readonly machine: string;
+      readonly phase: Phase;
+      readonly fault: Fault;
+    }
   | { readonly kind: 'mass'; readonly machines: readonly string[]; readonly downMs: number }
   | { readonly kind: 'reshard'; readonly from: string; readonly to: string; readonly slots: readonly number[] }
   | { readonly kind: 'unknown-write'; readonly machine: string }
@@ -83,6 +92,10 @@ export function describeFault(fault: Fault): string {
       return `the disk of ${fault.machine} has room for ${fault.room} bytes, for ${seconds(fault.forMs)}`;
     case 'slow-sync':
       return `an fsync on ${fault.machine} takes ${fault.syncMs} ms, for ${seconds(fault.forMs)}`;
+    case 'slow-load':
+      return `${fault.machine} needs ${fault.keyMs} ms to load a key, for ${seconds(fault.forMs)}`;
+    case 'in-phase':
+      return `${fault.fault.atMs} ms after phase ${fault.phase} on ${fault.machine}: ${describeFault(fault.fault)}`;
     case 'mass':
       return `${fault.machines.join(' ')} are killed together and stay down for ${seconds(fault.downMs)}`;
     case 'reshard':

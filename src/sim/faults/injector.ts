@@ -10,6 +10,9 @@ import type { Watcher, Simulation } from '../simulation/simulation.js';
 import { describeFault, type Fault } from './fault.js';
 
 const RESTART_MS = 700;
+/** The least that `loading-process-events-interval-bytes` allows, so that a slow load has several steps. */
+const SLOW_LOAD_STEP_BYTES = 1024;
+const LOAD_STEP_BYTES = 512 * 1024;
 
 export class FaultInjector implements Watcher {
   /** How long each machine stays down after its next exit, if a fault has specified a duration. */
@@ -19,6 +22,10 @@ export class FaultInjector implements Watcher {
   private isHealing = false;
   /** Functions that revert the active faults. */
   private readonly reverts = new Set<() => void>();
+  /** The milliseconds per key of the machines that load slowly. */
+  private readonly loadDelays = new Map<Machine, number>();
+  /** The faults that wait for a phase of a migration. */
+  private readonly waiting = new Set<Extract<Fault, { kind: 'in-phase' }>>();
   /** Starts a slot migration. The code that creates the `SlotMigrator` sets this callback. */
   onReshard: (slots: readonly number[], from: string, to: string) => void = () => {};
 
@@ -57,6 +64,31 @@ export class FaultInjector implements Watcher {
     const downMs = this.isHealing ? RESTART_MS : (this.downMs.get(machine) ?? RESTART_MS);
     this.downMs.delete(machine);
     this.bootIn(machine, downMs);
+  }
+
+  booted(machine: Machine): void {
+    const keyMs = this.loadDelays.get(machine) ?? 0;
+    if (keyMs > 0) this.delayLoads(machine, keyMs);
+  }
+
+  ran({ name, node }: Machine): void {
+    const migrations = this.waiting.size === 0 ? undefined : node?.clusterApi?.migrations;
+    if (migrations?.runningJob === undefined) return;
+    const phase = migrations.runnerOf(migrations.runningJob.name)?.job.phase;
+    for (const trigger of this.waiting) {
+      if (trigger.machine !== name || trigger.phase !== phase) continue;
+      this.waiting.delete(trigger);
+      this.schedule([trigger.fault]);
+    }
+  }
+
+  /** Sets the directives directly, because they must apply before a starting node reads its files. */
+  private delayLoads(machine: Machine, keyMs: number): void {
+    this.loadDelays.set(machine, keyMs);
+    const config = machine.node?.config;
+    if (config === undefined) return;
+    const loadingProcessEventsIntervalBytes = keyMs > 0 ? SLOW_LOAD_STEP_BYTES : LOAD_STEP_BYTES;
+    Object.assign(config, { keyLoadDelay: keyMs * 1000, loadingProcessEventsIntervalBytes });
   }
 
   private bootIn(machine: Machine, ms: number): void {
@@ -123,6 +155,12 @@ export class FaultInjector implements Watcher {
         machine.disk.syncMs = fault.syncMs;
         machine.disk.slowUntil = this.sim.clock.now + fault.forMs;
         return this.revertAfter(fault.forMs, () => void (machine.disk.syncMs = 0));
+      case 'slow-load':
+        this.delayLoads(machine, fault.keyMs);
+        return this.revertAfter(fault.forMs, () => this.delayLoads(machine, 0));
+      case 'in-phase':
+        this.waiting.add(fault);
+        return;
       case 'unknown-write':
         return this.replicateUnknownWrite(machine);
       case 'bump':

@@ -23,7 +23,7 @@ export interface FaultContext {
 
 /** A single fault kind, or a combination of faults that are generated together. */
 type PlanKind =
-  | Exclude<FaultKind, 'unknown-write'>
+  | Exclude<FaultKind, 'unknown-write' | 'slow-load' | 'in-phase'>
   | 'swizzle'
   | 'chorus'
   | 'duel'
@@ -212,9 +212,9 @@ function drawClusterFault(kind: ClusterKind, random: Random, context: FaultConte
     }
     case 'reshard': {
       const [from = '', to = ''] = random.shuffle(context.primaries);
-      const share = Math.floor(SLOT_COUNT / context.primaries.length);
-      const owned = TAG_SLOTS.filter((slot) => Math.floor(slot / share) === context.primaries.indexOf(from));
-      return [{ kind, atMs, from, to, slots: random.shuffle(owned).slice(0, 1 + random.below(8)) }];
+      return [
+        { kind, atMs, from, to, slots: random.shuffle(usedSlotsOf(from, context)).slice(0, 1 + random.below(8)) },
+      ];
     }
     case 'failover':
       return [{ kind, atMs, machine, how: random.pick(['PLAIN', 'PLAIN', 'FORCE', 'TAKEOVER'] as const) }];
@@ -278,6 +278,12 @@ function staleReplica(random: Random, context: FaultContext, atMs: number): Faul
 
 function failover(machine: string, how: 'PLAIN' | 'FORCE' | 'TAKEOVER', atMs: number): Fault {
   return { kind: 'failover', atMs, machine, how };
+}
+
+/** Returns the slots that a primary owns at the start and that clients use. */
+export function usedSlotsOf(primary: string, { primaries }: FaultContext): number[] {
+  const share = Math.floor(SLOT_COUNT / primaries.length);
+  return TAG_SLOTS.filter((slot) => Math.floor(slot / share) === primaries.indexOf(primary));
 }
 
 /** Returns the machines that start as replicas. */

@@ -24,6 +24,8 @@ import {
   unknownSenderIsIgnored,
 } from './members.js';
 import { PersistenceWatcher } from './files.js';
+import { HandoffWatcher } from './handoffs.js';
+import { SmallLoadWatcher } from './loading.js';
 import { ServingWatcher } from './serving.js';
 import { NodeIdWatcher } from './steady-state.js';
 import { PartialResyncWatcher } from './streams.js';
@@ -72,6 +74,6 @@ export function watchInvariants(
   );
   sim.watchers.push(new NodeIdWatcher(sim), new LostSlotsWatcher(sim), new PartialResyncWatcher(sim));
   sim.watchers.push(new SyncSourceWatcher(sim));
-  sim.watchers.push(new SkippedWriteWatcher(sim));
+  sim.watchers.push(new SkippedWriteWatcher(sim), new HandoffWatcher(sim, ledger), new SmallLoadWatcher(sim));
   return data;
 }

@@ -4,13 +4,17 @@
  *
  *   scheduled ──500 ms──┬── 1 s for each sibling replica with a higher offset ──▶ may request votes
  *                       └ a manual failover requests votes at once
+ *
+ * Valkey 9.1 replaces the 500 ms with a thirtieth of the node timeout if that is less, and the 1 s with twice that. It
+ * ranks equal offsets by node ID. Its best replica does not wait once all its siblings have seen the primary fail.
  */
 import type { Election } from '../../gossip/failover/election.js';
+import type { Node } from '../../gossip/node-table.js';
 import type { Machine } from '../simulation/machine.js';
 import type { CoreStep } from './core-step.js';
 
 const SETTLE_MS = 500;
-const PER_RANK_MS = 1000;
+const VALKEY_TIMEOUT_DIVISOR = 30;
 
 export class ElectionDelayWatcher {
   private readonly scheduled = new Map<Machine, { election: Election; atMs: number }>();
@@ -26,20 +30,26 @@ export class ElectionDelayWatcher {
     const isManual = after.manualFailover !== null;
     const asks = effects.some((effect) => effect.kind === 'Log' && effect.text.startsWith('Starting a failover'));
     if (!asks || isManual) return null;
-    const before = siblingsAhead(step);
+    const isValkey = after.profile.server === 'valkey';
+    const siblings = siblingsOf(step);
+    const offset = after.announcedOffset();
+    const before = siblings.filter(
+      ({ id, noFailover, replOffset }) =>
+        !noFailover && (replOffset > offset || (isValkey && replOffset === offset && id < after.me.id)),
+    ).length;
+    if (isValkey && before === 0 && offset > 0 && siblings.every((node) => node.seesPrimaryFailed)) return null;
+    const settleMs = isValkey
+      ? Math.min(SETTLE_MS, Math.floor(step.nodeTimeoutMs / VALKEY_TIMEOUT_DIVISOR))
+      : SETTLE_MS;
     const waitedMs = now + (machine.instance?.aheadMs ?? 0) - plan.atMs;
-    if (Math.ceil(waitedMs) >= SETTLE_MS + before * PER_RANK_MS) return null;
-    return `it waited only ${Math.round(waitedMs)} ms, although ${before} sibling replicas have more data`;
+    if (Math.ceil(waitedMs) >= settleMs * (1 + 2 * before)) return null;
+    return `it waited only ${Math.round(waitedMs)} ms, although ${before} sibling replicas rank higher`;
   };
 }
 
-function siblingsAhead({ after }: CoreStep): number {
-  const { me, table } = after;
+function siblingsOf({ after: { me, table } }: CoreStep): Node[] {
   const primary = table.primaryOf(me);
-  if (primary === null) return 0;
-  const offset = after.announcedOffset();
-  const siblings = table.replicasOf(primary).filter((node) => node.id !== me.id && !node.noFailover);
-  return siblings.filter(({ replOffset }) => replOffset > offset).length;
+  return primary === null ? [] : table.replicasOf(primary).filter((node) => node.id !== me.id);
 }
 
 /** Invariant 31: a replica does not discard its data to sync with a primary that restarted empty. */

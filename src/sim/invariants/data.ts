@@ -8,13 +8,22 @@
  */
 import type { Effect, Event } from '../../gossip/step.js';
 import type { Node } from '../../node/node.js';
-import { isIn, type Key, type Ledger, TTL_MS, whyImpossible, type Write } from '../clients/ledger.js';
+import {
+  isIn,
+  isShortLived,
+  type Key,
+  type Ledger,
+  tokensOf,
+  TTL_MS,
+  whyImpossible,
+  type Write,
+} from '../clients/ledger.js';
 import { pendingWriteOf } from '../clients/connection.js';
 import type { SlotMigrator } from '../clients/slot-migrator.js';
 import type { Endpoint } from '../simulation/endpoint.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Watcher, Simulation } from '../simulation/simulation.js';
-import { readDirectly } from './read-directly.js';
+import { storedValue } from '../clients/values.js';
 
 /**
  * The suffix that marks a `Write.excuse` as provisional. Such an excuse is cleared if a promoted replica still has the
@@ -101,9 +110,9 @@ export class DataWatcher implements Watcher {
       if (effect.kind === 'RoleChanged') this.topologyChangedAt = this.sim.clock.now;
       if (effect.kind === 'RoleChanged' && effect.role === 'primary')
         this.onPromotion(machine, this.causeOf(machine, event));
-      if (effect.kind === 'StateChanged' && effect.state === 'ok' && view.me.role === 'primary')
-        if (!this.promotions.has(machine)) this.onPromotion(machine, 'restarted');
     }
+    if (view.me.role === 'primary' && !this.promotions.has(machine) && isServing(machine))
+      this.onPromotion(machine, 'restarted');
     if (view.me.role === 'replica') {
       if (this.promotions.delete(machine)) this.primaryUntil.set(machine, this.sim.clock.now);
       const primary = this.sim.machineOf(view.me.primaryId ?? ''); // null while the primary is down
@@ -155,7 +164,7 @@ export class DataWatcher implements Watcher {
     for (const key of this.ledger.keys) {
       const mine = key.writes.filter((write) => counts(write) && write.served?.machine === machine.name);
       if (mine.length === 0) continue;
-      const found = readDirectly(winner.node, key.name);
+      const found = storedValue(winner.node, key);
       for (const write of mine)
         if (!isIn(found, write)) write.excuse = `${machine.name} was replaced by ${winner.name} without a vote`;
     }
@@ -259,9 +268,7 @@ export class DataWatcher implements Watcher {
     if (this.topologyChangedAt >= askedAtMs || write.served === null) return;
     const { machine: server } = write.served;
     const replicas = this.sim.running.filter(({ name }) => name !== server);
-    const having = replicas.filter(
-      ({ node }) => node !== null && isIn(readDirectly(node, write.key.name), write),
-    ).length;
+    const having = replicas.filter(({ node }) => node !== null && isIn(storedValue(node, write.key), write)).length;
     const isSyncing = replicas.some(({ node }) => node?.isReplica && node.replication.primaryLink.stream === null);
     if (having < count && !isSyncing)
       this.sim.violate(
@@ -280,7 +287,7 @@ export class DataWatcher implements Watcher {
     for (const key of this.ledger.keys) {
       const gone = key.writes.filter(({ excuse }) => excuse?.endsWith(FORGOTTEN));
       if (gone.length === 0 || !node.membership?.cluster.view.slots.isMine(key.slot)) continue;
-      const found = readDirectly(node, key.name);
+      const found = storedValue(node, key);
       for (const write of gone) if (isIn(found, write)) write.excuse = null;
     }
   }
@@ -293,7 +300,7 @@ export class DataWatcher implements Watcher {
     const isHere = (key: Key): boolean =>
       slots.isMine(key.slot) || key.writes.some(({ served }) => names.includes(served?.machine ?? '?'));
     return this.ledger.keys.filter(isHere).flatMap((key) => {
-      const found = readDirectly(node, key.name);
+      const found = storedValue(node, key);
       const missing = key.writes.filter((write) => counts(write) && !isIn(found, write));
       const owner = this.sim.machineOf(slots.ownerOf(key.slot) ?? '');
       const isElsewhere = (write: Write): boolean => owner !== machine && this.isWith(owner, key, write);
@@ -302,9 +309,9 @@ export class DataWatcher implements Watcher {
   }
 
   /** True if `owner` is a primary that has the write, as is the case after the key has migrated to another shard. */
-  private isWith(owner: Machine | null, { name }: Key, write: Write): boolean {
+  private isWith(owner: Machine | null, key: Key, write: Write): boolean {
     const node = owner?.node ?? null;
-    return node !== null && !node.isReplica && isIn(readDirectly(node, name), write);
+    return node !== null && !node.isReplica && isIn(storedValue(node, key), write);
   }
 
   /**
@@ -315,7 +322,7 @@ export class DataWatcher implements Watcher {
     if (!this.migrator.moving.has(key.slot)) return false;
     const primaryOf = (one: Machine): string => (one.node?.isReplica && this.followed.get(one)) || one.name;
     const others = this.sim.running.filter((one) => !shard.includes(one.name) && !shard.includes(primaryOf(one)));
-    return others.some(({ node }) => node !== null && isIn(readDirectly(node, key.name), write));
+    return others.some(({ node }) => node !== null && isIn(storedValue(node, key), write));
   }
 
   private checkLosses(machine: Machine, cause: PromotionCause, lost: readonly Write[]): void {
@@ -347,11 +354,12 @@ export class DataWatcher implements Watcher {
       if (served === null || key.kind === 'deleted') continue;
       for (const other of this.ledger.keys) {
         if (other.kind === 'deleted' || !node.membership?.cluster.view.slots.isMine(other.slot)) continue;
-        const found = readDirectly(node, other.name);
+        const found = storedValue(node, other);
         const kept = other.writes.find(
           (write) => isLater(write, served.machine, served.instance, served.atMs) && isIn(found, write),
         );
-        if (kept !== undefined && kept.token !== null && found?.includes(kept.token)) return { lost: missing, kept };
+        if (kept !== undefined && kept.token !== null && tokensOf(found).includes(kept.token))
+          return { lost: missing, kept };
       }
     }
     return null;
@@ -370,8 +378,9 @@ export class DataWatcher implements Watcher {
     for (const key of this.ledger.keys) {
       const owner = this.sim.machineOf(map?.ownerOf(key.slot) ?? '');
       if (owner?.node === null || owner === null) continue;
-      const found = readDirectly(owner.node, key.name);
-      if (key.kind === 'volatile' && found !== null && !this.hasWrongClock)
+      const found = storedValue(owner.node, key);
+      const isOverdue = key.kind === 'volatile' ? found !== null : tokensOf(found).some(isShortLived);
+      if (isOverdue && !this.hasWrongClock)
         this.sim.violate('33: expired keys do not reappear', `${key.name} at ${owner.name} is still ${found}`);
       const invented = whyImpossible(found, key);
       if (invented !== null)
@@ -391,8 +400,16 @@ export class DataWatcher implements Watcher {
  * True if the write must survive: a node executed it, its loss has not been allowed, and it was or may still be
  * acknowledged.
  */
-function counts(write: Write): boolean {
+export function counts(write: Write): boolean {
   return write.served !== null && write.excuse === null && write.state !== 'refused';
+}
+
+/** True once a restarted primary uses its data: for clients, or for an export while the cluster is down. */
+function isServing({ node }: Machine): boolean {
+  const health = node?.membership?.cluster.health;
+  if (health === undefined || node?.loading.progress !== null) return false;
+  if (health.state === 'ok') return true;
+  return health.why !== 'just-started' && node.clusterApi?.migrations.runningJob?.side === 'source';
 }
 
 function isLater({ served }: Write, machine: string, instance: number, atMs: number): boolean {

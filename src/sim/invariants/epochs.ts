@@ -3,6 +3,7 @@
  * slots or epoch.
  */
 import { type CoreStep, isHeartbeat, packetOf, type NodeEntry } from './core-step.js';
+import type { Sender } from '../../gossip/bus/packet-codec.js';
 import type { NodeId } from '../../gossip/node-table.js';
 
 const isHardReset = ({ event }: CoreStep): boolean =>
@@ -24,12 +25,33 @@ export function configEpochsGrow(step: CoreStep): string | null {
   if (isHardReset(step)) return null;
   for (const [id, entry] of before.nodes) {
     const now = id === before.myId ? after.me : after.table.get(id);
-    if (now !== null && now.configEpoch < entry.configEpoch)
+    if (now !== null && now.configEpoch < entry.configEpoch && !(id === before.myId && yieldsEpoch(step)))
       return `the config epoch of ${id} decreased from ${entry.configEpoch} to ${now.configEpoch}`;
   }
   const { me, currentEpoch, lastVoteEpoch } = after;
   if (me.configEpoch > currentEpoch) return `its config epoch ${me.configEpoch} exceeds currentEpoch ${currentEpoch}`;
   return lastVoteEpoch > currentEpoch ? `lastVoteEpoch ${lastVoteEpoch} exceeds currentEpoch ${currentEpoch}` : null;
+}
+
+/**
+ * True if this node's replica was promoted in this node's config epoch. With atomic slot migration, the node then gives
+ * up its epoch, which may belong to a claim that it never announced. The real servers have no such rule.
+ */
+function yieldsEpoch(step: CoreStep): boolean {
+  const { myId, nodes } = step.before;
+  const sender = packetOf(step)?.sender;
+  if (step.after.profile.slotMigration === null || sender?.primaryId !== '') return false;
+  return nodes.get(sender.senderId)?.primaryId === myId && sender.configEpoch === nodes.get(myId)?.configEpoch;
+}
+
+/**
+ * Returns the replica that a primary names as its own new primary, or null. Valkey's `clusterProcessPacket` takes that
+ * header as news of a failover, unless its config epoch is outdated.
+ */
+function announcedSuccessor({ before, after }: CoreStep, { senderId, primaryId, configEpoch }: Sender): NodeId | null {
+  const old = before.nodes.get(senderId);
+  if (after.profile.server !== 'valkey' || old?.role !== 'primary' || configEpoch < old.configEpoch) return null;
+  return before.nodes.get(primaryId)?.primaryId === senderId ? primaryId : null;
 }
 
 /** Invariant 10: the gossip section of a heartbeat never changes the role, slots or config epoch of a third node. */
@@ -38,16 +60,19 @@ export function gossipChangesNoOwnership(step: CoreStep): string | null {
   if (packet === null || !isHeartbeat(packet)) return null;
   const { before, after } = step;
   const { senderId } = packet.sender;
+  const successor = announcedSuccessor(step, packet.sender);
   for (const [id, entry] of before.nodes) {
-    if (id === senderId || id === before.myId) continue;
+    if (id === senderId || id === successor || id === before.myId) continue;
     const node = after.table.get(id);
     if (node === null) continue;
     if (node.role !== entry.role || node.configEpoch !== entry.configEpoch)
       return `${id} changed from ${describe(entry)} to ${describe(node)}`;
     if (node.primaryId !== entry.primaryId && node.primaryId !== null) return `the primary of ${id} changed`;
   }
-  for (const { slot, to } of step.changes)
+  for (const { slot, from, to } of step.changes) {
+    if (from === senderId && to === successor) continue;
     if (to !== null && to !== senderId && to !== before.myId) return `slot ${slot} was assigned to ${to}`;
+  }
   return null;
 }
 

@@ -10,7 +10,7 @@ import { isIn, type Ledger, type Write } from '../clients/ledger.js';
 import type { Instance } from '../simulation/instance.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Watcher, Simulation } from '../simulation/simulation.js';
-import { readDirectly } from './read-directly.js';
+import { storedValue } from '../clients/values.js';
 
 const EVERYSEC_MS = 2000;
 const SLACK_MS = 200;
@@ -70,7 +70,7 @@ export class PersistenceWatcher implements Watcher {
     for (const key of this.ledger.keys) {
       const mine = key.writes.filter((write) => isOf(write, machine, exit));
       if (mine.length === 0) continue;
-      const found = readDirectly(node, key.name);
+      const found = storedValue(node, key);
       const lost = mine.find((write) => !isIn(found, write));
       if (lost !== undefined) this.checkLoss(machine, exit, lost);
     }

@@ -53,7 +53,9 @@ export function failNeedsAQuorum(step: CoreStep): string | null {
     }
     const now = Math.floor((machine.instance?.monotonicMs() ?? 0) as number);
     if (node.noAddress && now - node.heardAt > nodeTimeoutMs) continue;
-    let reports = after.me.role === 'primary' ? 1 : 0;
+    // In Valkey, a primary without slots has no say.
+    const hasSay = after.profile.server !== 'valkey' || after.slots.countOf(after.me.id) > 0;
+    let reports = after.me.role === 'primary' && hasSay ? 1 : 0;
     for (const at of node.failReports.values()) if (now - at <= nodeTimeoutMs * REPORT_VALIDITY) reports++;
     const quorum = Math.floor(after.voters().length / 2) + 1;
     if (reports < quorum) return `${id} was marked FAIL with ${reports} of ${quorum} reports, on ${event.kind}`;

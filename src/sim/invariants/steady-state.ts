@@ -1,5 +1,5 @@
 /**
- * Invariants 8, 13, 20, 25 and 37 to 39, which must hold once the cluster has been free of faults for a while:
+ * Invariants 8, 13, 20, 25, 37 to 39 and 49, which must hold once the cluster has been free of faults for a while:
  *
  * - Slot owners have distinct config epochs, and no replica follows another replica.
  * - Replicas have the offset and the data of their primary, and orphaned primaries have received a replica.
@@ -13,7 +13,7 @@ import type { Ledger } from '../clients/ledger.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Watcher, Simulation } from '../simulation/simulation.js';
 import { staleAddress } from './addresses.js';
-import { readDirectly } from './read-directly.js';
+import { storedValue } from '../clients/values.js';
 
 /**
  * The time allowed for replicas to catch up. A replica notices its primary's power failure only after repl-timeout (4
@@ -42,6 +42,7 @@ function problemsOf(sim: Simulation, ledger: Ledger): (readonly [invariant: stri
     ['13: replicas follow primaries', followsReplica(clusters)],
     ['37: all nodes have the current addresses', staleAddress(sim)],
     ['39: an orphaned primary gets a replica', orphanLeftAlone(clusters)],
+    ['49: a shard has one primary', secondPrimary(clusters)],
   ];
   for (const { machine, node } of nodes) {
     const primary = primaryOf(sim, node);
@@ -65,6 +66,18 @@ function sameEpoch(clusters: readonly Cluster[]): string | null {
     const other = owners.get(view.me.configEpoch);
     if (other !== undefined) return `${other} and ${view.me.id} both have config epoch ${view.me.configEpoch}`;
     owners.set(view.me.configEpoch, view.me.id);
+  }
+  return null;
+}
+
+/** Valkey recognizes a successor by its shard ID. In Redis, a replaced primary can stay a primary without slots. */
+function secondPrimary(clusters: readonly Cluster[]): string | null {
+  const primaries = new Map<string, string>();
+  for (const { view } of clusters) {
+    if (view.profile.server !== 'valkey' || view.me.role !== 'primary') continue;
+    const other = primaries.get(view.me.shardId);
+    if (other !== undefined) return `${other} and ${view.me.id} are primaries with the same shard ID`;
+    primaries.set(view.me.shardId, view.me.id);
   }
   return null;
 }
@@ -129,10 +142,10 @@ function otherData(machine: Machine, node: Node, primary: Machine, ledger: Ledge
   if (primary.node === null) return null;
   const [mine, theirs] = [node.engine.size, primary.node.engine.size];
   if (mine !== theirs) return `${machine.name} has ${mine} keys, ${primary.name} has ${theirs}`;
-  for (const { name, kind } of ledger.keys) {
-    if (kind === 'volatile') continue; // expiry depends on each node's wall clock, which may have jumped
-    const [here, there] = [readDirectly(node, name), readDirectly(primary.node, name)];
-    if (here !== there) return `${name} is ${here} at ${machine.name} and ${there} at ${primary.name}`;
+  for (const key of ledger.keys) {
+    if (key.kind === 'volatile') continue; // expiry depends on each node's wall clock, which may have jumped
+    const [here, there] = [storedValue(node, key), storedValue(primary.node, key)];
+    if (here !== there) return `${key.name} is ${here} at ${machine.name} and ${there} at ${primary.name}`;
   }
   return null;
 }

@@ -8,6 +8,7 @@ import type { KnownBug } from './known-bug.js';
 import { KNOWN_ELECTION_BUGS } from './known-elections.js';
 import { KNOWN_FILE_BUGS } from './known-files.js';
 import { KNOWN_MEMBER_BUGS } from './known-members.js';
+import { KNOWN_MIGRATION_BUGS } from './known-migrations.js';
 import { KNOWN_SLOT_BUGS } from './known-slots.js';
 import { reshard } from './reshard.js';
 import { splitBrain } from './split-brain.js';
@@ -42,6 +43,7 @@ const KNOWN: readonly KnownBug[] = [
   ...KNOWN_ELECTION_BUGS,
   ...KNOWN_MEMBER_BUGS,
   ...KNOWN_FILE_BUGS,
+  ...KNOWN_MIGRATION_BUGS,
 ];
 
 /** Regression scenarios for known bugs in other servers, sorted by number. */
