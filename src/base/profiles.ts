@@ -256,16 +256,10 @@ const DIFFERENCES = {
   // ── Cluster ──
   /** Shard IDs, node names and forgotten nodes on the bus, and aux fields in nodes.conf. */
   shardIds:                    [false,         true,           true],
-  /** Valkey's node flags, light header, addresses for clients and availability zones. */
-  valkeyBus:                   [false,         true,           false],
-  /** Valkey's election delays and ranks, and no pause between two votes for one shard (gossip/failover/election.ts). */
-  valkeyElections:             [false,         true,           false],
-  /** Only primaries with slots report failures, and role changes are broadcast and take their slots along. */
-  valkeyMembership:            [false,         true,           false],
+  /** The rules for elections, membership and the bus (gossip/rules.ts), and the wording of the cluster's log. */
+  clusterDialect:              ['redis',       'valkey',       'redis'],
   /** A failover is recognized by the shard ID instead of the slots, so a shard without slots can fail over too. */
   shardFailovers:              [false,         true,           false],
-  /** The cluster core logs in Valkey's wording, and logs the events that only Valkey reports. */
-  valkeyClusterLog:            [false,         true,           false],
   /** The secret that nodes share over the bus for `AUTH "internal connection"`. */
   internalSecret:              [false,         false,          true],
   /** CLUSTER SETSLOT reaches the replicas before it takes effect, and an open slot survives a failover. */
@@ -274,8 +268,6 @@ const DIFFERENCES = {
   crossSlotFirst:              [false,         true,           true],
   /** The keys of an open slot are looked up by EXEC only, not when a command is queued. */
   queuesWithoutLookup:         [false,         true,           false],
-  /** CLUSTER REPLICATE NO ONE, and the counts of failing nodes and of bytes in CLUSTER INFO. */
-  valkeyClusterCommands:       [false,         true,           false],
   /** SELECT, MOVE and COPY work in cluster mode even if `cluster-databases` is 1. */
   clusterDatabases:            [false,         true,           false],
   /** The protocol of atomic slot migration. */

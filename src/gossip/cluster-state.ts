@@ -20,6 +20,8 @@ import type { BusAddress, LinkId, Millis, Node, NodeId } from './node-table.js';
 import { NEVER, NodeTable, newNode } from './node-table.js';
 import { MESSAGES, type MessageName } from './bus/packet-layout.js';
 import type { VoteVerdict } from './failover/vote.js';
+import { type ClusterRules, clusterRulesOf } from './rules.js';
+import { type Wording, wordingOf } from './text/wording.js';
 
 /** The configuration that the core uses. CONFIG SET replaces it through the `Configured` event. */
 export interface ClusterOptions {
@@ -210,6 +212,14 @@ export class ClusterState {
 
   get profile(): Profile {
     return this.options.profile ?? DEFAULT_PROFILE;
+  }
+
+  get rules(): ClusterRules {
+    return clusterRulesOf(this.profile);
+  }
+
+  get wording(): Wording {
+    return wordingOf(this.profile);
   }
 
   get me(): Node {

@@ -177,7 +177,7 @@ export class Cluster {
   private start(ctx: StepContext): void {
     const { state } = this;
     const isMisfiled = (node: Node): boolean => node.shardId !== '' && node.shardId !== state.shardIdOf(node);
-    if (state.profile.valkeyMembership && state.table.all().some(isMisfiled))
+    if (state.rules.repairsNodesConf && state.table.all().some(isMisfiled))
       ctx.saveDurably("a replica's shard ID differed from its primary's");
     if (!this.isNew) return ctx.log('notice', `Node configuration loaded, I'm ${this.myId}`);
     ctx.log('notice', `No cluster configuration found, I'm ${this.myId}`);
@@ -251,7 +251,7 @@ export class Cluster {
     const light: LinkId[] = [];
     for (const { link, capabilities } of batch.type === 'PUBLISH' ? state.table.members() : this.shardMembers()) {
       if (link === null) continue;
-      const readsLight = state.profile.valkeyBus && (capabilities & FLAG.supportsLightPublish) !== 0;
+      const readsLight = state.rules.lightHeaders && (capabilities & FLAG.supportsLightPublish) !== 0;
       (readsLight && state.links.get(link)?.up ? light : full).push(link);
     }
     if (full.length > 0) this.sendMessages(full, batch, buildHeader(state), ctx);

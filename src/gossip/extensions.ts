@@ -34,7 +34,7 @@ export function extensionsFor(state: ClusterState, receiver: Node | Capabilities
   const isValkey = (receiver.capabilities & FLAG.supportsExtensions) !== 0;
   for (const [property, , type, , family] of DETAILS) {
     const value = me.details[property];
-    if (value === undefined || (family === 'valkey' && !(profile.valkeyBus && isValkey))) continue;
+    if (value === undefined || (family === 'valkey' && !(state.rules.clientDetails && isValkey))) continue;
     add(type, typeof value === 'number' ? Uint8Array.of(value >> 8, value) : Buffer.from(`${value}\0`, 'latin1'));
   }
   for (const [id, until] of [...state.forgotten].slice(-MAX_FORGOTTEN_PER_PACKET)) {
@@ -78,7 +78,7 @@ export function processExtensions(
     if (!state.profile.shardIds) ctx.log('warning', `Received unknown extension type ${type}`);
     else if (row !== undefined) {
       const value = row[3] === 'port' ? ((bytes[0] ?? 0) << 8) | (bytes[1] ?? 0) : readText(bytes, 0, bytes.length);
-      const isKept = row[4] === 'both' || state.profile.valkeyBus;
+      const isKept = row[4] === 'both' || state.rules.clientDetails;
       if (isKept && value && isAuxText(String(value))) details[row[0]] = value;
     } else if (type === EXTENSION.shardId) shardId = idIn(bytes);
     else if (type === EXTENSION.forgottenNode) forgetByGossip(state, bytes, sender, ctx);

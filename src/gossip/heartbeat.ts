@@ -31,7 +31,7 @@ export function packetFrom<T extends MessageName>(state: ClusterState, type: T, 
  * replica.
  */
 export function buildHeader(state: ClusterState): Sender {
-  const { me, options, table, profile } = state;
+  const { me, options, table } = state;
   const shardPrimary = table.shardPrimary();
   const paused = me.role === 'primary' && state.manualFailover?.paused === true;
   return {
@@ -41,7 +41,7 @@ export function buildHeader(state: ClusterState): Sender {
     busPort: options.busPort,
     senderId: me.id,
     primaryId: me.primaryId ?? '',
-    flags: flagsOf(me, me) | (profile.valkeyBus ? valkeyFlags(shardPrimary) : 0),
+    flags: flagsOf(me, me) | (state.rules.sendsCapabilities ? valkeyFlags(shardPrimary) : 0),
     currentEpoch: state.currentEpoch,
     configEpoch: shardPrimary.configEpoch,
     slots: state.slots.snapshotOf(shardPrimary.id),
@@ -120,7 +120,7 @@ export function ping(state: ClusterState, node: Node, ctx: StepContext): void {
   if (!state.links.get(node.link)?.up) return;
   node.unanswered++;
   node.pingCount++;
-  if (state.profile.valkeyClusterLog) ctx.log('debug', `Sending ping packet to node ${node.id} on outbound link`);
+  if (state.wording.ping) ctx.log('debug', state.wording.ping(node.id));
   sendTo(state, [node], heartbeat(state, 'PING', node, ctx), ctx);
 }
 

@@ -154,17 +154,16 @@ function processKnownSender(
   sender.noFailover = (flags & FLAG.noFailover) !== 0;
   if (packet.type === 'PING' && link.inbound) updateAddress(state, sender, statedAddress(packet, link), ctx);
   if (primaryId === '' && configEpoch === state.me.configEpoch) yieldToPromotedReplica(state, sender, slots, ctx);
-  const { valkeyMembership } = state.profile;
-  if (valkeyMembership) inferFailover(state, sender, packet.sender, ctx);
+  const { infersFailover, correctsReplicaClaims } = state.rules;
+  if (infersFailover) inferFailover(state, sender, packet.sender, ctx);
   onRoleChange(state, sender, primaryId, ctx);
-  if (valkeyMembership && sender.id === state.me.primaryId) followGrandPrimary(state, ctx);
+  if (infersFailover && sender.id === state.me.primaryId) followGrandPrimary(state, ctx);
 
   const shardPrimary = sender.role === 'primary' ? sender : state.table.primaryOf(sender);
   if (shardPrimary && !sameBitmap(slots, state.slots.bitmapOf(shardPrimary.id))) {
     if (sender.role === 'primary') applyClaim(state, sender, configEpoch, slots, ctx);
     if (sender.role === 'primary' && state.profile.replicatedSetSlot) takeReleasedImports(state, sender, ctx);
-    // Valkey corrects a replica's claim only when that replica asks for votes.
-    if (sender.role === 'primary' || !valkeyMembership) correctOldClaim(state, sender, configEpoch, slots, ctx);
+    if (sender.role === 'primary' || correctsReplicaClaims) correctOldClaim(state, sender, configEpoch, slots, ctx);
   }
   if (configEpoch === state.me.configEpoch && !mayHoldFencedClaim(state, ctx)) resolveCollision(state, sender, ctx);
 
@@ -206,14 +205,13 @@ function addIfUnknown(state: ClusterState, entry: GossipEntry, ctx: StepContext)
   if (state.table.get(entry.nodeId)) return;
   const node = addFromGossip(state, entry, ctx);
   // If the handshake with the sender of the MEET fails, no other node tells this one about us.
-  if (node !== null && state.profile.valkeyMembership) node.repeatsMeet = true;
+  if (node !== null && state.rules.repeatsMeet) node.repeatsMeet = true;
 }
 
 function processGossipEntry(state: ClusterState, node: Node, entry: GossipEntry, sender: Node, ctx: StepContext): void {
   if (node === state.me) return;
   const isDown = (entry.flags & (FLAG.suspected | FLAG.failed)) !== 0;
-  // In Valkey, a primary that has become a replica can still withdraw its report.
-  if (sender.role === 'primary' || state.profile.valkeyMembership)
+  if (sender.role === 'primary' || state.rules.replicasWithdrawReports)
     processFailureReport(state, node, sender, isDown, ctx);
   if (isDown) return;
   adoptPongTime(state, node, entry, ctx);

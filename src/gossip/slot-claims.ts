@@ -86,8 +86,8 @@ export function applyClaim(
 }
 
 export function logIfEmptied(state: ClusterState, owner: Node, ctx: StepContext): void {
-  if (state.profile.valkeyClusterLog && state.me.role === 'primary' && state.slotCount(state.me) === 0)
-    ctx.log('notice', `My last slot was migrated to node ${owner.id}. I am now an empty primary.`);
+  if (state.wording.lastSlotMigrated && state.me.role === 'primary' && state.slotCount(state.me) === 0)
+    ctx.log('notice', state.wording.lastSlotMigrated(owner.id));
 }
 
 /**
@@ -239,11 +239,10 @@ function leaveSubReplica(state: ClusterState, ctx: StepContext): boolean {
   const primary = state.table.primaryOf(state.me);
   const grandPrimary = primary && state.table.primaryOf(primary);
   if (!grandPrimary || grandPrimary === state.me) return false; // a replication cycle is left to the operator
-  const { valkeyClusterLog, valkeyMembership } = state.profile;
-  const message = "I'm a sub-replica! Reconfiguring myself as a replica of";
-  if (valkeyClusterLog) ctx.logVerbatim('warning', `${message} ${grandPrimary.id} from ${primary.id}`);
-  else ctx.log('warning', `${message} grandmaster ${grandPrimary.id}`);
-  const changesShard = valkeyMembership && grandPrimary.formerPrimaryId !== primary.id;
+  const { text, isVerbatim } = state.wording.subReplica(grandPrimary.id, primary.id);
+  if (isVerbatim) ctx.logVerbatim('warning', text);
+  else ctx.log('warning', text);
+  const changesShard = state.rules.subReplicaChecksShard && grandPrimary.formerPrimaryId !== primary.id;
   becomeReplicaOf(state, grandPrimary, changesShard ? 'none' : 'of-shard', ctx);
   return true;
 }

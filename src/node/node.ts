@@ -51,6 +51,7 @@ import { CRON_MS, RespServer } from './connections/resp-server.js';
 import type { MessageScope } from './pubsub/pubsub.js';
 import type { ShardView } from './pubsub/shard-slots.js';
 import { serveReplica } from './replication/peer-errors.js';
+import { wordingOf } from '../gossip/text/wording.js';
 
 export class Node extends RespServer<Client, Handler> implements ClientOwner, ClusterHooks {
   readonly engine: Engine;
@@ -345,8 +346,8 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   /** Deletes the keys of slots that another node now owns. */
   slotsLost(slots: readonly number[]): void {
     if (this.loading.defersDeletion(slots)) return;
-    if (this.config.profile.valkeyClusterLog)
-      for (const slot of slots) if (this.hasKeysIn(slot)) this.log('notice', `Deleting keys in dirty slot ${slot}`);
+    const { dirtySlot } = wordingOf(this.profile);
+    if (dirtySlot) for (const slot of slots) if (this.hasKeysIn(slot)) this.log('notice', dirtySlot(slot));
     this.migration.finishExec();
     if (this.clusterApi !== null) this.clusterApi.trimmer.trim(slots);
     else for (const slot of slots) this.engine.dropSlot(slot);

@@ -9,6 +9,7 @@ import { slotsOf } from '../../slots/atomic/dialect.js';
 import { readInteger } from '../arguments.js';
 import type { Handler } from '../handler.js';
 import { readSlot, readSlotRanges } from './in-cluster.js';
+import { clusterRulesOf } from '../../gossip/rules.js';
 
 function dropSlots(engine: Engine, slots: Iterable<number>, event: number): void {
   const before = engine.size;
@@ -30,7 +31,7 @@ export const flushSlot: Handler = (request, reply, db, session) => {
   const { changes } = db.engine;
   const cluster = session.node.clusterApi;
   const isExporting = cluster?.migrations.activeSlots('source').has(slot) ?? false;
-  const isSentAsItIs = session.node.profile.valkeyClusterCommands && !isExporting;
+  const isSentAsItIs = clusterRulesOf(session.node.profile).propagatesFlushSlot && !isExporting;
   // A primary also sends this command for the slots that it has lost, whose keys cause no notifications.
   const needsEvents = db.engine.observer !== null && cluster?.slots.ownerOf(slot) === cluster?.shardPrimaryId;
   if (cluster !== null && isLazy && isSentAsItIs && !needsEvents) {

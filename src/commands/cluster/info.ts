@@ -5,6 +5,7 @@
  */
 import type { Profile } from '../../base/profiles.js';
 import type { ClusterView, MessageCount } from '../../gossip/operator/views.js';
+import { clusterRulesOf } from '../../gossip/rules.js';
 import type { Handler } from '../handler.js';
 import type { ClusterApi } from './api.js';
 import { inCluster } from './in-cluster.js';
@@ -16,21 +17,22 @@ export const info: Handler = inCluster(({ reply, cluster, session }) => {
   reply.verbatim(lines.map(([name, value]) => `${name}:${value}\r\n`).join(''));
 });
 
-export function linesOf(view: ClusterView, { valkeyClusterCommands }: Profile): [string, string | number][] {
+export function linesOf(view: ClusterView, profile: Profile): [string, string | number][] {
+  const { extendedInfo } = clusterRulesOf(profile);
   return [
     ['cluster_state', view.health.state],
     ['cluster_slots_assigned', view.slots.assigned],
     ['cluster_slots_ok', view.slots.ok],
     ['cluster_slots_pfail', view.slots.suspected],
     ['cluster_slots_fail', view.slots.failed],
-    ...(valkeyClusterCommands ? failingNodeLines(view) : []),
+    ...(extendedInfo ? failingNodeLines(view) : []),
     ['cluster_known_nodes', view.nodes.length],
     ['cluster_size', view.size],
     ['cluster_current_epoch', view.currentEpoch],
     ['cluster_my_epoch', view.myEpoch],
     ...messageLines(view.sent, 'sent'),
     ...messageLines(view.received, 'received'),
-    ...(valkeyClusterCommands ? byteLines(view) : []),
+    ...(extendedInfo ? byteLines(view) : []),
     ['total_cluster_links_buffer_limit_exceeded', view.linksOverLimit],
   ];
 }

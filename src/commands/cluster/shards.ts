@@ -5,6 +5,7 @@
  *    SHARDS  per shard:    slots: [from, to, from, to …], nodes: [{…}, {…}]
  */
 import type { NodeView } from '../../gossip/operator/views.js';
+import { clusterRulesOf } from '../../gossip/rules.js';
 import { preferredHost } from '../../slots/endpoint.js';
 import type { Handler } from '../handler.js';
 import { type ClusterCall, type Fields, inCluster, replicasOf, writeFields } from './in-cluster.js';
@@ -67,7 +68,7 @@ export const shards: Handler = inCluster((call) => {
 
 function writeShard(id: string, members: readonly NodeView[], call: ClusterCall): void {
   const { reply, session } = call;
-  const hasId = session.node.profile.valkeyClusterCommands;
+  const hasId = clusterRulesOf(session.node.profile).listsShardIds;
   const ranges = members.find((node) => node.slots.length > 0)?.slots ?? [];
   reply.mapHeader(hasId ? 3 : 2);
   reply.bulkText('slots');

@@ -67,7 +67,7 @@ export function candidacy(state: Readonly<ClusterState>, now: Millis): Candidacy
   const { nodeTimeoutMs, replicaValidityFactor, replicaPingPeriodMs } = options;
   const primary = state.table.primaryOf(me);
   const silentMs = now - (state.rescue?.dataAt ?? state.replicatedAt);
-  const { valkeyElections } = state.profile;
+  const { rules } = state;
   const rank = rankOf(state);
   const ahead = primariesAhead(state, primary);
   const epoch = election?.epoch ?? Number.POSITIVE_INFINITY;
@@ -95,9 +95,10 @@ export function candidacy(state: Readonly<ClusterState>, now: Millis): Candidacy
         : replicaPingPeriodMs + nodeTimeoutMs * replicaValidityFactor,
     election,
     rank,
-    delayScale: valkeyElections ? Math.min(nodeTimeoutMs / ELECTION.fullDelayTimeoutMs, 1) : 1,
-    isBestRanked: valkeyElections && manualFailover === null && rank === 0 && ahead === 0 && areOffsetsFinal(state),
-    isOutbid: valkeyElections && state.voters().some(({ configEpoch }) => configEpoch >= epoch),
+    delayScale: rules.scalesElectionDelay ? Math.min(nodeTimeoutMs / ELECTION.fullDelayTimeoutMs, 1) : 1,
+    isBestRanked:
+      rules.bestReplicaStartsAtOnce && manualFailover === null && rank === 0 && ahead === 0 && areOffsetsFinal(state),
+    isOutbid: rules.retriesWhenOutbid && state.voters().some(({ configEpoch }) => configEpoch >= epoch),
     quorum: state.quorum(),
     nodeTimeoutMs,
   };
@@ -117,9 +118,12 @@ function scheduleElection(state: ClusterState, input: Candidacy, ctx: StepContex
   const delayMs = electionDelay(input, state.random());
   const startsAt = ctx.now + delayMs;
   state.election = { startsAt, rank, ahead, progressAt: ctx.now, epoch: null, claimEpoch: 0, votes: new Set() };
-  const position = state.profile.valkeyClusterLog
-    ? `rank #${rank}, primary rank #${ahead}, offset ${state.announcedOffset()}`
-    : `rank #${rank}, offset ${state.me.replOffset}`;
+  const position = state.wording.electionPosition({
+    rank,
+    ahead,
+    offset: state.me.replOffset,
+    announcedOffset: state.announcedOffset(),
+  });
   if (input.isBestRanked)
     ctx.log('notice', 'This is the best ranked replica and can initiate the election immediately.');
   ctx.log('warning', `Start of election delayed for ${delayMs} milliseconds (${position}).`);
@@ -209,7 +213,7 @@ function siblingReplicas(state: Readonly<ClusterState>): Node[] {
  */
 function rankOf(state: Readonly<ClusterState>): number {
   const offset = state.announcedOffset();
-  const winsTie = (node: Node): boolean => state.profile.valkeyElections && node.id < state.me.id;
+  const winsTie = (node: Node): boolean => state.rules.ranksTiesById && node.id < state.me.id;
   const isBetter = (node: Node): boolean => node.replOffset > offset || (node.replOffset === offset && winsTie(node));
   return siblingReplicas(state).filter((node) => !node.noFailover && isBetter(node)).length;
 }
@@ -233,7 +237,7 @@ function betterSibling(state: Readonly<ClusterState>, now: Millis): Candidacy['b
  */
 function primariesAhead(state: Readonly<ClusterState>, mine: Node | null): number {
   if (mine === null) return 0;
-  const idOf = (node: Node): string => (state.profile.valkeyElections ? state.shardIdOf(node) : node.id);
+  const idOf = (node: Node): string => (state.rules.ordersByShardId ? state.shardIdOf(node) : node.id);
   const isAhead = (node: Node): boolean => node.health !== 'ok' && idOf(node) < idOf(mine) && state.isVoter(node);
   const isEligible = (node: Node): boolean => node.health === 'ok' && !node.noFailover;
   return state.table.all().filter((node) => isAhead(node) && state.table.replicasOf(node).some(isEligible)).length;

@@ -15,7 +15,7 @@
  * epoch, so simultaneous candidates could split the votes for minutes. A replica starts when those ahead of it have
  * won, or when there has been no progress for half a second per primary still ahead.
  *
- * With `valkeyElections`, the delays shrink with the node timeout, and the node ID breaks ties between ranks. A replica
+ * Under Valkey's rules, the delays shrink with the node timeout, and the node ID breaks ties between ranks. A replica
  * that knows it is the best skips the delay, and one that has lost its epoch to another primary tries again at once.
  *
  * `judgeCandidacy` only decides. candidate.ts executes the step, and CLUSTER EXPLAIN reports the reason for waiting.

@@ -37,8 +37,7 @@ export function beginManualFailover(
 ): void {
   endManualFailover(state, ctx);
   const epoch = state.election?.epoch ?? null;
-  if (epoch !== null && state.profile.valkeyClusterLog)
-    ctx.log('warning', `Failover election in progress for epoch ${epoch}. Resetting the election.`);
+  if (epoch !== null && state.wording.electionReset) ctx.log('warning', state.wording.electionReset(epoch));
   state.election = null; // an earlier election must not delay this one
   const endsAt = ctx.now + timeoutOf(state);
   state.manualFailover = { ...INITIAL_STATE, endsAt, agreed: how !== 'agreed' };

@@ -51,7 +51,7 @@ function ballotFor(state: ClusterState, candidate: Node, { sender: request }: Pa
     request: { ...request, forced: (request.messageFlags & MESSAGE_FLAG.forceAck) !== 0 },
     newerOwner: newerOwnerOf(state, request.slots, request.configEpoch),
     nodeTimeoutMs: state.options.nodeTimeoutMs,
-    pausesAfterVote: !state.profile.valkeyElections,
+    pausesAfterVote: state.rules.pausesAfterVote,
   };
 }
 

@@ -60,7 +60,7 @@ function pfailRecipients(state: ClusterState): Node[] {
 
 /** Redis counts the reports of all primaries, although the quorum is a majority of those with slots. */
 function mayReport(state: ClusterState, node: Node): boolean {
-  return state.profile.valkeyMembership ? state.isVoter(node) : node.role === 'primary';
+  return state.rules.onlyVotersReport ? state.isVoter(node) : node.role === 'primary';
 }
 
 function failIfQuorum(state: ClusterState, node: Node, ctx: StepContext): void {
@@ -111,7 +111,7 @@ export function processFailureReport(
   ctx: StepContext,
 ): void {
   if (isDown) {
-    if (!mayReport(state, sender) || (state.profile.valkeyMembership && about.health === 'failed')) return;
+    if (!mayReport(state, sender) || (state.rules.ignoresReportsAfterFail && about.health === 'failed')) return;
     const isNew = !about.failReports.has(sender.id);
     about.failReports.set(sender.id, ctx.now);
     if (isNew) ctx.log('verbose', `Node ${sender.id} reported node ${about.id} as not reachable.`);

@@ -53,7 +53,7 @@ export function completeHandshake(state: ClusterState, node: Node, packet: Packe
   state.table.rename(node, senderId);
   ctx.log('debug', `Handshake with node ${node.id} completed.`);
   node.inHandshake = false;
-  if (state.profile.valkeyMembership) node.repeatsMeet = true; // its side of the handshake may have timed out
+  if (state.rules.repeatsMeet) node.repeatsMeet = true; // its side of the handshake may have timed out
   node.role = roleOf(flags);
   ctx.save('a handshake completed');
   return true;

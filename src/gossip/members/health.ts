@@ -22,8 +22,9 @@ export function updateHealth(state: ClusterState, ctx: StepContext): void {
     ctx.log('warning', `Cluster state changed: ${health.state}`);
     ctx.emit({ kind: 'StateChanged', state: health.state });
   }
-  const reason = state.profile.valkeyClusterLog ? downMessage(health) : null;
-  if (reason !== null && reason !== downMessage(before)) ctx.log('warning', `Cluster is currently down: ${reason}`);
+  const { clusterDown } = state.wording;
+  const reason = downMessage(health);
+  if (clusterDown && reason !== null && reason !== downMessage(before)) ctx.log('warning', clusterDown(reason));
 }
 
 /**

@@ -44,7 +44,7 @@ export function becomeReplicaOf(state: ClusterState, primary: Node, data: 'of-sh
   state.healthIsStale = true;
   ctx.saveDurably('my primary changed');
   followPrimary(state, primary, ctx);
-  if (state.profile.valkeyMembership) sendPongs(state, state.table.members(), ctx);
+  if (state.rules.broadcastsNewPrimary) sendPongs(state, state.table.members(), ctx);
   endManualFailover(state, ctx); // last, so that paused clients resume only after the role change
 }
 

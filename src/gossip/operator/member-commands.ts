@@ -28,7 +28,7 @@ export function meet(
   ctx: StepContext,
 ): AdminReply {
   const normal = normalizeIp(ip);
-  if (state.profile.valkeyClusterCommands && !(isPort(port) && isPort(busPort)))
+  if (state.rules.meetChecksPorts && !(isPort(port) && isPort(busPort)))
     return refuse({ why: 'bad-port', isBus: isPort(port) });
   if (normal === null || !isPort(port) || !isPort(busPort)) return refuse({ why: 'bad-address', ...given });
   startHandshake(state, { ip: normal, port, busPort, plainPort: 0 }, ctx);
@@ -56,9 +56,9 @@ export function replicate(state: ClusterState, nodeId: string, holdsKeys: boolea
   if (primary.role === 'replica') return refuse({ why: 'replicate-a-replica' });
   const occupied = state.slotCount(me) > 0 || (me.role === 'primary' && holdsKeys);
   if (occupied) return refuse({ why: 'replicate-with-data' });
-  if (state.profile.valkeyClusterCommands && me.primaryId === nodeId) return ACCEPTED;
+  if (state.rules.keepsSamePrimary && me.primaryId === nodeId) return ACCEPTED;
   becomeReplicaOf(state, primary, 'none', ctx);
-  const isAnnounced = state.profile.valkeyMembership; // by becomeReplicaOf
+  const isAnnounced = state.rules.broadcastsNewPrimary; // by becomeReplicaOf
   if (state.profile.shardIds && !isAnnounced) sendPongs(state, state.table.members(), ctx);
   return ACCEPTED;
 }

@@ -6,18 +6,12 @@
  */
 
 import type { ClusterState } from '../cluster-state.js';
-import type { Node } from '../node-table.js';
 
 export function adaptLogLine(state: ClusterState, text: string): string {
-  const isValkey = state.profile.valkeyClusterLog;
-  const worded = isValkey ? text.replace(/\bmaster(s?)\b/g, (_, plural) => (plural ? 'primaries' : 'primary')) : text;
-  return worded.replace(/\b[0-9a-f]{40}\b/g, (id) => {
+  const { wording } = state;
+  return wording.terms(text).replace(/\b[0-9a-f]{40}\b/g, (id) => {
     const node = id === state.me.id ? null : state.table.get(id);
-    const name = node?.details.nodename ?? (node && isValkey ? addressOf(node) : undefined);
+    const name = node?.details.nodename ?? (node ? wording.defaultName?.(node.address) : undefined);
     return name === undefined ? id : `${id} (${name})`;
   });
-}
-
-function addressOf({ address: { ip, port } }: Node): string {
-  return ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`;
 }

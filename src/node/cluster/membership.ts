@@ -24,6 +24,7 @@ import { decodePacket, LastHeader, type Malformed, typeNumberOf } from '../../go
 import { HEADER_SIZE, MESSAGES } from '../../gossip/bus/packet-layout.js';
 import { describeBroken, PacketSplitter } from '../../gossip/bus/packet-splitter.js';
 import type { Clocks, Effect, Event, Replicated } from '../../gossip/step.js';
+import { clusterRulesOf } from '../../gossip/rules.js';
 import type { Config } from '../config/config.js';
 import { busPortOf, checkAnnounceIp, isAnnounceable, mainPortOf } from '../config/announced.js';
 import { MessageOutbox } from './message-outbox.js';
@@ -132,7 +133,7 @@ export class Membership {
     if (locked instanceof FileError) return refuse(`Can't open ${path} in order to acquire a lock: ${locked.message}`);
     if (!locked) return refuse(alreadyUsed(path));
     const file = new NodesFile(host, path);
-    const read = attempt(() => file.read(config.profile.valkeyMembership));
+    const read = attempt(() => file.read(clusterRulesOf(config.profile).repairsNodesConf));
     if (read instanceof FileError) return refuse(`Loading the cluster node config from ${path}: ${read.message}`);
     if (read !== null && !read.ok) {
       const where = `${path}, line ${read.line}: ${describeConfFault(read.fault)}`;
@@ -257,7 +258,7 @@ export class Membership {
 
   /** Implements CONFIG RESETSTAT. Redis keeps the counters of CLUSTER INFO. */
   resetStatistics(): void {
-    if (this.config.profile.valkeyClusterCommands) this.step({ kind: 'ResetStatistics' });
+    if (clusterRulesOf(this.config.profile).extendedInfo) this.step({ kind: 'ResetStatistics' });
   }
 
   /** Writes pending changes to nodes.conf synchronously, as at shutdown. */
@@ -310,7 +311,7 @@ export class Membership {
   }
 
   private newSplitter(): PacketSplitter {
-    return new PacketSplitter(this.config.profile.valkeyBus);
+    return new PacketSplitter(clusterRulesOf(this.config.profile).lightHeaders);
   }
 
   private readonly listener: Listener = {
@@ -323,14 +324,14 @@ export class Membership {
     const packets = peer.splitter.push(bytes);
     for (let next = 0; next < packets.length; ) {
       const packet = packets[next++]!;
-      const dropsAll = this.droppedType === DROP_ALL && this.config.profile.valkeyBus;
+      const dropsAll = this.droppedType === DROP_ALL && clusterRulesOf(this.config.profile).busSwitches;
       if (dropsAll || (typeNumberOf(packet) & ~LIGHT_BIT) === this.droppedType) {
         this.host.log.log('warning', 'Dropping packet that matches debug drop filter');
         this.countDiscarded(packet);
         if (this.switches.closesOnDrop) return peer.link.close();
         continue;
       }
-      const isLight = (typeNumberOf(packet) & LIGHT_BIT) !== 0 && this.config.profile.valkeyBus;
+      const isLight = (typeNumberOf(packet) & LIGHT_BIT) !== 0 && clusterRulesOf(this.config.profile).lightHeaders;
       const effects = isLight ? this.onLightPacket(peer, packet) : this.onPacket(peer, packet);
       if (!this.links.has(peer.id)) return;
       const published = effects.find((effect) => effect.kind === 'Published');
@@ -435,14 +436,15 @@ function announcedPorts(config: Config, ownBusPort: number): Pick<ClusterOptions
 
 /** Returns the details that are configured and that the profile announces. */
 function detailsOf(config: Config): NodeDetails {
-  const { shardIds, valkeyBus } = config.profile;
+  const { shardIds } = config.profile;
+  const { clientDetails } = clusterRulesOf(config.profile);
   const details: Required<NodeDetails> = {
     nodename: shardIds ? config.clusterAnnounceHumanNodename : '',
-    clientIpv4: valkeyBus ? config.clusterAnnounceClientIpv4 : '',
-    clientIpv6: valkeyBus ? config.clusterAnnounceClientIpv6 : '',
-    clientPort: valkeyBus ? config.clusterAnnounceClientPort : 0,
-    clientTlsPort: valkeyBus ? config.clusterAnnounceClientTlsPort : 0,
-    availabilityZone: valkeyBus ? config.availabilityZone : '',
+    clientIpv4: clientDetails ? config.clusterAnnounceClientIpv4 : '',
+    clientIpv6: clientDetails ? config.clusterAnnounceClientIpv6 : '',
+    clientPort: clientDetails ? config.clusterAnnounceClientPort : 0,
+    clientTlsPort: clientDetails ? config.clusterAnnounceClientTlsPort : 0,
+    availabilityZone: clientDetails ? config.availabilityZone : '',
   };
   return Object.fromEntries(Object.entries(details).filter(([, value]) => value));
 }

@@ -7,6 +7,7 @@
 import { IP_FIELD_SIZE } from '../../gossip/bus/packet-layout.js';
 import type { Profile } from '../../base/profiles.js';
 import { isAddressText, isAnnouncedIp } from '../../gossip/bus/malformed.js';
+import { clusterRulesOf } from '../../gossip/rules.js';
 import type { ConfigFields } from './fields.js';
 
 /** The default bus port is the client port plus this offset. */
@@ -27,7 +28,9 @@ type Announcing = Pick<ConfigFields, 'clusterAnnounceIp'> & { readonly profile: 
 
 /** Returns true if `cluster-announce-ip` can be stored in a bus packet and in nodes.conf, and parsed back unchanged. */
 export function isAnnounceable({ clusterAnnounceIp: ip, profile }: Announcing): boolean {
-  return ip.length <= IP_FIELD_SIZE && (profile.valkeyBus ? isAnnouncedIp(ip) : isAddressText(ip));
+  return (
+    ip.length <= IP_FIELD_SIZE && (clusterRulesOf(profile).looseAnnouncedIp ? isAnnouncedIp(ip) : isAddressText(ip))
+  );
 }
 
 /** Validates a directive that CONFIG SET has changed. Returns an error message, or null if the value is valid. */
@@ -43,7 +46,7 @@ export function checkAnnounced(name: string, config: ConfigFields & Announcing):
  * Redis also rejects `_` and IPv6 zone IDs, but sextet accepts them for compatibility with its earlier releases.
  */
 export function checkAnnounceIp({ clusterAnnounceIp: ip, profile }: Announcing): string | null {
-  if (profile.valkeyBus) {
+  if (clusterRulesOf(profile).looseAnnouncedIp) {
     if (ip.length >= IP_FIELD_SIZE) return 'cluster-announce-ip is too long';
     return isAnnouncedIp(ip) ? null : 'cluster-announce-ip contains invalid character';
   }

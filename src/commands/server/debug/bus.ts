@@ -7,6 +7,7 @@ import { ERRORS, wrongSubcommand } from '../../../base/errors.js';
 import { readInteger } from '../../arguments.js';
 import type { BusSwitch } from '../../cluster/api.js';
 import type { Handler } from '../../handler.js';
+import { clusterRulesOf } from '../../../gossip/rules.js';
 
 /** Drops incoming packets of the given type. An invalid type such as -1 turns the filter off. */
 export const debugDropPackets: Handler = (request, reply, _db, session) => {
@@ -51,7 +52,7 @@ export const debugInternalSecret: Handler = (request, reply, _db, { node }) => {
 /** Returns the handler of one of Valkey's switches for the cluster bus. */
 export function debugBusSwitch(name: BusSwitch): Handler {
   return (request, reply, _db, { node }) => {
-    if (!node.profile.valkeyBus) return reply.error(wrongSubcommand('DEBUG', request.text(1)));
+    if (!clusterRulesOf(node.profile).busSwitches) return reply.error(wrongSubcommand('DEBUG', request.text(1)));
     node.clusterApi?.setBusSwitch(name, !request.is(2, '0'));
     reply.ok();
   };
