@@ -2,6 +2,9 @@
 
 import { describe, expect, test } from 'vitest';
 import { PROFILES } from '../../../src/base/profiles.js';
+import { FLAG } from '../../../src/gossip/bus/packet-layout.js';
+import { candidacy } from '../../../src/gossip/failover/candidate.js';
+import { bitmapOf } from '../../../src/slots/slot-set.js';
 import {
   accept,
   agree,
@@ -18,6 +21,7 @@ import {
 } from '../stage/fixtures.js';
 import { GossipSim } from '../stage/gossip-sim.js';
 import { idOf } from '../stage/lone-node.js';
+import { deliver, heartbeatOf } from '../stage/packets.js';
 
 const ALL = [...PRIMARIES, 7004, 7005];
 const SURVIVORS = ALL.slice(1);
@@ -96,4 +100,91 @@ describe.each(FEW_SEEDS)('seed %i', (seed) => {
     expect(healthOf(sim, 7003, 7001)).toBe('suspected');
     expect(traceOf(sim)).toContain('Cluster is currently down: I am part of a minority partition.');
   });
+});
+
+/** Delivers a forged PING. `gossip` maps ports to the flags that the sender reports for them. */
+function ping(sim, from, to, header, gossip = {}) {
+  const packet = heartbeatOf(from, 'PING', { currentEpoch: sim.view(to).currentEpoch, ...header });
+  for (const [port, flags] of Object.entries(gossip)) {
+    const { id, address } = sim.cluster(to).node(idOf(Number(port)));
+    packet.body.entries.push({ nodeId: id, ...address, flags, pingSentSec: 0, pongReceivedSec: 0 });
+  }
+  deliver(sim, to, packet);
+}
+
+const replicaOf = (port) => ({ primaryId: idOf(port), flags: FLAG.replica });
+
+test('the second replica waits three to four thirtieths of the node timeout', () => {
+  const sim = start(0);
+  sim.kill(7001);
+  untilPrimary(sim, 7004, SURVIVORS);
+  const delayMs = Number(/7005 {2}Start of election delayed for (\d+)/.exec(traceOf(sim))[1]);
+  expect(Math.floor((30 * delayMs) / NODE_TIMEOUT)).toBe(3);
+});
+
+test('a candidate starts again as soon as a primary has taken the epoch of its election', () => {
+  const sim = start(0);
+  sim.partition([7004], PRIMARIES);
+  accept(sim.admin(7004, { name: 'FAILOVER', how: 'force' }));
+  sim.run(200);
+  const { epoch } = sim.cluster(7004).view.election;
+  ping(sim, 7002, 7004, { configEpoch: epoch });
+  sim.run(200);
+  expect(sim.cluster(7004).view.election.epoch).toBe(epoch + 1);
+});
+
+test('of two failed primaries, the one with the smaller shard ID is replaced first', () => {
+  const sim = start(0, [7004]);
+  follow(sim, 7005, 7002);
+  sim.run(NODE_TIMEOUT);
+  const cluster = sim.cluster(7004);
+  Object.assign(cluster.node(idOf(7001)), { health: 'failed', shardId: 'b'.repeat(40) });
+  Object.assign(cluster.node(idOf(7002)), { health: 'failed', shardId: 'a'.repeat(40) });
+  expect(candidacy(cluster.view, sim.clocks().nowMs).ahead).toBe(1);
+});
+
+test('a report about a node that is marked FAIL is not recorded', () => {
+  const sim = start(0);
+  const about = Object.assign(sim.cluster(7003).node(idOf(7005)), { health: 'failed' });
+  ping(sim, 7002, 7003, {}, { 7005: FLAG.failed });
+  expect(about.failReports.size).toBe(0);
+});
+
+test('a primary that has become a replica withdraws its failure report', () => {
+  const sim = start(0);
+  const { failReports } = sim.cluster(7003).node(idOf(7005));
+  ping(sim, 7002, 7003, {}, { 7005: FLAG.suspected });
+  expect(failReports.size).toBe(1);
+  ping(sim, 7002, 7003, replicaOf(7001), { 7005: 0 });
+  expect(failReports.size).toBe(0);
+});
+
+test('a replica that follows its primary into another shard has no data of that shard', () => {
+  const sim = start(0);
+  ping(sim, 7001, 7004, replicaOf(7002));
+  expect([sim.cluster(7004).shardPrimaryId, sim.cluster(7004).view.data]).toEqual([idOf(7002), 'none']);
+});
+
+test('an outdated claim gets an UPDATE if it comes from a primary, but not from a replica', () => {
+  const sim = start(0);
+  const claim = { configEpoch: 1, slots: bitmapOf([6000]) };
+  ping(sim, 7004, 7003, { ...claim, ...replicaOf(7001) });
+  expect(traceOf(sim)).not.toContain('UPDATE');
+  ping(sim, 7001, 7003, claim);
+  expect(traceOf(sim)).toContain('UPDATE');
+});
+
+test('CLUSTER REPLICATE with the current primary leaves the replica synced', () => {
+  const sim = start(0);
+  follow(sim, 7004, 7001);
+  expect(sim.cluster(7004).view.data).toBe('synced');
+});
+
+test("a replica's wrong shard ID in nodes.conf is corrected at startup", () => {
+  const sim = start(0);
+  const auxOf = (port) => sim.saved(7002).nodes.find(({ id }) => id === idOf(port)).aux;
+  sim.kill(7002);
+  auxOf(7004).find(([name]) => name === 'shard-id')[1] = 'f'.repeat(40);
+  sim.restart(7002);
+  expect(new Map(auxOf(7004)).get('shard-id')).toBe(new Map(auxOf(7001)).get('shard-id'));
 });
