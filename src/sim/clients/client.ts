@@ -16,7 +16,7 @@ import type { Party } from '../simulation/network.js';
 import type { Simulation } from '../simulation/simulation.js';
 import { type Key, type KeyKind, type Ledger, type WriteOrigin, TAGS, type Write } from './ledger.js';
 import { SimConnection } from './connection.js';
-import { FORMATS } from './values.js';
+import { FORMATS, MAX_FILTER_ITEMS } from './values.js';
 
 const THINK_MS = [10, 120] as const;
 const RETRY_MS = [20, 150] as const;
@@ -121,7 +121,7 @@ export class SimClient implements Party {
   private write(key: Key): void {
     const isRemoval = key.kind === 'deleted' && key.writes.some(({ state }) => state === 'acknowledged');
     const write = this.ledger.begin(key, isRemoval, this.sim.clock.now);
-    if (isRemoval) key.isRetired = true;
+    if (isRemoval || (key.kind === 'bloom' && key.writes.length === MAX_FILTER_ITEMS)) key.isRetired = true;
     const { token } = write;
     this.begin(token === null ? ['DEL', key.name] : FORMATS[key.kind].write(key, token), key, write);
   }

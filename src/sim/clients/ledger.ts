@@ -13,7 +13,7 @@
  *   volatile  SET k v1 PX …               the key must be gone after its TTL, even after a failover
  *   hash      HSETEX k … v1, t2 …         like a list; v1 must keep its expiry time, and t2 must expire
  *   json      JSON.ARRAPPEND k $ "v2" …   like a list
- *   bloom     BF.INSERT k ITEMS v1 …      like a list
+ *   bloom     BF.INSERT k ITEMS 0, 1 …    like a list
  *
  * A key whose last write got no reply is not written again, because that write may still be in flight.
  */

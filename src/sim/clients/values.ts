@@ -23,8 +23,12 @@ interface ValueFormat {
 
 /** A time in the year 2033, beyond every simulated clock. */
 const DISTANT_MS = 2_000_000_000_000;
-/** A small filter grows several times in a run, and this error rate rules out false positives. */
-const FILTER = ['CAPACITY', '8', 'ERROR', '1e-15'];
+/**
+ * A filter's items are the positions of its writes, because arbitrary items would cause false positives. Among this
+ * many positions there is none (test/sim/values.test.ts).
+ */
+export const MAX_FILTER_ITEMS = 32;
+const FILTER = ['CAPACITY', String(MAX_FILTER_ITEMS), 'ERROR', '1e-6'];
 const NEVER_ADDED = 'never-added';
 
 const STRING: ValueFormat = {
@@ -61,7 +65,7 @@ export const FORMATS: Readonly<Record<KeyKind, ValueFormat>> = {
     stored: storedElements,
   },
   bloom: {
-    write: ({ name }, token) => ['BF.INSERT', name, ...FILTER, 'ITEMS', token],
+    write: ({ name, writes }) => ['BF.INSERT', name, ...FILTER, 'ITEMS', String(writes.length - 1)],
     read: ({ name }) => ['BF.EXISTS', name, NEVER_ADDED],
     parse: (reply) => (reply === 0 ? '' : NEVER_ADDED),
     stored: storedItems,
@@ -103,7 +107,7 @@ function storedItems({ engine }: Database, e: number, { writes }: Key): string {
   const filters = engine.values.modules.get(BLOOM_TYPE);
   const r = recordOf(engine.arena, e);
   const item = new Slice();
-  const tokens = writes.flatMap(({ token }) => (token !== null && filters.has(r, item.text(token)) ? [token] : []));
+  const tokens = writes.filter((_, i) => filters.has(r, item.integer(i))).map(({ token }) => token);
   if (filters.items(r) !== tokens.length) tokens.push(`a count of ${filters.items(r)} items`);
   return tokens.join(';');
 }
