@@ -65,7 +65,7 @@ const MUTATIONS = [
   ['claim-before-replicas',      'node/cluster/slot-migration/job-runner.ts', 'ids.length === 0',                           'true', 1],
   ['shard-id-ignored',           'base/profiles.ts',                      'shardFailovers:              [false,         true,', 'shardFailovers: [false, false,', 1],
   ['small-load-refuses',         'node/persistence/load-wait.ts',         'this.isActive || this.isLarge(bytes)',           'true', 1],
-  ['restarted-source-grants',    'node/cluster/slot-migration/job-runner.ts', ' || mayBeReplaced(health)',                  '', 1],
+  ['restarted-source-grants',    'node/cluster/slot-migration/job-runner.ts', ' || mayBeReplaced(health)',                  '', 57],
   ['failed-import-stays',        'node/cluster/slot-migration/slot-migrations.ts', 'failure !== null && isPrimary',         'false', 1],
   ['field-ttl-saved-late',       'persistence/rdb-values.ts',             'values.members.expireAt(m))',                    'values.members.expireAt(m) + 1)', 1],
   ['filter-count-not-saved',     'keyspace/types/bloom/bloom-filters.ts', 'of [items, layers.length',                       'of [0, layers.length', 1],

@@ -37,7 +37,7 @@ export function configEpochsGrow(step: CoreStep): string | null {
  * True if this node's replica was promoted in this node's config epoch. With atomic slot migration, the node then gives
  * up its epoch, which may belong to a claim that it never announced. The real servers have no such rule.
  */
-function yieldsEpoch(step: CoreStep): boolean {
+export function yieldsEpoch(step: CoreStep): boolean {
   const { myId, nodes } = step.before;
   const sender = packetOf(step)?.sender;
   if (step.after.profile.slotMigration === null || sender?.primaryId !== '') return false;

@@ -10,6 +10,7 @@ import { hasSlot } from '../../slots/slot-set.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Watcher, Simulation } from '../simulation/simulation.js';
 import { type CoreStep, isPromotion, packetOf, type SlotChange } from './core-step.js';
+import { yieldsEpoch } from './epochs.js';
 
 export function slotsMoveForAReason(step: CoreStep): string | null {
   if (step.event.kind === 'AdminCommand') return null;
@@ -28,7 +29,7 @@ function reasonAgainst(step: CoreStep, { slot, from, to }: SlotChange): string |
   if (from === null || before.abandoned.has(slot)) return null;
   // In Valkey, an importing slot follows a failover of its source.
   if (before.importing.has(slot) && after.profile.server !== 'valkey') return 'although this node is importing it';
-  if (ownerStepsDown(step, from)) return null;
+  if (ownerStepsDown(step, from) || (from === before.myId && yieldsEpoch(step))) return null;
   const mine = before.nodes.get(from)?.configEpoch ?? 0;
   const theirs = claimedEpoch(step, to) ?? after.table.get(to)?.configEpoch ?? 0;
   return theirs > mine ? null : `although the claim has epoch ${theirs} and the owner has ${mine}`;
