@@ -16,6 +16,7 @@ import { enterNodeDirectory } from './start/home.js';
 import { followLauncher } from './start/launcher.js';
 import { Restarter } from './start/restart.js';
 import { cleanUp, openLog, print, refuseConfig, showTitle } from './start/steps.js';
+import { TempFileCleaner } from './start/temp-files.js';
 import { isSentinelMode, startSentinel } from './sentinel/main.js';
 import type { Config } from '../node/config/config.js';
 import { parseCommandLine } from '../node/config/command-line.js';
@@ -98,6 +99,7 @@ async function start(
   for (const [level, text] of node.access.startupLog) log.log(level, text);
   for (const warning of unsupportedWarnings(config)) log.log('warning', warning);
   log.log('warning', 'Server initialized');
+  new TempFileCleaner(config, host.files, (text) => log.log('notice', text)).run();
   node.start(() => {
     for (const line of readyLines(config)) log.log('notice', line);
     warnIfOpen(config, node.access.requiresAuth, log);

@@ -64,6 +64,16 @@ function ownerLives(lockFile: string): boolean {
   return start === undefined || start === startOf(owner); // the pid may have been reused
 }
 
+/** A zombie counts as ended. A process of another user counts as alive. */
+export function isProcessAlive(pid: number): boolean {
+  try {
+    process.kill(pid, 0);
+  } catch (error) {
+    return codeOf(error) !== 'ESRCH';
+  }
+  return startOf(pid) !== 'dead';
+}
+
 /**
  * Returns a process's start time, which is used to detect pid reuse. Returns 'dead' for a zombie process and '?' if the
  * start time is unavailable.
