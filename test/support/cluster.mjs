@@ -5,7 +5,7 @@
  *    const { shards } = await startCluster({ layout: [[{ kind: 'valkey' }, { profile: 'valkey-9' }]] });
  */
 import { join } from 'node:path';
-import { Client } from './client.mjs';
+import { callOnce, Client } from './client.mjs';
 import { freePort, startServer } from './launcher.mjs';
 import { BUS_PORT_OFFSET } from './ports.mjs';
 import { until } from './until.mjs';
@@ -29,6 +29,11 @@ export class ClusterNode {
 
   get name() {
     return `${this.kind} ${this.port}`;
+  }
+
+  /** The port at which other nodes reach this one. */
+  get announcedPort() {
+    return this.config['cluster-announce-port'] ?? this.server.peerPort;
   }
 
   /** The connection that `call` uses. It is opened again after it has closed. */
@@ -83,17 +88,17 @@ export class ClusterNode {
     return (await this.info(section))[name];
   }
 
-  meet({ port, server, config }) {
-    return this.call('CLUSTER', 'MEET', '127.0.0.1', server.peerPort, config['cluster-port'] ?? port + BUS_PORT_OFFSET);
+  meet({ port, announcedPort, config }) {
+    const busPort = config['cluster-announce-bus-port'] ?? config['cluster-port'] ?? port + BUS_PORT_OFFSET;
+    return this.call('CLUSTER', 'MEET', '127.0.0.1', announcedPort, busPort);
   }
 
   /** Waits until this replica has applied everything that its primary had written. */
   async untilSynced(primary) {
     const offset = Number(await primary.field('replication', 'master_repl_offset'));
-    const port = primary.config['cluster-announce-port'] ?? primary.server.peerPort;
     const isSynced = async () => {
       const info = await this.info('replication');
-      const isLinked = info.master_link_status === 'up' && Number(info.master_port) === port;
+      const isLinked = info.master_link_status === 'up' && Number(info.master_port) === primary.announcedPort;
       return isLinked && Number(info.slave_repl_offset) >= offset;
     };
     await until(isSynced, { describe: () => `${this.name} does not sync:\n${this.server.logTail()}` });
@@ -144,7 +149,7 @@ export async function startCluster({ primaries = 3, replicas = 0, layout, ...sha
  * Waits until all nodes are in state ok, agree on the members, their roles and their slots, and have all links. A vote
  * is sent on the voter's outbound link, so a node that has just restarted would lose an election without those links.
  */
-export async function untilAgreed(nodes) {
+export async function untilAgreed(nodes, { timeoutMs } = {}) {
   const viewOf = async (node) => {
     const text = await node.client.tryCall('CLUSTER', 'NODES');
     if (typeof text !== 'string') return text.message; // -LOADING during a full sync
@@ -162,5 +167,24 @@ export async function untilAgreed(nodes) {
     const isHealthy = views[0].startsWith(`ok ${nodes.length} `) && !/\bfail|handshake|disconnected/.test(views[0]);
     return isHealthy && views.every((view) => view === views[0]);
   };
-  await until(agree, { intervalMs: 100, describe: () => views.join('\n') });
+  await until(agree, { timeoutMs, intervalMs: 100, describe: () => views.join('\n') });
+}
+
+/** Moves a slot key by key, as `redis-cli --cluster reshard` does. `others` are the remaining primaries. */
+export async function moveSlot(slot, source, target, others = []) {
+  const [sourceId, targetId] = await Promise.all([source, target].map(({ port }) => callOnce(port, 'CLUSTER', 'MYID')));
+  await callOnce(target.port, 'CLUSTER', 'SETSLOT', slot, 'IMPORTING', sourceId);
+  await callOnce(source.port, 'CLUSTER', 'SETSLOT', slot, 'MIGRATING', targetId);
+  await moveKeys(slot, source, target);
+  for (const { port } of [target, source, ...others])
+    await callOnce(port, 'CLUSTER', 'SETSLOT', slot, 'NODE', targetId);
+}
+
+/** Moves few keys at a time, so that clients meet the slot while it is split. */
+export async function moveKeys(slot, source, { port, announcedPort = port }, flags = []) {
+  for (;;) {
+    const keys = await callOnce(source.port, 'CLUSTER', 'GETKEYSINSLOT', slot, 2);
+    if (keys.length === 0) return;
+    await callOnce(source.port, 'MIGRATE', '127.0.0.1', announcedPort, '', 0, 60_000, ...flags, 'KEYS', ...keys);
+  }
 }
