@@ -10,6 +10,7 @@
 import { spawnSync } from 'node:child_process';
 import { parseArgs } from 'node:util';
 import v8 from 'node:v8';
+import { Checks } from '../test/support/checks.mjs';
 
 const NODE_FLAGS = [
   '--expose-gc',
@@ -115,16 +116,13 @@ function bytesOf(make) {
 }
 
 const ofARead = bytesOf(() => ['PING']);
-let passed = 0;
-let failed = 0;
+const checks = new Checks();
 for (const [name, known, make] of ROWS) {
   if (name === FOR_REPLICAS) node.replication.openBacklog();
   const bytes = bytesOf(make) - ofARead;
   const isFine = bytes < known + NOTHING;
-  if (isFine) passed++;
-  else failed++;
+  checks.count(isFine);
   console.log(`${isFine ? '     ' : 'FAIL '}${name.padEnd(18)}${bytes.toFixed(1).padStart(7)} bytes`);
   if (name === options.until) break;
 }
-console.log(`${passed} passed, ${failed} failed`);
-process.exitCode = failed === 0 ? 0 : 1;
+checks.printSummary();

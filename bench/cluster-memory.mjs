@@ -6,8 +6,8 @@
  * happens to fill a block of its allocator.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { formCluster } from '../test/support/cluster.mjs';
 import { residentKiB } from '../test/support/process-stats.mjs';
-import { until } from '../test/support/until.mjs';
 import { fixed, thousands } from './numbers.mjs';
 
 const BATCH = 2_000;
@@ -115,10 +115,8 @@ function serversFor({ what }) {
 async function startNode(name, start) {
   const [kind, config] = SERVERS[name];
   const server = await start(kind, { ...config, 'cluster-enabled': 'yes' });
-  const client = await server.connect();
-  await client.call('CLUSTER', 'ADDSLOTSRANGE', 0, 16383);
-  await until(async () => (await client.call('CLUSTER', 'INFO')).includes('cluster_state:ok'));
-  return { name, server, client };
+  await formCluster([[server]]);
+  return { name, server, client: await server.connect() };
 }
 
 /** Measures the growth of resident memory in bytes per key, for each of the named servers. */

@@ -9,9 +9,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { needPrograms } from '../scripts/apt.mjs';
+import { startCluster } from '../test/support/cluster.mjs';
 import { freePort, startServer } from '../test/support/launcher.mjs';
 import { startProxy } from '../test/support/proxy.mjs';
-import { until } from '../test/support/until.mjs';
 import { fixed, median, sum, thousands } from './numbers.mjs';
 import { cpuUs, runBenchmark } from './throughput.mjs';
 
@@ -21,7 +21,7 @@ const THREADS = Math.max(2, Math.min(4, availableParallelism() - 2));
 
 export async function measureProxy({ rounds, scale }, verdicts) {
   needPrograms('nutcracker');
-  const direct = await startOneNodeCluster();
+  const direct = (await startCluster({ primaries: 1, kind: 'real' })).nodes[0].server;
   const targets = {
     direct,
     nutcracker: await startNutcracker(direct),
@@ -40,15 +40,6 @@ export async function measureProxy({ rounds, scale }, verdicts) {
   figures.latency = printLatency(single);
   await Promise.all(Object.values(targets).map((target) => target.stop()));
   return figures;
-}
-
-async function startOneNodeCluster() {
-  const server = await startServer({ kind: 'real', config: { 'cluster-enabled': 'yes' } });
-  const client = await server.connect();
-  await client.call('CLUSTER', 'ADDSLOTSRANGE', 0, 16_383);
-  await until(async () => String(await client.call('CLUSTER', 'INFO')).includes('cluster_state:ok'));
-  client.close();
-  return server;
 }
 
 async function startNutcracker({ port: serverPort, dir }) {

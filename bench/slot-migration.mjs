@@ -3,8 +3,9 @@
  * moves the slots to the second of two primaries and back. The first use downloads Valkey.
  */
 import { spawn } from 'node:child_process';
-import { migrate, startCluster, untilAgreed } from '../test/conformance/cluster/modern/mixed-cluster.mjs';
+import { migrate, startMixedCluster } from '../test/conformance/cluster/modern/mixed-cluster.mjs';
 import { withTempDir } from '../test/conformance/cluster/nodes.mjs';
+import { untilAgreed } from '../test/support/cluster.mjs';
 import { encode } from '../test/support/resp.mjs';
 import { fixed, median, thousands } from './numbers.mjs';
 
@@ -50,7 +51,7 @@ export async function measureSlotMigration({ keys, rounds }, verdicts) {
     const clusters = [];
     for (const program of ['valkey-9', 'real']) {
       const nodes = (
-        await startCluster('valkey-9', `${dir}/${program}`, [[program], [program]], { loglevel: 'warning' })
+        await startMixedCluster('valkey-9', `${dir}/${program}`, [[program], [program]], { loglevel: 'warning' })
       ).flat();
       await fill(nodes[0], keys);
       clusters.push({ nodes, times: [] });

@@ -1,5 +1,6 @@
 /** The deployments of `--parts applications`. All nodes have cluster mode enabled, and the first owns every slot. */
 import { callOnce } from '../../test/support/client.mjs';
+import { formCluster } from '../../test/support/cluster.mjs';
 import { until } from '../../test/support/until.mjs';
 
 const CLUSTER = { 'cluster-enabled': 'yes', 'repl-diskless-sync-delay': 0 };
@@ -12,26 +13,11 @@ export const DEPLOYMENTS = {
   three:      { nodes: 3 },
 };
 
-function untilReply({ port }, request, text) {
-  const reply = () => callOnce(port, ...request.split(' ')).catch(String);
-  return until(async () => (await reply()).includes(text), { describe: reply });
-}
-
 /** Starts a deployment with `start(config)`, and returns its nodes once the cluster is up. */
 export async function startDeployment(name, start) {
   const { nodes: count, config, hasReplica } = DEPLOYMENTS[name];
   const nodes = await Promise.all(Array.from({ length: count }, () => start({ ...CLUSTER, ...config })));
-  const [primary, ...others] = nodes;
-  await callOnce(primary.port, 'CLUSTER', 'ADDSLOTSRANGE', 0, 16383);
-  for (const node of others) await callOnce(primary.port, 'CLUSTER', 'MEET', '127.0.0.1', node.port);
-  if (hasReplica) {
-    await untilReply(others[0], `CLUSTER REPLICATE ${await callOnce(primary.port, 'CLUSTER', 'MYID')}`, 'OK');
-    await untilReply(others[0], 'INFO replication', 'master_link_status:up');
-  }
-  for (const node of nodes) {
-    await untilReply(node, 'CLUSTER INFO', 'cluster_state:ok');
-    await untilReply(node, 'CLUSTER INFO', `cluster_known_nodes:${count}`);
-  }
+  await formCluster(hasReplica ? [nodes] : nodes.map((node) => [node]), { owners: 1 });
   return nodes;
 }
 

@@ -5,6 +5,7 @@
  */
 import { spawn } from 'node:child_process';
 import { Missing } from '../../scripts/apt.mjs';
+import { printSummary } from '../support/checks.mjs';
 
 /** The time allowed for remaining output after the exit. A server that left the group could hold the pipe forever. */
 const DRAIN_MS = 2_000;
@@ -47,14 +48,13 @@ export function runGroup(program, args, { cwd, env = process.env, limitMs, hear 
   });
 }
 
-/** Runs `main`, which returns the exit code. A missing prerequisite or an exception counts as one failure. */
+/** Runs `main`, which may return the exit code. A missing prerequisite or an exception counts as one failure. */
 export async function finish(main, cleanUp = async () => {}) {
   try {
-    process.exitCode = await main();
+    process.exitCode = (await main()) ?? process.exitCode;
   } catch (failure) {
     console.error(failure instanceof Missing ? `conformance: ${failure.message}` : failure);
-    console.log('0 passed, 1 failed');
-    process.exitCode = 1;
+    printSummary(0, 1);
   } finally {
     await cleanUp();
   }

@@ -11,6 +11,8 @@ import { addSharedConfig } from '../support/launcher.mjs';
 
 /** The AUTH arguments for clients. Empty until `limitAll` is called. */
 const clientLogin = [];
+/** The same for the operator. */
+export const operatorLogin = [];
 /** The redis-cli options that authenticate as the operator. Empty until `limitAll` is called. */
 export const operatorOptions = [];
 
@@ -25,6 +27,7 @@ export function connectClient(port) {
 export function limitAll() {
   const [client, replica, operator] = Array.from({ length: 3 }, () => randomBytes(16).toString('hex'));
   clientLogin.push('client', client);
+  operatorLogin.push('operator', operator);
   operatorOptions.push('--user', 'operator', '--pass', operator, '--no-auth-warning');
   addSharedConfig(async () => ({
     'user default': 'off',

@@ -16,6 +16,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import sextet from '../../lib/sextet.cjs';
 import { warmUpServer } from '../../scripts/warm-up.mjs';
+import { Checks } from '../support/checks.mjs';
 import { callOnce } from '../support/client.mjs';
 import { freePort, isPortFree, PROJECT, SEXTET_SERVER, startServer, stopAll } from '../support/launcher.mjs';
 import { until } from '../support/until.mjs';
@@ -215,19 +216,13 @@ if (sharesLocks) {
 const { bun, deno, node } = process.versions;
 console.log(`${bun ? `Bun ${bun}` : deno ? `Deno ${deno}` : `Node ${node}`} on ${process.platform}`);
 const selected = Object.entries(CHECKS).filter(([name]) => !isQuick || QUICK.test(name));
-let failed = 0;
+const checks = new Checks();
 for (const [name, check] of selected) {
   const dir = mkdtempSync(join(tmpdir(), 'sextet smoke é-'));
-  try {
-    await check(dir);
-    console.log(`ok      ${name}`);
-  } catch (error) {
-    failed++;
-    console.log(`FAILED  ${name}\n${error.stack}`);
-  }
+  await checks.check(name, () => check(dir));
   await stopAll();
   // Windows cannot remove the working directory of a node that is still exiting.
   await rm(dir, { recursive: true, force: true, maxRetries: 20 });
 }
-console.log(`${selected.length - failed} passed, ${failed} failed`);
-process.exit(failed === 0 ? 0 : 1);
+checks.printSummary();
+process.exit();

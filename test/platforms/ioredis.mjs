@@ -7,6 +7,7 @@ import { spawnSync } from 'node:child_process';
 import { copyFileSync, cpSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Checks, expect } from '../support/checks.mjs';
 import { PROJECT } from '../support/programs.mjs';
 import { buildIfMissing, installLibrary, resolveVersion } from './npm-cache.mjs';
 
@@ -23,18 +24,15 @@ for (const name of ['package.json', 'bin', 'dist', 'lib'])
 copyFileSync(join(PROJECT, 'test/e2e/package/ioredis-user.mjs'), join(project, 'user.mjs'));
 
 const ranges = process.argv.length > 2 ? process.argv.slice(2) : RANGES;
-let failed = 0;
+const checks = new Checks();
 for (const version of ranges.map((range) => resolveVersion('ioredis', range))) {
   rmSync(join(modules, 'ioredis'), { force: true });
   symlinkSync(installLibrary('ioredis', version), join(modules, 'ioredis'), 'junction');
   const options = { cwd: project, encoding: 'utf8', timeout: TIMEOUT_MS };
-  const { status, stdout, stderr } = spawnSync(process.execPath, ['user.mjs'], options);
-  const isOk = status === 0 && stdout === 'done\n' && stderr === '';
-  if (!isOk) failed++;
-  console.log(
-    isOk ? `ok      ioredis ${version}` : `FAILED  ioredis ${version}, exit code ${status}\n${stdout}${stderr}`,
-  );
+  await checks.check(`ioredis ${version}`, () => {
+    const { status, stdout, stderr } = spawnSync(process.execPath, ['user.mjs'], options);
+    expect(status === 0 && stdout === 'done\n' && stderr === '', `exit code ${status}\n${stdout}${stderr}`);
+  });
 }
 rmSync(project, { recursive: true });
-console.log(`${ranges.length - failed} passed, ${failed} failed`);
-process.exitCode = failed === 0 ? 0 : 1;
+checks.printSummary();

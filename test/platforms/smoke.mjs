@@ -3,7 +3,7 @@
  *
  *   node test/platforms/smoke.mjs wine [VERSION]                     Node for Windows under Wine. Default: this major
  *   node test/platforms/smoke.mjs runtimes [--quick] [NAME@RANGE …]  Default: all of `RUNTIMES`
- *   node test/platforms/smoke.mjs newest-node [VERSION]              the same as `runtimes node@latest`
+ *   node test/platforms/smoke.mjs newest-node [--quick] [VERSION]    the same as `runtimes node@latest`
  *
  * All need Linux on x64. The runtimes come from npm and are kept in `.cache/platforms`, with the Wine prefix.
  */
@@ -11,6 +11,7 @@ import { spawnSync } from 'node:child_process';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { needFile, needPrograms, pathOf } from '../../scripts/apt.mjs';
+import { printSummary } from '../support/checks.mjs';
 import { PROJECT } from '../support/programs.mjs';
 import { buildIfMissing, CACHE, installProgram } from './npm-cache.mjs';
 
@@ -31,8 +32,10 @@ const PACKAGES = {
   deno: ['@deno/linux-x64-glibc', 'deno', ['run', '-A']],
 };
 
+const isFlag = (word) => word.startsWith('--');
+
 function runRuntimes(...words) {
-  const flags = words.filter((word) => word.startsWith('--'));
+  const flags = words.filter(isFlag);
   const named = words.filter((word) => !flags.includes(word));
   const total = { passed: 0, failed: 0 };
   for (const [name, range = 'latest'] of (named.length > 0 ? named : RUNTIMES).map((word) => word.split('@'))) {
@@ -46,8 +49,8 @@ function runRuntimes(...words) {
     total.passed += Number(passed);
     total.failed += Math.max(Number(failed), status === 0 && summary !== '' ? 0 : 1);
   }
-  console.log(`${total.passed} passed, ${total.failed} failed`);
-  return total.failed;
+  printSummary(total.passed, total.failed);
+  return process.exitCode;
 }
 
 function runWine(range = process.versions.node.split('.')[0]) {
@@ -70,7 +73,8 @@ function runWine(range = process.versions.node.split('.')[0]) {
 }
 
 const [platform, ...args] = process.argv.slice(2);
-const runNewestNode = (range = 'latest') => runRuntimes(`node@${range}`);
+const runNewestNode = (...words) =>
+  runRuntimes(...words.filter(isFlag), `node@${words.find((word) => !isFlag(word)) ?? 'latest'}`);
 const run = { wine: runWine, runtimes: runRuntimes, 'newest-node': runNewestNode }[platform];
 if (run === undefined) {
   console.error('Usage: node test/platforms/smoke.mjs wine|runtimes|newest-node [VERSION]');

@@ -20,6 +20,12 @@ export function printSummary(passed, failed) {
   process.exitCode = isEmpty || failed > 0 ? 1 : 0;
 }
 
+/** Ends a runner that lacks a privilege on this machine. Nothing counts as passed. */
+export function skipRun(reason) {
+  console.log(`SKIPPED: ${reason}\n0 passed, 0 failed`);
+  process.exit(0);
+}
+
 // A runner that crashes still ends with the line that CI counts.
 process.once('uncaughtExceptionMonitor', () => console.log('0 passed, 1 failed'));
 
@@ -46,14 +52,16 @@ export class Checks {
     printSummary(this.passed, this.failed);
   }
 
-  /** Runs one check. `run` throws on failure, and may return a note to print after the name. */
+  /** Runs one check. `run` throws on failure, and may return a one-line note to print after the name. */
   async check(name, run) {
     const begunAt = performance.now();
     try {
       const note = await run();
       this.passed++;
       const seconds = ((performance.now() - begunAt) / 1000).toFixed(1);
-      this.say(`  ok      ${name} (${seconds} s)${typeof note === 'string' ? `: ${note}` : ''}`);
+      this.say(
+        `  ok      ${name} (${seconds} s)${typeof note === 'string' && note !== '' ? `: ${note.trim().split('\n')[0]}` : ''}`,
+      );
       return true;
     } catch (failure) {
       this.failed++;

@@ -20,11 +20,25 @@ export class ClusterNode {
   #client = null;
 
   /**
-   * Takes the options of `startServer`, and two more: `profile` applies to sextet only, and `login` has the arguments
-   * of AUTH. `kind`, `profile` and `config` may be changed between starts.
+   * Takes the options of `startServer`, and `nodeTimeoutMs`, a `profile` that applies to sextet only, and `login` with
+   * the arguments of AUTH. `kind`, `profile` and `config` may be changed between starts.
    */
-  constructor({ kind = 'ours', profile, port, dir, config = {}, login = [], ...serverOptions }) {
-    Object.assign(this, { kind, profile, port, dir, config, login, serverOptions });
+  constructor({
+    kind = 'ours',
+    profile,
+    port,
+    dir,
+    config = {},
+    login = [],
+    nodeTimeoutMs = 15_000,
+    ...serverOptions
+  }) {
+    Object.assign(this, { kind, profile, port, dir, config, login, nodeTimeoutMs, serverOptions });
+  }
+
+  /** Wraps a running server that has cluster mode enabled. */
+  static of(server) {
+    return Object.assign(new ClusterNode({ kind: server.kind, port: server.port }), { server });
   }
 
   get name() {
@@ -49,6 +63,7 @@ export class ClusterNode {
     const config = {
       ...(kind === 'ours' && profile !== undefined ? { compat: profile } : {}),
       'cluster-enabled': 'yes',
+      'cluster-node-timeout': this.nodeTimeoutMs,
       'repl-diskless-sync-delay': 0,
       loglevel: 'notice',
       ...this.config,
@@ -119,21 +134,32 @@ export function startNodes(members, { dir, ...shared } = {}) {
 }
 
 /**
- * Starts a cluster, and waits until all nodes agree and all replicas are in sync. The slots are divided as
- * `redis-cli --cluster create` divides them.
+ * Starts nodes and calls `formCluster`.
  *
- * `replicas` counts per primary. For nodes that differ, `layout` lists the options of each shard's nodes, primary
+ * `replicas` * `replicas` counts per primary. For nodes that differ, `layout` lists the options of each shard's nodes, primary
  * first. The other options are those of `startNodes`. In the result, `nodes` has the primaries first.
  */
 export async function startCluster({ primaries = 3, replicas = 0, layout, ...shared } = {}) {
   layout ??= Array(primaries).fill(Array(1 + replicas).fill({}));
   const shards = await Promise.all(layout.map((members) => startNodes(members, shared)));
+  return formCluster(shards);
+}
+
+/**
+ * Joins running nodes or servers, given by shard with the primary first, and waits until all agree and all replicas are
+ * in sync. The first `owners` shards share the slots, as `redis-cli --cluster create` divides them.
+ */
+export async function formCluster(members, { owners = members.length } = {}) {
+  const shards = members.map((shard) => shard.map((one) => (one instanceof ClusterNode ? one : ClusterNode.of(one))));
   const nodes = [...shards.map(([primary]) => primary), ...shards.flatMap((shard) => shard.slice(1))];
-  const bound = (i) => Math.round((SLOTS * i) / shards.length);
-  for (const [i, node] of nodes.entries()) await node.call('CLUSTER', 'SET-CONFIG-EPOCH', i + 1);
-  for (const [i, [primary]] of shards.entries())
+  const bound = (i) => Math.round((SLOTS * i) / owners);
+  for (const [i, node] of nodes.entries()) {
+    node.id = await node.call('CLUSTER', 'MYID');
+    await node.call('CLUSTER', 'SET-CONFIG-EPOCH', i + 1);
+  }
+  for (const [i, [primary]] of shards.slice(0, owners).entries())
     await primary.call('CLUSTER', 'ADDSLOTSRANGE', bound(i), bound(i + 1) - 1);
-  for (const [i, node] of nodes.entries()) for (const other of nodes.slice(i + 1)) await node.meet(other);
+  await Promise.all(nodes.map((node) => meetAll(node, nodes)));
   await untilAgreed(nodes);
   const replicate = async (replica, primary) => {
     await replica.call('CLUSTER', 'REPLICATE', primary.id);
@@ -143,6 +169,17 @@ export async function startCluster({ primaries = 3, replicas = 0, layout, ...sha
   await untilAgreed(nodes);
   for (const node of nodes) node.disconnect();
   return { nodes, shards };
+}
+
+/** A node drops a handshake after the node timeout, which a busy machine can exceed. It ignores a MEET until then. */
+function meetAll(node, nodes) {
+  const knowsAll = async () => {
+    const known = await node.call('CLUSTER', 'NODES');
+    const strangers = nodes.filter(({ id }) => !known.includes(id));
+    for (const other of strangers) await node.meet(other);
+    return strangers.length === 0;
+  };
+  return until(knowsAll, { intervalMs: 200, describe: () => node.call('CLUSTER', 'NODES') });
 }
 
 /**

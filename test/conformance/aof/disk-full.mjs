@@ -1,7 +1,6 @@
 /**
  * Checks the behaviour on a full disk: existing files stay intact, clients get an error that explains why writes fail,
- * and the server recovers when space is freed. It mounts an 8 MiB tmpfs, so it needs root on Linux and CI does not run
- * it.
+ * and the server recovers when space is freed. It mounts an 8 MiB tmpfs, and is skipped without the permission to do so.
  *
  *    node test/conformance/aof/disk-full.mjs [--only rdb,everysec,always] [--server real]
  *
@@ -11,7 +10,7 @@ import { spawnSync } from 'node:child_process';
 import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect } from '../../support/checks.mjs';
+import { expect, skipRun } from '../../support/checks.mjs';
 import { callOnce, Client } from '../../support/client.mjs';
 import { startServer } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
@@ -31,10 +30,13 @@ await runSuites('disk-full', ['mount', 'umount'], {
 async function onSmallDisk(checks, kind, config, prove) {
   const disk = mkdtempSync(join(tmpdir(), 'disk-full-'));
   const filler = join(disk, 'filler');
-  expect(
-    spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=8m', 'tmpfs', disk]).status === 0,
-    'mounting a tmpfs needs root',
-  );
+  const mount = spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=8m', 'tmpfs', disk], { encoding: 'utf8' });
+  if (mount.status !== 0) {
+    rmSync(disk, { recursive: true });
+    const reason = `cannot mount a tmpfs: ${mount.stderr.split('\n')[0]}`;
+    expect(checks.passed + checks.failed === 0, reason); // a skip must not hide earlier results
+    skipRun(reason);
+  }
   const start = () => startServer({ kind, config: { ...config, dir: disk } });
   let server = await start();
   try {

@@ -5,8 +5,9 @@
  * python3-redis.
  */
 import { expect, expectMatch, expectSame } from '../../support/checks.mjs';
+import { startNodes } from '../../support/cluster.mjs';
 import { until } from '../../support/until.mjs';
-import { cli, clusterNodes, clusterSlots, withTempDir, run, startNodes, untilOk } from './nodes.mjs';
+import { cli, clusterNodes, clusterSlots, withTempDir, run, untilOk } from './nodes.mjs';
 import { keysOf, needPython, readByCli, throughPython, writeByCli } from './keys.mjs';
 
 const NODE_TIMEOUT_MS = 5_000;
@@ -17,7 +18,7 @@ export async function checkCreate(checks, kind) {
   checks.heading(`redis-cli --cluster create: six nodes, all ${kind}`);
   needPython();
   await withTempDir(async (folder) => {
-    const nodes = await startNodes(Array(6).fill(kind), folder, NODE_TIMEOUT_MS);
+    const nodes = await startNodes(Array(6).fill({ kind }), { dir: folder, nodeTimeoutMs: NODE_TIMEOUT_MS });
     try {
       if (!(await checks.check('create covers all slots', () => create(nodes)))) return;
       await checks.check('all six nodes report cluster_state:ok', () => untilOk(nodes, AGREE_LIMIT_MS));

@@ -6,12 +6,12 @@
  *   an unassigned slot, with or without keys            fix assigns it to the node that has the keys
  */
 import { expect, expectMatch, expectSame } from '../../support/checks.mjs';
+import { startCluster } from '../../support/cluster.mjs';
 import { startServer } from '../../support/launcher.mjs';
 import { manageInteractively, countKeys, expectClean, manage, manageOk, addressOf, DataSet } from './managed.mjs';
-import { cli, withTempDir, run, startNodes, untilOk } from './nodes.mjs';
+import { cli, withTempDir, run } from './nodes.mjs';
 
 const NODE_TIMEOUT_MS = 2_000;
-const OK_LIMIT_MS = 20_000;
 /** Keys with this tag share one slot, which the first of three primaries owns. */
 const TAG = '{mend-9}';
 const KEYS_IN_SLOT = 20;
@@ -20,11 +20,9 @@ const YES = Array(4).fill(["(type 'yes' to accept): ", 'yes']);
 export async function checkFix(checks, kind) {
   checks.heading(`redis-cli --cluster fix and import: ${kind} nodes`);
   await withTempDir(async (folder) => {
-    const nodes = await startNodes(Array(3).fill(kind), folder, NODE_TIMEOUT_MS);
+    const { nodes } = await startCluster({ kind, dir: folder, nodeTimeoutMs: NODE_TIMEOUT_MS });
     try {
       const stock = new DataSet('mend');
-      await manageOk(['create', ...nodes.map(addressOf), '--cluster-yes']);
-      await untilOk(nodes, OK_LIMIT_MS);
       await stock.fill(nodes[0].port);
       const sim = { checks, nodes, stock, slot: await cli(nodes[0].port, 'cluster', 'keyslot', TAG) };
       for (let i = 0; i < KEYS_IN_SLOT; i++) await cli(nodes[0].port, '-c', 'set', `${TAG}:${i}`, `value-${i}`);

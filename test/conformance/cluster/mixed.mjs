@@ -7,11 +7,12 @@
  * Then one node of each kind is killed and restarted. The others must detect the failure and the recovery.
  */
 import { expect, expectSame } from '../../support/checks.mjs';
+import { startNodes } from '../../support/cluster.mjs';
 import { until } from '../../support/until.mjs';
 import { manageOk, addressOf, DataSet, untilAgreed } from './managed.mjs';
 import { keysOf, readByCli, writeByCli } from './keys.mjs';
 import { checkPubSub, checkShardUnsubscribe } from './listeners.mjs';
-import { cli, clusterInfo, clusterNodes, clusterSlots, withTempDir, startNodes, untilOk } from './nodes.mjs';
+import { cli, clusterInfo, clusterNodes, clusterSlots, withTempDir, untilOk } from './nodes.mjs';
 
 const NODE_TIMEOUT_MS = 2_000;
 const AGREE_LIMIT_MS = 30_000;
@@ -25,7 +26,8 @@ const MEETS = [[0, 3], [3, 1], [1, 4], [5, 2], [2, 3]];
 export async function checkMixed(checks, kind) {
   checks.heading(`a mixed cluster of three redis-server nodes and three ${kind} nodes`);
   await withTempDir(async (folder) => {
-    const nodes = await startNodes(['real', 'real', 'real', kind, kind, kind], folder, NODE_TIMEOUT_MS);
+    const members = [...Array(3).fill({ kind: 'real' }), ...Array(3).fill({ kind })];
+    const nodes = await startNodes(members, { dir: folder, nodeTimeoutMs: NODE_TIMEOUT_MS });
     try {
       await form(checks, nodes);
       await serveKeys(checks, nodes);
@@ -115,10 +117,10 @@ async function loseAndRegain(checks, nodes, victim) {
   await checks.check('a node logs "Marking node … as failing (quorum reached)."', () => {
     const line = `Marking node ${victim.id} as failing (quorum reached).`;
     expect(
-      others.some((node) => node.log().includes(line)),
+      others.some((node) => node.server.log().includes(line)),
       'no node logged it',
     );
-    const heard = others.filter((node) => node.log().includes(`about ${victim.id}`)).map(({ kind }) => kind);
+    const heard = others.filter((node) => node.server.log().includes(`about ${victim.id}`)).map(({ kind }) => kind);
     return `"FAIL message received … about" it: ${heard.join(' ')}`;
   });
   const id = victim.id;

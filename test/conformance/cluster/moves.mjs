@@ -8,6 +8,7 @@
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, expectMatch, expectSame } from '../../support/checks.mjs';
+import { formCluster, startNodes } from '../../support/cluster.mjs';
 import { until } from '../../support/until.mjs';
 import {
   manageInteractively,
@@ -20,7 +21,7 @@ import {
   DataSet,
   untilAgreed,
 } from './managed.mjs';
-import { cli, clusterNodes, withTempDir, startNodes, untilOk } from './nodes.mjs';
+import { cli, clusterNodes, withTempDir, untilOk } from './nodes.mjs';
 
 const NODE_TIMEOUT_MS = 2_000;
 const OK_LIMIT_MS = 20_000;
@@ -28,7 +29,7 @@ const OK_LIMIT_MS = 20_000;
 export async function checkResharding(checks, kind) {
   checks.heading(`resharding with redis-cli: ${kind} nodes`);
   await withTempDir(async (folder) => {
-    const nodes = await startNodes(Array(6).fill(kind), folder, NODE_TIMEOUT_MS);
+    const nodes = await startNodes(Array(6).fill({ kind }), { dir: folder, nodeTimeoutMs: NODE_TIMEOUT_MS });
     try {
       const sim = {
         checks,
@@ -52,8 +53,7 @@ export async function checkResharding(checks, kind) {
 }
 
 async function begin({ trio, stock }) {
-  await manageOk(['create', ...trio.map(addressOf), '--cluster-yes']);
-  await untilOk(trio, OK_LIMIT_MS);
+  await formCluster(trio.map((node) => [node]));
   await stock.fill(trio[0].port);
 }
 

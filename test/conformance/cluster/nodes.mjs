@@ -1,14 +1,8 @@
-/**
- * Runs cluster nodes as processes and queries them with redis-cli.
- *
- * Each node has its own directory and config file. With `--server real` only the program differs, so a check that fails
- * there is a faulty check.
- */
+/** Runs programs, and queries cluster nodes with redis-cli. */
 import { execFile } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePort, startServer } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
 import { operatorOptions } from '../users.mjs';
 
@@ -22,61 +16,6 @@ export async function withTempDir(run) {
   } finally {
     rmSync(folder, { recursive: true, force: true, maxRetries: 10 }); // an exiting server may still write
   }
-}
-
-/** A node that can be killed and restarted with the same port and directory. */
-export class ClusterNode {
-  server = null;
-
-  constructor(kind, port, folder, nodeTimeoutMs, more = {}) {
-    this.more = more; // additional directives
-    this.kind = kind;
-    this.port = port;
-    this.folder = folder;
-    this.nodeTimeoutMs = nodeTimeoutMs;
-    this.id = '';
-  }
-
-  get name() {
-    return `${this.kind} ${this.port}`;
-  }
-
-  async start() {
-    this.server = await startServer({
-      kind: this.kind,
-      port: this.port,
-      dir: this.folder,
-      config: {
-        'cluster-enabled': 'yes',
-        'cluster-config-file': 'nodes.conf',
-        'cluster-node-timeout': String(this.nodeTimeoutMs),
-        logfile: join(this.folder, 'log.txt'),
-        loglevel: 'notice',
-        ...this.more,
-      },
-    });
-    this.id = await cli(this.port, 'cluster', 'myid');
-  }
-
-  /** Simulates a crash with SIGKILL. */
-  async kill() {
-    await this.server.stop('SIGKILL');
-  }
-
-  log() {
-    return readFileSync(join(this.folder, 'log.txt'), 'utf8');
-  }
-}
-
-/** Starts one node for each given kind, on a free port and in its own subdirectory. */
-export async function startNodes(kinds, folder, nodeTimeoutMs, more = {}) {
-  const nodes = [];
-  for (const kind of kinds) {
-    const port = await freePort();
-    nodes.push(new ClusterNode(kind, port, join(folder, String(port)), nodeTimeoutMs, more));
-  }
-  await Promise.all(nodes.map((node) => node.start()));
-  return nodes;
 }
 
 /** Runs a program and returns its exit code and output. A nonzero exit code does not reject. */

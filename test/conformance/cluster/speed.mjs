@@ -13,11 +13,12 @@ import { parseArgs } from 'node:util';
 import { median } from '../../../bench/numbers.mjs';
 import { Checks } from '../../support/checks.mjs';
 import { callOnce, Client } from '../../support/client.mjs';
+import { startCluster } from '../../support/cluster.mjs';
 import { stopAll } from '../../support/launcher.mjs';
 import { cpuTicks } from '../../support/process-stats.mjs';
 import { wholeNumber } from '../slice.mjs';
 import { manageOk, addressOf } from './managed.mjs';
-import { withTempDir, startNodes, untilOk } from './nodes.mjs';
+import { withTempDir } from './nodes.mjs';
 
 const { values: options } = parseArgs({
   options: {
@@ -30,8 +31,6 @@ const { values: options } = parseArgs({
   },
 });
 
-const NODE_TIMEOUT_MS = 15_000;
-const OK_LIMIT_MS = 60_000;
 const PING_EVERY_MS = 1;
 const KEYS_AT_ONCE = 5_000;
 
@@ -116,9 +115,7 @@ async function hasMovedAll(from, to) {
 }
 
 async function begin(kind, folder) {
-  const nodes = await startNodes(Array(Number(options.nodes)).fill(kind), `${folder}/${kind}`, NODE_TIMEOUT_MS);
-  await manageOk(['create', ...nodes.map(addressOf), '--cluster-yes']);
-  await untilOk(nodes, OK_LIMIT_MS);
+  const { nodes } = await startCluster({ primaries: Number(options.nodes), kind, dir: folder });
   await fill(nodes[0]);
   return { kind, nodes, results: [] };
 }

@@ -13,11 +13,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { printSummary } from '../../support/checks.mjs';
+import { startCluster } from '../../support/cluster.mjs';
 import { stopAll } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
 import { wholeNumber } from '../slice.mjs';
 import { manageInteractively, expectClean, manage, manageOk, addressOf, slotCounts } from './managed.mjs';
-import { cli, withTempDir, startNodes, untilOk } from './nodes.mjs';
+import { cli, withTempDir, untilOk } from './nodes.mjs';
 import { Counter, WaitingWriter } from './writers.mjs';
 
 const { values: options } = parseArgs({
@@ -130,7 +131,7 @@ async function adopt(nodes) {
 
 /** Collects diagnostics for a timeout: CLUSTER NODES and the end of each log. */
 async function diagnostics(nodes, what, witness) {
-  const logs = nodes.map((node) => `${node.name} ${node.id}\n${node.log().split('\n').slice(-12).join('\n')}`);
+  const logs = nodes.map((node) => `${node.name} ${node.id}\n${node.server.logTail()}`);
   return [what, await cli(witness.port, 'cluster', 'nodes'), ...logs].join('\n');
 }
 
@@ -146,12 +147,6 @@ function untilEachHasWritten(writers) {
 }
 
 async function runUnderLoad(nodes) {
-  const replicas = options.kills ? ['--cluster-replicas', '1'] : [];
-  await manageOk(['create', ...nodes.map(addressOf), ...replicas, '--cluster-yes']);
-  await untilOk(nodes, OK_LIMIT_MS);
-  for (const { port } of nodes) await cli(port, 'config', 'set', 'repl-diskless-sync-delay', '0');
-  if (options.kills)
-    await until(async () => (await rolesOf(nodes)).pairs.length === nodes.length / 2, { timeoutMs: OK_LIMIT_MS });
   const [a, b] = nodes;
   const ports = nodes.map(({ port }) => port);
   const writers = Array.from({ length: Number(options.writers) }, (_, i) =>
@@ -189,7 +184,8 @@ async function runUnderLoad(nodes) {
 
 try {
   await withTempDir(async (folder) => {
-    const nodes = await startNodes(Array(options.kills ? 6 : 3).fill(options.server), folder, Number(options.timeout));
+    const [replicas, nodeTimeoutMs] = [options.kills ? 1 : 0, Number(options.timeout)];
+    const { nodes } = await startCluster({ replicas, kind: options.server, dir: folder, nodeTimeoutMs });
     try {
       const { passed, failed } = await runUnderLoad(nodes);
       printSummary(passed, failed);

@@ -6,11 +6,12 @@ import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { unpackProgram } from '../../../scripts/apt.mjs';
-import { printSummary } from '../../support/checks.mjs';
+import { Checks } from '../../support/checks.mjs';
 import { callOnce } from '../../support/client.mjs';
 import { freePort, PROJECT, startServer } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
-import { check, counts } from './check.mjs';
+
+const checks = new Checks();
 
 /** The exporter's metrics that the port does not serve. docs/CONTAINERS.md lists them. */
 const NOT_SERVED = /^redis_(exporter_|target_scrape|last_key_groups|sentinel_master_(ok_|ckquorum))/;
@@ -88,7 +89,7 @@ try {
   await callOnce(primary.port, 'EVAL', String.raw`return {err='A"\\\255{ text'}`, 0).catch(() => {});
   await callOnce(node.port, 'CLUSTER', 'ADDSLOTSRANGE', 0, 16383);
   for (const { metricsPort } of [primary, replica, node, sentinel]) await whenStatus(metricsPort, '/readyz', 200);
-  await check('an error code with quotes and invalid UTF-8', async () =>
+  await checks.check('an error code with quotes and invalid UTF-8', async () =>
     validate(await (await get(primary.metricsPort, '/metrics')).text()),
   );
   await callOnce(primary.port, 'CONFIG', 'RESETSTAT');
@@ -107,8 +108,8 @@ try {
   for (const [name, { port, metricsPort }] of Object.entries({ primary, replica, node, sentinel })) {
     const exported = await (await get(exporterPort, `/scrape?target=127.0.0.1:${port}`)).text();
     const own = await (await get(metricsPort, '/metrics')).text();
-    await check(`${name}: promtool`, () => validate(own));
-    await check(`${name}: redis_exporter`, () => compare(own, exported));
+    await checks.check(`${name}: promtool`, () => validate(own));
+    await checks.check(`${name}: redis_exporter`, () => compare(own, exported));
   }
 
   const [proxyPort, proxyMetrics] = [await freePort(), await freePort()];
@@ -118,18 +119,18 @@ try {
   );
   await whenStatus(proxyMetrics, '/readyz', 200);
   for (let i = 0; i < 4; i++) await callOnce(proxyPort, 'GET', 'key');
-  await check('proxy: promtool, and totals over two threads', async () => {
+  await checks.check('proxy: promtool, and totals over two threads', async () => {
     const text = await (await get(proxyMetrics, '/metrics')).text();
     assert.equal(samplesOf(text).get('redis_connections_received_total'), 4);
     return validate(text);
   });
 
   await Promise.all([primary.server.stop(), node.server.stop()]);
-  await check(
+  await checks.check(
     'a replica without its primary is not ready',
     async () => void (await whenStatus(replica.metricsPort, '/readyz', 503)),
   );
-  await check(
+  await checks.check(
     'a proxy without its cluster is not ready',
     async () => void (await whenStatus(proxyMetrics, '/readyz', 503)),
   );
@@ -137,4 +138,4 @@ try {
   for (const child of children) child.kill();
   await Promise.all(servers.map((server) => server.stop()));
 }
-printSummary(counts.passed, counts.failed);
+checks.printSummary();

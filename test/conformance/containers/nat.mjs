@@ -6,7 +6,10 @@
  *
  * As with Docker Desktop, the host reaches the containers only through the published ports. The script runs itself in
  * a new network namespace, so it does not touch the machine's network. It needs unshare, nsenter, ip, iptables,
- * redis-cli and redis-py.
+ * redis-cli and redis-py, and is skipped if the system does not allow such a namespace.
+ *
+ *    --only bind,compose      the clusters to start
+ *    --clients a,b            some of redis-cli, ioredis, node-redis and redis-py. Default: all
  */
 import assert from 'node:assert/strict';
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
@@ -14,13 +17,29 @@ import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { printSummary } from '../../support/checks.mjs';
+import { parseArgs } from 'node:util';
+import { Checks, expect, skipRun } from '../../support/checks.mjs';
 import { PROJECT } from '../../support/programs.mjs';
-import { check, counts } from './check.mjs';
 
-if (process.argv[2] !== '--inside') {
-  const args = ['--map-root-user', '--net', process.execPath, import.meta.filename, '--inside'];
-  process.exit(spawnSync('unshare', args, { stdio: 'inherit' }).status ?? 1);
+const checks = new Checks();
+
+const { values: options } = parseArgs({
+  options: {
+    only: { type: 'string', default: 'bind,compose' },
+    clients: { type: 'string' },
+    inside: { type: 'boolean' },
+  },
+});
+
+if (!options.inside) {
+  const unshare = (command, stdio) => spawnSync('unshare', ['--map-root-user', '--net', ...command], { stdio });
+  const tools = spawnSync('sh', ['-c', 'for p in unshare nsenter ip iptables; do command -v $p || exit 1; done']);
+  expect(tools.status === 0, 'This runner needs the packages util-linux, iproute2 and iptables');
+  const features =
+    'ip link add a type veth && ip link add b type bridge && iptables -t nat -A POSTROUTING -j MASQUERADE';
+  const probe = unshare(['sh', '-c', `${features} && echo 1 > /proc/sys/net/ipv4/ip_forward`], 'pipe');
+  if (probe.status !== 0) skipRun(`cannot create a network namespace with NAT: ${String(probe.stderr).trim()}`);
+  process.exit(unshare([process.execPath, ...process.argv.slice(1), '--inside'], 'inherit').status ?? 1);
 }
 
 const read = (name) => readFileSync(join(PROJECT, name), 'utf8');
@@ -103,13 +122,15 @@ const CLIENTS = {
 };
 
 async function checkClients(name, ...where) {
-  for (const [client, use] of Object.entries(CLIENTS)) await check(`${name}: ${client}`, () => use(...where));
+  for (const client of options.clients?.split(',') ?? Object.keys(CLIENTS))
+    await checks.check(`${name}: ${client}`, () => CLIENTS[client](...where));
 }
 
 const { redis, app, remote } = await createNetwork();
 const sextet = (args, env = {}) => run(redis, [...SEXTET, ...args.split(' ')], { ...env, SEXTET_DIR: dir });
 
-async function withCluster(args, env, work) {
+async function withCluster(name, args, env, work) {
+  if (!options.only.split(',').includes(name)) return;
   sextet(`up --detach ${args}`.trim(), env);
   try {
     await work();
@@ -119,9 +140,11 @@ async function withCluster(args, env, work) {
 }
 
 try {
-  await withCluster('--bind 0.0.0.0 --proxy --metrics-port 9121', {}, async () => {
-    await check('--bind applies to the proxy', () => run(app, 'redis-cli -e -h 172.28.0.2 -p 7777 mset a 1 b 2'));
-    await check('--metrics-port applies to the proxy', () =>
+  await withCluster('bind', '--bind 0.0.0.0 --proxy --metrics-port 9121', {}, async () => {
+    await checks.check('--bind applies to the proxy', () =>
+      run(app, 'redis-cli -e -h 172.28.0.2 -p 7777 mset a 1 b 2'),
+    );
+    await checks.check('--metrics-port applies to the proxy', () =>
       run(app, [
         process.execPath,
         '-e',
@@ -129,24 +152,26 @@ try {
       ]),
     );
     await checkClients('--bind, from another container', app, '172.28.0.2', '7000');
-    await check('--bind alone is not enough behind NAT', () =>
+    await checks.check('--bind alone is not enough behind NAT', () =>
       assert.throws(() => CLIENTS['redis-cli'](host, '127.0.0.1', '7100')),
     );
   });
-  await withCluster('--announce 192.0.2.0/24=192.0.2.1:+100', { ...IMAGE_ENV, ...COMPOSE_ENV }, async () => {
+  await withCluster('compose', '--announce 192.0.2.0/24=192.0.2.1:+100', { ...IMAGE_ENV, ...COMPOSE_ENV }, async () => {
     await checkClients('compose, from the host', host, '127.0.0.1', '7100');
     await checkClients('compose, from another container', app, '172.28.0.2', '7000');
     await checkClients('--announce, from a remote machine', remote, '192.0.2.1', '7100');
-    await check('redis-cli --cluster check from the host', () => run(host, 'redis-cli --cluster check 127.0.0.1:7100'));
-    await check('the health check', () => sextet('status'));
-    await check('readiness from the host', async () =>
+    await checks.check('redis-cli --cluster check from the host', () =>
+      run(host, 'redis-cli --cluster check 127.0.0.1:7100'),
+    );
+    await checks.check('the health check', () => sextet('status'));
+    await checks.check('readiness from the host', async () =>
       assert.equal((await fetch('http://127.0.0.1:9121/readyz')).status, 200),
     );
-    await check('a failover from the host', () => run(host, [...SEXTET, 'failover', '127.0.0.1:7100']));
+    await checks.check('a failover from the host', () => run(host, [...SEXTET, 'failover', '127.0.0.1:7100']));
     await checkClients('after the failover, from the host', host, '127.0.0.1', '7100');
   });
 } finally {
   rmSync(dir, { recursive: true, force: true });
 }
-printSummary(counts.passed, counts.failed);
+checks.printSummary();
 process.exit();

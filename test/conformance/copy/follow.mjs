@@ -10,10 +10,12 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { seeded } from '../../golden/seeded.mjs';
+import { printSummary } from '../../support/checks.mjs';
+import { moveSlot } from '../../support/cluster.mjs';
 import { startServer } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
 import { differences, readAll } from './data.mjs';
-import { ask, moveSlot, startCli, startDeployment } from './deployments.mjs';
+import { ask, startCli, startDeployment } from './deployments.mjs';
 
 const { values: options } = parseArgs({
   options: {
@@ -173,5 +175,4 @@ for (let round = 1; round <= Number(options.rounds) && failed === 0; round++) {
 follower.child.kill('SIGKILL');
 await Promise.all([follower.ended, source.stop(), target.stop(), ...replaced.map((server) => server.stop())]);
 rmSync(cwd, { recursive: true, force: true });
-console.log(`${passed} passed, ${failed} failed`);
-process.exitCode = failed > 0 ? 1 : 0;
+printSummary(passed, failed);

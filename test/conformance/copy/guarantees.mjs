@@ -6,6 +6,7 @@
  *   --verbose       print the output of every command
  */
 import { parseArgs } from 'node:util';
+import { Checks } from '../../support/checks.mjs';
 import { CUTOVER } from './guarantees/cutover.mjs';
 import { FOLLOWING } from './guarantees/following.mjs';
 import { PLANNING } from './guarantees/planning.mjs';
@@ -27,20 +28,11 @@ const wanted = options.only.split(',');
 const unknown = wanted.find((text) => !all.some(([name]) => name.includes(text)));
 if (unknown !== undefined) throw new Error(`No case matches "${unknown}". Cases: ${all.map(([name]) => name)}`);
 
-let [passed, failed] = [0, 0];
+const checks = new Checks();
 for (const [name, run] of all.filter(([name]) => wanted.some((text) => name.includes(text)))) {
   const scene = new Scene(options.server);
-  const startedAt = performance.now();
-  const error = await run(scene).then(
-    () => null,
-    (thrown) => thrown,
-  );
+  const isPassed = await checks.check(name, () => run(scene));
   await scene.close();
-  console.log(`${error ? 'FAILED' : 'ok    '} ${name} (${((performance.now() - startedAt) / 1000).toFixed(1)} s)`);
-  if (error) console.log(error.stack);
-  if (error || options.verbose) console.log(scene.transcript());
-  if (error) failed++;
-  else passed++;
+  if (!isPassed || options.verbose) console.log(scene.transcript());
 }
-console.log(`${passed} passed, ${failed} failed`);
-process.exitCode = failed > 0 ? 1 : 0;
+checks.printSummary();

@@ -8,6 +8,7 @@
  *   --huge            adds values of 5 MB
  */
 import { parseArgs } from 'node:util';
+import { Checks, expect } from '../../support/checks.mjs';
 import { differences, readAll, seed } from './data.mjs';
 import { ask, runCli, startDeployment } from './deployments.mjs';
 
@@ -69,24 +70,21 @@ const sides = options.servers.split(',').flatMap((name) => [0, 3].map((primaries
 const isSelected = (source, target) => options.pairs?.split(',').includes(`${source}:${target}`) ?? true;
 const targets = [];
 for (const side of sides) if (sides.some(([source]) => isSelected(source, side[0]))) targets.push(await start(...side));
-let [passed, failed] = [0, 0];
+const checks = new Checks();
 for (const side of sides) {
   if (!targets.some(({ name }) => isSelected(side[0], name))) continue;
   const source = await start(...side);
   await seed(source.client, { hasFunctions: !source.isOld, hasFieldTtls: source.hasFieldTtls, huge: options.huge });
   for (const target of targets) {
     if (!isSelected(source.name, target.name)) continue;
-    const failure = await check(source, target);
-    console.log(
-      `${failure === null ? 'ok    ' : 'FAILED'} ${source.title} to ${target.title}${failure === null ? '' : `\n${failure}`}`,
-    );
-    if (failure === null) passed++;
-    else failed++;
+    await checks.check(`${source.title} to ${target.title}`, async () => {
+      const failure = await check(source, target);
+      expect(failure === null, failure);
+    });
   }
   source.client.disconnect();
   await source.stop();
 }
 for (const { client } of targets) client.disconnect();
 await Promise.all(targets.map((target) => target.stop()));
-console.log(`${passed} passed, ${failed} failed`);
-process.exitCode = failed > 0 ? 1 : 0;
+checks.printSummary();

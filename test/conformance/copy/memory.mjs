@@ -4,6 +4,7 @@
  *
  *   --mb N        the size of each key. Default: 256
  *   --limit N     in MB. Default: 256
+ *   --types a,b   the types of the keys. Default: string,list,set,zset,hash,stream
  *   --only a,b    the checks whose names contain one of these texts
  */
 import { randomBytes } from 'node:crypto';
@@ -11,6 +12,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { Checks, expect } from '../../support/checks.mjs';
 import { residentKiB } from '../../support/process-stats.mjs';
 import { until } from '../../support/until.mjs';
 import { ask, startCli, startDeployment } from './deployments.mjs';
@@ -19,6 +21,7 @@ const { values: options } = parseArgs({
   options: {
     mb: { type: 'string', default: '256' },
     limit: { type: 'string', default: '256' },
+    types: { type: 'string' },
     only: { type: 'string', default: '' },
   },
 });
@@ -34,6 +37,8 @@ const ADD = {
   hash: (element, i) => ['HSET', 'hash', i, element],
   stream: (element, i) => ['XADD', 'stream', `${i + 1}-0`, 'field', element],
 };
+const types = options.types?.split(',') ?? Object.keys(ADD);
+for (const type of types) expect(type in ADD, `--types takes some of ${Object.keys(ADD)}`);
 
 const dir = mkdtempSync(join(tmpdir(), 'sextet-memory-'));
 const config = { 'enable-debug-command': 'yes', rdbcompression: 'no', 'auto-aof-rewrite-percentage': 0 };
@@ -47,7 +52,7 @@ async function send(count, commandOf) {
 }
 
 const addElements = async (first, count) => {
-  for (const add of Object.values(ADD)) await send(count, (i) => add(randomBytes(ELEMENT_BYTES), first + i));
+  for (const type of types) await send(count, (i) => ADD[type](randomBytes(ELEMENT_BYTES), first + i));
 };
 
 /** The peak of the largest among a process and its children. */
@@ -65,11 +70,10 @@ const digestOf = async (server) => {
   return own.call('DEBUG', 'DIGEST').finally(() => own.close());
 };
 let expected = null;
-let [passed, failed] = [0, 0];
+const checks = new Checks();
 
 /** With `fills`, the command starts with an empty target and must leave the source's data there. */
-async function check(name, args, { fills = true, prepare = async () => {} } = {}) {
-  if (!options.only.split(',').some((text) => name.includes(text))) return;
+async function measure(args, { fills = true, prepare = async () => {} } = {}) {
   await prepare();
   if (fills) await ask(to, 'FLUSHALL', 'ASYNC');
   const run = startCli(args, { cwd: dir });
@@ -77,12 +81,14 @@ async function check(name, args, { fills = true, prepare = async () => {} } = {}
   const sampler = setInterval(() => (peak = Math.max(peak, peakKiB(run.child.pid) / 1024)), 50);
   const { code, output } = await run.ended;
   clearInterval(sampler);
-  const isEqual = !fills || (await digestOf(to)) === (expected ??= await digestOf(from));
-  const isOk = code === 0 && isEqual && peak < Number(options.limit);
-  console.log(`${isOk ? 'ok    ' : 'FAILED'} ${name}: ${peak.toFixed(0)} MB${isEqual ? '' : ', the data differs'}`);
-  if (code !== 0) console.log(output);
-  if (isOk) passed++;
-  else failed++;
+  expect(code === 0, output);
+  expect(!fills || (await digestOf(to)) === (expected ??= await digestOf(from)), 'the data differs');
+  expect(peak < Number(options.limit), `a process grew to ${peak.toFixed(0)} MB`);
+  return `${peak.toFixed(0)} MB`;
+}
+
+async function check(name, ...command) {
+  if (options.only.split(',').some((text) => name.includes(text))) await checks.check(name, () => measure(...command));
 }
 
 /** Every huge key gets a command after the base, and small keys of the same total size as one of them follow. */
@@ -117,5 +123,4 @@ await check('copy of an AOF', ['copy', join(from.dir, 'appendonlydir'), target.a
 client.close();
 await Promise.all([source.stop(), target.stop()]);
 rmSync(dir, { recursive: true, force: true });
-console.log(`${passed} passed, ${failed} failed`);
-process.exitCode = failed > 0 ? 1 : 0;
+checks.printSummary();

@@ -18,8 +18,8 @@
  */
 import { isDeepStrictEqual, parseArgs } from 'node:util';
 import { Client, callOnce } from '../../support/client.mjs';
+import { formCluster } from '../../support/cluster.mjs';
 import { decodeTagged } from '../../support/resp.mjs';
-import { until } from '../../support/until.mjs';
 import { compareWithRedis, CONFIG, LIMITS } from './server-pair.mjs';
 import { FAR, LINES, POOLS } from './commands.mjs';
 import { Comparator, probeFor } from './comparator.mjs';
@@ -261,14 +261,9 @@ function makeCase(seed) {
   return { setup, requests };
 }
 
-async function takeAllSlots(port) {
-  await callOnce(port, 'CLUSTER', 'ADDSLOTSRANGE', '0', '16383');
-  await until(async () => (await callOnce(port, 'CLUSTER', 'INFO')).includes('cluster_state:ok'));
-}
-
 async function runCases(servers) {
   const ports = servers.map(({ port }) => port);
-  if (options.cluster) await Promise.all(ports.map(takeAllSlots));
+  if (options.cluster) await Promise.all(servers.map((server) => formCluster([[server]])));
   for (const { kind, port } of servers) if (kind !== 'ours') await callOnce(port, 'CONFIG', 'SET', 'hz', HZ);
   const counts = { passed: 0, failed: 0 };
   const seedsByKind = new Map();

@@ -2,13 +2,14 @@
  * Exchanges data with Valkey 9.1 and Redis 8.8, in every profile and in both directions.
  *
  *   node test/conformance/formats/exchange.mjs [--rounds 3] [--commands 3000] [--seed 1]
+ *                                              [--servers valkey,redis8] [--own-profile]
  *
  *   replies     the same random commands get the same replies from the server and from its profile
  *   inbound     sextet replicates the server, loads its RDB and AOF files, and restores its payloads
  *   outbound    the server does the same with a sextet node of its profile
  *
  * A node of another profile lacks the commands that show field TTLs, so its data is compared after a node of the
- * server's profile has loaded its RDB file. The last line is `N passed, N failed`.
+ * server's profile has loaded its RDB file. `--own-profile` leaves out those nodes.
  */
 import { deepStrictEqual } from 'node:assert';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
@@ -16,6 +17,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { seeded } from '../../golden/seeded.mjs';
+import { Checks, expect } from '../../support/checks.mjs';
 import { startServer, stopAll } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
 import { commandSource, formatReply, SMALL_LIMITS } from './commands.mjs';
@@ -25,10 +27,18 @@ const PROFILES = ['redis-7.0', 'valkey-9', 'redis-8'];
 const CONFIG = { ...SMALL_LIMITS, 'repl-diskless-sync-delay': 0, 'propagation-error-behavior': 'panic' };
 
 const text = (value) => ({ type: 'string', default: value });
-const { values: options } = parseArgs({ options: { rounds: text('3'), commands: text('3000'), seed: text('1') } });
+const { values: options } = parseArgs({
+  options: {
+    rounds: text('3'),
+    commands: text('3000'),
+    seed: text('1'),
+    servers: text('valkey,redis8'),
+    'own-profile': { type: 'boolean' },
+  },
+});
 const COUNT = Number(options.commands);
 const root = mkdtempSync(join(tmpdir(), 'sextet-formats-'));
-const totals = { passed: 0, failed: 0 };
+const checks = new Checks();
 
 /** Starts a real server by its kind, or sextet by its profile. `from` is a node whose files it gets. */
 async function start(who, config = {}, from = null) {
@@ -43,16 +53,6 @@ async function start(who, config = {}, from = null) {
     return server.stop('SIGKILL');
   };
   return { who, dir, server, client, stop };
-}
-
-async function check(title, run) {
-  try {
-    await run();
-    totals.passed++;
-  } catch (error) {
-    totals.failed++;
-    console.log(`FAILED ${title}\n${error.message.slice(0, 1500)}`);
-  }
 }
 
 /** Everything that a client can read, except what a replica or an AOF legitimately lacks. */
@@ -143,7 +143,7 @@ async function transfer(source, targets, kind, seed) {
   const each = async (what, make) => {
     const expected = await stateOf(primary);
     for (const target of targets)
-      await check(`${what} from ${source} to ${target}, seed ${seed}`, async () =>
+      await checks.check(`${what} from ${source} to ${target}, seed ${seed}`, async () =>
         expectState(await make(target), reader, expected),
       );
   };
@@ -179,9 +179,11 @@ async function restoreAll({ client }, target) {
 
 try {
   for (let seed = Number(options.seed); seed < Number(options.seed) + Number(options.rounds); seed++) {
-    for (const [kind, profile] of Object.entries(SERVERS)) {
-      await check(`replies of ${profile}, seed ${seed}`, () => compareReplies(kind, seed));
-      await transfer(kind, PROFILES, kind, seed);
+    for (const kind of options.servers.split(',')) {
+      const profile = SERVERS[kind];
+      expect(profile !== undefined, `--servers takes some of ${Object.keys(SERVERS)}`);
+      await checks.check(`replies of ${profile}, seed ${seed}`, () => compareReplies(kind, seed));
+      await transfer(kind, options['own-profile'] ? [profile] : PROFILES, kind, seed);
       await transfer(profile, [kind], kind, seed);
     }
   }
@@ -189,5 +191,4 @@ try {
   await stopAll();
   rmSync(root, { recursive: true, force: true });
 }
-console.log(`${totals.passed} passed, ${totals.failed} failed`);
-process.exitCode = totals.failed === 0 ? 0 : 1;
+checks.printSummary();

@@ -9,9 +9,9 @@
  */
 import { parseArgs } from 'node:util';
 import { Checks } from '../../support/checks.mjs';
-import { callOnce, Client } from '../../support/client.mjs';
+import { Client } from '../../support/client.mjs';
+import { formCluster } from '../../support/cluster.mjs';
 import { startServer, stopAll } from '../../support/launcher.mjs';
-import { until } from '../../support/until.mjs';
 import { SLICE_OPTIONS, sliceOf } from '../slice.mjs';
 
 const TIMEOUT_MS = 40_000;
@@ -80,8 +80,7 @@ async function errorOf(row, port) {
 async function start(isCluster) {
   const config = { appendonly: 'yes', 'notify-keyspace-events': 'KA', 'cluster-enabled': isCluster ? 'yes' : 'no' };
   const server = await startServer({ kind: 'ours', config });
-  if (isCluster) await callOnce(server.port, 'CLUSTER', 'ADDSLOTSRANGE', 0, 16383);
-  if (isCluster) await until(async () => (await callOnce(server.port, 'CLUSTER', 'INFO')).includes('state:ok'));
+  if (isCluster) await formCluster([[server]]);
   return server;
 }
 

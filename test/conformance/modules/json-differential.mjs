@@ -7,6 +7,7 @@
  * A difference is accepted only if `departure` recognises it as one of those in docs/MODULES.md. They are counted.
  */
 import { isDeepStrictEqual, parseArgs } from 'node:util';
+import { printSummary } from '../../support/checks.mjs';
 import { stopAll } from '../../support/launcher.mjs';
 import { decode, decodeTagged } from '../../support/resp.mjs';
 import { finish } from '../harness.mjs';
@@ -220,8 +221,7 @@ async function main() {
   const { passed, failed, dumps, departures } = comparison;
   for (const [reason, count] of departures) console.log(`documented difference, ${reason}: ${count}`);
   console.log(`${dumps} dumps were identical and loaded on the other server`);
-  console.log(`${passed} passed, ${failed} failed`);
-  return failed === 0 ? 0 : 1;
+  printSummary(passed, failed);
 }
 
 await finish(main, stopAll);

@@ -4,14 +4,16 @@
  *
  *   node test/conformance/modules/node-redis.mjs [--server real]
  */
-import { deepStrictEqual, ok } from 'node:assert';
+import { deepStrictEqual } from 'node:assert';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { createCluster } from 'redis';
+import { printSummary } from '../../support/checks.mjs';
 import { callOnce } from '../../support/client.mjs';
+import { startCluster, untilAgreed } from '../../support/cluster.mjs';
 import { stopAll } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
-import { clusterNodes, run, startNodes, untilOk, withTempDir } from '../cluster/nodes.mjs';
+import { clusterNodes, withTempDir } from '../cluster/nodes.mjs';
 import { finish } from '../harness.mjs';
 import { realModulePath } from './real-modules.mjs';
 
@@ -21,22 +23,17 @@ const USERS = Array.from({ length: 60 }, (_, i) => `{user${i}}`);
 const NODE_TIMEOUT_MS = 2_000;
 const WAIT = { timeoutMs: 60_000 };
 
-async function startCluster(folder) {
+async function startWithModules(folder) {
   const [json, bloom] =
     options.server === 'ours' ? ['rejson.so', 'redisbloom.so'] : [realModulePath('json'), realModulePath('bloom')];
-  const config = { loadmodule: `${json}\nloadmodule ${bloom}`, 'repl-diskless-sync-delay': 0 };
-  const nodes = await startNodes(Array(6).fill(options.server), folder, NODE_TIMEOUT_MS, config);
-  const addresses = nodes.map(({ port }) => `127.0.0.1:${port}`);
-  const created = await run('redis-cli', [
-    '--cluster',
-    'create',
-    ...addresses,
-    '--cluster-replicas',
-    '1',
-    '--cluster-yes',
-  ]);
-  ok(created.code === 0, created.all);
-  await untilOk(nodes, WAIT.timeoutMs);
+  const args = ['--loadmodule', json, '--loadmodule', bloom];
+  const { nodes } = await startCluster({
+    replicas: 1,
+    kind: options.server,
+    args,
+    dir: folder,
+    nodeTimeoutMs: NODE_TIMEOUT_MS,
+  });
   return nodes;
 }
 
@@ -84,8 +81,14 @@ async function verify(client, round) {
 
 const [write, check] = [writeRound, verify].map(limited);
 
+/**
+ * The name prevents a hang in node-redis 5.9. A killed process can close its connections before its listener, so the
+ * client's immediate reconnect is accepted and then reset. The default handshake is only CLIENT SETINFO, whose errors
+ * node-redis ignores: it marks the dead socket as ready and never reconnects. It does not ignore a failed SETNAME.
+ */
 async function connect(nodes) {
-  const client = createCluster({ rootNodes: nodes.map(({ port }) => ({ url: `redis://127.0.0.1:${port}` })) });
+  const rootNodes = nodes.map(({ port }) => ({ url: `redis://127.0.0.1:${port}` }));
+  const client = createCluster({ rootNodes, defaults: { name: 'modules' } });
   client.on('error', () => {}); // the connection to the killed node fails until it returns
   return client.connect();
 }
@@ -96,7 +99,7 @@ async function untilPrimary(observer, isWanted) {
 }
 
 async function scenario(folder, passed) {
-  const nodes = await startCluster(folder);
+  const nodes = await startWithModules(folder);
   const [victim, ...survivors] = nodes;
   const client = await connect(nodes);
   try {
@@ -109,7 +112,7 @@ async function scenario(folder, passed) {
     for (const node of survivors) await untilPrimary(node, (ids) => !ids.includes(victim.id));
     // node-redis learns of a failover only from a MOVED reply, so the old primary has to answer again.
     await victim.start();
-    await untilOk(nodes, WAIT.timeoutMs);
+    await untilAgreed(nodes);
     await check(client, 1);
     await write(client, 2);
     passed('the promoted replica has every write, and the same client continues on it');
@@ -131,6 +134,5 @@ async function scenario(folder, passed) {
 await finish(async () => {
   let count = 0;
   await withTempDir((folder) => scenario(folder, (what) => console.log(`ok ${++count}: ${what}`)));
-  console.log(`${count} passed, 0 failed`);
-  return 0;
+  printSummary(count, 0);
 }, stopAll);

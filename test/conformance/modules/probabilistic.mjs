@@ -8,6 +8,7 @@
  */
 import { writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
+import { printSummary } from '../../support/checks.mjs';
 import { Client } from '../../support/client.mjs';
 import { commandsOfCase, KEYS, readsOf } from './probabilistic-cases.mjs';
 import { startWithModules } from './real-modules.mjs';
@@ -82,8 +83,8 @@ try {
       const difference = await runCase(clients, seed);
       if (difference !== null && ++failed <= 20) console.log(`seed ${seed}: ${difference}`);
     }
-    console.log(`${cases * LENGTH} commands\n${cases - failed} passed, ${failed} failed`);
-    process.exitCode = failed > 0 ? 1 : 0;
+    console.log(`${cases * LENGTH} commands`);
+    printSummary(cases - failed, failed);
   }
 } finally {
   for (const client of clients) client.close();

@@ -4,6 +4,7 @@
  *   node test/conformance/modules/redis-py.mjs [--server real] [--protocol 2,3]
  */
 import { parseArgs } from 'node:util';
+import { printSummary } from '../../support/checks.mjs';
 import { stopAll } from '../../support/launcher.mjs';
 import { finish, runGroup } from '../harness.mjs';
 import { startWithModules } from './real-modules.mjs';
@@ -35,8 +36,7 @@ async function main() {
       totals.failed += failed;
     }
   }
-  console.log(`${totals.passed} passed, ${totals.failed} failed`);
-  return totals.failed === 0 ? 0 : 1;
+  printSummary(totals.passed, totals.failed);
 }
 
 await finish(main, stopAll);

@@ -42,8 +42,8 @@ export function connect(options = {}, port = ports[0], ofCluster = {}) {
 export async function runChecks(jobs) {
   const checks = new Checks();
   for (const [name, run] of Object.entries(jobs)) await checks.check(name, () => inTime(run()));
-  console.log(`${checks.passed} passed, ${checks.failed} failed`);
-  process.exit(checks.failed === 0 ? 0 : 1);
+  checks.printSummary();
+  process.exit();
 }
 
 function inTime(work) {

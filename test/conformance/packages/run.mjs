@@ -8,10 +8,10 @@
  * `--only redlock,cluster` selects suites. `--server real` runs against Redis, to validate the checks themselves. The
  * first run installs the packages from npm and PyPI (`install.mjs`).
  */
+import { startCluster } from '../../support/cluster.mjs';
 import { startServer, stopAll } from '../../support/launcher.mjs';
 import { startProxy } from '../../support/proxy.mjs';
-import { manageOk, addressOf } from '../cluster/managed.mjs';
-import { withTempDir, startNodes, untilOk } from '../cluster/nodes.mjs';
+import { withTempDir } from '../cluster/nodes.mjs';
 import { endRuns, runGroup } from '../harness.mjs';
 import { runSuites } from '../suites.mjs';
 import { fetchForNode, fetchForPython, PYTHON_DIR } from './install.mjs';
@@ -43,9 +43,7 @@ function checkInCluster(checks, kind, usesProxy) {
 }
 
 async function checkAll(checks, kind, folder, usesProxy) {
-  const nodes = await startNodes(Array(6).fill(kind), folder, NODE_TIMEOUT_MS);
-  await manageOk(['create', ...nodes.map(addressOf), '--cluster-replicas', '1', '--cluster-yes']);
-  await untilOk(nodes, PROGRAM_LIMIT_MS);
+  const { nodes } = await startCluster({ replicas: 1, kind, dir: folder, nodeTimeoutMs: NODE_TIMEOUT_MS });
   const proxy = usesProxy ? await startProxy(nodes[0].port, ['--enable-cross-slot']) : null;
   const target = proxy === null ? ['cluster', nodes[0].port] : ['alone', proxy.port];
   for (const [, program, , knowsClusters] of PROGRAMS) if (knowsClusters) await runProgram(checks, program, target);

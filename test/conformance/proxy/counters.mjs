@@ -12,11 +12,13 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import { printSummary } from '../../support/checks.mjs';
+import { startCluster } from '../../support/cluster.mjs';
 import { stopAll } from '../../support/launcher.mjs';
 import { startProxy } from '../../support/proxy.mjs';
 import { until } from '../../support/until.mjs';
 import { addressOf, manageOk, untilAgreed } from '../cluster/managed.mjs';
-import { cli, startNodes, untilOk, withTempDir } from '../cluster/nodes.mjs';
+import { cli, untilOk, withTempDir } from '../cluster/nodes.mjs';
 
 const { values } = parseArgs({
   options: {
@@ -104,11 +106,12 @@ async function disturb(nodes, failovers) {
 }
 
 async function main(folder) {
-  const nodes = await startNodes(Array(6).fill(values.server), folder, NODE_TIMEOUT_MS, {
-    'repl-diskless-sync-delay': 0,
+  const { nodes } = await startCluster({
+    replicas: 1,
+    kind: values.server,
+    dir: folder,
+    nodeTimeoutMs: NODE_TIMEOUT_MS,
   });
-  await manageOk(['create', ...nodes.map(addressOf), '--cluster-replicas', '1', '--cluster-yes']);
-  await untilSynced(nodes);
   const proxy = await startProxy(nodes[0].port, ['--threads', values.threads]);
   const clients = Array.from({ length: CLIENTS }, (_, i) => increment(proxy, i));
   await Promise.all([disturb(nodes, Number(values.failovers)), ...clients]);
@@ -117,5 +120,6 @@ async function main(folder) {
 
 await withTempDir((folder) => main(folder).finally(stopAll));
 const isPassed = totals.twice === 0 && totals.acknowledged > 0;
-console.log(`${JSON.stringify(totals)}\n${Number(isPassed)} passed, ${Number(!isPassed)} failed`);
-process.exit(isPassed ? 0 : 1);
+console.log(JSON.stringify(totals));
+printSummary(Number(isPassed), Number(!isPassed));
+process.exit();

@@ -9,6 +9,7 @@
  *    --seed 1
  */
 import { isDeepStrictEqual, parseArgs } from 'node:util';
+import { printSummary } from '../../support/checks.mjs';
 import { startServer, stopAll } from '../../support/launcher.mjs';
 import { REFERENCE_OF } from '../../support/programs.mjs';
 import { decodeTagged, encode } from '../../support/resp.mjs';
@@ -176,6 +177,5 @@ async function compareProfile(profile) {
 
 await finish(async () => {
   for (const profile of profilesOf(options.profile)) await compareProfile(profile);
-  console.log(`${totals.passed} passed, ${totals.failed} failed`);
-  return totals.failed === 0 ? 0 : 1;
+  printSummary(totals.passed, totals.failed);
 }, stopAll);

@@ -12,6 +12,7 @@
 import { readFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { printSummary } from '../../support/checks.mjs';
 import { stopAll } from '../../support/launcher.mjs';
 import { withTempDir } from '../cluster/nodes.mjs';
 import { finish, runGroup } from '../harness.mjs';
@@ -80,8 +81,7 @@ async function main(folder) {
       totals.failed += Math.max(wrong.length, (options.only === '' ? MIN_PASSED[profile] : 1) - passed);
     }
   }
-  console.log(`${totals.passed} passed, ${totals.failed} failed`);
-  return totals.failed === 0 ? 0 : 1;
+  printSummary(totals.passed, totals.failed);
 }
 
 await finish(() => withTempDir(main), stopAll);

@@ -14,6 +14,7 @@ import { parseArgs } from 'node:util';
 import { Redis } from 'ioredis';
 import { createSentinel } from 'redis';
 import { needFile, needPrograms } from '../../../scripts/apt.mjs';
+import { Checks } from '../../support/checks.mjs';
 import { callOnce } from '../../support/client.mjs';
 import { serverCommand, startServer, stopAll } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
@@ -148,19 +149,12 @@ const CHECKS = [
 async function main() {
   needPrograms('redis-server');
   const selected = CHECKS.filter(([group]) => options.only.split(',').includes(group));
-  let failures = 0;
+  const checks = new Checks();
   for (const [, title, check] of selected) {
-    try {
-      const detail = await check();
-      console.log(`ok      ${title}${detail ? ` (${detail})` : ''}`);
-    } catch (error) {
-      failures++;
-      console.log(`failed  ${title}\n${error.stack}`);
-    }
+    await checks.check(title, check);
     await stopAll();
   }
-  console.log(`${selected.length - failures} passed, ${failures} failed`);
-  return failures === 0 ? 0 : 1;
+  checks.printSummary();
 }
 
 await finish(main, stopAll);

@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { differences, readAll, seed } from '../../conformance/copy/data.mjs';
-import { ask, moveSlot, runCli, startCli, startDeployment } from '../../conformance/copy/deployments.mjs';
+import { ask, runCli, startCli, startDeployment } from '../../conformance/copy/deployments.mjs';
+import { moveSlot } from '../../support/cluster.mjs';
 import { freePort, startServer } from '../../support/launcher.mjs';
 
 const dir = mkdtempSync(join(tmpdir(), 'sextet-copy-test-'));

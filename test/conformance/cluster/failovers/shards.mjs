@@ -7,11 +7,11 @@
  * Clients look up the slot owner with CLUSTER SLOTS, and again whenever their connection closes (`SlotConnection`).
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { startCluster } from '../../../support/cluster.mjs';
 import { until } from '../../../support/until.mjs';
-import { connectClient, operatorOptions } from '../../users.mjs';
-import { cli, run, startNodes, untilOk } from '../nodes.mjs';
+import { connectClient, operatorLogin } from '../../users.mjs';
+import { cli } from '../nodes.mjs';
 
-const OK_LIMIT_MS = 60_000;
 /** The pause before a client retries after an error. */
 export const RETRY_MS = 10;
 /** Primaries do not vote twice for replicas of one primary within two node timeouts. Includes a margin. */
@@ -75,20 +75,9 @@ export class Shards {
     Object.assign(this, { nodes, nodeTimeoutMs });
   }
 
-  /** Starts six nodes, creates a cluster with redis-cli, and waits until every replica is in sync. */
-  static async start(kind, folder, nodeTimeoutMs) {
-    const more = { 'repl-diskless-sync-delay': '0' };
-    const nodes = await startNodes(Array(6).fill(kind), folder, nodeTimeoutMs, more);
-    const addresses = nodes.map(({ port }) => `127.0.0.1:${port}`);
-    const create = ['--cluster', 'create', ...addresses, '--cluster-replicas', '1', '--cluster-yes'];
-    await run('redis-cli', [...operatorOptions, ...create]);
-    await untilOk(nodes, OK_LIMIT_MS);
-    const shards = new Shards(nodes, nodeTimeoutMs);
-    for (const [, slot] of await shards.tags(1))
-      await until(async () => shards.#replicaOf(await shards.ownerOf(slot)), {
-        describe: () => 'a shard has no replica in sync',
-      });
-    return shards;
+  static async start(kind, dir, nodeTimeoutMs) {
+    const { nodes } = await startCluster({ replicas: 1, kind, dir, nodeTimeoutMs, login: operatorLogin });
+    return new Shards(nodes, nodeTimeoutMs);
   }
 
   ownerOf(slot) {

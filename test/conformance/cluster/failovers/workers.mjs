@@ -210,7 +210,6 @@ await finish(async () => {
   needPrograms('redis-server', 'redis-cli');
   const checks = new Checks();
   await withTempDir((folder) => runChecks(checks, folder));
-  console.log(`${checks.passed} passed, ${checks.failed} failed`);
-  return checks.failed === 0 ? 0 : 1;
+  checks.printSummary();
 }, stopAll);
 process.exit();

@@ -10,10 +10,11 @@ import { rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Checks } from '../../../support/checks.mjs';
+import { ClusterNode, untilAgreed } from '../../../support/cluster.mjs';
 import { serverCommand, stopAll } from '../../../support/launcher.mjs';
 import { until } from '../../../support/until.mjs';
 import { run, withTempDir } from '../nodes.mjs';
-import { Load, MixedNode, migrate, pairsOf, startCluster, untilAgreed } from './mixed-cluster.mjs';
+import { Load, migrate, pairsOf, programOf, startMixedCluster } from './mixed-cluster.mjs';
 
 const { values: options } = parseArgs({
   options: {
@@ -48,7 +49,7 @@ async function readSamples(node) {
   await node.call('READONLY');
   // The redis-7.0 profile applies field TTLs, but has no command to read them.
   const reads = SAMPLES.map(([, read]) => read).filter(
-    ([name]) => name !== 'HPEXPIRETIME' || node.program !== 'redis-7.0',
+    ([name]) => name !== 'HPEXPIRETIME' || node.profile !== 'redis-7.0',
   );
   const replies = await Promise.all(reads.map((read) => node.call(...read)));
   return Object.fromEntries(reads.map(([name, key], i) => [`${name} ${key}`, JSON.stringify(replies[i])]));
@@ -64,14 +65,14 @@ async function expectSamples([primary, ...replicas], expected) {
   for (const node of [primary, ...replicas]) {
     if (node !== primary) await node.untilSynced(primary);
     for (const [name, reply] of Object.entries(await readSamples(node)))
-      assert.ok(reply === expected[name], `${name} at ${node.program}: ${reply.slice(0, 100)}`);
+      assert.ok(reply === expected[name], `${name} at ${node.name}: ${reply.slice(0, 100)}`);
   }
 }
 
 async function expectNoKeysIn3300([primary, ...replicas]) {
   for (const node of [primary, ...replicas])
     await until(async () => (await node.call('CLUSTER', 'COUNTKEYSINSLOT', 3300)) === 0, {
-      describe: () => `${node.program} keeps keys`,
+      describe: () => `${node.name} keeps keys`,
     });
 }
 
@@ -114,7 +115,7 @@ async function rollback(shards) {
   for (const [from, to] of [shards, shards.toReversed()]) {
     const [[source], [target]] = [from, to];
     await source.call('CONFIG', 'SET', 'rdb-key-save-delay', 2000);
-    if (first.family === 'valkey-9')
+    if (first.profile === 'valkey-9')
       await source.call('CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', 3300, 3300, 'NODE', target.id);
     else await target.call('CLUSTER', 'MIGRATION', 'IMPORT', 3300, 3300);
     await until(
@@ -123,7 +124,7 @@ async function rollback(shards) {
         /import|RDBCHANNEL|snapshot/i.test(target.server.logTail()),
     );
     for (const node of to) assert.deepEqual(await node.call('KEYS', '*'), []);
-    if (first.family === 'valkey-9') await source.call('CLUSTER', 'CANCELSLOTMIGRATIONS');
+    if (first.profile === 'valkey-9') await source.call('CLUSTER', 'CANCELSLOTMIGRATIONS');
     else assert.equal(await target.call('CLUSTER', 'MIGRATION', 'CANCEL', 'ALL'), 1);
     await expectNoKeysIn3300(to);
     await expectSamples(from, expected);
@@ -183,10 +184,10 @@ async function databases(shards) {
   }
 }
 
-async function bus(shards, dir) {
+async function bus(shards) {
   const nodes = shards.flat();
   const [[real], [ours]] = shards;
-  const isValkey = real.family === 'valkey-9';
+  const isValkey = real.profile === 'valkey-9';
   for (const shard of shards) {
     const ids = () => Promise.all(shard.map((node) => node.call('CLUSTER', 'MYSHARDID')));
     await until(async () => new Set(await ids()).size === 1, { describe: () => 'a shard has two IDs' });
@@ -233,8 +234,8 @@ async function bus(shards, dir) {
     if (isValkey)
       assert.equal(await from.field('cluster', 'cluster_stats_pubsub_bytes_sent'), String(28 * (nodes.length - 1)));
 
-    const extra = await new MixedNode(real.family, 'real', join(dir, `extra-${from.port}`), {}).start();
-    await from.call('CLUSTER', 'MEET', '127.0.0.1', extra.port, extra.busPort);
+    const extra = await new ClusterNode({ kind: real.kind }).start();
+    await from.meet(extra);
     await untilAgreed([...nodes, extra]);
     await extra.server.stop();
     await from.call('CLUSTER', 'FORGET', extra.id);
@@ -248,12 +249,12 @@ async function slotCountOf(node) {
 }
 
 /** Moves slots with the family's own CLI, then leaves a slot open and lets the CLI fix it. */
-async function reshardAndFix(shards, _dir, reshardFlags = []) {
+async function reshardAndFix(shards, family, reshardFlags = []) {
   const nodes = shards.flat();
   const [[first], [second]] = shards;
-  const [server] = await serverCommand(first.family === 'valkey-9' ? 'valkey' : 'redis8');
+  const [server] = await serverCommand(programOf(family, 'real').kind);
   const cli = async (...args) => {
-    const program = join(dirname(server), first.family === 'valkey-9' ? 'valkey-cli' : 'redis-cli');
+    const program = join(dirname(server), family === 'valkey-9' ? 'valkey-cli' : 'redis-cli');
     const result = await run(program, ['--cluster', ...args, '--cluster-yes'], { limitMs: 300_000 });
     assert.equal(result.code, 0, JSON.stringify(result).slice(-1500));
   };
@@ -297,10 +298,10 @@ async function reshardAndFix(shards, _dir, reshardFlags = []) {
   await expectNoReplicationErrors(nodes);
 }
 
-const atomicReshard = (shards, dir) => reshardAndFix(shards, dir, ['--cluster-use-atomic-slot-migration']);
+const atomicReshard = (shards, family) => reshardAndFix(shards, family, ['--cluster-use-atomic-slot-migration']);
 
 /** Replaces each node in place, with the same directory and ports, and then each one again with the real server. */
-async function replacement(shards) {
+async function replacement(shards, family) {
   const nodes = shards.flat();
   const expected = await fill(shards[0][0]);
   const load = new Load(nodes, COUNTERS);
@@ -308,14 +309,14 @@ async function replacement(shards) {
     await replica.call('SAVE');
     await replica.server.stop();
     const { id } = replica;
-    replica.program = program;
+    Object.assign(replica, programOf(family, program));
     await replica.start();
     assert.equal(replica.id, id);
     await replica.untilSynced(primary);
     await untilAgreed(nodes);
   };
   try {
-    for (const program of [nodes[0].family, 'real']) {
+    for (const program of [family, 'real']) {
       for (const shard of shards) {
         const [primary, replica] = shard;
         await replace(replica, primary, program);
@@ -361,17 +362,13 @@ for (const family of options.family.split(','))
     if (onlyIn !== family || !options.only.split(',').some((word) => name.includes(word))) continue;
     await withTempDir(async (dir) => {
       let shards = [];
-      try {
+      const isPassed = await checks.check(`${family}: ${name}`, async () => {
         const programs = layout.map((shard) => shard.map((program) => (program === OURS ? family : program)));
-        shards = await startCluster(family, dir, programs, config);
-        console.log(`ok      ${family}: ${name} ${(await check(shards, dir)) ?? ''}`);
-        checks.count(true);
-      } catch (error) {
-        console.log(`FAILED  ${family}: ${name}\n${error.stack}`);
-        for (const node of options.logs ? shards.flat() : [])
-          console.log(`── ${node.program}\n${node.server.logTail()}`);
-        checks.count(false);
-      }
+        shards = await startMixedCluster(family, dir, programs, config);
+        return check(shards, family);
+      });
+      if (options.logs && !isPassed)
+        for (const node of shards.flat()) console.log(`── ${node.name}\n${node.server.logTail()}`);
       await stopAll();
     });
   }
