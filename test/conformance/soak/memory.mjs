@@ -1,10 +1,30 @@
 /** Checks that the memory and the open files of one process stay level. */
 import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect } from '../../support/checks.mjs';
 import { residentKiB } from '../../support/process-stats.mjs';
+import { SEXTET_SERVER } from '../../support/programs.mjs';
+import { until } from '../../support/until.mjs';
 
-/** The allowed growth. V8 resizes its young generation in steps of up to 16 MiB, and slots come and go. */
-const ALLOWANCES = { 'private RSS in KiB': 24 * 1024, 'used_memory in KiB': 2 * 1024, 'open files': 16 };
+export const PROBED_SEXTET = [
+  process.execPath,
+  '-r',
+  join(import.meta.dirname, 'heap-probe.cjs'),
+  SEXTET_SERVER,
+  '{conf}',
+];
+
+/**
+ * The allowed growth. RSS is a coarse measure, because V8 can enlarge its young generation by 32 MiB at any time. The
+ * heap and the buffers are measured without garbage.
+ */
+const ALLOWANCES = {
+  'private RSS in KiB': 48 * 1024,
+  'used_memory in KiB': 2 * 1024,
+  'open files': 16,
+  'heap in KiB': 4 * 1024,
+  'buffers in KiB': 24 * 1024,
+};
 
 export class MemoryWatch {
   #samples = [];
@@ -16,7 +36,15 @@ export class MemoryWatch {
   async sample() {
     const { pid } = this.node.server;
     const usedKiB = Math.round((await this.node.field('memory', 'used_memory')) / 1024);
-    this.#samples.push([residentKiB(pid, 'RssAnon'), usedKiB, readdirSync(`/proc/${pid}/fd`).length]);
+    const live = this.node.kind === 'ours' ? await this.#liveKiB() : [0, 0];
+    this.#samples.push([residentKiB(pid, 'RssAnon'), usedKiB, readdirSync(`/proc/${pid}/fd`).length, ...live]);
+  }
+
+  async #liveKiB() {
+    const { server } = this.node;
+    server.process.kill('SIGUSR2');
+    const report = await until(() => [...server.log().matchAll(/^live (\d+) (\d+)\n/gm)][this.#samples.length]);
+    return report.slice(1).map((bytes) => Math.round(bytes / 1024));
   }
 
   /** Compares the medians of the second and the last quarter of the run. The first quarter is the warm-up. */
@@ -27,10 +55,10 @@ export class MemoryWatch {
         const samples = this.#samples.slice(Math.floor(i * quarter), Math.ceil((i + 1) * quarter));
         return samples.map((sample) => sample[column]).sort((a, b) => a - b)[samples.length >> 1];
       });
-      const text = `${name} ${medians.join(', ')}`;
-      expect(medians[3] - medians[1] <= allowance, `growth by quarter: ${text}`);
-      return text;
+      return { text: `${name} ${medians.join(', ')}`, grows: medians[3] - medians[1] > allowance };
     });
-    return figures.join('; ');
+    const lines = figures.map(({ text, grows }) => `${text}${grows ? ' (grows)' : ''}`);
+    expect(!figures.some(({ grows }) => grows), lines.join('\n'));
+    return lines.join('; ');
   }
 }

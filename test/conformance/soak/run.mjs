@@ -39,16 +39,17 @@ expect(options.rounds === undefined || options.minutes === undefined, 'Use eithe
 expect(length > 0 && rate > 0, 'The length and the rate must be at least 1');
 
 async function run(soak, checks) {
-  if (!(await checks.check(`a cluster forms (${profile}, ${servers}, seed ${seed})`, () => soak.start()))) return;
+  const check = (name, step) => checks.check(name, () => soak.patiently(step));
+  if (!(await check(`a cluster forms (${profile}, ${servers}, seed ${seed})`, () => soak.start()))) return;
   const endAt = performance.now() + length * 60_000;
   for (let number = 1; options.rounds === undefined ? performance.now() < endAt : number <= length; number++) {
     const round = soak.plan(number);
     const time = new Date().toTimeString().slice(0, 8);
-    if (!(await checks.check(`${time} round ${number}: ${round.title}`, () => soak.play(round)))) return;
+    if (!(await check(`${time} round ${number}: ${round.title}`, () => soak.play(round)))) return;
   }
   for (const watch of soak.watches)
     await checks.check(`the memory of ${watch.node.name} stays level`, () => watch.expectLevel());
-  await checks.check('all nodes are killed at once and restart with their data', () => soak.restartAll());
+  await check('all nodes are killed at once and restart with their data', () => soak.restartAll());
 }
 
 // The launcher kills the servers when this process exits.

@@ -7,12 +7,12 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from '../../support/checks.mjs';
-import { startCluster } from '../../support/cluster.mjs';
+import { formCluster, startNodes } from '../../support/cluster.mjs';
 import { REFERENCE_OF } from '../../support/programs.mjs';
 import { until } from '../../support/until.mjs';
 import { randomInts } from '../replication/traffic.mjs';
 import { expectRunning, FAULTS, kill, restart } from './faults.mjs';
-import { MemoryWatch } from './memory.mjs';
+import { MemoryWatch, PROBED_SEXTET } from './memory.mjs';
 import { ATOMIC, KEY_BY_KEY } from './migrations.mjs';
 import { Network } from './network.mjs';
 import { eventually, expectEqualContents, ownerOf, settle } from './state.mjs';
@@ -20,6 +20,7 @@ import { Writer } from './writer.mjs';
 import { GENERATIONS, ledgersOf, writesOf } from './writes.mjs';
 
 const NODE_TIMEOUT_MS = 1500;
+const OVERLOAD = { afterMs: 20_000, nodeTimeoutMs: 10_000 };
 const WRITERS = 9;
 
 /** The small limits cause frequent AOF rewrites, and both partial and full resyncs. */
@@ -30,7 +31,6 @@ const CONFIG = {
   'repl-ping-replica-period': 1,
   'cluster-node-timeout': NODE_TIMEOUT_MS,
   'cluster-require-full-coverage': 'no',
-  'cluster-allow-replica-migration': 'no',
   'enable-debug-command': 'local',
   logfile: 'server.log',
 };
@@ -58,12 +58,20 @@ export class Soak {
       const { port, config } = await this.network.addNode();
       const kind = REAL_NODES[servers].includes(i) ? REFERENCE_OF[profile] : 'ours';
       const load = { 'repl-diskless-sync': i % 3 === 0 ? 'no' : 'yes', appendfsync: i === 4 ? 'always' : 'everysec' };
-      layout[i >> 1].push({ kind, port, config: { ...config, ...load } });
+      layout[i >> 1].push({
+        kind,
+        port,
+        command: kind === 'ours' ? PROBED_SEXTET : undefined,
+        config: { ...config, ...load },
+      });
     }
     const hasModules = servers === 'ours';
     const args = hasModules ? ['--loadmodule', 'rejson.so', '--loadmodule', 'redisbloom.so'] : [];
-    const { nodes, shards } = await startCluster({ layout, profile, dir, args, config: CONFIG });
-    this.nodes = nodes;
+    const shards = await Promise.all(
+      layout.map((members) => startNodes(members, { profile, dir, args, config: CONFIG })),
+    );
+    const nodes = (this.nodes = shards.flat());
+    await formCluster(shards);
     // A restart would hide a leak, so these two nodes are killed only at the end.
     this.watches = [shards[0][0], shards[1][1]].map((node) => new MemoryWatch(node));
     const [writes, intervalMs] = [writesOf({ profile, hasModules }), (1000 * WRITERS) / this.rate];
@@ -75,6 +83,18 @@ export class Soak {
       this.writers.push(writer);
     }
     this.#state = await settle(nodes, this.writers);
+  }
+
+  /**
+   * Runs a step. On an overloaded machine, pings take longer than the short node timeout and elections never end. So
+   * the nodes get a longer timeout for the rest of a slow step.
+   */
+  async patiently(step) {
+    const setNodeTimeout = (ms) =>
+      Promise.allSettled(this.nodes.map((node) => node.call('CONFIG', 'SET', 'cluster-node-timeout', ms)));
+    await setNodeTimeout(NODE_TIMEOUT_MS);
+    const timer = setInterval(setNodeTimeout, OVERLOAD.afterMs, OVERLOAD.nodeTimeoutMs);
+    await step().finally(() => clearInterval(timer));
   }
 
   /** Draws the next round. Each round has its own generator, so that timing cannot change later draws. */
