@@ -36,7 +36,7 @@ if (!options.inside) {
   const tools = spawnSync('sh', ['-c', 'for p in unshare nsenter ip iptables; do command -v $p || exit 1; done']);
   expect(tools.status === 0, 'This runner needs the packages util-linux, iproute2 and iptables');
   const features =
-    'ip link add a type veth && ip link add b type bridge && iptables -t nat -A POSTROUTING -j MASQUERADE';
+    'ip link add name v0 type veth && ip link add name b0 type bridge && iptables -t nat -A POSTROUTING -j MASQUERADE';
   const probe = unshare(['sh', '-c', `${features} && echo 1 > /proc/sys/net/ipv4/ip_forward`], 'pipe');
   if (probe.status !== 0) skipRun(`cannot create a network namespace with NAT: ${String(probe.stderr).trim()}`);
   process.exit(unshare([process.execPath, ...process.argv.slice(1), '--inside'], 'inherit').status ?? 1);

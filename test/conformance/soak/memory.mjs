@@ -16,14 +16,15 @@ export const PROBED_SEXTET = [
 
 /**
  * The allowed growth. RSS is a coarse measure, because V8 can enlarge its young generation by 32 MiB at any time. The
- * heap and the buffers are measured without garbage.
+ * heap and the buffers are measured without garbage. The buffers grow once by 32 MiB of mostly untouched memory, when
+ * the arena takes its first full segment and its reserve.
  */
 const ALLOWANCES = {
   'private RSS in KiB': 48 * 1024,
   'used_memory in KiB': 2 * 1024,
   'open files': 16,
   'heap in KiB': 4 * 1024,
-  'buffers in KiB': 24 * 1024,
+  'buffers in KiB': 40 * 1024,
 };
 
 export class MemoryWatch {
