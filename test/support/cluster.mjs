@@ -136,7 +136,7 @@ export function startNodes(members, { dir, ...shared } = {}) {
 /**
  * Starts nodes and calls `formCluster`.
  *
- * `replicas` * `replicas` counts per primary. For nodes that differ, `layout` lists the options of each shard's nodes, primary
+ * `replicas` counts per primary. For nodes that differ, `layout` lists the options of each shard's nodes, primary
  * first. The other options are those of `startNodes`. In the result, `nodes` has the primaries first.
  */
 export async function startCluster({ primaries = 3, replicas = 0, layout, ...shared } = {}) {

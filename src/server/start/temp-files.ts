@@ -2,8 +2,8 @@
  * Removes the temporary files that a killed server has left. Redis keeps them, and each can be as large as the dataset.
  *
  * Other servers may use the same directory, so a file must have one of the exact names that servers use, the process in
- * its name must have ended, and the file must have been idle for a while. The pid alone proves nothing: a server renames
- * the file only after its child has exited, and the processes of another container are not visible.
+ * its name must have ended, and the file must have been idle for a while. The pid alone proves nothing: a server
+ * renames the file only after its child has exited, and the processes of another container are not visible.
  */
 import { lstatSync, readdirSync } from 'node:fs';
 import { basename, resolve } from 'node:path';

@@ -1,6 +1,6 @@
 /**
  * Checks the behaviour on a full disk: existing files stay intact, clients get an error that explains why writes fail,
- * and the server recovers when space is freed. It mounts an 8 MiB tmpfs, and is skipped without the permission to do so.
+ * and the server recovers when space is freed. It mounts an 8 MiB tmpfs, and is skipped if that is not permitted.
  *
  *    node test/conformance/aof/disk-full.mjs [--only rdb,everysec,always] [--server real]
  *

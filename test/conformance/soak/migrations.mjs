@@ -1,6 +1,6 @@
 /**
- * Slot migrations that a fault may interrupt. `start` may fail at any step. `finish` runs after the fault, and does what
- * an operator would do next.
+ * Slot migrations that a fault may interrupt. `start` may fail at any step. `finish` runs after the fault, and does
+ * what an operator would do next.
  */
 import { expect } from '../../support/checks.mjs';
 import { moveKeys, moveSlot } from '../../support/cluster.mjs';

@@ -10,7 +10,7 @@ import { until } from '../../../support/until.mjs';
 
 const CONFIG = { 'repl-ping-replica-period': 1, 'enable-debug-command': 'local' };
 
-/** The `ClusterNode` options for a `program`: 'real' for the real server of `family`, or the profile of a sextet node. */
+/** The `ClusterNode` options for a `program`: 'real' for the real server of `family`, or a profile of sextet. */
 export function programOf(family, program) {
   return program === 'real' ? { kind: REFERENCE_OF[family], profile: family } : { kind: 'ours', profile: program };
 }
