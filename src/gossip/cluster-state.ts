@@ -203,7 +203,11 @@ export class ClusterState {
     createdAt: Millis,
   ) {
     const me = newNode(myId, announcedAddress(options, ''), createdAt);
-    this.table = new NodeTable({ ...me, role: 'primary', hostname: options.hostname, noFailover: options.noFailover });
+    // A copy made with spread syntax would get a hidden class of its own, which slows down every loop over the nodes.
+    me.role = 'primary';
+    me.hostname = options.hostname;
+    me.noFailover = options.noFailover;
+    this.table = new NodeTable(me);
     this.slots = new SlotMap(myId);
     this.me.details = options.details ?? NO_DETAILS;
     this.startNewShard();
@@ -253,10 +257,10 @@ export class ClusterState {
    * provided that some primary in the cluster has a replica.
    */
   assignSlot(slot: number, node: Node): void {
-    if (this.slots.ownerOf(slot) !== node.id) this.successors.delete(slot);
+    if (this.successors.size > 0 && this.slots.ownerOf(slot) !== node.id) this.successors.delete(slot);
     this.slots.assign(slot, node.id);
-    this.abandoned.delete(slot);
-    if (this.slotCount(node) === 1 && this.someReplicaFollows()) node.canBeOrphaned = true;
+    if (this.abandoned.size > 0) this.abandoned.delete(slot);
+    if (!node.canBeOrphaned && this.slotCount(node) === 1 && this.someReplicaFollows()) node.canBeOrphaned = true;
   }
 
   /** Assigns the slots from nodes.conf at startup, while all slots are unassigned. */

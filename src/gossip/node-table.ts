@@ -121,6 +121,8 @@ export interface SavedNode {
 
 export class NodeTable {
   private readonly byId = new Map<NodeId, Node>();
+  /** The values of `byId`, or null after a change. A tick lists the nodes about ten times. */
+  private list: readonly Node[] | null = null;
 
   constructor(readonly me: Node) {
     this.byId.set(me.id, me);
@@ -134,8 +136,9 @@ export class NodeTable {
     return this.byId.get(id) ?? null;
   }
 
-  all(): Node[] {
-    return [...this.byId.values()];
+  /** Later changes to the table do not affect the returned array. */
+  all(): readonly Node[] {
+    return (this.list ??= [...this.byId.values()]);
   }
 
   others(): Node[] {
@@ -150,6 +153,7 @@ export class NodeTable {
   add(node: Node): Node {
     if (this.byId.has(node.id)) throw new Error(`node ${node.id} is already in the table`);
     this.byId.set(node.id, node);
+    this.list = null;
     return node;
   }
 
@@ -161,6 +165,7 @@ export class NodeTable {
       if (other.primaryId === node.id) other.primaryId = null;
     }
     this.byId.delete(node.id);
+    this.list = null;
     this.clearMigrationTarget(node.primaryId);
   }
 
@@ -169,6 +174,7 @@ export class NodeTable {
     this.byId.delete(node.id);
     node.id = id;
     this.byId.set(id, node);
+    this.list = null;
   }
 
   // ── shards ────────────────────────────────────────────────────────────────

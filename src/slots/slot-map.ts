@@ -86,7 +86,7 @@ export class SlotMap<Owner = string> {
 
   /** An owner's slots in ascending order. The array is a copy, so slots may be reassigned while iterating. */
   slotsOf(owner: Owner): number[] {
-    return [...slotsIn(this.bitmapOf(owner))];
+    return slotsIn(this.bitmapOf(owner));
   }
 
   rangesOf(owner: Owner): readonly SlotRange[] {

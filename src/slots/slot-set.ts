@@ -57,12 +57,11 @@ export function clearSlot(bitmap: Uint8Array, slot: number): void {
   bitmap[slot >> 3]! &= ~(1 << (slot & 7));
 }
 
-/** Yields the slots of a bitmap in ascending order. */
-export function* slotsIn(bitmap: Uint8Array): Generator<number> {
-  for (let byte = 0; byte < BITMAP_SIZE; byte++) {
-    const bits = bitmap[byte]!;
-    for (let bit = 0; bits >> bit !== 0; bit++) if (bits & (1 << bit)) yield byte * 8 + bit;
-  }
+/** Returns the slots of a bitmap in ascending order. */
+export function slotsIn(bitmap: Uint8Array): number[] {
+  const slots: number[] = [];
+  for (const { from, to } of rangesIn(bitmap)) for (let slot = from; slot <= to; slot++) slots.push(slot);
+  return slots;
 }
 
 /** The slots that are in exactly one of two bitmaps, in ascending order. */
@@ -89,9 +88,7 @@ export function firstCommonSlot(a: Uint8Array, b: Uint8Array, excluded: Readonly
 }
 
 export function countSlots(bitmap: Uint8Array): number {
-  let count = 0;
-  for (const _ of slotsIn(bitmap)) count++;
-  return count;
+  return rangesIn(bitmap).reduce((count, { from, to }) => count + to - from + 1, 0);
 }
 
 /** Returns the ranges of consecutive slots in a bitmap, in ascending order. */

@@ -94,7 +94,7 @@ export class PacketSplitter {
       packets.push(chunk.subarray(at, at + length));
       at += length;
     }
-    this.hold(chunk, at, chunk.length);
+    if (at < chunk.length) this.hold(chunk, at, chunk.length);
     return packets;
   }
 

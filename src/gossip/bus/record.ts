@@ -102,7 +102,8 @@ export function copyOf(bytes: Uint8Array, from: number, to: number): Uint8Array 
 export function readText(bytes: Uint8Array, at: number, size: number): string {
   let end = at;
   while (end < at + size && bytes[end] !== 0) end++;
-  return latin1Of(bytes, at, end - at);
+  if (end === at) return '';
+  return Buffer.isBuffer(bytes) ? bytes.toString('latin1', at, end) : latin1Of(bytes, at, end - at);
 }
 
 export function writeText(text: string, bytes: Uint8Array, at: number, size: number): void {

@@ -27,7 +27,8 @@ export function startHandshake(state: ClusterState, address: BusAddress, ctx: St
   const known = state.table.all().some((node) => node.inHandshake && sameAddress(node.address, address));
   if (known) return;
   const node = newNode(randomId(state.random), address, ctx.now);
-  state.table.add({ ...node, inHandshake: true, meetPending: true, repeatsMeet: true });
+  node.inHandshake = node.meetPending = node.repeatsMeet = true;
+  state.table.add(node);
 }
 
 /** Starts a handshake with the sender of a MEET. The sender is trusted because an operator told it to meet us. */
@@ -35,7 +36,7 @@ export function acceptMeet(state: ClusterState, packet: Packet, link: LinkRecord
   const address = statedAddress(packet, link);
   const known = state.table.all().some((node) => node.inHandshake && sameAddress(node.address, address));
   if (known || address.ip === '') return; // a repeated MEET needs no second entry
-  state.table.add({ ...newNode(randomId(state.random), address, ctx.now), inHandshake: true });
+  state.table.add(newNode(randomId(state.random), address, ctx.now)).inHandshake = true;
   ctx.save('a handshake began');
 }
 

@@ -32,6 +32,7 @@ export function updateHealth(state: ClusterState, ctx: StepContext): void {
  */
 function hasUncoveredSlots(state: ClusterState, owner: NodeId): boolean {
   if (state.table.get(owner)?.health !== 'failed') return false;
+  if (state.successors.size < state.slots.countOf(owner)) return true; // avoids listing the slots on every tick
   return !state.slots.slotsOf(owner).every((slot) => serves(state.successorOf(slot)));
 }
 

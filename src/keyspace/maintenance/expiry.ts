@@ -101,9 +101,11 @@ export class Expiry {
     this.seen = this.ttlSum = 0;
     for (let slots = 0; slots <= SLOT_COUNT && this.seen < wanted && buckets < BUCKETS_PER_SAMPLE; ) {
       if (db.volatileInSlot[position.slot] === 0 || this.engine.importing?.has(position.slot)) {
-        position.slot = (position.slot + 1) % SLOT_COUNT;
+        const gap = nextNonzero(db.volatileInSlot, position.slot + 1) - position.slot;
+        const skipped = Math.min(gap, SLOT_COUNT + 1 - slots);
+        position.slot = (position.slot + skipped) % SLOT_COUNT;
         position.cursor = 0;
-        slots++;
+        slots += skipped;
         continue;
       }
       const t = db.slotTable(position.slot);
@@ -143,4 +145,15 @@ export class Expiry {
     if (db.averageTtlMs === 0) db.averageTtlMs = average;
     else db.averageTtlMs += (average - db.averageTtlMs) * AVERAGE_WEIGHT;
   }
+}
+
+/**
+ * Returns the first slot from `slot` on whose count is not zero, or SLOT_COUNT. With few volatile keys, every tick
+ * passes over all slots, so this tests four at a time.
+ */
+function nextNonzero(counts: Int32Array, slot: number): number {
+  while (slot + 4 <= SLOT_COUNT && (counts[slot] | counts[slot + 1] | counts[slot + 2] | counts[slot + 3]) === 0)
+    slot += 4;
+  while (slot < SLOT_COUNT && counts[slot] === 0) slot++;
+  return slot;
 }

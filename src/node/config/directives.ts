@@ -199,7 +199,8 @@ export function makeDirectives(workingDir: WorkingDirectory): Map<string, Direct
   for (const { info, oldNames } of READ) {
     const { row } = info;
     const setting = row[1] === 'bloom' ? new BloomSetting(row, currentOf) : settingOf(row, row, workingDir);
-    const directive = { ...info, setting };
+    // With the spread first, V8 would create a hidden class for each directive.
+    const directive = { setting, ...info };
     found.set(info.name, directive);
     for (const old of oldNames) found.set(old, { ...directive, name: old });
   }

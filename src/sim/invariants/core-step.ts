@@ -12,7 +12,7 @@ import { SLOT_COUNT } from '../../slots/slot-set.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Watcher, Simulation } from '../simulation/simulation.js';
 
-/** A copy of one entry in a node's table of known nodes. */
+/** A copy of one entry in a node's table of known nodes. `isSameEntry` must compare every field. */
 export interface NodeEntry {
   readonly role: Role;
   readonly primaryId: NodeId | null;
@@ -90,8 +90,9 @@ export class CoreWatcher implements Watcher {
 }
 
 function takeSnapshot(view: Readonly<ClusterState>, before: StateSnapshot | null): StateSnapshot {
-  const nodes = new Map<NodeId, NodeEntry>();
-  for (const node of view.table.all()) nodes.set(node.id, entryOf(node));
+  const all = view.table.all();
+  const isSame = before !== null && hasSameNodes(before, all);
+  const nodes = isSame ? before.nodes : new Map(all.map((node) => [node.id, entryOf(node)]));
   const { version } = view.slots;
   return {
     myId: view.me.id,
@@ -109,8 +110,29 @@ function entryOf({ role, primaryId, configEpoch, heardEpoch, health, failedAt, i
   return { role, primaryId, configEpoch, heardEpoch, health, failedAt, inHandshake };
 }
 
+/** Most steps change no entry, and comparing the entries is much cheaper than copying them. */
+function hasSameNodes({ nodes }: StateSnapshot, all: readonly Node[]): boolean {
+  return nodes.size === all.length && all.every((node) => isSameEntry(nodes.get(node.id), node));
+}
+
+function isSameEntry(entry: NodeEntry | undefined, node: Node): boolean {
+  return (
+    entry !== undefined &&
+    entry.role === node.role &&
+    entry.primaryId === node.primaryId &&
+    entry.configEpoch === node.configEpoch &&
+    entry.heardEpoch === node.heardEpoch &&
+    entry.health === node.health &&
+    entry.failedAt === node.failedAt &&
+    entry.inHandshake === node.inHandshake
+  );
+}
+
 function ownersOf(view: Readonly<ClusterState>): (NodeId | null)[] {
-  return Array.from({ length: SLOT_COUNT }, (_, slot) => view.slots.ownerOf(slot));
+  const owners = new Array<NodeId | null>(SLOT_COUNT).fill(null);
+  for (const id of view.slots.holders)
+    for (const { from, to } of view.slots.rangesOf(id)) owners.fill(id, from, to + 1);
+  return owners;
 }
 
 function changesOf(before: StateSnapshot, { slots }: Readonly<ClusterState>): SlotChange[] {
@@ -124,9 +146,7 @@ function changesOf(before: StateSnapshot, { slots }: Readonly<ClusterState>): Sl
 }
 
 function importingOf(view: Readonly<ClusterState>): Set<number> {
-  const slots = new Set<number>();
-  for (let slot = 0; slot < SLOT_COUNT; slot++) if (view.moves.importingFrom(slot) !== null) slots.add(slot);
-  return slots;
+  return new Set(view.moves.imports().map(({ slot }) => slot));
 }
 
 // ── helpers for invariants ──────────────────────────────────────────────────

@@ -37,6 +37,7 @@ export class Endpoint implements ByteLink {
   /** The arrival time of the last chunk in flight to this end. */
   lastDue = 0;
   private isScheduled = false;
+  private onDue: (() => void) | null = null;
   private readingPaused = false;
 
   constructor(
@@ -138,7 +139,7 @@ export class Endpoint implements ByteLink {
     const first = this.inbox[0];
     if (first === undefined || this.isScheduled || (this.readingPaused && !this.isClosed)) return;
     this.isScheduled = true;
-    this.network.at(first.due, () => this.arrive());
+    this.network.at(first.due, (this.onDue ??= () => this.arrive()));
   }
 
   /** Resumes delivery after a partition heals. */

@@ -208,7 +208,7 @@ export class Network {
       const size = this.random.chance(0.6) ? rest : 1 + this.random.below(rest);
       const due = this.clock.now + aheadMs + this.lag(from.party.name, to.party.name) + this.skewOf(to);
       const chunk = this.buffers.take(size);
-      chunk.set(bytes.subarray(at, at + size));
+      chunk.set(size === bytes.length ? bytes : bytes.subarray(at, at + size));
       to.enqueue(chunk, due);
       at += size;
     }
@@ -257,7 +257,7 @@ export class Network {
   }
 
   private baseLag(): number {
-    return this.random.between(...this.baseLagRange);
+    return this.random.between(this.baseLagRange[0], this.baseLagRange[1]);
   }
 
   private skewOf(to: Endpoint): number {

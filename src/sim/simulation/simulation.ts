@@ -45,7 +45,9 @@ export class Simulation {
   readonly network: Network;
   readonly trace: Trace;
   readonly machines: Machine[] = [];
+  /** Watchers can be added at any time, but not removed. */
   readonly watchers: Watcher[] = [];
+  private byCallback = groupByCallback([]);
   /** The first invariant violation, or null. The run stops as soon as it is set. */
   violation: Violation | null = null;
   events = 0;
@@ -111,12 +113,17 @@ export class Simulation {
 
   // ── callbacks from machines ───────────────────────────────────────────────
 
+  private get subscribers(): Subscribers {
+    if (this.byCallback.count !== this.watchers.length) this.byCallback = groupByCallback(this.watchers);
+    return this.byCallback;
+  }
+
   onBoot(machine: Machine, node: Node): void {
     const { membership } = node;
     if (membership !== null) {
       this.trace.setName(membership.cluster.myId, `‹${machine.name}›`);
       membership.onStep = (event, effects) => {
-        for (const watcher of this.watchers) watcher.stepped?.(machine, event, effects);
+        for (const watcher of this.subscribers.stepped) watcher.stepped?.(machine, event, effects);
       };
     }
     for (const watcher of this.watchers) watcher.booted?.(machine, node);
@@ -136,17 +143,17 @@ export class Simulation {
     const before = node.engine.dirty;
     run();
     const changes = node.engine.dirty - before;
-    for (const watcher of this.watchers) watcher.served?.(machine, node, end, changes);
+    for (const watcher of this.subscribers.served) watcher.served?.(machine, node, end, changes);
   }
 
   onLog(machine: Machine, level: LogLevel, text: string): void {
     this.trace.log(machine, level, text);
-    for (const watcher of this.watchers) watcher.logged?.(machine, level, text);
+    for (const watcher of this.subscribers.logged) watcher.logged?.(machine, level, text);
   }
 
   onEvent(machine: Machine, instance: Instance): void {
     this.events++;
-    for (const watcher of this.watchers) watcher.ran?.(machine, instance);
+    for (const watcher of this.subscribers.ran) watcher.ran?.(machine, instance);
   }
 
   private onWrite(end: Endpoint, bytes: Uint8Array): void {
@@ -155,8 +162,23 @@ export class Simulation {
     const { machine } = party;
     const to = this.network.nameAt(end.remoteHost);
     this.trace.sent(machine.name, to, bytes);
-    for (const watcher of this.watchers) watcher.sent?.(machine, to, bytes, end);
+    for (const watcher of this.subscribers.sent) watcher.sent?.(machine, to, bytes, end);
   }
+}
+
+/** The watchers that have each of the frequent callbacks. Most watchers have only one or two. */
+type Subscribers = Record<'stepped' | 'sent' | 'served' | 'logged' | 'ran', readonly Watcher[]> & { count: number };
+
+function groupByCallback(watchers: readonly Watcher[]): Subscribers {
+  const having = (callback: keyof Watcher): Watcher[] => watchers.filter((watcher) => callback in watcher);
+  return {
+    stepped: having('stepped'),
+    sent: having('sent'),
+    served: having('served'),
+    logged: having('logged'),
+    ran: having('ran'),
+    count: watchers.length,
+  };
 }
 
 /** The number of host addresses in a /24 subnet. */

@@ -11,6 +11,7 @@
  */
 import type { LogLevel } from '../../base/host.js';
 import { decodePacket, type Packet } from '../../gossip/bus/packet-codec.js';
+import { readNumber } from '../../gossip/bus/record.js';
 import type { Machine } from './machine.js';
 
 const SIGNATURE = 0x5243_6d62; // "RCmb"
@@ -97,10 +98,10 @@ export class Trace {
 }
 
 export function isPacket(bytes: Uint8Array): boolean {
-  return bytes.length >= 2256 && new DataView(bytes.buffer, bytes.byteOffset).getUint32(0) === SIGNATURE;
+  return bytes.length >= 2256 && readNumber(bytes, 0, 4) === SIGNATURE;
 }
 
 /** Returns the packet's type number, as defined in gossip/bus/packet-layout.ts. */
 export function typeOf(bytes: Uint8Array): number {
-  return new DataView(bytes.buffer, bytes.byteOffset).getUint16(TYPE_AT);
+  return readNumber(bytes, TYPE_AT, 2);
 }
