@@ -11,6 +11,7 @@ import { UsageError } from './subcommand.js';
 import { Terminal } from './terminal.js';
 
 export { subprocessStarters } from '../embed/subprocess/start.js';
+export { serveSeeds } from './seeds/worker.js';
 
 declare const SEXTET_VERSION: string; // defined by scripts/build.mjs
 

@@ -29,12 +29,6 @@ async function sim(...args: string[]) {
 }
 
 describe('sim', () => {
-  test('--seeds prints a one-line summary', async () => {
-    const { code, text } = await sim('--seeds', '1', '--from', '4294967295');
-    expect(code).toBe(0);
-    expect(text).toMatch(/^1 seed, [\d.]+ minutes of virtual time, .* 0 seeds failed\n$/);
-  });
-
   test('--seed prints the trace of a cluster of the requested size', async () => {
     const { code, text } = await sim('--seed', '5', '--nodes', '4', '--replicas', '0');
     expect(code).toBe(0);
@@ -53,6 +47,8 @@ describe('sim', () => {
     const options = parseOptions(simCommand, ['--nodes', '9', '--replicas', '2', '--seeds', '50'], {});
     expect(commandFor(4711, options)).toBe('sim --seed 4711 --nodes 9 --replicas 2');
     expect(commandFor(4711, parseOptions(simCommand, [], {}))).toBe('sim --seed 4711');
+    const copy = parseOptions(simCommand, ['--copy', '--compat', 'redis-8', '--jobs', '2'], {});
+    expect(commandFor(1, copy)).toBe('sim --copy --seed 1 --compat redis-8');
   });
 
   test('"sim story" lists the scenarios', async () => {
@@ -101,6 +97,11 @@ describe('sim', () => {
     ['v1/seed=1',                              'Invalid link: the field primaries is missing'],
     ['v1/seed=1 v1/seed=2',                    'expected one link, got the extra argument "v1/seed=2"'],
     ['v1/seed=1 --seed 2',                     '--seed cannot be used with a link'],
+    ['story failover --compat redis-8',        '--compat cannot be used with "sim story"'],
+    ['story --copy',                           '--copy cannot be used with "sim story"'],
+    ['--sentinel --copy',                      '--sentinel and --copy cannot be used together'],
+    ['--sentinel --nodes 6',                   '--nodes cannot be used with --sentinel'],
+    ['--seed 3 --jobs 2',                      '--seed and --jobs cannot be used together'],
     ['--seed 3 --from 1',                      '--seed and --from cannot be used together'],
     ['--seeds 2 --from 4294967295',            'the range of seeds exceeds the maximum seed, 4294967295'],
     ['--nodes 2',                              '2 nodes cannot form three or more primaries with a replica each; try --nodes 6'],

@@ -44,8 +44,8 @@ const directory = mkdtempSync(join(tmpdir(), 'sextet-mutations-'));
 async function load(row) {
   const bundle = join(directory, `${row?.[0] ?? 'original'}.mjs`);
   await bundleWith(row, ENTRY, bundle);
-  const { runCopy, scriptFor, DEFAULT_CHAOS_MS } = await import(pathToFileURL(bundle).href);
-  const violationOf = async (seed) => (await runCopy({ seed, chaosMs: DEFAULT_CHAOS_MS, isTraced: false })).violation;
+  const { runCopy, scriptFor } = await import(pathToFileURL(bundle).href);
+  const violationOf = async (seed) => (await runCopy({ seed, isTraced: false })).violation;
   return { scriptFor, violationOf };
 }
 

@@ -3,6 +3,7 @@
  *
  *   start ─▶ random faults ─▶ all faults end ─▶ the configurations converge (S5) ─▶ a handover under writes (S6)
  */
+import { PROFILE_NAMES, type ProfileName } from '../../base/profiles.js';
 import { SimConnection } from '../clients/connection.js';
 import { Random } from '../random.js';
 import type { Machine } from '../simulation/machine.js';
@@ -12,13 +13,15 @@ import { Deployment, PRIMARY_NAME } from './deployment.js';
 
 /** Long enough for TILT mode (30 s) and several failed elections to end. */
 const CONVERGENCE_MS = 240_000;
-export const DEFAULT_CHAOS_MS = 40_000;
+const DEFAULT_CHAOS_MS = 40_000;
 const WRITE_INTERVAL_MS = 5;
 
 export interface SentinelRunOptions {
   readonly seed: number;
   /** The virtual time during which faults begin. */
-  readonly chaosMs: number;
+  readonly chaosMs?: number;
+  /** The profile of all servers and sentinels. Default: drawn from the seed. */
+  readonly compat?: ProfileName;
   readonly isTraced: boolean;
 }
 
@@ -104,13 +107,26 @@ const FAULTS: Readonly<Record<string, Fault>> = {
   },
 };
 
-export function runSentinels({ seed, chaosMs, isTraced }: SentinelRunOptions): SentinelRunResult {
+export function runSentinels({
+  seed,
+  chaosMs = DEFAULT_CHAOS_MS,
+  compat,
+  isTraced,
+}: SentinelRunOptions): SentinelRunResult {
   const random = new Random(seed, 7);
   const sentinels = random.pick([3, 3, 4, 5]);
   const shape = { sentinels, replicas: 1 + random.below(3), quorum: 1 + random.below(Math.floor(sentinels / 2) + 1) };
-  const deployment = new Deployment({ seed, ...shape, usesNames: random.chance(0.3) });
+  const conf = [`compat ${compat ?? new Random(seed, 6).pick(PROFILE_NAMES)}`];
+  const deployment = new Deployment({
+    seed,
+    ...shape,
+    usesNames: random.chance(0.3),
+    serverLines: conf,
+    sentinelLines: conf,
+  });
   const { sim, invariants } = deployment;
   sim.trace.isEnabled = isTraced;
+  sim.trace.note(`configuration: ${conf.join(', ')}`);
   if (!deployment.start())
     sim.violate('S5: configurations converge', `at startup, ${deployment.describeDisagreement()}`);
   injectFaults(deployment, random, chaosMs);

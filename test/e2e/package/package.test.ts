@@ -63,6 +63,13 @@ test('the installed sextet-server starts and executes EVAL', async () => {
   expect(await server.ended).toBe(0);
 });
 
+test('the installed sextet runs a range of seeds on a worker thread', () => {
+  const args = ['sim', '--copy', '--seeds', '1', '--from', '4294967291'];
+  const { code, out } = run(installed, 'node', join('bin', 'sextet.js'), ...args);
+  expect(out).toMatch(/^1 seed, [\d.]+ minutes of virtual time: .* 1 refusals, .*\n1 passed, 0 failed\n$/);
+  expect(code).toBe(0);
+});
+
 test('sextet/lib/index.cjs resolves to the main entry point', () => {
   const same = "console.log(require('sextet/lib/index.cjs') === require('sextet'))";
   expect(run(join(installed, '..', '..'), process.execPath, '-e', same).out).toBe('true\n');

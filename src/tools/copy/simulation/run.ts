@@ -7,7 +7,7 @@
  *   follow    faults under writers ─▶ all faults end ─▶ the target catches up, or a stop exits with 0 and it has
  *   cutover   faults during the pause ─▶ verified ─▶ failovers and writes at the source
  */
-import { PROFILE_NAMES } from '../../../base/profiles.js';
+import { PROFILE_NAMES, type ProfileName } from '../../../base/profiles.js';
 import { Random } from '../../../sim/random.js';
 import type { Violation } from '../../../sim/simulation/simulation.js';
 import { DATA_FAULTS, EVICTING, failOver, type Fault, FAULT_MS, SERVER_FAULTS } from './faults.js';
@@ -17,7 +17,7 @@ import { type Command, GUARANTEES, HOLD_MS, type Setting, World } from './world.
 export const SCRIPTS = ['refusal', 'once', 'follow', 'cutover'] as const;
 type Script = (typeof SCRIPTS)[number];
 
-export const DEFAULT_CHAOS_MS = 12_000;
+const DEFAULT_CHAOS_MS = 12_000;
 /** Long enough for a silent connection to time out and for the audits to run. */
 const SETTLE_MS = 100_000;
 /** The workload's keys with a short TTL are gone after this time. */
@@ -27,7 +27,9 @@ const MANAGED = '-@dangerous +info +keys';
 export interface CopyRunOptions {
   readonly seed: number;
   /** The virtual time during which faults begin. */
-  readonly chaosMs: number;
+  readonly chaosMs?: number;
+  /** The profile of both sides. Default: drawn from the seed for each side. */
+  readonly compat?: ProfileName;
   readonly isTraced: boolean;
 }
 
@@ -44,9 +46,14 @@ export function scriptFor(seed: number): Script {
   return (['follow', 'refusal', 'cutover', 'once', 'follow'] as const)[seed % 5] as Script;
 }
 
-export async function runCopy({ seed, chaosMs, isTraced }: CopyRunOptions): Promise<CopyRunResult> {
+export async function runCopy({
+  seed,
+  chaosMs = DEFAULT_CHAOS_MS,
+  compat,
+  isTraced,
+}: CopyRunOptions): Promise<CopyRunResult> {
   const script = scriptFor(seed);
-  const world = new World(seed, settingFor(seed, script), isTraced);
+  const world = new World(seed, settingFor(seed, script, compat ? [compat] : PROFILE_NAMES), isTraced);
   const play = { refusal: refuse, once: copyOnce, follow, cutover: cutOver }[script];
   await play(world, chaosMs);
   const { violation, clock, trace } = world.sim;
@@ -60,11 +67,11 @@ export async function runCopy({ seed, chaosMs, isTraced }: CopyRunOptions): Prom
   };
 }
 
-function settingFor(seed: number, script: Script): Setting {
+function settingFor(seed: number, script: Script, profiles: readonly ProfileName[]): Setting {
   const random = new Random(seed, 20);
   const shape = (): Shape => random.pick<Shape>(['single', 'single', 'replicated', 'sentinel', 'cluster', 'cluster']);
   const common = (): string[] => [
-    `compat ${random.pick(PROFILE_NAMES)}`,
+    `compat ${random.pick(profiles)}`,
     ...random.pick([[], ['appendonly yes', 'appendfsync always'], ['save 1 1']]),
   ];
   const rules = [...['', '', '', '-psync', '-psync -config'], ...(script === 'cutover' ? [] : [MANAGED])];

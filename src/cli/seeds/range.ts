@@ -1,0 +1,92 @@
+/** Runs a range of seeds in parallel. Results are printed in the order of the seeds, whichever finishes first. */
+import { counted } from '../../tools/user-error.js';
+import type { Terminal } from '../terminal.js';
+import { type SeedReport, type SeedSetting, SIMULATIONS } from './simulations.js';
+import { SeedWorker } from './worker.js';
+
+export interface SeedRange {
+  readonly setting: SeedSetting;
+  readonly from: number;
+  readonly count: number;
+  readonly jobs: number;
+  /** Returns the command that prints the trace of a seed. */
+  commandFor(seed: number): string;
+}
+
+const PROGRESS_EVERY = 50;
+const INTERRUPTED = 130;
+
+/** Returns the exit code. */
+export async function runSeedRange(range: SeedRange, terminal: Terminal, root: string): Promise<number> {
+  const { setting, from, count, jobs } = range;
+  const results = new Results(range, terminal);
+  const workers = Array.from({ length: Math.min(jobs, count) }, () => new SeedWorker(setting, root));
+  let next = from;
+  let isInterrupted = false;
+  const interrupt = (): void => {
+    isInterrupted = true;
+    for (const worker of workers) worker.stop();
+  };
+  const work = async (worker: SeedWorker): Promise<void> => {
+    while (next < from + count && !isInterrupted && !terminal.isStdoutClosed) {
+      const seed = next++;
+      const report = await worker.run(seed);
+      if (!isInterrupted) results.add(seed, report);
+    }
+    worker.stop();
+  };
+  process.once('SIGINT', interrupt);
+  await Promise.all(workers.map(work));
+  process.off('SIGINT', interrupt);
+  if (isInterrupted)
+    terminal.printError(`Interrupted. To continue, use --from ${from + results.done} --seeds ${count - results.done}.`);
+  results.printSummary();
+  if (isInterrupted) return INTERRUPTED;
+  return results.failed.length === 0 ? 0 : 1;
+}
+
+class Results {
+  /** The number of consecutive seeds that have finished, from the first one on. */
+  done = 0;
+  readonly failed: number[] = [];
+  /** The reports that wait for an earlier seed. */
+  private readonly early = new Map<number, SeedReport>();
+  private readonly totals: Record<string, number> = {};
+  private virtualMs = 0;
+
+  constructor(
+    private readonly range: SeedRange,
+    private readonly terminal: Terminal,
+  ) {}
+
+  add(finished: number, report: SeedReport): void {
+    this.early.set(finished, report);
+    for (let seed = this.range.from + this.done; this.early.has(seed); seed++) {
+      this.record(seed, this.early.get(seed) as SeedReport);
+      this.early.delete(seed);
+    }
+  }
+
+  private record(seed: number, { hasFailed, text, virtualMs, counts }: SeedReport): void {
+    const { range, terminal, totals } = this;
+    this.virtualMs += virtualMs;
+    for (const [name, count] of Object.entries(counts)) totals[name] = (totals[name] ?? 0) + count;
+    if (hasFailed) {
+      this.failed.push(seed);
+      terminal.print(`${text}\nfull trace with all faults: ${range.commandFor(seed)}\n`);
+    }
+    if (++this.done % PROGRESS_EVERY === 0) terminal.printError(`${this.done} of ${range.count} seeds`);
+  }
+
+  printSummary(): void {
+    const { done, failed, terminal } = this;
+    const { labels } = SIMULATIONS[this.range.setting.kind];
+    const totals = Object.entries(labels).map(([name, label]) => `${this.totals[name] ?? 0} ${label}`);
+    const minutes = (this.virtualMs / 60_000).toFixed(1);
+    const failures = `${counted(failed.length, 'seed', 'seeds')} failed${failed.length > 0 ? `: ${failed.join(' ')}` : ''}`;
+    terminal.print(
+      `${counted(done, 'seed', 'seeds')}, ${minutes} minutes of virtual time: ${totals.join(', ')}, ${failures}`,
+    );
+    terminal.print(`${done - failed.length} passed, ${failed.length} failed`);
+  }
+}
