@@ -229,6 +229,7 @@ function processGossipEntry(state: ClusterState, node: Node, entry: GossipEntry,
  */
 function adoptPongTime(state: ClusterState, node: Node, entry: GossipEntry, ctx: StepContext): void {
   if (node.pingSentAt !== NEVER || state.failReportCount(node, ctx.now) > 0) return;
+  if (entry.pongReceivedSec === 0) return; // the sender has never had a PONG
   const pongAt = ctx.toMonotonic(entry.pongReceivedSec * 1000);
   if (pongAt <= ctx.now + CLOCK_TOLERANCE_MS && pongAt > node.pongReceivedAt) node.pongReceivedAt = pongAt;
 }

@@ -121,7 +121,8 @@ export class StepContext {
 
   /** Converts a monotonic time to the wall time used in packets, files and replies. NEVER becomes 0. */
   toWallTime(at: Millis): Millis {
-    return at === Number.NEGATIVE_INFINITY ? 0 : Math.round(this.clocks.wallMs - (this.now - at));
+    // A negative time would make nodes.conf unreadable.
+    return Math.max(0, Math.round(this.clocks.wallMs - (this.now - at)));
   }
 
   /** Converts a wall time from another node to our monotonic clock. */

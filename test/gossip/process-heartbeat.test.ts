@@ -6,7 +6,9 @@ import { Request } from '../../src/resp/request.js';
 import type { Cluster } from '../../src/gossip/cluster.js';
 import type { GossipEntry, Packet, Sender } from '../../src/gossip/bus/packet-codec.js';
 import { FLAG, MESSAGE_FLAG } from '../../src/gossip/bus/packet-layout.js';
-import type { Effect } from '../../src/gossip/step.js';
+import { formatNodesConf, parseNodesConf } from '../../src/gossip/nodes-conf.js';
+import { snapshot } from '../../src/gossip/operator/views.js';
+import { type Effect, StepContext } from '../../src/gossip/step.js';
 import { bitmapOf, emptyBitmap } from '../../src/slots/slot-set.js';
 import { idOf } from './stage/lone-node.js';
 import type { GossipSim } from './stage/gossip-sim.js';
@@ -247,4 +249,14 @@ test('packets are counted by type, with the names that CLUSTER INFO uses', () =>
   const { sent, received } = sim.view(7001);
   expect(sent.map(({ name }) => name)).toEqual(['ping', 'pong', 'meet']);
   expect(received.every(({ count }) => count > 0)).toBe(true);
+});
+
+test('nodes.conf stays readable if the wall clock steps back after gossip about a node that never answered', () => {
+  const sim = sixNodes(1);
+  const gossip = ping(header(7002), [about(UNKNOWN_ID)]);
+  give(sim, gossip, gossip);
+  const { nowMs, wallMs } = sim.clocks();
+  const saved = snapshot(sim.cluster(7001).view, new StepContext({ nowMs, wallMs: wallMs - 2 }));
+  expect(parseNodesConf(Buffer.from(formatNodesConf(saved)))).toMatchObject({ ok: true });
+  expect(saved.nodes.find(({ id }) => id === UNKNOWN_ID)?.pongReceivedMs).toBe(0);
 });
