@@ -7,7 +7,6 @@ import {
   countNames,
   findProblems,
   grown,
-  type Run,
   readList,
   readReasons,
   reasonFor,
@@ -76,7 +75,7 @@ test("the cluster suite's output is parsed despite timestamps and interleaved me
 });
 
 const reason = (name: string) => ({ unit: 'u', name, reason: 'why' });
-const run = (passed: string, failed = '', ending = '', unit = 'u'): Run => ({
+const run = (passed: string, failed = '', ending = '', unit = 'u') => ({
   unit,
   passed: [...passed],
   failed: [...failed].map((name) => ({ name, why: '' })),
@@ -92,7 +91,7 @@ const lists = {
 
 describe('findProblems', () => {
   // biome-ignore format: a table
-  test.each<[string, Run, string[]]>([
+  test.each([
     ['accepts a run that matches the baseline',      run('abbr'),              []],
     ['accepts a new passing test',                   run('abbrn'),             []],
     ['accepts failures with a listed reason',        run('abbr', 'xy'),        []],
@@ -124,7 +123,7 @@ describe('runWithRetries', () => {
   const [good, listed, unlisted] = [run('abbr'), run('bbr', 'a'), run('abr', 'b')];
 
   // biome-ignore format: a table
-  test.each<[string, Run[], string[]]>([
+  test.each([
     ['does not repeat a successful run',             [good],                   []],
     ['does not retry a test missing from retry.txt', [unlisted],               ['u :: b']],
     ['retries a test listed in retry.txt',           [listed, good],           []],
@@ -159,7 +158,7 @@ describe('the checked-in lists', () => {
 
   test('each entry in retry.txt matches a test in a baseline', () => {
     const keys = ['passing-spawned', 'passing-runtest-cluster'].flatMap((name) => [...readList(path(name)).keys()]);
-    const entries = readReasons(path('retry')).filter(({ name }) => !name.startsWith('/^exception: '));
+    const entries = readReasons(path('retry')).filter(({ name }) => !name.startsWith('exception: '));
     expect(entries.filter((entry) => !keys.some((key) => reasonFor([entry], key) !== undefined))).toEqual([]);
   });
 });
@@ -185,4 +184,10 @@ describe('list files', () => {
     writeFileSync(path, '# waits\nu :: BLPOP\n\nu :: BRPOP\n');
     expect(() => readReasons(path)).toThrow('under a reason');
   });
+});
+
+test('retry.txt names single tests, each with a count of its failures on the real server', () => {
+  const entries = readReasons(join(import.meta.dirname, '../conformance/retry.txt'));
+  const isProved = ({ name, reason }) => !name.startsWith('/') && /real server in [1-9]\d* of \d+ runs/.test(reason);
+  expect(entries.filter((entry) => !isProved(entry))).toEqual([]);
 });

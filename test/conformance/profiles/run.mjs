@@ -108,7 +108,7 @@ async function main() {
       baseline: readList(path),
       reference,
       reasons,
-      retries: readReasons(listPath('retry')),
+      retries: [],
       onlyReference: true,
     },
     async prepare(worker) {
