@@ -10,8 +10,8 @@ import { SextetError } from './error.js';
 
 export const HOST = '127.0.0.1';
 /** Above the ports that `test/support/ports.mjs` reserves, which are still free until their servers have started. */
-const FIRST_PORT = 14_000;
-const PORT_COUNT = 6000;
+export const PORT_RANGE = { first: 14_000, count: 6000 } as const;
+const { first: FIRST_PORT, count: PORT_COUNT } = PORT_RANGE;
 
 /** Returns `count` free ports. The search starts at a random port, so that parallel test workers rarely collide. */
 export async function freePorts(

@@ -73,7 +73,7 @@ export class VirtualClock {
   private isReplaying = false;
   private readonly timers = new Set<VirtualTimer>();
   readonly users = new Set<TimeUser>();
-  /** While this returns true, a step ends at the next timer, so that a node's packets arrive before another node acts. */
+  /** While this returns true, a step ends at the next timer, so that packets arrive before another node acts. */
   needsExactSteps = (): boolean => false;
   /** The one real timer, and the virtual time for which it is set. */
   private alarm: { readonly at: number; readonly timer: Timer } | null = null;
