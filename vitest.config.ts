@@ -1,9 +1,24 @@
 import { defineConfig } from 'vitest/config';
+import { fastExports } from './test/support/fast-exports.ts';
 
 /**
- * Two projects: `unit` runs in this process, mostly on virtual time; `e2e` builds `dist/` and starts real processes.
+ * `unit` runs in this process, mostly on virtual time; `e2e` builds `dist/` and starts real processes. `npm test` runs
+ * these two. Their most expensive files are in `slow-unit` and `slow-e2e`, which CI runs whole, as parts.
  * `test/support/tries.ts` sets the sizes of randomized tests.
  */
+
+/** Whole deployments over minutes of virtual time, and tests that fill the memory. */
+const SLOW_UNIT = [
+  'test/sim/{known,lessons,playback,seeds}/*.test.ts',
+  'test/sim/{atomic-migration,loading,shard-failovers}.test.ts',
+  'test/{cli/sim,proxy/simulation,commands/server/out-of-memory}.test.ts',
+];
+/** Files that start dozens of processes. */
+const SLOW_E2E = [
+  'test/e2e/cli/{admin,bind,client,concurrent,copy*,doctor,lab,recovery,sentinel,sim,tls,up}.test.ts',
+  'test/e2e/{certificates,proxy,restart,embed/processes,package/build,package/fixtures}.test.ts',
+  'test/e2e/{caching,streams}/*.test.ts',
+];
 
 /** The limit only ends a test that hangs. It says nothing about speed, because machines differ and may be busy. */
 const TIMEOUT_MS = 300_000;
@@ -16,26 +31,29 @@ const shared = {
   experimental: { fsModuleCache: true, fsModuleCachePath: 'build/vitest-cache' },
 };
 
+const unit = {
+  ...shared,
+  setupFiles: ['test/support/tries.ts'],
+  pool: 'threads',
+  // No module of `src/` keeps state, so files share loaded and JIT-compiled modules. This halves the CPU time.
+  isolate: false,
+};
+const e2e = { ...shared, globalSetup: ['test/e2e/build.ts'] };
+
+const project = (name: string, options: object, include: string[], exclude: string[] = []) => ({
+  plugins: [fastExports],
+  test: { ...options, name, include, exclude },
+});
+
 export default defineConfig({
   test: {
     maxWorkers: '100%', // the default leaves one core idle, which is half of a small machine
     reporters: ['dot'],
     projects: [
-      {
-        test: {
-          ...shared,
-          name: 'unit',
-          include: ['test/**/*.test.ts'],
-          exclude: ['test/e2e/**', 'test/conformance/**'],
-          setupFiles: ['test/support/tries.ts'],
-          pool: 'threads',
-          // No module of `src/` keeps state, so files share loaded and JIT-compiled modules. This halves the CPU time.
-          isolate: false,
-        },
-      },
-      {
-        test: { ...shared, name: 'e2e', include: ['test/e2e/**/*.test.ts'], globalSetup: ['test/e2e/build.ts'] },
-      },
+      project('unit', unit, ['test/**/*.test.ts'], ['test/e2e/**', 'test/conformance/**', ...SLOW_UNIT]),
+      project('e2e', e2e, ['test/e2e/**/*.test.ts'], SLOW_E2E),
+      project('slow-unit', unit, SLOW_UNIT),
+      project('slow-e2e', e2e, SLOW_E2E),
     ],
   },
 });

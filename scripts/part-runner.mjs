@@ -7,11 +7,15 @@ import { join, relative } from 'node:path';
 
 /** A limit only ends a hang. It allows for a machine three times slower whose cores are shared between the lanes. */
 const ciLimitSeconds = (usualSeconds) => 120 + 6 * usualSeconds;
+/** Most parts wait for servers much of the time, but more lanes than cores would starve those with short timeouts. */
+export const CI_LANES = 2;
 const LONG_LIMIT_SECONDS = 4 * 3600;
 const KILL_GRACE_MS = 20_000;
 
 const SUMMARY = /^\d+ passed, \d+ failed\r?$|^ +Tests +\d.*$/gm;
 const FAILURE_LINE = /^ *(FAIL|failed|left) |^seed \d+, |NOT CAUGHT/;
+/** Printed by `skipRun` if the machine lacks a privilege. */
+const SKIPPED = /^SKIPPED: .*/m;
 const EXCERPT_LINES = 15;
 
 const running = new Set();
@@ -36,7 +40,7 @@ function countResults(output, problem) {
   const summary = output.match(SUMMARY)?.at(-1) ?? '';
   const count = (word) => Number(new RegExp(`(\\d+) ${word}`).exec(summary)?.[1] ?? 0);
   const [passed, failed] = [count('passed'), count('failed')];
-  if (passed + failed === 0) problem ??= 'ran no test';
+  if (passed + failed === 0 && !SKIPPED.test(output)) problem ??= 'ran no test';
   return { passed, failed: Math.max(failed, problem ? 1 : 0), problem };
 }
 
@@ -112,11 +116,12 @@ async function runPart(part, { ci, cwd, logDirectory, print, limitSeconds }) {
     const { passed, failed, problem = 'reported failures' } = countResults(output, exitProblem);
     result.passed += passed;
     result.failed += failed;
+    if (SKIPPED.test(output)) result.reports.push(`${part.name}: ${SKIPPED.exec(output)[0]}`);
     if (failed > 0) result.reports.push(`${part.name}: ${problem}: ${command}\n${excerptOf(output)}`.trimEnd());
   }
   closeSync(logFd);
   const seconds = Math.round((Date.now() - startedAt) / 1000);
-  const verdict = result.failed === 0 ? 'ok    ' : 'FAILED';
+  const verdict = result.failed > 0 ? 'FAILED' : result.passed > 0 ? 'ok    ' : 'skip  ';
   print(`${verdict} ${part.name.padEnd(25)} ${result.passed} passed, ${result.failed} failed in ${seconds} s`);
   return result;
 }
@@ -129,13 +134,13 @@ async function runPart(part, { ci, cwd, logDirectory, print, limitSeconds }) {
  */
 export async function runParts(parts, options) {
   mkdirSync(options.logDirectory, { recursive: true });
-  const laneOf = (part) => (options.ci ? part.ci.lane : 'all');
+  // The longest slices start first, so that the lanes finish together.
+  const waiting = options.ci ? parts.toSorted((a, b) => b.ci.seconds - a.ci.seconds) : [...parts];
   const results = [];
-  await Promise.all(
-    [...new Set(parts.map(laneOf))].map(async (lane) => {
-      for (const part of parts) if (laneOf(part) === lane) results.push(await runPart(part, options));
-    }),
-  );
+  const runLane = async () => {
+    while (waiting.length > 0) results.push(await runPart(waiting.shift(), options));
+  };
+  await Promise.all(Array.from({ length: options.ci ? CI_LANES : 1 }, runLane));
   for (const report of results.flatMap(({ reports }) => reports)) options.print(`\n${report}`);
   const sum = (field) => results.reduce((total, result) => total + result[field], 0);
   return { passed: sum('passed'), failed: sum('failed') };

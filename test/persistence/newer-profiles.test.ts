@@ -52,7 +52,7 @@ function volatileHashCount(db: Database): number {
 describe.each(['valkey-9', 'redis-8'] as const)('%s', (name: ProfileName) => {
   const profile = PROFILES[name];
 
-  test.each(seeds(60))('a snapshot holds the data of its start, whatever is written meanwhile (seed %i)', (seed) => {
+  test.each(seeds(60, 2))('a snapshot holds the data of its start, whatever is written meanwhile (seed %i)', (seed) => {
     const random = seeded(seed);
     const server = new CommandRunner(3, { profile });
     const { engine } = server;
@@ -90,7 +90,7 @@ describe.each(['valkey-9', 'redis-8'] as const)('%s', (name: ProfileName) => {
     expect([engine.arena.used, engine.values.streams.nodes.extrasCount]).toEqual([0, 0]);
   });
 
-  test.each(seeds(30))('the propagated commands rebuild the data in the default profile (seed %i)', (seed) => {
+  test.each(seeds(30, 2))('the propagated commands rebuild the data in the default profile (seed %i)', (seed) => {
     const random = seeded(seed);
     const server = serverWithAof([`compat ${name}`, 'hash-max-listpack-entries 8', 'appendfsync no']);
     const client = server.connect();

@@ -355,6 +355,6 @@ describe('the invariants report', () => {
   });
 });
 
-test.each(seeds(40, 3))('seed %i with random faults violates no invariant', (seed) => {
+test.each(seeds(40, 1))('seed %i with random faults violates no invariant', (seed) => {
   expect(runSentinels({ seed, chaosMs: 40_000, isTraced: false }).violation).toBeNull();
 });

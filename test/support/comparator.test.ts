@@ -1,37 +1,37 @@
 /** The comparator of the command fuzzer accepts what two correct servers can reply, and rejects everything else. */
 import { describe, expect, test } from 'vitest';
 import { areClose, spanToleranceOf } from '../conformance/differential/clocks.mjs';
-import { Comparator, probeFor, type Reply } from '../conformance/differential/comparator.mjs';
+import { Comparator, probeFor } from '../conformance/differential/comparator.mjs';
 import { withoutLag, wokeWithoutEntries } from '../conformance/differential/departures.mjs';
 
 const SKEW_MS = 50;
-const array = (...elements: Reply[]): Reply => ['*', ...elements];
-const bulks = (text: string, type = '*'): Reply => [type, ...(text.match(/\S+/g) ?? []).map((word) => `$${word}`)];
-const page = (cursor: number, text: string): Reply => array(`$${cursor}`, bulks(text));
+const array = (...elements: unknown[]) => ['*', ...elements];
+const bulks = (text: string, type = '*') => [type, ...(text.match(/\S+/g) ?? []).map((word) => `$${word}`)];
+const page = (cursor: number, text: string) => array(`$${cursor}`, bulks(text));
 
 /** Stands in for RESTORE: a payload is a type byte and one character per element, and `!` is corrupt. */
-async function restore(payload: string): Promise<Reply | undefined> {
+async function restore(payload: string) {
   return payload.includes('!') ? undefined : bulks([...payload.slice(1)].sort().join(' '));
 }
 
 const newComparator = () => new Comparator({ skewMs: SKEW_MS, restore });
 
-async function accepts(line: string, theirs: Reply, ours: Reply, probed?: Reply): Promise<boolean> {
+async function accepts(line: string, theirs: unknown, ours: unknown, probed?: unknown): Promise<boolean> {
   const comparator = newComparator();
   const args = line.split(' ');
   if (probed !== undefined) await comparator.accepts(probeFor(args) ?? [], probed, probed);
   return comparator.accepts(args, theirs, ours);
 }
 
-const hello = (type: string, proto: number, id: number): Reply => [type, '$proto', `:${proto}`, '$id', `:${id}`];
-const pending = (idle: number, count = 1): Reply => array(array('$1-1', '$anna', `:${idle}`, `:${count}`));
-const consumer = (count: number, idle: number): Reply => array(array('$pending', `:${count}`, '$idle', `:${idle}`));
+const hello = (type: string, proto: number, id: number) => [type, '$proto', `:${proto}`, '$id', `:${id}`];
+const pending = (idle: number, count = 1) => array(array('$1-1', '$anna', `:${idle}`, `:${count}`));
+const consumer = (count: number, idle: number) => array(array('$pending', `:${count}`, '$idle', `:${idle}`));
 const SET = bulks('a b c');
 const HASH = bulks('f 1 g 2');
 const ZSET3 = array(array('$a', ',1'), array('$b', ',2'));
 const KEYS = page(0, 'a b c');
 
-type Row = [command: string, why: string, theirs: Reply, ours: Reply, probed?: Reply];
+type Row = [command: string, why: string, theirs: unknown, ours: unknown, probed?: unknown];
 
 // biome-ignore format: a table
 const ACCEPTED: Row[] = [
@@ -136,7 +136,7 @@ describe('comparisons that depend on earlier requests', () => {
     ['XDEL k 1-1', true],
     ['XADD k MAXLEN 1 1-1 f v', true],
   ])('after %s, a different consumer group lag is accepted: %s', async (line, isAccepted) => {
-    const group = (count: number, lag: Reply) => array(array('$pending', `:${count}`, '$lag', lag));
+    const group = (count: number, lag: unknown) => array(array('$pending', `:${count}`, '$lag', lag));
     const comparator = newComparator();
     await comparator.accepts(line.split(' '), ':1', ':1');
     expect(await comparator.accepts(['XINFO', 'GROUPS', 'k'], group(0, ':1'), group(0, 'nil'))).toBe(isAccepted);
@@ -164,7 +164,7 @@ describe('deliberate differences in multi-client scenarios', () => {
   const EMPTY = array(array('$k', array()));
   const BLOCKS = 'XREAD BLOCK 0 STREAMS k $ XDEL k 1';
   // biome-ignore format: a table
-  test.each<[string, string, Reply[], Reply[], boolean]>([
+  test.each<[string, string, unknown[], unknown[], boolean]>([
     ['accepts an empty RESP2 reply', BLOCKS,                      ['+OK', EMPTY],                    ['+OK'], true],
     ['accepts an empty RESP3 reply', BLOCKS,                      [['%', '$k', array()]],            [],      true],
     ['rejects a non-empty reply',    BLOCKS,                      [array(array('$k', bulks('1-1')))], [],     false],

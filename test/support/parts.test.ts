@@ -4,7 +4,9 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { affectedTests } from '../../scripts/affected-tests.mjs';
-import { runParts, selectParts } from '../../scripts/part-runner.mjs';
+import { CI_LANES, runParts, selectParts } from '../../scripts/part-runner.mjs';
+import { rotate } from '../../scripts/rotation.mjs';
+import { shardOf } from '../conformance/unit-queue.mjs';
 import { PARTS } from '../parts.mjs';
 
 const ROOT = join(import.meta.dirname, '..', '..');
@@ -44,6 +46,11 @@ describe('the test suite runner', () => {
     expect(result).toMatchObject({ passed: 3, failed: 1, output: expect.stringContaining('ran no test') });
   });
 
+  test('a skipped command passes nothing, and its reason is reported', async () => {
+    const result = await run(["console.log('SKIPPED: needs root\\n0 passed, 0 failed')"]);
+    expect(result).toMatchObject({ passed: 0, failed: 0, output: expect.stringContaining('SKIPPED: needs root') });
+  });
+
   test('a command that hangs is terminated and counts as a failure', async () => {
     const result = await run(['setInterval(() => {}, 1000)'], 0.05);
     expect(result).toMatchObject({ failed: 1, output: expect.stringContaining('timed out') });
@@ -65,9 +72,23 @@ describe('the PARTS table of test suites', () => {
     expect([...programs].filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
   });
 
+  test('gives every part a CI slice, or the reason why it has none', () => {
+    expect(PARTS.filter(({ ci, noSlice }) => !ci?.commands.length && !noSlice).map(({ name }) => name)).toEqual([]);
+  });
+
+  test('declares slices that leave five of the 25 minutes of CI to the other steps', () => {
+    expect(PARTS.reduce((sum, { ci }) => sum + (ci?.seconds ?? 0), 0) / CI_LANES).toBeLessThanOrEqual(20 * 60);
+  });
+
+  test('rotates through all shards of a slice', () => {
+    const shards = commands.flatMap((command) => /--shard[ =](\S+)/.exec(command)?.[1] ?? []);
+    expect(shards.length).toBeGreaterThan(0);
+    expect(shards.filter((shard) => !/^\{1\.\.(\d+)\}\/\1$/.test(shard))).toEqual([]);
+  });
+
   test('includes every runner in test/conformance', () => {
-    // The first is run by `official-external`. The others only measure.
-    const exempt = ['cluster/run.mjs', 'replication/measure.mjs', 'replication/stalls.mjs'];
+    // These only measure.
+    const exempt = ['replication/measure.mjs', 'replication/stalls.mjs'];
     const files = readdirSync(join(ROOT, 'test/conformance'), { recursive: true, encoding: 'utf8' })
       .map((path) => path.replaceAll('\\', '/'))
       .filter((path) => /\.(mjs|ts)$/.test(path) && !path.includes('node_modules') && !exempt.includes(path))
@@ -76,6 +97,20 @@ describe('the PARTS table of test suites', () => {
     const runners = files.filter((path) => readFileSync(join(ROOT, path), 'utf8').includes(` ${path}`));
     expect(runners.length).toBeGreaterThan(20);
     expect(runners.filter((path) => !programs.has(path))).toEqual([]);
+  });
+});
+
+describe('the rotation', () => {
+  test('consecutive numbers select every combination of the choices in a command', () => {
+    const part = { ci: { commands: ['x {a|b c} {1..2}/2 A|B'] } };
+    const commands = [0, 1, 2, 3, 4].map((rotation) => rotate(part, rotation).ci.commands[0]);
+    expect(commands).toEqual(['x a 1/2 A|B', 'x b c 1/2 A|B', 'x a 2/2 A|B', 'x b c 2/2 A|B', 'x a 1/2 A|B']);
+  });
+
+  test('shards have similar durations and contain each unit once, also a unit without a duration', () => {
+    const shard = (text) => shardOf(['a', 'b', 'c', 'new'], text, { a: 20, b: 100, c: 50 });
+    expect([shard('1/2'), shard('2/2')]).toEqual([['b'], ['c', 'new', 'a']]);
+    for (const text of ['0/2', '3/2', '2']) expect(() => shard(text)).toThrow('--shard must be');
   });
 });
 
