@@ -18,13 +18,15 @@ export type CallResult =
 export interface WorkerPort {
   postMessage(call: Call): void;
   addEventListener(kind: 'message', listener: (event: { readonly data: CallResult }) => void): void;
-  addEventListener(kind: 'error', listener: (event: { readonly message: string }) => void): void;
+  addEventListener(kind: 'error', listener: (event: { readonly message?: string }) => void): void;
 }
 
 interface PendingCall {
   readonly resolve: (result: never) => void;
   readonly reject: (error: Error) => void;
 }
+
+const NOT_LOADED = 'Cannot load the simulator. Check that `sextet lab` is still running, and reload the page.';
 
 export class WorkerBackend implements Backend {
   readonly capabilities: Capabilities = {
@@ -38,12 +40,17 @@ export class WorkerBackend implements Backend {
   };
   private readonly pending = new Map<number, PendingCall>();
   private calls = 0;
+  /** False once the worker's script has failed to load. Such a worker drops every message. */
+  private isLoadable = true;
 
   constructor(
     private readonly worker: WorkerPort = new Worker(new URL('./worker.js', import.meta.url), { type: 'module' }),
   ) {
     worker.addEventListener('message', ({ data }) => this.settle(data));
-    worker.addEventListener('error', ({ message }) => this.fail(message));
+    worker.addEventListener('error', ({ message }) => {
+      if (message === undefined) this.isLoadable = false; // only an exception in a running worker has a message
+      this.fail(message ?? NOT_LOADED);
+    });
   }
 
   open(scenario: Scenario): ReturnType<Backend['open']> {
@@ -77,7 +84,8 @@ export class WorkerBackend implements Backend {
   private call<M extends keyof Methods>(method: M, ...args: Parameters<Methods[M]>): ReturnType<Methods[M]> {
     const id = ++this.calls;
     const response = new Promise<never>((resolve, reject) => this.pending.set(id, { resolve, reject }));
-    this.worker.postMessage({ id, method, args } as Call);
+    if (this.isLoadable) this.worker.postMessage({ id, method, args } as Call);
+    else this.fail(NOT_LOADED);
     return response as ReturnType<Methods[M]>;
   }
 

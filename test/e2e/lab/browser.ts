@@ -2,7 +2,8 @@
  * Runs the lab in a real browser, served as by `sextet lab`. It collects console messages, page errors and requests to
  * other origins, any of which fails a test.
  */
-import { existsSync } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
 import { PageServer } from '../../../src/cli/lab/page-server.js';
@@ -25,13 +26,17 @@ export class LabBrowser {
     private readonly server: PageServer,
     private readonly browser: Browser,
     readonly address: string,
+    readonly dir: string,
   ) {}
 
   static async start(): Promise<LabBrowser> {
-    const server = new PageServer(join(ROOT, 'dist', 'lab'), null);
+    // Another build in this checkout empties dist/lab for a moment, and a page that misses a file never starts its run.
+    const dir = mkdtempSync(join(tmpdir(), 'sextet-lab-'));
+    cpSync(join(ROOT, 'dist', 'lab'), dir, { recursive: true });
+    const server = new PageServer(dir, null);
     const address = await server.listen(0);
     const browser = await chromium.launch({ executablePath: browserPath ?? '', args: ['--no-sandbox'] });
-    return new LabBrowser(server, browser, address);
+    return new LabBrowser(server, browser, address, dir);
   }
 
   /** Opens the page in a new browser context and waits until the nodes are visible. */
@@ -41,6 +46,9 @@ export class LabBrowser {
     const page = await context.newPage();
     page.on('console', (message) => this.errors.push(`${message.type()}: ${message.text()}`));
     page.on('pageerror', (error) => this.errors.push(String(error)));
+    page.on('response', (response) => {
+      if (!response.ok()) this.errors.push(`status ${response.status()} for ${response.url()}`);
+    });
     page.on('request', (request) => {
       if (!request.url().startsWith(this.address)) this.errors.push(`unexpected request to ${request.url()}`);
     });
@@ -59,5 +67,6 @@ export class LabBrowser {
   async stop(): Promise<void> {
     await this.browser.close();
     this.server.close();
+    rmSync(this.dir, { recursive: true });
   }
 }

@@ -2,8 +2,10 @@
  * Tests the lab's page with the mouse, the keyboard and links. The cluster runs on virtual time, so the page shows the
  * same state on every machine.
  */
+import { readdirSync, renameSync } from 'node:fs';
+import { join } from 'node:path';
 import type { Page } from 'playwright-core';
-import { afterEach, expect, test } from 'vitest';
+import { afterEach, expect, onTestFinished, test } from 'vitest';
 import { button, expectSameUnderNode, follow, inBrowser, moment, node, press, shared } from './gestures.js';
 
 const SIX = 'v1/seed=1/primaries=3/replicasEach=1';
@@ -117,6 +119,20 @@ inBrowser('the page', (lab) => {
     await page.getByRole('alert').getByText('there is no lesson "none"').waitFor();
     await follow(page, 'v1/seed=<img>');
     await page.getByRole('alert').getByText('Invalid link').waitFor();
+  });
+
+  test('a link shows an error instead of waiting forever if the simulator cannot be downloaded', async () => {
+    const page = await open('atMs=0');
+    const { dir, errors } = lab();
+    const worker = join(
+      dir,
+      readdirSync(dir, { recursive: true }).find((path) => /\bworker[\w-]*\.js$/.test(path)),
+    );
+    renameSync(worker, `${worker}.gone`);
+    onTestFinished(() => renameSync(`${worker}.gone`, worker));
+    await page.reload();
+    await page.getByRole('alert').getByText('Cannot load the simulator').waitFor();
+    expect(errors.splice(0).filter((text) => !text.includes('404'))).toEqual([]);
   });
 
   test('every node and link fault is listed and can be cleared from the list', async () => {
