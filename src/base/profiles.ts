@@ -92,8 +92,10 @@ const DIFFERENCES = {
   namesFunctionKill:           [false,         true,           false],
   /** CONFIG GET sorts its reply by name. */
   sortsConfig:                 [false,         true,           false],
-  /** The slow log hides the user names in ACL commands, and attributes a script's commands to its caller. */
+  /** The slow log hides the user names in ACL commands, and takes no ID while its length is 0. */
   newerSlowlog:                [false,         true,           true],
+  /** The client address of a script's commands in the slow log. Null for the address and name of the caller. */
+  scriptSlowlogAddress:        ['?:0',         null,           ''],
   /** CLIENT LIST counts the running request in `qbuf`. */
   qbufHasRequest:              [true,          false,          true],
   /** A propagated transaction has its first SELECT after MULTI instead of before it. */
@@ -116,6 +118,8 @@ const DIFFERENCES = {
   disablesErrorStats:          [false,         false,          true],
   /** The log has a "Ready to accept connections" line for each kind of listener. */
   logsEachListener:            [false,         true,           true],
+  /** The level of the first lines of the log. */
+  startupLogLevel:             ['warning',     'notice',       'notice'],
   /** The log warns at startup if clients need no password. */
   warnsWithoutAuth:            [false,         false,          true],
   /** COMMAND INFO calls the flag `skip_slowlog` by this name. */
@@ -155,7 +159,7 @@ const DIFFERENCES = {
   /** GETEX checks its time before it looks up the key. */
   getexTimeFirst:              [false,         true,           false],
   /** GETDEL is propagated as UNLINK if `lazyfree-lazy-user-del` is on. */
-  getdelUnlinks:               [true,          false,          true],
+  getdelUnlinks:               [true,          false,          false],
   /** SET and MSETEX with PXAT are propagated as they came. */
   keepsSetPxat:                [false,         true,           true],
   /** A RESTORE that only deletes a key is propagated as UNLINK if `lazyfree-lazy-server-del` is on. */
@@ -197,6 +201,8 @@ const DIFFERENCES = {
   consumerActivity:            [false,         true,           true],
   /** XREADGROUP also propagates XGROUP SETID. */
   propagatesEntriesRead:       [false,         true,           true],
+  /** The XCLAIM that XREADGROUP propagates has the group's last ID from before the read. */
+  propagatesPriorLastId:       [false,         false,          true],
   /** Rereading pending entries counts as a change. */
   countsRereads:               [true,          true,           false],
   /** A blocked XREAD or XREADGROUP has no default COUNT, and fails with NOGROUP or WRONGTYPE if its stream is gone. */
@@ -270,6 +276,8 @@ const DIFFERENCES = {
   queuesWithoutLookup:         [false,         true,           false],
   /** SELECT, MOVE and COPY work in cluster mode even if `cluster-databases` is 1. */
   clusterDatabases:            [false,         true,           false],
+  /** In cluster mode, COPY checks its DB against `databases` before it refuses another database. */
+  copyChecksDatabases:         [true,          true,           false],
   /** The protocol of atomic slot migration. */
   slotMigration:               [null,          'valkey',       'redis'],
   /** A replica serves a transaction whose only routed commands use shard channels. */

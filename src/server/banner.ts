@@ -10,12 +10,14 @@ import type { Log } from './logger.js';
 export const TITLE = 'sextet-server';
 
 export function logStartup({ profile }: Config, argumentCount: number, log: Log): void {
-  log.log('warning', `oO0OoO0OoO0Oo ${profile.title} is starting oO0OoO0OoO0Oo`);
+  const level = profile.startupLogLevel;
+  log.log(level, `oO0OoO0OoO0Oo ${profile.title} is starting oO0OoO0OoO0Oo`);
   log.log(
-    'warning',
+    level,
     `${profile.title} version=${profile.version}, bits=64, commit=00000000, modified=0, pid=${process.pid}, just started`,
   );
-  log.log('warning', argumentCount > 0 ? 'Configuration loaded' : noFile());
+  if (argumentCount > 0) log.log(level, 'Configuration loaded');
+  else log.log('warning', noFile());
 }
 
 function noFile(): string {
@@ -53,4 +55,19 @@ export function warnIfOpen({ profile, protectedMode, bind }: Config, requiresAut
   if (protectedMode) log.log('warning', `${warning}. Any local client can connect.`);
   else if (isEverywhere) log.log('warning', `${warning} and is not protected by network restrictions.`);
   else log.log('warning', `${warning}. Any client that reaches a configured network interface can connect.`);
+}
+
+/** Returns the "ready to accept connections" log lines. External tools wait for these exact texts. */
+export function readyLines({ port, tlsPort, bind, unixsocket, profile }: Config): string[] {
+  if (profile.logsEachListener) {
+    const kinds = {
+      tcp: port !== 0 && bind.length > 0,
+      unix: unixsocket !== '',
+      tls: tlsPort !== 0 && bind.length > 0,
+    };
+    return Object.entries(kinds).flatMap(([kind, isOpen]) => (isOpen ? [`Ready to accept connections ${kind}`] : []));
+  }
+  const lines = (port !== 0 || tlsPort !== 0) && bind.length > 0 ? ['Ready to accept connections'] : [];
+  if (unixsocket !== '') lines.push(`The server is now ready to accept connections at ${unixsocket}`);
+  return lines;
 }

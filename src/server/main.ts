@@ -9,7 +9,7 @@ import { decodeText } from '../base/text.js';
 import type { LogLevel } from '../base/host.js';
 import { isCommandName } from '../node/config/command-names.js';
 import { Node } from '../node/node.js';
-import { logStartup, showLogo, warnIfOpen } from './banner.js';
+import { logStartup, readyLines, showLogo, warnIfOpen } from './banner.js';
 import { reportCrashes } from './crash.js';
 import { daemonize, writePidFile } from './daemon.js';
 import { enterNodeDirectory } from './start/home.js';
@@ -18,7 +18,6 @@ import { Restarter } from './start/restart.js';
 import { cleanUp, openLog, print, refuseConfig, showTitle } from './start/steps.js';
 import { TempFileCleaner } from './start/temp-files.js';
 import { isSentinelMode, startSentinel } from './sentinel/main.js';
-import type { Config } from '../node/config/config.js';
 import { parseCommandLine } from '../node/config/command-line.js';
 import { startRefusal, unsupportedWarnings } from '../node/config/unsupported.js';
 import { openBusPort, openClientPorts } from './net/open-ports.js';
@@ -107,21 +106,6 @@ async function start(
     node.server.oomScore.apply();
   });
   reclaimMemory(node);
-}
-
-/** Returns the "ready to accept connections" log lines. External tools wait for these exact texts. */
-function readyLines({ port, tlsPort, bind, unixsocket, profile }: Config): string[] {
-  if (profile.logsEachListener) {
-    const kinds = {
-      tcp: port !== 0 && bind.length > 0,
-      unix: unixsocket !== '',
-      tls: tlsPort !== 0 && bind.length > 0,
-    };
-    return Object.entries(kinds).flatMap(([kind, isOpen]) => (isOpen ? [`Ready to accept connections ${kind}`] : []));
-  }
-  const lines = (port !== 0 || tlsPort !== 0) && bind.length > 0 ? ['Ready to accept connections'] : [];
-  if (unixsocket !== '') lines.push(`The server is now ready to accept connections at ${unixsocket}`);
-  return lines;
 }
 
 function join(node: Node, log: Log): boolean {

@@ -1,5 +1,6 @@
-/** Compares the replication stream with recordings of redis-server 7.0.15. Random commands have their own tests. */
+/** Compares the replication stream with recordings of the real servers. Random commands have their own tests. */
 import { describe, expect, test } from 'vitest';
+import { isProfileName } from '../../src/base/profiles.js';
 import { FLAG } from '../../src/commands/row.js';
 import { GENERATORS, Random } from '../golden/random.js';
 import { seeded } from '../golden/seeded.mjs';
@@ -37,7 +38,7 @@ function started(...conf: string[]) {
 
 describe.each(propagationGroups())('the replication stream matches the one recorded from Redis: %s', (group) => {
   test.each(readPropagation(group).map((each) => [each.title, each] as const))('%s', (_title, { steps }) => {
-    const { server, lines, client } = started();
+    const { server, lines, client } = started(...(isProfileName(group) ? [`compat ${group}`] : []));
     const clients = [client, server.connect()];
     client.cmd('DEBUG SET-ACTIVE-EXPIRE 0');
     client.cmd('FLUSHALL');

@@ -110,11 +110,11 @@ export function copy(request: Request, reply: ReplyWriter, db: Database, session
 }
 
 /**
- * Returns the configured number of databases. A cluster node has only one, but COPY still validates the index against
- * the configured number.
+ * Returns the configured number of databases. A cluster node has only one, but COPY in Redis 7.0 still validates the
+ * index against the configured number.
  */
 function databaseCount(session: Session): number {
   const { node } = session;
-  if (!hasOneDatabase(session)) return node.engine.databaseCount;
+  if (!hasOneDatabase(session) || !node.profile.copyChecksDatabases) return node.engine.databaseCount;
   return Number(node.configApi.show(['databases'])[0][1]);
 }

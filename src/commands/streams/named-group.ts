@@ -11,6 +11,7 @@
  * HOT path (benchmark: XREADGROUP). Variables: `e` is the keyspace entry of the stream, `g` is the group, `c` is a
  * consumer, and `p` is a pending entry.
  */
+import type { StreamId } from '../../keyspace/types/stream-id.js';
 import { NONE, TYPE_STREAM, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
@@ -82,8 +83,11 @@ export class NamedGroup {
 
   // ── propagation ───────────────────────────────────────────────────────────
 
-  /** Propagates a pending entry as XCLAIM. Copies the ID from argument i, or formats it if i is 0. */
-  propagatePending(p: number, i: number): void {
+  /**
+   * Propagates a pending entry as XCLAIM. Copies the ID from argument i, or formats it if i is 0. `lastId` defaults to
+   * the group's last delivered ID.
+   */
+  propagatePending(p: number, i: number, lastId: StreamId | null = null): void {
     const { db, request } = this;
     const { changes, slices, values } = db.engine;
     if (changes === null) return;
@@ -98,7 +102,11 @@ export class NamedGroup {
     args.text('TIME').integer(groups.deliveredAt(p)).text('RETRYCOUNT');
     if (groups.deliveries(p) === MAX_DELIVERIES) args.text(formatDeliveries(MAX_DELIVERIES));
     else args.integer(groups.deliveries(p));
-    args.text('FORCE').text('JUSTID').text('LASTID').slice(groups.lastDelivered(this.g, id).text(text));
+    args
+      .text('FORCE')
+      .text('JUSTID')
+      .text('LASTID')
+      .slice((lastId ?? groups.lastDelivered(this.g, id)).text(text));
   }
 
   /** Propagates the removal of a released entry as XACK, because an XCLAIM would have to name a consumer. */

@@ -153,7 +153,9 @@ function deliver(group: NamedGroup, options: ReadOptions, reply: ReplyWriter): v
   const mark = reply.mark();
   const claimed = claimMs === null ? 0 : claimIdle(group, c, claimMs, count, reply);
   let n = claimed;
-  for (let more = claimMs === null || (n < count && seekUndelivered(group)); more; ) {
+  let more = claimMs === null || (n < count && seekUndelivered(group));
+  const lastId = engine.profile.propagatesPriorLastId ? groups.lastDelivered(g, streams.ids[2]) : null;
+  while (more) {
     advanceByOne(streams, e, g, cursor.id);
     writeEntry(reply, db, cursor, claimMs === null ? 0 : 2);
     if (claimMs !== null) reply.raw(NEVER_DELIVERED);
@@ -162,7 +164,7 @@ function deliver(group: NamedGroup, options: ReadOptions, reply: ReplyWriter): v
       groups.setDeliveredAt(p, engine.now);
       groups.setDeliveries(p, 1);
       groups.setActiveAt(c, engine.now);
-      group.propagatePending(p, 0);
+      group.propagatePending(p, 0, lastId);
     }
     more = ++n < count && streams.next(cursor);
   }

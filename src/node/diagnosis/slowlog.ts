@@ -49,13 +49,14 @@ export class SlowLog implements SlowLogApi {
     if (this.slowerThan < 0 || micros < this.slowerThan || (command.flags & FLAG.SKIP_SLOWLOG) !== 0) return false;
     const { profile, scripting } = client.node as Node;
     if (this.maxLength === 0 && profile.newerSlowlog) return true; // takes no ID
-    const sender = profile.newerSlowlog && client.isScript ? (scripting.caller ?? client) : client;
+    const scriptAddress = client.isScript ? profile.scriptSlowlogAddress : null;
+    const sender = client.isScript && scriptAddress === null ? (scripting.caller ?? client) : client;
     this.entries.push({
       id: this.nextId++,
       at: Math.floor(this.wallMs() / 1000),
       micros,
       args: shortened(request, hiddenArguments(command.name, request, this.isSecret, profile.newerSlowlog), this),
-      address: sender.link.remote,
+      address: scriptAddress ?? sender.link.remote,
       clientName: sender.name,
     });
     this.limitTo(this.maxLength);

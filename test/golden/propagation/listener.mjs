@@ -35,7 +35,6 @@ export class Listener {
 
 /** Returns the stream since the last call. `marker` must be a separate connection. */
 export async function streamSince(marker, listener) {
-  await marker.inline('PING'); // WAIT covers the writes up to its client's previous command
-  await marker.inline('WAIT 1 1');
+  await marker.inline('WAIT 2 1'); // there is only one replica, so this always asks for an acknowledgement
   return listener.take();
 }

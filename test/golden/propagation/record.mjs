@@ -9,6 +9,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Client } from '../../support/client.mjs';
 import { withServer } from '../../support/launcher.mjs';
+import { REFERENCE_OF } from '../../support/programs.mjs';
 import { linesOf } from '../../support/stream-text.js';
 import { until } from '../../support/until.mjs';
 import { Listener, SETTINGS, streamSince } from './listener.mjs';
@@ -79,19 +80,19 @@ class Recorder {
 const groups = process.argv.slice(2);
 if (groups.length === 0)
   groups.push(...readdirSync(DIR).flatMap((name) => (name.endsWith('.txt') ? name.slice(0, -'.txt'.length) : [])));
-const options = { kind: 'real', config: { 'enable-debug-command': 'yes' } };
-await withServer(options, async ({ port }, marker) => {
-  const [a, b] = [await Client.connect(port), await Client.connect(port)];
-  for (const setting of SETTINGS) await ask(a, `CONFIG SET ${setting}`);
-  const listener = await Listener.attach(port);
-  const recorder = new Recorder([a, b], marker, listener);
-  for (const group of groups) {
+for (const group of groups) {
+  // A file that is named after a profile is recorded from that profile's server.
+  const options = { kind: REFERENCE_OF[group] ?? 'real', config: { 'enable-debug-command': 'yes' } };
+  await withServer(options, async ({ port }, marker) => {
+    const [a, b] = [await Client.connect(port), await Client.connect(port)];
+    for (const setting of SETTINGS) await ask(a, `CONFIG SET ${setting}`);
+    const listener = await Listener.attach(port);
+    const recorder = new Recorder([a, b], marker, listener);
     const path = new URL(`${group}.txt`, DIR);
     const filled = [];
     for (const line of readFileSync(path, 'utf8').split('\n'))
       if (!line.startsWith('  ')) filled.push(...(await recorder.record(line)));
     writeFileSync(path, filled.join('\n'));
-  }
-  await recorder.startCase();
-  for (const each of [a, b, marker, listener]) each.close();
-});
+    for (const each of [a, b, marker, listener]) each.close();
+  });
+}

@@ -572,3 +572,8 @@ describe('a redis-7.0 replica follows the import of a newer primary', () => {
     expect(bReplica.node.engine.size).toBe(0);
   });
 });
+
+test('a redis-8 replica serves SPUBLISH in a transaction', () => {
+  const { aReplica } = start('redis-8', 4);
+  expect(['MULTI', 'SPUBLISH b hi', 'EXEC'].map((line) => run(aReplica, line)).at(-1)).toBe('*1 :0');
+});

@@ -157,11 +157,12 @@ describe('WAITAOF', () => {
   });
 
   test.each([
-    ['always', 1],
-    ['everysec', 1],
-    ['no', 0],
-  ])('with appendfsync %s, counts %i replicas', (policy, count) => {
-    const { all, primary, replica } = pair('compat redis-8');
+    ['valkey-9', 'always', 1],
+    ['redis-8', 'always', 1],
+    ['redis-8', 'everysec', 1],
+    ['redis-8', 'no', 0],
+  ])('under %s with appendfsync %s, counts %i replicas', (profile, policy, count) => {
+    const { all, primary, replica } = pair(`compat ${profile}`);
     replica.run('CONFIG', 'SET', 'appendonly', 'yes', 'appendfsync', policy);
     all.advance(1000);
     primary.run('SET', 'k', 'w');
