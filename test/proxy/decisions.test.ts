@@ -7,7 +7,7 @@ import { decodeCursor, encodeCursor } from '../../src/proxy/commands/scan.js';
 import { bytesOf, decode, endOfRequest, FrameScanner, INCOMPLETE, requestOf } from '../../src/proxy/frames.js';
 import { Catalog, type CommandSpec } from '../../src/proxy/routing/catalog.js';
 import { keysOf, slotOf } from '../../src/proxy/routing/keys.js';
-import { decideRetry, type Failure, findOvertaken } from '../../src/proxy/routing/retry.js';
+import { decideRetry, type Failure, failureOf, findOvertaken } from '../../src/proxy/routing/retry.js';
 import { route } from '../../src/proxy/routing/route.js';
 import { describeNodes } from '../../src/proxy/routing/topology.js';
 import { defaultSettings } from '../../src/proxy/settings.js';
@@ -168,3 +168,8 @@ test.each([0n, 2n ** 29n - 1n, 2n ** 29n, 2n ** 34n, 2n ** 39n - 1n])(
     expect(decodeCursor(encodeCursor({ shard: 1, inner }, 7), 8, 3)).toEqual({ shard: 0, inner: 0n });
   },
 );
+
+test('READONLY lets a command be repeated, but not a script, which may have had effects', () => {
+  const text = "READONLY You can't write against a read only replica.";
+  expect([failureOf(text, false), failureOf(text, true)]).toEqual([{ kind: 'refused', reason: text }, null]);
+});

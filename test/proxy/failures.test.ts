@@ -32,14 +32,16 @@ test('commands, transactions, blocked clients and shard channels follow a slot m
 test('SCAN finds a key that moves to a primary which it has already visited', () => {
   const stage = new ProxyStage();
   const client = stage.connect();
-  client.call('SET a 1');
-  let [cursor, found] = client.call('SCAN 0 COUNT 100000') as [string, string[]];
+  client.pipeline('SET a 1', 'SET c 1');
+  // The key on the second primary ends the first call, before it has visited the third.
+  let [cursor, found] = client.call('SCAN 0 COUNT 1') as [string, string[]];
+  expect(found).toEqual(['c']);
   stage.beginMove('a', stage.ownerOf('b')).finish();
   while (cursor !== '0') {
     const [next, keys] = client.call(`SCAN ${cursor} COUNT 100000`) as [string, string[]];
     [cursor, found] = [next, [...found, ...keys]];
   }
-  expect(found).toEqual(['a']);
+  expect(found).toContain('a');
 });
 
 test('a new primary gets the scripts, the functions and the subscriptions to keyspace events', () => {

@@ -133,3 +133,9 @@ test.each(seeds(30, 1))('random commands leak no memory and reach a replica exac
   client.run('EVAL', "for _, key in ipairs(redis.call('KEYS', '*')) do redis.call('DEL', key) end", '0');
   expect(arena.used).toBe(usedWhenEmpty);
 });
+
+test('JSON.ARRPOP with a JSONPath counts as a write', () => {
+  const { client } = withDocument('[1]');
+  for (const line of ['WATCH k', 'JSON.ARRPOP k $', 'MULTI']) client.cmd(line);
+  expect(client.cmd('EXEC')).toBe('*-1\r\n');
+});
