@@ -108,6 +108,7 @@ export const EXEMPT: readonly Exemption[] = [
   { rule: 'namedExports', path: /^src\/resp\/redis-parser\.d\.ts$/, reason: 'declares what the package exports' },
   { rule: 'shortLines', path: /^src\/(sentinel\/operator|node\/sentinel)\/commands\.ts$/, reason: ROWS },
   { rule: 'namedExports', path: /\/project\/vitest\.config\.mjs$/, reason: 'Vitest reads the default export' },
+  { rule: 'namedExports', path: /\/mutation\/profile-runner\.mjs$/, reason: 'Vitest reads the default export' },
   { rule: 'shortLines', path: /^src\/embed\/control\/actions\.ts$/, reason: ROWS },
   { rule: 'shortLines', path: /^src\/node\/config\/table\.ts$/, reason: ROWS },
   { rule: 'shortLines', path: /^test\/mutation\/(mutations|fault-rows|copy)\.mjs$/, reason: ROWS },

@@ -6,6 +6,8 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { printSummary } from '../support/checks.mjs';
 
 export const ROOT = join(import.meta.dirname, '..', '..');
 
@@ -17,22 +19,39 @@ export function exchanged([name, file, text, other]) {
   return { path, contents: parts.join(other) };
 }
 
-/** Selects the rows whose name or file contains one of the filters, or all rows if there is no filter. */
-export function chosenRows(rows, words) {
-  return rows.filter(([name, file]) => words.length === 0 || words.some((word) => `${name} ${file}`.includes(word)));
+/** Returns true for an error that shows a malformed mutation or an overloaded machine instead of a wrong result. */
+export function isInconclusive({ name, message }) {
+  return name === 'ReferenceError' || /^(Test|Hook) timed out/.test(message);
 }
 
 /**
- * Prints the result of each row, then the totals. The exit code is 1 if a mutation was not caught.
- * @param {(row: string[]) => Promise<{ by: string } | { missedAs: string }>} seek
+ * Selects the rows whose name or file contains one of the arguments, or all rows if there is none. `--shard I/N` keeps
+ * the I-th of N slices. A slice is contiguous, because neighboring rows share their tests.
  */
-export async function proveRows(rows, seek) {
-  let failed = 0;
+export function chosenRows(rows, args) {
+  const options = { shard: { type: 'string', default: '1/1' } };
+  const { values, positionals: words } = parseArgs({ args, options, allowPositionals: true });
+  const [, index, count] = /^(\d+)\/(\d+)$/.exec(values.shard)?.map(Number) ?? [];
+  if (!(index >= 1 && index <= count)) throw new Error(`Invalid shard "${values.shard}". Use I/N with 1 <= I <= N.`);
+  const named = rows.filter(
+    ([name, file]) => words.length === 0 || words.some((word) => `${name} ${file}`.includes(word)),
+  );
+  return named.filter((_, at) => Math.floor((at * count) / named.length) === index - 1);
+}
+
+/**
+ * Prints the result of each row, then the totals. The exit code is 1 if a mutation was not caught or a run was broken.
+ * @param {(row: string[]) => Promise<{ by: string } | { missedAs: string } | { broken: string }>} seek
+ * @param {string[]} problems failures that belong to no row
+ */
+export async function proveRows(rows, seek, problems = []) {
+  let caught = 0;
   for (const row of rows) {
-    const found = await seek(row);
-    if (found.by === undefined) failed++;
-    console.log(`${row[0].padEnd(30)} ${row[1].padEnd(42)} ${found.by ?? `NOT CAUGHT${found.missedAs}`}`);
+    const { by, missedAs, broken } = await seek(row);
+    if (by !== undefined) caught++;
+    const result = by ?? (broken === undefined ? `NOT CAUGHT${missedAs}` : `BROKEN: ${broken}`);
+    console.log(`${row[0].padEnd(30)} ${row[1].padEnd(42)} ${result}`);
   }
-  console.log(`${rows.length - failed} passed, ${failed} failed`);
-  process.exitCode = failed === 0 && rows.length > 0 ? 0 : 1;
+  for (const problem of problems) console.log(`BROKEN: ${problem}`);
+  printSummary(caught, rows.length - caught + problems.length);
 }

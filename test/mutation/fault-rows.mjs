@@ -148,4 +148,39 @@ export const FAULTS = [
   ['lookup-has-no-deadline',         'sentinel/names.ts',                      'now - startedAt > LOOKUP_TIMEOUT_MS',                          'false',                                    'sentinel/refusals'],
   ['sentinel-config-of-7.0',         'sentinel/operator/config.ts',            'environment.profile.newerSentinelConfig',                      'false',                                    'sentinel/commands'],
   ['sentinel-info-of-7.0',           'node/sentinel/info.ts',                  'profile.redisVersion',                                         "'7.0.15'",                                 'sentinel/commands'],
+
+  // ── proxy: routing and retries ────────────────────────────────────────────
+  ['lost-write-is-repeated',         'proxy/routing/retry.ts',                 "failure.kind === 'lost' && !isRepeatable",                     'false',                                    'proxy/failures'],
+  ['script-repeated-on-readonly',    'proxy/routing/retry.ts',                 'READ_ONLY_REPLICA && !isScript',                               'READ_ONLY_REPLICA',                        'proxy/decisions'],
+  ['write-overtakes-a-read',         'proxy/routing/retry.ts',                 '(isWrite ? used : written)',                                   'written',                                  'proxy/decisions'],
+  ['ask-without-asking',             'proxy/clients/forwarder.ts',             'if (call.wasAsking) link.send',                                'if (false) link.send',                     'proxy/failures'],
+  ['script-not-loaded-on-node',      'proxy/clients/forwarder.ts',             "if (call.script !== '') this",                                 'if (false) this',                          'proxy/commands'],
+  ['wait-ignores-writes',            'proxy/clients/forwarder.ts',             '(options ?? spec)?.isWrite === true',                          'false',                                    'proxy/failures'],
+  ['scan-ignores-resharding',        'proxy/commands/scan.ts',                 'map.checksum !== checksum',                                    'false',                                    'proxy/failures'],
+
+  // ── Sentinel: detection, elections and selection ──────────────────────────
+  ['priority-zero-is-promoted',      'sentinel/failover/selection.ts',         'if (priority === 0)',                                          'if (false)',                               'sentinel/failover'],
+  ['sentinel-votes-twice',           'sentinel/failover/election.ts',          'primary.vote.epoch < epoch &&',                                'primary.vote.epoch <= epoch &&',           'sentinel/commands'],
+  ['leader-without-majority',        'sentinel/failover/election.ts',          'Math.max(primary.quorum, majorityOf(primary))',                'primary.quorum',                           'sentinel/failover'],
+  ['leader-without-quorum',          'sentinel/failover/election.ts',          'Math.max(primary.quorum, majorityOf(primary))',                'majorityOf(primary)',                      'sentinel/election'],
+  ['old-votes-are-counted',          'sentinel/failover/election.ts',          ' || votedIn !== epoch',                                        '',                                         'sentinel/election'],
+  ['demoted-primary-stays-up',       'sentinel/down.ts',                       "instance.reportedRole === 'slave' &&",                         'false &&',                                 'sentinel/failover'],
+
+  // ── JSON ──────────────────────────────────────────────────────────────────
+  ['arrtrim-excludes-stop',          'commands/json/arrays.ts',                'nearest(stop, length) + 1',                                    'nearest(stop, length)',                    'commands/json/replies'],
+  ['arrinsert-refuses-the-end',      'commands/json/arrays.ts',                'Math.abs(index ?? 0) >',                                       'Math.abs(index ?? 0) >=',                  'commands/json/replies'],
+  ['arrappend-ignores-depth',        'commands/json/arrays.ts',                'matches.depth(i) + 1 + depth',                                 'depth',                                    'commands/json/documents'],
+  ['arrpop-is-not-a-write',          'commands/json/arrays.ts',                'count > 0 || path.isLegacy',                                   'path.isLegacy',                            'commands/json/documents'],
+  ['json-nx-overwrites',             'commands/json/set.ts',                   "mode === 'nx' ? 'skip' : 'replace'",                           "'replace'",                                'commands/json/replies'],
+  ['json-xx-adds-a-member',          'commands/json/set.ts',                   "if (mode === 'xx') return 'skip';",                            '',                                         'commands/json/replies'],
+  ['json-merge-replaces',            'commands/json/set.ts',                   'matches.count === 1 && !isMerge',                              'matches.count === 1',                      'commands/json/replies'],
+
+  // ── scripting ─────────────────────────────────────────────────────────────
+  ['script-bypasses-acl',            'node/scripting/calls.ts',                'if (denied !== null) return denied;',                          '',                                         'acl/acl'],
+  ['read-only-script-publishes',     'node/scripting/calls.ts',                '(FLAG.WRITE | FLAG.MAY_REPLICATE)',                            'FLAG.WRITE',                               'scripting/pause'],
+  ['script-reads-stale-data',        'node/scripting/calls.ts',                'this.isStale && (flags',                                       'false && (flags',                          'scripting/refusals'],
+  ['script-writes-on-a-replica',     'node/scripting/calls.ts',                'node.replication.isReplica && node.config.replicaReadOnly',    'false',                                    'scripting/refusals'],
+  ['oom-interrupts-a-script',        'node/scripting/calls.ts',                ' && !hasWritten &&',                                           ' &&',                                      'scripting/refusals'],
+  ['script-crosses-slots',           'node/scripting/calls.ts',                'context.slot >= 0 && context.slot !== slot',                   'false',                                    'scripting/refusals'],
+  ['script-killed-after-a-write',    'node/scripting/scripting.ts',            'if (running.context.hasWritten) return UNKILLABLE;',           '',                                         'scripting/long'],
 ];

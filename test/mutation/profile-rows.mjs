@@ -1,0 +1,45 @@
+/** The cells that `profiles.mjs` mutates, and the tests that must catch them. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { transform } from 'esbuild';
+import { ROOT } from './exchange.mjs';
+
+/**
+ * Path prefixes under test/, cheapest first. A listed file must not take its expected values from the profile table,
+ * and its tests must build their own fixtures, because each runs several times.
+ */
+export const TESTS = [
+  'node/profiles/replies',
+  'node/profiles/probes',
+  'commands/propagation',
+  'server/banner',
+  'node/profiles/',
+  'commands/data-types',
+  'commands/json/fpha',
+  'commands/streams/newer-profiles',
+  'acl/modules',
+  'node/field-ttls',
+  'node/replication/limits',
+  'sentinel/commands',
+  'scripting/time',
+  'gossip/failover/valkey',
+  'node/cluster/modern',
+  'sim/shard-failovers',
+];
+
+/** Turns each cell into a getter, so that it can be set back without loading the modules again. */
+export const INSTRUMENTATION = [
+  'profile-getters',
+  'base/profiles.ts',
+  'value: values[index],',
+  "get: ((cell) => () => values[index > 0 && isCellSetBack(cell) ? 0 : index])(row + ' ' + PROFILE_NAMES[index]),",
+];
+
+/** Returns `[row, profile]` for each cell that differs from Redis 7.0. */
+export async function differingCells() {
+  const { code } = await transform(readFileSync(join(ROOT, 'src/base/profiles.ts'), 'utf8'), { loader: 'ts' });
+  const { PROFILES, DEFAULT_PROFILE } = await import(`data:text/javascript,${encodeURIComponent(code)}`);
+  return Object.entries(DEFAULT_PROFILE).flatMap(([row, old]) =>
+    Object.values(PROFILES).flatMap((profile) => (profile[row] === old ? [] : [[row, profile.name]])),
+  );
+}
