@@ -56,7 +56,8 @@ export class NodeLineReader {
       noAddress: (flags & FLAG.noAddress) !== 0,
       noFailover: (flags & FLAG.noFailover) !== 0,
       pingSentMs: this.number('ping time', fields[4]!),
-      pongReceivedMs: this.number('pong time', fields[5]!),
+      // Earlier releases could write a negative time for a node that had never answered.
+      pongReceivedMs: /^-\d+$/.test(fields[5]!) ? 0 : this.number('pong time', fields[5]!),
       configEpoch: this.number('config epoch', fields[6]!),
       connected: this.linkState(fields[7]!),
       slots: this.slots,

@@ -105,7 +105,7 @@ test.each<[string, number, string]>([
   [`${ME.replace(' - ', ` ${B} `)}\n`,               1, `a master cannot replicate ${B}`],
   [`${ME.replace(' - ', ' nobody ')}\n`,             1, "invalid master 'nobody'"],
   [`${ME.replace(' 0 0 1 ', ' x 0 1 ')}\n`,          1, "invalid ping time 'x'"],
-  [`${ME.replace(' 0 0 1 ', ' 0 -5 1 ')}\n`,         1, "invalid pong time '-5'"],
+  [`${ME.replace(' 0 0 1 ', ' 0 5x 1 ')}\n`,         1, "invalid pong time '5x'"],
   [`${ME.replace(' 0 0 1 ', ' 0 0 9007199254740992 ')}\n`, 1, "invalid config epoch '9007199254740992'"],
   [`${ME.replace('connected', 'conn')}\n`,           1, "invalid link state 'conn'"],
   [`${ME.replace('5460', '16384')}\n`,               1, "invalid slot range '0-16384'"],
@@ -196,4 +196,9 @@ test('the parser never throws on corrupted files, and whatever it accepts round-
     }),
     { numRuns: tries(500) },
   );
+});
+
+test('a negative pong time, which earlier releases could write, is read as no pong', () => {
+  const withPong = (time) => parseNodesConf(Buffer.from(`${ME.replace(' 0 0 1 ', ` 0 ${time} 1 `)}\n`));
+  expect(withPong(-2)).toEqual({ ...withPong(0), ok: true });
 });
