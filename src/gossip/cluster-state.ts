@@ -128,6 +128,10 @@ export class ClusterState {
   readonly successors = new Map<number, NodeId>();
   /** On a replica: when its primary lost each slot to another shard. See `dropLostSlots` in slot-handoff.ts. */
   readonly lostByShard = new Map<number, Millis>();
+  /** When the replication offset last changed. Unlike `replicatedAt`, a timeout of the link does not advance this. */
+  readonly progress = { offset: 0, at: 0 };
+  /** The probe that began when this node gave up its config epoch. See `endYield` in slot-handoff.ts. */
+  yieldProbe: ReadonlyMap<NodeId, number> | null = null;
   readonly links = new Map<LinkId, LinkRecord>();
   /** Maps each node removed by CLUSTER FORGET to the time at which gossip may add it again. */
   readonly forgotten = new Map<NodeId, Millis>();

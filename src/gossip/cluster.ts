@@ -222,6 +222,7 @@ export class Cluster {
     state.halt = halt ?? (hasRecovered ? null : state.halt);
     if (wasHalted !== (state.halt !== null)) ctx.saveDurably('replication halted or recovered');
     state.replicatedAt = ctx.now - Math.floor(ageMs); // the core uses integer milliseconds
+    if (offset !== state.progress.offset) Object.assign(state.progress, { offset, at: ctx.now });
     if (state.me.role === 'replica') {
       if (synced) state.syncedWith = state.me.primaryId;
       if (synced || offset === 0 || state.data === 'none') state.data = synced ? 'synced' : 'none';

@@ -40,7 +40,7 @@ import {
   inferFailover,
   isRivalInShard,
 } from './slot-claims.js';
-import { mayHoldFencedClaim, yieldToPromotedReplica } from './slot-handoff.js';
+import { endYield, mayHoldFencedClaim, yieldToPromotedReplica } from './slot-handoff.js';
 import type { StepContext } from './step.js';
 
 export type Heartbeat = PacketOf<'PING'> | PacketOf<'PONG'> | PacketOf<'MEET'>;
@@ -175,6 +175,7 @@ function processKnownSender(
   processExtensions(state, packet.body.extensions, sender, ctx);
   // After the extensions, because a replica that has left the shard announces its new shard ID in them.
   if (!wasRival && isRivalInShard(state, sender)) followIfSuperseded(state, sender, ctx);
+  endYield(state, ctx);
 }
 
 /**

@@ -11,6 +11,7 @@ import type { ClusterState } from './cluster-state.js';
 import { bumpEpochWithoutConsensus, highestEpoch } from './epochs.js';
 import { ping } from './heartbeat.js';
 import type { Node, NodeId } from './node-table.js';
+import { followIfSuperseded, isRivalInShard } from './slot-claims.js';
 import type { StepContext } from './step.js';
 
 export type Handoff =
@@ -63,7 +64,22 @@ export function yieldToPromotedReplica(state: ClusterState, sender: Node, slots:
   const mine = state.slots.bitmapOf(me.id);
   if (!slots.some((bits, i) => (bits & mine[i]!) !== 0)) return;
   me.configEpoch = 0;
+  state.yieldProbe = beginProbe(state);
   ctx.saveDurably('a replica was elected in my config epoch');
+}
+
+/**
+ * Gives a new config epoch to a node that has yielded and is still a primary, because its peers remember the old one.
+ * It first hears from every slot owner, so that the new epoch cannot outrank a fence that it has not seen.
+ */
+export function endYield(state: ClusterState, ctx: StepContext): void {
+  const { me, yieldProbe } = state;
+  if (yieldProbe === null) return;
+  if (!state.voters().every((node) => node === me || hasAnswered(state, yieldProbe, node.id))) return;
+  state.yieldProbe = null;
+  const successor = me.role === 'primary' && state.table.members().find((node) => isRivalInShard(state, node));
+  if (successor) followIfSuperseded(state, successor, ctx);
+  if (me.role === 'primary' && me.configEpoch === 0) bumpEpochWithoutConsensus(state, ctx);
 }
 
 /** A primary propagates the deletion of a lost slot's keys within this time after its replica has seen the loss. */
@@ -74,7 +90,7 @@ const DELETION_MS = 1000;
  */
 export function dropLostSlots(state: ClusterState, ctx: StepContext): void {
   const slots = [...state.lostByShard]
-    .filter(([slot, at]) => at > state.replicatedAt - DELETION_MS && state.moves.importingFrom(slot) === null)
+    .filter(([slot, at]) => at > state.progress.at - DELETION_MS && state.moves.importingFrom(slot) === null)
     .map(([slot]) => slot)
     .filter((slot) => !state.slots.isMine(slot));
   state.lostByShard.clear();

@@ -76,7 +76,10 @@ function secondPrimary(clusters: readonly Cluster[]): string | null {
   for (const { view } of clusters) {
     if (view.profile.server !== 'valkey' || view.me.role !== 'primary') continue;
     const other = primaries.get(view.me.shardId);
-    if (other !== undefined) return `${other} and ${view.me.id} are primaries with the same shard ID`;
+    // A successor that had missed a migration leaves those slots to the old primary, in Valkey too.
+    const isEmpty = (id: string): boolean => view.slots.countOf(id) === 0;
+    if (other !== undefined && (isEmpty(other) || isEmpty(view.me.id)))
+      return `${other} and ${view.me.id} are primaries with the same shard ID`;
     primaries.set(view.me.shardId, view.me.id);
   }
   return null;

@@ -30,9 +30,46 @@ function emptySource(stage: Stage): void {
   expectKey(stage, 3000);
 }
 
+/** The source's replica misses the deletion of the slot, and is elected only after its link has timed out. */
+function missedTrim(stage: Stage): void {
+  writeKey(stage);
+  stage.partition(['7001'], 10_000, ['7004']);
+  migrate(stage);
+  stage.pass(5000);
+  stage.kill('7001', 10_000);
+  stage.waitForPrimary('7004', 4000);
+  stage.pass(100);
+  stage.expect('7004 has deleted the key', stage.at('7004', 'DBSIZE') === ':0');
+}
+
+/** Each of two nodes has a failed import from the other. They must not refuse each other for ever. */
+function mutualImports(stage: Stage): void {
+  const migrator = new AtomicMigrator(stage.sim);
+  migrate(stage);
+  migrator.move([6000], stage.sim.machine('7002'), stage.sim.machine('7001'));
+  stage.until('the migrations end', () => migrator.isIdle, 10_000);
+}
+
+/** A replica that has missed its primary's new slot takes over in the same epoch. The primary keeps that slot. */
+function yieldedEpoch(stage: Stage): void {
+  stage.partition(['7005'], 500);
+  stage.pass(1);
+  stage.at('7002', 'CLUSTER', 'SETSLOT', String(SLOT), 'IMPORTING', stage.id('7001'));
+  stage.pass(50);
+  stage.at('7002', 'CLUSTER', 'SETSLOT', String(SLOT), 'NODE', stage.id('7002'));
+  stage.pass(50);
+  stage.at('7005', 'CLUSTER', 'FAILOVER', 'TAKEOVER');
+  stage.pass(1000);
+  stage.waitForAgreement(5000);
+}
+
+const REDIS_8 = { conf: ['compat redis-8'] };
 const VALKEY = { conf: ['compat valkey-9'] };
 
 // biome-ignore format: a table
 export const KNOWN_MIGRATION_BUGS: readonly KnownBug[] = [
   [28, 'empty-source', 'a primary that restarted empty migrates its slots', emptySource, VALKEY],
+  [29, 'missed-trim', 'a promoted replica keeps the keys of a migrated slot', missedTrim, VALKEY],
+  [30, 'mutual-imports', 'two failed imports block each other', mutualImports, REDIS_8],
+  [31, 'yielded-epoch', 'a slot owner stays at config epoch 0', yieldedEpoch, REDIS_8],
 ];

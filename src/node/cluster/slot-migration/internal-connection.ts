@@ -72,6 +72,7 @@ export class InternalConnection implements ChannelListener {
       if (!cluster.slots.isMine(slot)) return '-ERR This node is not the owner of the slots';
     if (!migrations.isReadyToExport) return `${NOT_READY} Cluster is not ready to migrate slots`;
     migrations.runnerOf(name)?.abort({ why: 'link-lost', channel: 'main' });
+    migrations.cancelFailedImports();
     if (migrations.records().some(({ isActive }) => isActive)) return '-ERR Another ASM task is already in progress';
     migrations
       .acceptExport({ name, side: 'source', sourceId: cluster.myId, targetId, ranges })

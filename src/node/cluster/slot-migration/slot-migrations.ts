@@ -185,6 +185,12 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
     return chosen.filter((entry) => !entry.isActive).length;
   }
 
+  /** Makes room for an export. Otherwise two nodes that retry imports from each other would refuse both for ever. */
+  cancelFailedImports(): void {
+    for (const entry of this.entries)
+      if (entry.retryAt !== null && entry.state === 'failed') this.giveUp(entry, 'new migration requested');
+  }
+
   /** Redis cancels its tasks at CLIENT PAUSE and at a shutdown. Valkey's jobs go on, or end with their connection. */
   interrupt(why: 'client-pause' | 'shutdown'): void {
     for (const runner of this.runners) if (runner.job.dialect === REDIS) runner.abort({ why });
