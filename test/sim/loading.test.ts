@@ -12,6 +12,9 @@ const repeat = (machine: Machine, count: number, line: (i: number) => string) =>
 const isLoading = ({ node }: Machine) => node?.loading.progress != null;
 
 describe('the source of an import', () => {
+  // The source also delays the handoff, so the final key counts alone do not show an export that started too early.
+  const exportsOf = ({ node }: Machine) => node!.clusterApi!.migrations.records();
+
   test('exports a slot only after it has loaded all keys', () => {
     const { machines, until } = smallCluster(0, 'compat redis-8', ...SLOW_LOAD);
     const [source, target] = machines;
@@ -20,6 +23,8 @@ describe('the source of an import', () => {
     source.kill('a fault');
     run(target, 'CLUSTER MIGRATION IMPORT 3300 3300');
     source.boot();
+    until(() => exportsOf(source).length > 0);
+    expect(isLoading(source)).toBe(false);
     until(() => run(target, 'CLUSTER MIGRATION STATUS ALL').includes('state completed') && !isLoading(source));
     expect([source.node!.engine.size, target.node!.engine.size]).toEqual([0, 4000]);
   });
@@ -35,6 +40,7 @@ describe('the source of an import', () => {
     run(target, 'CLUSTER MIGRATION IMPORT 3300 3300');
     until(() => run(target, 'CLUSTER MIGRATION STATUS ALL').includes('state completed'));
     expect(target.node!.engine.size).toBe(100);
+    expect(exportsOf(source)).toEqual([]);
   });
 });
 
