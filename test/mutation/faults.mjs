@@ -24,7 +24,7 @@ async function seek(row) {
   return errors.length > 0 ? { broken: errors[0] } : { by: failed[0], missedAs: '' };
 }
 
-const { failed, errors } = await vitest.run(rows.flatMap(testsOf), null);
+const { failed, errors } = await vitest.run(rows.flatMap(testsOf));
 const problems = [...failed, ...errors].map((text) => `fails without a mutation: ${text}`);
 await proveRows(problems.length === 0 ? rows : [], seek, problems);
 await vitest.close();

@@ -27,19 +27,39 @@ export const TESTS = [
   'sim/shard-failovers',
 ];
 
+const CLUSTER_COLUMN = 'valkey-cluster';
+
 /** Turns each cell into a getter, so that it can be set back without loading the modules again. */
 export const INSTRUMENTATION = [
-  'profile-getters',
-  'base/profiles.ts',
-  'value: values[index],',
-  "get: ((cell) => () => values[index > 0 && isCellSetBack(cell) ? 0 : index])(row + ' ' + PROFILE_NAMES[index]),",
+  [
+    'profile-getters',
+    'base/profiles.ts',
+    'value: values[index],',
+    "get: ((cell) => () => values[index > 0 && isCellSetBack(cell) ? 0 : index])(row + ' ' + PROFILE_NAMES[index]),",
+  ],
+  [
+    'cluster-rule-getters',
+    'gossip/rules.ts',
+    'valkey: column(1)',
+    `valkey: Object.defineProperties({}, Object.fromEntries(Object.entries(DIFFERENCES).map(([row, values]) => {
+      const cell = row + ' ${CLUSTER_COLUMN}';
+      return [row, { enumerable: true, get: () => values[isCellSetBack(cell) ? 0 : 1] }];
+    })))`,
+  ],
 ];
 
-/** Returns `[row, profile]` for each cell that differs from Redis 7.0. */
+/** Imports a source file that has only type imports. */
+async function importSource(file) {
+  const { code } = await transform(readFileSync(join(ROOT, 'src', file), 'utf8'), { loader: 'ts' });
+  return import(`data:text/javascript,${encodeURIComponent(code)}`);
+}
+
+/** Returns `[row, column]` for each cell of the profile table and of the cluster rules that differs from Redis 7.0. */
 export async function differingCells() {
-  const { code } = await transform(readFileSync(join(ROOT, 'src/base/profiles.ts'), 'utf8'), { loader: 'ts' });
-  const { PROFILES, DEFAULT_PROFILE } = await import(`data:text/javascript,${encodeURIComponent(code)}`);
-  return Object.entries(DEFAULT_PROFILE).flatMap(([row, old]) =>
+  const { PROFILES, DEFAULT_PROFILE } = await importSource('base/profiles.ts');
+  const { clusterRulesOf } = await importSource('gossip/rules.ts');
+  const cells = Object.entries(DEFAULT_PROFILE).flatMap(([row, old]) =>
     Object.values(PROFILES).flatMap((profile) => (profile[row] === old ? [] : [[row, profile.name]])),
   );
+  return [...cells, ...Object.keys(clusterRulesOf(DEFAULT_PROFILE)).map((rule) => [rule, CLUSTER_COLUMN])];
 }

@@ -1,9 +1,11 @@
 /**
- * Mutation test of the profile table. Each cell that differs from Redis 7.0 is set back to the 7.0 value, and a test of
- * behavior must then fail. All cells share one Vitest run; see profile-runner.mjs.
+ * Mutation test of the profile table and the cluster rules (src/gossip/rules.ts). Each cell that differs from Redis 7.0
+ * is set back to the 7.0 value, and a test of behavior must then fail. All cells share one Vitest run; see
+ * profile-runner.mjs.
  *
  *   node test/mutation/profiles.mjs                   all cells
  *   node test/mutation/profiles.mjs lua redis-8       cells whose row or profile contains one of these words
+ *   node test/mutation/profiles.mjs valkey-cluster    the cluster rules
  *   node test/mutation/profiles.mjs --shard 2/4       the second of four slices
  *   node test/mutation/profiles.mjs --update          also stores the test that caught each cell
  *
@@ -35,7 +37,7 @@ async function search(prefixes, catcherOf) {
   const cells = rows.map(cellOf).flatMap((cell) => (cell in caught ? [] : [[cell, catcherOf(cell)]]));
   if (cells.length === 0 || prefixes.length === 0) return;
   vitest.provide('cells', cells);
-  const { passed, failed, errors } = await vitest.run(prefixes, exchanged(INSTRUMENTATION));
+  const { passed, failed, errors } = await vitest.run(prefixes, ...INSTRUMENTATION.map(exchanged));
   for (const { name, meta } of passed) for (const cell of meta.caught ?? []) caught[cell] = name;
   problems.push(...errors, ...failed.map((name) => `fails without a mutation: ${name}`));
 }

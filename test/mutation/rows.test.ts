@@ -6,7 +6,7 @@ import { FAULTS } from './fault-rows.mjs';
 import { INSTRUMENTATION, TESTS } from './profile-rows.mjs';
 
 test('the pattern of every mutation occurs exactly once in its source file', () => {
-  for (const row of [...FAULTS, INSTRUMENTATION]) expect.soft(() => exchanged(row)).not.toThrow();
+  for (const row of [...FAULTS, ...INSTRUMENTATION]) expect.soft(() => exchanged(row)).not.toThrow();
 });
 
 test('every test file that a mutation names exists', () => {

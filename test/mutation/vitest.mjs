@@ -1,4 +1,4 @@
-/** Runs unit tests with one source file replaced in memory. The transformed modules are kept between runs. */
+/** Runs unit tests with source files replaced in memory. The transformed modules are kept between runs. */
 import { join } from 'node:path';
 import { createVitest } from 'vitest/node';
 import { printSummary } from '../support/checks.mjs';
@@ -8,15 +8,15 @@ import { isInconclusive, ROOT } from './exchange.mjs';
 const SILENCE_MS = 3 * 60_000;
 
 export async function startVitest(options = {}) {
-  let replaced = null;
+  let replaced = new Map();
   let results;
   let watchdog;
   const plugin = {
     name: 'mutation',
     enforce: 'pre',
     configureVitest: (context) =>
-      context.experimental_defineCacheKeyGenerator(({ id }) => (id === replaced?.path ? false : '')),
-    transform: (_code, id) => (id === replaced?.path ? { code: replaced.contents, map: null } : null),
+      context.experimental_defineCacheKeyGenerator(({ id }) => (replaced.has(id) ? false : '')),
+    transform: (_code, id) => (replaced.has(id) ? { code: replaced.get(id), map: null } : null),
   };
   const reporter = {
     onTestCaseResult(test) {
@@ -58,13 +58,14 @@ export async function startVitest(options = {}) {
   }
 
   /**
-   * Runs the files with these path prefixes up to the first failure. `replacement` is `{ path, contents }` or null.
+   * Runs the files with these path prefixes up to the first failure. A replacement is `{ path, contents }`.
    * Returns the tests that passed and failed, and the errors that make the run inconclusive.
    */
-  async function run(prefixes, replacement) {
+  async function run(prefixes, ...replacements) {
     const files = [...new Set(prefixes.flatMap(filesOf))];
-    for (const file of [replaced, replacement]) if (file !== null) vitest.invalidateFile(file.path);
-    replaced = replacement;
+    const previous = replaced;
+    replaced = new Map(replacements.map(({ path, contents }) => [path, contents]));
+    for (const path of [...previous.keys(), ...replaced.keys()]) vitest.invalidateFile(path);
     results = { passed: [], failed: [], errors: [] };
     watchdog = setTimeout(() => {
       console.log(`BROKEN: a test does not end. The last one to pass was ${results.passed.at(-1)?.name}`);

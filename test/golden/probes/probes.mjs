@@ -125,6 +125,11 @@ export const PROBES = [
     await takeAllSlots(server);
     return [await server.call('SELECT 1'), await server.call('MOVE k 1'), await server.call('COPY k {k}2 DB 1')];
   }, CLUSTER],
+  ['CLUSTER MEET with ports that are out of range', async ({ call }) => {
+    return [await call('CLUSTER MEET 127.0.0.1 70000'), await call('CLUSTER MEET 127.0.0.1 7000 70000')];
+  }, CLUSTER],
+  ['cluster-announce-ip with a character that no hostname has', ({ call }) => call('CONFIG SET cluster-announce-ip a/b')],
+  ['a DEBUG switch for the cluster bus', ({ call }) => call('DEBUG DISABLE-CLUSTER-RANDOM-PING 1'), CLUSTER],
 ];
 
 /** The directives of every probe. The ACL file exists and is empty. */
