@@ -57,7 +57,8 @@ export class Endpoint implements ByteLink {
     if (this.isClosed || written.length === 0) return;
     const bytes = this.network.translate(this, written);
     this.network.onWrite(this, bytes);
-    if (this.peer === null) this.early.push(bytes);
+    // The peer exists before this end is established. A write in between must not overtake the earlier ones.
+    if (this.peer === null || this.early.length > 0) this.early.push(bytes);
     else this.network.transmit(this.peer, bytes, this.party.aheadMs);
   }
 

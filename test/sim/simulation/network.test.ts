@@ -143,3 +143,14 @@ test('skew() reorders data that is sent on different connections between two hos
   expect(bob.received).toHaveLength(6);
   expect(bob.received).not.toEqual(['0', '1', '2', '3', '4', '5']);
 });
+
+test('writes during the handshake arrive in order', () => {
+  const { bob, connect, pass } = pair(1);
+  const end = connect();
+  for (const letter of TEXT) {
+    end.write(Buffer.from(letter));
+    pass(0.09);
+  }
+  pass(100);
+  expect(bob.received.join('')).toBe(TEXT);
+});
