@@ -19,7 +19,7 @@ import { Links } from './backend/links.js';
 import { PasswordCheck } from './backend/password-check.js';
 import type { Call } from './clients/call.js';
 import { type ClientSocket, ProxyClient } from './clients/client.js';
-import { Forwarder } from './clients/forwarder.js';
+import { Forwarder, PROMPT_MS } from './clients/forwarder.js';
 import { ClientLimits } from './clients/limits.js';
 import { listClients, selectClients } from './commands/client-list.js';
 import { statisticsOf } from './commands/info.js';
@@ -166,6 +166,7 @@ export class ClusterProxy {
     this.clients.set(client.id, client);
     client.isBusy = true;
     this.admit((isAuthenticated) => {
+      client.isAbandoned = client.hasLeft && this.nowMs - client.connectedAt > PROMPT_MS;
       client.isAuthenticated = isAuthenticated;
       client.isBusy = false;
       if (client.input.isStalled) client.wake();

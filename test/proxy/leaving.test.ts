@@ -83,6 +83,20 @@ test('requests that have waited behind a silent node are dropped with the one th
   expect(stage.connect().call('MGET a b')).toEqual([null, null]);
 });
 
+test('the writes of a client that has left during a slow password check do not overwrite later ones', () => {
+  const stage = new ProxyStage();
+  const other = stage.connect();
+  other.call('GET a');
+  for (const machine of stage.machines) machine.pause(800);
+  const client = stage.connect();
+  client.send('PING', 'SET a old');
+  client.hangUp();
+  expect(other.call('SET a new')).toBe('OK');
+  stage.until(() => client.isClosed);
+  expect(other.call('GET a')).toBe('new');
+  expect(client.frames.join('')).toMatch(/^\+PONG\r\n-CLUSTERDOWN The command was not executed/);
+});
+
 test('a redirect that arrives long after the client has left is not followed', () => {
   const stage = new ProxyStage();
   const [client, source] = [stage.connect(), stage.ownerOf('a')];

@@ -105,6 +105,8 @@ export class ProxyClient {
 
   /** True once the client has closed its side or its socket. */
   hasLeft = false;
+  /** True if the client left during a long wait for the password check. Its writes are then too old to be sent. */
+  isAbandoned = false;
   /** True once no more requests will run. */
   isClosing = false;
   /** True once the links are released. The socket may still be sending its queue. */

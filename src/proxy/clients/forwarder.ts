@@ -25,7 +25,7 @@ import type { ProxyClient } from './client.js';
  * A request of a client that has left follows a redirect only if it is younger than this. A node that was paused or cut
  * off redirects much later, when the client has long given up.
  */
-const PROMPT_MS = 500;
+export const PROMPT_MS = 500;
 
 export class Forwarder {
   redirects = 0;
@@ -40,6 +40,8 @@ export class Forwarder {
     const node = replica ?? askNode ?? this.primaryFor(call);
     call.state = 'sent';
     call.askNode = null;
+    if (client.isAbandoned && (options ?? call.spec)?.isWrite === true)
+      return this.onFailure(call, { kind: 'unsent', reason: 'no primary answered when the client connected' });
     if (node === null || !node.isUsable || node.isPreparing) {
       const reason = node === null ? 'the slot has no owner' : `${node.address} is unavailable`;
       return this.onFailure(call, { kind: 'unsent', reason });
