@@ -1,5 +1,6 @@
 /** The seeded simulations of `sextet sim`. Settings and reports are plain data, because they pass between threads. */
 import type { ProfileName } from '../../base/profiles.js';
+import { runProxy } from '../../sim/proxy/run.js';
 import { describeFaults, type RunOptions, type RunResult, run } from '../../sim/run.js';
 import { runSentinels } from '../../sim/sentinel/run.js';
 import { usualFor } from '../../sim/setting.js';
@@ -8,7 +9,7 @@ import { runCopy } from '../../tools/copy/simulation/run.js';
 
 /** The options that the user gave. Each simulation draws the others from the seed, or has a default. */
 export interface SeedSetting {
-  readonly kind: 'cluster' | 'sentinel' | 'copy';
+  readonly kind: 'cluster' | 'sentinel' | 'copy' | 'proxy';
   readonly primaries?: number;
   readonly replicasEach?: number;
   readonly chaosMs?: number;
@@ -50,6 +51,18 @@ export const SIMULATIONS: Readonly<Record<SeedSetting['kind'], SeededSimulation>
     run(seed, setting, isTraced) {
       const { elections, promotions, writes, ...result } = runSentinels({ seed, ...setting, isTraced });
       return reportOf(seed, result, { elections, promotions, writes });
+    },
+  },
+  proxy: {
+    labels: {
+      acknowledged: 'writes acknowledged',
+      refused: 'refused',
+      unknown: 'with an unknown outcome',
+      abandoned: 'abandoned',
+    },
+    run(seed, setting, isTraced) {
+      const result = runProxy({ seed, ...setting, isTraced });
+      return reportOf(seed, result, result.writes);
     },
   },
   copy: {

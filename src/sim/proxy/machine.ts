@@ -1,7 +1,7 @@
 /** A simulated machine that runs the cluster proxy, with cross-slot commands enabled as in `sextet up --proxy`. */
 import type { ProxyClient } from '../../proxy/clients/client.js';
 import { ClusterProxy } from '../../proxy/proxy.js';
-import { defaultSettings } from '../../proxy/settings.js';
+import { defaultSettings, type Settings } from '../../proxy/settings.js';
 import { encodeRequest } from '../../resp/reply-reader.js';
 import type { Endpoint } from '../simulation/endpoint.js';
 import type { Instance } from '../simulation/instance.js';
@@ -15,7 +15,8 @@ export class ProxyMachine extends Machine {
   constructor(
     sim: Simulation,
     port: number,
-    private readonly nodes: readonly Machine[],
+    readonly nodes: readonly Machine[],
+    private readonly settings: Partial<Settings> = {},
   ) {
     super(sim, sim.machines.length, port, [], `10.0.0.${sim.machines.length + 1}`);
     sim.machines.push(this);
@@ -29,7 +30,7 @@ export class ProxyMachine extends Machine {
 
   protected override start(instance: Instance): void {
     const proxy = new ClusterProxy(instance, {
-      settings: { ...defaultSettings(), 'enable-cross-slot': true },
+      settings: { ...defaultSettings(), 'enable-cross-slot': true, ...this.settings },
       entryPoints: this.nodes.map(({ address, port }) => ({ host: address, port })),
       shutDown: () => instance.halt('exit 0'),
     });

@@ -1,0 +1,52 @@
+/**
+ * Mutation test of `sextet sim --proxy`. Each row takes out one safeguard of the proxy. A seed must then violate the
+ * row's invariant, and the same seed must pass without the mutation.
+ *
+ *   node test/mutation/proxy-sim.mjs       all rows
+ *   node test/mutation/proxy-sim.mjs P4    rows whose name or file contains one of these words
+ */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { bundleWith } from './bundle.mjs';
+import { chosenRows, proveRows } from './exchange.mjs';
+
+const ENTRY = "export * from './src/sim/proxy/run.ts';";
+const SEEDS = 40;
+
+// biome-ignore format: a table
+const MUTATIONS = [
+  // invariant and name, file, original, replacement, and the first seed to try
+  ['P1-replies-as-they-arrive',   'proxy/clients/pipeline.ts',   'call !== this.queue.peekFront()',           'false',                  1],
+  ['P2-lost-writes-repeated',     'proxy/routing/retry.ts',      "failure.kind === 'lost' && !isRepeatable",  'false',                  10],
+  ['P3-tasks-do-not-wait',        'proxy/clients/dispatch.ts',   "!client.pipeline.isEmpty && spec.name !== 'ping'", "!client.pipeline.isEmpty && spec.name !== 'mset'", 14],
+  ['P4-abandoned-writes-retried', 'proxy/clients/client.ts',     'this.hasLeft = true;',                      'this.isClosing = true;', 1],
+  ['P4-late-redirects-followed',  'proxy/clients/forwarder.ts',  'call.delayMs > 0 || this.isLate(call)',     'call.delayMs > 0',       3],
+  ['P4-late-admission',           'proxy/clients/forwarder.ts',  'client.isAbandoned &&',                     'false &&',               10],
+  ['P5-private-links-kept',       'proxy/clients/client.ts',     'users--;\n    this.privateLinks.close();',  'users--;',               1],
+  ['P6-recovery-never-ends',      'proxy/clients/forwarder.ts',  'isRecovering = next !== null',              'isRecovering = true',    1],
+];
+
+const directory = mkdtempSync(join(tmpdir(), 'sextet-mutations-'));
+
+async function load(row) {
+  const bundle = join(directory, `${row?.[0] ?? 'original'}.mjs`);
+  await bundleWith(row, ENTRY, bundle);
+  const { runProxy } = await import(pathToFileURL(bundle).href);
+  return (seed) => runProxy({ seed, isTraced: false }).violation;
+}
+
+const original = await load(null);
+await proveRows(chosenRows(MUTATIONS, process.argv.slice(2)), async (row) => {
+  const [name, , , , from] = row;
+  const mutant = await load(row);
+  for (let seed = from; seed < from + SEEDS; seed++) {
+    const violation = mutant(seed);
+    if (!violation?.invariant.startsWith(name.slice(0, 2))) continue;
+    if (original(seed) !== null) return { missedAs: `: seed ${seed} fails without the mutation` };
+    return { by: `seed ${seed}: ${violation.message.slice(0, 80)}` };
+  }
+  return { missedAs: '' };
+});
+rmSync(directory, { recursive: true });
