@@ -123,3 +123,14 @@ test('spare private links are opened after the first one, up to the size of the 
   stage.sim.pass(1000);
   expect(stage.proxy.links.open.size).toBe(4);
 });
+
+test('a blocked command survives the probes of its link, and fails once its node has restarted unnoticed', () => {
+  const stage = new ProxyStage({ settings: { 'reply-timeout': 300 } });
+  const [client, owner] = [stage.connect(), stage.ownerOf('a')];
+  client.send('BLPOP a 1', 'BLPOP a 0');
+  expect(client.take()).toEqual([null]);
+  stage.sim.pass(50);
+  owner.losePower();
+  owner.boot();
+  expect(client.take()).toEqual([expect.stringMatching(/^-UNKNOWNOUTCOME/)]);
+});

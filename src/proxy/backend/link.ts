@@ -84,6 +84,7 @@ export class Link {
   private chunks: Buffer[] = [];
   private chunkBytes = 0;
   private holds = 0;
+  private blockedMs = 0;
 
   constructor(
     private readonly context: LinkContext,
@@ -152,6 +153,17 @@ export class Link {
     if (this.state !== 'ready' || this.output.length === 0) return;
     this.unsent = 0;
     this.socket.write(this.output.take());
+  }
+
+  /**
+   * Sends an empty line, which a server ignores, whenever the link has been blocked for `intervalMs`. A machine that
+   * has restarted after a power failure resets the connection only when it receives something.
+   */
+  probeIfBlocked(elapsedMs: number, intervalMs: number): void {
+    this.blockedMs = this.isBlocked && this.state === 'ready' ? this.blockedMs + elapsedMs : 0;
+    if (this.blockedMs < intervalMs) return;
+    this.blockedMs = 0;
+    this.socket.write(Buffer.from('\r\n'));
   }
 
   close(cause: string): void {

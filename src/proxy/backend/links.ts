@@ -165,6 +165,7 @@ export class Links implements LinkContext {
   /** Counts time in ticks, so that a pause of the proxy's own process does not look like a silent node. */
   tick(elapsedMs: number): void {
     for (const link of [...this.open]) {
+      link.probeIfBlocked(elapsedMs, this.settings['reply-timeout']);
       const isConnecting = link.state === 'handshake';
       const isDue = isConnecting || (link.pendingCount > 0 && !link.isBlocked);
       link.silentMs = isDue ? link.silentMs + elapsedMs : 0;
