@@ -1,6 +1,7 @@
 /** A few seeds of `sextet sim --copy`. The parts `copy-sim` and `mutations-copy` run more. */
 import { expect, test } from 'vitest';
 import { runCopy, scriptFor } from '../../../src/tools/copy/simulation/run.js';
+import { World } from '../../../src/tools/copy/simulation/world.js';
 
 const run = (seed: number) => runCopy({ seed, chaosMs: 3000, isTraced: false });
 
@@ -11,4 +12,18 @@ test.each([1, 2, 3, 4].map((seed) => [seed, scriptFor(seed)] as const))(
 
 test('a seed gives the same run every time', async () => {
   expect((await run(2)).checksum).toBe((await run(2)).checksum);
+});
+
+test('an expiry time may differ by the clock error only after its slot has migrated in the target', () => {
+  const sides = { source: 'single', target: 'single', sourceLines: [], targetLines: [] };
+  const world = new World(1, { ...sides, sourceRules: '', targetRules: '' }, false);
+  const expireAt = (side, ms: number) => side.run(['SET', 'a', '1', 'PXAT', String(2e12 + ms)]);
+  world.source.onAll('FLUSHALL');
+  expireAt(world.source, 0);
+  expireAt(world.target, 32);
+  expect(world.describeDifference()).not.toBeNull();
+  world.migratedSlots.add(15_495);
+  expect(world.describeDifference()).toBeNull();
+  expireAt(world.target, 1000);
+  expect(world.describeDifference()).not.toBeNull();
 });

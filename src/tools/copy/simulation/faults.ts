@@ -59,6 +59,7 @@ function reshard(world: World, side: Side): boolean {
   const from = side.primaries.find((one) => !(ask(one, ['EXISTS', key]) instanceof ReplyError));
   const to = random.pick(side.primaries.filter((one) => one !== from));
   if (from === undefined) return false;
+  if (side === world.target) world.migratedSlots.add(slot);
   const [sourceId, targetId] = [from, to].map((one) => String(ask(one, ['CLUSTER', 'MYID']))) as [string, string];
   const plan = { slots: [slot], sourceId, targetId, target: addressOf(to), batchSize: 1, timeoutMs: 1000 };
   const migration = migrateSlots<string>(plan);

@@ -8,6 +8,7 @@ import { Random } from '../../../sim/random.js';
 import { Disk } from '../../../sim/simulation/disk.js';
 import { Simulation } from '../../../sim/simulation/simulation.js';
 import type { Location } from '../../net/deployment.js';
+import { slotOf } from '../key-reader.js';
 import { Interrupted } from '../../net/errors.js';
 import { UserError } from '../../user-error.js';
 import { copyOnce } from '../copy.js';
@@ -29,6 +30,8 @@ export const GUARANTEES = {
 
 export const HOLD_MS = 20_000;
 const USER = 'copier';
+/** The largest difference between the clocks of two machines, plus the latency of a few migrations. */
+const MAX_SHIFT_MS = 250;
 const WRITE_EVERY_MS = 25;
 
 export interface Setting extends Features {
@@ -74,6 +77,8 @@ export class World {
   /** What the faults have done so far. */
   faults = 0;
   isResharding = false;
+  /** The slots that have migrated within the target. */
+  readonly migratedSlots = new Set<number>();
   failingOverUntil = 0;
   isToolDown = false;
   hasLostPower = false;
@@ -204,10 +209,17 @@ export class World {
       const isExtra = expected === undefined && (allowsExtraKeys || key.startsWith(THEIRS) || key === 'library theirs');
       // The clocks of the machines differ, so a key with a short TTL may be gone on one side only.
       const isExpiring = key.endsWith('brief') && (expected === undefined || found === undefined);
-      if (expected !== found && !isExtra && !isExpiring)
+      if (expected !== found && !isExtra && !isExpiring && !this.isOnlyShifted(key, expected, found))
         return `${key} is "${expected?.slice(-200)}" at the source and "${found?.slice(-200)}" in the target`;
     }
     return null;
+  }
+
+  /** MIGRATE sends a relative TTL, so it shifts the expiry time of a key that the copy has written correctly. */
+  private isOnlyShifted(key: string, expected = '', found = ''): boolean {
+    const [a, b] = [expected, found].map((text) => /^(.*) until (\d+)$/s.exec(text));
+    if (!a || !b || !this.migratedSlots.has(slotOf(Buffer.from(key)))) return false;
+    return a[1] === b[1] && Math.abs(Number(a[2]) - Number(b[2])) <= MAX_SHIFT_MS;
   }
 
   /** True if the run has ended with a failure that a new attempt may not meet. */
