@@ -175,6 +175,10 @@ export const PARTS = [
     ci: [30, '--failovers 1 --slots 20'],
     long: ['', '--server real --failovers 10 --threads 2'],
   }),
+  part('proxy-sim', 'the proxy in the simulator, with clients that leave', 'bin/sextet.js sim --proxy', {
+    ci: [15, '--seeds 6 --jobs 1'],
+    long: ['--seeds 1500'],
+  }),
   part('proxy-diff', 'the commands that the proxy parses or combines, and one server', js('proxy/differential.mjs'), {
     ci: [15, '--profile redis-7.0 --rounds 1'],
     long: ['', '--server real --seed 2'],
@@ -204,7 +208,7 @@ export const PARTS = [
     long: ['', '--only valkey'],
   }),
   part('sentinel-sim', 'Sentinel deployments in the simulator', 'bin/sextet.js sim --sentinel', {
-    ci: [15, '--from 41 --seeds 20'],
+    ci: [15, '--from 41 --seeds 20 --jobs 1'],
     long: ['--seeds 1000'],
   }),
 
@@ -213,7 +217,7 @@ export const PARTS = [
     long: ['--huge', '--huge --scan'],
   }),
   part('copy-sim', '`sextet copy` in the simulator, against its six guarantees', 'bin/sextet.js sim --copy', {
-    ci: [25, '--from 11 --seeds 15'],
+    ci: [25, '--from 11 --seeds 15 --jobs 1'],
     long: ['--seeds 1000'],
   }),
   part('copy-guarantees', 'the six guarantees of `sextet copy`, with real servers', ts('copy/guarantees.mjs'), {
@@ -261,10 +265,16 @@ export const PARTS = [
     ci: [5, ''],
   }),
   part('mutations-unit', 'the unit tests catch each seeded fault', 'test/mutation/faults.mjs', {
-    ci: [30, '--shard {1..40}/40'],
+    ci: [30, '--shard {1..60}/60'],
+  }),
+  part('mutations-profiles', 'a test fails for each profile row that is set back', 'test/mutation/profiles.mjs', {
+    ci: [40, ''],
   }),
   part('mutations-sim', 'the simulator catches each seeded fault', 'test/mutation/mutations.mjs', {
-    ci: [20, 'second-vote psync'],
+    ci: [30, 'while-loading claim-before shard-id small-load second-vote'],
+  }),
+  part('mutations-proxy', 'the simulator catches each seeded fault of the proxy', 'test/mutation/proxy-sim.mjs', {
+    ci: [10, 'P4-abandoned'],
   }),
   part('mutations-copy', 'the simulator catches each removed safeguard of `sextet copy`', 'test/mutation/copy.mjs', {
     ci: [30, 'same-data prunes evictions not-paused assumed acknowledges'],
