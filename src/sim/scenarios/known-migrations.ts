@@ -42,7 +42,7 @@ function missedTrim(stage: Stage): void {
   stage.expect('7004 has deleted the key', stage.at('7004', 'DBSIZE') === ':0');
 }
 
-/** Each of two nodes has a failed import from the other. They must not refuse each other for ever. */
+/** Each of two nodes has a failed import from the other. They must not refuse each other indefinitely. */
 function mutualImports(stage: Stage): void {
   const migrator = new AtomicMigrator(stage.sim);
   migrate(stage);
@@ -63,6 +63,19 @@ function yieldedEpoch(stage: Stage): void {
   stage.waitForAgreement(5000);
 }
 
+/** A replica of the target returns, and syncs while it is still marked FAIL. It must not count for the other one. */
+function failedReplicaAcks(stage: Stage): void {
+  writeKey(stage);
+  stage.kill('7005', 3020);
+  stage.pass(2800);
+  stage.partition(['7002'], 800, ['7008']);
+  stage.pass(1);
+  migrate(stage);
+  stage.pass(700);
+  stage.expect('7002 waits for 7008', !stage.view('7002').slots.isMine(SLOT));
+  expectKey(stage, 3000);
+}
+
 const REDIS_8 = { conf: ['compat redis-8'] };
 const VALKEY = { conf: ['compat valkey-9'] };
 
@@ -72,4 +85,5 @@ export const KNOWN_MIGRATION_BUGS: readonly KnownBug[] = [
   [29, 'missed-trim', 'a promoted replica keeps the keys of a migrated slot', missedTrim, VALKEY],
   [30, 'mutual-imports', 'two failed imports block each other', mutualImports, REDIS_8],
   [31, 'yielded-epoch', 'a slot owner stays at config epoch 0', yieldedEpoch, REDIS_8],
+  [32, 'failed-replica-acks', 'a failed replica confirms keys', failedReplicaAcks, { ...REDIS_8, replicasEach: 2 }],
 ];

@@ -239,13 +239,19 @@ export class JobRunner {
   /**
    * The replicas that the cluster knows count, not those that are connected: a replica without a link to this node can
    * still be elected. Only Valkey's replicas state their node ID, so the others are matched by their number. A tool
-   * that reads the stream announces no port, and does not count.
+   * that reads the stream announces no port, and does not count. Nor does a replica that has returned but is still
+   * marked FAIL, because it would be counted in the place of another one.
    */
   private replicatedOffset(): number {
     const { table, me } = this.membership.cluster.view;
     const ids = table.replicasOf(me).flatMap(({ id, health }) => (health === 'failed' ? [] : [id]));
     if (ids.length === 0) return Number.POSITIVE_INFINITY;
-    const offsets = this.node.replication.replicas.states
+    const { replicas } = this.node.replication;
+    const failed = table
+      .replicasOf(me)
+      .flatMap(({ address, health }) => (health === 'failed' ? [`${address.ip}:${address.port}`] : []));
+    const offsets = [...replicas.clients]
+      .flatMap((client) => (failed.includes(replicas.nameOf(client)) ? [] : (client.replicaState ?? [])))
       .filter(({ stage, listeningPort }) => stage === 'online' && listeningPort !== 0)
       .filter(({ nodeId }) => nodeId === '' || ids.includes(nodeId))
       .map(({ ackedOffset }) => ackedOffset);

@@ -185,7 +185,7 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
     return chosen.filter((entry) => !entry.isActive).length;
   }
 
-  /** Makes room for an export. Otherwise two nodes that retry imports from each other would refuse both for ever. */
+  /** Makes room for an export. Otherwise two nodes that retry imports from each other would never finish. */
   cancelFailedImports(): void {
     for (const entry of this.entries)
       if (entry.retryAt !== null && entry.state === 'failed') this.giveUp(entry, 'new migration requested');
