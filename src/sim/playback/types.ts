@@ -28,7 +28,7 @@ export interface Scenario {
   readonly conf: readonly string[];
   /**
    * With `redis-cli`, the primaries get the slot ranges that `redis-cli --cluster create` and `sextet up` assign. New
-   * runs set this field. Links without it round the boundaries down, and their actions can depend on who owns a slot.
+   * runs set this field. Links without it round the boundaries down, and their actions can depend on slot ownership.
    */
   readonly slotSplit?: 'redis-cli';
   /** The number of sentinels. If set, the nodes are one primary and its replicas, outside cluster mode. */

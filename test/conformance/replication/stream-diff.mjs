@@ -1,9 +1,9 @@
 /**
  * Sends random commands to Redis and sextet, and compares their replication streams.
  *
- *   node test/conformance/replication/stream-diff.mjs [--cases 100] [--length 300] [--seed 1] [--mortal]
+ *   node test/conformance/replication/stream-diff.mjs [--cases 100] [--length 300] [--seed 1] [--volatile]
  *
- * The commands come from the differential fuzzer (../differential). By default no key expires. With `--mortal`, many
+ * The commands come from the differential fuzzer (../differential). By default no key expires. With `--volatile`, many
  * keys expire between groups of commands. They must not expire within a group, because the two servers would see that
  * at different commands. Timestamps may differ by CLOCKS_MS. A case that ran too slowly to compare is not counted.
  */
@@ -28,7 +28,7 @@ const BEFORE = 'before request';
 const CLOCK_TICK_MS = 150;
 /** Sent after each group, because MULTI or RESP3 would hide the end marker of the replies. */
 const CLEAN = [encode('DISCARD'), encode('HELLO', '2')];
-/** For `--mortal`: the commands per group, the TTL of its keys, and the time in which a group must finish. */
+/** For `--volatile`: the commands per group, the TTL of its keys, and the time in which a group must finish. */
 const GROUP = 30;
 const TTL_MS = 500;
 const IN_TIME_MS = 350;
@@ -46,18 +46,18 @@ const { values: options } = parseArgs({
     cases: { type: 'string', default: '100' },
     length: { type: 'string', default: '300' },
     seed: { type: 'string', default: '1' },
-    mortal: { type: 'boolean', default: false },
+    volatile: { type: 'boolean', default: false },
   },
 });
 
 /**
- * Excluded with `--mortal`: commands that find expired keys in random or table order, and WATCH, which deletes them.
+ * Excluded with `--volatile`: commands that find expired keys in random or table order, and WATCH, which deletes them.
  */
 const UNSTEADY = /^(RANDOMKEY|SCAN|KEYS|WATCH)\b/;
-const STEADY_LINES = options.mortal ? LINES.filter((line) => !UNSTEADY.test(line)) : LINES;
+const STEADY_LINES = options.volatile ? LINES.filter((line) => !UNSTEADY.test(line)) : LINES;
 const trees = [
   ...STEADY_LINES,
-  ...(options.mortal ? [...EXPIRING_LINES, ...EXPIRING_LINES, ...EXPIRING_LINES] : []),
+  ...(options.volatile ? [...EXPIRING_LINES, ...EXPIRING_LINES, ...EXPIRING_LINES] : []),
 ].map(parseLine);
 const pools = { ...POOLS, ...EXPIRING_POOLS };
 
@@ -82,13 +82,13 @@ class Side {
 
   async run(requests, seed) {
     const mark = ['SET', `mark-${seed}`, 'x'];
-    const size = options.mortal ? GROUP : requests.length;
+    const size = options.volatile ? GROUP : requests.length;
     let slowestMs = 0;
     for (let at = 0; at < requests.length; at += size) {
       const since = performance.now();
       await this.peer.send(Buffer.concat([...requests.slice(at, at + size), ...CLEAN]));
       slowestMs = Math.max(slowestMs, performance.now() - since);
-      if (options.mortal) await sleep(TTL_MS + CLOCK_TICK_MS); // the keys of this group expire
+      if (options.volatile) await sleep(TTL_MS + CLOCK_TICK_MS); // the keys of this group expire
     }
     await this.peer.ask('RESET');
     await this.peer.ask('SELECT', '15');
@@ -109,7 +109,7 @@ async function runCase(sides, seed) {
     Buffer.concat([encode('PUBLISH', BEFORE, String(i)), encode(...args.map((arg) => arg.toString('latin1')))]),
   );
   const [real, own] = await Promise.all(sides.map((side) => side.run(requests, seed)));
-  if (options.mortal && Math.max(real.slowestMs, own.slowestMs) > IN_TIME_MS) return;
+  if (options.volatile && Math.max(real.slowestMs, own.slowestMs) > IN_TIME_MS) return;
   const [theirs, ours] = [real.commands, own.commands];
   const at = theirs.findIndex((words, i) => !areAlike(words, ours[i]));
   if (at < 0 && theirs.length === ours.length) return void passed++;
